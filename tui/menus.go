@@ -116,8 +116,8 @@ func newBranchChooser(m *Model) *chooser {
 		}
 		name := m.t.Branch().Name
 		return m.ask("rename "+name+": ", name, func(text string) tea.Cmd {
-			if err := m.t.Rename(text); err != nil {
-				m.message = err.Error()
+			if !m.t.Rename(text) {
+				m.message = "the name is taken"
 			}
 			return nil
 		}), true

@@ -202,7 +202,7 @@ func (m *Model) judge(l *stepper.Branch) tea.Cmd {
 	if l.Result() != nil {
 		return m.judged(l)
 	}
-	judging := l.Judging()
+	judging := l.PrepareCheck()
 	return func() tea.Msg {
 		record, err := judging(m.ctx)
 		if err != nil {

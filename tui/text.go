@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
 )
 
 // textMax is where a line of Text is cut, in characters.
@@ -20,7 +21,7 @@ func WriteText(w io.Writer, t *stepper.Tree, l *stepper.Branch) error {
 	if l.Run.Title != "" {
 		title += ": " + l.Run.Title
 	}
-	if title += ", " + t.Describe(); t.Mutant != "" {
+	if title += ", " + render.English(t.Describe()); t.Mutant != "" {
 		title += ", mutant " + t.Mutant
 	}
 	fmt.Fprintln(out, title)

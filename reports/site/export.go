@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
 )
 
 // Format is a portable form of a run.
@@ -79,7 +80,7 @@ func (f Format) Write(t *stepper.Tree, cut ExportOptions, w io.Writer) error {
 
 // title names the run.
 func (e *excerpt) title() string {
-	return fmt.Sprintf("%s, %s, %s", e.t.Scenario.Name, e.t.Branch().Name, e.t.Describe())
+	return fmt.Sprintf("%s, %s, %s", e.t.Scenario.Name, e.t.Branch().Name, render.English(e.t.Describe()))
 }
 
 // page writes the stepper with a view of every step, each as a patch to the one before.

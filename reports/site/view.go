@@ -15,6 +15,7 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
 )
 
 // View is everything that the page shows at one step, in the reader's language.
@@ -123,7 +124,7 @@ func (s *Session) view() *View {
 	t := s.t
 	line, step := t.Branch(), t.Step()
 	v := &View{
-		Title: cmp.Or(t.Scenario.Title, t.Scenario.Name), About: t.Scenario.About, Run: line.Run.Title, Source: s.say(t.Describe()), Message: s.say(s.message),
+		Title: cmp.Or(t.Scenario.Title, t.Scenario.Name), About: t.Scenario.About, Run: line.Run.Title, Source: render.In(s.lang, t.Describe()), Message: s.say(s.message),
 		Last: t.StepCount(), Time: stepper.FormatTime(line.Time(step)),
 		Signs: s.signs(), Moments: line.KeySteps(), Cut: line.FaultsAt(step).Cut, Operations: line.Operations(step, operationsMost),
 		Link: Link{Scenario: t.Scenario.Name, Run: line.Run.Name, Seed: t.Seed, Step: step, Branch: branch(line), Lang: s.lang},
@@ -219,7 +220,7 @@ func branch(line *stepper.Branch) string {
 
 func (s *Session) signs() (all []Sign) {
 	for _, l := range s.t.Landmarks() {
-		all = append(all, Sign{l.Step, string(l.Glyph), s.say(l.Name)})
+		all = append(all, Sign{l.Step, string(l.Glyph), render.In(s.lang, l.Meaning)})
 	}
 	return all
 }

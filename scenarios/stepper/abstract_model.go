@@ -11,27 +11,31 @@ import (
 	"quorumlab/sim"
 )
 
-// This file handles runs of models that have processes instead of nodes.
+// This file presents a run of an abstract model (explore.Abstract), such as the translation of a
+// TLA+ specification, as a run in a simulated world.
 
-// Processes is a model's description of its state, by place. In the run's world it is the
-// first process and stands for all of them.
-type Processes struct{ State map[string]string }
+// abstractState is the state of an abstract model, disguised as a node. It is stored as the
+// first node of the world, where it represents all of the model's processes.
+type abstractState struct {
+	// State maps the name of each variable or process to its value, formatted by the model.
+	State map[string]string
+}
 
-// Step implements protocols.Node. The model makes the steps.
-func (*Processes) Step(time.Duration, protocols.Event, *protocols.Effects) {}
+// Step implements protocols.Node. It does nothing, because the model computes the next state.
+func (*abstractState) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 
-// boot returns the world in which the run begins.
-func (c *ModelRun) boot() (*sim.World, error) {
+// initialWorld returns a new world in the first state of the run.
+func (c *ModelRun) initialWorld() (*sim.World, error) {
 	if c.nodes != nil {
 		return c.nodes.Boot()
 	}
-	codec, err := codec.NewCodec(sim.Types(), codec.ByGoName((*Processes)(nil)))
+	codec, err := codec.NewCodec(sim.Types(), codec.ByGoName((*abstractState)(nil)))
 	if err != nil {
 		return nil, err
 	}
 	w, err := sim.NewWorld(&sim.Setup{Names: c.model.(explore.Abstract).Processes(), Codec: codec, Protocol: protocols.Protocol{
 		Name: c.trace.Model, Links: protocols.Datagram,
-		New: func(protocols.Config) (protocols.Node, error) { return &Processes{}, nil },
+		New: func(protocols.Config) (protocols.Node, error) { return &abstractState{}, nil },
 	}})
 	if err != nil {
 		return nil, err
@@ -39,41 +43,43 @@ func (c *ModelRun) boot() (*sim.World, error) {
 	for i := range w.Nodes {
 		w.Nodes[i].Up = true
 	}
-	c.show(w, c.path.States[0])
+	c.setAbstractState(w, c.path.States[0])
 	return w, nil
 }
 
-// show makes a world show a state of the model.
-func (c *ModelRun) show(w *sim.World, words []uint32) {
+// setAbstractState stores the model's description of a state as the first node of w.
+func (c *ModelRun) setAbstractState(w *sim.World, words []uint32) {
 	all := map[string]string{}
 	for _, line := range c.model.(explore.Abstract).Describe(words) {
 		place, value, _ := strings.Cut(line, ": ")
 		all[place] = value
 	}
-	w.Nodes[0].Node = &Processes{all}
+	w.Nodes[0].Node = &abstractState{all}
 }
 
-// again returns a function that replays a run's steps in its world.
-func (c *ModelRun) again(path *explore.Path) func(*sim.World, int, *sim.Step) {
-	return func(w *sim.World, number int, made *sim.Step) {
+// abstractReplayer returns the function that replays the steps of path, for Branch.customReplay.
+func (c *ModelRun) abstractReplayer(path *explore.Path) func(*sim.World, int, *sim.Step) {
+	return func(w *sim.World, number int, result *sim.Step) {
 		label := path.Steps[number-1]
 		node := protocols.NodeID(1 + c.model.Actor(label))
-		*made = sim.Step{
+		*result = sim.Step{
 			Number: uint64(number), Choice: sim.Choice{Kind: sim.Deliver, Peer: node}, Done: true, Node: node, Words: c.model.Explain(label),
 		}
-		c.show(w, path.States[number])
+		c.setAbstractState(w, path.States[number])
 	}
 }
 
-// stepChoice stands for one of the steps that are possible in a state of the model.
-func stepChoice(i int) sim.Choice { return sim.Choice{Kind: sim.Deliver, ID: uint64(i + 1)} }
+// abstractChoice returns the choice that represents the i-th of the steps that are enabled in a
+// state of an abstract model.
+func abstractChoice(i int) sim.Choice { return sim.Choice{Kind: sim.Deliver, ID: uint64(i + 1)} }
 
-// next returns the steps that are possible after a step of a line.
-func (c *ModelRun) next(l *Branch, at int) (items []InboxItem) {
+// abstractInbox returns an inbox item for each step that the model enables after the given step of
+// b.
+func (c *ModelRun) abstractInbox(l *Branch, at int) (items []InboxItem) {
 	states, labels := explore.NewStepper(c.model).Next(l.path.States[at])
 	no := "a model has only its own steps"
 	for i, label := range labels {
-		item := InboxItem{Kind: ItemModelStep, Label: c.model.Explain(label), choice: stepChoice(i), why: refusals{Drop: no, Duplicate: no, Delay: no}}
+		item := InboxItem{Kind: ItemModelStep, Label: c.model.Explain(label), choice: abstractChoice(i), why: refusals{Drop: no, Duplicate: no, Delay: no}}
 		if at < l.Len() && label == l.path.Steps[at] && slices.Equal(states[i], l.path.States[at+1]) {
 			item.NextStep = at + 1
 		}

@@ -34,15 +34,15 @@ func found(t *testing.T, name string, set map[string]string, property string) (e
 
 func openModel(t *testing.T, model explore.Model, trace *explore.Trace) *stepper.Tree {
 	t.Helper()
-	subject, err := stepper.NewModelSource(nil, model, trace)
+	source, err := stepper.NewModelSource(nil, model, trace)
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, err := stepper.NewTree(context.Background(), subject, 0)
+	result, err := stepper.NewTree(context.Background(), source, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return made
+	return result
 }
 
 // TestModels goes through a run of every reference model that has steps, takes every other step
@@ -64,8 +64,8 @@ func TestModels(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			model, read := found(t, c.name, c.set, c.property)
-			made := openModel(t, model, read)
-			line := made.Branch()
+			result := openModel(t, model, read)
+			line := result.Branch()
 			if len(read.Steps) == 0 || line.Len() != len(read.Steps) {
 				t.Fatalf("%d steps of %d", line.Len(), len(read.Steps))
 			}
@@ -74,36 +74,36 @@ func TestModels(t *testing.T) {
 				t.Errorf("violated %v: %+v", ok, v)
 			}
 			for step := range line.Len() {
-				made.GoToStep(step)
-				if !slices.ContainsFunc(made.Inbox(), func(i stepper.InboxItem) bool { return i.NextStep == step+1 }) {
+				result.GoToStep(step)
+				if !slices.ContainsFunc(result.Inbox(), func(i stepper.InboxItem) bool { return i.NextStep == step+1 }) {
 					t.Errorf("step %d is none of those that are possible", step+1)
 				}
-				if row := made.Row(step + 1); row.Text != read.Steps[step] || made.World().Setup().Name(row.Node) == "" {
+				if row := result.Row(step + 1); row.Text != read.Steps[step] || result.World().Setup().Name(row.Node) == "" {
 					t.Errorf("step %d: %+v", step+1, row)
 				}
-				tryNext(t, made, model)
+				tryNext(t, result, model)
 			}
 		})
 	}
 }
 
 // tryNext takes each of the steps that are possible where one stands, and goes back.
-func tryNext(t *testing.T, made *stepper.Tree, model explore.Model) {
+func tryNext(t *testing.T, result *stepper.Tree, model explore.Model) {
 	t.Helper()
-	at := made.Position()
-	for _, item := range made.Inbox() {
+	at := result.Position()
+	for _, item := range result.Inbox() {
 		intervention, why := item.Intervention(stepper.Deliver)
 		if why != "" {
 			t.Fatal(why)
 		}
-		if err := try(made, intervention); err != nil {
+		if err := try(result, intervention); err != nil {
 			t.Fatal(err)
 		}
-		if made.Step() != at.Step+1 || made.Row(made.Step()).Text != item.Label {
-			t.Fatalf("step %d, %s: now at step %d", at.Step, item.Label, made.Step())
+		if result.Step() != at.Step+1 || result.Row(result.Step()).Text != item.Label {
+			t.Fatalf("step %d, %s: now at step %d", at.Step, item.Label, result.Step())
 		}
 		var file bytes.Buffer
-		if err := made.Save(context.Background(), made.Branch(), &file); err != nil {
+		if err := result.Save(context.Background(), result.Branch(), &file); err != nil {
 			t.Fatal(err)
 		}
 		read, err := explore.ReadTrace(&file)
@@ -111,10 +111,10 @@ func tryNext(t *testing.T, made *stepper.Tree, model explore.Model) {
 			t.Fatal(err)
 		}
 		again := openModel(t, model, read)
-		if again.GoToStep(at.Step + 1); again.Hash() != made.Hash() {
+		if again.GoToStep(at.Step + 1); again.Hash() != result.Hash() {
 			t.Errorf("step %d, %s: saved and opened it is another", at.Step, item.Label)
 		}
-		if !made.Undo() || made.Position() != at {
+		if !result.Undo() || result.Position() != at {
 			t.Fatal("undo leads elsewhere")
 		}
 	}

@@ -9,50 +9,66 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
 
-// Branch is one run from its start to its end.
+// Branch is one complete run, from its first step to its last. It is either a run of the
+// scenario as planned, or a run in which the user has intervened.
 type Branch struct {
+	// Name is the name of the scenario's run, or for a branch with a parent "branch N" or a name
+	// that the user chose.
 	Name string
-	// Parent is the line that this one branched from after step Fork, through the last of
-	// the Interventions; nil for a run as planned.
+	// Parent is the branch on which the user made the last of the Interventions. It is nil for a
+	// run as planned.
 	Parent *Branch
-	Fork   int
-	// continued: the user went on from its end, onto a line of the same branch.
-	continued bool
-	// Interventions is everything the user did on it, in order.
+	// Fork is the number of steps that this branch shares with Parent.
+	Fork int
+	// Interventions lists the user's interventions in the order in which they were made.
 	Interventions []trace.Intervention
-	// Run is the run, its random operations drawn.
+	// Run is the scenario's run, with its random workload already drawn.
 	Run *spec.Run
 
-	subject *Source
+	source   *Source
+	runIndex int // root is the index of the run in the scenario.
+	number   int // number is N while the branch has its default name "branch N", and otherwise 0.
+	// replaced is true if the user intervened again right after this branch's intervention. The
+	// resulting branch then replaces this one, under the same name.
+	replaced bool
 
-	path *explore.Path // of the run of a check; else nil
-	ends []int         // of that path: how many steps of the line its first ones are
-	root int           // place of the run in the scenario
-	// again replays the steps of a run not made by a simulator; else nil.
-	again     func(w *sim.World, step int, made *sim.Step)
-	steps     steps
-	unseen    []sim.Unseen
-	snapshots snapshots
-	bands     []FaultState
-	until     time.Duration // when the run ended
-	// frontier is the step of the user's last action; seen is the last step that the user
-	// looked at.
-	frontier, seen int
-	running        *runner.Execution // until it is judged
-	result         *runner.Result    // nil until it is judged
-	points         map[int]int64     // linearization points of the clients' operations, by number
+	path     *explore.Path // path is nil unless the run comes from the model checker.
+	simSteps []int         // ends[i] is the number of simulator steps in the first i steps of path.
+	// customReplay replays one step of a run that the simulator did not produce. It is nil otherwise.
+	customReplay func(w *sim.World, step int, result *sim.Step)
+	steps        stepRecords
+	unseen       []sim.Unseen
+	snapshots    snapshots
+	faultStates  []FaultState  // bands has an element for each step that injects or repairs a fault.
+	endTime      time.Duration // until is the virtual time at which the run ended.
+
+	resumeStep     int // frontier is the step just after the last intervention.
+	maxVisitedStep int // seen is the highest step that the user has visited.
+
+	execution           *runner.Execution // running is nil once the branch has been checked.
+	result              *runner.Result    // result is nil until the branch has been checked.
+	linearizationPoints map[int]int64     // points holds the linearization point of each operation, by its ID.
 }
 
-// Len returns the number of steps.
+// Title returns the name of the branch for people, which is translated if it is a default name.
+func (l *Branch) Title() i18n.Message {
+	if l.number > 0 {
+		return i18n.New("stepper.branch.default-name", "Number", l.number)
+	}
+	return i18n.Plain(l.Name)
+}
+
+// Len returns the number of steps in the branch.
 func (l *Branch) Len() int { return len(l.steps) }
 
-// Time returns the virtual time after a step, from 0.
+// Time returns the virtual time of a step. Steps are numbered from 1; the time of step 0 is 0.
 func (l *Branch) Time(step int) time.Duration {
 	if step < 1 {
 		return 0
@@ -60,107 +76,111 @@ func (l *Branch) Time(step int) time.Duration {
 	return l.steps.at(step).at
 }
 
-// EndTime returns when the run ended.
-func (l *Branch) EndTime() time.Duration { return l.until }
+// EndTime returns the virtual time at which the run ended.
+func (l *Branch) EndTime() time.Duration { return l.endTime }
 
-// StepAt returns the number of steps before an instant: all earlier steps count, and none
-// at that instant or later.
+// StepAt returns the number of steps that happen strictly before the given virtual time.
 func (l *Branch) StepAt(at time.Duration) int {
-	return l.steps.first(func(e *entry) bool { return e.at >= at }) - 1
+	return l.steps.search(func(e *stepRecord) bool { return e.at >= at }) - 1
 }
 
-// Check judges the line, if it is not judged yet. The error is the context's.
+// Check computes the verdicts of the branch, unless that has been done. It returns an error only if
+// ctx is cancelled.
 func (l *Branch) Check(ctx context.Context) error {
 	if l.result != nil {
 		return nil
 	}
-	record, err := l.Judging()(ctx)
+	record, err := l.PrepareCheck()(ctx)
 	if err == nil {
 		record()
 	}
 	return err
 }
 
-// Judging returns a function that judges a line which is not judged yet, for another goroutine.
-// The line's own goroutine then calls record.
-func (l *Branch) Judging() func(context.Context) (record func(), err error) {
-	running, initial := l.running, runner.Initial(l.Run)
+// PrepareCheck returns a function that checks the branch and may run on another goroutine. That
+// function returns record, which stores the verdicts and must be called by the goroutine that owns
+// the branch.
+func (l *Branch) PrepareCheck() func(context.Context) (record func(), err error) {
+	running, initial := l.execution, runner.Initial(l.Run)
 	return func(ctx context.Context) (func(), error) {
 		var points map[int]int64
 		result, err := running.Check(ctx)
-		if err == nil && len(result.History) <= pointsMax {
+		if err == nil && len(result.History) <= maxLinearizedOperations {
 			single, _ := result.History.SplitTransactions()
-			points, err = history.LinearizationPoints(ctx, append(initial, single...), history.KV(), history.Options{MaxSteps: pointsSteps})
+			points, err = history.LinearizationPoints(ctx, append(initial, single...), history.KV(), history.Options{MaxSteps: maxLinearizationSteps})
 		}
-		return func() { l.result, l.points, l.running = result, points, nil }, err
+		return func() { l.result, l.linearizationPoints, l.execution = result, points, nil }, err
 	}
 }
 
-// No points are reported for long or hard-to-decide histories.
+// Limits on the search for linearization points. A history that exceeds them is shown without
+// points.
 const (
-	pointsMax   = 5000
-	pointsSteps = 200_000
+	maxLinearizedOperations = 5000
+	maxLinearizationSteps   = 200_000
 )
 
-// Result returns what the run showed; nil until it is judged.
+// Result returns the verdicts and the history of the run, or nil if the branch has not been
+// checked.
 func (l *Branch) Result() *runner.Result { return l.result }
 
-// recording is the observer that writes a line down.
-type recording struct {
-	line    *Branch
+// branchRecorder is a sim.Observer that appends each step of a run to a Branch.
+type branchRecorder struct {
+	branch  *Branch
 	leaders runner.Leaders
 }
 
 // Observe implements sim.Observer.
-func (r *recording) Observe(w *sim.World, step *sim.Step) {
-	e := entry{
+func (r *branchRecorder) Observe(w *sim.World, step *sim.Step) {
+	e := stepRecord{
 		choice: step.Choice, at: step.Time, node: cmp.Or(step.Stopped, step.Node),
-		packets: uint32(w.Network.LastID), calls: uint32(w.Called), handled: step.Node != 0,
+		packets: uint32(w.Network.LastID), calls: uint32(w.Called), handledEvent: step.Node != 0,
 	}
 	if step.Fault != nil {
 		fault := *step.Fault
 		e.fault, e.choice = &fault, sim.Choice{}
 	}
 	if step.Choice.Kind == sim.Arrive && step.Node == 0 {
-		e.asked = step.Client.Node
+		e.responder = step.Client.Node
 	}
 	r.leaders.Observe(w, step)
 	for _, effect := range step.Effects {
 		switch effect := effect.(type) {
 		case protocols.Reply:
-			e.replies = true
+			e.replied = true
 		case protocols.Note:
 			r.leaders.Heard(w, step, &effect)
 		}
 	}
 	e.leader = r.leaders.Leader()
-	r.line.steps = append(r.line.steps, e)
-	r.band(w, step)
-	r.line.snapshots.offer(int(step.Number), w)
+	r.branch.steps = append(r.branch.steps, e)
+	r.recordFaults(w, step)
+	r.branch.snapshots.keepIfDue(int(step.Number), w)
 }
 
-// worldAt returns a private copy of the world after the given number of steps.
+// worldAt returns a new copy of the world as it is after the given number of steps.
 func (l *Branch) worldAt(step int) *sim.World {
-	w, from := l.snapshots.before(step)
-	return l.advanced(w, from, step)
+	w, from := l.snapshots.latestUpTo(step)
+	return l.advance(w, from, step)
 }
 
-// advanced returns a copy of the world after one step, advanced to another. On the way it
-// restores the snapshots that were forgotten.
-func (l *Branch) advanced(w *sim.World, from, to int) *sim.World {
+// advance takes the world w after step from, and returns a copy of it advanced to step to. On the
+// way it restores any snapshots that were discarded.
+func (l *Branch) advance(w *sim.World, from, to int) *sim.World {
 	w = w.Clone()
-	var made sim.Step
+	var result sim.Step
 	for n := from + 1; n <= to; n++ {
-		l.redo(w, n, &made)
-		l.snapshots.offer(n, w)
+		l.replayStep(w, n, &result)
+		l.snapshots.keepIfDue(n, w)
 	}
 	return w
 }
 
-// redo advances a world by its next step.
-func (l *Branch) redo(w *sim.World, step int, made *sim.Step) {
-	if l.again != nil {
-		l.again(w, step, made)
+// replayStep executes the given step in w, which must be the world just before that step, and
+// describes the step in result.
+func (l *Branch) replayStep(w *sim.World, step int, result *sim.Step) {
+	if l.customReplay != nil {
+		l.customReplay(w, step, result)
 		return
 	}
 	for i := range l.unseen {
@@ -169,44 +189,47 @@ func (l *Branch) redo(w *sim.World, step int, made *sim.Step) {
 		}
 	}
 	e := l.steps.at(step)
-	made.Number = uint64(step)
-	w.Redo(e.at, e.choice, e.fault, made)
+	result.Number = uint64(step)
+	w.Redo(e.at, e.choice, e.fault, result)
 }
 
-// entry is one step, stored compactly.
-type entry struct {
-	choice sim.Choice
-	at     time.Duration
-	fault  *sim.Fault // in the place of choice, if not nil
-	// packets and calls are the running totals after the step.
-	packets, calls uint32
-	node           protocols.NodeID // that handled an event, or stopped; 0 if none
-	asked          protocols.NodeID // whose answer it is, if it is one
-	leader         protocols.NodeID // after the step; 0 if none
-	// What the node did: handle an event, answer a client.
-	handled, replies bool
+// stepRecord is the compact form in which a branch stores a step. It is enough to replay the
+// step and to find the step that caused it.
+type stepRecord struct {
+	choice       sim.Choice
+	at           time.Duration
+	fault        *sim.Fault       // If fault is not nil, the step injects it, and choice is unused.
+	packets      uint32           // packets counts the packets sent up to and including this step.
+	calls        uint32           // calls counts the client calls made up to and including this step.
+	node         protocols.NodeID // node is the node that handled an event or crashed, or 0.
+	responder    protocols.NodeID // asked is the node whose response reaches a client in this step, or 0.
+	leader       protocols.NodeID // leader is the leader after the step, or 0.
+	handledEvent bool             // handled is true if a node handled an event.
+	replied      bool             // replies is true if the node replied to a client.
 }
 
-// steps are the entries of a line.
-type steps []entry
+// stepRecords holds the steps of a branch in order.
+type stepRecords []stepRecord
 
-// at returns the entry of a step, from 1.
-func (s steps) at(step int) *entry { return &s[step-1] }
+// at returns the record of a step. Steps are numbered from 1.
+func (s stepRecords) at(step int) *stepRecord { return &s[step-1] }
 
-// first returns the first step that satisfies a predicate which, once true, stays true; one more
-// than the last if none does.
-func (s steps) first(is func(*entry) bool) int {
+// search returns the number of the first step that satisfies the predicate, or len(s)+1 if none
+// does. As for sort.Search, the predicate must hold for all later steps too.
+func (s stepRecords) search(is func(*stepRecord) bool) int {
 	return 1 + sort.Search(len(s), func(i int) bool { return is(&s[i]) })
 }
 
-// sentBy returns the step that sent a packet, calledBy the one that made a call.
-func (s steps) sentBy(packet uint64) int {
-	if packet == 0 { // real nodes do not number them
+// stepThatSent returns the number of the step that sent the packet with the given ID, or 0 if the
+// packet has no ID.
+func (s stepRecords) stepThatSent(packet uint64) int {
+	if packet == 0 { // Real nodes do not number their packets.
 		return 0
 	}
-	return s.first(func(e *entry) bool { return uint64(e.packets) >= packet })
+	return s.search(func(e *stepRecord) bool { return uint64(e.packets) >= packet })
 }
 
-func (s steps) calledBy(call uint64) int {
-	return s.first(func(e *entry) bool { return uint64(e.calls) >= call })
+// stepThatCalled returns the number of the step in which a client made the call with the given ID.
+func (s stepRecords) stepThatCalled(call uint64) int {
+	return s.search(func(e *stepRecord) bool { return uint64(e.calls) >= call })
 }

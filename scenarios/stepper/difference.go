@@ -9,8 +9,8 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Difference returns how the current world differs from that at another position: changed leaves
-// only, with nodes listed by name. Entirely unchanged parts are skipped quickly.
+// Difference returns the fields in which the current world differs from the world at position from.
+// The path of a field begins with the name of its node or client.
 func (t *Tree) Difference(from Position) []codec.Change {
 	before, after, oneStep := t.PreviousWorld(), t.World(), from == Position{t.at.Branch, t.at.Step - 1}
 	if !oneStep {
@@ -18,8 +18,8 @@ func (t *Tree) Difference(from Position) []codec.Change {
 	}
 	var all []codec.Change
 	if was, is := before.Nodes[0].Node, after.Nodes[0].Node; was != nil && is != nil {
-		if was, model := was.(*Processes); model {
-			all = codec.Diff(was.State, is.(*Processes).State)
+		if was, model := was.(*abstractState); model {
+			all = codec.Diff(was.State, is.(*abstractState).State)
 			for i := range all {
 				all[i].Path = strings.Trim(all[i].Path, `["]`)
 			}
@@ -58,13 +58,13 @@ func (t *Tree) Difference(from Position) []codec.Change {
 	return all
 }
 
-// MayHaveChanged reports whether the step which led here may have changed a node.
+// MayHaveChanged reports whether the last step may have changed the state of a node.
 func (t *Tree) MayHaveChanged(node protocols.NodeID) bool {
-	made := t.LastStep()
-	return node == made.Node || node == made.Stopped || node == made.Choice.Node || made.Fault != nil && node == made.Fault.Node
+	result := t.LastStep()
+	return node == result.Node || node == result.Stopped || node == result.Choice.Node || result.Fault != nil && node == result.Fault.Node
 }
 
-// FormatChange puts a difference into words, after its sign: "~ n1.Term: 1 → 2".
+// FormatChange formats a changed field with a leading sign, as in "~ n1.Term: 1 → 2".
 func FormatChange(c codec.Change) string {
 	text := c.Kind.String() + " " + c.Path + ": "
 	switch c.Kind {

@@ -20,10 +20,10 @@
 // are kept only at intervals (snapshots).
 // The world after any step is a copy of the last snapshot before it, in which the steps
 // since are repeated (sim.World.Redo): no node can tell the difference. A line keeps at
-// most SnapshotsMax worlds, SpacingMin steps apart; if it has more steps, the spacing
+// most maxSnapshots worlds, minSnapshotSpacing steps apart; if it has more steps, the spacing
 // doubles as often as necessary. Only the three lines viewed last keep theirs; the others
 // keep their start, and get new ones when they are viewed again. So the memory needed is that
-// of three times SnapshotsMax worlds, and for each line one world and 64 bytes per
+// of three times maxSnapshots worlds, and for each line one world and 64 bytes per
 // step: a line of 112,538 steps of Zab, viewed to the end, takes 42 MiB.
 //
 // # What holds

@@ -9,29 +9,32 @@ import (
 	"quorumlab/sim"
 )
 
-// FaultState is what is broken from a step on.
+// FaultState lists the faults that are in effect from one step until the next fault or repair.
 type FaultState struct {
+	// Step is the step from which the faults are in effect.
 	Step int
-	// Cut holds the ordered pairs that are cut.
+	// Cut lists the directed links that are cut.
 	Cut []network.Pair
-	// Down and Paused are nodes.
-	Down, Paused []protocols.NodeID
+	// Down lists the nodes that have crashed or have not started yet.
+	Down []protocols.NodeID
+	// Paused lists the nodes that are paused.
+	Paused []protocols.NodeID
 
-	named map[string][]network.Pair // Cut, by the name of each cut
+	cutByPartition map[string][]network.Pair // named holds the links in Cut by the name of their partition.
 }
 
-// HasFaults reports whether anything is.
+// HasFaults reports whether any link is cut or any node is down or paused.
 func (b *FaultState) HasFaults() bool { return len(b.Cut)+len(b.Down)+len(b.Paused) > 0 }
 
-// band records what a step broke or repaired.
-func (r *recording) band(w *sim.World, step *sim.Step) {
+// recordFaults appends a FaultState to the branch if the step injects or repairs a fault.
+func (r *branchRecorder) recordFaults(w *sim.World, step *sim.Step) {
 	kind := step.Choice.Kind
 	if step.Fault == nil && step.Stopped == 0 && kind != sim.Restart && kind != sim.Pause && kind != sim.Resume {
 		return
 	}
-	b := FaultState{Step: int(step.Number), named: map[string][]network.Pair{}}
+	b := FaultState{Step: int(step.Number), cutByPartition: map[string][]network.Pair{}}
 	for _, cut := range w.Network.Partitions {
-		b.Cut, b.named[cut.Name] = append(b.Cut, cut.Pairs...), slices.Clone(cut.Pairs)
+		b.Cut, b.cutByPartition[cut.Name] = append(b.Cut, cut.Pairs...), slices.Clone(cut.Pairs)
 	}
 	for i := range w.Nodes {
 		switch cell := &w.Nodes[i]; {
@@ -41,14 +44,14 @@ func (r *recording) band(w *sim.World, step *sim.Step) {
 			b.Paused = append(b.Paused, cell.ID)
 		}
 	}
-	r.line.bands = append(r.line.bands, b)
+	r.branch.faultStates = append(r.branch.faultStates, b)
 }
 
-// FaultsAt returns what is broken after a step.
+// FaultsAt returns the faults that are in effect after a step.
 func (l *Branch) FaultsAt(step int) FaultState {
-	at := sort.Search(len(l.bands), func(i int) bool { return l.bands[i].Step > step })
+	at := sort.Search(len(l.faultStates), func(i int) bool { return l.faultStates[i].Step > step })
 	if at == 0 {
 		return FaultState{}
 	}
-	return l.bands[at-1]
+	return l.faultStates[at-1]
 }

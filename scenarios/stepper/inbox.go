@@ -121,7 +121,7 @@ const lookAhead = 5000
 func (t *Tree) Inbox() []InboxItem {
 	w, l := t.World(), t.at.Branch
 	if t.Model != nil && t.Model.nodes == nil {
-		return t.Model.next(l, t.at.Step)
+		return t.Model.abstractInbox(l, t.at.Step)
 	}
 	b := inbox{w: w, tell: narrate.Of(w.Setup())}
 	for i := range w.Network.Links {
@@ -284,7 +284,7 @@ func (l *Branch) cancelled(entry int) bool {
 // PreventLastFault returns the position and the intervention that prevent the last planned fault up
 // to a step, and the step at which that fault strikes, 0 if there is none.
 func (l *Branch) PreventLastFault(from int) (p Position, intervention trace.Intervention, fault int) {
-	for _, band := range slices.Backward(l.bands) {
+	for _, band := range slices.Backward(l.faultStates) {
 		for i, entry := range l.Run.Timeline {
 			if band.Step > from || entry.At != l.Time(band.Step) || entry.Narrates() || mends(entry.Action) || l.cancelled(i+1) {
 				continue

@@ -36,11 +36,11 @@ func openLong(t testing.TB) *stepper.Tree {
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: lab, Scenario: parsed(t, longScenario), Seed: 1}, 0)
+	result, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: lab, Scenario: parsed(t, longScenario), Seed: 1}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return made
+	return result
 }
 
 // fastest runs something some times and returns how long the fastest took of the
@@ -59,23 +59,23 @@ func fastest(times int, what func(i int)) time.Duration {
 // of it is there in 50 ms, and so are the rows of a screen around it.
 func TestLongTrace(t *testing.T) {
 	started, used := time.Now(), processorTime()
-	var made *stepper.Tree
-	opens := fastest(3, func(int) { made = openLong(t) })
-	n := made.Branch().Len()
+	var result *stepper.Tree
+	opens := fastest(3, func(int) { result = openLong(t) })
+	n := result.Branch().Len()
 	if n < 100_000 {
 		t.Fatalf("it has only %d steps", n)
 	}
 	file := longTrace(t)
-	opens = max(opens, fastest(3, func(int) { made = openFile(t, file) }))
+	opens = max(opens, fastest(3, func(int) { result = openFile(t, file) }))
 	goes := time.Duration(0)
 	for i := range 20 {
 		step := n * (i + 1) / 20
 		goes = max(goes, fastest(3, func(int) {
-			made.GoToStep(1)
-			made.World()
-			made.GoToStep(step)
-			made.World()
-			made.Rows(step-20, step+20)
+			result.GoToStep(1)
+			result.World()
+			result.GoToStep(step)
+			result.World()
+			result.Rows(step-20, step+20)
 		}))
 	}
 	t.Logf("%d steps: opened in %v, going anywhere takes up to %v", n, opens, goes)
@@ -90,39 +90,39 @@ func TestLongTrace(t *testing.T) {
 
 func BenchmarkOpen(b *testing.B) {
 	for b.Loop() {
-		made := openLong(b)
-		b.ReportMetric(float64(made.Branch().Len()), "steps")
+		result := openLong(b)
+		b.ReportMetric(float64(result.Branch().Len()), "steps")
 	}
 }
 
 func BenchmarkGo(b *testing.B) {
-	made := openLong(b)
-	n := made.Branch().Len()
+	result := openLong(b)
+	n := result.Branch().Len()
 	at := 0
 	for b.Loop() {
 		at = (at + 70_001) % n
-		made.GoToStep(at)
-		made.World()
+		result.GoToStep(at)
+		result.World()
 	}
 }
 
 func BenchmarkMove(b *testing.B) {
-	made := openLong(b)
-	made.GoToStep(made.Branch().Len() / 2)
+	result := openLong(b)
+	result.GoToStep(result.Branch().Len() / 2)
 	for b.Loop() {
-		if made.GoToStep(made.Step() + 1); made.Step() == made.Branch().Len() {
-			made.GoToStep(1)
+		if result.GoToStep(result.Step() + 1); result.Step() == result.Branch().Len() {
+			result.GoToStep(1)
 		}
-		made.World()
+		result.World()
 	}
 }
 
 // longTrace is the trace of that run, as a file has it.
 func longTrace(t testing.TB) []byte {
 	t.Helper()
-	made := openLong(t)
+	result := openLong(t)
 	var file bytes.Buffer
-	if err := made.Save(context.Background(), made.Branch(), &file); err != nil {
+	if err := result.Save(context.Background(), result.Branch(), &file); err != nil {
 		t.Fatal(err)
 	}
 	return file.Bytes()
@@ -135,15 +135,15 @@ func openFile(t testing.TB, file []byte) *stepper.Tree {
 	if err != nil {
 		t.Fatal(err)
 	}
-	subject, _, err := stepper.NewTraceSource(lab, bytes.NewReader(file))
+	source, _, err := stepper.NewTraceSource(lab, bytes.NewReader(file))
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, err := stepper.NewTree(context.Background(), subject, 0)
+	result, err := stepper.NewTree(context.Background(), source, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return made
+	return result
 }
 
 func BenchmarkOpenFile(b *testing.B) {

@@ -1,7 +1,6 @@
 package stepper
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -22,17 +21,18 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// ModelRun is the run of a check. Its steps are the model's, so the user may do only what
-// the model's bounds allow; nothing happens by itself, and no time passes.
+// ModelRun is a run that the model checker found, usually a counterexample. Its steps are those
+// of the model, so the user can only do what the model's bounds allow. Nothing happens by itself,
+// and no time passes.
 type ModelRun struct {
 	model explore.Model
-	nodes *nodes.Model // the same, if it is one of nodes
+	nodes *nodes.Model // nodes is model if that consists of real nodes, and nil if it is abstract.
 	trace explore.Trace
 	path  *explore.Path
 }
 
-// NewModelSource returns the subject for a run of a check. An error means that the run is not
-// one of the model's, or that the simulator executes it differently.
+// NewModelSource returns the Source for a trace of the model checker. It returns an error if the
+// trace is not a run of the model, or if the simulator executes it differently.
 func NewModelSource(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (*Source, error) {
 	c := &ModelRun{model: model, trace: *t}
 	var err error
@@ -44,47 +44,49 @@ func NewModelSource(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (
 			return nil, err
 		}
 	}
-	w, err := c.boot()
+	w, err := c.initialWorld()
 	if err != nil {
 		return nil, err
 	}
-	run := spec.Run{Name: "check", Title: "a run that check found", Protocol: w.Setup().Protocol.Name}
+	run := spec.Run{Name: "check", Protocol: w.Setup().Protocol.Name}
 	for i, name := range w.Setup().Names {
 		run.Cluster.Nodes = append(run.Cluster.Nodes, spec.Node{ID: w.Nodes[i].ID, Name: name})
 	}
-	scenario := &spec.Scenario{Heading: spec.Heading{Name: t.Model, Title: "check of " + t.Model}, Runs: []spec.Run{run}}
+	scenario := &spec.Scenario{Heading: spec.Heading{Name: t.Model}, Runs: []spec.Run{run}}
 	return &Source{Lab: lab, Scenario: scenario, Mutant: t.Mutant, Model: c}, nil
 }
 
-// execute makes a line: the whole run, or another line's run up to and including an
-// intervention.
+// execute fills in the steps and verdicts of branch b. A branch without a parent gets the whole
+// trace. Any other branch gets its parent's steps up to the fork, and then the model's step that
+// matches the last intervention.
 func (c *ModelRun) execute(l *Branch) (*Branch, error) {
-	w, err := c.boot()
+	w, err := c.initialWorld()
 	if err != nil {
 		return nil, err
 	}
-	l.Run, l.path, l.ends, l.snapshots = &l.subject.Scenario.Runs[0], c.path, []int{0}, newSnapshots(w.Clone())
+	l.Run, l.path, l.simSteps, l.snapshots = &l.source.Scenario.Runs[0], c.path, []int{0}, newSnapshots(w.Clone())
 	if p := l.Parent; p != nil {
-		// One model step may be several world steps; only the first is a choice.
-		upTo, _ := slices.BinarySearch(p.ends, l.Fork)
-		from := Branch{steps: p.steps, unseen: p.unseen, again: p.again, snapshots: newSnapshots(w)} // those of p may change meanwhile
-		if l.path, err = c.onward(from.worldAt(p.ends[upTo]), p.path, upTo, &l.Interventions[len(l.Interventions)-1]); err != nil {
+		// One model step may consist of several simulator steps. Only the first of them is a
+		// choice.
+		upTo, _ := slices.BinarySearch(p.simSteps, l.Fork)
+		from := Branch{steps: p.steps, unseen: p.unseen, customReplay: p.customReplay, snapshots: newSnapshots(w)} // A copy is needed because another goroutine may change the parent's snapshots.
+		if l.path, err = c.extendPath(from.worldAt(p.simSteps[upTo]), p.path, upTo, &l.Interventions[len(l.Interventions)-1]); err != nil {
 			return nil, err
 		}
 	}
 	if c.nodes == nil {
-		l.again = c.again(l.path)
+		l.customReplay = c.abstractReplayer(l.path)
 	}
-	watch := recording{line: l}
+	recorder := branchRecorder{branch: l}
 	for i := range l.path.Steps {
-		number, err := c.make(l, w, i, &watch)
+		number, err := c.executeStep(l, w, i, &recorder)
 		if err != nil {
 			return nil, err
 		}
-		l.ends = append(l.ends, number)
+		l.simSteps = append(l.simSteps, number)
 	}
 	if l.Parent != nil {
-		l.frontier = l.ends[len(l.path.Steps)]
+		l.resumeStep = l.simSteps[len(l.path.Steps)]
 	}
 	if l.result = c.judge(l); c.nodes != nil {
 		c.recordHistory(l)
@@ -92,20 +94,22 @@ func (c *ModelRun) execute(l *Branch) (*Branch, error) {
 	return l, nil
 }
 
-// recordHistory gives a judged line the clients' operations, as a simulated one has them.
+// recordHistory adds the clients' operations and their linearization points to the result of b, in
+// the same form as for a simulated run.
 func (c *ModelRun) recordHistory(l *Branch) {
 	initial, ops := c.nodes.History(l.path)
 	for _, op := range ops {
-		// A step of the model may be several here: an operation begins with the first of them, and ends with the last.
+		// A model step may consist of several simulator steps. An operation is invoked in the first
+		// of them and returns in the last.
 		step := int(op.Invoke / history.TicksPerStep)
-		moment := runner.StepRange{Invoke: uint64(l.ends[max(step, 1)-1] + min(step, 1))}
+		moment := runner.StepRange{Invoke: uint64(l.simSteps[max(step, 1)-1] + min(step, 1))}
 		if op.Return != history.Never {
-			moment.Return = uint64(max(1, l.ends[op.Return/history.TicksPerStep]))
+			moment.Return = uint64(max(1, l.simSteps[op.Return/history.TicksPerStep]))
 		}
 		l.result.History, l.result.OperationSteps = append(l.result.History, op), append(l.result.OperationSteps, moment)
 	}
-	all, options := append(initial, ops...), history.Options{MaxSteps: pointsSteps}
-	l.points, _ = history.LinearizationPoints(context.Background(), all, history.KV(), options) // there are none of transactions
+	all, options := append(initial, ops...), history.Options{MaxSteps: maxLinearizationSteps}
+	l.linearizationPoints, _ = history.LinearizationPoints(context.Background(), all, history.KV(), options) // Transactions have no points.
 	if found, err := history.Check(context.Background(), all, history.KV(), options); err == nil {
 		for i := range l.result.Verdicts {
 			if v := &l.result.Verdicts[i]; v.Property == runner.Linearizable {
@@ -115,14 +119,14 @@ func (c *ModelRun) recordHistory(l *Branch) {
 	}
 }
 
-// make executes a model step, which may be several steps of the line. It returns the number
-// of the last.
-func (c *ModelRun) make(l *Branch, w *sim.World, i int, watch *recording) (number int, err error) {
+// executeStep executes step i of the branch's path in world w, which may take several simulator
+// steps. It returns the number of the last simulator step.
+func (c *ModelRun) executeStep(l *Branch, w *sim.World, i int, recorder *branchRecorder) (number int, err error) {
 	var step sim.Step
-	label, number := l.path.Steps[i], l.ends[i]
+	label, number := l.path.Steps[i], l.simSteps[i]
 	if c.nodes == nil {
-		l.again(w, number+1, &step)
-		watch.Observe(w, &step)
+		l.customReplay(w, number+1, &step)
+		recorder.Observe(w, &step)
 		return number + 1, nil
 	}
 	if asked := c.nodes.Asked(label); asked != nil {
@@ -132,32 +136,34 @@ func (c *ModelRun) make(l *Branch, w *sim.World, i int, watch *recording) (numbe
 		number++
 		step.Number = uint64(number)
 		w.Redo(0, choice, fault, &step)
-		watch.Observe(w, &step)
+		recorder.Observe(w, &step)
 	})
 	return number, err
 }
 
-// onward returns the prefix of a path that leads to world w, followed by the step that
-// matches an intervention. The error is ErrImpossible if the model has no such step there.
-func (c *ModelRun) onward(w *sim.World, path *explore.Path, upTo int, intervention *trace.Intervention) (*explore.Path, error) {
+// extendPath returns the first upTo steps of path, which lead to world w, followed by the model's
+// step that matches the intervention. It returns errOutsideModel if the model has no such step in
+// that state.
+func (c *ModelRun) extendPath(w *sim.World, path *explore.Path, upTo int, intervention *trace.Intervention) (*explore.Path, error) {
 	states, labels := explore.NewStepper(c.model).Next(path.States[upTo])
 	for i, label := range labels {
-		choice, fault, err := stepChoice(i), (*sim.Fault)(nil), error(nil)
+		choice, fault, err := abstractChoice(i), (*sim.Fault)(nil), error(nil)
 		if c.nodes != nil {
 			choice, fault, err = c.nodes.Act(w, label)
 		}
-		if err == nil && isIntervention(intervention, choice, fault) {
+		if err == nil && matchesIntervention(intervention, choice, fault) {
 			return &explore.Path{
 				States: append(slices.Clone(path.States[:upTo+1]), states[i]),
 				Steps:  append(slices.Clone(path.Steps[:upTo]), label),
 			}, nil
 		}
 	}
-	return nil, fmt.Errorf("%w within the bounds of the model", ErrImpossible)
+	return nil, errOutsideModel
 }
 
-// isIntervention reports whether a step of the model matches an intervention.
-func isIntervention(intervention *trace.Intervention, choice sim.Choice, fault *sim.Fault) bool {
+// matchesIntervention reports whether a step of the model, given as a choice or a fault, is the
+// step that the intervention asks for.
+func matchesIntervention(intervention *trace.Intervention, choice sim.Choice, fault *sim.Fault) bool {
 	want := intervention.InjectFault
 	switch {
 	case intervention.Choose != nil:
@@ -174,13 +180,14 @@ func isIntervention(intervention *trace.Intervention, choice sim.Choice, fault *
 	return false
 }
 
+// samePairs reports whether a and b contain the same directed links, in any order.
 func samePairs(a, b []network.Pair) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(p network.Pair) bool { return !slices.Contains(b, p) })
 }
 
 // judge reports which of the model's properties a run violates, and at which step.
 func (c *ModelRun) judge(l *Branch) *runner.Result {
-	result := &runner.Result{Steps: uint64(l.ends[len(l.path.Steps)])}
+	result := &runner.Result{Steps: uint64(l.simSteps[len(l.path.Steps)])}
 	expander, expected := c.model.Expander(), string(spec.Holds)
 	if c.trace.Parameters["scenario"] != "" {
 		expected = "" // that is for the scenario to say
@@ -195,14 +202,14 @@ func (c *ModelRun) judge(l *Branch) *runner.Result {
 			v.Status, v.AsExpected, v.Step = verdict.Violated, false, result.Steps
 			v.Detail = i18n.Plain("nothing else can happen, against the rule: " + p.Sentence)
 			if l.path.Loop > 0 {
-				v.Detail = i18n.Plain(fmt.Sprintf("the steps from %d on repeat forever, against the rule: %s", l.ends[l.path.Loop-1]+1, p.Sentence))
+				v.Detail = i18n.Plain(fmt.Sprintf("the steps from %d on repeat forever, against the rule: %s", l.simSteps[l.path.Loop-1]+1, p.Sentence))
 			}
 			result.Verdicts = append(result.Verdicts, v)
 			continue
 		}
 		for step, state := range l.path.States {
 			if expander.Hits(state)>>i&1 != 0 {
-				v.Status, v.AsExpected, v.Step = verdict.Violated, false, uint64(l.ends[step])
+				v.Status, v.AsExpected, v.Step = verdict.Violated, false, uint64(l.simSteps[step])
 				v.Detail = i18n.Plain("the rule is: " + p.Sentence)
 				break
 			}
@@ -212,19 +219,19 @@ func (c *ModelRun) judge(l *Branch) *runner.Result {
 	return result
 }
 
-// save writes a line as the trace of a check.
+// save writes branch b as a trace of the model checker.
 func (c *ModelRun) save(l *Branch, w io.Writer) error {
 	t := &c.trace
 	return explore.NewTrace(t.Model, c.model, t.Parameters, t.Mutant, t.Property, l.path).Write(w)
 }
 
-// origin describes the model's parameters.
-func (c *ModelRun) origin() string {
-	var all []string
+// describeParameters lists the model's parameters as name=value.
+func (c *ModelRun) describeParameters() i18n.Message {
+	var settings []string
 	for _, name := range slices.Sorted(maps.Keys(c.trace.Parameters)) {
-		if name != "scenario" { // its text
-			all = append(all, name+"="+c.trace.Parameters[name])
+		if name != "scenario" { // This parameter holds the complete text of a scenario.
+			settings = append(settings, name+"="+c.trace.Parameters[name])
 		}
 	}
-	return cmp.Or(strings.Join(all, " "), "no parameters")
+	return i18n.First(i18n.Plain(strings.Join(settings, " ")), i18n.New("stepper.source.no-parameters"))
 }

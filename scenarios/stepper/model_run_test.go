@@ -41,15 +41,15 @@ func checked(t *testing.T, prompt string) (*nodes.Model, *stepper.Tree) {
 		for _, f := range result.Findings {
 			if f.Verdict == verdict.Violated {
 				found := explore.NewTrace(entry.Name, model, values, "", f.Property.Name, f.Path)
-				subject, err := stepper.NewModelSource(nil, model.(*nodes.Model), found)
+				source, err := stepper.NewModelSource(nil, model.(*nodes.Model), found)
 				if err != nil {
 					t.Fatal(err)
 				}
-				made, err := stepper.NewTree(context.Background(), subject, 0)
+				result, err := stepper.NewTree(context.Background(), source, 0)
 				if err != nil {
 					t.Fatal(err)
 				}
-				return model.(*nodes.Model), made
+				return model.(*nodes.Model), result
 			}
 		}
 	}
@@ -66,8 +66,8 @@ func TestChecked(t *testing.T) {
 }
 
 func testChecked(t *testing.T, prompt string) {
-	model, made := checked(t, prompt)
-	line := made.Branch()
+	model, result := checked(t, prompt)
+	line := result.Branch()
 	v := line.Violations()[0]
 	if v.ViolatedAt != line.Len() {
 		t.Fatalf("of %d steps %+v is violated at %d", line.Len(), v.Verdict, v.ViolatedAt)
@@ -75,20 +75,20 @@ func testChecked(t *testing.T, prompt string) {
 	checkCalls(t, line, prompt)
 	var hashes []uint64
 	for step := range line.Len() + 1 {
-		made.GoToStep(step)
-		hashes = append(hashes, made.Hash())
+		result.GoToStep(step)
+		hashes = append(hashes, result.Hash())
 	}
-	if made.GoToStep(2); made.Hash() != hashes[2] {
+	if result.GoToStep(2); result.Hash() != hashes[2] {
 		t.Error("step 2 has another hash")
 	}
 	acts := 0
-	for _, item := range made.Inbox() {
+	for _, item := range result.Inbox() {
 		intervention, why := item.Intervention(stepper.Deliver)
 		if why != "" {
 			continue
 		}
-		at := made.Position()
-		err := try(made, intervention)
+		at := result.Position()
+		err := try(result, intervention)
 		if errors.Is(err, stepper.ErrImpossible) {
 			continue
 		}
@@ -97,25 +97,25 @@ func testChecked(t *testing.T, prompt string) {
 		}
 		acts++
 		// What is prompt happens in steps of its own.
-		if step := made.Step(); step != made.Branch().Len() || step <= at.Step || prompt == "any" && step > at.Step+1 {
-			t.Errorf("%s leads to step %d of %d", item.Label, made.Step(), made.Branch().Len())
+		if step := result.Step(); step != result.Branch().Len() || step <= at.Step || prompt == "any" && step > at.Step+1 {
+			t.Errorf("%s leads to step %d of %d", item.Label, result.Step(), result.Branch().Len())
 		}
-		made.GoTo(at)
+		result.GoTo(at)
 	}
-	made.GoToStep(0)
-	crash, _ := made.Crash(1)
-	if err := try(made, crash); err != nil {
+	result.GoToStep(0)
+	crash, _ := result.Crash(1)
+	if err := try(result, crash); err != nil {
 		t.Fatal(err)
 	}
-	cut, _ := made.Split([]int{0, 1})
-	if err := try(made, cut); err != nil {
+	cut, _ := result.Split([]int{0, 1})
+	if err := try(result, cut); err != nil {
 		t.Fatal(err)
 	}
-	if err := try(made, cut); !errors.Is(err, stepper.ErrImpossible) {
+	if err := try(result, cut); !errors.Is(err, stepper.ErrImpossible) {
 		t.Errorf("beyond the model's bounds: %v", err)
 	}
 	var file bytes.Buffer
-	if err := made.Save(context.Background(), made.Branch(), &file); err != nil {
+	if err := result.Save(context.Background(), result.Branch(), &file); err != nil {
 		t.Fatal(err)
 	}
 	again, err := explore.ReadTrace(&file)
@@ -123,10 +123,10 @@ func testChecked(t *testing.T, prompt string) {
 		t.Fatal(err)
 	}
 	path, err := explore.Retrace(model, again)
-	if err != nil || len(path.Steps) > made.Branch().Len() || prompt == "any" && len(path.Steps) < made.Branch().Len() || acts == 0 {
+	if err != nil || len(path.Steps) > result.Branch().Len() || prompt == "any" && len(path.Steps) < result.Branch().Len() || acts == 0 {
 		t.Errorf("saved and read again: %v, %d acts", err, acts)
 	}
-	if p := made.Branch().Properties(made.Step()); len(p) == 0 || p[0].State == stepper.Violated && p[0].Property != runner.Linearizable {
+	if p := result.Branch().Properties(result.Step()); len(p) == 0 || p[0].State == stepper.Violated && p[0].Property != runner.Linearizable {
 		t.Errorf("found %+v", p)
 	}
 }

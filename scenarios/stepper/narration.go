@@ -99,7 +99,7 @@ func (l *Branch) KeySteps() []int {
 	for _, cue := range l.Cues() {
 		moments = append(moments, cue.Step)
 	}
-	for _, b := range l.bands {
+	for _, b := range l.faultStates {
 		if b.Step > 0 && l.Time(b.Step) > 0 { // else it is the first boot of a node
 			moments = append(moments, b.Step)
 		}
@@ -139,9 +139,9 @@ var explains = regexp.MustCompile(`Why:|原因：`)
 // lastBroken returns the last step at which a link is cut or a node is down or paused; the end if
 // that never happens once the nodes have booted.
 func (l *Branch) lastBroken() int {
-	for i := len(l.bands) - 1; i > 0 && !l.bands[i].HasFaults() && l.Time(l.bands[i].Step) > 0; i-- {
-		if l.bands[i-1].HasFaults() {
-			return l.bands[i].Step - 1
+	for i := len(l.faultStates) - 1; i > 0 && !l.faultStates[i].HasFaults() && l.Time(l.faultStates[i].Step) > 0; i-- {
+		if l.faultStates[i-1].HasFaults() {
+			return l.faultStates[i].Step - 1
 		}
 	}
 	return l.Len()

@@ -41,10 +41,10 @@ func (l *Branch) Operations(step, most int) []Operation {
 			o.Outcome, o.Failed, o.Unknown = render.English(op.DescribeResponse()), op.Outcome == history.Fail, op.Outcome == history.Info
 			o.Violates = l.offends(op.ID)
 		}
-		if at, known := l.points[op.ID]; known {
+		if at, known := l.linearizationPoints[op.ID]; known {
 			point := l.StepAt(time.Duration(at) + 1)
 			if l.path != nil {
-				point = l.ends[at/history.TicksPerStep]
+				point = l.simSteps[at/history.TicksPerStep]
 			}
 			if point = max(o.Invoke, point); o.Return > 0 {
 				point = min(point, o.Return)

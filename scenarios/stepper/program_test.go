@@ -55,29 +55,29 @@ func withTeller(t *testing.T, workload string) (*scenarios.Lab, *spec.Scenario) 
 // A branch goes on from copies of nodes that have moved on since, so their programs run again.
 func TestForeignNodesStepBackAndBranch(t *testing.T) {
 	l, scenario := withTeller(t, "unique-ids")
-	made, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: l, Scenario: scenario, Seed: 1}, 0)
+	result, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: l, Scenario: scenario, Seed: 1}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	planned := made.Branch()
-	made.GoToStep(made.StepCount())
-	end := made.Hash()
-	made.GoToStep(300)
-	crash, _ := made.Crash(2)
-	branch, err := made.NewBranch(made.Position(), crash).Execute(context.Background())
+	planned := result.Branch()
+	result.GoToStep(result.StepCount())
+	end := result.Hash()
+	result.GoToStep(300)
+	crash, _ := result.Crash(2)
+	branch, err := result.NewBranch(result.Position(), crash).Execute(context.Background())
 	if err != nil {
 		t.Fatal(err)
 	}
-	made.Enter(branch)
+	result.Enter(branch)
 	judge(t, branch)
 	history := branch.Result().History
 	for i := len(history) - 1; i >= 0; i -= 7 {
-		made.GoTo(stepper.Position{Branch: branch, Step: int(branch.Result().OperationSteps[i].Return)})
-		if history[i].Out.Present && fmt.Sprint(made.LastStep().Client.Result) != fmt.Sprint(external.Answer{Asked: history[i].In.Text, Body: history[i].Out.Text}) {
-			t.Fatalf("step %d shows %v, but the run had %v", made.Step(), made.LastStep().Client.Result, history[i].Out)
+		result.GoTo(stepper.Position{Branch: branch, Step: int(branch.Result().OperationSteps[i].Return)})
+		if history[i].Out.Present && fmt.Sprint(result.LastStep().Client.Result) != fmt.Sprint(external.Answer{Asked: history[i].In.Text, Body: history[i].Out.Text}) {
+			t.Fatalf("step %d shows %v, but the run had %v", result.Step(), result.LastStep().Client.Result, history[i].Out)
 		}
 	}
-	if made.GoTo(stepper.Position{Branch: planned, Step: planned.Len()}); made.Hash() != end {
+	if result.GoTo(stepper.Position{Branch: planned, Step: planned.Len()}); result.Hash() != end {
 		t.Error("the run as planned ends differently after a branch")
 	}
 }

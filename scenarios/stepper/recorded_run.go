@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/recorded"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -17,117 +18,123 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// TraceFile is the trace that a real node left.
+// TraceFile is a trace that a real node has written.
 type TraceFile struct {
-	Name string // for errors
+	// Name is the name of the file, for error messages.
+	Name string
+	// Data is the content of the file.
 	Data []byte
 }
 
-// RecordedRun is what the nodes of a real cluster did: it cannot be changed.
+// RecordedRun is a run of a real cluster, reconstructed from the traces of its nodes. The user
+// can step through it, but cannot intervene.
 type RecordedRun struct {
 	files []TraceFile
-	steps []lived
+	steps []recordedStep
 }
 
-// lived is a step as it came about.
-type lived struct {
+// recordedStep is one step of a RecordedRun, without its effects, which replaying recomputes.
+type recordedStep struct {
 	sim.Step
-	fresh protocols.Node // that begins with it; nil if none does
+	initialNode protocols.Node // fresh is the new node if the step starts one, and otherwise nil.
 }
 
-var errLived = errors.New("this is a recording of real nodes, so it cannot be changed")
-
-// NewRecordedSource returns the subject for what one cluster's nodes did, from the traces that they
-// left. The error is a *trace.Problem, prefixed with the file's name.
+// NewRecordedSource returns the Source for the traces of one cluster's nodes. An error wraps the
+// trace reader's error with the name of the file.
 func NewRecordedSource(lab *scenarios.Lab, files []TraceFile) (*Source, error) {
 	header, err := trace.NewReader(bytes.NewReader(files[0].Data)).Next()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", files[0].Name, err)
 	}
 	first := header.Live()
-	title := "the nodes of " + first.Cluster
+	name := "the nodes of " + first.Cluster
+	start := first.Started.UTC().Format("2006-01-02 15:04:05 MST")
+	title := i18n.New("stepper.source.cluster-title", "Cluster", first.Cluster, "Start", start)
 	if len(files) == 1 {
-		title = fmt.Sprintf("node %d of %s", first.Self, first.Cluster)
+		name = fmt.Sprintf("node %d of %s", first.Self, first.Cluster)
+		title = i18n.New("stepper.source.node-title", "Node", first.Self, "Cluster", first.Cluster, "Start", start)
 	}
-	heading := spec.Heading{Name: title, Title: "what " + title + " did from " + first.Started.UTC().Format("2006-01-02 15:04:05 MST") + " on"}
-	scenario := &spec.Scenario{Heading: heading, Runs: []spec.Run{{Name: "life", Title: heading.Title, Protocol: first.Protocol}}}
-	return &Source{Lab: lab, Scenario: scenario, Mutant: header.Mutant, Recorded: &RecordedRun{files: files}}, nil
+	scenario := &spec.Scenario{Heading: spec.Heading{Name: name}, Runs: []spec.Run{{Name: "recording", Protocol: first.Protocol}}}
+	return &Source{Lab: lab, Scenario: scenario, Mutant: header.Mutant, Recorded: &RecordedRun{files: files}, title: title}, nil
 }
 
-// execute re-executes what the nodes did, and judges it.
+// execute replays and checks the nodes' traces, and fills in the steps and verdicts of branch b. It
+// returns errRecorded if b has an intervention.
 func (v *RecordedRun) execute(ctx context.Context, l *Branch) (*Branch, error) {
 	if l.Parent != nil {
-		return nil, errLived
+		return nil, errRecorded
 	}
 	sources := make([]recorded.Source, len(v.files))
 	for i, file := range v.files {
 		sources[i] = recorded.Source{Name: file.Name, Reader: bytes.NewReader(file.Data)}
 	}
-	l.Run, l.again = &l.subject.Scenario.Runs[0], v.again
-	watch := recording{line: l}
+	l.Run, l.customReplay = &l.source.Scenario.Runs[0], v.replayStep
+	recorder := branchRecorder{branch: l}
 	var w *sim.World
-	var broken error
-	report, err := recorded.Check(ctx, l.subject.Lab.Catalog, sources, func(run *recorded.Run, step *sim.Step) {
+	var worldErr error
+	report, err := recorded.Check(ctx, l.source.Lab.Catalog, sources, func(run *recorded.Run, step *sim.Step) {
 		if w == nil {
-			if w, broken = sim.NewWorld(run.Setup()); broken != nil {
+			if w, worldErr = sim.NewWorld(run.Setup()); worldErr != nil {
 				return
 			}
-			for i := range w.Nodes { // of those that left nothing nobody knows that they are down
+			for i := range w.Nodes { // A node without a trace is shown as up, since nothing is known about it.
 				w.Nodes[i].Up = !run.HasSource(w.Nodes[i].ID)
 			}
 			l.snapshots = newSnapshots(w.Clone())
 		}
-		if broken != nil {
+		if worldErr != nil {
 			return
 		}
-		v.steps = append(v.steps, v.step(run, step))
-		var made sim.Step
-		v.again(w, len(v.steps), &made)
-		watch.Observe(w, &made)
-		l.until = made.Time
+		v.steps = append(v.steps, v.newRecordedStep(run, step))
+		var result sim.Step
+		v.replayStep(w, len(v.steps), &result)
+		recorder.Observe(w, &result)
+		l.endTime = result.Time
 	})
-	if err = errors.Join(err, broken); err != nil {
+	if err = errors.Join(err, worldErr); err != nil {
 		return nil, err
 	}
 	l.result = &runner.Result{Verdicts: report.Verdicts, Steps: uint64(l.Len())}
 	return l, nil
 }
 
-// step records a step. What a client of the service noticed is put into words.
-func (v *RecordedRun) step(run *recorded.Run, step *sim.Step) lived {
-	kept := lived{Step: *step}
-	kept.Effects = nil
+// newRecordedStep converts a step of the merged traces. A step of a client of the service is
+// attributed to no node, because the world has no node for that client.
+func (v *RecordedRun) newRecordedStep(run *recorded.Run, step *sim.Step) recordedStep {
+	converted := recordedStep{Step: *step}
+	converted.Effects = nil
 	if step.Node > protocols.MaxNodeID {
-		kept.Node, kept.Words = 0, display.PeerName(step.Node)+" hears from the service"
+		converted.Node, converted.Words = 0, display.PeerName(step.Node)+" hears from the service"
 	}
 	if _, boots := step.Event.(protocols.Recovered); boots {
-		kept.fresh = run.NewInitialNode(step.Node)
+		converted.initialNode = run.NewInitialNode(step.Node)
 	}
-	return kept
+	return converted
 }
 
-// again replays a step, in a world in which only nodes act.
-func (v *RecordedRun) again(w *sim.World, number int, made *sim.Step) {
-	kept := &v.steps[number-1]
-	*made = kept.Step
-	w.Now = made.Time
+// replayStep executes a recorded step in w. The world's network and disks are not used: the
+// recorded event goes directly to the node.
+func (v *RecordedRun) replayStep(w *sim.World, number int, result *sim.Step) {
+	stored := &v.steps[number-1]
+	*result = stored.Step
+	w.Now = result.Time
 	switch {
-	case made.Stopped != 0:
-		w.Nodes[made.Stopped-1].Up, w.Nodes[made.Stopped-1].Node = false, nil
-	case made.Node != 0:
-		cell := &w.Nodes[made.Node-1]
-		if kept.fresh != nil {
-			cell.Up, cell.Node = true, w.Setup().Codec.Clone(kept.fresh).(protocols.Node)
-		}
-		made.Event = w.Setup().Codec.Clone(made.Event).(protocols.Event) // the node may keep parts of it
-		cell.Node.Step(made.Clock, made.Event, &made.Effects)
+	case result.Stopped != 0:
+		w.Nodes[result.Stopped-1].Up, w.Nodes[result.Stopped-1].Node = false, nil
+	case result.Node != 0:
+		cell := &w.Nodes[result.Node-1]
+		if stored.initialNode != nil {
+			cell.Up, cell.Node = true, w.Setup().Codec.Clone(stored.initialNode).(protocols.Node)
+		} // The node may keep references into the event.
+		result.Event = w.Setup().Codec.Clone(result.Event).(protocols.Event) // the node may keep parts of it
+		cell.Node.Step(result.Clock, result.Event, &result.Effects)
 	}
 }
 
-// save rewrites the trace, if there is just one.
+// save writes the original trace. It returns an error if the run was merged from several traces.
 func (v *RecordedRun) save(w io.Writer) error {
 	if len(v.files) > 1 {
-		return errors.New("each node has its trace already")
+		return errors.New("a run of several real nodes cannot be saved as one trace; use the traces in the cluster's folder")
 	}
 	_, err := w.Write(v.files[0].Data)
 	return err

@@ -28,16 +28,16 @@ func (t *Tree) Rows(first, last int) (rows []Row) {
 
 // Row returns a step of the current line.
 func (t *Tree) Row(step int) Row {
-	if _, known := t.rows[Position{t.at.Branch, step}]; !known {
-		if t.rows == nil || len(t.rows) > rowsMax {
-			t.rows = map[Position]Row{}
+	if _, known := t.rowCache[Position{t.at.Branch, step}]; !known {
+		if t.rowCache == nil || len(t.rowCache) > rowsMax {
+			t.rowCache = map[Position]Row{}
 		}
 		first := step - (step-1)%rowsBlock
-		for row := range t.at.Branch.replay(t.view.worldAt(t.at.Branch, first-1), first, first+rowsBlock-1) {
-			t.rows[Position{t.at.Branch, row.Step}] = row
+		for row := range t.at.Branch.replay(t.worlds.worldAt(t.at.Branch, first-1), first, first+rowsBlock-1) {
+			t.rowCache[Position{t.at.Branch, row.Step}] = row
 		}
 	}
-	return t.rows[Position{t.at.Branch, step}]
+	return t.rowCache[Position{t.at.Branch, step}]
 }
 
 // AllRows yields the rows of the whole line.
@@ -47,8 +47,8 @@ func (l *Branch) AllRows() iter.Seq[Row] { return l.replay(l.worldAt(0), 1, l.Le
 func (l *Branch) replay(w *sim.World, first, last int) iter.Seq[Row] {
 	return func(yield func(Row) bool) {
 		for step := first; step <= min(last, l.Len()); step++ {
-			var made sim.Step
-			if l.redo(w, step, &made); !yield(l.row(w, &made, step)) {
+			var result sim.Step
+			if l.replayStep(w, step, &result); !yield(l.row(w, &result, step)) {
 				return
 			}
 		}
@@ -105,7 +105,7 @@ func (r *Row) matches(name func(protocols.NodeID) string, words []string) bool {
 // apart returns a copy of the line that another goroutine may read.
 func (l *Branch) apart() *Branch {
 	apart := *l
-	apart.snapshots.kept = slices.Clone(l.snapshots.kept)
+	apart.snapshots.worlds = slices.Clone(l.snapshots.worlds)
 	return &apart
 }
 

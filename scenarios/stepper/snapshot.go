@@ -6,47 +6,53 @@ import (
 	"quorumlab/sim"
 )
 
-// Limits on what is kept: see the package documentation.
+// Limits on the memory for snapshots.
 const (
-	SnapshotsMax = 64
-	linesKept    = 3
-	SpacingMin   = 256
+	// maxSnapshots is the number of worlds that one branch keeps at most.
+	maxSnapshots = 64
+	// maxBranchesWithSnapshots is the number of recently viewed branches that keep their snapshots.
+	maxBranchesWithSnapshots = 3
+	// minSnapshotSpacing is the smallest number of steps between two snapshots.
+	minSnapshotSpacing = 256
 )
 
-// snapshots are worlds of one run: kept[i] is the world after i*spacing steps, or nil if it was
-// forgotten. The first is never forgotten.
+// snapshots holds copies of a run's world at regular intervals. worlds[i] is the world after
+// i*spacing steps, or nil if it was discarded. worlds[0] is never discarded.
 type snapshots struct {
-	kept    []*sim.World
+	worlds  []*sim.World
 	spacing int
 }
 
-// newSnapshots returns just the initial snapshot.
-func newSnapshots(start *sim.World) snapshots { return snapshots{[]*sim.World{start}, SpacingMin} }
+// newSnapshots returns the snapshots of a run that has only its initial world so far.
+func newSnapshots(start *sim.World) snapshots {
+	return snapshots{[]*sim.World{start}, minSnapshotSpacing}
+}
 
-// offer keeps a copy of the world after a step, if one is due there and missing. If there are
-// too many then, every other one is dropped.
-func (s *snapshots) offer(step int, w *sim.World) {
+// keepIfDue stores a copy of w, the world after the given step, if a snapshot belongs at that step
+// and is missing. If there are then more than maxSnapshots, it drops every second one and doubles
+// the spacing.
+func (s *snapshots) keepIfDue(step int, w *sim.World) {
 	switch i := step / s.spacing; {
 	case step%s.spacing != 0:
-	case i == len(s.kept):
-		s.kept = append(s.kept, w.Clone())
-	case s.kept[i] == nil:
-		s.kept[i] = w.Clone()
+	case i == len(s.worlds):
+		s.worlds = append(s.worlds, w.Clone())
+	case s.worlds[i] == nil:
+		s.worlds[i] = w.Clone()
 	}
-	if len(s.kept) > SnapshotsMax {
+	if len(s.worlds) > maxSnapshots {
 		var thinned []*sim.World
-		for pair := range slices.Chunk(s.kept, 2) {
+		for pair := range slices.Chunk(s.worlds, 2) {
 			thinned = append(thinned, pair[0])
 		}
-		s.kept, s.spacing = thinned, 2*s.spacing
+		s.worlds, s.spacing = thinned, 2*s.spacing
 	}
 }
 
-// before returns the last snapshot not after a step, and its own step.
-func (s *snapshots) before(step int) (*sim.World, int) {
-	i := min(step/s.spacing, len(s.kept)-1)
-	for s.kept[i] == nil {
+// latestUpTo returns the last snapshot at or before the given step, and the step of that snapshot.
+func (s *snapshots) latestUpTo(step int) (*sim.World, int) {
+	i := min(step/s.spacing, len(s.worlds)-1)
+	for s.worlds[i] == nil {
 		i--
 	}
-	return s.kept[i], i * s.spacing
+	return s.worlds[i], i * s.spacing
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/runner"
@@ -15,77 +16,104 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Source is what a Timeline is about: the runs of a scenario with one seed.
+// Source is where the runs of a Tree come from: a scenario with a seed, a trace of the model
+// checker, or the traces of real nodes.
 type Source struct {
-	Lab      *scenarios.Lab
+	// Lab provides the protocols and the library of scenarios.
+	Lab *scenarios.Lab
+	// Scenario defines the runs. If Model or Recorded is set, it is a placeholder with one run.
 	Scenario *spec.Scenario
-	Seed     uint64
-	Mutant   string
-	// Refine is as in runner.Options.
+	// Seed is the simulator's seed.
+	Seed uint64
+	// Mutant is the name of a bug to plant in the protocol, or "".
+	Mutant string
+	// Refine enables the check of each step against the protocol's specification.
 	Refine bool
-	// Interventions are the interventions, from a trace, that each run begins with, by run name.
+	// Interventions holds, by the name of a run, the interventions that a trace recorded for it.
 	Interventions map[string][]trace.Intervention
-	// Model, if not nil, is the run of a check; Scenario is then derived from it, and
-	// Seed and Mutant are ignored.
+	// Model is the model checker's run, or nil.
 	Model *ModelRun
-	// Recorded, if not nil, is what real nodes did, likewise.
+	// Recorded is the run of real nodes, or nil.
 	Recorded *RecordedRun
+
+	title i18n.Message // title replaces the title of a placeholder Scenario.
 }
 
-// IsSimulated reports whether the runs are the simulator's, not those of a check or of real nodes.
+// IsSimulated reports whether the runs come from the simulator, and not from the model checker
+// or from real nodes.
 func (s *Source) IsSimulated() bool { return s.Model == nil && s.Recorded == nil }
 
-// Describe says where a run comes from: its seed, or its model's parameters.
-func (s *Source) Describe() string {
-	switch {
-	case s.Recorded != nil:
-		return "real nodes"
-	case s.Model != nil:
-		return s.Model.origin()
+// Title returns the title of the scenario, or a heading for the run of a model or of real nodes.
+func (s *Source) Title() i18n.Message {
+	if s.Model != nil {
+		return i18n.New("stepper.source.model-title", "Model", s.Scenario.Name)
 	}
-	return fmt.Sprintf("seed %d", s.Seed)
+	return i18n.First(s.title, i18n.Plain(s.Scenario.Title), i18n.Plain(s.Scenario.Name))
 }
 
-// ErrImpossible says that an intervention could not be done.
-var ErrImpossible = errors.New("it is not possible (any more)")
+// Describe returns what determines the runs: the seed, the model's parameters, or "real nodes".
+func (s *Source) Describe() i18n.Message {
+	switch {
+	case s.Recorded != nil:
+		return i18n.New("stepper.source.real-nodes")
+	case s.Model != nil:
+		return s.Model.describeParameters()
+	}
+	return i18n.New("stepper.source.seed", "Seed", s.Seed)
+}
 
-// nodesMost is the most nodes a run may have: its memory use is quadratic in that number.
-const nodesMost = 500
+// ErrImpossible is returned for an intervention that cannot be made at its position, such as
+// the delivery of a message that is not in flight.
+var ErrImpossible = errors.New("the intervention is not possible at this step")
 
-// Execute executes a drafted line from its start. It may be called from a goroutine other than
-// the Timeline's. The error is ErrImpossible, a usage error, or the context's.
+// The errors that give a more specific reason for ErrImpossible.
+var (
+	errOutsideModel = fmt.Errorf("%w within the bounds of the model", ErrImpossible)
+	errRecorded     = fmt.Errorf("%w: a recording of real nodes cannot be changed", ErrImpossible)
+)
+
+// maxNodes is the largest cluster that the stepper opens. The memory for its snapshots grows
+// with the square of the number of nodes.
+const maxNodes = 500
+
+// Execute runs a branch from Tree.NewBranch from its first step, and returns it. It may be called
+// on another goroutine than the Tree's. The error is ErrImpossible if the last intervention had no
+// effect; other errors come from the scenario or from ctx.
 func (l *Branch) Execute(ctx context.Context) (*Branch, error) {
-	s := l.subject
+	s := l.source
 	switch {
 	case s.Model != nil:
 		return s.Model.execute(l)
 	case s.Recorded != nil:
 		return s.Recorded.execute(ctx, l)
 	}
-	if n := len(s.Scenario.Runs[l.root].Cluster.Nodes); n > nodesMost {
-		return nil, fmt.Errorf("%d nodes are too many to walk through, %d at most; `run` and `sweep` take them, and --set makes them fewer, such as applications.subscriber=100", n, nodesMost)
+	if n := len(s.Scenario.Runs[l.runIndex].Cluster.Nodes); n > maxNodes {
+		return nil, fmt.Errorf("%d nodes are too many for the stepper (at most %d); use `run` or `sweep`, or reduce them with --set, such as applications.subscriber=100", n, maxNodes)
 	}
-	running, err := s.Lab.Prepare(s.Scenario, &s.Scenario.Runs[l.root], s.options(l.Interventions))
+	running, err := s.Lab.Prepare(s.Scenario, &s.Scenario.Runs[l.runIndex], s.runOptions(l.Interventions))
 	if err != nil {
 		return nil, err
 	}
-	l.Run, l.running, l.snapshots = running.Run(), running, newSnapshots(running.World().Clone())
-	running.Watch(&recording{line: l})
+	l.Run, l.execution, l.snapshots = running.Run(), running, newSnapshots(running.World().Clone())
+	running.Watch(&branchRecorder{branch: l})
 	if err := running.Execute(ctx); err != nil {
 		return nil, err
 	}
-	l.unseen, l.until = running.Unseen(), running.World().Now
-	return l, l.settle(running.Interventions())
+	l.unseen, l.endTime = running.Unseen(), running.World().Now
+	return l, l.locateFork(running.Interventions())
 }
 
-func (s *Source) options(interventions []trace.Intervention) runner.Options {
+// runOptions returns the options for executing one of the source's runs with the given
+// interventions.
+func (s *Source) runOptions(interventions []trace.Intervention) runner.Options {
 	return runner.Options{Seed: s.Seed, Mutant: s.Mutant, SkipHash: true, Interventions: interventions, Refine: s.Refine}
 }
 
-// settle records what became of the interventions: the last one must have been done.
-func (l *Branch) settle(done []nemesis.InterventionResult) error {
+// locateFork sets the fork of a new branch to the step at which its last intervention was actually
+// applied. It returns ErrImpossible if that intervention was not applied.
+func (l *Branch) locateFork(done []nemesis.InterventionResult) error {
 	switch {
-	case l.Parent == nil: // a trace may tell of what came to nothing
+	case l.Parent == nil: // A trace may contain interventions that had no effect.
 		return nil
 	case len(done) < len(l.Interventions) || !done[len(done)-1].TookEffect:
 		return ErrImpossible
@@ -93,27 +121,27 @@ func (l *Branch) settle(done []nemesis.InterventionResult) error {
 	last := &l.Interventions[len(l.Interventions)-1]
 	last.After = done[len(done)-1].After
 	l.Fork = int(last.After)
-	l.frontier = int(last.After) + effectOf(last)
+	l.resumeStep = int(last.After) + minStepsOf(last)
 	return nil
 }
 
-// effectOf returns the minimum number of steps an intervention takes: one, unless it only
-// changes future events.
-func effectOf(d *trace.Intervention) int {
+// minStepsOf returns the number of steps that an intervention takes at least: 0 if it only cancels
+// or delays a future event, and otherwise 1.
+func minStepsOf(d *trace.Intervention) int {
 	if d.Cancel != 0 || d.Delay != nil {
 		return 0
 	}
 	return 1
 }
 
-// interventionsUpTo returns a line's interventions that precede the position after a step;
-// one made at that very step counts only if it took no step.
+// interventionsUpTo returns those of the branch's interventions that have taken effect after the
+// given step.
 func (l *Branch) interventionsUpTo(step int) []trace.Intervention {
-	return slices.DeleteFunc(slices.Clone(l.Interventions), func(d trace.Intervention) bool { return int(d.After)+effectOf(&d) > step })
+	return slices.DeleteFunc(slices.Clone(l.Interventions), func(d trace.Intervention) bool { return int(d.After)+minStepsOf(&d) > step })
 }
 
-// Save writes a line as a trace that `replay` accepts. It may be called from a goroutine
-// other than the Timeline's.
+// Save writes branch b as a trace that the replay command accepts. It may be called on another
+// goroutine than the Tree's.
 func (s *Source) Save(ctx context.Context, l *Branch, w io.Writer) error {
 	switch {
 	case s.Model != nil:
@@ -121,14 +149,15 @@ func (s *Source) Save(ctx context.Context, l *Branch, w io.Writer) error {
 	case s.Recorded != nil:
 		return s.Recorded.save(w)
 	}
-	options := s.options(slices.Clone(l.Interventions))
+	options := s.runOptions(slices.Clone(l.Interventions))
 	options.SkipHash, options.Trace = false, w
-	_, err := s.Lab.Execute(ctx, s.Scenario, &s.Scenario.Runs[l.root], options)
+	_, err := s.Lab.Execute(ctx, s.Scenario, &s.Scenario.Runs[l.runIndex], options)
 	return err
 }
 
-// NewTraceSource returns the subject of a trace: its sections must be runs of one
-// scenario with one seed, each run at most once.
+// NewTraceSource returns the Source for a trace of the simulator, and the names of the runs in the
+// trace. It returns an error unless the sections of the trace are different runs of one scenario
+// with one seed.
 func NewTraceSource(lab *scenarios.Lab, r io.Reader) (*Source, []string, error) {
 	var headers []trace.Header
 	reader := trace.NewReader(r)

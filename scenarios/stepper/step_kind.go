@@ -99,21 +99,21 @@ func (l *Branch) outline(step int) Outline {
 	o.Kind = cmp.Or(marks[c.Kind], StepResponse) // no choice leads to what a real server's client sees
 	switch c.Kind {
 	case sim.Deliver, sim.Drop, sim.Duplicate, sim.Corrupt:
-		o.From, o.Node, o.Cause = c.Node, c.Peer, l.steps.sentBy(c.ID)
-		if c.Kind == sim.Deliver && !e.handled {
+		o.From, o.Node, o.Cause = c.Node, c.Peer, l.steps.stepThatSent(c.ID)
+		if c.Kind == sim.Deliver && !e.handledEvent {
 			o.Kind = StepLoss
 		}
 	case sim.Break:
-		if o.From, o.Node = c.Node, c.Peer; e.handled { // a real node learned of it
+		if o.From, o.Node = c.Node, c.Peer; e.handledEvent { // a real node learned of it
 			o.From, o.Node = c.Peer, c.Node
 		}
 	case sim.Invoke, sim.Expire:
 		o.Node = 0
 	case sim.Arrive, sim.Lose:
-		o.Cause = l.steps.calledBy(c.ID)
-		if c.Kind == sim.Arrive && !e.handled {
-			o.Kind, o.From = StepResponse, e.asked
-			o.Cause = l.repliedBefore(step, e.asked, o.Cause)
+		o.Cause = l.steps.stepThatCalled(c.ID)
+		if c.Kind == sim.Arrive && !e.handledEvent {
+			o.Kind, o.From = StepResponse, e.responder
+			o.Cause = l.repliedBefore(step, e.responder, o.Cause)
 		}
 	default:
 		o.Node = max(c.Node, e.node)
@@ -125,7 +125,7 @@ func (l *Branch) outline(step int) Outline {
 // back to the request step; if there is none, it returns the request step.
 func (l *Branch) repliedBefore(step int, node protocols.NodeID, asked int) int {
 	for n := step - 1; n > asked; n-- {
-		if e := l.steps.at(n); e.node == node && e.replies {
+		if e := l.steps.at(n); e.node == node && e.replied {
 			return n
 		}
 	}
@@ -142,7 +142,7 @@ var marks = map[sim.Kind]StepKind{
 func (l *Branch) row(w *sim.World, s *sim.Step, number int) Row {
 	n := narrate.Of(w.Setup())
 	if f := s.Fault; f != nil && f.Kind == sim.HealLinks && f.Cut != "" { // readers do not know a cut by its name
-		s.Fault = &sim.Fault{Kind: sim.HealLinks, Pairs: l.FaultsAt(number - 1).named[f.Cut]}
+		s.Fault = &sim.Fault{Kind: sim.HealLinks, Pairs: l.FaultsAt(number - 1).cutByPartition[f.Cut]}
 	}
 	row := Row{Step: number, Outline: l.outline(number), Label: render.English(n.Label(s)), Text: render.English(n.Step(s))}
 	if s.Client.Client != 0 {

@@ -33,10 +33,10 @@ func (t *Tree) Summary() []SummaryRow {
 	w, before := t.World(), t.PreviousWorld()
 	tell := narrate.Of(w.Setup())
 	var facts []SummaryRow
-	if model, is := w.Nodes[0].Node.(*Processes); is {
+	if model, is := w.Nodes[0].Node.(*abstractState); is {
 		for _, place := range slices.Sorted(maps.Keys(model.State)) {
 			value := model.State[place]
-			changed := before != nil && before.Nodes[0].Node.(*Processes).State[place] != value
+			changed := before != nil && before.Nodes[0].Node.(*abstractState).State[place] != value
 			facts = append(facts, SummaryRow{place, []string{value}, []bool{changed}})
 		}
 		return facts

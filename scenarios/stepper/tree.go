@@ -10,25 +10,28 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Tree is the tree of all lines of a subject, and the current position in it.
+// Tree holds all branches that have been executed from one Source, and the user's position on
+// one of them.
 type Tree struct {
+	// Source is where the runs come from.
 	*Source
-	// Marks are the positions that the user has named.
+	// Marks holds the positions that the user has bookmarked, by name.
 	Marks map[string]Position
 
-	lines []*Branch
-	at    Position
-	// back and forth are the positions for undo and redo.
-	back, forth []Position
-	roots       []*Branch // by the run's place; nil if it was not executed yet
-	viewed      []*Branch // that have their snapshots, the current one last
-	view        view
-	rows        map[Position]Row
+	branches       []*Branch
+	at             Position
+	undoStack      []Position // back holds the positions that Undo returns to.
+	redoStack      []Position // forth holds the positions that Redo returns to.
+	plannedRuns    []*Branch  // roots has each run of the scenario as planned, or nil if it has not been executed.
+	recentBranches []*Branch  // viewed lists the branches that keep their snapshots, the current one last.
+	worlds         worldCache
+	rowCache       map[Position]Row
 }
 
-// NewTree returns a timeline positioned at the start of a run of a subject.
-func NewTree(ctx context.Context, subject *Source, run int) (*Tree, error) {
-	t := &Tree{Source: subject, Marks: map[string]Position{}, roots: make([]*Branch, len(subject.Scenario.Runs))}
+// NewTree executes the source's run with the given index, and returns a Tree that is positioned at
+// the start of that run.
+func NewTree(ctx context.Context, source *Source, run int) (*Tree, error) {
+	t := &Tree{Source: source, Marks: map[string]Position{}, plannedRuns: make([]*Branch, len(source.Scenario.Runs))}
 	root, err := t.ExecuteRun(ctx, run)
 	if err != nil {
 		return nil, err
@@ -37,98 +40,99 @@ func NewTree(ctx context.Context, subject *Source, run int) (*Tree, error) {
 	return t, nil
 }
 
-// NewCheckedTree is like New, and also judges the run.
-func NewCheckedTree(ctx context.Context, subject *Source, run int) (*Tree, error) {
-	t, err := NewTree(ctx, subject, run)
+// NewCheckedTree is like NewTree, but also computes the verdicts of the run.
+func NewCheckedTree(ctx context.Context, source *Source, run int) (*Tree, error) {
+	t, err := NewTree(ctx, source, run)
 	if err != nil {
 		return nil, err
 	}
 	return t, t.Branch().Check(ctx)
 }
 
-// ExecuteRun executes a run of the scenario as planned, with the interventions that the
-// subject has for it. It changes nothing: Adopt adds the line. A run that was
-// adopted before is returned as it is.
+// ExecuteRun executes the scenario's run with the given index, with the interventions that the
+// source has for it. It does not change the tree; pass the result to Enter. If the run is already
+// in the tree, ExecuteRun returns the existing branch.
 func (t *Tree) ExecuteRun(ctx context.Context, run int) (*Branch, error) {
-	if t.roots[run] != nil {
-		return t.roots[run], nil
+	if t.plannedRuns[run] != nil {
+		return t.plannedRuns[run], nil
 	}
 	name := t.Scenario.Runs[run].Name
-	return (&Branch{subject: t.Source, root: run, Name: name, Interventions: slices.Clone(t.Interventions[name])}).Execute(ctx)
+	return (&Branch{source: t.Source, runIndex: run, Name: name, Interventions: slices.Clone(t.Interventions[name])}).Execute(ctx)
 }
 
-// NewBranch prepares a line that branches off at p with an intervention, after which the run
-// continues. It changes nothing: Execute makes the line, Adopt adds it.
+// NewBranch returns a branch that leaves position p with an intervention. The branch has no steps
+// until Branch.Execute is called, and is not part of the tree until it is passed to Enter.
 func (t *Tree) NewBranch(p Position, intervention trace.Intervention) *Branch {
 	intervention.After = uint64(p.Step)
-	return &Branch{subject: t.Source, root: p.Branch.root, Parent: p.Branch, Fork: p.Step, Interventions: append(p.Branch.interventionsUpTo(p.Step), intervention)}
+	return &Branch{source: t.Source, runIndex: p.Branch.runIndex, Parent: p.Branch, Fork: p.Step, Interventions: append(p.Branch.interventionsUpTo(p.Step), intervention)}
 }
 
-// Enter adds a drafted line and moves to it: to the start of a run, or just after the
-// intervention at which it leaves its parent. If the line was adopted before, Enter only
-// moves to it.
+// Enter adds an executed branch to the tree if it is new, and moves to it: to the start of a run as
+// planned, or to just after the last intervention.
 func (t *Tree) Enter(l *Branch) {
 	if t.at.Branch != nil {
-		t.back, t.forth = append(t.back, t.at), nil
+		t.undoStack, t.redoStack = append(t.undoStack, t.at), nil
 	}
-	if !slices.Contains(t.lines, l) {
-		t.add(l)
+	if !slices.Contains(t.branches, l) {
+		t.addBranch(l)
 	}
-	t.GoTo(Position{l, l.frontier})
+	t.GoTo(Position{l, l.resumeStep})
 }
 
-// add decides which branch a new line belongs to. If the user acts again without having looked at
-// what would have happened otherwise, the branch continues; else a new one begins.
-func (t *Tree) add(l *Branch) {
+// addBranch names a new branch and adds it to the tree. If the user intervenes again without having
+// looked beyond the previous intervention, the new branch replaces its parent and keeps the name.
+// Otherwise it gets the first free name "branch N".
+func (t *Tree) addBranch(l *Branch) {
 	switch p := l.Parent; {
 	case p == nil:
-		t.roots[l.root] = l
-	case p.Parent != nil && !p.continued && l.Fork == p.frontier && p.seen <= p.frontier:
-		p.continued, l.Name = true, p.Name
+		t.plannedRuns[l.runIndex] = l
+	case p.Parent != nil && !p.replaced && l.Fork == p.resumeStep && p.maxVisitedStep <= p.resumeStep:
+		p.replaced, l.Name, l.number = true, p.Name, p.number
 	}
 	for n := 1; l.Name == ""; n++ {
 		if name := fmt.Sprintf("branch %d", n); t.BranchByName(name) == nil {
-			l.Name = name
+			l.Name, l.number = name, n
 		}
 	}
-	t.lines = append(t.lines, l)
+	t.branches = append(t.branches, l)
 }
 
-// Runs returns the lines of the scenario's runs by index; nil for a run not yet executed.
-func (t *Tree) Runs() []*Branch { return t.roots }
+// Runs returns the branch of each of the scenario's runs as planned, or nil for a run that has not
+// been executed.
+func (t *Tree) Runs() []*Branch { return t.plannedRuns }
 
-// Hash returns the hash of the canonical bytes of the whole world at the current step.
+// Hash returns the FNV-1a hash of the canonical encoding of the world at the current position.
 func (t *Tree) Hash() uint64 {
-	if v := &t.view; v.hashed != t.at {
+	if v := &t.worlds; v.hashAt != t.at {
 		hash, state := fnv.New64a(), t.World().Setup().Codec.Canonical(t.World().State)
 		hash.Write(state)
-		v.hashed, v.sum, v.size = t.at, hash.Sum64(), len(state)
+		v.hashAt, v.hash, v.encodedSize = t.at, hash.Sum64(), len(state)
 	}
-	return t.view.sum
+	return t.worlds.hash
 }
 
-// CachedHash returns Hash if it is known or quick to compute: hashing a large world takes a few
-// milliseconds.
+// CachedHash returns the result of Hash if it is already known or the world is small. Otherwise ok
+// is false, because hashing a large world takes a few milliseconds.
 func (t *Tree) CachedHash() (hash uint64, ok bool) {
-	if t.view.hashed != t.at && t.view.size > heavy {
+	if t.worlds.hashAt != t.at && t.worlds.encodedSize > maxQuickHashBytes {
 		return 0, false
 	}
 	return t.Hash(), true
 }
 
-// NodeNames returns the names of the nodes.
+// NodeNames returns the names of the nodes, in the order of their IDs.
 func (t *Tree) NodeNames() []string { return t.World().Setup().Names }
 
-// World returns the world at the current step. It is not to be changed.
-func (t *Tree) World() *sim.World { return t.view.now(t.at).after }
+// World returns the world at the current position. The caller must not modify it.
+func (t *Tree) World() *sim.World { return t.worlds.moveTo(t.at).after }
 
-// PreviousWorld returns the world before the step that led here; nil at the start.
-func (t *Tree) PreviousWorld() *sim.World { return t.view.now(t.at).before }
+// PreviousWorld returns the world one step before the current position, or nil at the start.
+func (t *Tree) PreviousWorld() *sim.World { return t.worlds.moveTo(t.at).before }
 
-// LastStep returns the step that led here; nil at the start.
+// LastStep returns the step that led to the current position, or nil at the start.
 func (t *Tree) LastStep() *sim.Step {
 	if t.at.Step == 0 {
 		return nil
 	}
-	return &t.view.now(t.at).step
+	return &t.worlds.moveTo(t.at).step
 }

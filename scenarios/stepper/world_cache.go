@@ -2,58 +2,61 @@ package stepper
 
 import "quorumlab/sim"
 
-// view holds the worlds before and after the step that led to the current position.
-type view struct {
+// worldCache holds the worlds before and after the step that led to the current position, so
+// that they are not rebuilt from a snapshot for every frame.
+type worldCache struct {
 	at            Position
 	before, after *sim.World
-	// near is a world a few steps before those last viewed: a user who steps back usually
-	// keeps stepping back.
-	near   *sim.World
-	nearAt Position
-	step   sim.Step // that led from before to after
-	hashed Position
-	sum    uint64
-	size   int // of what was hashed, in bytes
+	step          sim.Step // step led from before to after.
+	// checkpoint is the world at checkpointAt, shortly before the recently visited positions. It is kept
+	// because a user who steps back usually keeps stepping back.
+	checkpoint   *sim.World
+	checkpointAt Position
+	hashAt       Position // hashed is the position that sum and size belong to.
+	hash         uint64
+	encodedSize  int // size is the length in bytes of the world's canonical encoding.
 }
 
-// strides is the most steps by which the two worlds are advanced one step at a time rather
-// than copied afresh.
-const strides = 100
+// maxIncrementalSteps is the longest move forward for which worldCache advances its two worlds in
+// place. For a longer move it rebuilds them from a snapshot.
+const maxIncrementalSteps = 100
 
-// now has the view show a position.
-func (v *view) now(p Position) *view {
+// moveTo updates the cache to position p and returns the cache.
+func (v *worldCache) moveTo(p Position) *worldCache {
 	switch {
 	case v.at == p:
-	case v.at.Branch == p.Branch && v.before != nil && p.Step > v.at.Step && p.Step <= v.at.Step+strides:
-		for step := v.at.Step + 1; step <= p.Step; step++ { // each of the two takes a step
+	case v.at.Branch == p.Branch && v.before != nil && p.Step > v.at.Step && p.Step <= v.at.Step+maxIncrementalSteps:
+		for step := v.at.Step + 1; step <= p.Step; step++ { // Both worlds advance by one step.
 			var again sim.Step
-			p.Branch.redo(v.before, step-1, &again)
-			v.step = sim.Step{} // what was returned of the last one stays as it is
-			p.Branch.redo(v.after, step, &v.step)
+			p.Branch.replayStep(v.before, step-1, &again)
+			v.step = sim.Step{} // Do not reuse the slices of a step that a caller may still hold.
+			p.Branch.replayStep(v.after, step, &v.step)
 		}
 	case p.Step == 0:
 		v.before, v.after, v.step = nil, p.Branch.worldAt(0), sim.Step{}
 	default:
 		v.before, v.step = v.worldAt(p.Branch, p.Step-1), sim.Step{}
 		v.after = v.before.Clone()
-		p.Branch.redo(v.after, p.Step, &v.step)
+		p.Branch.replayStep(v.after, p.Step, &v.step)
 	}
 	v.at = p
 	return v
 }
 
-// nearby is how many steps before a visit the view keeps a world.
-const nearby = 128
+// checkpointDistance is the number of steps by which worldCache's checkpoint lies before the
+// position for which it was made.
+const checkpointDistance = 128
 
-// worldAt is like the line's worldAt, but faster near recent positions.
-func (v *view) worldAt(l *Branch, step int) *sim.World {
-	if v.nearAt.Branch != l || step < v.nearAt.Step || step > v.nearAt.Step+2*nearby {
-		_, kept := l.snapshots.before(step)
-		v.nearAt = Position{l, max(step-nearby, kept)}
-		v.near = l.worldAt(v.nearAt.Step)
+// worldAt returns the same world as Branch.worldAt, but is faster near recently visited positions.
+func (v *worldCache) worldAt(l *Branch, step int) *sim.World {
+	if v.checkpointAt.Branch != l || step < v.checkpointAt.Step || step > v.checkpointAt.Step+2*checkpointDistance {
+		_, kept := l.snapshots.latestUpTo(step)
+		v.checkpointAt = Position{l, max(step-checkpointDistance, kept)}
+		v.checkpoint = l.worldAt(v.checkpointAt.Step)
 	}
-	return l.advanced(v.near, v.nearAt.Step, step)
+	return l.advance(v.checkpoint, v.checkpointAt.Step, step)
 }
 
-// heavy is the size in bytes from which a world is slow to hash.
-const heavy = 64 << 10
+// maxQuickHashBytes is the size of the largest encoded world that can be hashed without delaying a
+// frame.
+const maxQuickHashBytes = 64 << 10

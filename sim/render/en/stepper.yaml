@@ -1,0 +1,13 @@
+# Where a run comes from
+stepper.source.seed: "seed {{.Seed}}"
+stepper.source.real-nodes: "real nodes"
+stepper.source.no-parameters: "no parameters"
+stepper.source.model-title: "A run that the model checker found in {{.Model}}"
+stepper.source.cluster-title: "What the nodes of {{.Cluster}} did from {{.Start}} on"
+stepper.source.node-title: "What node {{.Node}} of {{.Cluster}} did from {{.Start}} on"
+stepper.branch.default-name: "branch {{.Number}}"
+stepper.landmark.fault: "fault"
+stepper.landmark.question: "question"
+stepper.landmark.mark: "mark"
+stepper.landmark.fork: "fork"
+stepper.landmark.violation: "violation"

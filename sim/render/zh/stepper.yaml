@@ -1,0 +1,13 @@
+# Where a run comes from
+stepper.source.seed: "种子 {{.Seed}}"
+stepper.source.real-nodes: "真实节点"
+stepper.source.no-parameters: "无参数"
+stepper.source.model-title: "模型检查器在 {{.Model}} 中找到的一次运行"
+stepper.source.cluster-title: "{{.Cluster}} 的节点自 {{.Start}} 起的运行记录"
+stepper.source.node-title: "{{.Cluster}} 的节点 {{.Node}} 自 {{.Start}} 起的运行记录"
+stepper.branch.default-name: "分支 {{.Number}}"
+stepper.landmark.fault: "故障"
+stepper.landmark.question: "问题"
+stepper.landmark.mark: "标记"
+stepper.landmark.fork: "分叉"
+stepper.landmark.violation: "违反"
