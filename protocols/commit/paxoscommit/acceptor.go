@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/notes"
 )
 
@@ -40,7 +40,7 @@ func (n *Node) learn(id resource.ID, managers []protocols.NodeID, out *protocols
 
 func (n *Node) settleLater(id resource.ID, out *protocols.Effects) {
 	patience := 4 * n.Settings.Timeout()
-	out.SetTimer(commitment.TimerOf(timerSettle, id), patience, patience+n.Settings.Timeout())
+	out.SetTimer(txnmanager.TimerOf(timerSettle, id), patience, patience+n.Settings.Timeout())
 }
 
 // arrive: the acceptor takes a manager's own proposal, and accepts when all have proposed.
@@ -190,7 +190,7 @@ func (n *Node) forget(a *Acceptance, out *protocols.Effects) {
 		n.Journal.Keep(Forgotten{Transaction: a.Transaction})
 	}
 	n.raiseFloor(a)
-	out.CancelTimer(commitment.TimerOf(timerSettle, a.Transaction))
+	out.CancelTimer(txnmanager.TimerOf(timerSettle, a.Transaction))
 }
 
 // raiseFloor remembers what was promised in a forgotten transaction. A leader's message may
@@ -252,7 +252,7 @@ func (n *Node) onSettleDue(id resource.ID, out *protocols.Effects) {
 // concerned returns the nodes that may still ask for the transaction's outcome: the
 // managers, and the coordinator, which may have been paused and may yet lead it.
 func (a *Acceptance) concerned() []protocols.NodeID {
-	return commitment.Union(a.Managers, a.Transaction.Coordinator())
+	return txnmanager.Union(a.Managers, a.Transaction.Coordinator())
 }
 
 func (m Settled) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {

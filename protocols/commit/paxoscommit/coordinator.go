@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/notes"
 )
 
@@ -26,11 +26,11 @@ func (n *Node) watermark() uint64 {
 }
 
 // Begin implements commitment.Protocol.
-func (n *Node) Begin(id resource.ID, errand commitment.Errand, out *protocols.Effects) {
+func (n *Node) Begin(id resource.ID, errand txnmanager.Errand, out *protocols.Effects) {
 	undertaking := errand.Undertaking()
 	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: undertaking})
 	l := n.Leads.Add(Lead{
-		Lead: commitment.Lead{Transaction: id, Errand: errand}, Managers: resource.Voters(errand.Parts),
+		Lead: txnmanager.Lead{Transaction: id, Errand: errand}, Managers: resource.Voters(errand.Parts),
 	})
 	n.Store.Advance(n.Self, n.watermark())
 	n.forgetBelow(n.Self, n.watermark(), n.Born, out)
@@ -45,7 +45,7 @@ func (n *Node) Begin(id resource.ID, errand commitment.Errand, out *protocols.Ef
 }
 
 // enter begins a phase in which some nodes must answer.
-func (n *Node) enter(l *Lead, phase commitment.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
+func (n *Node) enter(l *Lead, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
 	l.Heard = nil
 	n.askAgain(l, out)
@@ -116,7 +116,7 @@ func (m Performed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects
 		return
 	}
 	l.Errand.TellAlone(m.Answer, out)
-	n.Leads.Drop(m.Transaction, commitment.TimerLead, out)
+	n.Leads.Drop(m.Transaction, txnmanager.TimerLead, out)
 }
 
 // arrive: the coordinator continues once all have executed, and so hold their locks: first
@@ -167,13 +167,13 @@ func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effe
 	l.Decision = decision
 	told := l.Managers
 	if n.Coordinates(id) {
-		commitment.NoteDecision(id, decision, out)
+		txnmanager.NoteDecision(id, decision, out)
 		l.Errand.Tell(l.Decision, out)
 		if decision == resource.Abort {
 			told = append(l.readers(), told...) // who have only read hold locks, perhaps
 		}
 	} else {
-		told = commitment.Union(told, id.Coordinator())
+		told = txnmanager.Union(told, id.Coordinator())
 	}
 	faster := n.Settings.Faster && l.Phase == Preparing
 	l.Enter(Telling, told)
@@ -185,7 +185,7 @@ func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effe
 	}
 	l.AskLater(n.Settings.Patience, out)
 	if !n.Coordinates(id) || len(told) == 0 {
-		n.Leads.Drop(id, commitment.TimerLead, out)
+		n.Leads.Drop(id, txnmanager.TimerLead, out)
 	}
 }
 
@@ -195,14 +195,14 @@ func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effe
 func (n *Node) cancelled(l *Lead, no protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	l.Decision = resource.Abort
-	commitment.NoteDecision(id, resource.Abort, out)
+	txnmanager.NoteDecision(id, resource.Abort, out)
 	l.Errand.Tell(l.Decision, out)
 	for _, node := range resource.Nodes(l.Errand.Parts) {
 		if node != no {
 			n.Send(node, Decide{Transaction: id, Decision: resource.Abort}, out)
 		}
 	}
-	n.Leads.Drop(id, commitment.TimerLead, out)
+	n.Leads.Drop(id, txnmanager.TimerLead, out)
 }
 
 func (m Done) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
@@ -210,5 +210,5 @@ func (m Done) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if l == nil || l.Phase != Telling || !l.Answered(from) || len(l.Awaited) > 0 {
 		return
 	}
-	n.Leads.Drop(m.Transaction, commitment.TimerLead, out)
+	n.Leads.Drop(m.Transaction, txnmanager.TimerLead, out)
 }

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/i18n"
 )
 
@@ -14,11 +14,11 @@ import (
 // among them with counts from Born on are over at all resource managers.
 
 // Perform asks the only participant to execute its part and to commit.
-type Perform commitment.Order
+type Perform txnmanager.Order
 
 // Execute asks a participant to execute its part and to wait. It is sent only
 // where one of several participants changes nothing.
-type Execute commitment.Order
+type Execute txnmanager.Order
 
 // Prepare asks a participant for its vote. Managers are the resource managers, the
 // participants that write. Executed: an Execute preceded it.
@@ -30,16 +30,16 @@ type Prepare struct {
 }
 
 // Performed answers Perform. By then an update is committed, or refused for good.
-type Performed commitment.Reported
+type Performed txnmanager.Reported
 
 // Executed answers Execute.
-type Executed commitment.Reported
+type Executed txnmanager.Reported
 
 // Voted reports a NO or a read-only vote to the coordinator. A YES goes to the acceptors.
 type Voted struct {
 	Transaction resource.ID
 	Vote        resource.Vote
-	Answer      commitment.Answer
+	Answer      txnmanager.Answer
 	// Forced: the NO is on disk, so that it can never become a YES.
 	Forced bool
 }
@@ -49,7 +49,7 @@ type Voted struct {
 type Offered struct {
 	Transaction     resource.ID
 	Managers        []protocols.NodeID
-	Answer          commitment.Answer
+	Answer          txnmanager.Answer
 	Watermark, Born uint64
 }
 
@@ -83,7 +83,7 @@ type Phase2b struct {
 	Transaction resource.ID
 	Ballot      Ballot
 	Values      []Value
-	Answers     []commitment.Answer
+	Answers     []txnmanager.Answer
 }
 
 // Higher tells the leader of a ballot that the acceptor takes part in a higher one.

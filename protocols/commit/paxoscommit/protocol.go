@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/notes"
 )
@@ -53,14 +53,14 @@ func Protocol() protocols.Protocol {
 		}),
 		New: newFromConfig,
 		Lab: protocols.Lab{
-			SettleTicks: commitment.Settles,
+			SettleTicks: txnmanager.Settles,
 			Invariants: protocols.StandardInvariants(
 				"ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order",
 				"agreement", "validity", "one-value-a-ballot", "p2c", "promise",
 			),
 			OtherNotes:    []protocols.NoteKind{protocols.Halted},
 			SummaryFields: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
-			Milestones: append(commitment.Milestones(), protocols.Milestones(
+			Milestones: append(txnmanager.Milestones(), protocols.Milestones(
 				notes.Proposed, notes.Accepted, notes.Chosen, notes.Promised, Recovering)...),
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
 			Mutants:     mutant.Of[zoo](),
@@ -87,7 +87,7 @@ func parameters() []protocols.Parameter {
 			Name: "timeout", Default: "5",
 			Help: "ticks of silence after which nobody waits for a leader any more, at least 2",
 		},
-	}, commitment.Parameters()...)
+	}, txnmanager.Parameters()...)
 }
 
 // highest is the highest number that a node may have: see instance.
@@ -97,7 +97,7 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	settings := Settings{
 		Nodes: slices.Clone(config.Nodes), Faults: int(r.Number("faults", 0)), Faster: config.Parameters["variant"] == variantFaster,
-		Patience: commitment.PatienceOf(r),
+		Patience: txnmanager.PatienceOf(r),
 	}
 	nodes := len(config.Nodes)
 	if acceptors := 2*settings.Faults + 1; settings.Faults > 0 && acceptors > nodes {
@@ -106,5 +106,5 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	for _, id := range r.Nodes {
 		r.Require(id <= highest, "node %d: nodes have numbers up to %d", id, highest)
 	}
-	return r.Result(&Node{Site: commitment.NewSite(r), Settings: settings})
+	return r.Result(&Node{Site: txnmanager.NewSite(r), Settings: settings})
 }

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/notes"
 )
 
@@ -77,7 +77,7 @@ func (n *Node) retry(l *Lead, out *protocols.Effects) {
 	if n.Coordinates(l.Transaction) {
 		n.recover(l, out)
 	} else {
-		n.Leads.Drop(l.Transaction, commitment.TimerLead, out)
+		n.Leads.Drop(l.Transaction, txnmanager.TimerLead, out)
 	}
 }
 
@@ -99,7 +99,7 @@ func (m Higher) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	if p := n.Processes.Find(l.Transaction); p != nil {
 		p.Ballot = max(p.Ballot, m.Ballot)
 	}
-	n.Leads.Drop(m.Transaction, commitment.TimerLead, out)
+	n.Leads.Drop(m.Transaction, txnmanager.TimerLead, out)
 }
 
 // onLate handles an answer to an abandoned ballot. If it was abandoned too early, the next
@@ -220,7 +220,7 @@ func (n *Node) replay(record protocols.Record, out *protocols.Effects) {
 	case Enrolled:
 		if n.Processes.Find(r.Transaction) == nil {
 			n.Processes.Add(Process{
-				Share:    commitment.Share{Transaction: r.Transaction, State: Ready, Task: commitment.TaskVote},
+				Share:    txnmanager.Share{Transaction: r.Transaction, State: Ready, Task: txnmanager.TaskVote},
 				Managers: r.Managers,
 			})
 		}
@@ -248,8 +248,8 @@ func (n *Node) replay(record protocols.Record, out *protocols.Effects) {
 // before it could announce what it had just written, so it does that now.
 func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 	n.Processes = slices.DeleteFunc(n.Processes, func(p Process) bool {
-		if decision := commitment.Resolved(disk.Log, p.Transaction); decision != resource.Undecided {
-			commitment.NoteDecision(p.Transaction, decision, out)
+		if decision := txnmanager.Resolved(disk.Log, p.Transaction); decision != resource.Undecided {
+			txnmanager.NoteDecision(p.Transaction, decision, out)
 		}
 		_, branch := n.Store.Branches[p.Transaction]
 		return !branch
@@ -261,14 +261,14 @@ func (n *Node) Table() protocols.Record {
 	table := Table{Floors: slices.Clone(n.Floors)}
 	for _, p := range n.Processes {
 		// The record of a decision that is on its way to the disk stays in the log.
-		if p.State != commitment.Working && len(p.Managers) > 0 {
+		if p.State != txnmanager.Working && len(p.Managers) > 0 {
 			p.Share, p.Heard = p.ToKeep(), nil
 			table.Processes = append(table.Processes, p)
 		}
 	}
 	for _, a := range n.Acceptances {
 		if a.Promised > 0 || a.Values != nil {
-			a.Offers, a.Settled, a.Pending, a.Underway = nil, nil, commitment.Pending{}, nil
+			a.Offers, a.Settled, a.Pending, a.Underway = nil, nil, txnmanager.Pending{}, nil
 			table.Acceptances = append(table.Acceptances, a)
 		}
 	}

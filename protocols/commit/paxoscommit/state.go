@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
 // Node is one participant: protocols.Node as plain data. It plays all roles: resource
@@ -15,18 +15,18 @@ import (
 // when a coordinator is silent.
 type Node struct {
 	Settings Settings
-	commitment.Site
+	txnmanager.Site
 	// Born is the lowest count of the transactions that it coordinates in
 	// this life.
 	Born uint64
 	// Processes holds the transactions that the node takes part in as a
 	// resource manager, and that are not decided here.
-	Processes commitment.Sorted[Process]
+	Processes txnmanager.Sorted[Process]
 	// Leads holds the transactions that it leads: all that it coordinates, and
 	// those that it leads in a higher ballot.
-	Leads commitment.Sorted[Lead]
+	Leads txnmanager.Sorted[Lead]
 	// Acceptances holds what it knows as an acceptor.
-	Acceptances commitment.Sorted[Acceptance]
+	Acceptances txnmanager.Sorted[Acceptance]
 	// Floors holds, by coordinator, what it may have promised and has forgotten.
 	Floors []Floor
 }
@@ -45,7 +45,7 @@ type Settings struct {
 	// Faults is F: how many acceptors may fail.
 	Faults int
 	Faster bool
-	commitment.Patience
+	txnmanager.Patience
 }
 
 // acceptors returns the acceptors of a transaction, in increasing order. If none may fail,
@@ -96,11 +96,11 @@ func instance(id resource.ID, manager protocols.NodeID) uint64 {
 
 // Ready is the state of a resource manager whose YES is on disk, or on its way
 // there.
-const Ready commitment.State = "prepared"
+const Ready txnmanager.State = "prepared"
 
 // Process is a transaction as a resource manager sees it.
 type Process struct {
-	commitment.Share
+	txnmanager.Share
 	// Managers are the resource managers that change something, in increasing order.
 	Managers []protocols.NodeID
 	// Ballot is the highest that it has led or was told of.
@@ -130,7 +130,7 @@ type Acceptance struct {
 	Offers []Offer
 	// Settled are the managers that are known to be done with it.
 	Settled []protocols.NodeID
-	commitment.Pending
+	txnmanager.Pending
 	// Underway are the promises and acceptances on their way to the disk, in order.
 	Underway []Undertaken
 }
@@ -148,29 +148,29 @@ func (a Acceptance) About() resource.ID { return a.Transaction }
 // Offer is one manager's own proposal.
 type Offer struct {
 	Manager protocols.NodeID
-	Answer  commitment.Answer
+	Answer  txnmanager.Answer
 }
 
 // The phases.
 const (
 	// Performing, Executing, Releasing (of read-only participants) and Preparing are for
 	// the coordinator only.
-	Performing                  = commitment.Performing
-	Executing                   = commitment.Executing
-	Releasing  commitment.Phase = "releasing"
-	Preparing  commitment.Phase = "preparing"
+	Performing                  = txnmanager.Performing
+	Executing                   = txnmanager.Executing
+	Releasing  txnmanager.Phase = "releasing"
+	Preparing  txnmanager.Phase = "preparing"
 	// Promising and Accepting are the two phases of Paxos.
-	Promising commitment.Phase = "promising"
-	Accepting commitment.Phase = "accepting"
+	Promising txnmanager.Phase = "promising"
+	Accepting txnmanager.Phase = "accepting"
 	// Waiting: another leads, in a higher ballot.
-	Waiting commitment.Phase = "waiting"
+	Waiting txnmanager.Phase = "waiting"
 	// Telling: it is decided, but some nodes may not know yet.
-	Telling = commitment.Telling
+	Telling = txnmanager.Telling
 )
 
 // Lead is a transaction as its leader sees it.
 type Lead struct {
-	commitment.Lead
+	txnmanager.Lead
 	Managers []protocols.NodeID
 	// Heard are the acceptors that have answered in this phase. Latest and Values are what
 	// they had last accepted while promises are collected, and the proposal after that.
@@ -211,9 +211,9 @@ func (n *Node) Busy(r protocols.Requested, _ *protocols.Effects) bool {
 func (n *Node) Fire(timer protocols.Timer, out *protocols.Effects) {
 	id := resource.ID(timer.Key)
 	switch timer.Name {
-	case commitment.TimerLead:
+	case txnmanager.TimerLead:
 		n.onLeadDue(id, out)
-	case commitment.TimerShare:
+	case txnmanager.TimerShare:
 		n.onProcessDue(id, out)
 	case timerSettle:
 		n.onSettleDue(id, out)
@@ -233,10 +233,10 @@ func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 		return
 	}
 	switch what {
-	case commitment.WhatResolved:
+	case txnmanager.WhatResolved:
 		n.onResolved(p, out)
 		return
-	case commitment.WhatFinished:
+	case txnmanager.WhatFinished:
 		n.participant().Finished(p.Finished, out)
 		return
 	case whatPrepared:

@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/notes"
 )
 
@@ -24,10 +24,10 @@ func (n *Node) watermark() uint64 {
 }
 
 // Begin implements commitment.Protocol.
-func (n *Node) Begin(id resource.ID, errand commitment.Errand, out *protocols.Effects) {
-	l := Lead{Lead: commitment.Lead{Transaction: id, Ballot: first(id), Errand: errand}}
+func (n *Node) Begin(id resource.ID, errand txnmanager.Errand, out *protocols.Effects) {
+	l := Lead{Lead: txnmanager.Lead{Transaction: id, Ballot: first(id), Errand: errand}}
 	if voters := resource.Voters(errand.Parts); len(voters) > 0 {
-		l.Cohort = commitment.Union(voters, n.Self)
+		l.Cohort = txnmanager.Union(voters, n.Self)
 	}
 	undertaking := errand.Undertaking()
 	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: undertaking})
@@ -44,10 +44,10 @@ func (n *Node) Begin(id resource.ID, errand commitment.Errand, out *protocols.Ef
 }
 
 // enter begins a phase in which some nodes must answer.
-func (n *Node) enter(l *Lead, phase commitment.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
+func (n *Node) enter(l *Lead, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
 	if phase == Deposed {
-		out.CancelTimer(commitment.TimerOf(commitment.TimerLead, l.Transaction))
+		out.CancelTimer(txnmanager.TimerOf(txnmanager.TimerLead, l.Transaction))
 		return
 	}
 	n.askAgain(l, out)
@@ -121,7 +121,7 @@ func (m Performed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects
 		return
 	}
 	l.Errand.TellAlone(m.Answer, out)
-	n.Leads.Drop(m.Transaction, commitment.TimerLead, out)
+	n.Leads.Drop(m.Transaction, txnmanager.TimerLead, out)
 }
 
 // arrive: the coordinator goes on to the vote when all have executed, and so hold their locks.
@@ -138,7 +138,7 @@ func (m Executed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
 	case l.Errand.Earlier > 0:
 		n.conclude(l, resource.Abort, out)
 	default:
-		n.enter(l, Voting, commitment.Union(resource.Nodes(l.Errand.Parts), l.Cohort...), out)
+		n.enter(l, Voting, txnmanager.Union(resource.Nodes(l.Errand.Parts), l.Cohort...), out)
 	}
 }
 
@@ -158,10 +158,10 @@ func (m Vote) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	case l.Errand.Earlier > 0: // all are waited for, to tell the first answers
 		n.conclude(l, resource.Abort, out)
 	case len(l.Cohort) == 0: // all have only read
-		commitment.NoteDecision(l.Transaction, resource.Commit, out)
+		txnmanager.NoteDecision(l.Transaction, resource.Commit, out)
 		l.Decision = resource.Commit
 		l.Errand.Tell(l.Decision, out)
-		n.Leads.Drop(l.Transaction, commitment.TimerLead, out)
+		n.Leads.Drop(l.Transaction, txnmanager.TimerLead, out)
 	default:
 		l.Target, l.Group = Precommitted, l.Cohort
 		n.enter(l, Moving, l.Cohort, out)
@@ -214,7 +214,7 @@ func (n *Node) decideBare(id resource.ID, decision resource.Decision, out *proto
 	if decision != resource.Abort {
 		panic("threepc: a coordinator commits that has not voted YES")
 	}
-	n.Journal.Force(resource.Resolved{Transaction: id, Decision: decision}, id, commitment.WhatResolved, out)
+	n.Journal.Force(resource.Resolved{Transaction: id, Decision: decision}, id, txnmanager.WhatResolved, out)
 }
 
 // tell makes a decision known, if the node leads the transaction.
@@ -226,7 +226,7 @@ func (n *Node) tell(id resource.ID, decision resource.Decision, out *protocols.E
 	l.Decision = decision
 	others := l.Cohort
 	if decision == resource.Abort {
-		others = commitment.Union(resource.Nodes(l.Errand.Parts), l.Cohort...) // those who have only read hold locks, perhaps
+		others = txnmanager.Union(resource.Nodes(l.Errand.Parts), l.Cohort...) // those who have only read hold locks, perhaps
 	}
 	others = n.Others(others)
 	if n.Coordinates(id) {
@@ -244,7 +244,7 @@ func (n *Node) endLead(l *Lead, out *protocols.Effects) {
 	if n.Coordinates(id) && len(l.Cohort) > 0 {
 		n.Journal.Keep(Ended{Transaction: id})
 	}
-	n.Leads.Drop(id, commitment.TimerLead, out)
+	n.Leads.Drop(id, txnmanager.TimerLead, out)
 }
 
 func (m Done) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {

@@ -2,17 +2,17 @@ package threepc
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/i18n"
 )
 
 // Perform asks the only participant to execute its part and to commit.
-type Perform commitment.Order
+type Perform txnmanager.Order
 
 // Execute asks a participant to execute its part and to wait. It is sent only
 // where one of several participants changes nothing.
-type Execute commitment.Order
+type Execute txnmanager.Order
 
 // CanCommit asks a process for its vote; one that owns no key of the transaction
 // (the coordinator) has no commands. Executed: an Execute went before.
@@ -24,20 +24,20 @@ type CanCommit struct {
 }
 
 // Performed answers Perform. By then an update is committed, or refused for good.
-type Performed commitment.Reported
+type Performed txnmanager.Reported
 
 // Executed answers Execute.
-type Executed commitment.Reported
+type Executed txnmanager.Reported
 
 // Vote answers CanCommit.
-type Vote commitment.Reported
+type Vote txnmanager.Reported
 
 // Answer implements commitment.Voter.
-func (*Node) Answer(task commitment.Task, answer commitment.Reported) protocols.Message {
+func (*Node) Answer(task txnmanager.Task, answer txnmanager.Reported) protocols.Message {
 	switch task {
-	case commitment.TaskPerform:
+	case txnmanager.TaskPerform:
 		return Performed(answer)
-	case commitment.TaskExecute:
+	case txnmanager.TaskExecute:
 		return Executed(answer)
 	}
 	return Vote(answer)
@@ -140,7 +140,7 @@ func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Decision == resource.Undecided || m.Decision == resource.Abort && !keptYes(durable, m.Transaction).IsZero() {
 		return i18n.Message{}
 	}
-	return keptState(durable, m.Transaction, commitment.StateOf(m.Decision))
+	return keptState(durable, m.Transaction, txnmanager.StateOf(m.Decision))
 }
 
 // CheckDurable reports whether the state that is reported is on the sender's disk, and so

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
 // A process must vote once, keep its promises on disk, and move through the states (Skeen,
@@ -13,25 +13,25 @@ import (
 // waiting it can be aborted, from precommitted it can be committed.
 
 // participant does for the node what the commit protocols have in common.
-func (n *Node) participant() commitment.Participant[Process] {
-	return commitment.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
+func (n *Node) participant() txnmanager.Participant[Process] {
+	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
 
 func (m Perform) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
-	n.participant().Obey(from, commitment.TaskPerform, commitment.Order(m), out)
+	n.participant().Obey(from, txnmanager.TaskPerform, txnmanager.Order(m), out)
 }
 
 func (m Execute) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
-	n.participant().Obey(from, commitment.TaskExecute, commitment.Order(m), out)
+	n.participant().Obey(from, txnmanager.TaskExecute, txnmanager.Order(m), out)
 }
 
 // arrive: the participant executes its part, if that is not done yet, and votes.
 func (m CanCommit) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
-	p := n.participant().Join(from, commitment.TaskVote, commitment.Order{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
+	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.Order{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
 	if p == nil {
 		return
 	}
-	p.Task, p.Cohort = commitment.TaskVote, m.Cohort
+	p.Task, p.Cohort = txnmanager.TaskVote, m.Cohort
 	if len(m.Request.Commands) == 0 {
 		n.enroll(p, true, out)
 		return
@@ -47,14 +47,14 @@ func (n *Node) VoteAgain(p *Process, out *protocols.Effects) {
 }
 
 // Vote implements commitment.Voter.
-func (n *Node) Vote(p *Process, answer commitment.Reported, out *protocols.Effects) {
+func (n *Node) Vote(p *Process, answer txnmanager.Reported, out *protocols.Effects) {
 	switch {
 	case answer.Vote == resource.Yes:
 		n.enroll(p, false, out)
 	case slices.Contains(p.Cohort, n.Self):
 		// The coordinator gives up its locks like any other reader, and is bound by
 		// its YES like any other coordinator.
-		commitment.NoteVote(p.Transaction, resource.ReadOnly, out)
+		txnmanager.NoteVote(p.Transaction, resource.ReadOnly, out)
 		free := n.Store.Release(p.Transaction)
 		n.enroll(p, true, out)
 		n.participant().Resume(free, out)
@@ -64,15 +64,15 @@ func (n *Node) Vote(p *Process, answer commitment.Reported, out *protocols.Effec
 }
 
 // Refuse implements commitment.Voter.
-func (n *Node) Refuse(task commitment.Task, id resource.ID, why commitment.Answer, out *protocols.Effects) {
+func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answer, out *protocols.Effects) {
 	if n.Processes.Find(id) != nil {
-		n.Processes.Drop(id, commitment.TimerShare, out)
-		if task == commitment.TaskVote {
-			commitment.NoteVote(id, resource.No, out)
+		n.Processes.Drop(id, txnmanager.TimerShare, out)
+		if task == txnmanager.TaskVote {
+			txnmanager.NoteVote(id, resource.No, out)
 		}
 		n.participant().Resume(n.Store.Resolve(id, resource.Abort), out)
 	}
-	n.Send(id.Coordinator(), n.Answer(task, commitment.Reported{Transaction: id, Vote: resource.No, Answer: why}), out)
+	n.Send(id.Coordinator(), n.Answer(task, txnmanager.Reported{Transaction: id, Vote: resource.No, Answer: why}), out)
 }
 
 // enroll binds the process by its YES. A bare one has nothing to change.
@@ -91,7 +91,7 @@ func (n *Node) enroll(p *Process, bare bool, out *protocols.Effects) {
 
 // yes is the process's vote, with the results of its branch.
 func (n *Node) yes(id resource.ID) Vote {
-	return Vote{Transaction: id, Vote: resource.Yes, Answer: commitment.Answer{Results: n.Store.Branches[id].Results}}
+	return Vote{Transaction: id, Vote: resource.Yes, Answer: txnmanager.Answer{Results: n.Store.Branches[id].Results}}
 }
 
 // Await implements commitment.Voter.
@@ -173,7 +173,7 @@ func (n *Node) onDecision(from protocols.NodeID, id resource.ID, decision resour
 	case p == nil:
 		n.decidedBefore(from, id, decision, answer, out)
 		return
-	case p.Task == commitment.TaskPerform:
+	case p.Task == txnmanager.TaskPerform:
 		return
 	case p.State == Working && decision == resource.Abort:
 		n.participant().Leave(id, out)
@@ -210,10 +210,10 @@ func (n *Node) onResolved(id resource.ID, out *protocols.Effects) {
 	if p := n.Processes.Find(id); p != nil {
 		decision = p.State.Decision()
 		n.Release(&p.Pending, out)
-		n.Processes.Drop(id, commitment.TimerShare, out)
+		n.Processes.Drop(id, txnmanager.TimerShare, out)
 	}
 	free := n.Store.Resolve(id, decision)
-	commitment.NoteDecision(id, decision, out)
+	txnmanager.NoteDecision(id, decision, out)
 	n.tell(id, decision, out)
 	n.participant().Resume(free, out)
 }

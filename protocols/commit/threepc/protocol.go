@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/mutant"
 )
 
@@ -47,14 +47,14 @@ func Protocol() protocols.Protocol {
 		}),
 		New: newFromConfig,
 		Lab: protocols.Lab{
-			SettleTicks: commitment.Settles,
+			SettleTicks: txnmanager.Settles,
 			// With termination=simple, ac1 and conservation hold only as long as silent nodes
 			// are dead: a scenario shows that a cut breaks them.
 			Invariants:    protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"),
 			OtherNotes:    []protocols.NoteKind{protocols.Halted},
 			SummaryFields: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
 			Milestones: slices.Concat(
-				commitment.Milestones(), protocols.Milestones(Precommit, Preabort, Elected),
+				txnmanager.Milestones(), protocols.Milestones(Precommit, Preabort, Elected),
 				Stuck.Milestones(noQuorum, lastIsAway), protocols.Milestones(Split),
 			),
 			// A cut, and enough time to presume the others dead: the decision splits. Letting a client turn to
@@ -84,17 +84,17 @@ func parameters() []protocols.Parameter {
 			Name: "commit_quorum", Default: "0", Fixed: true,
 			Help: "processes of a transaction that must be ready before it is committed, 0 for a majority (termination=quorum)",
 		},
-	}, commitment.Parameters()...)
+	}, txnmanager.Parameters()...)
 }
 
 func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	settings := Settings{
 		Termination: config.Parameters["termination"], CommitQuorum: int(r.Number("commit_quorum", 0)),
-		Patience: commitment.PatienceOf(r),
+		Patience: txnmanager.PatienceOf(r),
 	}
 	if settings.CommitQuorum > 0 && settings.Termination != terminationQuorum {
 		r.Fail("commit_quorum", "0: only termination="+terminationQuorum+" has quorums to choose", "termination")
 	}
-	return r.Result(&Node{Settings: settings, Site: commitment.NewSite(r)})
+	return r.Result(&Node{Settings: settings, Site: txnmanager.NewSite(r)})
 }

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
 // Recovery must restore every promise and hold its locks. A process that has failed since
@@ -75,7 +75,7 @@ func (n *Node) recall(p Process) {
 // own restores the node's role as coordinator.
 func (n *Node) own(id resource.ID, cohort []protocols.NodeID) {
 	if n.Coordinates(id) && n.Leads.Find(id) == nil {
-		n.Leads.Add(Lead{Lead: commitment.Lead{Transaction: id, Phase: Deposed}, Cohort: cohort})
+		n.Leads.Add(Lead{Lead: txnmanager.Lead{Transaction: id, Phase: Deposed}, Cohort: cohort})
 	}
 }
 
@@ -83,7 +83,7 @@ func (n *Node) replay(record protocols.Record) {
 	switch r := record.(type) {
 	case Enrolled:
 		n.recall(Process{
-			Share: commitment.Share{Transaction: r.Transaction, State: Waiting, Task: commitment.TaskVote},
+			Share: txnmanager.Share{Transaction: r.Transaction, State: Waiting, Task: txnmanager.TaskVote},
 			Bare:  r.Bare, Cohort: r.Cohort, Elected: first(r.Transaction), Up: r.Cohort,
 		})
 	case Shift:
@@ -100,8 +100,8 @@ func (n *Node) replay(record protocols.Record) {
 // just written, so it does that now.
 func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 	n.Processes = slices.DeleteFunc(n.Processes, func(p Process) bool {
-		if decision := commitment.Resolved(disk.Log, p.Transaction); decision != resource.Undecided {
-			commitment.NoteDecision(p.Transaction, decision, out)
+		if decision := txnmanager.Resolved(disk.Log, p.Transaction); decision != resource.Undecided {
+			txnmanager.NoteDecision(p.Transaction, decision, out)
 		}
 		if p.Bare {
 			_, over := n.Store.IsOver(p.Transaction)
@@ -111,7 +111,7 @@ func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 		// failed before it voted, and does not know the transaction.
 		_, doubtful := n.Store.Branches[p.Transaction]
 		if doubtful {
-			commitment.NoteVote(p.Transaction, resource.Yes, out)
+			txnmanager.NoteVote(p.Transaction, resource.Yes, out)
 		}
 		return !doubtful
 	})

@@ -5,20 +5,20 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
 // Node is one participant: protocols.Node as plain data.
 type Node struct {
 	Settings Settings
-	commitment.Site
+	txnmanager.Site
 	// Processes holds the transactions in which the node is one of those that
 	// must agree, and that are not yet decided here.
-	Processes commitment.Sorted[Process]
+	Processes txnmanager.Sorted[Process]
 	// Leads holds the transactions that the node leads: all that it coordinates,
 	// and those whose coordinator it stands in for.
-	Leads commitment.Sorted[Lead]
+	Leads txnmanager.Sorted[Lead]
 }
 
 // Settings are the options specific to three-phase commit, the same at every boot.
@@ -26,16 +26,16 @@ type Settings struct {
 	Termination string
 	// CommitQuorum is how many must have precommitted, 0: a majority.
 	CommitQuorum int
-	commitment.Patience
+	txnmanager.Patience
 }
 
 // State is where one process stands in a transaction.
-type State = commitment.State
+type State = txnmanager.State
 
 // The states, with the letters that the literature gives them.
 const (
 	// Working (q): it has not voted, and may abort by itself.
-	Working = commitment.Working
+	Working = txnmanager.Working
 	// Waiting (w): it has voted YES. Nobody has committed.
 	Waiting State = "waiting"
 	// Precommitted (p): it knows that all voted YES. Nobody has aborted, unless a live
@@ -44,8 +44,8 @@ const (
 	// Preaborted: the quorum protocols also prepare to abort.
 	Preaborted State = "preaborted"
 	// Committed (c) and Aborted (a): it is decided.
-	Committed = commitment.Committed
-	Aborted   = commitment.Aborted
+	Committed = txnmanager.Committed
+	Aborted   = txnmanager.Aborted
 )
 
 // Ballot numbers the attempts to finish a transaction. The coordinator's own is the first.
@@ -57,7 +57,7 @@ func first(id resource.ID) Ballot { return protocols.NewBallot(1, id.Coordinator
 
 // Process is a node's part in one transaction that is not yet decided.
 type Process struct {
-	commitment.Share
+	txnmanager.Share
 	// Cohort are the processes that must agree: the coordinator and those
 	// who change something, in increasing order.
 	Cohort []protocols.NodeID
@@ -77,22 +77,22 @@ type Process struct {
 // The phases.
 const (
 	// Performing, Executing and Voting are for the coordinator only.
-	Performing                  = commitment.Performing
-	Executing                   = commitment.Executing
-	Voting     commitment.Phase = "voting"
+	Performing                  = txnmanager.Performing
+	Executing                   = txnmanager.Executing
+	Voting     txnmanager.Phase = "voting"
 	// Polling: it asks in what state the processes are.
-	Polling commitment.Phase = "polling"
+	Polling txnmanager.Phase = "polling"
 	// Moving: it prepares them for the decision it intends.
-	Moving commitment.Phase = "moving"
+	Moving txnmanager.Phase = "moving"
 	// Telling: it is decided, but some nodes may not know yet.
-	Telling = commitment.Telling
+	Telling = txnmanager.Telling
 	// Deposed: another leads, or nobody; the coordinator waits to hear.
-	Deposed commitment.Phase = "deposed"
+	Deposed txnmanager.Phase = "deposed"
 )
 
 // Lead is a transaction as its leader sees it.
 type Lead struct {
-	commitment.Lead
+	txnmanager.Lead
 	Cohort []protocols.NodeID
 	// Reports are the answers to a poll.
 	Reports []Told
@@ -148,16 +148,16 @@ func (n *Node) Busy(r protocols.Requested, _ *protocols.Effects) bool {
 // Fire implements commitment.Protocol.
 func (n *Node) Fire(timer protocols.Timer, out *protocols.Effects) {
 	switch timer.Name {
-	case commitment.TimerLead:
+	case txnmanager.TimerLead:
 		n.onLeadDue(resource.ID(timer.Key), out)
-	case commitment.TimerShare:
+	case txnmanager.TimerShare:
 		n.onProcessDue(resource.ID(timer.Key), out)
 	}
 }
 
 // Forced implements commitment.Protocol.
 func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
-	if what == commitment.WhatResolved {
+	if what == txnmanager.WhatResolved {
 		n.onResolved(id, out)
 		return
 	}
@@ -166,17 +166,17 @@ func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 		return
 	}
 	switch what {
-	case commitment.WhatFinished:
+	case txnmanager.WhatFinished:
 		n.participant().Finished(p.Finished, out)
 		return
 	case whatVote:
 		if !p.Bare {
-			commitment.NoteVote(id, resource.Yes, out)
+			txnmanager.NoteVote(id, resource.Yes, out)
 		}
 	case whatPrecommit:
-		commitment.Note(Precommit, id, "", out)
+		txnmanager.Note(Precommit, id, "", out)
 	case whatPreabort:
-		commitment.Note(Preabort, id, "", out)
+		txnmanager.Note(Preabort, id, "", out)
 	}
 	n.Release(&p.Pending, out)
 }
@@ -195,5 +195,5 @@ func (n *Node) Receive(from protocols.NodeID, m protocols.Message, out *protocol
 
 // noteSplit reports that another process decided otherwise.
 func noteSplit(id resource.ID, theirs resource.Decision, out *protocols.Effects) {
-	commitment.Note(Split, id, "elsewhere: "+string(theirs), out)
+	txnmanager.Note(Split, id, "elsewhere: "+string(theirs), out)
 }

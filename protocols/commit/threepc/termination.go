@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
 // The termination protocol must finish a transaction whose coordinator has gone silent. A
@@ -42,7 +42,7 @@ func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 func (n *Node) poll(p *Process, ballot Ballot, out *protocols.Effects) {
 	l := n.Leads.Find(p.Transaction)
 	if l == nil {
-		l = n.Leads.Add(Lead{Lead: commitment.Lead{Transaction: p.Transaction}, Cohort: p.Cohort})
+		l = n.Leads.Add(Lead{Lead: txnmanager.Lead{Transaction: p.Transaction}, Cohort: p.Cohort})
 	}
 	l.Late = p.Late
 	l.Ballot, l.Reports, l.Reached, l.Group = ballot, nil, nil, nil
@@ -56,7 +56,7 @@ func (m Poll) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	case p == nil:
 		n.reportGone(from, m, out)
 		return
-	case p.Task == commitment.TaskPerform:
+	case p.Task == txnmanager.TaskPerform:
 		return // nobody else takes part
 	case p.State == Working:
 		n.participant().Leave(m.Transaction, out)
@@ -180,7 +180,7 @@ func (n *Node) judgeSimply(l *Lead, out *protocols.Effects) {
 		n.conclude(l, resource.Abort, out)
 		return
 	}
-	l.Target, l.Group = Precommitted, commitment.Union(l.in(Waiting), l.in(Precommitted)...)
+	l.Target, l.Group = Precommitted, txnmanager.Union(l.in(Waiting), l.in(Precommitted)...)
 	n.enter(l, Moving, l.Group, out)
 }
 
@@ -276,6 +276,6 @@ func (n *Node) giveUp(l *Lead, out *protocols.Effects) {
 	if n.Coordinates(l.Transaction) {
 		n.enter(l, Deposed, nil, out)
 	} else {
-		n.Leads.Drop(l.Transaction, commitment.TimerLead, out)
+		n.Leads.Drop(l.Transaction, txnmanager.TimerLead, out)
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/notes"
 )
 
@@ -41,7 +41,7 @@ func (n *Node) Busy(r protocols.Requested, out *protocols.Effects) bool {
 }
 
 // Begin implements commitment.Protocol.
-func (n *Node) Begin(id resource.ID, errand commitment.Errand, out *protocols.Effects) {
+func (n *Node) Begin(id resource.ID, errand txnmanager.Errand, out *protocols.Effects) {
 	n.Asked[errand.Client] = Asked{Number: errand.Request, Transaction: id}
 	t := n.Transactions.Add(Transaction{ID: id, Stage: StagePerforming, Errand: errand})
 	if len(errand.Parts) == 1 {
@@ -102,7 +102,7 @@ func (n *Node) oldest() uint64 {
 
 // setTimer sets a timer to fire after one to two times a span.
 func (n *Node) setTimer(name string, id resource.ID, span time.Duration, out *protocols.Effects) {
-	out.SetTimer(commitment.TimerOf(name, id), span, 2*span)
+	out.SetTimer(txnmanager.TimerOf(name, id), span, 2*span)
 }
 
 // ballot returns a transaction and a participant's ballot in it, nil if there is none.
@@ -177,7 +177,7 @@ func (n *Node) count(t *Transaction, out *protocols.Effects) {
 }
 
 // refused aborts a transaction to which a participant says NO.
-func (n *Node) refused(t *Transaction, b *Ballot, why commitment.Answer, out *protocols.Effects) {
+func (n *Node) refused(t *Transaction, b *Ballot, why txnmanager.Answer, out *protocols.Effects) {
 	b.Vote = resource.No
 	t.Errand.Keep(b.Node, why)
 	n.decide(t, resource.Abort, out)
@@ -213,7 +213,7 @@ func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols
 			tell = append(tell, b.Node)
 		}
 	}
-	out.CancelTimer(commitment.TimerOf(timerVote, t.ID))
+	out.CancelTimer(txnmanager.TimerOf(timerVote, t.ID))
 	if decision == resource.Abort && (n.Settings.Presume == presumeAbort || len(tell) == 0) {
 		n.tell(t, out)
 		return
@@ -242,7 +242,7 @@ func (n *Node) mustKnow(b *Ballot) bool {
 // tell announces a decision to the client and the participants.
 func (n *Node) tell(t *Transaction, out *protocols.Effects) {
 	t.Stage = StageTelling
-	commitment.Note(notes.Decided, t.ID, string(t.Decision), out)
+	txnmanager.Note(notes.Decided, t.ID, string(t.Decision), out)
 	if t.Decision == resource.Commit {
 		if result := t.Errand.Result(); result != nil {
 			n.Outcomes.Remember(t.Errand.Client, t.Errand.Request, result)
@@ -282,7 +282,7 @@ func (n *Node) answer(t *Transaction, decision resource.Decision, out *protocols
 
 func (m Ack) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if m.Told != resource.Undecided && m.Told != m.Decision {
-		commitment.Note(notes.HeuristicDamage, m.Transaction, string(m.Told), out)
+		txnmanager.Note(notes.HeuristicDamage, m.Transaction, string(m.Told), out)
 	}
 	t, b := n.ballot(m.Transaction, from)
 	if b == nil || t.Stage != StageTelling || b.Acked {
@@ -311,6 +311,6 @@ func (n *Node) onRetryDue(id resource.ID, out *protocols.Effects) {
 // forget strikes a transaction off.
 func (n *Node) forget(id resource.ID, out *protocols.Effects) {
 	n.Transactions.Remove(id)
-	out.CancelTimer(commitment.TimerOf(timerRetry, id))
-	out.CancelTimer(commitment.TimerOf(timerVote, id))
+	out.CancelTimer(txnmanager.TimerOf(timerRetry, id))
+	out.CancelTimer(txnmanager.TimerOf(timerVote, id))
 }

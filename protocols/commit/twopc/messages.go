@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 )
@@ -30,8 +30,8 @@ type Worked struct {
 }
 
 // Answer returns the outcome of the participant's part.
-func (m Worked) Answer() commitment.Answer {
-	return commitment.Answer{Results: m.Results, Refusal: m.Refusal, Earlier: m.Earlier, Superseded: m.Superseded}
+func (m Worked) Answer() txnmanager.Answer {
+	return txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Earlier: m.Earlier, Superseded: m.Superseded}
 }
 
 // Prepare asks a participant for its vote. With Executed it has the branch from
@@ -53,8 +53,8 @@ type Ballotted struct {
 }
 
 // Answer returns the outcome of the participant's part.
-func (m Ballotted) Answer() commitment.Answer {
-	return commitment.Answer{Results: m.Results, Refusal: m.Refusal, Earlier: m.Earlier, Superseded: m.Superseded}
+func (m Ballotted) Answer() txnmanager.Answer {
+	return txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Earlier: m.Earlier, Superseded: m.Superseded}
 }
 
 // CheckDurable implements protocols.DurableClaim: a YES is true only if the branch is prepared.

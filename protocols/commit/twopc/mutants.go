@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/mutant"
 )
 
@@ -129,7 +129,7 @@ func forgetOwnBranch(_ protocols.Node, event protocols.Event) protocols.Event {
 	log := slices.Clone(recovered.Disk.Log)
 	for i, record := range log {
 		p, ok := record.(resource.Prepared)
-		if id := p.Branch.Transaction; ok && decidedOn(protocols.Disk{Log: log}, id, resource.Commit) && commitment.Resolved(log, id) == resource.Undecided {
+		if id := p.Branch.Transaction; ok && decidedOn(protocols.Disk{Log: log}, id, resource.Commit) && txnmanager.Resolved(log, id) == resource.Undecided {
 			log[i] = End{} // of no transaction: it says nothing
 		}
 	}

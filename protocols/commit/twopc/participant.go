@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/notes"
 )
 
@@ -23,7 +23,7 @@ func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.R
 		n.Parked[r.Transaction] = protocols.Received{From: from, Message: m}
 	}
 	if !waited {
-		commitment.NoteBlocked(r, outcome, out)
+		txnmanager.NoteBlocked(r, outcome, out)
 	}
 	return outcome
 }
@@ -110,12 +110,12 @@ func (m Prepare) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	case outcome.Vote == resource.No:
 		n.sayNo(from, id, outcome, out)
 	case outcome.Vote == resource.ReadOnly:
-		commitment.Note(notes.Voted, id, notes.VoteReadOnly, out)
+		txnmanager.Note(notes.Voted, id, notes.VoteReadOnly, out)
 		n.Send(from, Ballotted{Transaction: id, Vote: resource.ReadOnly, Results: outcome.Results}, out)
-		out.CancelTimer(commitment.TimerOf(timerWork, id))
+		out.CancelTimer(txnmanager.TimerOf(timerWork, id))
 		n.wake(n.Store.Release(id))
 	default:
-		out.CancelTimer(commitment.TimerOf(timerWork, id))
+		out.CancelTimer(txnmanager.TimerOf(timerWork, id))
 		n.Journal.Force(n.Store.Prepare(id), id, awaitPrepared, out)
 	}
 }
@@ -124,7 +124,7 @@ func (m Prepare) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 // does no harm.
 func (n *Node) sayNo(to protocols.NodeID, id resource.ID, why resource.Outcome, out *protocols.Effects) {
 	n.Denied[id] = true
-	commitment.Note(notes.Voted, id, notes.VoteNo, out)
+	txnmanager.Note(notes.Voted, id, notes.VoteNo, out)
 	n.Send(to, Ballotted{
 		Transaction: id, Vote: resource.No, Refusal: why.Refusal,
 		Earlier: why.Earlier, Superseded: why.Superseded, Results: why.Results,
@@ -144,7 +144,7 @@ func (n *Node) onPrepared(id resource.ID, out *protocols.Effects) {
 
 func (n *Node) sayYes(id resource.ID, out *protocols.Effects) {
 	if !n.Doubts[id].Told {
-		commitment.Note(notes.Voted, id, notes.VoteYes, out)
+		txnmanager.Note(notes.Voted, id, notes.VoteYes, out)
 		n.Doubts[id] = Doubt{Told: true}
 	}
 	n.Send(id.Coordinator(), Ballotted{
@@ -190,13 +190,13 @@ func (m Decide) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 // resolve carries a decision out.
 func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	if _, executed := n.Store.Branches[id]; executed {
-		commitment.Note(notes.Decided, id, string(decision), out)
+		txnmanager.Note(notes.Decided, id, string(decision), out)
 	}
 	delete(n.Parked, id)
 	delete(n.Doubts, id)
 	delete(n.Denied, id)
 	for _, timer := range []string{timerDoubt, timerHeuristic, timerWork} {
-		out.CancelTimer(commitment.TimerOf(timer, id))
+		out.CancelTimer(txnmanager.TimerOf(timer, id))
 	}
 	n.wake(n.Store.Resolve(id, decision))
 }
@@ -248,7 +248,7 @@ func (m Performed) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	if n.Asked[e.Client].Transaction == m.Transaction {
 		delete(n.Asked, e.Client)
 	}
-	e.TellAlone(commitment.Answer{Results: m.Results, Refusal: m.Refusal, Superseded: m.Silent}, out)
+	e.TellAlone(txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Superseded: m.Silent}, out)
 }
 
 // arrive: the only participant executes and commits, or refuses, on its own authority.

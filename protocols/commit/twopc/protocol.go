@@ -5,8 +5,8 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/notes"
@@ -100,7 +100,7 @@ func parameters() []protocols.Parameter {
 		{Name: "vote_timeout", Default: "5", Help: "ticks that a coordinator waits for votes before it aborts, at least 1"},
 		{Name: "doubt_after", Default: "3", Help: "ticks in doubt until a participant asks, at least 1"},
 		{Name: "retry", Default: "2", Help: "ticks until an unanswered message is sent again, at least 1"},
-	}, commitment.Parameters()...)
+	}, txnmanager.Parameters()...)
 }
 
 func newNode(config protocols.Config) (protocols.Node, error) {
@@ -114,7 +114,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 		settings.Heuristic = resource.Decision(value)
 	}
 	return r.Result(&Node{
-		Settings: settings, Site: commitment.NewSite(r),
+		Settings: settings, Site: txnmanager.NewSite(r),
 		Asked: map[protocols.ClientID]Asked{}, Outcomes: kv.Sessions{Limit: kv.SessionLimit}, Doubts: map[resource.ID]Doubt{},
 		Denied: map[resource.ID]bool{}, Heuristics: map[resource.ID]Heuristic{},
 		Parked: map[resource.ID]protocols.Received{}, Finishing: map[resource.ID]resource.Finished{},

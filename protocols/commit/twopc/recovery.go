@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/notes"
 )
@@ -213,7 +213,7 @@ func (n *Node) onPatienceEnds(id resource.ID, out *protocols.Effects) {
 // onAlone: that is on disk.
 func (n *Node) onAlone(id resource.ID, out *protocols.Effects) {
 	decision := n.Settings.Heuristic
-	commitment.Note(notes.Heuristic, id, string(decision), out)
+	txnmanager.Note(notes.Heuristic, id, string(decision), out)
 	n.Heuristics[id] = Heuristic{Transaction: id, Did: decision}
 	n.resolve(id, decision, out)
 	n.setTimer(timerDoubt, id, n.Settings.DoubtAfter, out)
@@ -236,9 +236,9 @@ func (n *Node) onTruth(h Heuristic, decision resource.Decision, out *protocols.E
 // onSettled: that is on disk.
 func (n *Node) onSettled(id resource.ID, out *protocols.Effects) {
 	h := n.Heuristics[id]
-	out.CancelTimer(commitment.TimerOf(timerDoubt, id))
+	out.CancelTimer(txnmanager.TimerOf(timerDoubt, id))
 	if h.damaged() {
-		commitment.Note(notes.HeuristicDamage, id, string(h.Decided), out)
+		txnmanager.Note(notes.HeuristicDamage, id, string(h.Decided), out)
 	}
 	n.acknowledge(&h, out)
 }
@@ -270,8 +270,8 @@ func (n *Node) recallHeuristics(found resource.Recovered, table Table, out *prot
 	}
 	for _, id := range slices.Sorted(maps.Keys(n.Heuristics)) {
 		if h := n.Heuristics[id]; h.Decided == resource.Undecided {
-			commitment.Note(notes.Heuristic, id, string(h.Did), out)
-			commitment.NoteDecision(id, h.Did, out)
+			txnmanager.Note(notes.Heuristic, id, string(h.Did), out)
+			txnmanager.NoteDecision(id, h.Did, out)
 			n.setTimer(timerDoubt, id, n.Settings.Retry, out)
 		} else {
 			n.onSettled(id, out)

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/kv"
 )
 
@@ -13,11 +13,11 @@ import (
 // plain data.
 type Node struct {
 	Settings Settings
-	commitment.Site
+	txnmanager.Site
 
 	// As a coordinator.
 	// Transactions holds those that are not yet forgotten.
-	Transactions commitment.Sorted[Transaction]
+	Transactions txnmanager.Sorted[Transaction]
 	// Asked is what each client waits for here, Outcomes what it was answered.
 	Asked    map[protocols.ClientID]Asked
 	Outcomes kv.Sessions
@@ -84,7 +84,7 @@ type Transaction struct {
 	Stage Stage
 	// Errand is the client's. After a restart it is empty: only the participants are still
 	// known.
-	Errand   commitment.Errand
+	Errand   txnmanager.Errand
 	Ballots  []Ballot // in growing order of Node
 	Decision resource.Decision
 }

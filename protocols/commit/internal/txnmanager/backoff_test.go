@@ -1,17 +1,17 @@
-package commitment_test
+package txnmanager_test
 
 import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
+	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
 // TestPatienceGrowsWithAnswersThatCameTooLate: once for each ballot that was given up for
 // want of answers, not for one that gave way to a higher ballot, and not without end.
 func TestPatienceGrowsWithAnswersThatCameTooLate(t *testing.T) {
-	patience := commitment.Patience{TimeoutTicks: 5}
-	var late commitment.Late
+	patience := txnmanager.Patience{TimeoutTicks: 5}
+	var late txnmanager.Late
 	expect := func(what string, ticks int) {
 		t.Helper()
 		if got := patience.After(late).TimeoutTicks; got != ticks {

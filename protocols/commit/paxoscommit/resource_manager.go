@@ -2,8 +2,8 @@ package paxoscommit
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/notes"
 )
 
@@ -12,26 +12,26 @@ import (
 // say only if no restart can make it forget.
 
 // participant does for the node what the commit protocols have in common.
-func (n *Node) participant() commitment.Participant[Process] {
-	return commitment.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
+func (n *Node) participant() txnmanager.Participant[Process] {
+	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
 
 func (m Perform) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
-	n.participant().Obey(from, commitment.TaskPerform, commitment.Order(m), out)
+	n.participant().Obey(from, txnmanager.TaskPerform, txnmanager.Order(m), out)
 }
 
 func (m Execute) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
-	n.participant().Obey(from, commitment.TaskExecute, commitment.Order(m), out)
+	n.participant().Obey(from, txnmanager.TaskExecute, txnmanager.Order(m), out)
 }
 
 // arrive: the participant executes its part, if that is not done yet, and votes.
 func (m Prepare) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	n.forgetBelow(from, m.Watermark, m.Born, out)
-	p := n.participant().Join(from, commitment.TaskVote, commitment.Order{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
+	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.Order{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
 	if p == nil {
 		return
 	}
-	p.Task, p.Managers, p.Watermark, p.Born = commitment.TaskVote, m.Managers, m.Watermark, m.Born
+	p.Task, p.Managers, p.Watermark, p.Born = txnmanager.TaskVote, m.Managers, m.Watermark, m.Born
 	n.participant().Execute(m.Request, out)
 }
 
@@ -43,25 +43,25 @@ func (n *Node) VoteAgain(p *Process, out *protocols.Effects) {
 }
 
 // Answer implements commitment.Voter.
-func (*Node) Answer(task commitment.Task, answer commitment.Reported) protocols.Message {
+func (*Node) Answer(task txnmanager.Task, answer txnmanager.Reported) protocols.Message {
 	switch task {
-	case commitment.TaskPerform:
+	case txnmanager.TaskPerform:
 		return Performed(answer)
-	case commitment.TaskExecute:
+	case txnmanager.TaskExecute:
 		return Executed(answer)
 	}
 	return Voted{Transaction: answer.Transaction, Vote: answer.Vote, Answer: answer.Answer}
 }
 
 // Vote implements commitment.Voter.
-func (n *Node) Vote(p *Process, answer commitment.Reported, out *protocols.Effects) {
+func (n *Node) Vote(p *Process, answer txnmanager.Reported, out *protocols.Effects) {
 	switch l := n.Leads.Find(p.Transaction); {
 	case answer.Vote == resource.ReadOnly:
 		n.participant().ReadOnly(p.Task, answer, out)
 	case l != nil && l.Ballot > 0:
 		// It waited for locks too long: as the coordinator the node has asked
 		// the acceptors for a ballot, and ballot 0 is past.
-		n.Refuse(p.Task, p.Transaction, commitment.Answer{Refusal: protocols.Aborted}, out)
+		n.Refuse(p.Task, p.Transaction, txnmanager.Answer{Refusal: protocols.Aborted}, out)
 	default: // the manager is bound by its YES
 		p.State = Ready
 		n.Await(p, out)
@@ -71,9 +71,9 @@ func (n *Node) Vote(p *Process, answer commitment.Reported, out *protocols.Effec
 }
 
 // Refuse implements commitment.Voter.
-func (n *Node) Refuse(task commitment.Task, id resource.ID, why commitment.Answer, out *protocols.Effects) {
+func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answer, out *protocols.Effects) {
 	first := n.Processes.Find(id) != nil
-	answer := n.Answer(task, commitment.Reported{Transaction: id, Vote: resource.No, Answer: why})
+	answer := n.Answer(task, txnmanager.Reported{Transaction: id, Vote: resource.No, Answer: why})
 	no, votes := answer.(Voted)
 	if votes && n.Settings.Faults > 0 {
 		no.Forced = true
@@ -83,14 +83,14 @@ func (n *Node) Refuse(task commitment.Task, id resource.ID, why commitment.Answe
 	// The coordinator, the only acceptor, sees to it that nothing comes of a late YES.
 	n.participant().Leave(id, out)
 	if votes && first {
-		commitment.NoteVote(id, resource.No, out)
+		txnmanager.NoteVote(id, resource.No, out)
 	}
 	n.Send(id.Coordinator(), answer, out)
 }
 
 // onPrepared proposes, in the manager's own instance, that it is prepared.
 func (n *Node) onPrepared(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
-	commitment.NoteVote(p.Transaction, resource.Yes, out)
+	txnmanager.NoteVote(p.Transaction, resource.Yes, out)
 	out.Note(protocols.Note{Kind: notes.Proposed, Slot: instance(p.Transaction, n.Self), Value: Prepared})
 	n.offer(p, acceptors, out)
 }
@@ -99,7 +99,7 @@ func (n *Node) offer(p *Process, acceptors []protocols.NodeID, out *protocols.Ef
 	for _, acceptor := range acceptors {
 		n.Send(acceptor, Offered{
 			Transaction: p.Transaction, Managers: p.Managers, Watermark: p.Watermark, Born: p.Born,
-			Answer: commitment.Answer{Results: n.Store.Branches[p.Transaction].Results},
+			Answer: txnmanager.Answer{Results: n.Store.Branches[p.Transaction].Results},
 		}, out)
 	}
 }
@@ -118,13 +118,13 @@ func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 	switch {
 	case n.Leads.Find(id) != nil:
 		n.Await(p, out) // it leads itself
-	case p.State == commitment.Working:
+	case p.State == txnmanager.Working:
 		// It has promised nothing.
 		n.participant().Leave(id, out)
 	default:
 		p.Tries++
 		n.Await(p, out)
-		n.recover(n.Leads.Add(Lead{Lead: commitment.Lead{Transaction: id, Late: p.Late}, Managers: p.Managers}), out)
+		n.recover(n.Leads.Add(Lead{Lead: txnmanager.Lead{Transaction: id, Late: p.Late}, Managers: p.Managers}), out)
 	}
 }
 
@@ -140,9 +140,9 @@ func (m Decide) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	case p == nil:
 		n.decidedBefore(from, m, done, out)
 		return
-	case p.Task == commitment.TaskPerform:
+	case p.Task == txnmanager.TaskPerform:
 		return
-	case p.State == commitment.Working && m.Decision == resource.Abort && m.Answer:
+	case p.State == txnmanager.Working && m.Decision == resource.Abort && m.Answer:
 		n.participant().Cancel(id, from, done, out)
 		return
 	case !p.State.Decided() && m.Decision == resource.Abort && !m.Answer:
@@ -175,7 +175,7 @@ func (n *Node) decidedBefore(from protocols.NodeID, m Decide, done Done, out *pr
 // onResolved: what is decided is on disk.
 func (n *Node) onResolved(p *Process, out *protocols.Effects) {
 	if p.Unwilling {
-		commitment.NoteVote(p.Transaction, resource.No, out)
+		txnmanager.NoteVote(p.Transaction, resource.No, out)
 	}
 	n.carryOut(p, p.State.Decision(), out)
 }
@@ -183,13 +183,13 @@ func (n *Node) onResolved(p *Process, out *protocols.Effects) {
 // carryOut applies the decision and sends the messages that waited for it.
 func (n *Node) carryOut(p *Process, decision resource.Decision, out *protocols.Effects) {
 	id, pending := p.Transaction, p.Pending
-	n.Processes.Drop(id, commitment.TimerShare, out)
+	n.Processes.Drop(id, txnmanager.TimerShare, out)
 	free := n.Store.Resolve(id, decision)
-	commitment.NoteDecision(id, decision, out)
+	txnmanager.NoteDecision(id, decision, out)
 	n.Release(&pending, out)
 	n.participant().Resume(free, out)
 	if l := n.Leads.Find(id); l != nil && !n.Coordinates(id) {
-		n.Leads.Drop(id, commitment.TimerLead, out)
+		n.Leads.Drop(id, txnmanager.TimerLead, out)
 	}
 }
 

@@ -41,4 +41,4 @@
 //   - A client is told only what is certain: it is never told that a request was refused
 //     that may have been executed earlier.
 //   - What a Pending holds is sent only once everything forced before it is on disk.
-package commitment
+package txnmanager

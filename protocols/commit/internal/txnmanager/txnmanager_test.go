@@ -1,12 +1,12 @@
-package commitment_test
+package txnmanager_test
 
 import (
 	"fmt"
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/kv"
 )
 
@@ -14,26 +14,26 @@ import (
 func TestErrandTells(t *testing.T) {
 	nodes := []protocols.NodeID{1, 2}
 	ownership := resource.Ownership{Nodes: nodes, Bounds: []string{"h"}}
-	done, earlier := commitment.Answer{Results: []kv.Result{{Swapped: true}}}, commitment.Answer{Earlier: true, Results: []kv.Result{{Value: "then"}}}
+	done, earlier := txnmanager.Answer{Results: []kv.Result{{Swapped: true}}}, txnmanager.Answer{Earlier: true, Results: []kv.Result{{Value: "then"}}}
 	for name, c := range map[string]struct {
-		answers  []commitment.Answer // of n1, n2
+		answers  []txnmanager.Answer // of n1, n2
 		decision resource.Decision
 		want     string
 	}{
-		"committed":                                {[]commitment.Answer{done, done}, resource.Commit, "{{}{}}"},
-		"committed, and one result is not known":   {[]commitment.Answer{done}, resource.Commit, "nothing"},
+		"committed":                                {[]txnmanager.Answer{done, done}, resource.Commit, "{{}{}}"},
+		"committed, and one result is not known":   {[]txnmanager.Answer{done}, resource.Commit, "nothing"},
 		"committed, and no result is known":        {nil, resource.Commit, "nothing"},
-		"aborted":                                  {[]commitment.Answer{done}, resource.Abort, "refused: abort"},
-		"refused":                                  {[]commitment.Answer{done, {Refusal: protocols.Conflict}}, resource.Abort, "refused: conflict"},
-		"all carried it out before":                {[]commitment.Answer{earlier, earlier}, resource.Abort, "{{then}{then}}"},
-		"one carried it out before":                {[]commitment.Answer{earlier, {Refusal: protocols.Conflict}}, resource.Abort, "nothing"},
-		"somebody has heard a later request of it": {[]commitment.Answer{{Superseded: true}}, resource.Abort, "nothing"},
+		"aborted":                                  {[]txnmanager.Answer{done}, resource.Abort, "refused: abort"},
+		"refused":                                  {[]txnmanager.Answer{done, {Refusal: protocols.Conflict}}, resource.Abort, "refused: conflict"},
+		"all carried it out before":                {[]txnmanager.Answer{earlier, earlier}, resource.Abort, "{{then}{then}}"},
+		"one carried it out before":                {[]txnmanager.Answer{earlier, {Refusal: protocols.Conflict}}, resource.Abort, "nothing"},
+		"somebody has heard a later request of it": {[]txnmanager.Answer{{Superseded: true}}, resource.Abort, "nothing"},
 	} {
 		parts, conditional, err := ownership.Split(kv.Transfer("a", "z", 1))
 		if err != nil {
 			t.Fatal(err)
 		}
-		e := commitment.Errand{Client: 1, Request: 1, Parts: parts, Conditional: conditional}
+		e := txnmanager.Errand{Client: 1, Request: 1, Parts: parts, Conditional: conditional}
 		for i, answer := range c.answers {
 			e.Keep(nodes[i], answer)
 		}
@@ -47,7 +47,7 @@ func TestErrandTells(t *testing.T) {
 		}
 	}
 	var out protocols.Effects
-	(&commitment.Errand{}).Tell(resource.Commit, &out) // of an earlier life
+	(&txnmanager.Errand{}).Tell(resource.Commit, &out) // of an earlier life
 	if len(out) > 0 {
 		t.Errorf("nobody asked, and is told %v", out)
 	}
@@ -56,11 +56,11 @@ func TestErrandTells(t *testing.T) {
 // A participant that refuses has the results only of what it executed until then: they are
 // not put together.
 func TestErrandTellsOfARefusalWithSomeResults(t *testing.T) {
-	e := commitment.Errand{
+	e := txnmanager.Errand{
 		Client: 1, Request: 1, Conditional: true,
 		Parts: []resource.Part{{Node: 1, Commands: make([]kv.Command, 2), Places: []int{0, 1}}},
 	}
-	e.Keep(1, commitment.Answer{Refusal: protocols.Aborted, Results: make([]kv.Result, 1)})
+	e.Keep(1, txnmanager.Answer{Refusal: protocols.Aborted, Results: make([]kv.Result, 1)})
 	var out protocols.Effects
 	e.Tell(resource.Abort, &out)
 	if got := told(out); got != "refused: abort" {
@@ -85,8 +85,8 @@ func told(out protocols.Effects) string {
 
 // What is said once something is on disk is sent when all that was forced before is there.
 func TestPendingHoldsBack(t *testing.T) {
-	var s commitment.Site
-	var p commitment.Pending
+	var s txnmanager.Site
+	var p txnmanager.Pending
 	var out protocols.Effects
 	s.Say(&p, 2, "at once", &out)
 	s.Force(&p, 1, "a", "first", &out)
@@ -112,9 +112,9 @@ func TestPendingHoldsBack(t *testing.T) {
 }
 
 func TestSortedByTransaction(t *testing.T) {
-	var list commitment.Sorted[commitment.Share]
+	var list txnmanager.Sorted[txnmanager.Share]
 	for _, count := range []uint64{5, 2, 9} {
-		list.Add(commitment.Share{Transaction: resource.NewID(1, count)})
+		list.Add(txnmanager.Share{Transaction: resource.NewID(1, count)})
 	}
 	for i := 1; i < len(list); i++ {
 		if list[i-1].Transaction >= list[i].Transaction {
