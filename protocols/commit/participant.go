@@ -2,27 +2,31 @@ package commit
 
 import "quorumlab/protocols"
 
-// Participant is a Node that holds a part of the data and takes part in atomic commitment
-// with it: its current transactions, and what they would change, can be inspected.
-// Callers must not change anything.
+// Participant is a Node that owns part of the data and takes part in atomic commitment. The
+// checkers use the interface to inspect the node's locks and balances, and must not change anything
+// through it.
 type Participant interface {
 	protocols.Node
-	// Resource is nil if the node cannot read its disk.
+	// Resource returns the data that the node owns, or nil if the node has halted because it cannot
+	// read its disk.
 	Resource() Resource
 }
 
-// Resource is what a participant owns, as seen from outside. Transactions are
-// named by their numbers, as in the Slot of a Note.
+// Resource is a read-only view of the data that a Participant owns. A transaction is identified by
+// its number, which is also the Slot of the notes about it.
 type Resource interface {
-	// Locked returns how many locks a transaction holds.
+	// Locked returns the number of locks that the transaction holds at this participant.
 	Locked(transaction uint64) int
-	// Balance returns the sum of all committed whole numbers.
+	// Balance returns the sum of all committed values that are integers.
 	Balance() int64
-	// Pending returns by how much the Balance will change if a current transaction is
-	// committed, 0 if it is not in progress.
+	// Pending returns the amount by which Balance will change if the transaction commits. It
+	// returns 0 if the transaction is not in progress at this participant.
 	Pending(transaction uint64) int64
 }
 
-// BalancePreserving is a Command that reports whether it preserves the sum of all balances: it
-// changes nothing, or only moves an amount.
-type BalancePreserving interface{ PreservesBalance() bool }
+// BalancePreserving is implemented by commands that can say whether they preserve the sum of all
+// balances. The invariant "conservation" applies only while all commands do.
+type BalancePreserving interface {
+	// PreservesBalance reports whether the command only reads, or only moves an amount between keys.
+	PreservesBalance() bool
+}

@@ -9,23 +9,26 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// An acceptor handles all instances of a transaction together: a promise or an acceptance
-// is one record, and one message, for all of them. In ballot 0 it waits until all managers
-// have proposed. It must not forget a transaction while somebody may still ask for its
-// outcome.
+// This file holds the acceptor. It batches all instances of a transaction, so that a promise or an
+// acceptance is one record and one message. In ballot 0 it waits until all resource managers have
+// proposed. It must not forget a transaction while any node may still ask for the outcome.
 
-// Promised is the record that the acceptor has agreed to take part in a ballot.
+// Promised is the log record that an acceptor has promised a ballot.
 type Promised Phase1a
 
-// Accepted is the record that it has accepted what was proposed, in each instance.
+// Accepted is the log record that an acceptor has accepted a value in each instance of a
+// transaction.
 type Accepted Phase2a
 
-// Forgotten is the record that the acceptor need not remember a transaction any
-// more. It is not forced: it would ask again.
-type Forgotten struct{ Transaction resource.ID }
+// Forgotten is the log record that an acceptor has forgotten a transaction. It is not forced: if it
+// is lost, the acceptor sends AskFinished again.
+type Forgotten struct {
+	// Transaction identifies the transaction.
+	Transaction resource.ID
+}
 
-// learn returns what the acceptor knows of a transaction, which may be nothing so
-// far. It returns nil if the node is no acceptor of it.
+// acceptorFor returns the node's acceptor state for a transaction, and creates it if necessary. It
+// returns nil if the node is not one of the transaction's acceptors.
 func (n *Node) learn(id resource.ID, managers []protocols.NodeID, out *protocols.Effects) *Acceptance {
 	if !slices.Contains(n.Settings.acceptors(id), n.Self) {
 		return nil
@@ -38,13 +41,15 @@ func (n *Node) learn(id resource.ID, managers []protocols.NodeID, out *protocols
 	return known
 }
 
+// setForgetTimer sets the timer at which the acceptor asks whether it may forget a transaction.
 func (n *Node) settleLater(id resource.ID, out *protocols.Effects) {
 	patience := 4 * n.Settings.Timeout()
 	out.SetTimer(txnmanager.TimerOf(timerSettle, id), patience, patience+n.Settings.Timeout())
 }
 
-// arrive: the acceptor takes a manager's own proposal, and accepts when all have proposed.
-func (m Offered) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onProposePrepared records a resource manager's proposal for ballot 0. The acceptor accepts once
+// all resource managers have proposed, unless it has promised a higher ballot.
+func (n *Node) onProposePrepared(from protocols.NodeID, m Offered, out *protocols.Effects) {
 	id := m.Transaction
 	n.forgetBelow(id.Coordinator(), m.Watermark, m.Born, out)
 	if n.Coordinates(id) {
@@ -74,8 +79,9 @@ func (m Offered) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	n.tellAccepted(a, out)
 }
 
-// tellAccepted tells the leader what was accepted in its ballot; in ballot 0 that
-// is the coordinator, and with Faster Paxos Commit all managers.
+// sendPhase2b reports the accepted values to the leader of their ballot once they are durable. For
+// ballot 0 that is the coordinator, and in Faster Paxos Commit the resource managers get the
+// message too.
 func (n *Node) tellAccepted(a *Acceptance, out *protocols.Effects) {
 	id := a.Transaction
 	m := Phase2b{Transaction: id, Ballot: a.Ballot, Values: a.Values}
@@ -98,8 +104,9 @@ func (n *Node) tellAccepted(a *Acceptance, out *protocols.Effects) {
 	}
 }
 
-// arrive: the acceptor promises to take part in a ballot, and in no lower one.
-func (m Phase1a) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onPhase1a forces a promise for the leader's ballot and responds with Phase1b. It rejects a ballot
+// below an earlier promise with Nack.
+func (n *Node) onPhase1a(from protocols.NodeID, m Phase1a, out *protocols.Effects) {
 	a := n.learn(m.Transaction, m.Managers, out)
 	switch {
 	case a == nil:
@@ -114,8 +121,9 @@ func (m Phase1a) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	n.Say(&a.Pending, from, Phase1b{Transaction: m.Transaction, Ballot: m.Ballot, Accepted: a.Ballot, Values: a.Values}, out)
 }
 
-// arrive: the acceptor accepts what a leader proposes.
-func (m Phase2a) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onPhase2a forces the leader's proposal as accepted and responds with Phase2b. It rejects a ballot
+// below an earlier promise with Nack.
+func (n *Node) onPhase2a(from protocols.NodeID, m Phase2a, out *protocols.Effects) {
 	a := n.learn(m.Transaction, m.Managers, out)
 	switch {
 	case a == nil:
@@ -131,7 +139,8 @@ func (m Phase2a) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	n.tellAccepted(a, out)
 }
 
-// forceAcceptance writes a promise, or an acceptance of values.
+// forceAcceptorRecord forces a Promised or Accepted record, and remembers to emit its note when it
+// is durable.
 func (n *Node) forceAcceptance(a *Acceptance, record protocols.Record, what string, out *protocols.Effects) {
 	n.Force(&a.Pending, a.Transaction, record, what, out)
 	u := Undertaken{Ballot: a.Promised, Mark: a.Mark}
@@ -141,7 +150,8 @@ func (n *Node) forceAcceptance(a *Acceptance, record protocols.Record, what stri
 	a.Underway = append(a.Underway, u)
 }
 
-// onAcceptanceForced reports a promise or an acceptance that is on disk.
+// onAcceptorRecordForced emits the note for a promise or an acceptance that has become durable, and
+// sends the messages that waited for it.
 func (n *Node) onAcceptanceForced(a *Acceptance, out *protocols.Effects) {
 	if len(a.Underway) > 0 && a.Underway[0].Mark <= n.Written {
 		a.note(a.Underway[0].Ballot, a.Underway[0].Values, out)
@@ -150,7 +160,8 @@ func (n *Node) onAcceptanceForced(a *Acceptance, out *protocols.Effects) {
 	n.Release(&a.Pending, out)
 }
 
-// note reports the promise of a ballot, or the acceptance of values in it.
+// emitNotes emits one note for each instance: that the ballot is promised if values is nil, and
+// that the values are accepted otherwise.
 func (a *Acceptance) note(ballot Ballot, values []Value, out *protocols.Effects) {
 	for i, manager := range a.Managers {
 		note := protocols.Note{Kind: notes.Promised, Term: uint64(ballot), Slot: instance(a.Transaction, manager)}
@@ -161,8 +172,8 @@ func (a *Acceptance) note(ballot Ballot, values []Value, out *protocols.Effects)
 	}
 }
 
-// noteKept reports at boot what the disk kept: the last of it may have been written without
-// the node's knowledge, just before it crashed.
+// emitRecoveredNotes emits the notes for a recovered promise and acceptance, because the node may
+// have crashed between writing a record and reporting it.
 func (a *Acceptance) noteKept(out *protocols.Effects) {
 	if a.Values != nil {
 		a.note(a.Ballot, a.Values, out)
@@ -172,8 +183,8 @@ func (a *Acceptance) noteKept(out *protocols.Effects) {
 	}
 }
 
-// forgetBelow forgets the transactions that a coordinator began since its last boot and
-// that are over at all resource managers.
+// forgetBelow makes the acceptor forget a coordinator's transactions with sequence numbers from
+// firstSeq up to, but not including, watermark. They have finished at all resource managers.
 func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, born uint64, out *protocols.Effects) {
 	from, _ := n.Acceptances.Place(resource.NewID(coordinator, max(born, 1)))
 	to, _ := n.Acceptances.Place(resource.NewID(coordinator, max(watermark, 1)))
@@ -185,6 +196,8 @@ func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, born uint64,
 	}
 }
 
+// forget logs that the acceptor forgets a transaction, raises its floor and cancels its timer. The
+// caller removes a from Node.Acceptors.
 func (n *Node) forget(a *Acceptance, out *protocols.Effects) {
 	if a.Promised > 0 || a.Values != nil {
 		n.Journal.Keep(Forgotten{Transaction: a.Transaction})
@@ -193,9 +206,8 @@ func (n *Node) forget(a *Acceptance, out *protocols.Effects) {
 	out.CancelTimer(txnmanager.TimerOf(timerSettle, a.Transaction))
 }
 
-// raiseFloor remembers what was promised in a forgotten transaction. A leader's message may
-// still be in flight: it must not get a promise for a lower ballot, as if nothing had been
-// promised.
+// raiseFloor adds the promise of a transaction that is being forgotten to its coordinator's Floor.
+// An old leader's message may still be in flight, and must not get a promise for a lower ballot.
 func (n *Node) raiseFloor(a *Acceptance) {
 	if a.bound() == 0 {
 		return
@@ -210,8 +222,8 @@ func (n *Node) raiseFloor(a *Acceptance) {
 	f.Count, f.Ballot = max(f.Count, a.Transaction.Count()), max(f.Ballot, a.bound())
 }
 
-// floor returns the ballot below which nothing is promised in a transaction of which
-// the acceptor knows nothing (any more).
+// floorBallot returns the highest ballot that the acceptor may have promised in a transaction for
+// which it has no state, or 0.
 func (n *Node) floor(id resource.ID) Ballot {
 	for _, f := range n.Floors {
 		if f.Coordinator == id.Coordinator() && id.Count() <= f.Count {
@@ -221,23 +233,24 @@ func (n *Node) floor(id resource.ID) Ballot {
 	return 0
 }
 
-// bound returns the lowest ballot that the acceptor may take part in.
+// minBallot returns the lowest ballot that the acceptor may take part in.
 func (a *Acceptance) bound() Ballot { return max(a.Promised, a.Floor) }
 
-// higher refuses a ballot below the bound.
+// nack returns the message that rejects a ballot below minBallot.
 func (a *Acceptance) higher() Higher {
 	return Higher{Transaction: a.Transaction, Ballot: a.bound(), Floor: a.Floor > a.Promised}
 }
 
-// onSettleDue asks the nodes concerned whether they are done with a transaction. Its
-// coordinator should have said so long ago, unasked: it has failed since.
+// onForgetTimer asks the resource managers and the coordinator whether a transaction has finished.
+// The timer fires when no watermark has covered the transaction, because the coordinator has
+// crashed or is idle.
 func (n *Node) onSettleDue(id resource.ID, out *protocols.Effects) {
 	a := n.Acceptances.Find(id)
 	if a == nil {
 		return
 	}
 	if a.Promised == 0 && a.Values == nil {
-		// Nothing is on disk: nothing was said that could be relied on.
+		// The acceptor has promised and accepted nothing, so no node relies on its state.
 		n.Acceptances.Remove(id)
 		return
 	}
@@ -249,13 +262,15 @@ func (n *Node) onSettleDue(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// concerned returns the nodes that may still ask for the transaction's outcome: the
-// managers, and the coordinator, which may have been paused and may yet lead it.
+// possibleLeaders returns the nodes that may still lead a ballot of the transaction: the resource
+// managers and the coordinator, which may only have been paused.
 func (a *Acceptance) concerned() []protocols.NodeID {
 	return txnmanager.Union(a.Managers, a.Transaction.Coordinator())
 }
 
-func (m Settled) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onFinished records that a transaction has finished at a node. The acceptor forgets the
+// transaction once it has finished at all possible leaders.
+func (n *Node) onFinished(from protocols.NodeID, m Settled, out *protocols.Effects) {
 	a := n.Acceptances.Find(m.Transaction)
 	if a == nil || slices.Contains(a.Settled, from) || !slices.Contains(a.concerned(), from) {
 		return

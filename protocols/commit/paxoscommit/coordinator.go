@@ -10,11 +10,11 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// The coordinator must get all resource managers to propose, and learns from the acceptors
-// what is chosen. It keeps nothing on disk: its decisions are already chosen.
+// This file holds the coordinator. It asks all resource managers to propose, and learns from the
+// acceptors what was chosen. It logs nothing, because the acceptors hold the decision.
 
-// watermark returns the count below which all transactions begun since the node's last boot
-// are over; it no longer coordinates earlier ones.
+// watermark returns the lowest sequence number among the unfinished transactions that this node has
+// begun since its latest restart, or the next sequence number if there is none.
 func (n *Node) watermark() uint64 {
 	at, _ := n.Leads.Place(resource.NewID(n.Self, 1))
 	for ; at < len(n.Leads) && n.Coordinates(n.Leads[at].Transaction); at++ {
@@ -25,7 +25,7 @@ func (n *Node) watermark() uint64 {
 	return n.Numbers.Next
 }
 
-// Begin implements commitment.Protocol.
+// Begin starts coordinating a transaction. It implements txnmanager.Protocol.
 func (n *Node) Begin(id resource.ID, errand txnmanager.Errand, out *protocols.Effects) {
 	undertaking := errand.Undertaking()
 	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: undertaking})
@@ -44,14 +44,15 @@ func (n *Node) Begin(id resource.ID, errand txnmanager.Errand, out *protocols.Ef
 	}
 }
 
-// enter begins a phase in which some nodes must answer.
+// enterPhase starts a phase of the leader and sends its request to the given nodes.
 func (n *Node) enter(l *Lead, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
 	l.Heard = nil
 	n.askAgain(l, out)
 }
 
-// askAgain asks all that have not answered.
+// sendRequests sends the request of the current phase to all nodes that have not answered, and sets
+// the retry timer.
 func (n *Node) askAgain(l *Lead, out *protocols.Effects) {
 	for _, to := range l.Awaited {
 		n.ask(l, to, out)
@@ -59,7 +60,7 @@ func (n *Node) askAgain(l *Lead, out *protocols.Effects) {
 	l.AskLater(n.Settings.Patience, out)
 }
 
-// ask sends a node the request of the current phase.
+// sendRequest sends the request of the leader's current phase to one node.
 func (n *Node) ask(l *Lead, to protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	switch l.Phase {
@@ -80,13 +81,17 @@ func (n *Node) ask(l *Lead, to protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// readers returns the participants that change nothing.
+// readOnlyParticipants returns the participants that are not resource managers, because they only
+// read.
 func (l *Lead) readers() []protocols.NodeID {
 	return slices.DeleteFunc(resource.Nodes(l.Errand.Parts), func(node protocols.NodeID) bool {
 		return slices.Contains(l.Managers, node)
 	})
 }
 
+// onRetryTimer repeats a leader's unanswered requests. If the phase has timed out, the leader
+// instead aborts if no resource manager has been asked to prepare, and otherwise starts or abandons
+// a ballot.
 func (n *Node) onLeadDue(id resource.ID, out *protocols.Effects) {
 	l := n.Leads.Find(id)
 	if l == nil {
@@ -109,8 +114,9 @@ func (n *Node) onLeadDue(id resource.ID, out *protocols.Effects) {
 	n.askAgain(l, out)
 }
 
-// arrive: the coordinator tells the client what the only participant has done.
-func (m Performed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onPerformed passes the outcome of a one-phase transaction on to the client, and forgets the
+// transaction.
+func (n *Node) onPerformed(from protocols.NodeID, m Performed, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Performing || !l.Answered(from) {
 		return
@@ -119,10 +125,10 @@ func (m Performed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects
 	n.Leads.Drop(m.Transaction, txnmanager.TimerLead, out)
 }
 
-// arrive: the coordinator continues once all have executed, and so hold their locks: first
-// the read-only participants may release theirs. Their votes must be known before the
-// others are asked: from then on the managers' instances decide.
-func (m Executed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onExecuted asks the read-only participants to vote once all participants have executed and hold
+// their locks. It aborts if one could not execute. The read-only votes come first because, once the
+// resource managers prepare, their instances alone determine the decision.
+func (n *Node) onExecuted(from protocols.NodeID, m Executed, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Executing || !l.Answered(from) {
 		return
@@ -139,8 +145,9 @@ func (m Executed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
 	}
 }
 
-// arrive: the coordinator receives a NO or a read-only vote.
-func (m Voted) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onVote handles a NO or a read-only vote. A NO aborts the transaction. After the last read-only
+// vote, the coordinator asks the resource managers to prepare, or commits if there are none.
+func (n *Node) onVote(from protocols.NodeID, m Voted, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Releasing && l.Phase != Preparing || !l.Answered(from) {
 		return
@@ -161,7 +168,8 @@ func (m Voted) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// conclude announces the decision: to the client first, then to the managers.
+// announce sends the decision to the client and the participants. Only the coordinator waits for
+// acknowledgements; another leader also informs the coordinator, and then stops.
 func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effects) {
 	id := l.Transaction
 	l.Decision = decision
@@ -170,7 +178,7 @@ func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effe
 		txnmanager.NoteDecision(id, decision, out)
 		l.Errand.Tell(l.Decision, out)
 		if decision == resource.Abort {
-			told = append(l.readers(), told...) // who have only read hold locks, perhaps
+			told = append(l.readers(), told...) // Read-only participants may still hold locks.
 		}
 	} else {
 		told = txnmanager.Union(told, id.Coordinator())
@@ -179,7 +187,7 @@ func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effe
 	l.Enter(Telling, told)
 	l.Heard = nil
 	for _, to := range told {
-		if !faster || to == n.Self { // the acceptors have told the others
+		if !faster || to == n.Self { // In Faster Paxos Commit the acceptors have informed the others.
 			n.ask(l, to, out)
 		}
 	}
@@ -189,9 +197,9 @@ func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effe
 	}
 }
 
-// cancelled ends a transaction that can no longer commit: a manager will never be prepared,
-// or none was asked to prepare. Only abort can then be chosen, so nobody needs to remember
-// it forever, and nobody acknowledges it.
+// abortWithoutBallot aborts a transaction that can never commit, because a resource manager has
+// refused or none was asked to prepare. Any later ballot would abort too, so the abort is not
+// acknowledged. It is sent to all participants except refuser.
 func (n *Node) cancelled(l *Lead, no protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	l.Decision = resource.Abort
@@ -205,7 +213,9 @@ func (n *Node) cancelled(l *Lead, no protocols.NodeID, out *protocols.Effects) {
 	n.Leads.Drop(id, txnmanager.TimerLead, out)
 }
 
-func (m Done) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onDone records a participant's acknowledgement of the decision, and forgets the transaction after
+// the last one.
+func (n *Node) onDone(from protocols.NodeID, m Done, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Telling || !l.Answered(from) || len(l.Awaited) > 0 {
 		return

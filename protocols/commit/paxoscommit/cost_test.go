@@ -16,18 +16,17 @@ const (
 	aborts  = "transfer: {from: ann, to: kim, amount: 5000}" // n1 votes NO
 )
 
-// The paper counts, of N managers and F failures, where each acceptor is also a
-// manager and the coordinator both, N·F+3N-3 messages, and N+F+1 forces until it is
-// decided (Gray and Lamport, 2006, section 5). Beside that stand here what it leaves
-// out, for it forgets nothing: N-1 messages Done, N forces of the managers. A
-// coordinator that is no manager adds its share.
+// For N resource managers and F failures, with the acceptors and the coordinator on the managers'
+// nodes, Gray and Lamport (2006, section 5) count N·F+3N-3 messages and N+F+1 forces up to the
+// decision. The paper never forgets a transaction; doing so adds N-1 Done messages and N forces. A
+// coordinator on a separate node adds its own messages and forces.
 func TestCosts(t *testing.T) {
 	for name, c := range map[string]struct {
 		client, work, faults, variant string
 		price                         labtest.Price
 	}{
-		// N=2 with the coordinator, F=1: 2·1+3·2-3 = 5, and 1 Done. n1 has made
-		// its offer to n2 by the time that n2 is prepared: n2 accepts at once.
+		// N=2 including the coordinator, and F=1: 2·1+3·2-3 = 5 messages, and 1 Done. The proposal
+		// of n1 reaches n2 before n2 is prepared, so n2 accepts at once.
 		"one failure": {"n1", commits, "1", "plain", labtest.Price{Messages: 6, Forces: map[string]int64{"n1": 3, "n2": 3}, Delays: 2}},
 		// N=2, F=0, the coordinator one of them: 3, and 1 Done, as in 2PC.
 		"none": {"n1", commits, "0", "plain", labtest.Price{Messages: 4, Forces: map[string]int64{"n1": 3, "n2": 2}, Delays: 2}},
@@ -37,13 +36,13 @@ func TestCosts(t *testing.T) {
 		// F=1: n3 and n1 are asked to accept. 2 Prepare, 2 and 1 Offered, 1
 		// Phase2b, 2 Decide, 2 Done.
 		"one failure, apart": {"n3", commits, "1", "plain", labtest.Price{Messages: 10, Forces: map[string]int64{"n1": 3, "n2": 2, "n3": 1}, Delays: 3}},
-		// Faster: n1 tells n2 what it has accepted, and no decision.
+		// In Faster Paxos Commit n1 sends n2 its Phase2b instead of the decision.
 		"one failure, faster": {"n1", commits, "1", "faster", labtest.Price{Messages: 6, Forces: map[string]int64{"n1": 3, "n2": 3}, Delays: 2}},
 		"faster, apart":       {"n3", commits, "1", "faster", labtest.Price{Messages: 11, Forces: map[string]int64{"n1": 3, "n2": 2, "n3": 1}, Delays: 3}},
-		// The one that votes NO: 2 messages, and its force. The other: 2
-		// offers and what tells it; it forces its YES only.
+		// The NO voter costs 2 messages and 1 force. The other manager costs Prepare, 2 proposals
+		// and Decide, and forces only its YES.
 		"one failure, abort": {"n3", aborts, "1", "plain", labtest.Price{Messages: 6, Forces: map[string]int64{"n1": 1, "n2": 1}, Delays: 1}},
-		// Presumed abort: 5 messages, and the YES is all that is forced.
+		// As in presumed abort, there are 5 messages, and only the YES is forced.
 		"none, abort":     {"n3", aborts, "0", "plain", labtest.Price{Messages: 5, Forces: map[string]int64{"n2": 1}, Delays: 2}},
 		"one participant": {"n3", "transfer: {from: ann, to: bob, amount: 1}", "1", "plain", labtest.Price{Messages: 2, Forces: map[string]int64{"n1": 1}, Delays: 2}},
 		"a read":          {"n3", "read: ann", "1", "plain", labtest.Price{Messages: 2, Forces: nil, Delays: 2}},
@@ -59,8 +58,8 @@ func TestCosts(t *testing.T) {
 	}
 }
 
-// With F=0 it is two-phase commit with presumed abort: as many messages between the
-// same nodes, and as many forces at each.
+// With F=0, Paxos Commit sends as many messages, and forces as many writes at each node, as
+// two-phase commit with presumed abort.
 func TestNoFailureCostsWhatTwoPhaseCommitCosts(t *testing.T) {
 	for _, work := range []string{commits, aborts, "transfer: {from: ann, to: bob, amount: 1}"} {
 		for _, client := range []string{"n1", "n2", "n3"} {
@@ -79,10 +78,9 @@ func TestNoFailureCostsWhatTwoPhaseCommitCosts(t *testing.T) {
 	}
 }
 
-// With F=0 its trace is that of two-phase commit with presumed abort (Gray and Lamport,
-// 2006, section 6): the same nodes send to the same nodes, and force, at the same instants.
-// That an acceptor asks, seconds later, if it may forget the last of them is not in it: the
-// paper forgets nothing.
+// With F=0, the trace equals that of two-phase commit with presumed abort (Gray and Lamport, 2006,
+// section 6): the same nodes send and force at the same times. The trace ends before an acceptor
+// sends AskFinished, which the paper does not have.
 func TestNoFailureIsTwoPhaseCommitStepByStep(t *testing.T) {
 	for _, at := range []string{"n1", "n2", "n3"} {
 		for name, command := range map[string]protocols.Command{

@@ -1,65 +1,65 @@
-// Package paxoscommit is Paxos Commit (Gray and Lamport, "Consensus on transaction
-// commit", TODS 2006): atomic commitment in which every participant's vote is chosen by
-// consensus, so that no single failure blocks it. Two-phase commit is the special case
-// that tolerates no failure.
+// Package paxoscommit implements Paxos Commit (Gray and Lamport, "Consensus on transaction commit",
+// TODS 2006). Every participant's vote is chosen by consensus, so that no single failure blocks a
+// transaction. Two-phase commit is the special case that tolerates no failure.
 //
-// Each resource manager of a transaction (each participant that changes something) has
-// its own instance of Paxos, which chooses whether it is prepared or aborted. The
-// transaction is committed if all instances choose prepared. The acceptors are the first
-// 2F+1 nodes, of which F may fail. With F=0 the coordinator is the only acceptor, and the
-// protocol is two-phase commit, message for message and force for force.
+// Each resource manager (RM) of a transaction, that is each participant that writes, has its own
+// instance of Paxos, which chooses "prepared" or "aborted". The transaction commits if all
+// instances
+// choose "prepared". The acceptors are the first 2F+1 nodes, of which F may fail. With F=0 the
+// coordinator is the only acceptor, and the protocol sends the same messages and forces the same
+// writes as two-phase commit.
 //
-//	coordinator            managers                acceptors
+//	coordinator            resource managers       acceptors
 //	Prepare  ────────────▶ execute, lock,
 //	                       force Prepared
-//	                       Offered ──────────────▶ when all managers have:
+//	                       ProposePrepared ──────▶ when all RMs have proposed,
 //	                       (phase 2a, ballot 0)    force Accepted
 //	         ◀──────────────────────────────────── Phase2b
-//	of F+1 acceptors: all prepared is chosen
-//	Decide   ────────────▶ force, carry out, unlock
+//	F+1 Phase2b: "prepared" is chosen everywhere
+//	Decide   ────────────▶ force, commit, unlock
 //	         ◀──────────── Done
 //
-// Every node coordinates the requests of its own clients. All instances of a transaction
-// share their promises, acceptances and messages. Managers first send their offers to F+1
-// acceptors, including the coordinator if it is one, and to all when they are asked
-// again. A manager that cannot be prepared tells the coordinator; its instance can then
-// choose nothing but abort, because it has recorded on disk that it will never offer. A
-// read-only participant releases its locks when it votes, before the managers are asked.
-// A sole participant decides alone (Perform).
+// Every node owns part of the keys, and coordinates the requests of its own clients. The instances
+// of one transaction are batched: they share promises, acceptances and messages. An RM first sends
+// its proposal to F+1 acceptors, including the coordinator if that is an acceptor, and to all
+// acceptors when Prepare is repeated. An RM that cannot prepare forces an abort and tells the
+// coordinator directly; its instance can then only choose "aborted". A read-only participant has no
+// instance: it votes and releases its locks before the RMs are asked to prepare. A transaction with
+// a single participant commits in one phase (Perform).
 //
 // # Recovery
 //
-// A manager in doubt that hears nothing, or a coordinator that waits in vain, leads a
-// ballot above 0: phase 1 asks the acceptors what they have accepted, and phase 2
-// proposes that again, or abort if nothing can have been chosen. Two leaders may disturb
-// each other, but nothing worse happens. If a ballot's answers come too late, its leader
-// waits longer the next time, whatever the timeout. The coordinator keeps nothing on
-// disk: a transaction that it has forgotten is finished in this way.
+// When an RM in doubt or the coordinator times out, it leads a ballot above 0. Phase 1 asks the
+// acceptors what they have accepted, and phase 2 proposes that again, or "aborted" if nothing can
+// have been chosen. Two leaders may preempt each other, which costs only time. If the answers to a
+// ballot arrive too late, its leader doubles its timeout. The coordinator logs nothing: the RMs
+// finish in this way any transaction that it forgets in a crash.
 //
-// With variant=faster the acceptors inform the managers themselves, which saves a message
-// delay and costs F+1 messages per manager.
+// With variant=faster the acceptors send Phase2b to the RMs too (Faster Paxos Commit), which saves
+// a
+// message delay and costs F+1 messages per RM.
 //
-// # What may be forgotten
+// # Forgetting transactions
 //
-// An acceptor must remember a transaction while somebody may ask about it. It forgets the
-// transaction when the coordinator says that all managers are done (Watermark, Born: only
-// transactions begun since its last start), or when all of them, and the coordinator, say
-// so (Forgettable).
+// An acceptor must remember a transaction while any node may ask about it. It forgets the
+// transaction when the coordinator's watermark shows that all RMs have finished, which covers only
+// transactions begun since the coordinator's last restart. Otherwise it asks the RMs and the
+// coordinator (AskFinished), and forgets when all have answered.
 //
 // # Invariants
 //
-//   - AC1 to AC5; locks in doubt are held, across restarts; the sum of balances is
-//     constant; with F+1 acceptors up and reachable nothing blocks for long.
-//   - Those of Paxos, with one instance per slot: one value per ballot, one chosen value.
-//     A YES, a promise, an acceptance and a NO that counts are on disk before they are
-//     announced, and so is a ballot that a manager leads: it is never led again.
+//   - Bernstein's conditions AC1 to AC5 hold. An RM in doubt holds its locks across restarts. The sum
+//     of balances is constant. No transaction blocks while F+1 acceptors are up and reachable.
+//   - The invariants of Paxos hold in each instance: one value per ballot, and one chosen value.
+//   - A YES, a promise, an acceptance and, if F>0, a NO are durable before they are sent. An RM also
+//     forces each ballot that it leads, so that it never leads the ballot twice.
 //
-// It works over datagrams: a node that awaits an answer asks again each tick.
+// Links may lose, duplicate and reorder messages: a leader repeats its request every tick.
 //
 // # Lost disks
 //
-// Nothing is replicated, so a node whose disk was lost or replaced by an older copy halts and
-// says so: it never contradicts a vote or a decision (package commitment has the reasons and
-// the sources). Its keys are unavailable from then on; the others finish its
-// transactions as long as F+1 acceptors have their disks.
+// Keys are not replicated, so a node halts if its disk was lost or replaced by an older copy,
+// rather
+// than contradict a vote or a decision (see package txnmanager). Its keys are unavailable from then
+// on. The other nodes finish its transactions as long as F+1 acceptors have their disks.
 package paxoscommit

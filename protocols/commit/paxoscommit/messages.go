@@ -1,17 +1,11 @@
 package paxoscommit
 
 import (
-	"fmt"
-
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/i18n"
 )
-
-// The coordinator's requests to participants. Watermark says that no late copy of a message
-// about its transactions with lower counts may restart one (resource.Store.Advance); those
-// among them with counts from Born on are over at all resource managers.
 
 // Perform asks the only participant to execute its part and to commit.
 type Perform txnmanager.Order
@@ -20,13 +14,20 @@ type Perform txnmanager.Order
 // where one of several participants changes nothing.
 type Execute txnmanager.Order
 
-// Prepare asks a participant for its vote. Managers are the resource managers, the
-// participants that write. Executed: an Execute preceded it.
+// Prepare asks a participant to execute its part, unless it has done so, and to vote.
 type Prepare struct {
-	Request         resource.Request
-	Watermark, Born uint64
-	Managers        []protocols.NodeID
-	Executed        bool
+	// Request holds the participant's commands.
+	Request resource.Request
+	// Watermark is a sequence number below which the coordinator runs no transaction any more.
+	Watermark uint64
+	// FirstSeq is the coordinator's first sequence number since its latest restart. The transactions
+	// from FirstSeq up to Watermark have finished at all resource managers.
+	Born uint64
+	// Managers lists the resource managers, which are the participants that write.
+	Managers []protocols.NodeID
+	// Executed is true if the participant has answered Execute. If it has lost the branch since, it
+	// must vote NO.
+	Executed bool
 }
 
 // Performed answers Perform. By then an update is committed, or refused for good.
@@ -35,147 +36,195 @@ type Performed txnmanager.Reported
 // Executed answers Execute.
 type Executed txnmanager.Reported
 
-// Voted reports a NO or a read-only vote to the coordinator. A YES goes to the acceptors.
+// Vote carries a NO or a read-only vote to the coordinator. A YES goes to the acceptors instead, as
+// ProposePrepared.
 type Voted struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Vote        resource.Vote
-	Answer      txnmanager.Answer
-	// Forced: the NO is on disk, so that it can never become a YES.
+	// Vote is NO or read-only.
+	Vote resource.Vote
+	// Answer holds the results of the commands, or the reason for a NO.
+	Answer txnmanager.Answer
+	// Forced is true if the sender has forced an abort, so that its NO can never become a YES.
 	Forced bool
 }
 
-// Offered is phase 2a of ballot 0: a resource manager proposes to an acceptor, in
-// its own instance, that it is prepared.
+// ProposePrepared is the phase 2a message of ballot 0: a resource manager proposes the value
+// Prepared in its own instance.
 type Offered struct {
-	Transaction     resource.ID
-	Managers        []protocols.NodeID
-	Answer          txnmanager.Answer
-	Watermark, Born uint64
+	// Transaction identifies the transaction.
+	Transaction resource.ID
+	// Managers lists the transaction's resource managers in increasing order.
+	Managers []protocols.NodeID
+	// Answer holds the results of the sender's commands.
+	Answer txnmanager.Answer
+	// Watermark is copied from Prepare. It lets the acceptor forget finished transactions.
+	Watermark uint64
+	// FirstSeq is copied from Prepare.
+	Born uint64
 }
 
-// Phase1a asks an acceptor to take part in a ballot, in all instances of the
-// transaction.
+// Phase1a asks an acceptor to promise a ballot in all instances of a transaction.
 type Phase1a struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Managers    []protocols.NodeID
-	Ballot      Ballot
+	// Managers lists the transaction's resource managers in increasing order.
+	Managers []protocols.NodeID
+	// Ballot is the leader's ballot.
+	Ballot Ballot
 }
 
-// Phase1b is that promise. Values, if any, were accepted last, in the ballot Accepted.
+// Phase1b is an acceptor's promise to ignore all ballots below Ballot.
 type Phase1b struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Ballot      Ballot
-	Accepted    Ballot
-	Values      []Value
+	// Ballot is the promised ballot.
+	Ballot Ballot
+	// Accepted is the ballot in which the acceptor accepted Values.
+	Accepted Ballot
+	// Values holds the values that the acceptor accepted last, or nil if it has accepted none.
+	Values []Value
 }
 
-// Phase2a proposes a value a manager.
+// Phase2a asks an acceptor to accept a value in each instance of a transaction.
 type Phase2a struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Managers    []protocols.NodeID
-	Ballot      Ballot
-	Values      []Value
+	// Managers lists the transaction's resource managers in increasing order.
+	Managers []protocols.NodeID
+	// Ballot is the ballot of the proposal.
+	Ballot Ballot
+	// Values holds the proposed value for each of Managers.
+	Values []Value
 }
 
-// Phase2b reports that the acceptor has accepted, in all instances. In ballot 0 it carries
-// the results of the managers' commands.
+// Phase2b reports that an acceptor has accepted a value in each instance of a transaction.
 type Phase2b struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Ballot      Ballot
-	Values      []Value
-	Answers     []txnmanager.Answer
+	// Ballot is the ballot in which the values were accepted.
+	Ballot Ballot
+	// Values holds the accepted value for each resource manager.
+	Values []Value
+	// Answers holds the results of each resource manager's commands. It is set only in ballot 0, and
+	// only for the coordinator.
+	Answers []txnmanager.Answer
 }
 
-// Higher tells the leader of a ballot that the acceptor takes part in a higher one.
+// Nack tells a leader that an acceptor has rejected its ballot because of a higher promise.
 type Higher struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Ballot      Ballot
-	// Floor says that the ballot is only the acceptor's floor: it was led in a transaction that is over.
+	// Ballot is the lowest ballot that the acceptor would take part in.
+	Ballot Ballot
+	// IsFloor is true if Ballot comes from the acceptor's Floor. No node is leading that ballot, so the
+	// leader can retry at once.
 	Floor bool
 }
 
-// Decide announces the decision. Answer: the sender, the coordinator, must be told when it
-// is on disk.
+// Decide announces the decision on a transaction.
 type Decide struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Decision    resource.Decision
-	Answer      bool
+	// Decision is Commit or Abort.
+	Decision resource.Decision
+	// NeedsDone is true if the sender is the coordinator and waits for Done.
+	Answer bool
 }
 
-// Done answers Decide.
+// Done is a participant's response to Decide, sent once the decision is durable.
 type Done struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Decision    resource.Decision
+	// Decision is the acknowledged decision.
+	Decision resource.Decision
 }
 
-// Forgettable asks a resource manager, or the coordinator, if it is done with a
-// transaction, so that an acceptor may forget it.
+// AskFinished is an acceptor's question whether a transaction has finished at a resource manager or
+// at the coordinator. The acceptor forgets the transaction when all of them have answered.
 type Forgettable struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Manager     bool
+	// IsManager is true if the recipient is one of the transaction's resource managers.
+	Manager bool
 }
 
-// Settled answers Forgettable.
-type Settled struct{ Transaction resource.ID }
+// Finished is the response to AskFinished. Its sender will never lead a ballot of the transaction.
+type Settled struct {
+	// Transaction identifies the transaction.
+	Transaction resource.ID
+}
 
-// CheckDurable reports whether what was performed is on the sender's disk.
+// CheckDurable requires a one-phase commit to be on the sender's disk.
 func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
-	return protocols.Unless(m.Vote != resource.Yes || resource.IsResolved(durable, m.Transaction, resource.Commit),
-		"that transaction %v is committed is not on disk", m.Transaction)
+	if m.Vote != resource.Yes {
+		return i18n.Message{}
+	}
+	return txnmanager.CheckResolved(durable, m.Transaction, resource.Commit)
 }
 
-// CheckDurable reports whether a NO that counts for good is on the sender's disk.
+// CheckDurable requires the sender of a forced NO to have the abort on its disk. It implements
+// protocols.DurableClaim.
 func (m Voted) CheckDurable(durable protocols.Disk) i18n.Message {
-	return protocols.Unless(!m.Forced || resource.IsResolved(durable, m.Transaction, resource.Abort),
-		"its NO to transaction %v is not on disk", m.Transaction)
+	if !m.Forced {
+		return i18n.Message{}
+	}
+	return txnmanager.CheckResolved(durable, m.Transaction, resource.Abort)
 }
 
-// CheckDurable reports whether the manager is prepared on its disk.
+// CheckDurable requires the resource manager to have the prepared record on its disk. It implements
+// protocols.DurableClaim.
 func (m Offered) CheckDurable(durable protocols.Disk) i18n.Message {
-	return protocols.Unless(resource.IsPrepared(durable, m.Transaction),
-		"that it is prepared for transaction %v is not on disk", m.Transaction)
+	return txnmanager.CheckPrepared(durable, m.Transaction)
 }
 
-// CheckDurable reports whether a resource manager that leads will know, in its next life,
-// that it has led the ballot: it must lead none twice.
+// CheckDurable requires a resource manager in doubt to have the ballot that it leads on its disk,
+// so
+// that it does not lead the same ballot again after a restart. It implements
+// protocols.DurableClaim.
 func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 	id := m.Transaction
-	doubtful := resource.IsPrepared(durable, id) &&
+	inDoubt := resource.IsPrepared(durable, id) &&
 		!resource.IsResolved(durable, id, resource.Commit) && !resource.IsResolved(durable, id, resource.Abort)
-	_, led := kept(durable, id)
-	return protocols.Unless(!doubtful || led >= m.Ballot,
-		"that it leads ballot %v of transaction %v is not on disk", m.Ballot, m.Transaction)
-}
-
-// CheckDurable reports whether the promise, and what was accepted, is on the acceptor's disk.
-func (m Phase1b) CheckDurable(durable protocols.Disk) i18n.Message {
-	a, _ := kept(durable, m.Transaction)
-	switch {
-	case a.Promised < m.Ballot:
-		return i18n.Plain(fmt.Sprintf("that it takes part in ballot %v of transaction %v is not on disk", m.Ballot, m.Transaction))
-	case m.Values != nil && (a.Values == nil || a.Ballot < m.Accepted):
-		return i18n.Plain(fmt.Sprintf("what it accepted in ballot %v of transaction %v is not on disk", m.Accepted, m.Transaction))
+	if _, lastLed := kept(durable, id); inDoubt && lastLed < m.Ballot {
+		return i18n.New("commit.missing.ballot", "Ballot", m.Ballot, "Transaction", id)
 	}
 	return i18n.Message{}
 }
 
-// CheckDurable reports whether the values are on the acceptor's disk as accepted.
-func (m Phase2b) CheckDurable(durable protocols.Disk) i18n.Message {
+// CheckDurable requires the promise and the reported values to be on the acceptor's disk. It
+// implements protocols.DurableClaim.
+func (m Phase1b) CheckDurable(durable protocols.Disk) i18n.Message {
 	a, _ := kept(durable, m.Transaction)
-	return protocols.Unless(a.Values != nil && a.Ballot >= m.Ballot,
-		"what it accepted in ballot %v of transaction %v is not on disk", m.Ballot, m.Transaction)
+	switch {
+	case a.Promised < m.Ballot:
+		return i18n.New("commit.missing.promise", "Ballot", m.Ballot, "Transaction", m.Transaction)
+	case m.Values != nil && (a.Values == nil || a.Ballot < m.Accepted):
+		return i18n.New("commit.missing.accepted", "Ballot", m.Accepted, "Transaction", m.Transaction)
+	}
+	return i18n.Message{}
 }
 
-// CheckDurable reports whether the decision is on the sender's disk. A manager that never
-// voted YES has nothing to abort.
+// CheckDurable requires the accepted values to be on the acceptor's disk. It implements
+// protocols.DurableClaim.
+func (m Phase2b) CheckDurable(durable protocols.Disk) i18n.Message {
+	if a, _ := kept(durable, m.Transaction); a.Values == nil || a.Ballot < m.Ballot {
+		return i18n.New("commit.missing.accepted", "Ballot", m.Ballot, "Transaction", m.Transaction)
+	}
+	return i18n.Message{}
+}
+
+// CheckDurable requires the acknowledged decision to be on the sender's disk. A participant that
+// never prepared needs no record of an abort. It implements protocols.DurableClaim.
 func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
-	nothing := m.Decision == resource.Abort && !resource.IsPrepared(durable, m.Transaction)
-	return protocols.Unless(nothing || resource.IsResolved(durable, m.Transaction, m.Decision),
-		"the %s of transaction %v is not on disk", m.Decision, m.Transaction)
+	if m.Decision == resource.Abort && !resource.IsPrepared(durable, m.Transaction) {
+		return i18n.Message{}
+	}
+	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
 }
 
-// kept returns a transaction as an acceptor's disk has it, and the highest ballot that its
-// node has led as a manager.
+// readDurableState returns the acceptor's state for a transaction according to a disk, and the
+// highest ballot that the disk's node has led as a resource manager.
 func kept(disk protocols.Disk, id resource.ID) (a Acceptance, led Ballot) {
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)
 	table, _ := snapshot.Protocol.(Table)

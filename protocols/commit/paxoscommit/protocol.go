@@ -11,17 +11,18 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// The values of the parameter variant.
+// The values of the parameter "variant".
 const (
 	variantPlain  = "plain"
 	variantFaster = "faster"
 )
 
-// Protocol describes Paxos Commit to the drivers.
+// Protocol returns the description of Paxos Commit that the simulator, the model checker and the
+// server run.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
 		Name:       "paxoscommit",
-		Summary:    "Paxos Commit: each participant's vote is chosen by acceptors, and no single failure blocks",
+		Summary:    "Paxos Commit: each participant's vote is chosen by consensus, so no single failure blocks a transaction",
 		Links:      protocols.Datagram,
 		Sharded:    true,
 		Parameters: parameters(),
@@ -59,7 +60,7 @@ func Protocol() protocols.Protocol {
 				"agreement", "validity", "one-value-a-ballot", "p2c", "promise",
 			),
 			OtherNotes:    []protocols.NoteKind{protocols.Halted},
-			SummaryFields: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
+			SummaryFields: []string{"leads=Leaders", "undecided=Processes", "locks=Store.Locks"},
 			Milestones: append(txnmanager.Milestones(), protocols.Milestones(
 				notes.Proposed, notes.Accepted, notes.Chosen, notes.Promised, Recovering)...),
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
@@ -73,6 +74,7 @@ func Protocol() protocols.Protocol {
 	}
 }
 
+// parameters describes the parameters of Paxos Commit.
 func parameters() []protocols.Parameter {
 	return append([]protocols.Parameter{
 		{
@@ -85,14 +87,16 @@ func parameters() []protocols.Parameter {
 		},
 		{
 			Name: "timeout", Default: "5",
-			Help: "ticks of silence after which nobody waits for a leader any more, at least 2",
+			Help: "ticks of silence after which a leader is presumed to have failed, at least 2",
 		},
 	}, txnmanager.Parameters()...)
 }
 
-// highest is the highest number that a node may have: see instance.
+// maxNodeID is the highest node ID that fits in the slot number of an instance: see instanceSlot.
 const highest = 1<<12 - 1
 
+// newNode returns a node that has not yet recovered from its disk, or an error if the configuration
+// is invalid.
 func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	settings := Settings{
@@ -101,10 +105,10 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	}
 	nodes := len(config.Nodes)
 	if acceptors := 2*settings.Faults + 1; settings.Faults > 0 && acceptors > nodes {
-		r.Fail("faults", fmt.Sprintf("at most %d: so many faults take %d acceptors, and there are %d nodes", (nodes-1)/2, acceptors, nodes))
+		r.Fail("faults", fmt.Sprintf("at most %d: this value needs %d acceptors, and there are only %d nodes", (nodes-1)/2, acceptors, nodes))
 	}
 	for _, id := range r.Nodes {
-		r.Require(id <= highest, "node %d: nodes have numbers up to %d", id, highest)
+		r.Require(id <= highest, "node ID %d is above the maximum of %d", id, highest)
 	}
 	return r.Result(&Node{Site: txnmanager.NewSite(r), Settings: settings})
 }

@@ -9,38 +9,48 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// A transaction whose coordinator is silent is recovered by Paxos: the leader of a higher
-// ballot proposes what a quorum of acceptors may have chosen, and abort where nothing can
-// have been chosen. Any manager may lead; no two ballots are equal.
+// A transaction whose coordinator is silent is finished by Paxos. The leader of a higher ballot
+// proposes the values that may have been chosen, or Aborted if none can have been. Any resource
+// manager may lead, and no two leaders use the same ballot.
 
-// Enrolled is the record that comes with resource.Prepared: who the managers are.
+// Joined is the log record that the node is a resource manager of a transaction. It is written
+// together with resource.Prepared.
 type Enrolled struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Managers    []protocols.NodeID
+	// Managers lists the transaction's resource managers in increasing order.
+	Managers []protocols.NodeID
 }
 
-// Led is the record that a manager leads a ballot, so that it never leads it again.
+// BallotStarted is the log record that a resource manager leads a ballot. It keeps the node from
+// leading the same ballot again after a restart.
 type Led struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Ballot      Ballot
+	// Ballot is the ballot that the node leads.
+	Ballot Ballot
 }
 
-// Table is what a snapshot holds beside the store: the transactions in doubt, and
-// what the node has accepted, or may have promised.
+// Checkpoint is the state of Paxos Commit that a snapshot holds in addition to the store.
 type Table struct {
-	Processes   []Process
+	// Processes holds the transactions in which the node is prepared and has no durable decision.
+	Processes []Process
+	// Acceptors holds the node's promises and accepted values.
 	Acceptances []Acceptance
-	Floors      []Floor
+	// Floors is a copy of Node.Floors.
+	Floors []Floor
 }
 
-// recover leads the transaction in a higher ballot.
+// startBallot starts a ballot above all that the node knows for the transaction. A prepared
+// resource manager forces the ballot before phase 1. If the node already knows the decision, it
+// announces that instead.
 func (n *Node) recover(l *Lead, out *protocols.Effects) {
 	p := n.Processes.Find(l.Transaction)
 	decision, _ := n.Store.IsOver(l.Transaction)
 	if p != nil && p.State.Decided() {
 		decision = p.State.Decision()
 	}
-	if decision != resource.Undecided { // the node's own part has been told
+	if decision != resource.Undecided {
 		n.conclude(l, decision, out)
 		return
 	}
@@ -51,7 +61,8 @@ func (n *Node) recover(l *Lead, out *protocols.Effects) {
 	l.Ballot, l.Latest, l.Values = highest.After(n.Self), 0, nil
 	out.Note(protocols.Note{Kind: Recovering, Term: uint64(l.Ballot), Slot: uint64(l.Transaction)})
 	if p == nil || p.State != Ready {
-		// The coordinator, which will not know the transaction after a restart.
+		// This is the coordinator. It forgets the transaction in a crash, so it cannot reuse the
+		// ballot.
 		n.enter(l, Promising, n.Settings.acceptors(l.Transaction), out)
 		return
 	}
@@ -60,15 +71,16 @@ func (n *Node) recover(l *Lead, out *protocols.Effects) {
 	n.enter(l, Waiting, nil, out)
 }
 
-// onLed begins the ballot that is on disk now, unless the manager has been told.
+// onBallotForced starts phase 1 of a ballot whose record has become durable, unless the resource
+// manager has learned the decision in the meantime.
 func (n *Node) onLed(p *Process, out *protocols.Effects) {
 	if l := n.Leads.Find(p.Transaction); l != nil && l.Phase == Waiting && l.Ballot == p.Ballot && p.State == Ready && p.Mark <= n.Written {
 		n.enter(l, Promising, n.Settings.acceptors(l.Transaction), out)
 	}
 }
 
-// retry abandons a ballot in which too few acceptors answer. The coordinator starts another
-// one; a manager waits for a while.
+// onBallotTimeout abandons a ballot in which too few acceptors have answered. The coordinator
+// starts another one at once; a resource manager waits for its next timeout.
 func (n *Node) retry(l *Lead, out *protocols.Effects) {
 	l.Late.GiveUp(l.Ballot)
 	if p := n.Processes.Find(l.Transaction); p != nil {
@@ -81,8 +93,9 @@ func (n *Node) retry(l *Lead, out *protocols.Effects) {
 	}
 }
 
-// arrive: the leader gives way to a higher ballot, unless nobody leads that one.
-func (m Higher) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
+// onNack makes a leader yield to a higher ballot. If that ballot is only an acceptor's floor, which
+// no node leads, the leader starts a still higher one at once.
+func (n *Node) onNack(m Higher, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || m.Ballot <= l.Ballot || l.Phase != Promising && l.Phase != Accepting {
 		return
@@ -102,8 +115,8 @@ func (m Higher) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	n.Leads.Drop(m.Transaction, txnmanager.TimerLead, out)
 }
 
-// onLate handles an answer to an abandoned ballot. If it was abandoned too early, the next
-// one is given more time.
+// onLateAnswer handles an answer to a ballot that the node no longer leads. If that ballot timed
+// out, the next one gets a longer timeout.
 func (n *Node) onLate(id resource.ID, ballot Ballot) {
 	if l := n.Leads.Find(id); l != nil {
 		l.Late.Hear(ballot)
@@ -113,8 +126,9 @@ func (n *Node) onLate(id resource.ID, ballot Ballot) {
 	}
 }
 
-// arrive: the leader proposes when a quorum of acceptors has promised.
-func (m Phase1b) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onPhase1b records a promise. With a quorum of promises, the leader proposes the values accepted
+// in the highest ballot, or Aborted in every instance if no acceptor has accepted any.
+func (n *Node) onPhase1b(from protocols.NodeID, m Phase1b, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Promising || m.Ballot != l.Ballot || !l.Answered(from) {
 		n.onLate(m.Transaction, m.Ballot)
@@ -138,9 +152,9 @@ func (m Phase1b) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	n.enter(l, Accepting, n.Settings.acceptors(l.Transaction), out)
 }
 
-// arrive: the leader learns what is chosen, when a quorum of acceptors has accepted it in
-// one ballot.
-func (m Phase2b) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onPhase2b records an acceptance. When a quorum has accepted in the same ballot, the values are
+// chosen and the leader announces the decision.
+func (n *Node) onPhase2b(from protocols.NodeID, m Phase2b, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || m.Ballot < l.Ballot {
 		n.onLate(m.Transaction, m.Ballot)
@@ -163,8 +177,8 @@ func (m Phase2b) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	}
 }
 
-// chosen notes what is chosen, and returns the outcome: commit if all managers are
-// prepared.
+// learnChosen emits a note for the chosen value of each instance in m. It returns Commit if all
+// values are Prepared, and Abort otherwise.
 func (n *Node) chosen(id resource.ID, managers []protocols.NodeID, m Phase2b, out *protocols.Effects) resource.Decision {
 	for i, manager := range managers {
 		out.Note(protocols.Note{
@@ -177,8 +191,8 @@ func (n *Node) chosen(id resource.ID, managers []protocols.NodeID, m Phase2b, ou
 	return resource.Commit
 }
 
-// learnFaster lets a manager learn from the acceptors themselves (Faster Paxos
-// Commit).
+// learnFromAcceptors counts an acceptor's Phase2b for ballot 0 at a resource manager, which decides
+// when it has a quorum (Faster Paxos Commit).
 func (n *Node) learnFaster(from protocols.NodeID, m Phase2b, out *protocols.Effects) {
 	p := n.Processes.Find(m.Transaction)
 	if p == nil || p.State != Ready || m.Ballot != 0 || slices.Contains(p.Heard, from) {
@@ -191,7 +205,8 @@ func (n *Node) learnFaster(from protocols.NodeID, m Phase2b, out *protocols.Effe
 	}
 }
 
-// Recover implements commitment.Protocol.
+// Recover rebuilds the resource manager's and the acceptor's state from the checkpoint and the log,
+// and repeats the proposal of each transaction in doubt. It implements txnmanager.Protocol.
 func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects) {
 	n.Born = n.Numbers.Next
 	table, _ := found.Protocol.(Table)
@@ -215,6 +230,7 @@ func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *proto
 	}
 }
 
+// replay applies one of the protocol's own log records during recovery.
 func (n *Node) replay(record protocols.Record, out *protocols.Effects) {
 	switch r := record.(type) {
 	case Enrolled:
@@ -244,8 +260,9 @@ func (n *Node) replay(record protocols.Record, out *protocols.Effects) {
 	}
 }
 
-// sift keeps only the in-doubt transactions among those on disk. The node may have failed
-// before it could announce what it had just written, so it does that now.
+// dropFinished removes the recovered processes that are not in doubt. It emits the notes about
+// their decisions again, because the node may have crashed between writing a record and reporting
+// it.
 func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 	n.Processes = slices.DeleteFunc(n.Processes, func(p Process) bool {
 		if decision := txnmanager.Resolved(disk.Log, p.Transaction); decision != resource.Undecided {
@@ -256,11 +273,13 @@ func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 	})
 }
 
-// Table implements commitment.Protocol.
+// Checkpoint returns the protocol state that a snapshot must hold. It implements
+// txnmanager.Protocol.
 func (n *Node) Table() protocols.Record {
 	table := Table{Floors: slices.Clone(n.Floors)}
 	for _, p := range n.Processes {
-		// The record of a decision that is on its way to the disk stays in the log.
+		// A decision that is still being forced stays in the log, and is replayed over the
+		// snapshot.
 		if p.State != txnmanager.Working && len(p.Managers) > 0 {
 			p.Share, p.Heard = p.ToKeep(), nil
 			table.Processes = append(table.Processes, p)

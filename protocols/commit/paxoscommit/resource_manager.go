@@ -7,25 +7,25 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// A resource manager must propose at most once in its own instance: either that it is
-// prepared, in ballot 0, once that is on its disk; or that it never will be, which it may
-// say only if no restart can make it forget.
+// This file holds the resource manager. It either proposes Prepared in ballot 0 of its own
+// instance, after forcing its prepared record, or votes NO, after making sure that it will not
+// prepare even if it restarts.
 
-// participant does for the node what the commit protocols have in common.
+// participant returns the view of the node that runs the participant's steps up to the vote.
 func (n *Node) participant() txnmanager.Participant[Process] {
 	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
 
-func (m Perform) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+func (n *Node) onPerform(from protocols.NodeID, m Perform, out *protocols.Effects) {
 	n.participant().Obey(from, txnmanager.TaskPerform, txnmanager.Order(m), out)
 }
 
-func (m Execute) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+func (n *Node) onExecute(from protocols.NodeID, m Execute, out *protocols.Effects) {
 	n.participant().Obey(from, txnmanager.TaskExecute, txnmanager.Order(m), out)
 }
 
-// arrive: the participant executes its part, if that is not done yet, and votes.
-func (m Prepare) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onPrepare executes the participant's part, unless it has done so, and votes.
+func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	n.forgetBelow(from, m.Watermark, m.Born, out)
 	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.Order{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
 	if p == nil {
@@ -35,7 +35,8 @@ func (m Prepare) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	n.participant().Execute(m.Request, out)
 }
 
-// VoteAgain implements commitment.Voter: the acceptors that were asked first may have failed.
+// RepeatVote sends a durably prepared resource manager's proposal to all acceptors, because the
+// preferred ones may have failed. It implements txnmanager.Voter.
 func (n *Node) VoteAgain(p *Process, out *protocols.Effects) {
 	if p.State == Ready && p.Mark <= n.Written {
 		n.offer(p, n.Settings.acceptors(p.Transaction), out)
@@ -53,16 +54,17 @@ func (*Node) Answer(task txnmanager.Task, answer txnmanager.Reported) protocols.
 	return Voted{Transaction: answer.Transaction, Vote: answer.Vote, Answer: answer.Answer}
 }
 
-// Vote implements commitment.Voter.
+// Vote votes read-only, or forces the prepared record so that the resource manager can propose. It
+// implements txnmanager.Voter.
 func (n *Node) Vote(p *Process, answer txnmanager.Reported, out *protocols.Effects) {
 	switch l := n.Leads.Find(p.Transaction); {
 	case answer.Vote == resource.ReadOnly:
 		n.participant().ReadOnly(p.Task, answer, out)
 	case l != nil && l.Ballot > 0:
-		// It waited for locks too long: as the coordinator the node has asked
-		// the acceptors for a ballot, and ballot 0 is past.
+		// The request waited for locks so long that this node, as coordinator, has started a higher
+		// ballot. It is too late for ballot 0.
 		n.Refuse(p.Task, p.Transaction, txnmanager.Answer{Refusal: protocols.Aborted}, out)
-	default: // the manager is bound by its YES
+	default:
 		p.State = Ready
 		n.Await(p, out)
 		n.Journal.Keep(Enrolled{Transaction: p.Transaction, Managers: p.Managers})
@@ -70,17 +72,19 @@ func (n *Node) Vote(p *Process, answer txnmanager.Reported, out *protocols.Effec
 	}
 }
 
-// Refuse implements commitment.Voter.
+// Refuse aborts the transaction at this node and answers NO. If F>0, it forces the abort before it
+// sends a NO vote. It implements txnmanager.Voter.
 func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answer, out *protocols.Effects) {
 	first := n.Processes.Find(id) != nil
 	answer := n.Answer(task, txnmanager.Reported{Transaction: id, Vote: resource.No, Answer: why})
 	no, votes := answer.(Voted)
 	if votes && n.Settings.Faults > 0 {
 		no.Forced = true
-		n.participant().Cancel(id, id.Coordinator(), no, out).Unwilling = first // it has voted when that is on disk
+		n.participant().Cancel(id, id.Coordinator(), no, out).Unwilling = first // The vote is noted when it is durable.
 		return
 	}
-	// The coordinator, the only acceptor, sees to it that nothing comes of a late YES.
+	// No record is needed: either this is not a vote, or the coordinator is the only acceptor and
+	// will ignore a late YES.
 	n.participant().Leave(id, out)
 	if votes && first {
 		txnmanager.NoteVote(id, resource.No, out)
@@ -88,13 +92,15 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answe
 	n.Send(id.Coordinator(), answer, out)
 }
 
-// onPrepared proposes, in the manager's own instance, that it is prepared.
+// onPreparedForced proposes Prepared to the given acceptors, now that the prepared record is
+// durable.
 func (n *Node) onPrepared(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
 	txnmanager.NoteVote(p.Transaction, resource.Yes, out)
 	out.Note(protocols.Note{Kind: notes.Proposed, Slot: instance(p.Transaction, n.Self), Value: Prepared})
 	n.offer(p, acceptors, out)
 }
 
+// proposePrepared sends the resource manager's proposal for ballot 0 to the given acceptors.
 func (n *Node) offer(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
 	for _, acceptor := range acceptors {
 		n.Send(acceptor, Offered{
@@ -104,12 +110,14 @@ func (n *Node) offer(p *Process, acceptors []protocols.NodeID, out *protocols.Ef
 	}
 }
 
-// Await implements commitment.Voter.
+// ResetTimeout restarts the time for which a participant waits for the transaction's leader. It
+// implements txnmanager.Voter.
 func (n *Node) Await(p *Process, out *protocols.Effects) {
 	n.Watch(&p.Share, p.Managers, n.Settings.Patience, out)
 }
 
-// onProcessDue acts when no leader has been heard from for too long.
+// onLeaderTimeout handles a participant's timeout on its leader. A participant that has not voted
+// aborts; a prepared one starts a ballot of its own.
 func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	if p == nil || p.State.Decided() {
@@ -117,9 +125,9 @@ func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 	}
 	switch {
 	case n.Leads.Find(id) != nil:
-		n.Await(p, out) // it leads itself
+		n.Await(p, out) // This node is the leader.
 	case p.State == txnmanager.Working:
-		// It has promised nothing.
+		// The participant has not voted, so it may abort unilaterally.
 		n.participant().Leave(id, out)
 	default:
 		p.Tries++
@@ -128,8 +136,10 @@ func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// arrive: the participant carries a decision out.
-func (m Decide) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onDecide handles an announced decision. A prepared resource manager forces it, unless it is an
+// abort that needs no acknowledgement. A coordinator that learns the decision from another leader
+// announces it in turn.
+func (n *Node) onDecide(from protocols.NodeID, m Decide, out *protocols.Effects) {
 	id := m.Transaction
 	if l := n.Leads.Find(id); l != nil && n.Coordinates(id) && from != n.Self && l.Decision == resource.Undecided {
 		n.conclude(l, m.Decision, out)
@@ -146,7 +156,8 @@ func (m Decide) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 		n.participant().Cancel(id, from, done, out)
 		return
 	case !p.State.Decided() && m.Decision == resource.Abort && !m.Answer:
-		// It need not be on disk: if the node forgets it, it will hear it again.
+		// The abort need not be forced: after a crash the node would run a ballot and learn it
+		// again.
 		if p.State == Ready {
 			n.Journal.Keep(resource.Resolved{Transaction: id, Decision: resource.Abort})
 		}
@@ -160,7 +171,8 @@ func (m Decide) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// decidedBefore answers a decision on a transaction that is over here or never began.
+// onDecideWithoutProcess acknowledges a decision on a transaction that has finished at this node or
+// never began here. It forces an abort before it acknowledges it.
 func (n *Node) decidedBefore(from protocols.NodeID, m Decide, done Done, out *protocols.Effects) {
 	known, over := n.Store.IsOver(m.Transaction)
 	switch {
@@ -172,7 +184,7 @@ func (n *Node) decidedBefore(from protocols.NodeID, m Decide, done Done, out *pr
 	}
 }
 
-// onResolved: what is decided is on disk.
+// onResolvedForced applies a decision that has become durable.
 func (n *Node) onResolved(p *Process, out *protocols.Effects) {
 	if p.Unwilling {
 		txnmanager.NoteVote(p.Transaction, resource.No, out)
@@ -180,7 +192,8 @@ func (n *Node) onResolved(p *Process, out *protocols.Effects) {
 	n.carryOut(p, p.State.Decision(), out)
 }
 
-// carryOut applies the decision and sends the messages that waited for it.
+// applyDecision commits or aborts the transaction in the store, sends the messages that waited for
+// the decision, and resumes the requests that waited for its locks.
 func (n *Node) carryOut(p *Process, decision resource.Decision, out *protocols.Effects) {
 	id, pending := p.Transaction, p.Pending
 	n.Processes.Drop(id, txnmanager.TimerShare, out)
@@ -193,9 +206,10 @@ func (n *Node) carryOut(p *Process, decision resource.Decision, out *protocols.E
 	}
 }
 
-// arrive: the manager tells an acceptor that it is done with a transaction, and
-// will never begin it anew.
-func (m Forgettable) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onAskFinished answers an acceptor with Finished, unless the transaction is still in progress at
+// this node. A resource manager that may not have committed first forces an abort, so that a late
+// Prepare cannot start the transaction again.
+func (n *Node) onAskFinished(from protocols.NodeID, m Forgettable, out *protocols.Effects) {
 	id := m.Transaction
 	if n.Processes.Find(id) != nil || n.Leads.Find(id) != nil {
 		return

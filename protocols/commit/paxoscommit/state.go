@@ -10,46 +10,55 @@ import (
 	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
-// Node is one participant: protocols.Node as plain data. It plays all roles: resource
-// manager for the keys it owns, acceptor, coordinator of its clients' requests, and leader
-// when a coordinator is silent.
+// Node is a node of Paxos Commit. It plays all roles: resource manager for the keys that it owns,
+// acceptor, coordinator of its clients' requests, and leader when a coordinator is silent. It
+// implements protocols.Node, and is plain data.
 type Node struct {
+	// Settings holds the parameters of the protocol.
 	Settings Settings
+	// Site holds the node's keys, locks and log.
 	txnmanager.Site
-	// Born is the lowest count of the transactions that it coordinates in
-	// this life.
+	// FirstSeq is the sequence number of the first transaction that the node coordinates after its
+	// latest restart.
 	Born uint64
-	// Processes holds the transactions that the node takes part in as a
-	// resource manager, and that are not decided here.
+	// Processes holds the node's state for each transaction in which it participates, until the
+	// decision is applied here.
 	Processes txnmanager.Sorted[Process]
-	// Leads holds the transactions that it leads: all that it coordinates, and
-	// those that it leads in a higher ballot.
+	// Leaders holds the node's state for each transaction that it coordinates, or leads in a ballot
+	// above 0.
 	Leads txnmanager.Sorted[Lead]
-	// Acceptances holds what it knows as an acceptor.
+	// Acceptors holds the node's state as an acceptor for each transaction.
 	Acceptances txnmanager.Sorted[Acceptance]
-	// Floors holds, by coordinator, what it may have promised and has forgotten.
+	// Floors summarizes the promises in forgotten transactions, with one entry for each coordinator.
 	Floors []Floor
 }
 
-// Floor says that an acceptor may have promised ballots up to Ballot in
-// transactions of a coordinator with counts up to Count.
+// Floor is an upper bound on the promises that an acceptor made in the transactions of one
+// coordinator that it has since forgotten. The acceptor rejects lower ballots in those
+// transactions.
 type Floor struct {
+	// Coordinator is the node that began the transactions.
 	Coordinator protocols.NodeID
-	Count       uint64
-	Ballot      Ballot
+	// MaxSeq is the highest sequence number that the floor applies to.
+	Count uint64
+	// Ballot is the highest ballot that was promised in any of the transactions.
+	Ballot Ballot
 }
 
-// Settings are the options specific to Paxos Commit, the same at every boot.
+// Settings holds the parameters of Paxos Commit.
 type Settings struct {
+	// Nodes lists all nodes in increasing order. The first 2F+1 are the acceptors.
 	Nodes []protocols.NodeID
-	// Faults is F: how many acceptors may fail.
+	// Faults is F, the number of acceptors that may fail.
 	Faults int
+	// Faster is true if the acceptors send Phase2b to the resource managers too (Faster Paxos Commit).
 	Faster bool
+	// Timing holds the retry interval and the timeout.
 	txnmanager.Patience
 }
 
-// acceptors returns the acceptors of a transaction, in increasing order. If none may fail,
-// that is its coordinator alone, which then acts as in two-phase commit.
+// acceptors returns the acceptors of a transaction, in increasing order. With F=0 the coordinator
+// is the only acceptor, as in two-phase commit.
 func (s *Settings) acceptors(id resource.ID) []protocols.NodeID {
 	if s.Faults == 0 {
 		return []protocols.NodeID{id.Coordinator()}
@@ -57,8 +66,8 @@ func (s *Settings) acceptors(id resource.ID) []protocols.NodeID {
 	return s.Nodes[:2*s.Faults+1]
 }
 
-// nearest returns the acceptors that are asked first: as many as make a quorum,
-// the coordinator among them if it is one.
+// preferredAcceptors returns the F+1 acceptors to which a resource manager sends its proposal
+// first. They include the coordinator if it is an acceptor.
 func (s *Settings) nearest(id resource.ID) []protocols.NodeID {
 	acceptors := s.acceptors(id)
 	at := max(slices.Index(acceptors, id.Coordinator()), 0)
@@ -69,24 +78,25 @@ func (s *Settings) nearest(id resource.ID) []protocols.NodeID {
 	return nearest
 }
 
-// quorum is how many acceptors it takes to choose.
+// quorum returns F+1, the number of acceptors that must accept a value for it to be chosen.
 func (s *Settings) quorum() int { return s.Faults + 1 }
 
-// Ballot numbers the attempts to decide. In ballot 0 the resource managers themselves
-// propose.
+// Ballot is a Paxos ballot number. In ballot 0 each resource manager proposes in its own instance.
 type Ballot = protocols.Ballot
 
-// Value is what an instance of Paxos chooses: what one resource manager does.
+// Value is the value that one resource manager's instance of Paxos chooses.
 type Value string
 
-// The values.
+// The values that an instance can choose. A transaction commits if all its instances choose
+// Prepared.
 const (
 	Prepared Value = "prepared"
 	Aborted  Value = "aborted"
 )
 
-// instance names the instance of a resource manager in a transaction, as the Slot
-// of a Note: coordinator and manager in 12 bits each, the count in 40.
+// instanceSlot returns the Slot by which notes identify a resource manager's instance of Paxos in a
+// transaction. It packs the coordinator and the manager into 12 bits each and the sequence number
+// into 40, and panics if one does not fit.
 func instance(id resource.ID, manager protocols.NodeID) uint64 {
 	if id.Count() >= 1<<40 || id.Coordinator() >= 1<<12 || manager >= 1<<12 {
 		panic(fmt.Sprintf("paxoscommit: no instance for %v and %d", id, manager))
@@ -94,120 +104,141 @@ func instance(id resource.ID, manager protocols.NodeID) uint64 {
 	return uint64(id.Coordinator())<<52 | uint64(manager)<<40 | id.Count()
 }
 
-// Ready is the state of a resource manager whose YES is on disk, or on its way
-// there.
+// StatePrepared is the state of a resource manager whose prepared record is durable or being
+// forced.
 const Ready txnmanager.State = "prepared"
 
-// Process is a transaction as a resource manager sees it.
+// Process is a node's state as a participant in one transaction.
 type Process struct {
+	// ParticipantState holds the state that three-phase commit needs too.
 	txnmanager.Share
-	// Managers are the resource managers that change something, in increasing order.
+	// Managers lists the transaction's resource managers in increasing order.
 	Managers []protocols.NodeID
-	// Ballot is the highest that it has led or was told of.
+	// Ballot is the highest ballot that the resource manager has led or has been preempted by.
 	Ballot Ballot
-	// Watermark and Born are the coordinator's, for the acceptors.
-	Watermark, Born uint64
-	// Unwilling: it is about to vote NO, which is being forced.
+	// Watermark is the coordinator's watermark from Prepare, which is passed on to the acceptors.
+	Watermark uint64
+	// FirstSeq is the coordinator's Node.FirstSeq from Prepare, which is passed on to the acceptors.
+	Born uint64
+	// VotingNo is true while the resource manager forces the abort record for its NO vote.
 	Unwilling bool
-	// Heard are the acceptors that have accepted in ballot 0 (Faster Paxos
-	// Commit).
+	// AcceptedBy lists the acceptors whose Phase2b for ballot 0 has arrived (Faster Paxos Commit).
 	Heard []protocols.NodeID
 }
 
-// Acceptance is a transaction as an acceptor sees it: all its instances, which
-// are dealt with as one.
+// Acceptor is a node's state as an acceptor for one transaction. It covers the instances of all the
+// transaction's resource managers, which share their ballots.
 type Acceptance struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Managers    []protocols.NodeID
-	// Promised is the highest ballot it takes part in, Ballot the one in which it last
-	// accepted Values, one per manager; nil: it has accepted nothing.
-	Promised, Ballot Ballot
-	Values           []Value
-	// Floor is the ballot that it may have promised before and forgotten.
+	// Managers lists the transaction's resource managers in increasing order.
+	Managers []protocols.NodeID
+	// Promised is the highest ballot that the acceptor has promised.
+	Promised Ballot
+	// Ballot is the ballot in which the acceptor accepted Values.
+	Ballot Ballot
+	// Values holds the accepted value for each of Managers, or nil if nothing has been accepted.
+	Values []Value
+	// Floor is the highest ballot that the acceptor may have promised before it forgot the transaction.
 	Floor Ballot
-	// Offers are the values that managers have proposed in ballot 0, as long
-	// as they are not complete. They are not accepted, and not on disk.
+	// Proposals holds the resource managers' proposals for ballot 0. The acceptor accepts and logs
+	// them only when it has one from every resource manager.
 	Offers []Offer
-	// Settled are the managers that are known to be done with it.
+	// FinishedAt lists the nodes that have answered AskFinished.
 	Settled []protocols.NodeID
+	// Outbox holds the messages that wait for the acceptor's forced records.
 	txnmanager.Pending
-	// Underway are the promises and acceptances on their way to the disk, in order.
+	// Forcing describes the promises and acceptances that are being forced, oldest first.
 	Underway []Undertaken
 }
 
-// Undertaken is a promise, or an acceptance of Values, and the mark of its write.
+// AcceptorWrite describes a promise or an acceptance that an acceptor is forcing, so that the
+// acceptor can emit the right note when the record is durable.
 type Undertaken struct {
+	// Ballot is the ballot that is promised, or in which Values are accepted.
 	Ballot Ballot
+	// Values holds the accepted values. It is nil for a promise.
 	Values []Value
-	Mark   uint64
+	// Mark is the mark of the write.
+	Mark uint64
 }
 
-// About implements commitment.About.
+// TransactionID returns the ID of the transaction. It implements txnmanager.Keyed.
 func (a Acceptance) About() resource.ID { return a.Transaction }
 
-// Offer is one manager's own proposal.
+// Proposal records that a resource manager has proposed Prepared in ballot 0.
 type Offer struct {
+	// Manager is the resource manager.
 	Manager protocols.NodeID
-	Answer  txnmanager.Answer
+	// Answer holds the results of its commands, which the acceptor passes on to the coordinator.
+	Answer txnmanager.Answer
 }
 
-// The phases.
+// The phases of a leader. Only the coordinator goes through the first four.
 const (
-	// Performing, Executing, Releasing (of read-only participants) and Preparing are for
-	// the coordinator only.
-	Performing                  = txnmanager.Performing
-	Executing                   = txnmanager.Executing
-	Releasing  txnmanager.Phase = "releasing"
-	Preparing  txnmanager.Phase = "preparing"
-	// Promising and Accepting are the two phases of Paxos.
+	// Performing means that the only participant has been asked to execute and commit in one phase.
+	Performing = txnmanager.Performing
+	// Executing means that the participants have been asked to execute, but not yet to vote.
+	Executing = txnmanager.Executing
+	// Releasing means that the read-only participants have been asked to vote and release their locks.
+	Releasing txnmanager.Phase = "releasing"
+	// Preparing means that the resource managers have been asked to prepare, which starts ballot 0.
+	Preparing txnmanager.Phase = "preparing"
+	// Promising is phase 1 of a Paxos ballot above 0.
 	Promising txnmanager.Phase = "promising"
+	// Accepting is phase 2 of a Paxos ballot above 0.
 	Accepting txnmanager.Phase = "accepting"
-	// Waiting: another leads, in a higher ballot.
+	// Waiting means that the leader has been preempted, or is forcing its new ballot to the log.
 	Waiting txnmanager.Phase = "waiting"
-	// Telling: it is decided, but some nodes may not know yet.
+	// Announcing means that the transaction is decided, but not all nodes have acknowledged that.
 	Telling = txnmanager.Telling
 )
 
-// Lead is a transaction as its leader sees it.
+// Leader is a node's state as the coordinator of one transaction, or as the leader of a ballot
+// above 0.
 type Lead struct {
+	// LeaderState holds the state that three-phase commit needs too.
 	txnmanager.Lead
+	// Managers lists the transaction's resource managers in increasing order.
 	Managers []protocols.NodeID
-	// Heard are the acceptors that have answered in this phase. Latest and Values are what
-	// they had last accepted while promises are collected, and the proposal after that.
-	Heard  []protocols.NodeID
+	// Responders lists the acceptors that have answered in this phase.
+	Heard []protocols.NodeID
+	// MaxAccepted is the highest ballot in which an acceptor has reported accepted values in phase 1.
 	Latest Ballot
+	// Values holds the values accepted in MaxAccepted during phase 1, and the proposal during phase 2.
 	Values []Value
-	// Highest is the highest ballot that it was told of.
+	// MaxPreempting is the highest ballot that an acceptor has named in a Nack.
 	Highest Ballot
 }
 
-// timerSettle is the timer of an acceptor: time to ask if it may forget. Its key is
-// a transaction.
-const timerSettle = "settle"
+// timerForget names the timer at which an acceptor asks whether it may forget a transaction. The
+// timer's key is the transaction.
+const timerSettle = "forget"
 
-// The reasons for waiting for the disk, as given to the Journal.
+// The reasons with which records are forced. OnForced uses them to continue the transaction.
 const (
 	whatPrepared = "prepared"
-	whatLed      = "led"
+	whatLed      = "ballot"
 	whatPromised = "promised"
 	whatAccepted = "accepted"
 )
 
-// Recovering is the kind of a Note that the node leads the transaction in a
-// higher ballot, Term.
+// Recovering is the kind of note that a node emits when it starts a ballot above 0. Term is the
+// ballot, and Slot is the transaction.
 const Recovering protocols.NoteKind = "recovering"
 
-// Step makes the node take one event.
+// Step handles one event. It implements protocols.Node.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Site.Step(n, now, event, out)
 }
 
-// Busy implements commitment.Protocol.
+// HandleDuplicate reports whether the node is already coordinating an undecided transaction for the
+// client's request. It implements txnmanager.Protocol.
 func (n *Node) Busy(r protocols.Requested, _ *protocols.Effects) bool {
 	return slices.ContainsFunc(n.Leads, func(l Lead) bool { return l.Serves(r) })
 }
 
-// Fire implements commitment.Protocol.
+// OnTimer passes a timer that has fired to its handler. It implements txnmanager.Protocol.
 func (n *Node) Fire(timer protocols.Timer, out *protocols.Effects) {
 	id := resource.ID(timer.Key)
 	switch timer.Name {
@@ -220,7 +251,8 @@ func (n *Node) Fire(timer protocols.Timer, out *protocols.Effects) {
 	}
 }
 
-// Forced implements commitment.Protocol.
+// OnForced continues a transaction after one of its records has become durable. It implements
+// txnmanager.Protocol.
 func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 	if what == whatPromised || what == whatAccepted {
 		if a := n.Acceptances.Find(id); a != nil {
@@ -249,14 +281,40 @@ func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 	n.Release(&n.Processes.Find(id).Pending, out)
 }
 
-// message is sent between nodes and defines how it is handled on arrival.
-type message interface {
-	arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
-}
-
-// Receive implements commitment.Protocol.
-func (n *Node) Receive(from protocols.NodeID, m protocols.Message, out *protocols.Effects) {
-	if m, ok := m.(message); ok {
-		m.arrive(n, from, out)
+// Receive passes a message to its handler. It implements txnmanager.Protocol.
+func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
+	switch m := message.(type) {
+	case Perform:
+		n.onPerform(from, m, out)
+	case Performed:
+		n.onPerformed(from, m, out)
+	case Execute:
+		n.onExecute(from, m, out)
+	case Executed:
+		n.onExecuted(from, m, out)
+	case Prepare:
+		n.onPrepare(from, m, out)
+	case Voted:
+		n.onVote(from, m, out)
+	case Offered:
+		n.onProposePrepared(from, m, out)
+	case Phase1a:
+		n.onPhase1a(from, m, out)
+	case Phase1b:
+		n.onPhase1b(from, m, out)
+	case Phase2a:
+		n.onPhase2a(from, m, out)
+	case Phase2b:
+		n.onPhase2b(from, m, out)
+	case Higher:
+		n.onNack(m, out)
+	case Decide:
+		n.onDecide(from, m, out)
+	case Done:
+		n.onDone(from, m, out)
+	case Forgettable:
+		n.onAskFinished(from, m, out)
+	case Settled:
+		n.onFinished(from, m, out)
 	}
 }

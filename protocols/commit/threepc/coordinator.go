@@ -9,12 +9,12 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// The coordinator must get all processes to vote, then tell them that all have voted YES,
-// and only then commit: three round trips.
+// This file holds the coordinator. It collects the votes, tells all processes that all have voted
+// YES, and only then commits, which takes three round trips.
 
-// watermark returns the count below which all the node's own transactions are over. Those
-// from an earlier life that are not on disk are over too: nobody can have precommitted
-// without this node's own YES.
+// watermark returns a sequence number below which all transactions that this node coordinates have
+// finished. That includes transactions that the node forgot in a crash, because no process can have
+// precommitted without the coordinator's durable YES.
 func (n *Node) watermark() uint64 {
 	at, _ := n.Leads.Place(resource.NewID(n.Self, 1))
 	if at < len(n.Leads) && n.Coordinates(n.Leads[at].Transaction) {
@@ -23,7 +23,7 @@ func (n *Node) watermark() uint64 {
 	return n.Numbers.Next
 }
 
-// Begin implements commitment.Protocol.
+// Begin starts coordinating a transaction. It implements txnmanager.Protocol.
 func (n *Node) Begin(id resource.ID, errand txnmanager.Errand, out *protocols.Effects) {
 	l := Lead{Lead: txnmanager.Lead{Transaction: id, Ballot: first(id), Errand: errand}}
 	if voters := resource.Voters(errand.Parts); len(voters) > 0 {
@@ -43,7 +43,8 @@ func (n *Node) Begin(id resource.ID, errand txnmanager.Errand, out *protocols.Ef
 	}
 }
 
-// enter begins a phase in which some nodes must answer.
+// enterPhase starts a phase of the leader and sends its request to the given nodes. For the phase
+// Idle it only cancels the retry timer.
 func (n *Node) enter(l *Lead, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
 	if phase == Deposed {
@@ -53,8 +54,8 @@ func (n *Node) enter(l *Lead, phase txnmanager.Phase, awaited []protocols.NodeID
 	n.askAgain(l, out)
 }
 
-// askAgain asks all that have not answered, and sees to it that they will be
-// asked once more.
+// sendRequests sends the request of the current phase to all nodes that have not answered, and sets
+// the retry timer.
 func (n *Node) askAgain(l *Lead, out *protocols.Effects) {
 	for _, to := range l.Awaited {
 		n.ask(l, to, out)
@@ -62,7 +63,7 @@ func (n *Node) askAgain(l *Lead, out *protocols.Effects) {
 	l.AskLater(n.Settings.Patience, out)
 }
 
-// ask sends a node the request of the current phase.
+// sendRequest sends the request of the leader's current phase to one node.
 func (n *Node) ask(l *Lead, to protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	switch l.Phase {
@@ -91,6 +92,8 @@ func (n *Node) ask(l *Lead, to protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
+// onRetryTimer repeats a leader's unanswered requests. If the phase has timed out, the leader
+// instead aborts for lack of votes, or goes on with the answers that it has.
 func (n *Node) onLeadDue(id resource.ID, out *protocols.Effects) {
 	l := n.Leads.Find(id)
 	if l == nil {
@@ -114,8 +117,9 @@ func (n *Node) onLeadDue(id resource.ID, out *protocols.Effects) {
 	n.askAgain(l, out)
 }
 
-// arrive: the coordinator tells the client what the only participant has done.
-func (m Performed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onPerformed passes the outcome of a one-phase transaction on to the client, and forgets the
+// transaction.
+func (n *Node) onPerformed(from protocols.NodeID, m Performed, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Performing || !l.Answered(from) {
 		return
@@ -124,8 +128,9 @@ func (m Performed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects
 	n.Leads.Drop(m.Transaction, txnmanager.TimerLead, out)
 }
 
-// arrive: the coordinator goes on to the vote when all have executed, and so hold their locks.
-func (m Executed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onExecuted requests the votes once all participants have executed and hold their locks. It aborts
+// if one could not execute.
+func (n *Node) onExecuted(from protocols.NodeID, m Executed, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Executing || !l.Answered(from) {
 		return
@@ -142,22 +147,23 @@ func (m Executed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
 	}
 }
 
-// arrive: the coordinator precommits when all have voted, and aborts when one has voted NO.
-func (m Vote) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onVote records a vote. The coordinator sends PreCommit when all processes have voted YES, and
+// aborts when one votes NO.
+func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Voting || !l.Answered(from) {
 		return
 	}
-	if m.Vote == resource.No || m.Answer.Results != nil { // else what Executed told
+	if m.Vote == resource.No || m.Answer.Results != nil { // Otherwise keep the results from Executed.
 		l.Errand.Keep(from, m.Answer)
 	}
 	switch {
 	case m.Vote == resource.No && !m.Answer.Earlier:
 		n.conclude(l, resource.Abort, out)
 	case len(l.Awaited) > 0:
-	case l.Errand.Earlier > 0: // all are waited for, to tell the first answers
+	case l.Errand.Earlier > 0: // The request is a duplicate, and all original results have arrived.
 		n.conclude(l, resource.Abort, out)
-	case len(l.Cohort) == 0: // all have only read
+	case len(l.Cohort) == 0: // All participants were read-only.
 		txnmanager.NoteDecision(l.Transaction, resource.Commit, out)
 		l.Decision = resource.Commit
 		l.Errand.Tell(l.Decision, out)
@@ -168,8 +174,9 @@ func (m Vote) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// arrive: the coordinator continues when enough processes are in the requested state.
-func (m Ack) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onAck records that a process has precommitted or preaborted, and decides if enough processes
+// have.
+func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Moving || l.Ballot != m.Ballot || l.Target != m.State || !l.Answered(from) {
 		n.onLate(m.Transaction, m.Ballot)
@@ -179,7 +186,8 @@ func (m Ack) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	n.proceed(l, out)
 }
 
-// proceed decides if enough processes are ready for it.
+// decideIfReady decides once enough processes have moved to the leader's target state: all that
+// were asked in simple termination, and a quorum otherwise.
 func (n *Node) proceed(l *Lead, out *protocols.Effects) {
 	switch {
 	case n.Settings.Termination == terminationSimple && len(l.Awaited) > 0:
@@ -191,8 +199,8 @@ func (n *Node) proceed(l *Lead, out *protocols.Effects) {
 	}
 }
 
-// conclude decides as the leader: first the node's own process, on disk, then
-// the others hear of it (tell).
+// decide forces the leader's decision to its own log. When the record is durable, announce sends
+// the decision to the other nodes.
 func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effects) {
 	id := l.Transaction
 	n.enter(l, Deposed, nil, out)
@@ -208,16 +216,17 @@ func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effe
 	}
 }
 
-// decideBare puts on disk the decision of a coordinator that has not voted itself (or voted
-// NO): it can only be abort.
+// forceAbortWithoutVote forces the decision of a coordinator that has not voted YES itself. It
+// panics unless the decision is Abort.
 func (n *Node) decideBare(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	if decision != resource.Abort {
-		panic("threepc: a coordinator commits that has not voted YES")
+		panic("threepc: a coordinator commits without having voted YES")
 	}
 	n.Journal.Force(resource.Resolved{Transaction: id, Decision: decision}, id, txnmanager.WhatResolved, out)
 }
 
-// tell makes a decision known, if the node leads the transaction.
+// announce sends a durable decision to the client and the other nodes, if this node leads the
+// transaction. Only the original coordinator waits for acknowledgements.
 func (n *Node) tell(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	l := n.Leads.Find(id)
 	if l == nil || l.Phase == Telling {
@@ -226,7 +235,7 @@ func (n *Node) tell(id resource.ID, decision resource.Decision, out *protocols.E
 	l.Decision = decision
 	others := l.Cohort
 	if decision == resource.Abort {
-		others = txnmanager.Union(resource.Nodes(l.Errand.Parts), l.Cohort...) // those who have only read hold locks, perhaps
+		others = txnmanager.Union(resource.Nodes(l.Errand.Parts), l.Cohort...) // Read-only participants may still hold locks.
 	}
 	others = n.Others(others)
 	if n.Coordinates(id) {
@@ -238,7 +247,8 @@ func (n *Node) tell(id resource.ID, decision resource.Decision, out *protocols.E
 	}
 }
 
-// endLead ends a transaction whose decision all know; it may be forgotten.
+// stopAnnouncing removes the leader of a decided transaction. The original coordinator also logs
+// End, so that it does not announce the decision again after a restart.
 func (n *Node) endLead(l *Lead, out *protocols.Effects) {
 	id := l.Transaction
 	if n.Coordinates(id) && len(l.Cohort) > 0 {
@@ -247,7 +257,9 @@ func (n *Node) endLead(l *Lead, out *protocols.Effects) {
 	n.Leads.Drop(id, txnmanager.TimerLead, out)
 }
 
-func (m Done) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onDone records a node's acknowledgement of the decision, and forgets the transaction after the
+// last one.
+func (n *Node) onDone(from protocols.NodeID, m Done, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Telling || !l.Answered(from) {
 		return

@@ -14,13 +14,18 @@ type Perform txnmanager.Order
 // where one of several participants changes nothing.
 type Execute txnmanager.Order
 
-// CanCommit asks a process for its vote; one that owns no key of the transaction
-// (the coordinator) has no commands. Executed: an Execute went before.
+// CanCommit asks a process to execute its part, unless it has done so, and to vote.
 type CanCommit struct {
-	Request   resource.Request
+	// Request holds the process's commands. There are none for a coordinator that owns no key of the
+	// transaction.
+	Request resource.Request
+	// Watermark is a sequence number below which all of the coordinator's transactions have finished.
 	Watermark uint64
-	Cohort    []protocols.NodeID
-	Executed  bool
+	// Cohort lists the processes that must agree on the decision, in increasing order.
+	Cohort []protocols.NodeID
+	// Executed is true if the process has answered Execute. If it has lost the branch since, it must
+	// vote NO.
+	Executed bool
 }
 
 // Performed answers Perform. By then an update is committed, or refused for good.
@@ -29,7 +34,7 @@ type Performed txnmanager.Reported
 // Executed answers Execute.
 type Executed txnmanager.Reported
 
-// Vote answers CanCommit.
+// Vote is a process's response to CanCommit.
 type Vote txnmanager.Reported
 
 // Answer implements commitment.Voter.
@@ -43,134 +48,164 @@ func (*Node) Answer(task txnmanager.Task, answer txnmanager.Reported) protocols.
 	return Vote(answer)
 }
 
-// PreCommit tells a process that all have voted YES. Up are those of the cohort
-// that the leader has not found to have failed.
+// PreCommit tells a process that all have voted YES, and asks it to move to Precommitted.
 type PreCommit struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Ballot      Ballot
-	Up          []protocols.NodeID
+	// Ballot is the sender's ballot.
+	Ballot Ballot
+	// Up lists the members of the cohort that the sender has not seen fail.
+	Up []protocols.NodeID
 }
 
-// PreAbort makes a process ready to abort.
+// PreAbort asks a process to move to Preaborted.
 type PreAbort struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Ballot      Ballot
+	// Ballot is the sender's ballot.
+	Ballot Ballot
 }
 
-// Ack tells the leader of a ballot that the process is in a state, on disk.
+// Ack is a process's response to PreCommit or PreAbort, sent once the new state is durable.
 type Ack struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Ballot      Ballot
-	State       State
+	// Ballot is the ballot of the request.
+	Ballot Ballot
+	// State is Precommitted or Preaborted.
+	State State
 }
 
-// DoCommit announces that the transaction is committed. Answer: the sender, the
-// coordinator, must be told when that is on disk.
+// DoCommit announces that a transaction has committed.
 type DoCommit struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Answer      bool
+	// NeedsDone is true if the sender is the original coordinator, which waits for Done.
+	Answer bool
 }
 
-// DoAbort announces that the transaction is aborted.
+// DoAbort announces that a transaction has aborted.
 type DoAbort DoCommit
 
-// Done answers DoCommit and DoAbort. Decision is the one that the process has on disk,
-// which differs only if the protocol was split; Undecided if the transaction is over there
-// and its outcome is forgotten.
+// Done is a process's response to DoCommit or DoAbort, sent once the decision is durable.
 type Done struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Decision    resource.Decision
+	// Decision is the process's own decision, or Undecided if it has forgotten it. It contradicts the
+	// announced decision only if termination has decided inconsistently.
+	Decision resource.Decision
 }
 
-// Poll asks what state a process is in. A ballot binds the process: it no longer takes part
-// in lower ones. Ballot 0 only asks.
+// Poll asks a process for its state (STATE-REQ in Bernstein, Hadzilacos and Goodman).
 type Poll struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Ballot      Ballot
+	// Ballot is the sender's ballot. A process that answers ignores lower ballots from then on.
+	// Ballot 0 binds no process.
+	Ballot Ballot
 }
 
-// Report answers Poll, from the disk.
+// Report is a process's response to Poll, sent once the reported state is durable.
 type Report struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Ballot      Ballot
-	State       State
-	// Elected, Attempt, Up and Recovered are as in Process.
-	Elected, Attempt Ballot
-	Up               []protocols.NodeID
-	Recovered        bool
-	// Over: the coordinator has said that the transaction is over, and the process has
-	// forgotten it. It cannot have committed anywhere.
+	// Ballot is the ballot of the request.
+	Ballot Ballot
+	// State is the state of the process.
+	State State
+	// LastElected is the highest ballot that the process has joined. It is set only in E3PC.
+	Elected Ballot
+	// LastAttempt is the ballot in which the process last precommitted or preaborted, or 0.
+	Attempt Ballot
+	// Up is the process's UP set: see Process.Up.
+	Up []protocols.NodeID
+	// Recovered is true if the sender has restarted since it voted.
+	Recovered bool
+	// Forgotten is true if the transaction has finished at the sender and its decision is no longer
+	// known there. State is then Aborted: if a process is still in doubt, none can have committed.
 	Over bool
 }
 
-// CheckDurable reports whether a YES is on the sender's disk.
+// CheckDurable requires a YES to be on the sender's disk. It implements protocols.DurableClaim.
 func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Vote != resource.Yes {
 		return i18n.Message{}
 	}
-	return keptYes(durable, m.Transaction)
+	return checkStateDurable(durable, m.Transaction, Waiting)
 }
 
-// CheckDurable reports whether what was performed is on the sender's disk.
+// CheckDurable requires a one-phase commit to be on the sender's disk.
 func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Vote != resource.Yes {
 		return i18n.Message{}
 	}
-	return keptState(durable, m.Transaction, Committed)
+	return checkStateDurable(durable, m.Transaction, Committed)
 }
 
-// CheckDurable reports whether the state is on the sender's disk.
-func (m Ack) CheckDurable(disk protocols.Disk) i18n.Message {
-	return keptState(disk, m.Transaction, m.State)
+// CheckDurable requires the acknowledged state to be on the sender's disk. It implements
+// protocols.DurableClaim.
+func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
+	return checkStateDurable(durable, m.Transaction, m.State)
 }
 
-// CheckDurable reports whether the decision is on the coordinator's disk.
-func (m DoCommit) CheckDurable(disk protocols.Disk) i18n.Message {
-	return keptState(disk, m.Transaction, Committed)
+// CheckDurable requires the commit to be on the sender's disk. It implements
+// protocols.DurableClaim.
+func (m DoCommit) CheckDurable(durable protocols.Disk) i18n.Message {
+	return checkStateDurable(durable, m.Transaction, Committed)
 }
 
-// CheckDurable is as for DoCommit.
-func (m DoAbort) CheckDurable(disk protocols.Disk) i18n.Message {
-	return keptState(disk, m.Transaction, Aborted)
+// CheckDurable requires the abort to be on the sender's disk. It implements protocols.DurableClaim.
+func (m DoAbort) CheckDurable(durable protocols.Disk) i18n.Message {
+	return checkStateDurable(durable, m.Transaction, Aborted)
 }
 
-// CheckDurable reports whether the sender's disk supports it: a process that never voted YES has
-// nothing to abort.
+// CheckDurable requires the acknowledged decision to be on the sender's disk. A process that never
+// voted YES needs no record of an abort. It implements protocols.DurableClaim.
 func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
-	if m.Decision == resource.Undecided || m.Decision == resource.Abort && !keptYes(durable, m.Transaction).IsZero() {
+	if m.Decision == resource.Undecided {
 		return i18n.Message{}
 	}
-	return keptState(durable, m.Transaction, txnmanager.StateOf(m.Decision))
+	if votedYes, _, _ := kept(durable, m.Transaction, Waiting); !votedYes && m.Decision == resource.Abort {
+		return i18n.Message{}
+	}
+	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
 }
 
-// CheckDurable reports whether the state that is reported is on the sender's disk, and so
-// is the ballot that it is bound to, where that must outlive a crash.
+// CheckDurable requires the reported state, and in E3PC the reported ballot, to be on the sender's
+// disk. It implements protocols.DurableClaim.
 func (m Report) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Over {
 		return i18n.Message{}
 	}
-	_, _, elected := kept(durable, m.Transaction, m.State)
-	return i18n.First(keptState(durable, m.Transaction, m.State), protocols.Unless(m.Elected <= max(first(m.Transaction), elected),
-		"that it takes part in ballot %d of transaction %v is not on disk", m.Elected, m.Transaction))
+	if missing := checkStateDurable(durable, m.Transaction, m.State); !missing.IsZero() {
+		return missing
+	}
+	if _, _, elected := kept(durable, m.Transaction, m.State); m.Elected > max(first(m.Transaction), elected) {
+		return i18n.New("commit.missing.promise", "Ballot", m.Elected, "Transaction", m.Transaction)
+	}
+	return i18n.Message{}
 }
 
-// keptYes reports whether a process's YES is on its disk.
-func keptYes(disk protocols.Disk, id resource.ID) i18n.Message { return keptState(disk, id, Waiting) }
-
-// keptState reports whether a process was in a state, as its disk says.
-func keptState(disk protocols.Disk, id resource.ID, state State) i18n.Message {
+// checkStateDurable returns a message that names the missing record if the disk does not show that
+// its process has reached the given state in a transaction, and the zero Message otherwise.
+func checkStateDurable(disk protocols.Disk, id resource.ID, state State) i18n.Message {
 	if state.Decided() {
-		return protocols.Unless(resource.IsResolved(disk, id, state.Decision()), "that transaction %v is %s is not on disk", id, state)
+		return txnmanager.CheckResolved(disk, id, state.Decision())
 	}
-	yes, reached, _ := kept(disk, id, state)
-	if !yes || state == Waiting {
-		return protocols.Unless(yes, "its YES to transaction %v is not on disk", id)
+	switch votedYes, reached, _ := kept(disk, id, state); {
+	case !votedYes:
+		return i18n.New("commit.missing.prepared", "Transaction", id)
+	case reached || state == Waiting:
+		return i18n.Message{}
+	case state == Precommitted:
+		return i18n.New("commit.missing.precommit", "Transaction", id)
 	}
-	return protocols.Unless(reached, "that it is %s in transaction %v is not on disk", state, id)
+	return i18n.New("commit.missing.preabort", "Transaction", id)
 }
 
-// kept returns what a disk says of a process: whether it has voted YES and was in a state,
-// and the highest ballot that it takes part in.
+// readDurableState reports whether a disk shows that its process has voted YES on a transaction,
+// and whether it has reached the given state. It also returns the highest ballot that the process
+// has durably joined.
 func kept(disk protocols.Disk, id resource.ID, state State) (yes, reached bool, elected Ballot) {
 	yes = resource.IsPrepared(disk, id)
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)

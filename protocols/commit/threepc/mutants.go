@@ -5,16 +5,17 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// zoo has the known bugs of this package (see package mutant).
+// mutantSet gives package mutant access to the mutants of three-phase commit.
 type zoo struct{}
 
+// Mutants returns the mutants of three-phase commit.
 func (zoo) Mutants() []protocols.Mutant { return mutants }
 
-// mutants are errors of three-phase commit.
+// mutants lists known bugs of three-phase commit that can be planted in a node.
 var mutants = []protocols.Mutant{
 	{
 		Name: "threepc-obeys-deposed", Property: "ac1",
-		Bug:      "a node obeys a PreCommit from a coordinator that it knows to be deposed",
+		Bug:      "a process accepts a PreCommit from an old coordinator although it has joined a higher ballot",
 		Source:   "Keidar and Dolev (1998), section 6: without Last_Elected a connected quorum may split",
 		Scenario: "3pc-deposed-coordinator", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{
@@ -24,8 +25,7 @@ var mutants = []protocols.Mutant{
 	},
 }
 
-// obeyDeposed has a process forget, when it is told to precommit, that it takes part in
-// a higher ballot.
+// obeyDeposed makes a process accept a PreCommit even though it has joined a higher ballot.
 func obeyDeposed(n *Node, s mutant.Step) {
 	order, _ := mutant.Gets[PreCommit](s.Event)
 	elected := Ballot(0)

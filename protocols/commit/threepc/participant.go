@@ -8,25 +8,26 @@ import (
 	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
-// A process must vote once, keep its promises on disk, and move through the states (Skeen,
-// "Nonblocking Commit Protocols", 1981) without ever being adjacent to both outcomes: from
-// waiting it can be aborted, from precommitted it can be committed.
+// This file holds the participant. A process votes once, and forces each change of state before it
+// reports it. Without failures it aborts only from Working or Waiting, and commits only from
+// Precommitted, so no state is adjacent to both decisions (Skeen, "Nonblocking Commit Protocols",
+// 1981).
 
-// participant does for the node what the commit protocols have in common.
+// participant returns the view of the node that runs the participant's steps up to the vote.
 func (n *Node) participant() txnmanager.Participant[Process] {
 	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
 
-func (m Perform) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+func (n *Node) onPerform(from protocols.NodeID, m Perform, out *protocols.Effects) {
 	n.participant().Obey(from, txnmanager.TaskPerform, txnmanager.Order(m), out)
 }
 
-func (m Execute) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+func (n *Node) onExecute(from protocols.NodeID, m Execute, out *protocols.Effects) {
 	n.participant().Obey(from, txnmanager.TaskExecute, txnmanager.Order(m), out)
 }
 
-// arrive: the participant executes its part, if that is not done yet, and votes.
-func (m CanCommit) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onCanCommit executes the process's part, unless it has done so, and votes.
+func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Effects) {
 	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.Order{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
 	if p == nil {
 		return
@@ -39,21 +40,22 @@ func (m CanCommit) arrive(n *Node, from protocols.NodeID, out *protocols.Effects
 	n.participant().Execute(m.Request, out)
 }
 
-// VoteAgain implements commitment.Voter.
+// RepeatVote sends the YES again if the process is still waiting. It implements txnmanager.Voter.
 func (n *Node) VoteAgain(p *Process, out *protocols.Effects) {
 	if p.State == Waiting {
 		n.Say(&p.Pending, p.Transaction.Coordinator(), n.yes(p.Transaction), out)
 	}
 }
 
-// Vote implements commitment.Voter.
+// Vote votes YES or read-only for a process that has executed its part. It implements
+// txnmanager.Voter.
 func (n *Node) Vote(p *Process, answer txnmanager.Reported, out *protocols.Effects) {
 	switch {
 	case answer.Vote == resource.Yes:
 		n.enroll(p, false, out)
 	case slices.Contains(p.Cohort, n.Self):
-		// The coordinator gives up its locks like any other reader, and is bound by
-		// its YES like any other coordinator.
+		// A read-only coordinator releases its locks like any read-only participant, but still
+		// votes YES as a member of the cohort.
 		txnmanager.NoteVote(p.Transaction, resource.ReadOnly, out)
 		free := n.Store.Release(p.Transaction)
 		n.enroll(p, true, out)
@@ -63,7 +65,8 @@ func (n *Node) Vote(p *Process, answer txnmanager.Reported, out *protocols.Effec
 	}
 }
 
-// Refuse implements commitment.Voter.
+// Refuse aborts the transaction at this node, without a log record, and answers NO. It implements
+// txnmanager.Voter.
 func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answer, out *protocols.Effects) {
 	if n.Processes.Find(id) != nil {
 		n.Processes.Drop(id, txnmanager.TimerShare, out)
@@ -75,7 +78,8 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answe
 	n.Send(id.Coordinator(), n.Answer(task, txnmanager.Reported{Transaction: id, Vote: resource.No, Answer: why}), out)
 }
 
-// enroll binds the process by its YES. A bare one has nothing to change.
+// voteYes moves a process to Waiting, forces its vote, and sends the YES once that is durable. If
+// noWrites is true, the process has no branch to prepare.
 func (n *Node) enroll(p *Process, bare bool, out *protocols.Effects) {
 	id := p.Transaction
 	p.State, p.Bare, p.Elected, p.Up = Waiting, bare, first(id), p.Cohort
@@ -89,31 +93,35 @@ func (n *Node) enroll(p *Process, bare bool, out *protocols.Effects) {
 	n.Say(&p.Pending, id.Coordinator(), n.yes(id), out)
 }
 
-// yes is the process's vote, with the results of its branch.
+// yesMessage returns this node's YES vote on a transaction, with the results of its commands.
 func (n *Node) yes(id resource.ID) Vote {
 	return Vote{Transaction: id, Vote: resource.Yes, Answer: txnmanager.Answer{Results: n.Store.Branches[id].Results}}
 }
 
-// Await implements commitment.Voter.
+// ResetTimeout restarts the time for which a process waits for the transaction's leader. It
+// implements txnmanager.Voter.
 func (n *Node) Await(p *Process, out *protocols.Effects) {
 	n.Watch(&p.Share, p.Cohort, n.Settings.Patience, out)
 }
 
-func (m PreCommit) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onPreCommit moves the process to Precommitted, if the sender's ballot is current.
+func (n *Node) onPreCommit(from protocols.NodeID, m PreCommit, out *protocols.Effects) {
 	n.onMove(from, m.Transaction, m.Ballot, Precommitted, m.Up, out)
 }
 
-func (m PreAbort) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onPreAbort moves the process to Preaborted, if the sender's ballot is current.
+func (n *Node) onPreAbort(from protocols.NodeID, m PreAbort, out *protocols.Effects) {
 	n.onMove(from, m.Transaction, m.Ballot, Preaborted, nil, out)
 }
 
-// onMove precommits or preaborts. It ignores a leader that has since lost the process to a
-// higher ballot: the states that this leader relied on may have changed.
+// predecide moves a process to the state target, which is Precommitted or Preaborted, and
+// acknowledges that once it is durable. It ignores a ballot below one that the process has joined,
+// because the states that the sender relied on may have changed.
 func (n *Node) onMove(from protocols.NodeID, id resource.ID, ballot Ballot, target State, up []protocols.NodeID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	switch {
 	case p == nil:
-		// Another leader has finished it meanwhile.
+		// Another leader has finished the transaction in the meantime.
 		n.reportGone(from, Poll{Transaction: id, Ballot: ballot}, out)
 		return
 	case p.State == Working || ballot < p.Elected:
@@ -122,7 +130,7 @@ func (n *Node) onMove(from protocols.NodeID, id resource.ID, ballot Ballot, targ
 		n.Say(&p.Pending, from, Report{Transaction: id, Ballot: ballot, State: p.State}, out)
 		return
 	case n.Settings.Termination == terminationSimple && p.Recovered:
-		return // counted among the dead, it waits to be told
+		return // A recovered process counts as failed, and waits for the decision.
 	}
 	n.Await(p, out)
 	if n.moves(p, ballot, target, up) {
@@ -141,8 +149,9 @@ func (n *Node) onMove(from protocols.NodeID, id resource.ID, ballot Ballot, targ
 	}
 }
 
-// moves reports whether a process must write down that it moves. With E3PC it
-// moves in any direction; else only from waiting, and then for good.
+// shouldPredecide reports whether a request to move to target changes the durable state of a
+// process. In E3PC a process may change sides. Otherwise it moves only from Waiting, and simple
+// termination also logs a new UP set.
 func (n *Node) moves(p *Process, ballot Ballot, target State, up []protocols.NodeID) bool {
 	switch n.Settings.Termination {
 	case terminationE3PC:
@@ -153,20 +162,23 @@ func (n *Node) moves(p *Process, ballot Ballot, target State, up []protocols.Nod
 	return p.State == Waiting || !slices.Equal(p.Up, up)
 }
 
-// shift is the record of where a process now stands.
+// stateRecord returns the log record of the process's current state.
 func (p *Process) shift() Shift {
 	return Shift{Transaction: p.Transaction, State: p.State, Elected: p.Elected, Attempt: p.Attempt, Up: p.Up}
 }
 
-func (m DoCommit) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onDoCommit commits the transaction at this node.
+func (n *Node) onDoCommit(from protocols.NodeID, m DoCommit, out *protocols.Effects) {
 	n.onDecision(from, m.Transaction, resource.Commit, m.Answer, out)
 }
 
-func (m DoAbort) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onDoAbort aborts the transaction at this node.
+func (n *Node) onDoAbort(from protocols.NodeID, m DoAbort, out *protocols.Effects) {
 	n.onDecision(from, m.Transaction, resource.Abort, m.Answer, out)
 }
 
-// onDecision applies a decision, unless the process already has one.
+// onDecision adopts an announced decision, unless the process has already decided. If needsDone is
+// true, it responds with Done once its decision is durable.
 func (n *Node) onDecision(from protocols.NodeID, id resource.ID, decision resource.Decision, answer bool, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	switch {
@@ -189,7 +201,8 @@ func (n *Node) onDecision(from protocols.NodeID, id resource.ID, decision resour
 	}
 }
 
-// decidedBefore answers a decision on a transaction that is over here or never began.
+// onDecisionWithoutProcess handles a decision on a transaction that has finished at this node or
+// never began here.
 func (n *Node) decidedBefore(from protocols.NodeID, id resource.ID, decision resource.Decision, answer bool, out *protocols.Effects) {
 	known, over := n.Store.IsOver(id)
 	if known != resource.Undecided && known != decision {
@@ -204,7 +217,8 @@ func (n *Node) decidedBefore(from protocols.NodeID, id resource.ID, decision res
 	}
 }
 
-// onResolved applies a decision that is on disk.
+// onResolvedForced applies a decision that has become durable, releases the locks, and announces
+// the decision if this node leads the transaction.
 func (n *Node) onResolved(id resource.ID, out *protocols.Effects) {
 	decision := resource.Abort
 	if p := n.Processes.Find(id); p != nil {

@@ -9,18 +9,19 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// The values of the parameter termination.
+// The values of the parameter "termination".
 const (
 	terminationSimple = "simple"
 	terminationQuorum = "quorum"
 	terminationE3PC   = "e3pc"
 )
 
-// Protocol describes three-phase commit to the drivers.
+// Protocol returns the description of three-phase commit that the simulator, the model checker and
+// the server run.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
 		Name:       "threepc",
-		Summary:    "three-phase commit: no process blocks, as long as silent nodes really are dead",
+		Summary:    "three-phase commit: no participant blocks, provided that every silent node has really crashed",
 		Links:      protocols.Datagram,
 		Sharded:    true,
 		Parameters: parameters(),
@@ -48,17 +49,18 @@ func Protocol() protocols.Protocol {
 		New: newFromConfig,
 		Lab: protocols.Lab{
 			SettleTicks: txnmanager.Settles,
-			// With termination=simple, ac1 and conservation hold only as long as silent nodes
-			// are dead: a scenario shows that a cut breaks them.
+			// With termination=simple, ac1 and conservation hold only while every silent node has
+			// failed. The scenario 3pc-partition shows a violation.
 			Invariants:    protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"),
 			OtherNotes:    []protocols.NoteKind{protocols.Halted},
-			SummaryFields: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
+			SummaryFields: []string{"leads=Leaders", "undecided=Processes", "locks=Store.Locks"},
 			Milestones: slices.Concat(
 				txnmanager.Milestones(), protocols.Milestones(Precommit, Preabort, Elected),
 				Stuck.Milestones(noQuorum, lastIsAway), protocols.Milestones(Split),
 			),
-			// A cut, and enough time to presume the others dead: the decision splits. Letting a client turn to
-			// another node multiplies the states by more than forty, and the split does not need it.
+			// One cut link and enough time for the timeouts lead to inconsistent decisions. Letting
+			// clients contact other nodes is not needed for that, and multiplies the states by more
+			// than forty.
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream timeout=2 cuts=1 idle=5 contacts=own"),
 			Mutants:     mutant.Of[zoo](),
 			Variants: []protocols.Variant{{
@@ -70,11 +72,12 @@ func Protocol() protocols.Protocol {
 	}
 }
 
+// parameters describes the parameters of three-phase commit.
 func parameters() []protocols.Parameter {
 	return append([]protocols.Parameter{
 		{
 			Name: "termination", Default: terminationSimple, Fixed: true, Choices: []string{terminationSimple, terminationQuorum, terminationE3PC},
-			Help: "without the coordinator: decide with any reachable nodes, with a quorum whose members never change sides, or with any majority",
+			Help: "which nodes may decide without the coordinator: any reachable ones (simple), a quorum whose members never change sides (quorum), or any majority (e3pc)",
 		},
 		{
 			Name: "timeout", Default: "5",
@@ -82,11 +85,13 @@ func parameters() []protocols.Parameter {
 		},
 		{
 			Name: "commit_quorum", Default: "0", Fixed: true,
-			Help: "processes of a transaction that must be ready before it is committed, 0 for a majority (termination=quorum)",
+			Help: "number of processes that must precommit before a commit, or 0 for a majority (termination=quorum)",
 		},
 	}, txnmanager.Parameters()...)
 }
 
+// newNode returns a node that has not yet recovered from its disk, or an error if the configuration
+// is invalid.
 func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	settings := Settings{
@@ -94,7 +99,7 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 		Patience: txnmanager.PatienceOf(r),
 	}
 	if settings.CommitQuorum > 0 && settings.Termination != terminationQuorum {
-		r.Fail("commit_quorum", "0: only termination="+terminationQuorum+" has quorums to choose", "termination")
+		r.Fail("commit_quorum", "0 unless termination="+terminationQuorum, "termination")
 	}
 	return r.Result(&Node{Settings: settings, Site: txnmanager.NewSite(r)})
 }

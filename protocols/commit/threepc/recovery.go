@@ -8,46 +8,62 @@ import (
 	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
-// Recovery must restore every promise and hold its locks. A process that has failed since
-// it voted may not conclude anything from its own state: those that went on without it may
-// have decided. It asks; and if all have failed, those that have come back wait until the
-// last to fail is among them.
+// Recovery restores each process in doubt with its locks. A recovered process must not decide from
+// its own state, because the others may have decided without it, so it asks them. After a total
+// failure, the recovered processes wait until the last process to fail is among them.
 
-// Enrolled is the record that the node takes part in a transaction. With Bare it is the
-// node's YES, because the node owns no key; otherwise the accompanying record
-// resource.Prepared is the YES.
+// Joined is the log record that the node belongs to a transaction's cohort. It is written together
+// with resource.Prepared, or alone if the node has no writes.
 type Enrolled struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Cohort      []protocols.NodeID
-	Bare        bool
+	// Cohort lists the processes that must agree on the decision, in increasing order.
+	Cohort []protocols.NodeID
+	// NoWrites is true if the node has no branch to prepare. This record is then its YES vote.
+	Bare bool
 }
 
-// Shift is the record that a process has moved on; see Process for the fields.
+// StateChange is the log record that a process has precommitted, preaborted or joined a ballot.
 type Shift struct {
-	Transaction      resource.ID
-	State            State
-	Elected, Attempt Ballot
-	Up               []protocols.NodeID
-}
-
-// Ended is the record that all know the decision on one of the node's own
-// transactions. It need not be forced: they would be told once more.
-type Ended struct{ Transaction resource.ID }
-
-// Table is what a snapshot holds besides the store: the undecided processes, and the node's
-// own transactions whose decision some do not know yet.
-type Table struct {
-	Processes []Process
-	Untold    []Untold
-}
-
-// Untold is a decision that some may not know yet.
-type Untold struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Cohort      []protocols.NodeID
+	// State is the new value of Process.State.
+	State State
+	// LastElected is the new value of Process.LastElected.
+	Elected Ballot
+	// LastAttempt is the new value of Process.LastAttempt.
+	Attempt Ballot
+	// Up is the new value of Process.Up.
+	Up []protocols.NodeID
 }
 
-// Recover implements commitment.Protocol.
+// End is the coordinator's log record that all nodes have acknowledged a decision. It is not
+// forced:
+// if it is lost, the coordinator announces the decision again.
+type Ended struct {
+	// Transaction identifies the transaction.
+	Transaction resource.ID
+}
+
+// Checkpoint is the state of three-phase commit that a snapshot holds in addition to the store.
+type Table struct {
+	// Processes holds the processes that have voted YES and have no durable decision.
+	Processes []Process
+	// Open holds the transactions that the node coordinates and has not yet ended.
+	Untold []Untold
+}
+
+// OpenTransaction describes a transaction whose coordinator may still have to announce the
+// decision.
+type Untold struct {
+	// Transaction identifies the transaction.
+	Transaction resource.ID
+	// Cohort lists the processes that must learn the decision.
+	Cohort []protocols.NodeID
+}
+
+// Recover rebuilds the processes and leaders from the checkpoint and the log, and resumes the
+// unfinished transactions. It implements txnmanager.Protocol.
 func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects) {
 	table, _ := found.Protocol.(Table)
 	for _, p := range table.Processes {
@@ -65,20 +81,22 @@ func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *proto
 	n.takeUp(out)
 }
 
-// recall restores a process as it was on disk.
+// restoreProcess adds a process that was read from the disk, replacing any earlier version of it.
 func (n *Node) recall(p Process) {
 	n.Processes.Remove(p.Transaction)
 	n.Processes.Add(p)
 	n.own(p.Transaction, p.Cohort)
 }
 
-// own restores the node's role as coordinator.
+// restoreCoordinator adds an idle leader for a transaction, if this node is its coordinator and has
+// no leader for it yet.
 func (n *Node) own(id resource.ID, cohort []protocols.NodeID) {
 	if n.Coordinates(id) && n.Leads.Find(id) == nil {
 		n.Leads.Add(Lead{Lead: txnmanager.Lead{Transaction: id, Phase: Deposed}, Cohort: cohort})
 	}
 }
 
+// replay applies one of the protocol's own log records during recovery.
 func (n *Node) replay(record protocols.Record) {
 	switch r := record.(type) {
 	case Enrolled:
@@ -95,9 +113,9 @@ func (n *Node) replay(record protocols.Record) {
 	}
 }
 
-// sift keeps only the unfinished entries on disk: processes in doubt, and decisions that
-// must still be announced. The node may have failed before it could announce what it had
-// just written, so it does that now.
+// dropFinished removes the recovered processes that are not in doubt, and the leaders that have
+// nothing left to announce. It emits the notes about votes and decisions again, because the node
+// may have crashed between writing a record and reporting it.
 func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 	n.Processes = slices.DeleteFunc(n.Processes, func(p Process) bool {
 		if decision := txnmanager.Resolved(disk.Log, p.Transaction); decision != resource.Undecided {
@@ -107,8 +125,8 @@ func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 			_, over := n.Store.IsOver(p.Transaction)
 			return over
 		}
-		// Even one below its coordinator's watermark may be in doubt here: the coordinator
-		// failed before it voted, and does not know the transaction.
+		// A transaction may be in doubt here even below its coordinator's watermark, if the
+		// coordinator crashed before its own vote and forgot the transaction.
 		_, doubtful := n.Store.Branches[p.Transaction]
 		if doubtful {
 			txnmanager.NoteVote(p.Transaction, resource.Yes, out)
@@ -121,7 +139,8 @@ func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 	})
 }
 
-// takeUp resumes from the state on disk.
+// resumeTransactions announces the recovered decisions again, and asks the cohort about each
+// transaction in doubt.
 func (n *Node) takeUp(out *protocols.Effects) {
 	for i := range n.Leads {
 		l := &n.Leads[i]
@@ -139,12 +158,11 @@ func (n *Node) takeUp(out *protocols.Effects) {
 	}
 }
 
-// judgeFailed draws conclusions from the answers to a non-binding poll. As long as some
-// live process has not failed since it voted, the decision is up to that process. If all
-// have failed, the state of the last to fail counts: the earlier ones may not have known
-// what it decided. It is among those that no recovered process saw fail, so all of those
-// must be back (Skeen, "Determining the last process to fail", 1985). With quorums no
-// process needs to wait for another like this.
+// terminateAfterRecovery evaluates the answers to a recovered process's poll with ballot 0. If some
+// process has not crashed since it voted, the decision is left to that process. After a total
+// failure, the state of the last process to fail determines the decision. That process is in every
+// UP set, so all processes in the intersection of the UP sets must have answered (Skeen,
+// "Determining the last process to fail", 1985). The quorum protocols do not need this rule.
 func (n *Node) judgeFailed(l *Lead, out *protocols.Effects) {
 	if n.Settings.Termination != terminationSimple {
 		n.giveUp(l, out)
@@ -176,11 +194,13 @@ func (n *Node) judgeFailed(l *Lead, out *protocols.Effects) {
 	}
 }
 
-// Table implements commitment.Protocol.
+// Checkpoint returns the protocol state that a snapshot must hold. It implements
+// txnmanager.Protocol.
 func (n *Node) Table() protocols.Record {
 	var table Table
 	for _, p := range n.Processes {
-		// The record of a decision that is on its way to the disk stays in the log.
+		// A decision that is still being forced stays in the log, and is replayed over the
+		// snapshot.
 		if p.State != Working && len(p.Cohort) > 0 {
 			p.Share = p.ToKeep()
 			table.Processes = append(table.Processes, p)

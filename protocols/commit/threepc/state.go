@@ -9,106 +9,125 @@ import (
 	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
-// Node is one participant: protocols.Node as plain data.
+// Node is a node of three-phase commit. It participates in the transactions that touch its keys,
+// and coordinates the requests of its own clients. It implements protocols.Node, and is plain data.
 type Node struct {
+	// Settings holds the parameters of the protocol.
 	Settings Settings
+	// Site holds the node's keys, locks and log.
 	txnmanager.Site
-	// Processes holds the transactions in which the node is one of those that
-	// must agree, and that are not yet decided here.
+	// Processes holds the node's state for each transaction in which it participates, until the
+	// decision is durable here.
 	Processes txnmanager.Sorted[Process]
-	// Leads holds the transactions that the node leads: all that it coordinates,
-	// and those whose coordinator it stands in for.
+	// Leaders holds the node's state for each transaction of which it is the coordinator or a
+	// backup coordinator.
 	Leads txnmanager.Sorted[Lead]
 }
 
-// Settings are the options specific to three-phase commit, the same at every boot.
+// Settings holds the parameters of three-phase commit.
 type Settings struct {
+	// Termination names the termination protocol: "simple", "quorum" or "e3pc".
 	Termination string
-	// CommitQuorum is how many must have precommitted, 0: a majority.
+	// CommitQuorum is the number of processes that must precommit before a commit, or 0 for a
+	// majority.
 	CommitQuorum int
+	// Timing holds the retry interval and the timeout.
 	txnmanager.Patience
 }
 
-// State is where one process stands in a transaction.
+// State is the state of one process in a transaction.
 type State = txnmanager.State
 
-// The states, with the letters that the literature gives them.
+// The states of a process, with Skeen's letters.
 const (
-	// Working (q): it has not voted, and may abort by itself.
+	// Working (q) means that the process has not voted, and may abort unilaterally.
 	Working = txnmanager.Working
-	// Waiting (w): it has voted YES. Nobody has committed.
+	// Waiting (w) means that the process has voted YES, and does not know the other votes.
 	Waiting State = "waiting"
-	// Precommitted (p): it knows that all voted YES. Nobody has aborted, unless a live
-	// process was presumed dead.
+	// Precommitted (p) means that the process knows that all have voted YES, and is prepared to
+	// commit.
 	Precommitted State = "precommitted"
-	// Preaborted: the quorum protocols also prepare to abort.
+	// Preaborted means that the process is prepared to abort. Only the quorum protocols use this
+	// state.
 	Preaborted State = "preaborted"
-	// Committed (c) and Aborted (a): it is decided.
+	// Committed (c) means that the process knows that the transaction commits.
 	Committed = txnmanager.Committed
-	Aborted   = txnmanager.Aborted
+	// Aborted (a) means that the process knows that the transaction aborts.
+	Aborted = txnmanager.Aborted
 )
 
-// Ballot numbers the attempts to finish a transaction. The coordinator's own is the first.
-// 0 is only a question, not an attempt.
+// Ballot numbers the attempts to decide a transaction. The coordinator leads the first ballot.
+// Ballot 0 marks a poll that only asks for states and binds no process.
 type Ballot = protocols.Ballot
 
-// first is the ballot of a transaction's coordinator.
+// firstBallot returns the ballot in which a transaction's original coordinator runs.
 func first(id resource.ID) Ballot { return protocols.NewBallot(1, id.Coordinator()) }
 
-// Process is a node's part in one transaction that is not yet decided.
+// Process is a node's state as a participant in one transaction.
 type Process struct {
+	// ParticipantState holds the state that Paxos Commit needs too.
 	txnmanager.Share
-	// Cohort are the processes that must agree: the coordinator and those
-	// who change something, in increasing order.
+	// Cohort lists the processes that must agree on the decision, in increasing order: the coordinator
+	// and the participants that write.
 	Cohort []protocols.NodeID
-	// Elected is the highest ballot that the process takes part in, Attempt that
-	// in which it was last made to precommit or to preabort, 0 if never (Keidar
-	// and Dolev's Last_Elected and Last_Attempt).
-	Elected, Attempt Ballot
-	// Up are those of the cohort who had not failed when it precommitted, as
-	// far as it knew.
+	// LastElected is the highest ballot that the process has joined (Keidar and Dolev's Last_Elected).
+	Elected Ballot
+	// LastAttempt is the ballot in which the process last precommitted or preaborted, or 0 (Keidar and
+	// Dolev's Last_Attempt).
+	Attempt Ballot
+	// Up lists the members of the cohort that were not known to have failed when the process last
+	// precommitted (Skeen's UP set).
 	Up []protocols.NodeID
-	// Bare: it owns no key of the transaction that is changed.
+	// NoWrites is true if the process is a coordinator that writes none of the transaction's keys.
 	Bare bool
-	// Recovered: it has failed since it voted.
+	// Recovered is true if the node has restarted since it voted.
 	Recovered bool
 }
 
-// The phases.
+// The phases of a leader. Only the original coordinator goes through the first three.
 const (
-	// Performing, Executing and Voting are for the coordinator only.
-	Performing                  = txnmanager.Performing
-	Executing                   = txnmanager.Executing
-	Voting     txnmanager.Phase = "voting"
-	// Polling: it asks in what state the processes are.
+	// Performing means that the only participant has been asked to execute and commit in one phase.
+	Performing = txnmanager.Performing
+	// Executing means that the participants have been asked to execute, but not yet to vote.
+	Executing = txnmanager.Executing
+	// Voting means that the coordinator has sent CanCommit.
+	Voting txnmanager.Phase = "voting"
+	// Polling means that the leader is collecting the states of the processes.
 	Polling txnmanager.Phase = "polling"
-	// Moving: it prepares them for the decision it intends.
-	Moving txnmanager.Phase = "moving"
-	// Telling: it is decided, but some nodes may not know yet.
+	// Predeciding means that the leader has sent PreCommit or PreAbort.
+	Moving txnmanager.Phase = "predeciding"
+	// Announcing means that the transaction is decided, but not all nodes have acknowledged that.
 	Telling = txnmanager.Telling
-	// Deposed: another leads, or nobody; the coordinator waits to hear.
-	Deposed txnmanager.Phase = "deposed"
+	// Idle means that the node is not running a ballot. It waits for its own decision to become
+	// durable, or for another leader to decide.
+	Deposed txnmanager.Phase = "idle"
 )
 
-// Lead is a transaction as its leader sees it.
+// Leader is a node's state as the coordinator or a backup coordinator of one transaction.
 type Lead struct {
+	// LeaderState holds the state that Paxos Commit needs too.
 	txnmanager.Lead
+	// Cohort lists the processes that must agree on the decision, in increasing order.
 	Cohort []protocols.NodeID
-	// Reports are the answers to a poll.
+	// Reports holds the answers to the current poll.
 	Reports []Told
-	// Target is the state that the processes are moved to, Group those who
-	// are asked to move, Reached those who are known to be in it.
-	Target         State
-	Group, Reached []protocols.NodeID
+	// Target is the state to which the leader moves the processes: Precommitted or Preaborted.
+	Target State
+	// Group lists the processes that the leader has asked to move to Target.
+	Group []protocols.NodeID
+	// InTarget lists the processes that are known to be in the state Target.
+	Reached []protocols.NodeID
 }
 
-// Told is a report, and whose.
+// ReceivedReport is a Report together with its sender.
 type Told struct {
-	From   protocols.NodeID
+	// From is the process that sent the report.
+	From protocols.NodeID
+	// Report is the state that the process reported.
 	Report Report
 }
 
-// The reasons for waiting for the disk, as given to the Journal.
+// The reasons with which records are forced. OnForced uses them to continue the transaction.
 const (
 	whatVote      = "vote"
 	whatPrecommit = "precommit"
@@ -116,36 +135,38 @@ const (
 	whatElected   = "elected"
 )
 
-// The kinds of note that the protocol adds, for people.
+// The kinds of note that are specific to three-phase commit. Slot is the transaction.
 const (
-	// Elected: the node stands in for the coordinator. Term is its ballot.
+	// Elected reports that the node has become a backup coordinator. Term is its ballot.
 	Elected protocols.NoteKind = "elected"
-	// Precommit and Preabort: the process is in that state, on disk.
+	// Precommit reports that the process is durably in the state Precommitted.
 	Precommit protocols.NoteKind = "precommit"
-	Preabort  protocols.NoteKind = "preabort"
-	// Stuck: the leader cannot decide; Text says why.
+	// Preabort reports that the process is durably in the state Preaborted.
+	Preabort protocols.NoteKind = "preabort"
+	// Stuck reports that a leader cannot decide. Text gives the reason.
 	Stuck protocols.NoteKind = "stuck"
-	// Split: the process learns that another decided otherwise, as Text says.
+	// Split reports that another process has made the opposite decision. Text says which.
 	Split protocols.NoteKind = "split"
 )
 
-// The Texts of Stuck.
+// The reasons that a Stuck note gives in its Text.
 const (
 	noQuorum   = "no quorum"
-	lastIsAway = "the last to fail is not back"
+	lastIsAway = "the last process to fail is still down"
 )
 
-// Step makes the node take one event.
+// Step handles one event. It implements protocols.Node.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Site.Step(n, now, event, out)
 }
 
-// Busy implements commitment.Protocol.
+// HandleDuplicate reports whether the node is already coordinating an undecided transaction for the
+// client's request. It implements txnmanager.Protocol.
 func (n *Node) Busy(r protocols.Requested, _ *protocols.Effects) bool {
 	return slices.ContainsFunc(n.Leads, func(l Lead) bool { return l.Serves(r) })
 }
 
-// Fire implements commitment.Protocol.
+// OnTimer passes a timer that has fired to its handler. It implements txnmanager.Protocol.
 func (n *Node) Fire(timer protocols.Timer, out *protocols.Effects) {
 	switch timer.Name {
 	case txnmanager.TimerLead:
@@ -155,7 +176,8 @@ func (n *Node) Fire(timer protocols.Timer, out *protocols.Effects) {
 	}
 }
 
-// Forced implements commitment.Protocol.
+// OnForced continues a transaction after one of its records has become durable. It implements
+// txnmanager.Protocol.
 func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 	if what == txnmanager.WhatResolved {
 		n.onResolved(id, out)
@@ -181,19 +203,47 @@ func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 	n.Release(&p.Pending, out)
 }
 
-// message is sent between nodes and defines how it is handled on arrival.
-type message interface {
-	arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
-}
-
-// Receive implements commitment.Protocol.
-func (n *Node) Receive(from protocols.NodeID, m protocols.Message, out *protocols.Effects) {
-	if m, ok := m.(message); ok {
-		m.arrive(n, from, out)
+// Receive passes a message to its handler. It implements txnmanager.Protocol.
+func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
+	switch m := message.(type) {
+	case Perform:
+		n.onPerform(from, m, out)
+	case Performed:
+		n.onPerformed(from, m, out)
+	case Execute:
+		n.onExecute(from, m, out)
+	case Executed:
+		n.onExecuted(from, m, out)
+	case CanCommit:
+		n.onCanCommit(from, m, out)
+	case Vote:
+		n.onVote(from, m, out)
+	case PreCommit:
+		n.onPreCommit(from, m, out)
+	case PreAbort:
+		n.onPreAbort(from, m, out)
+	case Ack:
+		n.onAck(from, m, out)
+	case DoCommit:
+		n.onDoCommit(from, m, out)
+	case DoAbort:
+		n.onDoAbort(from, m, out)
+	case Done:
+		n.onDone(from, m, out)
+	case Poll:
+		n.onPoll(from, m, out)
+	case Report:
+		n.onReport(from, m, out)
 	}
 }
 
-// noteSplit reports that another process decided otherwise.
+// noteSplit emits the note that another process has made the decision theirs, which contradicts
+// this
+// node's decision.
 func noteSplit(id resource.ID, theirs resource.Decision, out *protocols.Effects) {
-	txnmanager.Note(Split, id, "elsewhere: "+string(theirs), out)
+	text := "another process aborted"
+	if theirs == resource.Commit {
+		text = "another process committed"
+	}
+	txnmanager.Note(Split, id, text, out)
 }

@@ -8,23 +8,23 @@ import (
 	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
-// The termination protocol must finish a transaction whose coordinator has gone silent. A
-// process stands in for it: it asks the others for their states, moves them to a common
-// state from which all may decide alike, and decides. The three variants differ in what it
-// may conclude from the answers.
+// The termination protocol finishes a transaction whose coordinator is silent. A process becomes a
+// backup coordinator: it collects the states of the others, moves them to a common state, and
+// decides. The three variants differ in the rule that they apply to the collected states.
 
-// onProcessDue acts when the leader has been silent for too long.
+// onLeaderTimeout handles a process's timeout on its leader. A process that has not voted aborts;
+// any other starts the termination protocol.
 func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	if p == nil || p.State.Decided() {
 		return
 	}
 	if l := n.Leads.Find(id); l != nil && l.Phase != Deposed {
-		n.Await(p, out) // it leads itself
+		n.Await(p, out) // This node is the leader.
 		return
 	}
 	if p.State == Working {
-		// It has promised nothing.
+		// The process has not voted, so it may abort unilaterally.
 		n.participant().Leave(id, out)
 		return
 	}
@@ -38,7 +38,8 @@ func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 	n.poll(p, ballot, out)
 }
 
-// poll asks all processes where they stand.
+// poll makes the node a leader of p's transaction in the given ballot, and asks the cohort for
+// their states.
 func (n *Node) poll(p *Process, ballot Ballot, out *protocols.Effects) {
 	l := n.Leads.Find(p.Transaction)
 	if l == nil {
@@ -49,15 +50,16 @@ func (n *Node) poll(p *Process, ballot Ballot, out *protocols.Effects) {
 	n.enter(l, Polling, l.Cohort, out)
 }
 
-// arrive: the process reports its state, and binds itself to the ballot.
-func (m Poll) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onPoll joins the sender's ballot, unless the process has joined a higher one, and reports the
+// process's state. A process that has not voted aborts first.
+func (n *Node) onPoll(from protocols.NodeID, m Poll, out *protocols.Effects) {
 	p := n.Processes.Find(m.Transaction)
 	switch {
 	case p == nil:
 		n.reportGone(from, m, out)
 		return
 	case p.Task == txnmanager.TaskPerform:
-		return // nobody else takes part
+		return // A one-phase transaction has no other process.
 	case p.State == Working:
 		n.participant().Leave(m.Transaction, out)
 		n.reportGone(from, m, out)
@@ -78,7 +80,8 @@ func (m Poll) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	n.Say(&p.Pending, from, report, out)
 }
 
-// elect takes part in a higher ballot, and in no lower one any more.
+// joinBallot makes a process ignore all ballots below the given one, and stops any lower ballot
+// that this node leads. E3PC forces the new ballot to the log.
 func (n *Node) elect(p *Process, leader protocols.NodeID, ballot Ballot, out *protocols.Effects) {
 	p.Elected = ballot
 	n.Await(p, out)
@@ -92,8 +95,9 @@ func (n *Node) elect(p *Process, leader protocols.NodeID, ballot Ballot, out *pr
 	n.giveUp(l, out)
 }
 
-// reportGone reports a transaction that is decided here or was never voted for. The latter
-// is aborted now, on disk, so that a late CanCommit cannot change that.
+// reportWithoutProcess answers a poll about a transaction that has finished here, or that this node
+// never voted on. In the second case it first forces an abort, so that a late CanCommit cannot make
+// the node vote YES.
 func (n *Node) reportGone(to protocols.NodeID, m Poll, out *protocols.Effects) {
 	id := m.Transaction
 	report := Report{Transaction: id, Ballot: m.Ballot, State: Aborted}
@@ -110,8 +114,9 @@ func (n *Node) reportGone(to protocols.NodeID, m Poll, out *protocols.Effects) {
 	}
 }
 
-// arrive: the leader hears where a process stands.
-func (m Report) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onReport adopts a reported decision at once. It collects any other state, and runs the
+// termination rule when all processes have answered.
+func (n *Node) onReport(from protocols.NodeID, m Report, out *protocols.Effects) {
 	if p := n.Processes.Find(m.Transaction); m.State.Decided() && p != nil {
 		switch {
 		case !p.State.Decided():
@@ -132,19 +137,19 @@ func (m Report) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// onLate handles an answer to an abandoned ballot. If it was abandoned too early, the next
-// one is given more time.
+// onLateAnswer handles an answer to a ballot that the node no longer leads. If that ballot timed
+// out, the next one gets a longer timeout.
 func (n *Node) onLate(id resource.ID, ballot Ballot) {
 	if p := n.Processes.Find(id); p != nil {
 		p.Late.Hear(ballot)
 	}
 }
 
-// judge evaluates the reports. None carries a decision: that would have been adopted at
-// once.
+// terminate applies the configured termination rule to the collected reports. None of them carries
+// a decision, because onReport adopts a decision at once.
 func (n *Node) judge(l *Lead, out *protocols.Effects) {
 	if p := n.Processes.Find(l.Transaction); p == nil || p.State.Decided() {
-		n.enter(l, Deposed, nil, out) // it is on its way to the disk
+		n.enter(l, Deposed, nil, out) // The decision is already being forced.
 		return
 	}
 	switch {
@@ -159,7 +164,7 @@ func (n *Node) judge(l *Lead, out *protocols.Effects) {
 	}
 }
 
-// in returns the processes that reported a given state.
+// processesIn returns the processes that have reported the given state.
 func (l *Lead) in(state State) []protocols.NodeID {
 	var nodes []protocols.NodeID
 	for _, told := range l.Reports {
@@ -170,10 +175,11 @@ func (l *Lead) in(state State) []protocols.NodeID {
 	return nodes
 }
 
-// judgeSimply assumes that silent processes are dead. If a live one has precommitted, none
-// has aborted, and they commit; if none has, no dead one can have committed, and they abort
-// (Skeen 1981; Bernstein, Hadzilacos and Goodman, section 7.5). A process that has failed
-// meanwhile does not count.
+// terminateSimple applies Skeen's termination rule, which assumes that silent processes have
+// failed. If an operational process has precommitted, no process has aborted, so the leader
+// precommits the rest and commits. Otherwise no failed process can have committed, so the leader
+// aborts (Skeen, 1981; Bernstein, Hadzilacos and Goodman, section 7.5). Recovered processes do not
+// count as operational.
 func (n *Node) judgeSimply(l *Lead, out *protocols.Effects) {
 	l.Reports = slices.DeleteFunc(l.Reports, func(t Told) bool { return t.Report.Recovered })
 	if len(l.in(Precommitted)) == 0 {
@@ -184,9 +190,9 @@ func (n *Node) judgeSimply(l *Lead, out *protocols.Effects) {
 	n.enter(l, Moving, l.Group, out)
 }
 
-// judgeByQuorums decides only when enough processes are ready to make the opposite
-// impossible: a process that has moved to one side never moves to the other (Skeen, "A
-// quorum-based commit protocol", 1982).
+// terminateByQuorum moves the waiting processes to Precommitted or Preaborted if that can complete
+// a commit or an abort quorum, and blocks otherwise. A process never changes sides, so only one of
+// the two quorums can form (Skeen, "A quorum-based commit protocol", 1982).
 func (n *Node) judgeByQuorums(l *Lead, out *protocols.Effects) {
 	size := len(l.Cohort)
 	waiting, ready, against := l.in(Waiting), l.in(Precommitted), l.in(Preaborted)
@@ -202,10 +208,10 @@ func (n *Node) judgeByQuorums(l *Lead, out *protocols.Effects) {
 	n.move(l, waiting, out)
 }
 
-// judgeByAttempts repeats the latest attempt that a quorum knows of (Keidar and Dolev,
-// "Increasing the resilience of distributed and replicated database systems", 1998): unlike
-// above, processes change sides, because a quorum's later attempt outweighs all earlier
-// ones.
+// terminateE3PC moves a majority to the state of the latest attempt that any of its members
+// reports, or to Preaborted if there was none. Processes may change sides, because a later attempt
+// overrides all earlier ones (Keidar and Dolev, "Increasing the resilience of distributed and
+// replicated database systems", 1998).
 func (n *Node) judgeByAttempts(l *Lead, out *protocols.Effects) {
 	if len(l.Reports) < n.Settings.quorum(Precommitted, len(l.Cohort)) {
 		n.stuck(l, noQuorum, out)
@@ -224,7 +230,8 @@ func (n *Node) judgeByAttempts(l *Lead, out *protocols.Effects) {
 	n.move(l, all, out)
 }
 
-// move makes processes ready for a decision.
+// startPredeciding asks the given processes to move to the leader's target state, and decides at
+// once if enough processes are in that state already.
 func (n *Node) move(l *Lead, nodes []protocols.NodeID, out *protocols.Effects) {
 	slices.Sort(nodes)
 	l.Group = nodes
@@ -232,7 +239,8 @@ func (n *Node) move(l *Lead, nodes []protocols.NodeID, out *protocols.Effects) {
 	n.proceed(l, out)
 }
 
-// quorum returns how many processes must be in a state before it is decided on.
+// quorum returns the number of processes, in a cohort of the given size, that must be in the state
+// target before the leader may decide.
 func (s *Settings) quorum(target State, size int) int {
 	commit := size/2 + 1
 	if s.CommitQuorum > 0 && s.Termination == terminationQuorum {
@@ -244,11 +252,13 @@ func (s *Settings) quorum(target State, size int) int {
 	return size + 1 - commit
 }
 
-// onSilent acts when some have not moved in time, and reports whether that is
-// the end of the phase.
+// onPredecideTimeout handles a timeout on the acknowledgements of PreCommit or PreAbort, and
+// reports whether the phase has ended. Simple termination commits without the silent processes.
+// With quorums, a backup coordinator abandons its ballot and the original coordinator keeps
+// retrying.
 func (n *Node) onSilent(l *Lead, out *protocols.Effects) bool {
 	if n.Settings.Termination == terminationSimple {
-		// They are dead. The node's own disk must have it.
+		// The silent processes count as failed, but the leader's own precommit must be durable.
 		if slices.Contains(l.Awaited, n.Self) {
 			return false
 		}
@@ -262,7 +272,8 @@ func (n *Node) onSilent(l *Lead, out *protocols.Effects) bool {
 	return true
 }
 
-// stuck gives a ballot up. The process will try again.
+// abandonBallot emits a Stuck note with the given reason and stops leading. The process starts a
+// new ballot at its next timeout.
 func (n *Node) stuck(l *Lead, why string, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: Stuck, Term: uint64(l.Ballot), Slot: uint64(l.Transaction), Text: why})
 	if p := n.Processes.Find(l.Transaction); p != nil {
@@ -271,7 +282,8 @@ func (n *Node) stuck(l *Lead, why string, out *protocols.Effects) {
 	n.giveUp(l, out)
 }
 
-// giveUp stops leading. The coordinator still remembers the transaction.
+// stopLeading ends the node's ballot. The original coordinator keeps an idle leader, because it
+// must still announce the decision.
 func (n *Node) giveUp(l *Lead, out *protocols.Effects) {
 	if n.Coordinates(l.Transaction) {
 		n.enter(l, Deposed, nil, out)

@@ -10,24 +10,24 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// The coordinator must not announce a decision to anybody before it is stored as the
-// presumption requires (on disk, unless it is the presumed one), and must not forget it
-// while a participant may ask and be told otherwise.
+// This file holds the coordinator. It must not announce a decision before the decision is durable,
+// unless it is a presumed abort. It must not forget a decision while a participant could still
+// inquire and get a different answer from the presumption.
 
-// Busy implements commitment.Protocol. A new request from a client abandons its old one;
-// one that spans several participants continues, because it has its own outcome.
+// HandleDuplicate reports whether a client's request is in progress or already committed, and
+// repeats the reply in the second case. A newer request makes the coordinator forget the client's
+// pending one-phase transaction; a transaction with several participants continues, because they
+// need a decision. It implements txnmanager.Protocol.
 //
-// A client that heard nothing asks again. If it asks the same coordinator, it must get the
-// same answer as before, even after a restart: the participants keep the answers to their
-// parts only until the client asks for something else, and a read-only participant keeps
-// none. So the record Decision holds the client's answer, and each client's last answer is
-// remembered in Outcomes.
+// A retry must get the same answer even after a restart. The participants cannot guarantee that,
+// because they keep only the answer to the client's last request, and read-only participants keep
+// none. The Decision record therefore holds the client's result, and Replies caches it.
 func (n *Node) Busy(r protocols.Requested, out *protocols.Effects) bool {
 	asked, busy := n.Asked[r.Client]
 	switch {
 	case !busy || r.Client == 0:
 	case r.Request <= asked.Number:
-		return true // the answer will come
+		return true // The transaction in progress will reply.
 	default:
 		if t := n.Transactions.Find(asked.Transaction); t != nil && t.Stage == StagePerforming {
 			n.forget(asked.Transaction, out)
@@ -40,7 +40,8 @@ func (n *Node) Busy(r protocols.Requested, out *protocols.Effects) bool {
 	return answered
 }
 
-// Begin implements commitment.Protocol.
+// Begin starts coordinating a transaction. Under presumed commit it first forces the list of
+// participants. It implements txnmanager.Protocol.
 func (n *Node) Begin(id resource.ID, errand txnmanager.Errand, out *protocols.Effects) {
 	n.Asked[errand.Client] = Asked{Number: errand.Request, Transaction: id}
 	t := n.Transactions.Add(Transaction{ID: id, Stage: StagePerforming, Errand: errand})
@@ -59,7 +60,8 @@ func (n *Node) Begin(id resource.ID, errand txnmanager.Errand, out *protocols.Ef
 	n.ask(t, out)
 }
 
-// ask begins to ask the participants.
+// startVoting starts the vote timeout and asks the participants to prepare. If one of them is
+// read-only, it first asks them only to execute.
 func (n *Node) ask(t *Transaction, out *protocols.Effects) {
 	t.Stage = StageVoting
 	if t.Errand.Mixed() {
@@ -70,7 +72,8 @@ func (n *Node) ask(t *Transaction, out *protocols.Effects) {
 	n.askAgain(t, out)
 }
 
-// askAgain asks those who have not answered.
+// sendRequests sends Execute or Prepare, depending on the stage, to the participants that have not
+// answered it, and sets the retry timer.
 func (n *Node) askAgain(t *Transaction, out *protocols.Effects) {
 	executed := t.Errand.Mixed()
 	for i := range t.Ballots {
@@ -85,14 +88,16 @@ func (n *Node) askAgain(t *Transaction, out *protocols.Effects) {
 	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 }
 
-// requestTo returns what a participant is to do, and whom it can ask when in doubt.
+// requestFor returns the request for one participant, including the nodes that the participant can
+// ask when it is in doubt.
 func (t *Transaction) requestTo(node protocols.NodeID) resource.Request {
 	r := t.Errand.RequestTo(t.ID, node)
 	r.Voters = resource.Voters(t.Errand.Parts)
 	return r
 }
 
-// oldest returns the lowest count that is not forgotten.
+// watermark returns the lowest sequence number among this coordinator's transactions that it has
+// not forgotten.
 func (n *Node) oldest() uint64 {
 	if len(n.Transactions) == 0 {
 		return n.Numbers.Next
@@ -100,12 +105,13 @@ func (n *Node) oldest() uint64 {
 	return n.Transactions[0].ID.Count()
 }
 
-// setTimer sets a timer to fire after one to two times a span.
+// setTimer sets a transaction's timer to fire after a random time between span and twice span.
 func (n *Node) setTimer(name string, id resource.ID, span time.Duration, out *protocols.Effects) {
 	out.SetTimer(txnmanager.TimerOf(name, id), span, 2*span)
 }
 
-// ballot returns a transaction and a participant's ballot in it, nil if there is none.
+// findParticipant returns a transaction that this node coordinates and the status of one of its
+// participants. It returns two nils if either is unknown.
 func (n *Node) ballot(id resource.ID, node protocols.NodeID) (*Transaction, *Ballot) {
 	t := n.Transactions.Find(id)
 	for i := 0; t != nil && i < len(t.Ballots); i++ {
@@ -116,12 +122,14 @@ func (n *Node) ballot(id resource.ID, node protocols.NodeID) (*Transaction, *Bal
 	return nil, nil
 }
 
-func (m Worked) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onExecuted records that a participant has executed its part. The coordinator requests the votes
+// when all have, and aborts if one could not.
+func (n *Node) onExecuted(from protocols.NodeID, m Worked, out *protocols.Effects) {
 	t, b := n.ballot(m.Transaction, from)
 	if b == nil || t.Stage != StageWorking || b.Executed {
 		return
 	}
-	if m.Refusal != "" || m.Earlier || m.Superseded { // who only reads never answers so
+	if m.Refusal != "" || m.Earlier || m.Superseded { // A read-only part never fails in these ways.
 		n.refused(t, b, m.Answer(), out)
 		return
 	}
@@ -134,7 +142,9 @@ func (m Worked) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	n.askAgain(t, out)
 }
 
-func (m Ballotted) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onVote records a participant's vote. A NO aborts the transaction at once, unless it only reports
+// a duplicate request.
+func (n *Node) onVote(from protocols.NodeID, m Ballotted, out *protocols.Effects) {
 	t, b := n.ballot(m.Transaction, from)
 	if b == nil || b.Vote != "" || t.Stage != StageVoting && t.Stage != StageWorking {
 		return
@@ -151,8 +161,8 @@ func (m Ballotted) arrive(n *Node, from protocols.NodeID, out *protocols.Effects
 	n.count(t, out)
 }
 
-// count decides when all have voted. It also waits for participants that have already
-// carried out the client's request: if all say so, the client gets the earlier answer.
+// countVotes decides the transaction if all participants have voted. Votes that report a duplicate
+// request are collected too: if all votes do, the client gets the original result.
 func (n *Node) count(t *Transaction, out *protocols.Effects) {
 	yes, no := 0, 0
 	for i := range t.Ballots {
@@ -170,28 +180,28 @@ func (n *Node) count(t *Transaction, out *protocols.Effects) {
 		n.decide(t, resource.Abort, out)
 	case yes > 0:
 		n.decide(t, resource.Commit, out)
-	default: // all have read, and nobody waits for a word
+	default: // All participants were read-only, so none needs the decision.
 		n.answer(t, resource.Commit, out)
 		n.forget(t.ID, out)
 	}
 }
 
-// refused aborts a transaction to which a participant says NO.
+// abortOnRefusal records a participant's NO and its reason, and aborts the transaction.
 func (n *Node) refused(t *Transaction, b *Ballot, why txnmanager.Answer, out *protocols.Effects) {
 	b.Vote = resource.No
 	t.Errand.Keep(b.Node, why)
 	n.decide(t, resource.Abort, out)
 }
 
-// onVotesLate: a participant that has not answered in time is presumed dead.
+// onVoteTimeout aborts a transaction whose participants have not all answered in time.
 func (n *Node) onVotesLate(id resource.ID, out *protocols.Effects) {
 	if t := n.Transactions.Find(id); t != nil && (t.Stage == StageVoting || t.Stage == StageWorking) {
 		n.decide(t, resource.Abort, out)
 	}
 }
 
-// logs reports whether a decision is forced, by the coordinator before announcing it and by
-// participants before acknowledging it: true unless it is presumed.
+// mustLog reports whether participants must force and acknowledge the given decision. That is true
+// for any decision other than the presumed one.
 func (s *Settings) logs(decision resource.Decision) bool {
 	switch s.Presume {
 	case presumeAbort:
@@ -202,8 +212,9 @@ func (s *Settings) logs(decision resource.Decision) bool {
 	return true
 }
 
-// decide makes a decision, which is announced once it is on disk. Even a presumed commit
-// must be on disk: until then the record Collecting counts.
+// decide makes the decision and forces it; announce runs when the record is durable. An abort is
+// announced without a record if it is presumed or no participant needs it. A presumed commit must
+// be forced, because recovery would otherwise find only the Collecting record and abort.
 func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols.Effects) {
 	t.Decision, t.Stage = decision, StageDeciding
 	var tell []protocols.NodeID
@@ -226,9 +237,9 @@ func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols
 	n.Journal.Force(record, t.ID, awaitDecision, out)
 }
 
-// mustKnow reports whether a participant is told a decision. One that voted NO need not be,
-// but under presumed commit it must have the abort on disk: a late copy of Prepare might
-// make it vote YES, and when it then asks, the transaction would be presumed committed.
+// needsDecision reports whether the decision must be sent to a participant. A participant that
+// voted NO needs it only under presumed commit, where it must log the abort: otherwise a late copy
+// of Prepare could make it vote YES, and its inquiry would be answered with the presumed commit.
 func (n *Node) mustKnow(b *Ballot) bool {
 	switch b.Vote {
 	case resource.ReadOnly:
@@ -239,7 +250,8 @@ func (n *Node) mustKnow(b *Ballot) bool {
 	return true
 }
 
-// tell announces a decision to the client and the participants.
+// announce sends the decision to the client and the participants, and forgets the transaction if no
+// acknowledgement is needed.
 func (n *Node) tell(t *Transaction, out *protocols.Effects) {
 	t.Stage = StageTelling
 	txnmanager.Note(notes.Decided, t.ID, string(t.Decision), out)
@@ -255,7 +267,8 @@ func (n *Node) tell(t *Transaction, out *protocols.Effects) {
 	}
 }
 
-// tellAgain tells those who have not acknowledged the decision.
+// sendDecision sends the decision to the participants that need it and have not acknowledged it,
+// and sets the retry timer.
 func (n *Node) tellAgain(t *Transaction, out *protocols.Effects) {
 	for i := range t.Ballots {
 		if b := &t.Ballots[i]; b.Tell && !b.Acked {
@@ -265,12 +278,13 @@ func (n *Node) tellAgain(t *Transaction, out *protocols.Effects) {
 	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 }
 
-// decision is the message that announces a transaction's decision.
+// decideMessage returns the message that announces the decision on t.
 func (n *Node) decision(t *Transaction) Decide {
 	return Decide{Transaction: t.ID, Decision: t.Decision, Logged: n.Settings.logs(t.Decision) || t.Decision == resource.Commit}
 }
 
-// answer tells the client, if it waits here.
+// replyToClient sends the outcome of t to its client, if the client is still waiting for that
+// request.
 func (n *Node) answer(t *Transaction, decision resource.Decision, out *protocols.Effects) {
 	e := &t.Errand
 	if asked := n.Asked[e.Client]; e.Client == 0 || asked.Number != e.Request {
@@ -280,7 +294,9 @@ func (n *Node) answer(t *Transaction, decision resource.Decision, out *protocols
 	e.Tell(decision, out)
 }
 
-func (m Ack) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onAck records a participant's acknowledgement, and reports any heuristic damage in it. After the
+// last acknowledgement the coordinator logs End and forgets the transaction.
+func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 	if m.Told != resource.Undecided && m.Told != m.Decision {
 		txnmanager.Note(notes.HeuristicDamage, m.Transaction, string(m.Told), out)
 	}
@@ -296,6 +312,7 @@ func (m Ack) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	n.forget(m.Transaction, out)
 }
 
+// onRetryTimer repeats the unanswered messages of a transaction's current stage.
 func (n *Node) onRetryDue(id resource.ID, out *protocols.Effects) {
 	switch t := n.Transactions.Find(id); {
 	case t == nil || t.Stage == StageDeciding || t.Stage == StageCollecting:
@@ -308,7 +325,7 @@ func (n *Node) onRetryDue(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// forget strikes a transaction off.
+// forget removes a transaction from the coordinator's table and cancels its timers.
 func (n *Node) forget(id resource.ID, out *protocols.Effects) {
 	n.Transactions.Remove(id)
 	out.CancelTimer(txnmanager.TimerOf(timerRetry, id))

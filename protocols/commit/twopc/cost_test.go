@@ -17,8 +17,8 @@ const (
 	aborts  = "transfer: {from: ann, to: kim, amount: 5000}" // n1 votes NO
 )
 
-// The figures are those of Mohan, Lindsay and Obermarck, 1986, and of Bernstein
-// and Newcomer, Principles of Transaction Processing, 2009, section 8.
+// The expected costs are those of Mohan, Lindsay and Obermarck, 1986, and of Bernstein and
+// Newcomer, Principles of Transaction Processing, 2009, section 8.
 func TestCosts(t *testing.T) {
 	for name, c := range map[string]struct {
 		presume, work string
@@ -29,11 +29,11 @@ func TestCosts(t *testing.T) {
 		"presumed nothing, commit": {"nothing", commits, labtest.Price{Messages: 8, Forces: map[string]int64{"n1": 2, "n2": 2, "n3": 1}, Delays: 2}},
 		// 3 messages and 1 force a participant, 2 at the coordinator.
 		"presumed commit, commit": {"commit", commits, labtest.Price{Messages: 6, Forces: map[string]int64{"n1": 1, "n2": 1, "n3": 2}, Delays: 2}},
-		// The one that votes NO: 2 messages, no force. The other: 3, and 1.
+		// The NO voter costs 2 messages and no force, the other participant 3 messages and 1 force.
 		"presumed abort, abort": {"abort", aborts, labtest.Price{Messages: 5, Forces: map[string]int64{"n1": 0, "n2": 1, "n3": 0}, Delays: 2}},
-		// The other: 4, and 2. The coordinator: 1.
+		// The YES voter costs 4 messages and 2 forces, the coordinator 1 force.
 		"presumed nothing, abort": {"nothing", aborts, labtest.Price{Messages: 6, Forces: map[string]int64{"n1": 0, "n2": 2, "n3": 1}, Delays: 2}},
-		// Here the one that votes NO has to acknowledge too: see mustKnow.
+		// The NO voter has to acknowledge too: see needsDecision.
 		"presumed commit, abort": {"commit", aborts, labtest.Price{Messages: 8, Forces: map[string]int64{"n1": 1, "n2": 2, "n3": 2}, Delays: 2}},
 		// One phase: 2 messages, 1 force.
 		"one participant":         {"abort", "transfer: {from: ann, to: bob, amount: 1}", labtest.Price{Messages: 2, Forces: map[string]int64{"n1": 1}, Delays: 2}},
@@ -50,10 +50,10 @@ func TestCosts(t *testing.T) {
 	}
 }
 
-// Who only reads answers with its results, and is done with its vote: 2 messages, no force
-// (Mohan, Lindsay and Obermarck, 1986, section 3.3, the read-only optimization). If all
-// only read nobody forces anything, the coordinator neither. The messages of execution,
-// Work and Worked, are those that R* sends before it asks for votes: they are counted apart.
+// A read-only participant costs 2 messages and no force (Mohan, Lindsay and Obermarck, 1986,
+// section 3.3). If all participants are read-only, the coordinator forces nothing either. Execute
+// and Executed correspond to the messages that R* sends before it requests votes, which the paper
+// does not count.
 func TestCostOfReading(t *testing.T) {
 	get := func(key string) kv.Command { return kv.Command{Op: kv.Get, Key: key} }
 	add := func(key string) kv.Command { return kv.Command{Op: kv.Add, Key: key, Value: "1"} }
@@ -70,19 +70,19 @@ func TestCostOfReading(t *testing.T) {
 			map[string]int64{"twopc.Work": 2, "twopc.Worked": 2, "twopc.Prepare": 2, "twopc.Ballotted": 2},
 			nil,
 		},
-		"all read, presumed commit": { // nobody's name need be known after a crash
+		"all read, presumed commit": { // No Collecting record is needed.
 			"commit",
 			[]kv.Command{get("ann"), get("kim")},
 			map[string]int64{"twopc.Work": 2, "twopc.Worked": 2, "twopc.Prepare": 2, "twopc.Ballotted": 2},
 			nil,
 		},
-		"one reads, presumed commit": { // the other costs 3 messages and 1 force, the coordinator 2
+		"one reads, presumed commit": { // The writer costs 3 messages and 1 force, the coordinator 2 forces.
 			"commit",
 			[]kv.Command{get("ann"), add("kim")},
 			map[string]int64{"twopc.Work": 2, "twopc.Worked": 2, "twopc.Prepare": 2, "twopc.Ballotted": 2, "twopc.Decide": 1},
 			map[string]int64{"n2": 1, "n3": 2},
 		},
-		"one reads": { // what is more than above is the other's
+		"one reads": { // Only the writer receives Decide and sends Ack.
 			"abort",
 			[]kv.Command{get("ann"), add("kim")},
 			map[string]int64{
@@ -116,12 +116,11 @@ func TestCostOfReading(t *testing.T) {
 	}
 }
 
-// The decision does not reach n2, which is then in doubt: what that costs beside the
-// usual 8 messages and 5 forces. Cooperative termination asks all who take part and has an
-// answer of each who knows (Bernstein, Hadzilacos and Goodman, 1987, section 7.4:
-// DECISION-REQ to all, and their answers): 2 messages a process asked, and no force, for
-// nothing is new. A heuristic decision costs two forces in the place of one: it is on disk
-// before the locks are free, and so is whether it was right before that is forgotten.
+// TestCostOfDoubt loses the decision on its way to n2, and measures the cost beyond the usual 8
+// messages and 5 forces. Cooperative termination costs 2 messages for each node that is asked, and
+// no force (Bernstein, Hadzilacos and Goodman, 1987, section 7.4). A heuristic decision costs two
+// forces instead of one: the first before the locks are released, the second when the real decision
+// arrives.
 func TestCostOfDoubt(t *testing.T) {
 	const document = `
 name: doubt
@@ -156,7 +155,7 @@ expect: {all: {linearizable: any, conservation: any, ac1: any, heuristic-damage:
 	} {
 		t.Run(name, func(t *testing.T) {
 			measured := labtest.Cost(t, document, c.set...)
-			// Each node forces once as it boots: numbers for transactions.
+			// Each node forces one reservation of transaction IDs when it starts.
 			messages, forces := map[string]int64{}, map[string]int64{"n1": -1, "n2": -1, "n3": -1}
 			for _, spent := range []cost.Usage{measured.Of(cost.Write).Usage, measured.Background} {
 				for _, m := range spent.Messages {

@@ -10,160 +10,206 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Oldest, in a coordinator's messages, is the lowest count that it has not forgotten: all
-// its earlier transactions are over.
-
-// Work asks a participant to execute its part and keep the locks. It is sent only if some
+// Execute asks a participant to execute its part and keep the locks. It is sent only if some
 // participant is read-only: see package resource.
 type Work struct {
+	// Request holds the participant's commands.
 	Request resource.Request
-	Oldest  uint64
+	// Watermark is a sequence number below which the coordinator has forgotten all its transactions.
+	Oldest uint64
 }
 
-// Worked answers Work. Refusal is why it could not be executed, "" if it was.
+// Executed is a participant's response to Execute. Its fields are those of txnmanager.Answer.
 type Worked struct {
-	Transaction resource.ID
-	Refusal     string
-	// Earlier and Superseded are as in resource.Outcome.
+	Transaction         resource.ID
+	Refusal             string
 	Earlier, Superseded bool
 	Results             []kv.Result
 }
 
-// Answer returns the outcome of the participant's part.
+// answer returns the participant's report on the execution of its commands.
 func (m Worked) Answer() txnmanager.Answer {
 	return txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Earlier: m.Earlier, Superseded: m.Superseded}
 }
 
-// Prepare asks a participant for its vote. With Executed it has the branch from
-// Work, or must vote NO; else it executes its part now.
+// Prepare asks a participant to execute its part, unless it has done so, and to vote.
 type Prepare struct {
-	Request  resource.Request
+	// Request holds the participant's commands.
+	Request resource.Request
+	// Executed is true if the participant has answered Execute. If it has lost the branch since, it
+	// must vote NO.
 	Executed bool
-	Oldest   uint64
+	// Watermark is a sequence number below which the coordinator has forgotten all its transactions.
+	Oldest uint64
 }
 
-// Ballotted is a participant's vote. Refusal is why it votes NO.
+// Vote is a participant's response to Prepare.
 type Ballotted struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Vote        resource.Vote
-	Refusal     string
-	// Earlier and Superseded are as in resource.Outcome.
-	Earlier, Superseded bool
-	Results             []kv.Result
+	// Vote is YES, NO or read-only.
+	Vote resource.Vote
+	// Refusal is the reason for a NO.
+	Refusal string
+	// Duplicate is true if another transaction has already executed the same client request.
+	Earlier bool
+	// Superseded is true if the client has made a later request, and no longer waits for this one.
+	Superseded bool
+	// Results holds the results of the participant's commands.
+	Results []kv.Result
 }
 
-// Answer returns the outcome of the participant's part.
+// answer returns the participant's report on the execution of its commands.
 func (m Ballotted) Answer() txnmanager.Answer {
 	return txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Earlier: m.Earlier, Superseded: m.Superseded}
 }
 
-// CheckDurable implements protocols.DurableClaim: a YES is true only if the branch is prepared.
+// CheckDurable requires the sender of a YES to have the prepared record on its disk. It implements
+// protocols.DurableClaim.
 func (m Ballotted) CheckDurable(durable protocols.Disk) i18n.Message {
-	return protocols.Unless(m.Vote != resource.Yes || resource.IsPrepared(durable, m.Transaction),
-		"transaction %v is not prepared on its disk", m.Transaction)
+	if m.Vote != resource.Yes {
+		return i18n.Message{}
+	}
+	return txnmanager.CheckPrepared(durable, m.Transaction)
 }
 
-// Decide announces a decision. Logged: the sender has it on disk (otherwise nobody needs it
-// there, or it is presumed, or a participant is passing on a commit).
+// Decide announces the decision on a transaction. It comes from the coordinator or, in cooperative
+// termination, from another participant.
 type Decide struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Decision    resource.Decision
-	Logged      bool
+	// Decision is Commit or Abort.
+	Decision resource.Decision
+	// Logged is true if the sender claims to have the decision on its disk. It is false for a presumed
+	// decision, and when a participant passes on a decision of the coordinator.
+	Logged bool
 }
 
-// CheckDurable implements protocols.DurableClaim.
+// CheckDurable requires a logged decision to be on the sender's disk. It implements
+// protocols.DurableClaim.
 func (m Decide) CheckDurable(durable protocols.Disk) i18n.Message {
-	aborted := m.Decision == resource.Abort && resource.IsResolved(durable, m.Transaction, resource.Abort)
-	return protocols.Unless(!m.Logged || aborted || decidedOn(durable, m.Transaction, m.Decision),
-		"the decision to %s transaction %v is not on its disk", m.Decision, m.Transaction)
+	switch {
+	case !m.Logged || decidedOn(durable, m.Transaction, m.Decision):
+		return i18n.Message{}
+	case m.Decision == resource.Abort: // The sender may be a participant that aborted unilaterally.
+		return txnmanager.CheckResolved(durable, m.Transaction, resource.Abort)
+	}
+	return i18n.New("commit.missing.commit", "Transaction", m.Transaction)
 }
 
-// Ack tells the coordinator that the participant will never ask again. Decision
-// is what it did. After a heuristic decision Told is what it was told, which may be
-// something else.
+// Ack tells the coordinator that a participant has logged the outcome of a transaction, and will
+// never ask about it again.
 type Ack struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Decision    resource.Decision
-	Told        resource.Decision
+	// Decision is the decision that the participant applied.
+	Decision resource.Decision
+	// Global is the coordinator's decision if the participant decided heuristically, and Undecided
+	// otherwise. If it differs from Decision, the Ack reports heuristic damage.
+	Told resource.Decision
 }
 
-// CheckDurable implements protocols.DurableClaim.
+// CheckDurable requires the acknowledged decision to be on the sender's disk. It implements
+// protocols.DurableClaim.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
-	return protocols.Unless(resource.IsResolved(durable, m.Transaction, m.Decision),
-		"that transaction %v was resolved to %s is not on its disk", m.Transaction, m.Decision)
+	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
 }
 
-// Inquire asks what became of a transaction that the sender is in doubt about.
-type Inquire struct{ Transaction resource.ID }
+// Inquire asks for the decision on a transaction that the sender is in doubt about.
+type Inquire struct {
+	// Transaction identifies the transaction.
+	Transaction resource.ID
+}
 
 // Perform asks the only participant to execute and commit (one-phase commit).
 type Perform struct {
+	// Request holds the participant's commands.
 	Request resource.Request
-	Oldest  uint64
+	// Watermark is a sequence number below which the coordinator has forgotten all its transactions.
+	Oldest uint64
 }
 
-// Performed answers Perform. Refusal is why it was not done; Silent: nothing is
-// to be said to the client. Logged: the participant has committed, or refused, the
-// transaction on disk (else it only read, or answers as it did before).
+// Performed is the response of a transaction's only participant to Perform.
 type Performed struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Results     []kv.Result
-	Refusal     string
-	Silent      bool
-	Logged      bool
+	// Results holds the results of the commands.
+	Results []kv.Result
+	// Refusal is the reason why the transaction aborted, or "" if it committed.
+	Refusal string
+	// Superseded is true if the client has made a later request, and must get no reply to this one.
+	Silent bool
+	// Logged is true if the participant has forced the commit or the refusal. It is false if the
+	// participant only read, or repeats an earlier answer.
+	Logged bool
 }
 
-// CheckDurable implements protocols.DurableClaim.
+// CheckDurable requires a logged commit or refusal to be on the sender's disk. It implements
+// protocols.DurableClaim.
 func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
-	decision := resource.Commit
-	if m.Refusal != "" {
-		decision = resource.Abort
+	switch {
+	case !m.Logged:
+		return i18n.Message{}
+	case m.Refusal != "":
+		return txnmanager.CheckResolved(durable, m.Transaction, resource.Abort)
 	}
-	return protocols.Unless(!m.Logged || resource.IsResolved(durable, m.Transaction, decision),
-		"the %s of transaction %v is not on its disk", decision, m.Transaction)
+	return txnmanager.CheckResolved(durable, m.Transaction, resource.Commit)
 }
 
-// Collecting is the record that a coordinator that presumes commit forces before
-// it asks for votes: if it finds no decision beside it, it aborts.
+// Collecting is the log record that a coordinator forces before it requests votes under presumed
+// commit. If recovery finds the record without a decision, the coordinator aborts the transaction.
 type Collecting struct {
-	Transaction  resource.ID
+	// Transaction identifies the transaction.
+	Transaction resource.ID
+	// Participants lists the nodes that must be told of such an abort.
 	Participants []protocols.NodeID
 }
 
-// Decision is the record that is forced before a decision is told. Tell lists
-// who must acknowledge it before it may be forgotten.
+// Decision is the log record that a coordinator forces before it announces a decision.
 type Decision struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Decision    resource.Decision
-	Tell        []protocols.NodeID
-	// Client, Request and Result are the client, its request and its answer, if the
-	// transaction commits.
-	Client  protocols.ClientID
+	// Decision is Commit or Abort.
+	Decision resource.Decision
+	// Recipients lists the participants that must be told the decision.
+	Tell []protocols.NodeID
+	// Client is the client that requested the transaction. It is set only for a commit.
+	Client protocols.ClientID
+	// Request is the number of the client's request. It is set only for a commit.
 	Request uint64
-	Result  protocols.Result
+	// Result is the client's result, for answering a retry. It is set only for a commit.
+	Result protocols.Result
 }
 
-// End is the record that all have acknowledged; it is not forced.
-type End struct{ Transaction resource.ID }
-
-// Settled is the record that a participant knows the real decision on a transaction that it
-// had decided on its own.
-type Settled struct {
+// End is the unforced log record that all participants have acknowledged a decision.
+type End struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Decision    resource.Decision
 }
 
-// Table is what a snapshot keeps of the coordinator: what Collecting and
-// Decision said of transactions that are not forgotten, by ID, and what clients were
-// answered, the oldest first. Heuristics are those of the participant, by ID.
+// HeuristicResolved is the log record that a participant has learned the coordinator's decision on
+// a transaction that it had decided heuristically.
+type Settled struct {
+	// Transaction identifies the transaction.
+	Transaction resource.ID
+	// Decision is the coordinator's decision.
+	Decision resource.Decision
+}
+
+// Checkpoint is the state of two-phase commit that a snapshot holds in addition to the store.
 type Table struct {
+	// Collecting holds the undecided transactions under presumed commit, sorted by ID.
 	Collecting []Collecting
-	Decisions  []Decision
-	Outcomes   []kv.Kept
+	// Decisions holds the decisions that some participant has not acknowledged, sorted by ID.
+	Decisions []Decision
+	// Replies holds the entries of Node.Replies, oldest first.
+	Outcomes []kv.Kept
+	// Heuristics holds the entries of Node.Heuristics, sorted by ID.
 	Heuristics []Heuristic
 }
 
-// decidedOn reports whether a disk has a decision.
+// hasDecisionRecord reports whether a coordinator's disk has the given decision on a transaction,
+// in its log or its snapshot.
 func decidedOn(disk protocols.Disk, id resource.ID, decision resource.Decision) bool {
 	is := func(d Decision) bool { return d.Transaction == id && d.Decision == decision }
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)

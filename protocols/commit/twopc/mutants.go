@@ -9,17 +9,18 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// zoo has the known bugs of this package (see package mutant).
+// mutantSet gives package mutant access to the mutants of two-phase commit.
 type zoo struct{}
 
+// Mutants returns the mutants of two-phase commit.
 func (zoo) Mutants() []protocols.Mutant { return mutants }
 
-// mutants are errors of two-phase commit.
+// mutants lists known bugs of two-phase commit that can be planted in a node.
 var mutants = []protocols.Mutant{
 	{
 		Name: "2pc-answer-before-logged", Property: "ac1",
-		Bug:      "a coordinator answers, and tells the participants, before its decision to commit is on its disk",
-		Source:   "Gray: Notes on Data Base Operating Systems, 1978, on the commit record; any group commit that answers first",
+		Bug:      "a coordinator replies to the client and notifies the participants before its commit record is durable",
+		Source:   "Gray: Notes on Data Base Operating Systems, 1978, on the commit record; any group commit that replies before it syncs",
 		Scenario: "2pc-in-doubt-inquiry", Seeds: 500, Seed: 12,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3, Bounds: protocols.ParseSettings("ranges=hash crashes=0")},
 		Rule:  hastyWith(func(r Decision) bool { return r.Decision == resource.Commit }),
@@ -35,15 +36,15 @@ var mutants = []protocols.Mutant{
 	{
 		Name: "2pc-empty-disk-presumes", Property: "ac1",
 		Bug:      "a coordinator whose lost disk was replaced by an empty one presumes that what it had committed was aborted",
-		Source:   "presumed abort (Mohan, Lindsay and Obermarck, 1986) with a log that is gone",
+		Source:   "presumed abort (Mohan, Lindsay and Obermarck, 1986) after the loss of the log",
 		Scenario: "2pc-lost-disk", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "in-doubt-locks", Steps: 4},
 		Rule:  mutant.TakesDiskForNew,
 	},
 	{
 		Name: "2pc-abort-before-logged", Property: "force-order",
-		Bug:      "a participant that has not voted tells one in doubt to abort before the abort is on its own disk, and votes YES after a crash",
-		Source:   "Bernstein, Hadzilacos, Goodman, 1987, section 7.4: cooperative termination, where who has not voted aborts by itself",
+		Bug:      "a participant that has not voted tells a peer in doubt to abort before its own abort record is durable, and votes YES after a crash",
+		Source:   "Bernstein, Hadzilacos, Goodman, 1987, section 7.4: in cooperative termination, a participant that has not voted aborts unilaterally",
 		Scenario: "2pc-in-doubt-inquiry", Seeds: 500, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 4, Bounds: protocols.ParseSettings("inquiry=cooperative timers=1")},
 		Rule:  hastyWith(func(r resource.Resolved) bool { return r.Decision == resource.Abort }),
@@ -60,8 +61,8 @@ var mutants = []protocols.Mutant{
 	},
 	{
 		Name: "2pc-shipped-and-forgotten", Property: "linearizable",
-		Bug:      "a coordinator that takes part sends its decision before it has applied it, and forgets its own branch when it recovers",
-		Source:   "MySQL bug 98288: XA COMMIT is in the binary log, and so on the replicas, before the engine has it",
+		Bug:      "a coordinator that is also a participant sends its decision before it has applied it, and forgets its own branch when it recovers",
+		Source:   "MySQL bug 98288: XA COMMIT reaches the binary log, and so the replicas, before the storage engine",
 		Scenario: "2pc-coordinator-crash", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "conservation", Steps: 7, Scenario: `
 parameters: {ranges: "k2,k3"}
@@ -77,8 +78,8 @@ check: {from: 2s, clients: 2, operations: 2, crashes: 1}
 	},
 	{
 		Name: "2pc-votes-before-locks", Property: "linearizable",
-		Bug:      "a coordinator asks for votes before all have executed, so that a read-only participant releases its locks too early",
-		Source:   "Mohan, Lindsay and Obermarck, 1986, section 3.3: read-only votes are for when all locks are taken; Eswaran et al., 1976, on two-phase locking",
+		Bug:      "a coordinator requests votes before all participants have executed, so that a read-only participant releases its locks too early",
+		Source:   "Mohan, Lindsay and Obermarck, 1986, section 3.3: a read-only vote is safe only after all locks are taken; Eswaran et al., 1976, on two-phase locking",
 		Scenario: "2pc-readers", Seeds: 500, Seed: 3,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 10, Scenario: `
 parameters: {ranges: "k2,k3"}
@@ -95,7 +96,8 @@ check: {from: 3s, clients: 2, idle: 0}
 	},
 }
 
-// hastyWith treats records of type R as durable at once, if like matches them.
+// skipForceOf returns a rule that makes a node treat a write as durable at once, if the write has a
+// record of type R for which matches returns true.
 func hastyWith[R any](like func(R) bool) protocols.MutantRule {
 	return mutant.Hasty(func(_ *protocols.MutantNode, writes []protocols.Write) bool {
 		return slices.ContainsFunc(writes, func(w protocols.Write) bool {
@@ -106,8 +108,8 @@ func hastyWith[R any](like func(R) bool) protocols.MutantRule {
 	})
 }
 
-// abortInDoubt has a participant, instead of asking what became of a transaction that it
-// is in doubt about, act as if it were told to abort.
+// abortInDoubt replaces the timer at which a participant in doubt would inquire with a message that
+// tells it to abort.
 func abortInDoubt(_ protocols.Node, event protocols.Event) protocols.Event {
 	fired, _ := event.(protocols.TimerFired)
 	if fired.Timer.Name != timerDoubt {
@@ -119,8 +121,8 @@ func abortInDoubt(_ protocols.Node, event protocols.Event) protocols.Event {
 	}
 }
 
-// forgetOwnBranch makes a recovering node miss the branches of transactions that it had
-// itself decided to commit and not yet carried out. The records are there; it skips them.
+// forgetOwnBranch hides from a recovering node the prepared records of transactions that it decided
+// to commit as coordinator, but had not yet applied as participant.
 func forgetOwnBranch(_ protocols.Node, event protocols.Event) protocols.Event {
 	recovered, ok := event.(protocols.Recovered)
 	if !ok {
@@ -130,15 +132,14 @@ func forgetOwnBranch(_ protocols.Node, event protocols.Event) protocols.Event {
 	for i, record := range log {
 		p, ok := record.(resource.Prepared)
 		if id := p.Branch.Transaction; ok && decidedOn(protocols.Disk{Log: log}, id, resource.Commit) && txnmanager.Resolved(log, id) == resource.Undecided {
-			log[i] = End{} // of no transaction: it says nothing
+			log[i] = End{} // An End without a transaction has no effect.
 		}
 	}
 	recovered.Disk.Log = log
 	return recovered
 }
 
-// voteBeforeLocks has a coordinator ask for votes where it should first ask all to
-// execute.
+// voteBeforeLocks makes a coordinator send Prepare where it should first send Execute.
 func voteBeforeLocks(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i, effect := range *effects {
 		send, _ := effect.(protocols.Send)

@@ -10,6 +10,6 @@ import (
 
 func TestMutantsAreFound(t *testing.T) {
 	p := twopc.Protocol()
-	p.Lab.Mutants = p.Lab.Mutants[:effort.Of(1, 3, len(p.Lab.Mutants))] // .ci/run hunts all
+	p.Lab.Mutants = p.Lab.Mutants[:effort.Of(1, 3, len(p.Lab.Mutants))] // .ci/run tests all mutants.
 	labtest.Mutants(t, p)
 }

@@ -10,8 +10,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// The coordinator remembers as many answers as there may be sessions, those given last;
-// a snapshot and the records after it have as many.
+// The coordinator remembers only the latest kv.SessionLimit replies, both in memory and in a
+// snapshot.
 func TestOutcomesAreBounded(t *testing.T) {
 	made, err := twopc.Protocol().New(config(func(c *protocols.Config) { c.Parameters["snapshot_every"] = "0" }))
 	if err != nil {

@@ -10,11 +10,12 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// A participant must force everything it needs to commit before it votes YES. From then on
-// it must keep its locks and neither commit nor abort on its own, however long it waits
-// (but see onPatienceEnds).
+// This file holds the participant. It must force everything that it needs to commit before it votes
+// YES. From then on it must keep its locks and must not decide unilaterally, however long it waits.
+// The only exception is a heuristic decision: see onHeuristicTimeout.
 
-// execute executes a request, and parks the message if it has to wait.
+// execute executes the request r, which arrived in message m. If r has to wait for locks, execute
+// stores m in LockWaiters to be handled again later.
 func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.Request, out *protocols.Effects) resource.Outcome {
 	waited := n.Store.Waits(r.Transaction)
 	outcome := n.Store.Execute(*r)
@@ -28,7 +29,8 @@ func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.R
 	return outcome
 }
 
-// wake retries requests that were waiting for locks.
+// resume queues the messages of requests whose locks have been released, so that they are handled
+// again at the end of the step.
 func (n *Node) wake(free []resource.Request) {
 	for i := range free {
 		if parked, waits := n.Parked[free[i].Transaction]; waits {
@@ -37,28 +39,30 @@ func (n *Node) wake(free []resource.Request) {
 	}
 }
 
-// advance takes note of what a coordinator has forgotten.
+// advanceWatermark discards this participant's state for the transactions that their coordinator
+// has forgotten. A heuristic decision is kept until the real decision is durable.
 func (n *Node) advance(coordinator protocols.NodeID, oldest uint64) {
 	n.Store.Advance(coordinator, oldest)
 	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && id.Count() < oldest }
 	maps.DeleteFunc(n.Denied, func(id resource.ID, _ bool) bool { return forgotten(id) })
-	maps.DeleteFunc(n.Heuristics, func(id resource.ID, h Heuristic) bool { // once the real outcome is on disk
+	maps.DeleteFunc(n.Heuristics, func(id resource.ID, h Heuristic) bool {
 		return forgotten(id) && h.Decided != resource.Undecided && !n.awaits(id, awaitSettled)
 	})
 }
 
-// drop forgets a request that waits.
+// cancelWait discards a transaction's request if it is waiting for locks.
 func (n *Node) drop(id resource.ID) {
 	n.Store.Forget(id)
 	delete(n.Parked, id)
 }
 
-func (m Work) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onExecute executes the participant's part, keeps its locks, and responds with Executed.
+func (n *Node) onExecute(from protocols.NodeID, m Work, out *protocols.Effects) {
 	id := m.Request.Transaction
 	n.advance(id.Coordinator(), m.Oldest)
 	if _, over := n.Store.IsOver(id); over || n.Denied[id] {
 		n.drop(id)
-		return // the coordinator will decide without this answer
+		return // The coordinator will decide without this response.
 	}
 	outcome := n.execute(from, m, &m.Request, out)
 	if outcome.Wait {
@@ -74,8 +78,8 @@ func (m Work) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	n.Send(from, worked, out)
 }
 
-// onWorkForgotten: nobody asked the branch to prepare. Not being prepared, it
-// may be aborted.
+// onUnpreparedTimeout aborts a branch that was executed but never asked to prepare. That is safe
+// because the participant has not voted.
 func (n *Node) onWorkForgotten(id resource.ID) {
 	if branch, executed := n.Store.Branches[id]; executed && !branch.Prepared {
 		n.Denied[id] = true
@@ -83,7 +87,9 @@ func (n *Node) onWorkForgotten(id resource.ID) {
 	}
 }
 
-func (m Prepare) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onPrepare executes the participant's part if necessary. It sends a NO or read-only vote at once,
+// and forces the prepared record before a YES. A repeated Prepare gets the same vote.
+func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	id := m.Request.Transaction
 	n.advance(id.Coordinator(), m.Oldest)
 	branch, executed := n.Store.Branches[id]
@@ -120,8 +126,7 @@ func (m Prepare) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	}
 }
 
-// sayNo votes NO. No record is needed: voting differently when asked again after a restart
-// does no harm.
+// voteNo sends a NO vote. It logs nothing, because a different vote after a restart does no harm.
 func (n *Node) sayNo(to protocols.NodeID, id resource.ID, why resource.Outcome, out *protocols.Effects) {
 	n.Denied[id] = true
 	txnmanager.Note(notes.Voted, id, notes.VoteNo, out)
@@ -131,10 +136,11 @@ func (n *Node) sayNo(to protocols.NodeID, id resource.ID, why resource.Outcome, 
 	}, out)
 }
 
-// onPrepared: the branch is prepared on disk. From here on it is in doubt.
+// onPreparedForced votes YES now that the prepared record is durable. The participant is in doubt
+// from here on.
 func (n *Node) onPrepared(id resource.ID, out *protocols.Effects) {
 	if _, executed := n.Store.Branches[id]; !executed {
-		return // aborted in the meantime
+		return // The transaction was aborted in the meantime.
 	}
 	n.Doubts[id] = Doubt{}
 	n.sayYes(id, out)
@@ -142,6 +148,8 @@ func (n *Node) onPrepared(id resource.ID, out *protocols.Effects) {
 	n.waitPatiently(id, out)
 }
 
+// voteYes sends a YES vote to the coordinator. It emits the note about the vote only the first
+// time.
 func (n *Node) sayYes(id resource.ID, out *protocols.Effects) {
 	if !n.Doubts[id].Told {
 		txnmanager.Note(notes.Voted, id, notes.VoteYes, out)
@@ -152,30 +160,29 @@ func (n *Node) sayYes(id resource.ID, out *protocols.Effects) {
 	}, out)
 }
 
-// arrive: the participant carries out a decision at once, since it can no longer change. If
-// the coordinator must not forget it earlier, it is acknowledged once the participant has
-// it on disk.
-func (m Decide) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
+// onDecide applies a decision at once, since a decision never changes. Unless the decision is the
+// presumed one, the participant forces it and then acknowledges it.
+func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	id := m.Transaction
 	branch, executed := n.Store.Branches[id]
 	decision, over := n.Store.IsOver(id)
 	h, alone := n.Heuristics[id]
 	switch {
 	case n.awaits(id, awaitAlone):
-		return // it will be told again, or ask
+		return // The coordinator will repeat the decision, or this node will inquire.
 	case alone:
 		n.onTruth(h, m.Decision, out)
 		return
 	case over:
-		// Once that is on disk, the coordinator is told again. If it now says otherwise, it
-		// forgot the transaction after all had acknowledged it and answered a late inquiry
-		// by its presumption; that answer is ignored.
+		// Repeat the acknowledgement if the decision is durable. A different decision is ignored:
+		// it is the presumed answer to a late inquiry, sent after the coordinator had forgotten the
+		// transaction.
 		if decision == m.Decision && n.Settings.logs(decision) && !n.awaits(id, awaitResolved) {
 			n.Send(id.Coordinator(), Ack{Transaction: id, Decision: decision}, out)
 		}
 		return
 	case m.Decision == resource.Commit && (!executed || !branch.Prepared):
-		return // it is not for a transaction that the node voted YES to
+		return // This node has not voted YES, so it has nothing to commit.
 	}
 	n.resolve(id, m.Decision, out)
 	record := resource.Resolved{Transaction: id, Decision: m.Decision}
@@ -187,7 +194,8 @@ func (m Decide) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// resolve carries a decision out.
+// resolve commits or aborts a transaction in the store, discards its volatile state, and resumes
+// the requests that waited for its locks.
 func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	if _, executed := n.Store.Branches[id]; executed {
 		txnmanager.Note(notes.Decided, id, string(decision), out)
@@ -201,15 +209,16 @@ func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocol
 	n.wake(n.Store.Resolve(id, decision))
 }
 
-// awaits reports whether a record about a transaction is being forced.
+// isForcing reports whether a record about the transaction is being forced with the given reason.
 func (n *Node) awaits(id resource.ID, what string) bool {
 	return slices.ContainsFunc(n.Journal.Awaited, func(a resource.Awaited) bool {
 		return a.Transaction == id && a.What == what
 	})
 }
 
-// onResolved: the end of the branch is on disk. If all have acknowledged the
-// transaction meanwhile it is forgotten here, and nobody is in doubt of it.
+// onResolvedForced acknowledges a decision that has become durable, and passes it to the
+// participants that have inquired. It sends nothing if the watermark has passed the transaction
+// meanwhile, because then no node is in doubt.
 func (n *Node) onResolved(id resource.ID, out *protocols.Effects) {
 	decision, _ := n.Store.IsOver(id)
 	inquirers := n.Inquirers[id]
@@ -225,20 +234,23 @@ func (n *Node) onResolved(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// One-phase commit: the sole participant decides on its own. The coordinator only relays
-// the request and the answer, and must not answer in its place.
+// In one-phase commit the only participant makes the decision. The coordinator just relays the
+// request and the response, and must never decide in the participant's place.
 
+// sendPerform asks the only participant of t to execute and commit, and sets the retry timer.
 func (n *Node) perform(t *Transaction, out *protocols.Effects) {
 	node := t.Errand.Parts[0].Node
 	request := t.Errand.RequestTo(t.ID, node)
 	request.Voters = request.Participants
 	n.Send(node, Perform{Request: request, Oldest: n.oldest()}, out)
-	if node != n.Self { // it cannot get lost on the way to itself
+	if node != n.Self { // A message to the node itself cannot be lost.
 		n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 	}
 }
 
-func (m Performed) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
+// onPerformed passes the outcome of a one-phase transaction on to the client, and forgets the
+// transaction.
+func (n *Node) onPerformed(m Performed, out *protocols.Effects) {
 	t := n.Transactions.Find(m.Transaction)
 	if t == nil || t.Stage != StagePerforming {
 		return
@@ -251,13 +263,14 @@ func (m Performed) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	e.TellAlone(txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Superseded: m.Silent}, out)
 }
 
-// arrive: the only participant executes and commits, or refuses, on its own authority.
-func (m Perform) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onPerform executes a transaction that has no other participant. If the transaction writes,
+// onPerform forces its commit or refusal before responding.
+func (n *Node) onPerform(from protocols.NodeID, m Perform, out *protocols.Effects) {
 	id := m.Request.Transaction
 	n.advance(id.Coordinator(), m.Oldest)
 	_, executed := n.Store.Branches[id]
 	if _, finishing := n.Finishing[id]; executed || finishing {
-		return // its record is being forced
+		return // The transaction's record is being forced.
 	}
 	outcome := n.execute(from, m, &m.Request, out)
 	switch {
@@ -278,7 +291,8 @@ func (m Perform) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	}
 }
 
-// onFinished: the commit or the refusal is on disk. Till then a retry might have had another outcome.
+// onOnePhaseForced applies a one-phase commit or refusal that has become durable, and responds to
+// the coordinator. Before that, a crash and a retry could have led to another outcome.
 func (n *Node) onFinished(id resource.ID, out *protocols.Effects) {
 	record := n.Finishing[id]
 	delete(n.Finishing, id)

@@ -12,7 +12,7 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// The values of the parameters.
+// The values of the parameters "presume", "inquiry" and "heuristic".
 const (
 	presumeNothing = "nothing"
 	presumeAbort   = "abort"
@@ -24,11 +24,12 @@ const (
 	heuristicOff = "off"
 )
 
-// Protocol describes two-phase commit to the drivers.
+// Protocol returns the description of two-phase commit that the simulator, the model checker and
+// the server run.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
 		Name:       "twopc",
-		Summary:    "two-phase commit: every node owns a part of the keys; a transaction over several parts is all or nothing",
+		Summary:    "two-phase commit: each node owns part of the keys, and a transaction commits at all of its nodes or at none",
 		Links:      protocols.Datagram,
 		Parameters: parameters(),
 		Types: resource.Types().With(protocols.Types{
@@ -53,7 +54,7 @@ func Protocol() protocols.Protocol {
 		Lab: protocols.Lab{
 			SettleTicks:   settles,
 			Invariants:    append(protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"), damageReported()),
-			SummaryFields: []string{"coordinates=Transactions", "in doubt=Doubts", "locks=Store.Locks"},
+			SummaryFields: []string{"coordinates=Transactions", "in doubt=InDoubt", "locks=Store.Locks"},
 			Milestones: slices.Concat(
 				protocols.Milestones(notes.TxnStarted), notes.Voted.Milestones(notes.VoteYes, notes.VoteReadOnly),
 				protocols.Milestones(notes.Heuristic, notes.HeuristicDamage, protocols.Halted), notes.Voted.Milestones(notes.VoteNo),
@@ -69,17 +70,18 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// settles is the number of ticks it takes to decide a transaction once all is well: several
-// rounds of waiting, asking and being answered.
+// settleTicks returns the number of ticks within which every transaction is decided after the last
+// fault. It allows for several rounds of timeouts, inquiries and retries.
 func settles(parameters map[string]string) int {
 	ticks := 0
 	for _, name := range []string{"vote_timeout", "doubt_after", "retry"} {
-		n, _ := strconv.Atoi(parameters[name]) // newNode has checked it
+		n, _ := strconv.Atoi(parameters[name]) // newNode has validated the value.
 		ticks += n
 	}
 	return 5 * ticks
 }
 
+// parameters describes the parameters of two-phase commit.
 func parameters() []protocols.Parameter {
 	return append([]protocols.Parameter{
 		{
@@ -103,6 +105,8 @@ func parameters() []protocols.Parameter {
 	}, txnmanager.Parameters()...)
 }
 
+// newNode returns a node that has not yet recovered from its disk, or an error if the configuration
+// is invalid.
 func newNode(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	settings := Settings{

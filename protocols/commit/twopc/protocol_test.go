@@ -28,15 +28,15 @@ func TestBadConfigurations(t *testing.T) {
 		return func(c *protocols.Config) { c.Parameters[name] = value }
 	}
 	for want, change := range map[string]func(*protocols.Config){
-		"node 4 is not among":                  func(c *protocols.Config) { c.Self = 4 },
-		"tick is 0s":                           func(c *protocols.Config) { c.Tick = 0 },
-		"a part of a *kv.KV, given is a <nil>": func(c *protocols.Config) { c.Machine = nil },
+		"node 4 is not among": func(c *protocols.Config) { c.Self = 4 },
+		"tick is 0s":          func(c *protocols.Config) { c.Tick = 0 },
+		"need a *kv.KV as their state machine, not a <nil>":              func(c *protocols.Config) { c.Machine = nil },
 		"ranges is \"h\", must be \"hash\", or 2 first keys for 3 nodes": set("ranges", "h"),
-		"presume is \"perhaps\"":                        set("presume", "perhaps"),
-		"inquiry is \"\"":                               set("inquiry", ""),
-		"heuristic is \"toss\"":                         set("heuristic", "toss"),
-		"retry is \"0\", must be a whole number from 1": set("retry", "0"),
-		"snapshot_every is \"many\"":                    set("snapshot_every", "many"),
+		"presume is \"perhaps\"":                                         set("presume", "perhaps"),
+		"inquiry is \"\"":                                                set("inquiry", ""),
+		"heuristic is \"toss\"":                                          set("heuristic", "toss"),
+		"retry is \"0\", must be a whole number from 1":                  set("retry", "0"),
+		"snapshot_every is \"many\"":                                     set("snapshot_every", "many"),
 	} {
 		if _, err := twopc.Protocol().New(config(change)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
@@ -47,7 +47,8 @@ func TestBadConfigurations(t *testing.T) {
 	}
 }
 
-// Each vow is borne out by the records that it speaks of, and by nothing less.
+// Each message's CheckDurable accepts a disk with the record that the message relies on, and
+// rejects a disk without it.
 func TestVows(t *testing.T) {
 	id := resource.NewID(3, 1)
 	prepared := resource.Prepared{Branch: resource.Branch{Transaction: id, Prepared: true}}
@@ -70,7 +71,7 @@ func TestVows(t *testing.T) {
 		for _, record := range []protocols.Record{prepared, resolved, decision, finished} {
 			kept := c.vow.CheckDurable(protocols.Disk{First: 1, Log: []protocols.Record{record}}).IsZero()
 			suffices := sameKind(record, c.needs) ||
-				c.name == "a YES" && !sameKind(record, decision) || // what is resolved was prepared
+				c.name == "a YES" && !sameKind(record, decision) || // A resolved transaction counts as prepared.
 				c.name == "an acknowledgement" && sameKind(record, finished) ||
 				c.name == "an answer in one phase" && sameKind(record, resolved)
 			if kept != suffices {

@@ -11,12 +11,12 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// Recovery must restore every promise: each in-doubt branch with its locks, and each
-// decision that some node may not have heard. A coordinator aborts whatever it had not
-// decided: silently, by the presumption, or, under presumed commit, by an explicit
-// decision.
+// Recovery restores each branch in doubt with its locks, and each decision that a participant may
+// not have received. A coordinator aborts the transactions that it had not decided: implicitly
+// through the presumption or, under presumed commit, by an explicit decision.
 
-// Recover implements commitment.Protocol.
+// Recover starts the timers of the transactions in doubt, and resumes the node's work as
+// coordinator. It implements txnmanager.Protocol.
 func (n *Node) Recover(found resource.Recovered, _ protocols.Disk, out *protocols.Effects) {
 	n.Reserve(out)
 	for _, branch := range n.Store.Undecided() {
@@ -27,7 +27,9 @@ func (n *Node) Recover(found resource.Recovered, _ protocols.Disk, out *protocol
 	n.redrive(found, out)
 }
 
-// redrive resumes the work that the coordinator had on disk.
+// recoverCoordinator rebuilds the coordinator's state and the heuristic decisions from the
+// checkpoint and the log. It then announces the logged decisions again, and aborts the undecided
+// transactions.
 func (n *Node) redrive(found resource.Recovered, out *protocols.Effects) {
 	table, _ := found.Protocol.(Table)
 	for _, kept := range table.Outcomes {
@@ -62,8 +64,8 @@ func (n *Node) redrive(found resource.Recovered, out *protocols.Effects) {
 	}
 }
 
-// recall restores a transaction of which only the participants to tell are known. One with
-// the presumed decision is over.
+// restoreTransaction replaces the coordinator's entry for a transaction with one that has only the
+// decision and its recipients. A transaction with the presumed decision needs no entry.
 func (n *Node) recall(id resource.ID, decision resource.Decision, tell []protocols.NodeID) {
 	n.Transactions.Remove(id)
 	if decision == resource.Undecided || n.Settings.logs(decision) {
@@ -74,7 +76,8 @@ func (n *Node) recall(id resource.ID, decision resource.Decision, tell []protoco
 	}
 }
 
-// Table implements commitment.Protocol.
+// Checkpoint returns the protocol state that a snapshot must hold. It implements
+// txnmanager.Protocol.
 func (n *Node) Table() protocols.Record {
 	table := Table{Outcomes: append([]kv.Kept{}, n.Outcomes.Open...)}
 	for _, id := range slices.Sorted(maps.Keys(n.Heuristics)) {
@@ -102,14 +105,15 @@ func (n *Node) Table() protocols.Record {
 	return table
 }
 
-// Termination: how a participant in doubt learns the outcome. It asks the coordinator,
-// which answers from its table or, if it has forgotten the transaction, by the presumption.
-// With inquiry=cooperative it also asks the other participants (Bernstein, Hadzilacos and
-// Goodman, section 7.4: cooperative termination): one that knows the outcome reports it,
-// and one that has not voted YES makes sure it never will. If all reachable participants
-// are in doubt, they stay in doubt: this is the window in which two-phase commit blocks.
+// The termination protocol lets a participant in doubt learn the decision. The participant asks the
+// coordinator, which answers from its table or, if it has forgotten the transaction, with the
+// presumed decision. With inquiry=cooperative it also asks the other participants (Bernstein,
+// Hadzilacos and Goodman, section 7.4). A participant that knows the decision reports it, and one
+// that has not voted YES aborts. If all reachable participants are in doubt, two-phase commit
+// blocks.
 
-// onDoubtful: the decision is late.
+// onDoubtTimeout asks for the decision on a transaction that the participant is in doubt about or
+// has decided heuristically.
 func (n *Node) onDoubtful(id resource.ID, out *protocols.Effects) {
 	_, inDoubt := n.Doubts[id]
 	if h, alone := n.Heuristics[id]; !inDoubt && (!alone || h.Decided != resource.Undecided) {
@@ -126,7 +130,9 @@ func (n *Node) onDoubtful(id resource.ID, out *protocols.Effects) {
 	n.setTimer(timerDoubt, id, n.Settings.DoubtAfter, out)
 }
 
-func (m Inquire) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// onInquire answers a participant in doubt. The coordinator sends its decision, or the presumed one
+// if it does not know the transaction. It stays silent while it has not decided.
+func (n *Node) onInquire(from protocols.NodeID, m Inquire, out *protocols.Effects) {
 	switch t := n.Transactions.Find(m.Transaction); {
 	case !n.Coordinates(m.Transaction):
 		n.inquiredPeer(from, m.Transaction, out)
@@ -137,30 +143,32 @@ func (m Inquire) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	}
 }
 
-// presumed is what became of a transaction that the coordinator does not know.
+// presumedDecision returns the decision that a coordinator reports for a transaction that it does
+// not know.
 func (s *Settings) presumed() resource.Decision {
 	if s.Presume == presumeCommit {
 		return resource.Commit
 	}
-	// A coordinator that presumes nothing forgets undecided transactions in a crash; it
-	// will never decide to commit them.
+	// Under presumed nothing, an unknown transaction is one that was undecided when the coordinator
+	// crashed. The coordinator will never commit it.
 	return resource.Abort
 }
 
-// inquiredPeer: an abort is reported only once it is on disk. A participant that aborts
-// because it has not voted must still know this if it crashes and then gets a late Prepare.
+// answerPeerInquiry answers another participant in cooperative termination. If this participant has
+// not voted, it aborts. It reports an abort only once that is durable, so that a crash and a late
+// Prepare cannot make it vote YES.
 func (n *Node) inquiredPeer(from protocols.NodeID, id resource.ID, out *protocols.Effects) {
 	branch, executed := n.Store.Branches[id]
 	decision, over := n.Store.IsOver(id)
 	h, alone := n.Heuristics[id]
 	switch {
 	case alone && h.Decided == resource.Undecided:
-		return // what it did by itself is nobody's decision
+		return // A heuristic decision is not the transaction's decision.
 	case alone:
 		n.Send(from, Decide{Transaction: id, Decision: h.Decided}, out)
 		return
 	case executed && branch.Prepared, over && decision == resource.Undecided:
-		return // in doubt itself, or so long ago that it has forgotten
+		return // This node is in doubt too, or has forgotten the decision.
 	case over && decision == resource.Commit:
 		n.Send(from, Decide{Transaction: id, Decision: resource.Commit}, out)
 		return
@@ -175,33 +183,36 @@ func (n *Node) inquiredPeer(from protocols.NodeID, id resource.ID, out *protocol
 	}
 }
 
-// A heuristic decision (IBM LU 6.2; X/Open XA) frees locks that were held in doubt for too
-// long, and may be wrong. The participant must find out whether it was, however long that
-// takes, and report it: it keeps asking the coordinator, and forgets the transaction only
-// once the answer is on its disk. Until then it tells nobody else what it did, since that
-// is not the transaction's decision. The coordinator is also told if it awaits an
-// acknowledgement or the participant was wrong.
+// A heuristic decision (IBM LU 6.2; X/Open XA) releases locks that have been held in doubt for too
+// long, and may be wrong. The participant keeps asking the coordinator for the real decision, and
+// forgets the transaction only after logging the answer. It never passes its heuristic decision to
+// other participants. It reports to the coordinator if the two decisions differ, or if the
+// coordinator expects an acknowledgement.
 
-// Heuristic is a participant's unilateral decision: Did. Decided is the coordinator's
-// decision, as far as the participant knows.
+// Heuristic records a decision that a participant made unilaterally while it was in doubt.
 type Heuristic struct {
-	Transaction  resource.ID
-	Did, Decided resource.Decision
+	// Transaction identifies the transaction.
+	Transaction resource.ID
+	// Local is the decision that the participant made and applied.
+	Did resource.Decision
+	// Global is the coordinator's decision, or Undecided until the participant learns it.
+	Decided resource.Decision
 }
 
-// damaged reports whether it was wrong.
+// isDamaged reports whether the coordinator's decision is known and differs from the participant's.
 func (h *Heuristic) damaged() bool { return h.Decided != resource.Undecided && h.Decided != h.Did }
 
-// waitPatiently starts the timeout after which a participant decides alone. The coordinator
-// has none: its own branch waits only for itself.
+// startHeuristicTimer starts the timeout for a heuristic decision, if those are enabled. A
+// coordinator never decides its own branch heuristically, because that branch waits for no other
+// node.
 func (n *Node) waitPatiently(id resource.ID, out *protocols.Effects) {
 	if n.Settings.Heuristic != resource.Undecided && !n.Coordinates(id) {
 		n.setTimer(timerHeuristic, id, n.Settings.HeuristicAfter, out)
 	}
 }
 
-// onPatienceEnds: the locks were held for too long. They are freed once the participant's
-// unilateral decision is on disk; until then it is in doubt, also after a crash.
+// onHeuristicTimeout forces a heuristic decision on a transaction that has been in doubt for too
+// long. The participant stays in doubt, and keeps its locks, until the record is durable.
 func (n *Node) onPatienceEnds(id resource.ID, out *protocols.Effects) {
 	if _, inDoubt := n.Doubts[id]; !inDoubt {
 		return
@@ -210,7 +221,8 @@ func (n *Node) onPatienceEnds(id resource.ID, out *protocols.Effects) {
 	n.Journal.Force(record, id, awaitAlone, out)
 }
 
-// onAlone: that is on disk.
+// onHeuristicForced applies a heuristic decision that has become durable, and keeps inquiring about
+// the real one.
 func (n *Node) onAlone(id resource.ID, out *protocols.Effects) {
 	decision := n.Settings.Heuristic
 	txnmanager.Note(notes.Heuristic, id, string(decision), out)
@@ -219,7 +231,8 @@ func (n *Node) onAlone(id resource.ID, out *protocols.Effects) {
 	n.setTimer(timerDoubt, id, n.Settings.DoubtAfter, out)
 }
 
-// onTruth: the participant learns the real outcome of a transaction it decided on its own.
+// learnGlobalDecision forces the coordinator's decision on a transaction that the participant
+// decided heuristically. If that decision is already durable, it repeats the acknowledgement.
 func (n *Node) onTruth(h Heuristic, decision resource.Decision, out *protocols.Effects) {
 	id := h.Transaction
 	if h.Decided != resource.Undecided {
@@ -233,7 +246,8 @@ func (n *Node) onTruth(h Heuristic, decision resource.Decision, out *protocols.E
 	n.Journal.Force(Settled{Transaction: id, Decision: decision}, id, awaitSettled, out)
 }
 
-// onSettled: that is on disk.
+// onHeuristicResolvedForced stops the inquiries about a heuristically decided transaction once the
+// coordinator's decision is durable, and reports damage if the two differ.
 func (n *Node) onSettled(id resource.ID, out *protocols.Effects) {
 	h := n.Heuristics[id]
 	out.CancelTimer(txnmanager.TimerOf(timerDoubt, id))
@@ -243,14 +257,16 @@ func (n *Node) onSettled(id resource.ID, out *protocols.Effects) {
 	n.acknowledge(&h, out)
 }
 
+// ackHeuristic sends the coordinator an Ack for a heuristically decided transaction, if there is
+// damage to report or the coordinator expects an acknowledgement.
 func (n *Node) acknowledge(h *Heuristic, out *protocols.Effects) {
 	if h.damaged() || n.Settings.logs(h.Decided) {
 		n.Send(h.Transaction.Coordinator(), Ack{Transaction: h.Transaction, Decision: h.Did, Told: h.Decided}, out)
 	}
 }
 
-// recallHeuristics restores heuristic decisions from disk. The node may have failed before
-// it could report what it had just written, so it reports it now.
+// recoverHeuristics restores the heuristic decisions from the checkpoint and the log. It emits
+// their notes again, because the node may have crashed between writing a record and reporting it.
 func (n *Node) recallHeuristics(found resource.Recovered, table Table, out *protocols.Effects) {
 	for _, h := range table.Heuristics {
 		n.Heuristics[h.Transaction] = h

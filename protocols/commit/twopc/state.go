@@ -9,131 +9,166 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Node is one participant, and the coordinator of its clients' requests: protocols.Node as
-// plain data.
+// Node is a node of two-phase commit. It participates in the transactions that touch its keys, and
+// coordinates the requests of its own clients. It implements protocols.Node, and is plain data.
 type Node struct {
+	// Settings holds the parameters of the protocol.
 	Settings Settings
+	// Site holds the node's keys, locks and log.
 	txnmanager.Site
 
-	// As a coordinator.
-	// Transactions holds those that are not yet forgotten.
+	// Transactions holds the transactions that the node coordinates and has not yet forgotten.
 	Transactions txnmanager.Sorted[Transaction]
-	// Asked is what each client waits for here, Outcomes what it was answered.
-	Asked    map[protocols.ClientID]Asked
+	// ActiveRequests holds the request that each client is waiting for at this coordinator.
+	Asked map[protocols.ClientID]Asked
+	// Replies holds the result of each client's last request that this coordinator decided to commit.
 	Outcomes kv.Sessions
 
-	// As a participant.
-	// Doubts holds the branches that are prepared on disk and undecided.
+	// InDoubt holds the transactions that are durably prepared at this participant and undecided.
 	Doubts map[resource.ID]Doubt
-	// Denied holds the transactions on which it has voted NO since boot.
+	// Rejected holds the transactions that this participant has voted NO on, or has given up before
+	// voting, since it started.
 	Denied map[resource.ID]bool
-	// Heuristics holds the transactions it decided on its own, until it knows their outcome
-	// and their coordinator forgets them.
+	// Heuristics holds this participant's heuristic decisions, until it knows the real decision and
+	// the coordinator has forgotten the transaction.
 	Heuristics map[resource.ID]Heuristic
-	// Parked holds the messages whose requests wait for locks.
+	// LockWaiters holds the messages whose requests wait for locks. They are handled again when the
+	// locks are released.
 	Parked map[resource.ID]protocols.Received
-	// Finishing holds the outcomes of Perform that are being forced.
+	// OnePhase holds the records of one-phase transactions while they are being forced.
 	Finishing map[resource.ID]resource.Finished
-	// Inquirers holds the nodes to notify of an abort once it is on disk.
+	// Inquirers holds the participants to notify of an abort once the abort is durable.
 	Inquirers map[resource.ID][]protocols.NodeID
 }
 
-// Settings are the options specific to two-phase commit, unchanged across restarts.
+// Settings holds the parameters of two-phase commit. A timer fires after one to two times its
+// duration.
 type Settings struct {
+	// Presume is the presumed decision: "abort", "commit" or "nothing".
 	Presume string
-	// Cooperative: in doubt, the other participants are asked too.
+	// Cooperative is true if a participant in doubt asks the other participants too.
 	Cooperative bool
-	// Heuristic is what a participant does by itself when it has been in doubt
-	// for HeuristicAfter; Undecided: never.
-	Heuristic      resource.Decision
+	// Heuristic is the decision that a participant makes unilaterally after HeuristicAfter in doubt.
+	// Undecided disables heuristic decisions.
+	Heuristic resource.Decision
+	// HeuristicAfter is the time in doubt before a heuristic decision.
 	HeuristicAfter time.Duration
-	VoteTimeout    time.Duration
-	Retry          time.Duration
-	DoubtAfter     time.Duration
+	// VoteTimeout is the time for which a coordinator waits for votes before it aborts.
+	VoteTimeout time.Duration
+	// Retry is the time after which an unanswered message is sent again.
+	Retry time.Duration
+	// DoubtAfter is the time in doubt before a participant inquires, and between its inquiries.
+	DoubtAfter time.Duration
 }
 
-// Asked is a client's request that this node is working on.
+// ActiveRequest identifies a client request that the coordinator has not answered yet.
 type Asked struct {
-	Number      uint64
+	// Number is the number of the client's request.
+	Number uint64
+	// Transaction is the transaction that executes the request.
 	Transaction resource.ID
 }
 
-// Stage is how far a coordinator has got with a transaction.
+// Stage says how far a coordinator has got with a transaction.
 type Stage string
 
-// The stages.
+// The stages of a transaction at its coordinator, in order.
 const (
-	// StagePerforming: the only participant is to execute and commit.
+	// StagePerforming means that the only participant has been asked to execute and commit.
 	StagePerforming Stage = "performing"
-	// StageCollecting: the names of the participants are being forced
-	// (presumed commit only).
+	// StageCollecting means that the list of participants is being forced (presumed commit only).
 	StageCollecting Stage = "collecting"
-	// StageWorking: the participants execute, none is prepared.
-	StageWorking Stage = "working"
-	// StageVoting: the participants are asked to prepare.
+	// StageExecuting means that the participants have been asked to execute, but not yet to vote.
+	StageWorking Stage = "executing"
+	// StageVoting means that the participants have been asked to prepare.
 	StageVoting Stage = "voting"
-	// StageDeciding: the decision is being forced; nobody is told.
+	// StageDeciding means that the decision is being forced, and has not been announced.
 	StageDeciding Stage = "deciding"
-	// StageTelling: the decision is sent until all have acknowledged it.
-	StageTelling Stage = "telling"
+	// StageAnnouncing means that the decision is sent until all participants have acknowledged it.
+	StageTelling Stage = "announcing"
 )
 
-// Transaction is a coordinator's state for a transaction not yet forgotten.
+// Transaction is a coordinator's state for a transaction that it has not yet forgotten.
 type Transaction struct {
-	ID    resource.ID
+	// ID identifies the transaction.
+	ID resource.ID
+	// Stage says how far the coordinator has got.
 	Stage Stage
-	// Errand is the client's. After a restart it is empty: only the participants are still
-	// known.
-	Errand   txnmanager.Errand
-	Ballots  []Ballot // in growing order of Node
+	// ClientRequest is the request that the transaction executes. It is empty after a restart.
+	Errand txnmanager.Errand
+	// Participants holds the status of each participant, in increasing order of node.
+	Ballots []Ballot
+	// Decision is the coordinator's decision, from StageDeciding on.
 	Decision resource.Decision
 }
 
-// About implements commitment.About.
+// TransactionID returns the ID of the transaction. It implements txnmanager.Keyed.
 func (t Transaction) About() resource.ID { return t.ID }
 
-// Ballot is a coordinator's view of one participant.
+// ParticipantStatus records what a coordinator has heard from one participant of a transaction.
 type Ballot struct {
+	// Node is the participant.
 	Node protocols.NodeID
-	// Executed: it has executed its part (StageWorking). Vote is "" until it is
-	// known.
+	// Executed is true if the participant has answered Execute successfully.
 	Executed bool
-	Vote     resource.Vote
-	// Tell: it must be told the decision; Acked: it need not be told again.
-	Tell, Acked bool
+	// Vote is the participant's vote, or "" if none has arrived.
+	Vote resource.Vote
+	// NeedsDecision is true if the decision must be sent to the participant.
+	Tell bool
+	// Acked is true if the participant has acknowledged the decision.
+	Acked bool
 }
 
-// Doubt is a participant's branch that is prepared on disk. Told records that YES was sent
-// to the coordinator since boot.
-type Doubt struct{ Told bool }
+// Doubt is a participant's volatile state for a transaction that it is in doubt about.
+type Doubt struct {
+	// YesSent is true if the participant has sent its YES since it started.
+	Told bool
+}
 
-// The names of the timers; the key is the transaction.
+// The names of the timers. The key of each timer is a transaction.
 const (
-	timerVote      = "vote"      // coordinator: the votes take too long
-	timerRetry     = "retry"     // coordinator: ask or tell again
-	timerDoubt     = "doubt"     // participant: inquire what was decided
-	timerHeuristic = "heuristic" // participant: decide alone
-	timerWork      = "work"      // participant: executed, and never asked to prepare
+	// timerVote makes a coordinator abort because votes are missing.
+	timerVote = "vote"
+	// timerRetry makes a coordinator repeat its unanswered messages.
+	timerRetry = "retry"
+	// timerDoubt makes a participant in doubt ask for the decision.
+	timerDoubt = "doubt"
+	// timerHeuristic makes a participant in doubt decide unilaterally.
+	timerHeuristic = "heuristic"
+	// timerUnprepared makes a participant abort a branch that it was never asked to prepare.
+	timerWork = "unprepared"
 )
 
-// Step makes the node take one event.
+// Step handles one event. It implements protocols.Node.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Site.Step(n, now, event, out)
 }
 
-// message is what nodes send one another; each defines how it is handled on arrival.
-type message interface {
-	arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
-}
-
-// Receive implements commitment.Protocol.
-func (n *Node) Receive(from protocols.NodeID, m protocols.Message, out *protocols.Effects) {
-	if m, ok := m.(message); ok {
-		m.arrive(n, from, out)
+// Receive passes a message to its handler. It implements txnmanager.Protocol.
+func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
+	switch m := message.(type) {
+	case Perform:
+		n.onPerform(from, m, out)
+	case Performed:
+		n.onPerformed(m, out)
+	case Work:
+		n.onExecute(from, m, out)
+	case Worked:
+		n.onExecuted(from, m, out)
+	case Prepare:
+		n.onPrepare(from, m, out)
+	case Ballotted:
+		n.onVote(from, m, out)
+	case Decide:
+		n.onDecide(m, out)
+	case Ack:
+		n.onAck(from, m, out)
+	case Inquire:
+		n.onInquire(from, m, out)
 	}
 }
 
-// Fire implements commitment.Protocol.
+// OnTimer passes a timer that has fired to its handler. It implements txnmanager.Protocol.
 func (n *Node) Fire(timer protocols.Timer, out *protocols.Effects) {
 	id := resource.ID(timer.Key)
 	switch timer.Name {
@@ -150,18 +185,19 @@ func (n *Node) Fire(timer protocols.Timer, out *protocols.Effects) {
 	}
 }
 
-// What is done once a record is on disk.
+// The reasons with which records are forced. OnForced uses them to continue the transaction.
 const (
 	awaitCollecting = "collecting"
 	awaitDecision   = "decision"
 	awaitPrepared   = "prepared"
 	awaitResolved   = "resolved"
-	awaitAlone      = "alone"
-	awaitSettled    = "settled"
-	awaitFinished   = "finished"
+	awaitAlone      = "heuristic"
+	awaitSettled    = "heuristic-resolved"
+	awaitFinished   = "one-phase"
 )
 
-// Forced implements commitment.Protocol.
+// OnForced continues a transaction after one of its records has become durable. It implements
+// txnmanager.Protocol.
 func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 	switch what {
 	case awaitCollecting:
@@ -183,6 +219,6 @@ func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 	}
 }
 
-// StateMachine implements protocols.Replica: it is the part of the machine that
-// the node owns.
+// StateMachine returns the committed values of the keys that the node owns. It implements
+// protocols.Replica.
 func (n *Node) StateMachine() protocols.StateMachine { return &n.Store.Committed }

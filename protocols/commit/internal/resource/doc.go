@@ -1,58 +1,55 @@
-// Package resource is what a participant in atomic commitment owns: a key-value store
-// that can execute its part of a transaction tentatively, promise to be able to commit it
-// whatever happens, and then commit or abort it. Two-phase commit, three-phase commit and
-// Paxos Commit all use it; it knows nothing of their messages.
+// Package resource is the resource manager of the atomic commitment protocols: a key-value store
+// that can execute its part of a transaction tentatively, prepare it, and then commit or abort it.
+// It holds the locks, the undo and redo images and the log for all three protocols, and knows
+// nothing of their messages.
 //
-// # The life of a branch
+// # Branches
 //
-// A transaction's part at one node is its branch (the word of X/Open's XA).
+// As in X/Open XA, the part of a transaction at one node is called a branch.
 //
-//	Execute ── locks all keys, or waits, or votes NO ── a Branch, volatile
-//	Prepare ── the record Prepared, to be forced before a YES is told
-//	Resolve ── the record Resolved; locks released, waiting requests returned
+//	Execute ── locks all keys, waits, or votes NO; creates a Branch in memory
+//	Prepare ── returns the record Prepared, which is forced before a YES is sent
+//	Resolve ── commits or aborts, releases the locks, and returns the waiting requests
 //
-// A sole participant decides alone: Execute, then Alone gives the one record to be forced
-// (Finished), then Finish. A participant that only reads needs no record at all (vote
-// ReadOnly, then Release). The records are handed to a [Journal], which holds back those
-// that need not be forced until one that must be is written.
+// A transaction with a single participant commits in one phase: after Execute, PrepareOnePhase
+// returns the only record to force, and ApplyOnePhase commits it. A read-only participant writes no
+// record: it votes ReadOnly and releases its locks. Records go to a [Journal], which buffers
+// unforced records until the next forced one.
 //
 // # Locks
 //
-// A branch takes all its locks at once, shared for keys that it only reads and exclusive
-// for others, and keeps them until it is resolved: two-phase locking. A request that runs
-// into another's lock waits if it holds nothing anywhere else (a single participant), or
-// if it is older than all transactions in its way; otherwise it votes NO with
-// protocols.Conflict (wait-die: Rosenkrantz, Stearns and Lewis, "System Level Concurrency
-// Control for Distributed Database Systems", 1978). So waiting never forms a cycle. Begun
-// is the coordinator's clock reading: wrong clocks make it less fair, not less safe.
+// The store uses strict two-phase locking. A branch takes all its locks at once, shared for keys
+// that it only reads and exclusive for the others, and keeps them until it is resolved. A request
+// that conflicts with a lock waits if it has a single participant, and so holds no locks elsewhere,
+// or if it is older than all conflicting transactions. Otherwise it votes NO with
+// protocols.Conflict. This is wait-die (Rosenkrantz, Stearns and Lewis, "System Level Concurrency
+// Control for Distributed Database Systems", 1978), which cannot deadlock. Age is measured by the
+// coordinator's clock, so a wrong clock affects fairness but not safety.
 //
-// A participant that only reads may release its locks when it votes only if all locks of
-// the transaction have been taken by then, everywhere: otherwise locking is not
-// two-phase, and the transaction not serializable. So if there is more than one
-// participant and one of them only reads, all must have executed before any is asked to
-// vote.
+// A read-only participant may release its locks when it votes only if the transaction has taken all
+// its locks at all nodes by then. Otherwise locking would not be two-phase, and the transaction not
+// serializable. If one of several participants is read-only, all of them must therefore execute
+// before any is asked to vote.
 //
-// # What is on disk
+// # Undo and redo
 //
-// Committed values change in memory when a branch is resolved, never before.
-// Prepared and Finished hold the value of each key that is written before and
-// after (undo and redo): the redo part is replayed at recovery, the undo part
-// is for people who must repair what a heuristic decision broke. Recover
-// rebuilds the store, with the locks of all branches in doubt, from a snapshot
-// and the records after it; replaying a record twice does no harm.
+// Committed values change only when a branch is resolved. The records Prepared and OnePhase hold a
+// before image (undo) and an after image (redo) of each changed key. Recovery replays the after
+// images. The before images are for operators who must repair the damage of a heuristic decision.
+// Recover rebuilds the store, including the locks of all branches in doubt, from a snapshot and the
+// records after it. Replaying a record twice does no harm.
 //
-// # Numbers, repetitions
+// # Transaction IDs and duplicates
 //
-// Numbers gives transactions numbers that are unique across restarts: the coordinator and
-// a counter, of which blocks are reserved on disk. Over and the watermarks distinguish a
-// late copy of a message about a finished transaction from one about a new transaction.
-// Sessions hold the answer to each client's last request, so that a retry, perhaps
-// through another coordinator, is executed once. There are at most kv.SessionLimit
-// of them.
+// An [IDAllocator] issues IDs that are unique across restarts, by reserving blocks of sequence
+// numbers on disk. Store.Finished and Store.Watermarks distinguish a late copy of a message about a
+// finished transaction from a message about a new one. Store.Sessions holds the answer to each
+// client's last request, so that a retry is executed once even if it comes through another
+// coordinator. There are at most kv.SessionLimit sessions.
 //
 // # Invariants
 //
-//   - A branch in doubt holds all its locks, across restarts.
-//   - A transaction is applied at most once, and so is a request that changes something.
+//   - A branch in doubt holds all its locks, even across restarts.
+//   - A transaction is applied at most once, and so is a client request that writes.
 //   - The log is bounded: see Journal.Compact.
 package resource

@@ -6,46 +6,47 @@ import (
 	"quorumlab/protocols"
 )
 
-// Journal is a node's log as it is being written. A record that must be on disk
-// before something may be said is forced; one that need not is kept until then:
-// it costs no force of its own, and may be lost (Gray, "Notes on Data Base
-// Operating Systems", 1978).
+// Journal writes a node's log. A record that must be durable before a message is sent is forced.
+// Any other record is buffered until the next force, so it costs no disk write of its own and may
+// be lost in a crash (Gray, "Notes on Data Base Operating Systems", 1978).
 type Journal struct {
-	// Next is the index that the next record will have, counting those in Lazy.
+	// Next is the index that the next record will have, counting the records in Unforced.
 	Next uint64
-	// Mark is that of the latest Persist.
+	// Mark is the mark of the latest Persist effect.
 	Mark uint64
-	// Lazy holds what waits for the next force.
+	// Unforced holds the records that will be written with the next force.
 	Lazy []protocols.Record
-	// Awaited holds what is to be done once records are on disk, oldest first.
+	// Forcing describes the forced records that are not yet durable, oldest first.
 	Awaited []Awaited
-	// Since is the index after the latest snapshot's.
+	// FirstIndex is the index of the first record after the latest snapshot.
 	Since uint64
 }
 
-// Awaited is an action to take once a record is on disk. The field What is the protocol's
-// own name for it.
+// PendingForce describes a forced record whose write has not completed yet.
 type Awaited struct {
+	// Mark is the mark of the Persist effect that writes the record.
 	Mark uint64
-	// Index is that of the record.
-	Index       uint64
+	// Index is the record's index in the log.
+	Index uint64
+	// Transaction is the transaction that the record is about, or 0.
 	Transaction ID
-	What        string
+	// Reason is the label that the caller of Force chose. It tells the caller how to continue.
+	What string
 }
 
-// Begin makes a Journal of a disk.
+// Init resets the journal so that it continues the log on the given disk.
 func (j *Journal) Begin(disk protocols.Disk) {
 	*j = Journal{Next: disk.NextIndex(), Since: max(disk.First, 1)}
 }
 
-// Keep adds a record that need not be forced.
+// Append adds a record without forcing it. The record is written with the next force.
 func (j *Journal) Keep(record protocols.Record) {
 	j.Lazy = append(j.Lazy, record)
 	j.Next++
 }
 
-// Force adds a record and has it forced, with all that was kept. Persisted will
-// return what is given here.
+// Force appends a record and starts writing it, together with all unforced records. When the write
+// completes, Persisted returns the transaction and the reason.
 func (j *Journal) Force(record protocols.Record, transaction ID, what string, out *protocols.Effects) {
 	index := j.Next
 	j.Keep(record)
@@ -53,6 +54,7 @@ func (j *Journal) Force(record protocols.Record, transaction ID, what string, ou
 	j.Awaited = append(j.Awaited, Awaited{Mark: j.Mark, Index: index, Transaction: transaction, What: what})
 }
 
+// flush emits one Persist effect with all unforced records, followed by the given writes.
 func (j *Journal) flush(out *protocols.Effects, more ...protocols.Write) {
 	writes := make([]protocols.Write, 0, len(j.Lazy)+len(more))
 	for _, record := range j.Lazy {
@@ -63,7 +65,8 @@ func (j *Journal) flush(out *protocols.Effects, more ...protocols.Write) {
 	j.Lazy = nil
 }
 
-// Persisted returns the actions whose records are now on disk, oldest first.
+// Persisted removes and returns the forces that are complete now that the write with the given mark
+// is durable, oldest first.
 func (j *Journal) Persisted(mark uint64) []Awaited {
 	done := 0
 	for done < len(j.Awaited) && j.Awaited[done].Mark <= mark {
@@ -74,10 +77,9 @@ func (j *Journal) Persisted(mark uint64) []Awaited {
 	return ready
 }
 
-// Through returns the index up to which a snapshot may now replace the log, if there are
-// enough records for one to be due (never, if every is 0). An awaited record has not yet
-// taken effect in memory: it and the records after it stay in the log, and are replayed
-// over the snapshot.
+// SnapshotDue returns the last index that a snapshot could replace now, and reports whether that
+// covers at least every records. If every is 0, a snapshot is never due. A record that is still
+// being forced has not taken effect in memory, so it and all later records stay in the log.
 func (j *Journal) Through(every uint64) (through uint64, due bool) {
 	through = j.Next - 1
 	if len(j.Awaited) > 0 {
@@ -86,33 +88,37 @@ func (j *Journal) Through(every uint64) (through uint64, due bool) {
 	return through, every > 0 && through+1 >= j.Since+every
 }
 
-// Compact replaces the log with the snapshot, as far as that goes. It comes last in a step:
-// all that Persisted returned must have been done.
+// Compact replaces the log up to snapshot.Through with the snapshot. It must be called at the end
+// of a step, after all forces that Persisted returned have been handled.
 func (j *Journal) Compact(snapshot Snapshot, out *protocols.Effects) {
 	j.Since = snapshot.Through + 1
 	j.flush(out, protocols.SaveSnapshot{Snapshot: snapshot, Before: j.Since, Redundant: true})
 }
 
-// block is how many counts are reserved with one write.
+// reservationSize is the number of sequence numbers that one Reservation record reserves.
 const block = 1 << 12
 
-// Numbers assigns IDs to a coordinator's transactions. No count is issued twice, even
-// across restarts: those below Reserved are reserved on disk, and each life starts above
-// all that earlier ones may have issued.
+// IDAllocator assigns IDs to a coordinator's transactions. It issues only sequence numbers that are
+// reserved on disk, and continues above all reserved numbers after a restart, so that no ID is
+// issued twice.
 type Numbers struct {
-	// Next is the next count to issue; Reserved bounds those that may be issued, Asked
-	// those being reserved.
-	Next, Reserved, Asked uint64
+	// Next is the next sequence number to issue.
+	Next uint64
+	// Reserved is the first sequence number that is not reserved on disk.
+	Reserved uint64
+	// Requested is the value that Reserved will have once the pending reservation is durable.
+	Asked uint64
 }
 
-// Begin initializes Numbers from what was recovered from disk.
+// Init resets the allocator after a restart. All sequence numbers below reserved may have been
+// issued before.
 func (n *Numbers) Begin(reserved uint64) {
 	n.Next = max(reserved, 1)
 	n.Reserved, n.Asked = n.Next, n.Next
 }
 
-// Take returns a fresh ID, or false if none is reserved: the coordinator must
-// wait for its reservation.
+// Allocate returns a new ID. It returns false if the reserved numbers are used up, in which case
+// the coordinator must wait for the pending reservation.
 func (n *Numbers) Take(self protocols.NodeID) (ID, bool) {
 	if n.Next >= n.Reserved {
 		return 0, false
@@ -121,8 +127,8 @@ func (n *Numbers) Take(self protocols.NodeID) (ID, bool) {
 	return NewID(self, n.Next-1), true
 }
 
-// Reserve returns the record to be forced if more counts will soon be needed.
-// One reservation is under way at a time.
+// Reserve returns a Reservation to force, and true, if at most half a block of sequence numbers is
+// left and no reservation is pending.
 func (n *Numbers) Reserve() (Reservation, bool) {
 	if n.Asked > n.Reserved || n.Reserved-n.Next > block/2 {
 		return Reservation{}, false
@@ -131,5 +137,5 @@ func (n *Numbers) Reserve() (Reservation, bool) {
 	return Reservation{UpTo: n.Asked}, true
 }
 
-// Granted takes note that the reservation is on disk.
+// ConfirmReservation records that the pending reservation is durable.
 func (n *Numbers) Granted() { n.Reserved = n.Asked }

@@ -10,26 +10,27 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Ownership says which node owns which keys.
+// Ownership maps each key to the node that owns it.
 type Ownership struct {
-	Nodes []protocols.NodeID // in growing order
-	// Bounds holds the first key of every node but the first, in growing
-	// order; nil: keys are spread by their hash.
+	// Nodes lists all nodes in increasing order.
+	Nodes []protocols.NodeID
+	// Bounds holds the first key of the range of each node except the first, in increasing order.
+	// If Bounds is nil, keys are assigned by their hash.
 	Bounds []string
 }
 
-// RangesHash is the value of the parameter that spreads keys by their hash.
+// RangesHash is the value of the parameter "ranges" that assigns keys to nodes by their hash.
 const RangesHash = "hash"
 
-// RangesParameter describes the parameter that ReadOwnership reads.
+// RangesParameter describes the parameter "ranges", which ReadOwnership reads.
 func RangesParameter() protocols.Parameter {
 	return protocols.Parameter{
 		Name: "ranges", Default: RangesHash, Fixed: true,
-		Help: `which node owns a key: "hash" spreads them; "h,p" gives the second node those from h, the third those from p`,
+		Help: `how keys are assigned to nodes: "hash", or the first keys of ranges ("h,p" gives keys from h to the second node, and from p to the third)`,
 	}
 }
 
-// ReadOwnership reads the parameter.
+// ReadOwnership parses the parameter "ranges". It reports an invalid value through r.
 func ReadOwnership(r *protocols.ParameterReader) Ownership {
 	o, ranges := Ownership{Nodes: slices.Clone(r.Nodes)}, r.Parameters["ranges"]
 	if ranges == RangesHash {
@@ -59,25 +60,27 @@ func (o Ownership) Owner(key string) protocols.NodeID {
 	}
 	at, found := slices.BinarySearch(o.Bounds, key)
 	if found {
-		at++ // a bound is the first key of the range after it
+		at++ // A bound is the first key of the next range.
 	}
 	return o.Nodes[at]
 }
 
-// Part is what one participant is to execute of a client's command.
+// Part holds the commands of a client's request that one participant executes.
 type Part struct {
-	Node     protocols.NodeID
+	// Node is the participant.
+	Node protocols.NodeID
+	// Commands holds the commands on the keys that Node owns.
 	Commands []kv.Command
-	// Places are the indices of Commands among all commands.
+	// Indices holds the position of each of Commands in the client's request.
 	Places []int
 }
 
-// ReadsOnly reports whether the part changes nothing.
+// IsReadOnly reports whether all commands of the part are reads.
 func (p *Part) ReadsOnly() bool { return readsOnly(p.Commands) }
 
-// Split divides a client's command among the keys' owners, in increasing node order.
-// Conditional is as in Request. It reports what is wrong with a command that cannot be
-// executed.
+// Split divides a client's command into one part for each node that owns some of its keys, in
+// increasing order of node. The result conditional is true for a kv.Transaction. Split returns an
+// error for an empty transaction or an unknown type of command.
 func (o Ownership) Split(command protocols.Command) (parts []Part, conditional bool, err error) {
 	var commands []kv.Command
 	switch c := command.(type) {
@@ -103,7 +106,7 @@ func (o Ownership) Split(command protocols.Command) (parts []Part, conditional b
 	return parts, conditional, nil
 }
 
-// Nodes returns the participants, in increasing order.
+// Nodes returns the node of each part.
 func Nodes(parts []Part) []protocols.NodeID {
 	nodes := make([]protocols.NodeID, len(parts))
 	for i := range parts {
@@ -112,7 +115,7 @@ func Nodes(parts []Part) []protocols.NodeID {
 	return nodes
 }
 
-// Voters returns those of them that may vote YES, in increasing order.
+// Writers returns the nodes of the parts that are not read-only.
 func Voters(parts []Part) []protocols.NodeID {
 	var voters []protocols.NodeID
 	for i := range parts {
@@ -123,8 +126,8 @@ func Voters(parts []Part) []protocols.NodeID {
 	return voters
 }
 
-// Join combines the results of all parts, in the order of the parts, into the client's
-// answer to an executed command.
+// Join is the inverse of Split: it combines the results of the parts, where results[i] belongs to
+// parts[i], into the result for the client.
 func Join(parts []Part, conditional bool, results [][]kv.Result) protocols.Result {
 	if !conditional {
 		return results[0][0]
@@ -142,7 +145,7 @@ func Join(parts []Part, conditional bool, results [][]kv.Result) protocols.Resul
 	return kv.TransactionResult{Results: joined}
 }
 
-// Impossible is the client's answer to a command that Split cannot divide.
+// ErrorResult returns the client's result for a command that Split rejected with err.
 func Impossible(command protocols.Command, err error) protocols.Result {
 	if _, transaction := command.(kv.Transaction); transaction {
 		return kv.TransactionResult{Aborted: true, Error: err.Error()}

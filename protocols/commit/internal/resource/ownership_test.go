@@ -85,7 +85,7 @@ func TestSplitAndJoin(t *testing.T) {
 	}
 }
 
-// Executed part by part, a transaction gives what a KV that holds all gives.
+// Executing a transaction part by part gives the same results as executing it on a single KV.
 func TestPartsGiveWhatTheWholeGives(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		values := map[string]string{"a": "5", "i": "5", "q": "x"}

@@ -8,23 +8,22 @@ import (
 	"quorumlab/protocols"
 )
 
-// Recovered is what Recover found beside the store.
+// Recovered holds the data that Store.Recover found on disk and that does not belong in the store.
 type Recovered struct {
-	// Reserved bounds the counts that transactions may have had: see Numbers.
+	// Reserved is the first sequence number that the node had not reserved: see IDAllocator.
 	Reserved uint64
-	// Protocol is what the protocol put into the snapshot, nil if nothing.
+	// Checkpoint is the commit protocol's own part of the snapshot, or nil if there is no snapshot.
 	Protocol protocols.Record
-	// Heuristics are the transactions that the log says the participant decided
-	// by itself, oldest first.
+	// Heuristics holds the log records of heuristic decisions, oldest first.
 	Heuristics []Resolved
-	// Records are those of the log that are not this package's, oldest first:
-	// what the protocol wrote after the snapshot, or shortly before.
+	// Records holds the commit protocol's own log records, oldest first. The snapshot may already
+	// reflect some of them.
 	Records []protocols.Record
 }
 
-// Recover rebuilds the store, fresh from NewStore, from a disk. All prepared, undecided
-// branches hold their locks again. It reports a damaged or replaced disk: nobody else has
-// what was lost, so the node must not continue.
+// Recover rebuilds a new store from a disk, and takes the locks of all prepared branches again. It
+// returns an error if the disk is damaged or was replaced. The node must then halt, because no
+// other node has the lost data.
 func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
 	if damage := disk.DescribeDamage(); damage != "" {
 		return Recovered{}, errors.New(damage)
@@ -40,7 +39,7 @@ func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
 	for _, record := range disk.Log {
 		s.replay(record, &found)
 	}
-	// Records replayed over a later snapshot took locks and left them behind.
+	// Replay does not maintain the lock table, so rebuild it from the prepared branches.
 	s.Locks = map[string]Lock{}
 	for _, branch := range s.Undecided() {
 		s.lock(&branch)
@@ -48,6 +47,7 @@ func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
 	return found, nil
 }
 
+// restore loads a snapshot into a new store.
 func (s *Store) restore(snapshot Snapshot) {
 	s.Committed.Values = maps.Clone(snapshot.Values)
 	s.Sessions, s.Over = maps.Clone(snapshot.Sessions), maps.Clone(snapshot.Over)
@@ -58,6 +58,7 @@ func (s *Store) restore(snapshot Snapshot) {
 	}
 }
 
+// replay applies one log record to the store, or adds it to found if the caller has to handle it.
 func (s *Store) replay(record protocols.Record, found *Recovered) {
 	switch r := record.(type) {
 	case Prepared:
@@ -76,7 +77,9 @@ func (s *Store) replay(record protocols.Record, found *Recovered) {
 	}
 }
 
-// Snapshot returns what stands for the log up to a record: see Journal.Through.
+// Snapshot returns a snapshot that replaces the log up to the index through, which comes from
+// Journal.SnapshotDue. It includes the reserved sequence numbers and the commit protocol's
+// checkpoint.
 func (s *Store) Snapshot(through, reserved uint64, protocol protocols.Record) Snapshot {
 	return Snapshot{
 		Through: through, Values: maps.Clone(s.Committed.Values), Sessions: maps.Clone(s.Sessions),
@@ -86,7 +89,8 @@ func (s *Store) Snapshot(through, reserved uint64, protocol protocols.Record) Sn
 	}
 }
 
-// IsPrepared reports whether a disk says that a branch is prepared, or was.
+// IsPrepared reports whether the disk shows that the transaction is prepared, or has already been
+// resolved.
 func IsPrepared(disk protocols.Disk, id ID) bool {
 	snapshot, _ := disk.Snapshot.(Snapshot)
 	return slices.ContainsFunc(snapshot.Branches, func(b Branch) bool { return b.Transaction == id }) ||
@@ -94,7 +98,8 @@ func IsPrepared(disk protocols.Disk, id ID) bool {
 		IsResolved(disk, id, Commit) || IsResolved(disk, id, Abort)
 }
 
-// IsResolved reports whether a disk says that a transaction had this decision.
+// IsResolved reports whether the disk shows that the transaction has the given decision. A
+// transaction below the snapshot's watermark matches either decision.
 func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
 	snapshot, saved := disk.Snapshot.(Snapshot)
 	return saved && (snapshot.Over[id] == decision || id.Count() < snapshot.Watermarks[id.Coordinator()]) ||
@@ -102,8 +107,8 @@ func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
 		Logged(disk, func(r Finished) bool { return r.Branch.Transaction == id && (r.Refusal == "") == (decision == Commit) })
 }
 
-// Logged reports whether a disk's log has a record of type R that matches. It looks at the
-// latest records first.
+// LogContains reports whether the disk's log has a record of type R for which matches returns true.
+// It searches from the end.
 func Logged[R any](disk protocols.Disk, matches func(R) bool) bool {
 	for _, record := range slices.Backward(disk.Log) {
 		if r, ok := record.(R); ok && matches(r) {

@@ -16,8 +16,8 @@ import (
 	"quorumlab/sim"
 )
 
-// participant is a store with its journal on a simulated disk, driven as a
-// protocol drives it. It keeps, beside them, what the disk should stand for.
+// participant drives a store and its journal on a simulated disk, as a protocol would. It also
+// records what the disk should contain.
 type participant struct {
 	t       *rapid.T
 	store   resource.Store
@@ -27,13 +27,13 @@ type participant struct {
 	every   uint64
 	count   uint64
 	given   map[uint64]bool
-	// said holds what became of the branches, in the order of the records, each
-	// with the record's index; told the last index that is stable.
-	said   []saying
+	// history summarizes the records about branches, in log order.
+	said []saying
+	// stable is the index of the last durable record.
 	stable uint64
 }
 
-// saying is one record, in short.
+// recordSummary describes one log record about a branch.
 type saying struct {
 	index  uint64
 	branch resource.Branch
@@ -56,7 +56,7 @@ func (p *participant) boot() {
 	p.reserve()
 }
 
-// do collects the effects of an act on the disk.
+// do runs act and applies the writes that it emits to the simulated disk.
 func (p *participant) do(act func(out *protocols.Effects)) {
 	var out protocols.Effects
 	act(&out)
@@ -135,7 +135,7 @@ func (p *participant) decide(commit bool) {
 	})
 }
 
-// sync lets a force complete.
+// sync completes a pending force.
 func (p *participant) sync() {
 	if !p.disk.Start() {
 		return
@@ -152,7 +152,7 @@ func (p *participant) sync() {
 	})
 }
 
-// crash keeps some of what was being written, and checks what comes back.
+// crash loses some of the pending writes, recovers, and checks the recovered state.
 func (p *participant) crash() {
 	p.disk.Crash(rapid.IntRange(0, p.disk.Unforced()).Draw(p.t, "kept"), rapid.Bool().Draw(p.t, "saved"))
 	p.stable = p.disk.Durable.NextIndex() - 1
@@ -189,8 +189,8 @@ func (p *participant) crash() {
 	}
 }
 
-// Whatever a crash leaves of the log, and however often it was compacted, what
-// is committed on disk comes back, and what is in doubt comes back locked.
+// After any crash and any number of snapshots, recovery restores all durable commits, and restores
+// the branches in doubt with their locks.
 func TestRecovery(t *testing.T) {
 	compacted, crashes, doubtful := 0, 0, 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -288,7 +288,7 @@ func TestWhatTheDiskSays(t *testing.T) {
 	}
 }
 
-// What is put into states and records is plain data, and all types are known.
+// Stores and records are plain data, and Types lists all types that they contain.
 func TestTypes(t *testing.T) {
 	codec, err := codec.NewCodec(resource.Types())
 	if err != nil {

@@ -9,13 +9,13 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Like a kv.Sessions, a participant remembers its answers to a limited number of
-// clients. It ends the sessions whose last request began longest ago, an eighth of them at
-// a time. For an ended session the request number is kept: a retry of that request is
-// refused (protocols.SessionExpired), and never executed a second time.
+// Like kv.Sessions, a participant remembers its answers to a limited number of clients. When the
+// table is full, the eighth of the sessions whose last requests are oldest expire. The participant
+// keeps the request number of an expired session, so that it can refuse a retry with
+// protocols.SessionExpired instead of executing the request again.
 
-// repeated returns what the client's session knows of a request. A read-only request is
-// executed again.
+// checkDuplicate reports whether the client's session shows that a request must not be executed,
+// and if so returns the answer. Read-only requests are always executed again.
 func (s *Store) repeated(r *Request) (Outcome, bool) {
 	if r.Client == 0 || r.ReadsOnly() {
 		return Outcome{}, false
@@ -32,7 +32,8 @@ func (s *Store) repeated(r *Request) (Outcome, bool) {
 	return Outcome{Vote: No, Earlier: true, Results: session.Results, Refusal: session.Refusal}, true
 }
 
-// ended returns what is known of a request from a client without a session.
+// checkExpired is checkDuplicate for a client that has no open session. It refuses a request that
+// may have been executed in a session that has expired.
 func (s *Store) ended(r *Request) (Outcome, bool) {
 	at, known := kv.FindEnded(s.Ended, r.Client)
 	switch {
@@ -44,7 +45,8 @@ func (s *Store) ended(r *Request) (Outcome, bool) {
 	return Outcome{}, false
 }
 
-// remember keeps the answer to a client's request, if it is the client's last.
+// updateSession stores the answer to the branch's client request in the client's session, unless
+// the client has made a later request.
 func (s *Store) remember(branch *Branch, refusal string) {
 	session, open := s.Sessions[branch.Client]
 	if branch.Client == 0 || branch.Number < session.Number {
@@ -56,7 +58,7 @@ func (s *Store) remember(branch *Branch, refusal string) {
 		}
 		s.Ended = slices.Delete(s.Ended, at, at+1)
 	} else if !open && branch.Client <= s.Forgotten {
-		return // a session could begin too low
+		return // The client's last request number is forgotten, and may be higher than this one.
 	}
 	if !open && len(s.Sessions) >= kv.SessionLimit {
 		s.endOldest()
@@ -66,8 +68,9 @@ func (s *Store) remember(branch *Branch, refusal string) {
 	}
 }
 
-// endOldest ends an eighth of the sessions. If too many numbers are then kept, it drops
-// those of the lowest clients, which came first and are unlikely to return.
+// expireOldestSessions expires the oldest eighth of the sessions. If the list of expired sessions
+// then is too long, the function drops the lowest client IDs, which were assigned first and are
+// least likely to return.
 func (s *Store) endOldest() {
 	clients := slices.SortedFunc(maps.Keys(s.Sessions), func(x, y protocols.ClientID) int {
 		return cmp.Or(cmp.Compare(s.Sessions[x].Begun, s.Sessions[y].Begun), cmp.Compare(x, y))

@@ -10,8 +10,8 @@ import (
 	"quorumlab/sim"
 )
 
-// TestSessionsAreBounded has more clients than a participant remembers, each of
-// which adds 1. Whatever has ended, nothing is added twice.
+// TestSessionsAreBounded lets more clients add 1 than a participant has sessions for. No request is
+// executed twice, even after its session has expired.
 func TestSessionsAreBounded(t *testing.T) {
 	const clients = 10 * kv.SessionLimit
 	s := newStore(t, map[string]string{"a": "0"})
@@ -65,8 +65,8 @@ func TestSessionsAreBounded(t *testing.T) {
 	}
 }
 
-// TestRefusedForAGoneSession: of a client that is forgotten nothing may be kept, lest
-// a later request of it pass for a new one.
+// A participant must not open a session for a client that it has forgotten, because an old request
+// of that client could then pass for a new one.
 func TestRefusedForAGoneSession(t *testing.T) {
 	s := newStore(t, map[string]string{"a": "0"})
 	s.Forgotten = 5

@@ -10,41 +10,47 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Store is what one participant owns. It implements protocols.Resource.
+// Store holds the keys that one participant owns, their locks, and the transactions in progress on
+// them. It implements commit.Resource.
 type Store struct {
-	// Committed holds the values of the keys that the node owns.
+	// Committed holds the committed values of the keys that the node owns.
 	Committed kv.KV
-	// Locks holds the keys that are locked.
+	// Locks holds the lock of each key that is locked.
 	Locks map[string]Lock
-	// Branches holds the transactions that were executed and not decided.
+	// Branches holds the transactions that have been executed here and are not yet decided.
 	Branches map[ID]Branch
-	// Waiting holds the requests that wait for locks, in order.
+	// Waiting holds the requests that wait for locks, in order of arrival.
 	Waiting []Request
 	// Sessions holds the answer to each client's last request, for the kv.SessionLimit
 	// most recent clients.
 	Sessions map[protocols.ClientID]Session
-	// Ended holds what is left of ended sessions, sorted by client.
+	// ExpiredSessions holds the last request number of each client whose session has expired,
+	// sorted by client.
 	Ended []kv.Ended
-	// Forgotten is the highest client whose ended session has left no trace.
+	// MaxForgottenClient is the highest client that has been dropped from ExpiredSessions.
 	Forgotten protocols.ClientID
-	// Over holds the decisions on finished transactions whose count is not below their
-	// coordinator's watermark: all below it are over. A transaction in which the node only
-	// read is Undecided.
-	Over       map[ID]Decision
+	// Finished holds the decision on each transaction that has finished here and is not below its
+	// coordinator's watermark. The decision is Undecided if the node only read.
+	Over map[ID]Decision
+	// Watermarks holds a sequence number for each coordinator. All transactions of the coordinator
+	// with lower numbers count as finished, unless they still have a branch here.
 	Watermarks map[protocols.NodeID]uint64
 }
 
-// Lock is the lock of one key: Exclusive, or any number of Shared.
+// Lock lists the transactions that have locked one key. At most one of its fields is set.
 type Lock struct {
+	// Exclusive is the transaction that holds the write lock, or 0.
 	Exclusive ID
-	Shared    []ID // in growing order
+	// Shared lists the transactions that hold read locks, in increasing order.
+	Shared []ID
 }
 
-// NewStore returns a store that holds a node's own share of a machine's values.
+// NewStore returns a store with those keys of the initial state that the node self owns. It returns
+// an error if initial is not a *kv.KV.
 func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.StateMachine) (Store, error) {
 	store, ok := initial.(*kv.KV)
 	if !ok {
-		return Store{}, fmt.Errorf("a participant owns a part of a *kv.KV, given is a %T", initial)
+		return Store{}, fmt.Errorf("the commit protocols need a *kv.KV as their state machine, not a %T", initial)
 	}
 	s := Store{
 		Committed: *kv.NewKV(), Locks: map[string]Lock{}, Branches: map[ID]Branch{},
@@ -58,27 +64,29 @@ func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.Stat
 	return s, nil
 }
 
-// Outcome is the result of executing a request.
+// ExecResult is the result of Store.Execute.
 type Outcome struct {
-	// Wait: it waits for locks. Resolve or Release will return it when they
-	// may be free, to be executed again.
+	// Wait is true if the request waits for locks. Resolve or Release returns the request when the
+	// locks may be free, and the caller then executes it again.
 	Wait bool
-	// Vote is what the participant would say now; Refusal is why not.
-	Vote    Vote
+	// Vote is the vote that the participant can give. It is empty if Wait is true.
+	Vote Vote
+	// Refusal is the reason for a NO, such as protocols.Conflict.
 	Refusal string
-	// Results are those of the commands; of an Earlier request, the first ones.
+	// Results holds the result of each command. For a duplicate, it holds the original results.
 	Results []kv.Result
-	// Earlier: the client's request was already carried out, as another transaction; this
-	// one must not be. Superseded: a later request of the client was carried out: nobody
-	// waits for this one's answer.
-	Earlier, Superseded bool
-	// Blocker is a transaction in doubt whose lock was in the way, 0 if none.
+	// Duplicate is true if another transaction has already executed the same client request.
+	Earlier bool
+	// Superseded is true if a later request of the same client has been executed, so that the client
+	// no longer waits for this one.
+	Superseded bool
+	// Blocker is a prepared transaction that holds a conflicting lock, or 0 if there is none.
 	Blocker ID
 }
 
-// Execute executes a request tentatively. With Vote Yes or ReadOnly there is a branch,
-// which holds its locks until it is resolved or released; otherwise there is none.
-// Repeating an executed or waiting request gives the same outcome.
+// Execute locks the keys of a request and executes its commands tentatively. If the vote is Yes or
+// ReadOnly, the store now has a branch that holds its locks until it is resolved or released.
+// Repeating an executed or waiting request gives the same result.
 func (s *Store) Execute(r Request) Outcome {
 	if branch, executed := s.Branches[r.Transaction]; executed {
 		return Outcome{Vote: s.voteOf(&branch), Results: branch.Results}
@@ -110,8 +118,9 @@ func (s *Store) Execute(r Request) Outcome {
 	return Outcome{Vote: s.voteOf(&branch), Results: branch.Results}
 }
 
-// voteOf: a branch that locks nothing exclusively can change nothing. One that
-// could, and did not, is remembered all the same: a retry must get its answer.
+// voteOf returns ReadOnly if the branch has no exclusive lock, and Yes otherwise. A branch that
+// could have changed a key but did not also votes Yes, because its results must be logged to answer
+// a retry.
 func (s *Store) voteOf(b *Branch) Vote {
 	if len(b.Exclusive) == 0 {
 		return ReadOnly
@@ -119,8 +128,9 @@ func (s *Store) voteOf(b *Branch) Vote {
 	return Yes
 }
 
-// perform executes the commands on what they touch and keeps the images. It reports false
-// if a failed condition aborts the transaction.
+// applyTentatively applies the request's commands to a copy of their keys, and stores the results
+// and the undo and redo images in the branch. It returns false if a failed condition aborts the
+// transaction.
 func (s *Store) perform(r *Request, branch *Branch) bool {
 	tried := kv.KV{Values: map[string]string{}}
 	for _, c := range r.Commands {
@@ -144,13 +154,14 @@ func (s *Store) perform(r *Request, branch *Branch) bool {
 	return true
 }
 
+// valueIn returns the value of a key, which is the zero Value if the key is absent.
 func valueIn(values map[string]string, key string) Value {
 	text, present := values[key]
 	return Value{Text: text, Present: present}
 }
 
-// Prepare binds the participant to a branch and returns the record that must be forced
-// before it sends its YES.
+// Prepare marks a branch as prepared, and returns the record that must be forced before the
+// participant votes YES. It panics if the transaction has not been executed.
 func (s *Store) Prepare(id ID) Prepared {
 	branch, executed := s.Branches[id]
 	if !executed {
@@ -161,23 +172,23 @@ func (s *Store) Prepare(id ID) Prepared {
 	return Prepared{Branch: branch}
 }
 
-// Alone returns the record to be forced before a branch without other
-// participants is committed.
+// PrepareOnePhase returns the record that commits a transaction with a single participant. The
+// caller forces the record and then passes it to ApplyOnePhase.
 func (s *Store) Alone(id ID) Finished {
 	return Finished{Branch: s.Prepare(id).Branch}
 }
 
-// RefuseAlone returns the record to be forced before the client of a request
-// without other participants is refused for good.
+// RefuseOnePhase returns the record that aborts a transaction with a single participant. The record
+// must be forced before the client is refused, so that a retry gets the same answer.
 func RefuseAlone(r *Request, refusal string) Finished {
 	return Finished{Refusal: refusal, Branch: Branch{
 		Transaction: r.Transaction, Begun: r.Begun, Client: r.Client, Number: r.Number, Participants: r.Participants, Prepared: true,
 	}}
 }
 
-// Resolve applies a decision and returns the requests that may now get their locks, to be
-// executed again, oldest first. The participant needs no branch: the decision is
-// remembered, so that a late request cannot begin one.
+// Resolve commits or aborts a transaction and releases its locks. It returns the waiting requests
+// that should be executed again, in order of arrival. The decision is remembered even if there is
+// no branch, so that a late request cannot create one.
 func (s *Store) Resolve(id ID, decision Decision) []Request {
 	if decision != Commit && decision != Abort {
 		panic(fmt.Sprintf("resource: transaction %v is resolved to %q", id, decision))
@@ -188,7 +199,8 @@ func (s *Store) Resolve(id ID, decision Decision) []Request {
 	return s.end(id, decision)
 }
 
-// write makes the images the committed values, and remembers the answer.
+// commitBranch makes the branch's after images the committed values, and stores its results in the
+// client's session.
 func (s *Store) write(branch *Branch) {
 	for _, image := range branch.Images {
 		if image.After.Present {
@@ -202,19 +214,20 @@ func (s *Store) write(branch *Branch) {
 	}
 }
 
-// Finish carries out the commit or the refusal that a record has put on disk.
+// ApplyOnePhase commits or aborts a transaction as its durable OnePhase record says. It returns the
+// waiting requests that should be executed again.
 func (s *Store) Finish(record Finished) []Request {
 	id := record.Branch.Transaction
 	if record.Refusal != "" {
 		s.remember(&record.Branch, record.Refusal)
 		return s.Resolve(id, Abort)
 	}
-	s.Branches[id] = record.Branch // it is not there yet in recovery
+	s.Branches[id] = record.Branch // During recovery the branch does not exist yet.
 	return s.Resolve(id, Commit)
 }
 
-// Release ends a branch without recording an outcome, and returns the requests that may now
-// get their locks.
+// Release removes a branch and its locks without recording a decision. It returns the waiting
+// requests that should be executed again.
 func (s *Store) Release(id ID) []Request {
 	branch, executed := s.Branches[id]
 	if !executed {
@@ -234,11 +247,12 @@ func (s *Store) Release(id ID) []Request {
 	return free
 }
 
-// Leave ends the branch of a participant that has only read, and so need not know
-// how the transaction is decided: it is over here, and undecided. It returns the
-// requests that may now get their locks.
+// ReleaseReadOnly is like Release, but also marks the transaction as finished with an unknown
+// decision. A participant calls it when it votes read-only.
 func (s *Store) Leave(id ID) []Request { return s.end(id, Undecided) }
 
+// finish marks a transaction as finished with the given decision and releases its locks. It returns
+// the waiting requests that should be executed again.
 func (s *Store) end(id ID, decision Decision) []Request {
 	s.Forget(id)
 	if id.Count() >= s.Watermarks[id.Coordinator()] {
@@ -247,8 +261,8 @@ func (s *Store) end(id ID, decision Decision) []Request {
 	return s.Release(id)
 }
 
-// IsOver reports whether a transaction is over at this participant, and how it
-// was decided if that is still known.
+// IsFinished reports whether a transaction has finished at this participant. It also returns the
+// decision, or Undecided if the participant never knew it or has forgotten it.
 func (s *Store) IsOver(id ID) (Decision, bool) {
 	if _, executed := s.Branches[id]; executed {
 		return Undecided, false
@@ -257,9 +271,9 @@ func (s *Store) IsOver(id ID) (Decision, bool) {
 	return decision, known || id.Count() < s.Watermarks[id.Coordinator()]
 }
 
-// Advance takes note that all transactions of a coordinator with counts below
-// the watermark are over and need not be remembered one by one. What is under
-// way here stays.
+// AdvanceWatermark records that all transactions of a coordinator with sequence numbers below
+// watermark have finished, and forgets their decisions. Branches that are still in progress here
+// are not affected.
 func (s *Store) Advance(coordinator protocols.NodeID, watermark uint64) {
 	if watermark <= s.Watermarks[coordinator] {
 		return
@@ -270,7 +284,7 @@ func (s *Store) Advance(coordinator protocols.NodeID, watermark uint64) {
 	})
 }
 
-// Undecided returns the branches that are prepared, by ID.
+// PreparedBranches returns the branches that are prepared and not yet resolved, sorted by ID.
 func (s *Store) Undecided() []Branch {
 	var undecided []Branch
 	for _, id := range slices.Sorted(maps.Keys(s.Branches)) {
@@ -281,7 +295,8 @@ func (s *Store) Undecided() []Branch {
 	return undecided
 }
 
-// Locked implements protocols.Resource: it looks into the lock table itself.
+// Locked returns the number of locks that a transaction holds according to the lock table. It
+// implements commit.Resource.
 func (s *Store) Locked(transaction uint64) int {
 	branch := s.Branches[ID(transaction)]
 	held := 0
@@ -298,7 +313,7 @@ func (s *Store) Locked(transaction uint64) int {
 	return held
 }
 
-// Balance implements protocols.Resource.
+// Balance returns the sum of all committed values that are integers. It implements commit.Resource.
 func (s *Store) Balance() int64 {
 	sum := int64(0)
 	for _, key := range slices.Sorted(maps.Keys(s.Committed.Values)) {
@@ -307,7 +322,8 @@ func (s *Store) Balance() int64 {
 	return sum
 }
 
-// Pending implements protocols.Resource.
+// Pending returns the amount by which Balance will change if the transaction commits. It implements
+// commit.Resource.
 func (s *Store) Pending(transaction uint64) int64 {
 	sum := int64(0)
 	for _, image := range s.Branches[ID(transaction)].Images {
@@ -316,7 +332,7 @@ func (s *Store) Pending(transaction uint64) int64 {
 	return sum
 }
 
-// number is the whole number that a text holds, else 0.
+// parseAmount returns the decimal integer in text, or 0 if text is not an integer.
 func number(text string) int64 {
 	value, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
@@ -325,8 +341,8 @@ func number(text string) int64 {
 	return value
 }
 
-// keysOf returns the keys of commands, each once: those that are only read, and
-// the others.
+// keysOf returns the keys that the commands only read (shared) and the keys that they may write
+// (exclusive), without duplicates.
 func keysOf(commands []kv.Command) (shared, exclusive []string) {
 	for _, c := range commands {
 		if c.Op != kv.Get && !slices.Contains(exclusive, c.Key) {
@@ -341,8 +357,9 @@ func keysOf(commands []kv.Command) (shared, exclusive []string) {
 	return shared, exclusive
 }
 
-// judge reports whether other transactions' locks block a request, whether it may wait for
-// them, and one blocker that is in doubt.
+// findConflicts reports whether other transactions hold locks that conflict with the request
+// (blocked), and whether wait-die lets the request wait for them (mayWait). It also returns one
+// conflicting transaction that is prepared, or 0.
 func (s *Store) judge(r *Request, shared, exclusive []string) (waits, blocked bool, blocker ID) {
 	waits = true
 	meet := func(holder ID) {
@@ -369,7 +386,7 @@ func (s *Store) judge(r *Request, shared, exclusive []string) (waits, blocked bo
 	return waits, blocked, blocker
 }
 
-// lock takes a branch's locks, which are free of conflicts.
+// lock enters a branch's locks in the lock table. The caller has checked that they do not conflict.
 func (s *Store) lock(b *Branch) {
 	for _, key := range b.Exclusive {
 		s.Locks[key] = Lock{Exclusive: b.Transaction}
@@ -381,6 +398,7 @@ func (s *Store) lock(b *Branch) {
 	}
 }
 
+// unlock removes a branch's locks from the lock table.
 func (s *Store) unlock(b *Branch) {
 	for _, key := range b.Exclusive {
 		delete(s.Locks, key)
@@ -395,12 +413,12 @@ func (s *Store) unlock(b *Branch) {
 	}
 }
 
-// Waits reports whether a request waits for locks.
+// IsWaiting reports whether the transaction's request is waiting for locks.
 func (s *Store) Waits(id ID) bool {
 	return slices.ContainsFunc(s.Waiting, func(r Request) bool { return r.Transaction == id })
 }
 
-// Forget removes a request from the waiting list.
+// CancelWait removes the transaction's request from the queue of requests that wait for locks.
 func (s *Store) Forget(id ID) {
 	s.Waiting = slices.DeleteFunc(s.Waiting, func(r Request) bool { return r.Transaction == id })
 }

@@ -11,161 +11,203 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// ID names a transaction: who coordinates it in the upper 16 bits, a count in
-// the lower 48. 0 names none. It is the Slot of notes and the Key of timers.
+// ID identifies a transaction. The upper 16 bits hold the coordinator and the lower 48 a sequence
+// number; 0 means no transaction. An ID is used as the Slot of notes and as the Key of timers.
 type ID uint64
 
+// seqBits is the width of the sequence number in an ID.
 const countBits = 48
 
-// NewID puts an ID together.
+// NewID returns the ID of a coordinator's transaction with the given sequence number. It panics if
+// the number is 0 or does not fit in 48 bits.
 func NewID(coordinator protocols.NodeID, count uint64) ID {
 	if count == 0 || count >= 1<<countBits {
-		panic(fmt.Sprintf("resource: a transaction's count is %d", count))
+		panic(fmt.Sprintf("resource: the sequence number %d is out of range", count))
 	}
 	return ID(uint64(coordinator)<<countBits | count)
 }
 
-// Coordinator returns who began the transaction.
+// Coordinator returns the node that began the transaction.
 func (id ID) Coordinator() protocols.NodeID { return protocols.NodeID(id >> countBits) }
 
-// Count returns its number among those that its coordinator began, from 1.
+// Seq returns the transaction's sequence number at its coordinator, which starts at 1.
 func (id ID) Count() uint64 { return uint64(id) & (1<<countBits - 1) }
 
-// String shows the two parts, as in 3.17.
+// String returns the coordinator and the sequence number, as in "3.17".
 func (id ID) String() string { return fmt.Sprintf("%d.%d", id.Coordinator(), id.Count()) }
 
 // Vote is a participant's vote on a transaction.
 type Vote string
 
-// The votes. A participant that votes ReadOnly is done with the transaction:
-// either decision is right for it.
+// The possible votes. A participant that votes ReadOnly has changed nothing, so it needs to hear no
+// more about the transaction.
 const (
 	Yes      Vote = notes.VoteYes
 	No       Vote = notes.VoteNo
 	ReadOnly Vote = notes.VoteReadOnly
 )
 
-// Decision is a transaction's fate.
+// Decision is the outcome of a transaction: commit or abort.
 type Decision string
 
-// The decisions.
+// The possible decisions. Undecided means that the outcome is not known.
 const (
 	Undecided Decision = ""
 	Commit    Decision = notes.Commit
 	Abort     Decision = notes.Abort
 )
 
-// Request is one participant's part of a transaction, as requested.
+// Request describes the part of a transaction that a coordinator asks one participant to execute.
 type Request struct {
+	// Transaction identifies the transaction.
 	Transaction ID
-	// Begun is the coordinator's clock reading when it began.
+	// StartTime is the coordinator's clock reading when the transaction began. Wait-die uses it as
+	// the transaction's age.
 	Begun time.Duration
-	// Client and Number are those of the client's request.
+	// Client is the client that requested the transaction.
 	Client protocols.ClientID
+	// RequestNumber is the number of the client's request.
 	Number uint64
-	// Participants are all that take part, in increasing order. Voters are those that may
-	// vote YES, which a participant in doubt can ask: the others only read, and forget.
-	Participants, Voters []protocols.NodeID
-	// Commands is the part that this participant owns the keys of.
+	// Participants lists all nodes that own keys of the transaction, in increasing order.
+	Participants []protocols.NodeID
+	// Writers lists the participants that are not read-only. A participant in doubt can ask them for
+	// the decision. Only two-phase commit sets the field.
+	Voters []protocols.NodeID
+	// Commands holds the commands on the keys that this participant owns.
 	Commands []kv.Command
-	// Conditional: a failed condition aborts the transaction. It is false for a command
-	// that is not a transaction, whose result then reports the failure.
+	// Conditional is true if a failed condition aborts the transaction. It is false if the client sent
+	// a single command, whose result then reports the failure.
 	Conditional bool
 }
 
-// alone reports whether nobody else takes part.
+// hasOneParticipant reports whether all keys of the transaction belong to one node.
 func (r *Request) alone() bool { return len(r.Participants) == 1 }
 
-// ReadsOnly reports whether the part changes nothing, whatever the keys hold.
+// IsReadOnly reports whether all commands of the request are reads.
 func (r *Request) ReadsOnly() bool { return readsOnly(r.Commands) }
 
+// isReadOnly reports whether all commands are reads.
 func readsOnly(commands []kv.Command) bool {
 	return !slices.ContainsFunc(commands, func(c kv.Command) bool { return c.Op != kv.Get })
 }
 
-// Branch is a transaction's part at one participant, executed and not yet
-// decided.
+// Branch is the part of a transaction that one participant has executed and not yet resolved.
 type Branch struct {
+	// Transaction identifies the transaction.
 	Transaction ID
-	Begun       time.Duration
-	Client      protocols.ClientID
-	Number      uint64
-	// Participants and Voters are as in Request.
-	Participants, Voters []protocols.NodeID
-	// Shared and Exclusive are the keys that it holds locks of.
-	Shared, Exclusive []string
-	// Images holds what it changes.
+	// StartTime is the coordinator's clock reading when the transaction began.
+	Begun time.Duration
+	// Client is the client that requested the transaction.
+	Client protocols.ClientID
+	// RequestNumber is the number of the client's request.
+	Number uint64
+	// Participants lists all nodes that own keys of the transaction, in increasing order.
+	Participants []protocols.NodeID
+	// Writers lists the participants that are not read-only, as in Request.
+	Voters []protocols.NodeID
+	// Shared lists the keys on which the branch holds read locks.
+	Shared []string
+	// Exclusive lists the keys on which the branch holds write locks.
+	Exclusive []string
+	// Images holds the undo and redo images of the keys that the branch changes.
 	Images []Image
-	// Results are those of its commands.
+	// Results holds the result of each of the branch's commands.
 	Results []kv.Result
-	// Prepared: the participant may no longer abort it by itself. On disk it
-	// is true.
+	// Prepared is true once the participant may no longer abort unilaterally. It is always true in a
+	// log record.
 	Prepared bool
 }
 
-// before orders transactions by their age, for wait-die.
+// isOlder reports whether transaction x, which began at time a, is older than transaction y, which
+// began at time b. The IDs break ties.
 func before(a time.Duration, x ID, b time.Duration, y ID) bool {
 	return cmp.Or(cmp.Compare(a, b), cmp.Compare(x.Count(), y.Count()), cmp.Compare(x, y)) < 0
 }
 
-// Image is a key's value before and after: undo and redo.
+// Image records how a transaction changes one key.
 type Image struct {
-	Key           string
-	Before, After Value
+	// Key is the key that changes.
+	Key string
+	// Before is the value before the transaction (the undo image).
+	Before Value
+	// After is the value after the transaction (the redo image).
+	After Value
 }
 
-// Value is what a key holds; the zero Value is nothing.
+// Value is the value of a key. The zero Value means that the key is absent.
 type Value struct {
-	Text    string
+	// Text is the stored string.
+	Text string
+	// Present is true if the key exists.
 	Present bool
 }
 
-// Session is the answer to a client's last request that was carried out here.
+// Session holds the answer to a client's last writing request that this participant executed.
 type Session struct {
-	Number      uint64
+	// RequestNumber is the number of the client's request.
+	Number uint64
+	// Transaction is the transaction that executed the request.
 	Transaction ID
-	Begun       time.Duration
-	Results     []kv.Result
-	// Refusal is why it was refused for good, "" if it was not.
+	// StartTime is the time at which the transaction began. The oldest sessions expire first.
+	Begun time.Duration
+	// Results holds the results of the commands that this participant executed.
+	Results []kv.Result
+	// Refusal is the reason why the request was refused, or "" if it was committed.
 	Refusal string
 }
 
-// Prepared is the record that is forced before a YES: all that is needed to
-// commit or abort the branch after a crash, and whom to ask.
-type Prepared struct{ Branch Branch }
+// Prepared is the log record that a participant forces before it votes YES.
+type Prepared struct {
+	// Branch holds everything needed to commit or abort after a crash, and the nodes to ask.
+	Branch Branch
+}
 
-// Resolved is the record that a branch was committed or aborted.
+// Resolved is the log record that a branch was committed or aborted.
 type Resolved struct {
+	// Transaction identifies the transaction.
 	Transaction ID
-	Decision    Decision
-	// Heuristic: the participant decided on its own.
+	// Decision is Commit or Abort.
+	Decision Decision
+	// Heuristic is true if the participant decided unilaterally while it was in doubt.
 	Heuristic bool
 }
 
-// Finished is the record of a transaction that this node alone took part in: it
-// is prepared and committed at once, or refused for good.
+// OnePhase is the only log record of a transaction with a single participant. It commits or aborts
+// the transaction without a vote.
 type Finished struct {
-	Branch  Branch
+	// Branch holds the transaction's changes and results.
+	Branch Branch
+	// Refusal is the reason why the transaction aborted, or "" if it committed.
 	Refusal string
 }
 
-// Reservation is the record that transactions may have counts below UpTo.
-type Reservation struct{ UpTo uint64 }
+// Reservation is the log record that reserves sequence numbers for a coordinator's transactions.
+type Reservation struct {
+	// UpTo is the first sequence number that is not reserved.
+	UpTo uint64
+}
 
-// Snapshot stands for the log up to the record with index Through.
+// Snapshot is the durable state of a node. It replaces a prefix of the log.
 type Snapshot struct {
-	Through  uint64
-	Values   map[string]string
+	// Through is the index of the last log record that the snapshot replaces.
+	Through uint64
+	// Values holds the committed value of each key.
+	Values map[string]string
+	// Sessions is a copy of Store.Sessions.
 	Sessions map[protocols.ClientID]Session
-	// Ended and Forgotten are as in Store.
-	Ended     []kv.Ended
+	// ExpiredSessions is a copy of Store.ExpiredSessions.
+	Ended []kv.Ended
+	// MaxForgottenClient is a copy of Store.MaxForgottenClient.
 	Forgotten protocols.ClientID
-	Branches  []Branch // prepared ones, by ID
-	Over      map[ID]Decision
-	// Watermarks are as in Store.
+	// Branches holds the prepared branches, sorted by ID.
+	Branches []Branch
+	// Finished is a copy of Store.Finished.
+	Over map[ID]Decision
+	// Watermarks is a copy of Store.Watermarks.
 	Watermarks map[protocols.NodeID]uint64
-	Reserved   uint64
-	// Protocol is what the protocol itself adds: its coordinator's table.
+	// Reserved is the first sequence number that the node has not reserved.
+	Reserved uint64
+	// Checkpoint holds the commit protocol's own durable state.
 	Protocol protocols.Record
 }
 

@@ -7,8 +7,8 @@ import (
 	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
-// TestPatienceGrowsWithAnswersThatCameTooLate: once for each ballot that was given up for
-// want of answers, not for one that gave way to a higher ballot, and not without end.
+// The timeout doubles once for each ballot that timed out and was answered late, up to a limit. It
+// does not double for a ballot that was preempted.
 func TestPatienceGrowsWithAnswersThatCameTooLate(t *testing.T) {
 	patience := txnmanager.Patience{TimeoutTicks: 5}
 	var late txnmanager.Late

@@ -11,49 +11,63 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// Errand is what a client has asked for, and what its coordinator has heard from the
-// participants. The client must be told only what is certain.
+// ClientRequest is a coordinator's record of a client's request and of the participants' answers.
+// It determines what the client can safely be told.
 type Errand struct {
-	Client      protocols.ClientID
-	Request     uint64
-	Begun       time.Duration
-	Parts       []resource.Part
+	// Client is the client that waits for the reply. It is 0 for a transaction that was recovered
+	// from the disk.
+	Client protocols.ClientID
+	// Request is the number of the client's request.
+	Request uint64
+	// StartTime is the coordinator's clock reading when the transaction began.
+	Begun time.Duration
+	// Parts holds the commands for each participant, in increasing order of node.
+	Parts []resource.Part
+	// Conditional is true if a failed condition aborts the transaction.
 	Conditional bool
-	// Results are the parts' results, Earlier how many parts were carried out before.
+	// Results holds the results of each part, or nil for a part that has not answered.
 	Results [][]kv.Result
+	// Duplicates counts the participants that had already executed the request in another transaction.
 	Earlier int
-	// Refusal is what the client is told on abort. Silent: it must not be told anything,
-	// because its request may have been carried out.
+	// Refusal is the first reason for a NO. The client receives it if the transaction aborts.
 	Refusal string
-	Silent  bool
+	// MayHaveExecuted is true if another transaction may have executed the request. The client must
+	// then not be refused.
+	Silent bool
 }
 
-// Answer is the outcome of a participant's commands.
+// Answer is a participant's report on the execution of its commands.
 type Answer struct {
+	// Results holds the result of each command. For a duplicate, it holds the original results.
 	Results []kv.Result
-	// Refusal is why it cannot be done, "" if it can.
+	// Refusal is the reason why the commands could not be executed, or "".
 	Refusal string
-	// Earlier: the client's request was carried out before, and the answer is
-	// the first one. Superseded: nobody waits for the answer any more.
-	Earlier, Superseded bool
+	// Duplicate is true if another transaction has already executed the same client request.
+	Earlier bool
+	// Superseded is true if the client has made a later request, and no longer waits for this one.
+	Superseded bool
 }
 
-// Undertaking is the Value of the note Begun.
+// TxnInfo returns the Value for the note notes.TxnStarted.
 func (e *Errand) Undertaking() notes.TxnInfo {
 	return notes.TxnInfo{Client: e.Client, Request: e.Request, Participants: resource.Nodes(e.Parts)}
 }
 
-// Mixed reports whether there are several participants, some of them read-only.
+// NeedsExecuteRound reports whether all participants must execute before any is asked to vote. That
+// is so if there are several and one is read-only, because a read-only participant releases its
+// locks when it votes.
 func (e *Errand) Mixed() bool {
 	return len(e.Parts) > 1 && slices.ContainsFunc(e.Parts, func(p resource.Part) bool { return p.ReadsOnly() })
 }
 
-// PartOf returns the place of a participant's part, -1 if it has none.
+// PartIndex returns the index of a node's part in Parts, or -1 if the node owns no key of the
+// transaction.
 func (e *Errand) PartOf(node protocols.NodeID) int {
 	return slices.IndexFunc(e.Parts, func(p resource.Part) bool { return p.Node == node })
 }
 
-// RequestTo returns what one node is to do, which is nothing if it has no part.
+// RequestFor returns the request to send to a node. The request has no commands if the node owns no
+// key of the transaction.
 func (e *Errand) RequestTo(id resource.ID, node protocols.NodeID) resource.Request {
 	r := resource.Request{
 		Transaction: id, Begun: e.Begun, Client: e.Client, Number: e.Request,
@@ -65,7 +79,7 @@ func (e *Errand) RequestTo(id resource.ID, node protocols.NodeID) resource.Reque
 	return r
 }
 
-// Keep stores a part's answer for the client.
+// RecordAnswer stores a participant's answer for the reply to the client.
 func (e *Errand) Keep(from protocols.NodeID, answer Answer) {
 	if e.Results == nil {
 		e.Results = make([][]kv.Result, len(e.Parts))
@@ -80,13 +94,13 @@ func (e *Errand) Keep(from protocols.NodeID, answer Answer) {
 	e.Refusal = cmp.Or(e.Refusal, answer.Refusal)
 }
 
-// Tell tells the client what has become of its request, if that is known for sure.
+// Reply sends the client the result or the refusal that follows from the decision. It sends nothing
+// if the results are incomplete, or if the request may have been executed by another transaction.
 func (e *Errand) Tell(decision resource.Decision, out *protocols.Effects) {
 	switch {
-	case e.Client == 0: // asked in an earlier life
+	case e.Client == 0: // The request was made before the node restarted.
 	case decision == resource.Commit && !e.complete():
-		// Another node finished it, and the node that knows the results has not been heard
-		// from.
+		// Another node finished the transaction, and some results never reached this one.
 	case decision == resource.Commit || e.Earlier == len(e.Parts):
 		out.Reply(e.Client, e.Request, e.Result())
 	case !e.Silent:
@@ -94,8 +108,8 @@ func (e *Errand) Tell(decision resource.Decision, out *protocols.Effects) {
 	}
 }
 
-// Result is what the client is told if it is committed, nil as long as the results of
-// some part are not known.
+// Result returns the client's result for the case that the transaction commits. It returns nil
+// while the results of any part are unknown.
 func (e *Errand) Result() protocols.Result {
 	if !e.complete() {
 		return nil
@@ -103,12 +117,13 @@ func (e *Errand) Result() protocols.Result {
 	return resource.Join(e.Parts, e.Conditional, e.Results)
 }
 
-// complete reports whether the results of all parts are known.
+// hasAllResults reports whether the results of all parts are known.
 func (e *Errand) complete() bool {
 	return len(e.Parts) > 0 && len(e.Results) == len(e.Parts) && !slices.ContainsFunc(e.Results, func(r []kv.Result) bool { return r == nil })
 }
 
-// TellAlone tells the client what the only participant has done.
+// ReplyOnePhase passes the answer of the transaction's only participant on to the client, unless
+// the request is superseded.
 func (e *Errand) TellAlone(answer Answer, out *protocols.Effects) {
 	switch {
 	case answer.Superseded:

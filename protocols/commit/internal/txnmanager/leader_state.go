@@ -9,53 +9,59 @@ import (
 	"quorumlab/protocols/commit/internal/resource"
 )
 
-// Phase is how far a transaction's leader has got. Protocols have phases of their own
-// between these.
+// Phase says which answers a transaction's leader is waiting for. Each protocol defines further
+// phases between Executing and Announcing.
 type Phase string
 
-// The phases that all have.
+// The phases that three-phase commit and Paxos Commit have in common.
 const (
-	// Performing and Executing: the participants are to execute, a sole one definitively,
-	// several until they are asked to vote.
+	// Performing means that the only participant has been asked to execute and commit in one phase.
 	Performing Phase = "performing"
-	Executing  Phase = "executing"
-	// Telling: it is decided, but not all are known to have learned that.
-	Telling Phase = "telling"
+	// Executing means that the participants have been asked to execute, but not yet to vote.
+	Executing Phase = "executing"
+	// Announcing means that the transaction is decided, but not all nodes have acknowledged that.
+	Telling Phase = "announcing"
 )
 
-// Lead is a transaction as seen by its coordinator or a stand-in.
+// LeaderState is the state of the node that drives a transaction to its decision: the coordinator,
+// or a participant that has taken over. Each protocol embeds it in its own Leader type.
 type Lead struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Phase       Phase
-	Ballot      protocols.Ballot
-	// Awaited are those that have not answered in this phase; Rounds counts how
-	// often they were asked again.
-	Awaited  []protocols.NodeID
-	Rounds   int
-	Late     Late
+	// Phase says which answers the leader is waiting for.
+	Phase Phase
+	// Ballot is the ballot that the node leads.
+	Ballot protocols.Ballot
+	// Unanswered lists the nodes that have not answered in this phase.
+	Awaited []protocols.NodeID
+	// Retries counts how often the retry timer has fired in this phase.
+	Rounds int
+	// Backoff lengthens the timeout after the node has abandoned ballots too early.
+	Late Late
+	// Decision is the decision on the transaction, once the leader knows it.
 	Decision resource.Decision
-	// Errand is the client's errand; only the coordinator has it.
+	// ClientRequest is the request that the transaction executes. Only the coordinator has it.
 	Errand Errand
 }
 
-// About implements About.
+// TransactionID returns the ID of the transaction. It implements Keyed.
 func (l Lead) About() resource.ID { return l.Transaction }
 
-// Enter begins a phase, in which some must answer.
+// Enter starts a phase in which the leader waits for answers from the given nodes.
 func (l *Lead) Enter(phase Phase, awaited []protocols.NodeID) {
 	l.Phase, l.Awaited, l.Rounds = phase, slices.Clone(awaited), 0
 }
 
-// Overdue counts the timeouts spent waiting for missing answers, and reports whether there
-// have been enough in this phase.
+// CountRetry counts one firing of the retry timer, and reports whether the current phase has timed
+// out.
 func (l *Lead) Overdue(p Patience) bool {
 	most := p.After(l.Late).TimeoutTicks
-	l.Rounds = min(l.Rounds+1, most) // more make no difference
+	l.Rounds = min(l.Rounds+1, most) // The cap keeps the model checker's state space finite.
 	return l.Rounds >= most
 }
 
-// Answered takes note that somebody has answered in this phase, and reports
-// whether that was awaited.
+// MarkAnswered records an answer from a node, and reports whether the leader was still waiting for
+// that node in this phase.
 func (l *Lead) Answered(from protocols.NodeID) bool {
 	at := slices.Index(l.Awaited, from)
 	if at >= 0 {
@@ -64,74 +70,76 @@ func (l *Lead) Answered(from protocols.NodeID) bool {
 	return at >= 0
 }
 
-// Serves reports whether the transaction is for a client's request and not yet over.
+// Serves reports whether the transaction executes the client request r and is not yet decided.
 func (l *Lead) Serves(r protocols.Requested) bool {
 	return l.Errand.Client == r.Client && l.Errand.Request == r.Request && l.Phase != Telling
 }
 
-// Patience is how long a node waits for others, the same in every life.
+// Timing holds the retry interval and the timeout of a node.
 type Patience struct {
-	// Tick is the time between two attempts to reach a node; after TimeoutTicks of them it
-	// is presumed dead.
-	Tick         time.Duration
+	// Tick is the time between two attempts to reach a node.
+	Tick time.Duration
+	// TimeoutTicks is the number of ticks after which a silent node is presumed to have failed.
 	TimeoutTicks int
 }
 
-// PatienceOf reads the parameter timeout, which holds TimeoutTicks.
+// ReadTiming reads the parameter "timeout", in ticks. It reports an invalid value through r.
 func PatienceOf(r *protocols.ParameterReader) Patience {
 	return Patience{Tick: r.Tick, TimeoutTicks: int(r.Number("timeout", 2))}
 }
 
-// Settles is how many ticks a transaction takes to be decided once all is well: a stand-in
-// has waited, been outbid and tried again, or several have.
+// SettleTicks returns the number of ticks within which every transaction is decided after the last
+// fault. It allows for several backup leaders that time out, preempt each other and try again.
 func Settles(parameters map[string]string) int {
-	ticks, _ := strconv.Atoi(parameters["timeout"]) // PatienceOf has checked it
+	ticks, _ := strconv.Atoi(parameters["timeout"]) // ReadTiming has validated the value.
 	return 10 * ticks
 }
 
-// Late tells a ballot leader whether to wait longer for answers.
+// Backoff doubles a leader's timeout whenever an answer arrives for a ballot that the leader
+// abandoned because of a timeout.
 type Late struct {
-	// Count is how many ballots were given up before an answer came, as far as it
-	// matters.
+	// Doublings is the number of times that the timeout has doubled, at most maxDoublings.
 	Count int
-	// GaveUp is the ballot that was given up last because too few had answered. One
-	// that gave way to a higher ballot says nothing of how long answers take.
+	// TimedOut is the latest ballot that timed out, or 0. A ballot that was preempted by a higher
+	// one does not count, because it says nothing about how long answers take.
 	GaveUp protocols.Ballot
 }
 
-// lateMost bounds how often patience doubles.
+// maxDoublings limits how often a Backoff doubles the timeout.
 const lateMost = 6
 
-// GiveUp notes that a ballot is given up because too few have answered.
+// RecordTimeout records that the leader has abandoned ballot b because too few nodes answered in
+// time.
 func (l *Late) GiveUp(b protocols.Ballot) { l.GaveUp = b }
 
-// Hear takes an answer to a ballot that the node no longer leads.
+// RecordLateAnswer records an answer to ballot b, which the node no longer leads. If b timed out,
+// the timeout was too short and is doubled.
 func (l *Late) Hear(b protocols.Ballot) {
 	if b != 0 && b == l.GaveUp {
 		l.Count, l.GaveUp = min(l.Count+1, lateMost), 0
 	}
 }
 
-// After is the patience of a leader that has given up this many ballots too early. It
-// doubles with each: if a round trip takes longer than the timeout, a leader with a fixed
-// timeout always gives up just before the answer arrives (Dwork, Lynch and Stockmeyer,
-// "Consensus in the presence of partial synchrony", JACM 1988).
+// WithBackoff returns the timing with its timeout doubled as often as the backoff says. With a
+// fixed timeout below the round-trip time, a leader would always give up before the answers arrive
+// (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial synchrony", JACM 1988).
 func (p Patience) After(late Late) Patience {
 	p.TimeoutTicks <<= late.Count
 	return p
 }
 
-// Timeout is the time after which a node is presumed dead.
+// Timeout returns the time after which a silent node is presumed to have failed.
 func (p Patience) Timeout() time.Duration { return time.Duration(p.TimeoutTicks) * p.Tick }
 
-// TimerLead: time to ask again those who did not answer. Its key is the transaction.
-const TimerLead = "lead"
+// TimerRetry names the timer at which a leader repeats its request to the nodes that have not
+// answered. The timer's key is the transaction.
+const TimerLead = "retry"
 
-// AskLater arranges for nodes that do not answer to be asked again.
+// SetRetryTimer sets the timer at which the leader repeats the request of the current phase.
 func (l *Lead) AskLater(p Patience, out *protocols.Effects) {
 	interval := p.Tick
 	if l.Phase == Performing || l.Phase == Telling {
-		interval = p.Timeout() // there is nothing to hurry for
+		interval = p.Timeout() // These phases never time out, so slow retries are enough.
 	}
 	out.SetTimer(TimerOf(TimerLead, l.Transaction), interval, interval)
 }

@@ -5,54 +5,67 @@ import (
 	"quorumlab/protocols/commit/internal/resource"
 )
 
-// Participant takes a node's part in transactions up to its YES. That covers the cases that no
-// vote decides: a transaction's only participant commits it, or refuses it for good, by itself;
-// and a read-only participant is finished once it has voted.
+// Participant implements a participant of three-phase commit or Paxos Commit up to its YES vote. It
+// also handles the two cases that need no decision from others: a transaction's only participant
+// commits or aborts in one phase, and a read-only participant is finished once it has voted.
 //
-// It is a view of a node, not a part of its state. P is a struct that embeds a Share.
+// A Participant is a temporary view of a node and is not part of the node's state. P must be a
+// struct that embeds ParticipantState.
 type Participant[P About] struct {
+	// Site is the node's protocol-independent state.
 	*Site
+	// Processes points to the node's state for each transaction in which it participates.
 	Processes *Sorted[P]
-	Voter     Voter[P]
+	// Voter supplies the protocol-specific steps.
+	Voter Voter[P]
 }
 
-// Voter is what a Participant leaves to its protocol.
+// Voter holds the steps of a Participant that differ between the protocols. P is the protocol's
+// state for one transaction at a participant.
 type Voter[P any] interface {
-	// Answer returns the message that answers a task, other than by a YES.
+	// ResponseMessage returns the message that carries a response, other than a YES vote, to the
+	// coordinator.
 	Answer(task Task, answer Reported) protocols.Message
-	// Await restarts the timeout for the transaction's leader.
+	// ResetTimeout restarts the time for which p waits to hear from the transaction's leader.
 	Await(p *P, out *protocols.Effects)
-	// Vote is called when a process has executed its part, and may vote YES or read-only.
+	// Vote casts a YES or read-only vote after p has executed its commands successfully.
 	Vote(p *P, answer Reported, out *protocols.Effects)
-	// VoteAgain is called when a process is asked for its vote once more.
+	// RepeatVote answers a repeated request for the vote of p.
 	VoteAgain(p *P, out *protocols.Effects)
-	// Refuse answers NO, and is done with the transaction.
+	// Refuse aborts the transaction at this participant and answers NO.
 	Refuse(task Task, id resource.ID, why Answer, out *protocols.Effects)
 }
 
-// Reasons for waiting for the disk, as Protocol.Forced gets them.
+// The reasons with which this package forces records. Protocol.OnForced receives them.
 const (
-	WhatResolved = "resolved" // a decision
-	WhatFinished = "finished" // the outcome of a transaction with one participant: see Finished
+	// ReasonResolved marks a resource.Resolved record.
+	WhatResolved = "resolved"
+	// ReasonOnePhase marks a resource.OnePhase record. The protocol must then call
+	// Participant.FinishOnePhase.
+	WhatFinished = "finished"
 )
 
+// stateOf returns the ParticipantState that *p embeds.
 func shareOf[P any](p *P) *Share { return any(p).(interface{ share() *Share }).share() }
 
+// add adds a process with the given state to the node's table, and returns it.
 func (n Participant[P]) add(share Share) *P {
 	var p P
 	*shareOf(&p) = share
 	return n.Processes.Add(p)
 }
 
-// Obey executes an order for which no vote is asked.
+// ExecuteWithoutVote handles a coordinator's request to execute commands when no vote is requested
+// yet (TaskExecute) or at all (TaskPerform).
 func (n Participant[P]) Obey(from protocols.NodeID, task Task, m Order, out *protocols.Effects) {
 	if n.Join(from, task, m, false, out) != nil {
 		n.Execute(m.Request, out)
 	}
 }
 
-// Join returns the node's part in a transaction, as requested by its coordinator. If there is
-// nothing to execute it returns nil, and repeats an earlier answer if there is one.
+// Join returns the node's process for the transaction of a coordinator's request, and creates it if
+// necessary. The argument executed says that the coordinator has already seen this node execute. If
+// there is nothing left to execute, Join repeats the earlier answer, if any, and returns nil.
 func (n Participant[P]) Join(from protocols.NodeID, task Task, m Order, executed bool, out *protocols.Effects) *P {
 	n.Store.Advance(from, m.Watermark)
 	id := m.Request.Transaction
@@ -67,7 +80,7 @@ func (n Participant[P]) Join(from protocols.NodeID, task Task, m Order, executed
 		}
 	case !over && !executed:
 		return n.add(Share{Transaction: id, State: Working, Task: task})
-	case !over: // it has failed since it executed, and its locks are lost
+	case !over: // The node has lost its locks since it executed, by a crash or a timeout.
 		n.Voter.Refuse(task, id, Answer{Refusal: protocols.Conflict}, out)
 	case task == TaskPerform:
 		n.answer(task, n.performedAgain(&m.Request, decision), out)
@@ -79,12 +92,14 @@ func (n Participant[P]) Join(from protocols.NodeID, task Task, m Order, executed
 	return nil
 }
 
+// respond sends the response to a task to the transaction's coordinator.
 func (n Participant[P]) answer(task Task, answer Reported, out *protocols.Effects) {
 	n.Send(answer.Transaction.Coordinator(), n.Voter.Answer(task, answer), out)
 }
 
-// performedAgain repeats the outcome of a transaction that only this node took part in. If
-// the client has asked for something else since, nobody waits for it.
+// onePhaseResponse returns the response to a repeated request for a one-phase transaction that has
+// finished. The response is marked as superseded if the client's session has moved on to another
+// request.
 func (n Participant[P]) performedAgain(r *resource.Request, decision resource.Decision) Reported {
 	done := Reported{Transaction: r.Transaction, Vote: resource.No, Answer: Answer{Superseded: true}}
 	if session := n.Store.Sessions[r.Client]; session.Transaction == r.Transaction {
@@ -96,8 +111,8 @@ func (n Participant[P]) performedAgain(r *resource.Request, decision resource.De
 	return done
 }
 
-// Execute executes a request for the first time, or again after it had to wait for locks, and
-// goes on to what the coordinator has asked for.
+// Execute executes a request, for the first time or after it has waited for locks. It then commits
+// in one phase, reports the result or votes, depending on the task.
 func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	id := r.Transaction
 	p := n.Processes.Find(id)
@@ -129,15 +144,15 @@ func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	}
 }
 
-// Resume executes requests that waited for locks.
+// Resume executes requests again after locks that they waited for have been released.
 func (n Participant[P]) Resume(free []resource.Request, out *protocols.Effects) {
 	for _, r := range free {
 		n.Execute(r, out)
 	}
 }
 
-// ReadOnly releases a read-only participant's locks as it answers: the transaction has taken
-// all its locks by now. Its outcome does not concern this node.
+// FinishReadOnly sends the response of a read-only participant and releases its locks. That is safe
+// because the transaction has taken all its locks by now.
 func (n Participant[P]) ReadOnly(task Task, answer Reported, out *protocols.Effects) {
 	id, release := answer.Transaction, n.Store.Release
 	n.Processes.Drop(id, TimerShare, out)
@@ -149,7 +164,8 @@ func (n Participant[P]) ReadOnly(task Task, answer Reported, out *protocols.Effe
 	n.Resume(release(id), out)
 }
 
-// Finished carries out the outcome of a transaction with one participant, which is on disk now.
+// FinishOnePhase commits or aborts a transaction with a single participant once its record is
+// durable, and responds to the coordinator.
 func (n Participant[P]) Finished(record resource.Finished, out *protocols.Effects) {
 	id := record.Branch.Transaction
 	n.Processes.Drop(id, TimerShare, out)
@@ -163,14 +179,16 @@ func (n Participant[P]) Finished(record resource.Finished, out *protocols.Effect
 	n.Resume(n.Store.Finish(record), out)
 }
 
-// Leave aborts a transaction in which the node has promised nothing.
+// AbortUnprepared aborts a transaction for which this node has not voted YES. It writes nothing to
+// the log.
 func (n Participant[P]) Leave(id resource.ID, out *protocols.Effects) {
 	n.Processes.Drop(id, TimerShare, out)
 	n.Resume(n.Store.Resolve(id, resource.Abort), out)
 }
 
-// Cancel is Leave for good: it sends a message once the abort is on disk, so that no late
-// request can make the node vote YES afterwards. Until then there is a process in name only.
+// AbortDurably is like AbortUnprepared, but forces the abort and then sends message. After that, no
+// late request can make the node vote YES, even after a crash. It returns the placeholder process
+// that exists until the record is durable.
 func (n Participant[P]) Cancel(id resource.ID, to protocols.NodeID, message protocols.Message, out *protocols.Effects) *P {
 	n.Leave(id, out)
 	p := n.add(Share{Transaction: id})

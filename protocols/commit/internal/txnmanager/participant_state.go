@@ -9,39 +9,47 @@ import (
 	"quorumlab/protocols/commit/internal/resource"
 )
 
-// Share is a node's part in one transaction until it is decided there.
+// ParticipantState is a participant's state for one transaction, until the decision is durable at
+// the participant. Each protocol embeds it in its own Process type.
 type Share struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	State       State
-	Task        Task
-	// Tries counts how often it waited in vain.
+	// State says how far the participant has got.
+	State State
+	// Task is the coordinator's latest request.
+	Task Task
+	// Timeouts counts how often the participant has timed out waiting for a leader.
 	Tries int
-	Late  Late
+	// Backoff lengthens the timeouts after the node has abandoned ballots too early.
+	Late Late
+	// Outbox holds the messages that wait for the transaction's forced records.
 	Pending
-	// Finished is being forced, if nobody else takes part.
+	// OnePhase is the record that is being forced if this is the transaction's only participant.
 	Finished resource.Finished
 }
 
-// About implements About.
+// TransactionID returns the ID of the transaction. It implements Keyed.
 func (s Share) About() resource.ID { return s.Transaction }
 
+// participantState gives generic code access to the state that a protocol's Process embeds.
 func (s *Share) share() *Share { return s }
 
-// ToKeep is the share as a snapshot has it.
+// WithoutVolatile returns a copy of s without the fields that do not belong in a snapshot.
 func (s Share) ToKeep() Share {
 	s.Pending, s.Tries, s.Late = Pending{}, 0, Late{}
 	return s
 }
 
-// TimerShare: nothing was heard from a transaction's leader. Its key is the transaction.
-const TimerShare = "process"
+// TimerTimeout names the timer that fires when a participant has not heard from a transaction's
+// leader for too long. The timer's key is the transaction.
+const TimerShare = "timeout"
 
-// patienceMost bounds by how much patience grows.
+// maxTimeoutExtensions is the number of timeouts after which a participant's timeout stops growing.
 const patienceMost = 2
 
-// Watch restarts the timeout for the transaction's leader. A node waits longer the later it
-// comes among the leader's possible stand-ins, and the more often it has waited in vain, so
-// that two seldom take over at once.
+// ResetLeaderTimeout restarts the time for which a participant waits for the transaction's leader.
+// The time grows with the node's position among the candidates that could take over, and with the
+// number of earlier timeouts, so that two nodes seldom take over at once.
 func (s *Site) Watch(share *Share, among []protocols.NodeID, p Patience, out *protocols.Effects) {
 	rank := max(slices.Index(among, s.Self), 0)
 	half := p.After(share.Late).Timeout() / 2
@@ -49,8 +57,8 @@ func (s *Site) Watch(share *Share, among []protocols.NodeID, p Patience, out *pr
 	out.SetTimer(TimerOf(TimerShare, share.Transaction), shortest, shortest+half)
 }
 
-// Resolved returns how a transaction was decided, according to a log. The store forgets
-// this for transactions below their coordinator's watermark.
+// LoggedDecision returns the decision on a transaction according to a log, or Undecided. Recovery
+// needs it because the store forgets the decisions below a coordinator's watermark.
 func Resolved(log []protocols.Record, id resource.ID) resource.Decision {
 	for _, record := range log {
 		if r, ok := record.(resource.Resolved); ok && r.Transaction == id {
@@ -60,23 +68,27 @@ func Resolved(log []protocols.Record, id resource.ID) resource.Decision {
 	return resource.Undecided
 }
 
-// State is where a node stands in a transaction. Protocols have states of their
-// own between these.
+// State is the state of a participant in one transaction. Each protocol defines further states
+// between Working and the final ones.
 type State string
 
-// The states at the beginning and at the end.
+// The initial state and the two final states.
 const (
-	// Working: it has not voted, and may abort by itself.
+	// Working means that the participant has not voted, and may abort unilaterally.
 	Working State = "working"
-	// Committed and Aborted: it is decided, and on its way to the disk.
+	// Committed means that the participant knows that the transaction commits. The record may not
+	// be durable yet.
 	Committed State = "committed"
-	Aborted   State = "aborted"
+	// Aborted means that the participant knows that the transaction aborts. The record may not be
+	// durable yet.
+	Aborted State = "aborted"
 )
 
-// Decided reports whether a state is final.
+// IsDecided reports whether s is Committed or Aborted.
 func (s State) Decided() bool { return s == Committed || s == Aborted }
 
-// Decision is what a final state stands for.
+// Decision returns the decision that corresponds to a final state, and Undecided for any other
+// state.
 func (s State) Decision() resource.Decision {
 	switch s {
 	case Committed:
@@ -87,7 +99,7 @@ func (s State) Decision() resource.Decision {
 	return resource.Undecided
 }
 
-// StateOf is the final state that a decision leads to.
+// FinalState returns Committed for the decision Commit, and Aborted otherwise.
 func StateOf(decision resource.Decision) State {
 	if decision == resource.Commit {
 		return Committed
@@ -95,62 +107,76 @@ func StateOf(decision resource.Decision) State {
 	return Aborted
 }
 
-// Task is what the coordinator has asked of a participant.
+// Task is the kind of request that a coordinator has sent to a participant.
 type Task string
 
-// The tasks.
+// The kinds of request.
 const (
-	TaskPerform Task = "perform" // execute and commit: nobody else takes part
-	TaskExecute Task = "execute" // execute, and wait for the question
-	TaskVote    Task = "vote"    // execute and vote
+	// TaskPerform asks the only participant to execute and commit in one phase.
+	TaskPerform Task = "perform"
+	// TaskExecute asks a participant to execute and keep its locks, without voting yet.
+	TaskExecute Task = "execute"
+	// TaskVote asks a participant to execute, unless it has done so, and to vote.
+	TaskVote Task = "vote"
 )
 
-// Order asks a participant to execute its part of a transaction. With Watermark the
-// coordinator says that no late copy of a message about its transactions with lower
-// counts may begin one anew (resource.Store.Advance).
+// ExecuteRequest asks a participant to execute its part of a transaction.
 type Order struct {
-	Request   resource.Request
+	// Request holds the participant's commands.
+	Request resource.Request
+	// Watermark is a sequence number below which all of the coordinator's transactions have finished:
+	// see resource.Store.AdvanceWatermark.
 	Watermark uint64
 }
 
-// Reported is a participant's answer to an Order, or to a request for its vote.
+// Response is a participant's response to an ExecuteRequest, or to a request for its vote.
 type Reported struct {
+	// Transaction identifies the transaction.
 	Transaction resource.ID
-	Vote        resource.Vote
-	Answer      Answer
+	// Vote is the vote that the participant gives, or would give if it were asked now.
+	Vote resource.Vote
+	// Answer holds the results of the commands, or the reason for a NO.
+	Answer Answer
 }
 
-// Pending is what is being written to disk about a transaction, and what is to be sent once
-// it is there.
+// Outbox holds the messages about one transaction that may be sent only after the records that were
+// forced before them are durable.
 type Pending struct {
-	// Mark is that of the latest force.
+	// Mark is the mark of the transaction's latest force.
 	Mark uint64
+	// Messages holds the waiting messages, oldest first.
 	Held []Held
 }
 
-// Held is a message that waits for the disk.
+// DeferredMessage is a message that waits in an Outbox.
 type Held struct {
-	Mark    uint64
-	To      protocols.NodeID
+	// Mark is the mark of the write that must complete first.
+	Mark uint64
+	// To is the destination.
+	To protocols.NodeID
+	// Message is the message to send.
 	Message protocols.Message
 }
 
-// Force puts a record about a transaction on disk.
+// Force forces a record about a transaction, and makes later messages in the outbox wait for it.
+// Protocol.OnForced receives the reason when the record is durable.
 func (s *Site) Force(p *Pending, id resource.ID, record protocols.Record, what string, out *protocols.Effects) {
 	s.Journal.Force(record, id, what, out)
 	p.Mark = s.Journal.Mark
 }
 
-// Decide makes a decision the node's own, and forces it (WhatResolved).
+// Decide moves a participant to the final state for a decision, and forces the decision with
+// ReasonResolved. It panics if the participant has not voted.
 func (s *Site) Decide(share *Share, decision resource.Decision, out *protocols.Effects) {
 	if share.State == Working {
-		panic("commitment: a process decides that has not voted")
+		panic("txnmanager: a participant decides before it has voted")
 	}
 	share.State = StateOf(decision)
 	s.Force(&share.Pending, share.Transaction, resource.Resolved{Transaction: share.Transaction, Decision: decision}, WhatResolved, out)
 }
 
-// Say sends a message that is true only once everything being forced is on disk.
+// SendWhenDurable sends a message as soon as all records that were forced through the outbox are
+// durable, which may be at once.
 func (s *Site) Say(p *Pending, to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	if p.Mark <= s.Written {
 		s.Send(to, message, out)
@@ -159,7 +185,7 @@ func (s *Site) Say(p *Pending, to protocols.NodeID, message protocols.Message, o
 	p.Held = append(p.Held, Held{Mark: p.Mark, To: to, Message: message})
 }
 
-// Release sends the held messages that the disk now backs.
+// FlushOutbox sends the messages in the outbox whose records have become durable.
 func (s *Site) Release(p *Pending, out *protocols.Effects) {
 	done := 0
 	for done < len(p.Held) && p.Held[done].Mark <= s.Written {
@@ -169,14 +195,17 @@ func (s *Site) Release(p *Pending, out *protocols.Effects) {
 	p.Held = slices.Delete(p.Held, 0, done)
 }
 
-// About is an item that concerns one transaction.
-type About interface{ About() resource.ID }
+// Keyed is implemented by the entries of a Table.
+type About interface {
+	// TransactionID returns the transaction that the entry belongs to.
+	About() resource.ID
+}
 
-// Sorted holds one item per transaction, sorted by ID.
+// Table holds at most one entry for each transaction, sorted by transaction ID.
 type Sorted[T About] []T
 
-// Find returns a transaction's item, nil if there is none. The pointer is valid until
-// something is added or dropped.
+// Find returns a transaction's entry, or nil if there is none. The pointer is valid until an entry
+// is added or removed.
 func (s Sorted[T]) Find(id resource.ID) *T {
 	at, found := s.Place(id)
 	if !found {
@@ -185,19 +214,20 @@ func (s Sorted[T]) Find(id resource.ID) *T {
 	return &s[at]
 }
 
-// Place returns the item's index, or where it would go.
+// Search returns the index of a transaction's entry, or the index at which it would be inserted,
+// and reports whether the entry exists.
 func (s Sorted[T]) Place(id resource.ID) (at int, found bool) {
 	return slices.BinarySearchFunc(s, id, func(t T, id resource.ID) int { return cmp.Compare(t.About(), id) })
 }
 
-// Add adds an item for a transaction that has none yet.
+// Add inserts an entry for a transaction that has none yet, and returns a pointer to it.
 func (s *Sorted[T]) Add(t T) *T {
 	at, _ := s.Place(t.About())
 	*s = slices.Insert(*s, at, t)
 	return &(*s)[at]
 }
 
-// Remove removes a transaction's item, and reports whether there was one.
+// Remove removes a transaction's entry, and reports whether there was one.
 func (s *Sorted[T]) Remove(id resource.ID) bool {
 	at, found := s.Place(id)
 	if found {
@@ -206,7 +236,8 @@ func (s *Sorted[T]) Remove(id resource.ID) bool {
 	return found
 }
 
-// Drop removes a transaction's item, and stops its timer.
+// RemoveAndCancel removes a transaction's entry, if there is one, and cancels the transaction's
+// timer with the given name.
 func (s *Sorted[T]) Drop(id resource.ID, timer string, out *protocols.Effects) {
 	if s.Remove(id) {
 		out.CancelTimer(TimerOf(timer, id))

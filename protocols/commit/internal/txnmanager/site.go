@@ -10,56 +10,65 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// Site is a node without its protocol: what it owns, its log, the numbers of the
-// transactions it coordinates, and its messages to itself.
+// Site is the state that a node has under every commit protocol: its keys, its log, its
+// transaction IDs and its messages to itself. Each protocol's Node embeds a Site.
 type Site struct {
-	// Self, Ownership and SnapshotEvery are the same in every life.
-	Self          protocols.NodeID
-	Ownership     resource.Ownership
+	// Self is the ID of this node.
+	Self protocols.NodeID
+	// Ownership maps each key to the node that owns it.
+	Ownership resource.Ownership
+	// SnapshotEvery is the number of log records after which a snapshot is taken, or 0 for never.
 	SnapshotEvery uint64
 
-	Store   resource.Store
+	// Store holds the node's keys, locks and branches.
+	Store resource.Store
+	// Journal writes the node's log.
 	Journal resource.Journal
+	// IDs assigns IDs to the transactions that the node coordinates.
 	Numbers resource.Numbers
-	// Early holds client requests that came before a number was available.
+	// Deferred holds the client requests that wait for transaction IDs to be reserved.
 	Early []protocols.Requested
-	// Written is the mark of the latest Persist that is done.
+	// DurableMark is the mark of the latest Persist effect that has completed.
 	Written uint64
-	// Inbox holds the messages to be handled before the step ends: those of the
-	// node to itself, and those that waited for something. Between two steps it
-	// is empty.
+	// Inbox holds messages to handle before the current step ends: the node's messages to itself, and
+	// messages that waited for locks. It is empty between steps.
 	Inbox []protocols.Received
-	// Halted: the disk is damaged; nothing is done until the next restart.
+	// Halted is true if the disk is damaged or was replaced. The node then ignores all events.
 	Halted bool
 }
 
-// Protocol is what a Site leaves to its protocol.
+// Protocol is the part of a node that differs between the commit protocols. Site.Step calls its
+// methods.
 type Protocol interface {
-	// Recover loads what the disk kept. It calls Reserve.
+	// Recover restores the protocol's state after the store has been recovered from the disk. It
+	// must call Site.ReserveIDs.
 	Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects)
-	// Busy reports whether a client's request is already in progress, so that nothing
-	// should be started.
+	// HandleDuplicate reports whether a client's request is already in progress or has been
+	// answered, so that no transaction should begin. It may reply to the client.
 	Busy(r protocols.Requested, out *protocols.Effects) bool
-	// Begin begins a transaction for a client.
+	// Begin starts coordinating a new transaction for a client's request.
 	Begin(id resource.ID, errand Errand, out *protocols.Effects)
+	// Receive handles a message from another node or from the node itself.
 	Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects)
-	// Forced continues a transaction whose record is now on disk; what is the value that
-	// was given to the Journal.
+	// OnForced continues a transaction after one of its forced records has become durable. The
+	// reason is the one that was passed to Force.
 	Forced(id resource.ID, what string, out *protocols.Effects)
+	// OnTimer handles a timer that has fired.
 	Fire(timer protocols.Timer, out *protocols.Effects)
-	// Table returns what a snapshot must hold beside the store.
+	// Checkpoint returns the protocol's durable state, for inclusion in a snapshot.
 	Table() protocols.Record
 }
 
-// Parameters describes the parameters that NewSite takes.
+// Parameters describes the parameters that NewSite reads.
 func Parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		resource.RangesParameter(),
-		{Name: "snapshot_every", Default: "1000", SwarmValues: []string{"0", "1", "5"}, Help: "records after which a snapshot replaces the log, 0 for never"},
+		{Name: "snapshot_every", Default: "1000", SwarmValues: []string{"0", "1", "5"}, Help: "number of log records after which a snapshot replaces the log, or 0 for never"},
 	}
 }
 
-// Milestones are the milestones of votes and decisions.
+// Milestones returns the notes about votes, decisions and blocked requests that a thorough test of
+// a commit protocol should produce.
 func Milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(notes.TxnStarted),
@@ -68,9 +77,10 @@ func Milestones() []protocols.Milestone {
 	)
 }
 
-// NewSite makes the site of a node that has yet to be given Recovered. Errors go to the reader.
+// NewSite returns the site of a node that has not yet recovered from its disk. It reports an
+// invalid configuration through r.
 func NewSite(r *protocols.ParameterReader) Site {
-	r.Require(slices.Equal(r.Voters(), r.Nodes), "the members are %v, must be all nodes: each owns keys", r.Members)
+	r.Require(slices.Equal(r.Voters(), r.Nodes), "the members are %v, but must be all nodes, because each node owns keys", r.Members)
 	s := Site{Self: r.Self, SnapshotEvery: r.Number("snapshot_every", 0), Ownership: resource.ReadOwnership(r)}
 	if r.Err == nil {
 		s.Store, r.Err = resource.NewStore(r.Self, s.Ownership, r.Machine)
@@ -78,7 +88,8 @@ func NewSite(r *protocols.ParameterReader) Site {
 	return s
 }
 
-// Resource implements protocols.Participant. It shows nothing from a damaged disk.
+// Resource returns the node's store, or nil if the node has halted. It implements
+// commit.Participant.
 func (s *Site) Resource() commit.Resource {
 	if s.Halted {
 		return nil
@@ -86,8 +97,9 @@ func (s *Site) Resource() commit.Resource {
 	return &s.Store
 }
 
-// Step makes a node take one event. Its clock serves to tell older transactions
-// from younger ones, for fairness alone.
+// Step handles one event by calling p, then delivers the node's messages to itself, and takes a
+// snapshot if one is due. The clock reading now only determines the age of transactions for
+// wait-die.
 func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if s.Halted {
 		return
@@ -109,35 +121,38 @@ func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *p
 	}
 	clear(s.Inbox)
 	s.Inbox = s.Inbox[:0]
-	if !s.Halted { // what is left of a damaged disk is left as it is
+	if !s.Halted { // A snapshot would hide the damage from the next recovery.
 		if through, due := s.Journal.Through(s.SnapshotEvery); due {
 			s.Journal.Compact(s.Store.Snapshot(through, s.Numbers.Reserved, p.Table()), out)
 		}
 	}
 }
 
+// onRecovered restores the store and then the protocol from the disk. It halts the node if the disk
+// is damaged or was replaced.
 func (s *Site) recovered(p Protocol, disk protocols.Disk, out *protocols.Effects) {
 	s.Journal.Begin(disk)
 	found, err := s.Store.Recover(disk)
 	if err != nil {
 		s.Halted = true
-		out.Note(protocols.Note{Kind: protocols.Halted, Text: "nobody else has what the disk has lost"})
+		out.Note(protocols.Note{Kind: protocols.Halted, Text: "no other node has the lost data"})
 		return
 	}
 	s.Numbers.Begin(found.Reserved)
 	p.Recover(found, disk, out)
 }
 
-// whatReserved tells the Journal that a reservation is being waited for.
+// reasonReserved is the reason with which a resource.Reservation is forced.
 const whatReserved = "reserved"
 
-// Reserve reserves transaction numbers on disk before they run out.
+// ReserveIDs forces a reservation of more transaction IDs if the reserved ones are running out.
 func (s *Site) Reserve(out *protocols.Effects) {
 	if reservation, needed := s.Numbers.Reserve(); needed {
 		s.Journal.Force(reservation, 0, whatReserved, out)
 	}
 }
 
+// onPersisted continues the work that waited for the write with the given mark.
 func (s *Site) persisted(p Protocol, now time.Duration, mark uint64, out *protocols.Effects) {
 	s.Written = mark
 	for _, awaited := range s.Journal.Persisted(mark) {
@@ -154,6 +169,8 @@ func (s *Site) persisted(p Protocol, now time.Duration, mark uint64, out *protoc
 	}
 }
 
+// onRequested splits a client's request by participant and begins a transaction for it, unless the
+// request is a duplicate or invalid. It defers the request if no transaction ID is available.
 func (s *Site) requested(p Protocol, now time.Duration, r protocols.Requested, out *protocols.Effects) {
 	if p.Busy(r, out) {
 		return
@@ -174,7 +191,8 @@ func (s *Site) requested(p Protocol, now time.Duration, r protocols.Requested, o
 	}, out)
 }
 
-// Send sends a message; one to the node itself is handled at the end of the step.
+// Send sends a message to a node. A message to the node itself is handled at the end of the current
+// step.
 func (s *Site) Send(to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	if to == s.Self {
 		s.Inbox = append(s.Inbox, protocols.Received{From: to, Message: message})
@@ -183,22 +201,22 @@ func (s *Site) Send(to protocols.NodeID, message protocols.Message, out *protoco
 	out.Send(to, message)
 }
 
-// Coordinates reports whether a transaction is the node's own.
+// Coordinates reports whether this node is the coordinator that began the transaction.
 func (s *Site) Coordinates(id resource.ID) bool { return id.Coordinator() == s.Self }
 
-// Others returns nodes without the node itself.
+// Others returns a copy of nodes that does not contain this node.
 func (s *Site) Others(nodes []protocols.NodeID) []protocols.NodeID {
 	return slices.DeleteFunc(slices.Clone(nodes), func(node protocols.NodeID) bool { return node == s.Self })
 }
 
-// Union returns some nodes and some more, each once, in increasing order.
+// Union returns the nodes of both lists in increasing order, without duplicates.
 func Union(nodes []protocols.NodeID, more ...protocols.NodeID) []protocols.NodeID {
 	all := slices.Concat(nodes, more)
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
-// TimerOf names a timer about a transaction.
+// TimerOf returns the timer with the given name for a transaction.
 func TimerOf(name string, id resource.ID) protocols.Timer {
 	return protocols.Timer{Name: name, Key: uint64(id)}
 }
@@ -208,17 +226,18 @@ func Note(kind protocols.NoteKind, id resource.ID, text string, out *protocols.E
 	out.Note(protocols.Note{Kind: kind, Slot: uint64(id), Text: text})
 }
 
-// NoteVote tells how the node votes.
+// NoteVote emits the note that this node has voted on a transaction.
 func NoteVote(id resource.ID, vote resource.Vote, out *protocols.Effects) {
 	Note(notes.Voted, id, string(vote), out)
 }
 
-// NoteDecision tells what is decided.
+// NoteDecision emits the note that this node knows the decision on a transaction.
 func NoteDecision(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	Note(notes.Decided, id, string(decision), out)
 }
 
-// NoteBlocked notes that a request is blocked by the lock of an in-doubt transaction.
+// NoteBlocked emits a note if executing r ran into the lock of a transaction in doubt. The note
+// says whether r waits or was refused.
 func NoteBlocked(r *resource.Request, outcome resource.Outcome, out *protocols.Effects) {
 	if outcome.Blocker == 0 {
 		return

@@ -10,7 +10,7 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// A client is told only what is surely so.
+// The coordinator replies to a client only if the outcome of the client's request is certain.
 func TestErrandTells(t *testing.T) {
 	nodes := []protocols.NodeID{1, 2}
 	ownership := resource.Ownership{Nodes: nodes, Bounds: []string{"h"}}
@@ -47,14 +47,14 @@ func TestErrandTells(t *testing.T) {
 		}
 	}
 	var out protocols.Effects
-	(&txnmanager.Errand{}).Tell(resource.Commit, &out) // of an earlier life
+	(&txnmanager.Errand{}).Tell(resource.Commit, &out) // The request was made before a restart.
 	if len(out) > 0 {
 		t.Errorf("nobody asked, and is told %v", out)
 	}
 }
 
-// A participant that refuses has the results only of what it executed until then: they are
-// not put together.
+// A participant that refuses returns results only for the commands that it executed before the
+// failure. The coordinator must not try to join such partial results.
 func TestErrandTellsOfARefusalWithSomeResults(t *testing.T) {
 	e := txnmanager.Errand{
 		Client: 1, Request: 1, Conditional: true,
@@ -68,6 +68,7 @@ func TestErrandTellsOfARefusalWithSomeResults(t *testing.T) {
 	}
 }
 
+// describeReply returns a short description of the first reply in out.
 func told(out protocols.Effects) string {
 	if len(out) == 0 {
 		return "nothing"
@@ -83,7 +84,7 @@ func told(out protocols.Effects) string {
 	return "{" + text + "}"
 }
 
-// What is said once something is on disk is sent when all that was forced before is there.
+// An outbox sends a message only after all records that were forced before it are durable.
 func TestPendingHoldsBack(t *testing.T) {
 	var s txnmanager.Site
 	var p txnmanager.Pending
