@@ -7,7 +7,6 @@ availability: "The share of requests that are answered in time. In the proof of 
 backup: "A replica that follows the primary and can take over from it."
 balances: "How much money each account at this bank has."
 ballot: "The number of one attempt to get values chosen in Paxos. A higher ballot overrules a lower one."
-Ballotted: "A participant's vote in 2PC: YES, NO or read-only. It has nothing to do with the ballots of Paxos."
 blocked, blocking: "Unable to go on until another node comes back."
 chosen: "A Paxos value is chosen once a quorum has accepted it. The row says how far this node knows the log to be chosen."
 client: "A program that uses the service. Here each client has one request open at a time."

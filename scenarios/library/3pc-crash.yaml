@@ -129,5 +129,5 @@ expect:
   all-die:
     waits: [{side: participants, longest: ">= 4s"}]
     happens:
-      - {note: stuck, text: the last to fail is not back, phrase: the nodes that are back wait for the last to fail}
+      - {note: stuck, text: the last process to fail is still down, phrase: the nodes that are back wait for the last to fail}
       - {note: decided, text: abort, during: after, count: ">= 3", phrase: all abort once it is back}

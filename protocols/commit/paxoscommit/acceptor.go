@@ -29,77 +29,77 @@ type Forgotten struct {
 
 // acceptorFor returns the node's acceptor state for a transaction, and creates it if necessary. It
 // returns nil if the node is not one of the transaction's acceptors.
-func (n *Node) learn(id resource.ID, managers []protocols.NodeID, out *protocols.Effects) *Acceptance {
+func (n *Node) acceptorFor(id resource.ID, managers []protocols.NodeID, out *protocols.Effects) *Acceptor {
 	if !slices.Contains(n.Settings.acceptors(id), n.Self) {
 		return nil
 	}
-	known := n.Acceptances.Find(id)
+	known := n.Acceptors.Find(id)
 	if known == nil {
-		known = n.Acceptances.Add(Acceptance{Transaction: id, Managers: managers, Floor: n.floor(id)})
-		n.settleLater(id, out)
+		known = n.Acceptors.Add(Acceptor{Transaction: id, Managers: managers, Floor: n.floorBallot(id)})
+		n.setForgetTimer(id, out)
 	}
 	return known
 }
 
 // setForgetTimer sets the timer at which the acceptor asks whether it may forget a transaction.
-func (n *Node) settleLater(id resource.ID, out *protocols.Effects) {
-	patience := 4 * n.Settings.Timeout()
-	out.SetTimer(txnmanager.TimerOf(timerSettle, id), patience, patience+n.Settings.Timeout())
+func (n *Node) setForgetTimer(id resource.ID, out *protocols.Effects) {
+	delay := 4 * n.Settings.Timeout()
+	out.SetTimer(txnmanager.TimerOf(timerForget, id), delay, delay+n.Settings.Timeout())
 }
 
 // onProposePrepared records a resource manager's proposal for ballot 0. The acceptor accepts once
 // all resource managers have proposed, unless it has promised a higher ballot.
-func (n *Node) onProposePrepared(from protocols.NodeID, m Offered, out *protocols.Effects) {
+func (n *Node) onProposePrepared(from protocols.NodeID, m ProposePrepared, out *protocols.Effects) {
 	id := m.Transaction
-	n.forgetBelow(id.Coordinator(), m.Watermark, m.Born, out)
+	n.forgetBelow(id.Coordinator(), m.Watermark, m.FirstSeq, out)
 	if n.Coordinates(id) {
 		// The coordinator accepts only for transactions it is still waiting for, so that a
 		// late vote cannot commit one it has aborted.
-		if l := n.Leads.Find(id); l == nil || l.Phase != Preparing {
+		if l := n.Leaders.Find(id); l == nil || l.Phase != Preparing {
 			return
 		}
 	}
-	a := n.learn(id, m.Managers, out)
+	a := n.acceptorFor(id, m.Managers, out)
 	switch {
-	case a == nil || a.bound() > 0 || !slices.Contains(a.Managers, from):
+	case a == nil || a.minBallot() > 0 || !slices.Contains(a.Managers, from):
 		return
 	case a.Values != nil:
-		n.tellAccepted(a, out)
+		n.sendPhase2b(a, out)
 		return
-	case slices.ContainsFunc(a.Offers, func(o Offer) bool { return o.Manager == from }):
-		return
-	}
-	a.Offers = append(a.Offers, Offer{Manager: from, Answer: m.Answer})
-	if len(a.Offers) < len(a.Managers) {
+	case slices.ContainsFunc(a.Proposals, func(o Proposal) bool { return o.Manager == from }):
 		return
 	}
-	slices.SortFunc(a.Offers, func(x, y Offer) int { return int(x.Manager) - int(y.Manager) })
+	a.Proposals = append(a.Proposals, Proposal{Manager: from, Answer: m.Answer})
+	if len(a.Proposals) < len(a.Managers) {
+		return
+	}
+	slices.SortFunc(a.Proposals, func(x, y Proposal) int { return int(x.Manager) - int(y.Manager) })
 	a.Values = slices.Repeat([]Value{Prepared}, len(a.Managers))
-	n.forceAcceptance(a, Accepted{Transaction: id, Managers: a.Managers, Values: a.Values}, whatAccepted, out)
-	n.tellAccepted(a, out)
+	n.forceAcceptorRecord(a, Accepted{Transaction: id, Managers: a.Managers, Values: a.Values}, reasonAccepted, out)
+	n.sendPhase2b(a, out)
 }
 
 // sendPhase2b reports the accepted values to the leader of their ballot once they are durable. For
 // ballot 0 that is the coordinator, and in Faster Paxos Commit the resource managers get the
 // message too.
-func (n *Node) tellAccepted(a *Acceptance, out *protocols.Effects) {
+func (n *Node) sendPhase2b(a *Acceptor, out *protocols.Effects) {
 	id := a.Transaction
 	m := Phase2b{Transaction: id, Ballot: a.Ballot, Values: a.Values}
 	if a.Ballot > 0 {
-		n.Say(&a.Pending, a.Ballot.Leader(), m, out)
+		n.SendWhenDurable(&a.Outbox, a.Ballot.Leader(), m, out)
 		return
 	}
-	for _, o := range a.Offers {
+	for _, o := range a.Proposals {
 		m.Answers = append(m.Answers, o.Answer)
 	}
-	n.Say(&a.Pending, id.Coordinator(), m, out)
+	n.SendWhenDurable(&a.Outbox, id.Coordinator(), m, out)
 	if !n.Settings.Faster {
 		return
 	}
 	m.Answers = nil
 	for _, manager := range a.Managers {
 		if manager != id.Coordinator() {
-			n.Say(&a.Pending, manager, m, out)
+			n.SendWhenDurable(&a.Outbox, manager, m, out)
 		}
 	}
 }
@@ -107,64 +107,64 @@ func (n *Node) tellAccepted(a *Acceptance, out *protocols.Effects) {
 // onPhase1a forces a promise for the leader's ballot and responds with Phase1b. It rejects a ballot
 // below an earlier promise with Nack.
 func (n *Node) onPhase1a(from protocols.NodeID, m Phase1a, out *protocols.Effects) {
-	a := n.learn(m.Transaction, m.Managers, out)
+	a := n.acceptorFor(m.Transaction, m.Managers, out)
 	switch {
 	case a == nil:
 		return
-	case m.Ballot < a.bound():
-		n.Say(&a.Pending, from, a.higher(), out)
+	case m.Ballot < a.minBallot():
+		n.SendWhenDurable(&a.Outbox, from, a.nack(), out)
 		return
 	case m.Ballot > a.Promised:
 		a.Promised = m.Ballot
-		n.forceAcceptance(a, Promised{Transaction: m.Transaction, Managers: a.Managers, Ballot: m.Ballot}, whatPromised, out)
+		n.forceAcceptorRecord(a, Promised{Transaction: m.Transaction, Managers: a.Managers, Ballot: m.Ballot}, reasonPromised, out)
 	}
-	n.Say(&a.Pending, from, Phase1b{Transaction: m.Transaction, Ballot: m.Ballot, Accepted: a.Ballot, Values: a.Values}, out)
+	n.SendWhenDurable(&a.Outbox, from, Phase1b{Transaction: m.Transaction, Ballot: m.Ballot, Accepted: a.Ballot, Values: a.Values}, out)
 }
 
 // onPhase2a forces the leader's proposal as accepted and responds with Phase2b. It rejects a ballot
 // below an earlier promise with Nack.
 func (n *Node) onPhase2a(from protocols.NodeID, m Phase2a, out *protocols.Effects) {
-	a := n.learn(m.Transaction, m.Managers, out)
+	a := n.acceptorFor(m.Transaction, m.Managers, out)
 	switch {
 	case a == nil:
 		return
-	case m.Ballot < a.bound():
-		n.Say(&a.Pending, from, a.higher(), out)
+	case m.Ballot < a.minBallot():
+		n.SendWhenDurable(&a.Outbox, from, a.nack(), out)
 		return
 	case a.Values == nil || a.Ballot < m.Ballot:
 		a.Promised, a.Ballot, a.Values = m.Ballot, m.Ballot, m.Values
 		record := Accepted{Transaction: m.Transaction, Managers: a.Managers, Ballot: m.Ballot, Values: m.Values}
-		n.forceAcceptance(a, record, whatAccepted, out)
+		n.forceAcceptorRecord(a, record, reasonAccepted, out)
 	}
-	n.tellAccepted(a, out)
+	n.sendPhase2b(a, out)
 }
 
 // forceAcceptorRecord forces a Promised or Accepted record, and remembers to emit its note when it
 // is durable.
-func (n *Node) forceAcceptance(a *Acceptance, record protocols.Record, what string, out *protocols.Effects) {
-	n.Force(&a.Pending, a.Transaction, record, what, out)
-	u := Undertaken{Ballot: a.Promised, Mark: a.Mark}
-	if what == whatAccepted {
+func (n *Node) forceAcceptorRecord(a *Acceptor, record protocols.Record, reason string, out *protocols.Effects) {
+	n.Force(&a.Outbox, a.Transaction, record, reason, out)
+	u := AcceptorWrite{Ballot: a.Promised, Mark: a.Mark}
+	if reason == reasonAccepted {
 		u.Ballot, u.Values = a.Ballot, a.Values
 	}
-	a.Underway = append(a.Underway, u)
+	a.Forcing = append(a.Forcing, u)
 }
 
 // onAcceptorRecordForced emits the note for a promise or an acceptance that has become durable, and
 // sends the messages that waited for it.
-func (n *Node) onAcceptanceForced(a *Acceptance, out *protocols.Effects) {
-	if len(a.Underway) > 0 && a.Underway[0].Mark <= n.Written {
-		a.note(a.Underway[0].Ballot, a.Underway[0].Values, out)
-		a.Underway = a.Underway[1:]
+func (n *Node) onAcceptorRecordForced(a *Acceptor, out *protocols.Effects) {
+	if len(a.Forcing) > 0 && a.Forcing[0].Mark <= n.DurableMark {
+		a.emitNotes(a.Forcing[0].Ballot, a.Forcing[0].Values, out)
+		a.Forcing = a.Forcing[1:]
 	}
-	n.Release(&a.Pending, out)
+	n.FlushOutbox(&a.Outbox, out)
 }
 
 // emitNotes emits one note for each instance: that the ballot is promised if values is nil, and
 // that the values are accepted otherwise.
-func (a *Acceptance) note(ballot Ballot, values []Value, out *protocols.Effects) {
+func (a *Acceptor) emitNotes(ballot Ballot, values []Value, out *protocols.Effects) {
 	for i, manager := range a.Managers {
-		note := protocols.Note{Kind: notes.Promised, Term: uint64(ballot), Slot: instance(a.Transaction, manager)}
+		note := protocols.Note{Kind: notes.Promised, Term: uint64(ballot), Slot: instanceSlot(a.Transaction, manager)}
 		if values != nil {
 			note.Kind, note.Value = notes.Accepted, values[i]
 		}
@@ -174,42 +174,42 @@ func (a *Acceptance) note(ballot Ballot, values []Value, out *protocols.Effects)
 
 // emitRecoveredNotes emits the notes for a recovered promise and acceptance, because the node may
 // have crashed between writing a record and reporting it.
-func (a *Acceptance) noteKept(out *protocols.Effects) {
+func (a *Acceptor) emitRecoveredNotes(out *protocols.Effects) {
 	if a.Values != nil {
-		a.note(a.Ballot, a.Values, out)
+		a.emitNotes(a.Ballot, a.Values, out)
 	}
 	if a.Promised > 0 {
-		a.note(a.Promised, nil, out)
+		a.emitNotes(a.Promised, nil, out)
 	}
 }
 
 // forgetBelow makes the acceptor forget a coordinator's transactions with sequence numbers from
 // firstSeq up to, but not including, watermark. They have finished at all resource managers.
-func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, born uint64, out *protocols.Effects) {
-	from, _ := n.Acceptances.Place(resource.NewID(coordinator, max(born, 1)))
-	to, _ := n.Acceptances.Place(resource.NewID(coordinator, max(watermark, 1)))
+func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, firstSeq uint64, out *protocols.Effects) {
+	from, _ := n.Acceptors.Search(resource.NewID(coordinator, max(firstSeq, 1)))
+	to, _ := n.Acceptors.Search(resource.NewID(coordinator, max(watermark, 1)))
 	for i := from; i < to; i++ {
-		n.forget(&n.Acceptances[i], out)
+		n.forget(&n.Acceptors[i], out)
 	}
 	if from < to {
-		n.Acceptances = slices.Delete(n.Acceptances, from, to)
+		n.Acceptors = slices.Delete(n.Acceptors, from, to)
 	}
 }
 
 // forget logs that the acceptor forgets a transaction, raises its floor and cancels its timer. The
 // caller removes a from Node.Acceptors.
-func (n *Node) forget(a *Acceptance, out *protocols.Effects) {
+func (n *Node) forget(a *Acceptor, out *protocols.Effects) {
 	if a.Promised > 0 || a.Values != nil {
-		n.Journal.Keep(Forgotten{Transaction: a.Transaction})
+		n.Journal.Append(Forgotten{Transaction: a.Transaction})
 	}
 	n.raiseFloor(a)
-	out.CancelTimer(txnmanager.TimerOf(timerSettle, a.Transaction))
+	out.CancelTimer(txnmanager.TimerOf(timerForget, a.Transaction))
 }
 
 // raiseFloor adds the promise of a transaction that is being forgotten to its coordinator's Floor.
 // An old leader's message may still be in flight, and must not get a promise for a lower ballot.
-func (n *Node) raiseFloor(a *Acceptance) {
-	if a.bound() == 0 {
+func (n *Node) raiseFloor(a *Acceptor) {
+	if a.minBallot() == 0 {
 		return
 	}
 	coordinator := a.Transaction.Coordinator()
@@ -219,14 +219,14 @@ func (n *Node) raiseFloor(a *Acceptance) {
 		n.Floors = append(n.Floors, Floor{Coordinator: coordinator})
 	}
 	f := &n.Floors[at]
-	f.Count, f.Ballot = max(f.Count, a.Transaction.Count()), max(f.Ballot, a.bound())
+	f.MaxSeq, f.Ballot = max(f.MaxSeq, a.Transaction.Seq()), max(f.Ballot, a.minBallot())
 }
 
 // floorBallot returns the highest ballot that the acceptor may have promised in a transaction for
 // which it has no state, or 0.
-func (n *Node) floor(id resource.ID) Ballot {
+func (n *Node) floorBallot(id resource.ID) Ballot {
 	for _, f := range n.Floors {
-		if f.Coordinator == id.Coordinator() && id.Count() <= f.Count {
+		if f.Coordinator == id.Coordinator() && id.Seq() <= f.MaxSeq {
 			return f.Ballot
 		}
 	}
@@ -234,50 +234,50 @@ func (n *Node) floor(id resource.ID) Ballot {
 }
 
 // minBallot returns the lowest ballot that the acceptor may take part in.
-func (a *Acceptance) bound() Ballot { return max(a.Promised, a.Floor) }
+func (a *Acceptor) minBallot() Ballot { return max(a.Promised, a.Floor) }
 
 // nack returns the message that rejects a ballot below minBallot.
-func (a *Acceptance) higher() Higher {
-	return Higher{Transaction: a.Transaction, Ballot: a.bound(), Floor: a.Floor > a.Promised}
+func (a *Acceptor) nack() Nack {
+	return Nack{Transaction: a.Transaction, Ballot: a.minBallot(), IsFloor: a.Floor > a.Promised}
 }
 
 // onForgetTimer asks the resource managers and the coordinator whether a transaction has finished.
 // The timer fires when no watermark has covered the transaction, because the coordinator has
 // crashed or is idle.
-func (n *Node) onSettleDue(id resource.ID, out *protocols.Effects) {
-	a := n.Acceptances.Find(id)
+func (n *Node) onForgetTimer(id resource.ID, out *protocols.Effects) {
+	a := n.Acceptors.Find(id)
 	if a == nil {
 		return
 	}
 	if a.Promised == 0 && a.Values == nil {
 		// The acceptor has promised and accepted nothing, so no node relies on its state.
-		n.Acceptances.Remove(id)
+		n.Acceptors.Remove(id)
 		return
 	}
-	n.settleLater(id, out)
-	for _, node := range a.concerned() {
-		if !slices.Contains(a.Settled, node) {
-			n.Send(node, Forgettable{Transaction: id, Manager: slices.Contains(a.Managers, node)}, out)
+	n.setForgetTimer(id, out)
+	for _, node := range a.possibleLeaders() {
+		if !slices.Contains(a.FinishedAt, node) {
+			n.Send(node, AskFinished{Transaction: id, IsManager: slices.Contains(a.Managers, node)}, out)
 		}
 	}
 }
 
 // possibleLeaders returns the nodes that may still lead a ballot of the transaction: the resource
 // managers and the coordinator, which may only have been paused.
-func (a *Acceptance) concerned() []protocols.NodeID {
+func (a *Acceptor) possibleLeaders() []protocols.NodeID {
 	return txnmanager.Union(a.Managers, a.Transaction.Coordinator())
 }
 
 // onFinished records that a transaction has finished at a node. The acceptor forgets the
 // transaction once it has finished at all possible leaders.
-func (n *Node) onFinished(from protocols.NodeID, m Settled, out *protocols.Effects) {
-	a := n.Acceptances.Find(m.Transaction)
-	if a == nil || slices.Contains(a.Settled, from) || !slices.Contains(a.concerned(), from) {
+func (n *Node) onFinished(from protocols.NodeID, m Finished, out *protocols.Effects) {
+	a := n.Acceptors.Find(m.Transaction)
+	if a == nil || slices.Contains(a.FinishedAt, from) || !slices.Contains(a.possibleLeaders(), from) {
 		return
 	}
-	a.Settled = append(a.Settled, from)
-	if len(a.Settled) == len(a.concerned()) && a.Mark <= n.Written {
+	a.FinishedAt = append(a.FinishedAt, from)
+	if len(a.FinishedAt) == len(a.possibleLeaders()) && a.Mark <= n.DurableMark {
 		n.forget(a, out)
-		n.Acceptances.Remove(m.Transaction)
+		n.Acceptors.Remove(m.Transaction)
 	}
 }

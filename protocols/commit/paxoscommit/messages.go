@@ -8,11 +8,11 @@ import (
 )
 
 // Perform asks the only participant to execute its part and to commit.
-type Perform txnmanager.Order
+type Perform txnmanager.ExecuteRequest
 
 // Execute asks a participant to execute its part and to wait. It is sent only
 // where one of several participants changes nothing.
-type Execute txnmanager.Order
+type Execute txnmanager.ExecuteRequest
 
 // Prepare asks a participant to execute its part, unless it has done so, and to vote.
 type Prepare struct {
@@ -22,7 +22,7 @@ type Prepare struct {
 	Watermark uint64
 	// FirstSeq is the coordinator's first sequence number since its latest restart. The transactions
 	// from FirstSeq up to Watermark have finished at all resource managers.
-	Born uint64
+	FirstSeq uint64
 	// Managers lists the resource managers, which are the participants that write.
 	Managers []protocols.NodeID
 	// Executed is true if the participant has answered Execute. If it has lost the branch since, it
@@ -31,14 +31,14 @@ type Prepare struct {
 }
 
 // Performed answers Perform. By then an update is committed, or refused for good.
-type Performed txnmanager.Reported
+type Performed txnmanager.Response
 
 // Executed answers Execute.
-type Executed txnmanager.Reported
+type Executed txnmanager.Response
 
 // Vote carries a NO or a read-only vote to the coordinator. A YES goes to the acceptors instead, as
 // ProposePrepared.
-type Voted struct {
+type Vote struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Vote is NO or read-only.
@@ -51,7 +51,7 @@ type Voted struct {
 
 // ProposePrepared is the phase 2a message of ballot 0: a resource manager proposes the value
 // Prepared in its own instance.
-type Offered struct {
+type ProposePrepared struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Managers lists the transaction's resource managers in increasing order.
@@ -61,7 +61,7 @@ type Offered struct {
 	// Watermark is copied from Prepare. It lets the acceptor forget finished transactions.
 	Watermark uint64
 	// FirstSeq is copied from Prepare.
-	Born uint64
+	FirstSeq uint64
 }
 
 // Phase1a asks an acceptor to promise a ballot in all instances of a transaction.
@@ -112,14 +112,14 @@ type Phase2b struct {
 }
 
 // Nack tells a leader that an acceptor has rejected its ballot because of a higher promise.
-type Higher struct {
+type Nack struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Ballot is the lowest ballot that the acceptor would take part in.
 	Ballot Ballot
 	// IsFloor is true if Ballot comes from the acceptor's Floor. No node is leading that ballot, so the
 	// leader can retry at once.
-	Floor bool
+	IsFloor bool
 }
 
 // Decide announces the decision on a transaction.
@@ -129,7 +129,7 @@ type Decide struct {
 	// Decision is Commit or Abort.
 	Decision resource.Decision
 	// NeedsDone is true if the sender is the coordinator and waits for Done.
-	Answer bool
+	NeedsDone bool
 }
 
 // Done is a participant's response to Decide, sent once the decision is durable.
@@ -142,15 +142,15 @@ type Done struct {
 
 // AskFinished is an acceptor's question whether a transaction has finished at a resource manager or
 // at the coordinator. The acceptor forgets the transaction when all of them have answered.
-type Forgettable struct {
+type AskFinished struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// IsManager is true if the recipient is one of the transaction's resource managers.
-	Manager bool
+	IsManager bool
 }
 
 // Finished is the response to AskFinished. Its sender will never lead a ballot of the transaction.
-type Settled struct {
+type Finished struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 }
@@ -165,7 +165,7 @@ func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
 
 // CheckDurable requires the sender of a forced NO to have the abort on its disk. It implements
 // protocols.DurableClaim.
-func (m Voted) CheckDurable(durable protocols.Disk) i18n.Message {
+func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if !m.Forced {
 		return i18n.Message{}
 	}
@@ -174,7 +174,7 @@ func (m Voted) CheckDurable(durable protocols.Disk) i18n.Message {
 
 // CheckDurable requires the resource manager to have the prepared record on its disk. It implements
 // protocols.DurableClaim.
-func (m Offered) CheckDurable(durable protocols.Disk) i18n.Message {
+func (m ProposePrepared) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckPrepared(durable, m.Transaction)
 }
 
@@ -186,7 +186,7 @@ func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 	id := m.Transaction
 	inDoubt := resource.IsPrepared(durable, id) &&
 		!resource.IsResolved(durable, id, resource.Commit) && !resource.IsResolved(durable, id, resource.Abort)
-	if _, lastLed := kept(durable, id); inDoubt && lastLed < m.Ballot {
+	if _, lastLed := readDurableState(durable, id); inDoubt && lastLed < m.Ballot {
 		return i18n.New("commit.missing.ballot", "Ballot", m.Ballot, "Transaction", id)
 	}
 	return i18n.Message{}
@@ -195,7 +195,7 @@ func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 // CheckDurable requires the promise and the reported values to be on the acceptor's disk. It
 // implements protocols.DurableClaim.
 func (m Phase1b) CheckDurable(durable protocols.Disk) i18n.Message {
-	a, _ := kept(durable, m.Transaction)
+	a, _ := readDurableState(durable, m.Transaction)
 	switch {
 	case a.Promised < m.Ballot:
 		return i18n.New("commit.missing.promise", "Ballot", m.Ballot, "Transaction", m.Transaction)
@@ -208,7 +208,7 @@ func (m Phase1b) CheckDurable(durable protocols.Disk) i18n.Message {
 // CheckDurable requires the accepted values to be on the acceptor's disk. It implements
 // protocols.DurableClaim.
 func (m Phase2b) CheckDurable(durable protocols.Disk) i18n.Message {
-	if a, _ := kept(durable, m.Transaction); a.Values == nil || a.Ballot < m.Ballot {
+	if a, _ := readDurableState(durable, m.Transaction); a.Values == nil || a.Ballot < m.Ballot {
 		return i18n.New("commit.missing.accepted", "Ballot", m.Ballot, "Transaction", m.Transaction)
 	}
 	return i18n.Message{}
@@ -225,24 +225,24 @@ func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 
 // readDurableState returns the acceptor's state for a transaction according to a disk, and the
 // highest ballot that the disk's node has led as a resource manager.
-func kept(disk protocols.Disk, id resource.ID) (a Acceptance, led Ballot) {
+func readDurableState(disk protocols.Disk, id resource.ID) (a Acceptor, lastLed Ballot) {
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)
-	table, _ := snapshot.Protocol.(Table)
-	for i := range table.Acceptances {
-		if table.Acceptances[i].Transaction == id {
-			a = table.Acceptances[i]
+	checkpoint, _ := snapshot.Checkpoint.(Checkpoint)
+	for i := range checkpoint.Acceptors {
+		if checkpoint.Acceptors[i].Transaction == id {
+			a = checkpoint.Acceptors[i]
 		}
 	}
-	for i := range table.Processes {
-		if table.Processes[i].Transaction == id {
-			led = table.Processes[i].Ballot
+	for i := range checkpoint.Processes {
+		if checkpoint.Processes[i].Transaction == id {
+			lastLed = checkpoint.Processes[i].Ballot
 		}
 	}
 	for _, record := range disk.Log {
 		switch r := record.(type) {
-		case Led:
+		case BallotStarted:
 			if r.Transaction == id {
-				led = max(led, r.Ballot)
+				lastLed = max(lastLed, r.Ballot)
 			}
 		case Promised:
 			if r.Transaction == id {
@@ -254,5 +254,5 @@ func kept(disk protocols.Disk, id resource.ID) (a Acceptance, led Ballot) {
 			}
 		}
 	}
-	return a, led
+	return a, lastLed
 }

@@ -6,10 +6,10 @@ import (
 )
 
 // mutantSet gives package mutant access to the mutants of Paxos Commit.
-type zoo struct{}
+type mutantSet struct{}
 
 // Mutants returns the mutants of Paxos Commit.
-func (zoo) Mutants() []protocols.Mutant { return mutants }
+func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
 // mutants lists known bugs of Paxos Commit that can be planted in a node.
 var mutants = []protocols.Mutant{
@@ -19,19 +19,19 @@ var mutants = []protocols.Mutant{
 		Source:   "the presumed abort of two-phase commit, applied to Paxos Commit contrary to Gray and Lamport (2006), section 4.2",
 		Scenario: "paxoscommit-coordinator-cut", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "p2c", Steps: 7, Bounds: protocols.ParseSettings("ranges=hash idle=1 timers=1 contacts=own")},
-		Rule:  mutant.Around(abortUnasked),
+		Rule:  mutant.Around(ignoreAcceptedValues),
 	},
 }
 
 // ignoreAcceptedValues makes a leader ignore the accepted values that the acceptors report in phase
 // 1, so that it always proposes to abort.
-func abortUnasked(n *Node, s mutant.Step) {
+func ignoreAcceptedValues(n *Node, s mutant.Step) {
 	s.Event = mutant.ForgeReceived(s.Event, func(promise *Phase1b) { promise.Accepted, promise.Values = 0, nil })
 	s.Take()
 	// The leader also ignores the values that its own node has accepted.
-	for i := range n.Leads {
-		if l := &n.Leads[i]; l.Phase == Promising {
-			l.Values, l.Latest = nil, 0
+	for i := range n.Leaders {
+		if l := &n.Leaders[i]; l.Phase == Promising {
+			l.Values, l.MaxAccepted = nil, 0
 		}
 	}
 }

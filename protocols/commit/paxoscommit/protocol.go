@@ -27,34 +27,34 @@ func Protocol() protocols.Protocol {
 		Sharded:    true,
 		Parameters: parameters(),
 		Types: resource.Types().With(protocols.Types{
-			"paxoscommit.Node":        (*Node)(nil),
-			"paxoscommit.Enrolled":    Enrolled{},
-			"paxoscommit.Led":         Led{},
-			"paxoscommit.Promised":    Promised{},
-			"paxoscommit.Accepted":    Accepted{},
-			"paxoscommit.Forgotten":   Forgotten{},
-			"paxoscommit.Table":       Table{},
-			"paxoscommit.Prepared":    Prepared,
-			"paxoscommit.Perform":     Perform{},
-			"paxoscommit.Execute":     Execute{},
-			"paxoscommit.Prepare":     Prepare{},
-			"paxoscommit.Performed":   Performed{},
-			"paxoscommit.Executed":    Executed{},
-			"paxoscommit.Voted":       Voted{},
-			"paxoscommit.Offered":     Offered{},
-			"paxoscommit.Phase1a":     Phase1a{},
-			"paxoscommit.Phase1b":     Phase1b{},
-			"paxoscommit.Phase2a":     Phase2a{},
-			"paxoscommit.Phase2b":     Phase2b{},
-			"paxoscommit.Higher":      Higher{},
-			"paxoscommit.Decide":      Decide{},
-			"paxoscommit.Done":        Done{},
-			"paxoscommit.Forgettable": Forgettable{},
-			"paxoscommit.Settled":     Settled{},
+			"paxoscommit.Node":            (*Node)(nil),
+			"paxoscommit.Joined":          Joined{},
+			"paxoscommit.BallotStarted":   BallotStarted{},
+			"paxoscommit.Promised":        Promised{},
+			"paxoscommit.Accepted":        Accepted{},
+			"paxoscommit.Forgotten":       Forgotten{},
+			"paxoscommit.Checkpoint":      Checkpoint{},
+			"paxoscommit.Prepared":        Prepared,
+			"paxoscommit.Perform":         Perform{},
+			"paxoscommit.Execute":         Execute{},
+			"paxoscommit.Prepare":         Prepare{},
+			"paxoscommit.Performed":       Performed{},
+			"paxoscommit.Executed":        Executed{},
+			"paxoscommit.Vote":            Vote{},
+			"paxoscommit.ProposePrepared": ProposePrepared{},
+			"paxoscommit.Phase1a":         Phase1a{},
+			"paxoscommit.Phase1b":         Phase1b{},
+			"paxoscommit.Phase2a":         Phase2a{},
+			"paxoscommit.Phase2b":         Phase2b{},
+			"paxoscommit.Nack":            Nack{},
+			"paxoscommit.Decide":          Decide{},
+			"paxoscommit.Done":            Done{},
+			"paxoscommit.AskFinished":     AskFinished{},
+			"paxoscommit.Finished":        Finished{},
 		}),
-		New: newFromConfig,
+		New: newNode,
 		Lab: protocols.Lab{
-			SettleTicks: txnmanager.Settles,
+			SettleTicks: txnmanager.SettleTicks,
 			Invariants: protocols.StandardInvariants(
 				"ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order",
 				"agreement", "validity", "one-value-a-ballot", "p2c", "promise",
@@ -64,7 +64,7 @@ func Protocol() protocols.Protocol {
 			Milestones: append(txnmanager.Milestones(), protocols.Milestones(
 				notes.Proposed, notes.Accepted, notes.Chosen, notes.Promised, Recovering)...),
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
-			Mutants:     mutant.Of[zoo](),
+			Mutants:     mutant.Of[mutantSet](),
 			Variants: []protocols.Variant{{
 				ID: "paxos-commit", Title: "Paxos Commit",
 				Parameters:  "faults: 2",
@@ -93,22 +93,22 @@ func parameters() []protocols.Parameter {
 }
 
 // maxNodeID is the highest node ID that fits in the slot number of an instance: see instanceSlot.
-const highest = 1<<12 - 1
+const maxNodeID = 1<<12 - 1
 
 // newNode returns a node that has not yet recovered from its disk, or an error if the configuration
 // is invalid.
-func newFromConfig(config protocols.Config) (protocols.Node, error) {
+func newNode(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	settings := Settings{
 		Nodes: slices.Clone(config.Nodes), Faults: int(r.Number("faults", 0)), Faster: config.Parameters["variant"] == variantFaster,
-		Patience: txnmanager.PatienceOf(r),
+		Timing: txnmanager.ReadTiming(r),
 	}
 	nodes := len(config.Nodes)
 	if acceptors := 2*settings.Faults + 1; settings.Faults > 0 && acceptors > nodes {
 		r.Fail("faults", fmt.Sprintf("at most %d: this value needs %d acceptors, and there are only %d nodes", (nodes-1)/2, acceptors, nodes))
 	}
 	for _, id := range r.Nodes {
-		r.Require(id <= highest, "node ID %d is above the maximum of %d", id, highest)
+		r.Require(id <= maxNodeID, "node ID %d is above the maximum of %d", id, maxNodeID)
 	}
 	return r.Result(&Node{Site: txnmanager.NewSite(r), Settings: settings})
 }

@@ -15,7 +15,7 @@ import (
 
 // Joined is the log record that the node is a resource manager of a transaction. It is written
 // together with resource.Prepared.
-type Enrolled struct {
+type Joined struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Managers lists the transaction's resource managers in increasing order.
@@ -24,7 +24,7 @@ type Enrolled struct {
 
 // BallotStarted is the log record that a resource manager leads a ballot. It keeps the node from
 // leading the same ballot again after a restart.
-type Led struct {
+type BallotStarted struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Ballot is the ballot that the node leads.
@@ -32,11 +32,11 @@ type Led struct {
 }
 
 // Checkpoint is the state of Paxos Commit that a snapshot holds in addition to the store.
-type Table struct {
+type Checkpoint struct {
 	// Processes holds the transactions in which the node is prepared and has no durable decision.
 	Processes []Process
 	// Acceptors holds the node's promises and accepted values.
-	Acceptances []Acceptance
+	Acceptors []Acceptor
 	// Floors is a copy of Node.Floors.
 	Floors []Floor
 }
@@ -44,101 +44,101 @@ type Table struct {
 // startBallot starts a ballot above all that the node knows for the transaction. A prepared
 // resource manager forces the ballot before phase 1. If the node already knows the decision, it
 // announces that instead.
-func (n *Node) recover(l *Lead, out *protocols.Effects) {
+func (n *Node) startBallot(l *Leader, out *protocols.Effects) {
 	p := n.Processes.Find(l.Transaction)
-	decision, _ := n.Store.IsOver(l.Transaction)
-	if p != nil && p.State.Decided() {
+	decision, _ := n.Store.IsFinished(l.Transaction)
+	if p != nil && p.State.IsDecided() {
 		decision = p.State.Decision()
 	}
 	if decision != resource.Undecided {
-		n.conclude(l, decision, out)
+		n.announce(l, decision, out)
 		return
 	}
-	highest := max(l.Ballot, l.Highest)
+	highest := max(l.Ballot, l.MaxPreempting)
 	if p != nil {
 		highest = max(highest, p.Ballot)
 	}
-	l.Ballot, l.Latest, l.Values = highest.After(n.Self), 0, nil
+	l.Ballot, l.MaxAccepted, l.Values = highest.After(n.Self), 0, nil
 	out.Note(protocols.Note{Kind: Recovering, Term: uint64(l.Ballot), Slot: uint64(l.Transaction)})
-	if p == nil || p.State != Ready {
+	if p == nil || p.State != StatePrepared {
 		// This is the coordinator. It forgets the transaction in a crash, so it cannot reuse the
 		// ballot.
-		n.enter(l, Promising, n.Settings.acceptors(l.Transaction), out)
+		n.enterPhase(l, Promising, n.Settings.acceptors(l.Transaction), out)
 		return
 	}
 	p.Ballot = l.Ballot
-	n.Force(&p.Pending, p.Transaction, Led{Transaction: l.Transaction, Ballot: l.Ballot}, whatLed, out)
-	n.enter(l, Waiting, nil, out)
+	n.Force(&p.Outbox, p.Transaction, BallotStarted{Transaction: l.Transaction, Ballot: l.Ballot}, reasonBallot, out)
+	n.enterPhase(l, Waiting, nil, out)
 }
 
 // onBallotForced starts phase 1 of a ballot whose record has become durable, unless the resource
 // manager has learned the decision in the meantime.
-func (n *Node) onLed(p *Process, out *protocols.Effects) {
-	if l := n.Leads.Find(p.Transaction); l != nil && l.Phase == Waiting && l.Ballot == p.Ballot && p.State == Ready && p.Mark <= n.Written {
-		n.enter(l, Promising, n.Settings.acceptors(l.Transaction), out)
+func (n *Node) onBallotForced(p *Process, out *protocols.Effects) {
+	if l := n.Leaders.Find(p.Transaction); l != nil && l.Phase == Waiting && l.Ballot == p.Ballot && p.State == StatePrepared && p.Mark <= n.DurableMark {
+		n.enterPhase(l, Promising, n.Settings.acceptors(l.Transaction), out)
 	}
 }
 
 // onBallotTimeout abandons a ballot in which too few acceptors have answered. The coordinator
 // starts another one at once; a resource manager waits for its next timeout.
-func (n *Node) retry(l *Lead, out *protocols.Effects) {
-	l.Late.GiveUp(l.Ballot)
+func (n *Node) onBallotTimeout(l *Leader, out *protocols.Effects) {
+	l.Backoff.RecordTimeout(l.Ballot)
 	if p := n.Processes.Find(l.Transaction); p != nil {
-		p.Late.GiveUp(l.Ballot)
+		p.Backoff.RecordTimeout(l.Ballot)
 	}
 	if n.Coordinates(l.Transaction) {
-		n.recover(l, out)
+		n.startBallot(l, out)
 	} else {
-		n.Leads.Drop(l.Transaction, txnmanager.TimerLead, out)
+		n.Leaders.RemoveAndCancel(l.Transaction, txnmanager.TimerRetry, out)
 	}
 }
 
 // onNack makes a leader yield to a higher ballot. If that ballot is only an acceptor's floor, which
 // no node leads, the leader starts a still higher one at once.
-func (n *Node) onNack(m Higher, out *protocols.Effects) {
-	l := n.Leads.Find(m.Transaction)
+func (n *Node) onNack(m Nack, out *protocols.Effects) {
+	l := n.Leaders.Find(m.Transaction)
 	if l == nil || m.Ballot <= l.Ballot || l.Phase != Promising && l.Phase != Accepting {
 		return
 	}
-	l.Highest = max(l.Highest, m.Ballot)
-	if m.Floor {
-		n.recover(l, out)
+	l.MaxPreempting = max(l.MaxPreempting, m.Ballot)
+	if m.IsFloor {
+		n.startBallot(l, out)
 		return
 	}
 	if n.Coordinates(l.Transaction) {
-		n.enter(l, Waiting, nil, out)
+		n.enterPhase(l, Waiting, nil, out)
 		return
 	}
 	if p := n.Processes.Find(l.Transaction); p != nil {
 		p.Ballot = max(p.Ballot, m.Ballot)
 	}
-	n.Leads.Drop(m.Transaction, txnmanager.TimerLead, out)
+	n.Leaders.RemoveAndCancel(m.Transaction, txnmanager.TimerRetry, out)
 }
 
 // onLateAnswer handles an answer to a ballot that the node no longer leads. If that ballot timed
 // out, the next one gets a longer timeout.
-func (n *Node) onLate(id resource.ID, ballot Ballot) {
-	if l := n.Leads.Find(id); l != nil {
-		l.Late.Hear(ballot)
+func (n *Node) onLateAnswer(id resource.ID, ballot Ballot) {
+	if l := n.Leaders.Find(id); l != nil {
+		l.Backoff.RecordLateAnswer(ballot)
 	}
 	if p := n.Processes.Find(id); p != nil {
-		p.Late.Hear(ballot)
+		p.Backoff.RecordLateAnswer(ballot)
 	}
 }
 
 // onPhase1b records a promise. With a quorum of promises, the leader proposes the values accepted
 // in the highest ballot, or Aborted in every instance if no acceptor has accepted any.
 func (n *Node) onPhase1b(from protocols.NodeID, m Phase1b, out *protocols.Effects) {
-	l := n.Leads.Find(m.Transaction)
-	if l == nil || l.Phase != Promising || m.Ballot != l.Ballot || !l.Answered(from) {
-		n.onLate(m.Transaction, m.Ballot)
+	l := n.Leaders.Find(m.Transaction)
+	if l == nil || l.Phase != Promising || m.Ballot != l.Ballot || !l.MarkAnswered(from) {
+		n.onLateAnswer(m.Transaction, m.Ballot)
 		return
 	}
-	l.Heard = append(l.Heard, from)
-	if m.Values != nil && (l.Values == nil || m.Accepted > l.Latest) {
-		l.Latest, l.Values = m.Accepted, m.Values
+	l.Responders = append(l.Responders, from)
+	if m.Values != nil && (l.Values == nil || m.Accepted > l.MaxAccepted) {
+		l.MaxAccepted, l.Values = m.Accepted, m.Values
 	}
-	if len(l.Heard) < n.Settings.quorum() {
+	if len(l.Responders) < n.Settings.quorum() {
 		return
 	}
 	if l.Values == nil {
@@ -146,43 +146,43 @@ func (n *Node) onPhase1b(from protocols.NodeID, m Phase1b, out *protocols.Effect
 	}
 	for i, manager := range l.Managers {
 		out.Note(protocols.Note{
-			Kind: notes.Proposed, Term: uint64(l.Ballot), Slot: instance(l.Transaction, manager), Value: l.Values[i],
+			Kind: notes.Proposed, Term: uint64(l.Ballot), Slot: instanceSlot(l.Transaction, manager), Value: l.Values[i],
 		})
 	}
-	n.enter(l, Accepting, n.Settings.acceptors(l.Transaction), out)
+	n.enterPhase(l, Accepting, n.Settings.acceptors(l.Transaction), out)
 }
 
 // onPhase2b records an acceptance. When a quorum has accepted in the same ballot, the values are
 // chosen and the leader announces the decision.
 func (n *Node) onPhase2b(from protocols.NodeID, m Phase2b, out *protocols.Effects) {
-	l := n.Leads.Find(m.Transaction)
+	l := n.Leaders.Find(m.Transaction)
 	if l == nil || m.Ballot < l.Ballot {
-		n.onLate(m.Transaction, m.Ballot)
+		n.onLateAnswer(m.Transaction, m.Ballot)
 	}
 	if l == nil {
-		n.learnFaster(from, m, out)
+		n.learnFromAcceptors(from, m, out)
 		return
 	}
 	for i := range m.Answers {
-		l.Errand.Keep(l.Managers[i], m.Answers[i])
+		l.ClientRequest.RecordAnswer(l.Managers[i], m.Answers[i])
 	}
 	first := l.Phase == Preparing && m.Ballot == 0
-	if !first && (l.Phase != Accepting || m.Ballot != l.Ballot) || slices.Contains(l.Heard, from) {
+	if !first && (l.Phase != Accepting || m.Ballot != l.Ballot) || slices.Contains(l.Responders, from) {
 		return
 	}
-	l.Heard = append(l.Heard, from)
-	l.Answered(from)
-	if len(l.Heard) >= n.Settings.quorum() {
-		n.conclude(l, n.chosen(m.Transaction, l.Managers, m, out), out)
+	l.Responders = append(l.Responders, from)
+	l.MarkAnswered(from)
+	if len(l.Responders) >= n.Settings.quorum() {
+		n.announce(l, n.learnChosen(m.Transaction, l.Managers, m, out), out)
 	}
 }
 
 // learnChosen emits a note for the chosen value of each instance in m. It returns Commit if all
 // values are Prepared, and Abort otherwise.
-func (n *Node) chosen(id resource.ID, managers []protocols.NodeID, m Phase2b, out *protocols.Effects) resource.Decision {
+func (n *Node) learnChosen(id resource.ID, managers []protocols.NodeID, m Phase2b, out *protocols.Effects) resource.Decision {
 	for i, manager := range managers {
 		out.Note(protocols.Note{
-			Kind: notes.Chosen, Term: uint64(m.Ballot), Slot: instance(id, manager), Value: m.Values[i],
+			Kind: notes.Chosen, Term: uint64(m.Ballot), Slot: instanceSlot(id, manager), Value: m.Values[i],
 		})
 	}
 	if slices.Contains(m.Values, Aborted) {
@@ -193,79 +193,79 @@ func (n *Node) chosen(id resource.ID, managers []protocols.NodeID, m Phase2b, ou
 
 // learnFromAcceptors counts an acceptor's Phase2b for ballot 0 at a resource manager, which decides
 // when it has a quorum (Faster Paxos Commit).
-func (n *Node) learnFaster(from protocols.NodeID, m Phase2b, out *protocols.Effects) {
+func (n *Node) learnFromAcceptors(from protocols.NodeID, m Phase2b, out *protocols.Effects) {
 	p := n.Processes.Find(m.Transaction)
-	if p == nil || p.State != Ready || m.Ballot != 0 || slices.Contains(p.Heard, from) {
+	if p == nil || p.State != StatePrepared || m.Ballot != 0 || slices.Contains(p.AcceptedBy, from) {
 		return
 	}
-	p.Heard = append(p.Heard, from)
-	if len(p.Heard) >= n.Settings.quorum() {
-		n.Decide(&p.Share, n.chosen(m.Transaction, p.Managers, m, out), out)
-		n.Say(&p.Pending, m.Transaction.Coordinator(), Done{Transaction: m.Transaction, Decision: p.State.Decision()}, out)
+	p.AcceptedBy = append(p.AcceptedBy, from)
+	if len(p.AcceptedBy) >= n.Settings.quorum() {
+		n.Decide(&p.ParticipantState, n.learnChosen(m.Transaction, p.Managers, m, out), out)
+		n.SendWhenDurable(&p.Outbox, m.Transaction.Coordinator(), Done{Transaction: m.Transaction, Decision: p.State.Decision()}, out)
 	}
 }
 
 // Recover rebuilds the resource manager's and the acceptor's state from the checkpoint and the log,
 // and repeats the proposal of each transaction in doubt. It implements txnmanager.Protocol.
 func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects) {
-	n.Born = n.Numbers.Next
-	table, _ := found.Protocol.(Table)
-	for _, p := range table.Processes {
+	n.FirstSeq = n.IDs.Next
+	checkpoint, _ := found.Checkpoint.(Checkpoint)
+	for _, p := range checkpoint.Processes {
 		n.Processes.Add(p)
 	}
-	n.Acceptances, n.Floors = slices.Clone(table.Acceptances), slices.Clone(table.Floors)
+	n.Acceptors, n.Floors = slices.Clone(checkpoint.Acceptors), slices.Clone(checkpoint.Floors)
 	for _, record := range found.Records {
 		n.replay(record, out)
 	}
-	n.sift(disk, out)
-	n.Reserve(out)
-	for i := range n.Acceptances {
-		n.Acceptances[i].noteKept(out)
-		n.settleLater(n.Acceptances[i].Transaction, out)
+	n.dropFinished(disk, out)
+	n.ReserveIDs(out)
+	for i := range n.Acceptors {
+		n.Acceptors[i].emitRecoveredNotes(out)
+		n.setForgetTimer(n.Acceptors[i].Transaction, out)
 	}
 	for i := range n.Processes {
 		p := &n.Processes[i]
-		n.Await(p, out)
-		n.onPrepared(p, n.Settings.acceptors(p.Transaction), out)
+		n.ResetTimeout(p, out)
+		n.onPreparedForced(p, n.Settings.acceptors(p.Transaction), out)
 	}
 }
 
 // replay applies one of the protocol's own log records during recovery.
 func (n *Node) replay(record protocols.Record, out *protocols.Effects) {
 	switch r := record.(type) {
-	case Enrolled:
+	case Joined:
 		if n.Processes.Find(r.Transaction) == nil {
 			n.Processes.Add(Process{
-				Share:    txnmanager.Share{Transaction: r.Transaction, State: Ready, Task: txnmanager.TaskVote},
-				Managers: r.Managers,
+				ParticipantState: txnmanager.ParticipantState{Transaction: r.Transaction, State: StatePrepared, Task: txnmanager.TaskVote},
+				Managers:         r.Managers,
 			})
 		}
-	case Led:
+	case BallotStarted:
 		if p := n.Processes.Find(r.Transaction); p != nil {
 			p.Ballot = max(p.Ballot, r.Ballot)
 		}
 	case Promised:
-		if a := n.learn(r.Transaction, r.Managers, out); a != nil {
+		if a := n.acceptorFor(r.Transaction, r.Managers, out); a != nil {
 			a.Promised = max(a.Promised, r.Ballot)
 		}
 	case Accepted:
-		if a := n.learn(r.Transaction, r.Managers, out); a != nil {
+		if a := n.acceptorFor(r.Transaction, r.Managers, out); a != nil {
 			a.Promised, a.Ballot, a.Values = max(a.Promised, r.Ballot), r.Ballot, r.Values
 		}
 	case Forgotten:
-		if a := n.Acceptances.Find(r.Transaction); a != nil {
+		if a := n.Acceptors.Find(r.Transaction); a != nil {
 			n.raiseFloor(a)
 		}
-		n.Acceptances.Remove(r.Transaction)
+		n.Acceptors.Remove(r.Transaction)
 	}
 }
 
 // dropFinished removes the recovered processes that are not in doubt. It emits the notes about
 // their decisions again, because the node may have crashed between writing a record and reporting
 // it.
-func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
+func (n *Node) dropFinished(disk protocols.Disk, out *protocols.Effects) {
 	n.Processes = slices.DeleteFunc(n.Processes, func(p Process) bool {
-		if decision := txnmanager.Resolved(disk.Log, p.Transaction); decision != resource.Undecided {
+		if decision := txnmanager.LoggedDecision(disk.Log, p.Transaction); decision != resource.Undecided {
 			txnmanager.NoteDecision(p.Transaction, decision, out)
 		}
 		_, branch := n.Store.Branches[p.Transaction]
@@ -275,21 +275,21 @@ func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 
 // Checkpoint returns the protocol state that a snapshot must hold. It implements
 // txnmanager.Protocol.
-func (n *Node) Table() protocols.Record {
-	table := Table{Floors: slices.Clone(n.Floors)}
+func (n *Node) Checkpoint() protocols.Record {
+	checkpoint := Checkpoint{Floors: slices.Clone(n.Floors)}
 	for _, p := range n.Processes {
 		// A decision that is still being forced stays in the log, and is replayed over the
 		// snapshot.
 		if p.State != txnmanager.Working && len(p.Managers) > 0 {
-			p.Share, p.Heard = p.ToKeep(), nil
-			table.Processes = append(table.Processes, p)
+			p.ParticipantState, p.AcceptedBy = p.WithoutVolatile(), nil
+			checkpoint.Processes = append(checkpoint.Processes, p)
 		}
 	}
-	for _, a := range n.Acceptances {
+	for _, a := range n.Acceptors {
 		if a.Promised > 0 || a.Values != nil {
-			a.Offers, a.Settled, a.Pending, a.Underway = nil, nil, txnmanager.Pending{}, nil
-			table.Acceptances = append(table.Acceptances, a)
+			a.Proposals, a.FinishedAt, a.Outbox, a.Forcing = nil, nil, txnmanager.Outbox{}, nil
+			checkpoint.Acceptors = append(checkpoint.Acceptors, a)
 		}
 	}
-	return table
+	return checkpoint
 }

@@ -17,58 +17,58 @@ func (n *Node) participant() txnmanager.Participant[Process] {
 }
 
 func (n *Node) onPerform(from protocols.NodeID, m Perform, out *protocols.Effects) {
-	n.participant().Obey(from, txnmanager.TaskPerform, txnmanager.Order(m), out)
+	n.participant().ExecuteWithoutVote(from, txnmanager.TaskPerform, txnmanager.ExecuteRequest(m), out)
 }
 
 func (n *Node) onExecute(from protocols.NodeID, m Execute, out *protocols.Effects) {
-	n.participant().Obey(from, txnmanager.TaskExecute, txnmanager.Order(m), out)
+	n.participant().ExecuteWithoutVote(from, txnmanager.TaskExecute, txnmanager.ExecuteRequest(m), out)
 }
 
 // onPrepare executes the participant's part, unless it has done so, and votes.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
-	n.forgetBelow(from, m.Watermark, m.Born, out)
-	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.Order{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
+	n.forgetBelow(from, m.Watermark, m.FirstSeq, out)
+	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
 	if p == nil {
 		return
 	}
-	p.Task, p.Managers, p.Watermark, p.Born = txnmanager.TaskVote, m.Managers, m.Watermark, m.Born
+	p.Task, p.Managers, p.Watermark, p.FirstSeq = txnmanager.TaskVote, m.Managers, m.Watermark, m.FirstSeq
 	n.participant().Execute(m.Request, out)
 }
 
 // RepeatVote sends a durably prepared resource manager's proposal to all acceptors, because the
 // preferred ones may have failed. It implements txnmanager.Voter.
-func (n *Node) VoteAgain(p *Process, out *protocols.Effects) {
-	if p.State == Ready && p.Mark <= n.Written {
-		n.offer(p, n.Settings.acceptors(p.Transaction), out)
+func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
+	if p.State == StatePrepared && p.Mark <= n.DurableMark {
+		n.proposePrepared(p, n.Settings.acceptors(p.Transaction), out)
 	}
 }
 
 // Answer implements commitment.Voter.
-func (*Node) Answer(task txnmanager.Task, answer txnmanager.Reported) protocols.Message {
+func (*Node) ResponseMessage(task txnmanager.Task, answer txnmanager.Response) protocols.Message {
 	switch task {
 	case txnmanager.TaskPerform:
 		return Performed(answer)
 	case txnmanager.TaskExecute:
 		return Executed(answer)
 	}
-	return Voted{Transaction: answer.Transaction, Vote: answer.Vote, Answer: answer.Answer}
+	return Vote{Transaction: answer.Transaction, Vote: answer.Vote, Answer: answer.Answer}
 }
 
 // Vote votes read-only, or forces the prepared record so that the resource manager can propose. It
 // implements txnmanager.Voter.
-func (n *Node) Vote(p *Process, answer txnmanager.Reported, out *protocols.Effects) {
-	switch l := n.Leads.Find(p.Transaction); {
+func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effects) {
+	switch l := n.Leaders.Find(p.Transaction); {
 	case answer.Vote == resource.ReadOnly:
-		n.participant().ReadOnly(p.Task, answer, out)
+		n.participant().FinishReadOnly(p.Task, answer, out)
 	case l != nil && l.Ballot > 0:
 		// The request waited for locks so long that this node, as coordinator, has started a higher
 		// ballot. It is too late for ballot 0.
 		n.Refuse(p.Task, p.Transaction, txnmanager.Answer{Refusal: protocols.Aborted}, out)
 	default:
-		p.State = Ready
-		n.Await(p, out)
-		n.Journal.Keep(Enrolled{Transaction: p.Transaction, Managers: p.Managers})
-		n.Force(&p.Pending, p.Transaction, n.Store.Prepare(p.Transaction), whatPrepared, out)
+		p.State = StatePrepared
+		n.ResetTimeout(p, out)
+		n.Journal.Append(Joined{Transaction: p.Transaction, Managers: p.Managers})
+		n.Force(&p.Outbox, p.Transaction, n.Store.Prepare(p.Transaction), reasonPrepared, out)
 	}
 }
 
@@ -76,16 +76,16 @@ func (n *Node) Vote(p *Process, answer txnmanager.Reported, out *protocols.Effec
 // sends a NO vote. It implements txnmanager.Voter.
 func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answer, out *protocols.Effects) {
 	first := n.Processes.Find(id) != nil
-	answer := n.Answer(task, txnmanager.Reported{Transaction: id, Vote: resource.No, Answer: why})
-	no, votes := answer.(Voted)
+	answer := n.ResponseMessage(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: why})
+	no, votes := answer.(Vote)
 	if votes && n.Settings.Faults > 0 {
 		no.Forced = true
-		n.participant().Cancel(id, id.Coordinator(), no, out).Unwilling = first // The vote is noted when it is durable.
+		n.participant().AbortDurably(id, id.Coordinator(), no, out).VotingNo = first // The vote is noted when it is durable.
 		return
 	}
 	// No record is needed: either this is not a vote, or the coordinator is the only acceptor and
 	// will ignore a late YES.
-	n.participant().Leave(id, out)
+	n.participant().AbortUnprepared(id, out)
 	if votes && first {
 		txnmanager.NoteVote(id, resource.No, out)
 	}
@@ -94,17 +94,17 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answe
 
 // onPreparedForced proposes Prepared to the given acceptors, now that the prepared record is
 // durable.
-func (n *Node) onPrepared(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
+func (n *Node) onPreparedForced(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
 	txnmanager.NoteVote(p.Transaction, resource.Yes, out)
-	out.Note(protocols.Note{Kind: notes.Proposed, Slot: instance(p.Transaction, n.Self), Value: Prepared})
-	n.offer(p, acceptors, out)
+	out.Note(protocols.Note{Kind: notes.Proposed, Slot: instanceSlot(p.Transaction, n.Self), Value: Prepared})
+	n.proposePrepared(p, acceptors, out)
 }
 
 // proposePrepared sends the resource manager's proposal for ballot 0 to the given acceptors.
-func (n *Node) offer(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
+func (n *Node) proposePrepared(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
 	for _, acceptor := range acceptors {
-		n.Send(acceptor, Offered{
-			Transaction: p.Transaction, Managers: p.Managers, Watermark: p.Watermark, Born: p.Born,
+		n.Send(acceptor, ProposePrepared{
+			Transaction: p.Transaction, Managers: p.Managers, Watermark: p.Watermark, FirstSeq: p.FirstSeq,
 			Answer: txnmanager.Answer{Results: n.Store.Branches[p.Transaction].Results},
 		}, out)
 	}
@@ -112,27 +112,27 @@ func (n *Node) offer(p *Process, acceptors []protocols.NodeID, out *protocols.Ef
 
 // ResetTimeout restarts the time for which a participant waits for the transaction's leader. It
 // implements txnmanager.Voter.
-func (n *Node) Await(p *Process, out *protocols.Effects) {
-	n.Watch(&p.Share, p.Managers, n.Settings.Patience, out)
+func (n *Node) ResetTimeout(p *Process, out *protocols.Effects) {
+	n.ResetLeaderTimeout(&p.ParticipantState, p.Managers, n.Settings.Timing, out)
 }
 
 // onLeaderTimeout handles a participant's timeout on its leader. A participant that has not voted
 // aborts; a prepared one starts a ballot of its own.
-func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
+func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
-	if p == nil || p.State.Decided() {
+	if p == nil || p.State.IsDecided() {
 		return
 	}
 	switch {
-	case n.Leads.Find(id) != nil:
-		n.Await(p, out) // This node is the leader.
+	case n.Leaders.Find(id) != nil:
+		n.ResetTimeout(p, out) // This node is the leader.
 	case p.State == txnmanager.Working:
 		// The participant has not voted, so it may abort unilaterally.
-		n.participant().Leave(id, out)
+		n.participant().AbortUnprepared(id, out)
 	default:
-		p.Tries++
-		n.Await(p, out)
-		n.recover(n.Leads.Add(Lead{Lead: txnmanager.Lead{Transaction: id, Late: p.Late}, Managers: p.Managers}), out)
+		p.Timeouts++
+		n.ResetTimeout(p, out)
+		n.startBallot(n.Leaders.Add(Leader{LeaderState: txnmanager.LeaderState{Transaction: id, Backoff: p.Backoff}, Managers: p.Managers}), out)
 	}
 }
 
@@ -141,83 +141,83 @@ func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 // announces it in turn.
 func (n *Node) onDecide(from protocols.NodeID, m Decide, out *protocols.Effects) {
 	id := m.Transaction
-	if l := n.Leads.Find(id); l != nil && n.Coordinates(id) && from != n.Self && l.Decision == resource.Undecided {
-		n.conclude(l, m.Decision, out)
+	if l := n.Leaders.Find(id); l != nil && n.Coordinates(id) && from != n.Self && l.Decision == resource.Undecided {
+		n.announce(l, m.Decision, out)
 	}
 	p := n.Processes.Find(id)
 	done := Done{Transaction: id, Decision: m.Decision}
 	switch {
 	case p == nil:
-		n.decidedBefore(from, m, done, out)
+		n.onDecideWithoutProcess(from, m, done, out)
 		return
 	case p.Task == txnmanager.TaskPerform:
 		return
-	case p.State == txnmanager.Working && m.Decision == resource.Abort && m.Answer:
-		n.participant().Cancel(id, from, done, out)
+	case p.State == txnmanager.Working && m.Decision == resource.Abort && m.NeedsDone:
+		n.participant().AbortDurably(id, from, done, out)
 		return
-	case !p.State.Decided() && m.Decision == resource.Abort && !m.Answer:
+	case !p.State.IsDecided() && m.Decision == resource.Abort && !m.NeedsDone:
 		// The abort need not be forced: after a crash the node would run a ballot and learn it
 		// again.
-		if p.State == Ready {
-			n.Journal.Keep(resource.Resolved{Transaction: id, Decision: resource.Abort})
+		if p.State == StatePrepared {
+			n.Journal.Append(resource.Resolved{Transaction: id, Decision: resource.Abort})
 		}
-		n.carryOut(p, resource.Abort, out)
+		n.applyDecision(p, resource.Abort, out)
 		return
-	case p.State == Ready:
-		n.Decide(&p.Share, m.Decision, out)
+	case p.State == StatePrepared:
+		n.Decide(&p.ParticipantState, m.Decision, out)
 	}
-	if m.Answer && p.State.Decided() {
-		n.Say(&p.Pending, from, done, out)
+	if m.NeedsDone && p.State.IsDecided() {
+		n.SendWhenDurable(&p.Outbox, from, done, out)
 	}
 }
 
 // onDecideWithoutProcess acknowledges a decision on a transaction that has finished at this node or
 // never began here. It forces an abort before it acknowledges it.
-func (n *Node) decidedBefore(from protocols.NodeID, m Decide, done Done, out *protocols.Effects) {
-	known, over := n.Store.IsOver(m.Transaction)
+func (n *Node) onDecideWithoutProcess(from protocols.NodeID, m Decide, done Done, out *protocols.Effects) {
+	known, finished := n.Store.IsFinished(m.Transaction)
 	switch {
-	case !m.Answer:
-	case over && known != resource.Abort && m.Decision == resource.Commit:
+	case !m.NeedsDone:
+	case finished && known != resource.Abort && m.Decision == resource.Commit:
 		n.Send(from, done, out)
 	case m.Decision == resource.Abort:
-		n.participant().Cancel(m.Transaction, from, done, out)
+		n.participant().AbortDurably(m.Transaction, from, done, out)
 	}
 }
 
 // onResolvedForced applies a decision that has become durable.
-func (n *Node) onResolved(p *Process, out *protocols.Effects) {
-	if p.Unwilling {
+func (n *Node) onResolvedForced(p *Process, out *protocols.Effects) {
+	if p.VotingNo {
 		txnmanager.NoteVote(p.Transaction, resource.No, out)
 	}
-	n.carryOut(p, p.State.Decision(), out)
+	n.applyDecision(p, p.State.Decision(), out)
 }
 
 // applyDecision commits or aborts the transaction in the store, sends the messages that waited for
 // the decision, and resumes the requests that waited for its locks.
-func (n *Node) carryOut(p *Process, decision resource.Decision, out *protocols.Effects) {
-	id, pending := p.Transaction, p.Pending
-	n.Processes.Drop(id, txnmanager.TimerShare, out)
+func (n *Node) applyDecision(p *Process, decision resource.Decision, out *protocols.Effects) {
+	id, pending := p.Transaction, p.Outbox
+	n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
 	free := n.Store.Resolve(id, decision)
 	txnmanager.NoteDecision(id, decision, out)
-	n.Release(&pending, out)
+	n.FlushOutbox(&pending, out)
 	n.participant().Resume(free, out)
-	if l := n.Leads.Find(id); l != nil && !n.Coordinates(id) {
-		n.Leads.Drop(id, txnmanager.TimerLead, out)
+	if l := n.Leaders.Find(id); l != nil && !n.Coordinates(id) {
+		n.Leaders.RemoveAndCancel(id, txnmanager.TimerRetry, out)
 	}
 }
 
 // onAskFinished answers an acceptor with Finished, unless the transaction is still in progress at
 // this node. A resource manager that may not have committed first forces an abort, so that a late
 // Prepare cannot start the transaction again.
-func (n *Node) onAskFinished(from protocols.NodeID, m Forgettable, out *protocols.Effects) {
+func (n *Node) onAskFinished(from protocols.NodeID, m AskFinished, out *protocols.Effects) {
 	id := m.Transaction
-	if n.Processes.Find(id) != nil || n.Leads.Find(id) != nil {
+	if n.Processes.Find(id) != nil || n.Leaders.Find(id) != nil {
 		return
 	}
-	decision, over := n.Store.IsOver(id)
-	if !m.Manager || over && decision != resource.Abort {
-		n.Send(from, Settled{Transaction: id}, out)
+	decision, finished := n.Store.IsFinished(id)
+	if !m.IsManager || finished && decision != resource.Abort {
+		n.Send(from, Finished{Transaction: id}, out)
 	} else {
-		n.participant().Cancel(id, from, Settled{Transaction: id}, out)
+		n.participant().AbortDurably(id, from, Finished{Transaction: id}, out)
 	}
 }

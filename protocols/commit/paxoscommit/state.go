@@ -20,15 +20,15 @@ type Node struct {
 	txnmanager.Site
 	// FirstSeq is the sequence number of the first transaction that the node coordinates after its
 	// latest restart.
-	Born uint64
+	FirstSeq uint64
 	// Processes holds the node's state for each transaction in which it participates, until the
 	// decision is applied here.
-	Processes txnmanager.Sorted[Process]
+	Processes txnmanager.Table[Process]
 	// Leaders holds the node's state for each transaction that it coordinates, or leads in a ballot
 	// above 0.
-	Leads txnmanager.Sorted[Lead]
+	Leaders txnmanager.Table[Leader]
 	// Acceptors holds the node's state as an acceptor for each transaction.
-	Acceptances txnmanager.Sorted[Acceptance]
+	Acceptors txnmanager.Table[Acceptor]
 	// Floors summarizes the promises in forgotten transactions, with one entry for each coordinator.
 	Floors []Floor
 }
@@ -40,7 +40,7 @@ type Floor struct {
 	// Coordinator is the node that began the transactions.
 	Coordinator protocols.NodeID
 	// MaxSeq is the highest sequence number that the floor applies to.
-	Count uint64
+	MaxSeq uint64
 	// Ballot is the highest ballot that was promised in any of the transactions.
 	Ballot Ballot
 }
@@ -54,7 +54,7 @@ type Settings struct {
 	// Faster is true if the acceptors send Phase2b to the resource managers too (Faster Paxos Commit).
 	Faster bool
 	// Timing holds the retry interval and the timeout.
-	txnmanager.Patience
+	txnmanager.Timing
 }
 
 // acceptors returns the acceptors of a transaction, in increasing order. With F=0 the coordinator
@@ -68,14 +68,14 @@ func (s *Settings) acceptors(id resource.ID) []protocols.NodeID {
 
 // preferredAcceptors returns the F+1 acceptors to which a resource manager sends its proposal
 // first. They include the coordinator if it is an acceptor.
-func (s *Settings) nearest(id resource.ID) []protocols.NodeID {
+func (s *Settings) preferredAcceptors(id resource.ID) []protocols.NodeID {
 	acceptors := s.acceptors(id)
 	at := max(slices.Index(acceptors, id.Coordinator()), 0)
-	nearest := make([]protocols.NodeID, 0, s.quorum())
+	preferred := make([]protocols.NodeID, 0, s.quorum())
 	for i := range s.quorum() {
-		nearest = append(nearest, acceptors[(at+i)%len(acceptors)])
+		preferred = append(preferred, acceptors[(at+i)%len(acceptors)])
 	}
-	return nearest
+	return preferred
 }
 
 // quorum returns F+1, the number of acceptors that must accept a value for it to be chosen.
@@ -97,21 +97,21 @@ const (
 // instanceSlot returns the Slot by which notes identify a resource manager's instance of Paxos in a
 // transaction. It packs the coordinator and the manager into 12 bits each and the sequence number
 // into 40, and panics if one does not fit.
-func instance(id resource.ID, manager protocols.NodeID) uint64 {
-	if id.Count() >= 1<<40 || id.Coordinator() >= 1<<12 || manager >= 1<<12 {
+func instanceSlot(id resource.ID, manager protocols.NodeID) uint64 {
+	if id.Seq() >= 1<<40 || id.Coordinator() >= 1<<12 || manager >= 1<<12 {
 		panic(fmt.Sprintf("paxoscommit: no instance for %v and %d", id, manager))
 	}
-	return uint64(id.Coordinator())<<52 | uint64(manager)<<40 | id.Count()
+	return uint64(id.Coordinator())<<52 | uint64(manager)<<40 | id.Seq()
 }
 
 // StatePrepared is the state of a resource manager whose prepared record is durable or being
 // forced.
-const Ready txnmanager.State = "prepared"
+const StatePrepared txnmanager.State = "prepared"
 
 // Process is a node's state as a participant in one transaction.
 type Process struct {
 	// ParticipantState holds the state that three-phase commit needs too.
-	txnmanager.Share
+	txnmanager.ParticipantState
 	// Managers lists the transaction's resource managers in increasing order.
 	Managers []protocols.NodeID
 	// Ballot is the highest ballot that the resource manager has led or has been preempted by.
@@ -119,16 +119,16 @@ type Process struct {
 	// Watermark is the coordinator's watermark from Prepare, which is passed on to the acceptors.
 	Watermark uint64
 	// FirstSeq is the coordinator's Node.FirstSeq from Prepare, which is passed on to the acceptors.
-	Born uint64
+	FirstSeq uint64
 	// VotingNo is true while the resource manager forces the abort record for its NO vote.
-	Unwilling bool
+	VotingNo bool
 	// AcceptedBy lists the acceptors whose Phase2b for ballot 0 has arrived (Faster Paxos Commit).
-	Heard []protocols.NodeID
+	AcceptedBy []protocols.NodeID
 }
 
 // Acceptor is a node's state as an acceptor for one transaction. It covers the instances of all the
 // transaction's resource managers, which share their ballots.
-type Acceptance struct {
+type Acceptor struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Managers lists the transaction's resource managers in increasing order.
@@ -143,18 +143,18 @@ type Acceptance struct {
 	Floor Ballot
 	// Proposals holds the resource managers' proposals for ballot 0. The acceptor accepts and logs
 	// them only when it has one from every resource manager.
-	Offers []Offer
+	Proposals []Proposal
 	// FinishedAt lists the nodes that have answered AskFinished.
-	Settled []protocols.NodeID
+	FinishedAt []protocols.NodeID
 	// Outbox holds the messages that wait for the acceptor's forced records.
-	txnmanager.Pending
+	txnmanager.Outbox
 	// Forcing describes the promises and acceptances that are being forced, oldest first.
-	Underway []Undertaken
+	Forcing []AcceptorWrite
 }
 
 // AcceptorWrite describes a promise or an acceptance that an acceptor is forcing, so that the
 // acceptor can emit the right note when the record is durable.
-type Undertaken struct {
+type AcceptorWrite struct {
 	// Ballot is the ballot that is promised, or in which Values are accepted.
 	Ballot Ballot
 	// Values holds the accepted values. It is nil for a promise.
@@ -164,10 +164,10 @@ type Undertaken struct {
 }
 
 // TransactionID returns the ID of the transaction. It implements txnmanager.Keyed.
-func (a Acceptance) About() resource.ID { return a.Transaction }
+func (a Acceptor) TransactionID() resource.ID { return a.Transaction }
 
 // Proposal records that a resource manager has proposed Prepared in ballot 0.
-type Offer struct {
+type Proposal struct {
 	// Manager is the resource manager.
 	Manager protocols.NodeID
 	// Answer holds the results of its commands, which the acceptor passes on to the coordinator.
@@ -191,36 +191,36 @@ const (
 	// Waiting means that the leader has been preempted, or is forcing its new ballot to the log.
 	Waiting txnmanager.Phase = "waiting"
 	// Announcing means that the transaction is decided, but not all nodes have acknowledged that.
-	Telling = txnmanager.Telling
+	Announcing = txnmanager.Announcing
 )
 
 // Leader is a node's state as the coordinator of one transaction, or as the leader of a ballot
 // above 0.
-type Lead struct {
+type Leader struct {
 	// LeaderState holds the state that three-phase commit needs too.
-	txnmanager.Lead
+	txnmanager.LeaderState
 	// Managers lists the transaction's resource managers in increasing order.
 	Managers []protocols.NodeID
 	// Responders lists the acceptors that have answered in this phase.
-	Heard []protocols.NodeID
+	Responders []protocols.NodeID
 	// MaxAccepted is the highest ballot in which an acceptor has reported accepted values in phase 1.
-	Latest Ballot
+	MaxAccepted Ballot
 	// Values holds the values accepted in MaxAccepted during phase 1, and the proposal during phase 2.
 	Values []Value
 	// MaxPreempting is the highest ballot that an acceptor has named in a Nack.
-	Highest Ballot
+	MaxPreempting Ballot
 }
 
 // timerForget names the timer at which an acceptor asks whether it may forget a transaction. The
 // timer's key is the transaction.
-const timerSettle = "forget"
+const timerForget = "forget"
 
 // The reasons with which records are forced. OnForced uses them to continue the transaction.
 const (
-	whatPrepared = "prepared"
-	whatLed      = "ballot"
-	whatPromised = "promised"
-	whatAccepted = "accepted"
+	reasonPrepared = "prepared"
+	reasonBallot   = "ballot"
+	reasonPromised = "promised"
+	reasonAccepted = "accepted"
 )
 
 // Recovering is the kind of note that a node emits when it starts a ballot above 0. Term is the
@@ -234,29 +234,29 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 
 // HandleDuplicate reports whether the node is already coordinating an undecided transaction for the
 // client's request. It implements txnmanager.Protocol.
-func (n *Node) Busy(r protocols.Requested, _ *protocols.Effects) bool {
-	return slices.ContainsFunc(n.Leads, func(l Lead) bool { return l.Serves(r) })
+func (n *Node) HandleDuplicate(r protocols.Requested, _ *protocols.Effects) bool {
+	return slices.ContainsFunc(n.Leaders, func(l Leader) bool { return l.Serves(r) })
 }
 
 // OnTimer passes a timer that has fired to its handler. It implements txnmanager.Protocol.
-func (n *Node) Fire(timer protocols.Timer, out *protocols.Effects) {
+func (n *Node) OnTimer(timer protocols.Timer, out *protocols.Effects) {
 	id := resource.ID(timer.Key)
 	switch timer.Name {
-	case txnmanager.TimerLead:
-		n.onLeadDue(id, out)
-	case txnmanager.TimerShare:
-		n.onProcessDue(id, out)
-	case timerSettle:
-		n.onSettleDue(id, out)
+	case txnmanager.TimerRetry:
+		n.onRetryTimer(id, out)
+	case txnmanager.TimerTimeout:
+		n.onLeaderTimeout(id, out)
+	case timerForget:
+		n.onForgetTimer(id, out)
 	}
 }
 
 // OnForced continues a transaction after one of its records has become durable. It implements
 // txnmanager.Protocol.
-func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
-	if what == whatPromised || what == whatAccepted {
-		if a := n.Acceptances.Find(id); a != nil {
-			n.onAcceptanceForced(a, out)
+func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
+	if reason == reasonPromised || reason == reasonAccepted {
+		if a := n.Acceptors.Find(id); a != nil {
+			n.onAcceptorRecordForced(a, out)
 		}
 		return
 	}
@@ -264,21 +264,21 @@ func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 	if p == nil {
 		return
 	}
-	switch what {
-	case txnmanager.WhatResolved:
-		n.onResolved(p, out)
+	switch reason {
+	case txnmanager.ReasonResolved:
+		n.onResolvedForced(p, out)
 		return
-	case txnmanager.WhatFinished:
-		n.participant().Finished(p.Finished, out)
+	case txnmanager.ReasonOnePhase:
+		n.participant().FinishOnePhase(p.OnePhase, out)
 		return
-	case whatPrepared:
-		if p.State == Ready {
-			n.onPrepared(p, n.Settings.nearest(id), out)
+	case reasonPrepared:
+		if p.State == StatePrepared {
+			n.onPreparedForced(p, n.Settings.preferredAcceptors(id), out)
 		}
-	case whatLed:
-		n.onLed(p, out)
+	case reasonBallot:
+		n.onBallotForced(p, out)
 	}
-	n.Release(&n.Processes.Find(id).Pending, out)
+	n.FlushOutbox(&n.Processes.Find(id).Outbox, out)
 }
 
 // Receive passes a message to its handler. It implements txnmanager.Protocol.
@@ -294,9 +294,9 @@ func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *pr
 		n.onExecuted(from, m, out)
 	case Prepare:
 		n.onPrepare(from, m, out)
-	case Voted:
+	case Vote:
 		n.onVote(from, m, out)
-	case Offered:
+	case ProposePrepared:
 		n.onProposePrepared(from, m, out)
 	case Phase1a:
 		n.onPhase1a(from, m, out)
@@ -306,15 +306,15 @@ func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *pr
 		n.onPhase2a(from, m, out)
 	case Phase2b:
 		n.onPhase2b(from, m, out)
-	case Higher:
+	case Nack:
 		n.onNack(m, out)
 	case Decide:
 		n.onDecide(from, m, out)
 	case Done:
 		n.onDone(from, m, out)
-	case Forgettable:
+	case AskFinished:
 		n.onAskFinished(from, m, out)
-	case Settled:
+	case Finished:
 		n.onFinished(from, m, out)
 	}
 }

@@ -16,258 +16,258 @@ import (
 // finished. That includes transactions that the node forgot in a crash, because no process can have
 // precommitted without the coordinator's durable YES.
 func (n *Node) watermark() uint64 {
-	at, _ := n.Leads.Place(resource.NewID(n.Self, 1))
-	if at < len(n.Leads) && n.Coordinates(n.Leads[at].Transaction) {
-		return n.Leads[at].Transaction.Count()
+	at, _ := n.Leaders.Search(resource.NewID(n.Self, 1))
+	if at < len(n.Leaders) && n.Coordinates(n.Leaders[at].Transaction) {
+		return n.Leaders[at].Transaction.Seq()
 	}
-	return n.Numbers.Next
+	return n.IDs.Next
 }
 
 // Begin starts coordinating a transaction. It implements txnmanager.Protocol.
-func (n *Node) Begin(id resource.ID, errand txnmanager.Errand, out *protocols.Effects) {
-	l := Lead{Lead: txnmanager.Lead{Transaction: id, Ballot: first(id), Errand: errand}}
-	if voters := resource.Voters(errand.Parts); len(voters) > 0 {
-		l.Cohort = txnmanager.Union(voters, n.Self)
+func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *protocols.Effects) {
+	l := Leader{LeaderState: txnmanager.LeaderState{Transaction: id, Ballot: firstBallot(id), ClientRequest: request}}
+	if writers := resource.Writers(request.Parts); len(writers) > 0 {
+		l.Cohort = txnmanager.Union(writers, n.Self)
 	}
-	undertaking := errand.Undertaking()
-	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: undertaking})
-	at := n.Leads.Add(l)
-	n.Store.Advance(n.Self, n.watermark())
+	info := request.TxnInfo()
+	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: info})
+	at := n.Leaders.Add(l)
+	n.Store.AdvanceWatermark(n.Self, n.watermark())
 	switch {
-	case len(undertaking.Participants) == 1:
-		n.enter(at, Performing, undertaking.Participants, out)
-	case errand.Mixed():
-		n.enter(at, Executing, undertaking.Participants, out)
+	case len(info.Participants) == 1:
+		n.enterPhase(at, Performing, info.Participants, out)
+	case request.NeedsExecuteRound():
+		n.enterPhase(at, Executing, info.Participants, out)
 	default:
-		n.enter(at, Voting, at.Cohort, out)
+		n.enterPhase(at, Voting, at.Cohort, out)
 	}
 }
 
 // enterPhase starts a phase of the leader and sends its request to the given nodes. For the phase
 // Idle it only cancels the retry timer.
-func (n *Node) enter(l *Lead, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
+func (n *Node) enterPhase(l *Leader, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
-	if phase == Deposed {
-		out.CancelTimer(txnmanager.TimerOf(txnmanager.TimerLead, l.Transaction))
+	if phase == Idle {
+		out.CancelTimer(txnmanager.TimerOf(txnmanager.TimerRetry, l.Transaction))
 		return
 	}
-	n.askAgain(l, out)
+	n.sendRequests(l, out)
 }
 
 // sendRequests sends the request of the current phase to all nodes that have not answered, and sets
 // the retry timer.
-func (n *Node) askAgain(l *Lead, out *protocols.Effects) {
-	for _, to := range l.Awaited {
-		n.ask(l, to, out)
+func (n *Node) sendRequests(l *Leader, out *protocols.Effects) {
+	for _, to := range l.Unanswered {
+		n.sendRequest(l, to, out)
 	}
-	l.AskLater(n.Settings.Patience, out)
+	l.SetRetryTimer(n.Settings.Timing, out)
 }
 
 // sendRequest sends the request of the leader's current phase to one node.
-func (n *Node) ask(l *Lead, to protocols.NodeID, out *protocols.Effects) {
+func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	switch l.Phase {
 	case Performing:
-		n.Send(to, Perform{Request: l.Errand.RequestTo(id, to), Watermark: n.watermark()}, out)
+		n.Send(to, Perform{Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark()}, out)
 	case Executing:
-		n.Send(to, Execute{Request: l.Errand.RequestTo(id, to), Watermark: n.watermark()}, out)
+		n.Send(to, Execute{Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark()}, out)
 	case Voting:
 		n.Send(to, CanCommit{
-			Request: l.Errand.RequestTo(id, to), Watermark: n.watermark(), Cohort: l.Cohort, Executed: l.Errand.Mixed() && l.Errand.PartOf(to) >= 0,
+			Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark(), Cohort: l.Cohort, Executed: l.ClientRequest.NeedsExecuteRound() && l.ClientRequest.PartIndex(to) >= 0,
 		}, out)
 	case Polling:
 		n.Send(to, Poll{Transaction: id, Ballot: l.Ballot}, out)
-	case Moving:
+	case Predeciding:
 		if l.Target == Precommitted {
 			n.Send(to, PreCommit{Transaction: id, Ballot: l.Ballot, Up: l.Group}, out)
 		} else {
 			n.Send(to, PreAbort{Transaction: id, Ballot: l.Ballot}, out)
 		}
-	case Telling:
+	case Announcing:
 		if l.Decision == resource.Commit {
-			n.Send(to, DoCommit{Transaction: id, Answer: n.Coordinates(id)}, out)
+			n.Send(to, DoCommit{Transaction: id, NeedsDone: n.Coordinates(id)}, out)
 		} else {
-			n.Send(to, DoAbort{Transaction: id, Answer: n.Coordinates(id)}, out)
+			n.Send(to, DoAbort{Transaction: id, NeedsDone: n.Coordinates(id)}, out)
 		}
 	}
 }
 
 // onRetryTimer repeats a leader's unanswered requests. If the phase has timed out, the leader
 // instead aborts for lack of votes, or goes on with the answers that it has.
-func (n *Node) onLeadDue(id resource.ID, out *protocols.Effects) {
-	l := n.Leads.Find(id)
+func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
+	l := n.Leaders.Find(id)
 	if l == nil {
 		return
 	}
-	if l.Overdue(n.Settings.Patience) {
+	if l.CountRetry(n.Settings.Timing) {
 		switch l.Phase {
 		case Executing, Voting:
-			l.Errand.Refusal = cmp.Or(l.Errand.Refusal, protocols.Aborted)
-			n.conclude(l, resource.Abort, out)
+			l.ClientRequest.Refusal = cmp.Or(l.ClientRequest.Refusal, protocols.Aborted)
+			n.decide(l, resource.Abort, out)
 			return
 		case Polling:
-			n.judge(l, out)
+			n.terminate(l, out)
 			return
-		case Moving:
-			if n.onSilent(l, out) {
+		case Predeciding:
+			if n.onPredecideTimeout(l, out) {
 				return
 			}
 		}
 	}
-	n.askAgain(l, out)
+	n.sendRequests(l, out)
 }
 
 // onPerformed passes the outcome of a one-phase transaction on to the client, and forgets the
 // transaction.
 func (n *Node) onPerformed(from protocols.NodeID, m Performed, out *protocols.Effects) {
-	l := n.Leads.Find(m.Transaction)
-	if l == nil || l.Phase != Performing || !l.Answered(from) {
+	l := n.Leaders.Find(m.Transaction)
+	if l == nil || l.Phase != Performing || !l.MarkAnswered(from) {
 		return
 	}
-	l.Errand.TellAlone(m.Answer, out)
-	n.Leads.Drop(m.Transaction, txnmanager.TimerLead, out)
+	l.ClientRequest.ReplyOnePhase(m.Answer, out)
+	n.Leaders.RemoveAndCancel(m.Transaction, txnmanager.TimerRetry, out)
 }
 
 // onExecuted requests the votes once all participants have executed and hold their locks. It aborts
 // if one could not execute.
 func (n *Node) onExecuted(from protocols.NodeID, m Executed, out *protocols.Effects) {
-	l := n.Leads.Find(m.Transaction)
-	if l == nil || l.Phase != Executing || !l.Answered(from) {
+	l := n.Leaders.Find(m.Transaction)
+	if l == nil || l.Phase != Executing || !l.MarkAnswered(from) {
 		return
 	}
-	l.Errand.Keep(from, m.Answer)
+	l.ClientRequest.RecordAnswer(from, m.Answer)
 	switch {
-	case m.Vote == resource.No && !m.Answer.Earlier:
-		n.conclude(l, resource.Abort, out)
-	case len(l.Awaited) > 0:
-	case l.Errand.Earlier > 0:
-		n.conclude(l, resource.Abort, out)
+	case m.Vote == resource.No && !m.Answer.Duplicate:
+		n.decide(l, resource.Abort, out)
+	case len(l.Unanswered) > 0:
+	case l.ClientRequest.Duplicates > 0:
+		n.decide(l, resource.Abort, out)
 	default:
-		n.enter(l, Voting, txnmanager.Union(resource.Nodes(l.Errand.Parts), l.Cohort...), out)
+		n.enterPhase(l, Voting, txnmanager.Union(resource.Nodes(l.ClientRequest.Parts), l.Cohort...), out)
 	}
 }
 
 // onVote records a vote. The coordinator sends PreCommit when all processes have voted YES, and
 // aborts when one votes NO.
 func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
-	l := n.Leads.Find(m.Transaction)
-	if l == nil || l.Phase != Voting || !l.Answered(from) {
+	l := n.Leaders.Find(m.Transaction)
+	if l == nil || l.Phase != Voting || !l.MarkAnswered(from) {
 		return
 	}
 	if m.Vote == resource.No || m.Answer.Results != nil { // Otherwise keep the results from Executed.
-		l.Errand.Keep(from, m.Answer)
+		l.ClientRequest.RecordAnswer(from, m.Answer)
 	}
 	switch {
-	case m.Vote == resource.No && !m.Answer.Earlier:
-		n.conclude(l, resource.Abort, out)
-	case len(l.Awaited) > 0:
-	case l.Errand.Earlier > 0: // The request is a duplicate, and all original results have arrived.
-		n.conclude(l, resource.Abort, out)
+	case m.Vote == resource.No && !m.Answer.Duplicate:
+		n.decide(l, resource.Abort, out)
+	case len(l.Unanswered) > 0:
+	case l.ClientRequest.Duplicates > 0: // The request is a duplicate, and all original results have arrived.
+		n.decide(l, resource.Abort, out)
 	case len(l.Cohort) == 0: // All participants were read-only.
 		txnmanager.NoteDecision(l.Transaction, resource.Commit, out)
 		l.Decision = resource.Commit
-		l.Errand.Tell(l.Decision, out)
-		n.Leads.Drop(l.Transaction, txnmanager.TimerLead, out)
+		l.ClientRequest.Reply(l.Decision, out)
+		n.Leaders.RemoveAndCancel(l.Transaction, txnmanager.TimerRetry, out)
 	default:
 		l.Target, l.Group = Precommitted, l.Cohort
-		n.enter(l, Moving, l.Cohort, out)
+		n.enterPhase(l, Predeciding, l.Cohort, out)
 	}
 }
 
 // onAck records that a process has precommitted or preaborted, and decides if enough processes
 // have.
 func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
-	l := n.Leads.Find(m.Transaction)
-	if l == nil || l.Phase != Moving || l.Ballot != m.Ballot || l.Target != m.State || !l.Answered(from) {
-		n.onLate(m.Transaction, m.Ballot)
+	l := n.Leaders.Find(m.Transaction)
+	if l == nil || l.Phase != Predeciding || l.Ballot != m.Ballot || l.Target != m.State || !l.MarkAnswered(from) {
+		n.onLateAnswer(m.Transaction, m.Ballot)
 		return
 	}
-	l.Reached = append(l.Reached, from)
-	n.proceed(l, out)
+	l.InTarget = append(l.InTarget, from)
+	n.decideIfReady(l, out)
 }
 
 // decideIfReady decides once enough processes have moved to the leader's target state: all that
 // were asked in simple termination, and a quorum otherwise.
-func (n *Node) proceed(l *Lead, out *protocols.Effects) {
+func (n *Node) decideIfReady(l *Leader, out *protocols.Effects) {
 	switch {
-	case n.Settings.Termination == terminationSimple && len(l.Awaited) > 0:
-	case n.Settings.Termination != terminationSimple && len(l.Reached) < n.Settings.quorum(l.Target, len(l.Cohort)):
+	case n.Settings.Termination == terminationSimple && len(l.Unanswered) > 0:
+	case n.Settings.Termination != terminationSimple && len(l.InTarget) < n.Settings.quorum(l.Target, len(l.Cohort)):
 	case l.Target == Precommitted:
-		n.conclude(l, resource.Commit, out)
+		n.decide(l, resource.Commit, out)
 	default:
-		n.conclude(l, resource.Abort, out)
+		n.decide(l, resource.Abort, out)
 	}
 }
 
 // decide forces the leader's decision to its own log. When the record is durable, announce sends
 // the decision to the other nodes.
-func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effects) {
+func (n *Node) decide(l *Leader, decision resource.Decision, out *protocols.Effects) {
 	id := l.Transaction
-	n.enter(l, Deposed, nil, out)
+	n.enterPhase(l, Idle, nil, out)
 	p := n.Processes.Find(id)
 	switch {
 	case p != nil && p.State == Working:
-		n.participant().Leave(id, out)
-		n.decideBare(id, decision, out)
-	case p != nil && !p.State.Decided():
-		n.Decide(&p.Share, decision, out)
+		n.participant().AbortUnprepared(id, out)
+		n.forceAbortWithoutVote(id, decision, out)
+	case p != nil && !p.State.IsDecided():
+		n.Decide(&p.ParticipantState, decision, out)
 	case p == nil:
-		n.decideBare(id, decision, out)
+		n.forceAbortWithoutVote(id, decision, out)
 	}
 }
 
 // forceAbortWithoutVote forces the decision of a coordinator that has not voted YES itself. It
 // panics unless the decision is Abort.
-func (n *Node) decideBare(id resource.ID, decision resource.Decision, out *protocols.Effects) {
+func (n *Node) forceAbortWithoutVote(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	if decision != resource.Abort {
 		panic("threepc: a coordinator commits without having voted YES")
 	}
-	n.Journal.Force(resource.Resolved{Transaction: id, Decision: decision}, id, txnmanager.WhatResolved, out)
+	n.Journal.Force(resource.Resolved{Transaction: id, Decision: decision}, id, txnmanager.ReasonResolved, out)
 }
 
 // announce sends a durable decision to the client and the other nodes, if this node leads the
 // transaction. Only the original coordinator waits for acknowledgements.
-func (n *Node) tell(id resource.ID, decision resource.Decision, out *protocols.Effects) {
-	l := n.Leads.Find(id)
-	if l == nil || l.Phase == Telling {
+func (n *Node) announce(id resource.ID, decision resource.Decision, out *protocols.Effects) {
+	l := n.Leaders.Find(id)
+	if l == nil || l.Phase == Announcing {
 		return
 	}
 	l.Decision = decision
 	others := l.Cohort
 	if decision == resource.Abort {
-		others = txnmanager.Union(resource.Nodes(l.Errand.Parts), l.Cohort...) // Read-only participants may still hold locks.
+		others = txnmanager.Union(resource.Nodes(l.ClientRequest.Parts), l.Cohort...) // Read-only participants may still hold locks.
 	}
 	others = n.Others(others)
 	if n.Coordinates(id) {
-		l.Errand.Tell(l.Decision, out)
+		l.ClientRequest.Reply(l.Decision, out)
 	}
-	n.enter(l, Telling, others, out)
+	n.enterPhase(l, Announcing, others, out)
 	if !n.Coordinates(id) || len(others) == 0 {
-		n.endLead(l, out)
+		n.stopAnnouncing(l, out)
 	}
 }
 
 // stopAnnouncing removes the leader of a decided transaction. The original coordinator also logs
 // End, so that it does not announce the decision again after a restart.
-func (n *Node) endLead(l *Lead, out *protocols.Effects) {
+func (n *Node) stopAnnouncing(l *Leader, out *protocols.Effects) {
 	id := l.Transaction
 	if n.Coordinates(id) && len(l.Cohort) > 0 {
-		n.Journal.Keep(Ended{Transaction: id})
+		n.Journal.Append(End{Transaction: id})
 	}
-	n.Leads.Drop(id, txnmanager.TimerLead, out)
+	n.Leaders.RemoveAndCancel(id, txnmanager.TimerRetry, out)
 }
 
 // onDone records a node's acknowledgement of the decision, and forgets the transaction after the
 // last one.
 func (n *Node) onDone(from protocols.NodeID, m Done, out *protocols.Effects) {
-	l := n.Leads.Find(m.Transaction)
-	if l == nil || l.Phase != Telling || !l.Answered(from) {
+	l := n.Leaders.Find(m.Transaction)
+	if l == nil || l.Phase != Announcing || !l.MarkAnswered(from) {
 		return
 	}
 	if m.Decision != l.Decision && m.Decision != resource.Undecided {
 		noteSplit(m.Transaction, m.Decision, out)
 	}
-	if len(l.Awaited) == 0 {
-		n.endLead(l, out)
+	if len(l.Unanswered) == 0 {
+		n.stopAnnouncing(l, out)
 	}
 }

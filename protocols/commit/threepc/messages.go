@@ -8,11 +8,11 @@ import (
 )
 
 // Perform asks the only participant to execute its part and to commit.
-type Perform txnmanager.Order
+type Perform txnmanager.ExecuteRequest
 
 // Execute asks a participant to execute its part and to wait. It is sent only
 // where one of several participants changes nothing.
-type Execute txnmanager.Order
+type Execute txnmanager.ExecuteRequest
 
 // CanCommit asks a process to execute its part, unless it has done so, and to vote.
 type CanCommit struct {
@@ -29,16 +29,16 @@ type CanCommit struct {
 }
 
 // Performed answers Perform. By then an update is committed, or refused for good.
-type Performed txnmanager.Reported
+type Performed txnmanager.Response
 
 // Executed answers Execute.
-type Executed txnmanager.Reported
+type Executed txnmanager.Response
 
 // Vote is a process's response to CanCommit.
-type Vote txnmanager.Reported
+type Vote txnmanager.Response
 
 // Answer implements commitment.Voter.
-func (*Node) Answer(task txnmanager.Task, answer txnmanager.Reported) protocols.Message {
+func (*Node) ResponseMessage(task txnmanager.Task, answer txnmanager.Response) protocols.Message {
 	switch task {
 	case txnmanager.TaskPerform:
 		return Performed(answer)
@@ -81,7 +81,7 @@ type DoCommit struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// NeedsDone is true if the sender is the original coordinator, which waits for Done.
-	Answer bool
+	NeedsDone bool
 }
 
 // DoAbort announces that a transaction has aborted.
@@ -114,16 +114,16 @@ type Report struct {
 	// State is the state of the process.
 	State State
 	// LastElected is the highest ballot that the process has joined. It is set only in E3PC.
-	Elected Ballot
+	LastElected Ballot
 	// LastAttempt is the ballot in which the process last precommitted or preaborted, or 0.
-	Attempt Ballot
+	LastAttempt Ballot
 	// Up is the process's UP set: see Process.Up.
 	Up []protocols.NodeID
 	// Recovered is true if the sender has restarted since it voted.
 	Recovered bool
 	// Forgotten is true if the transaction has finished at the sender and its decision is no longer
 	// known there. State is then Aborted: if a process is still in doubt, none can have committed.
-	Over bool
+	Forgotten bool
 }
 
 // CheckDurable requires a YES to be on the sender's disk. It implements protocols.DurableClaim.
@@ -165,7 +165,7 @@ func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Decision == resource.Undecided {
 		return i18n.Message{}
 	}
-	if votedYes, _, _ := kept(durable, m.Transaction, Waiting); !votedYes && m.Decision == resource.Abort {
+	if votedYes, _, _ := readDurableState(durable, m.Transaction, Waiting); !votedYes && m.Decision == resource.Abort {
 		return i18n.Message{}
 	}
 	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
@@ -174,14 +174,14 @@ func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 // CheckDurable requires the reported state, and in E3PC the reported ballot, to be on the sender's
 // disk. It implements protocols.DurableClaim.
 func (m Report) CheckDurable(durable protocols.Disk) i18n.Message {
-	if m.Over {
+	if m.Forgotten {
 		return i18n.Message{}
 	}
 	if missing := checkStateDurable(durable, m.Transaction, m.State); !missing.IsZero() {
 		return missing
 	}
-	if _, _, elected := kept(durable, m.Transaction, m.State); m.Elected > max(first(m.Transaction), elected) {
-		return i18n.New("commit.missing.promise", "Ballot", m.Elected, "Transaction", m.Transaction)
+	if _, _, elected := readDurableState(durable, m.Transaction, m.State); m.LastElected > max(firstBallot(m.Transaction), elected) {
+		return i18n.New("commit.missing.promise", "Ballot", m.LastElected, "Transaction", m.Transaction)
 	}
 	return i18n.Message{}
 }
@@ -189,10 +189,10 @@ func (m Report) CheckDurable(durable protocols.Disk) i18n.Message {
 // checkStateDurable returns a message that names the missing record if the disk does not show that
 // its process has reached the given state in a transaction, and the zero Message otherwise.
 func checkStateDurable(disk protocols.Disk, id resource.ID, state State) i18n.Message {
-	if state.Decided() {
+	if state.IsDecided() {
 		return txnmanager.CheckResolved(disk, id, state.Decision())
 	}
-	switch votedYes, reached, _ := kept(disk, id, state); {
+	switch votedYes, reached, _ := readDurableState(disk, id, state); {
 	case !votedYes:
 		return i18n.New("commit.missing.prepared", "Transaction", id)
 	case reached || state == Waiting:
@@ -206,22 +206,22 @@ func checkStateDurable(disk protocols.Disk, id resource.ID, state State) i18n.Me
 // readDurableState reports whether a disk shows that its process has voted YES on a transaction,
 // and whether it has reached the given state. It also returns the highest ballot that the process
 // has durably joined.
-func kept(disk protocols.Disk, id resource.ID, state State) (yes, reached bool, elected Ballot) {
+func readDurableState(disk protocols.Disk, id resource.ID, state State) (yes, reached bool, elected Ballot) {
 	yes = resource.IsPrepared(disk, id)
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)
-	table, _ := snapshot.Protocol.(Table)
-	for i := range table.Processes {
-		if p := &table.Processes[i]; p.Transaction == id {
-			yes, reached, elected = true, p.State == state, p.Elected
+	checkpoint, _ := snapshot.Checkpoint.(Checkpoint)
+	for i := range checkpoint.Processes {
+		if p := &checkpoint.Processes[i]; p.Transaction == id {
+			yes, reached, elected = true, p.State == state, p.LastElected
 		}
 	}
 	for _, record := range disk.Log {
 		switch r := record.(type) {
-		case Enrolled:
-			yes = yes || r.Transaction == id && r.Bare
-		case Shift:
+		case Joined:
+			yes = yes || r.Transaction == id && r.NoWrites
+		case StateChange:
 			if r.Transaction == id {
-				reached, elected = reached || r.State == state, max(elected, r.Elected)
+				reached, elected = reached || r.State == state, max(elected, r.LastElected)
 			}
 		}
 	}

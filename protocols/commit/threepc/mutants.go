@@ -6,10 +6,10 @@ import (
 )
 
 // mutantSet gives package mutant access to the mutants of three-phase commit.
-type zoo struct{}
+type mutantSet struct{}
 
 // Mutants returns the mutants of three-phase commit.
-func (zoo) Mutants() []protocols.Mutant { return mutants }
+func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
 // mutants lists known bugs of three-phase commit that can be planted in a node.
 var mutants = []protocols.Mutant{
@@ -29,11 +29,11 @@ var mutants = []protocols.Mutant{
 func obeyDeposed(n *Node, s mutant.Step) {
 	order, _ := mutant.Gets[PreCommit](s.Event)
 	elected := Ballot(0)
-	if p := n.Processes.Find(order.Transaction); p != nil && order.Ballot < p.Elected {
-		elected, p.Elected = p.Elected, order.Ballot
+	if p := n.Processes.Find(order.Transaction); p != nil && order.Ballot < p.LastElected {
+		elected, p.LastElected = p.LastElected, order.Ballot
 	}
 	s.Take()
 	if p := n.Processes.Find(order.Transaction); p != nil {
-		p.Elected = max(p.Elected, elected)
+		p.LastElected = max(p.LastElected, elected)
 	}
 }

@@ -19,49 +19,49 @@ func (n *Node) participant() txnmanager.Participant[Process] {
 }
 
 func (n *Node) onPerform(from protocols.NodeID, m Perform, out *protocols.Effects) {
-	n.participant().Obey(from, txnmanager.TaskPerform, txnmanager.Order(m), out)
+	n.participant().ExecuteWithoutVote(from, txnmanager.TaskPerform, txnmanager.ExecuteRequest(m), out)
 }
 
 func (n *Node) onExecute(from protocols.NodeID, m Execute, out *protocols.Effects) {
-	n.participant().Obey(from, txnmanager.TaskExecute, txnmanager.Order(m), out)
+	n.participant().ExecuteWithoutVote(from, txnmanager.TaskExecute, txnmanager.ExecuteRequest(m), out)
 }
 
 // onCanCommit executes the process's part, unless it has done so, and votes.
 func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Effects) {
-	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.Order{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
+	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
 	if p == nil {
 		return
 	}
 	p.Task, p.Cohort = txnmanager.TaskVote, m.Cohort
 	if len(m.Request.Commands) == 0 {
-		n.enroll(p, true, out)
+		n.voteYes(p, true, out)
 		return
 	}
 	n.participant().Execute(m.Request, out)
 }
 
 // RepeatVote sends the YES again if the process is still waiting. It implements txnmanager.Voter.
-func (n *Node) VoteAgain(p *Process, out *protocols.Effects) {
+func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
 	if p.State == Waiting {
-		n.Say(&p.Pending, p.Transaction.Coordinator(), n.yes(p.Transaction), out)
+		n.SendWhenDurable(&p.Outbox, p.Transaction.Coordinator(), n.yesMessage(p.Transaction), out)
 	}
 }
 
 // Vote votes YES or read-only for a process that has executed its part. It implements
 // txnmanager.Voter.
-func (n *Node) Vote(p *Process, answer txnmanager.Reported, out *protocols.Effects) {
+func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effects) {
 	switch {
 	case answer.Vote == resource.Yes:
-		n.enroll(p, false, out)
+		n.voteYes(p, false, out)
 	case slices.Contains(p.Cohort, n.Self):
 		// A read-only coordinator releases its locks like any read-only participant, but still
 		// votes YES as a member of the cohort.
 		txnmanager.NoteVote(p.Transaction, resource.ReadOnly, out)
 		free := n.Store.Release(p.Transaction)
-		n.enroll(p, true, out)
+		n.voteYes(p, true, out)
 		n.participant().Resume(free, out)
 	default:
-		n.participant().ReadOnly(p.Task, answer, out)
+		n.participant().FinishReadOnly(p.Task, answer, out)
 	}
 }
 
@@ -69,93 +69,93 @@ func (n *Node) Vote(p *Process, answer txnmanager.Reported, out *protocols.Effec
 // txnmanager.Voter.
 func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answer, out *protocols.Effects) {
 	if n.Processes.Find(id) != nil {
-		n.Processes.Drop(id, txnmanager.TimerShare, out)
+		n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
 		if task == txnmanager.TaskVote {
 			txnmanager.NoteVote(id, resource.No, out)
 		}
 		n.participant().Resume(n.Store.Resolve(id, resource.Abort), out)
 	}
-	n.Send(id.Coordinator(), n.Answer(task, txnmanager.Reported{Transaction: id, Vote: resource.No, Answer: why}), out)
+	n.Send(id.Coordinator(), n.ResponseMessage(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: why}), out)
 }
 
 // voteYes moves a process to Waiting, forces its vote, and sends the YES once that is durable. If
 // noWrites is true, the process has no branch to prepare.
-func (n *Node) enroll(p *Process, bare bool, out *protocols.Effects) {
+func (n *Node) voteYes(p *Process, noWrites bool, out *protocols.Effects) {
 	id := p.Transaction
-	p.State, p.Bare, p.Elected, p.Up = Waiting, bare, first(id), p.Cohort
-	n.Await(p, out)
-	var record protocols.Record = Enrolled{Transaction: id, Cohort: p.Cohort, Bare: bare}
-	if !bare {
-		n.Journal.Keep(record)
+	p.State, p.NoWrites, p.LastElected, p.Up = Waiting, noWrites, firstBallot(id), p.Cohort
+	n.ResetTimeout(p, out)
+	var record protocols.Record = Joined{Transaction: id, Cohort: p.Cohort, NoWrites: noWrites}
+	if !noWrites {
+		n.Journal.Append(record)
 		record = n.Store.Prepare(id)
 	}
-	n.Force(&p.Pending, id, record, whatVote, out)
-	n.Say(&p.Pending, id.Coordinator(), n.yes(id), out)
+	n.Force(&p.Outbox, id, record, reasonVote, out)
+	n.SendWhenDurable(&p.Outbox, id.Coordinator(), n.yesMessage(id), out)
 }
 
 // yesMessage returns this node's YES vote on a transaction, with the results of its commands.
-func (n *Node) yes(id resource.ID) Vote {
+func (n *Node) yesMessage(id resource.ID) Vote {
 	return Vote{Transaction: id, Vote: resource.Yes, Answer: txnmanager.Answer{Results: n.Store.Branches[id].Results}}
 }
 
 // ResetTimeout restarts the time for which a process waits for the transaction's leader. It
 // implements txnmanager.Voter.
-func (n *Node) Await(p *Process, out *protocols.Effects) {
-	n.Watch(&p.Share, p.Cohort, n.Settings.Patience, out)
+func (n *Node) ResetTimeout(p *Process, out *protocols.Effects) {
+	n.ResetLeaderTimeout(&p.ParticipantState, p.Cohort, n.Settings.Timing, out)
 }
 
 // onPreCommit moves the process to Precommitted, if the sender's ballot is current.
 func (n *Node) onPreCommit(from protocols.NodeID, m PreCommit, out *protocols.Effects) {
-	n.onMove(from, m.Transaction, m.Ballot, Precommitted, m.Up, out)
+	n.predecide(from, m.Transaction, m.Ballot, Precommitted, m.Up, out)
 }
 
 // onPreAbort moves the process to Preaborted, if the sender's ballot is current.
 func (n *Node) onPreAbort(from protocols.NodeID, m PreAbort, out *protocols.Effects) {
-	n.onMove(from, m.Transaction, m.Ballot, Preaborted, nil, out)
+	n.predecide(from, m.Transaction, m.Ballot, Preaborted, nil, out)
 }
 
 // predecide moves a process to the state target, which is Precommitted or Preaborted, and
 // acknowledges that once it is durable. It ignores a ballot below one that the process has joined,
 // because the states that the sender relied on may have changed.
-func (n *Node) onMove(from protocols.NodeID, id resource.ID, ballot Ballot, target State, up []protocols.NodeID, out *protocols.Effects) {
+func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, target State, up []protocols.NodeID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	switch {
 	case p == nil:
 		// Another leader has finished the transaction in the meantime.
-		n.reportGone(from, Poll{Transaction: id, Ballot: ballot}, out)
+		n.reportWithoutProcess(from, Poll{Transaction: id, Ballot: ballot}, out)
 		return
-	case p.State == Working || ballot < p.Elected:
+	case p.State == Working || ballot < p.LastElected:
 		return
-	case p.State.Decided():
-		n.Say(&p.Pending, from, Report{Transaction: id, Ballot: ballot, State: p.State}, out)
+	case p.State.IsDecided():
+		n.SendWhenDurable(&p.Outbox, from, Report{Transaction: id, Ballot: ballot, State: p.State}, out)
 		return
 	case n.Settings.Termination == terminationSimple && p.Recovered:
 		return // A recovered process counts as failed, and waits for the decision.
 	}
-	n.Await(p, out)
-	if n.moves(p, ballot, target, up) {
-		p.Elected, p.Attempt, p.State = ballot, ballot, target
+	n.ResetTimeout(p, out)
+	if n.shouldPredecide(p, ballot, target, up) {
+		p.LastElected, p.LastAttempt, p.State = ballot, ballot, target
 		if up != nil {
 			p.Up = up
 		}
-		what := whatPrecommit
+		reason := reasonPrecommit
 		if target == Preaborted {
-			what = whatPreabort
+			reason = reasonPreabort
 		}
-		n.Force(&p.Pending, id, p.shift(), what, out)
+		n.Force(&p.Outbox, id, p.stateRecord(), reason, out)
 	}
 	if p.State == target {
-		n.Say(&p.Pending, from, Ack{Transaction: id, Ballot: ballot, State: target}, out)
+		n.SendWhenDurable(&p.Outbox, from, Ack{Transaction: id, Ballot: ballot, State: target}, out)
 	}
 }
 
 // shouldPredecide reports whether a request to move to target changes the durable state of a
 // process. In E3PC a process may change sides. Otherwise it moves only from Waiting, and simple
 // termination also logs a new UP set.
-func (n *Node) moves(p *Process, ballot Ballot, target State, up []protocols.NodeID) bool {
+func (n *Node) shouldPredecide(p *Process, ballot Ballot, target State, up []protocols.NodeID) bool {
 	switch n.Settings.Termination {
 	case terminationE3PC:
-		return p.Attempt != ballot || p.State != target
+		return p.LastAttempt != ballot || p.State != target
 	case terminationQuorum:
 		return p.State == Waiting
 	}
@@ -163,71 +163,71 @@ func (n *Node) moves(p *Process, ballot Ballot, target State, up []protocols.Nod
 }
 
 // stateRecord returns the log record of the process's current state.
-func (p *Process) shift() Shift {
-	return Shift{Transaction: p.Transaction, State: p.State, Elected: p.Elected, Attempt: p.Attempt, Up: p.Up}
+func (p *Process) stateRecord() StateChange {
+	return StateChange{Transaction: p.Transaction, State: p.State, LastElected: p.LastElected, LastAttempt: p.LastAttempt, Up: p.Up}
 }
 
 // onDoCommit commits the transaction at this node.
 func (n *Node) onDoCommit(from protocols.NodeID, m DoCommit, out *protocols.Effects) {
-	n.onDecision(from, m.Transaction, resource.Commit, m.Answer, out)
+	n.onDecision(from, m.Transaction, resource.Commit, m.NeedsDone, out)
 }
 
 // onDoAbort aborts the transaction at this node.
 func (n *Node) onDoAbort(from protocols.NodeID, m DoAbort, out *protocols.Effects) {
-	n.onDecision(from, m.Transaction, resource.Abort, m.Answer, out)
+	n.onDecision(from, m.Transaction, resource.Abort, m.NeedsDone, out)
 }
 
 // onDecision adopts an announced decision, unless the process has already decided. If needsDone is
 // true, it responds with Done once its decision is durable.
-func (n *Node) onDecision(from protocols.NodeID, id resource.ID, decision resource.Decision, answer bool, out *protocols.Effects) {
+func (n *Node) onDecision(from protocols.NodeID, id resource.ID, decision resource.Decision, needsDone bool, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	switch {
 	case p == nil:
-		n.decidedBefore(from, id, decision, answer, out)
+		n.onDecisionWithoutProcess(from, id, decision, needsDone, out)
 		return
 	case p.Task == txnmanager.TaskPerform:
 		return
 	case p.State == Working && decision == resource.Abort:
-		n.participant().Leave(id, out)
-		n.decidedBefore(from, id, decision, answer, out)
+		n.participant().AbortUnprepared(id, out)
+		n.onDecisionWithoutProcess(from, id, decision, needsDone, out)
 		return
-	case !p.State.Decided():
-		n.Decide(&p.Share, decision, out)
+	case !p.State.IsDecided():
+		n.Decide(&p.ParticipantState, decision, out)
 	case p.State.Decision() != decision:
 		noteSplit(id, decision, out)
 	}
-	if answer {
-		n.Say(&p.Pending, from, Done{Transaction: id, Decision: p.State.Decision()}, out)
+	if needsDone {
+		n.SendWhenDurable(&p.Outbox, from, Done{Transaction: id, Decision: p.State.Decision()}, out)
 	}
 }
 
 // onDecisionWithoutProcess handles a decision on a transaction that has finished at this node or
 // never began here.
-func (n *Node) decidedBefore(from protocols.NodeID, id resource.ID, decision resource.Decision, answer bool, out *protocols.Effects) {
-	known, over := n.Store.IsOver(id)
+func (n *Node) onDecisionWithoutProcess(from protocols.NodeID, id resource.ID, decision resource.Decision, needsDone bool, out *protocols.Effects) {
+	known, finished := n.Store.IsFinished(id)
 	if known != resource.Undecided && known != decision {
 		noteSplit(id, decision, out)
 	}
-	if !over && decision == resource.Abort {
+	if !finished && decision == resource.Abort {
 		n.Store.Resolve(id, resource.Abort)
-		known, over = resource.Abort, true
+		known, finished = resource.Abort, true
 	}
-	if answer && over {
+	if needsDone && finished {
 		n.Send(from, Done{Transaction: id, Decision: known}, out)
 	}
 }
 
 // onResolvedForced applies a decision that has become durable, releases the locks, and announces
 // the decision if this node leads the transaction.
-func (n *Node) onResolved(id resource.ID, out *protocols.Effects) {
+func (n *Node) onResolvedForced(id resource.ID, out *protocols.Effects) {
 	decision := resource.Abort
 	if p := n.Processes.Find(id); p != nil {
 		decision = p.State.Decision()
-		n.Release(&p.Pending, out)
-		n.Processes.Drop(id, txnmanager.TimerShare, out)
+		n.FlushOutbox(&p.Outbox, out)
+		n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
 	}
 	free := n.Store.Resolve(id, decision)
 	txnmanager.NoteDecision(id, decision, out)
-	n.tell(id, decision, out)
+	n.announce(id, decision, out)
 	n.participant().Resume(free, out)
 }

@@ -26,29 +26,29 @@ func Protocol() protocols.Protocol {
 		Sharded:    true,
 		Parameters: parameters(),
 		Types: resource.Types().With(protocols.Types{
-			"threepc.Node":      (*Node)(nil),
-			"threepc.Enrolled":  Enrolled{},
-			"threepc.Shift":     Shift{},
-			"threepc.Ended":     Ended{},
-			"threepc.Table":     Table{},
-			"threepc.Perform":   Perform{},
-			"threepc.Execute":   Execute{},
-			"threepc.CanCommit": CanCommit{},
-			"threepc.Performed": Performed{},
-			"threepc.Executed":  Executed{},
-			"threepc.Vote":      Vote{},
-			"threepc.PreCommit": PreCommit{},
-			"threepc.PreAbort":  PreAbort{},
-			"threepc.Ack":       Ack{},
-			"threepc.DoCommit":  DoCommit{},
-			"threepc.DoAbort":   DoAbort{},
-			"threepc.Done":      Done{},
-			"threepc.Poll":      Poll{},
-			"threepc.Report":    Report{},
+			"threepc.Node":        (*Node)(nil),
+			"threepc.Joined":      Joined{},
+			"threepc.StateChange": StateChange{},
+			"threepc.End":         End{},
+			"threepc.Checkpoint":  Checkpoint{},
+			"threepc.Perform":     Perform{},
+			"threepc.Execute":     Execute{},
+			"threepc.CanCommit":   CanCommit{},
+			"threepc.Performed":   Performed{},
+			"threepc.Executed":    Executed{},
+			"threepc.Vote":        Vote{},
+			"threepc.PreCommit":   PreCommit{},
+			"threepc.PreAbort":    PreAbort{},
+			"threepc.Ack":         Ack{},
+			"threepc.DoCommit":    DoCommit{},
+			"threepc.DoAbort":     DoAbort{},
+			"threepc.Done":        Done{},
+			"threepc.Poll":        Poll{},
+			"threepc.Report":      Report{},
 		}),
-		New: newFromConfig,
+		New: newNode,
 		Lab: protocols.Lab{
-			SettleTicks: txnmanager.Settles,
+			SettleTicks: txnmanager.SettleTicks,
 			// With termination=simple, ac1 and conservation hold only while every silent node has
 			// failed. The scenario 3pc-partition shows a violation.
 			Invariants:    protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"),
@@ -56,13 +56,13 @@ func Protocol() protocols.Protocol {
 			SummaryFields: []string{"leads=Leaders", "undecided=Processes", "locks=Store.Locks"},
 			Milestones: slices.Concat(
 				txnmanager.Milestones(), protocols.Milestones(Precommit, Preabort, Elected),
-				Stuck.Milestones(noQuorum, lastIsAway), protocols.Milestones(Split),
+				Stuck.Milestones(noQuorum, lastToFailIsDown), protocols.Milestones(Split),
 			),
 			// One cut link and enough time for the timeouts lead to inconsistent decisions. Letting
 			// clients contact other nodes is not needed for that, and multiplies the states by more
 			// than forty.
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream timeout=2 cuts=1 idle=5 contacts=own"),
-			Mutants:     mutant.Of[zoo](),
+			Mutants:     mutant.Of[mutantSet](),
 			Variants: []protocols.Variant{{
 				ID: "3pc-quorum", Title: "Three-phase commit, quorum termination",
 				Parameters:  "termination: quorum",
@@ -92,11 +92,11 @@ func parameters() []protocols.Parameter {
 
 // newNode returns a node that has not yet recovered from its disk, or an error if the configuration
 // is invalid.
-func newFromConfig(config protocols.Config) (protocols.Node, error) {
+func newNode(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	settings := Settings{
 		Termination: config.Parameters["termination"], CommitQuorum: int(r.Number("commit_quorum", 0)),
-		Patience: txnmanager.PatienceOf(r),
+		Timing: txnmanager.ReadTiming(r),
 	}
 	if settings.CommitQuorum > 0 && settings.Termination != terminationQuorum {
 		r.Fail("commit_quorum", "0 unless termination="+terminationQuorum, "termination")

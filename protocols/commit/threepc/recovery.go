@@ -14,25 +14,25 @@ import (
 
 // Joined is the log record that the node belongs to a transaction's cohort. It is written together
 // with resource.Prepared, or alone if the node has no writes.
-type Enrolled struct {
+type Joined struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Cohort lists the processes that must agree on the decision, in increasing order.
 	Cohort []protocols.NodeID
 	// NoWrites is true if the node has no branch to prepare. This record is then its YES vote.
-	Bare bool
+	NoWrites bool
 }
 
 // StateChange is the log record that a process has precommitted, preaborted or joined a ballot.
-type Shift struct {
+type StateChange struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// State is the new value of Process.State.
 	State State
 	// LastElected is the new value of Process.LastElected.
-	Elected Ballot
+	LastElected Ballot
 	// LastAttempt is the new value of Process.LastAttempt.
-	Attempt Ballot
+	LastAttempt Ballot
 	// Up is the new value of Process.Up.
 	Up []protocols.NodeID
 }
@@ -40,22 +40,22 @@ type Shift struct {
 // End is the coordinator's log record that all nodes have acknowledged a decision. It is not
 // forced:
 // if it is lost, the coordinator announces the decision again.
-type Ended struct {
+type End struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 }
 
 // Checkpoint is the state of three-phase commit that a snapshot holds in addition to the store.
-type Table struct {
+type Checkpoint struct {
 	// Processes holds the processes that have voted YES and have no durable decision.
 	Processes []Process
 	// Open holds the transactions that the node coordinates and has not yet ended.
-	Untold []Untold
+	Open []OpenTransaction
 }
 
 // OpenTransaction describes a transaction whose coordinator may still have to announce the
 // decision.
-type Untold struct {
+type OpenTransaction struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Cohort lists the processes that must learn the decision.
@@ -65,95 +65,95 @@ type Untold struct {
 // Recover rebuilds the processes and leaders from the checkpoint and the log, and resumes the
 // unfinished transactions. It implements txnmanager.Protocol.
 func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects) {
-	table, _ := found.Protocol.(Table)
-	for _, p := range table.Processes {
-		n.recall(p)
+	checkpoint, _ := found.Checkpoint.(Checkpoint)
+	for _, p := range checkpoint.Processes {
+		n.restoreProcess(p)
 	}
-	for _, u := range table.Untold {
-		n.own(u.Transaction, u.Cohort)
+	for _, u := range checkpoint.Open {
+		n.restoreCoordinator(u.Transaction, u.Cohort)
 	}
 	for _, record := range found.Records {
 		n.replay(record)
 	}
-	n.sift(disk, out)
-	n.Store.Advance(n.Self, n.watermark())
-	n.Reserve(out)
-	n.takeUp(out)
+	n.dropFinished(disk, out)
+	n.Store.AdvanceWatermark(n.Self, n.watermark())
+	n.ReserveIDs(out)
+	n.resumeTransactions(out)
 }
 
 // restoreProcess adds a process that was read from the disk, replacing any earlier version of it.
-func (n *Node) recall(p Process) {
+func (n *Node) restoreProcess(p Process) {
 	n.Processes.Remove(p.Transaction)
 	n.Processes.Add(p)
-	n.own(p.Transaction, p.Cohort)
+	n.restoreCoordinator(p.Transaction, p.Cohort)
 }
 
 // restoreCoordinator adds an idle leader for a transaction, if this node is its coordinator and has
 // no leader for it yet.
-func (n *Node) own(id resource.ID, cohort []protocols.NodeID) {
-	if n.Coordinates(id) && n.Leads.Find(id) == nil {
-		n.Leads.Add(Lead{Lead: txnmanager.Lead{Transaction: id, Phase: Deposed}, Cohort: cohort})
+func (n *Node) restoreCoordinator(id resource.ID, cohort []protocols.NodeID) {
+	if n.Coordinates(id) && n.Leaders.Find(id) == nil {
+		n.Leaders.Add(Leader{LeaderState: txnmanager.LeaderState{Transaction: id, Phase: Idle}, Cohort: cohort})
 	}
 }
 
 // replay applies one of the protocol's own log records during recovery.
 func (n *Node) replay(record protocols.Record) {
 	switch r := record.(type) {
-	case Enrolled:
-		n.recall(Process{
-			Share: txnmanager.Share{Transaction: r.Transaction, State: Waiting, Task: txnmanager.TaskVote},
-			Bare:  r.Bare, Cohort: r.Cohort, Elected: first(r.Transaction), Up: r.Cohort,
+	case Joined:
+		n.restoreProcess(Process{
+			ParticipantState: txnmanager.ParticipantState{Transaction: r.Transaction, State: Waiting, Task: txnmanager.TaskVote},
+			NoWrites:         r.NoWrites, Cohort: r.Cohort, LastElected: firstBallot(r.Transaction), Up: r.Cohort,
 		})
-	case Shift:
+	case StateChange:
 		if p := n.Processes.Find(r.Transaction); p != nil {
-			p.State, p.Elected, p.Attempt, p.Up = r.State, r.Elected, r.Attempt, r.Up
+			p.State, p.LastElected, p.LastAttempt, p.Up = r.State, r.LastElected, r.LastAttempt, r.Up
 		}
-	case Ended:
-		n.Leads.Remove(r.Transaction)
+	case End:
+		n.Leaders.Remove(r.Transaction)
 	}
 }
 
 // dropFinished removes the recovered processes that are not in doubt, and the leaders that have
 // nothing left to announce. It emits the notes about votes and decisions again, because the node
 // may have crashed between writing a record and reporting it.
-func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
+func (n *Node) dropFinished(disk protocols.Disk, out *protocols.Effects) {
 	n.Processes = slices.DeleteFunc(n.Processes, func(p Process) bool {
-		if decision := txnmanager.Resolved(disk.Log, p.Transaction); decision != resource.Undecided {
+		if decision := txnmanager.LoggedDecision(disk.Log, p.Transaction); decision != resource.Undecided {
 			txnmanager.NoteDecision(p.Transaction, decision, out)
 		}
-		if p.Bare {
-			_, over := n.Store.IsOver(p.Transaction)
-			return over
+		if p.NoWrites {
+			_, finished := n.Store.IsFinished(p.Transaction)
+			return finished
 		}
 		// A transaction may be in doubt here even below its coordinator's watermark, if the
 		// coordinator crashed before its own vote and forgot the transaction.
-		_, doubtful := n.Store.Branches[p.Transaction]
-		if doubtful {
+		_, inDoubt := n.Store.Branches[p.Transaction]
+		if inDoubt {
 			txnmanager.NoteVote(p.Transaction, resource.Yes, out)
 		}
-		return !doubtful
+		return !inDoubt
 	})
-	n.Leads = slices.DeleteFunc(n.Leads, func(l Lead) bool {
-		decision, _ := n.Store.IsOver(l.Transaction)
+	n.Leaders = slices.DeleteFunc(n.Leaders, func(l Leader) bool {
+		decision, _ := n.Store.IsFinished(l.Transaction)
 		return decision == resource.Undecided && n.Processes.Find(l.Transaction) == nil
 	})
 }
 
 // resumeTransactions announces the recovered decisions again, and asks the cohort about each
 // transaction in doubt.
-func (n *Node) takeUp(out *protocols.Effects) {
-	for i := range n.Leads {
-		l := &n.Leads[i]
-		if decision, _ := n.Store.IsOver(l.Transaction); decision != resource.Undecided {
+func (n *Node) resumeTransactions(out *protocols.Effects) {
+	for i := range n.Leaders {
+		l := &n.Leaders[i]
+		if decision, _ := n.Store.IsFinished(l.Transaction); decision != resource.Undecided {
 			l.Decision = decision
-			n.enter(l, Telling, n.Others(l.Cohort), out)
+			n.enterPhase(l, Announcing, n.Others(l.Cohort), out)
 		}
 	}
-	n.Leads = slices.DeleteFunc(n.Leads, func(l Lead) bool { return l.Phase == Telling && len(l.Awaited) == 0 })
+	n.Leaders = slices.DeleteFunc(n.Leaders, func(l Leader) bool { return l.Phase == Announcing && len(l.Unanswered) == 0 })
 	for i := range n.Processes {
 		p := &n.Processes[i]
 		p.Recovered = true
-		n.Await(p, out)
+		n.ResetTimeout(p, out)
 		n.poll(p, 0, out)
 	}
 }
@@ -163,53 +163,53 @@ func (n *Node) takeUp(out *protocols.Effects) {
 // failure, the state of the last process to fail determines the decision. That process is in every
 // UP set, so all processes in the intersection of the UP sets must have answered (Skeen,
 // "Determining the last process to fail", 1985). The quorum protocols do not need this rule.
-func (n *Node) judgeFailed(l *Lead, out *protocols.Effects) {
+func (n *Node) terminateAfterRecovery(l *Leader, out *protocols.Effects) {
 	if n.Settings.Termination != terminationSimple {
-		n.giveUp(l, out)
+		n.stopLeading(l, out)
 		return
 	}
 	last := slices.Clone(l.Cohort)
-	ready := false
-	for _, told := range l.Reports {
-		if !told.Report.Recovered {
-			n.giveUp(l, out)
+	precommitted := false
+	for _, received := range l.Reports {
+		if !received.Report.Recovered {
+			n.stopLeading(l, out)
 			return
 		}
-		last = slices.DeleteFunc(last, func(node protocols.NodeID) bool { return !slices.Contains(told.Report.Up, node) })
+		last = slices.DeleteFunc(last, func(node protocols.NodeID) bool { return !slices.Contains(received.Report.Up, node) })
 	}
-	back := 0
-	for _, told := range l.Reports {
-		if slices.Contains(last, told.From) {
-			back++
-			ready = ready || told.Report.State == Precommitted
+	answered := 0
+	for _, received := range l.Reports {
+		if slices.Contains(last, received.From) {
+			answered++
+			precommitted = precommitted || received.Report.State == Precommitted
 		}
 	}
 	switch {
-	case back < len(last):
-		n.stuck(l, lastIsAway, out)
-	case ready:
-		n.conclude(l, resource.Commit, out)
+	case answered < len(last):
+		n.abandonBallot(l, lastToFailIsDown, out)
+	case precommitted:
+		n.decide(l, resource.Commit, out)
 	default:
-		n.conclude(l, resource.Abort, out)
+		n.decide(l, resource.Abort, out)
 	}
 }
 
 // Checkpoint returns the protocol state that a snapshot must hold. It implements
 // txnmanager.Protocol.
-func (n *Node) Table() protocols.Record {
-	var table Table
+func (n *Node) Checkpoint() protocols.Record {
+	var checkpoint Checkpoint
 	for _, p := range n.Processes {
 		// A decision that is still being forced stays in the log, and is replayed over the
 		// snapshot.
 		if p.State != Working && len(p.Cohort) > 0 {
-			p.Share = p.ToKeep()
-			table.Processes = append(table.Processes, p)
+			p.ParticipantState = p.WithoutVolatile()
+			checkpoint.Processes = append(checkpoint.Processes, p)
 		}
 	}
-	for i := range n.Leads {
-		if l := &n.Leads[i]; n.Coordinates(l.Transaction) && len(l.Cohort) > 0 {
-			table.Untold = append(table.Untold, Untold{Transaction: l.Transaction, Cohort: l.Cohort})
+	for i := range n.Leaders {
+		if l := &n.Leaders[i]; n.Coordinates(l.Transaction) && len(l.Cohort) > 0 {
+			checkpoint.Open = append(checkpoint.Open, OpenTransaction{Transaction: l.Transaction, Cohort: l.Cohort})
 		}
 	}
-	return table
+	return checkpoint
 }

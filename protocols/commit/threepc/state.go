@@ -18,10 +18,10 @@ type Node struct {
 	txnmanager.Site
 	// Processes holds the node's state for each transaction in which it participates, until the
 	// decision is durable here.
-	Processes txnmanager.Sorted[Process]
+	Processes txnmanager.Table[Process]
 	// Leaders holds the node's state for each transaction of which it is the coordinator or a
 	// backup coordinator.
-	Leads txnmanager.Sorted[Lead]
+	Leaders txnmanager.Table[Leader]
 }
 
 // Settings holds the parameters of three-phase commit.
@@ -32,7 +32,7 @@ type Settings struct {
 	// majority.
 	CommitQuorum int
 	// Timing holds the retry interval and the timeout.
-	txnmanager.Patience
+	txnmanager.Timing
 }
 
 // State is the state of one process in a transaction.
@@ -61,25 +61,25 @@ const (
 type Ballot = protocols.Ballot
 
 // firstBallot returns the ballot in which a transaction's original coordinator runs.
-func first(id resource.ID) Ballot { return protocols.NewBallot(1, id.Coordinator()) }
+func firstBallot(id resource.ID) Ballot { return protocols.NewBallot(1, id.Coordinator()) }
 
 // Process is a node's state as a participant in one transaction.
 type Process struct {
 	// ParticipantState holds the state that Paxos Commit needs too.
-	txnmanager.Share
+	txnmanager.ParticipantState
 	// Cohort lists the processes that must agree on the decision, in increasing order: the coordinator
 	// and the participants that write.
 	Cohort []protocols.NodeID
 	// LastElected is the highest ballot that the process has joined (Keidar and Dolev's Last_Elected).
-	Elected Ballot
+	LastElected Ballot
 	// LastAttempt is the ballot in which the process last precommitted or preaborted, or 0 (Keidar and
 	// Dolev's Last_Attempt).
-	Attempt Ballot
+	LastAttempt Ballot
 	// Up lists the members of the cohort that were not known to have failed when the process last
 	// precommitted (Skeen's UP set).
 	Up []protocols.NodeID
 	// NoWrites is true if the process is a coordinator that writes none of the transaction's keys.
-	Bare bool
+	NoWrites bool
 	// Recovered is true if the node has restarted since it voted.
 	Recovered bool
 }
@@ -95,32 +95,32 @@ const (
 	// Polling means that the leader is collecting the states of the processes.
 	Polling txnmanager.Phase = "polling"
 	// Predeciding means that the leader has sent PreCommit or PreAbort.
-	Moving txnmanager.Phase = "predeciding"
+	Predeciding txnmanager.Phase = "predeciding"
 	// Announcing means that the transaction is decided, but not all nodes have acknowledged that.
-	Telling = txnmanager.Telling
+	Announcing = txnmanager.Announcing
 	// Idle means that the node is not running a ballot. It waits for its own decision to become
 	// durable, or for another leader to decide.
-	Deposed txnmanager.Phase = "idle"
+	Idle txnmanager.Phase = "idle"
 )
 
 // Leader is a node's state as the coordinator or a backup coordinator of one transaction.
-type Lead struct {
+type Leader struct {
 	// LeaderState holds the state that Paxos Commit needs too.
-	txnmanager.Lead
+	txnmanager.LeaderState
 	// Cohort lists the processes that must agree on the decision, in increasing order.
 	Cohort []protocols.NodeID
 	// Reports holds the answers to the current poll.
-	Reports []Told
+	Reports []ReceivedReport
 	// Target is the state to which the leader moves the processes: Precommitted or Preaborted.
 	Target State
 	// Group lists the processes that the leader has asked to move to Target.
 	Group []protocols.NodeID
 	// InTarget lists the processes that are known to be in the state Target.
-	Reached []protocols.NodeID
+	InTarget []protocols.NodeID
 }
 
 // ReceivedReport is a Report together with its sender.
-type Told struct {
+type ReceivedReport struct {
 	// From is the process that sent the report.
 	From protocols.NodeID
 	// Report is the state that the process reported.
@@ -129,10 +129,10 @@ type Told struct {
 
 // The reasons with which records are forced. OnForced uses them to continue the transaction.
 const (
-	whatVote      = "vote"
-	whatPrecommit = "precommit"
-	whatPreabort  = "preabort"
-	whatElected   = "elected"
+	reasonVote      = "vote"
+	reasonPrecommit = "precommit"
+	reasonPreabort  = "preabort"
+	reasonElected   = "elected"
 )
 
 // The kinds of note that are specific to three-phase commit. Slot is the transaction.
@@ -151,8 +151,8 @@ const (
 
 // The reasons that a Stuck note gives in its Text.
 const (
-	noQuorum   = "no quorum"
-	lastIsAway = "the last process to fail is still down"
+	noQuorum         = "no quorum"
+	lastToFailIsDown = "the last process to fail is still down"
 )
 
 // Step handles one event. It implements protocols.Node.
@@ -162,45 +162,45 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 
 // HandleDuplicate reports whether the node is already coordinating an undecided transaction for the
 // client's request. It implements txnmanager.Protocol.
-func (n *Node) Busy(r protocols.Requested, _ *protocols.Effects) bool {
-	return slices.ContainsFunc(n.Leads, func(l Lead) bool { return l.Serves(r) })
+func (n *Node) HandleDuplicate(r protocols.Requested, _ *protocols.Effects) bool {
+	return slices.ContainsFunc(n.Leaders, func(l Leader) bool { return l.Serves(r) })
 }
 
 // OnTimer passes a timer that has fired to its handler. It implements txnmanager.Protocol.
-func (n *Node) Fire(timer protocols.Timer, out *protocols.Effects) {
+func (n *Node) OnTimer(timer protocols.Timer, out *protocols.Effects) {
 	switch timer.Name {
-	case txnmanager.TimerLead:
-		n.onLeadDue(resource.ID(timer.Key), out)
-	case txnmanager.TimerShare:
-		n.onProcessDue(resource.ID(timer.Key), out)
+	case txnmanager.TimerRetry:
+		n.onRetryTimer(resource.ID(timer.Key), out)
+	case txnmanager.TimerTimeout:
+		n.onLeaderTimeout(resource.ID(timer.Key), out)
 	}
 }
 
 // OnForced continues a transaction after one of its records has become durable. It implements
 // txnmanager.Protocol.
-func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
-	if what == txnmanager.WhatResolved {
-		n.onResolved(id, out)
+func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
+	if reason == txnmanager.ReasonResolved {
+		n.onResolvedForced(id, out)
 		return
 	}
 	p := n.Processes.Find(id)
 	if p == nil {
 		return
 	}
-	switch what {
-	case txnmanager.WhatFinished:
-		n.participant().Finished(p.Finished, out)
+	switch reason {
+	case txnmanager.ReasonOnePhase:
+		n.participant().FinishOnePhase(p.OnePhase, out)
 		return
-	case whatVote:
-		if !p.Bare {
+	case reasonVote:
+		if !p.NoWrites {
 			txnmanager.NoteVote(id, resource.Yes, out)
 		}
-	case whatPrecommit:
+	case reasonPrecommit:
 		txnmanager.Note(Precommit, id, "", out)
-	case whatPreabort:
+	case reasonPreabort:
 		txnmanager.Note(Preabort, id, "", out)
 	}
-	n.Release(&p.Pending, out)
+	n.FlushOutbox(&p.Outbox, out)
 }
 
 // Receive passes a message to its handler. It implements txnmanager.Protocol.

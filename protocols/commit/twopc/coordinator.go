@@ -22,18 +22,18 @@ import (
 // A retry must get the same answer even after a restart. The participants cannot guarantee that,
 // because they keep only the answer to the client's last request, and read-only participants keep
 // none. The Decision record therefore holds the client's result, and Replies caches it.
-func (n *Node) Busy(r protocols.Requested, out *protocols.Effects) bool {
-	asked, busy := n.Asked[r.Client]
+func (n *Node) HandleDuplicate(r protocols.Requested, out *protocols.Effects) bool {
+	active, busy := n.ActiveRequests[r.Client]
 	switch {
 	case !busy || r.Client == 0:
-	case r.Request <= asked.Number:
+	case r.Request <= active.Number:
 		return true // The transaction in progress will reply.
 	default:
-		if t := n.Transactions.Find(asked.Transaction); t != nil && t.Stage == StagePerforming {
-			n.forget(asked.Transaction, out)
+		if t := n.Transactions.Find(active.Transaction); t != nil && t.Stage == StagePerforming {
+			n.forget(active.Transaction, out)
 		}
 	}
-	result, answered, _ := n.Outcomes.CachedResult(r.Client, r.Request)
+	result, answered, _ := n.Replies.CachedResult(r.Client, r.Request)
 	if answered {
 		out.Reply(r.Client, r.Request, result)
 	}
@@ -42,47 +42,47 @@ func (n *Node) Busy(r protocols.Requested, out *protocols.Effects) bool {
 
 // Begin starts coordinating a transaction. Under presumed commit it first forces the list of
 // participants. It implements txnmanager.Protocol.
-func (n *Node) Begin(id resource.ID, errand txnmanager.Errand, out *protocols.Effects) {
-	n.Asked[errand.Client] = Asked{Number: errand.Request, Transaction: id}
-	t := n.Transactions.Add(Transaction{ID: id, Stage: StagePerforming, Errand: errand})
-	if len(errand.Parts) == 1 {
-		n.perform(t, out)
+func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *protocols.Effects) {
+	n.ActiveRequests[request.Client] = ActiveRequest{Number: request.Request, Transaction: id}
+	t := n.Transactions.Add(Transaction{ID: id, Stage: StagePerforming, ClientRequest: request})
+	if len(request.Parts) == 1 {
+		n.sendPerform(t, out)
 		return
 	}
-	for i := range errand.Parts {
-		t.Ballots = append(t.Ballots, Ballot{Node: errand.Parts[i].Node})
+	for i := range request.Parts {
+		t.Participants = append(t.Participants, ParticipantStatus{Node: request.Parts[i].Node})
 	}
-	if n.Settings.Presume == presumeCommit && len(resource.Voters(errand.Parts)) > 0 {
+	if n.Settings.Presume == presumeCommit && len(resource.Writers(request.Parts)) > 0 {
 		t.Stage = StageCollecting
-		n.Journal.Force(Collecting{Transaction: id, Participants: resource.Nodes(errand.Parts)}, id, awaitCollecting, out)
+		n.Journal.Force(Collecting{Transaction: id, Participants: resource.Nodes(request.Parts)}, id, reasonCollecting, out)
 		return
 	}
-	n.ask(t, out)
+	n.startVoting(t, out)
 }
 
 // startVoting starts the vote timeout and asks the participants to prepare. If one of them is
 // read-only, it first asks them only to execute.
-func (n *Node) ask(t *Transaction, out *protocols.Effects) {
+func (n *Node) startVoting(t *Transaction, out *protocols.Effects) {
 	t.Stage = StageVoting
-	if t.Errand.Mixed() {
-		t.Stage = StageWorking
+	if t.ClientRequest.NeedsExecuteRound() {
+		t.Stage = StageExecuting
 	}
-	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(t.ID), Value: t.Errand.Undertaking()})
+	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(t.ID), Value: t.ClientRequest.TxnInfo()})
 	n.setTimer(timerVote, t.ID, n.Settings.VoteTimeout, out)
-	n.askAgain(t, out)
+	n.sendRequests(t, out)
 }
 
 // sendRequests sends Execute or Prepare, depending on the stage, to the participants that have not
 // answered it, and sets the retry timer.
-func (n *Node) askAgain(t *Transaction, out *protocols.Effects) {
-	executed := t.Errand.Mixed()
-	for i := range t.Ballots {
-		b := &t.Ballots[i]
+func (n *Node) sendRequests(t *Transaction, out *protocols.Effects) {
+	executed := t.ClientRequest.NeedsExecuteRound()
+	for i := range t.Participants {
+		p := &t.Participants[i]
 		switch {
-		case t.Stage == StageWorking && !b.Executed:
-			n.Send(b.Node, Work{Request: t.requestTo(b.Node), Oldest: n.oldest()}, out)
-		case t.Stage == StageVoting && b.Vote == "":
-			n.Send(b.Node, Prepare{Request: t.requestTo(b.Node), Executed: executed, Oldest: n.oldest()}, out)
+		case t.Stage == StageExecuting && !p.Executed:
+			n.Send(p.Node, Execute{Request: t.requestFor(p.Node), Watermark: n.watermark()}, out)
+		case t.Stage == StageVoting && p.Vote == "":
+			n.Send(p.Node, Prepare{Request: t.requestFor(p.Node), Executed: executed, Watermark: n.watermark()}, out)
 		}
 	}
 	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
@@ -90,19 +90,19 @@ func (n *Node) askAgain(t *Transaction, out *protocols.Effects) {
 
 // requestFor returns the request for one participant, including the nodes that the participant can
 // ask when it is in doubt.
-func (t *Transaction) requestTo(node protocols.NodeID) resource.Request {
-	r := t.Errand.RequestTo(t.ID, node)
-	r.Voters = resource.Voters(t.Errand.Parts)
+func (t *Transaction) requestFor(node protocols.NodeID) resource.Request {
+	r := t.ClientRequest.RequestFor(t.ID, node)
+	r.Writers = resource.Writers(t.ClientRequest.Parts)
 	return r
 }
 
 // watermark returns the lowest sequence number among this coordinator's transactions that it has
 // not forgotten.
-func (n *Node) oldest() uint64 {
+func (n *Node) watermark() uint64 {
 	if len(n.Transactions) == 0 {
-		return n.Numbers.Next
+		return n.IDs.Next
 	}
-	return n.Transactions[0].ID.Count()
+	return n.Transactions[0].ID.Seq()
 }
 
 // setTimer sets a transaction's timer to fire after a random time between span and twice span.
@@ -112,11 +112,11 @@ func (n *Node) setTimer(name string, id resource.ID, span time.Duration, out *pr
 
 // findParticipant returns a transaction that this node coordinates and the status of one of its
 // participants. It returns two nils if either is unknown.
-func (n *Node) ballot(id resource.ID, node protocols.NodeID) (*Transaction, *Ballot) {
+func (n *Node) findParticipant(id resource.ID, node protocols.NodeID) (*Transaction, *ParticipantStatus) {
 	t := n.Transactions.Find(id)
-	for i := 0; t != nil && i < len(t.Ballots); i++ {
-		if t.Ballots[i].Node == node {
-			return t, &t.Ballots[i]
+	for i := 0; t != nil && i < len(t.Participants); i++ {
+		if t.Participants[i].Node == node {
+			return t, &t.Participants[i]
 		}
 	}
 	return nil, nil
@@ -124,49 +124,49 @@ func (n *Node) ballot(id resource.ID, node protocols.NodeID) (*Transaction, *Bal
 
 // onExecuted records that a participant has executed its part. The coordinator requests the votes
 // when all have, and aborts if one could not.
-func (n *Node) onExecuted(from protocols.NodeID, m Worked, out *protocols.Effects) {
-	t, b := n.ballot(m.Transaction, from)
-	if b == nil || t.Stage != StageWorking || b.Executed {
+func (n *Node) onExecuted(from protocols.NodeID, m Executed, out *protocols.Effects) {
+	t, p := n.findParticipant(m.Transaction, from)
+	if p == nil || t.Stage != StageExecuting || p.Executed {
 		return
 	}
-	if m.Refusal != "" || m.Earlier || m.Superseded { // A read-only part never fails in these ways.
-		n.refused(t, b, m.Answer(), out)
+	if m.Refusal != "" || m.Duplicate || m.Superseded { // A read-only part never fails in these ways.
+		n.abortOnRefusal(t, p, m.answer(), out)
 		return
 	}
-	b.Executed = true
-	t.Errand.Keep(from, m.Answer())
-	if slices.ContainsFunc(t.Ballots, func(b Ballot) bool { return !b.Executed }) {
+	p.Executed = true
+	t.ClientRequest.RecordAnswer(from, m.answer())
+	if slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return !p.Executed }) {
 		return
 	}
 	t.Stage = StageVoting
-	n.askAgain(t, out)
+	n.sendRequests(t, out)
 }
 
 // onVote records a participant's vote. A NO aborts the transaction at once, unless it only reports
 // a duplicate request.
-func (n *Node) onVote(from protocols.NodeID, m Ballotted, out *protocols.Effects) {
-	t, b := n.ballot(m.Transaction, from)
-	if b == nil || b.Vote != "" || t.Stage != StageVoting && t.Stage != StageWorking {
+func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
+	t, p := n.findParticipant(m.Transaction, from)
+	if p == nil || p.Vote != "" || t.Stage != StageVoting && t.Stage != StageExecuting {
 		return
 	}
 	switch {
-	case m.Vote == resource.No && (!m.Earlier || t.Errand.Mixed()):
-		n.refused(t, b, m.Answer(), out)
+	case m.Vote == resource.No && (!m.Duplicate || t.ClientRequest.NeedsExecuteRound()):
+		n.abortOnRefusal(t, p, m.answer(), out)
 		return
-	case t.Stage == StageWorking:
+	case t.Stage == StageExecuting:
 		return
 	}
-	b.Vote = m.Vote
-	t.Errand.Keep(from, m.Answer())
-	n.count(t, out)
+	p.Vote = m.Vote
+	t.ClientRequest.RecordAnswer(from, m.answer())
+	n.countVotes(t, out)
 }
 
 // countVotes decides the transaction if all participants have voted. Votes that report a duplicate
 // request are collected too: if all votes do, the client gets the original result.
-func (n *Node) count(t *Transaction, out *protocols.Effects) {
+func (n *Node) countVotes(t *Transaction, out *protocols.Effects) {
 	yes, no := 0, 0
-	for i := range t.Ballots {
-		switch t.Ballots[i].Vote {
+	for i := range t.Participants {
+		switch t.Participants[i].Vote {
 		case "":
 			return
 		case resource.Yes:
@@ -181,28 +181,28 @@ func (n *Node) count(t *Transaction, out *protocols.Effects) {
 	case yes > 0:
 		n.decide(t, resource.Commit, out)
 	default: // All participants were read-only, so none needs the decision.
-		n.answer(t, resource.Commit, out)
+		n.replyToClient(t, resource.Commit, out)
 		n.forget(t.ID, out)
 	}
 }
 
 // abortOnRefusal records a participant's NO and its reason, and aborts the transaction.
-func (n *Node) refused(t *Transaction, b *Ballot, why txnmanager.Answer, out *protocols.Effects) {
-	b.Vote = resource.No
-	t.Errand.Keep(b.Node, why)
+func (n *Node) abortOnRefusal(t *Transaction, p *ParticipantStatus, why txnmanager.Answer, out *protocols.Effects) {
+	p.Vote = resource.No
+	t.ClientRequest.RecordAnswer(p.Node, why)
 	n.decide(t, resource.Abort, out)
 }
 
 // onVoteTimeout aborts a transaction whose participants have not all answered in time.
-func (n *Node) onVotesLate(id resource.ID, out *protocols.Effects) {
-	if t := n.Transactions.Find(id); t != nil && (t.Stage == StageVoting || t.Stage == StageWorking) {
+func (n *Node) onVoteTimeout(id resource.ID, out *protocols.Effects) {
+	if t := n.Transactions.Find(id); t != nil && (t.Stage == StageVoting || t.Stage == StageExecuting) {
 		n.decide(t, resource.Abort, out)
 	}
 }
 
 // mustLog reports whether participants must force and acknowledge the given decision. That is true
 // for any decision other than the presumed one.
-func (s *Settings) logs(decision resource.Decision) bool {
+func (s *Settings) mustLog(decision resource.Decision) bool {
 	switch s.Presume {
 	case presumeAbort:
 		return decision == resource.Commit
@@ -217,31 +217,31 @@ func (s *Settings) logs(decision resource.Decision) bool {
 // be forced, because recovery would otherwise find only the Collecting record and abort.
 func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols.Effects) {
 	t.Decision, t.Stage = decision, StageDeciding
-	var tell []protocols.NodeID
-	for i := range t.Ballots {
-		b := &t.Ballots[i]
-		if b.Tell = n.mustKnow(b); b.Tell {
-			tell = append(tell, b.Node)
+	var recipients []protocols.NodeID
+	for i := range t.Participants {
+		p := &t.Participants[i]
+		if p.NeedsDecision = n.needsDecision(p); p.NeedsDecision {
+			recipients = append(recipients, p.Node)
 		}
 	}
 	out.CancelTimer(txnmanager.TimerOf(timerVote, t.ID))
-	if decision == resource.Abort && (n.Settings.Presume == presumeAbort || len(tell) == 0) {
-		n.tell(t, out)
+	if decision == resource.Abort && (n.Settings.Presume == presumeAbort || len(recipients) == 0) {
+		n.announce(t, out)
 		return
 	}
-	record := Decision{Transaction: t.ID, Decision: decision, Tell: tell}
+	record := Decision{Transaction: t.ID, Decision: decision, Recipients: recipients}
 	if decision == resource.Commit {
-		e := &t.Errand
+		e := &t.ClientRequest
 		record.Client, record.Request, record.Result = e.Client, e.Request, e.Result()
 	}
-	n.Journal.Force(record, t.ID, awaitDecision, out)
+	n.Journal.Force(record, t.ID, reasonDecision, out)
 }
 
 // needsDecision reports whether the decision must be sent to a participant. A participant that
 // voted NO needs it only under presumed commit, where it must log the abort: otherwise a late copy
 // of Prepare could make it vote YES, and its inquiry would be answered with the presumed commit.
-func (n *Node) mustKnow(b *Ballot) bool {
-	switch b.Vote {
+func (n *Node) needsDecision(p *ParticipantStatus) bool {
+	switch p.Vote {
 	case resource.ReadOnly:
 		return false
 	case resource.No:
@@ -252,76 +252,76 @@ func (n *Node) mustKnow(b *Ballot) bool {
 
 // announce sends the decision to the client and the participants, and forgets the transaction if no
 // acknowledgement is needed.
-func (n *Node) tell(t *Transaction, out *protocols.Effects) {
-	t.Stage = StageTelling
+func (n *Node) announce(t *Transaction, out *protocols.Effects) {
+	t.Stage = StageAnnouncing
 	txnmanager.Note(notes.Decided, t.ID, string(t.Decision), out)
 	if t.Decision == resource.Commit {
-		if result := t.Errand.Result(); result != nil {
-			n.Outcomes.Remember(t.Errand.Client, t.Errand.Request, result)
+		if result := t.ClientRequest.Result(); result != nil {
+			n.Replies.Remember(t.ClientRequest.Client, t.ClientRequest.Request, result)
 		}
 	}
-	n.answer(t, t.Decision, out)
-	n.tellAgain(t, out)
-	if !n.Settings.logs(t.Decision) || !slices.ContainsFunc(t.Ballots, func(b Ballot) bool { return b.Tell }) {
+	n.replyToClient(t, t.Decision, out)
+	n.sendDecision(t, out)
+	if !n.Settings.mustLog(t.Decision) || !slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return p.NeedsDecision }) {
 		n.forget(t.ID, out)
 	}
 }
 
 // sendDecision sends the decision to the participants that need it and have not acknowledged it,
 // and sets the retry timer.
-func (n *Node) tellAgain(t *Transaction, out *protocols.Effects) {
-	for i := range t.Ballots {
-		if b := &t.Ballots[i]; b.Tell && !b.Acked {
-			n.Send(b.Node, n.decision(t), out)
+func (n *Node) sendDecision(t *Transaction, out *protocols.Effects) {
+	for i := range t.Participants {
+		if p := &t.Participants[i]; p.NeedsDecision && !p.Acked {
+			n.Send(p.Node, n.decideMessage(t), out)
 		}
 	}
 	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 }
 
 // decideMessage returns the message that announces the decision on t.
-func (n *Node) decision(t *Transaction) Decide {
-	return Decide{Transaction: t.ID, Decision: t.Decision, Logged: n.Settings.logs(t.Decision) || t.Decision == resource.Commit}
+func (n *Node) decideMessage(t *Transaction) Decide {
+	return Decide{Transaction: t.ID, Decision: t.Decision, Logged: n.Settings.mustLog(t.Decision) || t.Decision == resource.Commit}
 }
 
 // replyToClient sends the outcome of t to its client, if the client is still waiting for that
 // request.
-func (n *Node) answer(t *Transaction, decision resource.Decision, out *protocols.Effects) {
-	e := &t.Errand
-	if asked := n.Asked[e.Client]; e.Client == 0 || asked.Number != e.Request {
+func (n *Node) replyToClient(t *Transaction, decision resource.Decision, out *protocols.Effects) {
+	e := &t.ClientRequest
+	if active := n.ActiveRequests[e.Client]; e.Client == 0 || active.Number != e.Request {
 		return
 	}
-	delete(n.Asked, e.Client)
-	e.Tell(decision, out)
+	delete(n.ActiveRequests, e.Client)
+	e.Reply(decision, out)
 }
 
 // onAck records a participant's acknowledgement, and reports any heuristic damage in it. After the
 // last acknowledgement the coordinator logs End and forgets the transaction.
 func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
-	if m.Told != resource.Undecided && m.Told != m.Decision {
-		txnmanager.Note(notes.HeuristicDamage, m.Transaction, string(m.Told), out)
+	if m.Global != resource.Undecided && m.Global != m.Decision {
+		txnmanager.Note(notes.HeuristicDamage, m.Transaction, string(m.Global), out)
 	}
-	t, b := n.ballot(m.Transaction, from)
-	if b == nil || t.Stage != StageTelling || b.Acked {
+	t, p := n.findParticipant(m.Transaction, from)
+	if p == nil || t.Stage != StageAnnouncing || p.Acked {
 		return
 	}
-	b.Acked = true
-	if slices.ContainsFunc(t.Ballots, func(b Ballot) bool { return b.Tell && !b.Acked }) {
+	p.Acked = true
+	if slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return p.NeedsDecision && !p.Acked }) {
 		return
 	}
-	n.Journal.Keep(End{Transaction: m.Transaction})
+	n.Journal.Append(End{Transaction: m.Transaction})
 	n.forget(m.Transaction, out)
 }
 
 // onRetryTimer repeats the unanswered messages of a transaction's current stage.
-func (n *Node) onRetryDue(id resource.ID, out *protocols.Effects) {
+func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
 	switch t := n.Transactions.Find(id); {
 	case t == nil || t.Stage == StageDeciding || t.Stage == StageCollecting:
 	case t.Stage == StagePerforming:
-		n.perform(t, out)
-	case t.Stage == StageTelling:
-		n.tellAgain(t, out)
+		n.sendPerform(t, out)
+	case t.Stage == StageAnnouncing:
+		n.sendDecision(t, out)
 	default:
-		n.askAgain(t, out)
+		n.sendRequests(t, out)
 	}
 }
 

@@ -67,33 +67,33 @@ func TestCostOfReading(t *testing.T) {
 		"all read": {
 			"abort",
 			[]kv.Command{get("ann"), get("kim")},
-			map[string]int64{"twopc.Work": 2, "twopc.Worked": 2, "twopc.Prepare": 2, "twopc.Ballotted": 2},
+			map[string]int64{"twopc.Execute": 2, "twopc.Executed": 2, "twopc.Prepare": 2, "twopc.Vote": 2},
 			nil,
 		},
 		"all read, presumed commit": { // No Collecting record is needed.
 			"commit",
 			[]kv.Command{get("ann"), get("kim")},
-			map[string]int64{"twopc.Work": 2, "twopc.Worked": 2, "twopc.Prepare": 2, "twopc.Ballotted": 2},
+			map[string]int64{"twopc.Execute": 2, "twopc.Executed": 2, "twopc.Prepare": 2, "twopc.Vote": 2},
 			nil,
 		},
 		"one reads, presumed commit": { // The writer costs 3 messages and 1 force, the coordinator 2 forces.
 			"commit",
 			[]kv.Command{get("ann"), add("kim")},
-			map[string]int64{"twopc.Work": 2, "twopc.Worked": 2, "twopc.Prepare": 2, "twopc.Ballotted": 2, "twopc.Decide": 1},
+			map[string]int64{"twopc.Execute": 2, "twopc.Executed": 2, "twopc.Prepare": 2, "twopc.Vote": 2, "twopc.Decide": 1},
 			map[string]int64{"n2": 1, "n3": 2},
 		},
 		"one reads": { // Only the writer receives Decide and sends Ack.
 			"abort",
 			[]kv.Command{get("ann"), add("kim")},
 			map[string]int64{
-				"twopc.Work": 2, "twopc.Worked": 2, "twopc.Prepare": 2, "twopc.Ballotted": 2, "twopc.Decide": 1, "twopc.Ack": 1,
+				"twopc.Execute": 2, "twopc.Executed": 2, "twopc.Prepare": 2, "twopc.Vote": 2, "twopc.Decide": 1, "twopc.Ack": 1,
 			},
 			map[string]int64{"n2": 2, "n3": 1},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			asked := slices.Repeat([]protocols.Command{kv.Transaction{Commands: c.commands}}, times)
-			spent, _ := labtest.Bench(t, "twopc", "n3", asked, "parameters.presume="+c.presume)
+			active := slices.Repeat([]protocols.Command{kv.Transaction{Commands: c.commands}}, times)
+			spent, _ := labtest.Bench(t, "twopc", "n3", active, "parameters.presume="+c.presume)
 			messages, forces, answered := map[string]int64{}, map[string]int64{}, int64(0)
 			for _, o := range spent.Operations {
 				answered += o.Answered
@@ -137,7 +137,7 @@ expect: {all: {linearizable: any, conservation: any, ac1: any, heuristic-damage:
 `
 	for name, c := range map[string]struct {
 		set      []string
-		messages map[string]int64 // beside Prepare and Ballotted, 2 each
+		messages map[string]int64 // beside Prepare and Vote, 2 each
 		forced   int64            // by n2
 	}{
 		"asks the coordinator": {nil, map[string]int64{"Inquire": 1, "Decide": 3, "Ack": 2}, 2},
@@ -165,7 +165,7 @@ expect: {all: {linearizable: any, conservation: any, ac1: any, heuristic-damage:
 					forces[f.Node] += f.Count
 				}
 			}
-			c.messages["Prepare"], c.messages["Ballotted"] = 2, 2
+			c.messages["Prepare"], c.messages["Vote"] = 2, 2
 			if !maps.Equal(messages, c.messages) || !maps.Equal(forces, map[string]int64{"n1": 2, "n2": c.forced, "n3": 1}) {
 				t.Errorf("messages %v, want %v; forces %v, want %d by n2", messages, c.messages, forces, c.forced)
 			}

@@ -12,24 +12,24 @@ import (
 
 // Execute asks a participant to execute its part and keep the locks. It is sent only if some
 // participant is read-only: see package resource.
-type Work struct {
+type Execute struct {
 	// Request holds the participant's commands.
 	Request resource.Request
 	// Watermark is a sequence number below which the coordinator has forgotten all its transactions.
-	Oldest uint64
+	Watermark uint64
 }
 
 // Executed is a participant's response to Execute. Its fields are those of txnmanager.Answer.
-type Worked struct {
-	Transaction         resource.ID
-	Refusal             string
-	Earlier, Superseded bool
-	Results             []kv.Result
+type Executed struct {
+	Transaction           resource.ID
+	Refusal               string
+	Duplicate, Superseded bool
+	Results               []kv.Result
 }
 
 // answer returns the participant's report on the execution of its commands.
-func (m Worked) Answer() txnmanager.Answer {
-	return txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Earlier: m.Earlier, Superseded: m.Superseded}
+func (m Executed) answer() txnmanager.Answer {
+	return txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Duplicate: m.Duplicate, Superseded: m.Superseded}
 }
 
 // Prepare asks a participant to execute its part, unless it has done so, and to vote.
@@ -40,11 +40,11 @@ type Prepare struct {
 	// must vote NO.
 	Executed bool
 	// Watermark is a sequence number below which the coordinator has forgotten all its transactions.
-	Oldest uint64
+	Watermark uint64
 }
 
 // Vote is a participant's response to Prepare.
-type Ballotted struct {
+type Vote struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Vote is YES, NO or read-only.
@@ -52,7 +52,7 @@ type Ballotted struct {
 	// Refusal is the reason for a NO.
 	Refusal string
 	// Duplicate is true if another transaction has already executed the same client request.
-	Earlier bool
+	Duplicate bool
 	// Superseded is true if the client has made a later request, and no longer waits for this one.
 	Superseded bool
 	// Results holds the results of the participant's commands.
@@ -60,13 +60,13 @@ type Ballotted struct {
 }
 
 // answer returns the participant's report on the execution of its commands.
-func (m Ballotted) Answer() txnmanager.Answer {
-	return txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Earlier: m.Earlier, Superseded: m.Superseded}
+func (m Vote) answer() txnmanager.Answer {
+	return txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Duplicate: m.Duplicate, Superseded: m.Superseded}
 }
 
 // CheckDurable requires the sender of a YES to have the prepared record on its disk. It implements
 // protocols.DurableClaim.
-func (m Ballotted) CheckDurable(durable protocols.Disk) i18n.Message {
+func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Vote != resource.Yes {
 		return i18n.Message{}
 	}
@@ -89,7 +89,7 @@ type Decide struct {
 // protocols.DurableClaim.
 func (m Decide) CheckDurable(durable protocols.Disk) i18n.Message {
 	switch {
-	case !m.Logged || decidedOn(durable, m.Transaction, m.Decision):
+	case !m.Logged || hasDecisionRecord(durable, m.Transaction, m.Decision):
 		return i18n.Message{}
 	case m.Decision == resource.Abort: // The sender may be a participant that aborted unilaterally.
 		return txnmanager.CheckResolved(durable, m.Transaction, resource.Abort)
@@ -106,7 +106,7 @@ type Ack struct {
 	Decision resource.Decision
 	// Global is the coordinator's decision if the participant decided heuristically, and Undecided
 	// otherwise. If it differs from Decision, the Ack reports heuristic damage.
-	Told resource.Decision
+	Global resource.Decision
 }
 
 // CheckDurable requires the acknowledged decision to be on the sender's disk. It implements
@@ -126,7 +126,7 @@ type Perform struct {
 	// Request holds the participant's commands.
 	Request resource.Request
 	// Watermark is a sequence number below which the coordinator has forgotten all its transactions.
-	Oldest uint64
+	Watermark uint64
 }
 
 // Performed is the response of a transaction's only participant to Perform.
@@ -138,7 +138,7 @@ type Performed struct {
 	// Refusal is the reason why the transaction aborted, or "" if it committed.
 	Refusal string
 	// Superseded is true if the client has made a later request, and must get no reply to this one.
-	Silent bool
+	Superseded bool
 	// Logged is true if the participant has forced the commit or the refusal. It is false if the
 	// participant only read, or repeats an earlier answer.
 	Logged bool
@@ -172,7 +172,7 @@ type Decision struct {
 	// Decision is Commit or Abort.
 	Decision resource.Decision
 	// Recipients lists the participants that must be told the decision.
-	Tell []protocols.NodeID
+	Recipients []protocols.NodeID
 	// Client is the client that requested the transaction. It is set only for a commit.
 	Client protocols.ClientID
 	// Request is the number of the client's request. It is set only for a commit.
@@ -189,7 +189,7 @@ type End struct {
 
 // HeuristicResolved is the log record that a participant has learned the coordinator's decision on
 // a transaction that it had decided heuristically.
-type Settled struct {
+type HeuristicResolved struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Decision is the coordinator's decision.
@@ -197,22 +197,22 @@ type Settled struct {
 }
 
 // Checkpoint is the state of two-phase commit that a snapshot holds in addition to the store.
-type Table struct {
+type Checkpoint struct {
 	// Collecting holds the undecided transactions under presumed commit, sorted by ID.
 	Collecting []Collecting
 	// Decisions holds the decisions that some participant has not acknowledged, sorted by ID.
 	Decisions []Decision
 	// Replies holds the entries of Node.Replies, oldest first.
-	Outcomes []kv.Kept
+	Replies []kv.Kept
 	// Heuristics holds the entries of Node.Heuristics, sorted by ID.
 	Heuristics []Heuristic
 }
 
 // hasDecisionRecord reports whether a coordinator's disk has the given decision on a transaction,
 // in its log or its snapshot.
-func decidedOn(disk protocols.Disk, id resource.ID, decision resource.Decision) bool {
+func hasDecisionRecord(disk protocols.Disk, id resource.ID, decision resource.Decision) bool {
 	is := func(d Decision) bool { return d.Transaction == id && d.Decision == decision }
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)
-	table, _ := snapshot.Protocol.(Table)
-	return slices.ContainsFunc(table.Decisions, is) || resource.Logged(disk, is)
+	checkpoint, _ := snapshot.Checkpoint.(Checkpoint)
+	return slices.ContainsFunc(checkpoint.Decisions, is) || resource.LogContains(disk, is)
 }

@@ -10,10 +10,10 @@ import (
 )
 
 // mutantSet gives package mutant access to the mutants of two-phase commit.
-type zoo struct{}
+type mutantSet struct{}
 
 // Mutants returns the mutants of two-phase commit.
-func (zoo) Mutants() []protocols.Mutant { return mutants }
+func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
 // mutants lists known bugs of two-phase commit that can be planted in a node.
 var mutants = []protocols.Mutant{
@@ -23,7 +23,7 @@ var mutants = []protocols.Mutant{
 		Source:   "Gray: Notes on Data Base Operating Systems, 1978, on the commit record; any group commit that replies before it syncs",
 		Scenario: "2pc-in-doubt-inquiry", Seeds: 500, Seed: 12,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3, Bounds: protocols.ParseSettings("ranges=hash crashes=0")},
-		Rule:  hastyWith(func(r Decision) bool { return r.Decision == resource.Commit }),
+		Rule:  skipForceOf(func(r Decision) bool { return r.Decision == resource.Commit }),
 	},
 	{
 		Name: "2pc-yes-before-prepared", Property: "in-doubt-locks",
@@ -31,7 +31,7 @@ var mutants = []protocols.Mutant{
 		Source:   "MySQL before 5.7, where a prepared XA transaction did not survive (bug 12161)",
 		Scenario: "2pc-coordinator-crash", Seeds: 500, Seed: 4,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 2},
-		Rule:  hastyWith(func(resource.Prepared) bool { return true }),
+		Rule:  skipForceOf(func(resource.Prepared) bool { return true }),
 	},
 	{
 		Name: "2pc-empty-disk-presumes", Property: "ac1",
@@ -47,7 +47,7 @@ var mutants = []protocols.Mutant{
 		Source:   "Bernstein, Hadzilacos, Goodman, 1987, section 7.4: in cooperative termination, a participant that has not voted aborts unilaterally",
 		Scenario: "2pc-in-doubt-inquiry", Seeds: 500, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 4, Bounds: protocols.ParseSettings("inquiry=cooperative timers=1")},
-		Rule:  hastyWith(func(r resource.Resolved) bool { return r.Decision == resource.Abort }),
+		Rule:  skipForceOf(func(r resource.Resolved) bool { return r.Decision == resource.Abort }),
 	},
 	{
 		Name: "2pc-prepared-aborts", Property: "ac1",
@@ -98,12 +98,12 @@ check: {from: 3s, clients: 2, idle: 0}
 
 // skipForceOf returns a rule that makes a node treat a write as durable at once, if the write has a
 // record of type R for which matches returns true.
-func hastyWith[R any](like func(R) bool) protocols.MutantRule {
+func skipForceOf[R any](matches func(R) bool) protocols.MutantRule {
 	return mutant.Hasty(func(_ *protocols.MutantNode, writes []protocols.Write) bool {
 		return slices.ContainsFunc(writes, func(w protocols.Write) bool {
 			write, _ := w.(protocols.Append)
 			record, ok := write.Record.(R)
-			return ok && like(record)
+			return ok && matches(record)
 		})
 	})
 }
@@ -131,7 +131,7 @@ func forgetOwnBranch(_ protocols.Node, event protocols.Event) protocols.Event {
 	log := slices.Clone(recovered.Disk.Log)
 	for i, record := range log {
 		p, ok := record.(resource.Prepared)
-		if id := p.Branch.Transaction; ok && decidedOn(protocols.Disk{Log: log}, id, resource.Commit) && txnmanager.Resolved(log, id) == resource.Undecided {
+		if id := p.Branch.Transaction; ok && hasDecisionRecord(protocols.Disk{Log: log}, id, resource.Commit) && txnmanager.LoggedDecision(log, id) == resource.Undecided {
 			log[i] = End{} // An End without a transaction has no effect.
 		}
 	}
@@ -143,12 +143,12 @@ func forgetOwnBranch(_ protocols.Node, event protocols.Event) protocols.Event {
 func voteBeforeLocks(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i, effect := range *effects {
 		send, _ := effect.(protocols.Send)
-		if work, works := send.Message.(Work); works {
-			(*effects)[i] = protocols.Send{To: send.To, Message: Prepare{Request: work.Request, Oldest: work.Oldest}}
+		if work, works := send.Message.(Execute); works {
+			(*effects)[i] = protocols.Send{To: send.To, Message: Prepare{Request: work.Request, Watermark: work.Watermark}}
 		}
 	}
 	for i := range n.Transactions {
-		if t := &n.Transactions[i]; t.Stage == StageWorking {
+		if t := &n.Transactions[i]; t.Stage == StageExecuting {
 			t.Stage = StageVoting
 		}
 	}

@@ -16,12 +16,12 @@ import (
 
 // execute executes the request r, which arrived in message m. If r has to wait for locks, execute
 // stores m in LockWaiters to be handled again later.
-func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.Request, out *protocols.Effects) resource.Outcome {
-	waited := n.Store.Waits(r.Transaction)
+func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.Request, out *protocols.Effects) resource.ExecResult {
+	waited := n.Store.IsWaiting(r.Transaction)
 	outcome := n.Store.Execute(*r)
-	delete(n.Parked, r.Transaction)
+	delete(n.LockWaiters, r.Transaction)
 	if outcome.Wait {
-		n.Parked[r.Transaction] = protocols.Received{From: from, Message: m}
+		n.LockWaiters[r.Transaction] = protocols.Received{From: from, Message: m}
 	}
 	if !waited {
 		txnmanager.NoteBlocked(r, outcome, out)
@@ -31,59 +31,59 @@ func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.R
 
 // resume queues the messages of requests whose locks have been released, so that they are handled
 // again at the end of the step.
-func (n *Node) wake(free []resource.Request) {
+func (n *Node) resume(free []resource.Request) {
 	for i := range free {
-		if parked, waits := n.Parked[free[i].Transaction]; waits {
-			n.Inbox = append(n.Inbox, parked)
+		if waiter, waits := n.LockWaiters[free[i].Transaction]; waits {
+			n.Inbox = append(n.Inbox, waiter)
 		}
 	}
 }
 
 // advanceWatermark discards this participant's state for the transactions that their coordinator
 // has forgotten. A heuristic decision is kept until the real decision is durable.
-func (n *Node) advance(coordinator protocols.NodeID, oldest uint64) {
-	n.Store.Advance(coordinator, oldest)
-	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && id.Count() < oldest }
-	maps.DeleteFunc(n.Denied, func(id resource.ID, _ bool) bool { return forgotten(id) })
+func (n *Node) advanceWatermark(coordinator protocols.NodeID, watermark uint64) {
+	n.Store.AdvanceWatermark(coordinator, watermark)
+	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && id.Seq() < watermark }
+	maps.DeleteFunc(n.Rejected, func(id resource.ID, _ bool) bool { return forgotten(id) })
 	maps.DeleteFunc(n.Heuristics, func(id resource.ID, h Heuristic) bool {
-		return forgotten(id) && h.Decided != resource.Undecided && !n.awaits(id, awaitSettled)
+		return forgotten(id) && h.Global != resource.Undecided && !n.isForcing(id, reasonHeuristicResolved)
 	})
 }
 
 // cancelWait discards a transaction's request if it is waiting for locks.
-func (n *Node) drop(id resource.ID) {
-	n.Store.Forget(id)
-	delete(n.Parked, id)
+func (n *Node) cancelWait(id resource.ID) {
+	n.Store.CancelWait(id)
+	delete(n.LockWaiters, id)
 }
 
 // onExecute executes the participant's part, keeps its locks, and responds with Executed.
-func (n *Node) onExecute(from protocols.NodeID, m Work, out *protocols.Effects) {
+func (n *Node) onExecute(from protocols.NodeID, m Execute, out *protocols.Effects) {
 	id := m.Request.Transaction
-	n.advance(id.Coordinator(), m.Oldest)
-	if _, over := n.Store.IsOver(id); over || n.Denied[id] {
-		n.drop(id)
+	n.advanceWatermark(id.Coordinator(), m.Watermark)
+	if _, finished := n.Store.IsFinished(id); finished || n.Rejected[id] {
+		n.cancelWait(id)
 		return // The coordinator will decide without this response.
 	}
 	outcome := n.execute(from, m, &m.Request, out)
 	if outcome.Wait {
 		return
 	}
-	worked := Worked{
+	worked := Executed{
 		Transaction: id, Refusal: outcome.Refusal, Results: outcome.Results,
-		Earlier: outcome.Earlier, Superseded: outcome.Superseded,
+		Duplicate: outcome.Duplicate, Superseded: outcome.Superseded,
 	}
 	if branch := n.Store.Branches[id]; outcome.Vote != resource.No && !branch.Prepared {
-		n.setTimer(timerWork, id, 2*n.Settings.VoteTimeout, out)
+		n.setTimer(timerUnprepared, id, 2*n.Settings.VoteTimeout, out)
 	}
 	n.Send(from, worked, out)
 }
 
 // onUnpreparedTimeout aborts a branch that was executed but never asked to prepare. That is safe
 // because the participant has not voted.
-func (n *Node) onWorkForgotten(id resource.ID) {
+func (n *Node) onUnpreparedTimeout(id resource.ID) {
 	if branch, executed := n.Store.Branches[id]; executed && !branch.Prepared {
-		n.Denied[id] = true
-		n.wake(n.Store.Release(id))
+		n.Rejected[id] = true
+		n.resume(n.Store.Release(id))
 	}
 }
 
@@ -91,71 +91,71 @@ func (n *Node) onWorkForgotten(id resource.ID) {
 // and forces the prepared record before a YES. A repeated Prepare gets the same vote.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	id := m.Request.Transaction
-	n.advance(id.Coordinator(), m.Oldest)
+	n.advanceWatermark(id.Coordinator(), m.Watermark)
 	branch, executed := n.Store.Branches[id]
-	decision, over := n.Store.IsOver(id)
+	decision, finished := n.Store.IsFinished(id)
 	switch {
 	case executed && branch.Prepared:
-		if _, durable := n.Doubts[id]; durable {
-			n.sayYes(id, out)
+		if _, durable := n.InDoubt[id]; durable {
+			n.voteYes(id, out)
 		}
 		return
-	case over:
-		n.drop(id)
+	case finished:
+		n.cancelWait(id)
 		if decision == resource.Abort {
-			n.sayNo(from, id, resource.Outcome{Refusal: protocols.Aborted}, out)
+			n.voteNo(from, id, resource.ExecResult{Refusal: protocols.Aborted}, out)
 		}
 		return
-	case n.Denied[id], m.Executed && !executed:
-		n.sayNo(from, id, resource.Outcome{Refusal: protocols.Aborted}, out)
+	case n.Rejected[id], m.Executed && !executed:
+		n.voteNo(from, id, resource.ExecResult{Refusal: protocols.Aborted}, out)
 		return
 	}
 	outcome := n.execute(from, m, &m.Request, out)
 	switch {
 	case outcome.Wait:
 	case outcome.Vote == resource.No:
-		n.sayNo(from, id, outcome, out)
+		n.voteNo(from, id, outcome, out)
 	case outcome.Vote == resource.ReadOnly:
 		txnmanager.Note(notes.Voted, id, notes.VoteReadOnly, out)
-		n.Send(from, Ballotted{Transaction: id, Vote: resource.ReadOnly, Results: outcome.Results}, out)
-		out.CancelTimer(txnmanager.TimerOf(timerWork, id))
-		n.wake(n.Store.Release(id))
+		n.Send(from, Vote{Transaction: id, Vote: resource.ReadOnly, Results: outcome.Results}, out)
+		out.CancelTimer(txnmanager.TimerOf(timerUnprepared, id))
+		n.resume(n.Store.Release(id))
 	default:
-		out.CancelTimer(txnmanager.TimerOf(timerWork, id))
-		n.Journal.Force(n.Store.Prepare(id), id, awaitPrepared, out)
+		out.CancelTimer(txnmanager.TimerOf(timerUnprepared, id))
+		n.Journal.Force(n.Store.Prepare(id), id, reasonPrepared, out)
 	}
 }
 
 // voteNo sends a NO vote. It logs nothing, because a different vote after a restart does no harm.
-func (n *Node) sayNo(to protocols.NodeID, id resource.ID, why resource.Outcome, out *protocols.Effects) {
-	n.Denied[id] = true
+func (n *Node) voteNo(to protocols.NodeID, id resource.ID, why resource.ExecResult, out *protocols.Effects) {
+	n.Rejected[id] = true
 	txnmanager.Note(notes.Voted, id, notes.VoteNo, out)
-	n.Send(to, Ballotted{
+	n.Send(to, Vote{
 		Transaction: id, Vote: resource.No, Refusal: why.Refusal,
-		Earlier: why.Earlier, Superseded: why.Superseded, Results: why.Results,
+		Duplicate: why.Duplicate, Superseded: why.Superseded, Results: why.Results,
 	}, out)
 }
 
 // onPreparedForced votes YES now that the prepared record is durable. The participant is in doubt
 // from here on.
-func (n *Node) onPrepared(id resource.ID, out *protocols.Effects) {
+func (n *Node) onPreparedForced(id resource.ID, out *protocols.Effects) {
 	if _, executed := n.Store.Branches[id]; !executed {
 		return // The transaction was aborted in the meantime.
 	}
-	n.Doubts[id] = Doubt{}
-	n.sayYes(id, out)
+	n.InDoubt[id] = Doubt{}
+	n.voteYes(id, out)
 	n.setTimer(timerDoubt, id, n.Settings.DoubtAfter, out)
-	n.waitPatiently(id, out)
+	n.startHeuristicTimer(id, out)
 }
 
 // voteYes sends a YES vote to the coordinator. It emits the note about the vote only the first
 // time.
-func (n *Node) sayYes(id resource.ID, out *protocols.Effects) {
-	if !n.Doubts[id].Told {
+func (n *Node) voteYes(id resource.ID, out *protocols.Effects) {
+	if !n.InDoubt[id].YesSent {
 		txnmanager.Note(notes.Voted, id, notes.VoteYes, out)
-		n.Doubts[id] = Doubt{Told: true}
+		n.InDoubt[id] = Doubt{YesSent: true}
 	}
-	n.Send(id.Coordinator(), Ballotted{
+	n.Send(id.Coordinator(), Vote{
 		Transaction: id, Vote: resource.Yes, Results: n.Store.Branches[id].Results,
 	}, out)
 }
@@ -165,19 +165,19 @@ func (n *Node) sayYes(id resource.ID, out *protocols.Effects) {
 func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	id := m.Transaction
 	branch, executed := n.Store.Branches[id]
-	decision, over := n.Store.IsOver(id)
-	h, alone := n.Heuristics[id]
+	decision, finished := n.Store.IsFinished(id)
+	h, isHeuristic := n.Heuristics[id]
 	switch {
-	case n.awaits(id, awaitAlone):
+	case n.isForcing(id, reasonHeuristic):
 		return // The coordinator will repeat the decision, or this node will inquire.
-	case alone:
-		n.onTruth(h, m.Decision, out)
+	case isHeuristic:
+		n.learnGlobalDecision(h, m.Decision, out)
 		return
-	case over:
+	case finished:
 		// Repeat the acknowledgement if the decision is durable. A different decision is ignored:
 		// it is the presumed answer to a late inquiry, sent after the coordinator had forgotten the
 		// transaction.
-		if decision == m.Decision && n.Settings.logs(decision) && !n.awaits(id, awaitResolved) {
+		if decision == m.Decision && n.Settings.mustLog(decision) && !n.isForcing(id, reasonResolved) {
 			n.Send(id.Coordinator(), Ack{Transaction: id, Decision: decision}, out)
 		}
 		return
@@ -187,10 +187,10 @@ func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	n.resolve(id, m.Decision, out)
 	record := resource.Resolved{Transaction: id, Decision: m.Decision}
 	switch {
-	case n.Settings.logs(m.Decision):
-		n.Journal.Force(record, id, awaitResolved, out)
+	case n.Settings.mustLog(m.Decision):
+		n.Journal.Force(record, id, reasonResolved, out)
 	case executed && branch.Prepared:
-		n.Journal.Keep(record)
+		n.Journal.Append(record)
 	}
 }
 
@@ -200,27 +200,27 @@ func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocol
 	if _, executed := n.Store.Branches[id]; executed {
 		txnmanager.Note(notes.Decided, id, string(decision), out)
 	}
-	delete(n.Parked, id)
-	delete(n.Doubts, id)
-	delete(n.Denied, id)
-	for _, timer := range []string{timerDoubt, timerHeuristic, timerWork} {
+	delete(n.LockWaiters, id)
+	delete(n.InDoubt, id)
+	delete(n.Rejected, id)
+	for _, timer := range []string{timerDoubt, timerHeuristic, timerUnprepared} {
 		out.CancelTimer(txnmanager.TimerOf(timer, id))
 	}
-	n.wake(n.Store.Resolve(id, decision))
+	n.resume(n.Store.Resolve(id, decision))
 }
 
 // isForcing reports whether a record about the transaction is being forced with the given reason.
-func (n *Node) awaits(id resource.ID, what string) bool {
-	return slices.ContainsFunc(n.Journal.Awaited, func(a resource.Awaited) bool {
-		return a.Transaction == id && a.What == what
+func (n *Node) isForcing(id resource.ID, reason string) bool {
+	return slices.ContainsFunc(n.Journal.Forcing, func(a resource.PendingForce) bool {
+		return a.Transaction == id && a.Reason == reason
 	})
 }
 
 // onResolvedForced acknowledges a decision that has become durable, and passes it to the
 // participants that have inquired. It sends nothing if the watermark has passed the transaction
 // meanwhile, because then no node is in doubt.
-func (n *Node) onResolved(id resource.ID, out *protocols.Effects) {
-	decision, _ := n.Store.IsOver(id)
+func (n *Node) onResolvedForced(id resource.ID, out *protocols.Effects) {
+	decision, _ := n.Store.IsFinished(id)
 	inquirers := n.Inquirers[id]
 	delete(n.Inquirers, id)
 	if decision == resource.Undecided {
@@ -229,7 +229,7 @@ func (n *Node) onResolved(id resource.ID, out *protocols.Effects) {
 	for _, inquirer := range inquirers {
 		n.Send(inquirer, Decide{Transaction: id, Decision: decision, Logged: true}, out)
 	}
-	if n.Settings.logs(decision) {
+	if n.Settings.mustLog(decision) {
 		n.Send(id.Coordinator(), Ack{Transaction: id, Decision: decision}, out)
 	}
 }
@@ -238,11 +238,11 @@ func (n *Node) onResolved(id resource.ID, out *protocols.Effects) {
 // request and the response, and must never decide in the participant's place.
 
 // sendPerform asks the only participant of t to execute and commit, and sets the retry timer.
-func (n *Node) perform(t *Transaction, out *protocols.Effects) {
-	node := t.Errand.Parts[0].Node
-	request := t.Errand.RequestTo(t.ID, node)
-	request.Voters = request.Participants
-	n.Send(node, Perform{Request: request, Oldest: n.oldest()}, out)
+func (n *Node) sendPerform(t *Transaction, out *protocols.Effects) {
+	node := t.ClientRequest.Parts[0].Node
+	request := t.ClientRequest.RequestFor(t.ID, node)
+	request.Writers = request.Participants
+	n.Send(node, Perform{Request: request, Watermark: n.watermark()}, out)
 	if node != n.Self { // A message to the node itself cannot be lost.
 		n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 	}
@@ -255,47 +255,47 @@ func (n *Node) onPerformed(m Performed, out *protocols.Effects) {
 	if t == nil || t.Stage != StagePerforming {
 		return
 	}
-	e := t.Errand
+	e := t.ClientRequest
 	n.forget(m.Transaction, out)
-	if n.Asked[e.Client].Transaction == m.Transaction {
-		delete(n.Asked, e.Client)
+	if n.ActiveRequests[e.Client].Transaction == m.Transaction {
+		delete(n.ActiveRequests, e.Client)
 	}
-	e.TellAlone(txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Superseded: m.Silent}, out)
+	e.ReplyOnePhase(txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Superseded: m.Superseded}, out)
 }
 
 // onPerform executes a transaction that has no other participant. If the transaction writes,
 // onPerform forces its commit or refusal before responding.
 func (n *Node) onPerform(from protocols.NodeID, m Perform, out *protocols.Effects) {
 	id := m.Request.Transaction
-	n.advance(id.Coordinator(), m.Oldest)
+	n.advanceWatermark(id.Coordinator(), m.Watermark)
 	_, executed := n.Store.Branches[id]
-	if _, finishing := n.Finishing[id]; executed || finishing {
+	if _, finishing := n.OnePhase[id]; executed || finishing {
 		return // The transaction's record is being forced.
 	}
 	outcome := n.execute(from, m, &m.Request, out)
 	switch {
 	case outcome.Wait:
 	case outcome.Superseded:
-		n.Send(from, Performed{Transaction: id, Silent: true}, out)
-	case outcome.Earlier:
+		n.Send(from, Performed{Transaction: id, Superseded: true}, out)
+	case outcome.Duplicate:
 		n.Send(from, Performed{Transaction: id, Results: outcome.Results, Refusal: outcome.Refusal}, out)
 	case outcome.Vote == resource.No:
-		n.Finishing[id] = resource.RefuseAlone(&m.Request, outcome.Refusal)
-		n.Journal.Force(n.Finishing[id], id, awaitFinished, out)
+		n.OnePhase[id] = resource.RefuseOnePhase(&m.Request, outcome.Refusal)
+		n.Journal.Force(n.OnePhase[id], id, reasonOnePhase, out)
 	case outcome.Vote == resource.ReadOnly:
 		n.Send(from, Performed{Transaction: id, Results: outcome.Results}, out)
-		n.wake(n.Store.Release(id))
+		n.resume(n.Store.Release(id))
 	default:
-		n.Finishing[id] = n.Store.Alone(id)
-		n.Journal.Force(n.Finishing[id], id, awaitFinished, out)
+		n.OnePhase[id] = n.Store.PrepareOnePhase(id)
+		n.Journal.Force(n.OnePhase[id], id, reasonOnePhase, out)
 	}
 }
 
 // onOnePhaseForced applies a one-phase commit or refusal that has become durable, and responds to
 // the coordinator. Before that, a crash and a retry could have led to another outcome.
-func (n *Node) onFinished(id resource.ID, out *protocols.Effects) {
-	record := n.Finishing[id]
-	delete(n.Finishing, id)
-	n.wake(n.Store.Finish(record))
+func (n *Node) onOnePhaseForced(id resource.ID, out *protocols.Effects) {
+	record := n.OnePhase[id]
+	delete(n.OnePhase, id)
+	n.resume(n.Store.ApplyOnePhase(record))
 	n.Send(id.Coordinator(), Performed{Transaction: id, Results: record.Branch.Results, Refusal: record.Refusal, Logged: true}, out)
 }

@@ -33,27 +33,27 @@ func Protocol() protocols.Protocol {
 		Links:      protocols.Datagram,
 		Parameters: parameters(),
 		Types: resource.Types().With(protocols.Types{
-			"twopc.Node":       (*Node)(nil),
-			"twopc.Work":       Work{},
-			"twopc.Worked":     Worked{},
-			"twopc.Prepare":    Prepare{},
-			"twopc.Ballotted":  Ballotted{},
-			"twopc.Decide":     Decide{},
-			"twopc.Ack":        Ack{},
-			"twopc.Inquire":    Inquire{},
-			"twopc.Perform":    Perform{},
-			"twopc.Performed":  Performed{},
-			"twopc.Collecting": Collecting{},
-			"twopc.Decision":   Decision{},
-			"twopc.End":        End{},
-			"twopc.Settled":    Settled{},
-			"twopc.Table":      Table{},
+			"twopc.Node":              (*Node)(nil),
+			"twopc.Execute":           Execute{},
+			"twopc.Executed":          Executed{},
+			"twopc.Prepare":           Prepare{},
+			"twopc.Vote":              Vote{},
+			"twopc.Decide":            Decide{},
+			"twopc.Ack":               Ack{},
+			"twopc.Inquire":           Inquire{},
+			"twopc.Perform":           Perform{},
+			"twopc.Performed":         Performed{},
+			"twopc.Collecting":        Collecting{},
+			"twopc.Decision":          Decision{},
+			"twopc.End":               End{},
+			"twopc.HeuristicResolved": HeuristicResolved{},
+			"twopc.Checkpoint":        Checkpoint{},
 		}),
 		New:     newNode,
 		Sharded: true,
 		Lab: protocols.Lab{
-			SettleTicks:   settles,
-			Invariants:    append(protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"), damageReported()),
+			SettleTicks:   settleTicks,
+			Invariants:    append(protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"), heuristicDamageInvariant()),
 			SummaryFields: []string{"coordinates=Transactions", "in doubt=InDoubt", "locks=Store.Locks"},
 			Milestones: slices.Concat(
 				protocols.Milestones(notes.TxnStarted), notes.Voted.Milestones(notes.VoteYes, notes.VoteReadOnly),
@@ -61,7 +61,7 @@ func Protocol() protocols.Protocol {
 				notes.Decided.Milestones(notes.Commit, notes.Abort), notes.Blocked.Milestones("waits", "refused"),
 			),
 			CheckBounds: protocols.ParseSettings("ranges=nodes crashes=1 idle=2 losses=1 edits=1"),
-			Mutants:     mutant.Of[zoo](),
+			Mutants:     mutant.Of[mutantSet](),
 			Variants: []protocols.Variant{{
 				ID: "2pc", Title: "Two-phase commit",
 				Description: "A transaction commits if all owners of its keys vote YES; only its coordinator knows the outcome.",
@@ -72,7 +72,7 @@ func Protocol() protocols.Protocol {
 
 // settleTicks returns the number of ticks within which every transaction is decided after the last
 // fault. It allows for several rounds of timeouts, inquiries and retries.
-func settles(parameters map[string]string) int {
+func settleTicks(parameters map[string]string) int {
 	ticks := 0
 	for _, name := range []string{"vote_timeout", "doubt_after", "retry"} {
 		n, _ := strconv.Atoi(parameters[name]) // newNode has validated the value.
@@ -119,9 +119,9 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	}
 	return r.Result(&Node{
 		Settings: settings, Site: txnmanager.NewSite(r),
-		Asked: map[protocols.ClientID]Asked{}, Outcomes: kv.Sessions{Limit: kv.SessionLimit}, Doubts: map[resource.ID]Doubt{},
-		Denied: map[resource.ID]bool{}, Heuristics: map[resource.ID]Heuristic{},
-		Parked: map[resource.ID]protocols.Received{}, Finishing: map[resource.ID]resource.Finished{},
+		ActiveRequests: map[protocols.ClientID]ActiveRequest{}, Replies: kv.Sessions{Limit: kv.SessionLimit}, InDoubt: map[resource.ID]Doubt{},
+		Rejected: map[resource.ID]bool{}, Heuristics: map[resource.ID]Heuristic{},
+		LockWaiters: map[resource.ID]protocols.Received{}, OnePhase: map[resource.ID]resource.OnePhase{},
 		Inquirers: map[resource.ID][]protocols.NodeID{},
 	})
 }

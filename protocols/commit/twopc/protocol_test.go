@@ -49,46 +49,46 @@ func TestBadConfigurations(t *testing.T) {
 
 // Each message's CheckDurable accepts a disk with the record that the message relies on, and
 // rejects a disk without it.
-func TestVows(t *testing.T) {
+func TestCheckDurable(t *testing.T) {
 	id := resource.NewID(3, 1)
 	prepared := resource.Prepared{Branch: resource.Branch{Transaction: id, Prepared: true}}
 	resolved := resource.Resolved{Transaction: id, Decision: resource.Commit}
 	decision := twopc.Decision{Transaction: id, Decision: resource.Commit}
-	finished := resource.Finished{Branch: resource.Branch{Transaction: id}}
+	finished := resource.OnePhase{Branch: resource.Branch{Transaction: id}}
 	for _, c := range []struct {
 		name  string
-		vow   protocols.DurableClaim
+		claim protocols.DurableClaim
 		needs protocols.Record
 	}{
-		{"a YES", twopc.Ballotted{Transaction: id, Vote: resource.Yes}, prepared},
+		{"a YES", twopc.Vote{Transaction: id, Vote: resource.Yes}, prepared},
 		{"a decision", twopc.Decide{Transaction: id, Decision: resource.Commit, Logged: true}, decision},
 		{"an acknowledgement", twopc.Ack{Transaction: id, Decision: resource.Commit}, resolved},
 		{"an answer in one phase", twopc.Performed{Transaction: id, Logged: true}, finished},
 	} {
-		if c.vow.CheckDurable(protocols.Disk{}).IsZero() {
-			t.Errorf("%s is taken for true without a record", c.name)
+		if c.claim.CheckDurable(protocols.Disk{}).IsZero() {
+			t.Errorf("%s is accepted without a record", c.name)
 		}
 		for _, record := range []protocols.Record{prepared, resolved, decision, finished} {
-			kept := c.vow.CheckDurable(protocols.Disk{First: 1, Log: []protocols.Record{record}}).IsZero()
+			accepted := c.claim.CheckDurable(protocols.Disk{First: 1, Log: []protocols.Record{record}}).IsZero()
 			suffices := sameKind(record, c.needs) ||
 				c.name == "a YES" && !sameKind(record, decision) || // A resolved transaction counts as prepared.
 				c.name == "an acknowledgement" && sameKind(record, finished) ||
 				c.name == "an answer in one phase" && sameKind(record, resolved)
-			if kept != suffices {
-				t.Errorf("%s, of %T: kept %v, want %v", c.name, record, kept, suffices)
+			if accepted != suffices {
+				t.Errorf("%s, of %T: accepted %v, want %v", c.name, record, accepted, suffices)
 			}
 		}
 	}
-	for _, vow := range []protocols.DurableClaim{
-		twopc.Ballotted{Transaction: id, Vote: resource.No},
-		twopc.Ballotted{Transaction: id, Vote: resource.ReadOnly},
+	for _, claim := range []protocols.DurableClaim{
+		twopc.Vote{Transaction: id, Vote: resource.No},
+		twopc.Vote{Transaction: id, Vote: resource.ReadOnly},
 		twopc.Decide{Transaction: id, Decision: resource.Abort},
 		twopc.Performed{Transaction: id},
 	} {
-		if missing := vow.CheckDurable(protocols.Disk{}); !missing.IsZero() {
-			t.Errorf("%+v needs no record: %s", vow, missing)
+		if missing := claim.CheckDurable(protocols.Disk{}); !missing.IsZero() {
+			t.Errorf("%+v needs no record: %s", claim, missing)
 		}
 	}
 }
 
-func sameKind(a, b protocols.Record) bool { return reflect.TypeOf(a) == reflect.TypeOf(b) }
+func sameKind(a, p protocols.Record) bool { return reflect.TypeOf(a) == reflect.TypeOf(p) }

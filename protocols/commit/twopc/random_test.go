@@ -8,8 +8,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// TestRandomBanks: under random faults all invariants hold and what clients see is
-// linearizable; once the faults are over everything is decided (ac5).
+// TestRandomBanks runs bank transfers under random faults. All invariants must hold, the history
+// must be linearizable, and every transaction must be decided after the last fault (ac5).
 func TestRandomBanks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: twopc.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: spec.FaultKinds(),

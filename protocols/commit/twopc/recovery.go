@@ -18,91 +18,91 @@ import (
 // Recover starts the timers of the transactions in doubt, and resumes the node's work as
 // coordinator. It implements txnmanager.Protocol.
 func (n *Node) Recover(found resource.Recovered, _ protocols.Disk, out *protocols.Effects) {
-	n.Reserve(out)
-	for _, branch := range n.Store.Undecided() {
-		n.Doubts[branch.Transaction] = Doubt{}
+	n.ReserveIDs(out)
+	for _, branch := range n.Store.PreparedBranches() {
+		n.InDoubt[branch.Transaction] = Doubt{}
 		n.setTimer(timerDoubt, branch.Transaction, n.Settings.Retry, out)
-		n.waitPatiently(branch.Transaction, out)
+		n.startHeuristicTimer(branch.Transaction, out)
 	}
-	n.redrive(found, out)
+	n.recoverCoordinator(found, out)
 }
 
 // recoverCoordinator rebuilds the coordinator's state and the heuristic decisions from the
 // checkpoint and the log. It then announces the logged decisions again, and aborts the undecided
 // transactions.
-func (n *Node) redrive(found resource.Recovered, out *protocols.Effects) {
-	table, _ := found.Protocol.(Table)
-	for _, kept := range table.Outcomes {
-		n.Outcomes.Remember(kept.Client, kept.Request, kept.Result)
+func (n *Node) recoverCoordinator(found resource.Recovered, out *protocols.Effects) {
+	checkpoint, _ := found.Checkpoint.(Checkpoint)
+	for _, kept := range checkpoint.Replies {
+		n.Replies.Remember(kept.Client, kept.Request, kept.Result)
 	}
-	for _, c := range table.Collecting {
-		n.recall(c.Transaction, resource.Undecided, c.Participants)
+	for _, c := range checkpoint.Collecting {
+		n.restoreTransaction(c.Transaction, resource.Undecided, c.Participants)
 	}
-	for _, d := range table.Decisions {
-		n.recall(d.Transaction, d.Decision, d.Tell)
+	for _, d := range checkpoint.Decisions {
+		n.restoreTransaction(d.Transaction, d.Decision, d.Recipients)
 	}
 	for _, record := range found.Records {
 		switch r := record.(type) {
 		case Collecting:
-			n.recall(r.Transaction, resource.Undecided, r.Participants)
+			n.restoreTransaction(r.Transaction, resource.Undecided, r.Participants)
 		case Decision:
-			n.recall(r.Transaction, r.Decision, r.Tell)
+			n.restoreTransaction(r.Transaction, r.Decision, r.Recipients)
 			if r.Result != nil {
-				n.Outcomes.Remember(r.Client, r.Request, r.Result)
+				n.Replies.Remember(r.Client, r.Request, r.Result)
 			}
 		case End:
 			n.Transactions.Remove(r.Transaction)
 		}
 	}
-	n.recallHeuristics(found, table, out)
+	n.recoverHeuristics(found, checkpoint, out)
 	for _, open := range slices.Clone(n.Transactions) {
 		if t := n.Transactions.Find(open.ID); t.Decision == resource.Undecided {
 			n.decide(t, resource.Abort, out)
 		} else {
-			n.tell(t, out)
+			n.announce(t, out)
 		}
 	}
 }
 
 // restoreTransaction replaces the coordinator's entry for a transaction with one that has only the
 // decision and its recipients. A transaction with the presumed decision needs no entry.
-func (n *Node) recall(id resource.ID, decision resource.Decision, tell []protocols.NodeID) {
+func (n *Node) restoreTransaction(id resource.ID, decision resource.Decision, recipients []protocols.NodeID) {
 	n.Transactions.Remove(id)
-	if decision == resource.Undecided || n.Settings.logs(decision) {
+	if decision == resource.Undecided || n.Settings.mustLog(decision) {
 		t := n.Transactions.Add(Transaction{ID: id, Decision: decision})
-		for _, node := range tell {
-			t.Ballots = append(t.Ballots, Ballot{Node: node, Tell: true})
+		for _, node := range recipients {
+			t.Participants = append(t.Participants, ParticipantStatus{Node: node, NeedsDecision: true})
 		}
 	}
 }
 
 // Checkpoint returns the protocol state that a snapshot must hold. It implements
 // txnmanager.Protocol.
-func (n *Node) Table() protocols.Record {
-	table := Table{Outcomes: append([]kv.Kept{}, n.Outcomes.Open...)}
+func (n *Node) Checkpoint() protocols.Record {
+	checkpoint := Checkpoint{Replies: append([]kv.Kept{}, n.Replies.Open...)}
 	for _, id := range slices.Sorted(maps.Keys(n.Heuristics)) {
-		table.Heuristics = append(table.Heuristics, n.Heuristics[id])
+		checkpoint.Heuristics = append(checkpoint.Heuristics, n.Heuristics[id])
 	}
 	for _, t := range n.Transactions {
 		if t.Stage == StagePerforming {
 			continue
 		}
-		var tell, all []protocols.NodeID
-		for i := range t.Ballots {
-			b := &t.Ballots[i]
-			all = append(all, b.Node)
-			if b.Tell && !b.Acked {
-				tell = append(tell, b.Node)
+		var recipients, all []protocols.NodeID
+		for i := range t.Participants {
+			p := &t.Participants[i]
+			all = append(all, p.Node)
+			if p.NeedsDecision && !p.Acked {
+				recipients = append(recipients, p.Node)
 			}
 		}
 		switch {
-		case t.Decision != resource.Undecided && n.Settings.logs(t.Decision):
-			table.Decisions = append(table.Decisions, Decision{Transaction: t.ID, Decision: t.Decision, Tell: tell})
+		case t.Decision != resource.Undecided && n.Settings.mustLog(t.Decision):
+			checkpoint.Decisions = append(checkpoint.Decisions, Decision{Transaction: t.ID, Decision: t.Decision, Recipients: recipients})
 		case t.Decision == resource.Undecided && n.Settings.Presume == presumeCommit:
-			table.Collecting = append(table.Collecting, Collecting{Transaction: t.ID, Participants: all})
+			checkpoint.Collecting = append(checkpoint.Collecting, Collecting{Transaction: t.ID, Participants: all})
 		}
 	}
-	return table
+	return checkpoint
 }
 
 // The termination protocol lets a participant in doubt learn the decision. The participant asks the
@@ -114,14 +114,14 @@ func (n *Node) Table() protocols.Record {
 
 // onDoubtTimeout asks for the decision on a transaction that the participant is in doubt about or
 // has decided heuristically.
-func (n *Node) onDoubtful(id resource.ID, out *protocols.Effects) {
-	_, inDoubt := n.Doubts[id]
-	if h, alone := n.Heuristics[id]; !inDoubt && (!alone || h.Decided != resource.Undecided) {
+func (n *Node) onDoubtTimeout(id resource.ID, out *protocols.Effects) {
+	_, inDoubt := n.InDoubt[id]
+	if h, isHeuristic := n.Heuristics[id]; !inDoubt && (!isHeuristic || h.Global != resource.Undecided) {
 		return
 	}
 	n.Send(id.Coordinator(), Inquire{Transaction: id}, out)
 	if n.Settings.Cooperative {
-		for _, peer := range n.Store.Branches[id].Voters {
+		for _, peer := range n.Store.Branches[id].Writers {
 			if peer != n.Self && peer != id.Coordinator() {
 				n.Send(peer, Inquire{Transaction: id}, out)
 			}
@@ -135,17 +135,17 @@ func (n *Node) onDoubtful(id resource.ID, out *protocols.Effects) {
 func (n *Node) onInquire(from protocols.NodeID, m Inquire, out *protocols.Effects) {
 	switch t := n.Transactions.Find(m.Transaction); {
 	case !n.Coordinates(m.Transaction):
-		n.inquiredPeer(from, m.Transaction, out)
+		n.answerPeerInquiry(from, m.Transaction, out)
 	case t == nil:
-		n.Send(from, Decide{Transaction: m.Transaction, Decision: n.Settings.presumed()}, out)
-	case t.Stage == StageTelling:
-		n.Send(from, n.decision(t), out)
+		n.Send(from, Decide{Transaction: m.Transaction, Decision: n.Settings.presumedDecision()}, out)
+	case t.Stage == StageAnnouncing:
+		n.Send(from, n.decideMessage(t), out)
 	}
 }
 
 // presumedDecision returns the decision that a coordinator reports for a transaction that it does
 // not know.
-func (s *Settings) presumed() resource.Decision {
+func (s *Settings) presumedDecision() resource.Decision {
 	if s.Presume == presumeCommit {
 		return resource.Commit
 	}
@@ -157,29 +157,29 @@ func (s *Settings) presumed() resource.Decision {
 // answerPeerInquiry answers another participant in cooperative termination. If this participant has
 // not voted, it aborts. It reports an abort only once that is durable, so that a crash and a late
 // Prepare cannot make it vote YES.
-func (n *Node) inquiredPeer(from protocols.NodeID, id resource.ID, out *protocols.Effects) {
+func (n *Node) answerPeerInquiry(from protocols.NodeID, id resource.ID, out *protocols.Effects) {
 	branch, executed := n.Store.Branches[id]
-	decision, over := n.Store.IsOver(id)
-	h, alone := n.Heuristics[id]
+	decision, finished := n.Store.IsFinished(id)
+	h, isHeuristic := n.Heuristics[id]
 	switch {
-	case alone && h.Decided == resource.Undecided:
+	case isHeuristic && h.Global == resource.Undecided:
 		return // A heuristic decision is not the transaction's decision.
-	case alone:
-		n.Send(from, Decide{Transaction: id, Decision: h.Decided}, out)
+	case isHeuristic:
+		n.Send(from, Decide{Transaction: id, Decision: h.Global}, out)
 		return
-	case executed && branch.Prepared, over && decision == resource.Undecided:
+	case executed && branch.Prepared, finished && decision == resource.Undecided:
 		return // This node is in doubt too, or has forgotten the decision.
-	case over && decision == resource.Commit:
+	case finished && decision == resource.Commit:
 		n.Send(from, Decide{Transaction: id, Decision: resource.Commit}, out)
 		return
-	case !over:
+	case !finished:
 		n.resolve(id, resource.Abort, out)
 	}
 	if !slices.Contains(n.Inquirers[id], from) {
 		n.Inquirers[id] = append(n.Inquirers[id], from)
 	}
-	if !n.awaits(id, awaitResolved) {
-		n.Journal.Force(resource.Resolved{Transaction: id, Decision: resource.Abort}, id, awaitResolved, out)
+	if !n.isForcing(id, reasonResolved) {
+		n.Journal.Force(resource.Resolved{Transaction: id, Decision: resource.Abort}, id, reasonResolved, out)
 	}
 }
 
@@ -194,18 +194,18 @@ type Heuristic struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Local is the decision that the participant made and applied.
-	Did resource.Decision
+	Local resource.Decision
 	// Global is the coordinator's decision, or Undecided until the participant learns it.
-	Decided resource.Decision
+	Global resource.Decision
 }
 
 // isDamaged reports whether the coordinator's decision is known and differs from the participant's.
-func (h *Heuristic) damaged() bool { return h.Decided != resource.Undecided && h.Decided != h.Did }
+func (h *Heuristic) isDamaged() bool { return h.Global != resource.Undecided && h.Global != h.Local }
 
 // startHeuristicTimer starts the timeout for a heuristic decision, if those are enabled. A
 // coordinator never decides its own branch heuristically, because that branch waits for no other
 // node.
-func (n *Node) waitPatiently(id resource.ID, out *protocols.Effects) {
+func (n *Node) startHeuristicTimer(id resource.ID, out *protocols.Effects) {
 	if n.Settings.Heuristic != resource.Undecided && !n.Coordinates(id) {
 		n.setTimer(timerHeuristic, id, n.Settings.HeuristicAfter, out)
 	}
@@ -213,84 +213,84 @@ func (n *Node) waitPatiently(id resource.ID, out *protocols.Effects) {
 
 // onHeuristicTimeout forces a heuristic decision on a transaction that has been in doubt for too
 // long. The participant stays in doubt, and keeps its locks, until the record is durable.
-func (n *Node) onPatienceEnds(id resource.ID, out *protocols.Effects) {
-	if _, inDoubt := n.Doubts[id]; !inDoubt {
+func (n *Node) onHeuristicTimeout(id resource.ID, out *protocols.Effects) {
+	if _, inDoubt := n.InDoubt[id]; !inDoubt {
 		return
 	}
 	record := resource.Resolved{Transaction: id, Decision: n.Settings.Heuristic, Heuristic: true}
-	n.Journal.Force(record, id, awaitAlone, out)
+	n.Journal.Force(record, id, reasonHeuristic, out)
 }
 
 // onHeuristicForced applies a heuristic decision that has become durable, and keeps inquiring about
 // the real one.
-func (n *Node) onAlone(id resource.ID, out *protocols.Effects) {
+func (n *Node) onHeuristicForced(id resource.ID, out *protocols.Effects) {
 	decision := n.Settings.Heuristic
 	txnmanager.Note(notes.Heuristic, id, string(decision), out)
-	n.Heuristics[id] = Heuristic{Transaction: id, Did: decision}
+	n.Heuristics[id] = Heuristic{Transaction: id, Local: decision}
 	n.resolve(id, decision, out)
 	n.setTimer(timerDoubt, id, n.Settings.DoubtAfter, out)
 }
 
 // learnGlobalDecision forces the coordinator's decision on a transaction that the participant
 // decided heuristically. If that decision is already durable, it repeats the acknowledgement.
-func (n *Node) onTruth(h Heuristic, decision resource.Decision, out *protocols.Effects) {
+func (n *Node) learnGlobalDecision(h Heuristic, decision resource.Decision, out *protocols.Effects) {
 	id := h.Transaction
-	if h.Decided != resource.Undecided {
-		if !n.awaits(id, awaitSettled) {
-			n.acknowledge(&h, out)
+	if h.Global != resource.Undecided {
+		if !n.isForcing(id, reasonHeuristicResolved) {
+			n.ackHeuristic(&h, out)
 		}
 		return
 	}
-	h.Decided = decision
+	h.Global = decision
 	n.Heuristics[id] = h
-	n.Journal.Force(Settled{Transaction: id, Decision: decision}, id, awaitSettled, out)
+	n.Journal.Force(HeuristicResolved{Transaction: id, Decision: decision}, id, reasonHeuristicResolved, out)
 }
 
 // onHeuristicResolvedForced stops the inquiries about a heuristically decided transaction once the
 // coordinator's decision is durable, and reports damage if the two differ.
-func (n *Node) onSettled(id resource.ID, out *protocols.Effects) {
+func (n *Node) onHeuristicResolvedForced(id resource.ID, out *protocols.Effects) {
 	h := n.Heuristics[id]
 	out.CancelTimer(txnmanager.TimerOf(timerDoubt, id))
-	if h.damaged() {
-		txnmanager.Note(notes.HeuristicDamage, id, string(h.Decided), out)
+	if h.isDamaged() {
+		txnmanager.Note(notes.HeuristicDamage, id, string(h.Global), out)
 	}
-	n.acknowledge(&h, out)
+	n.ackHeuristic(&h, out)
 }
 
 // ackHeuristic sends the coordinator an Ack for a heuristically decided transaction, if there is
 // damage to report or the coordinator expects an acknowledgement.
-func (n *Node) acknowledge(h *Heuristic, out *protocols.Effects) {
-	if h.damaged() || n.Settings.logs(h.Decided) {
-		n.Send(h.Transaction.Coordinator(), Ack{Transaction: h.Transaction, Decision: h.Did, Told: h.Decided}, out)
+func (n *Node) ackHeuristic(h *Heuristic, out *protocols.Effects) {
+	if h.isDamaged() || n.Settings.mustLog(h.Global) {
+		n.Send(h.Transaction.Coordinator(), Ack{Transaction: h.Transaction, Decision: h.Local, Global: h.Global}, out)
 	}
 }
 
 // recoverHeuristics restores the heuristic decisions from the checkpoint and the log. It emits
 // their notes again, because the node may have crashed between writing a record and reporting it.
-func (n *Node) recallHeuristics(found resource.Recovered, table Table, out *protocols.Effects) {
-	for _, h := range table.Heuristics {
+func (n *Node) recoverHeuristics(found resource.Recovered, checkpoint Checkpoint, out *protocols.Effects) {
+	for _, h := range checkpoint.Heuristics {
 		n.Heuristics[h.Transaction] = h
 	}
 	for _, r := range found.Heuristics {
 		if _, known := n.Heuristics[r.Transaction]; !known {
-			n.Heuristics[r.Transaction] = Heuristic{Transaction: r.Transaction, Did: r.Decision}
+			n.Heuristics[r.Transaction] = Heuristic{Transaction: r.Transaction, Local: r.Decision}
 		}
 	}
 	for _, record := range found.Records {
-		if r, ok := record.(Settled); ok {
+		if r, ok := record.(HeuristicResolved); ok {
 			if h, known := n.Heuristics[r.Transaction]; known {
-				h.Decided = r.Decision
+				h.Global = r.Decision
 				n.Heuristics[r.Transaction] = h
 			}
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(n.Heuristics)) {
-		if h := n.Heuristics[id]; h.Decided == resource.Undecided {
-			txnmanager.Note(notes.Heuristic, id, string(h.Did), out)
-			txnmanager.NoteDecision(id, h.Did, out)
+		if h := n.Heuristics[id]; h.Global == resource.Undecided {
+			txnmanager.Note(notes.Heuristic, id, string(h.Local), out)
+			txnmanager.NoteDecision(id, h.Local, out)
 			n.setTimer(timerDoubt, id, n.Settings.Retry, out)
 		} else {
-			n.onSettled(id, out)
+			n.onHeuristicResolvedForced(id, out)
 		}
 	}
 }

@@ -18,25 +18,25 @@ type Node struct {
 	txnmanager.Site
 
 	// Transactions holds the transactions that the node coordinates and has not yet forgotten.
-	Transactions txnmanager.Sorted[Transaction]
+	Transactions txnmanager.Table[Transaction]
 	// ActiveRequests holds the request that each client is waiting for at this coordinator.
-	Asked map[protocols.ClientID]Asked
+	ActiveRequests map[protocols.ClientID]ActiveRequest
 	// Replies holds the result of each client's last request that this coordinator decided to commit.
-	Outcomes kv.Sessions
+	Replies kv.Sessions
 
 	// InDoubt holds the transactions that are durably prepared at this participant and undecided.
-	Doubts map[resource.ID]Doubt
+	InDoubt map[resource.ID]Doubt
 	// Rejected holds the transactions that this participant has voted NO on, or has given up before
 	// voting, since it started.
-	Denied map[resource.ID]bool
+	Rejected map[resource.ID]bool
 	// Heuristics holds this participant's heuristic decisions, until it knows the real decision and
 	// the coordinator has forgotten the transaction.
 	Heuristics map[resource.ID]Heuristic
 	// LockWaiters holds the messages whose requests wait for locks. They are handled again when the
 	// locks are released.
-	Parked map[resource.ID]protocols.Received
+	LockWaiters map[resource.ID]protocols.Received
 	// OnePhase holds the records of one-phase transactions while they are being forced.
-	Finishing map[resource.ID]resource.Finished
+	OnePhase map[resource.ID]resource.OnePhase
 	// Inquirers holds the participants to notify of an abort once the abort is durable.
 	Inquirers map[resource.ID][]protocols.NodeID
 }
@@ -62,7 +62,7 @@ type Settings struct {
 }
 
 // ActiveRequest identifies a client request that the coordinator has not answered yet.
-type Asked struct {
+type ActiveRequest struct {
 	// Number is the number of the client's request.
 	Number uint64
 	// Transaction is the transaction that executes the request.
@@ -79,13 +79,13 @@ const (
 	// StageCollecting means that the list of participants is being forced (presumed commit only).
 	StageCollecting Stage = "collecting"
 	// StageExecuting means that the participants have been asked to execute, but not yet to vote.
-	StageWorking Stage = "executing"
+	StageExecuting Stage = "executing"
 	// StageVoting means that the participants have been asked to prepare.
 	StageVoting Stage = "voting"
 	// StageDeciding means that the decision is being forced, and has not been announced.
 	StageDeciding Stage = "deciding"
 	// StageAnnouncing means that the decision is sent until all participants have acknowledged it.
-	StageTelling Stage = "announcing"
+	StageAnnouncing Stage = "announcing"
 )
 
 // Transaction is a coordinator's state for a transaction that it has not yet forgotten.
@@ -95,18 +95,18 @@ type Transaction struct {
 	// Stage says how far the coordinator has got.
 	Stage Stage
 	// ClientRequest is the request that the transaction executes. It is empty after a restart.
-	Errand txnmanager.Errand
+	ClientRequest txnmanager.ClientRequest
 	// Participants holds the status of each participant, in increasing order of node.
-	Ballots []Ballot
+	Participants []ParticipantStatus
 	// Decision is the coordinator's decision, from StageDeciding on.
 	Decision resource.Decision
 }
 
 // TransactionID returns the ID of the transaction. It implements txnmanager.Keyed.
-func (t Transaction) About() resource.ID { return t.ID }
+func (t Transaction) TransactionID() resource.ID { return t.ID }
 
 // ParticipantStatus records what a coordinator has heard from one participant of a transaction.
-type Ballot struct {
+type ParticipantStatus struct {
 	// Node is the participant.
 	Node protocols.NodeID
 	// Executed is true if the participant has answered Execute successfully.
@@ -114,7 +114,7 @@ type Ballot struct {
 	// Vote is the participant's vote, or "" if none has arrived.
 	Vote resource.Vote
 	// NeedsDecision is true if the decision must be sent to the participant.
-	Tell bool
+	NeedsDecision bool
 	// Acked is true if the participant has acknowledged the decision.
 	Acked bool
 }
@@ -122,7 +122,7 @@ type Ballot struct {
 // Doubt is a participant's volatile state for a transaction that it is in doubt about.
 type Doubt struct {
 	// YesSent is true if the participant has sent its YES since it started.
-	Told bool
+	YesSent bool
 }
 
 // The names of the timers. The key of each timer is a transaction.
@@ -136,7 +136,7 @@ const (
 	// timerHeuristic makes a participant in doubt decide unilaterally.
 	timerHeuristic = "heuristic"
 	// timerUnprepared makes a participant abort a branch that it was never asked to prepare.
-	timerWork = "unprepared"
+	timerUnprepared = "unprepared"
 )
 
 // Step handles one event. It implements protocols.Node.
@@ -151,13 +151,13 @@ func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *pr
 		n.onPerform(from, m, out)
 	case Performed:
 		n.onPerformed(m, out)
-	case Work:
+	case Execute:
 		n.onExecute(from, m, out)
-	case Worked:
+	case Executed:
 		n.onExecuted(from, m, out)
 	case Prepare:
 		n.onPrepare(from, m, out)
-	case Ballotted:
+	case Vote:
 		n.onVote(from, m, out)
 	case Decide:
 		n.onDecide(m, out)
@@ -169,53 +169,53 @@ func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *pr
 }
 
 // OnTimer passes a timer that has fired to its handler. It implements txnmanager.Protocol.
-func (n *Node) Fire(timer protocols.Timer, out *protocols.Effects) {
+func (n *Node) OnTimer(timer protocols.Timer, out *protocols.Effects) {
 	id := resource.ID(timer.Key)
 	switch timer.Name {
 	case timerVote:
-		n.onVotesLate(id, out)
+		n.onVoteTimeout(id, out)
 	case timerRetry:
-		n.onRetryDue(id, out)
+		n.onRetryTimer(id, out)
 	case timerDoubt:
-		n.onDoubtful(id, out)
+		n.onDoubtTimeout(id, out)
 	case timerHeuristic:
-		n.onPatienceEnds(id, out)
-	case timerWork:
-		n.onWorkForgotten(id)
+		n.onHeuristicTimeout(id, out)
+	case timerUnprepared:
+		n.onUnpreparedTimeout(id)
 	}
 }
 
 // The reasons with which records are forced. OnForced uses them to continue the transaction.
 const (
-	awaitCollecting = "collecting"
-	awaitDecision   = "decision"
-	awaitPrepared   = "prepared"
-	awaitResolved   = "resolved"
-	awaitAlone      = "heuristic"
-	awaitSettled    = "heuristic-resolved"
-	awaitFinished   = "one-phase"
+	reasonCollecting        = "collecting"
+	reasonDecision          = "decision"
+	reasonPrepared          = "prepared"
+	reasonResolved          = "resolved"
+	reasonHeuristic         = "heuristic"
+	reasonHeuristicResolved = "heuristic-resolved"
+	reasonOnePhase          = "one-phase"
 )
 
 // OnForced continues a transaction after one of its records has become durable. It implements
 // txnmanager.Protocol.
-func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
-	switch what {
-	case awaitCollecting:
-		n.ask(n.Transactions.Find(id), out)
-	case awaitDecision:
+func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
+	switch reason {
+	case reasonCollecting:
+		n.startVoting(n.Transactions.Find(id), out)
+	case reasonDecision:
 		if t := n.Transactions.Find(id); t != nil {
-			n.tell(t, out)
+			n.announce(t, out)
 		}
-	case awaitPrepared:
-		n.onPrepared(id, out)
-	case awaitResolved:
-		n.onResolved(id, out)
-	case awaitAlone:
-		n.onAlone(id, out)
-	case awaitSettled:
-		n.onSettled(id, out)
-	case awaitFinished:
-		n.onFinished(id, out)
+	case reasonPrepared:
+		n.onPreparedForced(id, out)
+	case reasonResolved:
+		n.onResolvedForced(id, out)
+	case reasonHeuristic:
+		n.onHeuristicForced(id, out)
+	case reasonHeuristicResolved:
+		n.onHeuristicResolvedForced(id, out)
+	case reasonOnePhase:
+		n.onOnePhaseForced(id, out)
 	}
 }
 

@@ -72,11 +72,11 @@ type Part struct {
 	// Commands holds the commands on the keys that Node owns.
 	Commands []kv.Command
 	// Indices holds the position of each of Commands in the client's request.
-	Places []int
+	Indices []int
 }
 
 // IsReadOnly reports whether all commands of the part are reads.
-func (p *Part) ReadsOnly() bool { return readsOnly(p.Commands) }
+func (p *Part) IsReadOnly() bool { return isReadOnly(p.Commands) }
 
 // Split divides a client's command into one part for each node that owns some of its keys, in
 // increasing order of node. The result conditional is true for a kv.Transaction. Split returns an
@@ -101,7 +101,7 @@ func (o Ownership) Split(command protocols.Command) (parts []Part, conditional b
 			parts = slices.Insert(parts, at, Part{Node: owner})
 		}
 		parts[at].Commands = append(parts[at].Commands, c)
-		parts[at].Places = append(parts[at].Places, place)
+		parts[at].Indices = append(parts[at].Indices, place)
 	}
 	return parts, conditional, nil
 }
@@ -116,14 +116,14 @@ func Nodes(parts []Part) []protocols.NodeID {
 }
 
 // Writers returns the nodes of the parts that are not read-only.
-func Voters(parts []Part) []protocols.NodeID {
-	var voters []protocols.NodeID
+func Writers(parts []Part) []protocols.NodeID {
+	var writers []protocols.NodeID
 	for i := range parts {
-		if !parts[i].ReadsOnly() {
-			voters = append(voters, parts[i].Node)
+		if !parts[i].IsReadOnly() {
+			writers = append(writers, parts[i].Node)
 		}
 	}
-	return voters
+	return writers
 }
 
 // Join is the inverse of Split: it combines the results of the parts, where results[i] belongs to
@@ -134,11 +134,11 @@ func Join(parts []Part, conditional bool, results [][]kv.Result) protocols.Resul
 	}
 	count := 0
 	for i := range parts {
-		count += len(parts[i].Places)
+		count += len(parts[i].Indices)
 	}
 	joined := make([]kv.Result, count)
 	for i := range parts {
-		for k, place := range parts[i].Places {
+		for k, place := range parts[i].Indices {
 			joined[place] = results[i][k]
 		}
 	}
@@ -146,7 +146,7 @@ func Join(parts []Part, conditional bool, results [][]kv.Result) protocols.Resul
 }
 
 // ErrorResult returns the client's result for a command that Split rejected with err.
-func Impossible(command protocols.Command, err error) protocols.Result {
+func ErrorResult(command protocols.Command, err error) protocols.Result {
 	if _, transaction := command.(kv.Transaction); transaction {
 		return kv.TransactionResult{Aborted: true, Error: err.Error()}
 	}

@@ -20,7 +20,7 @@ func readOwnership(ranges string, nodes []protocols.NodeID) (resource.Ownership,
 	return resource.ReadOwnership(r), r.Err
 }
 
-func owns(t testing.TB, ranges string) resource.Ownership {
+func mustReadOwnership(t testing.TB, ranges string) resource.Ownership {
 	t.Helper()
 	o, err := readOwnership(ranges, three)
 	if err != nil {
@@ -30,7 +30,7 @@ func owns(t testing.TB, ranges string) resource.Ownership {
 }
 
 func TestRanges(t *testing.T) {
-	o := owns(t, "h,p")
+	o := mustReadOwnership(t, "h,p")
 	for key, want := range map[string]protocols.NodeID{"": 1, "a": 1, "gz": 1, "h": 2, "h1": 2, "oz": 2, "p": 3, "z": 3} {
 		if got := o.Owner(key); got != want {
 			t.Errorf("%q belongs to node %d, want %d", key, got, want)
@@ -38,7 +38,7 @@ func TestRanges(t *testing.T) {
 	}
 	owned := map[protocols.NodeID]int{}
 	for i := range 300 {
-		owned[owns(t, "hash").Owner(fmt.Sprint("k", i))]++
+		owned[mustReadOwnership(t, "hash").Owner(fmt.Sprint("k", i))]++
 	}
 	for _, node := range three {
 		if owned[node] < 60 {
@@ -56,19 +56,19 @@ func TestRanges(t *testing.T) {
 }
 
 func TestSplitAndJoin(t *testing.T) {
-	o := owns(t, "h,p")
+	o := mustReadOwnership(t, "h,p")
 	parts, conditional, err := o.Split(kv.Transaction{Commands: []kv.Command{
 		put("z", "1"), get("a"), put("q", "2"), get("b"),
 	}})
 	want := []resource.Part{
-		{Node: 1, Commands: []kv.Command{get("a"), get("b")}, Places: []int{1, 3}},
-		{Node: 3, Commands: []kv.Command{put("z", "1"), put("q", "2")}, Places: []int{0, 2}},
+		{Node: 1, Commands: []kv.Command{get("a"), get("b")}, Indices: []int{1, 3}},
+		{Node: 3, Commands: []kv.Command{put("z", "1"), put("q", "2")}, Indices: []int{0, 2}},
 	}
 	if err != nil || !conditional || !reflect.DeepEqual(parts, want) {
 		t.Errorf("%+v, %v", parts, err)
 	}
-	if !parts[0].ReadsOnly() || parts[1].ReadsOnly() || !reflect.DeepEqual(resource.Nodes(parts), []protocols.NodeID{1, 3}) ||
-		!reflect.DeepEqual(resource.Voters(parts), []protocols.NodeID{3}) {
+	if !parts[0].IsReadOnly() || parts[1].IsReadOnly() || !reflect.DeepEqual(resource.Nodes(parts), []protocols.NodeID{1, 3}) ||
+		!reflect.DeepEqual(resource.Writers(parts), []protocols.NodeID{3}) {
 		t.Error("who reads only, and who takes part")
 	}
 	parts, conditional, _ = o.Split(get("p"))
@@ -79,14 +79,14 @@ func TestSplitAndJoin(t *testing.T) {
 	for _, wrong := range []protocols.Command{7, kv.Transaction{}} {
 		if _, _, err := o.Split(wrong); err == nil {
 			t.Errorf("%v was split", wrong)
-		} else if fmt.Sprint(resource.Impossible(wrong, err)) == "" {
+		} else if fmt.Sprint(resource.ErrorResult(wrong, err)) == "" {
 			t.Error("nothing to say")
 		}
 	}
 }
 
 // Executing a transaction part by part gives the same results as executing it on a single KV.
-func TestPartsGiveWhatTheWholeGives(t *testing.T) {
+func TestSplitExecutionMatchesOneKV(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		values := map[string]string{"a": "5", "i": "5", "q": "x"}
 		whole := &kv.KV{Values: map[string]string{"a": "5", "i": "5", "q": "x"}}

@@ -13,7 +13,7 @@ type Recovered struct {
 	// Reserved is the first sequence number that the node had not reserved: see IDAllocator.
 	Reserved uint64
 	// Checkpoint is the commit protocol's own part of the snapshot, or nil if there is no snapshot.
-	Protocol protocols.Record
+	Checkpoint protocols.Record
 	// Heuristics holds the log records of heuristic decisions, oldest first.
 	Heuristics []Resolved
 	// Records holds the commit protocol's own log records, oldest first. The snapshot may already
@@ -34,14 +34,14 @@ func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
 	var found Recovered
 	if snapshot, ok := disk.Snapshot.(Snapshot); ok {
 		s.restore(snapshot)
-		found.Reserved, found.Protocol = snapshot.Reserved, snapshot.Protocol
+		found.Reserved, found.Checkpoint = snapshot.Reserved, snapshot.Checkpoint
 	}
 	for _, record := range disk.Log {
 		s.replay(record, &found)
 	}
 	// Replay does not maintain the lock table, so rebuild it from the prepared branches.
 	s.Locks = map[string]Lock{}
-	for _, branch := range s.Undecided() {
+	for _, branch := range s.PreparedBranches() {
 		s.lock(&branch)
 	}
 	return found, nil
@@ -50,8 +50,8 @@ func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
 // restore loads a snapshot into a new store.
 func (s *Store) restore(snapshot Snapshot) {
 	s.Committed.Values = maps.Clone(snapshot.Values)
-	s.Sessions, s.Over = maps.Clone(snapshot.Sessions), maps.Clone(snapshot.Over)
-	s.Ended, s.Forgotten = slices.Clone(snapshot.Ended), snapshot.Forgotten
+	s.Sessions, s.Finished = maps.Clone(snapshot.Sessions), maps.Clone(snapshot.Finished)
+	s.ExpiredSessions, s.MaxForgottenClient = slices.Clone(snapshot.ExpiredSessions), snapshot.MaxForgottenClient
 	s.Watermarks = maps.Clone(snapshot.Watermarks)
 	for i := range snapshot.Branches {
 		s.Branches[snapshot.Branches[i].Transaction] = snapshot.Branches[i]
@@ -68,8 +68,8 @@ func (s *Store) replay(record protocols.Record, found *Recovered) {
 		if r.Heuristic {
 			found.Heuristics = append(found.Heuristics, r)
 		}
-	case Finished:
-		s.Finish(r)
+	case OnePhase:
+		s.ApplyOnePhase(r)
 	case Reservation:
 		found.Reserved = max(found.Reserved, r.UpTo)
 	default:
@@ -80,12 +80,12 @@ func (s *Store) replay(record protocols.Record, found *Recovered) {
 // Snapshot returns a snapshot that replaces the log up to the index through, which comes from
 // Journal.SnapshotDue. It includes the reserved sequence numbers and the commit protocol's
 // checkpoint.
-func (s *Store) Snapshot(through, reserved uint64, protocol protocols.Record) Snapshot {
+func (s *Store) Snapshot(through, reserved uint64, checkpoint protocols.Record) Snapshot {
 	return Snapshot{
 		Through: through, Values: maps.Clone(s.Committed.Values), Sessions: maps.Clone(s.Sessions),
-		Ended: slices.Clone(s.Ended), Forgotten: s.Forgotten,
-		Branches: s.Undecided(), Over: maps.Clone(s.Over), Watermarks: maps.Clone(s.Watermarks),
-		Reserved: reserved, Protocol: protocol,
+		ExpiredSessions: slices.Clone(s.ExpiredSessions), MaxForgottenClient: s.MaxForgottenClient,
+		Branches: s.PreparedBranches(), Finished: maps.Clone(s.Finished), Watermarks: maps.Clone(s.Watermarks),
+		Reserved: reserved, Checkpoint: checkpoint,
 	}
 }
 
@@ -94,7 +94,7 @@ func (s *Store) Snapshot(through, reserved uint64, protocol protocols.Record) Sn
 func IsPrepared(disk protocols.Disk, id ID) bool {
 	snapshot, _ := disk.Snapshot.(Snapshot)
 	return slices.ContainsFunc(snapshot.Branches, func(b Branch) bool { return b.Transaction == id }) ||
-		Logged(disk, func(r Prepared) bool { return r.Branch.Transaction == id }) ||
+		LogContains(disk, func(r Prepared) bool { return r.Branch.Transaction == id }) ||
 		IsResolved(disk, id, Commit) || IsResolved(disk, id, Abort)
 }
 
@@ -102,14 +102,14 @@ func IsPrepared(disk protocols.Disk, id ID) bool {
 // transaction below the snapshot's watermark matches either decision.
 func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
 	snapshot, saved := disk.Snapshot.(Snapshot)
-	return saved && (snapshot.Over[id] == decision || id.Count() < snapshot.Watermarks[id.Coordinator()]) ||
-		Logged(disk, func(r Resolved) bool { return r.Transaction == id && r.Decision == decision }) ||
-		Logged(disk, func(r Finished) bool { return r.Branch.Transaction == id && (r.Refusal == "") == (decision == Commit) })
+	return saved && (snapshot.Finished[id] == decision || id.Seq() < snapshot.Watermarks[id.Coordinator()]) ||
+		LogContains(disk, func(r Resolved) bool { return r.Transaction == id && r.Decision == decision }) ||
+		LogContains(disk, func(r OnePhase) bool { return r.Branch.Transaction == id && (r.Refusal == "") == (decision == Commit) })
 }
 
 // LogContains reports whether the disk's log has a record of type R for which matches returns true.
 // It searches from the end.
-func Logged[R any](disk protocols.Disk, matches func(R) bool) bool {
+func LogContains[R any](disk protocols.Disk, matches func(R) bool) bool {
 	for _, record := range slices.Backward(disk.Log) {
 		if r, ok := record.(R); ok && matches(r) {
 			return true

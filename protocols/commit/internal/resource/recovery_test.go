@@ -22,19 +22,19 @@ type participant struct {
 	t       *rapid.T
 	store   resource.Store
 	journal resource.Journal
-	numbers resource.Numbers
+	numbers resource.IDAllocator
 	disk    sim.Disk
 	every   uint64
 	count   uint64
 	given   map[uint64]bool
 	// history summarizes the records about branches, in log order.
-	said []saying
+	history []recordSummary
 	// stable is the index of the last durable record.
 	stable uint64
 }
 
 // recordSummary describes one log record about a branch.
-type saying struct {
+type recordSummary struct {
 	index  uint64
 	branch resource.Branch
 	commit bool
@@ -51,8 +51,8 @@ func (p *participant) boot() {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	p.journal.Begin(image)
-	p.numbers.Begin(found.Reserved)
+	p.journal.Init(image)
+	p.numbers.Init(found.Reserved)
 	p.reserve()
 }
 
@@ -60,7 +60,7 @@ func (p *participant) boot() {
 func (p *participant) do(act func(out *protocols.Effects)) {
 	var out protocols.Effects
 	act(&out)
-	if through, due := p.journal.Through(p.every); due {
+	if through, due := p.journal.SnapshotDue(p.every); due {
 		p.journal.Compact(p.store.Snapshot(through, p.numbers.Reserved, nil), &out)
 	}
 	for _, effect := range out {
@@ -75,19 +75,19 @@ func (p *participant) reserve() {
 }
 
 func (p *participant) begin(alone bool) {
-	id, ok := p.numbers.Take(here)
+	id, ok := p.numbers.Allocate(here)
 	if !ok {
 		return
 	}
-	if p.given[id.Count()] {
+	if p.given[id.Seq()] {
 		p.t.Fatalf("%v was given twice", id)
 	}
-	p.given[id.Count()] = true
+	p.given[id.Seq()] = true
 	p.reserve()
 	p.count++
 	key := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(p.t, "key")
 	r := resource.Request{
-		Transaction: id, Client: protocols.ClientID(p.count%2 + 1), Number: p.count, Participants: both,
+		Transaction: id, Client: protocols.ClientID(p.count%2 + 1), RequestNumber: p.count, Participants: both,
 		Commands: []kv.Command{put(key, fmt.Sprint(p.count))},
 	}
 	if alone {
@@ -99,21 +99,21 @@ func (p *participant) begin(alone bool) {
 	}
 	p.do(func(out *protocols.Effects) {
 		if alone {
-			record := p.store.Alone(id)
-			p.said = append(p.said, saying{p.journal.Next, record.Branch, true, true})
+			record := p.store.PrepareOnePhase(id)
+			p.history = append(p.history, recordSummary{p.journal.Next, record.Branch, true, true})
 			p.journal.Force(record, id, "alone", out)
 			return
 		}
 		record := p.store.Prepare(id)
-		p.said = append(p.said, saying{index: p.journal.Next, branch: record.Branch})
+		p.history = append(p.history, recordSummary{index: p.journal.Next, branch: record.Branch})
 		p.journal.Force(record, id, "prepared", out)
 	})
 }
 
 // decide resolves one branch that is prepared on disk.
 func (p *participant) decide(commit bool) {
-	undecided := slices.DeleteFunc(p.store.Undecided(), func(b resource.Branch) bool {
-		return len(b.Participants) == 1 || slices.ContainsFunc(p.journal.Awaited, func(a resource.Awaited) bool { return a.Transaction == b.Transaction })
+	undecided := slices.DeleteFunc(p.store.PreparedBranches(), func(b resource.Branch) bool {
+		return len(b.Participants) == 1 || slices.ContainsFunc(p.journal.Forcing, func(a resource.PendingForce) bool { return a.Transaction == b.Transaction })
 	})
 	if len(undecided) == 0 {
 		return
@@ -125,11 +125,11 @@ func (p *participant) decide(commit bool) {
 	}
 	record := resource.Resolved{Transaction: branch.Transaction, Decision: decision}
 	p.do(func(out *protocols.Effects) {
-		p.said = append(p.said, saying{p.journal.Next, branch, commit, true})
+		p.history = append(p.history, recordSummary{p.journal.Next, branch, commit, true})
 		if commit {
 			p.journal.Force(record, branch.Transaction, "resolved", out)
 		} else {
-			p.journal.Keep(record)
+			p.journal.Append(record)
 		}
 		p.store.Resolve(branch.Transaction, decision)
 	})
@@ -142,9 +142,9 @@ func (p *participant) sync() {
 	}
 	p.do(func(*protocols.Effects) {
 		for _, a := range p.journal.Persisted(p.disk.Complete()) {
-			switch a.What {
+			switch a.Reason {
 			case "reserve":
-				p.numbers.Granted()
+				p.numbers.ConfirmReservation()
 			case "alone":
 				p.store.Resolve(a.Transaction, resource.Commit)
 			}
@@ -158,8 +158,8 @@ func (p *participant) crash() {
 	p.stable = p.disk.Durable.NextIndex() - 1
 	values := map[string]string{"a": "50", "b": "50"}
 	open := map[resource.ID]resource.Branch{}
-	p.said = slices.DeleteFunc(p.said, func(s saying) bool { return s.index > p.stable })
-	for _, s := range p.said {
+	p.history = slices.DeleteFunc(p.history, func(s recordSummary) bool { return s.index > p.stable })
+	for _, s := range p.history {
 		open[s.branch.Transaction] = s.branch
 		if s.ends {
 			delete(open, s.branch.Transaction)
@@ -229,29 +229,29 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-func TestSessionsAndWatermarksComeBack(t *testing.T) {
+func TestSessionsAndWatermarksAreRecovered(t *testing.T) {
 	s := newStore(t, nil)
 	var disk sim.Disk
 	first := request(1, 7, alone, put("a", "1"))
 	s.Execute(first)
 	refused := request(3, 8, alone, add("a", "x"))
 	s.Resolve(first.Transaction, resource.Commit)
-	s.Advance(2, 1)
+	s.AdvanceWatermark(2, 1)
 	disk.Pending = []protocols.Persist{{Mark: 1, Writes: []protocols.Write{
 		protocols.SaveSnapshot{Snapshot: s.Snapshot(0, 99, "coordinator")},
-		protocols.Append{Record: resource.RefuseAlone(&refused, protocols.Aborted)},
+		protocols.Append{Record: resource.RefuseOnePhase(&refused, protocols.Aborted)},
 		protocols.Append{Record: "a record of the protocol"},
 	}}}
 	disk.Start()
 	disk.Complete()
 	back := newStore(t, map[string]string{"z": "1"})
 	found, err := back.Recover(disk.Image())
-	if err != nil || found.Reserved != 99 || found.Protocol != "coordinator" ||
+	if err != nil || found.Reserved != 99 || found.Checkpoint != "coordinator" ||
 		!slices.Equal(found.Records, []protocols.Record{"a record of the protocol"}) {
 		t.Errorf("%+v, %v", found, err)
 	}
 	if !maps.Equal(back.Committed.Values, map[string]string{"a": "1"}) || back.Watermarks[2] != 1 ||
-		back.Sessions[7].Number != 1 || back.Sessions[8].Refusal != protocols.Aborted {
+		back.Sessions[7].RequestNumber != 1 || back.Sessions[8].Refusal != protocols.Aborted {
 		t.Errorf("%+v", back)
 	}
 	disk.Rot(0)
@@ -260,7 +260,7 @@ func TestSessionsAndWatermarksComeBack(t *testing.T) {
 	}
 }
 
-func TestWhatTheDiskSays(t *testing.T) {
+func TestIsPreparedAndIsResolved(t *testing.T) {
 	s := newStore(t, nil)
 	one, two := request(1, 1, both, put("a", "1")), request(2, 2, both, put("b", "1"))
 	s.Execute(one)
@@ -283,7 +283,7 @@ func TestWhatTheDiskSays(t *testing.T) {
 	check("snapshot", protocols.Disk{First: 4, Snapshot: s.Snapshot(3, 1, nil)})
 	third := request(3, 3, alone, put("c", "1"))
 	s.Execute(third)
-	if log := (protocols.Disk{First: 1, Log: []protocols.Record{s.Alone(third.Transaction)}}); !resource.IsResolved(log, third.Transaction, resource.Commit) {
+	if log := (protocols.Disk{First: 1, Log: []protocols.Record{s.PrepareOnePhase(third.Transaction)}}); !resource.IsResolved(log, third.Transaction, resource.Commit) {
 		t.Error("finished alone")
 	}
 }
@@ -297,12 +297,12 @@ func TestTypes(t *testing.T) {
 	s := newStore(t, nil)
 	r := request(1, 1, both, put("a", "1"))
 	s.Execute(r)
-	for _, value := range []any{s.Prepare(r.Transaction), s.Snapshot(1, 2, nil), resource.RefuseAlone(&r, "x")} {
+	for _, value := range []any{s.Prepare(r.Transaction), s.Snapshot(1, 2, nil), resource.RefuseOnePhase(&r, "x")} {
 		if back, err := codec.Decode(codec.Canonical(value)); err != nil || string(codec.Canonical(back)) != string(codec.Canonical(value)) {
 			t.Errorf("%+v: %v", back, err)
 		}
 	}
-	if id := resource.NewID(3, 17); id.String() != "3.17" || id.Coordinator() != 3 || id.Count() != 17 {
+	if id := resource.NewID(3, 17); id.String() != "3.17" || id.Coordinator() != 3 || id.Seq() != 17 {
 		t.Error(id)
 	}
 }

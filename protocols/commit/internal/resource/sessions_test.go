@@ -16,10 +16,10 @@ func TestSessionsAreBounded(t *testing.T) {
 	const clients = 10 * kv.SessionLimit
 	s := newStore(t, map[string]string{"a": "0"})
 	count := uint64(0)
-	ask := func(client protocols.ClientID, number uint64) resource.Outcome {
+	ask := func(client protocols.ClientID, number uint64) resource.ExecResult {
 		count++
 		r := request(count, client, alone, add("a", "1"))
-		r.Number = number
+		r.RequestNumber = number
 		outcome := s.Execute(r)
 		if outcome.Vote == resource.Yes {
 			s.Resolve(r.Transaction, resource.Commit)
@@ -30,8 +30,8 @@ func TestSessionsAreBounded(t *testing.T) {
 		if outcome := ask(client, 2); outcome.Vote != resource.Yes {
 			t.Fatalf("client %d: %+v", client, outcome)
 		}
-		if len(s.Sessions) > kv.SessionLimit || len(s.Ended) > kv.EndedPerSession*kv.SessionLimit {
-			t.Fatalf("%d sessions and %d ended ones are kept", len(s.Sessions), len(s.Ended))
+		if len(s.Sessions) > kv.SessionLimit || len(s.ExpiredSessions) > kv.EndedPerSession*kv.SessionLimit {
+			t.Fatalf("%d sessions and %d ended ones are kept", len(s.Sessions), len(s.ExpiredSessions))
 		}
 	}
 	var disk sim.Disk
@@ -44,19 +44,19 @@ func TestSessionsAreBounded(t *testing.T) {
 	for _, test := range []struct {
 		client protocols.ClientID
 		number uint64
-		want   resource.Outcome
+		want   resource.ExecResult
 	}{
-		{clients, 2, resource.Outcome{Vote: resource.No, Earlier: true}},
-		{clients, 1, resource.Outcome{Vote: resource.No, Superseded: true}},
-		{clients - 2000, 2, resource.Outcome{Vote: resource.No, Refusal: protocols.SessionExpired}},
-		{clients - 2000, 1, resource.Outcome{Vote: resource.No, Superseded: true}},
-		{1, 2, resource.Outcome{Vote: resource.No, Refusal: protocols.SessionExpired}},
-		{clients - 2000, 3, resource.Outcome{Vote: resource.Yes}},
-		{clients - 2000, 3, resource.Outcome{Vote: resource.No, Earlier: true}},
+		{clients, 2, resource.ExecResult{Vote: resource.No, Duplicate: true}},
+		{clients, 1, resource.ExecResult{Vote: resource.No, Superseded: true}},
+		{clients - 2000, 2, resource.ExecResult{Vote: resource.No, Refusal: protocols.SessionExpired}},
+		{clients - 2000, 1, resource.ExecResult{Vote: resource.No, Superseded: true}},
+		{1, 2, resource.ExecResult{Vote: resource.No, Refusal: protocols.SessionExpired}},
+		{clients - 2000, 3, resource.ExecResult{Vote: resource.Yes}},
+		{clients - 2000, 3, resource.ExecResult{Vote: resource.No, Duplicate: true}},
 	} {
 		got := ask(test.client, test.number)
 		got.Results = nil
-		if got.Vote != test.want.Vote || got.Refusal != test.want.Refusal || got.Earlier != test.want.Earlier || got.Superseded != test.want.Superseded {
+		if got.Vote != test.want.Vote || got.Refusal != test.want.Refusal || got.Duplicate != test.want.Duplicate || got.Superseded != test.want.Superseded {
 			t.Errorf("request %d of client %d: %+v, want %+v", test.number, test.client, got, test.want)
 		}
 	}
@@ -67,16 +67,16 @@ func TestSessionsAreBounded(t *testing.T) {
 
 // A participant must not open a session for a client that it has forgotten, because an old request
 // of that client could then pass for a new one.
-func TestRefusedForAGoneSession(t *testing.T) {
+func TestForgottenClientGetsNoSession(t *testing.T) {
 	s := newStore(t, map[string]string{"a": "0"})
-	s.Forgotten = 5
+	s.MaxForgottenClient = 5
 	r := request(1, 5, alone, add("a", "1"))
 	for range 2 {
 		outcome := s.Execute(r)
 		if outcome.Vote != resource.No || outcome.Refusal != protocols.SessionExpired {
 			t.Fatalf("%+v", outcome)
 		}
-		s.Finish(resource.RefuseAlone(&r, outcome.Refusal))
+		s.ApplyOnePhase(resource.RefuseOnePhase(&r, outcome.Refusal))
 	}
 	if len(s.Sessions) != 0 {
 		t.Errorf("%+v", s.Sessions)

@@ -26,12 +26,12 @@ type Store struct {
 	Sessions map[protocols.ClientID]Session
 	// ExpiredSessions holds the last request number of each client whose session has expired,
 	// sorted by client.
-	Ended []kv.Ended
+	ExpiredSessions []kv.Ended
 	// MaxForgottenClient is the highest client that has been dropped from ExpiredSessions.
-	Forgotten protocols.ClientID
+	MaxForgottenClient protocols.ClientID
 	// Finished holds the decision on each transaction that has finished here and is not below its
 	// coordinator's watermark. The decision is Undecided if the node only read.
-	Over map[ID]Decision
+	Finished map[ID]Decision
 	// Watermarks holds a sequence number for each coordinator. All transactions of the coordinator
 	// with lower numbers count as finished, unless they still have a branch here.
 	Watermarks map[protocols.NodeID]uint64
@@ -54,7 +54,7 @@ func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.Stat
 	}
 	s := Store{
 		Committed: *kv.NewKV(), Locks: map[string]Lock{}, Branches: map[ID]Branch{},
-		Sessions: map[protocols.ClientID]Session{}, Over: map[ID]Decision{}, Watermarks: map[protocols.NodeID]uint64{},
+		Sessions: map[protocols.ClientID]Session{}, Finished: map[ID]Decision{}, Watermarks: map[protocols.NodeID]uint64{},
 	}
 	for _, key := range slices.Sorted(maps.Keys(store.Values)) {
 		if ownership.Owner(key) == self {
@@ -65,7 +65,7 @@ func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.Stat
 }
 
 // ExecResult is the result of Store.Execute.
-type Outcome struct {
+type ExecResult struct {
 	// Wait is true if the request waits for locks. Resolve or Release returns the request when the
 	// locks may be free, and the caller then executes it again.
 	Wait bool
@@ -76,7 +76,7 @@ type Outcome struct {
 	// Results holds the result of each command. For a duplicate, it holds the original results.
 	Results []kv.Result
 	// Duplicate is true if another transaction has already executed the same client request.
-	Earlier bool
+	Duplicate bool
 	// Superseded is true if a later request of the same client has been executed, so that the client
 	// no longer waits for this one.
 	Superseded bool
@@ -87,35 +87,35 @@ type Outcome struct {
 // Execute locks the keys of a request and executes its commands tentatively. If the vote is Yes or
 // ReadOnly, the store now has a branch that holds its locks until it is resolved or released.
 // Repeating an executed or waiting request gives the same result.
-func (s *Store) Execute(r Request) Outcome {
+func (s *Store) Execute(r Request) ExecResult {
 	if branch, executed := s.Branches[r.Transaction]; executed {
-		return Outcome{Vote: s.voteOf(&branch), Results: branch.Results}
+		return ExecResult{Vote: s.voteOf(&branch), Results: branch.Results}
 	}
-	if outcome, known := s.repeated(&r); known {
+	if outcome, known := s.checkDuplicate(&r); known {
 		return outcome
 	}
 	shared, exclusive := keysOf(r.Commands)
-	waits, blocked, blocker := s.judge(&r, shared, exclusive)
-	if blocked && waits {
-		if !s.Waits(r.Transaction) {
+	mayWait, blocked, blocker := s.findConflicts(&r, shared, exclusive)
+	if blocked && mayWait {
+		if !s.IsWaiting(r.Transaction) {
 			s.Waiting = append(s.Waiting, r)
 		}
-		return Outcome{Wait: true, Blocker: blocker}
+		return ExecResult{Wait: true, Blocker: blocker}
 	}
-	s.Forget(r.Transaction)
+	s.CancelWait(r.Transaction)
 	if blocked {
-		return Outcome{Vote: No, Refusal: protocols.Conflict, Blocker: blocker}
+		return ExecResult{Vote: No, Refusal: protocols.Conflict, Blocker: blocker}
 	}
 	branch := Branch{
-		Transaction: r.Transaction, Begun: r.Begun, Client: r.Client, Number: r.Number,
-		Participants: r.Participants, Voters: r.Voters, Shared: shared, Exclusive: exclusive,
+		Transaction: r.Transaction, StartTime: r.StartTime, Client: r.Client, RequestNumber: r.RequestNumber,
+		Participants: r.Participants, Writers: r.Writers, Shared: shared, Exclusive: exclusive,
 	}
-	if !s.perform(&r, &branch) {
-		return Outcome{Vote: No, Refusal: protocols.Declined, Results: branch.Results}
+	if !s.applyTentatively(&r, &branch) {
+		return ExecResult{Vote: No, Refusal: protocols.Declined, Results: branch.Results}
 	}
 	s.lock(&branch)
 	s.Branches[r.Transaction] = branch
-	return Outcome{Vote: s.voteOf(&branch), Results: branch.Results}
+	return ExecResult{Vote: s.voteOf(&branch), Results: branch.Results}
 }
 
 // voteOf returns ReadOnly if the branch has no exclusive lock, and Yes otherwise. A branch that
@@ -131,22 +131,22 @@ func (s *Store) voteOf(b *Branch) Vote {
 // applyTentatively applies the request's commands to a copy of their keys, and stores the results
 // and the undo and redo images in the branch. It returns false if a failed condition aborts the
 // transaction.
-func (s *Store) perform(r *Request, branch *Branch) bool {
-	tried := kv.KV{Values: map[string]string{}}
+func (s *Store) applyTentatively(r *Request, branch *Branch) bool {
+	scratch := kv.KV{Values: map[string]string{}}
 	for _, c := range r.Commands {
 		if value, found := s.Committed.Values[c.Key]; found {
-			tried.Values[c.Key] = value
+			scratch.Values[c.Key] = value
 		}
 	}
 	for _, c := range r.Commands {
-		result := tried.Apply(c).(kv.Result)
+		result := scratch.Apply(c).(kv.Result)
 		branch.Results = append(branch.Results, result)
 		if r.Conditional && c.Refused(result) {
 			return false
 		}
 	}
 	for _, key := range branch.Exclusive {
-		image := Image{Key: key, Before: valueIn(s.Committed.Values, key), After: valueIn(tried.Values, key)}
+		image := Image{Key: key, Before: valueIn(s.Committed.Values, key), After: valueIn(scratch.Values, key)}
 		if image.Before != image.After {
 			branch.Images = append(branch.Images, image)
 		}
@@ -174,15 +174,15 @@ func (s *Store) Prepare(id ID) Prepared {
 
 // PrepareOnePhase returns the record that commits a transaction with a single participant. The
 // caller forces the record and then passes it to ApplyOnePhase.
-func (s *Store) Alone(id ID) Finished {
-	return Finished{Branch: s.Prepare(id).Branch}
+func (s *Store) PrepareOnePhase(id ID) OnePhase {
+	return OnePhase{Branch: s.Prepare(id).Branch}
 }
 
 // RefuseOnePhase returns the record that aborts a transaction with a single participant. The record
 // must be forced before the client is refused, so that a retry gets the same answer.
-func RefuseAlone(r *Request, refusal string) Finished {
-	return Finished{Refusal: refusal, Branch: Branch{
-		Transaction: r.Transaction, Begun: r.Begun, Client: r.Client, Number: r.Number, Participants: r.Participants, Prepared: true,
+func RefuseOnePhase(r *Request, refusal string) OnePhase {
+	return OnePhase{Refusal: refusal, Branch: Branch{
+		Transaction: r.Transaction, StartTime: r.StartTime, Client: r.Client, RequestNumber: r.RequestNumber, Participants: r.Participants, Prepared: true,
 	}}
 }
 
@@ -194,14 +194,14 @@ func (s *Store) Resolve(id ID, decision Decision) []Request {
 		panic(fmt.Sprintf("resource: transaction %v is resolved to %q", id, decision))
 	}
 	if branch, executed := s.Branches[id]; executed && decision == Commit {
-		s.write(&branch)
+		s.commitBranch(&branch)
 	}
-	return s.end(id, decision)
+	return s.finish(id, decision)
 }
 
 // commitBranch makes the branch's after images the committed values, and stores its results in the
 // client's session.
-func (s *Store) write(branch *Branch) {
+func (s *Store) commitBranch(branch *Branch) {
 	for _, image := range branch.Images {
 		if image.After.Present {
 			s.Committed.Values[image.Key] = image.After.Text
@@ -210,16 +210,16 @@ func (s *Store) write(branch *Branch) {
 		}
 	}
 	if len(branch.Exclusive) > 0 {
-		s.remember(branch, "")
+		s.updateSession(branch, "")
 	}
 }
 
 // ApplyOnePhase commits or aborts a transaction as its durable OnePhase record says. It returns the
 // waiting requests that should be executed again.
-func (s *Store) Finish(record Finished) []Request {
+func (s *Store) ApplyOnePhase(record OnePhase) []Request {
 	id := record.Branch.Transaction
 	if record.Refusal != "" {
-		s.remember(&record.Branch, record.Refusal)
+		s.updateSession(&record.Branch, record.Refusal)
 		return s.Resolve(id, Abort)
 	}
 	s.Branches[id] = record.Branch // During recovery the branch does not exist yet.
@@ -249,50 +249,50 @@ func (s *Store) Release(id ID) []Request {
 
 // ReleaseReadOnly is like Release, but also marks the transaction as finished with an unknown
 // decision. A participant calls it when it votes read-only.
-func (s *Store) Leave(id ID) []Request { return s.end(id, Undecided) }
+func (s *Store) ReleaseReadOnly(id ID) []Request { return s.finish(id, Undecided) }
 
 // finish marks a transaction as finished with the given decision and releases its locks. It returns
 // the waiting requests that should be executed again.
-func (s *Store) end(id ID, decision Decision) []Request {
-	s.Forget(id)
-	if id.Count() >= s.Watermarks[id.Coordinator()] {
-		s.Over[id] = decision
+func (s *Store) finish(id ID, decision Decision) []Request {
+	s.CancelWait(id)
+	if id.Seq() >= s.Watermarks[id.Coordinator()] {
+		s.Finished[id] = decision
 	}
 	return s.Release(id)
 }
 
 // IsFinished reports whether a transaction has finished at this participant. It also returns the
 // decision, or Undecided if the participant never knew it or has forgotten it.
-func (s *Store) IsOver(id ID) (Decision, bool) {
+func (s *Store) IsFinished(id ID) (Decision, bool) {
 	if _, executed := s.Branches[id]; executed {
 		return Undecided, false
 	}
-	decision, known := s.Over[id]
-	return decision, known || id.Count() < s.Watermarks[id.Coordinator()]
+	decision, known := s.Finished[id]
+	return decision, known || id.Seq() < s.Watermarks[id.Coordinator()]
 }
 
 // AdvanceWatermark records that all transactions of a coordinator with sequence numbers below
 // watermark have finished, and forgets their decisions. Branches that are still in progress here
 // are not affected.
-func (s *Store) Advance(coordinator protocols.NodeID, watermark uint64) {
+func (s *Store) AdvanceWatermark(coordinator protocols.NodeID, watermark uint64) {
 	if watermark <= s.Watermarks[coordinator] {
 		return
 	}
 	s.Watermarks[coordinator] = watermark
-	maps.DeleteFunc(s.Over, func(id ID, _ Decision) bool {
-		return id.Coordinator() == coordinator && id.Count() < watermark
+	maps.DeleteFunc(s.Finished, func(id ID, _ Decision) bool {
+		return id.Coordinator() == coordinator && id.Seq() < watermark
 	})
 }
 
 // PreparedBranches returns the branches that are prepared and not yet resolved, sorted by ID.
-func (s *Store) Undecided() []Branch {
-	var undecided []Branch
+func (s *Store) PreparedBranches() []Branch {
+	var prepared []Branch
 	for _, id := range slices.Sorted(maps.Keys(s.Branches)) {
 		if branch := s.Branches[id]; branch.Prepared {
-			undecided = append(undecided, branch)
+			prepared = append(prepared, branch)
 		}
 	}
-	return undecided
+	return prepared
 }
 
 // Locked returns the number of locks that a transaction holds according to the lock table. It
@@ -317,7 +317,7 @@ func (s *Store) Locked(transaction uint64) int {
 func (s *Store) Balance() int64 {
 	sum := int64(0)
 	for _, key := range slices.Sorted(maps.Keys(s.Committed.Values)) {
-		sum += number(s.Committed.Values[key])
+		sum += parseAmount(s.Committed.Values[key])
 	}
 	return sum
 }
@@ -327,13 +327,13 @@ func (s *Store) Balance() int64 {
 func (s *Store) Pending(transaction uint64) int64 {
 	sum := int64(0)
 	for _, image := range s.Branches[ID(transaction)].Images {
-		sum += number(image.After.Text) - number(image.Before.Text)
+		sum += parseAmount(image.After.Text) - parseAmount(image.Before.Text)
 	}
 	return sum
 }
 
 // parseAmount returns the decimal integer in text, or 0 if text is not an integer.
-func number(text string) int64 {
+func parseAmount(text string) int64 {
 	value, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
 		return 0
@@ -360,30 +360,30 @@ func keysOf(commands []kv.Command) (shared, exclusive []string) {
 // findConflicts reports whether other transactions hold locks that conflict with the request
 // (blocked), and whether wait-die lets the request wait for them (mayWait). It also returns one
 // conflicting transaction that is prepared, or 0.
-func (s *Store) judge(r *Request, shared, exclusive []string) (waits, blocked bool, blocker ID) {
-	waits = true
-	meet := func(holder ID) {
+func (s *Store) findConflicts(r *Request, shared, exclusive []string) (mayWait, blocked bool, blocker ID) {
+	mayWait = true
+	addHolder := func(holder ID) {
 		if holder == 0 {
 			return
 		}
 		branch := s.Branches[holder]
 		blocked = true
-		waits = waits && (r.alone() || before(r.Begun, r.Transaction, branch.Begun, branch.Transaction))
+		mayWait = mayWait && (r.hasOneParticipant() || isOlder(r.StartTime, r.Transaction, branch.StartTime, branch.Transaction))
 		if branch.Prepared {
 			blocker = holder
 		}
 	}
 	for _, key := range shared {
-		meet(s.Locks[key].Exclusive)
+		addHolder(s.Locks[key].Exclusive)
 	}
 	for _, key := range exclusive {
 		lock := s.Locks[key]
-		meet(lock.Exclusive)
+		addHolder(lock.Exclusive)
 		for _, holder := range lock.Shared {
-			meet(holder)
+			addHolder(holder)
 		}
 	}
-	return waits, blocked, blocker
+	return mayWait, blocked, blocker
 }
 
 // lock enters a branch's locks in the lock table. The caller has checked that they do not conflict.
@@ -414,11 +414,11 @@ func (s *Store) unlock(b *Branch) {
 }
 
 // IsWaiting reports whether the transaction's request is waiting for locks.
-func (s *Store) Waits(id ID) bool {
+func (s *Store) IsWaiting(id ID) bool {
 	return slices.ContainsFunc(s.Waiting, func(r Request) bool { return r.Transaction == id })
 }
 
 // CancelWait removes the transaction's request from the queue of requests that wait for locks.
-func (s *Store) Forget(id ID) {
+func (s *Store) CancelWait(id ID) {
 	s.Waiting = slices.DeleteFunc(s.Waiting, func(r Request) bool { return r.Transaction == id })
 }

@@ -28,7 +28,7 @@ func add(key, amount string) kv.Command {
 // request makes request n of a client, begun at n milliseconds.
 func request(n uint64, client protocols.ClientID, participants []protocols.NodeID, commands ...kv.Command) resource.Request {
 	return resource.Request{
-		Transaction: resource.NewID(2, n), Begun: time.Duration(n) * time.Millisecond, Client: client, Number: n,
+		Transaction: resource.NewID(2, n), StartTime: time.Duration(n) * time.Millisecond, Client: client, RequestNumber: n,
 		Participants: participants, Commands: commands, Conditional: len(participants) > 1 || len(commands) > 1,
 	}
 }
@@ -42,7 +42,7 @@ func newStore(t testing.TB, values map[string]string) resource.Store {
 	return s
 }
 
-func expectVote(t *testing.T, o resource.Outcome, vote resource.Vote, refusal string) {
+func expectVote(t *testing.T, o resource.ExecResult, vote resource.Vote, refusal string) {
 	t.Helper()
 	if o.Vote != vote || o.Refusal != refusal || o.Wait {
 		t.Errorf("outcome %+v, want vote %q, refusal %q", o, vote, refusal)
@@ -91,7 +91,7 @@ func TestAbortLeavesNothing(t *testing.T) {
 	if s.Committed.Values["a"] != "10" || len(s.Locks) != 0 || len(s.Branches) != 0 {
 		t.Errorf("%+v", s)
 	}
-	if decision, over := s.IsOver(r.Transaction); !over || decision != resource.Abort {
+	if decision, over := s.IsFinished(r.Transaction); !over || decision != resource.Abort {
 		t.Error("the decision is forgotten")
 	}
 }
@@ -116,7 +116,7 @@ func TestReadsShareLocks(t *testing.T) {
 	expectVote(t, s.Execute(second), resource.ReadOnly, "")
 	expectVote(t, s.Execute(request(3, 3, both, put("a", "2"))), resource.No, protocols.Conflict)
 	older := request(1, 4, both, put("a", "3"))
-	older.Begun, older.Transaction = 0, resource.NewID(3, 1)
+	older.StartTime, older.Transaction = 0, resource.NewID(3, 1)
 	if o := s.Execute(older); !o.Wait {
 		t.Errorf("the older one must wait: %+v", o)
 	}
@@ -169,12 +169,12 @@ func TestRetriesAreExecutedOnce(t *testing.T) {
 	s := newStore(t, map[string]string{"a": "1"})
 	first := request(1, 7, alone, add("a", "1"))
 	s.Execute(first)
-	record := s.Alone(first.Transaction)
+	record := s.PrepareOnePhase(first.Transaction)
 	s.Resolve(first.Transaction, resource.Commit)
 	retry := first
 	retry.Transaction = resource.NewID(3, 9)
 	o := s.Execute(retry)
-	if !o.Earlier || !reflect.DeepEqual(o.Results, record.Branch.Results) || s.Committed.Values["a"] != "2" {
+	if !o.Duplicate || !reflect.DeepEqual(o.Results, record.Branch.Results) || s.Committed.Values["a"] != "2" {
 		t.Errorf("retry: %+v", o)
 	}
 	s.Execute(request(2, 7, alone, put("a", "9")))
@@ -186,14 +186,14 @@ func TestRetriesAreExecutedOnce(t *testing.T) {
 	old.Transaction = resource.NewID(3, 10)
 	expectVote(t, s.Execute(old), resource.ReadOnly, "")
 	refused := request(3, 7, alone, add("a", "x"))
-	s.Finish(resource.RefuseAlone(&refused, protocols.Aborted))
+	s.ApplyOnePhase(resource.RefuseOnePhase(&refused, protocols.Aborted))
 	refused.Transaction = resource.NewID(3, 11)
-	if o := s.Execute(refused); !o.Earlier || o.Refusal != protocols.Aborted {
+	if o := s.Execute(refused); !o.Duplicate || o.Refusal != protocols.Aborted {
 		t.Errorf("retry of what was refused: %+v", o)
 	}
 }
 
-func TestWatermarksForget(t *testing.T) {
+func TestWatermarkDropsOldDecisions(t *testing.T) {
 	s := newStore(t, nil)
 	for n := uint64(1); n <= 3; n++ {
 		s.Resolve(resource.NewID(2, n), resource.Abort)
@@ -202,22 +202,22 @@ func TestWatermarksForget(t *testing.T) {
 	open := request(2, 1, both, put("a", "1"))
 	open.Transaction = resource.NewID(4, 1)
 	s.Execute(open)
-	s.Advance(2, 3)
-	s.Advance(2, 2) // an old message
-	s.Advance(4, 9)
-	if len(s.Over) != 2 {
-		t.Errorf("over: %v", s.Over)
+	s.AdvanceWatermark(2, 3)
+	s.AdvanceWatermark(2, 2) // an old message
+	s.AdvanceWatermark(4, 9)
+	if len(s.Finished) != 2 {
+		t.Errorf("over: %v", s.Finished)
 	}
 	for id, want := range map[resource.ID]bool{
 		resource.NewID(2, 1): true, resource.NewID(2, 3): true, resource.NewID(2, 4): false, resource.NewID(3, 1): true,
 		open.Transaction: false, resource.NewID(4, 8): true,
 	} {
-		if _, over := s.IsOver(id); over != want {
+		if _, over := s.IsFinished(id); over != want {
 			t.Errorf("%v over: %v, want %v", id, over, want)
 		}
 	}
 	s.Resolve(resource.NewID(2, 2), resource.Abort)
-	if len(s.Over) != 2 {
-		t.Errorf("remembered below the watermark: %v", s.Over)
+	if len(s.Finished) != 2 {
+		t.Errorf("remembered below the watermark: %v", s.Finished)
 	}
 }

@@ -16,25 +16,25 @@ import (
 type ID uint64
 
 // seqBits is the width of the sequence number in an ID.
-const countBits = 48
+const seqBits = 48
 
 // NewID returns the ID of a coordinator's transaction with the given sequence number. It panics if
 // the number is 0 or does not fit in 48 bits.
-func NewID(coordinator protocols.NodeID, count uint64) ID {
-	if count == 0 || count >= 1<<countBits {
-		panic(fmt.Sprintf("resource: the sequence number %d is out of range", count))
+func NewID(coordinator protocols.NodeID, seq uint64) ID {
+	if seq == 0 || seq >= 1<<seqBits {
+		panic(fmt.Sprintf("resource: the sequence number %d is out of range", seq))
 	}
-	return ID(uint64(coordinator)<<countBits | count)
+	return ID(uint64(coordinator)<<seqBits | seq)
 }
 
 // Coordinator returns the node that began the transaction.
-func (id ID) Coordinator() protocols.NodeID { return protocols.NodeID(id >> countBits) }
+func (id ID) Coordinator() protocols.NodeID { return protocols.NodeID(id >> seqBits) }
 
 // Seq returns the transaction's sequence number at its coordinator, which starts at 1.
-func (id ID) Count() uint64 { return uint64(id) & (1<<countBits - 1) }
+func (id ID) Seq() uint64 { return uint64(id) & (1<<seqBits - 1) }
 
 // String returns the coordinator and the sequence number, as in "3.17".
-func (id ID) String() string { return fmt.Sprintf("%d.%d", id.Coordinator(), id.Count()) }
+func (id ID) String() string { return fmt.Sprintf("%d.%d", id.Coordinator(), id.Seq()) }
 
 // Vote is a participant's vote on a transaction.
 type Vote string
@@ -63,16 +63,16 @@ type Request struct {
 	Transaction ID
 	// StartTime is the coordinator's clock reading when the transaction began. Wait-die uses it as
 	// the transaction's age.
-	Begun time.Duration
+	StartTime time.Duration
 	// Client is the client that requested the transaction.
 	Client protocols.ClientID
 	// RequestNumber is the number of the client's request.
-	Number uint64
+	RequestNumber uint64
 	// Participants lists all nodes that own keys of the transaction, in increasing order.
 	Participants []protocols.NodeID
 	// Writers lists the participants that are not read-only. A participant in doubt can ask them for
 	// the decision. Only two-phase commit sets the field.
-	Voters []protocols.NodeID
+	Writers []protocols.NodeID
 	// Commands holds the commands on the keys that this participant owns.
 	Commands []kv.Command
 	// Conditional is true if a failed condition aborts the transaction. It is false if the client sent
@@ -81,13 +81,13 @@ type Request struct {
 }
 
 // hasOneParticipant reports whether all keys of the transaction belong to one node.
-func (r *Request) alone() bool { return len(r.Participants) == 1 }
+func (r *Request) hasOneParticipant() bool { return len(r.Participants) == 1 }
 
 // IsReadOnly reports whether all commands of the request are reads.
-func (r *Request) ReadsOnly() bool { return readsOnly(r.Commands) }
+func (r *Request) IsReadOnly() bool { return isReadOnly(r.Commands) }
 
 // isReadOnly reports whether all commands are reads.
-func readsOnly(commands []kv.Command) bool {
+func isReadOnly(commands []kv.Command) bool {
 	return !slices.ContainsFunc(commands, func(c kv.Command) bool { return c.Op != kv.Get })
 }
 
@@ -96,15 +96,15 @@ type Branch struct {
 	// Transaction identifies the transaction.
 	Transaction ID
 	// StartTime is the coordinator's clock reading when the transaction began.
-	Begun time.Duration
+	StartTime time.Duration
 	// Client is the client that requested the transaction.
 	Client protocols.ClientID
 	// RequestNumber is the number of the client's request.
-	Number uint64
+	RequestNumber uint64
 	// Participants lists all nodes that own keys of the transaction, in increasing order.
 	Participants []protocols.NodeID
 	// Writers lists the participants that are not read-only, as in Request.
-	Voters []protocols.NodeID
+	Writers []protocols.NodeID
 	// Shared lists the keys on which the branch holds read locks.
 	Shared []string
 	// Exclusive lists the keys on which the branch holds write locks.
@@ -120,8 +120,8 @@ type Branch struct {
 
 // isOlder reports whether transaction x, which began at time a, is older than transaction y, which
 // began at time b. The IDs break ties.
-func before(a time.Duration, x ID, b time.Duration, y ID) bool {
-	return cmp.Or(cmp.Compare(a, b), cmp.Compare(x.Count(), y.Count()), cmp.Compare(x, y)) < 0
+func isOlder(a time.Duration, x ID, b time.Duration, y ID) bool {
+	return cmp.Or(cmp.Compare(a, b), cmp.Compare(x.Seq(), y.Seq()), cmp.Compare(x, y)) < 0
 }
 
 // Image records how a transaction changes one key.
@@ -145,11 +145,11 @@ type Value struct {
 // Session holds the answer to a client's last writing request that this participant executed.
 type Session struct {
 	// RequestNumber is the number of the client's request.
-	Number uint64
+	RequestNumber uint64
 	// Transaction is the transaction that executed the request.
 	Transaction ID
 	// StartTime is the time at which the transaction began. The oldest sessions expire first.
-	Begun time.Duration
+	StartTime time.Duration
 	// Results holds the results of the commands that this participant executed.
 	Results []kv.Result
 	// Refusal is the reason why the request was refused, or "" if it was committed.
@@ -174,7 +174,7 @@ type Resolved struct {
 
 // OnePhase is the only log record of a transaction with a single participant. It commits or aborts
 // the transaction without a vote.
-type Finished struct {
+type OnePhase struct {
 	// Branch holds the transaction's changes and results.
 	Branch Branch
 	// Refusal is the reason why the transaction aborted, or "" if it committed.
@@ -196,19 +196,19 @@ type Snapshot struct {
 	// Sessions is a copy of Store.Sessions.
 	Sessions map[protocols.ClientID]Session
 	// ExpiredSessions is a copy of Store.ExpiredSessions.
-	Ended []kv.Ended
+	ExpiredSessions []kv.Ended
 	// MaxForgottenClient is a copy of Store.MaxForgottenClient.
-	Forgotten protocols.ClientID
+	MaxForgottenClient protocols.ClientID
 	// Branches holds the prepared branches, sorted by ID.
 	Branches []Branch
 	// Finished is a copy of Store.Finished.
-	Over map[ID]Decision
+	Finished map[ID]Decision
 	// Watermarks is a copy of Store.Watermarks.
 	Watermarks map[protocols.NodeID]uint64
 	// Reserved is the first sequence number that the node has not reserved.
 	Reserved uint64
 	// Checkpoint holds the commit protocol's own durable state.
-	Protocol protocols.Record
+	Checkpoint protocols.Record
 }
 
 // Types returns a zero value of every type of this package that protocols put
@@ -217,7 +217,7 @@ func Types() protocols.Types {
 	return kv.Types().With(protocols.Types{
 		"resource.Prepared":    Prepared{},
 		"resource.Resolved":    Resolved{},
-		"resource.Finished":    Finished{},
+		"resource.OnePhase":    OnePhase{},
 		"resource.Reservation": Reservation{},
 		"resource.Snapshot":    Snapshot{},
 		"notes.TxnInfo":        notes.TxnInfo{},

@@ -20,12 +20,12 @@ const (
 	// Executing means that the participants have been asked to execute, but not yet to vote.
 	Executing Phase = "executing"
 	// Announcing means that the transaction is decided, but not all nodes have acknowledged that.
-	Telling Phase = "announcing"
+	Announcing Phase = "announcing"
 )
 
 // LeaderState is the state of the node that drives a transaction to its decision: the coordinator,
 // or a participant that has taken over. Each protocol embeds it in its own Leader type.
-type Lead struct {
+type LeaderState struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Phase says which answers the leader is waiting for.
@@ -33,50 +33,50 @@ type Lead struct {
 	// Ballot is the ballot that the node leads.
 	Ballot protocols.Ballot
 	// Unanswered lists the nodes that have not answered in this phase.
-	Awaited []protocols.NodeID
+	Unanswered []protocols.NodeID
 	// Retries counts how often the retry timer has fired in this phase.
-	Rounds int
+	Retries int
 	// Backoff lengthens the timeout after the node has abandoned ballots too early.
-	Late Late
+	Backoff Backoff
 	// Decision is the decision on the transaction, once the leader knows it.
 	Decision resource.Decision
 	// ClientRequest is the request that the transaction executes. Only the coordinator has it.
-	Errand Errand
+	ClientRequest ClientRequest
 }
 
 // TransactionID returns the ID of the transaction. It implements Keyed.
-func (l Lead) About() resource.ID { return l.Transaction }
+func (l LeaderState) TransactionID() resource.ID { return l.Transaction }
 
 // Enter starts a phase in which the leader waits for answers from the given nodes.
-func (l *Lead) Enter(phase Phase, awaited []protocols.NodeID) {
-	l.Phase, l.Awaited, l.Rounds = phase, slices.Clone(awaited), 0
+func (l *LeaderState) Enter(phase Phase, awaited []protocols.NodeID) {
+	l.Phase, l.Unanswered, l.Retries = phase, slices.Clone(awaited), 0
 }
 
 // CountRetry counts one firing of the retry timer, and reports whether the current phase has timed
 // out.
-func (l *Lead) Overdue(p Patience) bool {
-	most := p.After(l.Late).TimeoutTicks
-	l.Rounds = min(l.Rounds+1, most) // The cap keeps the model checker's state space finite.
-	return l.Rounds >= most
+func (l *LeaderState) CountRetry(timing Timing) bool {
+	limit := timing.WithBackoff(l.Backoff).TimeoutTicks
+	l.Retries = min(l.Retries+1, limit) // The cap keeps the model checker's state space finite.
+	return l.Retries >= limit
 }
 
 // MarkAnswered records an answer from a node, and reports whether the leader was still waiting for
 // that node in this phase.
-func (l *Lead) Answered(from protocols.NodeID) bool {
-	at := slices.Index(l.Awaited, from)
+func (l *LeaderState) MarkAnswered(from protocols.NodeID) bool {
+	at := slices.Index(l.Unanswered, from)
 	if at >= 0 {
-		l.Awaited = slices.Delete(l.Awaited, at, at+1)
+		l.Unanswered = slices.Delete(l.Unanswered, at, at+1)
 	}
 	return at >= 0
 }
 
 // Serves reports whether the transaction executes the client request r and is not yet decided.
-func (l *Lead) Serves(r protocols.Requested) bool {
-	return l.Errand.Client == r.Client && l.Errand.Request == r.Request && l.Phase != Telling
+func (l *LeaderState) Serves(r protocols.Requested) bool {
+	return l.ClientRequest.Client == r.Client && l.ClientRequest.Request == r.Request && l.Phase != Announcing
 }
 
 // Timing holds the retry interval and the timeout of a node.
-type Patience struct {
+type Timing struct {
 	// Tick is the time between two attempts to reach a node.
 	Tick time.Duration
 	// TimeoutTicks is the number of ticks after which a silent node is presumed to have failed.
@@ -84,62 +84,62 @@ type Patience struct {
 }
 
 // ReadTiming reads the parameter "timeout", in ticks. It reports an invalid value through r.
-func PatienceOf(r *protocols.ParameterReader) Patience {
-	return Patience{Tick: r.Tick, TimeoutTicks: int(r.Number("timeout", 2))}
+func ReadTiming(r *protocols.ParameterReader) Timing {
+	return Timing{Tick: r.Tick, TimeoutTicks: int(r.Number("timeout", 2))}
 }
 
 // SettleTicks returns the number of ticks within which every transaction is decided after the last
 // fault. It allows for several backup leaders that time out, preempt each other and try again.
-func Settles(parameters map[string]string) int {
+func SettleTicks(parameters map[string]string) int {
 	ticks, _ := strconv.Atoi(parameters["timeout"]) // ReadTiming has validated the value.
 	return 10 * ticks
 }
 
 // Backoff doubles a leader's timeout whenever an answer arrives for a ballot that the leader
 // abandoned because of a timeout.
-type Late struct {
+type Backoff struct {
 	// Doublings is the number of times that the timeout has doubled, at most maxDoublings.
-	Count int
+	Doublings int
 	// TimedOut is the latest ballot that timed out, or 0. A ballot that was preempted by a higher
 	// one does not count, because it says nothing about how long answers take.
-	GaveUp protocols.Ballot
+	TimedOut protocols.Ballot
 }
 
 // maxDoublings limits how often a Backoff doubles the timeout.
-const lateMost = 6
+const maxDoublings = 6
 
 // RecordTimeout records that the leader has abandoned ballot b because too few nodes answered in
 // time.
-func (l *Late) GiveUp(b protocols.Ballot) { l.GaveUp = b }
+func (l *Backoff) RecordTimeout(b protocols.Ballot) { l.TimedOut = b }
 
 // RecordLateAnswer records an answer to ballot b, which the node no longer leads. If b timed out,
 // the timeout was too short and is doubled.
-func (l *Late) Hear(b protocols.Ballot) {
-	if b != 0 && b == l.GaveUp {
-		l.Count, l.GaveUp = min(l.Count+1, lateMost), 0
+func (l *Backoff) RecordLateAnswer(b protocols.Ballot) {
+	if b != 0 && b == l.TimedOut {
+		l.Doublings, l.TimedOut = min(l.Doublings+1, maxDoublings), 0
 	}
 }
 
 // WithBackoff returns the timing with its timeout doubled as often as the backoff says. With a
 // fixed timeout below the round-trip time, a leader would always give up before the answers arrive
 // (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial synchrony", JACM 1988).
-func (p Patience) After(late Late) Patience {
-	p.TimeoutTicks <<= late.Count
+func (p Timing) WithBackoff(backoff Backoff) Timing {
+	p.TimeoutTicks <<= backoff.Doublings
 	return p
 }
 
 // Timeout returns the time after which a silent node is presumed to have failed.
-func (p Patience) Timeout() time.Duration { return time.Duration(p.TimeoutTicks) * p.Tick }
+func (p Timing) Timeout() time.Duration { return time.Duration(p.TimeoutTicks) * p.Tick }
 
 // TimerRetry names the timer at which a leader repeats its request to the nodes that have not
 // answered. The timer's key is the transaction.
-const TimerLead = "retry"
+const TimerRetry = "retry"
 
 // SetRetryTimer sets the timer at which the leader repeats the request of the current phase.
-func (l *Lead) AskLater(p Patience, out *protocols.Effects) {
-	interval := p.Tick
-	if l.Phase == Performing || l.Phase == Telling {
-		interval = p.Timeout() // These phases never time out, so slow retries are enough.
+func (l *LeaderState) SetRetryTimer(timing Timing, out *protocols.Effects) {
+	interval := timing.Tick
+	if l.Phase == Performing || l.Phase == Announcing {
+		interval = timing.Timeout() // These phases never time out, so slow retries are enough.
 	}
-	out.SetTimer(TimerOf(TimerLead, l.Transaction), interval, interval)
+	out.SetTimer(TimerOf(TimerRetry, l.Transaction), interval, interval)
 }

@@ -11,11 +11,11 @@ import (
 //
 // A Participant is a temporary view of a node and is not part of the node's state. P must be a
 // struct that embeds ParticipantState.
-type Participant[P About] struct {
+type Participant[P Keyed] struct {
 	// Site is the node's protocol-independent state.
 	*Site
 	// Processes points to the node's state for each transaction in which it participates.
-	Processes *Sorted[P]
+	Processes *Table[P]
 	// Voter supplies the protocol-specific steps.
 	Voter Voter[P]
 }
@@ -25,13 +25,13 @@ type Participant[P About] struct {
 type Voter[P any] interface {
 	// ResponseMessage returns the message that carries a response, other than a YES vote, to the
 	// coordinator.
-	Answer(task Task, answer Reported) protocols.Message
+	ResponseMessage(task Task, answer Response) protocols.Message
 	// ResetTimeout restarts the time for which p waits to hear from the transaction's leader.
-	Await(p *P, out *protocols.Effects)
+	ResetTimeout(p *P, out *protocols.Effects)
 	// Vote casts a YES or read-only vote after p has executed its commands successfully.
-	Vote(p *P, answer Reported, out *protocols.Effects)
+	Vote(p *P, answer Response, out *protocols.Effects)
 	// RepeatVote answers a repeated request for the vote of p.
-	VoteAgain(p *P, out *protocols.Effects)
+	RepeatVote(p *P, out *protocols.Effects)
 	// Refuse aborts the transaction at this participant and answers NO.
 	Refuse(task Task, id resource.ID, why Answer, out *protocols.Effects)
 }
@@ -39,25 +39,27 @@ type Voter[P any] interface {
 // The reasons with which this package forces records. Protocol.OnForced receives them.
 const (
 	// ReasonResolved marks a resource.Resolved record.
-	WhatResolved = "resolved"
+	ReasonResolved = "resolved"
 	// ReasonOnePhase marks a resource.OnePhase record. The protocol must then call
 	// Participant.FinishOnePhase.
-	WhatFinished = "finished"
+	ReasonOnePhase = "finished"
 )
 
 // stateOf returns the ParticipantState that *p embeds.
-func shareOf[P any](p *P) *Share { return any(p).(interface{ share() *Share }).share() }
+func stateOf[P any](p *P) *ParticipantState {
+	return any(p).(interface{ participantState() *ParticipantState }).participantState()
+}
 
 // add adds a process with the given state to the node's table, and returns it.
-func (n Participant[P]) add(share Share) *P {
+func (n Participant[P]) add(state ParticipantState) *P {
 	var p P
-	*shareOf(&p) = share
+	*stateOf(&p) = state
 	return n.Processes.Add(p)
 }
 
 // ExecuteWithoutVote handles a coordinator's request to execute commands when no vote is requested
 // yet (TaskExecute) or at all (TaskPerform).
-func (n Participant[P]) Obey(from protocols.NodeID, task Task, m Order, out *protocols.Effects) {
+func (n Participant[P]) ExecuteWithoutVote(from protocols.NodeID, task Task, m ExecuteRequest, out *protocols.Effects) {
 	if n.Join(from, task, m, false, out) != nil {
 		n.Execute(m.Request, out)
 	}
@@ -66,42 +68,42 @@ func (n Participant[P]) Obey(from protocols.NodeID, task Task, m Order, out *pro
 // Join returns the node's process for the transaction of a coordinator's request, and creates it if
 // necessary. The argument executed says that the coordinator has already seen this node execute. If
 // there is nothing left to execute, Join repeats the earlier answer, if any, and returns nil.
-func (n Participant[P]) Join(from protocols.NodeID, task Task, m Order, executed bool, out *protocols.Effects) *P {
-	n.Store.Advance(from, m.Watermark)
+func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest, executed bool, out *protocols.Effects) *P {
+	n.Store.AdvanceWatermark(from, m.Watermark)
 	id := m.Request.Transaction
 	p := n.Processes.Find(id)
-	switch decision, over := n.Store.IsOver(id); {
+	switch decision, finished := n.Store.IsFinished(id); {
 	case from != id.Coordinator():
-	case p != nil && shareOf(p).State == Working:
+	case p != nil && stateOf(p).State == Working:
 		return p
 	case p != nil:
 		if task == TaskVote {
-			n.Voter.VoteAgain(p, out)
+			n.Voter.RepeatVote(p, out)
 		}
-	case !over && !executed:
-		return n.add(Share{Transaction: id, State: Working, Task: task})
-	case !over: // The node has lost its locks since it executed, by a crash or a timeout.
+	case !finished && !executed:
+		return n.add(ParticipantState{Transaction: id, State: Working, Task: task})
+	case !finished: // The node has lost its locks since it executed, by a crash or a timeout.
 		n.Voter.Refuse(task, id, Answer{Refusal: protocols.Conflict}, out)
 	case task == TaskPerform:
-		n.answer(task, n.performedAgain(&m.Request, decision), out)
+		n.respond(task, n.onePhaseResponse(&m.Request, decision), out)
 	case decision == resource.Abort:
 		n.Voter.Refuse(task, id, Answer{Refusal: protocols.Aborted}, out)
-	case task == TaskVote && len(m.Request.Commands) > 0 && m.Request.ReadsOnly():
-		n.answer(task, Reported{Transaction: id, Vote: resource.ReadOnly}, out)
+	case task == TaskVote && len(m.Request.Commands) > 0 && m.Request.IsReadOnly():
+		n.respond(task, Response{Transaction: id, Vote: resource.ReadOnly}, out)
 	}
 	return nil
 }
 
 // respond sends the response to a task to the transaction's coordinator.
-func (n Participant[P]) answer(task Task, answer Reported, out *protocols.Effects) {
-	n.Send(answer.Transaction.Coordinator(), n.Voter.Answer(task, answer), out)
+func (n Participant[P]) respond(task Task, answer Response, out *protocols.Effects) {
+	n.Send(answer.Transaction.Coordinator(), n.Voter.ResponseMessage(task, answer), out)
 }
 
 // onePhaseResponse returns the response to a repeated request for a one-phase transaction that has
 // finished. The response is marked as superseded if the client's session has moved on to another
 // request.
-func (n Participant[P]) performedAgain(r *resource.Request, decision resource.Decision) Reported {
-	done := Reported{Transaction: r.Transaction, Vote: resource.No, Answer: Answer{Superseded: true}}
+func (n Participant[P]) onePhaseResponse(r *resource.Request, decision resource.Decision) Response {
+	done := Response{Transaction: r.Transaction, Vote: resource.No, Answer: Answer{Superseded: true}}
 	if session := n.Store.Sessions[r.Client]; session.Transaction == r.Transaction {
 		done.Answer = Answer{Results: session.Results, Refusal: session.Refusal}
 		if decision == resource.Commit {
@@ -116,29 +118,29 @@ func (n Participant[P]) performedAgain(r *resource.Request, decision resource.De
 func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	id := r.Transaction
 	p := n.Processes.Find(id)
-	if p == nil || shareOf(p).State != Working {
+	if p == nil || stateOf(p).State != Working {
 		return
 	}
-	share, o := shareOf(p), n.Store.Execute(r)
+	state, o := stateOf(p), n.Store.Execute(r)
 	NoteBlocked(&r, o, out)
-	if share.Task != TaskPerform {
-		n.Voter.Await(p, out)
+	if state.Task != TaskPerform {
+		n.Voter.ResetTimeout(p, out)
 	}
-	answer := Reported{Transaction: id, Vote: o.Vote, Answer: Answer{
-		Results: o.Results, Refusal: o.Refusal, Earlier: o.Earlier, Superseded: o.Superseded,
+	answer := Response{Transaction: id, Vote: o.Vote, Answer: Answer{
+		Results: o.Results, Refusal: o.Refusal, Duplicate: o.Duplicate, Superseded: o.Superseded,
 	}}
 	switch {
 	case o.Wait:
-	case share.Task == TaskPerform && o.Vote == resource.Yes:
-		share.State, share.Finished = Committed, n.Store.Alone(id)
-		n.Force(&share.Pending, id, share.Finished, WhatFinished, out)
-	case share.Task == TaskPerform && o.Vote == resource.No && !o.Earlier && !o.Superseded:
-		share.State, share.Finished = Aborted, resource.RefuseAlone(&r, o.Refusal)
-		n.Force(&share.Pending, id, share.Finished, WhatFinished, out)
+	case state.Task == TaskPerform && o.Vote == resource.Yes:
+		state.State, state.OnePhase = Committed, n.Store.PrepareOnePhase(id)
+		n.Force(&state.Outbox, id, state.OnePhase, ReasonOnePhase, out)
+	case state.Task == TaskPerform && o.Vote == resource.No && !o.Duplicate && !o.Superseded:
+		state.State, state.OnePhase = Aborted, resource.RefuseOnePhase(&r, o.Refusal)
+		n.Force(&state.Outbox, id, state.OnePhase, ReasonOnePhase, out)
 	case o.Vote == resource.No:
-		n.Voter.Refuse(share.Task, id, answer.Answer, out)
-	case share.Task == TaskExecute:
-		n.answer(TaskExecute, answer, out)
+		n.Voter.Refuse(state.Task, id, answer.Answer, out)
+	case state.Task == TaskExecute:
+		n.respond(TaskExecute, answer, out)
 	default:
 		n.Voter.Vote(p, answer, out)
 	}
@@ -153,46 +155,46 @@ func (n Participant[P]) Resume(free []resource.Request, out *protocols.Effects) 
 
 // FinishReadOnly sends the response of a read-only participant and releases its locks. That is safe
 // because the transaction has taken all its locks by now.
-func (n Participant[P]) ReadOnly(task Task, answer Reported, out *protocols.Effects) {
+func (n Participant[P]) FinishReadOnly(task Task, answer Response, out *protocols.Effects) {
 	id, release := answer.Transaction, n.Store.Release
-	n.Processes.Drop(id, TimerShare, out)
+	n.Processes.RemoveAndCancel(id, TimerTimeout, out)
 	if task != TaskPerform {
 		NoteVote(id, resource.ReadOnly, out)
-		release = n.Store.Leave
+		release = n.Store.ReleaseReadOnly
 	}
-	n.answer(task, answer, out)
+	n.respond(task, answer, out)
 	n.Resume(release(id), out)
 }
 
 // FinishOnePhase commits or aborts a transaction with a single participant once its record is
 // durable, and responds to the coordinator.
-func (n Participant[P]) Finished(record resource.Finished, out *protocols.Effects) {
+func (n Participant[P]) FinishOnePhase(record resource.OnePhase, out *protocols.Effects) {
 	id := record.Branch.Transaction
-	n.Processes.Drop(id, TimerShare, out)
-	done, decision := Reported{Transaction: id, Vote: resource.Yes, Answer: Answer{Results: record.Branch.Results}}, resource.Commit
+	n.Processes.RemoveAndCancel(id, TimerTimeout, out)
+	done, decision := Response{Transaction: id, Vote: resource.Yes, Answer: Answer{Results: record.Branch.Results}}, resource.Commit
 	if record.Refusal != "" {
 		done.Vote, done.Answer, decision = resource.No, Answer{Refusal: record.Refusal}, resource.Abort
 	}
 	NoteVote(id, done.Vote, out)
 	NoteDecision(id, decision, out)
-	n.answer(TaskPerform, done, out)
-	n.Resume(n.Store.Finish(record), out)
+	n.respond(TaskPerform, done, out)
+	n.Resume(n.Store.ApplyOnePhase(record), out)
 }
 
 // AbortUnprepared aborts a transaction for which this node has not voted YES. It writes nothing to
 // the log.
-func (n Participant[P]) Leave(id resource.ID, out *protocols.Effects) {
-	n.Processes.Drop(id, TimerShare, out)
+func (n Participant[P]) AbortUnprepared(id resource.ID, out *protocols.Effects) {
+	n.Processes.RemoveAndCancel(id, TimerTimeout, out)
 	n.Resume(n.Store.Resolve(id, resource.Abort), out)
 }
 
 // AbortDurably is like AbortUnprepared, but forces the abort and then sends message. After that, no
 // late request can make the node vote YES, even after a crash. It returns the placeholder process
 // that exists until the record is durable.
-func (n Participant[P]) Cancel(id resource.ID, to protocols.NodeID, message protocols.Message, out *protocols.Effects) *P {
-	n.Leave(id, out)
-	p := n.add(Share{Transaction: id})
-	n.Decide(shareOf(p), resource.Abort, out)
-	n.Say(&shareOf(p).Pending, to, message, out)
+func (n Participant[P]) AbortDurably(id resource.ID, to protocols.NodeID, message protocols.Message, out *protocols.Effects) *P {
+	n.AbortUnprepared(id, out)
+	p := n.add(ParticipantState{Transaction: id})
+	n.Decide(stateOf(p), resource.Abort, out)
+	n.SendWhenDurable(&stateOf(p).Outbox, to, message, out)
 	return p
 }

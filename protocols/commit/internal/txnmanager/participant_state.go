@@ -11,7 +11,7 @@ import (
 
 // ParticipantState is a participant's state for one transaction, until the decision is durable at
 // the participant. Each protocol embeds it in its own Process type.
-type Share struct {
+type ParticipantState struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// State says how far the participant has got.
@@ -19,47 +19,47 @@ type Share struct {
 	// Task is the coordinator's latest request.
 	Task Task
 	// Timeouts counts how often the participant has timed out waiting for a leader.
-	Tries int
+	Timeouts int
 	// Backoff lengthens the timeouts after the node has abandoned ballots too early.
-	Late Late
+	Backoff Backoff
 	// Outbox holds the messages that wait for the transaction's forced records.
-	Pending
+	Outbox
 	// OnePhase is the record that is being forced if this is the transaction's only participant.
-	Finished resource.Finished
+	OnePhase resource.OnePhase
 }
 
 // TransactionID returns the ID of the transaction. It implements Keyed.
-func (s Share) About() resource.ID { return s.Transaction }
+func (s ParticipantState) TransactionID() resource.ID { return s.Transaction }
 
 // participantState gives generic code access to the state that a protocol's Process embeds.
-func (s *Share) share() *Share { return s }
+func (s *ParticipantState) participantState() *ParticipantState { return s }
 
 // WithoutVolatile returns a copy of s without the fields that do not belong in a snapshot.
-func (s Share) ToKeep() Share {
-	s.Pending, s.Tries, s.Late = Pending{}, 0, Late{}
+func (s ParticipantState) WithoutVolatile() ParticipantState {
+	s.Outbox, s.Timeouts, s.Backoff = Outbox{}, 0, Backoff{}
 	return s
 }
 
 // TimerTimeout names the timer that fires when a participant has not heard from a transaction's
 // leader for too long. The timer's key is the transaction.
-const TimerShare = "timeout"
+const TimerTimeout = "timeout"
 
 // maxTimeoutExtensions is the number of timeouts after which a participant's timeout stops growing.
-const patienceMost = 2
+const maxTimeoutExtensions = 2
 
 // ResetLeaderTimeout restarts the time for which a participant waits for the transaction's leader.
 // The time grows with the node's position among the candidates that could take over, and with the
 // number of earlier timeouts, so that two nodes seldom take over at once.
-func (s *Site) Watch(share *Share, among []protocols.NodeID, p Patience, out *protocols.Effects) {
-	rank := max(slices.Index(among, s.Self), 0)
-	half := p.After(share.Late).Timeout() / 2
-	shortest := time.Duration(4+rank+min(share.Tries, patienceMost)) * half
-	out.SetTimer(TimerOf(TimerShare, share.Transaction), shortest, shortest+half)
+func (s *Site) ResetLeaderTimeout(state *ParticipantState, candidates []protocols.NodeID, timing Timing, out *protocols.Effects) {
+	rank := max(slices.Index(candidates, s.Self), 0)
+	half := timing.WithBackoff(state.Backoff).Timeout() / 2
+	shortest := time.Duration(4+rank+min(state.Timeouts, maxTimeoutExtensions)) * half
+	out.SetTimer(TimerOf(TimerTimeout, state.Transaction), shortest, shortest+half)
 }
 
 // LoggedDecision returns the decision on a transaction according to a log, or Undecided. Recovery
 // needs it because the store forgets the decisions below a coordinator's watermark.
-func Resolved(log []protocols.Record, id resource.ID) resource.Decision {
+func LoggedDecision(log []protocols.Record, id resource.ID) resource.Decision {
 	for _, record := range log {
 		if r, ok := record.(resource.Resolved); ok && r.Transaction == id {
 			return r.Decision
@@ -85,7 +85,7 @@ const (
 )
 
 // IsDecided reports whether s is Committed or Aborted.
-func (s State) Decided() bool { return s == Committed || s == Aborted }
+func (s State) IsDecided() bool { return s == Committed || s == Aborted }
 
 // Decision returns the decision that corresponds to a final state, and Undecided for any other
 // state.
@@ -100,7 +100,7 @@ func (s State) Decision() resource.Decision {
 }
 
 // FinalState returns Committed for the decision Commit, and Aborted otherwise.
-func StateOf(decision resource.Decision) State {
+func FinalState(decision resource.Decision) State {
 	if decision == resource.Commit {
 		return Committed
 	}
@@ -121,7 +121,7 @@ const (
 )
 
 // ExecuteRequest asks a participant to execute its part of a transaction.
-type Order struct {
+type ExecuteRequest struct {
 	// Request holds the participant's commands.
 	Request resource.Request
 	// Watermark is a sequence number below which all of the coordinator's transactions have finished:
@@ -130,7 +130,7 @@ type Order struct {
 }
 
 // Response is a participant's response to an ExecuteRequest, or to a request for its vote.
-type Reported struct {
+type Response struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Vote is the vote that the participant gives, or would give if it were asked now.
@@ -141,15 +141,15 @@ type Reported struct {
 
 // Outbox holds the messages about one transaction that may be sent only after the records that were
 // forced before them are durable.
-type Pending struct {
+type Outbox struct {
 	// Mark is the mark of the transaction's latest force.
 	Mark uint64
 	// Messages holds the waiting messages, oldest first.
-	Held []Held
+	Messages []DeferredMessage
 }
 
 // DeferredMessage is a message that waits in an Outbox.
-type Held struct {
+type DeferredMessage struct {
 	// Mark is the mark of the write that must complete first.
 	Mark uint64
 	// To is the destination.
@@ -160,54 +160,54 @@ type Held struct {
 
 // Force forces a record about a transaction, and makes later messages in the outbox wait for it.
 // Protocol.OnForced receives the reason when the record is durable.
-func (s *Site) Force(p *Pending, id resource.ID, record protocols.Record, what string, out *protocols.Effects) {
-	s.Journal.Force(record, id, what, out)
-	p.Mark = s.Journal.Mark
+func (s *Site) Force(outbox *Outbox, id resource.ID, record protocols.Record, reason string, out *protocols.Effects) {
+	s.Journal.Force(record, id, reason, out)
+	outbox.Mark = s.Journal.Mark
 }
 
 // Decide moves a participant to the final state for a decision, and forces the decision with
 // ReasonResolved. It panics if the participant has not voted.
-func (s *Site) Decide(share *Share, decision resource.Decision, out *protocols.Effects) {
-	if share.State == Working {
+func (s *Site) Decide(state *ParticipantState, decision resource.Decision, out *protocols.Effects) {
+	if state.State == Working {
 		panic("txnmanager: a participant decides before it has voted")
 	}
-	share.State = StateOf(decision)
-	s.Force(&share.Pending, share.Transaction, resource.Resolved{Transaction: share.Transaction, Decision: decision}, WhatResolved, out)
+	state.State = FinalState(decision)
+	s.Force(&state.Outbox, state.Transaction, resource.Resolved{Transaction: state.Transaction, Decision: decision}, ReasonResolved, out)
 }
 
 // SendWhenDurable sends a message as soon as all records that were forced through the outbox are
 // durable, which may be at once.
-func (s *Site) Say(p *Pending, to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
-	if p.Mark <= s.Written {
+func (s *Site) SendWhenDurable(outbox *Outbox, to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
+	if outbox.Mark <= s.DurableMark {
 		s.Send(to, message, out)
 		return
 	}
-	p.Held = append(p.Held, Held{Mark: p.Mark, To: to, Message: message})
+	outbox.Messages = append(outbox.Messages, DeferredMessage{Mark: outbox.Mark, To: to, Message: message})
 }
 
 // FlushOutbox sends the messages in the outbox whose records have become durable.
-func (s *Site) Release(p *Pending, out *protocols.Effects) {
+func (s *Site) FlushOutbox(outbox *Outbox, out *protocols.Effects) {
 	done := 0
-	for done < len(p.Held) && p.Held[done].Mark <= s.Written {
-		s.Send(p.Held[done].To, p.Held[done].Message, out)
+	for done < len(outbox.Messages) && outbox.Messages[done].Mark <= s.DurableMark {
+		s.Send(outbox.Messages[done].To, outbox.Messages[done].Message, out)
 		done++
 	}
-	p.Held = slices.Delete(p.Held, 0, done)
+	outbox.Messages = slices.Delete(outbox.Messages, 0, done)
 }
 
 // Keyed is implemented by the entries of a Table.
-type About interface {
+type Keyed interface {
 	// TransactionID returns the transaction that the entry belongs to.
-	About() resource.ID
+	TransactionID() resource.ID
 }
 
 // Table holds at most one entry for each transaction, sorted by transaction ID.
-type Sorted[T About] []T
+type Table[T Keyed] []T
 
 // Find returns a transaction's entry, or nil if there is none. The pointer is valid until an entry
 // is added or removed.
-func (s Sorted[T]) Find(id resource.ID) *T {
-	at, found := s.Place(id)
+func (s Table[T]) Find(id resource.ID) *T {
+	at, found := s.Search(id)
 	if !found {
 		return nil
 	}
@@ -216,20 +216,20 @@ func (s Sorted[T]) Find(id resource.ID) *T {
 
 // Search returns the index of a transaction's entry, or the index at which it would be inserted,
 // and reports whether the entry exists.
-func (s Sorted[T]) Place(id resource.ID) (at int, found bool) {
-	return slices.BinarySearchFunc(s, id, func(t T, id resource.ID) int { return cmp.Compare(t.About(), id) })
+func (s Table[T]) Search(id resource.ID) (at int, found bool) {
+	return slices.BinarySearchFunc(s, id, func(t T, id resource.ID) int { return cmp.Compare(t.TransactionID(), id) })
 }
 
 // Add inserts an entry for a transaction that has none yet, and returns a pointer to it.
-func (s *Sorted[T]) Add(t T) *T {
-	at, _ := s.Place(t.About())
+func (s *Table[T]) Add(t T) *T {
+	at, _ := s.Search(t.TransactionID())
 	*s = slices.Insert(*s, at, t)
 	return &(*s)[at]
 }
 
 // Remove removes a transaction's entry, and reports whether there was one.
-func (s *Sorted[T]) Remove(id resource.ID) bool {
-	at, found := s.Place(id)
+func (s *Table[T]) Remove(id resource.ID) bool {
+	at, found := s.Search(id)
 	if found {
 		*s = slices.Delete(*s, at, at+1)
 	}
@@ -238,7 +238,7 @@ func (s *Sorted[T]) Remove(id resource.ID) bool {
 
 // RemoveAndCancel removes a transaction's entry, if there is one, and cancels the transaction's
 // timer with the given name.
-func (s *Sorted[T]) Drop(id resource.ID, timer string, out *protocols.Effects) {
+func (s *Table[T]) RemoveAndCancel(id resource.ID, timer string, out *protocols.Effects) {
 	if s.Remove(id) {
 		out.CancelTimer(TimerOf(timer, id))
 	}

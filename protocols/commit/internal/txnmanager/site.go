@@ -25,11 +25,11 @@ type Site struct {
 	// Journal writes the node's log.
 	Journal resource.Journal
 	// IDs assigns IDs to the transactions that the node coordinates.
-	Numbers resource.Numbers
+	IDs resource.IDAllocator
 	// Deferred holds the client requests that wait for transaction IDs to be reserved.
-	Early []protocols.Requested
+	Deferred []protocols.Requested
 	// DurableMark is the mark of the latest Persist effect that has completed.
-	Written uint64
+	DurableMark uint64
 	// Inbox holds messages to handle before the current step ends: the node's messages to itself, and
 	// messages that waited for locks. It is empty between steps.
 	Inbox []protocols.Received
@@ -45,18 +45,18 @@ type Protocol interface {
 	Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects)
 	// HandleDuplicate reports whether a client's request is already in progress or has been
 	// answered, so that no transaction should begin. It may reply to the client.
-	Busy(r protocols.Requested, out *protocols.Effects) bool
+	HandleDuplicate(r protocols.Requested, out *protocols.Effects) bool
 	// Begin starts coordinating a new transaction for a client's request.
-	Begin(id resource.ID, errand Errand, out *protocols.Effects)
+	Begin(id resource.ID, errand ClientRequest, out *protocols.Effects)
 	// Receive handles a message from another node or from the node itself.
 	Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects)
 	// OnForced continues a transaction after one of its forced records has become durable. The
 	// reason is the one that was passed to Force.
-	Forced(id resource.ID, what string, out *protocols.Effects)
+	OnForced(id resource.ID, what string, out *protocols.Effects)
 	// OnTimer handles a timer that has fired.
-	Fire(timer protocols.Timer, out *protocols.Effects)
+	OnTimer(timer protocols.Timer, out *protocols.Effects)
 	// Checkpoint returns the protocol's durable state, for inclusion in a snapshot.
-	Table() protocols.Record
+	Checkpoint() protocols.Record
 }
 
 // Parameters describes the parameters that NewSite reads.
@@ -108,13 +108,13 @@ func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *p
 	case protocols.Received:
 		p.Receive(e.From, e.Message, out)
 	case protocols.Persisted:
-		s.persisted(p, now, e.Mark, out)
+		s.onPersisted(p, now, e.Mark, out)
 	case protocols.Requested:
-		s.requested(p, now, e, out)
+		s.onRequested(p, now, e, out)
 	case protocols.TimerFired:
-		p.Fire(e.Timer, out)
+		p.OnTimer(e.Timer, out)
 	case protocols.Recovered:
-		s.recovered(p, e.Disk, out)
+		s.onRecovered(p, e.Disk, out)
 	}
 	for i := 0; i < len(s.Inbox); i++ {
 		p.Receive(s.Inbox[i].From, s.Inbox[i].Message, out)
@@ -122,72 +122,72 @@ func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *p
 	clear(s.Inbox)
 	s.Inbox = s.Inbox[:0]
 	if !s.Halted { // A snapshot would hide the damage from the next recovery.
-		if through, due := s.Journal.Through(s.SnapshotEvery); due {
-			s.Journal.Compact(s.Store.Snapshot(through, s.Numbers.Reserved, p.Table()), out)
+		if through, due := s.Journal.SnapshotDue(s.SnapshotEvery); due {
+			s.Journal.Compact(s.Store.Snapshot(through, s.IDs.Reserved, p.Checkpoint()), out)
 		}
 	}
 }
 
 // onRecovered restores the store and then the protocol from the disk. It halts the node if the disk
 // is damaged or was replaced.
-func (s *Site) recovered(p Protocol, disk protocols.Disk, out *protocols.Effects) {
-	s.Journal.Begin(disk)
+func (s *Site) onRecovered(p Protocol, disk protocols.Disk, out *protocols.Effects) {
+	s.Journal.Init(disk)
 	found, err := s.Store.Recover(disk)
 	if err != nil {
 		s.Halted = true
 		out.Note(protocols.Note{Kind: protocols.Halted, Text: "no other node has the lost data"})
 		return
 	}
-	s.Numbers.Begin(found.Reserved)
+	s.IDs.Init(found.Reserved)
 	p.Recover(found, disk, out)
 }
 
 // reasonReserved is the reason with which a resource.Reservation is forced.
-const whatReserved = "reserved"
+const reasonReserved = "reserved"
 
 // ReserveIDs forces a reservation of more transaction IDs if the reserved ones are running out.
-func (s *Site) Reserve(out *protocols.Effects) {
-	if reservation, needed := s.Numbers.Reserve(); needed {
-		s.Journal.Force(reservation, 0, whatReserved, out)
+func (s *Site) ReserveIDs(out *protocols.Effects) {
+	if reservation, needed := s.IDs.Reserve(); needed {
+		s.Journal.Force(reservation, 0, reasonReserved, out)
 	}
 }
 
 // onPersisted continues the work that waited for the write with the given mark.
-func (s *Site) persisted(p Protocol, now time.Duration, mark uint64, out *protocols.Effects) {
-	s.Written = mark
-	for _, awaited := range s.Journal.Persisted(mark) {
-		if awaited.What != whatReserved {
-			p.Forced(awaited.Transaction, awaited.What, out)
+func (s *Site) onPersisted(p Protocol, now time.Duration, mark uint64, out *protocols.Effects) {
+	s.DurableMark = mark
+	for _, force := range s.Journal.Persisted(mark) {
+		if force.Reason != reasonReserved {
+			p.OnForced(force.Transaction, force.Reason, out)
 			continue
 		}
-		s.Numbers.Granted()
-		early := s.Early
-		s.Early = nil
-		for _, r := range early {
-			s.requested(p, now, r, out)
+		s.IDs.ConfirmReservation()
+		deferred := s.Deferred
+		s.Deferred = nil
+		for _, r := range deferred {
+			s.onRequested(p, now, r, out)
 		}
 	}
 }
 
 // onRequested splits a client's request by participant and begins a transaction for it, unless the
 // request is a duplicate or invalid. It defers the request if no transaction ID is available.
-func (s *Site) requested(p Protocol, now time.Duration, r protocols.Requested, out *protocols.Effects) {
-	if p.Busy(r, out) {
+func (s *Site) onRequested(p Protocol, now time.Duration, r protocols.Requested, out *protocols.Effects) {
+	if p.HandleDuplicate(r, out) {
 		return
 	}
 	parts, conditional, err := s.Ownership.Split(r.Command)
 	if err != nil {
-		out.Reply(r.Client, r.Request, resource.Impossible(r.Command, err))
+		out.Reply(r.Client, r.Request, resource.ErrorResult(r.Command, err))
 		return
 	}
-	id, ok := s.Numbers.Take(s.Self)
+	id, ok := s.IDs.Allocate(s.Self)
 	if !ok {
-		s.Early = append(s.Early, r)
+		s.Deferred = append(s.Deferred, r)
 		return
 	}
-	s.Reserve(out)
-	p.Begin(id, Errand{
-		Client: r.Client, Request: r.Request, Begun: now, Parts: parts, Conditional: conditional,
+	s.ReserveIDs(out)
+	p.Begin(id, ClientRequest{
+		Client: r.Client, Request: r.Request, StartTime: now, Parts: parts, Conditional: conditional,
 	}, out)
 }
 
@@ -238,7 +238,7 @@ func NoteDecision(id resource.ID, decision resource.Decision, out *protocols.Eff
 
 // NoteBlocked emits a note if executing r ran into the lock of a transaction in doubt. The note
 // says whether r waits or was refused.
-func NoteBlocked(r *resource.Request, outcome resource.Outcome, out *protocols.Effects) {
+func NoteBlocked(r *resource.Request, outcome resource.ExecResult, out *protocols.Effects) {
 	if outcome.Blocker == 0 {
 		return
 	}
@@ -248,6 +248,6 @@ func NoteBlocked(r *resource.Request, outcome resource.Outcome, out *protocols.E
 	}
 	out.Note(protocols.Note{
 		Kind: notes.Blocked, Slot: uint64(outcome.Blocker), Text: text,
-		Value: notes.BlockedRequest{Client: r.Client, Request: r.Number},
+		Value: notes.BlockedRequest{Client: r.Client, Request: r.RequestNumber},
 	})
 }

@@ -11,10 +11,10 @@ import (
 )
 
 // The coordinator replies to a client only if the outcome of the client's request is certain.
-func TestErrandTells(t *testing.T) {
+func TestClientRequestReply(t *testing.T) {
 	nodes := []protocols.NodeID{1, 2}
 	ownership := resource.Ownership{Nodes: nodes, Bounds: []string{"h"}}
-	done, earlier := txnmanager.Answer{Results: []kv.Result{{Swapped: true}}}, txnmanager.Answer{Earlier: true, Results: []kv.Result{{Value: "then"}}}
+	done, earlier := txnmanager.Answer{Results: []kv.Result{{Swapped: true}}}, txnmanager.Answer{Duplicate: true, Results: []kv.Result{{Value: "then"}}}
 	for name, c := range map[string]struct {
 		answers  []txnmanager.Answer // of n1, n2
 		decision resource.Decision
@@ -33,13 +33,13 @@ func TestErrandTells(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e := txnmanager.Errand{Client: 1, Request: 1, Parts: parts, Conditional: conditional}
+		e := txnmanager.ClientRequest{Client: 1, Request: 1, Parts: parts, Conditional: conditional}
 		for i, answer := range c.answers {
-			e.Keep(nodes[i], answer)
+			e.RecordAnswer(nodes[i], answer)
 		}
 		var out protocols.Effects
-		e.Tell(c.decision, &out)
-		if got := told(out); got != c.want {
+		e.Reply(c.decision, &out)
+		if got := describeReply(out); got != c.want {
 			t.Errorf("%s: the client is told %s, want %s", name, got, c.want)
 		}
 		if complete := e.Result() != nil; complete != (len(c.answers) == 2 && c.answers[1].Results != nil) {
@@ -47,7 +47,7 @@ func TestErrandTells(t *testing.T) {
 		}
 	}
 	var out protocols.Effects
-	(&txnmanager.Errand{}).Tell(resource.Commit, &out) // The request was made before a restart.
+	(&txnmanager.ClientRequest{}).Reply(resource.Commit, &out) // The request was made before a restart.
 	if len(out) > 0 {
 		t.Errorf("nobody asked, and is told %v", out)
 	}
@@ -55,21 +55,21 @@ func TestErrandTells(t *testing.T) {
 
 // A participant that refuses returns results only for the commands that it executed before the
 // failure. The coordinator must not try to join such partial results.
-func TestErrandTellsOfARefusalWithSomeResults(t *testing.T) {
-	e := txnmanager.Errand{
+func TestReplyToRefusalWithPartialResults(t *testing.T) {
+	e := txnmanager.ClientRequest{
 		Client: 1, Request: 1, Conditional: true,
-		Parts: []resource.Part{{Node: 1, Commands: make([]kv.Command, 2), Places: []int{0, 1}}},
+		Parts: []resource.Part{{Node: 1, Commands: make([]kv.Command, 2), Indices: []int{0, 1}}},
 	}
-	e.Keep(1, txnmanager.Answer{Refusal: protocols.Aborted, Results: make([]kv.Result, 1)})
+	e.RecordAnswer(1, txnmanager.Answer{Refusal: protocols.Aborted, Results: make([]kv.Result, 1)})
 	var out protocols.Effects
-	e.Tell(resource.Abort, &out)
-	if got := told(out); got != "refused: abort" {
+	e.Reply(resource.Abort, &out)
+	if got := describeReply(out); got != "refused: abort" {
 		t.Errorf("the client is told %s", got)
 	}
 }
 
 // describeReply returns a short description of the first reply in out.
-func told(out protocols.Effects) string {
+func describeReply(out protocols.Effects) string {
 	if len(out) == 0 {
 		return "nothing"
 	}
@@ -85,18 +85,18 @@ func told(out protocols.Effects) string {
 }
 
 // An outbox sends a message only after all records that were forced before it are durable.
-func TestPendingHoldsBack(t *testing.T) {
+func TestOutboxWaitsForForces(t *testing.T) {
 	var s txnmanager.Site
-	var p txnmanager.Pending
+	var p txnmanager.Outbox
 	var out protocols.Effects
-	s.Say(&p, 2, "at once", &out)
+	s.SendWhenDurable(&p, 2, "at once", &out)
 	s.Force(&p, 1, "a", "first", &out)
-	s.Say(&p, 2, "after a", &out)
+	s.SendWhenDurable(&p, 2, "after a", &out)
 	s.Force(&p, 1, "b", "second", &out)
-	s.Say(&p, 2, "after b", &out)
+	s.SendWhenDurable(&p, 2, "after b", &out)
 	for _, mark := range []uint64{1, 2} {
-		s.Written = mark
-		s.Release(&p, &out)
+		s.DurableMark = mark
+		s.FlushOutbox(&p, &out)
 	}
 	got := ""
 	for _, effect := range out {
@@ -107,15 +107,15 @@ func TestPendingHoldsBack(t *testing.T) {
 			got += fmt.Sprintf("write %d; ", e.Mark)
 		}
 	}
-	if want := "at once; write 1; write 2; after a; after b; "; got != want || len(p.Held) > 0 {
-		t.Errorf("%s\nwant\n%s\nheld: %v", got, want, p.Held)
+	if want := "at once; write 1; write 2; after a; after b; "; got != want || len(p.Messages) > 0 {
+		t.Errorf("%s\nwant\n%s\nheld: %v", got, want, p.Messages)
 	}
 }
 
-func TestSortedByTransaction(t *testing.T) {
-	var list txnmanager.Sorted[txnmanager.Share]
+func TestTableIsSortedByTransaction(t *testing.T) {
+	var list txnmanager.Table[txnmanager.ParticipantState]
 	for _, count := range []uint64{5, 2, 9} {
-		list.Add(txnmanager.Share{Transaction: resource.NewID(1, count)})
+		list.Add(txnmanager.ParticipantState{Transaction: resource.NewID(1, count)})
 	}
 	for i := 1; i < len(list); i++ {
 		if list[i-1].Transaction >= list[i].Transaction {
@@ -126,17 +126,17 @@ func TestSortedByTransaction(t *testing.T) {
 	if list.Find(resource.NewID(1, 2)) == nil || list.Find(resource.NewID(1, 3)) != nil {
 		t.Errorf("found wrongly in %v", list)
 	}
-	list.Drop(resource.NewID(1, 3), "t", &out)
+	list.RemoveAndCancel(resource.NewID(1, 3), "t", &out)
 	if len(out) > 0 || len(list) != 3 {
 		t.Errorf("what is not there was dropped: %v", out)
 	}
-	list.Drop(resource.NewID(1, 2), "t", &out)
+	list.RemoveAndCancel(resource.NewID(1, 2), "t", &out)
 	if list.Find(resource.NewID(1, 2)) != nil || len(out) != 1 {
 		t.Errorf("not dropped, or its timer runs on: %v", out)
 	}
 }
 
-func TestBallotsGrowAndAreTheirLeaders(t *testing.T) {
+func TestBallotsIncreaseAndNameTheirLeader(t *testing.T) {
 	first := protocols.NewBallot(1, 3)
 	next := first.After(2)
 	if next <= first || next.Leader() != 2 || next.String() != "2.2" || next.After(3) == next.After(2) {
