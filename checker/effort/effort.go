@@ -1,10 +1,9 @@
-// Package effort tells tests how much they try. The usual test run has a few
-// minutes for all of them, so random tests draw less in it, and loops over many
-// configurations take some; the long run, QUORUMLAB_LARGE=1 go test, has all, and
-// .ci/run makes it in its phase long. With -short, which is for the race detector,
-// a few are enough.
+// Package effort scales how much work tests do. A normal test run must finish in a few minutes, so
+// random tests draw fewer cases and loops cover only some configurations. The long run
+// (QUORUMLAB_LARGE=1 go test, or the phase "long" of .ci/run) covers everything. With -short, which
+// is meant for the race detector, tests do the minimum.
 //
-// It imports nothing of this module. Only tests may import it.
+// Only tests may import this package.
 package effort
 
 import (
@@ -15,11 +14,11 @@ import (
 	"testing"
 )
 
-// Long tells whether this is the long run.
+// Long reports whether the environment variable QUORUMLAB_LARGE selects the long test run.
 func Long() bool { return os.Getenv("QUORUMLAB_LARGE") != "" }
 
-// Of returns how much to try of something: few with -short, usual, or all in the
-// long run.
+// Of returns the amount of work for the current kind of test run: few with -short, all in the long
+// run, and usual otherwise.
 func Of(few, usual, all int) int {
 	switch {
 	case testing.Short():
@@ -30,25 +29,25 @@ func Of(few, usual, all int) int {
 	return usual
 }
 
+// The garbage collector's settings for tests, which match those of the quorumlab command. With Go's
+// defaults, many tests spend a fifth of their time collecting.
 const (
-	// Garbage is collected rarely, as in the program itself (see its Main): collecting at
-	// each doubling takes a fifth of the time of many tests.
-	garbagePercent = 800
-	memoryBytes    = 1 << 30
+	gcPercent        = 800
+	memoryLimitBytes = 1 << 30
 )
 
-// Main runs the tests of a test-heavy package; call it from TestMain. For each property,
-// rapid draws the given number of cases in the usual run, its default 100 in the long run,
-// and a fifth with -short, so a test that counts the cases it reached must not expect many.
-// RAPID_CHECKS, -rapid.checks and GOGC take precedence.
+// Main tunes the garbage collector and runs the tests of a package; call it from TestMain. For each
+// property, rapid draws the given number of cases in a normal run, its default of 100 in the long
+// run, and a fifth as many with -short. RAPID_CHECKS, -rapid.checks, GOGC and GOMEMLIMIT take
+// precedence.
 func Main(m *testing.M, checks int) {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetGCPercent(garbagePercent)
-		debug.SetMemoryLimit(memoryBytes)
+		debug.SetGCPercent(gcPercent)
+		debug.SetMemoryLimit(memoryLimitBytes)
 	}
 	if flag.Lookup("rapid.checks") != nil && os.Getenv("RAPID_CHECKS") == "" && !Long() {
 		if err := flag.Set("rapid.checks", strconv.Itoa(checks)); err != nil {
-			panic(err) // it is a number
+			panic(err) // The flag accepts any integer.
 		}
 	}
 	m.Run()

@@ -11,26 +11,29 @@ import (
 	"quorumlab/checker/history"
 )
 
-// Share is how many of how many.
+// Share counts how many of a number of operations were answered.
 type Share struct {
+	// Answered is the number of operations that were answered.
 	Answered int `json:"answered"`
-	Total    int `json:"of"`
+	// Total is the number of all operations, answered or not.
+	Total int `json:"total"`
 }
 
-// Two refusals do not count as unavailability: Unsupported is a protocol's answer to an operation
-// it does not offer, and Declined its answer to a transaction with a failed condition.
+// The errors of operations that do not count as unavailability.
 const (
+	// Unsupported is the error for an operation that the protocol does not offer.
 	Unsupported = "unsupported"
-	Declined    = "declined"
+	// Declined is the error for a transaction whose condition was false.
+	Declined = "declined"
 )
 
-// Add adds another share.
+// Add adds the counts of other to s.
 func (s *Share) Add(other Share) {
 	s.Answered += other.Answered
 	s.Total += other.Total
 }
 
-// Ratio returns the share as a number from 0 to 1; ok is false if the total is 0.
+// Ratio returns the answered fraction, from 0 to 1. ok is false if s.Total is 0.
 func (s Share) Ratio() (ratio float64, ok bool) {
 	if s.Total == 0 {
 		return 0, false
@@ -38,31 +41,35 @@ func (s Share) Ratio() (ratio float64, ok bool) {
 	return float64(s.Answered) / float64(s.Total), true
 }
 
-// AllAnswered reports whether the total is positive and all were answered.
+// AllAnswered reports whether there was at least one operation, and every operation was answered.
 func (s Share) AllAnswered() bool { return s.Total > 0 && s.Answered == s.Total }
 
-// String shows the share in numbers and in percent, rounded down to a tenth so
-// that 100% is all.
+// String formats the share without words, as in "9999/10000 (99.9%)". The percentage is rounded
+// down
+// to a tenth, so that 100% means that every operation was answered.
 func (s Share) String() string {
 	if s.Total == 0 {
-		return "none asked"
+		return "0/0"
 	}
 	tenths := s.Answered * 1000 / s.Total
-	return fmt.Sprintf("%d of %d (%v%%)", s.Answered, s.Total, float64(tenths)/10)
+	return fmt.Sprintf("%d/%d (%v%%)", s.Answered, s.Total, float64(tenths)/10)
 }
 
-// SideShare is the answered share of one kind of operation on one side.
+// SideShare is the Share of one kind of operation on one side of a network partition.
 type SideShare struct {
-	Side string       `json:"side"`
+	// Side names the group of clients, as in history.Operation.
+	Side string `json:"side"`
+	// Kind is the kind of the operations, such as read or write.
 	Kind history.Kind `json:"kind"`
+	// Share counts those operations.
 	Share
 }
 
-// FaultWindows returns the windows in which availability is measured: while a fault
-// lasted. Faults that overlap, or lie less than a deadline apart, share a window:
-// a client that waits out the pause between two cuts sees one. If no fault has a
-// duration (a clock jumps, a record rots), the window is all that follows the
-// first; if there is no fault, it is the whole run.
+// FaultWindows returns the windows in which availability is measured, given the window of each
+// fault and the end of the run. It merges faults that overlap or are less than deadline apart,
+// because a waiting client cannot distinguish them. If all faults are instantaneous, such as a
+// clock jump, it returns one window from the first fault to the end. Without faults it returns the
+// whole run.
 func FaultWindows(faults []Window, deadline, end int64) []Window {
 	if len(faults) == 0 {
 		return []Window{{math.MinInt64, end}}
@@ -86,17 +93,16 @@ func FaultWindows(faults []Window, deadline, end int64) []Window {
 	return windows
 }
 
-// Availability returns, by side and kind, how many of the operations due in one of the
-// fault windows were answered ok within the deadline. The total includes those that their
-// client never started because it was still waiting for an earlier one. Two kinds of
-// operation say nothing about the fault and are left out: those answered in time but only
-// after it was over, and those that the end of the run left no time to answer.
+// Availability counts, by side and kind, how many operations that were scheduled in one of the
+// windows were answered within deadline. Operations that a blocked client never started count as
+// unanswered. It omits unsupported operations, those that were answered in time but after their
+// window had ended, and unanswered ones whose deadline lies after the end of the run.
 func Availability(ops iter.Seq[Operation], during []Window, deadline, end int64) []SideShare {
 	var shares []SideShare
 	for op := range ops {
 		window := slices.IndexFunc(during, func(w Window) bool { return w.Contains(op.Intended) })
-		answered := op.answered(deadline)
-		if window < 0 || op.Error == Unsupported || answered && op.Return > during[window].To || op.unsettled(deadline, end) {
+		answered := op.isAnsweredWithin(deadline)
+		if window < 0 || op.Error == Unsupported || answered && op.Return > during[window].To || op.isCutOff(deadline, end) {
 			continue
 		}
 		at := slices.IndexFunc(shares, func(s SideShare) bool { return s.Side == op.Side && s.Kind == op.Kind })
@@ -112,7 +118,7 @@ func Availability(ops iter.Seq[Operation], during []Window, deadline, end int64)
 	return shares
 }
 
-// count adds one operation.
+// count adds one operation to the share.
 func (s *Share) count(answered bool) {
 	s.Total++
 	if answered {
@@ -120,19 +126,22 @@ func (s *Share) count(answered bool) {
 	}
 }
 
-// SideTimeline is the answered share on one side, by intended start time.
+// SideTimeline is the availability on one side of a network partition over time.
 type SideTimeline struct {
-	Side   string
-	Shares []Share // of one span after the other, from 0 on
+	// Side names the group of clients, as in history.Operation.
+	Side string
+	// Shares counts the operations that were scheduled in each interval, starting at time 0.
+	Shares []Share
 }
 
-// AvailabilityOverTime returns the share of operations answered within the deadline, by side and by the
-// span of time in which they were due, regardless of the faults at the time.
+// AvailabilityOverTime counts, for each side and each interval of length span, how many of the
+// operations scheduled in that interval were answered within deadline. ops must be sorted by
+// intended start, and end is the end of the run.
 func AvailabilityOverTime(ops []Operation, span, deadline, end int64) []SideTimeline {
 	var sides []SideTimeline
 	for i := range ops {
 		op := &ops[i]
-		if op.Intended < 0 || op.unsettled(deadline, end) {
+		if op.Intended < 0 || op.isCutOff(deadline, end) {
 			continue
 		}
 		at := slices.IndexFunc(sides, func(s SideTimeline) bool { return s.Side == op.Side })
@@ -140,19 +149,19 @@ func AvailabilityOverTime(ops []Operation, span, deadline, end int64) []SideTime
 			at = len(sides)
 			sides = append(sides, SideTimeline{Side: op.Side, Shares: make([]Share, ops[len(ops)-1].Intended/span+1)})
 		}
-		sides[at].Shares[op.Intended/span].count(op.answered(deadline))
+		sides[at].Shares[op.Intended/span].count(op.isAnsweredWithin(deadline))
 	}
 	return sides
 }
 
-// CAPAvailability returns the share of requests that ever got a non-error answer, among those
-// that in the window reached a node that did not crash while handling them: the
-// availability of the CAP theorem (Gilbert and Lynch, 2002). Unanswered requests that
-// arrived less than patience before the end are not counted.
-func CAPAvailability(requests []Request, during Window, patience, end int64) Share {
+// CAPAvailability measures availability as the CAP theorem defines it (Gilbert and Lynch, 2002). Of
+// the requests that reached a node during the window, it counts those that ever got a result. It
+// omits unsupported requests, those whose node crashed before replying, and unanswered ones that
+// arrived less than timeout before the end of the run.
+func CAPAvailability(requests []Request, during Window, timeout, end int64) Share {
 	var share Share
 	for _, r := range requests {
-		late := end-r.At < patience && !r.Answered
+		late := end-r.At < timeout && !r.Answered
 		if !during.Contains(r.At) || r.Crashed || late || r.Refusal == Unsupported {
 			continue
 		}
@@ -161,8 +170,8 @@ func CAPAvailability(requests []Request, during Window, patience, end int64) Sha
 	return share
 }
 
-// Goodput returns how many operations per second returned ok in the window; ok is false if
-// the window is empty.
+// Goodput returns the number of operations per second that returned successfully during the window.
+// ok is false if the window has no length.
 func Goodput(ops []Operation, during Window) (perSecond float64, ok bool) {
 	if during.To <= during.From {
 		return 0, false
@@ -176,16 +185,18 @@ func Goodput(ops []Operation, during Window) (perSecond float64, ok bool) {
 	return float64(answered) / during.Seconds(), true
 }
 
-// ErrorCount is how often operations ended in one kind of error.
+// ErrorCount counts the operations that ended with one particular error.
 type ErrorCount struct {
+	// Error is the name of the error, such as "timeout".
 	Error string `json:"error"`
-	// Fail definitely did not happen; the outcome of Info is unknown.
+	// Fail counts the operations that definitely did not take effect.
 	Fail int `json:"fail"`
+	// Info counts the operations that may or may not have taken effect.
 	Info int `json:"info"`
 }
 
-// CountErrors counts the operations invoked in the window that did not end ok, by kind of error,
-// most frequent first.
+// CountErrors counts the unsuccessful operations that were invoked during the window, by error. The
+// most frequent error comes first.
 func CountErrors(ops []Operation, during Window) []ErrorCount {
 	var counts []ErrorCount
 	for i := range ops {
@@ -209,20 +220,20 @@ func CountErrors(ops []Operation, during Window) []ErrorCount {
 	return counts
 }
 
-// SortErrors puts the most frequent first.
+// SortErrors sorts counts by descending frequency, and then by the name of the error.
 func SortErrors(counts []ErrorCount) {
 	slices.SortFunc(counts, func(a, b ErrorCount) int {
 		return cmp.Or(cmp.Compare(b.Fail+b.Info, a.Fail+a.Info), cmp.Compare(a.Error, b.Error))
 	})
 }
 
-// FailoverTime returns the time from the start of the fault until an operation invoked after
-// that, and selected by counts, returned ok; ok is false if none did while the fault
-// lasted.
-func FailoverTime(ops []Operation, fault Window, counts func(*Operation) bool) (after int64, ok bool) {
+// FailoverTime returns the time from the start of a fault until the first successful return of an
+// operation that was invoked after that start and for which include is true. ok is false if no such
+// operation returned during the fault.
+func FailoverTime(ops []Operation, fault Window, include func(*Operation) bool) (after int64, ok bool) {
 	for i := range ops {
 		op := &ops[i]
-		if !op.Started || op.Outcome != history.OK || op.Invoke < fault.From || !fault.Contains(op.Return) || !counts(op) {
+		if !op.Started || op.Outcome != history.OK || op.Invoke < fault.From || !fault.Contains(op.Return) || !include(op) {
 			continue
 		}
 		if took := op.Return - fault.From; !ok || took < after {
@@ -232,16 +243,16 @@ func FailoverTime(ops []Operation, fault Window, counts func(*Operation) bool) (
 	return after, ok
 }
 
-// The windows over which the rate of answers is taken for Recovery.
+// The sliding window over which RecoveryTime measures availability, in nanoseconds.
 const (
-	rateOver  = int64(2 * time.Second)
-	rateEvery = int64(100 * time.Millisecond)
+	recoveryWindowLength = int64(2 * time.Second)
+	recoveryWindowStep   = int64(100 * time.Millisecond)
 )
 
-// RecoveryTime returns how long after the end of the fault the share of operations
-// that are answered within the deadline is, and stays until the work ends, at 95 %
-// of what it was before the fault. ok is false if that never happens, or there is
-// nothing to compare with.
+// RecoveryTime returns the time from the end of a fault until availability is back at 95% of its
+// level in the window before, and stays there until workEnds. Availability is the share of
+// operations answered within deadline, over a sliding window of two seconds. ok is false if it
+// never recovers, or if there are no operations to compare.
 func RecoveryTime(ops []Operation, before, fault Window, workEnds, deadline int64) (after int64, ok bool) {
 	baseline, known := answeredIn(ops, before, deadline).Ratio()
 	if !known || baseline == 0 {
@@ -249,8 +260,8 @@ func RecoveryTime(ops []Operation, before, fault Window, workEnds, deadline int6
 	}
 	const enough = 0.95
 	seen := false
-	for from := fault.To; from+rateOver <= workEnds; from += rateEvery {
-		ratio, some := answeredIn(ops, Window{from, from + rateOver - 1}, deadline).Ratio()
+	for from := fault.To; from+recoveryWindowLength <= workEnds; from += recoveryWindowStep {
+		ratio, some := answeredIn(ops, Window{from, from + recoveryWindowLength - 1}, deadline).Ratio()
 		seen = seen || some
 		switch {
 		case some && ratio < enough*baseline:
@@ -262,13 +273,14 @@ func RecoveryTime(ops []Operation, before, fault Window, workEnds, deadline int6
 	return after, ok && seen
 }
 
+// answeredIn counts how many operations scheduled during the window were answered within deadline.
 func answeredIn(ops []Operation, during Window, deadline int64) Share {
 	var share Share
 	for i := range ops {
 		if !during.Contains(ops[i].Intended) {
 			continue
 		}
-		share.count(ops[i].answered(deadline))
+		share.count(ops[i].isAnsweredWithin(deadline))
 	}
 	return share
 }

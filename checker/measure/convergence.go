@@ -8,60 +8,62 @@ import (
 	"quorumlab/checker/history"
 )
 
-// DivergenceLevel is how far apart copies are, from an instant on.
+// DivergenceLevel says how much the replicas disagree, from some time until the next level.
 type DivergenceLevel struct {
+	// At is the time at which the level begins.
 	At int64
-	// Extra is the number of distinct values among a key's copies, minus one, maximized
-	// over all keys. 0: all copies agree.
+	// Extra is the largest number of distinct values among the replicas of any key, minus one. It
+	// is 0 if all replicas agree.
 	Extra int
 }
 
-// Divergence returns how far apart the copies of some keys are, at each instant at which
-// that changes. keepers names the nodes that keep each relevant key; a down node does not
-// count, and a running node that lacks a value that others have differs from them.
-func Divergence(holdings []ReplicaValue, keepers map[string][]string) []DivergenceLevel {
-	held := map[string]map[string]history.Value{} // by key and node
+// Divergence returns a DivergenceLevel for each time at which the disagreement among replicas
+// changes. updates must be in order of time. replicas maps each key of interest to the nodes that
+// should store it. Nodes that are down are ignored, and a missing value counts as a distinct value.
+func Divergence(updates []ReplicaValue, replicas map[string][]string) []DivergenceLevel {
+	current := map[string]map[string]history.Value{} // The current values, by key and node.
 	up := map[string]bool{}
 	var levels []DivergenceLevel
-	for i, h := range holdings {
+	for i, h := range updates {
 		up[h.Node] = !h.Down
 		if h.Down {
-			for _, key := range slices.Sorted(maps.Keys(held)) {
-				delete(held[key], h.Node)
+			for _, key := range slices.Sorted(maps.Keys(current)) {
+				delete(current[key], h.Node)
 			}
 		} else {
-			if held[h.Key] == nil {
-				held[h.Key] = map[string]history.Value{}
+			if current[h.Key] == nil {
+				current[h.Key] = map[string]history.Value{}
 			}
-			held[h.Key][h.Node] = h.Value
+			current[h.Key][h.Node] = h.Value
 		}
-		if i+1 < len(holdings) && holdings[i+1].At == h.At {
+		if i+1 < len(updates) && updates[i+1].At == h.At {
 			continue
 		}
-		most := 0
-		for _, key := range slices.Sorted(maps.Keys(held)) {
-			most = max(most, apart(keepers[key], held[key], up))
+		highest := 0
+		for _, key := range slices.Sorted(maps.Keys(current)) {
+			highest = max(highest, countExtraValues(replicas[key], current[key], up))
 		}
-		if len(levels) == 0 && most > 0 || len(levels) > 0 && levels[len(levels)-1].Extra != most {
-			levels = append(levels, DivergenceLevel{h.At, most})
+		if len(levels) == 0 && highest > 0 || len(levels) > 0 && levels[len(levels)-1].Extra != highest {
+			levels = append(levels, DivergenceLevel{h.At, highest})
 		}
 	}
 	return levels
 }
 
-// apart counts the values of a key held by its running keepers, minus one.
-func apart(keepers []string, held map[string]history.Value, up map[string]bool) int {
+// countExtraValues returns the number of distinct values that the running replicas of a key have,
+// minus one.
+func countExtraValues(replicas []string, current map[string]history.Value, up map[string]bool) int {
 	var values []history.Value
-	for _, node := range keepers {
-		if v := held[node]; up[node] && !slices.Contains(values, v) {
+	for _, node := range replicas {
+		if v := current[node]; up[node] && !slices.Contains(values, v) {
 			values = append(values, v)
 		}
 	}
 	return max(0, len(values)-1)
 }
 
-// ConvergenceTime returns how long after an instant the copies still differed, 0 if
-// they did not; ok is false if they differ at the end.
+// ConvergenceTime returns how long after the time healed the replicas still disagreed, or 0 if they
+// already agreed. ok is false if they still disagree at the last level.
 func ConvergenceTime(levels []DivergenceLevel, healed int64) (after int64, ok bool) {
 	ok = true
 	for i, l := range levels {
@@ -74,46 +76,46 @@ func ConvergenceTime(levels []DivergenceLevel, healed int64) (after int64, ok bo
 	return max(0, after), ok
 }
 
-// MaxDivergence returns the greatest divergence in a window.
+// MaxDivergence returns the highest Extra among the levels that overlap the window.
 func MaxDivergence(levels []DivergenceLevel, during Window) int {
-	most := 0
+	highest := 0
 	for i, l := range levels {
 		ends := during.To
 		if i+1 < len(levels) {
 			ends = levels[i+1].At - 1
 		}
 		if l.At <= during.To && ends >= during.From {
-			most = max(most, l.Extra)
+			highest = max(highest, l.Extra)
 		}
 	}
-	return most
+	return highest
 }
 
-// UnchangedKeys returns the keys not written from an instant on: those for which it makes sense to
-// ask when their copies converge.
+// UnchangedKeys maps a key to true if it was written before the time from, and no operation invoked
+// since then may have changed it. Only the replicas of such keys can be expected to converge.
 func UnchangedKeys(ops history.History, from int64) map[string]bool {
-	quiet := map[string]bool{}
+	unchanged := map[string]bool{}
 	for i := range ops {
 		if op := &ops[i]; op.Kind == history.Write && op.Outcome != history.Fail {
-			quiet[op.Key] = true
+			unchanged[op.Key] = true
 		}
 	}
 	for i := range ops {
 		op := &ops[i]
 		if op.Kind != history.Read && op.Outcome != history.Fail && op.Invoke >= from {
-			quiet[op.Key] = false
+			unchanged[op.Key] = false
 			if op.Kind == history.Transfer {
-				quiet[op.To] = false
+				unchanged[op.To] = false
 			}
 		}
 	}
-	return quiet
+	return unchanged
 }
 
-// LostWrites returns the IDs of acknowledged writes that were never overwritten yet are
-// missing from the last read of their key, begun after all writes to it were over: the lost
-// updates that clients can detect. of is the number of writes that such a read can check.
-func LostWrites(ops history.History) (lost []int, of int) {
+// LostWrites returns the IDs of the acknowledged writes that are missing from the last read of
+// their key, although that read began after the write and nothing can have overwritten the value.
+// checked is the number of writes that meet these conditions, whether lost or not.
+func LostWrites(ops history.History) (lost []int, checked int) {
 	last := map[string]*history.Operation{}
 	for i := range ops {
 		op := &ops[i]
@@ -127,65 +129,68 @@ func LostWrites(ops history.History) (lost []int, of int) {
 		if op.Kind != history.Write || op.Outcome != history.OK || read == nil || read.Invoke <= op.Return {
 			continue
 		}
-		alone := !slices.ContainsFunc(ops, func(o history.Operation) bool {
+		isLastWrite := !slices.ContainsFunc(ops, func(o history.Operation) bool {
 			changes := o.Kind != history.Read && o.Outcome != history.Fail && (o.Key == op.Key || o.To == op.Key)
 			return changes && o.ID != op.ID && (o.Outcome == history.Info || o.Return >= op.Invoke)
 		})
-		if !alone {
+		if !isLastWrite {
 			continue
 		}
-		of++
+		checked++
 		if !slices.Contains(read.Out.Siblings(), op.In) {
 			lost = append(lost, op.ID)
 		}
 	}
 	slices.Sort(lost)
-	return lost, of
+	return lost, checked
 }
 
-// CountOutcomes counts the transactions that nodes decided, and those that one node committed and
-// another aborted.
+// CountOutcomes returns the number of transactions that some node decided, and the number of those
+// that one node committed and another aborted.
 func CountOutcomes(decisions []Decision) (decided, mixed int) {
-	type fate struct{ commit, abort bool }
-	fates := map[uint64]fate{}
+	type outcome struct{ commit, abort bool }
+	outcomes := map[uint64]outcome{}
 	for _, d := range decisions {
-		f := fates[d.Transaction]
+		f := outcomes[d.Transaction]
 		was := f.commit && f.abort
 		f.commit, f.abort = f.commit || d.Commit, f.abort || !d.Commit
 		if f.commit && f.abort && !was {
 			mixed++
 		}
-		fates[d.Transaction] = f
+		outcomes[d.Transaction] = f
 	}
-	return len(fates), mixed
+	return len(outcomes), mixed
 }
 
-// Spread summarizes a figure over several runs: the median and the quartiles of their
-// values, one per run.
+// Spread summarizes the values that a metric had in several runs.
 type Spread struct {
+	// Median is the median of the values.
 	Median float64 `json:"median"`
-	Low    float64 `json:"q1"`
-	High   float64 `json:"q3"`
-	N      int     `json:"n"` // of runs
+	// Low is the first quartile.
+	Low float64 `json:"q1"`
+	// High is the third quartile.
+	High float64 `json:"q3"`
+	// N is the number of values, one for each run.
+	N int `json:"n"`
 }
 
-// SpreadOf summarizes values, leaving out those that are not finite. ok is false if none is
-// left.
+// SpreadOf returns the median and the quartiles of the finite numbers in values. ok is false if
+// there are none.
 func SpreadOf(values []float64) (spread Spread, ok bool) {
-	sorted := slices.DeleteFunc(slices.Clone(values), func(v float64) bool { return v-v != 0 }) // NaN, Inf
+	sorted := slices.DeleteFunc(slices.Clone(values), func(v float64) bool { return v-v != 0 }) // v-v is NaN for NaN and infinities.
 	if len(sorted) == 0 {
 		return Spread{}, false
 	}
 	slices.SortFunc(sorted, cmp.Compare[float64])
-	return Spread{quantile(sorted, 2), quantile(sorted, 1), quantile(sorted, 3), len(sorted)}, true
+	return Spread{quartile(sorted, 2), quartile(sorted, 1), quartile(sorted, 3), len(sorted)}, true
 }
 
-// quantile returns the quarters'th quartile, between two values if need be.
-func quantile(sorted []float64, quarters int) float64 {
+// quartile returns the first, second or third quartile of sorted values, with linear interpolation.
+func quartile(sorted []float64, quarters int) float64 {
 	at := (len(sorted) - 1) * quarters
-	whole, part := at/4, at%4
+	index, part := at/4, at%4
 	if part == 0 {
-		return sorted[whole]
+		return sorted[index]
 	}
-	return sorted[whole] + (sorted[whole+1]-sorted[whole])*float64(part)/4
+	return sorted[index] + (sorted[index+1]-sorted[index])*float64(part)/4
 }

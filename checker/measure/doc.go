@@ -1,17 +1,14 @@
-// Package measure computes the figures of a report from a run: from the history of its
-// clients, from its faults and, for some, from information that only an observer of all
-// nodes has (Holding, Request, Decision). Each figure is a function, whose comment
-// defines it.
+// Package measure computes availability, latency, staleness and convergence from a run. Its inputs
+// are the clients' history, the windows of the faults and, for some metrics, events that only an
+// observer of all nodes can see ([ReplicaValue], [Request], [Decision]). Each metric is one function,
+// whose comment defines it.
 //
-// Times are nanoseconds as in the history. The latency of an operation counts from its
-// intended start, not from when its client got round to it: a client that waits for one
-// answer delays all later requests, and ignoring that (coordinated omission) would make a
-// system that blocks look fast. For the same reason a request that a client intended but
-// never sent counts as not answered.
+// All times and durations are in nanoseconds, as in package history. The latency of an operation is
+// measured from its intended start, not from the time when its client sent it. A client that waits
+// for one reply delays all its later requests, and ignoring that delay (coordinated omission) would
+// make a blocked system look fast. For the same reason, a request that was scheduled but never sent
+// counts as unanswered.
 //
-// Nothing is made up: a figure without data is absent (ok is false), and none is ever
-// NaN.
-//
-// The package is pure: no clock, no randomness, no input or output. Of this
-// module it may import checker/history.
+// A function that lacks the data for its metric returns ok == false, and never NaN. The package uses
+// no clock, randomness or I/O.
 package measure

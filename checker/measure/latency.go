@@ -1,24 +1,29 @@
 package measure
 
-// thousandthsFrom is how many values a meaningful 99.9th percentile needs.
-const thousandthsFrom = 1000
+// minSamplesP999 is the number of values that a meaningful 99.9th percentile needs.
+const minSamplesP999 = 1000
 
-// Percentile returns the smallest of the ascending values such that the given thousandths
-// of all values are not above it (the nearest rank). ok is false if there are too few for
-// it to be meaningful.
+// Percentile returns a percentile of values in ascending order, by the nearest-rank method.
+// thousandths is 500 for the median and 999 for the 99.9th percentile. ok is false if there are no
+// values, or fewer than 1000 for the 99.9th percentile.
 func Percentile(sorted []int64, thousandths int) (value int64, ok bool) {
-	if len(sorted) == 0 || thousandths == 999 && len(sorted) < thousandthsFrom {
+	if len(sorted) == 0 || thousandths == 999 && len(sorted) < minSamplesP999 {
 		return 0, false
 	}
 	rank := (len(sorted)*thousandths + 999) / 1000
 	return sorted[min(max(rank, 1), len(sorted))-1], true
 }
 
-// Point is a pair of numbers.
-type Point struct{ X, Y float64 }
+// Point is one sample for a linear regression.
+type Point struct {
+	// X is the independent variable.
+	X float64
+	// Y is the measured value.
+	Y float64
+}
 
-// Slope returns the slope of the line that best fits the points (least squares); ok is
-// false if they have no horizontal spread.
+// Slope returns the slope of the least-squares line through the points. ok is false unless the
+// points have at least two different X values.
 func Slope(points []Point) (slope float64, ok bool) {
 	if len(points) < 2 {
 		return 0, false
@@ -28,13 +33,13 @@ func Slope(points []Point) (slope float64, ok bool) {
 		x += p.X / float64(len(points))
 		y += p.Y / float64(len(points))
 	}
-	var above, below float64
+	var covariance, variance float64
 	for _, p := range points {
-		above += float64((p.X - x) * (p.Y - y))
-		below += float64((p.X - x) * (p.X - x))
+		covariance += float64((p.X - x) * (p.Y - y))
+		variance += float64((p.X - x) * (p.X - x))
 	}
-	if below == 0 {
+	if variance == 0 {
 		return 0, false
 	}
-	return above / below, true
+	return covariance / variance, true
 }

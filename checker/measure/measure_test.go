@@ -14,8 +14,7 @@ import (
 // ms is a millisecond in the history's unit.
 const ms = int64(time.Millisecond)
 
-// op makes an operation of the side and kind given, to start at intended, and
-// answered ok took after that.
+// op returns a successful operation that starts at intended and lasts for took.
 func op(id int, side string, kind history.Kind, intended, took int64) measure.Operation {
 	return measure.Operation{Intended: intended, Started: true, Operation: history.Operation{
 		ID: id, Side: side, Kind: kind, Invoke: intended, Return: intended + took, Outcome: history.OK,
@@ -27,7 +26,7 @@ func failed(o measure.Operation, outcome history.Outcome, why string) measure.Op
 	return o
 }
 
-// Every operation that was due while a fault lasted counts, and nothing else does.
+// Availability counts exactly the operations that were scheduled during a fault.
 func TestAvailability(t *testing.T) {
 	queued := func(id int, intended int64) measure.Operation {
 		return measure.Operation{Operation: history.Operation{ID: id, Side: "cut", Kind: history.Write}, Intended: intended}
@@ -44,22 +43,22 @@ func TestAvailability(t *testing.T) {
 		faults []measure.Window
 		want   []measure.SideShare
 	}{
-		{"what is due before or after the fault does not count", []measure.Operation{
+		{"operations before or after the fault do not count", []measure.Operation{
 			op(1, "a", history.Read, 99*ms, ms), op(2, "a", history.Read, 100*ms, ms), op(3, "a", history.Read, 201*ms, ms),
 		}, nil, []measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Total: 1}}}},
 		{"in time or too late, refused or unknown", []measure.Operation{
 			op(1, "a", history.Read, 100*ms, 10*ms), op(2, "a", history.Read, 110*ms, 11*ms),
 			failed(op(3, "b", history.Write, 130*ms, ms), history.Fail, "no-quorum"), failed(op(4, "b", history.Write, 140*ms, ms), history.Info, "timeout"),
 		}, nil, []measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Total: 2}}, {"b", history.Write, measure.Share{Total: 2}}}},
-		{"forty on an isolated side, of which one is ever begun", isolated, nil, []measure.SideShare{{"cut", history.Write, measure.Share{Total: 40}}}},
-		{"due during the fault, begun after it", []measure.Operation{late}, nil, []measure.SideShare{{"cut", history.Write, measure.Share{Total: 1}}}},
-		{"an answer that the heal brought says nothing", []measure.Operation{op(1, "cut", history.Read, 195*ms, 6*ms)}, nil, nil},
-		{"nor does what the end left no time for", []measure.Operation{queued(1, 295*ms)}, []measure.Window{{From: 200 * ms, To: 300 * ms}}, nil},
+		{"forty on an isolated side, none of them started", isolated, nil, []measure.SideShare{{"cut", history.Write, measure.Share{Total: 40}}}},
+		{"due during the fault, started after it", []measure.Operation{late}, nil, []measure.SideShare{{"cut", history.Write, measure.Share{Total: 1}}}},
+		{"a reply after the heal is omitted", []measure.Operation{op(1, "cut", history.Read, 195*ms, 6*ms)}, nil, nil},
+		{"an operation cut off by the end is omitted", []measure.Operation{queued(1, 295*ms)}, []measure.Window{{From: 200 * ms, To: 300 * ms}}, nil},
 		{"the healthy time between two faults does not count", []measure.Operation{
 			op(1, "a", history.Read, 10*ms, ms), op(2, "a", history.Read, 50*ms, ms), op(3, "a", history.Read, 100*ms, ms),
 		}, []measure.Window{{From: 90 * ms, To: 120 * ms}, {From: 0, To: 20 * ms}}, []measure.SideShare{{"a", history.Read, measure.Share{Answered: 2, Total: 2}}}},
 		{
-			"a pause shorter than the deadline does",
+			"a gap shorter than the deadline counts",
 			[]measure.Operation{op(1, "a", history.Read, 25*ms, ms)},
 			[]measure.Window{{From: 0, To: 20 * ms}, {From: 29 * ms, To: 40 * ms}},
 			[]measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Total: 1}}},
@@ -84,13 +83,13 @@ func TestAvailability(t *testing.T) {
 	}
 }
 
-func TestGilbertLynch(t *testing.T) {
+func TestCAPAvailability(t *testing.T) {
 	requests := []measure.Request{
 		{At: 1, Answered: true},  // before the window
-		{At: 10, Answered: true}, // long after, but at all
-		{At: 11},                 // refused or in silence
+		{At: 10, Answered: true}, // answered eventually
+		{At: 11},                 // refused or ignored
 		{At: 12, Crashed: true},  // its node crashed: does not count
-		{At: 95},                 // the end left it no time
+		{At: 95},                 // cut off by the end of the run
 	}
 	got := measure.CAPAvailability(requests, measure.Window{From: 10, To: 100}, 10, 100)
 	if want := (measure.Share{Answered: 1, Total: 2}); got != want {
@@ -224,15 +223,15 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-func TestShareInWords(t *testing.T) {
+func TestShareString(t *testing.T) {
 	for _, c := range []struct {
 		share measure.Share
 		want  string
 	}{
-		{measure.Share{}, "none asked"},
-		{measure.Share{Answered: 2, Total: 2}, "2 of 2 (100%)"},
-		{measure.Share{Answered: 9999, Total: 10000}, "9999 of 10000 (99.9%)"},
-		{measure.Share{Answered: 0, Total: 7}, "0 of 7 (0%)"},
+		{measure.Share{}, "0/0"},
+		{measure.Share{Answered: 2, Total: 2}, "2/2 (100%)"},
+		{measure.Share{Answered: 9999, Total: 10000}, "9999/10000 (99.9%)"},
+		{measure.Share{Answered: 0, Total: 7}, "0/7 (0%)"},
 	} {
 		if got := c.share.String(); got != c.want {
 			t.Errorf("%+v is shown as %q, want %q", c.share, got, c.want)

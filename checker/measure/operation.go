@@ -7,33 +7,37 @@ import (
 	"quorumlab/checker/history"
 )
 
-// Operation is one operation that a client was to do.
+// Operation is a client operation together with the time at which it was scheduled to start.
 type Operation struct {
+	// Operation is the operation as the history recorded it.
 	history.Operation
-	// Intended is its intended start time or, if that is unknown, its Invoke.
+	// Intended is the scheduled start time. It equals Invoke if the schedule is unknown.
 	Intended int64
-	// Started is false if the history ended before its client got to it. Then only Intended,
-	// Side, Kind and the like are meaningful.
+	// Started is false if the run ended before the client sent the request. The times and the
+	// outcome in Operation are then meaningless.
 	Started bool
 }
 
-// answered reports whether it was answered within a deadline of its intended start.
-func (o *Operation) answered(deadline int64) bool {
+// isAnsweredWithin reports whether the operation was served at most deadline after its intended
+// start.
+func (o *Operation) isAnsweredWithin(deadline int64) bool {
 	return o.Started && IsServed(&o.Operation) && o.Return-o.Intended <= deadline
 }
 
-// IsServed reports whether an operation got an answer based on the data.
+// IsServed reports whether the system processed an operation: it succeeded, or it was declined
+// because its condition was false.
 func IsServed(op *history.Operation) bool {
 	return op.Outcome == history.OK || op.Outcome == history.Fail && op.Error == Declined
 }
 
-// unsettled reports whether the history ends too early to say that it was not
-// answered in time.
-func (o *Operation) unsettled(deadline, end int64) bool {
+// isCutOff reports whether the operation was still unanswered when the run ended, and its deadline
+// had not yet passed.
+func (o *Operation) isCutOff(deadline, end int64) bool {
 	return end-o.Intended < deadline && (!o.Started || o.Return == history.Never)
 }
 
-// FromHistory returns the operations of a history, by actual start: the intended start is unknown.
+// FromHistory converts a history without a schedule to Operations, sorted by start time. Each
+// operation's intended start is its actual start.
 func FromHistory(history history.History) []Operation {
 	ops := make([]Operation, 0, len(history))
 	for _, op := range history {
@@ -43,43 +47,57 @@ func FromHistory(history history.History) []Operation {
 	return ops
 }
 
-// SortByIntendedStart sorts operations by their intended start.
+// SortByIntendedStart sorts operations by their intended start, and then by ID.
 func SortByIntendedStart(ops []Operation) {
 	slices.SortStableFunc(ops, func(a, b Operation) int {
 		return cmp.Or(cmp.Compare(a.Intended, b.Intended), cmp.Compare(a.ID, b.ID))
 	})
 }
 
-// Window is a part of a run's time, both ends included.
-type Window struct{ From, To int64 }
-
-// Contains reports whether an instant lies in the window.
-func (w Window) Contains(at int64) bool { return at >= w.From && at <= w.To }
-
-// Seconds returns how long the window is.
-func (w Window) Seconds() float64 { return float64(w.To-w.From) / 1e9 }
-
-// ReplicaValue records that from an instant on a node holds a value of a key, or that it is down
-// and holds nothing.
-type ReplicaValue struct {
-	At    int64
-	Node  string
-	Key   string // "": Down
-	Value history.Value
-	Down  bool
+// Window is an interval of a run's time that includes both its ends.
+type Window struct {
+	// From is the start of the window, in nanoseconds.
+	From int64
+	// To is the end of the window, in nanoseconds.
+	To int64
 }
 
-// Request is what a node was asked.
-type Request struct {
+// Contains reports whether the time at, in nanoseconds, lies in the window.
+func (w Window) Contains(at int64) bool { return at >= w.From && at <= w.To }
+
+// Seconds returns the length of the window in seconds.
+func (w Window) Seconds() float64 { return float64(w.To-w.From) / 1e9 }
+
+// ReplicaValue records that a node's value for a key has changed, or that the node has gone down.
+type ReplicaValue struct {
+	// At is the time of the change, in nanoseconds.
 	At int64
-	// Answered: with a result, not a refusal. Crashed: the node went down first.
-	Answered, Crashed bool
-	// Refusal is the reason it was refused, if it was.
+	// Node is the name of the node.
+	Node string
+	// Key is the key whose value changed. It is "" if Down is true.
+	Key string
+	// Value is the node's new value for Key.
+	Value history.Value
+	// Down is true if the node has gone down, and so no longer has any values.
+	Down bool
+}
+
+// Request records how a node handled a client request that reached it.
+type Request struct {
+	// At is the time at which the request arrived, in nanoseconds.
+	At int64
+	// Answered is true if the node replied with a result, and not with a refusal.
+	Answered bool
+	// Crashed is true if the node went down before it replied.
+	Crashed bool
+	// Refusal is the reason that the node gave for refusing the request, or "".
 	Refusal string
 }
 
-// Decision is what a node takes a transaction's fate to be.
+// Decision records that some node committed or aborted a distributed transaction.
 type Decision struct {
+	// Transaction is the ID of the transaction.
 	Transaction uint64
-	Commit      bool
+	// Commit is true for a commit, and false for an abort.
+	Commit bool
 }

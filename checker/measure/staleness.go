@@ -8,101 +8,110 @@ import (
 	"quorumlab/checker/history"
 )
 
-// ReadStaleness describes how stale the result of a read was.
+// ReadStaleness describes how stale the result of one read was, in the terms of Bailis et al.,
+// "Probabilistically Bounded Staleness" (VLDB 2012).
 type ReadStaleness struct {
+	// ID is the ID of the read in the history.
 	ID int
-	// K counts the writes that were acknowledged before the read began and are
-	// newer than what it returned (k-staleness); 0: it was not stale.
+	// K is the number of writes that were acknowledged before the read began and are newer than
+	// the value it returned (k-staleness). It is 0 if the read was not stale.
 	K int
-	// Age is how long before the read the first of them was acknowledged
-	// (t-staleness).
+	// Age is the time in nanoseconds from the earliest acknowledgement of those writes to the
+	// start of the read (t-staleness).
 	Age int64
-	// SinceLatest is how long before the read the latest write was acknowledged, and
-	// Seen whether the read returned it or something that is not older
-	// (t-visibility: Bailis et al., "Probabilistically Bounded Staleness", VLDB
-	// 2012). SinceLatest is negative if there was none.
+	// SinceLatest is the time in nanoseconds from the latest acknowledged write of the key to the
+	// start of the read. It is negative if there was no such write.
 	SinceLatest int64
-	SawLatest   bool
+	// SawLatest is true unless that latest write is newer than the returned value (t-visibility).
+	SawLatest bool
 }
 
-// Staleness reports how old the answer to each answered read was. One value is newer than
-// another if its write was invoked after the other's had definitely taken effect: had
-// returned, or had been read. So it errs in the store's favor: of two concurrent writes
-// neither counts as newer. Reads whose value has an ambiguous origin (two writes wrote it)
-// are left out, and so are keys that transfers or appends change.
+// Staleness returns the staleness of each successful read, in order of ID. A write is newer than a
+// value if it was invoked after that value had been acknowledged or read. Of two concurrent writes
+// neither is newer, so the result errs in the store's favor. Staleness omits reads of a value that
+// two writes wrote, and reads of keys that transfers or appends change.
 func Staleness(ops history.History) []ReadStaleness {
 	keys := map[string]*keyHistory{}
 	for i := range ops {
 		op := &ops[i]
-		at(keys, op.Key).take(op)
+		historyOf(keys, op.Key).add(op)
 		if op.Kind == history.Transfer {
-			at(keys, op.To).murky = true
+			historyOf(keys, op.To).hasDerivedValues = true
 		}
 	}
 	var reads []ReadStaleness
 	for i := range ops {
 		op := &ops[i]
 		k := keys[op.Key]
-		if op.Kind != history.Read || op.Outcome != history.OK || k.murky {
+		if op.Kind != history.Read || op.Outcome != history.OK || k.hasDerivedValues {
 			continue
 		}
-		settled, known := k.settledOf(op.Out)
+		settled, known := k.visibleTime(op.Out)
 		if !known {
 			continue
 		}
-		reads = append(reads, k.judge(op, settled))
+		reads = append(reads, k.measureRead(op, settled))
 	}
 	slices.SortFunc(reads, func(a, b ReadStaleness) int { return cmp.Compare(a.ID, b.ID) })
 	return reads
 }
 
-// keyHistory is what staleness needs to know of one key.
+// keyHistory summarizes the operations on one key, for Staleness.
 type keyHistory struct {
-	murky  bool // values come from elsewhere than writes
-	acked  []*history.Operation
-	writes map[history.Value]int   // how many wrote it, initial values apart
-	effect map[history.Value]int64 // when it had surely taken effect
+	// hasDerivedValues is true if a transfer or append changes the key, so that a value cannot be
+	// traced to one write.
+	hasDerivedValues bool
+	// acked holds the acknowledged writes.
+	acked []*history.Operation
+	// writes counts the operations that may have written each value.
+	writes map[history.Value]int
+	// visibleBy holds the earliest time at which each value was acknowledged or read.
+	visibleBy map[history.Value]int64
 }
 
-func at(keys map[string]*keyHistory, key string) *keyHistory {
+// historyOf returns the keyHistory of a key, and adds it to keys if it is new.
+func historyOf(keys map[string]*keyHistory, key string) *keyHistory {
 	if keys[key] == nil {
-		keys[key] = &keyHistory{writes: map[history.Value]int{}, effect: map[history.Value]int64{}}
+		keys[key] = &keyHistory{writes: map[history.Value]int{}, visibleBy: map[history.Value]int64{}}
 	}
 	return keys[key]
 }
 
-func (k *keyHistory) take(op *history.Operation) {
+// add records an operation on the key.
+func (k *keyHistory) add(op *history.Operation) {
 	switch {
 	case op.Kind == history.Transfer || op.Kind == history.Append:
-		k.murky = true
+		k.hasDerivedValues = true
 	case op.MayWrite():
 		k.writes[op.In]++
 		if op.Outcome == history.OK {
 			k.acked = append(k.acked, op)
-			k.tookEffect(op.In, op.Return)
+			k.markVisible(op.In, op.Return)
 		}
 	case op.Kind == history.Read && op.Outcome == history.OK:
 		for _, v := range op.Out.Siblings() {
-			k.tookEffect(v, op.Return)
+			k.markVisible(v, op.Return)
 		}
 	}
 }
 
-func (k *keyHistory) tookEffect(v history.Value, by int64) {
-	if before, known := k.effect[v]; !known || by < before {
-		k.effect[v] = by
+// markVisible records that the value v had taken effect by the given time.
+func (k *keyHistory) markVisible(v history.Value, by int64) {
+	if before, known := k.visibleBy[v]; !known || by < before {
+		k.visibleBy[v] = by
 	}
 }
 
-// settledOf returns the time by which the value read had definitely taken effect; for
-// siblings, the latest. An unwritten value always had.
-func (k *keyHistory) settledOf(v history.Value) (int64, bool) {
+// visibleTime returns the time by which a value that was read had certainly taken effect. For a set
+// of siblings it returns the latest such time, and for a value that no operation wrote,
+// math.MinInt64. It reports false if several operations wrote the value.
+func (k *keyHistory) visibleTime(v history.Value) (int64, bool) {
 	latest := int64(math.MinInt64)
 	for _, v := range v.Siblings() {
 		switch k.writes[v] {
 		case 0:
 		case 1:
-			latest = max(latest, k.effect[v])
+			latest = max(latest, k.visibleBy[v])
 		default:
 			return 0, false
 		}
@@ -110,7 +119,8 @@ func (k *keyHistory) settledOf(v history.Value) (int64, bool) {
 	return latest, true
 }
 
-func (k *keyHistory) judge(read *history.Operation, settled int64) ReadStaleness {
+// measureRead returns the staleness of a read whose value had taken effect by the time settled.
+func (k *keyHistory) measureRead(read *history.Operation, settled int64) ReadStaleness {
 	r := ReadStaleness{ID: read.ID, SinceLatest: -1, SawLatest: true}
 	for _, w := range k.acked {
 		if w.Return >= read.Invoke {
@@ -128,13 +138,13 @@ func (k *keyHistory) judge(read *history.Operation, settled int64) ReadStaleness
 	return r
 }
 
-// StaleByVersion counts the reads that returned a value older than that of a write
-// acknowledged before the read began, in the version order an onlooker sees: the order in
-// which each value of a key was first held by some node. of is the number of reads whose
-// value is a version. It is the onlooker's k-staleness.
-func StaleByVersion(ops history.History, holdings []ReplicaValue) (stale, of int) {
+// StaleByVersion counts the reads that returned an older version than a write that was acknowledged
+// before they began. Unlike Staleness it also orders concurrent writes, by the time at which each
+// value first appeared on some replica. checked is the number of successful reads whose value
+// appears in updates.
+func StaleByVersion(ops history.History, updates []ReplicaValue) (stale, checked int) {
 	versions := map[string][]history.Value{}
-	for _, h := range holdings {
+	for _, h := range updates {
 		if !h.Down && !slices.Contains(versions[h.Key], h.Value) {
 			versions[h.Key] = append(versions[h.Key], h.Value)
 		}
@@ -147,21 +157,21 @@ func StaleByVersion(ops history.History, holdings []ReplicaValue) (stale, of int
 	for i := range ops {
 		op := &ops[i]
 		if op.Kind == history.Write && op.Outcome == history.OK {
-			if place := slices.Index(versions[op.Key], op.In); place >= 0 {
-				acks[op.Key] = append(acks[op.Key], acked{op.Return, place})
+			if version := slices.Index(versions[op.Key], op.In); version >= 0 {
+				acks[op.Key] = append(acks[op.Key], acked{op.Return, version})
 			}
 		}
 	}
 	for i := range ops {
 		op := &ops[i]
-		place := slices.Index(versions[op.Key], op.Out)
-		if op.Kind != history.Read || op.Outcome != history.OK || place < 0 {
+		version := slices.Index(versions[op.Key], op.Out)
+		if op.Kind != history.Read || op.Outcome != history.OK || version < 0 {
 			continue
 		}
-		of++
-		if slices.ContainsFunc(acks[op.Key], func(a acked) bool { return a.at < op.Invoke && a.place > place }) {
+		checked++
+		if slices.ContainsFunc(acks[op.Key], func(a acked) bool { return a.at < op.Invoke && a.place > version }) {
 			stale++
 		}
 	}
-	return stale, of
+	return stale, checked
 }

@@ -48,9 +48,8 @@ func TestStaleness(t *testing.T) {
 	}
 }
 
-// What somebody has read had surely taken effect, whoever wrote it and whether or
-// not that one was told.
-func TestStalenessOfWhatWasReadBefore(t *testing.T) {
+// A value that was read has taken effect, even if its write was never acknowledged.
+func TestStalenessOfUnacknowledgedWrite(t *testing.T) {
 	lost := write(1, "x", "a", 0, 99)
 	lost.Outcome, lost.Error = history.Info, "timeout"
 	ops := history.History{lost, read(2, "x", "a", 5, 10), write(3, "x", "b", 20, 30), read(4, "x", "a", 40, 41)}
@@ -67,34 +66,34 @@ func TestStalenessOfWhatWasReadBefore(t *testing.T) {
 }
 
 func TestStaleByVersion(t *testing.T) {
-	held := func(node, key, value string) measure.ReplicaValue {
+	current := func(node, key, value string) measure.ReplicaValue {
 		return measure.ReplicaValue{Node: node, Key: key, Value: history.Some(value)}
 	}
-	holdings := []measure.ReplicaValue{
-		held("n1", "x", "a"), held("n2", "x", "b"), held("n1", "x", "b"), held("n2", "x", "a"), {Node: "n1", Down: true},
+	updates := []measure.ReplicaValue{
+		current("n1", "x", "a"), current("n2", "x", "b"), current("n1", "x", "b"), current("n2", "x", "a"), {Node: "n1", Down: true},
 	}
 	history := history.History{
-		write(1, "x", "a", 0, 10), write(2, "x", "b", 5, 12), // concurrent, but an onlooker saw a first
+		write(1, "x", "a", 0, 10), write(2, "x", "b", 5, 12), // concurrent, but a appeared on a replica first
 		read(3, "x", "a", 20, 21), read(4, "x", "b", 20, 21), read(5, "x", "z", 20, 21),
 	}
-	if stale, of := measure.StaleByVersion(history, holdings); stale != 1 || of != 2 {
-		t.Errorf("%d of %d reads are stale, want 1 of 2", stale, of)
+	if stale, checked := measure.StaleByVersion(history, updates); stale != 1 || checked != 2 {
+		t.Errorf("%d of %d reads are stale, want 1 of 2", stale, checked)
 	}
 }
 
 func TestDivergence(t *testing.T) {
-	held := func(at int, node, value string) measure.ReplicaValue {
+	current := func(at int, node, value string) measure.ReplicaValue {
 		return measure.ReplicaValue{At: int64(at), Node: node, Key: "x", Value: history.Some(value)}
 	}
-	keepers := map[string][]string{"x": {"n1", "n2", "n3"}}
-	holdings := []measure.ReplicaValue{
-		held(0, "n1", "a"), held(0, "n2", "a"), held(0, "n3", "a"),
-		held(10, "n1", "b"), held(12, "n2", "c"), // three values
+	replicas := map[string][]string{"x": {"n1", "n2", "n3"}}
+	updates := []measure.ReplicaValue{
+		current(0, "n1", "a"), current(0, "n2", "a"), current(0, "n3", "a"),
+		current(10, "n1", "b"), current(12, "n2", "c"), // three values
 		{At: 13, Node: "n2", Down: true}, // two
-		held(20, "n2", "b"),              // back, with b
-		held(30, "n3", "b"),              // all equal
+		current(20, "n2", "b"),           // back, with b
+		current(30, "n3", "b"),           // all equal
 	}
-	levels := measure.Divergence(holdings, keepers)
+	levels := measure.Divergence(updates, replicas)
 	want := []measure.DivergenceLevel{{10, 1}, {12, 2}, {13, 1}, {30, 0}}
 	if !slices.Equal(levels, want) {
 		t.Fatalf("divergence is %v, want %v", levels, want)
@@ -108,18 +107,18 @@ func TestDivergence(t *testing.T) {
 	if _, ok := measure.ConvergenceTime(levels[:3], 25); ok {
 		t.Error("the copies differ at the end, yet they converged")
 	}
-	if most := measure.MaxDivergence(levels, measure.Window{From: 12, To: 12}); most != 2 {
-		t.Errorf("at 12 the divergence is %d, want 2", most)
+	if highest := measure.MaxDivergence(levels, measure.Window{From: 12, To: 12}); highest != 2 {
+		t.Errorf("at 12 the divergence is %d, want 2", highest)
 	}
-	if most := measure.MaxDivergence(levels, measure.Window{From: 15, To: 20}); most != 1 {
-		t.Errorf("from 15 to 20 the divergence is %d, want 1", most)
+	if highest := measure.MaxDivergence(levels, measure.Window{From: 15, To: 20}); highest != 1 {
+		t.Errorf("from 15 to 20 the divergence is %d, want 1", highest)
 	}
-	if levels := measure.Divergence(holdings, nil); len(levels) != 0 {
+	if levels := measure.Divergence(updates, nil); len(levels) != 0 {
 		t.Errorf("of no key the divergence is %v", levels)
 	}
 }
 
-func TestQuietAndLost(t *testing.T) {
+func TestUnchangedKeysAndLostWrites(t *testing.T) {
 	unknown := write(6, "u", "u", 5, 6)
 	unknown.Outcome = history.Info
 	history := history.History{
@@ -130,17 +129,17 @@ func TestQuietAndLost(t *testing.T) {
 		write(11, "unread", "e", 0, 1),
 		write(12, "busy", "f", 0, 1), write(13, "busy", "g", 50, 51),
 	}
-	lost, of := measure.LostWrites(history)
-	if !slices.Equal(lost, []int{3}) || of != 3 { // kept, lost, and the second of over
-		t.Errorf("lost are %v of %d, want 3 of 3", lost, of)
+	lost, checked := measure.LostWrites(history)
+	if !slices.Equal(lost, []int{3}) || checked != 3 { // kept, lost, and the second of over
+		t.Errorf("lost are %v of %d, want 3 of 3", lost, checked)
 	}
-	quiet := measure.UnchangedKeys(history, 50)
-	if !quiet["kept"] || quiet["busy"] || quiet["never written"] {
-		t.Errorf("from 50 on quiet are %v", quiet)
+	unchanged := measure.UnchangedKeys(history, 50)
+	if !unchanged["kept"] || unchanged["busy"] || unchanged["never written"] {
+		t.Errorf("from 50 on quiet are %v", unchanged)
 	}
 }
 
-func TestFates(t *testing.T) {
+func TestCountOutcomes(t *testing.T) {
 	decided, mixed := measure.CountOutcomes([]measure.Decision{
 		{Transaction: 1, Commit: true},
 		{Transaction: 1, Commit: true},

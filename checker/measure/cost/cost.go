@@ -5,61 +5,76 @@ import (
 	"slices"
 )
 
-// Cost is the cost of a run. Its lists are in a fixed order and omit zero entries.
+// Cost holds the costs of one run. Its lists are sorted, and have no entries with a count of zero.
 type Cost struct {
-	// Operations holds reads and then writes, if there were any.
+	// Operations holds the cost of the reads, if there were any, and then of the writes.
 	Operations []Operations `json:"operations"`
-	// Background is the cost not attributable to any request.
-	Background Usage `json:"upkeep"`
+	// Background is the cost that no request caused, such as elections and heartbeats.
+	Background Usage `json:"background"`
 }
 
-// Operations is what all operations of one kind have cost.
+// Operations holds the total cost of all reads, or of all writes, in a run.
 type Operations struct {
-	Kind string `json:"kind"` // Read or Write
-	// Answered counts those that a node answered, not refused.
+	// Kind is Read or Write.
+	Kind string `json:"kind"`
+	// Answered is the number of operations that a node answered with a result.
 	Answered int64 `json:"answered"`
-	// Delays counts the answered operations by number of message delays. It omits those
-	// whose chain was broken by a crash.
+	// Delays is a histogram of the answered operations by message delays. It omits operations whose
+	// chain of messages was interrupted by a crash.
 	Delays []Delays `json:"delays"`
+	// Usage holds the messages and fsyncs that the operations caused.
 	Usage
 }
 
-// The kinds of operation. Anything a state machine does not answer as a query is a write.
+// The values of Operations.Kind.
 const (
-	Read  = "read"
+	// Read is the kind of a command that the state machine answers as a query.
+	Read = "read"
+	// Write is the kind of every other command.
 	Write = "write"
 )
 
-// Delays counts operations.
+// Delays counts the operations that were sent to a node in one role and took the same number of
+// message delays.
 type Delays struct {
-	// Role is the role of the node that was asked and that replied.
-	Role       string `json:"asked"`
-	Delays     int    `json:"delays"`
-	Operations int64  `json:"operations"`
+	// Role is the role of the node that received the request from the client.
+	Role string `json:"role"`
+	// Delays is the number of consecutive messages between the request and its reply.
+	Delays int `json:"delays"`
+	// Operations is the number of such operations.
+	Operations int64 `json:"operations"`
 }
 
-// Usage is messages and forces.
+// Usage counts the messages and fsyncs that some activity caused.
 type Usage struct {
+	// Messages has one entry for each type of message.
 	Messages []Messages `json:"messages"`
-	Fsyncs   []Fsyncs   `json:"forces"`
+	// Fsyncs has one entry for each node and role.
+	Fsyncs []Fsyncs `json:"fsyncs"`
 }
 
-// Messages counts the messages of one type that nodes sent, whether or not they
-// arrived. Bytes are canonical ones, 0 if they were not measured.
+// Messages counts the messages of one type that nodes sent, whether or not they arrived.
 type Messages struct {
-	Type  string `json:"type"`
-	Count int64  `json:"count"`
-	Bytes int64  `json:"bytes"`
+	// Type is the Go type of the messages, such as "zab.Ack".
+	Type string `json:"type"`
+	// Count is the number of messages.
+	Count int64 `json:"count"`
+	// Bytes is the total size of their canonical encodings. It is 0 if the Meter has no codec.
+	Bytes int64 `json:"bytes"`
 }
 
-// Fsyncs counts the forces of one node's disk in one role.
+// Fsyncs counts the fsyncs that one node completed while it had one role.
 type Fsyncs struct {
-	Node  string `json:"node"`
-	Role  string `json:"role"` // "" if it never named one
-	Count int64  `json:"count"`
+	// Node is the name of the node.
+	Node string `json:"node"`
+	// Role is the text of the node's latest Role note, or "" if it has emitted none.
+	Role string `json:"role"`
+	// Count is the number of fsyncs.
+	Count int64 `json:"count"`
 }
 
-// Of returns what the operations of a kind have cost.
+// Of returns the cost of the operations of a kind, Read or Write. All counts are 0 if there were
+// none.
 func (c Cost) Of(kind string) Operations {
 	for _, o := range c.Operations {
 		if o.Kind == kind {
@@ -69,7 +84,7 @@ func (c Cost) Of(kind string) Operations {
 	return Operations{Kind: kind}
 }
 
-// MessageCount returns the number of all messages.
+// MessageCount returns the total number of messages of all types.
 func (s Usage) MessageCount() int64 {
 	sum := int64(0)
 	for _, m := range s.Messages {
@@ -78,7 +93,7 @@ func (s Usage) MessageCount() int64 {
 	return sum
 }
 
-// FsyncCount returns the number of forces in a role.
+// FsyncCount returns the total number of fsyncs by nodes in the given role.
 func (s Usage) FsyncCount(role string) int64 {
 	sum := int64(0)
 	for _, f := range s.Fsyncs {
@@ -89,11 +104,11 @@ func (s Usage) FsyncCount(role string) int64 {
 	return sum
 }
 
-// entry returns the list element that satisfies a predicate, adding it if there is none:
-// the lists are short.
-func entry[T any](list *[]T, is func(*T) bool, added T) *T {
+// findOrAppend returns a pointer to the first element of the list that matches. If there is none,
+// it appends added and returns a pointer to the new element.
+func findOrAppend[T any](list *[]T, matches func(*T) bool, added T) *T {
 	for i := range *list {
-		if one := &(*list)[i]; is(one) {
+		if one := &(*list)[i]; matches(one) {
 			return one
 		}
 	}
@@ -101,8 +116,8 @@ func entry[T any](list *[]T, is func(*T) bool, added T) *T {
 	return &(*list)[len(*list)-1]
 }
 
-// inOrder returns a copy with all lists sorted, including the list of nodes.
-func (o Operations) inOrder(nodes []string) Operations {
+// sortedCopy returns a copy of o whose lists are sorted. nodes gives the order of the nodes' names.
+func (o Operations) sortedCopy(nodes []string) Operations {
 	o.Messages, o.Fsyncs, o.Delays = append([]Messages{}, o.Messages...), append([]Fsyncs{}, o.Fsyncs...), append([]Delays{}, o.Delays...)
 	slices.SortFunc(o.Messages, func(a, b Messages) int { return cmp.Compare(a.Type, b.Type) })
 	slices.SortFunc(o.Fsyncs, func(a, b Fsyncs) int {

@@ -1,37 +1,35 @@
-// Package cost measures what a client's operation costs in a run: messages and their
-// bytes, forced writes, and message delays. A [Meter] is an observer of a run
-// (sim.Observer) that knows no protocol.
+// Package cost measures what client operations cost in a simulated run: messages, bytes, fsyncs and
+// message delays. A [Meter] observes the run (sim.Observer), and works for any protocol.
 //
-// # What an operation has caused
+// # Attributing costs to operations
 //
-// A step is attributed to a request if what the node handles in it is: the request itself
-// when it arrives; a message sent in such a step; the completion of a disk write that
-// such a step started; or a timer that such a step set, as long as some request known in
-// that step is still open. What the node then sends and writes is attributed to the
-// request, too. Everything else is upkeep: elections, heartbeats, and what follows from
-// them. Reads and writes are counted separately (protocols.StateMachine.Query); a message
-// or a force that serves both counts for both, and one that serves many requests of a
-// kind counts once. So the messages of a kind divided by its answered operations are the
-// cost of one operation, including batching.
+// A step is attributed to a request if its event is one of these:
 //
-// A force is a completed fsync; one may cover several Persist effects, those that existed
-// when it began. It counts for the role named in the node's latest Role note.
+//   - the arrival of the request;
+//   - a message that was sent in such a step;
+//   - the completion of a disk write that such a step started;
+//   - a timer that such a step set, while some request known in that step is still unanswered.
+//
+// The messages and writes of the step are then charged to the request. All other work, such as
+// elections and heartbeats, is background cost. Reads and writes are counted separately; a command is
+// a read if protocols.StateMachine.Query accepts it. A message or fsync that serves both kinds counts
+// for both, and one that serves many requests of the same kind counts once. Dividing the messages of
+// a kind by its answered operations therefore gives the cost of one operation, including batching.
+//
+// One fsync can cover several Persist effects. It is charged to the role in the node's latest Role
+// note.
 //
 // # Message delays
 //
-// The delay of an operation is the number of successive messages that led to its answer
-// (Lamport: Lower Bounds for Asynchronous Consensus, 2006): the length of the chain from
-// the step in which the request arrived to the one in which it is answered. Each link is
-// a message that a step handles, or a local wait (a disk write, a timer), which adds
-// nothing. The way from the client to the node and back is not counted.
+// The message delays of an operation are the number of consecutive messages between the arrival of
+// the request and the reply (Lamport, "Lower Bounds for Asynchronous Consensus", 2006). Waiting for
+// a disk or a timer adds nothing, and neither do the messages between the client and its node.
 //
-// In a batch or a pipeline, the event that moves a request forward need not be attributed
-// to that request: a busy disk, for example, first completes an earlier write and only
-// then takes the next. If the event has nothing to do with the request, the chain
-// continues from where the node first learned of the request. With overlapping requests
-// the figure is therefore one of the chains that lead to the answer, not necessarily the
-// longest or the shortest; with one request at a time it is exact.
+// With batching or pipelining, the event that advances a request may belong to another request. For
+// example, a busy disk starts a write only when it has completed an earlier one. The chain of
+// messages then continues from the point where the node first learned of the request. The count is
+// therefore exact if one request is in flight at a time. For overlapping requests it is the length of
+// some chain that leads to the reply, not necessarily the longest or the shortest.
 //
-// This package is pure: no clock, no randomness, no input or output, no goroutine, no map
-// walk except in order. Of this module it may import what package checker may.
+// The package is deterministic: it uses no clock, randomness, I/O, goroutine or map order.
 package cost

@@ -9,187 +9,202 @@ import (
 	"quorumlab/sim"
 )
 
-// Meter measures the run that it observes.
+// Meter measures the Cost of a simulated run. It implements sim.Observer.
 type Meter struct {
-	codec    *codec.Codec      // nil: bytes are not measured
-	accounts [kinds]Operations // upkeep is but Spent
-	open     map[request]opened
-	nodes    []node
-	packets  map[uint64]stamp
-	pruneAt  int
-	machine  protocols.StateMachine // answers whether a command is a query
-	setup    *sim.Setup
-	bytes    []byte
-	stamp    stamp // of the step at hand
+	// codec measures the size of messages. If it is nil, sizes are not measured.
+	codec *codec.Codec
+	// accounts holds the costs so far. The background account uses only its Usage.
+	accounts [accountCount]Operations
+	// open holds the requests that have reached a node and have not been answered.
+	open map[requestID]openRequest
+	// nodes holds the state of node i+1 at index i.
+	nodes []nodeState
+	// packets holds the attribution of each packet in flight, by ID, unless it is empty.
+	packets map[uint64]attribution
+	// pruneAt is the size of packets at which lost packets are next removed from it.
+	pruneAt int
+	// machine is used only to distinguish reads from writes.
+	machine protocols.StateMachine
+	setup   *sim.Setup
+	// buffer is scratch space for encoding messages.
+	buffer []byte
+	// current is the attribution of the step being observed.
+	current attribution
 }
 
-// The accounts. The bit of a kind in stamp.causes is 1<<kind.
+// The indexes of Meter.accounts. Bit 1<<i of attribution.accounts stands for account i.
 const (
-	upkeep = iota
-	read
-	write
-	kinds
+	backgroundAccount = iota
+	readAccount
+	writeAccount
+	accountCount
 )
 
-// opened is a request that a node has received and not yet answered.
-type opened struct {
-	kind int
-	// asked is the role of the node that was asked last.
-	asked string
-}
-
-// node is what the meter knows about a node since its last boot.
-type node struct {
+// openRequest describes a request that a node has received and not yet answered.
+type openRequest struct {
+	// account is readAccount or writeAccount.
+	account int
+	// role is the role of the node that received the request most recently.
 	role string
-	// known holds the open requests that it has learned of, with the depth
-	// at which it first did.
-	known []depth
-	// writes are the Persist effects in progress, timers the timers that are set; only
-	// stamped ones are kept.
-	writes []written
-	timers map[protocols.Timer]stamp
 }
 
-type written struct {
+// nodeState holds what the Meter has tracked for one node since the node last started.
+type nodeState struct {
+	role string
+	// known holds the open requests that the node has learned of, each with the number of message
+	// delays after which it first did.
+	known []chain
+	// writes holds the node's unfinished Persist effects that have a non-empty attribution.
+	writes []pendingWrite
+	// timers holds the attribution of each running timer, unless it is empty.
+	timers map[protocols.Timer]attribution
+}
+
+// pendingWrite is the mark of an unfinished Persist effect, with the attribution of the step that
+// issued it.
+type pendingWrite struct {
 	mark uint64
-	stamp
+	attribution
 }
 
-// NewMeter returns a meter. It measures bytes if it is given a codec that knows the
-// messages.
+// NewMeter returns a Meter that has seen no step. If codec is not nil, the Meter also measures the
+// size of messages, and the codec must know all their types.
 func NewMeter(codec *codec.Codec) *Meter {
-	return &Meter{codec: codec, open: map[request]opened{}, packets: map[uint64]stamp{}, pruneAt: packetsMany}
+	return &Meter{codec: codec, open: map[requestID]openRequest{}, packets: map[uint64]attribution{}, pruneAt: minPruneSize}
 }
 
-// Cost returns what the run has cost so far.
+// Cost returns the cost of the steps observed so far.
 func (m *Meter) Cost() Cost {
 	c := Cost{Operations: []Operations{}, Background: Usage{Messages: []Messages{}, Fsyncs: []Fsyncs{}}}
 	if m.setup == nil {
 		return c
 	}
-	for kind, name := range [...]string{read: Read, write: Write} {
-		o := m.accounts[kind].inOrder(m.setup.Names)
+	for kind, name := range [...]string{readAccount: Read, writeAccount: Write} {
+		o := m.accounts[kind].sortedCopy(m.setup.Names)
 		if o.Kind = name; name != "" && (o.Answered > 0 || o.MessageCount() > 0 || len(o.Fsyncs) > 0) {
 			c.Operations = append(c.Operations, o)
 		}
 	}
-	c.Background = m.accounts[upkeep].inOrder(m.setup.Names).Usage
+	c.Background = m.accounts[backgroundAccount].sortedCopy(m.setup.Names).Usage
 	return c
 }
 
 // Observe implements sim.Observer.
 func (m *Meter) Observe(w *sim.World, step *sim.Step) {
 	if m.setup == nil {
-		m.setup, m.nodes = w.Setup(), make([]node, len(w.Nodes))
+		m.setup, m.nodes = w.Setup(), make([]nodeState, len(w.Nodes))
 	}
 	if step.Stopped != 0 {
-		m.nodes[step.Stopped-1] = node{}
+		m.nodes[step.Stopped-1] = nodeState{}
 	}
 	switch {
 	case step.Choice.Kind == sim.Drop:
 		delete(m.packets, step.Choice.ID)
 	case step.Choice.Kind == sim.Duplicate && len(step.Sent) > 0:
-		if original := m.packets[step.Choice.ID]; !original.empty() {
+		if original := m.packets[step.Choice.ID]; !original.isEmpty() {
 			m.packets[step.Sent[0].ID] = original
 		}
 	}
 	if step.Node != 0 {
-		m.handled(step)
-		m.done(step)
+		m.attributeStep(step)
+		m.chargeEffects(step)
 		m.prune(w)
 	}
 	if c := &step.Client; c.Returned {
-		delete(m.open, request{c.Client, uint64(w.Clients[c.Client-1].Next)})
+		delete(m.open, requestID{c.Client, uint64(w.Clients[c.Client-1].Next)})
 	}
 }
 
-// handled determines which accounts the step is charged to.
-func (m *Meter) handled(step *sim.Step) {
+// attributeStep sets m.current to the attribution that the step's event carries.
+func (m *Meter) attributeStep(step *sim.Step) {
 	n := &m.nodes[step.Node-1]
-	m.stamp = stamp{depths: m.stamp.depths[:0]}
+	m.current = attribution{chains: m.current.chains[:0]}
 	switch e := step.Event.(type) {
 	case protocols.Requested:
-		r := request{e.Client, e.Request}
-		kind := m.kind(e.Command)
-		m.open[r] = opened{kind: kind, asked: n.role}
-		m.stamp.join(stamp{1 << kind, []depth{{r, 0}}})
-		if at := find(n.known, r); at >= 0 {
+		r := requestID{e.Client, e.Request}
+		kind := m.accountOf(e.Command)
+		m.open[r] = openRequest{account: kind, role: n.role}
+		m.current.merge(attribution{1 << kind, []chain{{r, 0}}})
+		if at := indexOfChain(n.known, r); at >= 0 {
 			n.known[at].delays = 0
 		}
 	case protocols.Received:
-		m.stamp.join(m.packets[step.Choice.ID])
+		m.current.merge(m.packets[step.Choice.ID])
 		delete(m.packets, step.Choice.ID)
 	case protocols.Persisted:
 		ended := 0
 		for ended < len(n.writes) && n.writes[ended].mark <= e.Mark {
-			m.stamp.join(n.writes[ended].stamp)
+			m.current.merge(n.writes[ended].attribution)
 			ended++
 		}
 		n.writes = slices.Delete(n.writes, 0, ended)
 	case protocols.TimerFired:
-		if set := n.timers[e.Timer]; slices.ContainsFunc(set.depths, m.isOpen) {
-			m.stamp.join(set)
+		if set := n.timers[e.Timer]; slices.ContainsFunc(set.chains, m.isOpen) {
+			m.current.merge(set)
 		}
 		delete(n.timers, e.Timer)
 	case protocols.Recovered:
-		*n = node{}
+		*n = nodeState{}
 	}
-	m.recall(n)
+	m.mergeKnownRequests(n)
 }
 
-// recall adds the node's knowledge of open requests to the stamp, and vice versa.
-func (m *Meter) recall(n *node) {
-	closed := func(d depth) bool { return !m.isOpen(d) }
-	m.stamp.depths = slices.DeleteFunc(m.stamp.depths, closed)
+// mergeKnownRequests drops answered requests from m.current and from n.known, and then adds to each
+// the open requests that only the other has.
+func (m *Meter) mergeKnownRequests(n *nodeState) {
+	closed := func(d chain) bool { return !m.isOpen(d) }
+	m.current.chains = slices.DeleteFunc(m.current.chains, closed)
 	n.known = slices.DeleteFunc(n.known, closed)
-	carried := len(m.stamp.depths)
+	carried := len(m.current.chains)
 	for _, d := range n.known {
-		if find(m.stamp.depths[:carried], d.request) < 0 {
-			m.stamp.depths = append(m.stamp.depths, d)
+		if indexOfChain(m.current.chains[:carried], d.requestID) < 0 {
+			m.current.chains = append(m.current.chains, d)
 		}
 	}
-	for _, d := range m.stamp.depths[:carried] {
-		if find(n.known, d.request) < 0 {
+	for _, d := range m.current.chains[:carried] {
+		if indexOfChain(n.known, d.requestID) < 0 {
 			n.known = append(n.known, d)
 		}
 	}
 }
 
-func (m *Meter) isOpen(d depth) bool {
-	_, open := m.open[d.request]
+// isOpen reports whether the request of a chain is still unanswered.
+func (m *Meter) isOpen(d chain) bool {
+	_, open := m.open[d.requestID]
 	return open
 }
 
-// done counts what the step did, and stamps it.
-func (m *Meter) done(step *sim.Step) {
+// chargeEffects counts the fsync, messages and replies of a step, and attaches the step's
+// attribution to its packets, writes and timers.
+func (m *Meter) chargeEffects(step *sim.Step) {
 	n := &m.nodes[step.Node-1]
 	if _, ended := step.Event.(protocols.Persisted); ended {
 		name := m.setup.Name(step.Node)
-		m.each(func(o *Operations) {
-			entry(&o.Fsyncs, func(f *Fsyncs) bool { return f.Node == name && f.Role == n.role }, Fsyncs{Node: name, Role: n.role}).Count++
+		m.forEachAccount(func(o *Operations) {
+			findOrAppend(&o.Fsyncs, func(f *Fsyncs) bool { return f.Node == name && f.Role == n.role }, Fsyncs{Node: name, Role: n.role}).Count++
 		})
 	}
-	sent := m.stamp.further(1)
-	here := m.stamp.further(0)
+	sent := m.current.afterMessages(1)
+	here := m.current.afterMessages(0)
 	for _, flight := range step.Sent {
-		if !flight.Marker && !sent.empty() {
+		if !flight.Marker && !sent.isEmpty() {
 			m.packets[flight.ID] = sent
 		}
 	}
 	for i := range step.Effects {
 		switch e := step.Effects[i].(type) {
 		case protocols.Send:
-			m.sent(e.Message)
+			m.countMessage(e.Message)
 		case protocols.Persist:
-			if !here.empty() {
-				n.writes = append(n.writes, written{e.Mark, here})
+			if !here.isEmpty() {
+				n.writes = append(n.writes, pendingWrite{e.Mark, here})
 			}
 		case protocols.SetTimer:
-			n.set(e.Timer, here)
+			n.setTimer(e.Timer, here)
 		case protocols.CancelTimer:
 			delete(n.timers, e.Timer)
 		case protocols.Reply:
-			m.replied(&e)
+			m.countReply(&e)
 		case protocols.Note:
 			if e.Kind == protocols.Role {
 				n.role = e.Text
@@ -198,143 +213,152 @@ func (m *Meter) done(step *sim.Step) {
 	}
 }
 
-func (n *node) set(timer protocols.Timer, s stamp) {
-	if s.empty() {
+// setTimer records the attribution of a timer that the node has set.
+func (n *nodeState) setTimer(timer protocols.Timer, s attribution) {
+	if s.isEmpty() {
 		delete(n.timers, timer)
 		return
 	}
 	if n.timers == nil {
-		n.timers = map[protocols.Timer]stamp{}
+		n.timers = map[protocols.Timer]attribution{}
 	}
 	n.timers[timer] = s
 }
 
-// each calls a function for each account the step is charged to.
-func (m *Meter) each(count func(*Operations)) {
-	if m.stamp.causes == 0 {
-		count(&m.accounts[upkeep])
+// forEachAccount calls count for each account that the current step is charged to.
+func (m *Meter) forEachAccount(count func(*Operations)) {
+	if m.current.accounts == 0 {
+		count(&m.accounts[backgroundAccount])
 		return
 	}
 	for kind := range m.accounts {
-		if m.stamp.causes&(1<<kind) != 0 {
+		if m.current.accounts&(1<<kind) != 0 {
 			count(&m.accounts[kind])
 		}
 	}
 }
 
-func (m *Meter) sent(message protocols.Message) {
+// countMessage charges one sent message to the accounts of the current step.
+func (m *Meter) countMessage(message protocols.Message) {
 	bytes := 0
 	if m.codec != nil {
 		var err error
-		if m.bytes, err = m.codec.AppendCanonical(m.bytes[:0], message); err != nil {
-			panic(err) // the world could not be copied either
+		if m.buffer, err = m.codec.AppendCanonical(m.buffer[:0], message); err != nil {
+			panic(err) // The codec must know every message type.
 		}
-		bytes = len(m.bytes)
+		bytes = len(m.buffer)
 	}
-	of := reflect.TypeOf(message).String()
-	m.each(func(o *Operations) {
-		messages := entry(&o.Messages, func(m *Messages) bool { return m.Type == of }, Messages{Type: of})
+	typeName := reflect.TypeOf(message).String()
+	m.forEachAccount(func(o *Operations) {
+		messages := findOrAppend(&o.Messages, func(m *Messages) bool { return m.Type == typeName }, Messages{Type: typeName})
 		messages.Count, messages.Bytes = messages.Count+1, messages.Bytes+int64(bytes)
 	})
 }
 
-// replied closes a request. A refusal does not: another node may be asked.
-func (m *Meter) replied(e *protocols.Reply) {
-	r := request{e.Client, e.Request}
-	asked, open := m.open[r]
+// countReply counts a request as answered, and records its message delays. A refusal leaves the
+// request open, because the client may try another node.
+func (m *Meter) countReply(e *protocols.Reply) {
+	r := requestID{e.Client, e.Request}
+	pending, open := m.open[r]
 	if e.Refusal != "" || !open {
 		return
 	}
-	account := &m.accounts[asked.kind]
+	account := &m.accounts[pending.account]
 	account.Answered++
-	if at := find(m.stamp.depths, r); at >= 0 {
-		took := m.stamp.depths[at].delays
-		entry(&account.Delays, func(d *Delays) bool { return d.Role == asked.asked && d.Delays == took }, Delays{Role: asked.asked, Delays: took}).Operations++
+	if at := indexOfChain(m.current.chains, r); at >= 0 {
+		took := m.current.chains[at].delays
+		findOrAppend(&account.Delays, func(d *Delays) bool { return d.Role == pending.role && d.Delays == took }, Delays{Role: pending.role, Delays: took}).Operations++
 	}
 	delete(m.open, r)
 }
 
-func (m *Meter) kind(command protocols.Command) int {
+// accountOf returns readAccount if the state machine answers the command as a query, and
+// writeAccount otherwise.
+func (m *Meter) accountOf(command protocols.Command) int {
 	if m.machine == nil && m.setup.Machine != nil {
 		m.machine = m.setup.Machine()
 	}
 	if m.machine != nil {
 		if _, query := m.machine.Query(command); query {
-			return read
+			return readAccount
 		}
 	}
-	return write
+	return writeAccount
 }
 
-// packetsMany is the number of stamped packets at which it becomes worth looking for lost
-// ones.
-const packetsMany = 4096
+// minPruneSize is the number of tracked packets from which the Meter starts to look for lost ones.
+const minPruneSize = 4096
 
-// prune forgets the packets lost to breaks, crashes and cuts.
+// prune removes the packets that are no longer in the network from m.packets, once it has grown to
+// m.pruneAt. Broken connections, crashes and partitions lose packets without a step for each.
 func (m *Meter) prune(w *sim.World) {
 	if len(m.packets) < m.pruneAt {
 		return
 	}
-	left := map[uint64]stamp{}
+	left := map[uint64]attribution{}
 	for i := range w.Network.Links {
 		for _, packet := range w.Network.Links[i].Queue {
-			if s, stamped := m.packets[packet.ID]; stamped {
+			if s, tracked := m.packets[packet.ID]; tracked {
 				left[packet.ID] = s
 			}
 		}
 	}
 	m.packets = left
-	m.pruneAt = max(packetsMany, 2*len(left))
+	m.pruneAt = max(minPruneSize, 2*len(left))
 }
 
-// stamp is what a step passes on: each message, write and timer carries its cause.
-type stamp struct {
-	// causes has a bit for each kind of operation it is charged to.
-	causes uint8
-	// depths holds the open requests that the step knows of.
-	depths []depth
+// attribution says which requests caused a step. The step's messages, writes and timers pass it on
+// to the steps that they trigger.
+type attribution struct {
+	// accounts has a bit for each kind of operation that the step is charged to. If it is 0, the
+	// step is background work.
+	accounts uint8
+	// chains holds the open requests that are known in the step.
+	chains []chain
 }
 
-// depth is the length of the message chain from the node that received a request to here.
-type depth struct {
-	request
+// chain counts the consecutive messages that lead from the arrival of a request to some step.
+type chain struct {
+	requestID
 	delays int
 }
 
-// request is a client's request to a node.
-type request struct {
+// requestID identifies a client's request by the client and its sequence number.
+type requestID struct {
 	client protocols.ClientID
 	number uint64
 }
 
-// find returns the place of a request in depths, or -1.
-func find(depths []depth, r request) int {
-	return slices.IndexFunc(depths, func(d depth) bool { return d.request == r })
+// indexOfChain returns the index of the chain for request r, or -1 if there is none.
+func indexOfChain(chains []chain, r requestID) int {
+	return slices.IndexFunc(chains, func(d chain) bool { return d.requestID == r })
 }
 
-// further returns the stamp for something that is reached by message. It shares nothing
-// with s.
-func (s stamp) further(messages int) stamp {
-	if len(s.depths) == 0 {
-		return stamp{causes: s.causes}
+// afterMessages returns a deep copy of the attribution in which every chain is longer by the given
+// number of messages.
+func (s attribution) afterMessages(messages int) attribution {
+	if len(s.chains) == 0 {
+		return attribution{accounts: s.accounts}
 	}
-	depths := slices.Clone(s.depths)
-	for i := range depths {
-		depths[i].delays += messages
+	chains := slices.Clone(s.chains)
+	for i := range chains {
+		chains[i].delays += messages
 	}
-	return stamp{causes: s.causes, depths: depths}
+	return attribution{accounts: s.accounts, chains: chains}
 }
 
-func (s stamp) empty() bool { return s.causes == 0 && len(s.depths) == 0 }
+// isEmpty reports whether the attribution has no account and no chain.
+func (s attribution) isEmpty() bool { return s.accounts == 0 && len(s.chains) == 0 }
 
-// join merges other into s; for a request that both know, the longer chain counts.
-func (s *stamp) join(other stamp) {
-	s.causes |= other.causes
-	for _, d := range other.depths {
-		if at := find(s.depths, d.request); at >= 0 {
-			s.depths[at].delays = max(s.depths[at].delays, d.delays)
+// merge adds the accounts and chains of other to s. If both have a chain for the same request, the
+// longer chain is kept.
+func (s *attribution) merge(other attribution) {
+	s.accounts |= other.accounts
+	for _, d := range other.chains {
+		if at := indexOfChain(s.chains, d.requestID); at >= 0 {
+			s.chains[at].delays = max(s.chains[at].delays, d.delays)
 		} else {
-			s.depths = append(s.depths, d)
+			s.chains = append(s.chains, d)
 		}
 	}
 }

@@ -8,11 +8,12 @@ import (
 	"quorumlab/sim/render"
 )
 
-// The glyph and the words speak of the property, what follows of the scenario.
+// The symbol and the status describe the property; the rest of the line compares it with the
+// expectation.
 func TestLine(t *testing.T) {
 	const holds, violated, unknown, open = "holds", "violated", "unknown", "any"
 	for _, c := range []struct {
-		judgement verdict.Status
+		status verdict.Status
 		expected  string
 		change    func(*verdict.Verdict)
 		want      string
@@ -26,12 +27,12 @@ func TestLine(t *testing.T) {
 		{unknown, holds, func(v *verdict.Verdict) { v.Detail = i18n.Plain("the search was not over") }, "? p: unknown, but it should hold — the search was not over"},
 		{holds, holds, func(v *verdict.Verdict) { v.Exercised = 0 }, "– p: not exercised"},
 		{holds, violated, func(v *verdict.Verdict) { v.Exercised = 0 }, "– p: not exercised, but this run is meant to show a violation"},
-		{violated, "", nil, "✗ p: violated"}, // somebody acted in the run
+		{violated, "", nil, "✗ p: violated"}, // A user changed the run, so nothing is expected.
 		{violated, violated, func(v *verdict.Verdict) { v.Measured, v.Bound = i18n.Plain("nobody was answered"), i18n.Plain("0%") }, "✗ nobody was answered, as this run is meant to show"},
 		{violated, holds, func(v *verdict.Verdict) { v.Measured, v.Bound = i18n.Plain("nobody was answered"), i18n.Plain("100%") }, "✗ nobody was answered, but the scenario expects 100%"},
 		{holds, violated, func(v *verdict.Verdict) { v.Measured, v.Bound = i18n.Plain("all were answered"), i18n.Plain("0%") }, "! all were answered, but the scenario expects 0%"},
 	} {
-		v := verdict.Verdict{Property: "p", Status: c.judgement, Exercised: 1}
+		v := verdict.Verdict{Property: "p", Status: c.status, Exercised: 1}
 		if c.change != nil {
 			c.change(&v)
 		}
