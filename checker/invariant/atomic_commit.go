@@ -260,7 +260,7 @@ func transactionName(t *distributedTxn) string {
 	return display.Slot(t.id)
 }
 
-// describeOutcome returns the verb for notes.Commit or notes.Abort.
+// describeOutcome returns the translatable word for notes.Commit or notes.Abort.
 func describeOutcome(outcome string) i18n.Message {
 	return i18n.Lookup("invariant.outcome."+outcome, outcome)
 }

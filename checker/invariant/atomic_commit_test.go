@@ -221,14 +221,14 @@ func brokenCommitments() []brokenRun {
 			append(preparedTransfer(), announces(1, tx1, commitText), decides(1, tx1, commitText), decidesHeuristically(2, tx1, abort), advanceTo(5000)),
 			[]string{"heuristic-damage", "ac1", "conservation"},
 			11,
-			"still-pending(Time=5s, Pending=n2 decided to abort transaction 1.1 by itself at step 10, which was decided to commit, and has not said so)",
+			"still-pending(Time=5s, Pending=commit.damage.unreported(Node=n2, Transaction=1.1, Step=10, Heuristic=commit.decision.abort(), Decision=commit.decision.commit()))",
 		},
 		{
 			"damage where there is none",
 			append(preparedTransfer(), announces(1, tx1, commitText), decides(1, tx1, commitText), decidesHeuristically(2, tx1, commitText), reportsDamage(2, tx1, abort)),
 			[]string{"heuristic-damage"},
 			11,
-			"n2 says that transaction 1.1 was decided to abort, which others had decided to commit",
+			"commit.damage.wrong-decision(Node=n2, Transaction=1.1, Reported=commit.decision.abort(), Decision=commit.decision.commit())",
 		},
 		{
 			"locks lost at a restart",

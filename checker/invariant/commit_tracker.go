@@ -185,11 +185,11 @@ func (c *commitTracker) recordNote(s *Set, note *protocols.Note) {
 }
 
 // transaction returns the transaction with the given ID, and creates it if the ID is new.
-func (c *commitTracker) transaction(number uint64) *distributedTxn {
-	t := c.byID[number]
+func (c *commitTracker) transaction(id uint64) *distributedTxn {
+	t := c.byID[id]
 	if t == nil {
-		t = &distributedTxn{id: number}
-		c.byID[number] = t
+		t = &distributedTxn{id: id}
+		c.byID[id] = t
 		c.transactions = append(c.transactions, t)
 	}
 	return t
@@ -266,16 +266,16 @@ func (b *txnVote) isInDoubt() bool { return b.vote == notes.VoteYes && !b.decide
 
 // recordVote records the vote of the current step's node on t. A node's first vote stands, except
 // that a later vote replaces a NO.
-func (c *commitTracker) recordVote(s *Set, t *distributedTxn, text string) {
+func (c *commitTracker) recordVote(s *Set, t *distributedTxn, vote string) {
 	node := s.step.Node
 	if b := t.voteOf(node); b != nil {
-		if b.vote != notes.VoteNo || text == notes.VoteNo {
+		if b.vote != notes.VoteNo || vote == notes.VoteNo {
 			return // The node has voted before.
 		}
 		// The earlier NO was lost in a crash or never arrived, so it does not bind the node.
 		t.votes = slices.DeleteFunc(t.votes, func(b txnVote) bool { return b.node == node })
 	}
-	b := txnVote{node: node, vote: text, step: s.step.Number}
+	b := txnVote{node: node, vote: vote, step: s.step.Number}
 	if p := resourceOf(s.view, node); p != nil {
 		b.locks, b.pendingAmount = p.Locked(t.id), p.Pending(t.id)
 	}
@@ -287,8 +287,8 @@ func (c *commitTracker) recordVote(s *Set, t *distributedTxn, text string) {
 
 // recordDecision passes the decision of the current step's node to the monitors, and then records
 // it.
-func (c *commitTracker) recordDecision(s *Set, t *distributedTxn, text string) {
-	d := txnDecision{node: s.step.Node, outcome: text, step: s.step.Number}
+func (c *commitTracker) recordDecision(s *Set, t *distributedTxn, outcome string) {
+	d := txnDecision{node: s.step.Node, outcome: outcome, step: s.step.Number}
 	first := !slices.ContainsFunc(t.decisions, func(f txnDecision) bool { return f.node == d.node && f.outcome == d.outcome })
 	for _, r := range s.subscribers[topicTransactions] {
 		r.onDecision(s, t, d, first)

@@ -125,17 +125,17 @@ type leaderRecord struct {
 }
 
 // onLeader records the first leader of an epoch, and checks later leaders against it.
-func (r *epochLeaderMonitor) onLeader(s *Set, now leadership) {
+func (r *epochLeaderMonitor) onLeader(s *Set, leader leadership) {
 	r.result.Exercised++
-	before, hadLeader := r.leaders[now.term]
+	before, hadLeader := r.leaders[leader.term]
 	switch {
 	case !hadLeader:
-		r.leaders[now.term] = leaderRecord{now, s.step.Number}
+		r.leaders[leader.term] = leaderRecord{leader, s.step.Number}
 	case r.establishOnce:
-		r.violate(s, i18n.New("invariant.epoch.reused", "Node", s.nodeName(now.node), "Epoch", display.Term(now.term),
+		r.violate(s, i18n.New("invariant.epoch.reused", "Node", s.nodeName(leader.node), "Epoch", display.Term(leader.term),
 			"Peer", s.nodeName(before.node), "Step", i18n.Step(before.step)))
-	case before.node != now.node:
-		r.violate(s, i18n.New("invariant.epoch.two-leaders", "Node", s.nodeName(now.node), "Epoch", display.Term(now.term),
+	case before.node != leader.node:
+		r.violate(s, i18n.New("invariant.epoch.two-leaders", "Node", s.nodeName(leader.node), "Epoch", display.Term(leader.term),
 			"Peer", s.nodeName(before.node), "Step", i18n.Step(before.step)))
 	}
 }

@@ -238,7 +238,7 @@ func (r *fencingMonitor) appendFacts(f *factList) {
 	}
 }
 
-// appendFacts adds, for each run of a job, whether it is due and how often it took effect to f.
+// appendFacts adds, for each run of a job, whether it is due and how often it has taken effect.
 func (r *jobMonitor) appendFacts(f *factList) {
 	for _, job := range r.runs {
 		f.add("job", job.job, job.dueMillis, job.due, job.doneCount)

@@ -18,8 +18,8 @@ func equal(a, b any) (same bool) {
 }
 
 // growTo appends zero values to list until index is valid, and returns the list.
-func growTo[T any](list []T, place int32) []T {
-	if missing := int(place) + 1 - len(list); missing > 0 {
+func growTo[T any](list []T, index int32) []T {
+	if missing := int(index) + 1 - len(list); missing > 0 {
 		list = append(list, make([]T, missing)...)
 	}
 	return list

@@ -45,8 +45,7 @@ func (s Share) Ratio() (ratio float64, ok bool) {
 func (s Share) AllAnswered() bool { return s.Total > 0 && s.Answered == s.Total }
 
 // String formats the share without words, as in "9999/10000 (99.9%)". The percentage is rounded
-// down
-// to a tenth, so that 100% means that every operation was answered.
+// down to a tenth, so that 100% means that every operation was answered.
 func (s Share) String() string {
 	if s.Total == 0 {
 		return "0/0"

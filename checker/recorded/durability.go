@@ -79,9 +79,8 @@ func (h *diskHistory) has(disk *protocols.Disk) (tail, meta bool) {
 }
 
 // describeLostWrites says which synced writes are missing from the disk that a restarted node
-// found.
-// It returns an empty message if none are. It also does so if the disk holds data that the trace
-// never wrote, because then the trace is incomplete and proves nothing.
+// found. It returns an empty message if none are. It also does so if the disk holds data that the
+// trace never wrote, because then the trace is incomplete and proves nothing.
 func (n *node) describeLostWrites(found *protocols.Disk) i18n.Message {
 	switch {
 	case found.MetaDamaged:

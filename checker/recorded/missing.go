@@ -43,11 +43,9 @@ func (r *Run) MissingRecords() i18n.Message {
 }
 
 // classifyDisk checks whether the trace explains the disk that a starting node found. A crash
-// leaves
-// all synced writes and a prefix of the others. An empty disk, or one that the node never had,
-// needs
-// no explanation. If the disk instead matches that of an earlier start, classifyDisk sets
-// n.rolledBackTo. Otherwise it sets n.hasUnexplainedDisk.
+// leaves all synced writes and a prefix of the others. An empty disk, or one that the node never
+// had, needs no explanation. If the disk instead matches that of an earlier start, classifyDisk
+// sets n.rolledBackTo. Otherwise it sets n.hasUnexplainedDisk.
 func (n *node) classifyDisk(found *protocols.Disk) {
 	last, isKnownDisk := n.disk, found.Serial == n.disk.Durable.Serial
 	if !isKnownDisk {

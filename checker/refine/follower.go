@@ -98,8 +98,7 @@ func (x *stepChecker) onCommit(m zab.Commit) {
 }
 
 // checkFollowerInfo checks the sending of FOLLOWERINFO, which is the action FollowLeader followed
-// by
-// ConnectAndFollowerSendCEPOCH.
+// by ConnectAndFollowerSendCEPOCH.
 func (x *stepChecker) checkFollowerInfo(to protocols.NodeID, m zab.FollowerInfo) {
 	did := func() i18n.Message { return x.describeSend(to, "FOLLOWERINFO(%d)", m.AcceptedEpoch) }
 	switch {

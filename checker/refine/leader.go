@@ -166,8 +166,7 @@ func (x *stepChecker) checkLeaderInfo(to protocols.NodeID, at int, m zab.LeaderI
 }
 
 // checkSyncStart checks the message that begins the specification's NEWLEADER. mode is "DIFF",
-// "TRUNC"
-// or "SNAP", and common is the zxid at which the learner's history ends after that message.
+// "TRUNC" or "SNAP", and common is the zxid at which the learner's history ends after that message.
 func (x *stepChecker) checkSyncStart(to protocols.NodeID, at int, mode string, common zab.Zxid) {
 	did := func() i18n.Message { return x.describeSend(to, "%s(%v)", mode, common) }
 	leader := &x.Leader
@@ -301,8 +300,7 @@ func (x *stepChecker) checkUpToDate(to protocols.NodeID, at int, m zab.UpToDate)
 }
 
 // checkCommitMessage checks the sending of COMMIT. The transaction must be committed, and the
-// leader
-// must already have sent it to the receiver.
+// leader must already have sent it to the receiver.
 func (x *stepChecker) checkCommitMessage(to protocols.NodeID, at int, m zab.Commit) {
 	did := func() i18n.Message { return x.describeSend(to, "COMMIT(%v)", m.Zxid) }
 	const action = LeaderProcessACK

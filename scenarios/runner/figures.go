@@ -215,7 +215,7 @@ func (r *Result) Answered(side string, kind spec.OperationKind, share measure.Sh
 		what = " " + kind.Plural()
 	}
 	if share.Total >= 10 { // of fewer a percentage says nothing
-		what += strings.TrimPrefix(share.String(), count)
+		what += strings.TrimPrefix(share.String(), fmt.Sprintf("%d/%d", share.Answered, share.Total))
 	}
 	if r.answeredLate(side) {
 		what += fmt.Sprint(" within ", r.Run.Deadline)
