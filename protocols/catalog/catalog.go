@@ -110,8 +110,8 @@ func (c Catalog) Lookup(name string) (protocols.Protocol, error) {
 	return protocols.Protocol{}, fmt.Errorf("no protocol %q; %s", name, hint.For(name, c.Names()))
 }
 
-// Mutants returns the mutants of each protocol, and then those that belong to none: bugs of
-// applications, and bugs that any protocol may have.
+// Mutants returns the mutants of each protocol, followed by those of the applications and those
+// that apply to any protocol.
 func (c Catalog) Mutants() []protocols.Mutant {
 	var all []protocols.Mutant
 	for i := range c {
@@ -160,11 +160,10 @@ func (c Catalog) Types() protocols.Types {
 	return types.With(codec.ByGoName(inMemory...))
 }
 
-// Parameters returns a value for every parameter of a protocol: the one given,
-// or the default. The error names the first parameter, in the order of names,
-// that the protocol does not have or whose value is not among its choices, and
-// proposes the nearest. Values that are not chosen from a list (numbers) are
-// judged by the protocol's New.
+// Parameters returns a value for every parameter of a protocol: the given one, or else the default.
+// It returns an error for the first given parameter, in alphabetical order, that the protocol does
+// not have or whose value is not among its choices. Other values, such as numbers, are validated by
+// the protocol's New.
 func Parameters(protocol protocols.Protocol, given map[string]string) (map[string]string, error) {
 	filled := map[string]string{}
 	var names []string

@@ -35,7 +35,7 @@ func TestEveryProtocolIsDescribedAndStarts(t *testing.T) {
 			t.Fatal(err)
 		}
 		node, err := protocol.New(protocols.Config{
-			Self: 2, Nodes: []protocols.NodeID{1, 2, 3}, Machine: kv.For(protocol, nil)(), Tick: time.Second, Parameters: filled,
+			Self: 2, Nodes: []protocols.NodeID{1, 2, 3}, Machine: kv.Factory(protocol, nil)(), Tick: time.Second, Parameters: filled,
 		})
 		if err != nil {
 			t.Fatalf("%s with its defaults: %v", protocol.Name, err)

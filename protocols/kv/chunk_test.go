@@ -74,7 +74,7 @@ func TestPartsAreBounded(t *testing.T) {
 
 // drawSeries draws the chunks of a state of several chunks.
 func drawSeries(t *rapid.T, value string) (*Sessions, []Chunk) {
-	sessions := New(NewKV())
+	sessions := NewSessions(NewKV())
 	for range rapid.IntRange(3, 9).Draw(t, "keys") {
 		key := rapid.StringN(1, 8, -1).Draw(t, "key")
 		sessions.Apply(1, uint64(len(key)), Command{Op: Put, Key: key, Value: strings.Repeat(value, 100)})
@@ -142,7 +142,7 @@ func TestForeignPartsAreTold(t *testing.T) {
 
 // A machine that cannot be divided makes one chunk, and what is none of it is told.
 func TestIndivisibleMachine(t *testing.T) {
-	sessions := New(&counter{Count: 5})
+	sessions := NewSessions(&counter{Count: 5})
 	sessions.Apply(1, 1, "add")
 	chunks := sessions.Split(sessions.Snapshot(), 1)
 	if len(chunks) != 2 {
@@ -159,7 +159,7 @@ func BenchmarkSplit(b *testing.B) {
 	for i := range 10_000 {
 		kv.set(strings.Repeat("k", 8)+string(rune('0'+i%10))+string(rune(i)), "a value of some length")
 	}
-	sessions := New(kv)
+	sessions := NewSessions(kv)
 	snapshot := sessions.Snapshot()
 	b.ReportAllocs()
 	for b.Loop() {
@@ -172,7 +172,7 @@ func TestSeriesOfLargeSnapshots(t *testing.T) {
 	sessions := limited(NewJournal(), 4)
 	series := map[uint64]bool{}
 	for _, key := range []string{"c", "b", "a", "a"} {
-		sessions.Machine.Apply(Command{Op: Put, Key: key, Value: strings.Repeat(string(rune('a'+len(series))), digestedMost)})
+		sessions.Machine.Apply(Command{Op: Put, Key: key, Value: strings.Repeat(string(rune('a'+len(series))), maxDigestedBytes)})
 		chunks := sessions.Split(sessions.Snapshot(), 1<<16)
 		if series[chunks[0].Series] {
 			t.Fatalf("after a change of %s the series is an earlier one", key)

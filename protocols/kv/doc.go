@@ -1,52 +1,43 @@
-// Package kv has what a replicated protocol replicates: a key-value state machine (a
-// register is one of its keys), and the client sessions that make any state machine
-// execute each request exactly once.
+// Package kv is the key-value state machine that the lab's protocols replicate, together with the
+// client sessions that make any state machine execute each request exactly once.
 //
-// A protocol wraps the machine of its Config once, with New, and from then on talks only
-// to the Sessions: whatever is applied, snapshotted or restored always includes the
-// answers already given. Without them a command retried after a change of leader would be
-// executed twice.
+// A protocol wraps the state machine of its Config once, with [SessionsFromConfig], and then uses
+// only the [Sessions]. Snapshots therefore include the results that clients were given. Without
+// them, a command that is retried after a change of leader would be executed twice.
 //
 // # Sessions
 //
-// A Sessions keeps the number and the result of each client's last executed request
-// (Ongaro's thesis, section 6.3). The table is bounded, and its contents are a function
-// of the log alone:
+// A Sessions stores the number and the result of each client's last executed request (Ongaro,
+// "Consensus: Bridging Theory and Practice", section 6.3). The table is bounded, and its content
+// depends only on the log:
 //
-//   - At most Limit sessions are open. When one more begins, the session whose last
-//     command was applied longest ago ends.
-//   - An Expire in the log ends the sessions of clients that the leader has not heard
-//     from for long (Activity). It names the last request that the leader knew to be
-//     executed, and so spares a client that has had another one executed since.
-//   - Of a session that has ended only the request's number is kept. There are at most
-//     EndedPerSession times Limit of these; when one more comes, that of the lowest
-//     client is forgotten, and with it all clients up to that number: if such a client
-//     has neither session nor number, nobody knows any more whether it ever had one.
+//   - At most Limit sessions are open. When another one begins, the least recently used one ends.
+//   - An [Expire] command in the log ends the sessions of idle clients (see [IdleTracker]).
+//   - For an ended session, only the number of the last request is kept. There are at most
+//     EndedPerSession × Limit such entries. When there are more, the entry with the lowest client
+//     ID is dropped, and every client up to that ID that has no entry counts as forgotten.
 //
-// So no request is ever executed twice. A client whose number is kept, or whose number is
-// above all forgotten ones, begins a session with any request above those it had
-// executed. That need not be number 1, because its first may have been lost; this is why
-// a request's number cannot tell a new client from one whose session is gone. Two kinds
-// of request are refused for good (Gone, protocols.SessionExpired): a retry of the last
-// request of an ended session, whose result is lost, and every request of a forgotten
-// client. Such a client has to come back under a new number, above all given before.
+// No request is ever executed twice. A client that is not forgotten opens a session with any
+// request whose number is above those already executed for it. That need not be request 1, which
+// may have been lost. Two kinds of request are refused with protocols.SessionExpired: a retry of
+// the last request of an ended session, whose result is lost, and any request of a forgotten
+// client, which must reconnect with a new and higher ID.
 //
-// What does not hold: a client that retries after Limit others had commands executed, or
-// after its session expired, does not learn the outcome of its request.
+// Consequently, a client that retries after its session has ended does not learn the outcome of
+// its request.
 //
-// # Chunks
+// # Snapshot transfer
 //
-// Split cuts a snapshot into Chunks of bounded size, an Assembly collects them again, and
-// Join puts them together. If a state machine is Divisible, as KV is, its own snapshots
-// are cut as well.
+// [Sessions.Split] cuts a snapshot into chunks of bounded size, an [Assembly] collects them at the
+// receiver, and [Sessions.Join] rebuilds the snapshot. The state machine's own snapshot is cut too
+// if the machine is a [SnapshotSplitter], as KV is.
 //
 // # Invariants
 //
-//   - each (client, request) changes the state at most once; a repetition of
-//     the last request of an open session gets the first result;
-//   - a snapshot equals the replay of all commands up to it, sessions included;
-//   - there are never more sessions, open or ended, than the limits say;
-//   - a complete series of chunks gives the original snapshot; any other set gives an
-//     error;
-//   - no command, however malformed, panics: it gets a Result with Error set.
+//   - Each request of a client changes the state at most once. A retry of the last request of an
+//     open session gets the first result.
+//   - Restoring a snapshot equals replaying all commands up to it, sessions included.
+//   - The numbers of open and ended sessions never exceed their limits.
+//   - A complete series of chunks gives the original snapshot, and any other set gives an error.
+//   - A malformed command never causes a panic. Its Result has Error set.
 package kv

@@ -9,25 +9,25 @@ import (
 
 // An Expire ends the sessions that it names, as they were when it was proposed.
 func TestExpire(t *testing.T) {
-	sessions := New(&counter{})
+	sessions := NewSessions(&counter{})
 	sessions.Apply(1, 5, "add")
 	sessions.Apply(2, 5, "add")
 	sessions.Apply(2, 6, "add") // after the leader looked
-	if result, fresh := sessions.Apply(0, 0, Expire{Clients: []Idle{{1, 5}, {2, 5}, {9, 1}}}); result != nil || !fresh {
+	if result, fresh := sessions.Apply(0, 0, Expire{Clients: []EndedSession{{1, 5}, {2, 5}, {9, 1}}}); result != nil || !fresh {
 		t.Errorf("Expire gives %v, %v", result, fresh)
 	}
-	if result, answered, _ := sessions.CachedResult(2, 6); !answered || result != 3 {
-		t.Errorf("client 2, who was heard since, gets %v, %v", result, answered)
+	if result, found, _ := sessions.CachedResult(2, 6); !found || result != 3 {
+		t.Errorf("client 2, who was heard since, gets %v, %v", result, found)
 	}
 	for request, gone := range map[uint64]bool{4: true, 5: true, 6: false} {
-		if sessions.Gone(1, request) != gone {
+		if sessions.SessionEnded(1, request) != gone {
 			t.Errorf("request %d of the expired client is gone: %v", request, !gone)
 		}
 	}
 	if _, fresh := sessions.Apply(1, 5, "add"); fresh {
 		t.Error("a retry was executed again after its session expired")
 	}
-	if _, fresh := sessions.Apply(1, 6, "add"); !fresh || sessions.Gone(1, 6) {
+	if _, fresh := sessions.Apply(1, 6, "add"); !fresh || sessions.SessionEnded(1, 6) {
 		t.Error("the expired client's next request was not executed")
 	}
 	if sessions.Machine.(*counter).Count != 4 || len(sessions.Ended) != 0 {
@@ -37,10 +37,10 @@ func TestExpire(t *testing.T) {
 
 // A client cannot end the sessions of others.
 func TestExpireOfAClientIsACommand(t *testing.T) {
-	sessions := New(NewKV())
+	sessions := NewSessions(NewKV())
 	sessions.Apply(1, 1, Command{Op: Put, Key: "x"})
-	result, _ := sessions.Apply(2, 1, Expire{Clients: []Idle{{1, 1}}})
-	if refused, ok := result.(Result); !ok || refused.Error == "" || sessions.Gone(1, 1) {
+	result, _ := sessions.Apply(2, 1, Expire{Clients: []EndedSession{{1, 1}}})
+	if refused, ok := result.(Result); !ok || refused.Error == "" || sessions.SessionEnded(1, 1) {
 		t.Errorf("it gets %+v", result)
 	}
 }
@@ -60,7 +60,7 @@ func TestNewClientMayBeginAnywhere(t *testing.T) {
 	}
 	executed := sessions.Machine.(*counter).Count
 	for request := range uint64(9) {
-		if !sessions.Gone(7, request) {
+		if !sessions.SessionEnded(7, request) {
 			t.Errorf("request %d of a client that is forgotten is not refused", request)
 		}
 		sessions.Apply(7, request, "add")
@@ -75,15 +75,15 @@ func TestNewClientMayBeginAnywhere(t *testing.T) {
 
 // The leader's ticks: who is silent for longer than the limit is expired.
 func TestActivity(t *testing.T) {
-	sessions := New(&counter{})
+	sessions := NewSessions(&counter{})
 	for client := protocols.ClientID(1); client <= 3; client++ {
 		sessions.Apply(client, 1, "add")
 	}
-	var activity Activity
-	var expired []Idle
+	var activity IdleTracker
+	var expired []EndedSession
 	for range 10 {
-		activity.Hear(sessions, 2)
-		activity.Hear(sessions, 9) // has no session
+		activity.Touch(sessions, 2)
+		activity.Touch(sessions, 9) // has no session
 		expire, some := activity.Tick(sessions, 4)
 		if some != (len(expire.Clients) > 0) {
 			t.Fatalf("%+v, %v", expire, some)
@@ -96,11 +96,11 @@ func TestActivity(t *testing.T) {
 	}
 	// Seen first in tick 1, silent for more than 4 ticks in tick 6; not named
 	// again until tick 11.
-	if want := []Idle{{1, 1}, {3, 1}}; !slices.Equal(expired, want) {
+	if want := []EndedSession{{1, 1}, {3, 1}}; !slices.Equal(expired, want) {
 		t.Errorf("expired %v, want %v", expired, want)
 	}
-	if len(activity.Heard) != 1 || len(sessions.Open) != 1 {
-		t.Errorf("heard %v, open %v", activity.Heard, sessions.Open)
+	if len(activity.LastActive) != 1 || len(sessions.Open) != 1 {
+		t.Errorf("heard %v, open %v", activity.LastActive, sessions.Open)
 	}
 }
 
@@ -115,7 +115,7 @@ func TestSessionsAreBounded(t *testing.T) {
 			t.Fatalf("after %d commands: %d open, %d ended of %d", i+1, len(sessions.Open), len(sessions.Ended), cap(sessions.Ended))
 		}
 	}
-	snapshot := sessions.Snapshot().(SessionsSnapshot)
+	snapshot := sessions.Snapshot().(sessionsSnapshot)
 	if len(snapshot.Open) != 100 || len(snapshot.Ended) < 90*EndedPerSession || sessions.Forgotten < 45_000 {
 		t.Errorf("%d open, %d ended, forgotten %d", len(snapshot.Open), len(snapshot.Ended), sessions.Forgotten)
 	}

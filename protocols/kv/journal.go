@@ -8,22 +8,28 @@ import (
 	"quorumlab/protocols/internal/pages"
 )
 
-// Journal executes the same commands as a KV, for many keys. It numbers its changes: equal
-// logs give equal numbers.
+// Journal is a state machine that executes the same commands as a KV, but stores its keys
+// compactly, so that a real server can hold millions and take snapshots cheaply.
 type Journal struct {
+	// Values holds the keys and their values.
 	Values pages.Map
-	// Revision is the number of commands that changed something.
+	// Revision counts the commands that have changed the content. Equal logs give equal revisions.
 	Revision uint64
-	Marked   Marked
+	// Marked is the content at the last Mark command.
+	Marked MarkedState
 }
 
-// Marked is what a Journal held at the last Mark. It is dropped when much has changed
-// since, so that it uses little memory.
-type Marked struct {
-	Name     string
+// MarkedState is the content of a Journal at a Mark command. It is dropped after many further
+// changes, to limit the memory that it retains.
+type MarkedState struct {
+	// Name is the name of the mark, or "" if there is none.
+	Name string
+	// Revision is the revision of the Journal at the mark.
 	Revision uint64
-	Values   pages.Map
-	Bytes    int // of commands since then
+	// Values holds the keys and values at the mark.
+	Values pages.Map
+	// Bytes is the total size of the commands since the mark.
+	Bytes int
 }
 
 // A mark is dropped after this many changes, or bytes of commands.
@@ -32,15 +38,15 @@ const (
 	markBytes   = 32 << 20
 )
 
-// JournalPages is the record that Journal.Snapshot returns. Its name changes when the
-// meaning of a page's content does: older ones are then refused.
-type JournalPages struct {
+// journalSnapshot is the record that Journal.Snapshot returns. If the format of pages changes, its
+// name in Types must change too, so that older snapshots are refused.
+type journalSnapshot struct {
 	Revision uint64
 	Values   pages.Map
 }
 
-// JournalPagesPart is a part of a JournalPages. Revision and Count are the same in all.
-type JournalPagesPart struct {
+// journalPart is one piece of a journalSnapshot. Revision and Count are the same in all pieces.
+type journalPart struct {
 	Revision uint64
 	Count    int
 	Values   pages.Part
@@ -48,7 +54,7 @@ type JournalPagesPart struct {
 
 func (j *Journal) get(key string) Result {
 	value, found := j.Values.Get(key)
-	return Result{Value: strings.Clone(value), Found: found} // the answer may be kept for long
+	return Result{Value: strings.Clone(value), Found: found} // A session may keep the result, which must not retain the page.
 }
 
 func (j *Journal) set(key, value string) {
@@ -70,19 +76,19 @@ func NewJournal() *Journal { return &Journal{} }
 // Apply implements protocols.StateMachine, as KV does.
 func (j *Journal) Apply(command protocols.Command) protocols.Result {
 	if c, ok := command.(Command); ok && c.Op == Mark {
-		j.Marked = Marked{Name: c.Value, Revision: j.Revision, Values: j.Values.Copy()}
-		return nothing
+		j.Marked = MarkedState{Name: c.Value, Revision: j.Revision, Values: j.Values.Copy()}
+		return emptyResult
 	}
 	before := j.Revision
 	result := apply(j, command)
-	j.Revision = min(j.Revision, before+1) // however many keys it changed
+	j.Revision = min(j.Revision, before+1) // A transaction counts as one change.
 	if done, ok := result.(TransactionResult); ok && done.Aborted {
 		j.Revision = before
 	}
 	if j.Marked.Name != "" {
 		j.Marked.Bytes += SizeOf(command)
 		if j.Revision-j.Marked.Revision > markChanges || j.Marked.Bytes > markBytes {
-			j.Marked = Marked{}
+			j.Marked = MarkedState{}
 		}
 	}
 	return result
@@ -95,46 +101,46 @@ func (j *Journal) Query(command protocols.Command) (protocols.Result, bool) {
 
 // Snapshot implements protocols.StateMachine.
 func (j *Journal) Snapshot() protocols.Record {
-	return JournalPages{Revision: j.Revision, Values: j.Values.Copy()}
+	return journalSnapshot{Revision: j.Revision, Values: j.Values.Copy()}
 }
 
 // Restore implements protocols.StateMachine. A record of another type panics.
 func (j *Journal) Restore(snapshot protocols.Record) {
-	var restored JournalPages
+	var restored journalSnapshot
 	if snapshot != nil {
-		restored = snapshot.(JournalPages)
+		restored = snapshot.(journalSnapshot)
 	}
 	*j = Journal{Values: restored.Values.Copy(), Revision: restored.Revision}
 }
 
-// Divide implements Divisible. Pages that are too long are cut.
-func (j *Journal) Divide(snapshot protocols.Record, size int) []protocols.Record {
-	whole := snapshot.(JournalPages)
+// SplitSnapshot implements SnapshotSplitter.
+func (j *Journal) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
+	whole := snapshot.(journalSnapshot)
 	var parts []protocols.Record
-	for _, part := range whole.Values.Cut(size - partHead) {
-		parts = append(parts, JournalPagesPart{Revision: whole.Revision, Count: whole.Values.Count, Values: part})
+	for _, part := range whole.Values.Split(size - partOverhead) {
+		parts = append(parts, journalPart{Revision: whole.Revision, Count: whole.Values.Count, Values: part})
 	}
 	return parts
 }
 
-// Unite implements Divisible.
-func (j *Journal) Unite(parts []protocols.Record) (protocols.Record, error) {
+// JoinSnapshot implements SnapshotSplitter.
+func (j *Journal) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) {
 	if len(parts) == 0 {
-		return nil, fmt.Errorf("machine: a Journal's snapshot of no parts")
+		return nil, fmt.Errorf("kv: a Journal's snapshot of no parts")
 	}
-	var whole JournalPages
+	var whole journalSnapshot
 	pieces := make([]pages.Part, len(parts))
 	for i, record := range parts {
-		part, ok := record.(JournalPagesPart)
+		part, ok := record.(journalPart)
 		if !ok {
-			return nil, fmt.Errorf("machine: a part of a Journal's snapshot is a %T", record)
+			return nil, fmt.Errorf("kv: a part of a Journal's snapshot is a %T", record)
 		}
 		whole.Revision, whole.Values.Count = part.Revision, part.Count
 		pieces[i] = part.Values
 	}
 	var err error
-	if whole.Values.Shelves, err = pages.Join(pieces); err != nil {
-		return nil, fmt.Errorf("machine: a Journal's snapshot: %w", err)
+	if whole.Values.Groups, err = pages.Join(pieces); err != nil {
+		return nil, fmt.Errorf("kv: a Journal's snapshot: %w", err)
 	}
 	return whole, nil
 }

@@ -43,7 +43,7 @@ func TestJournalCountsChanges(t *testing.T) {
 }
 
 func TestJournalSnapshots(t *testing.T) {
-	sessions := New(NewJournal())
+	sessions := NewSessions(NewJournal())
 	for i := range uint64(100) {
 		sessions.Apply(1, i+1, Command{Op: Put, Key: string(rune('a' + i%26)), Value: "some value"})
 	}
@@ -54,7 +54,7 @@ func TestJournalSnapshots(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	other := New(NewJournal())
+	other := NewSessions(NewJournal())
 	joined, err := other.Join(assembly)
 	if err != nil {
 		t.Fatal(err)
@@ -66,8 +66,8 @@ func TestJournalSnapshots(t *testing.T) {
 	if !reflect.DeepEqual(other.Snapshot(), snapshot) {
 		t.Error("the snapshot of what was restored differs")
 	}
-	for _, parts := range [][]protocols.Record{nil, {"rubbish"}, {JournalPagesPart{}, "rubbish"}} {
-		if united, err := NewJournal().Unite(parts); err == nil {
+	for _, parts := range [][]protocols.Record{nil, {"rubbish"}, {journalPart{}, "rubbish"}} {
+		if united, err := NewJournal().JoinSnapshot(parts); err == nil {
 			t.Errorf("%v united to %v", parts, united)
 		}
 	}
@@ -85,20 +85,20 @@ func TestJournalPartsAreBounded(t *testing.T) {
 		}
 		whole := journal.Snapshot()
 		size := rapid.IntRange(100, 10_000).Draw(t, "size")
-		parts := journal.Divide(whole, size)
+		parts := journal.SplitSnapshot(whole, size)
 		var encoder codec.Encoder
 		for i, part := range parts {
 			if bytes := len(encoder.Append(nil, part)); bytes > size {
 				t.Fatalf("part %d has %d bytes, more than %d", i, bytes, size)
 			}
 		}
-		united, err := journal.Unite(parts)
+		united, err := journal.JoinSnapshot(parts)
 		if err != nil {
 			t.Fatal(err)
 		}
 		equal(t, "united", united, whole)
 		if len(parts) > 1 {
-			if _, err := journal.Unite(parts[:1]); err == nil && parts[0].(JournalPagesPart).Values.ShelfGoesOn {
+			if _, err := journal.JoinSnapshot(parts[:1]); err == nil && parts[0].(journalPart).Values.GroupContinues {
 				t.Fatal("half a page was united")
 			}
 		}
@@ -129,12 +129,12 @@ func TestMark(t *testing.T) {
 		}
 		journal.Apply(Command{Op: Put, Key: "a", Value: "2"})
 	}
-	if !reflect.DeepEqual(journal.Marked, Marked{}) {
+	if !reflect.DeepEqual(journal.Marked, MarkedState{}) {
 		t.Error("it is kept for ever")
 	}
 	journal.Apply(Command{Op: Mark, Value: "there"})
 	revision := journal.Revision
-	if journal.Restore(journal.Snapshot()); !reflect.DeepEqual(journal.Marked, Marked{}) || journal.Revision != revision {
+	if journal.Restore(journal.Snapshot()); !reflect.DeepEqual(journal.Marked, MarkedState{}) || journal.Revision != revision {
 		t.Errorf("a snapshot has a mark: %+v", journal.Marked)
 	}
 }

@@ -14,77 +14,83 @@ type Op string
 
 // The operations of a KV.
 const (
-	// Get reads Key: Found tells whether it has a value, Value holds it.
+	// Get reads Key. Result.Found says whether the key exists, and Result.Value holds its value.
 	Get Op = "get"
 	// Put writes Value to Key. Its result is the zero Result: a blind write reveals nothing
 	// about the previous value.
 	Put Op = "put"
-	// CAS (compare and swap) writes Value to Key if Key has the value
-	// Expect; with Absent, if Key has no value at all (Expect is then
-	// ignored). Without Absent it never writes to a key without a value,
-	// not even when Expect is "". Swapped tells whether it wrote; Found and
-	// Value tell what was there before, in either case.
+	// CAS (compare and swap) writes Value to Key if the key exists and has the value Expect. If
+	// Absent is set, it writes only if the key does not exist, and ignores Expect. Result.Swapped
+	// says whether it wrote; Result.Found and Result.Value describe the key as it was before.
 	CAS Op = "cas"
-	// Delete takes Key's value away: Found tells whether it had one.
+	// Delete removes Key. Result.Found says whether the key existed.
 	Delete Op = "delete"
-	// Add adds the whole number in Value to that of Key, which is 0 if Key
-	// has no value. It does nothing if Key holds no whole number, or if the
-	// sum would be below zero or too large. Swapped tells whether it did it;
-	// Found and Value tell what was there before.
+	// Add adds the decimal integer in Value to the integer stored at Key, where a missing key
+	// counts as 0. It does nothing if the stored value is not an integer, or if the sum would be
+	// negative or overflow. Result.Swapped says whether it added; Result.Found and Result.Value
+	// describe the key as it was before.
 	Add Op = "add"
-	// Append puts Value at the end of the list that Key holds, whose elements are delimited
-	// by Separator. As with a Put, its result is the zero Result.
+	// Append adds Value to the end of the list stored at Key, whose elements are delimited by
+	// Separator. It returns the zero Result.
 	Append Op = "append"
-	// Mark has each Journal keep what it holds at this position in the log, for a while.
-	// Value names the mark. It is not a client operation.
+	// Mark makes every replica's Journal retain its content at this position in the log, so that an
+	// operator can compare the replicas. Value names the mark. Clients do not use this operation.
 	Mark Op = "mark"
 )
 
 // Separator separates the elements of a list; no element contains it.
 const Separator = " "
 
-// Command is what a client asks of a KV.
+// Command is one operation on a KV.
 type Command struct {
-	Op    Op
-	Key   string
+	// Op is the operation.
+	Op Op
+	// Key is the key to operate on.
+	Key string
+	// Value is the argument of Put, CAS, Add and Append.
 	Value string
-	// Expect and Absent are the condition of a CAS.
+	// Expect is the value that a CAS requires the key to have.
 	Expect string
+	// Absent makes a CAS require that the key does not exist.
 	Absent bool
 }
 
 // Size implements protocols.Sized.
 func (c Command) Size() int { return len(c.Key) + len(c.Value) + len(c.Expect) }
 
-// Result is what a KV answers; which fields are set depends on the Op.
+// Result is the answer to a Command. The documentation of each Op says which fields it sets.
 type Result struct {
-	Value   string
-	Found   bool
+	// Value is the value that the key had before the command.
+	Value string
+	// Found is true if the key existed before the command.
+	Found bool
+	// Swapped is true if a CAS or an Add changed the key.
 	Swapped bool
-	// Error tells what is wrong with a command that a KV cannot execute; the
-	// other fields are then zero and nothing was changed.
+	// Error explains why the command is invalid. If it is not "", nothing was changed and the other
+	// fields are zero.
 	Error string
 }
 
 // Size implements protocols.Sized.
 func (r Result) Size() int { return len(r.Value) + len(r.Error) }
 
-// KV is a state machine that maps keys to values. One key is a register.
+// KV is a state machine that maps string keys to string values. The zero value is an empty store.
 type KV struct {
+	// Values holds the value of every key that exists.
 	Values map[string]string
 }
 
-// KVSnapshot is the record that KV.Snapshot returns.
-type KVSnapshot struct {
+// kvSnapshot is the record that KV.Snapshot returns.
+type kvSnapshot struct {
 	Values map[string]string
 }
 
 // NewKV returns an empty KV.
 func NewKV() *KV { return &KV{Values: map[string]string{}} }
 
-// For returns a constructor for the state machine that a protocol replicates in the lab,
-// with values for some keys: the protocol's own, or a KV.
-func For(protocol protocols.Protocol, initial map[string]string) func() protocols.StateMachine {
+// Factory returns a function that creates the state machine for a protocol, with the given initial
+// values. The machine is a KV unless the protocol has a NewMachine of its own.
+func Factory(protocol protocols.Protocol, initial map[string]string) func() protocols.StateMachine {
 	return func() protocols.StateMachine {
 		if protocol.NewMachine != nil {
 			return protocol.NewMachine(initial)
@@ -99,34 +105,34 @@ func For(protocol protocols.Protocol, initial map[string]string) func() protocol
 // its TransactionResult.
 func (m *KV) Apply(command protocols.Command) protocols.Result { return apply(m, command) }
 
-// values is what commands work on.
-type values interface {
+// store is the storage on which commands operate. KV and Journal implement it.
+type store interface {
 	get(key string) Result
 	set(key, value string)
-	// remove takes a key's value away, and reports whether it had one.
+	// remove deletes a key, and reports whether it existed.
 	remove(key string) bool
 }
 
-// nothing is the empty result: made once, not for each Put.
-var nothing protocols.Result = Result{}
+// emptyResult is the zero Result as an interface value, so that a Put does not allocate one.
+var emptyResult protocols.Result = Result{}
 
 // apply executes a Command or a Transaction.
-func apply(m values, command protocols.Command) protocols.Result {
+func apply(m store, command protocols.Command) protocols.Result {
 	switch c := command.(type) {
 	case Command:
 		if c.Op == Put {
 			m.set(c.Key, c.Value)
-			return nothing
+			return emptyResult
 		}
 		return execute(m, c)
 	case Transaction:
-		return transact(m, c)
+		return executeTransaction(m, c)
 	default:
 		return Result{Error: fmt.Sprintf("command is a %T, not a kv.Command", command)}
 	}
 }
 
-func execute(m values, c Command) Result {
+func execute(m store, c Command) Result {
 	switch c.Op {
 	case Get:
 		return m.get(c.Key)
@@ -143,7 +149,7 @@ func execute(m values, c Command) Result {
 	case Delete:
 		return Result{Found: m.remove(c.Key)}
 	case Add:
-		return add(m, c)
+		return executeAdd(m, c)
 	case Append:
 		if list := m.get(c.Key); list.Found {
 			c.Value = list.Value + Separator + c.Value
@@ -155,12 +161,12 @@ func execute(m values, c Command) Result {
 	}
 }
 
-// Query answers a Get.
+// Query answers a Get without changing the state. It reports false for any other command.
 func (m *KV) Query(command protocols.Command) (protocols.Result, bool) {
 	return query(m, command)
 }
 
-func query(m values, command protocols.Command) (protocols.Result, bool) {
+func query(m store, command protocols.Command) (protocols.Result, bool) {
 	c, ok := command.(Command)
 	if !ok || c.Op != Get {
 		return nil, false
@@ -168,17 +174,17 @@ func query(m values, command protocols.Command) (protocols.Result, bool) {
 	return m.get(c.Key), true
 }
 
-// Snapshot returns all values, as a KVSnapshot.
+// Snapshot returns a copy of all keys and values.
 func (m *KV) Snapshot() protocols.Record {
-	return KVSnapshot{Values: maps.Clone(m.Values)}
+	return kvSnapshot{Values: maps.Clone(m.Values)}
 }
 
-// Restore replaces all values by those of a KVSnapshot, or by none if the
-// snapshot is nil. A record of any other type is the caller's error and panics.
+// Restore replaces the content with that of a snapshot, or empties the store if the snapshot is
+// nil. It panics if the record did not come from KV.Snapshot.
 func (m *KV) Restore(snapshot protocols.Record) {
 	m.Values = map[string]string{}
 	if snapshot != nil {
-		maps.Copy(m.Values, snapshot.(KVSnapshot).Values)
+		maps.Copy(m.Values, snapshot.(kvSnapshot).Values)
 	}
 }
 
@@ -188,7 +194,7 @@ func (m *KV) get(key string) Result {
 }
 
 func (m *KV) set(key, value string) {
-	if m.Values == nil { // the zero KV is empty
+	if m.Values == nil { // The zero KV has no map yet.
 		m.Values = map[string]string{}
 	}
 	m.Values[key] = value
@@ -200,60 +206,60 @@ func (m *KV) remove(key string) bool {
 	return found
 }
 
-// Siblings separates the values of a Result that holds several: those of mutually
-// concurrent writes, in an order that all nodes agree on. Only a store that gives up a
-// total order of writes answers this way.
-const Siblings = "‖"
+// SiblingSeparator separates the values in Result.Value when a read finds several concurrent
+// writes. Only a store without a total order of writes, such as quorumstore, returns such results.
+const SiblingSeparator = "‖"
 
-// KVPart is a part of a KVSnapshot.
-type KVPart struct{ Entries []KVEntry }
+// kvPart is one piece of a kvSnapshot that was split for transfer.
+type kvPart struct{ Entries []kvEntry }
 
-// KVEntry is a key with its value, or with a piece of it: More says that the
-// next entry has the next piece.
-type KVEntry struct {
+// kvEntry is a key with its value, or with a piece of a long value. More is true if the next entry
+// continues the value.
+type kvEntry struct {
 	Key, Value string
 	More       bool
 }
 
-// entryHead is the most that an entry takes beside its strings.
-const entryHead = 20
+// entryOverhead is the maximum number of bytes that an encoded kvEntry needs besides its key and
+// value.
+const entryOverhead = 20
 
-// Divide implements Divisible. Keys come in ascending order; values that are too long are
-// cut, but not keys.
-func (m *KV) Divide(snapshot protocols.Record, size int) []protocols.Record {
-	values := snapshot.(KVSnapshot).Values
+// SplitSnapshot implements SnapshotSplitter. The keys are in ascending order. A value that is too
+// long is spread over several parts, but a key never is.
+func (m *KV) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
+	values := snapshot.(kvSnapshot).Values
 	var parts []protocols.Record
-	var part KVPart
-	room := size - partHead
-	add := func(entry KVEntry) {
-		length := entryHead + len(entry.Key) + len(entry.Value)
+	var part kvPart
+	room := size - partOverhead
+	add := func(entry kvEntry) {
+		length := entryOverhead + len(entry.Key) + len(entry.Value)
 		if length > room && len(part.Entries) > 0 {
 			parts = append(parts, part)
-			part, room = KVPart{}, size-partHead
+			part, room = kvPart{}, size-partOverhead
 		}
 		part.Entries = append(part.Entries, entry)
 		room -= length
 	}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		value := values[key]
-		longest := max(size-partHead-entryHead-len(key), size/4, 1)
+		longest := max(size-partOverhead-entryOverhead-len(key), size/4, 1)
 		for len(value) > longest {
-			add(KVEntry{Key: key, Value: value[:longest], More: true})
+			add(kvEntry{Key: key, Value: value[:longest], More: true})
 			value = value[longest:]
 		}
-		add(KVEntry{Key: key, Value: value})
+		add(kvEntry{Key: key, Value: value})
 	}
 	return append(parts, part)
 }
 
-// Unite implements Divisible.
-func (m *KV) Unite(parts []protocols.Record) (protocols.Record, error) {
+// JoinSnapshot implements SnapshotSplitter.
+func (m *KV) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) {
 	values := map[string]string{}
 	var piece []byte
 	for _, record := range parts {
-		part, ok := record.(KVPart)
+		part, ok := record.(kvPart)
 		if !ok {
-			return nil, fmt.Errorf("machine: a part of a KV's snapshot is a %T", record)
+			return nil, fmt.Errorf("kv: a part of a KV's snapshot is a %T", record)
 		}
 		for _, entry := range part.Entries {
 			piece = append(piece, entry.Value...)
@@ -263,12 +269,15 @@ func (m *KV) Unite(parts []protocols.Record) (protocols.Record, error) {
 			}
 		}
 	}
-	return KVSnapshot{Values: values}, nil
+	return kvSnapshot{Values: values}, nil
 }
 
-// Transaction is several commands executed as one: all of them, or none if the
-// condition of one does not hold (a CAS that does not swap, an Add that cannot).
-type Transaction struct{ Commands []Command }
+// Transaction executes several commands atomically. If a CAS or an Add among them does not take
+// effect, the transaction aborts and changes nothing.
+type Transaction struct {
+	// Commands are executed in order.
+	Commands []Command
+}
 
 // Size implements protocols.Sized.
 func (t Transaction) Size() int {
@@ -279,14 +288,14 @@ func (t Transaction) Size() int {
 	return size
 }
 
-// TransactionResult is what a KV answers to a Transaction.
+// TransactionResult is the answer to a Transaction.
 type TransactionResult struct {
-	// Results holds the result of each command, in order; for a transaction that did not
-	// take effect, only up to the command that aborted it.
+	// Results holds the result of each command, in order. If the transaction aborted, the last
+	// result is that of the command that caused the abort.
 	Results []Result
-	// Aborted means that nothing was changed.
+	// Aborted is true if the transaction changed nothing.
 	Aborted bool
-	// Error is as in Result.
+	// Error explains why a command of the transaction is invalid, or is "".
 	Error string
 }
 
@@ -299,8 +308,8 @@ func (r TransactionResult) Size() int {
 	return size
 }
 
-// Transfer returns the transaction that moves an amount from one key to
-// another; both hold whole numbers, and neither ever falls below zero.
+// Transfer returns a transaction that moves an amount from one key to another. It aborts if either
+// balance would become negative.
 func Transfer(from, to string, amount int64) Transaction {
 	return Transaction{Commands: []Command{
 		{Op: Add, Key: from, Value: strconv.FormatInt(-amount, 10)},
@@ -308,35 +317,34 @@ func Transfer(from, to string, amount int64) Transaction {
 	}}
 }
 
-// Looking returns the transaction with a Get of one more key, at its end.
-func (t Transaction) Looking(at string) Transaction {
+// WithRead returns a copy of the transaction that ends with a Get of the given key.
+func (t Transaction) WithRead(at string) Transaction {
 	return Transaction{Commands: append(slices.Clip(t.Commands), Command{Op: Get, Key: at})}
 }
 
-// Refused reports whether the result shows a failed condition, which aborts the command's
-// transaction.
-func (c Command) Refused(result Result) bool {
+// Failed reports whether the command's result aborts a transaction: the command is invalid, or it
+// is a CAS or an Add that did not take effect.
+func (c Command) Failed(result Result) bool {
 	return result.Error != "" || (c.Op == CAS || c.Op == Add) && !result.Swapped
 }
 
-// resultsMost is the most bytes that a transaction may read: nodes hand its results to each other in
-// one message.
-const resultsMost = 1 << 20
+// maxResultBytes limits how much a transaction may read, because nodes send its results in one
+// message.
+const maxResultBytes = 1 << 20
 
-// transact executes a transaction. If a condition does not hold, it rolls back its changes
-// so far.
-func transact(m values, t Transaction) TransactionResult {
-	var undo []Result // what each command found
+// executeTransaction executes the commands of t in order, and undoes them all if one fails.
+func executeTransaction(m store, t Transaction) TransactionResult {
+	var undo []Result // undo holds the state of each command's key before the command.
 	var done TransactionResult
 	bytes := 0
 	for i, c := range t.Commands {
 		undo = append(undo, m.get(c.Key))
 		result := execute(m, c)
-		if bytes += result.Size(); bytes > resultsMost {
-			result = Result{Error: fmt.Sprintf("the results have more than %d bytes; ask for fewer keys at once", resultsMost)}
+		if bytes += result.Size(); bytes > maxResultBytes {
+			result = Result{Error: fmt.Sprintf("the results have more than %d bytes; ask for fewer keys at once", maxResultBytes)}
 		}
 		done.Results = append(done.Results, result)
-		if !c.Refused(result) {
+		if !c.Failed(result) {
 			continue
 		}
 		if result.Error != "" {
@@ -355,11 +363,11 @@ func transact(m values, t Transaction) TransactionResult {
 	return done
 }
 
-// add executes an Add.
-func add(m values, c Command) Result {
+// executeAdd executes a command whose Op is Add.
+func executeAdd(m store, c Command) Result {
 	amount, err := strconv.ParseInt(c.Value, 10, 64)
 	if err != nil {
-		return Result{Error: fmt.Sprintf("cannot add %q, which is no whole number", c.Value)}
+		return Result{Error: fmt.Sprintf("cannot add %q, which is not an integer", c.Value)}
 	}
 	result := m.get(c.Key)
 	number := int64(0)
@@ -369,7 +377,7 @@ func add(m values, c Command) Result {
 		}
 	}
 	sum := number + amount
-	if sum < 0 || (amount > 0) != (sum > number) && amount != 0 { // below zero, or past the largest
+	if sum < 0 || (amount > 0) != (sum > number) && amount != 0 { // The sum is negative or has overflowed.
 		return result
 	}
 	m.set(c.Key, strconv.FormatInt(sum, 10))
@@ -377,11 +385,11 @@ func add(m values, c Command) Result {
 	return result
 }
 
-// PreservesBalance implements protocols.BalancePreserving: a Get changes nothing.
+// PreservesBalance implements commit.BalancePreserving. It is true only for a Get.
 func (c Command) PreservesBalance() bool { return c.Op == Get }
 
-// PreservesBalance implements protocols.BalancePreserving: what the transaction adds to one
-// key it takes from another.
+// PreservesBalance implements commit.BalancePreserving. It is true if the transaction consists of
+// reads and of additions whose sum is zero.
 func (t Transaction) PreservesBalance() bool {
 	sum := int64(0)
 	for _, c := range t.Commands {

@@ -76,18 +76,18 @@ func TestKVAgreesWithNaiveModel(t *testing.T) {
 		for range rapid.IntRange(0, 30).Draw(t, "commands") {
 			c := drawCommand(t)
 			before := maps.Clone(kv.Values)
-			answer, answered := kv.Query(c)
+			answer, found := kv.Query(c)
 			if !maps.Equal(before, kv.Values) {
 				t.Fatalf("Query(%+v) changed the state", c)
 			}
-			if answered != (c.Op == Get) {
-				t.Fatalf("Query(%+v) answered: %v", c, answered)
+			if found != (c.Op == Get) {
+				t.Fatalf("Query(%+v) answered: %v", c, found)
 			}
 			want, got := model.apply(c), kv.Apply(c)
 			if got != want {
 				t.Fatalf("Apply(%+v) = %+v, the model says %+v", c, got, want)
 			}
-			if answered && answer != got {
+			if found && answer != got {
 				t.Fatalf("Query(%+v) = %+v, Apply says %+v", c, answer, got)
 			}
 		}
@@ -159,7 +159,7 @@ func TestUnknownCommandsAreErrorsNotPanics(t *testing.T) {
 		if result.Error = ""; result != (Result{}) {
 			t.Errorf("Apply(%#v) has an error and also %+v", command, result)
 		}
-		if _, answered := kv.Query(command); answered {
+		if _, found := kv.Query(command); found {
 			t.Errorf("Query(%#v) answered", command)
 		}
 	}
@@ -169,7 +169,7 @@ func TestUnknownCommandsAreErrorsNotPanics(t *testing.T) {
 }
 
 func TestRestoreRejectsForeignRecords(t *testing.T) {
-	for _, restore := range []func(protocols.Record){NewKV().Restore, New(NewKV()).Restore} {
+	for _, restore := range []func(protocols.Record){NewKV().Restore, NewSessions(NewKV()).Restore} {
 		func() {
 			defer func() {
 				if text := fmt.Sprint(recover()); !strings.Contains(text, "is int,") {

@@ -76,7 +76,7 @@ func TestSessionsExecuteExactlyOnce(t *testing.T) {
 				Request: rapid.Uint64Range(0, 6).Draw(t, "request"),
 			}
 			if rapid.IntRange(0, 9).Draw(t, "expires") == 0 {
-				sessions.Apply(0, 0, Expire{Clients: []Idle{{c.Client, c.Request}}})
+				sessions.Apply(0, 0, Expire{Clients: []EndedSession{{c.Client, c.Request}}})
 				if m.newest[c.Client] == c.Request {
 					delete(m.used, c.Client)
 				}
@@ -92,8 +92,8 @@ func TestSessionsExecuteExactlyOnce(t *testing.T) {
 
 func checkRequest(t *rapid.T, sessions *Sessions, m *model, c call) {
 	executed := sessions.Machine.(*counter).Count
-	known, answered, over := sessions.CachedResult(c.Client, c.Request)
-	gone := sessions.Gone(c.Client, c.Request)
+	known, found, expired := sessions.CachedResult(c.Client, c.Request)
+	gone := sessions.SessionEnded(c.Client, c.Request)
 	result, fresh := sessions.Apply(c.Client, c.Request, "add")
 	if now := sessions.Machine.(*counter).Count; fresh != (now > executed) || now > executed+1 {
 		t.Fatalf("%+v: fresh %v, %d executed after %d", c, fresh, now, executed)
@@ -101,15 +101,15 @@ func checkRequest(t *rapid.T, sessions *Sessions, m *model, c call) {
 	_, open := m.used[c.Client]
 	highest, seen := m.newest[c.Client]
 	switch {
-	case over:
-		if fresh || answered || result != nil || known != nil {
-			t.Fatalf("%+v is over, but: %v, fresh %v, answered %v", c, result, fresh, answered)
+	case expired:
+		if fresh || found || result != nil || known != nil {
+			t.Fatalf("%+v is over, but: %v, fresh %v, answered %v", c, result, fresh, found)
 		}
 		if gone == open {
 			t.Fatalf("%+v: session gone %v, open %v", c, gone, open)
 		}
 		m.over[c] = true
-	case answered:
+	case found:
 		if fresh || result != m.results[c] || known != m.results[c] || gone {
 			t.Fatalf("repeated %+v: %v (fresh %v, known %v), first it was %v", c, result, fresh, known, m.results[c])
 		}
@@ -119,15 +119,15 @@ func checkRequest(t *rapid.T, sessions *Sessions, m *model, c call) {
 		}
 		m.apply(c, result)
 	}
-	if open && (answered != (c.Request == highest) || over != (c.Request < highest)) {
-		t.Fatalf("%+v of an open session, last %d: answered %v, over %v", c, highest, answered, over)
+	if open && (found != (c.Request == highest) || expired != (c.Request < highest)) {
+		t.Fatalf("%+v of an open session, last %d: answered %v, over %v", c, highest, found, expired)
 	}
 }
 
 func toClient(n uint32) protocols.ClientID { return protocols.ClientID(n) }
 
 func TestNobodyHasNoSession(t *testing.T) {
-	sessions := New(&counter{})
+	sessions := NewSessions(&counter{})
 	for i := 1; i <= 2; i++ {
 		if result, fresh := sessions.Apply(0, 1, "add"); result != i || !fresh {
 			t.Errorf("call %d: %v, fresh %v", i, result, fresh)
@@ -155,7 +155,7 @@ func drawSteps(t *rapid.T) []step {
 			drawCommand(t),
 		}
 		if rapid.IntRange(0, 9).Draw(t, "expires") == 0 {
-			s = step{command: Expire{Clients: []Idle{{s.Client, s.Request}, {s.Client + 1, s.Request}}}}
+			s = step{command: Expire{Clients: []EndedSession{{s.Client, s.Request}, {s.Client + 1, s.Request}}}}
 		}
 		steps = append(steps, s)
 	}
@@ -219,7 +219,7 @@ func TestNilMapsAreEmpty(t *testing.T) {
 func BenchmarkSessions(b *testing.B) {
 	for _, clients := range []uint64{16, 1000} {
 		b.Run(fmt.Sprint(clients, " clients"), func(b *testing.B) {
-			sessions := New(NewKV())
+			sessions := NewSessions(NewKV())
 			var command protocols.Command = Command{Op: Put, Key: "x", Value: "1"}
 			b.ReportAllocs()
 			for request := uint64(1); b.Loop(); request++ {
@@ -231,7 +231,7 @@ func BenchmarkSessions(b *testing.B) {
 
 // limited is New with another limit of open sessions.
 func limited(machine protocols.StateMachine, limit int) *Sessions {
-	s := New(machine)
+	s := NewSessions(machine)
 	s.Limit = limit
 	return s
 }

@@ -32,7 +32,7 @@ func TestTransactionsAreAllOrNothing(t *testing.T) {
 			if !want.Aborted {
 				result := oneByOne.Apply(c).(Result)
 				want.Results = append(want.Results, result)
-				want.Aborted = c.Refused(result)
+				want.Aborted = c.Failed(result)
 			}
 		}
 		if want.Aborted {

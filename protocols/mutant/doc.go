@@ -1,25 +1,12 @@
-// Package mutant makes nodes with one known bug each, to prove that the lab detects it.
+// Package mutant plants known bugs in correct nodes, for mutation testing: a sweep or a model check
+// that does not find the planted bug would not find the real one either.
 //
-// A mutant wraps a node of production code, which has no switch for it, and makes each step
-// by a rule: it drops, delays or forges events and effects on their way. A protocol lists
-// its mutants in its own folder:
+// The protocol's code has no switches for bugs. A mutant wraps a correct node, and its rule drops,
+// delays or forges the events that go in and the effects that come out. A protocol lists its
+// mutants in its own package, as the example shows, and sets Lab.Mutants to the result of [Of].
+// [Before], [After] and [Around] build rules.
 //
-//	type zoo struct{}
-//
-//	func (zoo) Mutants() []protocols.Mutant { return mutants }
-//
-//	var mutants = []protocols.Mutant{{
-//		Name: "mine-vote-forgotten", Property: "linearizable", Scenario: "mine", Seeds: 100,
-//		Rule: mutant.After(func(_ *Node, _ protocols.Event, effects *protocols.Effects) {
-//			mutant.Rewrite(*effects, mutant.Omits[protocols.SetMeta])
-//		}),
-//	}}
-//
-// and its Protocol has Mutants: mutant.Of[zoo](). [Around] makes any other rule.
-//
-// Invariants:
-//   - Apart from its one bug a wrapper passes on everything, unchanged and in order.
-//   - A wrapper is a pointer to plain data, like any node: worlds of mutants can be cloned,
-//     encoded and compared.
-//   - A wrapper uses no randomness. If it errs only sometimes, its input decides when.
+// Apart from its one bug, a wrapper passes everything on unchanged and in order. Like any node it
+// is deterministic plain data, so the model checker can clone and compare it. A bug that appears
+// only sometimes must therefore be triggered by the node's input.
 package mutant

@@ -54,7 +54,7 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 	result, answered, over := n.Sessions.CachedResult(e.Client, e.Request)
 	switch {
 	case over:
-		if !n.waits(e) && n.Sessions.Gone(e.Client, e.Request) {
+		if !n.waits(e) && n.Sessions.SessionEnded(e.Client, e.Request) {
 			out.Refuse(e.Client, e.Request, protocols.SessionExpired)
 		}
 		return
@@ -151,7 +151,7 @@ func (n *Node) enqueue(c Command) {
 		return
 	}
 	g.Pending[c.Client] = c.Request
-	g.Activity.Hear(&n.Sessions, c.Client)
+	g.Activity.Touch(&n.Sessions, c.Client)
 	at := -1
 	if before > 0 {
 		at = slices.IndexFunc(g.Queue, func(waiting protocols.Record) bool {

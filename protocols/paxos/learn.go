@@ -144,7 +144,7 @@ func (n *Node) apply(out *protocols.Effects) {
 	switch v := value.(type) {
 	case Command:
 		n.Lineage = n.Lineage*31 + v.Nonce
-		n.Log.Weight.Add(v.Command)
+		n.Log.Compaction.Add(v.Command)
 		n.execute(&v, out)
 	case Readmission:
 		n.readmit(v, out)

@@ -48,7 +48,7 @@ workload:
     - {at: 9s, client: c1, write: x, value: e}
 check: {from: 6s, crashes: 0}
 `},
-		Rule: mutant.LoseForces[*Node](Vote{}, nil), // a page of zeros
+		Rule: mutant.IgnoreFsyncErrors[*Node](Vote{}, nil), // a page of zeros
 	},
 	{
 		Name: "paxos-empty-disk-votes", Property: "agreement",
@@ -68,7 +68,7 @@ timeline:
   - {at: 5s, heal: all}
 check: {from: 6s, clients: 2, operations: 1, losses: 1}
 `},
-		Rule: mutant.TakesDiskForNew,
+		Rule: mutant.IgnoreDiskLoss,
 	},
 	{
 		Name: "paxos-promise-omits-executed", Property: "agreement",
@@ -77,7 +77,7 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 		Scenario: "isolated-voter", Seeds: 1000, Seed: 1,
 		TortureScenario: "paxos-returning-leader",
 		Check:           protocols.MutantCheck{Violates: "durability", Steps: 11, Bounds: protocols.ParseSettings("crashes=0")},
-		Rule:            mutant.Says(func(p *Promise) { p.Chosen = 0 }),
+		Rule:            mutant.AlterSent(func(p *Promise) { p.Chosen = 0 }),
 	},
 	{
 		Name: "paxos-executes-past-hole", Property: "prefix",
@@ -95,7 +95,7 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 		Source:   "Lamport: Paxos Made Simple (2001), section 2.2: what P2c is there to forbid",
 		Scenario: "paxos-rough-links", Seeds: 1000, Seed: 3,
 		Check: protocols.MutantCheck{Violates: "p2c", Steps: 8, Bounds: protocols.ParseSettings("crashes=0")},
-		Rule:  mutant.Hears(func(p *Promise) { p.Accepted = nil }),
+		Rule:  mutant.AlterReceived(func(p *Promise) { p.Accepted = nil }),
 	},
 	{
 		Name: "paxos-any-accepted-value", Property: "p2c",
@@ -112,7 +112,7 @@ workload:
 timeline: [{at: 2s, partition: {isolate: n1}}, {at: 4s, crash: n1}, {at: 5s, heal: all}]
 check: {from: 6s, clients: 2, operations: 2}
 `},
-		Rule: mutant.Hears(preferTheLowest),
+		Rule: mutant.AlterReceived(preferTheLowest),
 	},
 	{
 		Name: "paxos-quorum-too-small", Property: "agreement",
@@ -120,7 +120,7 @@ check: {from: 6s, clients: 2, operations: 2}
 		Source:   "a classic of student solutions: 2*acks >= n-1",
 		Scenario: "paxos-duelling-proposers", Seeds: 1000, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "p2c", Steps: 1, Bounds: protocols.ParseSettings("crashes=0")},
-		Rule:  mutant.Alters(countBadly),
+		Rule:  mutant.AlterState(countBadly),
 	},
 	{
 		Name: "paxos-ballots-not-unique", Property: "one-value-a-ballot",
@@ -149,7 +149,7 @@ check: {from: 6s, clients: 2, operations: 2}
 		TortureScenario: "paxos-drifting-clocks",
 		// The clocks are no worse than the lease allows for.
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 10, Bounds: protocols.ParseSettings("reads=lease start=leader asks=parts contacts=back crashes=0 ticks=2 skew=1%")},
-		Rule:  mutant.Alters(func(n *Node) { n.Options.LeaseHeld = n.Options.Lease }),
+		Rule:  mutant.AlterState(func(n *Node) { n.Options.LeaseHeld = n.Options.Lease }),
 	},
 	{
 		Name: "paxos-lease-forgotten", Property: "lease",
@@ -204,7 +204,7 @@ check: {from: 5s, clients: 2, timers: 1}
 		Source:   "an earlier version of this package",
 		Scenario: "paxos-gray-failures", Seeds: 20, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
-		Rule: mutant.Alters(func(n *Node) {
+		Rule: mutant.AlterState(func(n *Node) {
 			n.Candidacy, n.Starvation, n.Leading.Progress = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}
 		}),
 	},
@@ -217,7 +217,7 @@ func forgetPromises(n *Node, s mutant.Step) {
 		meta, _ := e.Disk.Meta.(Meta)
 		*own = uint64(meta.Promised)
 	}
-	mutant.RewriteMeta(s.Take(), func(meta *Meta) {
+	mutant.RewriteMeta(s.Run(), func(meta *Meta) {
 		if meta.Promised.Leader() == n.Self {
 			*own = uint64(meta.Promised)
 		}
@@ -228,8 +228,8 @@ func forgetPromises(n *Node, s mutant.Step) {
 // keepPromise undoes what an Accept does to the promise.
 func keepPromise(n *Node, s mutant.Step) {
 	promised := n.Promised
-	effects := s.Take()
-	if _, accepts := mutant.Gets[Accept](s.Event); accepts {
+	effects := s.Run()
+	if _, accepts := mutant.ReceivedMessage[Accept](s.Event); accepts {
 		n.Promised = min(n.Promised, promised)
 	}
 	mutant.RewriteMeta(effects, func(meta *Meta) { meta.Promised = min(meta.Promised, n.Promised) })
@@ -237,8 +237,8 @@ func keepPromise(n *Node, s mutant.Step) {
 
 // fillHoles treats the chosen slots that a node lacks as no-ops.
 func fillHoles(n *Node, event protocols.Event) protocols.Event {
-	told, _ := mutant.Gets[Commit](event)
-	if beat, ok := mutant.Gets[Heartbeat](event); ok {
+	told, _ := mutant.ReceivedMessage[Commit](event)
+	if beat, ok := mutant.ReceivedMessage[Heartbeat](event); ok {
 		told = Commit{Ballot: beat.Ballot, Chosen: beat.Chosen}
 	}
 	l := &n.Log
@@ -276,7 +276,7 @@ func shareBallots(n *Node, s mutant.Step) {
 	s.Event = mutant.ForgeReceived(s.Event, func(x *Accepted) { own(&x.Ballot) })
 	s.Event = mutant.ForgeReceived(s.Event, func(x *HeartbeatReply) { own(&x.Ballot) })
 	s.Event = mutant.ForgeReceived(s.Event, func(x *Reject) { own(&x.Ballot) })
-	effects := s.Take()
+	effects := s.Run()
 	mutant.ForgeSent(effects, func(x *Prepare) { x.Ballot = nameless(x.Ballot) })
 	mutant.ForgeSent(effects, func(x *Accept) { x.Ballot = nameless(x.Ballot) })
 	mutant.ForgeSent(effects, func(x *Commit) { x.Ballot = nameless(x.Ballot) })

@@ -149,7 +149,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	r.Require(len(r.Nodes) <= nodesMost, "%d nodes are more than %d", len(r.Nodes), nodesMost)
 	n := &Node{
 		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: optionsOf(r),
-		Disks: make([]uint64, len(r.Nodes)), Sessions: kv.Read(r),
+		Disks: make([]uint64, len(r.Nodes)), Sessions: kv.SessionsFromConfig(r),
 	}
 	if wrong := n.Options.quorumsFit(len(r.Voters())); wrong != "" {
 		name, other := "q1", "q2"

@@ -58,7 +58,7 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	}
 	if snapshot, ok := disk.Snapshot.(Snapshot); ok {
 		n.Snapshot = snapshot
-		n.Log.Weight.Begin(snapshot.Sessions)
+		n.Log.Compaction.Reset(snapshot.Sessions)
 		n.restore(snapshot, out)
 		n.Log.First = snapshot.Slot + 1
 	} else {

@@ -213,7 +213,7 @@ type Leading struct {
 	// each client that is in Queue or proposed and not executed.
 	Queue    []protocols.Record
 	Pending  map[protocols.ClientID]uint64
-	Activity kv.Activity
+	Activity kv.IdleTracker
 	// Round numbers the heartbeats, SentAt is when the last ones were sent
 	// (own clock, with leases only), by round. Acked is the last round that
 	// each node answered, with the disk AckedAs; Heard is how many half

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/compaction"
 	"quorumlab/protocols/kv"
 )
 
@@ -18,9 +19,9 @@ import (
 
 // Log is what is kept of the slots from First on, in memory.
 type Log struct {
-	First   uint64
-	Entries []Entry
-	Weight  kv.Weight
+	First      uint64
+	Entries    []Entry
+	Compaction compaction.Trigger
 }
 
 // Entry is a slot: what the node accepted there last, or learned. Ballot 0:
@@ -161,7 +162,7 @@ func (n *Node) compact() {
 		return
 	}
 	last, _ := n.Snapshot.(Snapshot)
-	if !n.Log.Weight.Due(n.Chosen >= last.Slot+n.Options.Compact) {
+	if !n.Log.Compaction.Due(n.Chosen >= last.Slot+n.Options.Compact) {
 		return
 	}
 	n.save(n.snapshot(), n.retained(), !n.Torn)
@@ -174,7 +175,7 @@ func (n *Node) retained() uint64 {
 		if e := n.Log.at(first - 1); e != nil {
 			bytes += sizeOf(e.Value)
 		}
-		if bytes > kv.WeightKept {
+		if bytes > compaction.MaxRetainedBytes {
 			break
 		}
 	}
@@ -195,7 +196,7 @@ func (n *Node) snapshot() Snapshot {
 // save puts a snapshot on disk, in the place of the log before a slot.
 func (n *Node) save(s Snapshot, first uint64, redundant bool) {
 	n.Snapshot = s
-	n.Log.Weight.Begin(s.Sessions)
+	n.Log.Compaction.Reset(s.Sessions)
 	n.Limit.Slot = max(n.Limit.Slot, s.Slot)
 	l := &n.Log
 	if gone := min(max(first, l.First), l.next()) - l.First; gone > 0 {

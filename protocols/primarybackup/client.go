@@ -16,7 +16,7 @@ func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
 	switch {
 	case answered:
 		out.Reply(r.Client, r.Request, result)
-	case n.Sessions.Gone(r.Client, r.Request):
+	case n.Sessions.SessionEnded(r.Client, r.Request):
 		out.Refuse(r.Client, r.Request, protocols.SessionExpired)
 	}
 	if answered || over || r.Request < max(n.Writes[r.Client].Request, n.Reads[r.Client].Request) {

@@ -26,7 +26,7 @@ var mutants = []protocols.Mutant{
 		Source:   "Redis documentation, replication: Safety of replication when master has persistence turned off",
 		Scenario: "primarybackup-lost-disk", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "epoch-established-once", Steps: 2},
-		Rule:  mutant.TakesDiskForNew,
+		Rule:  mutant.IgnoreDiskLoss,
 	},
 	{
 		Name: "primarybackup-old-answer-counts", Property: "linearizable",

@@ -166,5 +166,5 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	if settings.Replication == replicationNone && settings.Reads == readsConfirmed {
 		r.Fail("reads", fmt.Sprintf("%q: without replication a backup never gets as far", readsLocal), "replication")
 	}
-	return r.Result(&Node{Settings: settings, Sessions: kv.Read(r)})
+	return r.Result(&Node{Settings: settings, Sessions: kv.SessionsFromConfig(r)})
 }

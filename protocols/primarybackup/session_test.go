@@ -15,7 +15,7 @@ func TestRetryAfterItsSessionIsGone(t *testing.T) {
 	c.request(1, 5, 1, put("once"))
 	c.drain()
 	c.wantWritten(5, 1)
-	c.request(1, 0, 1, kv.Expire{Clients: []kv.Idle{{Client: 5, Request: 1}}})
+	c.request(1, 0, 1, kv.Expire{Clients: []kv.EndedSession{{Client: 5, Request: 1}}})
 	c.drain()
 	last := c.nodes[1].last()
 	for _, node := range []protocols.NodeID{1, 2} {

@@ -35,7 +35,7 @@
 //     is slow acknowledges writes that lose against older ones.
 //   - siblings: a version carries the version vector of what its writer had seen (Parker
 //     et al. 1983), and replaces only that. Concurrent versions stay side by side. A read
-//     returns all of them, joined by kv.Siblings and noted (siblings-read): it does
+//     returns all of them, joined by kv.SiblingSeparator and noted (siblings-read): it does
 //     not pretend that there is one value. The next write, having seen them, replaces
 //     them. The vector counts by client, not by node: a client writes one thing after
 //     another, so a node needs no memory of its own to number them, and a retry is

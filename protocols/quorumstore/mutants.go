@@ -18,7 +18,7 @@ var mutants = []protocols.Mutant{
 		Source:   "Dynamo-style stores with R+W > N, taken for linearizable; Attiya, Bar-Noy, Dolev (1995) say why they are not",
 		Scenario: "quorum-rw", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 9},
-		Rule:  mutant.Alters(func(n *Node) { n.Settings.WriteBack = false }),
+		Rule:  mutant.AlterState(func(n *Node) { n.Settings.WriteBack = false }),
 	},
 	{
 		Name: "quorumstore-wall-clock", Property: "linearizable",
@@ -26,7 +26,7 @@ var mutants = []protocols.Mutant{
 		Source:   "Cassandra's timestamps; Kingsbury: The trouble with timestamps, 2013",
 		Scenario: "lww-clock-skew", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 11, Bounds: protocols.ParseSettings("asks=turns expirations=1")},
-		Rule:  mutant.Alters(stampByClock),
+		Rule:  mutant.AlterState(stampByClock),
 	},
 	{
 		Name: "quorumstore-hint-counts", Property: "linearizable",
@@ -39,7 +39,7 @@ workload: {script: [{at: 9s, client: c1, write: x, value: a}, {at: 9s, client: c
 timeline: [{at: 1s, crash: n1}]
 check: {from: 2s, clients: 2, timers: 1}
 `},
-		Rule: mutant.Hears(func(stored *Stored) { stored.For = 0 }),
+		Rule: mutant.AlterReceived(func(stored *Stored) { stored.For = 0 }),
 	},
 	{
 		Name: "quorumstore-numbers-reused", Property: "linearizable",
@@ -55,7 +55,7 @@ check: {from: 2s, clients: 2, timers: 1}
 		Source:   "Cassandra nodes replaced with auto_bootstrap off; Gifford: Weighted voting for replicated data, 1979",
 		Scenario: "quorum-lost-disk", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 11, Bounds: protocols.ParseSettings("crashes=1 losses=1")},
-		Rule:  mutant.TakesDiskForNew,
+		Rule:  mutant.IgnoreDiskLoss,
 	},
 }
 

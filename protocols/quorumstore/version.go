@@ -189,7 +189,7 @@ func result(held []Version) (kv.Result, int) {
 			values = append(values, held[i].Value)
 		}
 	}
-	return kv.Result{Value: strings.Join(values, kv.Siblings), Found: len(values) > 0}, len(values)
+	return kv.Result{Value: strings.Join(values, kv.SiblingSeparator), Found: len(values) > 0}, len(values)
 }
 
 // expired reports whether all that is left of a key is a tombstone older than an age, by

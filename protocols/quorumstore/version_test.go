@@ -103,7 +103,7 @@ func TestSiblingsAreNotLost(t *testing.T) {
 
 func TestResultShowsSiblings(t *testing.T) {
 	held := []Version{{Value: "a"}, {Deleted: true}, {Value: "b"}}
-	if got, values := result(held); values != 2 || got != (kv.Result{Value: "a" + kv.Siblings + "b", Found: true}) {
+	if got, values := result(held); values != 2 || got != (kv.Result{Value: "a" + kv.SiblingSeparator + "b", Found: true}) {
 		t.Error(got, values)
 	}
 	if got, values := result(held[1:2]); values != 0 || got.Found {

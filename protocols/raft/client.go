@@ -73,7 +73,7 @@ func (n *Node) settle(w *Write, out *protocols.Effects) bool {
 	result, answered, over := n.Sessions.CachedResult(client, request)
 	if answered {
 		out.Reply(client, request, result)
-	} else if !w.Sent && n.Sessions.Gone(client, request) {
+	} else if !w.Sent && n.Sessions.SessionEnded(client, request) {
 		out.Refuse(client, request, protocols.SessionExpired)
 	}
 	return answered || over
@@ -125,7 +125,7 @@ func (n *Node) accept(c Command, out *protocols.Effects) bool {
 // execute applies a committed command, and answers its client if that waits here.
 func (n *Node) execute(c Command, out *protocols.Effects) {
 	result, fresh := n.Sessions.Apply(c.Client, c.Request, c.Command)
-	n.Weight.Add(c.Command)
+	n.Compaction.Add(c.Command)
 	if n.Leadership.Proposed[c.Client] == c.Request {
 		delete(n.Leadership.Proposed, c.Client)
 	}

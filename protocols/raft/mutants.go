@@ -14,7 +14,7 @@ import (
 
 type zoo struct{}
 
-// Mutants implements mutant.Zoo.
+// Mutants implements mutant.List.
 func (zoo) Mutants() []protocols.Mutant { return mutants }
 
 var mutants = []protocols.Mutant{
@@ -75,7 +75,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Source:   "Ongaro: Consensus (2014), section 3.8",
 		Scenario: "raft-leader-crash", Seeds: 10, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 4, Bounds: protocols.ParseSettings("start=rest operations=1 crashes=0")},
-		Rule: mutant.Hasty(func(m *protocols.MutantNode, writes []protocols.Write) bool {
+		Rule: mutant.SkipFsync(func(m *protocols.MutantNode, writes []protocols.Write) bool {
 			n, ok := m.Inner.(*Node)
 			return ok && n.Role == Follower && slices.ContainsFunc(writes, mutant.IsAppend)
 		}),
@@ -86,7 +86,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Source:   "Ongaro: Consensus (2014), section 3.6.1",
 		Scenario: "raft-leader-crash", Seeds: 100, Seed: 2,
 		Check: protocols.MutantCheck{Violates: "leader-completeness", Steps: 6, Bounds: protocols.ParseSettings("operations=1 crashes=0")},
-		Rule:  mutant.Hears(func(m *RequestVote) { m.Last.Term = math.MaxUint64 }),
+		Rule:  mutant.AlterReceived(func(m *RequestVote) { m.Last.Term = math.MaxUint64 }),
 	},
 	{
 		Name: "raft-lease-without-drift", Property: "lease",
@@ -95,7 +95,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Scenario: "raft-leases", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 9, Bounds: protocols.ParseSettings(
 			"reads=lease electionTimeout=2 asks=parts clients=2 operations=1 contacts=back crashes=0 ticks=2 skew=1%")},
-		Rule: mutant.Alters(func(n *Node) {
+		Rule: mutant.AlterState(func(n *Node) {
 			if n.Options.Lease > 0 {
 				n.Options.Lease = n.Options.timeout()
 			}
@@ -107,7 +107,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Source:   "Ongaro: Consensus (2014), section 3.8; ZOOKEEPER-261",
 		Scenario: "raft-lost-disk", Seeds: 10, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "election-safety", Steps: 6, Bounds: protocols.ParseSettings("operations=1")},
-		Rule:  mutant.TakesDiskForNew,
+		Rule:  mutant.IgnoreDiskLoss,
 	},
 	{
 		Name: "raft-truncates-damage", Property: "leader-completeness",
@@ -115,7 +115,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Source:   "Alagappan et al.: Protocol-Aware Recovery for Consensus-Based Storage (FAST 2018), section 2.3",
 		Scenario: "raft-lost-disk", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "exploration does not damage records"},
-		Rule:  mutant.Alters(func(n *Node) { n.Meta.Had = Position{} }),
+		Rule:  mutant.AlterState(func(n *Node) { n.Meta.Had = Position{} }),
 	},
 	{
 		Name: "raft-leader-never-gives-way", Property: "termination",
@@ -123,7 +123,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Source:   "an earlier version of this package",
 		Scenario: "raft-gray-failures", Seeds: 20, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
-		Rule: mutant.Alters(func(n *Node) {
+		Rule: mutant.AlterState(func(n *Node) {
 			n.Candidacy, n.Starvation, n.Leadership.Progress = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}
 		}),
 	},

@@ -129,7 +129,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	n := &Node{
 		Self: Server{Node: r.Self}, Nodes: slices.Clone(r.Nodes), Options: optionsOf(r),
-		Sessions: kv.Read(r), Configurations: make([]Configuration, 1),
+		Sessions: kv.SessionsFromConfig(r), Configurations: make([]Configuration, 1),
 	}
 	for _, id := range r.Voters() {
 		n.Configurations[0].Voters = append(n.Configurations[0].Voters, Server{Node: id})

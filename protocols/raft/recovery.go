@@ -34,7 +34,7 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 		snapshot = n.snapshot() // of the initial state
 	}
 	n.restore(snapshot, max(disk.First, 1), out)
-	n.Weight.Begin(snapshot.Sessions)
+	n.Compaction.Reset(snapshot.Sessions)
 	n.load(disk)
 	n.Meta.Boots++
 	n.saveMeta(out)

@@ -33,18 +33,18 @@ func (n *Node) snapshot() Snapshot {
 // saveSnapshot writes a snapshot in place of the records before one; see protocols.SaveSnapshot.
 func (n *Node) saveSnapshot(s Snapshot, before uint64, redundant bool, out *protocols.Effects) {
 	n.Meta.Compacted = later(n.Meta.Compacted, s.Last)
-	n.Weight.Begin(s.Sessions)
+	n.Compaction.Reset(s.Sessions)
 	n.persist(out, protocols.SetMeta{Meta: n.Meta}, protocols.SaveSnapshot{Snapshot: s, Before: before, Redundant: redundant})
 }
 
 // compact takes a snapshot when one is due. Some entries before it stay in memory, for
 // followers that lag a little and for those that are receiving an earlier snapshot.
 func (n *Node) compact(out *protocols.Effects) {
-	if !n.Weight.Due(n.Commit >= n.Meta.Compacted.Index+n.Options.Snapshot) {
+	if !n.Compaction.Due(n.Commit >= n.Meta.Compacted.Index+n.Options.Snapshot) {
 		return
 	}
 	base := n.Commit
-	if !n.Weight.Full(1) {
+	if !n.Compaction.Full(1) {
 		base -= min(base, n.Options.Retain)
 	}
 	for _, p := range n.Peers {

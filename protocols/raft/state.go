@@ -6,6 +6,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/internal/compaction"
 	"quorumlab/protocols/kv"
 )
 
@@ -35,12 +36,12 @@ type Node struct {
 	// Configurations holds the configuration as of Commit, then those later in the log.
 	Configurations []Configuration
 
-	Clients   Clients
-	Storage   Storage
-	Weight    kv.Weight   // of the commands since the last snapshot
-	Receiving kv.Assembly // the chunks of a snapshot that have arrived
-	Stranded  bool        // it has found that most voters have lost their disks
-	Halted    bool
+	Clients    Clients
+	Storage    Storage
+	Compaction compaction.Trigger // of the commands since the last snapshot
+	Receiving  kv.Assembly        // the chunks of a snapshot that have arrived
+	Stranded   bool               // it has found that most voters have lost their disks
+	Halted     bool
 
 	// DiskHealth detects a stalled disk (gray.go).
 	DiskHealth grayfailure.DiskHealth

@@ -30,7 +30,7 @@ applications: {lock: [ann, bob], resource: account}
 cluster: {nodes: 1}
 check: {from: 1s, timers: 5, crashes: 0, fires: "look,turn,work"}
 `},
-		Rule: mutant.Alters(func(r *Resource) { r.Fenced = false }),
+		Rule: mutant.AlterState(func(r *Resource) { r.Fenced = false }),
 	},
 	{
 		Name: "delete-without-owner-check", Property: "lock",
@@ -38,7 +38,7 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "look,turn,work"}
 		Source:   "Redis, Distributed Locks: DEL is not safe, the owner has to be compared first",
 		Scenario: "locks", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "leases expire in real time, which exploration does not have"},
-		Rule: mutant.Alters(func(h *Holder) {
+		Rule: mutant.AlterState(func(h *Holder) {
 			if lease, ok := h.Lock.(*Lease); ok {
 				lease.Careless = true
 			}
@@ -107,7 +107,7 @@ workload: {script: [{at: 2s, client: c1, transfer: {from: cash, to: points, amou
 check: {from: 1s, operations: 2, crashes: 1}
 `},
 		Rule: mutant.After(func(_ *Bank, _ protocols.Event, effects *protocols.Effects) {
-			mutant.Rewrite(*effects, func(writes []protocols.Write) []protocols.Write {
+			mutant.RewriteWrites(*effects, func(writes []protocols.Write) []protocols.Write {
 				posting, ok := writes[0].(protocols.Append).Record.(Posting)
 				if !ok || !posting.Outbox {
 					return writes
@@ -123,7 +123,7 @@ check: {from: 1s, operations: 2, crashes: 1}
 		Source:   "Java's networkaddress.cache.ttl, by which a name that was looked up once may be kept for ever",
 		Scenario: "service-registry", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "what a balancer knows shows at last, and sessions go on for ever"},
-		Rule:  mutant.Says(func(call *zookeeper.Call) { call.Watch = false }),
+		Rule:  mutant.AlterSent(func(call *zookeeper.Call) { call.Watch = false }),
 	},
 	{
 		Name: "revision-skipped", Property: "versions-all",

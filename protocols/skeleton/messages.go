@@ -1,6 +1,8 @@
 package skeleton
 
 import (
+	"fmt"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 )
@@ -8,35 +10,53 @@ import (
 // Messages and records are structs of exported plain data. They are shared, not copied: never
 // change one after it was sent or persisted.
 
-// Entry is a client's request: a record of the log, and the message by which a follower forwards it.
+// Entry is a client's request. It is both a record of the log and the message with which a follower
+// forwards the request.
 type Entry struct {
-	Via     protocols.NodeID // the node that the client asked
-	Client  protocols.ClientID
+	// Via is the node that the client contacted, and that must send the reply.
+	Via protocols.NodeID
+	// Client is the client that sent the request.
+	Client protocols.ClientID
+	// Request is the number of the request.
 	Request uint64
+	// Command is the command for the state machine.
 	Command protocols.Command
 }
 
 // Origin implements protocols.ClientRequest: it tells the lab whose request this is.
 func (e Entry) Origin() (protocols.ClientID, uint64) { return e.Client, e.Request }
 
-// Append gives a follower the entries after an index, and says how many are committed.
+// Append replicates entries from the leader to a follower.
 type Append struct {
-	After     uint64
-	Entries   []Entry
+	// After is the index of the entry that precedes Entries.
+	After uint64
+	// Entries holds consecutive entries of the leader's log.
+	Entries []Entry
+	// Committed is the leader's commit index.
 	Committed uint64
 }
 
-// Ack tells the leader how many entries a follower has on its disk.
-type Ack struct{ Durable uint64 }
-
-// CheckDurable implements protocols.DurableClaim: the invariant force-order fails if an Ack is sent too early.
-func (a Ack) CheckDurable(disk protocols.Disk) i18n.Message {
-	return protocols.Unless(a.Durable < disk.NextIndex(), "entry %d is not on the disk", a.Durable)
+// Ack acknowledges entries to the leader.
+type Ack struct {
+	// Durable is the number of entries on the follower's disk.
+	Durable uint64
 }
 
-// Answer takes a result back to the node that the client asked.
+// CheckDurable implements protocols.DurableClaim. The invariant force-order fails if an Ack is sent
+// before the entries are on disk.
+func (a Ack) CheckDurable(disk protocols.Disk) i18n.Message {
+	if a.Durable >= disk.NextIndex() {
+		return i18n.Plain(fmt.Sprintf("entry %d is not on the disk", a.Durable))
+	}
+	return i18n.Message{}
+}
+
+// Answer carries a result from the leader to the node that the client contacted.
 type Answer struct {
-	Client  protocols.ClientID
+	// Client is the client to reply to.
+	Client protocols.ClientID
+	// Request is the number of the client's request.
 	Request uint64
-	Result  protocols.Result
+	// Result is the state machine's result.
+	Result protocols.Result
 }

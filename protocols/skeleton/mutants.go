@@ -5,11 +5,12 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// A mutant is a bug on purpose. If `sweep --mutants NAME` does not find it, the scenario would
-// not find the real one either. Package quorumlab/protocols/mutant has parts for rules.
-type zoo struct{}
+// mutantList provides this protocol's mutants, which are bugs planted on purpose. If `sweep
+// --mutants NAME` does not find one, the scenario would not find the real bug either. Package
+// quorumlab/protocols/mutant helps to write their rules.
+type mutantList struct{}
 
-func (zoo) Mutants() []protocols.Mutant { return mutants }
+func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
 var mutants = []protocols.Mutant{{
 	Name: "skeleton-local-reads", Property: "linearizable",
@@ -22,7 +23,7 @@ var mutants = []protocols.Mutant{{
 		if result, reads := n.Sessions.Query(r.Command); reads {
 			s.Out.Reply(r.Client, r.Request, result)
 		} else {
-			s.Take()
+			s.Run()
 		}
 	}),
 }}

@@ -8,29 +8,37 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Node is one participant. All its fields are exported plain data, so the lab can copy, compare
-// and show it. A crash loses them: only what was persisted comes back, in Recovered.
+// Node is one server of the cluster. All its fields are exported plain data, so that the lab can
+// copy, compare and show it. A crash loses them all; the node gets back only what it has persisted,
+// in the event Recovered.
 type Node struct {
-	Self  protocols.NodeID
+	// Self is the ID of this node.
+	Self protocols.NodeID
+	// Nodes holds the IDs of all nodes. The first is the leader.
 	Nodes []protocols.NodeID
-	Tick  time.Duration
+	// Tick is the interval at which the leader resends entries.
+	Tick time.Duration
+	// Batch is the maximum number of entries in one Append.
 	Batch uint64
 
-	// Log holds the entries; the first has index 1. Durable of them are on this node's disk, and
-	// Committed of them on a majority's, and applied.
-	Log                []Entry
-	Durable, Committed uint64
-	// Acked is how many entries each follower has on disk, as far as the leader knows.
+	// Log holds the entries. The first has index 1.
+	Log []Entry
+	// Durable is the number of entries that are on this node's disk.
+	Durable uint64
+	// Committed is the number of entries that are on a majority of disks and have been applied.
+	Committed uint64
+	// Acked holds, on the leader, the number of entries that each follower has acknowledged.
 	Acked map[protocols.NodeID]uint64
 	// Sessions is the state machine. It executes a request once, however often it is in the log.
 	Sessions kv.Sessions
-	Halted   bool
+	// Halted is true if the node has stopped because its disk is lost or damaged.
+	Halted bool
 }
 
 var resend = protocols.Timer{Name: "resend"}
 
-// Step takes one event, and says in out what is to be done. It must be deterministic: no clock
-// but now, no random numbers, no goroutines, no loop over a map.
+// Step processes one event and appends the effects to out. It must be deterministic: it may not
+// read a clock, draw random numbers, start goroutines or depend on the order of a map.
 func (n *Node) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Halted {
 		return
@@ -59,14 +67,15 @@ func (n *Node) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 	}
 }
 
-// StateMachine implements protocols.Replica: the stepper shows the keys, and judges compare them.
+// StateMachine implements protocols.Replica, so that the stepper can show the keys and the checker
+// can compare the replicas.
 func (n *Node) StateMachine() protocols.StateMachine { return n.Sessions.Machine }
 
 func (n *Node) leader() protocols.NodeID { return n.Nodes[0] }
 
 // onRecovered handles the first boot and every restart alike.
 func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
-	if disk.Serial != 0 || disk.DescribeDamage() != "" { // it no longer has what it acknowledged
+	if disk.Serial != 0 || disk.DescribeDamage() != "" { // The node has lost entries that it acknowledged.
 		n.Halted = true
 		out.Note(protocols.Note{Kind: protocols.Halted, Text: "the disk was replaced or is damaged"})
 		return
@@ -81,7 +90,8 @@ func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 	}
 }
 
-// onEntry takes a request. Reads go through the log, too: that makes them linearizable.
+// onEntry appends a request to the log or forwards it to the leader. Reads go through the log too,
+// which makes them linearizable.
 func (n *Node) onEntry(entry Entry, out *protocols.Effects) {
 	if n.Self == n.leader() {
 		n.append(entry, out)
@@ -90,7 +100,8 @@ func (n *Node) onEntry(entry Entry, out *protocols.Effects) {
 	}
 }
 
-// append starts to write an entry. It is on the disk only when Persisted comes, with the mark.
+// append adds an entry to the log and starts to write it. The entry is durable only when Persisted
+// arrives with its index as the mark.
 func (n *Node) append(entry Entry, out *protocols.Effects) {
 	n.Log = append(n.Log, entry)
 	out.Persist(uint64(len(n.Log)), protocols.Append{Record: entry})
@@ -106,8 +117,8 @@ func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 	n.commit(out)
 }
 
-// sendAll sends each follower what it may lack. It sends only entries that are on the leader's
-// disk, so no follower ever has one that the leader could forget.
+// sendAll sends each follower the entries that it has not acknowledged. It sends only entries that
+// are on the leader's disk, so a follower never has one that the leader could lose in a crash.
 func (n *Node) sendAll(out *protocols.Effects) {
 	for _, follower := range n.Nodes[1:] {
 		after := n.Acked[follower]
@@ -123,7 +134,7 @@ func (n *Node) onAppend(m Append, out *protocols.Effects) {
 			n.append(entry, out)
 		}
 	}
-	if len(m.Entries) > 0 && len(n.Log) == before { // the leader has missed an Ack
+	if len(m.Entries) > 0 && len(n.Log) == before { // The leader has missed an Ack.
 		out.Send(n.leader(), Ack{Durable: n.Durable})
 	}
 	n.apply(min(m.Committed, uint64(len(n.Log))), out)
@@ -134,7 +145,7 @@ func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 	n.commit(out)
 }
 
-// commit applies what a majority has on disk.
+// commit applies the entries that are on a majority of disks.
 func (n *Node) commit(out *protocols.Effects) {
 	durable := []uint64{n.Durable}
 	for _, follower := range n.Nodes[1:] {
@@ -153,7 +164,7 @@ func (n *Node) apply(index uint64, out *protocols.Effects) {
 		out.Note(protocols.Note{Kind: protocols.Delivered, Term: 1, Slot: n.Committed, Value: entry})
 		result, _ := n.Sessions.Apply(entry.Client, entry.Request, entry.Command)
 		switch {
-		case n.Self != n.leader() || result == nil: // nil: the client has moved on
+		case n.Self != n.leader() || result == nil: // A nil result means that no client is waiting any more.
 		case entry.Via == n.Self:
 			out.Reply(entry.Client, entry.Request, result)
 		default:

@@ -23,7 +23,6 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
-	"quorumlab/protocols/notes"
 )
 
 //go:embed *.yaml
@@ -35,8 +34,7 @@ func Protocol() protocols.Protocol {
 	return protocols.Protocol{
 		Name:    "skeleton",
 		Summary: "a replicated log with a fixed leader",
-		Links:   protocols.Datagram,
-		// they lose, duplicate and reorder messages
+		Links:   protocols.Datagram, // These links lose, duplicate and reorder messages.
 		// Add every new message and record here.
 		Types: protocols.Types{
 			"skeleton.Node":   (*Node)(nil),
@@ -52,19 +50,19 @@ func Protocol() protocols.Protocol {
 			SummaryFields: []string{"log=Log", "on disk=Durable", "committed=Committed"},
 			Milestones:    protocols.Milestones(protocols.Leading, protocols.Delivered),
 			OtherNotes:    []protocols.NoteKind{protocols.Halted},
-			// Linearizability is always judged. `list invariants` has those that can be shared.
+			// Linearizability is always checked. `list invariants` shows the standard invariants.
 			Invariants: append(protocols.StandardInvariants("force-order"), protocols.Invariant{
 				Name:       "same-order",
 				Statement:  "All nodes apply the same request at the same index of the log.",
 				Source:     "Schneider: Implementing fault-tolerant services using the state machine approach, 1990",
 				Notes:      []protocols.NoteKind{protocols.Delivered},
-				NewWatcher: func() protocols.Watcher { return &SameOrder{First: map[uint64]notes.BlockedRequest{}} },
+				NewWatcher: func() protocols.Watcher { return &SameOrder{First: map[uint64]RequestID{}} },
 			}),
-			// Progress is due whenever a majority is well, unless this says that more is needed.
-			CanProgress: func(_ map[string]string, members, whole []protocols.NodeID) bool { return whole[0] == members[0] },
+			// Liveness is expected whenever a majority is healthy. This protocol also needs the first node.
+			CanProgress: func(_ map[string]string, members, healthy []protocols.NodeID) bool { return healthy[0] == members[0] },
 			// What `check skeleton` explores; `list models --json` has all the settings.
 			CheckBounds: protocols.ParseSettings("links=stream operations=2 crashes=1"),
-			Mutants:     mutant.Of[zoo](),
+			Mutants:     mutant.Of[mutantList](),
 			Scenarios:   scenarios,
 			Variants: []protocols.Variant{{
 				ID: "skeleton", Title: "skeleton", Description: "A fixed leader orders reads and writes, and waits for a majority.",
@@ -73,7 +71,7 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// Scenarios and --set choose values for these.
+// parameters lists the settings that scenarios and the flag --set can change.
 var parameters = []protocols.Parameter{
 	{Name: "batch", Default: "64", SwarmValues: []string{"2"}, Help: "the most entries in one message"},
 }
@@ -82,26 +80,36 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	read := config.ReadParameters(parameters)
 	return read.Result(&Node{
 		Self: config.Self, Nodes: config.Nodes, Tick: config.Tick, Batch: read.Number("batch", 1),
-		Acked: map[protocols.NodeID]uint64{}, Sessions: kv.Read(read),
+		Acked: map[protocols.NodeID]uint64{}, Sessions: kv.SessionsFromConfig(read),
 	})
 }
 
-// SameOrder watches the notes of all nodes. Like a node it is exported plain data.
+// SameOrder checks the invariant same-order against the notes of all nodes. Like a node, it is
+// exported plain data.
 type SameOrder struct {
-	First map[uint64]notes.BlockedRequest // whose request was applied first, by index
+	// First holds, for each index of the log, the request that was first applied there.
+	First map[uint64]RequestID
+}
+
+// RequestID identifies a client's request.
+type RequestID struct {
+	// Client is the client that sent the request.
+	Client protocols.ClientID
+	// Request is the number of the request.
+	Request uint64
 }
 
 // Observe implements protocols.Watcher.
-func (w *SameOrder) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
-	var now notes.BlockedRequest
-	now.Client, now.Request = said.Value.(Entry).Origin()
-	first, known := w.First[said.Slot]
+func (w *SameOrder) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	var now RequestID
+	now.Client, now.Request = note.Value.(Entry).Origin()
+	first, known := w.First[note.Slot]
 	switch {
 	case !known:
-		w.First[said.Slot] = now
+		w.First[note.Slot] = now
 	case first != now:
 		violation = i18n.Plain(fmt.Sprintf("%s applies request %d of client %d at index %d, where request %d of client %d was applied before",
-			said.Name, now.Request, now.Client, said.Slot, first.Request, first.Client))
+			note.Name, now.Request, now.Client, note.Slot, first.Request, first.Client))
 	}
 	return known, violation
 }

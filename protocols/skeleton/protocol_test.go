@@ -9,19 +9,19 @@ import (
 	"quorumlab/sim/simtest"
 )
 
-// The stories in testdata, step by step.
-func TestStories(t *testing.T) { simtest.Run(t, skeleton.Protocol(), "testdata") }
+// TestScripts runs the scripted tests in testdata.
+func TestScripts(t *testing.T) { simtest.Run(t, skeleton.Protocol(), "testdata") }
 
-// The scenario, with its own timeline and with faults drawn by the seed.
+// TestSweep runs the scenario with many seeds, both with its own timeline and with random faults.
 func TestSweep(t *testing.T) { labtest.Sweep(t, skeleton.Protocol(), "skeleton", 50) }
 
-// Clusters, clients and faults drawn by rapid, which shrinks a failure.
+// TestRandom draws clusters, clients and faults with rapid, which shrinks a failure.
 func TestRandom(t *testing.T) {
 	labtest.Check(t, labtest.Space{Protocol: skeleton.Protocol(), Nodes: []int{3, 5}, Faults: spec.FaultKinds()})
 }
 
-// Every state of a small world.
+// TestExplore visits every state within the protocol's default bounds.
 func TestExplore(t *testing.T) { labtest.Explore(t, skeleton.Protocol()) }
 
-// The scenario is hard enough to find the known bugs.
+// TestMutants checks that the scenario is hard enough to expose the known bugs.
 func TestMutants(t *testing.T) { labtest.Mutants(t, skeleton.Protocol()) }

@@ -2,8 +2,8 @@ package skeleton
 
 import "embed"
 
-// Source holds this folder, which `quorumlab new protocol` copies under another name, all but
-// this file. Being a package of the lab, what it writes is compiled and tested with the rest.
+// Source holds the files of this package. `quorumlab new protocol` copies all of them except this
+// one, under a new name. The template is thus compiled and tested with the rest of the lab.
 //
 //go:embed *.go *.yaml testdata/*.txtar
 var Source embed.FS

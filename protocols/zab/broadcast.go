@@ -214,7 +214,7 @@ func (n *Node) deliver(zxid Zxid, out *protocols.Effects) {
 			Value: entry.Transaction,
 		})
 		transaction := entry.Transaction.(Transaction)
-		h.Weight.Add(transaction.Command)
+		h.Compaction.Add(transaction.Command)
 		h.Delivered += kv.SizeOf(transaction.Command)
 		if command, ok := transaction.Command.(protocols.Reconfigure); ok {
 			n.activate(configurationOf(entry.Zxid, command), out)

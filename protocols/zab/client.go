@@ -33,7 +33,7 @@ func (n *Node) onRequested(e protocols.Requested, out *protocols.Effects) {
 	}
 	result, answered, over := n.Sessions.CachedResult(e.Client, e.Request)
 	switch {
-	case over && n.Sessions.Gone(e.Client, e.Request):
+	case over && n.Sessions.SessionEnded(e.Client, e.Request):
 		out.Refuse(e.Client, e.Request, protocols.SessionExpired)
 	case over: // nobody waits for it any more
 	case answered:
@@ -122,7 +122,7 @@ func behind[T any](queue []T) []T {
 // hear records, at the leader, a client's sign of life.
 func (n *Node) hear(client protocols.ClientID) {
 	if n.Options.SessionTimeout > 0 {
-		n.Leading.Activity.Hear(&n.Sessions, client)
+		n.Leading.Activity.Touch(&n.Sessions, client)
 	}
 }
 

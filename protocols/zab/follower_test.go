@@ -228,7 +228,7 @@ func TestDivergedHistory(t *testing.T) {
 			first, second := txn(1, 1), txn(1, 2)
 			first.Nonce, second.Nonce = 7, 7
 			disk := diskOf(1, 1, first, second)
-			disk.Snapshot = Snapshot{Zxid: c.delivered, State: kv.New(&tally{}).Snapshot()}
+			disk.Snapshot = Snapshot{Zxid: c.delivered, State: kv.NewSessions(&tally{}).Snapshot()}
 			p := newProbe(t, 1, disk, nil)
 			p.finish()
 			promise := func() AckEpoch {

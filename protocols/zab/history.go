@@ -5,6 +5,7 @@ import (
 	"sort"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/compaction"
 	"quorumlab/protocols/kv"
 )
 
@@ -56,8 +57,8 @@ type History struct {
 	// includes; First-1 if that is the one at Base.
 	Applied uint64
 	// Snapshot is the same index for the saved snapshot.
-	Snapshot uint64
-	Weight   kv.Weight
+	Snapshot   uint64
+	Compaction compaction.Trigger
 	// Delivered is the size in bytes of the delivered commands in Entries.
 	Delivered int
 }
@@ -218,15 +219,15 @@ func (n *Node) snapshot() {
 	// randomizes).
 	every -= every / 2 * uint64(n.Position) / uint64(len(n.Nodes))
 	sending := slices.ContainsFunc(n.Leading.Learners, func(l Learner) bool { return l.Stage == Fetching && l.Snap >= h.Base })
-	if sending && h.Applied-h.Snapshot < max(snapPatience*every, snapPatienceLeast) && !h.Weight.Full(snapPatience) {
+	if sending && h.Applied-h.Snapshot < max(snapPatience*every, snapPatienceLeast) && !h.Compaction.Full(snapPatience) {
 		return
 	}
 	n.shed()
-	if !h.Weight.Due(h.Applied-h.Snapshot >= every) {
+	if !h.Compaction.Due(h.Applied-h.Snapshot >= every) {
 		return
 	}
 	n.Saved = n.present()
-	h.Weight.Begin(n.Saved.State)
+	h.Compaction.Reset(n.Saved.State)
 	n.Stable.Queue(protocols.SaveSnapshot{Snapshot: n.Saved, Before: h.First, Redundant: true})
 	n.Saved.State = nil
 	h.Snapshot, n.Stable.IndexFirst = h.Applied, h.First
@@ -246,10 +247,10 @@ func (n *Node) present() Snapshot {
 // is kept while it is smaller than the state, up to 4 MiB or an eighth of the state.
 func (n *Node) shed() {
 	h := &n.History
-	count, most := 0, max(kv.WeightKept, h.Weight.Room/8)
+	count, most := 0, max(compaction.MaxRetainedBytes, h.Compaction.Limit/8)
 	for last := min(h.Applied, n.Stable.IndexDurable); h.First <= last; h.First++ {
 		kept := h.Applied + 1 - h.First
-		if kept <= n.Options.CommitLogCount && h.Delivered <= most || h.Delivered+int(kept)*entryBytes <= min(most, h.Weight.State) {
+		if kept <= n.Options.CommitLogCount && h.Delivered <= most || h.Delivered+int(kept)*entryBytes <= min(most, h.Compaction.SnapshotSize) {
 			break
 		}
 		let := h.Entries[count].Transaction.(Transaction)
@@ -291,8 +292,8 @@ func (n *Node) restore(out *protocols.Effects) {
 	h.Base, h.BaseNonce = n.Saved.Base, n.Saved.BaseNonce
 	h.Applied, h.Snapshot = h.First-1, h.First-1
 	h.Delivered = 0
-	h.Weight.Begin(n.Saved.State)
-	h.Weight.Stagger(n.Position, len(n.Nodes))
+	h.Compaction.Reset(n.Saved.State)
+	h.Compaction.Stagger(n.Position, len(n.Nodes))
 	n.Sessions.Restore(n.Saved.State)
 	out.Note(protocols.Note{Kind: protocols.Restored, Slot: uint64(n.Saved.Zxid)})
 }

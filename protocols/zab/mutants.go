@@ -22,7 +22,7 @@ var diskMutants = []protocols.Mutant{
 		Source:   "Apache ZooKeeper with forceSync=no, or a write cache that lies about fsync",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 29,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3},
-		Rule:  mutant.Hasty(appendsOfFollowers),
+		Rule:  mutant.SkipFsync(appendsOfFollowers),
 	},
 	{
 		Name: "zab-epoch-before-history", Property: "durability",
@@ -84,7 +84,7 @@ workload:
     {at: 11s, write: x, value: g}]
 check: {from: 10500ms}
 `},
-		Rule: mutant.LoseForces[*Node](nil, mutant.IsAppend),
+		Rule: mutant.IgnoreFsyncErrors[*Node](nil, mutant.IsAppend),
 	},
 	{
 		Name: "zab-accepted-epoch-forgotten", Property: "force-order",
@@ -103,7 +103,7 @@ check: {from: 10500ms}
 		Scenario: "zab-lost-disk", Seeds: 1000, Seed: 1,
 		TortureScenario: "zab-lost-disk",
 		Check:           protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: missedWrite},
-		Rule:            mutant.TakesDiskForNew,
+		Rule:            mutant.IgnoreDiskLoss,
 	},
 	{
 		Name: "zab-older-copy-votes", Property: "linearizable",
@@ -134,20 +134,20 @@ func appendsOfFollowers(m *protocols.MutantNode, writes []protocols.Write) bool 
 
 // truncateMemory keeps a follower's TRUNC off its disk.
 func truncateMemory(_ *Node, _ protocols.Event, effects *protocols.Effects) {
-	mutant.Rewrite(*effects, mutant.Omits[protocols.Truncate])
+	mutant.RewriteWrites(*effects, mutant.OmitWrites[protocols.Truncate])
 }
 
 // writeAfterTruncating leaves the log writer running when the next role cuts the log: it
 // writes the old role's last transaction after the cut.
 func writeAfterTruncating(n *Node, s mutant.Step) {
-	trunc, truncates := mutant.Gets[Trunc](s.Event)
+	trunc, truncates := mutant.ReceivedMessage[Trunc](s.Event)
 	if !truncates || n.History.Last() <= trunc.Zxid || len(n.History.Entries) == 0 {
-		s.Take()
+		s.Run()
 		return
 	}
 	late := protocols.Append{Record: n.History.Entries[len(n.History.Entries)-1].Transaction}
 	done := false
-	mutant.Rewrite(s.Take(), func(writes []protocols.Write) []protocols.Write {
+	mutant.RewriteWrites(s.Run(), func(writes []protocols.Write) []protocols.Write {
 		done = true
 		return append(writes, late)
 	})
@@ -160,7 +160,7 @@ func writeAfterTruncating(n *Node, s mutant.Step) {
 // snapshot is on its disk.
 func keepSnapInMemory(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	if n.Following.Stage != 0 && n.Following.Stage <= Adopting {
-		mutant.Rewrite(*effects, mutant.Omits[protocols.SaveSnapshot])
+		mutant.RewriteWrites(*effects, mutant.OmitWrites[protocols.SaveSnapshot])
 	}
 }
 
@@ -170,7 +170,7 @@ func epochBeforeHistory(n *Node, _ protocols.Event, effects *protocols.Effects) 
 	if n.Following.Stage < Receiving || n.Following.Stage > Recording {
 		return
 	}
-	mutant.Rewrite(*effects, func(writes []protocols.Write) []protocols.Write {
+	mutant.RewriteWrites(*effects, func(writes []protocols.Write) []protocols.Write {
 		return slices.Insert(writes, 0, currentEpoch(n, n.Following.Epoch))
 	})
 }
@@ -287,7 +287,7 @@ check: {from: 5s, breaks: 1}
 		Source:   "Shraer, Reed, Malkhi and Junqueira, Dynamic Reconfiguration of Primary/Backup Clusters (2012), section 3.3",
 		Scenario: "zab-replaced-members", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "a change of members, a snapshot and an election are too many steps together"},
-		Rule:  mutant.Hears(func(s *Snap) { s.Configuration = Configuration{} }),
+		Rule:  mutant.AlterReceived(func(s *Snap) { s.Configuration = Configuration{} }),
 	},
 }
 
@@ -336,7 +336,7 @@ func serveUnapplied(n *Node, s mutant.Step) {
 	committed := Zxid(0)
 	received, _ := s.Event.(protocols.Received)
 	s.Event = mutant.ForgeReceived(s.Event, func(told *UpToDate) { committed, told.Committed = told.Committed, 0 })
-	s.Take()
+	s.Run()
 	if n.Phase == Broadcast && n.Following.Leader == received.From {
 		n.Following.Committed = max(n.Following.Committed, committed)
 	}
@@ -361,7 +361,7 @@ func overlookCommits(n *Node, s mutant.Step) {
 			}
 		})
 	}
-	s.Take()
+	s.Run()
 	if counted != 0 && n.Phase == Broadcast && f.Attempt == *attempt {
 		f.Committed = counted
 	}
@@ -371,13 +371,13 @@ func overlookCommits(n *Node, s mutant.Step) {
 // unapplied tail of its log as part of that state.
 func keepMemory(n *Node, s mutant.Step) {
 	h := &n.History
-	if trunc, ok := mutant.Gets[Trunc](s.Event); ok {
+	if trunc, ok := mutant.ReceivedMessage[Trunc](s.Event); ok {
 		for h.Applied >= h.First && h.zxidAt(h.Applied) > trunc.Zxid {
 			h.Applied-- // of this it does take notice
 		}
 	}
 	led := n.Role != 0 && n.Role != Looking
-	s.Take()
+	s.Run()
 	if led && n.Role == Looking {
 		h.Applied = h.next() - 1
 	}

@@ -14,7 +14,7 @@ var grayMutants = []protocols.Mutant{
 		Source:   "an earlier version of this package",
 		Scenario: "zab-gray-failures", Seeds: 20, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
-		Rule: mutant.Alters(func(n *Node) {
+		Rule: mutant.AlterState(func(n *Node) {
 			n.DiskHealth = grayfailure.DiskHealth{}
 			if n.Stable.Writing { // Otherwise it would give way after its failures.
 				n.Candidacy = grayfailure.Candidacy{}
@@ -27,7 +27,7 @@ var grayMutants = []protocols.Mutant{
 		Source:   "Apache ZooKeeper 3.9 behind an MTU black hole",
 		Scenario: "zab-gray-failures", Seeds: 20, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
-		Rule: mutant.Alters(func(n *Node) {
+		Rule: mutant.AlterState(func(n *Node) {
 			n.Candidacy, n.Leading.Probe, n.Leading.Progress = grayfailure.Candidacy{}, Probe{}, grayfailure.Watchdog{}
 		}),
 	},

@@ -213,7 +213,7 @@ func readByOldRound(n *Node, _ protocols.Event, _ *protocols.Effects) {
 func runOver(n *Node, s mutant.Step) {
 	most := n.Options.CounterMax
 	n.Options.CounterMax = math.MaxUint32
-	effects := s.Take()
+	effects := s.Run()
 	n.Options.CounterMax = most
 	if n.Role != LeadingFollowers || n.Leading.Counter <= most {
 		return
@@ -242,7 +242,7 @@ func runOver(n *Node, s mutant.Step) {
 		}
 	}
 	moveWrites(n.Stable.Waiting)
-	mutant.Rewrite(effects, moveWrites)
+	mutant.RewriteWrites(effects, moveWrites)
 	mutant.ForgeSent(effects, func(propose *Propose) { propose.Transaction = move(propose.Transaction) })
 	for i := range effects {
 		note, _ := effects[i].(protocols.Note)
@@ -263,7 +263,7 @@ func proposeEarly(n *Node, s mutant.Step) {
 	if propose, ok := received.Message.(Propose); ok && logEarly(n, received.From, propose) {
 		return
 	}
-	for _, effect := range s.Take() {
+	for _, effect := range s.Run() {
 		note, _ := effect.(protocols.Note)
 		for at, learner := range n.Leading.Learners {
 			if note.Kind == protocols.Broadcast && n.Phase == Broadcast && (learner.Stage == Joined || learner.Stage == Invited) {

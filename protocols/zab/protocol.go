@@ -133,7 +133,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	r.Require(r.Tick >= 2, "tick is %v, which cannot be halved", r.Tick)
 	n := &Node{
-		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: optionsOf(r), Sessions: kv.Read(r),
+		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: optionsOf(r), Sessions: kv.SessionsFromConfig(r),
 		Disks: slices.Repeat([]Disk{unknownDisk}, len(r.Nodes)), Parked: make([]FollowerInfo, len(r.Nodes)),
 	}
 	n.Active = n.electorate(Configuration{Members: slices.Clone(r.Voters())})

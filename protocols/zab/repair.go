@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/compaction"
 	"quorumlab/protocols/kv"
 )
 
@@ -100,7 +101,7 @@ func (n *Node) rightBefore(next Zxid, count int) []protocols.Record {
 	for _, record := range log[end-count : end] {
 		bytes += kv.SizeOf(record.(Transaction).Command)
 	}
-	if bytes > kv.WeightKept {
+	if bytes > compaction.MaxRetainedBytes {
 		return nil
 	}
 	return log[end-count : end]

@@ -16,7 +16,7 @@ func TestRetryAfterItsSessionIsGone(t *testing.T) {
 	p.finish()
 	p.lead(1)
 	p.receive(1, Request{Epoch: 1, Client: 5, Request: 1, Command: add{}})
-	p.step(protocols.Requested{Command: kv.Expire{Clients: []kv.Idle{{Client: 5, Request: 1}}}})
+	p.step(protocols.Requested{Command: kv.Expire{Clients: []kv.EndedSession{{Client: 5, Request: 1}}}})
 	p.step(protocols.Requested{Client: 5, Request: 1, Command: add{}})
 	p.finish()
 	p.finish()

@@ -102,7 +102,7 @@ func TestSnapshotCrashes(t *testing.T) {
 
 // wholeSnapshot is a snapshot of forty writes of as many clients, in parts.
 func wholeSnapshot(p *probe) (protocols.Record, []kv.Chunk) {
-	sessions := kv.New(&tally{})
+	sessions := kv.NewSessions(&tally{})
 	for i := range protocols.ClientID(40) {
 		sessions.Apply(i+1, 1, add{})
 	}
@@ -210,7 +210,7 @@ func TestSyncModes(t *testing.T) {
 		p := newProbe(t, 3, protocols.Disk{
 			Meta: Meta{AcceptedEpoch: 2, CurrentEpoch: 2}, First: 5,
 			Log:      []protocols.Record{txn(2, 5), txn(2, 6), txn(2, 7)},
-			Snapshot: Snapshot{Zxid: zxidOf(2, 6), Base: zxidOf(2, 4), State: kv.New(&tally{}).Snapshot()},
+			Snapshot: Snapshot{Zxid: zxidOf(2, 6), Base: zxidOf(2, 4), State: kv.NewSessions(&tally{}).Snapshot()},
 		}, nil)
 		p.finish()
 		p.lead(3)
@@ -234,7 +234,7 @@ func TestSyncModes(t *testing.T) {
 
 // TestDamagedLog: what a node does about records that it cannot read.
 func TestDamagedLog(t *testing.T) {
-	snapshot := Snapshot{Zxid: zxidOf(1, 3), Base: zxidOf(1, 1), State: kv.New(&tally{Count: 3}).Snapshot()}
+	snapshot := Snapshot{Zxid: zxidOf(1, 3), Base: zxidOf(1, 1), State: kv.NewSessions(&tally{Count: 3}).Snapshot()}
 	for name, c := range map[string]struct {
 		damaged  []uint64
 		snapshot protocols.Record

@@ -11,7 +11,7 @@ import (
 
 // longSnapshot is a disk with a snapshot of so many sessions, in whose place no log is.
 func longSnapshot(sessions int) protocols.Disk {
-	state := kv.New(&tally{})
+	state := kv.NewSessions(&tally{})
 	for i := range protocols.ClientID(sessions) {
 		state.Apply(i+1, 1, add{})
 	}

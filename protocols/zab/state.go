@@ -277,7 +277,7 @@ type Leading struct {
 	Reads []ReadWaiting
 	// Activity records when clients were last heard. It is reset in each epoch, so that a
 	// new leader gives every session its full timeout.
-	Activity kv.Activity
+	Activity kv.IdleTracker
 }
 
 // Learner is what a leader knows of one other node.

@@ -33,7 +33,7 @@ workload:
     - {at: 9s, client: b, cas: x, from: a, to: c}
 check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
 `},
-		Rule: mutant.Hears(func(c *Call) {
+		Rule: mutant.AlterReceived(func(c *Call) {
 			c.Operation.Parts = slices.Clone(c.Operation.Parts)
 			for i := range c.Operation.Parts {
 				c.Operation.Parts[i].Version = -1
@@ -65,7 +65,7 @@ check: {from: 6s, clients: 2, operations: 2, timers: 0, crashes: 0}
 workload: {script: [{at: 9s, client: a, read: x}, {at: 9s, client: b, write: x, value: a}]}
 check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
 `},
-		Rule: mutant.Hears(func(c *Call) {
+		Rule: mutant.AlterReceived(func(c *Call) {
 			if c.Operation.Op == tree.Sync {
 				c.Operation.Op = Ping
 			}
@@ -116,7 +116,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: noTrueTime},
 		Rule: mutant.Before(func(_ *Server, event protocols.Event) protocols.Event {
-			if _, alive := mutant.Gets[Alive](event); alive {
+			if _, alive := mutant.ReceivedMessage[Alive](event); alive {
 				return nil
 			}
 			return event
@@ -130,7 +130,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Check: protocols.MutantCheck{SkipReason: noTrueTime},
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
 			s.Confirmed = step.Now
-			step.Take()
+			step.Run()
 		}),
 	},
 	{
@@ -141,7 +141,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Check: protocols.MutantCheck{SkipReason: noTrueTime},
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
 			s.Probes = s.Probes[max(0, len(s.Probes)-1):]
-			step.Take()
+			step.Run()
 		}),
 	},
 	{
@@ -163,7 +163,7 @@ applications: {lock: u1}
 cluster: {nodes: [s1]}
 check: {from: 6s, timers: 3, crashes: 0, ticks: 2}
 `},
-		Rule: mutant.Hears(func(c *Call) {
+		Rule: mutant.AlterReceived(func(c *Call) {
 			if c.Operation.Flags == tree.EphemeralSequential {
 				c.Operation.Flags = tree.PersistentSequential
 			}
@@ -201,7 +201,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 0}
 workload: {script: [{at: 9s, client: a, write: x, value: a}, {at: 9s, client: a, read: x}]}
 check: {from: 6s, clients: 1, operations: 2, timers: 0, crashes: 0}
 `},
-		Rule: mutant.Hears(func(c *Call) { c.Watching.Recursive = nil }),
+		Rule: mutant.AlterReceived(func(c *Call) { c.Watching.Recursive = nil }),
 	},
 }
 
@@ -236,7 +236,7 @@ func splitMulti(m *protocols.MutantNode, now time.Duration, event protocols.Even
 func stampByOwnClock(s *Server, step mutant.Step) {
 	own := s.Replicator.StateMachine().(*Replica)
 	own.Time = max(own.Time, step.Now.Milliseconds())
-	step.Take()
+	step.Run()
 }
 
 // postponeExpiries renews the overdue sessions that do not fit into one batch, before a tick.
@@ -245,7 +245,7 @@ func postponeExpiries(s *Server, step mutant.Step) {
 		overdue := slices.DeleteFunc(sorted(s.Deadlines), func(session int64) bool { return step.Now <= s.Deadlines[session] })
 		s.hear(step.Now, overdue[min(len(overdue), s.Options.BatchMax):])
 	}
-	step.Take()
+	step.Run()
 }
 
 // countChildren has a server number a node itself.

@@ -258,6 +258,6 @@ func present(running []replica, key string, value history.Value) bool {
 		if !held.Present || !value.Present {
 			return held == value && r.mustHold(key)
 		}
-		return slices.Contains(strings.Split(held.Text, kv.Siblings), value.Text)
+		return slices.Contains(strings.Split(held.Text, kv.SiblingSeparator), value.Text)
 	})
 }

@@ -160,7 +160,7 @@ func transferred(op *history.Operation, t kv.Transaction) {
 	made := kv.Transfer(op.Key, op.To, amount)
 	if len(t.Commands) == 3 {
 		op.ReadKey = t.Commands[2].Key
-		made = made.Looking(op.ReadKey)
+		made = made.WithRead(op.ReadKey)
 	}
 	if err != nil || !reflect.DeepEqual(t, made) {
 		panic(fmt.Sprintf("scenarios: no transfer: %+v", t))

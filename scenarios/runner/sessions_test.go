@@ -30,7 +30,7 @@ func TestConvergenceOfParts(t *testing.T) {
 // TestSessionGuarantees: they are judged if asked for, by the values that the keys
 // begin with, and a merge of siblings is taken for what it is.
 func TestSessionGuarantees(t *testing.T) {
-	if history.SiblingSeparator != kv.Siblings {
+	if history.SiblingSeparator != kv.SiblingSeparator {
 		t.Fatal("siblings are joined in one way, and taken apart in another")
 	}
 	const text = `initial: {x: old}, clients: [{name: w, at: n1}, {name: r, at: n2}],

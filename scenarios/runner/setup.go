@@ -29,7 +29,7 @@ func (l *Runner) setup(run *spec.Run, wrap func(protocols.Node) protocols.Node) 
 	return &sim.Setup{
 		Protocol: protocol, Tick: run.Cluster.Tick, Parameters: parameters, Members: run.Cluster.Members,
 		Wrap: wrap, Links: run.Links.Kind, Codec: l.codec, Clients: clients(run),
-		Machine: kv.For(protocol, run.Initial), Names: run.Cluster.Names(),
+		Machine: kv.Factory(protocol, run.Initial), Names: run.Cluster.Names(),
 	}, nil
 }
 
@@ -71,7 +71,7 @@ func command(o *spec.Operation) protocols.Command {
 		return kv.Command{Op: kv.Delete, Key: o.Key}
 	case spec.Transfer:
 		if o.Look != "" {
-			return kv.Transfer(o.Key, o.To, o.Amount).Looking(o.Look)
+			return kv.Transfer(o.Key, o.To, o.Amount).WithRead(o.Look)
 		}
 		return kv.Transfer(o.Key, o.To, o.Amount)
 	case spec.Transaction:

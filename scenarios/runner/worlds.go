@@ -205,7 +205,7 @@ func newWorld(config nodes.Config, values explore.Values) (explore.Model, error)
 		return nil, err
 	}
 	config.Protocol.Links, config.Parameters, config.Tick = protocols.LinkKind(values["links"]), parameters, 200*time.Millisecond
-	config.Machine, config.Seen = kv.For(protocol, nil), watched(nil)
+	config.Machine, config.Seen = kv.Factory(protocol, nil), watched(nil)
 	config.Limits.Before = map[string][]nodes.Act{
 		"rest": {{Kind: nodes.Settle}}, "leader": {{Kind: nodes.Settle}, {Kind: nodes.Elect}},
 	}[values["start"]]

@@ -23,7 +23,7 @@ func (d *decoder) tryProtocol() {
 	}
 	maps.Copy(config.Parameters, d.run.Parameters)
 	for _, id := range config.Nodes {
-		config.Self, config.Machine = id, kv.For(d.protocol, nil)()
+		config.Self, config.Machine = id, kv.Factory(d.protocol, nil)()
 		if _, err := d.protocol.New(config); err != nil {
 			d.refused(err)
 			return

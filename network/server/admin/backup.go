@@ -151,7 +151,7 @@ func (d *Door) keep(n protocols.Node, local bool) func() (Backup, protocols.Stat
 	}
 	settle := func(copied protocols.StateMachine) {
 		copied.Restore(snapshot)
-		sessions := kv.New(copied)
+		sessions := kv.NewSessions(copied)
 		for _, carrier := range rest {
 			client, request := carrier.Origin()
 			sessions.Apply(client, request, carrier.ClientCommand())

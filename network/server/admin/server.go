@@ -354,7 +354,7 @@ func (d *Door) ask(r *request, kind string, client protocols.ClientID, request u
 	if err := faultOfAnswer(a); err != nil {
 		return nil, err
 	}
-	if result, ok := a.Result.(kv.Result); ok && result.Error == kv.Unkept {
+	if result, ok := a.Result.(kv.Result); ok && result.Error == kv.ResultTooLarge {
 		return nil, &Fault{Kind: "too-large", Done: "unknown", Message: result.Error, Hint: "read what you need by itself"}
 	}
 	if d.enter(r, int64(kv.SizeOf(a.Result))) != nil {

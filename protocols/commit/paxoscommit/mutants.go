@@ -27,7 +27,7 @@ var mutants = []protocols.Mutant{
 // 1, so that it always proposes to abort.
 func ignoreAcceptedValues(n *Node, s mutant.Step) {
 	s.Event = mutant.ForgeReceived(s.Event, func(promise *Phase1b) { promise.Accepted, promise.Values = 0, nil })
-	s.Take()
+	s.Run()
 	// The leader also ignores the values that its own node has accepted.
 	for i := range n.Leaders {
 		if l := &n.Leaders[i]; l.Phase == Promising {

@@ -27,12 +27,12 @@ var mutants = []protocols.Mutant{
 
 // obeyDeposed makes a process accept a PreCommit even though it has joined a higher ballot.
 func obeyDeposed(n *Node, s mutant.Step) {
-	order, _ := mutant.Gets[PreCommit](s.Event)
+	order, _ := mutant.ReceivedMessage[PreCommit](s.Event)
 	elected := Ballot(0)
 	if p := n.Processes.Find(order.Transaction); p != nil && order.Ballot < p.LastElected {
 		elected, p.LastElected = p.LastElected, order.Ballot
 	}
-	s.Take()
+	s.Run()
 	if p := n.Processes.Find(order.Transaction); p != nil {
 		p.LastElected = max(p.LastElected, elected)
 	}

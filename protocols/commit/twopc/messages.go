@@ -203,7 +203,7 @@ type Checkpoint struct {
 	// Decisions holds the decisions that some participant has not acknowledged, sorted by ID.
 	Decisions []Decision
 	// Replies holds the entries of Node.Replies, oldest first.
-	Replies []kv.Kept
+	Replies []kv.Session
 	// Heuristics holds the entries of Node.Heuristics, sorted by ID.
 	Heuristics []Heuristic
 }

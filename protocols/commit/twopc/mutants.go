@@ -39,7 +39,7 @@ var mutants = []protocols.Mutant{
 		Source:   "presumed abort (Mohan, Lindsay and Obermarck, 1986) after the loss of the log",
 		Scenario: "2pc-lost-disk", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "in-doubt-locks", Steps: 4},
-		Rule:  mutant.TakesDiskForNew,
+		Rule:  mutant.IgnoreDiskLoss,
 	},
 	{
 		Name: "2pc-abort-before-logged", Property: "force-order",
@@ -99,7 +99,7 @@ check: {from: 3s, clients: 2, idle: 0}
 // skipForceOf returns a rule that makes a node treat a write as durable at once, if the write has a
 // record of type R for which matches returns true.
 func skipForceOf[R any](matches func(R) bool) protocols.MutantRule {
-	return mutant.Hasty(func(_ *protocols.MutantNode, writes []protocols.Write) bool {
+	return mutant.SkipFsync(func(_ *protocols.MutantNode, writes []protocols.Write) bool {
 		return slices.ContainsFunc(writes, func(w protocols.Write) bool {
 			write, _ := w.(protocols.Append)
 			record, ok := write.Record.(R)

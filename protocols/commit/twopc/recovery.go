@@ -79,7 +79,7 @@ func (n *Node) restoreTransaction(id resource.ID, decision resource.Decision, re
 // Checkpoint returns the protocol state that a snapshot must hold. It implements
 // txnmanager.Protocol.
 func (n *Node) Checkpoint() protocols.Record {
-	checkpoint := Checkpoint{Replies: append([]kv.Kept{}, n.Replies.Open...)}
+	checkpoint := Checkpoint{Replies: append([]kv.Session{}, n.Replies.Open...)}
 	for _, id := range slices.Sorted(maps.Keys(n.Heuristics)) {
 		checkpoint.Heuristics = append(checkpoint.Heuristics, n.Heuristics[id])
 	}

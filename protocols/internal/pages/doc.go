@@ -1,16 +1,15 @@
-// Package pages is a sorted map from strings to strings that takes little memory and is
-// cheap to copy, for replicated state machines.
+// Package pages is a sorted map from strings to strings that is compact and cheap to copy, for
+// replicated state machines.
 //
-// Its entries are packed into pages, which are strings: a million small keys take less
-// than their bytes. Pages are grouped on shelves. A change replaces one page, and its
-// shelf if a copy shares it, so copying the map means copying the list of shelves.
-// Copying the list of pages would stall a node at each snapshot: during garbage
-// collection, code that copies a pointer has to mark what it points to, which takes 30 ms
-// for the pages of a million keys.
+// The map is a B+ tree of fixed height with copy-on-write nodes. Entries are prefix-compressed
+// into pages, which are immutable strings, and up to 32 pages form a group. A change replaces one
+// page, and copies its group if that is shared. Copying the map copies only the list of groups.
+// A flat list of pages would be simpler, but copying it during garbage collection takes 30 ms for
+// a million keys, which would stall a node at every snapshot.
 //
 // # Invariants
 //
-//   - equal changes, in equal order, give equal pages on equal shelves;
-//   - a Map is plain data (see protocols/codec); its zero value is empty;
-//   - Join restores exactly the shelves that Cut divided.
+//   - The same changes in the same order give the same pages and groups.
+//   - A Map is plain data (see package codec), and its zero value is empty.
+//   - Join restores exactly the groups that Split divided.
 package pages

@@ -8,49 +8,49 @@ import (
 	"strings"
 )
 
-// Map maps keys to values, in the order of keys.
+// Map is a map from strings to strings that is sorted by key.
 type Map struct {
-	// Shelves hold the pages, in order. Neither a page nor a shelf is empty. Copies share
-	// both: only a shelf with spare capacity is this map's own, and may be written to.
+	// Groups holds the pages in order. No page or group is empty. Copies of the map share pages and
+	// groups; a group may be modified in place only if it has spare capacity, which marks it as not
+	// shared.
 	//
-	// A page holds entries one after the other, by growing key. An entry is how many
-	// bytes its key shares with that of the entry before, the rest of the key, and
-	// the value; texts have their length before them, and numbers are varints. The
-	// first entry of a page shares nothing.
-	Shelves [][]string
+	// A page is a sequence of entries in increasing order of keys. An entry consists of the length
+	// of the prefix that its key shares with the previous key, the rest of the key, and the value.
+	// Numbers are varints, and each string is preceded by its length. The first entry of a page has
+	// a shared length of 0.
+	Groups [][]string
 	// Count is the number of keys.
 	Count int
 }
 
 const (
-	// pageFull is the maximum size in bytes of a page with several entries; two neighbours
-	// that total less than half of it are merged.
-	pageFull = 512
-	// shelfFull is the maximum number of pages on a shelf.
-	shelfFull = 32
+	// maxPageSize is the maximum size in bytes of a page with several entries. Two adjacent pages
+	// that together have less than half of it are merged.
+	maxPageSize = 512
+	// maxGroupSize is the maximum number of pages in a group.
+	maxGroupSize = 32
 )
 
-// spot is where a page is: on which shelf, and its place there.
-type spot struct{ shelf, place int }
+// pageRef locates a page by the index of its group and its index in that group.
+type pageRef struct{ group, index int }
 
-// keyAt returns how many bytes the key of the entry at an offset shares with the one
-// before, the rest of it, and where the value begins, its length included.
+// keyAt decodes the key of the entry at an offset in a page. It returns the length of the prefix
+// shared with the previous key, the rest of the key, and the offset of the value's length.
 func keyAt(page string, at int) (shared int, rest string, body int) {
 	shared, at = numberAt(page, at)
 	rest, body = textAt(page, at)
 	return shared, rest, body
 }
 
-// appendHead appends what is before the value of an entry: how many bytes its key shares
-// with that of the entry before, and the rest of it.
-func appendHead(dst []byte, shared int, rest string) []byte {
+// appendKey appends the key of an entry: the length of the shared prefix, and the rest of the key.
+func appendKey(dst []byte, shared int, rest string) []byte {
 	dst = binary.AppendUvarint(dst, uint64(shared))
 	dst = binary.AppendUvarint(dst, uint64(len(rest)))
 	return append(dst, rest...)
 }
 
-// common returns how many bytes two texts share at their beginning.
-func common(a, b string) int {
+// commonPrefix returns the length of the longest common prefix of two strings.
+func commonPrefix(a, b string) int {
 	n := 0
 	for n < min(len(a), len(b)) && a[n] == b[n] {
 		n++
@@ -58,7 +58,7 @@ func common(a, b string) int {
 	return n
 }
 
-// numberAt returns the number that begins at an offset, and where it ends.
+// numberAt decodes the varint at an offset in a page, and returns the offset after it.
 func numberAt(page string, from int) (number, to int) {
 	shift := 0
 	for {
@@ -72,45 +72,47 @@ func numberAt(page string, from int) (number, to int) {
 	}
 }
 
-// textAt returns the text that begins, with its length, at an offset, and where it ends.
+// textAt decodes the length-prefixed string at an offset in a page, and returns the offset after
+// it.
 func textAt(page string, from int) (text string, to int) {
 	length, from := numberAt(page, from)
 	to = from + length
 	return page[from:to], to
 }
 
-// Copy returns a map that holds the same. Later changes of either do not touch the other.
+// Copy returns a map with the same content. Later changes to either map do not affect the other.
 func (p *Map) Copy() Map {
-	for i, shelf := range p.Shelves {
-		if cap(shelf) > len(shelf) { // the others are shared already, and may be being read
-			p.Shelves[i] = slices.Clip(shelf)
+	for i, group := range p.Groups {
+		if cap(group) > len(group) { // Other groups are already shared, and another goroutine may be reading them.
+			p.Groups[i] = slices.Clip(group)
 		}
 	}
-	return Map{Shelves: slices.Clone(p.Shelves), Count: p.Count}
+	return Map{Groups: slices.Clone(p.Groups), Count: p.Count}
 }
 
-// Size returns how many bytes the pages have.
+// Size returns the total size of the pages in bytes.
 func (p *Map) Size() int {
 	bytes := 0
-	for _, shelf := range p.Shelves {
-		for _, page := range shelf {
+	for _, group := range p.Groups {
+		for _, page := range group {
 			bytes += len(page)
 		}
 	}
 	return bytes
 }
 
-// All returns the keys and their values, in order. It is valid until the next change.
+// All returns an iterator over the keys and values in order. The map must not be changed while it
+// is in use.
 func (p *Map) All() iter.Seq2[string, string] { return p.From("") }
 
 // From is like All but starts at the given key. The values are substrings of pages:
 // retaining a value retains its page.
 func (p *Map) From(from string) iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
-		if len(p.Shelves) == 0 {
+		if len(p.Groups) == 0 {
 			return
 		}
-		for at, more := p.page(from), true; more; at, more = p.next(at) {
+		for at, more := p.findPage(from), true; more; at, more = p.next(at) {
 			page := p.at(at)
 			var key []byte
 			for at := 0; at < len(page); {
@@ -125,16 +127,16 @@ func (p *Map) From(from string) iter.Seq2[string, string] {
 	}
 }
 
-// Suffixes returns, in order, what follows the prefix in each key that begins with it. It allocates
-// nothing per key, so each suffix is valid only until the next one.
+// Suffixes returns an iterator over the keys that begin with prefix, in order and with the prefix
+// removed. It reuses one buffer, so each suffix is valid only until the next.
 func (p *Map) Suffixes(prefix string) iter.Seq[[]byte] {
 	return func(yield func(suffix []byte) bool) {
-		if len(p.Shelves) == 0 {
+		if len(p.Groups) == 0 {
 			return
 		}
 		key := make([]byte, 0, 128)
 		found := false
-		for at, more := p.page(prefix), true; more; at, more = p.next(at) {
+		for at, more := p.findPage(prefix), true; more; at, more = p.next(at) {
 			page := p.at(at)
 			for at := 0; at < len(page); {
 				shared, rest, body := keyAt(page, at)
@@ -157,53 +159,54 @@ func (p *Map) Suffixes(prefix string) iter.Seq[[]byte] {
 	}
 }
 
-// page returns the location of the page where a key is or would be; a page must exist.
-func (p *Map) page(key string) spot {
-	behind := func(page string) bool {
-		first, _ := textAt(page, 1) // behind the number of bytes that it shares, which is 0
+// findPage returns the page that holds a key, or into which the key would be inserted. The map must
+// not be empty.
+func (p *Map) findPage(key string) pageRef {
+	after := func(page string) bool {
+		first, _ := textAt(page, 1) // Byte 0 is the shared length, which is 0.
 		return first > key
 	}
-	shelf := sort.Search(len(p.Shelves)-1, func(i int) bool { return behind(p.Shelves[i+1][0]) })
-	pages := p.Shelves[shelf][1:]
-	return spot{shelf, sort.Search(len(pages), func(i int) bool { return behind(pages[i]) })}
+	group := sort.Search(len(p.Groups)-1, func(i int) bool { return after(p.Groups[i+1][0]) })
+	pages := p.Groups[group][1:]
+	return pageRef{group, sort.Search(len(pages), func(i int) bool { return after(pages[i]) })}
 }
 
-// at returns the page at a spot.
-func (p *Map) at(s spot) string { return p.Shelves[s.shelf][s.place] }
+// at returns the page that s refers to.
+func (p *Map) at(s pageRef) string { return p.Groups[s.group][s.index] }
 
 // next returns the location of the following page, if there is one.
-func (p *Map) next(s spot) (spot, bool) {
-	if s.place++; s.place == len(p.Shelves[s.shelf]) {
-		s = spot{s.shelf + 1, 0}
+func (p *Map) next(s pageRef) (pageRef, bool) {
+	if s.index++; s.index == len(p.Groups[s.group]) {
+		s = pageRef{s.group + 1, 0}
 	}
-	return s, s.shelf < len(p.Shelves)
+	return s, s.group < len(p.Groups)
 }
 
-// before returns the location of the preceding page, if there is one.
-func (p *Map) before(s spot) (spot, bool) {
-	if s.place > 0 {
-		return spot{s.shelf, s.place - 1}, true
-	} else if s.shelf == 0 {
+// previous returns the location of the preceding page, if there is one.
+func (p *Map) previous(s pageRef) (pageRef, bool) {
+	if s.index > 0 {
+		return pageRef{s.group, s.index - 1}, true
+	} else if s.group == 0 {
 		return s, false
 	}
-	return spot{s.shelf - 1, len(p.Shelves[s.shelf-1]) - 1}, true
+	return pageRef{s.group - 1, len(p.Groups[s.group-1]) - 1}, true
 }
 
-// place is where the entry of a key is in a page, or would be: from one offset to another,
-// where the next one begins.
-type place struct {
+// entryPosition locates a key in a page. The entry occupies the bytes [from:to]. If the key is not
+// found, both are the offset at which it would be inserted.
+type entryPosition struct {
 	found    bool
 	value    string
 	from, to int
-	// shared is how many bytes the key shares with that of the entry before.
+	// shared is the length of the prefix that the key shares with the previous entry's key.
 	shared int
 }
 
-// find needs only the key it is looking for: an entry that shares more with its predecessor
-// than the predecessor shares with the key is on the same side of the key, and one that
-// shares less comes after the key.
-func find(page, key string) place {
-	var p place
+// find searches a page for a key without decompressing the keys. It tracks the prefix that the key
+// shares with the previous entry. An entry with a longer shared prefix is still smaller than the
+// key, and one with a shorter prefix is greater.
+func find(page, key string) entryPosition {
+	var p entryPosition
 	for p.from < len(page) {
 		shared, rest, body := keyAt(page, p.from)
 		value, next := textAt(page, body)
@@ -212,7 +215,7 @@ func find(page, key string) place {
 		}
 		if shared == p.shared {
 			wanted := key[shared:]
-			n := common(rest, wanted)
+			n := commonPrefix(rest, wanted)
 			if n == len(rest) && n == len(wanted) {
 				p.found, p.value, p.to = true, value, next
 				return p
@@ -228,28 +231,29 @@ func find(page, key string) place {
 	return p
 }
 
-// Get returns the value of a key, and whether it has one. It is a part of its page, as with From.
+// Get returns the value of a key, and reports whether the key exists. The value is a substring of
+// its page, as with From.
 func (p *Map) Get(key string) (value string, found bool) {
-	if len(p.Shelves) == 0 {
+	if len(p.Groups) == 0 {
 		return "", false
 	}
-	at := find(p.at(p.page(key)), key)
+	at := find(p.at(p.findPage(key)), key)
 	return at.value, at.found
 }
 
-// Set gives a key a value.
+// Set inserts a key or replaces its value.
 func (p *Map) Set(key, value string) {
-	if len(p.Shelves) == 0 {
-		p.Shelves = append(p.Shelves, []string{""})
+	if len(p.Groups) == 0 {
+		p.Groups = append(p.Groups, []string{""})
 	}
-	where := p.page(key)
+	where := p.findPage(key)
 	page := p.at(where)
 	at := find(page, key)
 	if !at.found {
 		p.Count++
 	}
-	if !at.found && len(page) > pageFull { // one large entry, which need not be copied
-		own := string(binary.AppendUvarint(appendHead(nil, 0, key), uint64(len(value)))) + value
+	if !at.found && len(page) > maxPageSize { // The page holds one large entry, which is not worth copying.
+		own := string(binary.AppendUvarint(appendKey(nil, 0, key), uint64(len(value)))) + value
 		if at.from == 0 {
 			p.replace(where, own, page)
 		} else {
@@ -257,56 +261,56 @@ func (p *Map) Set(key, value string) {
 		}
 		return
 	}
-	// These have room for most keys, so they need no allocation.
-	entry := binary.AppendUvarint(appendHead(make([]byte, 0, 64), at.shared, key[at.shared:]), uint64(len(value)))
-	var behind []byte
+	// Buffers of 64 bytes hold most keys, and stay on the stack.
+	entry := binary.AppendUvarint(appendKey(make([]byte, 0, 64), at.shared, key[at.shared:]), uint64(len(value)))
+	var after []byte
 	if !at.found && at.to < len(page) {
-		if shared, rest, body := keyAt(page, at.to); shared == at.shared { // it shares more with the new one
-			n := common(rest, key[shared:])
-			behind, at.to = appendHead(make([]byte, 0, 64), shared+n, rest[n:]), body
+		if shared, rest, body := keyAt(page, at.to); shared == at.shared { // The next key may share more with the new one.
+			n := commonPrefix(rest, key[shared:])
+			after, at.to = appendKey(make([]byte, 0, 64), shared+n, rest[n:]), body
 		}
 	}
-	page = page[:at.from] + string(entry) + value + string(behind) + page[at.to:]
-	if _, more := p.next(where); len(page) > pageFull {
-		p.replace(where, split(page, !more)...)
+	page = page[:at.from] + string(entry) + value + string(after) + page[at.to:]
+	if _, more := p.next(where); len(page) > maxPageSize {
+		p.replace(where, splitPage(page, !more)...)
 	} else {
 		p.replace(where, page)
 	}
 }
 
-// replace replaces one page with zero or more pages. An overfull shelf is split in two, and
-// an empty one is removed.
-func (p *Map) replace(at spot, pages ...string) {
-	shelf := p.Shelves[at.shelf]
-	if cap(shelf) == len(shelf) {
-		shelf = append(make([]string, 0, len(shelf)+2), shelf...)
+// replace replaces one page with zero or more pages. It splits a group that becomes too large, and
+// removes one that becomes empty.
+func (p *Map) replace(at pageRef, pages ...string) {
+	group := p.Groups[at.group]
+	if cap(group) == len(group) {
+		group = append(make([]string, 0, len(group)+2), group...)
 	}
-	shelf = slices.Replace(shelf, at.place, at.place+1, pages...)
-	p.Shelves[at.shelf] = shelf
-	if half := len(shelf) / 2; len(shelf) > shelfFull {
-		p.Shelves = slices.Insert(p.Shelves, at.shelf+1, shelf[half:])
-		p.Shelves[at.shelf] = shelf[:half:half]
-	} else if len(shelf) == 0 {
-		p.Shelves = slices.Delete(p.Shelves, at.shelf, at.shelf+1)
+	group = slices.Replace(group, at.index, at.index+1, pages...)
+	p.Groups[at.group] = group
+	if half := len(group) / 2; len(group) > maxGroupSize {
+		p.Groups = slices.Insert(p.Groups, at.group+1, group[half:])
+		p.Groups[at.group] = group[:half:half]
+	} else if len(group) == 0 {
+		p.Groups = slices.Delete(p.Groups, at.group, at.group+1)
 	}
 }
 
-// split divides an overlong page with several entries: it cuts at half its bytes or, for
-// the last page, at the end, which suits keys that arrive in order.
-func split(page string, last bool) []string {
+// splitPage divides a page that is too large. It cuts in the middle or, if this is the map's last
+// page, near the end, which leaves full pages when keys are inserted in order.
+func splitPage(page string, last bool) []string {
 	middle := len(page) / 2
 	if last {
-		middle = pageFull * 7 / 8
+		middle = maxPageSize * 7 / 8
 	}
 	var key []byte
-	for at := 0; len(page) > pageFull; {
+	for at := 0; len(page) > maxPageSize; {
 		shared, rest, body := keyAt(page, at)
 		_, next := textAt(page, body)
 		key = append(key[:shared], rest...)
 		switch {
 		case at > 0 && (at >= middle || next == len(page)):
-			behind := string(appendHead(nil, 0, string(key))) + page[body:]
-			return append(split(strings.Clone(page[:at]), false), split(behind, last)...)
+			after := string(appendKey(nil, 0, string(key))) + page[body:]
+			return append(splitPage(strings.Clone(page[:at]), false), splitPage(after, last)...)
 		case next == len(page):
 			return []string{page}
 		}
@@ -315,47 +319,47 @@ func split(page string, last bool) []string {
 	return []string{page}
 }
 
-// Remove takes a key's value away, and reports whether it had one.
+// Remove deletes a key, and reports whether it existed.
 func (p *Map) Remove(key string) bool {
-	if len(p.Shelves) == 0 {
+	if len(p.Groups) == 0 {
 		return false
 	}
-	where := p.page(key)
+	where := p.findPage(key)
 	page := p.at(where)
 	at := find(page, key)
 	if !at.found {
 		return false
 	}
 	p.Count--
-	var behind []byte
+	var after []byte
 	if at.to < len(page) {
-		if shared, rest, body := keyAt(page, at.to); shared > at.shared { // with the one that goes
-			behind, at.to = appendHead(nil, at.shared, key[at.shared:shared]+rest), body
+		if shared, rest, body := keyAt(page, at.to); shared > at.shared { // The next key depends on the removed one.
+			after, at.to = appendKey(nil, at.shared, key[at.shared:shared]+rest), body
 		}
 	}
-	page = page[:at.from] + string(behind) + page[at.to:]
+	page = page[:at.from] + string(after) + page[at.to:]
 	if page == "" {
 		p.replace(where)
 		return true
 	}
 	p.replace(where, page)
-	if before, ok := p.before(where); !ok || !p.join(before, where) {
+	if before, ok := p.previous(where); !ok || !p.mergePages(before, where) {
 		if next, ok := p.next(where); ok {
-			p.join(where, next)
+			p.mergePages(where, next)
 		}
 	}
 	return true
 }
 
-// join makes one page of two neighbours, if both are small.
-func (p *Map) join(at, next spot) bool {
+// mergePages merges two adjacent pages if both are small, and reports whether it did.
+func (p *Map) mergePages(at, next pageRef) bool {
 	one, two := p.at(at), p.at(next)
-	if len(one)+len(two) >= pageFull/2 {
+	if len(one)+len(two) >= maxPageSize/2 {
 		return false
 	}
 	_, first, body := keyAt(two, 0)
 	shared := find(one, first).shared
-	p.replace(at, one+string(appendHead(nil, shared, first[shared:]))+two[body:])
+	p.replace(at, one+string(appendKey(nil, shared, first[shared:]))+two[body:])
 	p.replace(next)
 	return true
 }

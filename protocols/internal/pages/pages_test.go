@@ -44,9 +44,9 @@ func TestPages(t *testing.T) {
 		}
 		checkPages(t, &pages, want)
 		checkPages(t, &kept, keptWant)
-		shelves, err := Join(kept.Cut(rapid.IntRange(0, 3000).Draw(t, "size")))
-		if err != nil || !slices.EqualFunc(shelves, kept.Shelves, slices.Equal) {
-			t.Fatalf("%d shelves of %d come back: %v", len(shelves), len(kept.Shelves), err)
+		groups, err := Join(kept.Split(rapid.IntRange(0, 3000).Draw(t, "size")))
+		if err != nil || !slices.EqualFunc(groups, kept.Groups, slices.Equal) {
+			t.Fatalf("%d groups of %d come back: %v", len(groups), len(kept.Groups), err)
 		}
 
 		from := key.Draw(t, "from")
@@ -58,8 +58,8 @@ func TestPages(t *testing.T) {
 			t.Fatalf("the keys that begin with %q are %q, want %q", from, prefixed, want)
 		}
 		maps.DeleteFunc(want, func(key, _ string) bool { return key < from })
-		if behind := maps.Collect(pages.From(from)); !maps.Equal(behind, want) {
-			t.Fatalf("%d keys from %q on, want %d", len(behind), from, len(want))
+		if after := maps.Collect(pages.From(from)); !maps.Equal(after, want) {
+			t.Fatalf("%d keys from %q on, want %d", len(after), from, len(want))
 		}
 	})
 }
@@ -73,8 +73,8 @@ func TestPagesTakeLittleMemory(t *testing.T) {
 		pages.Set(fmt.Sprintf("key-%08d", i*7919%keys), "a value of 16 b.")
 	}
 	total := pages.Size()
-	for _, shelf := range pages.Shelves {
-		total += 16 * len(shelf)
+	for _, group := range pages.Groups {
+		total += 16 * len(group)
 	}
 	if each := float64(total) / keys; each > 23 {
 		t.Errorf("a key of 12 bytes and its value of 16 take %.1f bytes", each)
@@ -88,7 +88,7 @@ func TestCopyIsSmall(t *testing.T) {
 	for i := range 100_000 {
 		pages.Set(fmt.Sprintf("key-%08d", i*7919%100_000), "a value of 16 b.")
 	}
-	list := 16 * len(slices.Concat(pages.Shelves...))
+	list := 16 * len(slices.Concat(pages.Groups...))
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	kept := pages.Copy()
@@ -107,7 +107,7 @@ func checkPages(t *rapid.T, p *Map, want map[string]string) {
 	t.Helper()
 	var last string
 	count := 0
-	for i, page := range slices.Concat(p.Shelves...) {
+	for i, page := range slices.Concat(p.Groups...) {
 		if page == "" {
 			t.Fatalf("page %d is empty", i)
 		}
@@ -128,7 +128,7 @@ func checkPages(t *rapid.T, p *Map, want map[string]string) {
 			if stored, there := want[string(key)]; !there || stored != value {
 				t.Fatalf("%q has %d bytes, want %d", key, len(value), len(stored))
 			}
-			if next == len(page) && at > 0 && len(page) > pageFull {
+			if next == len(page) && at > 0 && len(page) > maxPageSize {
 				t.Fatalf("page %d has %d bytes", i, len(page))
 			}
 			last, at = string(key), next

@@ -5,60 +5,62 @@ import (
 	"slices"
 )
 
-// Part is a part of a Map's shelves, as Cut makes them.
+// Part is one piece of a Map that Split has divided for transfer.
 type Part struct {
-	Shelves [][]string
-	// ShelfGoesOn says that the last shelf continues in the first shelf of the next part,
-	// PageGoesOn that its last page does too.
-	ShelfGoesOn, PageGoesOn bool
+	// Groups holds consecutive pages of the map, by group.
+	Groups [][]string
+	// GroupContinues is true if the last group continues in the next part.
+	GroupContinues bool
+	// PageContinues is true if the last page continues in the next part.
+	PageContinues bool
 }
 
-// partHead and pageHead are the maximum overhead in the canonical bytes of a Part, and of
-// each of its pages with its shelf, beyond the page contents.
+// partOverhead is the maximum number of bytes that an encoded Part needs besides its pages, and
+// pageOverhead is the maximum that each page adds to its content.
 const (
-	partHead = 16
-	pageHead = 20
+	partOverhead = 16
+	pageOverhead = 20
 )
 
-// Cut returns at least one part, always the same for equal shelves. The canonical bytes of
-// each are at most size, if that is not tiny; pages that are too long are cut. The parts share
-// shelves with the map, which must not be changed afterwards.
-func (p *Map) Cut(size int) []Part {
-	most := max(size-partHead-pageHead, 1)
+// Split divides the map into one or more parts, which are the same for equal maps. Each is at most
+// size bytes when encoded, provided that size exceeds the overhead; long pages are cut. The parts
+// share memory with the map, which must not be changed afterwards.
+func (p *Map) Split(size int) []Part {
+	most := max(size-partOverhead-pageOverhead, 1)
 	var parts []Part
 	var part Part
 	room := most
-	end := func(shelf, page bool) {
-		part.ShelfGoesOn, part.PageGoesOn = shelf, page
+	end := func(group, page bool) {
+		part.GroupContinues, part.PageContinues = group, page
 		parts = append(parts, part)
 		part, room = Part{}, most
-		if shelf {
-			part.Shelves = [][]string{nil}
+		if group {
+			part.Groups = [][]string{nil}
 		}
 	}
-	for _, shelf := range p.Shelves {
+	for _, group := range p.Groups {
 		bytes := 0
-		for _, page := range shelf {
-			bytes += len(page) + pageHead
+		for _, page := range group {
+			bytes += len(page) + pageOverhead
 		}
-		if bytes < room { // shared, for the same reason as in Copy
-			part.Shelves, room = append(part.Shelves, slices.Clip(shelf)), room-bytes
+		if bytes < room { // The whole group fits, and is shared as in Copy.
+			part.Groups, room = append(part.Groups, slices.Clip(group)), room-bytes
 			continue
 		}
-		part.Shelves = append(part.Shelves, nil)
-		for i, page := range shelf {
+		part.Groups = append(part.Groups, nil)
+		for i, page := range group {
 			for {
 				piece := page[:min(len(page), max(room, 1))]
-				last := len(part.Shelves) - 1
-				part.Shelves[last] = append(part.Shelves[last], piece)
-				room -= len(piece) + pageHead
+				last := len(part.Groups) - 1
+				part.Groups[last] = append(part.Groups[last], piece)
+				room -= len(piece) + pageOverhead
 				if page = page[len(piece):]; page == "" {
 					break
 				}
 				end(true, true)
 			}
 			if room <= 0 {
-				end(i+1 < len(shelf), false)
+				end(i+1 < len(group), false)
 			}
 		}
 	}
@@ -66,19 +68,19 @@ func (p *Map) Cut(size int) []Part {
 	return parts
 }
 
-// Join reassembles the shelves from their parts, given in order.
+// Join rebuilds the groups of a Map from its parts, given in order.
 func Join(parts []Part) ([][]string, error) {
-	var shelves [][]string
-	var piece []byte // of a page that goes on
-	shelfGoesOn := false
+	var groups [][]string
+	var piece []byte // piece collects a page that spans several parts.
+	groupContinues := false
 	for _, part := range parts {
-		for i, pages := range part.Shelves {
-			if i > 0 || !shelfGoesOn {
-				shelves = append(shelves, nil)
+		for i, pages := range part.Groups {
+			if i > 0 || !groupContinues {
+				groups = append(groups, nil)
 			}
-			shelf := &shelves[len(shelves)-1]
+			group := &groups[len(groups)-1]
 			for j, page := range pages {
-				if part.PageGoesOn && i == len(part.Shelves)-1 && j == len(pages)-1 {
+				if part.PageContinues && i == len(part.Groups)-1 && j == len(pages)-1 {
 					piece = append(piece, page...)
 					continue
 				}
@@ -86,16 +88,16 @@ func Join(parts []Part) ([][]string, error) {
 					page = string(append(piece, page...))
 					piece = piece[:0]
 				}
-				*shelf = append(*shelf, page)
+				*group = append(*group, page)
 			}
 		}
-		shelfGoesOn = part.ShelfGoesOn && len(shelves) > 0
+		groupContinues = part.GroupContinues && len(groups) > 0
 	}
-	if len(piece) > 0 || shelfGoesOn {
-		return nil, errors.New("pages: the parts end within a page or a shelf")
+	if len(piece) > 0 || groupContinues {
+		return nil, errors.New("pages: the parts end in the middle of a page or a group")
 	}
-	for i, shelf := range shelves {
-		shelves[i] = slices.Clip(shelf) // as those of a copy
+	for i, group := range groups {
+		groups[i] = slices.Clip(group) // Without spare capacity, the group counts as shared.
 	}
-	return shelves, nil
+	return groups, nil
 }

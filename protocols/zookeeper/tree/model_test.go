@@ -257,7 +257,7 @@ func TestNonsense(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var _ kv.Divisible = New()
+	var _ kv.SnapshotSplitter = New()
 	rapid.Check(t, func(t *rapid.T) {
 		tree, other := New(), New()
 		enter(tree)
@@ -266,13 +266,13 @@ func TestNonsense(t *testing.T) {
 			if rapid.IntRange(0, 9).Draw(t, "restore") == 0 || other.Zxid < tree.Zxid {
 				whole := tree.Snapshot()
 				size := rapid.IntRange(400, 4000).Draw(t, "size")
-				parts := tree.Divide(whole, size)
+				parts := tree.SplitSnapshot(whole, size)
 				for _, part := range parts {
 					if bytes := len(c.Canonical(part)); bytes > size {
 						t.Fatalf("a part has %d bytes, more than %d", bytes, size)
 					}
 				}
-				united, err := other.Unite(parts)
+				united, err := other.JoinSnapshot(parts)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -309,9 +309,9 @@ func TestNonsense(t *testing.T) {
 func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Types()) }
 
 func TestUniteRefuses(t *testing.T) {
-	parts := New().Divide(New().Snapshot(), 160)
+	parts := New().SplitSnapshot(New().Snapshot(), 160)
 	for i, parts := range [][]protocols.Record{nil, {"rubbish"}, parts[:1]} {
-		if united, err := New().Unite(parts); err == nil {
+		if united, err := New().JoinSnapshot(parts); err == nil {
 			t.Errorf("%d: %v", i, united)
 		}
 	}

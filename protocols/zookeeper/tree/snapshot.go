@@ -50,17 +50,17 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 // partHead is the maximum canonical size of a Part, excluding its sessions or pages.
 const partHead = 80 + backupMost + 20
 
-// Divide implements kv.Divisible.
-func (t *Tree) Divide(snapshot protocols.Record, size int) []protocols.Record {
+// SplitSnapshot implements kv.SnapshotSplitter.
+func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	whole := snapshot.(Snapshot)
 	head := Part{Zxid: whole.Zxid, Time: whole.Time, NodeCount: whole.Nodes.Count, OwnedCount: whole.Owned.Count, Loaded: whole.Loaded}
 	var parts []protocols.Record
 	part := head
-	for _, part.Nodes = range whole.Nodes.Cut(size - partHead) {
+	for _, part.Nodes = range whole.Nodes.Split(size - partHead) {
 		parts = append(parts, part)
 	}
 	part = head
-	for _, part.Owned = range whole.Owned.Cut(size - partHead) {
+	for _, part.Owned = range whole.Owned.Split(size - partHead) {
 		parts = append(parts, part)
 	}
 	part, room := head, 0
@@ -85,8 +85,8 @@ func (s Session) size() int {
 	return size
 }
 
-// Unite implements kv.Divisible.
-func (t *Tree) Unite(parts []protocols.Record) (protocols.Record, error) {
+// JoinSnapshot implements kv.SnapshotSplitter.
+func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) {
 	if len(parts) == 0 {
 		return nil, errors.New("tree: a snapshot of no parts")
 	}
@@ -103,8 +103,8 @@ func (t *Tree) Unite(parts []protocols.Record) (protocols.Record, error) {
 		nodes, owned = append(nodes, part.Nodes), append(owned, part.Owned)
 	}
 	var errNodes, errOwned error
-	whole.Nodes.Shelves, errNodes = pages.Join(nodes)
-	whole.Owned.Shelves, errOwned = pages.Join(owned)
+	whole.Nodes.Groups, errNodes = pages.Join(nodes)
+	whole.Owned.Groups, errOwned = pages.Join(owned)
 	return whole, errors.Join(errNodes, errOwned)
 }
 

@@ -77,7 +77,7 @@ func (s *Store) expireOldestSessions() {
 	})
 	for _, client := range clients[:kv.SessionLimit/8] {
 		at, _ := kv.FindEnded(s.ExpiredSessions, client)
-		s.ExpiredSessions = slices.Insert(s.ExpiredSessions, at, kv.Ended{Client: client, Request: s.Sessions[client].RequestNumber})
+		s.ExpiredSessions = slices.Insert(s.ExpiredSessions, at, kv.EndedSession{Client: client, Request: s.Sessions[client].RequestNumber})
 		delete(s.Sessions, client)
 	}
 	if spare := len(s.ExpiredSessions) - kv.EndedPerSession*kv.SessionLimit; spare > 0 {

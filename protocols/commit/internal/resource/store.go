@@ -26,7 +26,7 @@ type Store struct {
 	Sessions map[protocols.ClientID]Session
 	// ExpiredSessions holds the last request number of each client whose session has expired,
 	// sorted by client.
-	ExpiredSessions []kv.Ended
+	ExpiredSessions []kv.EndedSession
 	// MaxForgottenClient is the highest client that has been dropped from ExpiredSessions.
 	MaxForgottenClient protocols.ClientID
 	// Finished holds the decision on each transaction that has finished here and is not below its
@@ -141,7 +141,7 @@ func (s *Store) applyTentatively(r *Request, branch *Branch) bool {
 	for _, c := range r.Commands {
 		result := scratch.Apply(c).(kv.Result)
 		branch.Results = append(branch.Results, result)
-		if r.Conditional && c.Refused(result) {
+		if r.Conditional && c.Failed(result) {
 			return false
 		}
 	}

@@ -196,7 +196,7 @@ type Snapshot struct {
 	// Sessions is a copy of Store.Sessions.
 	Sessions map[protocols.ClientID]Session
 	// ExpiredSessions is a copy of Store.ExpiredSessions.
-	ExpiredSessions []kv.Ended
+	ExpiredSessions []kv.EndedSession
 	// MaxForgottenClient is a copy of Store.MaxForgottenClient.
 	MaxForgottenClient protocols.ClientID
 	// Branches holds the prepared branches, sorted by ID.

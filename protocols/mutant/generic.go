@@ -6,7 +6,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// Generic returns the mutants that fit any protocol.
+// Generic returns the mutants that apply to any protocol.
 func Generic() []protocols.Mutant { return Of[generic]() }
 
 type generic struct{}
@@ -18,9 +18,9 @@ var genericMutants = []protocols.Mutant{{
 	Bug:      "in one run out of a hundred, a node gives each client the previous client's answer",
 	Source:   "made up, to prove that a sweep finds a rare failure",
 	Scenario: "zab-partition", Seeds: 1000, Seed: 122,
-	// A clock that has lagged twice by this much reads one of the instants at which the mutant errs.
+	// With this skew, the clock reaches one of the instants that trigger the bug after two ticks.
 	Check: protocols.MutantCheck{Protocol: "zab", Violates: "linearizable", Steps: 12, Bounds: protocols.ParseSettings("start=leader asks=turns ticks=2 skew=91% crashes=0 breaks=0")},
-	Rule:  crossAnswers,
+	Rule:  swapResults,
 }, {
 	Name: "members-from-file", Property: "prefix",
 	Bug:      "a node takes the peers in its edited configuration file for the members, and forms quorums among them",
@@ -37,11 +37,12 @@ var genericMutants = []protocols.Mutant{{
 	Source:   "Zhang et al., Understanding and Detecting Software Upgrade Failures in Distributed Systems (SOSP 2021)",
 	Scenario: "edited-configurations", Seeds: 100, Seed: 3,
 	Check: protocols.MutantCheck{Protocol: "twopc", Violates: "ac5", Steps: 20, Bounds: protocols.ParseSettings("nodes=2 edits=1 losses=0 eventually=on")},
-	Rule:  deafen,
+	Rule:  dropAfterUnknown,
 }}
 
-// deafen drops all messages from a peer that has sent an unexpected one.
-func deafen(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
+// dropAfterUnknown is a rule that drops all messages from a peer once it has sent an
+// UnknownMessage.
+func dropAfterUnknown(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if e, ok := event.(protocols.Received); ok {
 		if _, unexpected := e.Message.(protocols.UnknownMessage); unexpected {
 			m.Numbers[0] |= 1 << e.From
@@ -53,13 +54,13 @@ func deafen(m *protocols.MutantNode, now time.Duration, event protocols.Event, o
 	m.Inner.Step(now, event, out)
 }
 
-// crossAnswers has a node, in one run of a hundred, give each client the result that was
-// meant for the one before. The instant of client 1's first request decides: in a
-// simulation that depends on the seed.
-func crossAnswers(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
+// swapResults is a rule that, in one run of a hundred, gives each client the result that was meant
+// for the previous one. The time of the first request of client 1, which depends on the seed,
+// decides whether a run is affected.
+func swapResults(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	const runs = 100
 	crossed := &m.Numbers[0]
-	if e, ok := event.(protocols.Requested); ok && e.Client == 1 && e.Request == 1 && spread(uint64(now))%runs == 0 {
+	if e, ok := event.(protocols.Requested); ok && e.Client == 1 && e.Request == 1 && mix(uint64(now))%runs == 0 {
 		*crossed = 1
 	}
 	first := len(*out)
@@ -78,8 +79,8 @@ func crossAnswers(m *protocols.MutantNode, now time.Duration, event protocols.Ev
 	}
 }
 
-// spread hashes a number as SplitMix64 does: instants are often round.
-func spread(z uint64) uint64 {
+// mix hashes a number with the finalizer of SplitMix64, because times are often round numbers.
+func mix(z uint64) uint64 {
 	z += 0x9e3779b97f4a7c15
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb

@@ -1,0 +1,60 @@
+// Package compaction decides when a replicated log has grown enough to be replaced by a snapshot.
+package compaction
+
+import (
+	"cmp"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+)
+
+const (
+	// defaultLimit is the number of bytes of commands that a log may always hold.
+	defaultLimit = 32 << 20
+	// MaxRetainedBytes is the number of bytes of commands that a log may keep from before its
+	// snapshot, for followers that lag behind.
+	MaxRetainedBytes = 4 << 20
+)
+
+// Trigger counts the bytes of the commands that were applied since the last snapshot. A limit on
+// the number of commands alone would let a log of large commands use any amount of memory.
+type Trigger struct {
+	// Bytes is the total size of the commands since the last snapshot.
+	Bytes int
+	// Limit is the value of Bytes that forces the next snapshot. It is 0 for defaultLimit.
+	Limit int
+	// SnapshotSize is the size of the last snapshot in bytes, or 0 if it is below a megabyte.
+	SnapshotSize int
+}
+
+// Add counts a command that was applied.
+func (t *Trigger) Add(command protocols.Command) { t.Bytes += kv.SizeOf(command) }
+
+// Full reports whether the commands since the last snapshot exceed the limit times a factor. A
+// node that would rather postpone its snapshot passes a factor above 1.
+func (t *Trigger) Full(factor uint64) bool {
+	return t.Bytes >= defaultLimit && uint64(t.Bytes) >= factor*uint64(max(t.Limit, defaultLimit))
+}
+
+// Due reports whether the node should take a snapshot. That is so if the log is Full, or if the
+// caller finds that it has enough commands and they are not small compared with the state.
+func (t *Trigger) Due(enoughCommands bool) bool {
+	return enoughCommands && t.Bytes >= t.Limit/4 || t.Full(1)
+}
+
+// Reset starts counting again after a snapshot. A large snapshot takes long to write, so the log
+// may then grow to the snapshot's size before the next one.
+func (t *Trigger) Reset(snapshot protocols.Record) {
+	*t = Trigger{}
+	size := kv.SizeOf(snapshot)
+	if size > defaultLimit {
+		t.Limit = size
+	}
+	if size >= 1<<20 {
+		t.SnapshotSize = size
+	}
+}
+
+// Stagger gives the node with the given index, among so many nodes, a head start of its own, so
+// that nodes which apply the same commands do not all write their snapshots at once.
+func (t *Trigger) Stagger(index, nodes int) { t.Bytes = cmp.Or(t.Limit/4, defaultLimit) / nodes * index }

@@ -1,0 +1,79 @@
+package kv
+
+import (
+	"maps"
+
+	"quorumlab/protocols"
+)
+
+// Expire is the command that ends the sessions of idle clients. Replicas do not agree on time, so
+// the leader decides who is idle and proposes an Expire as client 0. The sessions then end at the
+// same position in the log on every replica.
+type Expire struct {
+	// Clients holds the sessions to end, each with the last request that the leader knew to be
+	// executed. If a client has had a later request executed by the time the Expire is applied, it was
+	// not idle and its session stays open.
+	Clients []EndedSession
+}
+
+// maxExpired is the maximum number of clients in one Expire.
+const maxExpired = 256
+
+// expire ends those sessions in e whose clients have been idle since e was proposed.
+func (s *Sessions) expire(e Expire) {
+	for _, idle := range e.Clients {
+		if at := s.find(idle.Client); at >= 0 && s.Open[at].Request == idle.Request {
+			s.end(at)
+		}
+	}
+}
+
+// IdleTracker lets a leader find the clients that have been idle for too long. It is not
+// replicated: a new leader starts with the zero value, which gives every session its full timeout
+// again. Safety does not depend on it.
+type IdleTracker struct {
+	// Now counts the calls of Tick.
+	Now uint64
+	// LastActive holds, for each client with a session, the value of Now when the client was last
+	// active.
+	LastActive map[protocols.ClientID]uint64
+}
+
+// Touch records that a client is active, if it has an open session.
+func (a *IdleTracker) Touch(sessions *Sessions, client protocols.ClientID) {
+	if sessions.find(client) >= 0 {
+		a.markActive(client)
+	}
+}
+
+func (a *IdleTracker) markActive(client protocols.ClientID) {
+	if a.LastActive == nil {
+		a.LastActive = map[protocols.ClientID]uint64{}
+	}
+	a.LastActive[client] = a.Now
+}
+
+// Tick advances time by one tick. It returns an Expire for the clients that have been idle for more
+// than limit ticks, least recently used first, and reports whether there are any. Those clients
+// then count as active, so that they are not named again while the Expire is in flight.
+func (a *IdleTracker) Tick(sessions *Sessions, limit uint64) (Expire, bool) {
+	a.Now++
+	var expire Expire
+	for _, session := range sessions.Open {
+		heard, known := a.LastActive[session.Client]
+		if known && a.Now-heard <= limit {
+			continue
+		}
+		a.markActive(session.Client)
+		if known {
+			expire.Clients = append(expire.Clients, EndedSession{Client: session.Client, Request: session.Request})
+		}
+		if len(expire.Clients) == maxExpired {
+			break
+		}
+	}
+	if len(a.LastActive) > len(sessions.Open) || len(expire.Clients) == maxExpired { // Some sessions may have ended.
+		maps.DeleteFunc(a.LastActive, func(client protocols.ClientID, _ uint64) bool { return sessions.find(client) < 0 })
+	}
+	return expire, len(expire.Clients) > 0
+}
