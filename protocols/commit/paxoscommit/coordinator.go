@@ -7,7 +7,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
-	"quorumlab/protocols/notes"
 )
 
 // This file holds the coordinator. It asks all resource managers to propose, and learns from the
@@ -27,19 +26,15 @@ func (n *Node) watermark() uint64 {
 
 // Begin starts coordinating a transaction. It implements txnmanager.Protocol.
 func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *protocols.Effects) {
-	info := request.TxnInfo()
-	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: info})
+	txnmanager.NoteStarted(id, &request, out)
 	l := n.Leaders.Add(Leader{
 		LeaderState: txnmanager.LeaderState{Transaction: id, ClientRequest: request}, Managers: resource.Writers(request.Parts),
 	})
 	n.Store.AdvanceWatermark(n.Self, n.watermark())
 	n.forgetBelow(n.Self, n.watermark(), n.FirstSeq, out)
-	switch {
-	case len(info.Participants) == 1:
-		n.enterPhase(l, Performing, info.Participants, out)
-	case request.NeedsExecuteRound():
-		n.enterPhase(l, Executing, info.Participants, out)
-	default:
+	if phase, needed := l.ExecutePhase(); needed {
+		n.enterPhase(l, phase, resource.Nodes(request.Parts), out)
+	} else {
 		n.enterPhase(l, Preparing, l.Managers, out)
 	}
 }
@@ -64,13 +59,12 @@ func (n *Node) sendRequests(l *Leader, out *protocols.Effects) {
 func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	switch l.Phase {
-	case Performing:
-		n.Send(to, Perform{Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark()}, out)
-	case Executing:
-		n.Send(to, Execute{Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark()}, out)
+	case Performing, Executing:
+		n.Send(to, l.ExecuteMessage(to, n.watermark()), out)
 	case Releasing, Preparing:
 		n.Send(to, Prepare{
-			Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark(), FirstSeq: n.FirstSeq, Managers: l.Managers, Executed: l.ClientRequest.NeedsExecuteRound(),
+			Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark(), FirstSeq: n.FirstSeq,
+			Managers: l.Managers, Executed: l.ClientRequest.NeedsExecuteRound(),
 		}, out)
 	case Promising:
 		n.Send(to, Phase1a{Transaction: id, Managers: l.Managers, Ballot: l.Ballot}, out)
@@ -116,31 +110,24 @@ func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
 
 // onPerformed passes the outcome of a one-phase transaction on to the client, and forgets the
 // transaction.
-func (n *Node) onPerformed(from protocols.NodeID, m Performed, out *protocols.Effects) {
-	l := n.Leaders.Find(m.Transaction)
-	if l == nil || l.Phase != Performing || !l.MarkAnswered(from) {
-		return
+func (n *Node) onPerformed(from protocols.NodeID, m txnmanager.Performed, out *protocols.Effects) {
+	if l := n.Leaders.Find(m.Transaction); l != nil && l.ForwardPerformed(from, m, out) {
+		n.Leaders.RemoveAndCancel(m.Transaction, txnmanager.TimerRetry, out)
 	}
-	l.ClientRequest.ReplyOnePhase(m.Answer, out)
-	n.Leaders.RemoveAndCancel(m.Transaction, txnmanager.TimerRetry, out)
 }
 
 // onExecuted asks the read-only participants to vote once all participants have executed and hold
 // their locks. It aborts if one could not execute. The read-only votes come first because, once the
 // resource managers prepare, their instances alone determine the decision.
-func (n *Node) onExecuted(from protocols.NodeID, m Executed, out *protocols.Effects) {
+func (n *Node) onExecuted(from protocols.NodeID, m txnmanager.Executed, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
-	if l == nil || l.Phase != Executing || !l.MarkAnswered(from) {
+	if l == nil {
 		return
 	}
-	l.ClientRequest.RecordAnswer(from, m.Answer)
-	switch {
-	case m.Vote == resource.No && !m.Answer.Duplicate:
+	switch l.RecordExecuted(from, m) {
+	case txnmanager.MustAbort:
 		n.abortWithoutBallot(l, from, out)
-	case len(l.Unanswered) > 0:
-	case l.ClientRequest.Duplicates > 0:
-		n.abortWithoutBallot(l, from, out)
-	default:
+	case txnmanager.AllSucceeded:
 		n.enterPhase(l, Releasing, l.readOnlyParticipants(), out)
 	}
 }

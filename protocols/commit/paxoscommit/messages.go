@@ -7,13 +7,6 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Perform asks the only participant to execute its part and to commit.
-type Perform txnmanager.ExecuteRequest
-
-// Execute asks a participant to execute its part and to wait. It is sent only
-// where one of several participants changes nothing.
-type Execute txnmanager.ExecuteRequest
-
 // Prepare asks a participant to execute its part, unless it has done so, and to vote.
 type Prepare struct {
 	// Request holds the participant's commands.
@@ -29,12 +22,6 @@ type Prepare struct {
 	// must vote NO.
 	Executed bool
 }
-
-// Performed answers Perform. By then an update is committed, or refused for good.
-type Performed txnmanager.Response
-
-// Executed answers Execute.
-type Executed txnmanager.Response
 
 // Vote carries a NO or a read-only vote to the coordinator. A YES goes to the acceptors instead, as
 // ProposePrepared.
@@ -153,14 +140,6 @@ type AskFinished struct {
 type Finished struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-}
-
-// CheckDurable requires a one-phase commit to be on the sender's disk.
-func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
-	if m.Vote != resource.Yes {
-		return i18n.Message{}
-	}
-	return txnmanager.CheckResolved(durable, m.Transaction, resource.Commit)
 }
 
 // CheckDurable requires the sender of a forced NO to have the abort on its disk. It implements

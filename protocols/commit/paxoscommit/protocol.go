@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/notes"
@@ -26,7 +25,7 @@ func Protocol() protocols.Protocol {
 		Links:      protocols.Datagram,
 		Sharded:    true,
 		Parameters: parameters(),
-		Types: resource.Types().With(protocols.Types{
+		Types: txnmanager.Types().With(protocols.Types{
 			"paxoscommit.Node":            (*Node)(nil),
 			"paxoscommit.Joined":          Joined{},
 			"paxoscommit.BallotStarted":   BallotStarted{},
@@ -35,11 +34,7 @@ func Protocol() protocols.Protocol {
 			"paxoscommit.Forgotten":       Forgotten{},
 			"paxoscommit.Checkpoint":      Checkpoint{},
 			"paxoscommit.Prepared":        Prepared,
-			"paxoscommit.Perform":         Perform{},
-			"paxoscommit.Execute":         Execute{},
 			"paxoscommit.Prepare":         Prepare{},
-			"paxoscommit.Performed":       Performed{},
-			"paxoscommit.Executed":        Executed{},
 			"paxoscommit.Vote":            Vote{},
 			"paxoscommit.ProposePrepared": ProposePrepared{},
 			"paxoscommit.Phase1a":         Phase1a{},

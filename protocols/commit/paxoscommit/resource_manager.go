@@ -16,14 +16,6 @@ func (n *Node) participant() txnmanager.Participant[Process] {
 	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
 
-func (n *Node) onPerform(from protocols.NodeID, m Perform, out *protocols.Effects) {
-	n.participant().ExecuteWithoutVote(from, txnmanager.TaskPerform, txnmanager.ExecuteRequest(m), out)
-}
-
-func (n *Node) onExecute(from protocols.NodeID, m Execute, out *protocols.Effects) {
-	n.participant().ExecuteWithoutVote(from, txnmanager.TaskExecute, txnmanager.ExecuteRequest(m), out)
-}
-
 // onPrepare executes the participant's part, unless it has done so, and votes.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	n.forgetBelow(from, m.Watermark, m.FirstSeq, out)
@@ -43,15 +35,9 @@ func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
 	}
 }
 
-// Answer implements commitment.Voter.
-func (*Node) ResponseMessage(task txnmanager.Task, answer txnmanager.Response) protocols.Message {
-	switch task {
-	case txnmanager.TaskPerform:
-		return Performed(answer)
-	case txnmanager.TaskExecute:
-		return Executed(answer)
-	}
-	return Vote{Transaction: answer.Transaction, Vote: answer.Vote, Answer: answer.Answer}
+// VoteMessage returns the Vote that carries a NO or read-only vote. It implements txnmanager.Voter.
+func (*Node) VoteMessage(vote txnmanager.Response) protocols.Message {
+	return Vote{Transaction: vote.Transaction, Vote: vote.Vote, Answer: vote.Answer}
 }
 
 // Vote votes read-only, or forces the prepared record so that the resource manager can propose. It
@@ -75,11 +61,9 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 // Refuse aborts the transaction at this node and answers NO. If F>0, it forces the abort before it
 // sends a NO vote. It implements txnmanager.Voter.
 func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answer, out *protocols.Effects) {
-	first := n.Processes.Find(id) != nil
-	answer := n.ResponseMessage(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: why})
-	no, votes := answer.(Vote)
+	first, votes := n.Processes.Find(id) != nil, task == txnmanager.TaskVote
 	if votes && n.Settings.Faults > 0 {
-		no.Forced = true
+		no := Vote{Transaction: id, Vote: resource.No, Answer: why, Forced: true}
 		n.participant().AbortDurably(id, id.Coordinator(), no, out).VotingNo = first // The vote is noted when it is durable.
 		return
 	}
@@ -89,7 +73,7 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answe
 	if votes && first {
 		txnmanager.NoteVote(id, resource.No, out)
 	}
-	n.Send(id.Coordinator(), answer, out)
+	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: why}, out)
 }
 
 // onPreparedForced proposes Prepared to the given acceptors, now that the prepared record is

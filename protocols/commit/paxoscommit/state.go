@@ -284,13 +284,13 @@ func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
 // Receive passes a message to its handler. It implements txnmanager.Protocol.
 func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	switch m := message.(type) {
-	case Perform:
-		n.onPerform(from, m, out)
-	case Performed:
+	case txnmanager.Perform:
+		n.participant().OnPerform(from, m, out)
+	case txnmanager.Performed:
 		n.onPerformed(from, m, out)
-	case Execute:
-		n.onExecute(from, m, out)
-	case Executed:
+	case txnmanager.Execute:
+		n.participant().OnExecute(from, m, out)
+	case txnmanager.Executed:
 		n.onExecuted(from, m, out)
 	case Prepare:
 		n.onPrepare(from, m, out)

@@ -6,7 +6,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
-	"quorumlab/protocols/notes"
 )
 
 // This file holds the coordinator. It collects the votes, tells all processes that all have voted
@@ -29,17 +28,13 @@ func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *prot
 	if writers := resource.Writers(request.Parts); len(writers) > 0 {
 		l.Cohort = txnmanager.Union(writers, n.Self)
 	}
-	info := request.TxnInfo()
-	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: info})
-	at := n.Leaders.Add(l)
+	txnmanager.NoteStarted(id, &request, out)
+	leader := n.Leaders.Add(l)
 	n.Store.AdvanceWatermark(n.Self, n.watermark())
-	switch {
-	case len(info.Participants) == 1:
-		n.enterPhase(at, Performing, info.Participants, out)
-	case request.NeedsExecuteRound():
-		n.enterPhase(at, Executing, info.Participants, out)
-	default:
-		n.enterPhase(at, Voting, at.Cohort, out)
+	if phase, needed := leader.ExecutePhase(); needed {
+		n.enterPhase(leader, phase, resource.Nodes(request.Parts), out)
+	} else {
+		n.enterPhase(leader, Voting, leader.Cohort, out)
 	}
 }
 
@@ -67,13 +62,12 @@ func (n *Node) sendRequests(l *Leader, out *protocols.Effects) {
 func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	switch l.Phase {
-	case Performing:
-		n.Send(to, Perform{Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark()}, out)
-	case Executing:
-		n.Send(to, Execute{Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark()}, out)
+	case Performing, Executing:
+		n.Send(to, l.ExecuteMessage(to, n.watermark()), out)
 	case Voting:
+		executed := l.ClientRequest.NeedsExecuteRound() && l.ClientRequest.PartIndex(to) >= 0
 		n.Send(to, CanCommit{
-			Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark(), Cohort: l.Cohort, Executed: l.ClientRequest.NeedsExecuteRound() && l.ClientRequest.PartIndex(to) >= 0,
+			Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark(), Cohort: l.Cohort, Executed: executed,
 		}, out)
 	case Polling:
 		n.Send(to, Poll{Transaction: id, Ballot: l.Ballot}, out)
@@ -119,30 +113,23 @@ func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
 
 // onPerformed passes the outcome of a one-phase transaction on to the client, and forgets the
 // transaction.
-func (n *Node) onPerformed(from protocols.NodeID, m Performed, out *protocols.Effects) {
-	l := n.Leaders.Find(m.Transaction)
-	if l == nil || l.Phase != Performing || !l.MarkAnswered(from) {
-		return
+func (n *Node) onPerformed(from protocols.NodeID, m txnmanager.Performed, out *protocols.Effects) {
+	if l := n.Leaders.Find(m.Transaction); l != nil && l.ForwardPerformed(from, m, out) {
+		n.Leaders.RemoveAndCancel(m.Transaction, txnmanager.TimerRetry, out)
 	}
-	l.ClientRequest.ReplyOnePhase(m.Answer, out)
-	n.Leaders.RemoveAndCancel(m.Transaction, txnmanager.TimerRetry, out)
 }
 
 // onExecuted requests the votes once all participants have executed and hold their locks. It aborts
 // if one could not execute.
-func (n *Node) onExecuted(from protocols.NodeID, m Executed, out *protocols.Effects) {
+func (n *Node) onExecuted(from protocols.NodeID, m txnmanager.Executed, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
-	if l == nil || l.Phase != Executing || !l.MarkAnswered(from) {
+	if l == nil {
 		return
 	}
-	l.ClientRequest.RecordAnswer(from, m.Answer)
-	switch {
-	case m.Vote == resource.No && !m.Answer.Duplicate:
+	switch l.RecordExecuted(from, m) {
+	case txnmanager.MustAbort:
 		n.decide(l, resource.Abort, out)
-	case len(l.Unanswered) > 0:
-	case l.ClientRequest.Duplicates > 0:
-		n.decide(l, resource.Abort, out)
-	default:
+	case txnmanager.AllSucceeded:
 		n.enterPhase(l, Voting, txnmanager.Union(resource.Nodes(l.ClientRequest.Parts), l.Cohort...), out)
 	}
 }
@@ -157,11 +144,9 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	if m.Vote == resource.No || m.Answer.Results != nil { // Otherwise keep the results from Executed.
 		l.ClientRequest.RecordAnswer(from, m.Answer)
 	}
-	switch {
-	case m.Vote == resource.No && !m.Answer.Duplicate:
-		n.decide(l, resource.Abort, out)
-	case len(l.Unanswered) > 0:
-	case l.ClientRequest.Duplicates > 0: // The request is a duplicate, and all original results have arrived.
+	switch progress := l.ProgressAfter(txnmanager.Response(m)); {
+	case progress == txnmanager.KeepWaiting:
+	case progress == txnmanager.MustAbort:
 		n.decide(l, resource.Abort, out)
 	case len(l.Cohort) == 0: // All participants were read-only.
 		txnmanager.NoteDecision(l.Transaction, resource.Commit, out)

@@ -7,13 +7,6 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Perform asks the only participant to execute its part and to commit.
-type Perform txnmanager.ExecuteRequest
-
-// Execute asks a participant to execute its part and to wait. It is sent only
-// where one of several participants changes nothing.
-type Execute txnmanager.ExecuteRequest
-
 // CanCommit asks a process to execute its part, unless it has done so, and to vote.
 type CanCommit struct {
 	// Request holds the process's commands. There are none for a coordinator that owns no key of the
@@ -28,25 +21,11 @@ type CanCommit struct {
 	Executed bool
 }
 
-// Performed answers Perform. By then an update is committed, or refused for good.
-type Performed txnmanager.Response
-
-// Executed answers Execute.
-type Executed txnmanager.Response
-
 // Vote is a process's response to CanCommit.
 type Vote txnmanager.Response
 
-// Answer implements commitment.Voter.
-func (*Node) ResponseMessage(task txnmanager.Task, answer txnmanager.Response) protocols.Message {
-	switch task {
-	case txnmanager.TaskPerform:
-		return Performed(answer)
-	case txnmanager.TaskExecute:
-		return Executed(answer)
-	}
-	return Vote(answer)
-}
+// VoteMessage returns the Vote that carries a NO or read-only vote. It implements txnmanager.Voter.
+func (*Node) VoteMessage(vote txnmanager.Response) protocols.Message { return Vote(vote) }
 
 // PreCommit tells a process that all have voted YES, and asks it to move to Precommitted.
 type PreCommit struct {
@@ -132,14 +111,6 @@ func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 		return i18n.Message{}
 	}
 	return checkStateDurable(durable, m.Transaction, Waiting)
-}
-
-// CheckDurable requires a one-phase commit to be on the sender's disk.
-func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
-	if m.Vote != resource.Yes {
-		return i18n.Message{}
-	}
-	return checkStateDurable(durable, m.Transaction, Committed)
 }
 
 // CheckDurable requires the acknowledged state to be on the sender's disk. It implements

@@ -18,14 +18,6 @@ func (n *Node) participant() txnmanager.Participant[Process] {
 	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
 
-func (n *Node) onPerform(from protocols.NodeID, m Perform, out *protocols.Effects) {
-	n.participant().ExecuteWithoutVote(from, txnmanager.TaskPerform, txnmanager.ExecuteRequest(m), out)
-}
-
-func (n *Node) onExecute(from protocols.NodeID, m Execute, out *protocols.Effects) {
-	n.participant().ExecuteWithoutVote(from, txnmanager.TaskExecute, txnmanager.ExecuteRequest(m), out)
-}
-
 // onCanCommit executes the process's part, unless it has done so, and votes.
 func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Effects) {
 	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
@@ -75,7 +67,7 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answe
 		}
 		n.participant().Resume(n.Store.Resolve(id, resource.Abort), out)
 	}
-	n.Send(id.Coordinator(), n.ResponseMessage(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: why}), out)
+	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: why}, out)
 }
 
 // voteYes moves a process to Waiting, forces its vote, and sends the YES once that is durable. If

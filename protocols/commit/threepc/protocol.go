@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/mutant"
 )
@@ -25,17 +24,13 @@ func Protocol() protocols.Protocol {
 		Links:      protocols.Datagram,
 		Sharded:    true,
 		Parameters: parameters(),
-		Types: resource.Types().With(protocols.Types{
+		Types: txnmanager.Types().With(protocols.Types{
 			"threepc.Node":        (*Node)(nil),
 			"threepc.Joined":      Joined{},
 			"threepc.StateChange": StateChange{},
 			"threepc.End":         End{},
 			"threepc.Checkpoint":  Checkpoint{},
-			"threepc.Perform":     Perform{},
-			"threepc.Execute":     Execute{},
 			"threepc.CanCommit":   CanCommit{},
-			"threepc.Performed":   Performed{},
-			"threepc.Executed":    Executed{},
 			"threepc.Vote":        Vote{},
 			"threepc.PreCommit":   PreCommit{},
 			"threepc.PreAbort":    PreAbort{},

@@ -67,7 +67,7 @@ func (n *Node) startVoting(t *Transaction, out *protocols.Effects) {
 	if t.ClientRequest.NeedsExecuteRound() {
 		t.Stage = StageExecuting
 	}
-	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(t.ID), Value: t.ClientRequest.TxnInfo()})
+	txnmanager.NoteStarted(t.ID, &t.ClientRequest, out)
 	n.setTimer(timerVote, t.ID, n.Settings.VoteTimeout, out)
 	n.sendRequests(t, out)
 }
@@ -80,7 +80,7 @@ func (n *Node) sendRequests(t *Transaction, out *protocols.Effects) {
 		p := &t.Participants[i]
 		switch {
 		case t.Stage == StageExecuting && !p.Executed:
-			n.Send(p.Node, Execute{Request: t.requestFor(p.Node), Watermark: n.watermark()}, out)
+			n.Send(p.Node, txnmanager.Execute{Request: t.requestFor(p.Node), Watermark: n.watermark()}, out)
 		case t.Stage == StageVoting && p.Vote == "":
 			n.Send(p.Node, Prepare{Request: t.requestFor(p.Node), Executed: executed, Watermark: n.watermark()}, out)
 		}
@@ -124,17 +124,17 @@ func (n *Node) findParticipant(id resource.ID, node protocols.NodeID) (*Transact
 
 // onExecuted records that a participant has executed its part. The coordinator requests the votes
 // when all have, and aborts if one could not.
-func (n *Node) onExecuted(from protocols.NodeID, m Executed, out *protocols.Effects) {
+func (n *Node) onExecuted(from protocols.NodeID, m txnmanager.Executed, out *protocols.Effects) {
 	t, p := n.findParticipant(m.Transaction, from)
 	if p == nil || t.Stage != StageExecuting || p.Executed {
 		return
 	}
-	if m.Refusal != "" || m.Duplicate || m.Superseded { // A read-only part never fails in these ways.
-		n.abortOnRefusal(t, p, m.answer(), out)
+	if m.Vote == resource.No {
+		n.abortOnRefusal(t, p, m.Answer, out)
 		return
 	}
 	p.Executed = true
-	t.ClientRequest.RecordAnswer(from, m.answer())
+	t.ClientRequest.RecordAnswer(from, m.Answer)
 	if slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return !p.Executed }) {
 		return
 	}
@@ -150,14 +150,14 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 		return
 	}
 	switch {
-	case m.Vote == resource.No && (!m.Duplicate || t.ClientRequest.NeedsExecuteRound()):
-		n.abortOnRefusal(t, p, m.answer(), out)
+	case m.Vote == resource.No && (!m.Answer.Duplicate || t.ClientRequest.NeedsExecuteRound()):
+		n.abortOnRefusal(t, p, m.Answer, out)
 		return
 	case t.Stage == StageExecuting:
 		return
 	}
 	p.Vote = m.Vote
-	t.ClientRequest.RecordAnswer(from, m.answer())
+	t.ClientRequest.RecordAnswer(from, m.Answer)
 	n.countVotes(t, out)
 }
 

@@ -67,26 +67,26 @@ func TestCostOfReading(t *testing.T) {
 		"all read": {
 			"abort",
 			[]kv.Command{get("ann"), get("kim")},
-			map[string]int64{"twopc.Execute": 2, "twopc.Executed": 2, "twopc.Prepare": 2, "twopc.Vote": 2},
+			map[string]int64{"txnmanager.Execute": 2, "txnmanager.Executed": 2, "twopc.Prepare": 2, "twopc.Vote": 2},
 			nil,
 		},
 		"all read, presumed commit": { // No Collecting record is needed.
 			"commit",
 			[]kv.Command{get("ann"), get("kim")},
-			map[string]int64{"twopc.Execute": 2, "twopc.Executed": 2, "twopc.Prepare": 2, "twopc.Vote": 2},
+			map[string]int64{"txnmanager.Execute": 2, "txnmanager.Executed": 2, "twopc.Prepare": 2, "twopc.Vote": 2},
 			nil,
 		},
 		"one reads, presumed commit": { // The writer costs 3 messages and 1 force, the coordinator 2 forces.
 			"commit",
 			[]kv.Command{get("ann"), add("kim")},
-			map[string]int64{"twopc.Execute": 2, "twopc.Executed": 2, "twopc.Prepare": 2, "twopc.Vote": 2, "twopc.Decide": 1},
+			map[string]int64{"txnmanager.Execute": 2, "txnmanager.Executed": 2, "twopc.Prepare": 2, "twopc.Vote": 2, "twopc.Decide": 1},
 			map[string]int64{"n2": 1, "n3": 2},
 		},
 		"one reads": { // Only the writer receives Decide and sends Ack.
 			"abort",
 			[]kv.Command{get("ann"), add("kim")},
 			map[string]int64{
-				"twopc.Execute": 2, "twopc.Executed": 2, "twopc.Prepare": 2, "twopc.Vote": 2, "twopc.Decide": 1, "twopc.Ack": 1,
+				"txnmanager.Execute": 2, "txnmanager.Executed": 2, "twopc.Prepare": 2, "twopc.Vote": 2, "twopc.Decide": 1, "twopc.Ack": 1,
 			},
 			map[string]int64{"n2": 2, "n3": 1},
 		},

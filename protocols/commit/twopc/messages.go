@@ -10,28 +10,6 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Execute asks a participant to execute its part and keep the locks. It is sent only if some
-// participant is read-only: see package resource.
-type Execute struct {
-	// Request holds the participant's commands.
-	Request resource.Request
-	// Watermark is a sequence number below which the coordinator has forgotten all its transactions.
-	Watermark uint64
-}
-
-// Executed is a participant's response to Execute. Its fields are those of txnmanager.Answer.
-type Executed struct {
-	Transaction           resource.ID
-	Refusal               string
-	Duplicate, Superseded bool
-	Results               []kv.Result
-}
-
-// answer returns the participant's report on the execution of its commands.
-func (m Executed) answer() txnmanager.Answer {
-	return txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Duplicate: m.Duplicate, Superseded: m.Superseded}
-}
-
 // Prepare asks a participant to execute its part, unless it has done so, and to vote.
 type Prepare struct {
 	// Request holds the participant's commands.
@@ -44,25 +22,7 @@ type Prepare struct {
 }
 
 // Vote is a participant's response to Prepare.
-type Vote struct {
-	// Transaction identifies the transaction.
-	Transaction resource.ID
-	// Vote is YES, NO or read-only.
-	Vote resource.Vote
-	// Refusal is the reason for a NO.
-	Refusal string
-	// Duplicate is true if another transaction has already executed the same client request.
-	Duplicate bool
-	// Superseded is true if the client has made a later request, and no longer waits for this one.
-	Superseded bool
-	// Results holds the results of the participant's commands.
-	Results []kv.Result
-}
-
-// answer returns the participant's report on the execution of its commands.
-func (m Vote) answer() txnmanager.Answer {
-	return txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Duplicate: m.Duplicate, Superseded: m.Superseded}
-}
+type Vote txnmanager.Response
 
 // CheckDurable requires the sender of a YES to have the prepared record on its disk. It implements
 // protocols.DurableClaim.
@@ -119,41 +79,6 @@ func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 type Inquire struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-}
-
-// Perform asks the only participant to execute and commit (one-phase commit).
-type Perform struct {
-	// Request holds the participant's commands.
-	Request resource.Request
-	// Watermark is a sequence number below which the coordinator has forgotten all its transactions.
-	Watermark uint64
-}
-
-// Performed is the response of a transaction's only participant to Perform.
-type Performed struct {
-	// Transaction identifies the transaction.
-	Transaction resource.ID
-	// Results holds the results of the commands.
-	Results []kv.Result
-	// Refusal is the reason why the transaction aborted, or "" if it committed.
-	Refusal string
-	// Superseded is true if the client has made a later request, and must get no reply to this one.
-	Superseded bool
-	// Logged is true if the participant has forced the commit or the refusal. It is false if the
-	// participant only read, or repeats an earlier answer.
-	Logged bool
-}
-
-// CheckDurable requires a logged commit or refusal to be on the sender's disk. It implements
-// protocols.DurableClaim.
-func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
-	switch {
-	case !m.Logged:
-		return i18n.Message{}
-	case m.Refusal != "":
-		return txnmanager.CheckResolved(durable, m.Transaction, resource.Abort)
-	}
-	return txnmanager.CheckResolved(durable, m.Transaction, resource.Commit)
 }
 
 // Collecting is the log record that a coordinator forces before it requests votes under presumed

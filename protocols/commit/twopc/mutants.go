@@ -143,8 +143,8 @@ func forgetOwnBranch(_ protocols.Node, event protocols.Event) protocols.Event {
 func voteBeforeLocks(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i, effect := range *effects {
 		send, _ := effect.(protocols.Send)
-		if work, works := send.Message.(Execute); works {
-			(*effects)[i] = protocols.Send{To: send.To, Message: Prepare{Request: work.Request, Watermark: work.Watermark}}
+		if m, ok := send.Message.(txnmanager.Execute); ok {
+			(*effects)[i] = protocols.Send{To: send.To, Message: Prepare{Request: m.Request, Watermark: m.Watermark}}
 		}
 	}
 	for i := range n.Transactions {

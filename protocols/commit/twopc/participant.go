@@ -57,7 +57,7 @@ func (n *Node) cancelWait(id resource.ID) {
 }
 
 // onExecute executes the participant's part, keeps its locks, and responds with Executed.
-func (n *Node) onExecute(from protocols.NodeID, m Execute, out *protocols.Effects) {
+func (n *Node) onExecute(from protocols.NodeID, m txnmanager.Execute, out *protocols.Effects) {
 	id := m.Request.Transaction
 	n.advanceWatermark(id.Coordinator(), m.Watermark)
 	if _, finished := n.Store.IsFinished(id); finished || n.Rejected[id] {
@@ -68,14 +68,10 @@ func (n *Node) onExecute(from protocols.NodeID, m Execute, out *protocols.Effect
 	if outcome.Wait {
 		return
 	}
-	worked := Executed{
-		Transaction: id, Refusal: outcome.Refusal, Results: outcome.Results,
-		Duplicate: outcome.Duplicate, Superseded: outcome.Superseded,
-	}
 	if branch := n.Store.Branches[id]; outcome.Vote != resource.No && !branch.Prepared {
 		n.setTimer(timerUnprepared, id, 2*n.Settings.VoteTimeout, out)
 	}
-	n.Send(from, worked, out)
+	n.Send(from, txnmanager.Executed(txnmanager.NewResponse(id, outcome)), out)
 }
 
 // onUnpreparedTimeout aborts a branch that was executed but never asked to prepare. That is safe
@@ -103,21 +99,21 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	case finished:
 		n.cancelWait(id)
 		if decision == resource.Abort {
-			n.voteNo(from, id, resource.ExecResult{Refusal: protocols.Aborted}, out)
+			n.voteNo(from, id, txnmanager.Answer{Refusal: protocols.Aborted}, out)
 		}
 		return
 	case n.Rejected[id], m.Executed && !executed:
-		n.voteNo(from, id, resource.ExecResult{Refusal: protocols.Aborted}, out)
+		n.voteNo(from, id, txnmanager.Answer{Refusal: protocols.Aborted}, out)
 		return
 	}
 	outcome := n.execute(from, m, &m.Request, out)
-	switch {
+	switch response := txnmanager.NewResponse(id, outcome); {
 	case outcome.Wait:
 	case outcome.Vote == resource.No:
-		n.voteNo(from, id, outcome, out)
+		n.voteNo(from, id, response.Answer, out)
 	case outcome.Vote == resource.ReadOnly:
-		txnmanager.Note(notes.Voted, id, notes.VoteReadOnly, out)
-		n.Send(from, Vote{Transaction: id, Vote: resource.ReadOnly, Results: outcome.Results}, out)
+		txnmanager.NoteVote(id, resource.ReadOnly, out)
+		n.Send(from, Vote(response), out)
 		out.CancelTimer(txnmanager.TimerOf(timerUnprepared, id))
 		n.resume(n.Store.Release(id))
 	default:
@@ -127,13 +123,10 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 }
 
 // voteNo sends a NO vote. It logs nothing, because a different vote after a restart does no harm.
-func (n *Node) voteNo(to protocols.NodeID, id resource.ID, why resource.ExecResult, out *protocols.Effects) {
+func (n *Node) voteNo(to protocols.NodeID, id resource.ID, why txnmanager.Answer, out *protocols.Effects) {
 	n.Rejected[id] = true
-	txnmanager.Note(notes.Voted, id, notes.VoteNo, out)
-	n.Send(to, Vote{
-		Transaction: id, Vote: resource.No, Refusal: why.Refusal,
-		Duplicate: why.Duplicate, Superseded: why.Superseded, Results: why.Results,
-	}, out)
+	txnmanager.NoteVote(id, resource.No, out)
+	n.Send(to, Vote{Transaction: id, Vote: resource.No, Answer: why}, out)
 }
 
 // onPreparedForced votes YES now that the prepared record is durable. The participant is in doubt
@@ -152,12 +145,11 @@ func (n *Node) onPreparedForced(id resource.ID, out *protocols.Effects) {
 // time.
 func (n *Node) voteYes(id resource.ID, out *protocols.Effects) {
 	if !n.InDoubt[id].YesSent {
-		txnmanager.Note(notes.Voted, id, notes.VoteYes, out)
+		txnmanager.NoteVote(id, resource.Yes, out)
 		n.InDoubt[id] = Doubt{YesSent: true}
 	}
-	n.Send(id.Coordinator(), Vote{
-		Transaction: id, Vote: resource.Yes, Results: n.Store.Branches[id].Results,
-	}, out)
+	answer := txnmanager.Answer{Results: n.Store.Branches[id].Results}
+	n.Send(id.Coordinator(), Vote{Transaction: id, Vote: resource.Yes, Answer: answer}, out)
 }
 
 // onDecide applies a decision at once, since a decision never changes. Unless the decision is the
@@ -242,7 +234,7 @@ func (n *Node) sendPerform(t *Transaction, out *protocols.Effects) {
 	node := t.ClientRequest.Parts[0].Node
 	request := t.ClientRequest.RequestFor(t.ID, node)
 	request.Writers = request.Participants
-	n.Send(node, Perform{Request: request, Watermark: n.watermark()}, out)
+	n.Send(node, txnmanager.Perform{Request: request, Watermark: n.watermark()}, out)
 	if node != n.Self { // A message to the node itself cannot be lost.
 		n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 	}
@@ -250,7 +242,7 @@ func (n *Node) sendPerform(t *Transaction, out *protocols.Effects) {
 
 // onPerformed passes the outcome of a one-phase transaction on to the client, and forgets the
 // transaction.
-func (n *Node) onPerformed(m Performed, out *protocols.Effects) {
+func (n *Node) onPerformed(m txnmanager.Performed, out *protocols.Effects) {
 	t := n.Transactions.Find(m.Transaction)
 	if t == nil || t.Stage != StagePerforming {
 		return
@@ -260,12 +252,12 @@ func (n *Node) onPerformed(m Performed, out *protocols.Effects) {
 	if n.ActiveRequests[e.Client].Transaction == m.Transaction {
 		delete(n.ActiveRequests, e.Client)
 	}
-	e.ReplyOnePhase(txnmanager.Answer{Results: m.Results, Refusal: m.Refusal, Superseded: m.Superseded}, out)
+	e.ReplyOnePhase(m.Answer, out)
 }
 
 // onPerform executes a transaction that has no other participant. If the transaction writes,
 // onPerform forces its commit or refusal before responding.
-func (n *Node) onPerform(from protocols.NodeID, m Perform, out *protocols.Effects) {
+func (n *Node) onPerform(from protocols.NodeID, m txnmanager.Perform, out *protocols.Effects) {
 	id := m.Request.Transaction
 	n.advanceWatermark(id.Coordinator(), m.Watermark)
 	_, executed := n.Store.Branches[id]
@@ -276,14 +268,15 @@ func (n *Node) onPerform(from protocols.NodeID, m Perform, out *protocols.Effect
 	switch {
 	case outcome.Wait:
 	case outcome.Superseded:
-		n.Send(from, Performed{Transaction: id, Superseded: true}, out)
+		n.Send(from, txnmanager.Performed{Transaction: id, Answer: txnmanager.Answer{Superseded: true}}, out)
 	case outcome.Duplicate:
-		n.Send(from, Performed{Transaction: id, Results: outcome.Results, Refusal: outcome.Refusal}, out)
+		answer := txnmanager.Answer{Results: outcome.Results, Refusal: outcome.Refusal}
+		n.Send(from, txnmanager.Performed{Transaction: id, Answer: answer}, out)
 	case outcome.Vote == resource.No:
 		n.OnePhase[id] = resource.RefuseOnePhase(&m.Request, outcome.Refusal)
 		n.Journal.Force(n.OnePhase[id], id, reasonOnePhase, out)
 	case outcome.Vote == resource.ReadOnly:
-		n.Send(from, Performed{Transaction: id, Results: outcome.Results}, out)
+		n.Send(from, txnmanager.Performed{Transaction: id, Answer: txnmanager.Answer{Results: outcome.Results}}, out)
 		n.resume(n.Store.Release(id))
 	default:
 		n.OnePhase[id] = n.Store.PrepareOnePhase(id)
@@ -297,5 +290,6 @@ func (n *Node) onOnePhaseForced(id resource.ID, out *protocols.Effects) {
 	record := n.OnePhase[id]
 	delete(n.OnePhase, id)
 	n.resume(n.Store.ApplyOnePhase(record))
-	n.Send(id.Coordinator(), Performed{Transaction: id, Results: record.Branch.Results, Refusal: record.Refusal, Logged: true}, out)
+	answer := txnmanager.Answer{Results: record.Branch.Results, Refusal: record.Refusal}
+	n.Send(id.Coordinator(), txnmanager.Performed{Transaction: id, Answer: answer, Logged: true}, out)
 }

@@ -32,17 +32,13 @@ func Protocol() protocols.Protocol {
 		Summary:    "two-phase commit: each node owns part of the keys, and a transaction commits at all of its nodes or at none",
 		Links:      protocols.Datagram,
 		Parameters: parameters(),
-		Types: resource.Types().With(protocols.Types{
+		Types: txnmanager.Types().With(protocols.Types{
 			"twopc.Node":              (*Node)(nil),
-			"twopc.Execute":           Execute{},
-			"twopc.Executed":          Executed{},
 			"twopc.Prepare":           Prepare{},
 			"twopc.Vote":              Vote{},
 			"twopc.Decide":            Decide{},
 			"twopc.Ack":               Ack{},
 			"twopc.Inquire":           Inquire{},
-			"twopc.Perform":           Perform{},
-			"twopc.Performed":         Performed{},
 			"twopc.Collecting":        Collecting{},
 			"twopc.Decision":          Decision{},
 			"twopc.End":               End{},

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/commit/twopc"
 	"quorumlab/protocols/kv"
 )
@@ -63,7 +64,7 @@ func TestCheckDurable(t *testing.T) {
 		{"a YES", twopc.Vote{Transaction: id, Vote: resource.Yes}, prepared},
 		{"a decision", twopc.Decide{Transaction: id, Decision: resource.Commit, Logged: true}, decision},
 		{"an acknowledgement", twopc.Ack{Transaction: id, Decision: resource.Commit}, resolved},
-		{"an answer in one phase", twopc.Performed{Transaction: id, Logged: true}, finished},
+		{"an answer in one phase", txnmanager.Performed{Transaction: id, Logged: true}, finished},
 	} {
 		if c.claim.CheckDurable(protocols.Disk{}).IsZero() {
 			t.Errorf("%s is accepted without a record", c.name)
@@ -83,7 +84,7 @@ func TestCheckDurable(t *testing.T) {
 		twopc.Vote{Transaction: id, Vote: resource.No},
 		twopc.Vote{Transaction: id, Vote: resource.ReadOnly},
 		twopc.Decide{Transaction: id, Decision: resource.Abort},
-		twopc.Performed{Transaction: id},
+		txnmanager.Performed{Transaction: id},
 	} {
 		if missing := claim.CheckDurable(protocols.Disk{}); !missing.IsZero() {
 			t.Errorf("%+v needs no record: %s", claim, missing)

@@ -147,13 +147,13 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 // Receive passes a message to its handler. It implements txnmanager.Protocol.
 func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	switch m := message.(type) {
-	case Perform:
+	case txnmanager.Perform:
 		n.onPerform(from, m, out)
-	case Performed:
+	case txnmanager.Performed:
 		n.onPerformed(m, out)
-	case Execute:
+	case txnmanager.Execute:
 		n.onExecute(from, m, out)
-	case Executed:
+	case txnmanager.Executed:
 		n.onExecuted(from, m, out)
 	case Prepare:
 		n.onPrepare(from, m, out)

@@ -211,8 +211,8 @@ type Snapshot struct {
 	Checkpoint protocols.Record
 }
 
-// Types returns a zero value of every type of this package that protocols put
-// where the contract says Record, and of what they hold.
+// Types returns the stable names of the log records of this package, and of the commands, results
+// and note values that the commit protocols use.
 func Types() protocols.Types {
 	return kv.Types().With(protocols.Types{
 		"resource.Prepared":    Prepared{},

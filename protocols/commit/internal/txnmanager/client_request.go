@@ -8,7 +8,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 )
 
 // ClientRequest is a coordinator's record of a client's request and of the participants' answers.
@@ -48,88 +47,83 @@ type Answer struct {
 	Superseded bool
 }
 
-// TxnInfo returns the Value for the note notes.TxnStarted.
-func (e *ClientRequest) TxnInfo() notes.TxnInfo {
-	return notes.TxnInfo{Client: e.Client, Request: e.Request, Participants: resource.Nodes(e.Parts)}
-}
-
 // NeedsExecuteRound reports whether all participants must execute before any is asked to vote. That
 // is so if there are several and one is read-only, because a read-only participant releases its
 // locks when it votes.
-func (e *ClientRequest) NeedsExecuteRound() bool {
-	return len(e.Parts) > 1 && slices.ContainsFunc(e.Parts, func(p resource.Part) bool { return p.IsReadOnly() })
+func (c *ClientRequest) NeedsExecuteRound() bool {
+	return len(c.Parts) > 1 && slices.ContainsFunc(c.Parts, func(p resource.Part) bool { return p.IsReadOnly() })
 }
 
 // PartIndex returns the index of a node's part in Parts, or -1 if the node owns no key of the
 // transaction.
-func (e *ClientRequest) PartIndex(node protocols.NodeID) int {
-	return slices.IndexFunc(e.Parts, func(p resource.Part) bool { return p.Node == node })
+func (c *ClientRequest) PartIndex(node protocols.NodeID) int {
+	return slices.IndexFunc(c.Parts, func(p resource.Part) bool { return p.Node == node })
 }
 
 // RequestFor returns the request to send to a node. The request has no commands if the node owns no
 // key of the transaction.
-func (e *ClientRequest) RequestFor(id resource.ID, node protocols.NodeID) resource.Request {
+func (c *ClientRequest) RequestFor(id resource.ID, node protocols.NodeID) resource.Request {
 	r := resource.Request{
-		Transaction: id, StartTime: e.StartTime, Client: e.Client, RequestNumber: e.Request,
-		Participants: resource.Nodes(e.Parts), Conditional: e.Conditional,
+		Transaction: id, StartTime: c.StartTime, Client: c.Client, RequestNumber: c.Request,
+		Participants: resource.Nodes(c.Parts), Conditional: c.Conditional,
 	}
-	if at := e.PartIndex(node); at >= 0 {
-		r.Commands = e.Parts[at].Commands
+	if at := c.PartIndex(node); at >= 0 {
+		r.Commands = c.Parts[at].Commands
 	}
 	return r
 }
 
 // RecordAnswer stores a participant's answer for the reply to the client.
-func (e *ClientRequest) RecordAnswer(from protocols.NodeID, answer Answer) {
-	if e.Results == nil {
-		e.Results = make([][]kv.Result, len(e.Parts))
+func (c *ClientRequest) RecordAnswer(from protocols.NodeID, answer Answer) {
+	if c.Results == nil {
+		c.Results = make([][]kv.Result, len(c.Parts))
 	}
-	if at := e.PartIndex(from); at >= 0 {
-		e.Results[at] = answer.Results
+	if at := c.PartIndex(from); at >= 0 {
+		c.Results[at] = answer.Results
 	}
 	if answer.Duplicate {
-		e.Duplicates++
+		c.Duplicates++
 	}
-	e.MayHaveExecuted = e.MayHaveExecuted || answer.Duplicate || answer.Superseded
-	e.Refusal = cmp.Or(e.Refusal, answer.Refusal)
+	c.MayHaveExecuted = c.MayHaveExecuted || answer.Duplicate || answer.Superseded
+	c.Refusal = cmp.Or(c.Refusal, answer.Refusal)
 }
 
 // Reply sends the client the result or the refusal that follows from the decision. It sends nothing
 // if the results are incomplete, or if the request may have been executed by another transaction.
-func (e *ClientRequest) Reply(decision resource.Decision, out *protocols.Effects) {
+func (c *ClientRequest) Reply(decision resource.Decision, out *protocols.Effects) {
 	switch {
-	case e.Client == 0: // The request was made before the node restarted.
-	case decision == resource.Commit && !e.hasAllResults():
+	case c.Client == 0: // The request was made before the node restarted.
+	case decision == resource.Commit && !c.hasAllResults():
 		// Another node finished the transaction, and some results never reached this one.
-	case decision == resource.Commit || e.Duplicates == len(e.Parts):
-		out.Reply(e.Client, e.Request, e.Result())
-	case !e.MayHaveExecuted:
-		out.Refuse(e.Client, e.Request, cmp.Or(e.Refusal, protocols.Aborted))
+	case decision == resource.Commit || c.Duplicates == len(c.Parts):
+		out.Reply(c.Client, c.Request, c.Result())
+	case !c.MayHaveExecuted:
+		out.Refuse(c.Client, c.Request, cmp.Or(c.Refusal, protocols.Aborted))
 	}
 }
 
 // Result returns the client's result for the case that the transaction commits. It returns nil
 // while the results of any part are unknown.
-func (e *ClientRequest) Result() protocols.Result {
-	if !e.hasAllResults() {
+func (c *ClientRequest) Result() protocols.Result {
+	if !c.hasAllResults() {
 		return nil
 	}
-	return resource.Join(e.Parts, e.Conditional, e.Results)
+	return resource.Join(c.Parts, c.Conditional, c.Results)
 }
 
 // hasAllResults reports whether the results of all parts are known.
-func (e *ClientRequest) hasAllResults() bool {
-	return len(e.Parts) > 0 && len(e.Results) == len(e.Parts) && !slices.ContainsFunc(e.Results, func(r []kv.Result) bool { return r == nil })
+func (c *ClientRequest) hasAllResults() bool {
+	return len(c.Parts) > 0 && len(c.Results) == len(c.Parts) && !slices.ContainsFunc(c.Results, func(r []kv.Result) bool { return r == nil })
 }
 
 // ReplyOnePhase passes the answer of the transaction's only participant on to the client, unless
 // the request is superseded.
-func (e *ClientRequest) ReplyOnePhase(answer Answer, out *protocols.Effects) {
+func (c *ClientRequest) ReplyOnePhase(answer Answer, out *protocols.Effects) {
 	switch {
 	case answer.Superseded:
 	case answer.Refusal != "":
-		out.Refuse(e.Client, e.Request, answer.Refusal)
+		out.Refuse(c.Client, c.Request, answer.Refusal)
 	default:
-		out.Reply(e.Client, e.Request, resource.Join(e.Parts, e.Conditional, [][]kv.Result{answer.Results}))
+		out.Reply(c.Client, c.Request, resource.Join(c.Parts, c.Conditional, [][]kv.Result{answer.Results}))
 	}
 }

@@ -14,10 +14,21 @@
 // The node that receives a client's request coordinates its transaction, and collects the
 // participants' answers in a [ClientRequest].
 //
+// # The execute phase
+//
+// All three protocols begin with the same messages. [Perform] commits a transaction with a single
+// participant in one phase. [Execute] makes all participants take their locks before the vote, if
+// one of them is read-only. Locking, undo and redo are in resource.Store.
+//
 // In three-phase commit and Paxos Commit, other nodes can finish a transaction in place of its
 // coordinator. There, the node that drives a transaction keeps a [LeaderState], and each
 // participant keeps a [ParticipantState]. An [Outbox] holds messages back until a record is
 // durable, and [Participant] implements a participant up to its YES vote.
+//
+// Two-phase commit uses neither LeaderState nor Participant. Its participant does not mark a
+// transaction as finished when it votes NO or read-only, and sets no timer while it waits for locks;
+// its coordinator has one timeout for all votes. In the other two protocols a participant keeps
+// track of each transaction from its first message, because a backup leader may ask at any time.
 //
 // # Lost disks
 //

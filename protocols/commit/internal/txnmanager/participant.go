@@ -23,9 +23,8 @@ type Participant[P Keyed] struct {
 // Voter holds the steps of a Participant that differ between the protocols. P is the protocol's
 // state for one transaction at a participant.
 type Voter[P any] interface {
-	// ResponseMessage returns the message that carries a response, other than a YES vote, to the
-	// coordinator.
-	ResponseMessage(task Task, answer Response) protocols.Message
+	// VoteMessage returns the message that carries a NO or read-only vote to the coordinator.
+	VoteMessage(vote Response) protocols.Message
 	// ResetTimeout restarts the time for which p waits to hear from the transaction's leader.
 	ResetTimeout(p *P, out *protocols.Effects)
 	// Vote casts a YES or read-only vote after p has executed its commands successfully.
@@ -42,7 +41,7 @@ const (
 	ReasonResolved = "resolved"
 	// ReasonOnePhase marks a resource.OnePhase record. The protocol must then call
 	// Participant.FinishOnePhase.
-	ReasonOnePhase = "finished"
+	ReasonOnePhase = "one-phase"
 )
 
 // stateOf returns the ParticipantState that *p embeds.
@@ -57,10 +56,16 @@ func (n Participant[P]) add(state ParticipantState) *P {
 	return n.Processes.Add(p)
 }
 
-// ExecuteWithoutVote handles a coordinator's request to execute commands when no vote is requested
-// yet (TaskExecute) or at all (TaskPerform).
-func (n Participant[P]) ExecuteWithoutVote(from protocols.NodeID, task Task, m ExecuteRequest, out *protocols.Effects) {
-	if n.Join(from, task, m, false, out) != nil {
+// OnPerform executes a transaction that has no other participant, and commits or aborts it.
+func (n Participant[P]) OnPerform(from protocols.NodeID, m Perform, out *protocols.Effects) {
+	if n.Join(from, TaskPerform, ExecuteRequest(m), false, out) != nil {
+		n.Execute(m.Request, out)
+	}
+}
+
+// OnExecute executes the participant's part, keeps its locks, and responds with Executed.
+func (n Participant[P]) OnExecute(from protocols.NodeID, m Execute, out *protocols.Effects) {
+	if n.Join(from, TaskExecute, ExecuteRequest(m), false, out) != nil {
 		n.Execute(m.Request, out)
 	}
 }
@@ -85,18 +90,27 @@ func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest,
 	case !finished: // The node has lost its locks since it executed, by a crash or a timeout.
 		n.Voter.Refuse(task, id, Answer{Refusal: protocols.Conflict}, out)
 	case task == TaskPerform:
-		n.respond(task, n.onePhaseResponse(&m.Request, decision), out)
+		n.Respond(task, n.onePhaseResponse(&m.Request, decision), out)
 	case decision == resource.Abort:
 		n.Voter.Refuse(task, id, Answer{Refusal: protocols.Aborted}, out)
 	case task == TaskVote && len(m.Request.Commands) > 0 && m.Request.IsReadOnly():
-		n.respond(task, Response{Transaction: id, Vote: resource.ReadOnly}, out)
+		n.Respond(task, Response{Transaction: id, Vote: resource.ReadOnly}, out)
 	}
 	return nil
 }
 
-// respond sends the response to a task to the transaction's coordinator.
-func (n Participant[P]) respond(task Task, answer Response, out *protocols.Effects) {
-	n.Send(answer.Transaction.Coordinator(), n.Voter.ResponseMessage(task, answer), out)
+// Respond sends a response to the transaction's coordinator, in the message that answers the task.
+// It must not be used for a YES vote, which has to wait for the prepared record.
+func (n Participant[P]) Respond(task Task, r Response, out *protocols.Effects) {
+	coordinator := r.Transaction.Coordinator()
+	switch task {
+	case TaskPerform:
+		n.Send(coordinator, Performed{Transaction: r.Transaction, Answer: r.Answer, Logged: r.Vote == resource.Yes}, out)
+	case TaskExecute:
+		n.Send(coordinator, Executed(r), out)
+	case TaskVote:
+		n.Send(coordinator, n.Voter.VoteMessage(r), out)
+	}
 }
 
 // onePhaseResponse returns the response to a repeated request for a one-phase transaction that has
@@ -126,9 +140,7 @@ func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	if state.Task != TaskPerform {
 		n.Voter.ResetTimeout(p, out)
 	}
-	answer := Response{Transaction: id, Vote: o.Vote, Answer: Answer{
-		Results: o.Results, Refusal: o.Refusal, Duplicate: o.Duplicate, Superseded: o.Superseded,
-	}}
+	answer := NewResponse(id, o)
 	switch {
 	case o.Wait:
 	case state.Task == TaskPerform && o.Vote == resource.Yes:
@@ -140,7 +152,7 @@ func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	case o.Vote == resource.No:
 		n.Voter.Refuse(state.Task, id, answer.Answer, out)
 	case state.Task == TaskExecute:
-		n.respond(TaskExecute, answer, out)
+		n.Respond(TaskExecute, answer, out)
 	default:
 		n.Voter.Vote(p, answer, out)
 	}
@@ -162,7 +174,7 @@ func (n Participant[P]) FinishReadOnly(task Task, answer Response, out *protocol
 		NoteVote(id, resource.ReadOnly, out)
 		release = n.Store.ReleaseReadOnly
 	}
-	n.respond(task, answer, out)
+	n.Respond(task, answer, out)
 	n.Resume(release(id), out)
 }
 
@@ -177,7 +189,7 @@ func (n Participant[P]) FinishOnePhase(record resource.OnePhase, out *protocols.
 	}
 	NoteVote(id, done.Vote, out)
 	NoteDecision(id, decision, out)
-	n.respond(TaskPerform, done, out)
+	n.Respond(TaskPerform, done, out)
 	n.Resume(n.Store.ApplyOnePhase(record), out)
 }
 

@@ -47,7 +47,7 @@ type Protocol interface {
 	// answered, so that no transaction should begin. It may reply to the client.
 	HandleDuplicate(r protocols.Requested, out *protocols.Effects) bool
 	// Begin starts coordinating a new transaction for a client's request.
-	Begin(id resource.ID, errand ClientRequest, out *protocols.Effects)
+	Begin(id resource.ID, request ClientRequest, out *protocols.Effects)
 	// Receive handles a message from another node or from the node itself.
 	Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects)
 	// OnForced continues a transaction after one of its forced records has become durable. The

@@ -1,0 +1,138 @@
+package txnmanager
+
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/notes"
+)
+
+// This file holds the execute phase, with which all three protocols begin. A transaction with one
+// participant consists of this phase alone (Perform, Performed). If one of several participants is
+// read-only, all of them execute before the vote (Execute, Executed). Otherwise the protocol's own
+// request for votes carries the commands.
+
+// Perform asks a transaction's only participant to execute and commit in one phase.
+type Perform ExecuteRequest
+
+// Execute asks a participant to execute its part and keep the locks, without voting yet. It is sent
+// only if ClientRequest.NeedsExecuteRound is true.
+type Execute ExecuteRequest
+
+// Executed is a participant's response to Execute.
+type Executed Response
+
+// Performed is the response of a transaction's only participant to Perform.
+type Performed struct {
+	// Transaction identifies the transaction.
+	Transaction resource.ID
+	// Answer holds the results of the commands, or the reason why the transaction aborted.
+	Answer Answer
+	// Logged is true if the participant claims to have the commit or the refusal on its disk. It is
+	// false, for example, if the participant only read or the request was a duplicate.
+	Logged bool
+}
+
+// CheckDurable requires a logged commit or refusal to be on the sender's disk. It implements
+// protocols.DurableClaim.
+func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
+	switch {
+	case !m.Logged:
+		return i18n.Message{}
+	case m.Answer.Refusal != "":
+		return CheckResolved(durable, m.Transaction, resource.Abort)
+	}
+	return CheckResolved(durable, m.Transaction, resource.Commit)
+}
+
+// Types returns the stable names of the messages and log records that all three protocols use.
+func Types() protocols.Types {
+	return resource.Types().With(protocols.Types{
+		"txnmanager.Perform":   Perform{},
+		"txnmanager.Performed": Performed{},
+		"txnmanager.Execute":   Execute{},
+		"txnmanager.Executed":  Executed{},
+	})
+}
+
+// NewResponse returns a participant's response for a transaction whose execution gave the result r.
+func NewResponse(id resource.ID, r resource.ExecResult) Response {
+	answer := Answer{Results: r.Results, Refusal: r.Refusal, Duplicate: r.Duplicate, Superseded: r.Superseded}
+	return Response{Transaction: id, Vote: r.Vote, Answer: answer}
+}
+
+// NoteStarted emits the note that a coordinator has begun a transaction for a client's request.
+func NoteStarted(id resource.ID, request *ClientRequest, out *protocols.Effects) {
+	info := notes.TxnInfo{Client: request.Client, Request: request.Request, Participants: resource.Nodes(request.Parts)}
+	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: info})
+}
+
+// ExecutePhase returns the phase, Performing or Executing, with which the coordinator must begin
+// the transaction. It returns false if the coordinator can request the votes at once.
+func (l *LeaderState) ExecutePhase() (Phase, bool) {
+	switch {
+	case len(l.ClientRequest.Parts) == 1:
+		return Performing, true
+	case l.ClientRequest.NeedsExecuteRound():
+		return Executing, true
+	}
+	return "", false
+}
+
+// ExecuteMessage returns the message for a participant in the current phase: Perform in the phase
+// Performing, and Execute otherwise.
+func (l *LeaderState) ExecuteMessage(to protocols.NodeID, watermark uint64) protocols.Message {
+	m := ExecuteRequest{Request: l.ClientRequest.RequestFor(l.Transaction, to), Watermark: watermark}
+	if l.Phase == Performing {
+		return Perform(m)
+	}
+	return Execute(m)
+}
+
+// ForwardPerformed passes the outcome of a one-phase transaction on to the client, and reports
+// whether it did. It ignores a message that the coordinator is not waiting for.
+func (l *LeaderState) ForwardPerformed(from protocols.NodeID, m Performed, out *protocols.Effects) bool {
+	if l.Phase != Performing || !l.MarkAnswered(from) {
+		return false
+	}
+	l.ClientRequest.ReplyOnePhase(m.Answer, out)
+	return true
+}
+
+// Progress tells a coordinator how to go on after a participant's response.
+type Progress int
+
+// The values of Progress.
+const (
+	// KeepWaiting means that more responses are needed.
+	KeepWaiting Progress = iota
+	// MustAbort means that a participant has refused, or that the client's request is a duplicate.
+	MustAbort
+	// AllSucceeded means that all participants have responded successfully.
+	AllSucceeded
+)
+
+// RecordExecuted records a participant's response to Execute, and returns how the coordinator must
+// go on. It ignores a message that the coordinator is not waiting for.
+func (l *LeaderState) RecordExecuted(from protocols.NodeID, m Executed) Progress {
+	if l.Phase != Executing || !l.MarkAnswered(from) {
+		return KeepWaiting
+	}
+	l.ClientRequest.RecordAnswer(from, m.Answer)
+	return l.ProgressAfter(Response(m))
+}
+
+// ProgressAfter returns how the coordinator must go on after it has recorded the response r. A
+// refusal aborts the transaction at once. A duplicate request aborts it only after all participants
+// have responded, so that the client can get the original results.
+func (l *LeaderState) ProgressAfter(r Response) Progress {
+	switch {
+	case r.Vote == resource.No && !r.Answer.Duplicate:
+		return MustAbort
+	case len(l.Unanswered) > 0:
+		return KeepWaiting
+	case l.ClientRequest.Duplicates > 0:
+		return MustAbort
+	}
+	return AllSucceeded
+}
