@@ -60,7 +60,7 @@ func TestAdd(t *testing.T) {
 		{"7", "0", true, "7", Result{Value: "7", Found: true, Swapped: true}},
 		{"seven", "1", true, "seven", Result{Value: "seven", Found: true}},
 		{"9223372036854775807", "1", true, "9223372036854775807", Result{Value: "9223372036854775807", Found: true}},
-		{"7", "many", true, "7", Result{Error: `cannot add "many", which is no whole number`}},
+		{"7", "many", true, "7", Result{Error: `cannot add "many", which is not an integer`}},
 	} {
 		kv := NewKV()
 		if test.found {
