@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
 	"quorumlab/reports"
@@ -270,7 +271,7 @@ func TestFilesAreWellFormed(t *testing.T) {
 			}
 		}
 		if strings.HasSuffix(name, "history.jsonl") {
-			if _, _, err := history.Decode(bytes.NewReader(data), history.DecodeOptions{}); err != nil {
+			if _, _, err := historyfile.Decode(bytes.NewReader(data), historyfile.DecodeOptions{}); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
 		}

@@ -19,6 +19,7 @@ import (
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
 )
 
 // Create writes a file of a report by a function; the name is relative to the
@@ -157,7 +158,9 @@ func pages(ctx context.Context, folder, run, key string, result *runner.Result, 
 		if wanted == "" || found.Key == key {
 			wanted = name
 		}
-		err = create(name, func(w io.Writer) error { return history.Visualize(w, left, found, result.HistoryFaults()) })
+		err = create(name, func(w io.Writer) error {
+			return history.Visualize(w, left, found, result.HistoryFaults(), render.English)
+		})
 		if err != nil {
 			return wanted, err
 		}

@@ -1,13 +1,10 @@
 package history
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -120,7 +117,7 @@ func TestSteps(t *testing.T) {
 	}
 }
 
-// BenchmarkCheck judges 10,000 operations on 10 keys.
+// BenchmarkCheck checks 10,000 operations on 10 keys.
 func BenchmarkCheck(b *testing.B) {
 	for _, c := range []struct {
 		name string
@@ -142,37 +139,4 @@ func BenchmarkCheck(b *testing.B) {
 	b.Run("clients=100,violated", func(b *testing.B) {
 		benchmarkCheck(b, spoil(load{10_000, 10, 100, 0, 10, false}.history()), verdict.Violated)
 	})
-}
-
-func BenchmarkRecordedKV(b *testing.B) {
-	for _, name := range []string{"c50-ok", "c50-bad"} {
-		history, _ := decodeFile(b, filepath.Join(recorded(b), "kv", name+".txt"))
-		want := verdict.Holds
-		if name == "c50-bad" {
-			want = verdict.Violated
-		}
-		b.Run(name, func(b *testing.B) { benchmarkCheck(b, history, want) })
-	}
-}
-
-func BenchmarkDecodeJSONL(b *testing.B) {
-	var file bytes.Buffer
-	if err := Encode(&file, load{10_000, 10, 10, 0, 10, false}.history()); err != nil {
-		b.Fatal(err)
-	}
-	b.SetBytes(int64(file.Len()))
-	for b.Loop() {
-		if _, _, err := Decode(bytes.NewReader(file.Bytes()), DecodeOptions{}); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
-func BenchmarkEncode(b *testing.B) {
-	history := load{10_000, 10, 10, 0, 10, false}.history()
-	for b.Loop() {
-		if err := Encode(io.Discard, history); err != nil {
-			b.Fatal(err)
-		}
-	}
 }

@@ -1,76 +1,78 @@
 package history
 
 import (
-	"fmt"
+	"maps"
 	"slices"
 
+	"quorumlab/checker/internal/cycles"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
 
-// Causal memory (Ahamad, Neiger, Burns, Kohli and Hutto: Causal memory: definitions,
-// implementation, and programming, 1995): everything an operation may depend on, through
-// session order or by reading a write, precedes it for everybody. Each session sees all
-// writes in one order that respects this, and reads accordingly; two sessions may see
-// independent writes in different orders. It implies the four session guarantees. If each
-// value of a key is written once, it is judged by bad patterns (Bouajjani, Enea, Guerraoui
-// and Hamza: On verifying causal consistency, POPL 2017, table 2, "CM"): a session's reads
-// imply which of two writes it must have seen first, and if that forms a cycle, no order
-// exists.
+// Causal memory is defined by Ahamad et al., "Causal memory: definitions, implementation, and
+// programming", 1995. An operation causally depends on the earlier operations of its session and on
+// the write that it reads. Each session must see all writes in one order that respects these
+// dependencies, but two sessions may see independent writes in different orders. Causal memory
+// implies the four session guarantees.
+//
+// If each value of a key is written only once, it can be checked by looking for bad patterns
+// (Bouajjani et al., "On verifying causal consistency", POPL 2017, table 2, "CM"): a session's
+// reads imply which of two writes it saw first, and these conclusions must not form a cycle.
 
-// maxCausalOps bounds the operations: memory grows with their square (50 MB).
+// maxCausalOps is the largest number of operations that CheckCausal accepts. Its memory grows with
+// the square of that number, and is 50 MB at the limit.
 const maxCausalOps = 20_000
 
-// CheckCausal judges a history, given the keys' initial values. Reads whose writer cannot
-// be identified (two writes wrote the value, or one that began only later) impose no
-// constraint, but a value that nobody wrote is a violation. A history with appends or
-// transfers is not judged. An error means that the history is invalid.
+// CheckCausal checks that a history satisfies causal memory (Ahamad et al., 1995). The map initial
+// holds the keys' initial values; other keys start absent.
+//
+// A read is ignored if its value was written twice or only later, but reading a value that was
+// never written is a violation. The status is Unknown if the history has more than 20,000
+// operations, or operations other than Read, Write and CAS. CheckCausal returns an error if the
+// history is invalid.
 func CheckCausal(history History, initial map[string]Value, clock Clock) (Result, error) {
 	if other, err := history.firstNonRegisterKind(); err != nil || other != "" {
-		return Result{Status: verdict.Unknown, Explanation: i18n.Plain(fmt.Sprintf("causal: operations of kind %s are not judged", other))}, err
+		return unsupportedKind(other), err
 	}
 	c := newCausalChecker(history, initial, clock)
 	result := Result{Status: verdict.Holds, Exercised: len(c.reads)}
 	if len(c.ops) > maxCausalOps {
 		result.Status = verdict.Unknown
-		result.Explanation = i18n.Plain(fmt.Sprintf("causal: %d operations, of at most %d that are judged", len(c.ops), maxCausalOps))
+		result.Explanation = i18n.New("history.unknown.too-long", "Operations", len(c.ops), "Limit", maxCausalOps)
 		return result, nil
 	}
 	if i := slices.IndexFunc(c.ops, c.readsUnwrittenValue); i >= 0 {
 		result.Status, result.Counterexample = verdict.Violated, History{c.ops[i]}
-		result.Explanation = i18n.Plain(fmt.Sprintf("causal: %s, which nobody wrote", c.tell(i)))
+		result.Explanation = withDistinctTimes(i18n.New("history.unwritten-value", "Event", c.describe(i)))
 		return result, nil
 	}
-	if wrong := c.findContradiction(); wrong != nil {
-		result.Status, result.Counterexample, result.Explanation = verdict.Violated, wrong.counterexample(c), i18n.Plain(wrong.explain(c))
+	if found := c.findContradiction(); found != nil {
+		result.Status, result.Counterexample = verdict.Violated, found.counterexample(c)
+		result.Explanation = withDistinctTimes(found.explain(c))
 	}
 	return result, nil
 }
 
-// edge says that one operation comes before another one, and why.
-type edge struct {
-	from, to int
-	// read is the read that the link was inferred from, if any: it returned the value written
-	// by to, and had seen the value written by from. The inference used links of lower
-	// rounds. A link of causality itself has round 0.
-	read  int
-	round int
+// readFrom pairs a read with the write whose value it returned.
+type readFrom struct {
+	read   int // read is an index into valueIndex.ops.
+	writer int // writer is an index into valueIndex.ops, or initialWriter.
 }
 
-func (l edge) target() int { return l.to }
-
-// readFrom is a read whose writer is known.
-type readFrom struct{ read, writer int } // writer: a place in ops, or initially
-
-// causalChecker holds what is known of the order of operations.
+// causalChecker checks a history for causal memory.
 type causalChecker struct {
 	valueIndex
-	clock  Clock
-	writes map[string][]int // by key, places in ops
-	reads  []readFrom
-	edges  [][]edge // by from: what holds for all sessions
+	clock Clock
+	// writes holds the indices of the operations that write each key.
+	writes map[string][]int
+	// reads lists the reads whose write is known.
+	reads []readFrom
+	// edges holds each operation's outgoing edges in the causal order, which binds all sessions.
+	edges [][]edge
 }
 
+// newCausalChecker builds the causal order of a history from its session order and from the write
+// that each read returned.
 func newCausalChecker(history History, initial map[string]Value, clock Clock) *causalChecker {
 	c := &causalChecker{valueIndex: newValueIndex(history, initial), clock: clock, writes: map[string][]int{}}
 	c.edges = make([][]edge, len(c.ops))
@@ -94,7 +96,8 @@ func newCausalChecker(history History, initial map[string]Value, clock Clock) *c
 	return c
 }
 
-// readsUnwrittenValue reports whether an operation returned what was never written.
+// readsUnwrittenValue reports whether op observed a value that no operation wrote and that is not
+// the key's initial value.
 func (c *causalChecker) readsUnwrittenValue(op Operation) bool {
 	return slices.ContainsFunc(c.returnedValues(&op), func(v Value) bool {
 		_, known := c.ids[keyValue{op.Key, v}]
@@ -102,11 +105,11 @@ func (c *causalChecker) readsUnwrittenValue(op Operation) bool {
 	})
 }
 
-// addSessionEdges links each session's completed operations to those that began afterwards,
-// unless operations in between imply the link. An unknown operation may have taken effect
-// later, or never.
+// addSessionEdges adds an edge from each successful operation to the operations of its session that
+// were invoked after it returned. It omits most edges that follow by transitivity. An indeterminate
+// operation gets no outgoing edges, because it may take effect later or never.
 func (c *causalChecker) addSessionEdges() {
-	last := map[uint64][]int{} // the operations that nothing has come after yet
+	last := map[uint64][]int{} // each session's operations that may still need an outgoing edge
 	for i := range c.ops {
 		op := &c.ops[i]
 		var open []int
@@ -128,3 +131,161 @@ func (c *causalChecker) addSessionEdges() {
 		last[op.Session] = open
 	}
 }
+
+// contradiction is the evidence that a history violates causal memory.
+type contradiction struct {
+	// cycle is a short cycle in order. It is empty if stalePath is set.
+	cycle []edge
+	// stalePath leads from a write to a read of the same key that returned the initial value.
+	stalePath []edge
+	// order is the relation in which the cycle or path was found.
+	order *partialOrder
+}
+
+// findContradiction looks for a cycle in the causal order, and then for a contradiction in the
+// reads of each session. It returns nil if the history satisfies causal memory.
+func (c *causalChecker) findContradiction() *contradiction {
+	reads := map[uint64][]readFrom{}
+	for _, r := range c.reads {
+		session := c.ops[r.read].Session
+		reads[session] = append(reads[session], r)
+	}
+	if o := newPartialOrder(c.edges); o.hasCycle() {
+		return &contradiction{cycle: o.shortestCycle(), order: o}
+	}
+	for _, session := range slices.Sorted(maps.Keys(reads)) {
+		if wrong := c.checkSession(reads[session]); wrong != nil {
+			return wrong
+		}
+	}
+	return nil
+}
+
+// checkSession returns a contradiction in the reads of one session, or nil. If a write precedes a
+// read that returned another write of the same key, the session must have seen the first write
+// before the second. checkSession adds such edges in rounds, until it finds a cycle or no new edge.
+func (c *causalChecker) checkSession(reads []readFrom) *contradiction {
+	o := newPartialOrder(c.edges)
+	for round := 1; ; round++ {
+		o.computeClosure()
+		var fresh []edge
+		for _, r := range reads {
+			for _, w := range c.writes[c.ops[r.read].Key] {
+				if w == r.writer || w == r.read || !o.before(w, r.read) {
+					continue
+				}
+				if r.writer == initialWriter {
+					return &contradiction{stalePath: o.path(w, r.read), order: o}
+				}
+				if !o.before(w, r.writer) {
+					fresh = append(fresh, edge{from: w, to: r.writer, read: r.read, round: round})
+				}
+			}
+		}
+		if len(fresh) == 0 {
+			return nil
+		}
+		for _, l := range fresh {
+			o.edges[l.from] = append(slices.Clip(o.edges[l.from]), l)
+		}
+		if o.hasCycle() {
+			return &contradiction{cycle: o.shortestCycle(), order: o}
+		}
+	}
+}
+
+// shortestCycle returns a cycle of low cycleWeight. The relation must have a cycle.
+func (o *partialOrder) shortestCycle() []edge {
+	component := cycles.Components(o.edges, edge.target)
+	var closing []edge
+	for _, l := range slices.Concat(o.edges...) {
+		if component[l.from] == component[l.to] {
+			closing = append(closing, l)
+		}
+	}
+	return lightestCycle(closing, func(l edge) []edge { return o.path(l.to, l.from) }, cycleWeight)
+}
+
+// cycleWeight estimates how long the explanation of a cycle is. An inferred edge counts three times
+// as much as a direct one, because it needs a justification of its own.
+func cycleWeight(cycle []edge) int {
+	n := 0
+	for _, l := range cycle {
+		n++
+		if l.round > 0 {
+			n += 2
+		}
+	}
+	return n
+}
+
+// counterexample returns the operations on the contradiction's cycle or path, together with those
+// that justify its inferred edges.
+func (w *contradiction) counterexample(c *causalChecker) History {
+	rests, expanded := []int{}, map[edge]bool{}
+	pending := slices.Concat(w.cycle, w.stalePath)
+	for len(pending) > 0 {
+		l := pending[0]
+		pending = pending[1:]
+		rests = append(rests, l.from, l.to)
+		if l.round > 0 && !expanded[l] {
+			expanded[l], rests = true, append(rests, l.read)
+			pending = append(pending, w.justification(l)...)
+		}
+	}
+	return c.operationsAt(rests)
+}
+
+// justification returns the path from the source of the inferred edge l to the read from which l
+// was inferred. The path uses only edges of earlier rounds.
+func (w *contradiction) justification(l edge) []edge {
+	earlier := partialOrder{edges: make([][]edge, len(w.order.edges))}
+	for i, out := range w.order.edges {
+		for _, other := range out {
+			if other.round < l.round {
+				earlier.edges[i] = append(earlier.edges[i], other)
+			}
+		}
+	}
+	return earlier.path(l.from, l.read)
+}
+
+// explain describes the contradiction. For a cycle with inferred edges, it has one sentence for
+// each of those and one for each run of direct edges.
+func (w *contradiction) explain(c *causalChecker) i18n.Message {
+	if len(w.cycle) == 0 {
+		return i18n.New("history.causal.initial-value", "Events", c.describePath(w.stalePath))
+	}
+	first := slices.IndexFunc(w.cycle, func(l edge) bool { return l.round > 0 })
+	if first < 0 {
+		return i18n.New("history.causal.cycle", "Events", c.describePath(w.cycle))
+	}
+	cycle := slices.Concat(w.cycle[first:], w.cycle[:first])
+	sentences := []i18n.Message{i18n.New("history.causal.no-order", "Client", clientName(&c.ops[cycle[0].read]))}
+	for len(cycle) > 0 {
+		length := 1
+		if l := cycle[0]; l.round > 0 {
+			sentences = append(sentences, i18n.New("history.causal.inferred", "Events", c.describePath(w.justification(l)),
+				"Older", c.ops[l.from].In.describe(), "Newer", c.ops[l.to].In.describe()))
+		} else {
+			for length < len(cycle) && cycle[length].round == 0 {
+				length++
+			}
+			sentences = append(sentences, i18n.New("history.causal.direct", "Events", c.describePath(cycle[:length])))
+		}
+		cycle = cycle[length:]
+	}
+	return i18n.Sentences(sentences...)
+}
+
+// describePath describes the operations on a path in order, as "a, then b, then c".
+func (c *causalChecker) describePath(path []edge) i18n.Message {
+	events := []i18n.Message{c.describe(path[0].from)}
+	for _, l := range path {
+		events = append(events, c.describe(l.to))
+	}
+	return inSequence(events)
+}
+
+// describe returns a clause that says what operation i did and when.
+func (c *causalChecker) describe(i int) i18n.Message { return c.clock.describe(&c.ops[i]) }

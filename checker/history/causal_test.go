@@ -140,8 +140,8 @@ func TestCausalAgainstAllOrders(t *testing.T) {
 			}
 			violated++
 			again, err := CheckCausal(result.Counterexample, nil, Nanoseconds)
-			if err != nil || again.Status != verdict.Violated || !strings.HasPrefix(render.English(result.Explanation), "causal: ") {
-				t.Fatalf("the witness %+v by itself: %s, %v; %q", result.Counterexample, again.Status, err, render.English(result.Explanation))
+			if err != nil || again.Status != verdict.Violated || result.Explanation.IsZero() {
+				t.Fatalf("the counterexample %+v by itself: %s, %v; %q", result.Counterexample, again.Status, err, render.English(result.Explanation))
 			}
 		}
 	})
@@ -179,13 +179,13 @@ func TestCausalImpliesSessionGuarantees(t *testing.T) {
 	}
 }
 
-func TestCausalWitnesses(t *testing.T) {
+func TestCausalCounterexamples(t *testing.T) {
 	for _, test := range []struct {
-		name    string
-		history History
-		verdict verdict.Status
-		ids     []int
-		words   string
+		name      string
+		history   History
+		verdict   verdict.Status
+		ids       []int
+		messageID string
 	}{
 		{
 			"an answer without its question",
@@ -196,10 +196,7 @@ func TestCausalWitnesses(t *testing.T) {
 			},
 			verdict.Violated,
 			[]int{1, 2, 3, 4, 5},
-			`causal: c3 read null of x (invoked 5µs, returned 5.5µs), the value with which it began, though a write had led to that: ` +
-				`c1 wrote "question" to x (invoked 1µs, returned 1.5µs), then c2 read "question" of x (invoked 2µs, returned 2.5µs), ` +
-				`then c2 wrote "answer" to y (invoked 3µs, returned 3.5µs), then c3 read "answer" of y (invoked 4µs, returned 4.5µs), ` +
-				`then c3 read null of x (invoked 5µs, returned 5.5µs)`,
+			"history.causal.initial-value",
 		},
 		{
 			"two orders for two sessions", History{
@@ -215,9 +212,9 @@ func TestCausalWitnesses(t *testing.T) {
 			},
 			verdict.Violated,
 			[]int{1, 2, 4, 3, 5},
-			"",
+			"history.causal.inferred",
 		},
-		{"from nowhere", History{row(1, 1, Read, "a")}, verdict.Violated, []int{1}, `causal: c1 read "a" of x (invoked 1µs, returned 1.5µs), which nobody wrote`},
+		{"from nowhere", History{row(1, 1, Read, "a")}, verdict.Violated, []int{1}, "history.unwritten-value"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result, err := CheckCausal(test.history, nil, Nanoseconds)
@@ -231,10 +228,10 @@ func TestCausalWitnesses(t *testing.T) {
 			slices.Sort(ids)
 			slices.Sort(test.ids)
 			if !slices.Equal(ids, test.ids) {
-				t.Errorf("the witness is %v, expected %v: %s", ids, test.ids, render.English(result.Explanation))
+				t.Errorf("the counterexample is %v, expected %v: %s", ids, test.ids, render.English(result.Explanation))
 			}
-			if test.words != "" && render.English(result.Explanation) != test.words {
-				t.Errorf("found    %s\nexpected %s", render.English(result.Explanation), test.words)
+			if test.messageID != "" && !result.Explanation.Has(test.messageID) {
+				t.Errorf("found    %s\nexpected %s", render.English(result.Explanation), test.messageID)
 			}
 		})
 	}

@@ -3,9 +3,8 @@ package history
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"math"
 	"slices"
-	"strings"
 
 	"github.com/anishathalye/porcupine"
 
@@ -13,69 +12,71 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// DefaultMaxSteps is the default bound of a check: a few seconds and a gigabyte for one key in
-// the worst case.
+// DefaultMaxSteps is the default of Options.MaxSteps. In the worst case, that many steps on one key
+// take a few seconds and a gigabyte of memory.
 const DefaultMaxSteps = 5_000_000
 
-// firstPassDivisor is the divisor for the steps each key gets before any gets the full budget.
+// firstPassDivisor sets the step limit of a quick first search: MaxSteps / firstPassDivisor. Check
+// runs that search on every key before it spends the full limit on any.
 const firstPassDivisor = 50
 
-// lazySearchDivisor is the divisor for the additional steps of the lazy search (ledger.searchLazily).
+// lazySearchDivisor sets the additional steps that accounts.searchLazily may use: the remaining
+// steps divided by lazySearchDivisor.
 const lazySearchDivisor = 4
 
-// Options of a check.
+// Options configures [Check], [CheckSequential] and [LinearizationPoints]. The zero value
+// selects the defaults.
 type Options struct {
-	// MaxSteps bounds the search on each key: how often the model may be asked
-	// whether one operation can come next. Unlike a time it gives the same
-	// verdict on every machine. 0 means DefaultMaxSteps.
+	// MaxSteps limits the search on each key. One step tests whether one operation can come next.
+	// Unlike a timeout, the limit gives the same result on every machine. 0 means DefaultMaxSteps.
 	MaxSteps int
-	// Clock says what the times of the history are, for the explanation.
+	// Clock is the unit of the history's times.
 	Clock Clock
-	// SessionOrder: transactions are ordered by each client's order rather than by real time.
+	// SessionOrder makes the strictest isolation level respect the order within each session
+	// instead of real time. That level is then called [SessionSerializable].
 	SessionOrder bool
-	// Level is the isolation level that transactions are to keep, the strictest of
-	// Levels if it is "". (All are judged: see Result.Levels.)
+	// Level names the isolation level that determines Result.Status. "" means the strictest.
+	// Result.Levels reports on all levels regardless.
 	Level string
 }
 
-// Result is the verdict on a history and what it rests on.
+// Result is the outcome of checking a history, with its evidence.
 type Result struct {
+	// Status is Holds, Violated, or Unknown if the check could not decide.
 	Status verdict.Status
-	// Key is a key that is violated (Violated; others may be too, but the search ends
-	// there) or undecided (Unknown). Among keys that are equally easy to find, it is the
-	// first by name.
+	// Key is the key on which linearizability or a counter's bounds are violated, or the first
+	// undecided key. The check stops at the first violation, so other keys may be violated too.
 	Key string
-	// OffendingID is the ID of the read or CAS whose answer made the history non-linearizable:
-	// without it and everything after it, the key's history can be ordered. It is in
-	// Witness.
+	// OffendingID is the ID of the first operation whose response cannot be explained: the key's
+	// history is valid until just before that response. It is 0 if the check blames no single
+	// operation.
 	OffendingID int
-	// Counterexample is a small part of the key's history, by invocation, that is
-	// not linearizable by itself and proves that the whole is not. It is
-	// empty unless Violated.
+	// Counterexample is a small subset of the history that proves the violation. It is empty
+	// unless Status is Violated.
 	Counterexample History
-	// Undecided lists the keys on which the bound was met or that the
-	// context left no time for.
+	// Undecided lists the keys on which the search reached MaxSteps or was stopped by the context.
 	Undecided []string
-	// Explanation says it in words, one sentence, "" if the verdict is Holds.
+	// Explanation describes the violation, or says why Status is Unknown. It is empty if Status
+	// is Holds.
 	Explanation i18n.Message
-	// Levels holds, for transactions, the verdict on each level, in the order of Levels.
+	// Levels has the result for each of [Levels], if the model is checked for isolation.
 	Levels []LevelResult
-	// Exercised counts the evidence behind a check other than linearizability. If it is 0,
-	// nothing could have been violated. It counts a session guarantee's statements; the
-	// reads whose source causality identifies, whose total is known, or that came late
-	// enough to be final; or the constraints that order two transactions.
+	// Exercised counts the reads or ordering constraints that could have revealed a violation. If
+	// it is 0, the property holds vacuously. The checks of linearizability and of sequential
+	// consistency do not set it.
 	Exercised int
 }
 
-// Check judges whether a history is linearizable: whether on each key, or on all
-// keys that transfers join, all
-// operations can be put in one order that the model allows and that keeps
-// every operation after all that had returned before it was invoked.
+// Check checks a history against a model.
 //
-// The context ends the check early with Unknown, unless a violation was found
-// by then. An error means that the history is not valid or not of this model.
+// For registers, queues and locks it checks linearizability: the operations on each object must
+// have a total order that the model allows, in which an operation follows all operations that
+// returned before it was invoked. For transactions it checks the isolation [Levels], and for
+// counters and banks it checks the sums.
 //
-// For a transactional model it judges instead whether the transactions satisfy an isolation level.
+// If ctx is done or a search reaches options.MaxSteps before a violation is found, the status is
+// Unknown. Check returns an error if the history is invalid or does not fit the model, or if
+// options.Level is unknown.
 func Check(ctx context.Context, history History, model Model, options Options) (Result, error) {
 	if model.ChecksIsolation() {
 		return checkTransactions(ctx, history, model, options)
@@ -91,8 +92,8 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 	for _, part := range pending {
 		sortByInvocation(part)
 	}
-	// A key that is hard to decide must not hide one that is plainly violated,
-	// so first all keys get a small share of the steps.
+	// A key that is hard to decide must not hide an obvious violation on another key, so all keys
+	// first get a short search.
 	for _, steps := range [...]int{total.limit / firstPassDivisor, total.limit} {
 		var undecided []History
 		for _, part := range pending {
@@ -102,7 +103,11 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 				offender, counterexample := findCounterexample(part, total)
 				result.Status, result.Key = verdict.Violated, offender.Key
 				result.OffendingID, result.Counterexample = offender.ID, counterexample
-				result.Explanation = i18n.Plain(explain(part, counterexample, offender, options.Clock))
+				e := explainer{ops: part, counterexample: counterexample, offender: &offender, clock: options.Clock}
+				if spansKeys(history) {
+					e.key = offender.Key
+				}
+				result.Explanation = e.explain()
 				return result, nil
 			case verdict.Unknown:
 				undecided = append(undecided, part)
@@ -115,13 +120,13 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 	}
 	if len(result.Undecided) > 0 {
 		result.Status, result.Key = verdict.Unknown, result.Undecided[0]
-		result.Explanation = i18n.Plain(explainUnknown(result.Undecided, total))
+		result.Explanation = total.explainUnknown(result.Undecided...)
 	}
 	return result, nil
 }
 
-// checkObject judges the operations of one key. It is the plain search: it stops
-// at the first order that is found.
+// checkObject checks whether the operations on one object are linearizable. It returns Unknown if
+// the budget runs out first.
 func checkObject(ops History, b *budget) verdict.Status {
 	if b.exhausted() {
 		return verdict.Unknown
@@ -130,8 +135,8 @@ func checkObject(ops History, b *budget) verdict.Status {
 	if l, joined := c.(*accounts); joined && l.searchLazily(prepared, operations, b.withLimit(b.remaining/lazySearchDivisor)) {
 		return verdict.Holds
 	}
-	// No timeout of porcupine's own: it is a wall clock, and leaves its
-	// goroutine running. The budget ends the search.
+	// Porcupine's own timeout is not used, because it depends on the wall clock and leaves a
+	// goroutine running. The budget ends the search instead.
 	found := porcupine.CheckOperations(b.limitModel(c.searchModel()), operations)
 	switch {
 	case b.exhausted():
@@ -142,7 +147,8 @@ func checkObject(ops History, b *budget) verdict.Status {
 	return verdict.Violated
 }
 
-// toPorcupineHistory prepares the operations of one key for porcupine.
+// toPorcupineHistory prepares the operations on one object for the search. It returns the object's
+// specification, the prepared operations, and the same operations in porcupine's form.
 func toPorcupineHistory(ops History) (specification, History, []porcupine.Operation) {
 	prepared := sortByInvocation(prepare(ops))
 	c := newSpecification(prepared)
@@ -153,8 +159,8 @@ func toPorcupineHistory(ops History) (specification, History, []porcupine.Operat
 	return c, prepared, operations
 }
 
-// sortByInvocation sorts operations, in place, into one order that does not depend
-// on how the history was recorded.
+// sortByInvocation sorts ops in place by invocation time and returns them. Ties are broken by
+// return time and ID, so that the result does not depend on the order of recording.
 func sortByInvocation(ops History) History {
 	slices.SortFunc(ops, func(a, b Operation) int {
 		return cmp.Or(cmp.Compare(a.Invoke, b.Invoke), cmp.Compare(a.Return, b.Return), cmp.Compare(a.ID, b.ID))
@@ -162,15 +168,92 @@ func sortByInvocation(ops History) History {
 	return ops
 }
 
-// explainUnknown says why keys were not decided.
-func explainUnknown(keys []string, b *budget) string {
-	names := make([]string, min(len(keys), 3))
-	for i := range names {
-		names[i] = nameOfKey(keys[i])
+// LinearizationPoints returns, by operation ID, a time within each operation's interval at which it
+// may have taken effect, such that all responses are explained. Several operations may share a
+// time.
+//
+// On a key that is not linearizable, only the operations of the longest linearizable prefix get a
+// point. On a key that is not decided within options.MaxSteps, none does. The error is ctx.Err(),
+// or says that the history is invalid or does not fit the model.
+func LinearizationPoints(ctx context.Context, history History, model Model, options Options) (map[int]int64, error) {
+	if err := cmp.Or(history.Validate(), model.validateHistory(history)); err != nil {
+		return nil, err
 	}
-	where := strings.Join(names, ", ")
-	if more := len(keys) - len(names); more > 0 {
-		where += fmt.Sprintf(" and %d more", more)
+	points := map[int]int64{}
+	for _, part := range history.splitByObject() {
+		b := newBudget(ctx, options)
+		c, prepared, operations := toPorcupineHistory(part)
+		_, info := porcupine.CheckOperationsVerbose(b.limitModel(c.searchModel()), operations, 0)
+		if b.exhausted() {
+			continue
+		}
+		sortPartials(info)
+		for _, partials := range info.PartialLinearizations() {
+			if len(partials) == 0 {
+				continue
+			}
+			at := int64(math.MinInt64)
+			for _, i := range partials[0] {
+				at = max(at, prepared[i].Invoke)
+				points[prepared[i].ID] = at
+			}
+		}
 	}
-	return "not decided for " + where + b.why()
+	return points, ctx.Err()
+}
+
+// budget limits a search to a number of steps, and ends it when the context is done.
+type budget struct {
+	ctx       context.Context
+	limit     int // limit is the total number of steps allowed.
+	remaining int // remaining is the number of steps left. It is negative once the limit is exceeded.
+}
+
+// newBudget returns a budget of options.MaxSteps steps, or of DefaultMaxSteps if that is not set.
+func newBudget(ctx context.Context, options Options) *budget {
+	return (&budget{ctx: ctx}).withLimit(cmp.Or(max(options.MaxSteps, 0), DefaultMaxSteps))
+}
+
+// withLimit returns a new, independent budget with b's context and the given number of steps.
+func (b *budget) withLimit(steps int) *budget {
+	return &budget{ctx: b.ctx, limit: steps, remaining: steps}
+}
+
+// spend subtracts steps from the budget, and reports whether the search may continue.
+func (b *budget) spend(steps int) bool {
+	b.remaining -= steps
+	return !b.exhausted()
+}
+
+// exhausted reports whether the step limit has been exceeded or the context is done.
+func (b *budget) exhausted() bool { return b.remaining < 0 || b.ctx.Err() != nil }
+
+// limitModel wraps a porcupine model so that every call of Step spends one step of the budget.
+// Once the budget is exhausted the model rejects every operation, which ends the search quickly.
+func (b *budget) limitModel(model porcupine.Model) porcupine.Model {
+	step := model.Step
+	model.Step = func(state, input, output any) (bool, any) {
+		if !b.spend(1) {
+			return false, state
+		}
+		return step(state, input, output)
+	}
+	return model
+}
+
+// explainUnknown says why the search ended without a verdict. It names the first few of the
+// undecided keys, if any are given.
+func (b *budget) explainUnknown(keys ...string) i18n.Message {
+	const maxNamed = 3
+	var names []i18n.Message
+	for _, key := range keys[:min(len(keys), maxNamed)] {
+		names = append(names, keyName(key))
+	}
+	if len(keys) > maxNamed {
+		names = append(names, i18n.New("history.more-keys", "Count", len(keys)-maxNamed))
+	}
+	if err := b.ctx.Err(); err != nil {
+		return i18n.New("history.unknown.stopped", "Keys", i18n.And(names...), "Error", err.Error())
+	}
+	return i18n.New("history.unknown.step-limit", "Keys", i18n.And(names...), "Limit", b.limit)
 }

@@ -141,7 +141,7 @@ func TestTraps(t *testing.T) {
 				t.Errorf("the oracle says %v", holds)
 			}
 			if (result.Status == verdict.Violated) != (len(result.Counterexample) > 0 && !result.Explanation.IsZero()) {
-				t.Errorf("witness %v, explanation %q", result.Counterexample, render.English(result.Explanation))
+				t.Errorf("counterexample %v, explanation %q", result.Counterexample, render.English(result.Explanation))
 			}
 		})
 	}
@@ -158,11 +158,11 @@ func TestCheckRejects(t *testing.T) {
 		{mustModel("register"), History{write(1, 1, "a", 0, 1), write(1, 1, "b", 2, 3)}, "id used twice"},
 		{mustModel("register"), History{write(1, 1, "a", 2, 1)}, "return 1 is before invoke 2"},
 		{mustModel("register"), History{write(1, 1, "a", 2, Never)}, "never returned, yet its outcome is ok"},
-		{mustModel("register"), History{{ID: 1, Kind: "move", Outcome: OK}}, `op "move"`},
+		{mustModel("register"), History{{ID: 1, Kind: "move", Outcome: OK}}, `unknown kind "move"`},
 		{mustModel("register"), History{{ID: 1, Kind: Read, Outcome: "maybe"}}, `outcome "maybe"`},
 		{KV(), History{{ID: 1, Kind: Append, Outcome: OK}}, "append of null"},
 		{mustModel("register"), History{{ID: 1, Kind: Read, Outcome: OK, In: Some("a")}}, "a read has an input"},
-		{mustModel("register"), History{{ID: 1, Kind: Write, Outcome: OK, Swapped: true}}, "what only a cas has"},
+		{mustModel("register"), History{{ID: 1, Kind: Write, Outcome: OK, Swapped: true}}, "which are for a cas"},
 		{mustModel("register"), History{{ID: 1, Kind: Read, Outcome: Info, Out: Some("a")}}, "has an output"},
 		{mustModel("cas"), History{{ID: 1, Kind: CAS, Outcome: Info, Swapped: true}}, "has taken effect"},
 		{mustModel("register"), History{write(1, 1, "\xff", 0, 1)}, "not UTF-8"},
@@ -189,13 +189,13 @@ func hard() History {
 
 func TestUnknown(t *testing.T) {
 	result, err := Check(context.Background(), hard(), mustModel("cas"), Options{MaxSteps: 1000})
-	if err != nil || result.Status != verdict.Unknown || !strings.Contains(render.English(result.Explanation), "within 1000 steps") {
+	if err != nil || result.Status != verdict.Unknown || !result.Explanation.Has("history.unknown.step-limit") {
 		t.Errorf("%+v %v, want unknown", result, err)
 	}
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
 	result, err = Check(ended, hard(), mustModel("cas"), Options{})
-	if err != nil || result.Status != verdict.Unknown || !strings.Contains(render.English(result.Explanation), "canceled") {
+	if err != nil || result.Status != verdict.Unknown || !result.Explanation.Has("history.unknown.stopped") {
 		t.Errorf("%+v %v, want unknown", result, err)
 	}
 	// A key that cannot be decided does not hide one that is violated.
@@ -273,7 +273,7 @@ func drawHistory(t *rapid.T, model Model) History {
 }
 
 // many draws ten times as often as rapid does by default: tiny histories are
-// judged in microseconds.
+// checked in microseconds.
 func many(t *testing.T, property func(*rapid.T)) {
 	t.Helper()
 	for range 10 {
@@ -281,7 +281,7 @@ func many(t *testing.T, property func(*rapid.T)) {
 	}
 }
 
-// TestCheckAgainstBruteForce compares the verdicts, and demands of every witness
+// TestCheckAgainstBruteForce compares the verdicts, and demands of every counterexample
 // that it be violated by itself, be part of the history, and hold the offender.
 func TestCheckAgainstBruteForce(t *testing.T) {
 	for _, model := range []Model{mustModel("cas"), KV(), mustModel("register")} { // the others: object_test.go
@@ -299,7 +299,7 @@ func TestCheckAgainstBruteForce(t *testing.T) {
 					t.Fatalf("the order of recording matters: %q, %q", render.English(result.Explanation), render.English(again.Explanation))
 				}
 				if result.Status == verdict.Violated {
-					checkWitness(t, history, result)
+					checkCounterexample(t, history, result)
 				}
 			})
 			if total := seen[verdict.Holds] + seen[verdict.Violated]; seen[verdict.Holds]*6 < total || seen[verdict.Violated]*6 < total {
@@ -317,14 +317,14 @@ func mustCheckRapid(t *rapid.T, history History, model Model) Result {
 	return result
 }
 
-func checkWitness(t *rapid.T, history History, result Result) {
+func checkCounterexample(t *rapid.T, history History, result Result) {
 	counterexample := result.Counterexample
 	if bruteForce(counterexample) {
-		t.Fatalf("witness %+v is linearizable", counterexample)
+		t.Fatalf("counterexample %+v is linearizable", counterexample)
 	}
 	for _, o := range counterexample {
 		if !slices.ContainsFunc(history.objectHistory(result.Key), func(other Operation) bool { return reflect.DeepEqual(o, other) }) {
-			t.Fatalf("witness has %+v, which the history has not", o)
+			t.Fatalf("counterexample has %+v, which the history has not", o)
 		}
 	}
 	at := slices.IndexFunc(counterexample, func(o Operation) bool { return o.ID == result.OffendingID })
@@ -334,7 +334,7 @@ func checkWitness(t *rapid.T, history History, result Result) {
 	// Minimal: no operation alone can be taken away.
 	part := prefixUntil(counterexample, counterexample[at])
 	if bruteForce(part) {
-		t.Fatalf("witness %+v is linearizable up to the offender's return", counterexample)
+		t.Fatalf("counterexample %+v is linearizable up to the offender's return", counterexample)
 	}
 	for _, o := range part {
 		rest := withoutGroups(part, [][]int{{o.ID}}, result.OffendingID)

@@ -1,76 +1,33 @@
-// Package history judges histories: what clients asked of a system, what it answered, and
-// when. Check says whether a history is linearizable (Herlihy and Wing, "Linearizability:
-// A Correctness Condition for Concurrent Objects", 1990), using porcupine; if not, it
-// returns a small part of the history that proves it and one sentence that names the
-// offending answer. CheckSequential likewise judges sequential consistency, which ignores
-// real time.
+// Package history checks histories of client operations against consistency models.
 //
-// CheckCausal judges causal memory, and CheckSessions still weaker guarantees, for each
-// session alone (Terry et al. 1994): whether what it reads and writes is consistent with
-// some order of each key's values in which read-your-writes, monotonic-reads,
-// monotonic-writes or writes-follow-reads hold. Real time is ignored there. CheckEventual
-// checks whether all clients read the same in the end.
+// A [History] records what clients requested, what the system responded, and when. It is the
+// only input, so the package works for any system, simulated or real. Package historyfile
+// reads and writes histories in Jepsen's formats.
 //
-// For transactions (on lists, registers or sets) Check says which isolation levels they
-// satisfy, by cycles of dependencies, and for counters and banks whether their sums are
-// right; see Models and Step. A history can contain transactions as well as other
-// operations; History.SplitTransactions separates them.
+// # Checks
 //
-// # Invariants
+// [Check] checks a history against a [Model]. For registers, queues and locks it checks
+// linearizability (Herlihy and Wing, "Linearizability: A Correctness Condition for Concurrent
+// Objects", 1990) with porcupine. For transactions it checks the isolation [Levels] as Elle
+// does, and for counters and banks it checks sums as Jepsen does.
 //
-//   - A verdict depends only on the history: not on the order in which it was recorded,
-//     nor on the machine. The limit of a search is a number of steps, not a time; only
-//     the caller's context can end it earlier.
-//   - Intervals are closed: an operation that is invoked at the very instant at
-//     which another returns is concurrent with it.
-//   - An operation with unknown outcome (Info) may take effect at any time from its
-//     invocation to the end of the history, whenever its client gave up; a failed one
-//     (Fail) did not happen.
-//   - A witness is itself a violation, and proves that the whole history is one.
-//   - Anything that a reader does not understand is an error with its place. Whatever is
-//     skipped is counted in the Report.
+// The other checks are for weaker models of registers:
 //
-// # Recorded histories
+//   - [CheckSequential] checks sequential consistency.
+//   - [CheckCausal] checks causal memory.
+//   - [CheckSessions] checks one session guarantee, such as read-your-writes.
+//   - [CheckEventual] checks that reads agree after the system has settled.
 //
-// Decode reads what Jepsen, its relatives and this program write, and recognizes the
-// format by the content. All are sequences of events: maps with the fields
+// Every check returns a [Result]. For a violation it has a small counterexample and an
+// explanation, which package sim/render turns into English or Chinese.
 //
-//	process  the client, a number or a name; that of the fault injector is nemesis
-//	type     invoke, and later ok, fail (it surely did not happen) or info (nobody knows)
-//	f        what is done: the name of a Kind, or get, put, add, txn (which may be left out)
-//	value    what is written, and in the completion what was read
-//	time     nanoseconds, in all events or in none; then the place in the file is the time
-//	error    why it failed
+// # Rules that all checks follow
 //
-// in EDN or JSON, one after another or all in one vector, with tags such as
-// #jepsen.history.Op or without:
-//
-//	{:process 0, :type :invoke, :f :read, :value nil, :time 12}
-//	{"process":0,"type":"ok","f":"read","value":3,"time":15}
-//
-// or as Jepsen prints them to history.txt and jepsen.log, with tabs between:
-//
-//	0	:invoke	:read	nil
-//	2026-03-01 10:00:01,010{GMT}	INFO	[jepsen worker 0] jepsen.util: 0	:ok	:read	3
-//
-// The value of a cas is [expected new], that of a transfer {:from a, :to b, :amount 5}, and
-// that of a transaction a vector of [:append KEY ELEMENT], [:w KEY VALUE] and [:r KEY ANSWER].
-// Where many keys are tested the value is [key value] (jepsen.independent), or there is a field
-// key. An acquire may return a fencing token. For get and put the empty string is the absent
-// value.
-//
-// Encode writes JSON with one event per operation, which has the times of both ends,
-// after a line with their number:
-//
-//	{"format":"quorumlab-history","version":2,"operations":1}
-//	{"process":1,"client":"A","node":"N1","side":"left","type":"ok","f":"write","key":"V","value":"V1","invoke":1000000,"return":3000000}
-//
-// return is null if the client never heard of the operation again. A cas or a transfer
-// that was compared and refused has the type fail and "refused":true: that is an answer,
-// which an order has to explain, while other failures are ignored.
-//
-// # Imports
-//
-// Of this module the package imports only checker/shrink: it knows only histories. It
-// reads no clock, starts no goroutine (porcupine does) and opens no file.
+//   - A result depends only on the operations, not on their order in the slice or on the machine.
+//     A search is limited by a number of steps. Only the caller's context can end it earlier.
+//   - Intervals are closed: an operation that is invoked at the instant at which another
+//     returns is concurrent with it. Only the order within one session is an exception.
+//   - An indeterminate operation (outcome [Info]) may take effect at any time after its
+//     invocation, even after its client gave up, or never. A failed one ([Fail]) had no effect.
+//   - A counterexample is a violation by itself, and proves that the full history is one.
 package history

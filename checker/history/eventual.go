@@ -2,35 +2,33 @@ package history
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
 
-// Eventual consistency (Vogels: Eventually consistent, 2009): once writes have stopped and
-// the system has had time to settle, all reads of a key return the same value, and one that
-// was written. No finite history can refute an "eventually", so the caller supplies the
-// time.
-
-// EventualOptions of CheckEventual.
+// EventualOptions configures [CheckEventual].
 type EventualOptions struct {
-	// Initial holds the values of keys before the history; a key that is not
-	// in it was absent.
+	// Initial holds the keys' initial values. Other keys start absent.
 	Initial map[string]Value
-	Clock   Clock
-	// FaultsEnd is an instant from which nothing disturbs the system any more, 0
-	// if nothing ever did.
+	// Clock is the unit of the history's times, of FaultsEnd and of SettleTime.
+	Clock Clock
+	// FaultsEnd is the time at which the last fault ended, or 0 if there was no fault.
 	FaultsEnd int64
-	// SettleTime is the time allowed, from then and from the end of a key's last write, until
-	// all reads of the key agree.
+	// SettleTime is how long replicas may take to converge, counted from FaultsEnd or from the end
+	// of a key's last write, whichever is later.
 	SettleTime int64
 }
 
-// CheckEventual judges a history. A write of unknown outcome may take effect at any time,
-// so a key is not judged if a late read returned such a write's value. If no read is late
-// enough, the verdict is Unknown. An error means that the history is not valid.
+// CheckEventual checks eventual consistency (Vogels, "Eventually consistent", 2009): once writes
+// and faults have stopped and options.SettleTime has passed, all reads of a key must return the
+// same value, and that value must be initial or have been written. The caller supplies the time
+// because no finite history can refute "eventually".
+//
+// The status is Unknown if no read is late enough, or if a late read may have returned the value
+// of an indeterminate write, which can take effect at any time. CheckEventual returns an error if
+// the history is invalid.
 func CheckEventual(history History, options EventualOptions) (Result, error) {
 	if err := history.Validate(); err != nil {
 		return Result{}, err
@@ -41,14 +39,14 @@ func CheckEventual(history History, options EventualOptions) (Result, error) {
 			return result, nil
 		}
 	}
-	if result.Exercised == 0 && result.Explanation.IsZero() {
-		result.Status = verdict.Unknown
-		result.Explanation = i18n.Plain("eventual: nothing was read late enough, when all had been quiet for a while")
+	if result.Exercised == 0 && result.Status == verdict.Holds {
+		result.Status, result.Explanation = verdict.Unknown, i18n.New("history.eventual.no-late-read")
 	}
 	return result, nil
 }
 
-// checkObject judges the operations of keys that belong together.
+// checkObject checks the late reads of one object, and records the outcome in result. The
+// operations must be sorted by invocation.
 func (o *EventualOptions) checkObject(ops History, result *Result) {
 	quiet := o.FaultsEnd
 	for i := range ops {
@@ -64,7 +62,7 @@ func (o *EventualOptions) checkObject(ops History, result *Result) {
 		}
 		if mayReadIndeterminateWrite(ops, read) {
 			result.Status = verdict.Unknown
-			result.Explanation = i18n.Plain(fmt.Sprintf("eventual: %s, of which it is not known when it was written", o.Clock.tell(read)))
+			result.Explanation = withDistinctTimes(i18n.New("history.eventual.indeterminate-write", "Event", o.Clock.describe(read)))
 			return
 		}
 		result.Exercised++
@@ -72,18 +70,19 @@ func (o *EventualOptions) checkObject(ops History, result *Result) {
 		switch before := first[read.Key]; {
 		case o.Initial[read.Key] != read.Out && !wasWritten(ops, read):
 			result.Status, result.Counterexample = verdict.Violated, History{*read}
-			result.Explanation = i18n.Plain(fmt.Sprintf("eventual: %s, which nobody wrote", o.Clock.tell(read)))
+			result.Explanation = withDistinctTimes(i18n.New("history.unwritten-value", "Event", o.Clock.describe(read)))
 			return
 		case before.Out != read.Out:
 			result.Status, result.Counterexample = verdict.Violated, History{*before, *read}
-			result.Explanation = i18n.Plain(fmt.Sprintf("eventual: %s, but %s, though all had been quiet since %s",
-				o.Clock.tell(before), o.Clock.tell(read), o.Clock.instant(quiet)))
+			result.Explanation = withDistinctTimes(i18n.New("history.eventual.diverged",
+				"First", o.Clock.describe(before), "Second", o.Clock.describe(read), "At", o.Clock.at(quiet)))
 			return
 		}
 	}
 }
 
-// mayReadIndeterminateWrite reports whether what was read may come from a write of unknown fate.
+// mayReadIndeterminateWrite reports whether the result of read may come from an indeterminate
+// operation in ops.
 func mayReadIndeterminateWrite(ops History, read *Operation) bool {
 	return slices.ContainsFunc(ops, func(op Operation) bool {
 		v, writes := op.writtenValue()
@@ -91,8 +90,8 @@ func mayReadIndeterminateWrite(ops History, read *Operation) bool {
 	})
 }
 
-// wasWritten reports whether the value read, or each of its siblings, was written. Values derived
-// from others (appends, transfers) are not checked.
+// wasWritten reports whether an operation in ops wrote the result of read, or each of its siblings.
+// It returns true if ops has an append or a transfer, because those compute new values.
 func wasWritten(ops History, read *Operation) bool {
 	return !slices.ContainsFunc(read.Out.Siblings(), func(sibling Value) bool {
 		return !slices.ContainsFunc(ops, func(op Operation) bool {

@@ -2,7 +2,6 @@ package history
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -95,7 +94,7 @@ func TestEventualAgainstTheDefinition(t *testing.T) {
 			}
 			found[expected]++
 			if expected == verdict.Violated && (len(result.Counterexample) == 0 || result.Explanation.IsZero()) {
-				t.Fatalf("no witness: %+v", result)
+				t.Fatalf("no counterexample: %+v", result)
 			}
 		}
 	})
@@ -106,29 +105,29 @@ func TestEventualAgainstTheDefinition(t *testing.T) {
 	}
 }
 
-func TestEventualWitnesses(t *testing.T) {
+func TestEventualCounterexamples(t *testing.T) {
 	written := row(1, 1, Write, "new")
 	for _, test := range []struct {
-		name    string
-		history History
-		verdict verdict.Status
-		words   string
+		name      string
+		history   History
+		verdict   verdict.Status
+		messageID string
 	}{
 		{"agreed", History{written, row(1, 20, Read, "new"), row(2, 21, Read, "new")}, verdict.Holds, ""},
 		{
 			"one never heard of it",
 			History{written, row(1, 20, Read, "new"), row(2, 21, Read, "")},
 			verdict.Violated,
-			`eventual: c1 read "new" of x (invoked 20µs, returned 20.5µs), but c2 read null of x (invoked 21µs, returned 21.5µs), though all had been quiet since 1.5µs`,
+			"history.eventual.diverged",
 		},
 		{"stale while it may be", History{written, row(2, 2, Read, ""), row(2, 20, Read, "new")}, verdict.Holds, ""},
-		{"nobody looked", History{written, row(2, 2, Read, "")}, verdict.Unknown, "eventual: nothing was read late enough"},
+		{"nobody looked", History{written, row(2, 2, Read, "")}, verdict.Unknown, "history.eventual.no-late-read"},
 		{"of siblings one", History{written, row(2, 2, Write, "b"), row(1, 20, Read, "new"+SiblingSeparator+"b"), row(2, 21, Read, "new"+SiblingSeparator+"b")}, verdict.Holds, ""},
-		{"of siblings one that nobody wrote", History{written, row(1, 20, Read, "new"+SiblingSeparator+"b")}, verdict.Violated, "which nobody wrote"},
+		{"of siblings one that nobody wrote", History{written, row(1, 20, Read, "new"+SiblingSeparator+"b")}, verdict.Violated, "history.unwritten-value"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result, err := CheckEventual(test.history, EventualOptions{SettleTime: 10_000})
-			if err != nil || result.Status != test.verdict || !strings.Contains(render.English(result.Explanation), test.words) {
+			if err != nil || result.Status != test.verdict || result.Explanation.ID != test.messageID {
 				t.Errorf("%+v, %v", result, err)
 			}
 		})

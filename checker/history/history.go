@@ -8,53 +8,55 @@ import (
 	"slices"
 	"strconv"
 	"unicode/utf8"
+
+	"quorumlab/protocols/i18n"
 )
 
-// Kind says what an operation does to its key.
+// Kind is the type of an operation, which Jepsen calls its function (:f).
 type Kind string
 
 // The kinds of operation.
 const (
 	// Read returns the key's value.
 	Read Kind = "read"
-	// Write replaces the value; a write of the absent Value removes the key.
+	// Write replaces the key's value by In. A write of the absent Value deletes the key.
 	Write Kind = "write"
-	// CAS (compare-and-set) replaces the value by In if it is Expected.
+	// CAS (compare-and-set) replaces the key's value by In if the value equals Expected.
 	CAS Kind = "cas"
 	// Append adds In to the end of the value; an absent value counts as "".
 	Append Kind = "append"
-	// Transfer takes Amount from the key, which holds an integer, and adds it to To, unless
-	// the key's value would fall below zero or either holds no number. An absent value
-	// counts as 0. If it reads a third key, it does so at the same instant.
+	// Transfer subtracts Amount from the integer in Key and adds it to the integer in To. It is
+	// refused if Key would become negative or if either key holds something other than an integer.
+	// An absent value counts as 0. If ReadKey is set, the transfer atomically reads that key too.
 	Transfer Kind = "transfer"
-	// Enqueue puts In at the end of a queue; Dequeue takes the oldest element
-	// away and returns it, or the absent Value if there is none.
+	// Enqueue adds In to the end of a FIFO queue.
 	Enqueue Kind = "enqueue"
+	// Dequeue removes and returns the oldest element, or the absent Value if the queue is empty.
 	Dequeue Kind = "dequeue"
-	// Acquire takes a lock for the session, and may return a fencing token;
-	// Release gives it back.
+	// Acquire takes a lock for the session, and may return a fencing token.
 	Acquire Kind = "acquire"
+	// Release frees a lock that the session holds.
 	Release Kind = "release"
-	// Txn is a transaction: it does its Steps at once, or is meant to. See Step for
-	// what they are in each model of transactions.
+	// Txn is a transaction, which should execute its MicroOps atomically.
 	Txn Kind = "transaction"
-	// Request is a request to a foreign program, with its JSON in In and that of the reply in
-	// Out. No model has it: package checker/history/workloads judges it.
+	// Request is a request to a Maelstrom program. In holds the JSON of the request, and Out the
+	// JSON of the reply. No Model supports this kind; package workloads checks such operations.
 	Request Kind = "request"
 )
 
-// Outcome is what the client learnt of its operation.
+// Outcome says whether an operation took effect, as far as its client knows. The values are
+// Jepsen's completion types.
 type Outcome string
 
 // The outcomes.
 const (
-	// OK: the operation took effect once, between Invoke and Return, and
-	// answered what Out or Swapped says.
+	// OK means that the operation was executed exactly once, between Invoke and Return, with the
+	// result in Out or Swapped.
 	OK Outcome = "ok"
-	// Fail: the operation surely did not and never will take effect.
+	// Fail means that the operation did not take effect and never will.
 	Fail Outcome = "fail"
-	// Info: unknown. It took effect at some time after Invoke, perhaps long
-	// after the client gave up, or not at all.
+	// Info means that the operation is indeterminate, for example because it timed out. It may take
+	// effect at any time after Invoke, even long after the client gave up, or never.
 	Info Outcome = "info"
 )
 
@@ -62,17 +64,19 @@ const (
 // with the outcome Info.
 const Never int64 = math.MaxInt64
 
-// Value is what a key holds. The zero Value is the absent one: nothing was
-// written, or the key was removed. It differs from the present empty text.
+// Value is the content of a key. The zero Value is absent: the key was never written, or was
+// deleted. An absent value differs from a present empty string.
 type Value struct {
-	Text    string
+	// Text is the content. It is "" if the value is absent.
+	Text string
+	// Present is false if the value is absent.
 	Present bool
 }
 
 // Some returns the present Value with the given text.
 func Some(text string) Value { return Value{Text: text, Present: true} }
 
-// String returns the quoted text, or null.
+// String returns the text in quotes, or "null" if the value is absent.
 func (v Value) String() string {
 	if !v.Present {
 		return "null"
@@ -80,50 +84,69 @@ func (v Value) String() string {
 	return strconv.Quote(v.Text)
 }
 
-// Operation is one request of a client and what became of it.
+// Operation is one request of a client together with its response.
 type Operation struct {
-	// ID is unique in its history.
+	// ID identifies the operation within its history. Negative IDs are for [InitialWrites].
 	ID int
-	// Session is the client; sessions need not be strictly sequential.
+	// Session identifies the client, like Jepsen's process. Operations of a session may overlap.
 	Session uint64
-	// Client is the client's name, "" if it has none.
+	// Client is the client's name in explanations, or "" to use the session number.
 	Client string
-	// Node is the node asked, Side its side of the partition; "" if unknown.
-	Node, Side string
-	// Key is "" where a history is about one register without a name.
-	Key  string
+	// Node is the name of the node that received the request, or "" if it is unknown.
+	Node string
+	// Side is the side of the network partition that Node was on, or "" if it is unknown.
+	Side string
+	// Key is the key that the operation acts on. It may be "" in a history of a single object.
+	Key string
+	// Kind is the type of the operation, and determines which of the following fields apply.
 	Kind Kind
-	// Expected is what a CAS compares with.
+	// Expected is the value that a CAS compares the key with.
 	Expected Value
-	// In is what a Write or CAS writes, an Append appends, an Enqueue enqueues.
+	// In is the argument of a Write, CAS, Append or Enqueue: the value to store.
 	In Value
-	// To is the second key of a Transfer, Amount what it moves, above 0.
-	To     string
+	// To is the key that receives the amount of a Transfer.
+	To string
+	// Amount is the positive amount that a Transfer moves.
 	Amount int64
-	// MicroOps is what a Txn does, in order. If the Txn is not OK, its reads are unknown and
-	// Out is empty in its steps.
+	// MicroOps lists the reads and writes of a Txn in order. Unless the outcome is OK, the results
+	// of the reads are unknown and their Out is empty.
 	MicroOps []MicroOp
-	// ReadKey is a third key that a Transfer looks at, "" if it does not.
+	// ReadKey is a third key that a Transfer reads, or "" if it reads none.
 	ReadKey string
-	// Out is what a Read, Dequeue or Acquire with the outcome OK returned, and
-	// what a Transfer that moved its amount found at Look.
+	// Out is the result of a Read, Dequeue or Acquire with the outcome OK. For a Transfer that
+	// moved its amount, it is the value of ReadKey.
 	Out Value
-	// Swapped reports whether a CAS with the outcome OK replaced the value, and
-	// whether a Transfer moved the amount. A comparison that was made and failed
-	// is OK and not Swapped; Fail says only that nothing was changed.
+	// Swapped is true if a CAS replaced the value or a Transfer moved the amount. A CAS whose
+	// comparison failed has the outcome OK and Swapped false, which says something about the
+	// key's value. The outcome Fail says only that nothing changed.
 	Swapped bool
-	// Invoke and Return bound the operation in virtual nanoseconds. The
-	// interval is closed: operations that touch are concurrent. With Info,
-	// Return is when the client gave up, or Never.
-	Invoke, Return int64
-	Outcome        Outcome
-	// Error is the kind of error behind Fail or Info, "" if there is none.
+	// Invoke is the time at which the client sent the request. See [Clock] for the unit.
+	Invoke int64
+	// Return is the time at which the client received the response. If the outcome is Info, it is
+	// the time at which the client gave up, or Never.
+	Return int64
+	// Outcome says whether the operation took effect.
+	Outcome Outcome
+	// Error names the reason for the outcome Fail or Info, such as "timeout". It may be "".
 	Error string
 }
 
-// MicroOp is one read or change within a transaction. Every operation of the models append,
-// rw-register, set and counter is a Txn, even if it stands alone in a file, and so is a
-// read of the model bank. In Jepsen's files they look like this:
+// Fault is a period in which a fault was active. Checks ignore faults; they are stored and drawn
+// next to the operations.
+type Fault struct {
+	// From is the time at which the fault began, on the history's clock.
+	From int64
+	// To is the time at which the fault ended.
+	To int64
+	// Name is the type of the fault, such as "partition".
+	Name string
+	// Details describes the fault further, for example by listing nodes. It may be "".
+	Details string
+}
+
+// MicroOp is one read or write within a transaction, which Elle calls a micro-operation. In the
+// models append, rw-register, set and counter every operation is a Txn, and in the model bank
+// every read is. The entries of Jepsen's files correspond to MicroOps as follows:
 //
 //	append       [:append :x 1]         {Key: "x", In: "1"}
 //	             [:r :x [1 2]]          {Key: "x", Read: true, Out: ["1", "2"]}; nil or []: no Out
@@ -136,19 +159,21 @@ type Operation struct {
 //	bank         :f :read, :value {0 9, 1 1}
 //	                                    {Key: "0", Read: true, Out: ["9"]} and {Key: "1", …}
 //
-// A bank's :f :transfer, :value {:from 0, :to 1, :amount 2} is an Operation of the kind
-// Transfer; Swapped, if it is OK. Where many sets or counters are tested, and a value is
-// [KEY VALUE] (jepsen.independent), Key says which.
+// A bank's :f :transfer, :value {:from 0, :to 1, :amount 2} is an Operation of kind Transfer,
+// with Swapped set if it is OK. If a test has many sets or counters, its values have the form
+// [KEY VALUE] (jepsen.independent), and Key identifies the set or counter.
 type MicroOp struct {
-	Key  string
+	// Key is the key that is read or written.
+	Key string
+	// Read is true for a read, and false for an append, a write or an add.
 	Read bool
-	// In is what is appended, written or added, Out what was read. Reads with an unknown
-	// answer occur only in transactions that are not OK.
-	In  string
+	// In is the value that is appended, written or added.
+	In string
+	// Out is the result of a read. It is meaningful only if the transaction's outcome is OK.
 	Out []string
 }
 
-// History is what clients saw, in any order.
+// History is the list of the operations of all clients in a run, in any order.
 type History []Operation
 
 // Keys returns the keys of the history, each once, in increasing order.
@@ -171,7 +196,7 @@ func (h History) Keys() []string {
 	return slices.Sorted(maps.Keys(seen))
 }
 
-// IDs returns the IDs of the operations, in their order.
+// IDs returns the ID of each operation, in the order of h.
 func (h History) IDs() []int {
 	ids := make([]int, len(h))
 	for i := range h {
@@ -180,7 +205,7 @@ func (h History) IDs() []int {
 	return ids
 }
 
-// idSet returns the IDs of the operations.
+// idSet returns the set of the operations' IDs.
 func (h History) idSet() map[int]bool {
 	ids := make(map[int]bool, len(h))
 	for i := range h {
@@ -189,11 +214,12 @@ func (h History) idSet() map[int]bool {
 	return ids
 }
 
-// SplitTransactions separates non-transactions from transactions; a Request is in neither part. A
-// history with nothing to remove is not copied.
+// SplitTransactions separates the transactions of h from its other operations, because the two
+// are checked against different models. Operations of kind Request are in neither result. If h
+// has no transactions or requests, single is h itself and not a copy.
 func (h History) SplitTransactions() (single, transactions History) {
-	apart := func(op Operation) bool { return op.Kind == Txn || op.Kind == Request }
-	if !slices.ContainsFunc(h, apart) {
+	isTxnOrRequest := func(op Operation) bool { return op.Kind == Txn || op.Kind == Request }
+	if !slices.ContainsFunc(h, isTxnOrRequest) {
 		return h, nil
 	}
 	for i := range h {
@@ -201,32 +227,32 @@ func (h History) SplitTransactions() (single, transactions History) {
 			transactions = append(transactions, h[i])
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(h), apart), transactions
+	return slices.DeleteFunc(slices.Clone(h), isTxnOrRequest), transactions
 }
 
-// Validate returns the first defect in an operation that makes the history meaningless: an
-// ID used twice, a kind or outcome that does not exist, a return before the invocation, or
-// a field that its kind does not have.
+// Validate returns an error for the first operation that has a duplicate ID or that
+// [Operation.Validate] rejects.
 func (h History) Validate() error { return h.validateEach("operation", (*Operation).Validate) }
 
-// validateEach returns the first defect found; called names the items.
-func (h History) validateEach(called string, find func(*Operation) error) error {
+// validateEach returns an error for the first operation that has a duplicate ID or that validate
+// rejects. The error calls the operation by the given noun.
+func (h History) validateEach(noun string, validate func(*Operation) error) error {
 	seen := make(map[int]struct{}, len(h))
 	for i := range h {
-		err := find(&h[i])
+		err := validate(&h[i])
 		if _, twice := seen[h[i].ID]; twice {
 			err = errors.New("id used twice")
 		}
 		if err != nil {
-			return fmt.Errorf("%s %d: %w", called, h[i].ID, err)
+			return fmt.Errorf("%s %d: %w", noun, h[i].ID, err)
 		}
 		seen[h[i].ID] = struct{}{}
 	}
 	return nil
 }
 
-// firstNonRegisterKind returns the first kind of operation that leaves values which nobody
-// wrote, "" if there is none; the error is that of Validate.
+// firstNonRegisterKind returns the first kind of operation in h other than Read, Write and CAS, or
+// "" if there is none. It also returns the result of h.Validate.
 func (h History) firstNonRegisterKind() (Kind, error) {
 	for i := range h {
 		if kind := h[i].Kind; kind != Read && kind != Write && kind != CAS {
@@ -236,9 +262,11 @@ func (h History) firstNonRegisterKind() (Kind, error) {
 	return "", h.Validate()
 }
 
+// Validate returns an error if the operation has an unknown kind or outcome, returns before it is
+// invoked, sets a field that does not apply to its kind and outcome, or has text that is not UTF-8.
 func (o *Operation) Validate() error {
 	if !o.Kind.IsValid() {
-		return fmt.Errorf("op %q, expected %s", o.Kind, expectedKinds)
+		return fmt.Errorf("unknown kind %q, expected %s", o.Kind, expectedKinds)
 	}
 	if err := o.validateOutcome(); err != nil {
 		return err
@@ -251,17 +279,17 @@ func (o *Operation) Validate() error {
 	case o.Kind == Acquire && o.Out.Present && !isToken(o.Out.Text):
 		return fmt.Errorf("an acquire returned %v, expected an integer, its fencing token, or null", o.Out)
 	case o.Kind != CAS && (o.Expected != Value{} || o.Swapped && o.Kind != Transfer):
-		return fmt.Errorf("a %s has what only a cas has: an expected value or a swap", o.Kind)
+		return fmt.Errorf("%s sets Expected or Swapped, which are for a cas", o.Kind.withArticle())
 	case len(o.MicroOps) > 0 && o.Kind != Txn:
-		return fmt.Errorf("a %s has what only a transaction has: steps", o.Kind)
+		return fmt.Errorf("%s sets MicroOps, which is for a transaction", o.Kind.withArticle())
 	case o.Kind != Transfer && (o.To != "" || o.Amount != 0 || o.ReadKey != ""):
-		return fmt.Errorf("a %s has what only a transfer has: a second key, an amount or a key to look at", o.Kind)
+		return fmt.Errorf("%s sets To, Amount or ReadKey, which are for a transfer", o.Kind.withArticle())
 	case o.Kind == Transfer && (o.In != Value{}):
 		return fmt.Errorf("a transfer has an input, %v", o.In)
 	case o.Kind == Transfer && (o.To == o.Key || o.Amount <= 0):
 		return fmt.Errorf("a transfer of %d from %q to %q, expected an amount above 0 and two keys", o.Amount, o.Key, o.To)
 	case o.Kind == Transfer && o.ReadKey != "" && (o.ReadKey == o.Key || o.ReadKey == o.To):
-		return fmt.Errorf("a transfer from %q to %q that looks at %q, expected a third key", o.Key, o.To, o.ReadKey)
+		return fmt.Errorf("a transfer from %q to %q reads %q, expected a third key", o.Key, o.To, o.ReadKey)
 	case (!o.returnsValue() && !o.hasReadThirdKey() || o.Outcome != OK) && o.Out != Value{}:
 		return fmt.Errorf("a %s with outcome %s has an output, %v", o.Kind, o.Outcome, o.Out)
 	case o.Outcome != OK && o.Swapped:
@@ -275,7 +303,7 @@ func (o *Operation) Validate() error {
 	return nil
 }
 
-// validateOutcome also checks the fields of transactions.
+// validateOutcome returns an error if the outcome is unknown or contradicts the operation's times.
 func (o *Operation) validateOutcome() error {
 	switch {
 	case o.Outcome != OK && o.Outcome != Fail && o.Outcome != Info:
@@ -288,18 +316,19 @@ func (o *Operation) validateOutcome() error {
 	return nil
 }
 
-// returnsValue reports whether an operation is one that asks for a value.
+// returnsValue reports whether the operation is of a kind whose result is a value in Out.
 func (o *Operation) returnsValue() bool {
 	return o.Kind == Read || o.Kind == Dequeue || o.Kind == Acquire
 }
 
-// hasReadThirdKey reports whether an operation is a transfer that has found out what another key holds.
+// hasReadThirdKey reports whether the operation is a successful Transfer that returned the value of
+// its ReadKey.
 func (o *Operation) hasReadThirdKey() bool { return o.Kind == Transfer && o.ReadKey != "" && o.Swapped }
 
-// expectedKinds names all kinds in an error.
+// expectedKinds lists the valid kinds for error messages.
 const expectedKinds = "read, write, cas, append, transfer, enqueue, dequeue, acquire, release or txn"
 
-// IsValid reports whether it is one of the kinds.
+// IsValid reports whether k is a kind that some Model supports.
 func (k Kind) IsValid() bool {
 	switch k {
 	case Read, Write, CAS, Append, Transfer, Enqueue, Dequeue, Acquire, Release, Txn:
@@ -308,11 +337,62 @@ func (k Kind) IsValid() bool {
 	return false
 }
 
-// withArticle is the kind with its article.
+// withArticle returns the kind with its indefinite article, as in "an append", for error messages.
 func (k Kind) withArticle() string {
 	switch k {
 	case Append, Enqueue, Acquire:
 		return "an " + string(k)
 	}
 	return "a " + string(k)
+}
+
+// InitialWrites returns one completed write for each of the given initial values, with negative
+// IDs. The writes precede time 0 and every operation of history. Prepend them to a history to make
+// [Check] start from these values.
+func InitialWrites(values map[string]Value, history History) History {
+	began := int64(0)
+	for i := range history {
+		began = min(began, history[i].Invoke)
+	}
+	var writes History
+	for i, key := range slices.Sorted(maps.Keys(values)) {
+		writes = append(writes, Operation{
+			ID: -1 - i, Client: "the initial state", Key: key, Kind: Write, In: values[key],
+			Invoke: began - 2, Return: began - 1, Outcome: OK,
+		})
+	}
+	return writes
+}
+
+// isInitialWrite reports whether the operation was created by InitialWrites.
+func (o *Operation) isInitialWrite() bool { return o.ID < 0 }
+
+// WhyVacuous explains why no response in h could violate the model, for example because nothing
+// was read. Such a history passes every check but is no evidence of correctness. WhyVacuous
+// returns the empty message if some response could have been wrong.
+func (h History) WhyVacuous(model Model) i18n.Message {
+	anySucceeded, observations := false, 0
+	for i := range h {
+		op := &h[i]
+		if op.Outcome != OK {
+			continue
+		}
+		anySucceeded = true
+		reads := slices.ContainsFunc(op.MicroOps, func(m MicroOp) bool { return m.Read })
+		if op.Kind != Write && op.Kind != Append && op.Kind != Enqueue && (op.Kind != Txn || reads) &&
+			(op.Kind != Transfer || model.Name != "bank") { // The bank check ignores transfers.
+			observations++
+		}
+	}
+	switch {
+	case observations > 1, observations == 1 && model.Name != "bank":
+		return i18n.Message{}
+	case observations == 1:
+		return i18n.New("history.vacuous.single-total")
+	case len(h) == 0:
+		return i18n.New("history.vacuous.empty")
+	case !anySucceeded:
+		return i18n.New("history.vacuous.no-success")
+	}
+	return i18n.New("history.vacuous.no-read")
 }

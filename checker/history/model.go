@@ -6,121 +6,130 @@ import (
 	"strings"
 )
 
-// Model is a sequential specification: what the answers must be if one
-// operation happens after another.
+// Model describes the data type that a history operates on, and the property that [Check]
+// checks for it. [Models] lists all of them.
 type Model struct {
-	Name    string
-	Summary string // one line
-	Kinds   []Kind
-	// MultiKey: every key is a separate object. A history is linearizable if and only if its
-	// part on each object is (Herlihy & Wing 1990, locality), so keys are judged one by
-	// one.
+	// Name identifies the model, as in `quorumlab linearize --model kv`.
+	Name string
+	// Summary describes the model and its operations in one line of help.
+	Summary string
+	// Kinds lists the kinds of operation that a history of this model may contain.
+	Kinds []Kind
+	// MultiKey is true if a linearizability check treats every key as a separate object. A history
+	// is linearizable if and only if each object's part of it is (Herlihy and Wing's locality).
 	MultiKey bool
-	// Property is what a passing history satisfies, as in "it is isolated"; "" stands for
-	// linearizable.
+	// Property is the name of the property that is checked: "linearizable", "isolated",
+	// "constant-total" or "within-bounds".
 	Property string
 }
 
-// Models returns all models, by name. At first a register is absent, a queue is empty, and a
-// lock is free.
+// The values of Model.Property.
+const (
+	propertyLinearizable  = "linearizable"
+	propertyIsolated      = "isolated"
+	propertyConstantTotal = "constant-total"
+	propertyWithinBounds  = "within-bounds"
+)
+
+// Models returns all models, sorted by name. Initially a register is absent, a queue is empty,
+// and a lock is free.
 func Models() []Model {
 	txn := []Kind{Txn}
 	return []Model{
-		{Name: "append", Summary: "transactions on lists: append, read", Kinds: txn, Property: isolated},
-		// All reads show the same total, and no balance below zero.
-		{Name: "bank", Summary: "accounts: transfer, read (of all, with a constant total)", Kinds: []Kind{Transfer, Txn}, Property: "of constant total"},
-		{Name: "cas", Summary: "one register: read, write, compare-and-set", Kinds: []Kind{Read, Write, CAS}},
-		{Name: "counter", Summary: "counters: add, read (within the bounds of what was added)", Kinds: txn, Property: "within the bounds of what was added"},
-		{Name: "kv", Summary: "many keys: read, write, compare-and-set, append, transfer", Kinds: []Kind{Read, Write, CAS, Append, Transfer}, MultiKey: true},
-		// Like Jepsen's mutex: acquired only when free, released only by the session that holds
-		// it. Fencing tokens increase (Kleppmann: How to do distributed locking, 2016).
-		{Name: "lock", Summary: "locks, with fencing tokens or without: acquire, release", Kinds: []Kind{Acquire, Release}, MultiKey: true},
-		// A dequeue returns the oldest element, or nothing if the queue is empty.
-		{Name: "queue", Summary: "FIFO queues: enqueue, dequeue", Kinds: []Kind{Enqueue, Dequeue}, MultiKey: true},
-		{Name: "register", Summary: "one register: read, write", Kinds: []Kind{Read, Write}},
-		{Name: "rw-register", Summary: "transactions on registers: write, read", Kinds: txn, Property: isolated},
-		// Single elements are added, and sets are read whole: Jepsen's set and set-full.
-		{Name: "set", Summary: "sets: add, read (each a transaction)", Kinds: txn, Property: isolated},
+		{Name: "append", Summary: "transactions on lists: append, read", Kinds: txn, Property: propertyIsolated},
+		// All reads must show the same total, and no negative balance.
+		{
+			Name: "bank", Summary: "accounts with a constant total: transfer, read (all balances)",
+			Kinds: []Kind{Transfer, Txn}, Property: propertyConstantTotal,
+		},
+		{
+			Name: "cas", Summary: "one register: read, write, compare-and-set",
+			Kinds: []Kind{Read, Write, CAS}, Property: propertyLinearizable,
+		},
+		{Name: "counter", Summary: "counters: add, read", Kinds: txn, Property: propertyWithinBounds},
+		{
+			Name: "kv", Summary: "many keys: read, write, compare-and-set, append, transfer",
+			Kinds: []Kind{Read, Write, CAS, Append, Transfer}, MultiKey: true, Property: propertyLinearizable,
+		},
+		// Like Jepsen's mutex, a lock is acquired only when it is free, and released only by its
+		// holder. Fencing tokens increase (Kleppmann, "How to do distributed locking", 2016).
+		{
+			Name: "lock", Summary: "locks, with or without fencing tokens: acquire, release",
+			Kinds: []Kind{Acquire, Release}, MultiKey: true, Property: propertyLinearizable,
+		},
+		{
+			Name: "queue", Summary: "FIFO queues: enqueue, dequeue",
+			Kinds: []Kind{Enqueue, Dequeue}, MultiKey: true, Property: propertyLinearizable,
+		},
+		{Name: "register", Summary: "one register: read, write", Kinds: []Kind{Read, Write}, Property: propertyLinearizable},
+		{Name: "rw-register", Summary: "transactions on registers: write, read", Kinds: txn, Property: propertyIsolated},
+		// An add adds one element and a read returns all of them, as in Jepsen's set and set-full.
+		{Name: "set", Summary: "sets: add, read (each a transaction)", Kinds: txn, Property: propertyIsolated},
 	}
 }
 
-// isolated is the promise of models that are judged by isolation levels.
-const isolated = "isolated"
-
-// ChecksIsolation reports whether the model is judged by levels of isolation.
-func (m Model) ChecksIsolation() bool { return m.Property == isolated }
-
-// ChecksLinearizability reports whether the model is a sequential specification.
-func (m Model) ChecksLinearizability() bool { return m.Property == "" }
-
-// HasSingleOpTxns reports whether a read or an add is a transaction by itself.
-func (m Model) HasSingleOpTxns() bool {
-	return m.Name == "set" || m.Name == "counter" || m.Name == "bank"
-}
-
-// KV is a key-value store: every key is a register of its own, with compare-and-set and
-// append; a transfer joins two of them into one object.
+// KV returns the model of a key-value store. Every key is a register with compare-and-set and
+// append. Keys that a transfer connects are checked together as one object.
 func KV() Model { return mustModel("kv") }
 
-// ListAppend is about transactions that append to lists and read them whole: Elle's
-// list-append.
+// ListAppend returns the model of Elle's list-append test, whose transactions append to lists
+// and read entire lists.
 func ListAppend() Model { return mustModel("append") }
 
-// RWRegister is about transactions that write and read registers: Elle's rw-register.
+// RWRegister returns the model of Elle's rw-register test, whose transactions write and read
+// registers.
 func RWRegister() Model { return mustModel("rw-register") }
 
+// mustModel returns the model with the given name, and panics if there is none.
 func mustModel(name string) Model {
 	all := Models()
 	return all[slices.IndexFunc(all, func(m Model) bool { return m.Name == name })]
 }
 
-// ModelByName returns the model of that name, or an error that lists all.
-func ModelByName(name string) (Model, error) {
-	var names []string
-	for _, m := range Models() {
-		if m.Name == name {
-			return m, nil
-		}
-		names = append(names, m.Name)
-	}
-	return Model{}, fmt.Errorf("unknown model %q, expected one of %s", name, strings.Join(names, ", "))
+// ChecksIsolation reports whether [Check] checks isolation levels for this model.
+func (m Model) ChecksIsolation() bool { return m.Property == propertyIsolated }
+
+// ChecksLinearizability reports whether [Check] checks linearizability for this model, as it
+// does for the zero Model.
+func (m Model) ChecksLinearizability() bool {
+	return m.Property == propertyLinearizable || m.Property == ""
 }
 
-// validateHistory reports the first reason why a history is not one of this model.
+// HasSingleOpTxns reports whether the model represents every read and every add as a Txn of its
+// own. That is so for sets, counters and banks.
+func (m Model) HasSingleOpTxns() bool {
+	return m.Name == "set" || m.Name == "counter" || m.Name == "bank"
+}
+
+// Supports reports whether the model has the given kind of operation. The zero Model supports
+// every kind.
+func (m Model) Supports(kind Kind) bool { return m.Kinds == nil || slices.Contains(m.Kinds, kind) }
+
+// validateHistory returns an error if the history has a kind of operation that the model lacks,
+// or several keys although the model has only one.
 func (m Model) validateHistory(history History) error {
 	for i := range history {
 		op := &history[i]
 		if !slices.Contains(m.Kinds, op.Kind) {
-			return fmt.Errorf("operation %d is %s, which the model %s does not have; %s",
-				op.ID, op.Kind.withArticle(), m.Name, hintKind(op.Kind))
+			return fmt.Errorf("operation %d is %s, which the model %s does not have; try the model %s",
+				op.ID, op.Kind.withArticle(), m.Name, strings.Join(op.Kind.ModelNames(), " or "))
 		}
 		if !m.MultiKey && op.Key != history[0].Key {
-			return fmt.Errorf("the model %s is about one key, but the history has %q and %q; try the model kv",
+			return fmt.Errorf("the model %s has one key, but the history has %q and %q; try the model kv",
 				m.Name, history[0].Key, op.Key)
 		}
 	}
 	return nil
 }
 
-// Supports reports whether the model has a kind of operation; the zero Model has all.
-func (m Model) Supports(kind Kind) bool { return m.Kinds == nil || slices.Contains(m.Kinds, kind) }
-
-// expects lists the model's kinds when another one was found.
-func (m Model) expects(kind Kind) string {
-	names := make([]string, len(m.Kinds))
-	for i, known := range m.Kinds {
-		names[i] = string(known)
-	}
-	return fmt.Sprintf("what the model %s has: %s; %s", m.Name, strings.Join(names, ", "), hintKind(kind))
-}
-
-// hintKind names the models that have a kind of operation.
-func hintKind(kind Kind) string {
+// ModelNames returns the names of the models that support operations of kind k, for suggestions
+// in error messages. For Txn it omits the models that have only single-operation transactions.
+func (k Kind) ModelNames() []string {
 	var names []string
 	for _, m := range Models() {
-		if slices.Contains(m.Kinds, kind) && (kind != Txn || !m.HasSingleOpTxns()) {
+		if m.Supports(k) && (k != Txn || !m.HasSingleOpTxns()) {
 			names = append(names, m.Name)
 		}
 	}
-	return "try the model " + strings.Join(names, " or ")
+	return names
 }

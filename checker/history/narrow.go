@@ -6,24 +6,24 @@ import (
 	"slices"
 )
 
-// maxNarrowPasses bounds the passes of narrow; fewer are still correct, but slow the search.
-// Each pass carries a bound over one more link of a chain of CAS.
+// maxNarrowPasses limits the passes of narrowIntervals. Each pass propagates a time bound across
+// one more CAS in a chain. Fewer passes would still be correct, but would slow the search.
 const maxNarrowPasses = 8
 
-// narrowIntervals shortens intervals where values reveal the order.
+// narrowIntervals speeds up the search on a register by shortening the intervals of ops in place,
+// where their values reveal their order. It does not change whether ops is linearizable. It applies
+// two rules.
 //
-// Writers: if only w writes v, and the key does not start with v, then w precedes every
-// operation that surely observes v. So w precedes everything that begins after the first of
-// those observers returned, and may be taken to have returned by then; and no observer
-// precedes an operation that had returned when w was invoked. If w is a CAS of unknown
-// outcome, it did swap.
+// First, if w is the only writer of a value v that is not the initial value, then w precedes every
+// operation that certainly observes v. So w can be taken to have returned when the first of those
+// observers returned, and the observers to have been invoked no earlier than w. If w is an
+// indeterminate CAS, it did swap.
 //
-// Blocks: in every order, w and the reads of v are consecutive, with no other effective
-// write between them. So for two values, all operations on one precede all operations on
-// the other, and if one operation surely precedes one of the other value's, all do.
-// (Gibbons and Korach, "Testing Shared Memories", 1997, decide registers by this alone.)
+// Second, w and the reads of v form a block that no other write interrupts. So if one operation of
+// a block certainly precedes one operation of another block, all of them do. (Gibbons and Korach,
+// "Testing Shared Memories", 1997, check registers by this rule alone.)
 //
-// An append may produce any value, so nothing is known if there is one.
+// An append may produce any value, so a history with appends is left unchanged.
 func narrowIntervals(ops History) {
 	if hasAppend(ops) {
 		return
@@ -46,25 +46,31 @@ func narrowIntervals(ops History) {
 	}
 }
 
-// narrower is the work of narrow.
+// narrower holds the working state of narrowIntervals.
 type narrower struct {
 	ops History
-	// written and observed hold, by operation, its value, nil if it has none.
+	// written and observed give, for each operation, the writers of the value that it writes or
+	// observes. An entry is nil if the operation writes or observes nothing.
 	written, observed []*valueWriters
-	initial           *valueWriters // of the value that a key has at first
+	initial           *valueWriters // initial describes the writers of the absent value.
 	blocks            []block
-	blockOf           []int // by operation, the place of its block, else nowhere
+	blockOf           []int // blockOf gives each operation's index in blocks, or noBlock.
 }
 
-// valueWriters records a value's writers: their number, and one of them. This does not change as
-// more is learned about the operations.
-type valueWriters struct{ count, writer int }
+// valueWriters describes the operations that write one particular value.
+type valueWriters struct {
+	count  int // count is the number of such operations.
+	writer int // writer is the index of one of them.
+}
 
 const (
+	// noWriter is returned by narrower.soleWriter if a value does not have exactly one writer.
 	noWriter = -1
-	noBlock  = -1
+	// noBlock marks an operation in narrower.blockOf that belongs to no block.
+	noBlock = -1
 )
 
+// newNarrower indexes the values that ops write and observe.
 func newNarrower(ops History) *narrower {
 	n := &narrower{ops: ops, initial: &valueWriters{}, blockOf: make([]int, len(ops))}
 	values := map[Value]*valueWriters{{}: n.initial}
@@ -87,8 +93,8 @@ func newNarrower(ops History) *narrower {
 	return n
 }
 
-// soleWriter returns the only writer of a non-initial value, or nobody if there is not exactly
-// one.
+// soleWriter returns the index of the only operation that writes a value. It returns noWriter if
+// the value is the initial one or does not have exactly one writer.
 func (n *narrower) soleWriter(value *valueWriters) int {
 	if value == nil || value == n.initial || value.count != 1 {
 		return noWriter
@@ -96,8 +102,9 @@ func (n *narrower) soleWriter(value *valueWriters) int {
 	return value.writer
 }
 
-// narrowPair uses the fact that writer precedes observer, and reports whether that added
-// anything. If the times contradict it, the search will find that.
+// narrowPair shortens the intervals of a write and of an operation that observed its value, using
+// the fact that the write came first. It reports whether it changed anything. If the times
+// contradict that order, it leaves the violation for the search to find.
 func narrowPair(writer, observer *Operation) bool {
 	if writer.Invoke > observer.Return {
 		return false
@@ -112,14 +119,15 @@ func narrowPair(writer, observer *Operation) bool {
 	return changed
 }
 
-// block holds the operations on one value: its only writer and all reads of it.
+// block holds the time bounds of the operations on one value, which are its only write and all
+// reads of it. These operations are consecutive in every linearization.
 type block struct {
-	minReturn int64 // one member surely took effect by then
-	maxInvoke int64 // one member surely did not take effect before
+	minReturn int64 // minReturn is the earliest return time among the operations.
+	maxInvoke int64 // maxInvoke is the latest invocation time among the operations.
 }
 
-// listBlocks lists the blocks. The reads of the initial value form one too, if nobody
-// writes that value; it precedes all others.
+// listBlocks recomputes n.blocks and n.blockOf. If no operation writes the initial value, the reads
+// of that value form a block too, which precedes all others.
 func (n *narrower) listBlocks() {
 	n.blocks = n.blocks[:0]
 	places := map[*valueWriters]int{}
@@ -148,12 +156,12 @@ func (n *narrower) listBlocks() {
 	}
 }
 
-// narrowBlocks narrows every block by those that surely come before and after it, and
-// reports whether anything changed. A block comes before another if its minReturn is less
-// than the other's maxInvoke.
+// narrowBlocks shortens the interval of each operation to lie between the blocks that certainly
+// precede and follow its own block. It reports whether anything changed. A block certainly precedes
+// another if its minReturn is less than the other's maxInvoke.
 func (n *narrower) narrowBlocks() bool {
 	n.listBlocks()
-	reversed := make([]block, len(n.blocks)) // in time
+	reversed := make([]block, len(n.blocks)) // the same blocks with time running backwards
 	for i, b := range n.blocks {
 		reversed[i] = block{minReturn: ^b.maxInvoke, maxInvoke: ^b.minReturn}
 	}
@@ -167,9 +175,9 @@ func (n *narrower) narrowBlocks() bool {
 	return changed
 }
 
-// latestBefore returns, for each block, the latest maxInvoke of the blocks before it. These
-// are contiguous when sorted by minReturn. The latest of them counts, or the second latest
-// if the latest is the block itself.
+// latestBefore returns, for each block, the latest maxInvoke among the other blocks that certainly
+// precede it. It sweeps the blocks in the order of minReturn, and tracks the two latest values so
+// that it can exclude the block itself.
 func latestBefore(blocks []block) []int64 {
 	byReturn, byInvoke := make([]int, len(blocks)), make([]int, len(blocks))
 	for i := range blocks {
@@ -197,8 +205,9 @@ func latestBefore(blocks []block) []int64 {
 	return latest
 }
 
-// narrowTo cuts an interval, down to one of its ends if nothing would be left:
-// then the history is violated, and the search finds that soon.
+// narrowTo restricts op's interval to [after, until], and reports whether it changed. If the two
+// intervals do not overlap, it keeps one endpoint of op's; the history is then not linearizable,
+// and the search finds that quickly.
 func narrowTo(op *Operation, after, until int64) bool {
 	changed := false
 	if after = min(after, op.Return); after > op.Invoke {

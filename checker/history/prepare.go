@@ -2,15 +2,15 @@ package history
 
 import "slices"
 
-// An operation of unknown outcome is costly: it stays possible until the end of the
-// history, so a search must consider it at every point after its invocation, and k of them
-// multiply the work by up to 2^k. This file gets rid of most of them without changing any
-// verdict.
+// An indeterminate operation is expensive. It can take effect until the end of the history, so the
+// search must consider it at every point after its invocation, and k such operations multiply the
+// work by up to 2^k. This file removes most of them without changing any verdict.
 //
-// Words used: an operation *writes* the value that the key has after it took
-// effect, and *observes* the value that its answer shows the key to have had.
+// An operation "writes" the value that the key has after the operation took effect. It "observes"
+// the value that the key must have had, according to its response.
 
-// writtenValue returns the value that an operation writes, if it does or may.
+// writtenValue returns the value that a Write or CAS stored or may have stored. The boolean is
+// false for all other operations, and for those that certainly stored nothing.
 func (o *Operation) writtenValue() (Value, bool) {
 	switch {
 	case o.Outcome == Fail:
@@ -20,13 +20,15 @@ func (o *Operation) writtenValue() (Value, bool) {
 	return Value{}, false
 }
 
-// MayWrite reports whether an operation put its value In into its key, or may have.
+// MayWrite reports whether the operation is a Write or CAS that stored its value In, or may have.
 func (o *Operation) MayWrite() bool {
 	_, writes := o.writtenValue()
 	return writes
 }
 
-// observedValue returns the value that an operation observes, if it does or may.
+// observedValue returns the value that the key had when the operation took effect: the result of a
+// successful Read, or the expected value of a CAS that swapped or may have. The boolean is false
+// for all other operations.
 func (o *Operation) observedValue() (Value, bool) {
 	switch {
 	case o.Kind == Read && o.Outcome == OK:
@@ -37,7 +39,7 @@ func (o *Operation) observedValue() (Value, bool) {
 	return Value{}, false
 }
 
-// observedValues returns the values that operations on one key observe, or may.
+// observedValues returns the set of values that the operations of h observe or may observe.
 func (h History) observedValues() map[Value]bool {
 	observed := map[Value]bool{}
 	for i := range h {
@@ -48,25 +50,26 @@ func (h History) observedValues() map[Value]bool {
 	return observed
 }
 
-// isFailedComparison reports a comparison that was made and failed. It observes that
-// the key did not have a value.
+// isFailedComparison reports whether the operation is a CAS that was executed and found a value
+// other than the expected one.
 func (o *Operation) isFailedComparison() bool {
 	return o.Kind == CAS && o.Outcome == OK && !o.Swapped
 }
 
-// dependsOnUnobservedWrites reports whether a write can matter although nobody observes its
-// value: a failed comparison may have needed any other value than its own, and
-// an append builds on the value.
+// dependsOnUnobservedWrites reports whether a write can affect the responses in ops although no
+// operation observes its value. That is so if ops has a failed comparison, which any different
+// value explains, or an append, which builds on the previous value.
 func dependsOnUnobservedWrites(ops History) bool {
 	return hasAppend(ops) || slices.ContainsFunc(ops, func(op Operation) bool { return op.isFailedComparison() })
 }
 
+// hasAppend reports whether any of the operations is an Append.
 func hasAppend(ops History) bool {
 	return slices.ContainsFunc(ops, func(op Operation) bool { return op.Kind == Append })
 }
 
-// prepare returns the operations of one object that the search needs, all closed. They are
-// linearizable if and only if the given ones are.
+// prepare simplifies the operations on one object for the search, and gives each a finite return
+// time. The result is linearizable if and only if ops is. It does not modify ops.
 func prepare(ops History) History {
 	if isQueueOrLock(ops) {
 		return prepareQueueOrLock(ops)
@@ -82,29 +85,25 @@ func prepare(ops History) History {
 	return kept
 }
 
-// dropIneffective drops operations that surely did not happen, and reads whose answer is
-// unknown: they change nothing and may answer anything.
+// dropIneffective returns a copy of ops without failed operations and indeterminate reads. Those
+// change nothing and have no response to explain.
 func dropIneffective(ops History) History {
 	return slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool {
 		return op.Outcome == Fail || op.Kind == Read && op.Outcome == Info
 	})
 }
 
-// dropUnobservedWrites drops the operations of unknown outcome that write a value
-// which no operation observes, unless dependsOnUnobservedWrites.
+// dropUnobservedWrites removes the indeterminate operations that write a value which no operation
+// observes, unless dependsOnUnobservedWrites(ops) is true. It modifies ops in place.
 //
-// Lemma, also used by admissible: an order with them yields one without them. Let D be
-// operations that write values which no operation outside D observes, and let no kept
-// operation be an append or a failed comparison. Take an order of all operations. Where the
-// last effective write before a point is in D, the operation at that point observes
-// nothing: it is a Write, or a CAS of unknown outcome that compares with another value and
-// so does nothing. Move every such CAS to the end: it is open, so nothing has to come after
-// it, and nobody sees what it does there. Remove D. At every point where an operation
-// observes, the last effective write is then the same as before, so the rest is an order.
-// Conversely, operations of unknown outcome are open too, and an order without them becomes
-// one with them by putting them at its end.
-//
-// It uses up what it is given.
+// The following lemma shows that this preserves linearizability; isSoundReduction uses it too. Let
+// D be a set of operations that write values which no operation outside D observes, and let no
+// other operation be an append or a failed comparison. Take a linearization of all operations.
+// Wherever the latest effective write is in D, the next operation outside D observes nothing: it is
+// a Write, or an indeterminate CAS that expects another value and so has no effect. Move every such
+// CAS to the end, which is allowed because it is indeterminate, and remove D. Every observing
+// operation still follows the same write as before, so the rest is a linearization. Conversely, a
+// linearization without some indeterminate operations can be extended by putting them at its end.
 func dropUnobservedWrites(ops History) History {
 	unsure := slices.ContainsFunc(ops, func(op Operation) bool { return op.Outcome == Info })
 	if !unsure || dependsOnUnobservedWrites(ops) {
@@ -119,13 +118,13 @@ func dropUnobservedWrites(ops History) History {
 		if len(kept) == len(ops) {
 			return kept
 		}
-		ops = kept // a CAS that was dropped no longer observes
+		ops = kept // Repeat, because a dropped CAS no longer observes its expected value.
 	}
 }
 
-// completeIndeterminate lets every operation of unknown outcome return at the end of the history:
-// porcupine silently misjudges an operation without a return. Intervals are closed, so it
-// may still come after all others.
+// completeIndeterminate sets the return time of every indeterminate operation to the end of the
+// history, because porcupine gives wrong results for an operation that never returns. Intervals are
+// closed, so such an operation can still be linearized after all others.
 func completeIndeterminate(ops History) {
 	if len(ops) == 0 {
 		return

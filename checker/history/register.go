@@ -5,116 +5,124 @@ import (
 	"strings"
 
 	"github.com/anishathalye/porcupine"
+
+	"quorumlab/protocols/i18n"
 )
 
-// valueID stands for a Value inside one check; absentID is the absent one.
+// valueID is a small integer that stands for a Value within one check.
 type valueID int
 
+// absentID is the valueID of the absent Value.
 const absentID valueID = 0
 
-// register is the sequential specification of one key. It numbers the values of
-// the key's operations, so that a state is a small integer: comparing states
-// is then cheap, whatever the values are.
+// register is the sequential specification of one key with reads, writes, compare-and-set and
+// appends. Its state is a valueID, so comparing states is cheap however large the values are.
 type register struct {
+	// values maps a valueID to its Value.
 	values []Value
-	ids    map[Value]valueID
-	// concatCache remembers what an append to a state gives.
+	// ids is the inverse of values.
+	ids map[Value]valueID
+	// concatCache caches the results of concat.
 	concatCache map[[2]valueID]valueID
-	// comparedTexts holds all values that answers are compared with, sorted, nil
-	// to keep all states apart; see join.
+	// comparedTexts is the sorted list of the texts that reads returned or that a CAS expected. If
+	// it is nil, concat does not merge states.
 	comparedTexts []string
-	// numOK counts the operations whose outcome is known, twins says which of the others do
-	// the same; alike maps each value to its representative. See prune.go.
-	numOK   int32
+	// numOK is the number of operations with the outcome OK.
+	numOK int32
+	// classOf gives the equivalence class of each indeterminate operation, by operation ID.
 	classOf map[int]classMember
-	// placedCounts holds the counts of placed open operations, per sort.
-	placedCounts    vectorInterner[int32]
+	// placedCounts interns vectors that count, for each class, the operations linearized so far.
+	placedCounts vectorInterner[int32]
+	// representatives caches the results of representative, by valueID.
 	representatives []valueID
 }
 
-// registerInput is what porcupine hands to the step function: what an operation does, and
-// what it answered.
+// registerInput is an operation on a register with its response, in the form that porcupine
+// passes to the step function.
 type registerInput struct {
 	kind         Kind
 	in, expected valueID
 	class        classMember
-	hasResponse  bool // else any answer is accepted
+	hasResponse  bool // If hasResponse is false, out and swapped are not checked.
 	out          valueID
 	swapped      bool
 }
 
 func newRegister() *register {
 	return &register{
-		values:      []Value{absentID: {}, unobservableID: {}}, // unobservableID is found by nobody
+		values:      []Value{absentID: {}, unobservableID: {}}, // unobservableID has no entry in ids
 		ids:         map[Value]valueID{{}: absentID},
 		concatCache: make(map[[2]valueID]valueID),
 	}
 }
 
-func (c *register) intern(v Value) valueID {
-	id, ok := c.ids[v]
+// intern returns the valueID of v, and assigns a new one if v has none yet.
+func (r *register) intern(v Value) valueID {
+	id, ok := r.ids[v]
 	if !ok {
-		id = valueID(len(c.values))
-		c.values = append(c.values, v)
-		c.ids[v] = id
+		id = valueID(len(r.values))
+		r.values = append(r.values, v)
+		r.ids[v] = id
 	}
 	return id
 }
 
-// unobservableID stands for every text that is not a prefix of a compared one.
+// unobservableID is the valueID shared by all texts that no response can match, even after further
+// appends, because they are not a prefix of any of register.comparedTexts.
 const unobservableID valueID = 1
 
-// concat returns the state after appending a text to a state. A text that is not a prefix of
-// any value that an answer is compared with will never equal one, whatever is appended: all
-// such states behave alike until the next write, and are merged. Otherwise there would be
-// one for every order of the appends.
-func (c *register) concat(state, text valueID) valueID {
-	if c.values[text].Text == "" || state == unobservableID {
-		return state // appending nothing leaves even an absent key as it is
+// concat returns the register's state after text is appended to state. It merges all results that
+// no response can match into unobservableID, because they behave alike until the next write.
+// Otherwise every order of the appends would be a separate state.
+func (r *register) concat(state, text valueID) valueID {
+	if r.values[text].Text == "" || state == unobservableID {
+		return state // Appending "" leaves even an absent key unchanged.
 	}
 	pair := [2]valueID{state, text}
-	id, ok := c.concatCache[pair]
+	id, ok := r.concatCache[pair]
 	if !ok {
-		joined := c.values[state].Text + c.values[text].Text
-		if c.comparedTexts == nil || c.isComparedPrefix(joined) {
-			id = c.intern(Some(joined))
+		joined := r.values[state].Text + r.values[text].Text
+		if r.comparedTexts == nil || r.isComparedPrefix(joined) {
+			id = r.intern(Some(joined))
 		} else {
 			id = unobservableID
 		}
-		c.concatCache[pair] = id
+		r.concatCache[pair] = id
 	}
 	return id
 }
 
-// isComparedPrefix reports whether a text is a prefix of one that an answer is compared with.
-func (c *register) isComparedPrefix(text string) bool {
-	at, _ := slices.BinarySearch(c.comparedTexts, text)
-	return at < len(c.comparedTexts) && strings.HasPrefix(c.comparedTexts[at], text)
+// isComparedPrefix reports whether text is a prefix of a value that a read returned or a CAS
+// expected.
+func (r *register) isComparedPrefix(text string) bool {
+	at, _ := slices.BinarySearch(r.comparedTexts, text)
+	return at < len(r.comparedTexts) && strings.HasPrefix(r.comparedTexts[at], text)
 }
 
-// collectComparedTexts gives join the values that these operations' answers are compared with.
-func (c *register) collectComparedTexts(ops History) {
-	c.comparedTexts = make([]string, 0, len(ops))
+// collectComparedTexts fills r.comparedTexts with the values that the reads in ops returned and
+// that the CAS operations expected.
+func (r *register) collectComparedTexts(ops History) {
+	r.comparedTexts = make([]string, 0, len(ops))
 	for i := range ops {
 		if v, observes := ops[i].observedValue(); observes {
-			c.comparedTexts = append(c.comparedTexts, v.Text)
+			r.comparedTexts = append(r.comparedTexts, v.Text)
 		} else if ops[i].isFailedComparison() {
-			c.comparedTexts = append(c.comparedTexts, ops[i].Expected.Text)
+			r.comparedTexts = append(r.comparedTexts, ops[i].Expected.Text)
 		}
 	}
-	slices.Sort(c.comparedTexts)
+	slices.Sort(r.comparedTexts)
 }
 
-// apply is the specification: whether the operation may give this answer in that state, and
-// the next state.
-func (c *register) apply(state valueID, in registerInput) (bool, valueID) {
+// apply executes an operation on the register. It reports whether the recorded response is possible
+// in the given state, and returns the next state.
+func (r *register) apply(state valueID, in registerInput) (bool, valueID) {
 	switch in.kind {
 	case Read:
 		return !in.hasResponse || in.out == state, state
 	case Write:
 		return true, in.in
 	case Append:
-		return true, c.concat(state, in.in)
+		return true, r.concat(state, in.in)
 	case CAS:
 		equal := state == in.expected
 		if in.hasResponse && in.swapped != equal {
@@ -125,19 +133,134 @@ func (c *register) apply(state valueID, in registerInput) (bool, valueID) {
 		}
 		return true, state
 	}
-	panic("linear: operation of kind " + string(in.kind))
+	panic("history: a register has no operation of kind " + string(in.kind))
 }
 
-func (c *register) displayModel() porcupine.Model {
-	c.comparedTexts = nil // join tells all states apart from now on
-	clear(c.concatCache)
-	return newPorcupineModel(absentID, c.apply, func(v valueID) int { return int(v) }, func(v valueID) string { return c.values[v].String() })
+// displayModel implements specification. It turns off the merging of states in concat, so r
+// must not be used for a search afterwards.
+func (r *register) displayModel(render func(i18n.Message) string) porcupine.Model {
+	r.comparedTexts = nil
+	clear(r.concatCache)
+	model := newPorcupineModel(absentID, r.apply, func(v valueID) int { return int(v) })
+	model.DescribeState = func(state any) string { return r.values[state.(valueID)].String() }
+	return model
 }
 
-// input answers "unknown" for anything whose outcome is not known.
-func (c *register) input(op *Operation) any {
+// input implements specification. It converts op to a registerInput.
+func (r *register) input(op *Operation) any {
 	return registerInput{
-		kind: op.Kind, in: c.intern(op.In), expected: c.intern(op.Expected), class: c.classOf[op.ID],
-		hasResponse: op.Outcome == OK, out: c.intern(op.Out), swapped: op.Swapped,
+		kind: op.Kind, in: r.intern(op.In), expected: r.intern(op.Expected), class: r.classOf[op.ID],
+		hasResponse: op.Outcome == OK, out: r.intern(op.Out), swapped: op.Swapped,
 	}
+}
+
+// The rest of this file prunes the search on a register. The function prepare must keep an
+// indeterminate write if a failed CAS may depend on it, and k such writes multiply the work by up
+// to 2^k. The search therefore skips an order whenever an equivalent one is sure to be tried. The
+// three rules rely on the fact that an indeterminate operation can move to any later position,
+// and is harmless at the very end.
+//
+//   - An indeterminate operation is placed only where it changes the value and the next operation
+//     is not a plain write. Anywhere else it might as well come at the end.
+//   - Indeterminate operations with the same effect form a class, and are placed in the order of
+//     their invocations, because they can swap places.
+//   - All values that no response is compared with are equivalent, which makes the classes larger.
+//
+// If any linearization exists, one survives all three rules: take those with the fewest
+// indeterminate operations before the end, and among them the one with each class in order.
+
+// searchState is the state of the pruned search on a register. It is kept small because a search
+// creates very many.
+type searchState struct {
+	// value is the valueID of the register's current value.
+	value int32
+	// remainingOK is the number of operations with the outcome OK that are not linearized yet.
+	remainingOK int32
+	// placedCounts is an index into register.placedCounts. That vector counts the linearized
+	// operations of each class.
+	placedCounts int32
+	// valueUnobserved is true if an indeterminate operation wrote the current value, and no
+	// operation has followed it.
+	valueUnobserved bool
+}
+
+// classMember locates an indeterminate operation in its class, which is the set of indeterminate
+// operations with the same effect. It is zero for an operation with the outcome OK.
+type classMember struct {
+	indeterminate bool
+	id            int32 // id is the number of the class.
+	rank          int32 // rank is the number of operations in the class that were invoked earlier.
+}
+
+// classifyIndeterminate groups the indeterminate operations into classes with the same effect, and
+// counts the other operations. The operations must be sorted by invocation.
+func (r *register) classifyIndeterminate(ops History) {
+	type effect struct {
+		kind         Kind
+		in, expected valueID
+	}
+	classes := map[effect]int32{}
+	var total []int32
+	r.classOf, r.numOK = map[int]classMember{}, 0
+	for i := range ops {
+		op := &ops[i]
+		if op.Outcome == OK {
+			r.numOK++
+			continue
+		}
+		does := effect{kind: op.Kind, in: r.intern(op.In), expected: r.intern(op.Expected)}
+		if op.Kind != Append {
+			does.in = r.representative(does.in)
+		}
+		class, known := classes[does]
+		if !known {
+			class = int32(len(classes))
+			classes[does] = class
+			total = append(total, 0)
+		}
+		r.classOf[op.ID] = classMember{indeterminate: true, id: class, rank: total[class]}
+		total[class]++
+	}
+	r.placedCounts.intern(make([]int32, len(total)))
+}
+
+// representative returns unobservableID if no response can match the given register state, and
+// otherwise the state itself.
+func (r *register) representative(state valueID) valueID {
+	for int(state) >= len(r.representatives) {
+		id := valueID(len(r.representatives))
+		if id != absentID && !r.isComparedPrefix(r.values[id].Text) {
+			id = unobservableID
+		}
+		r.representatives = append(r.representatives, id)
+	}
+	return r.representatives[state]
+}
+
+// searchModel implements specification with the pruned search.
+func (r *register) searchModel() porcupine.Model {
+	return newPorcupineModel(searchState{remainingOK: r.numOK}, r.searchStep, func(at searchState) int { return int(at.value) })
+}
+
+// searchStep is the step function of the pruned search. Like apply it rejects an operation whose
+// response is impossible. It also rejects one if the search is sure to try an equivalent order.
+func (r *register) searchStep(at searchState, in registerInput) (ok bool, next searchState) {
+	ok, value := r.apply(valueID(at.value), in)
+	if !ok || in.kind == Write && at.valueUnobserved && at.remainingOK > 0 {
+		return false, at
+	}
+	next = searchState{value: int32(r.representative(value)), remainingOK: at.remainingOK, placedCounts: at.placedCounts}
+	switch {
+	case !in.class.indeterminate:
+		next.remainingOK--
+		return true, next
+	case at.remainingOK == 0: // All responses are explained, so the remaining order is irrelevant.
+		return true, next
+	case next.value == at.value, r.placedCounts.vectors[at.placedCounts][in.class.id] != in.class.rank:
+		return false, at
+	}
+	placed := slices.Clone(r.placedCounts.vectors[at.placedCounts])
+	placed[in.class.id]++
+	next.placedCounts, next.valueUnobserved = int32(r.placedCounts.intern(placed)), true
+	return true, next
 }

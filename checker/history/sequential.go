@@ -3,29 +3,24 @@ package history
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 	"slices"
-	"strings"
 
 	"quorumlab/checker/shrink"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
-	"quorumlab/sim/render"
 )
 
-// A history is sequentially consistent (Lamport: How to Make a Multiprocessor Computer That
-// Correctly Executes Multiprocess Programs, 1979) if all operations, on all keys, can be
-// put in one order that keeps the order of each session and in which every operation gives
-// its recorded answer. Real time between sessions does not count. Unlike linearizability,
-// it cannot be judged key by key: two keys may each have an order, but none together.
-
-// CheckSequential judges a history, given the keys' initial values; keys not in initial had
-// none. A history with appends or transfers is not judged. In the Result it sets the
-// verdict, the witness (a part of the history that no order explains) and the explanation.
-// An error means that the history is invalid.
+// CheckSequential checks sequential consistency (Lamport, "How to Make a Multiprocessor Computer
+// That Correctly Executes Multiprocess Programs", 1979): the operations on all keys must have one
+// total order that keeps the order of each session and explains every response. Real time between
+// sessions does not count. Unlike linearizability, this cannot be checked key by key.
+//
+// The map initial holds the keys' initial values; other keys start absent. The status is Unknown
+// if the history has operations other than Read, Write and CAS, if the search reaches
+// options.MaxSteps, or if ctx is done. CheckSequential returns an error if the history is invalid.
 func CheckSequential(ctx context.Context, history History, initial map[string]Value, options Options) (Result, error) {
 	if other, err := history.firstNonRegisterKind(); err != nil || other != "" {
-		return Result{Status: verdict.Unknown, Explanation: i18n.Plain(fmt.Sprintf("operations of kind %s are not judged", other))}, err
+		return unsupportedKind(other), err
 	}
 	b := newBudget(ctx, options)
 	ops := sortByInvocation(slices.Clone(history))
@@ -34,22 +29,22 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 	case verdict.Holds:
 		return Result{Status: verdict.Holds}, nil
 	case verdict.Unknown:
-		return Result{Status: verdict.Unknown, Explanation: i18n.Plain("not decided" + b.why())}, nil
+		return Result{Status: verdict.Unknown, Explanation: b.explainUnknown()}, nil
 	}
 	smallest := shrink.Minimize(ops, func(part []Operation) bool {
 		return containsAllWriters(part, ops) && findSequentialOrder(part, initial, b.withLimit(b.limit/firstPassDivisor)) == verdict.Violated
 	}, shrink.Options{MaxTests: maxSequentialShrinkTests})
 	counterexample := History(smallest.Items)
-	return Result{Status: verdict.Violated, Counterexample: counterexample, Explanation: i18n.Plain(explainSequential(counterexample))}, nil
+	return Result{Status: verdict.Violated, Counterexample: counterexample, Explanation: explainSequential(counterexample)}, nil
 }
 
-// maxSequentialShrinkTests bounds the search for a small witness.
+// maxSequentialShrinkTests limits the number of subsets that CheckSequential tests while it shrinks
+// a counterexample.
 const maxSequentialShrinkTests = 2000
 
-// containsAllWriters reports whether a part of a history proves something about the whole: it contains
-// all writers of the values it observes and, where a comparison failed, all writers of the
-// key. Any operation outside it then has an answer that is not checked, or a value that
-// nobody read: without it, an order of the whole is still an order of the part.
+// containsAllWriters reports whether part contains every write in all that could explain one of its
+// responses: the writes of the values that it observes and, for a failed comparison, all writes of
+// that key. Only then does a violation in part prove a violation in all.
 func containsAllWriters(part, all []Operation) bool {
 	there := History(part).idSet()
 	for i := range part {
@@ -68,8 +63,9 @@ func containsAllWriters(part, all []Operation) bool {
 	return true
 }
 
-// findSequentialOrder searches for an order: among those in which the writes of each key have the
-// order that force decided on, and then among all.
+// findSequentialOrder reports whether ops is sequentially consistent. It first searches only the
+// orders that agree with the write order that inferOrder chose. If that fails and the choice may
+// have been wrong, it searches all orders.
 func findSequentialOrder(ops []Operation, initial map[string]Value, b *budget) verdict.Status {
 	s := newSequentialSearch(ops, initial, b)
 	impossible, decided := s.inferOrder(initial)
@@ -84,7 +80,8 @@ func findSequentialOrder(ops []Operation, initial map[string]Value, b *budget) v
 	return s.run()
 }
 
-// run searches from the empty order.
+// run starts the search with no operation placed. It returns Holds if it finds a valid order,
+// Violated if there is none, and Unknown if the budget runs out.
 func (s *sequentialSearch) run() verdict.Status {
 	for i := range s.ops {
 		if s.unplacedPredecessors[i] == 0 {
@@ -94,29 +91,40 @@ func (s *sequentialSearch) run() verdict.Status {
 	return s.search()
 }
 
-// sequentialSearch is a search for an order of operations.
+// sequentialSearch is a backtracking search for a sequentially consistent order. It "places" one
+// operation after another at the end of the order. Operations are identified by their index in ops.
 type sequentialSearch struct {
-	budget   *budget
-	ops      History
-	register *register       // the values
-	inputs   []registerInput // by operation
-	// unplacedPredecessors counts, for each operation, those of its session that must precede it and are
-	// not yet placed; after lists those that wait for it.
+	budget *budget
+	ops    History
+	// register interns the values and executes the operations.
+	register *register
+	// inputs holds each operation in the form that register.apply takes.
+	inputs []registerInput
+	// unplacedPredecessors counts, for each operation, the unplaced operations that must precede it.
 	unplacedPredecessors []int
-	successors           [][]int
-	ready                []int // the places of those that wait for none, growing
-	remainingOK          int   // those that surely happened and have no place yet
-	state                map[string]valueID
-	keys                 []string
-	placed               []byte // a bit an operation
-	deadEnds             map[string]struct{}
-	// usages holds each value's readers and writers; sees and makes are each operation's
-	// sights, nil if it has none.
-	usages                []*valueUsage
-	usageOf               map[keyValue]*valueUsage
+	// successors lists, for each operation, the operations that must follow it.
+	successors [][]int
+	// ready is the sorted list of the unplaced operations whose predecessors are all placed.
+	ready []int
+	// remainingOK counts the unplaced operations with the outcome OK.
+	remainingOK int
+	// state holds the value of each key after the placed operations.
+	state map[string]valueID
+	// keys is the sorted list of all keys.
+	keys []string
+	// placed is the bit set of the placed operations.
+	placed []byte
+	// deadEnds holds the stateKey of each search state from which no valid order exists.
+	deadEnds map[string]struct{}
+	// usages lists the readers and writers of every value, and usageOf indexes that list.
+	usages  []*valueUsage
+	usageOf map[keyValue]*valueUsage
+	// observedBy and writtenBy give the value that each operation observes and writes, or nil.
 	observedBy, writtenBy []*valueUsage
 }
 
+// newSequentialSearch returns a search over the given operations, which must be sorted by
+// invocation. The search has its own budget with b's limit.
 func newSequentialSearch(all []Operation, initial map[string]Value, b *budget) *sequentialSearch {
 	s := &sequentialSearch{
 		budget: b.withLimit(b.limit), ops: dropIneffective(all),
@@ -132,7 +140,8 @@ func newSequentialSearch(all []Operation, initial map[string]Value, b *budget) *
 	s.unplacedPredecessors, s.successors, s.placed = make([]int, len(s.ops)), make([][]int, len(s.ops)), make([]byte, len(s.ops)/8+1)
 	for i := range s.ops {
 		for k := range i {
-			// An unknown operation may take effect much later, or never.
+			// An indeterminate operation precedes nothing, because it may take effect much later or
+			// never.
 			if a, b := &s.ops[k], &s.ops[i]; a.Session == b.Session && a.Outcome == OK && a.Return <= b.Invoke {
 				s.unplacedPredecessors[i]++
 				s.successors[k] = append(s.successors[k], i)
@@ -146,7 +155,8 @@ func newSequentialSearch(all []Operation, initial map[string]Value, b *budget) *
 	return s
 }
 
-// search extends the order taken so far, and backtracks from dead ends.
+// search tries to extend the placed operations to a complete valid order. If it returns Violated,
+// it has restored the state in which it was called.
 func (s *sequentialSearch) search() verdict.Status {
 	observed := s.placeObservers()
 	if s.remainingOK == 0 {
@@ -180,8 +190,8 @@ func (s *sequentialSearch) search() verdict.Status {
 	return verdict.Violated
 }
 
-// placeObservers repeatedly takes the operations that are valid now and change nothing: taking
-// them later could not help.
+// placeObservers places every ready operation that changes nothing and whose response matches the
+// current state, and returns their indices. Placing such an operation later could never help.
 func (s *sequentialSearch) placeObservers() (observed []int) {
 	for again := true; again; {
 		again = false
@@ -198,6 +208,7 @@ func (s *sequentialSearch) placeObservers() (observed []int) {
 	return observed
 }
 
+// place appends operation i to the order. The caller updates the value of its key.
 func (s *sequentialSearch) place(i int) {
 	at, _ := slices.BinarySearch(s.ready, i)
 	s.ready = slices.Delete(s.ready, at, at+1)
@@ -210,6 +221,7 @@ func (s *sequentialSearch) place(i int) {
 	}
 }
 
+// unplace undoes place(i).
 func (s *sequentialSearch) unplace(i int) {
 	for _, k := range s.successors[i] {
 		if s.unplacedPredecessors[k]++; s.unplacedPredecessors[k] == 1 {
@@ -222,7 +234,8 @@ func (s *sequentialSearch) unplace(i int) {
 	s.markReady(i)
 }
 
-// adjustCounts updates the counts for an operation that was just removed or placed.
+// adjustCounts adds by to the counts of unplaced operations that include operation i. The argument
+// is -1 when i is placed, and 1 when that is undone.
 func (s *sequentialSearch) adjustCounts(i, by int) {
 	if s.ops[i].Outcome == OK {
 		s.remainingOK += by
@@ -235,12 +248,13 @@ func (s *sequentialSearch) adjustCounts(i, by int) {
 	}
 }
 
+// markReady inserts operation i into the sorted list of operations that can be placed next.
 func (s *sequentialSearch) markReady(i int) {
 	at, _ := slices.BinarySearch(s.ready, i)
 	s.ready = slices.Insert(s.ready, at, i)
 }
 
-// stateKey names what is taken, and what the keys then hold.
+// stateKey encodes the set of placed operations and the values of all keys, as a key for deadEnds.
 func (s *sequentialSearch) stateKey() string {
 	key := slices.Clone(s.placed)
 	for _, k := range s.keys {
@@ -249,21 +263,163 @@ func (s *sequentialSearch) stateKey() string {
 	return string(key)
 }
 
-// explainSequential lists what no order explains, session by session.
-func explainSequential(counterexample History) string {
-	var sessions []uint64
-	lines := map[uint64][]string{}
+// explainSequential describes a violation of sequential consistency by listing the operations of
+// the counterexample, session by session.
+func explainSequential(counterexample History) i18n.Message {
+	var firstOps []*Operation // the first operation of each session
+	events := map[uint64][]i18n.Message{}
 	for i := range counterexample {
 		op := &counterexample[i]
-		if lines[op.Session] == nil {
-			sessions = append(sessions, op.Session)
+		if events[op.Session] == nil {
+			firstOps = append(firstOps, op)
 		}
-		lines[op.Session] = append(lines[op.Session], strings.TrimSuffix(render.English(op.DescribeRequest())+" → "+render.English(op.DescribeResponse()), " → ok"))
+		event := op.DescribeRequest()
+		if op.Kind != Write || op.Outcome != OK {
+			event = i18n.New("history.request-and-response", "Request", event, "Response", op.DescribeResponse())
+		}
+		events[op.Session] = append(events[op.Session], event)
 	}
-	var words []string
-	for _, session := range sessions {
-		op := counterexample[slices.IndexFunc(counterexample, func(op Operation) bool { return op.Session == session })]
-		words = append(words, fmt.Sprintf("%s: %s", who(&op), strings.Join(lines[session], ", then ")))
+	var sessions []i18n.Message
+	for _, op := range firstOps {
+		sessions = append(sessions, i18n.New("history.sequential.session", "Client", clientName(op), "Events", inSequence(events[op.Session])))
 	}
-	return "no one order of these shows what was read: " + strings.Join(words, "; ")
+	return i18n.New("history.sequential.no-order", "Sessions", i18n.Clauses(sessions...))
+}
+
+// The rest of this file prunes the search. If a value was written only once, its write precedes
+// each of its reads, with no other write of the key in between. So another write that must precede
+// the read also precedes the write, and one that must follow the write also follows the read.
+// (Gibbons and Korach, "Testing Shared Memories", 1997, call this the read-mapping.) These are the
+// constraints of a polygraph, as for transactions on registers. Its solution guides the search, and
+// if it has no solution, no order exists.
+
+// maxPolygraphOps is the largest history for which the check of sequential consistency builds a
+// polygraph, which needs one bit for each pair of operations.
+const maxPolygraphOps = 2048
+
+// valueUsage lists the operations that observe and that write one value of one key.
+type valueUsage struct {
+	keyValue
+	observers []int // observers holds the operations that certainly observed the value.
+	writers   []int // writers holds the operations that wrote the value or may have.
+	// unplacedObservers and unplacedWriters count the entries of the two lists that the search has
+	// not placed yet.
+	unplacedObservers, unplacedWriters int
+}
+
+// indexValues records which operations observe and write each value, in usages, usageOf, observedBy
+// and writtenBy.
+func (s *sequentialSearch) indexValues() {
+	s.usageOf = map[keyValue]*valueUsage{}
+	s.observedBy, s.writtenBy = make([]*valueUsage, len(s.ops)), make([]*valueUsage, len(s.ops))
+	of := func(key string, v Value) *valueUsage {
+		at := keyValue{key, v}
+		if s.usageOf[at] == nil {
+			s.usageOf[at] = &valueUsage{keyValue: at}
+			s.usages = append(s.usages, s.usageOf[at])
+		}
+		return s.usageOf[at]
+	}
+	for i := range s.ops {
+		op := &s.ops[i]
+		if v, ok := op.observedValue(); ok && op.Outcome == OK {
+			s.observedBy[i] = of(op.Key, v)
+			s.observedBy[i].observers = append(s.observedBy[i].observers, i)
+			s.observedBy[i].unplacedObservers++
+		}
+		if v, ok := op.writtenValue(); ok {
+			s.writtenBy[i] = of(op.Key, v)
+			s.writtenBy[i].writers = append(s.writtenBy[i].writers, i)
+			s.writtenBy[i].unplacedWriters++
+		}
+	}
+}
+
+// overwritesNeededValue reports whether placing operation i would overwrite its key's current value
+// (before), although another unplaced operation must observe that value and none can write it
+// again.
+func (s *sequentialSearch) overwritesNeededValue(i int, before valueID) bool {
+	now := s.usageOf[keyValue{s.ops[i].Key, s.register.values[before]}]
+	if now == nil || now.unplacedWriters > 0 {
+		return false
+	}
+	left := now.unplacedObservers
+	if s.observedBy[i] == now {
+		left--
+	}
+	return left > 0
+}
+
+// inferOrder solves the history's polygraph and adds the resulting edges to the search's ordering
+// constraints. The result impossible is true if no valid order exists. The result decided is true
+// if the solver completed an order of the writes; that may involve arbitrary choices, so a failed
+// search is then not conclusive.
+func (s *sequentialSearch) inferOrder(initial map[string]Value) (impossible, decided bool) {
+	if len(s.ops) > maxPolygraphOps {
+		return false, false
+	}
+	p := s.buildPolygraph(initial)
+	switch p.solve(s.budget.withLimit(s.budget.limit)) {
+	case verdict.Violated:
+		return true, false
+	case verdict.Holds:
+		decided = true
+	}
+	clear(s.unplacedPredecessors)
+	for i, later := range p.edges {
+		s.successors[i] = nil
+		for _, l := range later {
+			s.successors[i] = append(s.successors[i], l.to)
+			s.unplacedPredecessors[l.to]++
+		}
+	}
+	return false, decided
+}
+
+// buildPolygraph returns the polygraph whose choices are the orders of each key's writes. Its edges
+// are the session order and the dependencies of the reads whose value was written only once or is
+// the initial value.
+func (s *sequentialSearch) buildPolygraph(initial map[string]Value) *polygraph {
+	p := &polygraph{edges: make([][]edge, len(s.ops)), antiDependenciesAreEdges: true}
+	add := func(a, b int) { p.edges[a] = append(p.edges[a], edge{from: a, to: b}) }
+	for a := range s.successors {
+		for _, b := range s.successors[a] {
+			add(a, b)
+		}
+	}
+	versions := map[string][]*version{}
+	for i, made := range s.writtenBy {
+		if made == nil {
+			continue
+		}
+		v := &version{writer: i}
+		if len(made.writers) == 1 && made.value != initial[made.key] {
+			v.readers = made.observers
+		}
+		if s.ops[i].Outcome != OK && len(v.readers) == 0 {
+			continue // This indeterminate write may never have taken effect.
+		}
+		for _, reader := range v.readers {
+			add(i, reader)
+		}
+		for _, other := range versions[made.key] {
+			if s.writtenBy[other.writer] != made {
+				p.choices = append(p.choices, [2]*version{other, v})
+			}
+		}
+		versions[made.key] = append(versions[made.key], v)
+	}
+	for _, seen := range s.usages {
+		if len(seen.writers) > 0 || seen.value != initial[seen.key] {
+			continue
+		}
+		for _, reader := range seen.observers {
+			for _, v := range versions[seen.key] {
+				if v.writer != reader {
+					add(reader, v.writer)
+				}
+			}
+		}
+	}
+	return p
 }

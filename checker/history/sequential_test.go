@@ -85,7 +85,7 @@ func sequential(t rapid.TB, history History) Result {
 }
 
 // TestSequentialAgainstAllOrders: the verdict is that of trying all orders; the
-// witness has none either and cannot be made smaller; and what is linearizable is
+// counterexample has none either and cannot be made smaller; and what is linearizable is
 // sequentially consistent.
 func TestSequentialAgainstAllOrders(t *testing.T) {
 	seen := map[verdict.Status]int{}
@@ -107,7 +107,7 @@ func TestSequentialAgainstAllOrders(t *testing.T) {
 			return
 		}
 		if inSomeOrder(result.Counterexample, map[string]Value{}) || !containsAllWriters(result.Counterexample, history) || result.Explanation.IsZero() {
-			t.Fatalf("the witness proves nothing: %+v (%s)", result.Counterexample, render.English(result.Explanation))
+			t.Fatalf("the counterexample proves nothing: %+v (%s)", result.Counterexample, render.English(result.Explanation))
 		}
 	})
 	if !testing.Short() && (seen[verdict.Holds] < 5 || seen[verdict.Violated] < 5) {
@@ -126,8 +126,8 @@ func TestSequentialIsNotByKey(t *testing.T) {
 		history[i].Key = key
 	}
 	result := sequential(t, history)
-	const want = `no one order of these shows what was read: client 1: write x=1, then read y → nothing; ` +
-		`client 2: write y=1, then read x → nothing`
+	const want = `No sequential order: no interleaving of these sessions explains their responses: client 1: write x=1, then read y → nothing; ` +
+		`client 2: write y=1, then read x → nothing.`
 	if result.Status != verdict.Violated || len(result.Counterexample) != 4 || render.English(result.Explanation) != want {
 		t.Errorf("%+v", result)
 	}
@@ -156,7 +156,7 @@ func TestSequentialBounds(t *testing.T) {
 	}
 	hard = append(hard, read(100, 100, "nobody wrote this", 0, 1))
 	result, err := CheckSequential(context.Background(), hard, nil, Options{MaxSteps: 1000})
-	if err != nil || result.Status != verdict.Unknown || render.English(result.Explanation) != "not decided within 1000 steps; allow more steps" {
+	if err != nil || result.Status != verdict.Unknown || !result.Explanation.Has("history.unknown.step-limit") {
 		t.Errorf("%+v, %v", result, err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())

@@ -1,56 +1,63 @@
 package history
 
 import (
-	"fmt"
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
 
+	"quorumlab/checker/internal/cycles"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
 
-// The session guarantees of Terry et al. ("Session Guarantees for Weakly
-// Consistent Replicated Data", PDIS 1994) say what one client may rely on though
-// there is no single copy. Each makes statements on which of two values of a key
-// is the older one:
+// The session guarantees (Terry et al., "Session Guarantees for Weakly Consistent Replicated
+// Data", PDIS 1994) say what one client may rely on in a weakly consistent store. Each guarantee
+// yields constraints on which of two values of a key is older:
 //
-//   - read-your-writes: what a session wrote is not newer than what it reads later;
-//   - monotonic-reads: what a session read is not newer than what it reads later;
-//   - monotonic-writes: what a session wrote is older than what it writes later;
-//     and who has seen the later write, of whatever key, has seen the earlier;
-//   - writes-follow-reads: what a session had seen is older than what it then
-//     writes; and who has seen the write has seen all that its writer had.
+//   - read-your-writes: a value that a session wrote is not newer than one that it reads later.
+//   - monotonic-reads: a value that a session read is not newer than one that it reads later.
+//   - monotonic-writes: a value that a session wrote is older than one that it writes later. A
+//     session that has seen the later write, of any key, has also seen the earlier one.
+//   - writes-follow-reads: a value that a session had seen is older than one that it then writes.
+//     A session that has seen the write has also seen everything that the writer had.
 //
-// A guarantee is violated if its statements form a cycle that includes at least one of its
-// own. Statements about reads apply to that session only: two sessions may see two writes
-// in different orders, as long as each keeps to its own. Only later reads show what a
-// session has seen, so the last two guarantees also assume what monotonic-reads states. All
-// assume that a key's initial value is the oldest. Nothing else orders two writes, least of
-// all real time: what overtook what is for linearizability to judge.
+// A guarantee is violated if the constraints form a cycle, and at least one of them comes from
+// that guarantee. Constraints from reads apply only to their own session, so two sessions may see
+// two writes in different orders. Only later reads show what a session has seen, so the last two
+// guarantees also assume monotonic reads. All four assume that a key's initial value is the
+// oldest. Real time does not order writes here; that is the subject of linearizability.
 
-// Guarantee is one of the session guarantees.
+// Guarantee is one of the four session guarantees of Terry et al. (1994), which [CheckSessions]
+// checks.
 type Guarantee string
 
 // The session guarantees.
 const (
-	ReadYourWrites    Guarantee = "read-your-writes"
-	MonotonicReads    Guarantee = "monotonic-reads"
-	MonotonicWrites   Guarantee = "monotonic-writes"
+	// ReadYourWrites requires that a session's reads reflect its earlier writes.
+	ReadYourWrites Guarantee = "read-your-writes"
+	// MonotonicReads requires that a session never reads an older value than it has read before.
+	MonotonicReads Guarantee = "monotonic-reads"
+	// MonotonicWrites requires that all sessions see the writes of one session in the order in
+	// which it made them.
+	MonotonicWrites Guarantee = "monotonic-writes"
+	// WritesFollowReads requires that all sessions see a write after the writes that its session
+	// had read.
 	WritesFollowReads Guarantee = "writes-follow-reads"
 )
 
-// Guarantees lists the session guarantees.
+// Guarantees returns the four session guarantees.
 func Guarantees() []Guarantee {
 	return []Guarantee{ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads}
 }
 
-// SiblingSeparator separates the values of a read that returned several at once, from writes none
-// of which replaced another. Such a read has seen all of them. On whether it is stale, it
-// gets the benefit of the doubt.
+// SiblingSeparator separates the values in the result of a read that returned several concurrent
+// versions (siblings, as in Dynamo). Such a read counts as having seen all of them, and is never
+// reported as stale.
 const SiblingSeparator = "‖"
 
-// Siblings returns the values that one answer stands for: more than one if it has siblings.
+// Siblings splits v at each [SiblingSeparator]. It returns only v if v is absent or has no
+// separator.
 func (v Value) Siblings() []Value {
 	if !v.Present {
 		return []Value{v}
@@ -62,15 +69,15 @@ func (v Value) Siblings() []Value {
 	return values
 }
 
-// CheckSessions judges one guarantee, given the keys' initial values; a key not in initial
-// was absent. Reads whose writer cannot be identified (two writes wrote the value, or none,
-// or one that began only later) state nothing. A history with appends or transfers, which
-// leave values that nobody wrote, is not judged. An error means that the history is
-// invalid.
+// CheckSessions checks one session guarantee. The map initial holds the keys' initial values; other
+// keys start absent.
+//
+// A read is ignored if its write cannot be identified, because the value was written twice, never,
+// or only later. The status is Unknown if the history has operations other than Read, Write and
+// CAS. CheckSessions returns an error if the history is invalid.
 func CheckSessions(history History, guarantee Guarantee, initial map[string]Value, clock Clock) (Result, error) {
 	if other, err := history.firstNonRegisterKind(); err != nil || other != "" {
-		why := fmt.Sprintf("%s: values that come from an operation of kind %s are not told apart", guarantee, other)
-		return Result{Status: verdict.Unknown, Explanation: i18n.Plain(why)}, err
+		return unsupportedKind(other), err
 	}
 	s := &sessionChecker{
 		valueIndex: newValueIndex(history, initial), clock: clock, guarantee: guarantee,
@@ -82,64 +89,90 @@ func CheckSessions(history History, guarantee Guarantee, initial map[string]Valu
 	result := Result{Status: verdict.Holds, Exercised: s.exercised}
 	if cycle := s.findCycle(); cycle != nil {
 		result.Status = verdict.Violated
-		result.Counterexample, result.Explanation = s.counterexample(cycle), i18n.Plain(s.explain(cycle))
+		result.Counterexample, result.Explanation = s.counterexample(cycle), s.explain(cycle)
 	}
 	return result, nil
 }
 
-// seenValue is a value that a session must treat as seen, and the operations that show why.
-// own: this follows from the guarantee, not from monotonic-reads.
+// unsupportedKind returns the result of a check that handles only reads, writes and CAS, for a
+// history with an operation of another kind.
+func unsupportedKind(kind Kind) Result {
+	return Result{Status: verdict.Unknown, Explanation: i18n.New("history.unknown.unsupported-kind", "Kind", kind)}
+}
+
+// seenValue is a value that a session has seen, directly or by implication, so that its later
+// reads must not return an older one.
 type seenValue struct {
-	value         int
+	// value is an index into valueIndex.values.
+	value int
+	// fromGuarantee is true if the checked guarantee makes the value count as seen, and false if
+	// only the assumption of monotonic reads does.
 	fromGuarantee bool
-	evidence      []int
+	// evidence holds the indices of the operations through which the session saw the value.
+	evidence []int
 }
 
-// constraint says that one value is older than another one.
+// constraint says that one value of a key is older than another.
 type constraint struct {
-	from, to      int
+	// from is the older value and to the newer one, as indices into valueIndex.values.
+	from, to int
+	// fromGuarantee is true if the constraint follows from the guarantee that is being checked.
 	fromGuarantee bool
-	evidence      []int // places in ops
+	// evidence holds the indices of the operations that imply the constraint. It is empty if the
+	// constraint only says that the initial value is the oldest.
+	evidence []int
 }
 
+// target returns the newer value, to which the constraint leads as an edge of a graph.
 func (st constraint) target() int { return st.to }
 
-// sessionChecker goes through a history in the order of invocations.
+// sessionChecker checks one session guarantee. It visits the operations in the order of their
+// invocations, collects constraints on the order of values, and then looks for a cycle.
 type sessionChecker struct {
 	valueIndex
 	clock     Clock
 	guarantee Guarantee
-	states    map[uint64]*sessionState
-	// impliedBy holds what is seen with a value, by key.
-	impliedBy        map[int][]seenValue
-	exercised        int
-	writeConstraints constraintSet // is stated of writes, and so to all
+	// states holds the state of each session, by session number.
+	states map[uint64]*sessionState
+	// impliedBy maps a value to the values that a session has implicitly seen once it has read it.
+	impliedBy map[int][]seenValue
+	// exercised counts the constraints that came from the guarantee.
+	exercised int
+	// writeConstraints holds the constraints that come from writes. They apply to all sessions.
+	writeConstraints constraintSet
 }
 
-// constraintSet holds statements by their two values.
+// constraintSet holds at most one constraint for each pair of an older and a newer value.
 type constraintSet map[[2]int]constraint
 
-// sessionState is what one session has seen and written so far, by key, except what its later
-// entries imply. Its operations may overlap.
+// sessionState records what one session has seen and written so far. It omits entries that later
+// ones imply.
 type sessionState struct {
-	seenValues      map[string][]seenValue
-	lastWrites      map[string][]int // writes that returned ok
-	readConstraints constraintSet    // is stated of its reads
-	inFlight        []inFlightOp
+	// seenValues holds the newest values that the session has seen, by key.
+	seenValues map[string][]seenValue
+	// lastWrites holds the indices of the session's latest successful writes, by key.
+	lastWrites map[string][]int
+	// readConstraints holds the constraints from the session's reads, which apply to it alone.
+	readConstraints constraintSet
+	// inFlight holds the session's operations that have not returned yet.
+	inFlight []inFlightOp
 }
 
-// inFlightOp is an operation that has not returned at the current instant. Older lists the
-// values stated to be older than what it observed.
+// inFlightOp is an operation that has been invoked and has not returned yet.
 type inFlightOp struct {
+	// index is the operation's index in valueIndex.ops.
 	index int
+	// older lists the values that must not be newer than the value that the operation observes.
 	older []int
 }
 
-// precedesInSession reports whether an operation of a session was over when another one of it
-// began. A client may go on at the very instant at which it is answered.
+// precedesInSession reports whether a returned before b was invoked, for two operations of one
+// session. Equal times count as ordered, because a client may send its next request at the instant
+// at which it gets a response.
 func precedesInSession(a, b *Operation) bool { return a.Return <= b.Invoke && a.Invoke < b.Invoke }
 
-// onInvoke records what an operation states when it begins.
+// onInvoke handles the invocation of operation i. It first completes the operations of the session
+// that have returned by then, and then adds the constraints of operation i.
 func (s *sessionChecker) onInvoke(i int) {
 	op := &s.ops[i]
 	state := s.states[op.Session]
@@ -170,7 +203,8 @@ func (s *sessionChecker) onInvoke(i int) {
 	state.inFlight = append(state.inFlight, now)
 }
 
-// onWrite records a write's own statements, and what is seen with it.
+// onWrite records the values that must precede the value id, which operation i writes. For a CAS,
+// observed holds the value that it replaces.
 func (s *sessionChecker) onWrite(state *sessionState, i, id int, observed []int) {
 	switch s.guarantee {
 	case MonotonicWrites:
@@ -186,16 +220,17 @@ func (s *sessionChecker) onWrite(state *sessionState, i, id int, observed []int)
 				s.addImplication(seenValue{value: old.value, fromGuarantee: true, evidence: append(slices.Clone(old.evidence), i)}, i, id)
 			}
 		}
-		for _, value := range observed { // a cas has seen what it replaces
+		for _, value := range observed { // A CAS has seen the value that it replaces.
 			s.addImplication(seenValue{value: value, fromGuarantee: true, evidence: []int{i}}, i, id)
 		}
 	}
 }
 
-// addImplication records that seeing a write implies seeing another value.
+// addImplication records that a session which sees the value id, written by operation i, has also
+// seen the value before. If both are values of one key, it also records that before is older.
 func (s *sessionChecker) addImplication(before seenValue, i, id int) {
 	if s.writer[before.value] == initialWriter {
-		return // older than all, whoever read it
+		return // The initial value is the oldest anyway.
 	}
 	s.impliedBy[id] = append(s.impliedBy[id], before)
 	if s.values[before.value].key == s.ops[i].Key {
@@ -203,7 +238,8 @@ func (s *sessionChecker) addImplication(before seenValue, i, id int) {
 	}
 }
 
-// onReturn records what a session has seen or written through a completed operation.
+// onReturn adds to a session's state the values that one of its operations wrote or observed, once
+// that operation has returned.
 func (s *sessionChecker) onReturn(state *sessionState, over inFlightOp) {
 	i := over.index
 	op := &s.ops[i]
@@ -225,7 +261,7 @@ func (s *sessionChecker) onReturn(state *sessionState, over inFlightOp) {
 		return
 	}
 	observed := s.observedIDs(i)
-	if len(observed) == 1 && s.writer[observed[0]] != initialWriter { // of which a later write says nothing
+	if len(observed) == 1 && s.writer[observed[0]] != initialWriter { // The new value supersedes the older ones.
 		state.seenValues[op.Key] = slices.DeleteFunc(state.seenValues[op.Key], func(old seenValue) bool {
 			return old.value != observed[0] && slices.Contains(over.older, old.value)
 		})
@@ -239,8 +275,8 @@ func (s *sessionChecker) onReturn(state *sessionState, over inFlightOp) {
 	}
 }
 
-// addSeenValue adds to what a session has seen. For the same value, the guarantee's statement takes
-// precedence over that of monotonic-reads.
+// addSeenValue records that a session has seen a value of a key. If it has seen the value already,
+// an entry that comes from the checked guarantee replaces one that does not.
 func addSeenValue(state *sessionState, key string, new seenValue) {
 	at := slices.IndexFunc(state.seenValues[key], func(old seenValue) bool { return old.value == new.value })
 	switch {
@@ -251,16 +287,19 @@ func addSeenValue(state *sessionState, key string, new seenValue) {
 	}
 }
 
-// observedIDs returns the values that an operation has seen and whose writers are known.
+// observedIDs returns the indices of the values that operation i observed and whose writers are
+// known.
 func (s *sessionChecker) observedIDs(i int) []int {
 	ids, all := s.valueIndex.identifiedValues(&s.ops[i])
 	if !all && len(ids) == 1 {
-		return nil // one of several: not the whole of what was seen
+		return nil // A single sibling must not be mistaken for the entire result.
 	}
 	return ids
 }
 
-// addConstraint records that one value is older than another one.
+// addConstraint adds to a set the constraint that the value from is older than the value to, unless
+// either value was written more than once. The arguments own and why become its fromGuarantee and
+// evidence.
 func (s *sessionChecker) addConstraint(in constraintSet, from, to int, own bool, why []int) {
 	if own {
 		s.exercised++
@@ -275,7 +314,128 @@ func (s *sessionChecker) addConstraint(in constraintSet, from, to int, own bool,
 	}
 }
 
-// isWeakerThan: the other statement says the same better, by the guarantee or more briefly.
+// isWeakerThan reports whether st should be replaced by a constraint on the same values with the
+// given fromGuarantee (own) and evidence (why). A constraint from the checked guarantee is
+// preferred, and then one with less evidence.
 func (st constraint) isWeakerThan(own bool, why []int) bool {
 	return own && !st.fromGuarantee || own == st.fromGuarantee && len(why) < len(st.evidence)
+}
+
+// maxCycleCandidates limits the number of edges through which lightestCycle looks for a cycle. It
+// bounds the time spent on a history with very many violations.
+const maxCycleCandidates = 1000
+
+// findCycle returns a cycle of constraints that includes one from the checked guarantee and rests
+// on few operations, or nil if there is no such cycle.
+func (s *sessionChecker) findCycle() []constraint {
+	best := s.findCycleIn(s.writeConstraints)
+	for _, session := range slices.Sorted(maps.Keys(s.states)) {
+		own, all := s.states[session].readConstraints, maps.Clone(s.writeConstraints)
+		for _, pair := range own.sortedPairs() {
+			st := own[pair]
+			if old, stated := all[pair]; !stated || old.isWeakerThan(st.fromGuarantee, st.evidence) {
+				all[pair] = st
+			}
+		}
+		found := s.findCycleIn(all)
+		if found != nil && (best == nil || evidenceCount(found) < evidenceCount(best)) {
+			best = found
+		}
+	}
+	return best
+}
+
+// sortedPairs returns the keys of the set in increasing order.
+func (k constraintSet) sortedPairs() [][2]int {
+	return slices.SortedFunc(maps.Keys(k), func(a, b [2]int) int {
+		return cmp.Or(cmp.Compare(a[0], b[0]), cmp.Compare(a[1], b[1]))
+	})
+}
+
+// findCycleIn is findCycle for one set of constraints. It adds the constraints that each key's
+// initial value is the oldest.
+func (s *sessionChecker) findCycleIn(all constraintSet) []constraint {
+	newer := make([][]constraint, len(s.values)) // the outgoing edges of each value
+	pairs := all.sortedPairs()
+	for _, pair := range pairs {
+		newer[pair[0]] = append(newer[pair[0]], all[pair])
+	}
+	for id, k := range s.values {
+		if s.writer[id] != initialWriter {
+			continue
+		}
+		newer[id] = nil
+		for other := range s.values {
+			if other != id && s.values[other].key == k.key {
+				st := all[[2]int{id, other}]
+				st.from, st.to = id, other
+				newer[id] = append(newer[id], st)
+			}
+		}
+	}
+	component := cycles.Components(newer, constraint.target)
+	var closing []constraint
+	for _, pair := range pairs {
+		if all[pair].fromGuarantee && component[pair[0]] == component[pair[1]] {
+			closing = append(closing, all[pair])
+		}
+	}
+	return lightestCycle(closing, func(st constraint) []constraint {
+		return cycles.ShortestPath(newer, constraint.target, st.to, func(last constraint) bool { return last.to == st.from })
+	}, evidenceCount)
+}
+
+// lightestCycle returns the cycle of least weight among those that consist of one edge of closing
+// and the path that back returns for that edge. It returns nil if closing is empty. It stops early
+// at weight 2, which is the minimum.
+func lightestCycle[E any](closing []E, back func(E) []E, weight func([]E) int) []E {
+	var best []E
+	for _, edge := range closing[:min(len(closing), maxCycleCandidates)] {
+		if found := append([]E{edge}, back(edge)...); best == nil || weight(found) < weight(best) {
+			best = found
+		}
+		if weight(best) == 2 {
+			break
+		}
+	}
+	return best
+}
+
+// evidenceCount returns the total number of operations in the evidence of a cycle's constraints.
+func evidenceCount(cycle []constraint) int {
+	n := 0
+	for _, st := range cycle {
+		n += len(st.evidence)
+	}
+	return n
+}
+
+// counterexample returns the operations that imply the constraints of a cycle, sorted by
+// invocation.
+func (s *sessionChecker) counterexample(cycle []constraint) History {
+	var places []int
+	for _, st := range cycle {
+		places = append(places, st.evidence...)
+	}
+	return s.operationsAt(places)
+}
+
+// explain describes a violation of the guarantee, with one sentence for each constraint of the
+// cycle.
+func (s *sessionChecker) explain(cycle []constraint) i18n.Message {
+	key := keyName(s.values[cycle[0].from].key)
+	sentences := []i18n.Message{i18n.New("history.session."+string(s.guarantee), "Key", key)}
+	for _, st := range cycle {
+		older, newer := s.values[st.from].value.describe(), s.values[st.to].value.describe()
+		if len(st.evidence) == 0 {
+			sentences = append(sentences, i18n.New("history.session-order.initial", "Older", older, "Newer", newer))
+			continue
+		}
+		var events []i18n.Message
+		for _, i := range st.evidence {
+			events = append(events, s.clock.describe(&s.ops[i]))
+		}
+		sentences = append(sentences, i18n.New("history.session-order.implied", "Events", inSequence(events), "Older", older, "Newer", newer))
+	}
+	return withDistinctTimes(i18n.Sentences(sentences...))
 }

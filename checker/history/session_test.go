@@ -267,19 +267,19 @@ func compareWithOracle(t *rapid.T, history History, g Guarantee) (violated bool)
 		t.Fatalf("%s: %s (%s), the oracle says violated: %v; of %+v", g, result.Status, render.English(result.Explanation), violated, history)
 	}
 	if violated {
-		checkSessionWitness(t, g, result)
+		checkSessionCounterexample(t, g, result)
 	}
 	return violated
 }
 
-// checkSessionWitness: with the writes of what it read the witness is violated by
+// checkSessionCounterexample: with the writes of what it read the counterexample is violated by
 // itself.
-func checkSessionWitness(t *rapid.T, g Guarantee, result Result) {
+func checkSessionCounterexample(t *rapid.T, g Guarantee, result Result) {
 	if len(result.Counterexample) < 2 || result.Exercised == 0 || result.Explanation.IsZero() {
 		t.Fatalf("%s: %+v", g, result)
 	}
 	for _, op := range result.Counterexample {
-		if !strings.Contains(render.English(result.Explanation), op.Out.String()) && op.Kind == Read {
+		if !strings.Contains(render.English(result.Explanation), "got "+render.English(op.Out.describe())) && op.Kind == Read {
 			t.Fatalf("%s: %v is not explained: %s", g, op, render.English(result.Explanation))
 		}
 	}
@@ -301,49 +301,49 @@ func row(session uint64, at int64, kind Kind, value string) Operation {
 
 func atKey(key string, op Operation) Operation { op.Key = key; return op }
 
-func TestSessionWitnesses(t *testing.T) {
+func TestSessionCounterexamples(t *testing.T) {
 	for _, test := range []struct {
-		name      string
-		history   History
-		guarantee Guarantee // the only one that is violated
-		witness   []int
-		says      string
+		name           string
+		history        History
+		guarantee      Guarantee // the only one that is violated
+		counterexample []int
+		says           string
 	}{
 		{
 			"an own write is not seen",
 			History{row(1, 1, Write, "a"), row(1, 2, Read, "old")},
 			ReadYourWrites,
 			[]int{1, 2},
-			`read-your-writes: c1 wrote "a" to x (invoked 1µs, returned 1.5µs), ` +
-				`then c1 read "old" of x (invoked 2µs, returned 2.5µs), so "old" must be at least as new as "a", but "old" is the initial value of x, and thus older than "a"`,
+			"Own write missed: a client did not see its own write of x. Since c1 wrote a to x between 1 µs and 1.5 µs, " +
+				"then c1 got old for x between 2 µs and 2.5 µs, old must be at least as new as a. The initial value, old, is older than a.",
 		},
 		{
 			"a read goes back",
 			History{row(1, 1, Write, "a"), row(2, 2, Read, "a"), row(2, 3, Read, "old")},
 			MonotonicReads,
 			[]int{2, 3},
-			`c2 read "old" of x (invoked 3µs, returned 3.5µs), so "old" must be at least as new as "a"`,
+			"old must be at least as new as a",
 		},
 		{
 			"writes are seen out of order",
 			History{row(1, 1, Write, "a"), row(1, 2, Write, "b"), row(2, 3, Read, "b"), row(2, 4, Read, "a")},
 			MonotonicWrites,
 			[]int{1, 2, 3, 4},
-			`c1 wrote "b" to x (invoked 2µs, returned 2.5µs), so "b" must be at least as new as "a"`,
+			"b must be at least as new as a",
 		},
 		{
 			"of two keys the later is seen without the earlier",
 			History{row(1, 1, Write, "a"), atKey("y", row(1, 2, Write, "b")), atKey("y", row(2, 3, Read, "b")), row(2, 4, Read, "old")},
 			MonotonicWrites,
 			[]int{1, 2, 3, 4},
-			`"old" is the initial value of x, and thus older than "a"`,
+			"The initial value, old, is older than a.",
 		},
 		{
 			"an answer is seen without the question",
 			History{row(1, 1, Write, "a"), row(2, 2, Read, "a"), atKey("y", row(2, 3, Write, "b")), atKey("y", row(3, 4, Read, "b")), row(3, 5, Read, "old")},
 			WritesFollowReads,
 			[]int{2, 3, 4, 5},
-			`c2 wrote "b" to y`,
+			"c2 wrote b to y",
 		},
 		{
 			"all is well", History{row(1, 1, Write, "a"), row(1, 2, Read, "a"), row(2, 2, Read, "old"), row(2, 3, Read, "a")}, "", nil, "",
@@ -375,7 +375,7 @@ func TestSessionWitnesses(t *testing.T) {
 				continue
 			}
 			violated = append(violated, g)
-			if g == test.guarantee && (len(result.Counterexample) != len(test.witness) || !strings.Contains(render.English(result.Explanation), test.says)) {
+			if g == test.guarantee && (len(result.Counterexample) != len(test.counterexample) || !strings.Contains(render.English(result.Explanation), test.says)) {
 				t.Errorf("%s: %s\n%v", test.name, render.English(result.Explanation), result.Counterexample)
 			}
 		}
@@ -410,7 +410,7 @@ func TestSeenTwice(t *testing.T) {
 	}
 }
 
-func TestSessionsDoNotJudgeWhatTheyCannotTell(t *testing.T) {
+func TestSessionsRejectUnsupportedHistories(t *testing.T) {
 	history := History{{ID: 1, Kind: Append, In: Some("a"), Outcome: OK}}
 	result, err := CheckSessions(history, MonotonicReads, nil, Nanoseconds)
 	if err != nil || result.Status != verdict.Unknown || !strings.Contains(render.English(result.Explanation), "kind append") {
@@ -418,6 +418,6 @@ func TestSessionsDoNotJudgeWhatTheyCannotTell(t *testing.T) {
 	}
 	history[0].ID, history = 2, append(history, history[0])
 	if _, err := CheckSessions(history, MonotonicReads, nil, Nanoseconds); err == nil {
-		t.Error("an invalid history is judged")
+		t.Error("an invalid history is checked")
 	}
 }

@@ -12,31 +12,34 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Counters and banks are judged by sums, as in Jepsen: a counter lies between what was
-// surely added before a read and what may have been added by the time it ended; the
-// accounts of a bank have the same total in every read, and none is below zero.
+// Counters and banks are checked by their sums, as in Jepsen. A read of a counter must lie between
+// the bounds given by the adds that certainly preceded it and the adds that may have. Every read of
+// a bank must show the same total, and no negative balance.
 
-// maxAmount bounds the numbers in a history, so that sums are exact.
+// maxAmount is the largest absolute value of a number in a counter or bank history. The limit keeps
+// sums from overflowing.
 const maxAmount = 1 << 40
 
-// parseAmount reads an integer; absent means 0.
+// parseAmount parses an integer that occurs in op, and treats "" as 0. It returns an error if the
+// text is not an integer or exceeds maxAmount.
 func parseAmount(op *Operation, text string) (int64, error) {
 	n, err := strconv.ParseInt(cmp.Or(text, "0"), 10, 64)
 	if err != nil || n < -maxAmount || n > maxAmount {
-		return 0, fmt.Errorf("operation %d: found %q, expected a whole number of at most 13 digits", op.ID, text)
+		return 0, fmt.Errorf("operation %d: found %q, expected an integer of at most 13 digits", op.ID, text)
 	}
 	return n, nil
 }
 
-// totalsChecker is a history of counters or accounts being judged.
+// totalsChecker checks a history of the model counter or bank.
 type totalsChecker struct {
-	history      History
+	history      History // history is sorted by invocation.
 	model        Model
 	clock        Clock
 	budget       *budget
-	checkedReads int // reads
+	checkedReads int
 }
 
+// checkTotals implements Check for the models counter and bank.
 func checkTotals(ctx context.Context, history History, model Model, options Options) (Result, error) {
 	t := &totalsChecker{history: sortByInvocation(slices.Clone(history)), model: model, clock: options.Clock, budget: newBudget(ctx, options)}
 	check := t.checkBank
@@ -48,23 +51,24 @@ func checkTotals(ctx context.Context, history History, model Model, options Opti
 	switch {
 	case err != nil:
 	case !result.Explanation.IsZero():
-		result.Status = verdict.Violated
+		result.Status, result.Explanation = verdict.Violated, withDistinctTimes(result.Explanation)
 	case t.budget.exhausted():
-		result.Status, result.Explanation = verdict.Unknown, i18n.Plain(model.Name+": not decided"+t.budget.why())
+		result.Status, result.Explanation = verdict.Unknown, t.budget.explainUnknown()
 	default:
 		result.Status = verdict.Holds
 	}
 	return result, err
 }
 
-// counterBound is how the least and the greatest value that a counter may have change at a time.
-// Once its list is summed up, it has these values themselves.
+// counterBound is the change, at one time, of the lower and upper bound on a counter's value. After
+// counterBounds.accumulate it holds the sum of all changes up to that time.
 type counterBound struct{ time, lower, upper int64 }
 
-// counterBounds lists the changes that come with the invocations, or the returns, of a counter's adds.
+// counterBounds lists how a counter's bounds change at the invocations of its adds, or at their
+// returns.
 type counterBounds []counterBound
 
-// accumulate sorts by time and turns changes into totals.
+// accumulate sorts the changes by time and replaces each by the running total.
 func (b counterBounds) accumulate() {
 	slices.SortFunc(b, func(x, y counterBound) int { return cmp.Compare(x.time, y.time) })
 	for i := 1; i < len(b); i++ {
@@ -72,7 +76,8 @@ func (b counterBounds) accumulate() {
 	}
 }
 
-// before returns the total of what came before a time.
+// before returns the total of the changes strictly before the given time. The list must have been
+// accumulated.
 func (b counterBounds) before(time int64) counterBound {
 	at, _ := slices.BinarySearchFunc(b, time, func(x counterBound, time int64) int { return cmp.Compare(x.time, time) })
 	if at == 0 {
@@ -81,12 +86,15 @@ func (b counterBounds) before(time int64) counterBound {
 	return b[at-1]
 }
 
+// checkCounters looks for a read that is outside the bounds that the adds allow. It returns the
+// zero Result if there is none, and an error if an operation is not a single add or read of an
+// integer.
 func (t *totalsChecker) checkCounters() (Result, error) {
 	invoked, over := map[string]counterBounds{}, map[string]counterBounds{}
 	for i := range t.history {
 		op := &t.history[i]
 		if len(op.MicroOps) != 1 {
-			return Result{}, fmt.Errorf("operation %d: %d steps, expected one add or one read", op.ID, len(op.MicroOps))
+			return Result{}, fmt.Errorf("operation %d has %d micro-operations, expected one add or one read", op.ID, len(op.MicroOps))
 		}
 		step := op.MicroOps[0]
 		n, err := parseAmount(op, step.In)
@@ -120,21 +128,23 @@ func (t *totalsChecker) checkCounters() (Result, error) {
 		if value < least || value > most {
 			return Result{
 				Key: op.MicroOps[0].Key, OffendingID: op.ID, Counterexample: t.counterCounterexample(op, value, value < least),
-				Explanation: i18n.Plain(fmt.Sprintf("%s read %d of %s %s, but by what was added it was between %d and %d",
-					who(op), value, t.model.nameOf(op.MicroOps[0].Key), t.clock.span(op), least, most)),
+				Explanation: i18n.New("history.counter.out-of-bounds", "Client", clientName(op), "Value", value,
+					"Key", t.model.keyName(op.MicroOps[0].Key), "When", t.clock.when(op), "Min", least, "Max", most),
 			}, nil
 		}
 	}
 	return Result{}, nil
 }
 
-// counterCounterexample returns an out-of-bounds read of a counter, preceded by enough adds to show that.
+// counterCounterexample returns a read of a counter whose value is out of bounds, preceded by
+// enough completed adds to show that. The argument low is true if the value is below the lower
+// bound.
 func (t *totalsChecker) counterCounterexample(read *Operation, value int64, low bool) History {
 	var counterexample History
 	sum := int64(0)
 	for i := range t.history {
 		op := &t.history[i]
-		n, _ := parseAmount(op, op.MicroOps[0].In) // was looked at before
+		n, _ := parseAmount(op, op.MicroOps[0].In) // checkCounters has validated the number.
 		over := op.Outcome == OK && op.Return < read.Invoke && op.MicroOps[0].Key == read.MicroOps[0].Key
 		if over && (low && n > 0 && sum <= value || !low && n < 0 && sum >= value) {
 			sum += n
@@ -144,6 +154,9 @@ func (t *totalsChecker) counterCounterexample(read *Operation, value int64, low 
 	return append(counterexample, *read)
 }
 
+// checkBank looks for a read with a missing or negative balance, or with other accounts or another
+// total than the first read. It returns the zero Result if there is none, and an error if a
+// transaction is not a read of integer balances.
 func (t *totalsChecker) checkBank() (Result, error) {
 	var first *Operation
 	total := int64(math.MinInt64)
@@ -155,17 +168,19 @@ func (t *totalsChecker) checkBank() (Result, error) {
 		sum := int64(0)
 		for _, step := range op.MicroOps {
 			if !step.Read || len(step.Out) > 1 {
-				return Result{}, fmt.Errorf("operation %d is no read of balances; the model bank has those, and transfers", op.ID)
+				return Result{}, fmt.Errorf("operation %d is not a read of balances; the model bank has only those and transfers", op.ID)
 			}
 			if len(step.Out) == 0 {
-				return t.violation(fmt.Sprintf("%s found no balance of %s %s", who(op), t.model.nameOf(step.Key), t.clock.span(op)), op), nil
+				return t.violation(i18n.New("history.bank.missing-balance", "Client", clientName(op),
+					"Key", t.model.keyName(step.Key), "When", t.clock.when(op)), op), nil
 			}
 			n, err := parseAmount(op, step.Out[0])
 			if err != nil {
 				return Result{}, err
 			}
 			if n < 0 {
-				return t.violation(fmt.Sprintf("%s found a balance of %d in %s %s", who(op), n, t.model.nameOf(step.Key), t.clock.span(op)), op), nil
+				return t.violation(i18n.New("history.bank.negative-balance", "Client", clientName(op), "Balance", n,
+					"Key", t.model.keyName(step.Key), "When", t.clock.when(op)), op), nil
 			}
 			sum += n
 		}
@@ -173,15 +188,22 @@ func (t *totalsChecker) checkBank() (Result, error) {
 			first, total = op, sum
 		}
 		if sum != total || !slices.Equal(History{*first}.Keys(), History{*op}.Keys()) || len(first.MicroOps) != len(op.MicroOps) {
-			return t.violation(fmt.Sprintf("%s found %d in %d accounts %s, but %s %d in %d %s",
-				who(op), sum, len(op.MicroOps), t.clock.span(op), who(first), total, len(first.MicroOps), t.clock.span(first)), first, op), nil
+			return t.violation(i18n.New("history.bank.reads-differ",
+				"First", t.describeTotal(first, total), "Second", t.describeTotal(op, sum)), first, op), nil
 		}
 	}
 	return Result{}, nil
 }
 
-func (t *totalsChecker) violation(explanation string, ops ...*Operation) Result {
-	result := Result{Explanation: i18n.Plain(explanation), OffendingID: ops[len(ops)-1].ID}
+// describeTotal returns a clause that says which total a read of all accounts found, and when.
+func (t *totalsChecker) describeTotal(read *Operation, total int64) i18n.Message {
+	return i18n.New("history.bank.total", "Client", clientName(read), "Total", total,
+		"Count", len(read.MicroOps), "When", t.clock.when(read))
+}
+
+// violation returns a Result with ops as its counterexample, which blames the last of them.
+func (t *totalsChecker) violation(explanation i18n.Message, ops ...*Operation) Result {
+	result := Result{Explanation: explanation, OffendingID: ops[len(ops)-1].ID}
 	for _, op := range ops {
 		result.Counterexample = append(result.Counterexample, *op)
 	}

@@ -64,7 +64,7 @@ func TestCounterAgainstAllSums(t *testing.T) {
 		if found[want]++; want == verdict.Violated {
 			small, err := Check(context.Background(), result.Counterexample, mustModel("counter"), Options{})
 			if err != nil || small.Status != verdict.Violated {
-				t.Fatalf("seed %d: the witness does not prove it: %v\n%s", seed, err, shown(result.Counterexample))
+				t.Fatalf("seed %d: the counterexample does not prove it: %v\n%s", seed, err, shown(result.Counterexample))
 			}
 		}
 	}
@@ -87,18 +87,18 @@ func TestBank(t *testing.T) {
 	}
 	moved := Operation{ID: 9, Kind: Transfer, Key: "0", To: "1", Amount: 3, Outcome: OK, Swapped: true}
 	for name, test := range map[string]struct {
-		history History
-		want    verdict.Status
-		words   string
+		history   History
+		want      verdict.Status
+		messageID string
 	}{
 		"constant":     {History{balances(1, "10", "0"), moved, balances(2, "7", "3")}, verdict.Holds, ""},
-		"money lost":   {History{balances(1, "10", "0"), moved, balances(2, "7", "0")}, verdict.Violated, "client 2 found 7 in 2 accounts (invoked 2ns, returned 12ns), but client 1 10 in 2 (invoked 1ns, returned 11ns)"},
-		"below zero":   {History{balances(1, "12", "-2")}, verdict.Violated, "client 1 found a balance of -2 in 1 (invoked 1ns, returned 11ns)"},
-		"no balance":   {History{balances(1, "10", "")}, verdict.Violated, "client 1 found no balance of 1 (invoked 1ns, returned 11ns)"},
-		"account gone": {History{balances(1, "10", "0"), balances(2, "10")}, verdict.Violated, "client 2 found 10 in 1 accounts (invoked 2ns, returned 12ns), but client 1 10 in 2 (invoked 1ns, returned 11ns)"},
+		"money lost":   {History{balances(1, "10", "0"), moved, balances(2, "7", "0")}, verdict.Violated, "history.bank.reads-differ"},
+		"below zero":   {History{balances(1, "12", "-2")}, verdict.Violated, "history.bank.negative-balance"},
+		"no balance":   {History{balances(1, "10", "")}, verdict.Violated, "history.bank.missing-balance"},
+		"account gone": {History{balances(1, "10", "0"), balances(2, "10")}, verdict.Violated, "history.bank.reads-differ"},
 	} {
 		result, err := Check(context.Background(), test.history, mustModel("bank"), Options{})
-		if err != nil || result.Status != test.want || render.English(result.Explanation) != test.words {
+		if err != nil || result.Status != test.want || result.Explanation.ID != test.messageID {
 			t.Errorf("%s: %s, %v: %s", name, result.Status, err, render.English(result.Explanation))
 		}
 	}

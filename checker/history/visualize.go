@@ -12,35 +12,39 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 )
 
-// Visualize writes porcupine's interactive page for the violated key of a
-// result: an HTML file that loads nothing. The same arguments give the same
-// bytes. Failed operations, and those of unknown outcome that the verdict does
-// not depend on, are shown as annotations.
-func Visualize(w io.Writer, history History, result Result, faults []Fault) error {
-	return visualize(w, history, result, faults, DefaultMaxSteps)
+// Visualize writes porcupine's interactive timeline of the violated key of result to w, as a
+// self-contained HTML page. The function render, such as render.English, makes the page's labels.
+// Faults, failed operations and irrelevant indeterminate operations appear as annotations. The
+// same arguments always produce the same bytes.
+//
+// Visualize returns an error if result is not a violation on a key of history, or if writing fails.
+func Visualize(w io.Writer, history History, result Result, faults []Fault, render func(i18n.Message) string) error {
+	return visualize(w, history, result, faults, render, DefaultMaxSteps)
 }
 
-// visualize searches no further than steps; the page then shows how far it got.
-func visualize(w io.Writer, history History, result Result, faults []Fault, steps int) error {
+// visualize is Visualize with a limit on the steps of the search. If the search reaches the limit,
+// the page shows the partial linearizations found until then.
+func visualize(w io.Writer, history History, result Result, faults []Fault, render func(i18n.Message) string, steps int) error {
 	if result.Status != verdict.Violated {
 		return errors.New("only a violated key can be shown")
 	}
 	ops := history.objectHistory(result.Key)
 	if len(ops) == 0 {
-		return fmt.Errorf("the history has no operation on %s", nameOfKey(result.Key))
+		return fmt.Errorf("the history has no operation on the key %q", result.Key)
 	}
-	// Go verbose only now, and only for this key: when computing partial orders, porcupine
-	// does not stop at the first violated key.
+	// Check does not use porcupine's verbose mode, which does not stop at the first violated key.
+	// So the search is repeated here, for this key only.
 	byID := make(map[int]*Operation, len(ops))
 	for i := range ops {
 		byID[ops[i].ID] = &ops[i]
 	}
 	searched := prepare(ops)
 	for i := range searched {
-		// narrow shortened the intervals of operations with a known outcome. The others
-		// stay closed at the time by which they must have happened.
+		// Show the recorded intervals instead of the narrowed ones. An indeterminate operation
+		// keeps the time by which it must have taken effect.
 		if own := byID[searched[i].ID]; own.Outcome == OK {
 			searched[i].Invoke, searched[i].Return = own.Invoke, own.Return
 		}
@@ -55,13 +59,16 @@ func visualize(w io.Writer, history History, result Result, faults []Fault, step
 	b := newBudget(context.Background(), Options{MaxSteps: steps})
 	_, info := porcupine.CheckOperationsVerbose(b.limitModel(c.searchModel()), operations, 0)
 	sortPartials(info)
-	info.AddAnnotations(annotations(ops, searched, rows, faults))
-	// Unbounded from here: the page replays the partial orders.
-	return porcupine.Visualize(c.displayModel(), info, w)
+	info.AddAnnotations(annotations(ops, searched, rows, faults, render))
+	// The display model needs no budget, because it only replays the partial linearizations.
+	display := c.displayModel(render)
+	display.DescribeOperation = func(_, output any) string { return render(label(output.(*Operation))) }
+	return porcupine.Visualize(display, info, w)
 }
 
-// assignRows assigns each operation a row: one per session, and a new one after each operation
-// of unknown outcome, which extends to the end of its row.
+// assignRows returns the row of each operation in the timeline, by operation ID. Each session has
+// its own row, and continues in a new row after an indeterminate operation, whose bar extends to
+// the end.
 func assignRows(ops History) map[int]int {
 	sorted := slices.Clone(ops)
 	slices.SortFunc(sorted, func(a, b Operation) int {
@@ -78,10 +85,8 @@ func assignRows(ops History) map[int]int {
 	return rows
 }
 
-// sortPartials puts the partial orders into an order of their own: porcupine
-// collects them by walking a map. PartialLinearizations shares its slices, so
-// sorting them here is enough. Longest first, as porcupine's own (unstable)
-// sort wants them.
+// sortPartials sorts porcupine's partial linearizations in place, longest first. Porcupine collects
+// them by iterating over a map, so their order would otherwise differ from run to run.
 func sortPartials(info porcupine.LinearizationInfo) {
 	for _, partials := range info.PartialLinearizations() {
 		slices.SortFunc(partials, func(a, b []int) int {
@@ -90,8 +95,9 @@ func sortPartials(info porcupine.LinearizationInfo) {
 	}
 }
 
-// annotations shows what the search did not need, and the faults.
-func annotations(ops, searched History, rows map[int]int, faults []Fault) []porcupine.Annotation {
+// annotations returns the timeline's annotations: the faults, and the operations of ops that are
+// not among the searched ones.
+func annotations(ops, searched History, rows map[int]int, faults []Fault, render func(i18n.Message) string) []porcupine.Annotation {
 	used := searched.idSet()
 	end := ops[0].Invoke
 	for i := range searched {
@@ -108,7 +114,7 @@ func annotations(ops, searched History, rows map[int]int, faults []Fault) []porc
 		}
 		shown = append(shown, porcupine.Annotation{
 			ClientId: rows[ops[i].ID], Start: ops[i].Invoke, End: until,
-			Description: labelOf(&ops[i]), Details: ops[i].Error,
+			Description: render(label(&ops[i])), Details: ops[i].Error,
 		})
 	}
 	for _, fault := range faults {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // badKey is a history on two keys of which one is violated, with everything
@@ -33,7 +34,7 @@ func TestVisualize(t *testing.T) {
 	}
 	faults := []Fault{{From: 5, To: 70, Name: "partition {N1} | {N2, N3}"}}
 	var first bytes.Buffer
-	if err := Visualize(&first, history, result, faults); err != nil {
+	if err := Visualize(&first, history, result, faults, render.English); err != nil {
 		t.Fatal(err)
 	}
 	page := first.String()
@@ -64,7 +65,7 @@ func TestVisualizeIsDeterministic(t *testing.T) {
 	var first string
 	for try := range 20 {
 		var page strings.Builder
-		if err := Visualize(&page, history, result, nil); err != nil {
+		if err := Visualize(&page, history, result, nil, render.English); err != nil {
 			t.Fatal(err)
 		}
 		if try == 0 {
@@ -75,11 +76,11 @@ func TestVisualizeIsDeterministic(t *testing.T) {
 	}
 }
 
-// TestVisualizeAppends: what the search takes for one state is told apart again.
+// TestVisualizeAppends: the page distinguishes states that the search merges.
 func TestVisualizeAppends(t *testing.T) {
 	history := onKey("x", appendOf(1, 1, "p", 0, 1), appendOf(2, 1, "q", 2, 3), read(3, 2, "qp", 4, 5))
 	var page bytes.Buffer
-	if err := Visualize(&page, history, mustCheck(t, history, KV()), nil); err != nil {
+	if err := Visualize(&page, history, mustCheck(t, history, KV()), nil, render.English); err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(page.String(), `\"pq\"`) {
@@ -91,16 +92,16 @@ func TestVisualizeAppends(t *testing.T) {
 func TestVisualizeHard(t *testing.T) {
 	history := onKey("x", hard()...)
 	result := Result{Status: verdict.Violated, Key: "x"}
-	if err := visualize(io.Discard, history, result, nil, 1000); err != nil {
+	if err := visualize(io.Discard, history, result, nil, render.English, 1000); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestVisualizeRejects(t *testing.T) {
-	if err := Visualize(io.Discard, badKey(), Result{Status: verdict.Holds}, nil); err == nil {
+	if err := Visualize(io.Discard, badKey(), Result{Status: verdict.Holds}, nil, render.English); err == nil {
 		t.Error("a result that holds was shown")
 	}
-	if err := Visualize(io.Discard, badKey(), Result{Status: verdict.Violated, Key: "other"}, nil); err == nil {
+	if err := Visualize(io.Discard, badKey(), Result{Status: verdict.Violated, Key: "other"}, nil, render.English); err == nil {
 		t.Error("a key without operations was shown")
 	}
 }

@@ -1,20 +1,13 @@
-// Package shrink minimizes a failing list: a fault plan, a workload, a trace of choices.
-// It knows nothing about the items; it is given a predicate that says whether a list
-// still fails.
+// Package shrink reduces a list that makes a test fail, such as a fault schedule or a history, to
+// a smaller list that still fails. It uses delta debugging (ddmin: Zeller and Hildebrandt,
+// "Simplifying and Isolating Failure-Inducing Input", IEEE TSE 28(2), 2002).
 //
-// Minimize is delta debugging (ddmin: Zeller and Hildebrandt, "Simplifying and
-// Isolating Failure-Inducing Input", IEEE TSE 28(2), 2002): it leaves items out.
+// The caller supplies a deterministic predicate that reports whether a list fails. [Minimize]
+// guarantees the following:
 //
-// Invariants:
-//   - the result fails, and is a subsequence of the list given;
-//   - if Result.Minimal is true no single item can be left out so that the list
-//     still fails;
-//   - the predicate is called at most Options.MaxTests times, and never with the given
-//     list: the caller guarantees that it fails;
-//   - Minimize never calls it twice with the same list, and with the empty one only when
-//     a single item is left;
-//   - equal lists and equal answers of the predicate give an equal outcome.
-//
-// The predicate must always give the same answer for the same list. The package imports
-// nothing of this module, runs in one goroutine, and reads no clock.
+//   - The result fails, and is a subsequence of the input.
+//   - If Result.Minimal is true, removing any single item makes the failure disappear.
+//   - The predicate is called at most Options.MaxTests times, never with the full input, and never
+//     twice with the same subsequence. It gets the empty list only when a single item is left.
+//   - The same input and predicate give the same result.
 package shrink

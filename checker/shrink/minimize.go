@@ -5,40 +5,40 @@ import (
 	"slices"
 )
 
-// Options bound and watch the work; the zero Options do neither.
+// Options configures [Minimize]. The zero value sets no limit and reports no progress.
 type Options struct {
-	// MaxTests is the highest number of tests, 0 for no limit.
+	// MaxTests limits the number of calls of the predicate. 0 means no limit.
 	MaxTests int
-	// Progress, if not nil, is called after every test that made the list
-	// smaller or simpler: with its length and the number of tests so far.
+	// Progress, if not nil, is called whenever the list has become shorter, with its new length and
+	// the number of tests so far.
 	Progress func(left, tests int)
 }
 
-// Result is what remains of a failing list.
+// Result is the outcome of [Minimize].
 type Result[T any] struct {
-	// Items still fail. They share nothing with the input list.
+	// Items is the reduced list, which still fails. It is a new slice.
 	Items []T
-	// Minimal: tests showed that no single step makes them smaller (simpler). If false, the
-	// budget ran out first.
+	// Minimal is true if removing any single item makes the failure disappear. It is false if
+	// MaxTests was reached first.
 	Minimal bool
-	// Tests is how often the predicate was asked.
+	// Tests is the number of calls of the predicate.
 	Tests int
 }
 
-// Minimize leaves out items as long as what remains fails. The list given must
-// fail. The result is 1-minimal: leave out any one item and it does not fail
-// any more. It need not be the smallest list that fails.
+// Minimize removes items from a failing list for as long as fails returns true for the rest. Unless
+// options.MaxTests is reached, the result is 1-minimal: it stops failing if any one item is
+// removed. It need not be the shortest failing list.
 //
-// For n items it takes at most 2 log₂ n + 1 tests to find the only one that matters, if
-// there is one, and at most n² + 3n tests in the worst case.
+// For n items, Minimize needs at most 2 log₂ n + 1 tests if a single item causes the failure, and
+// at most n² + 3n tests in the worst case.
 func Minimize[T any](items []T, fails func([]T) bool, options Options) Result[T] {
 	result := Result[T]{Items: slices.Clone(items), Minimal: true}
-	kept := make([]int, len(items)) // the places in items of those that are left
+	kept := make([]int, len(items)) // the indices of the remaining items
 	for i := range kept {
 		kept[i] = i
 	}
 	tested := map[string]bool{}
-	// try tests a part of what is left, and goes on with it if it fails.
+	// try tests the items with the given indices, and keeps only those if they fail.
 	try := func(indices []int) bool {
 		key := fmt.Sprint(indices)
 		if tested[key] {
@@ -78,7 +78,8 @@ func Minimize[T any](items []T, fails func([]T) bool, options Options) Result[T]
 	return result
 }
 
-// anyIndex reports whether a number from 0 to n-1 is good, and stops at the first that is.
+// anyIndex reports whether predicate is true for some number from 0 to n-1. It stops at the first
+// such number.
 func anyIndex(n int, predicate func(int) bool) bool {
 	for i := range n {
 		if predicate(i) {
@@ -88,6 +89,7 @@ func anyIndex(n int, predicate func(int) bool) bool {
 	return false
 }
 
+// selectItems returns a new slice of the items at the given indices.
 func selectItems[T any](items []T, indices []int) []T {
 	picked := make([]T, len(indices))
 	for i, index := range indices {

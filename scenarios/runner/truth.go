@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/measure"
 	"quorumlab/network"
 	"quorumlab/protocols"
@@ -83,13 +84,13 @@ func (r *Result) HistoryFaults() []history.Fault {
 func (r *Result) WriteHistory(create func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
 	single, transactions := r.History.SplitTransactions()
 	err := create(file, func(w io.Writer) error {
-		return history.Encode(w, append(Initial(&r.Run), single...), r.HistoryFaults()...)
+		return historyfile.Encode(w, append(Initial(&r.Run), single...), r.HistoryFaults()...)
 	})
 	if err != nil || len(transactions) == 0 {
 		return err
 	}
 	return create(transactionsFile, func(w io.Writer) error {
-		return history.Encode(w, transactions, r.HistoryFaults()...)
+		return historyfile.Encode(w, transactions, r.HistoryFaults()...)
 	})
 }
 

@@ -2,62 +2,67 @@ package workloads
 
 import (
 	"encoding/json"
-	"fmt"
 	"math/big"
 	"time"
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/i18n"
 )
 
 // Sets and counters are eventually consistent: a read may be stale, unless it is final.
 
-// countIfFinal reports whether a read is final, and counts it.
-func (j *checker) countIfFinal(read call) bool {
-	is := time.Duration(read.Invoke) >= j.FaultsEnd+j.SettleTime
+// countIfFinal reports whether a read is final, which means that it began at least SettleTime after
+// the last fault. It counts such a read as exercised.
+func (ch *checker) countIfFinal(read call) bool {
+	is := time.Duration(read.Invoke) >= ch.FaultsEnd+ch.SettleTime
 	if is {
-		j.exercised++
+		ch.exercised++
 	}
 	return is
 }
 
-// mustReflect reports whether a final read must reflect what was known at an instant.
-func (j *checker) mustReflect(known int64, read call) bool {
-	return known <= read.Invoke-int64(j.SettleTime)
+// mustReflect reports whether a final read must reflect an update that was known at the given time,
+// because that was at least SettleTime before the read began.
+func (ch *checker) mustReflect(known int64, read call) bool {
+	return known <= read.Invoke-int64(ch.SettleTime)
 }
 
-// requireFinalRead makes the verdict unknown if no read was final.
-func (j *checker) requireFinalRead() {
-	if j.exercised == 0 && j.offender == nil {
-		j.explanation = fmt.Sprintf("no read was answered that began at %v or later, when nodes have had %v without faults to agree",
-			j.FaultsEnd+j.SettleTime, j.SettleTime)
+// requireFinalRead makes the status Unknown if there was neither a final read nor a violation.
+func (ch *checker) requireFinalRead() {
+	if ch.exercised == 0 && ch.offender == nil {
+		ch.explanation = i18n.New("maelstrom.no-final-read", "Time", ch.FaultsEnd+ch.SettleTime, "Settle", ch.SettleTime)
 	}
 }
 
 // element is a value that a client tried to add to a set.
 type element struct {
 	value string
-	add   call
-	// evidence is the first operation to show that it is in the set: the add, or a read.
+	// add is the first call that tried to add the value.
+	add call
+	// evidence is the earliest call that showed the value to be in the set: a successful add or a read.
 	evidence *call
-	// lastReadID is the ID of the last read that returned it.
+	// lastReadID is the operation ID of the latest read that returned the value.
 	lastReadID int
 }
 
+// recordEvidence records that a call showed the element to be in the set, unless an earlier one
+// did.
 func (e *element) recordEvidence(by *call) {
 	if e.evidence == nil || by.Return < e.evidence.Return {
 		e.evidence = by
 	}
 }
 
-// setChecker returns the judge of a grow-only set (Jepsen's set-full), given the type and the field of
-// the request that adds, and the field of the reply to a read. No read returns what was not
-// added, and a final read returns all that was acknowledged or read before.
+// setChecker returns the checker for a grow-only set (Jepsen's set-full). The arguments are the
+// type of the request that adds, the field of that request that holds the element, and the field of
+// a read's reply that holds the set. No read may return an element that was not added, and a final
+// read must return every element that was acknowledged or read SettleTime earlier.
 func setChecker(add, field, contents string) func(*checker) {
-	return func(j *checker) {
+	return func(ch *checker) {
 		var all []*element
 		byValue := map[string]*element{}
-		for _, c := range j.calls {
+		for _, c := range ch.calls {
 			if !c.hasType(add) || c.Outcome == history.Fail {
 				continue
 			}
@@ -70,68 +75,66 @@ func setChecker(add, field, contents string) func(*checker) {
 				byValue[value].recordEvidence(&c)
 			}
 		}
-		for _, read := range j.successfulCalls("read") {
+		for _, read := range ch.successfulCalls("read") {
 			var values []json.RawMessage
-			if !j.decodeReply(read, contents, &values, "a list") {
+			if !ch.decodeReply(read, contents, &values, "maelstrom.type.list") {
 				continue
 			}
 			for _, raw := range values {
 				e := byValue[external.Canonical(raw)]
 				if e == nil || e.add.Invoke > read.Return {
-					j.reportViolation(read, "returned %s, which no client had added", abbreviate(string(raw)))
+					ch.reportViolation(read, "maelstrom.unexpected-element", "Value", abbreviate(string(raw)))
 					break
 				}
 				e.lastReadID = read.ID
 				e.recordEvidence(&read)
 			}
-			if j.countIfFinal(read) {
-				j.checkNoElementLost(read, all)
+			if ch.countIfFinal(read) {
+				ch.checkNoElementLost(read, all)
 			}
 		}
-		j.requireFinalRead()
+		ch.requireFinalRead()
 	}
 }
 
-// checkNoElementLost checks that a final read lacks nothing.
-func (j *checker) checkNoElementLost(read call, all []*element) {
+// checkNoElementLost reports a violation if a final read lacks an element that it must reflect.
+func (ch *checker) checkNoElementLost(read call, all []*element) {
 	var lacks []*element
 	for _, e := range all {
-		if e.lastReadID != read.ID && e.evidence != nil && j.mustReflect(e.evidence.Return, read) {
+		if e.lastReadID != read.ID && e.evidence != nil && ch.mustReflect(e.evidence.Return, read) {
 			lacks = append(lacks, e)
 		}
 	}
 	if len(lacks) == 0 {
 		return
 	}
-	first, more, how := lacks[0], "", "was acknowledged"
-	if len(lacks) > 1 {
-		more = fmt.Sprintf(" and %d more", len(lacks)-1)
-	}
+	first, id := lacks[0], "maelstrom.lost-acknowledged-element"
 	if first.evidence.hasType("read") {
-		how = "had returned it"
+		id = "maelstrom.lost-read-element"
 	}
-	j.reportViolation(read, "lacks %s%s, although %v %s and nodes have had %v to agree", abbreviate(first.value), more, *first.evidence, how, j.SettleTime)
+	ch.reportViolation(read, id, "Value", abbreviate(first.value), "More", len(lacks)-1,
+		"Earlier", first.evidence.describe(), "Settle", ch.SettleTime)
 }
 
-// checkCounter judges a counter: a final read is the sum of all adds that are due, and of any of
-// those that are recent or whose outcome is unknown.
-func checkCounter(j *checker) {
+// checkCounter checks that every final read of a counter equals the sum of all adds that it must
+// reflect, plus any subset of the adds that are recent or indeterminate.
+func checkCounter(ch *checker) {
 	var adds []call
 	var deltas []int64
-	for _, c := range j.calls {
+	for _, c := range ch.calls {
 		var delta int64
 		if c.hasType("add") && c.Outcome != history.Fail && json.Unmarshal(c.request["delta"], &delta) == nil {
 			adds, deltas = append(adds, c), append(deltas, delta)
 		}
 	}
-	for _, read := range j.successfulCalls("read") {
+	for _, read := range ch.successfulCalls("read") {
 		var value int64
-		if !j.decodeReply(read, "value", &value, "a whole number") || !j.countIfFinal(read) {
+		if !ch.decodeReply(read, "value", &value, "maelstrom.type.integer") || !ch.countIfFinal(read) {
 			continue
 		}
 		sum, open := int64(0), []int64{}
 		for i, add := range adds {
-			if add.Outcome == history.OK && j.mustReflect(add.Return, read) {
+			if add.Outcome == history.OK && ch.mustReflect(add.Return, read) {
 				sum += deltas[i]
 			} else if add.Invoke <= read.Return {
 				open = append(open, deltas[i])
@@ -140,17 +143,13 @@ func checkCounter(j *checker) {
 		if hasSubsetSum(open, value-sum) {
 			continue
 		}
-		others := ""
-		if len(open) > 0 {
-			others = fmt.Sprintf("; no choice of the %d recent or unacknowledged ones makes up the difference", len(open))
-		}
-		j.reportViolation(read, "returned %d, but the adds that were acknowledged %v before or earlier sum to %d%s", value, j.SettleTime, sum, others)
+		ch.reportViolation(read, "maelstrom.wrong-count", "Value", value, "Settle", ch.SettleTime, "Sum", sum, "Open", len(open))
 	}
-	j.requireFinalRead()
+	ch.requireFinalRead()
 }
 
-// hasSubsetSum reports whether some of the numbers have a sum. If they are very large it checks
-// only that the sum is within their bounds.
+// hasSubsetSum reports whether some subset of the numbers adds up to sum. If the numbers are very
+// large, it only checks that sum lies between the smallest and the largest possible sum.
 func hasSubsetSum(numbers []int64, sum int64) bool {
 	var least, most int64
 	for _, n := range numbers {
@@ -159,7 +158,7 @@ func hasSubsetSum(numbers []int64, sum int64) bool {
 	if sum < least || sum > most || most-least > 1<<22 {
 		return sum >= least && sum <= most
 	}
-	sums := big.NewInt(1) // bit i: least+i is a sum
+	sums := big.NewInt(1) // Bit i is set if some subset adds up to least+i.
 	for _, n := range numbers {
 		sums.Or(sums, new(big.Int).Lsh(sums, uint(max(n, -n))))
 	}

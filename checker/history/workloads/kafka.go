@@ -9,10 +9,11 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols/external"
-	"quorumlab/sim/render"
+	"quorumlab/protocols/i18n"
 )
 
-// requestForKeys returns a request about the keys "1" to "keys".
+// requestForKeys returns a request of the given type for the keys "1", "2", and so on up to the
+// given number.
 func requestForKeys(kind string, keys int) string {
 	names := make([]string, keys)
 	for i := range names {
@@ -21,8 +22,8 @@ func requestForKeys(kind string, keys int) string {
 	return `{"type":"` + kind + `","keys":[` + strings.Join(names, ",") + "]}"
 }
 
-// generateKafka draws a send, or what a consumer does: it polls and commits, and now and then looks
-// at what is committed.
+// generateKafka generates one turn of the kafka workload. A producer sends a message. A consumer
+// usually polls and commits, and sometimes lists the committed offsets.
 func generateKafka(t Turn) []string {
 	switch {
 	case !t.IsRead:
@@ -33,75 +34,81 @@ func generateKafka(t Turn) []string {
 	return []string{requestForKeys("poll", t.Keys), requestForKeys("commit_offsets", t.Keys)}
 }
 
-// finalKafkaRequests polls several times, since a poll may return only a few messages.
+// finalKafkaRequests returns the requests for the end of a run. It polls several times, because one
+// poll may return only a few messages.
 func finalKafkaRequests(keys int) []string {
 	return append(slices.Repeat([]string{requestForKeys("poll", keys)}, 4), requestForKeys("list_committed_offsets", keys))
 }
 
-// entry is a message at an offset, with the first operation that showed it there.
+// entry is a message at an offset of a partition, together with the call that showed it there.
 type entry struct {
 	offset  int64
 	message string
 	source  call
 }
 
-// partition is the log of one key, as far as clients saw it.
+// partition is the part of one key's log that clients have observed.
 type partition struct {
-	sent      map[string]bool // the messages of sends that did not fail
+	sent      map[string]bool // sent holds the messages of the sends that did not fail.
 	byOffset  map[int64]entry
 	byMessage map[string]entry
-	offsets   []int64 // of byOffset, in order; filled in once all are known
+	offsets   []int64 // offsets holds the sorted keys of byOffset, once all are known.
 }
 
-// kafkaChecker judges the workload kafka.
+// kafkaChecker checks the kafka workload. It reconstructs each key's partition from the sends and
+// polls.
 type kafkaChecker struct {
 	*checker
 	partitions map[string]*partition
 }
 
-func (l kafkaChecker) partition(key string) *partition {
-	if l.partitions[key] == nil {
-		l.partitions[key] = &partition{sent: map[string]bool{}, byOffset: map[int64]entry{}, byMessage: map[string]entry{}}
+// partition returns the partition of a key, and creates it if necessary.
+func (kc kafkaChecker) partition(key string) *partition {
+	if kc.partitions[key] == nil {
+		kc.partitions[key] = &partition{sent: map[string]bool{}, byOffset: map[int64]entry{}, byMessage: map[string]entry{}}
 	}
-	return l.partitions[key]
+	return kc.partitions[key]
 }
 
-// pollBatch is what one poll returned of one key.
+// pollBatch holds the entries that one poll returned for one key, and the offset from which they
+// were requested.
 type pollBatch struct {
 	key     string
 	from    int64
 	entries []entry
 }
 
-// checkKafka judges append-only logs, by the anomalies of Jepsen's test of Kafka: an offset with two
-// messages, a message with two offsets, one that nobody sent, offsets that do not grow, and polls
-// that skip a message. A message may stay unobserved as long as no later one is polled, but if all
-// do the verdict is unknown.
-func checkKafka(j *checker) {
-	l := kafkaChecker{j, map[string]*partition{}}
-	l.checkSends()
-	runs := l.checkPolls()
-	for _, key := range slices.Sorted(maps.Keys(l.partitions)) {
-		l.partitions[key].offsets = slices.Sorted(maps.Keys(l.partitions[key].byOffset))
+// checkKafka checks append-only logs for the anomalies of Jepsen's Kafka test: two messages at one
+// offset, one message at two offsets, a message that was never sent, offsets that do not increase,
+// and polls that skip a message. A message may stay unobserved as long as no later one is polled,
+// but the status is Unknown if no message is polled at all.
+func checkKafka(ch *checker) {
+	kc := kafkaChecker{ch, map[string]*partition{}}
+	kc.checkSends()
+	runs := kc.checkPolls()
+	for _, key := range slices.Sorted(maps.Keys(kc.partitions)) {
+		kc.partitions[key].offsets = slices.Sorted(maps.Keys(kc.partitions[key].byOffset))
 	}
 	for _, r := range runs {
 		next := r.from
 		for _, e := range r.entries {
 			if e.offset < next {
-				j.reportViolation(e.source, "returned offset %d of key %s where %d or more had to come", e.offset, r.key, next)
-			} else if skipped, is := l.partition(r.key).firstEntryIn(next, e.offset); is {
-				j.reportViolation(e.source, "returned offset %d of key %s but skipped offset %d, which %v showed", e.offset, r.key, skipped.offset, skipped.source)
+				ch.reportViolation(e.source, "maelstrom.kafka.nonmonotonic-poll", "Offset", e.offset, "Key", r.key, "Min", next)
+			} else if skipped, is := kc.partition(r.key).firstEntryIn(next, e.offset); is {
+				ch.reportViolation(e.source, "maelstrom.kafka.poll-skip", "Offset", e.offset, "Key", r.key,
+					"Skipped", skipped.offset, "Earlier", skipped.source.describe())
 			}
 			next = e.offset + 1
 		}
 	}
-	l.checkCommits(runs)
-	if j.offender == nil && len(j.successfulCalls("send")) > 0 && !slices.ContainsFunc(runs, func(r pollBatch) bool { return len(r.entries) > 0 }) {
-		j.explanation = "no poll returned any of the messages that were sent"
+	kc.checkCommits(runs)
+	if ch.offender == nil && len(ch.successfulCalls("send")) > 0 && !slices.ContainsFunc(runs, func(r pollBatch) bool { return len(r.entries) > 0 }) {
+		ch.explanation = i18n.New("maelstrom.kafka.nothing-polled")
 	}
 }
 
-// firstEntryIn returns the first known entry from one offset up to, but not including, another.
+// firstEntryIn returns the observed entry with the lowest offset in the range [from, to), and
+// whether there is one.
 func (p *partition) firstEntryIn(from, to int64) (entry, bool) {
 	if at, _ := slices.BinarySearch(p.offsets, from); at < len(p.offsets) && p.offsets[at] < to {
 		return p.byOffset[p.offsets[at]], true
@@ -109,52 +116,59 @@ func (p *partition) firstEntryIn(from, to int64) (entry, bool) {
 	return entry{}, false
 }
 
-// recordEntry records that a message was seen at an offset.
-func (l kafkaChecker) recordEntry(key string, e entry) {
-	l.exercised++
-	p := l.partition(key)
+// recordEntry records that a message was observed at an offset of a key. It reports a violation if
+// the message was never sent or the entry contradicts an earlier one.
+func (kc kafkaChecker) recordEntry(key string, e entry) {
+	kc.exercised++
+	p := kc.partition(key)
 	there, taken := p.byOffset[e.offset]
 	before, placed := p.byMessage[e.message]
 	switch {
 	case !p.sent[e.message]:
-		l.reportViolation(e.source, "returned the message %s of key %s, which no client had sent", abbreviate(e.message), key)
+		kc.reportViolation(e.source, "maelstrom.kafka.unsent", "Value", abbreviate(e.message), "Key", key)
 	case taken && there.message != e.message:
-		l.reportViolation(e.source, "has the message %s at offset %d of key %s, but %v has %s there", e.message, e.offset, key, there.source, there.message)
+		kc.reportViolation(e.source, "maelstrom.kafka.inconsistent-offset", "Value", e.message, "Offset", e.offset, "Key", key,
+			"Earlier", there.source.describe(), "EarlierValue", there.message)
 	case placed && before.offset != e.offset:
-		l.reportViolation(e.source, "has the message %s at offset %d of key %s, but %v has it at %d", e.message, e.offset, key, before.source, before.offset)
+		kc.reportViolation(e.source, "maelstrom.kafka.duplicate", "Value", e.message, "Offset", e.offset, "Key", key,
+			"Earlier", before.source.describe(), "EarlierOffset", before.offset)
 	case !taken:
 		p.byOffset[e.offset], p.byMessage[e.message] = e, e
 	}
 }
 
-func (l kafkaChecker) checkSends() {
+// checkSends records the entries of all acknowledged sends, and checks that each producer's offsets
+// for a key do not decrease.
+func (kc kafkaChecker) checkSends() {
 	type producer struct {
 		session uint64
 		key     string
 	}
 	last := map[producer]entry{}
-	for _, c := range l.calls {
+	for _, c := range kc.calls {
 		if !c.hasType("send") || c.Outcome == history.Fail {
 			continue
 		}
 		key, e := fromJSON(c.request["key"]).Text, entry{message: external.Canonical(c.request["msg"]), source: c}
-		key = strings.Trim(key, `"`) // the key "1" is a string, as in the maps of a poll
-		l.partition(key).sent[e.message] = true
-		if c.Outcome != history.OK || !l.decodeReply(c, "offset", &e.offset, "a whole number") {
+		key = strings.Trim(key, `"`) // A poll's maps have string keys, so use the same form.
+		kc.partition(key).sent[e.message] = true
+		if c.Outcome != history.OK || !kc.decodeReply(c, "offset", &e.offset, "maelstrom.type.integer") {
 			continue
 		}
-		l.recordEntry(key, e)
+		kc.recordEntry(key, e)
 		if before, sent := last[producer{c.Session, key}]; sent && before.offset > e.offset {
-			l.reportViolation(c, "got offset %d, although the earlier %v got %d", e.offset, before.source, before.offset)
+			kc.reportViolation(c, "maelstrom.kafka.nonmonotonic-send", "Offset", e.offset, "Earlier", before.source.describe(), "EarlierOffset", before.offset)
 		}
 		last[producer{c.Session, key}] = e
 	}
 }
 
-func (l kafkaChecker) checkPolls() (runs []pollBatch) {
-	for _, c := range l.successfulCalls("poll") {
+// checkPolls records the entries of all successful polls, and returns them as one batch per poll
+// and key.
+func (kc kafkaChecker) checkPolls() (runs []pollBatch) {
+	for _, c := range kc.successfulCalls("poll") {
 		var polled map[string][][2]json.RawMessage
-		if !l.decodeReply(c, "msgs", &polled, "a map from keys to lists of [offset, message]") {
+		if !kc.decodeReply(c, "msgs", &polled, "maelstrom.type.messages") {
 			continue
 		}
 		for _, key := range slices.Sorted(maps.Keys(polled)) {
@@ -162,10 +176,10 @@ func (l kafkaChecker) checkPolls() (runs []pollBatch) {
 			for _, pair := range polled[key] {
 				e := entry{message: external.Canonical(pair[1]), source: c}
 				if json.Unmarshal(pair[0], &e.offset) != nil {
-					l.reportViolation(c, "returned %s, in which an offset is not a whole number", render.English(c.DescribeResponse()))
+					kc.reportViolation(c, "maelstrom.kafka.malformed-offset", "Reply", c.DescribeResponse())
 					break
 				}
-				l.recordEntry(key, e)
+				kc.recordEntry(key, e)
 				r.entries = append(r.entries, e)
 			}
 			runs = append(runs, r)
@@ -174,17 +188,19 @@ func (l kafkaChecker) checkPolls() (runs []pollBatch) {
 	return runs
 }
 
+// requestedOffsets returns the field "offsets" of a call's request, by key, or nil if there is
+// none.
 func requestedOffsets(c call) (offsets map[string]int64) {
-	_ = json.Unmarshal(c.request["offsets"], &offsets) // it may have none
+	_ = json.Unmarshal(c.request["offsets"], &offsets) // The field is optional.
 	return offsets
 }
 
-// checkCommits checks that a consumer that starts at a listed offset would skip nothing that was
-// not committed. Of a commit that got no answer the history lacks the offsets, so all that its
-// client polled are possible.
-func (l kafkaChecker) checkCommits(runs []pollBatch) {
+// checkCommits checks that a consumer which resumes at a listed committed offset would skip no
+// uncommitted message. The history lacks the offsets of a commit that got no reply, so such a
+// commit may cover anything that its client polled.
+func (kc kafkaChecker) checkCommits(runs []pollBatch) {
 	uncommitted := map[string]int64{} // the offset after the highest committed one
-	for _, c := range l.calls {
+	for _, c := range kc.calls {
 		if !c.hasType("commit_offsets") || c.Outcome == history.Fail {
 			continue
 		}
@@ -200,14 +216,14 @@ func (l kafkaChecker) checkCommits(runs []pollBatch) {
 			uncommitted[key] = max(uncommitted[key], offsets[key]+1)
 		}
 	}
-	for _, c := range l.successfulCalls("list_committed_offsets") {
+	for _, c := range kc.successfulCalls("list_committed_offsets") {
 		var listed map[string]int64
-		if !l.decodeReply(c, "offsets", &listed, "a map from keys to offsets") {
+		if !kc.decodeReply(c, "offsets", &listed, "maelstrom.type.offsets") {
 			continue
 		}
 		for _, key := range slices.Sorted(maps.Keys(listed)) {
-			if skipped, is := l.partition(key).firstEntryIn(uncommitted[key], listed[key]); is {
-				l.reportViolation(c, "returned %d for key %s, but no client committed offset %d", listed[key], key, skipped.offset)
+			if skipped, is := kc.partition(key).firstEntryIn(uncommitted[key], listed[key]); is {
+				kc.reportViolation(c, "maelstrom.kafka.uncommitted-offset", "Offset", listed[key], "Key", key, "Skipped", skipped.offset)
 			}
 		}
 	}

@@ -8,18 +8,19 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols/external"
-	"quorumlab/sim/render"
 )
 
 const (
-	// maxMicroOps is how many micro-operations a transaction has at most, as in Maelstrom.
+	// maxMicroOps is the largest number of micro-operations in a generated transaction, as in
+	// Maelstrom.
 	maxMicroOps = 4
-	// turnsPerKey is after how many transactions per key the keys are replaced by new ones. It
-	// comes to Maelstrom's 16 writes per key, and keeps lists short.
+	// turnsPerKey is the number of transactions per key after which the generator moves on to new
+	// keys. That keeps lists short, at about Maelstrom's 16 writes per key.
 	turnsPerKey = 13
 )
 
-// transactionGenerator draws transactions that read, and change keys by a function: append or w.
+// transactionGenerator returns a generator of random transactions. The argument is the function
+// that they write with, "append" or "w".
 func transactionGenerator(change string) func(Turn) []string {
 	return func(t Turn) []string {
 		steps := make([]string, 1+t.randomBelow(maxMicroOps))
@@ -33,26 +34,30 @@ func transactionGenerator(change string) func(Turn) []string {
 	}
 }
 
-// microOperation is a function, a key and a value.
+// microOperation is one read or write of a Maelstrom transaction: a function, a key and a value, as
+// JSON.
 type microOperation [3]json.RawMessage
 
+// isRead reports whether the micro-operation's function is "r".
 func (m microOperation) isRead() bool { return string(m[0]) == `"r"` }
 
-// matchesRequest reports whether a micro-operation of a reply is that of the request, with what it read.
-func (m microOperation) matchesRequest(asked microOperation) bool {
-	same := func(i int) bool { return external.Canonical(m[i]) == external.Canonical(asked[i]) }
+// matchesRequest reports whether m, which is from a reply, equals the requested micro-operation,
+// apart from the result of a read.
+func (m microOperation) matchesRequest(requested microOperation) bool {
+	same := func(i int) bool { return external.Canonical(m[i]) == external.Canonical(requested[i]) }
 	return same(0) && same(1) && (m.isRead() || same(2))
 }
 
-// transactionChecker returns the judge of transactions on lists or on registers. It checks that each
-// reply is the transaction that was asked for, and converts them all.
+// transactionChecker returns the checker for transactions on lists or, if lists is false, on
+// registers. It checks that each reply has the requested micro-operations, and converts all
+// transactions for history.Check.
 func transactionChecker(lists bool) func(*checker) {
 	misshapen := func(m microOperation) bool {
 		value := external.Canonical(m[2])
 		return m.isRead() && m[2] != nil && value != "null" && strings.HasPrefix(value, "[") != lists
 	}
-	return func(j *checker) {
-		for _, c := range j.calls {
+	return func(ch *checker) {
+		for _, c := range ch.calls {
 			var steps, done []microOperation
 			if !c.hasType("txn") || json.Unmarshal(c.request["txn"], &steps) != nil {
 				continue
@@ -60,13 +65,13 @@ func transactionChecker(lists bool) func(*checker) {
 			t := *c.Operation
 			t.Kind, t.In, t.Out = history.Txn, history.Value{}, history.Value{}
 			if c.Outcome == history.OK {
-				j.exercised++
+				ch.exercised++
 				switch {
-				case !j.decodeReply(c, "txn", &done, "a list of micro-operations") || !slices.EqualFunc(done, steps, microOperation.matchesRequest):
-					j.reportViolation(c, "returned %s, which is another transaction", render.English(c.DescribeResponse()))
+				case !ch.decodeReply(c, "txn", &done, "maelstrom.type.micro-operations") || !slices.EqualFunc(done, steps, microOperation.matchesRequest):
+					ch.reportViolation(c, "maelstrom.different-transaction", "Reply", c.DescribeResponse())
 					t.Outcome = history.Info
 				case slices.ContainsFunc(done, misshapen):
-					j.reportViolation(c, "returned %s, but a key holds a list in txn-list-append, and a single value in txn-rw-register", render.English(c.DescribeResponse()))
+					ch.reportViolation(c, "maelstrom.wrong-value-type", "Reply", c.DescribeResponse())
 					t.Outcome = history.Info
 				default:
 					steps = done
@@ -75,12 +80,13 @@ func transactionChecker(lists bool) func(*checker) {
 			for _, m := range steps {
 				t.MicroOps = append(t.MicroOps, m.toMicroOp())
 			}
-			j.transactions = append(j.transactions, t)
+			ch.transactions = append(ch.transactions, t)
 		}
 	}
 }
 
-// toMicroOp converts a micro-operation. A read has null, a list, or the value of a register.
+// toMicroOp converts m to package history's form. The result of a read may be null, a list, or the
+// value of a register.
 func (m microOperation) toMicroOp() history.MicroOp {
 	s := history.MicroOp{Key: fromJSON(m[1]).Text, Read: m.isRead()}
 	if !s.Read {

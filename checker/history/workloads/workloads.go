@@ -1,19 +1,17 @@
-// Package workloads has the workloads of Maelstrom (Kingsbury: github.com/jepsen-io/maelstrom,
-// doc/workloads.md): what clients ask of a foreign node, and what they must then have seen.
+// Package workloads generates and checks the workloads of Maelstrom (Kingsbury,
+// github.com/jepsen-io/maelstrom, doc/workloads.md), for nodes that are external programs.
 //
-// Reads, writes and cas of lin-kv become operations on registers, and are judged like those of
-// any protocol. All other requests stay in the history as JSON (linear.Request). Transactions are
-// converted for the judge of isolation in package linear; the remaining judges are here.
+// The reads, writes and CAS of lin-kv become ordinary register operations, which package history
+// checks. All other requests are stored as JSON, in operations of kind history.Request.
+// Transactions are converted for history's isolation check; the other checkers are in this package.
 //
-// No judge relies on which requests were drawn, so any part of a script can be judged, as
-// shrinking needs. A read counts as final by its time alone: see Seen.
+// No checker relies on which requests were generated, so any subset of them can be checked, as
+// shrinking requires. Whether a read counts as final depends only on its time; see [Recording].
 //
-// The judges are stricter than Maelstrom's in three respects. In lin-kv, "key does not exist" and
-// "precondition failed" must be linearizable, as a read of nothing or a cas that does not swap. A
-// transaction must read null, not 0, from a key that was never written. And a poll must not skip a
-// message even if some other poll returns it.
-//
-// The package is pure.
+// The checkers are stricter than Maelstrom's in three respects. In lin-kv, the errors "key does
+// not exist" and "precondition failed" must be linearizable. A transaction must read null, not 0,
+// from a key that was never written. And a poll must not skip a message, even if another poll
+// returns it.
 package workloads
 
 import (
@@ -30,39 +28,45 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
-	"quorumlab/sim/render"
 )
 
-// Workload is one of Maelstrom's.
+// Workload is one of Maelstrom's workloads: a generator of requests and a checker of the replies.
 type Workload struct {
+	// Name is the workload's name in Maelstrom, such as "broadcast".
 	Name string
-	// Generate returns the requests that a client makes in its turn; nil for Registers.
+	// Generate returns the JSON bodies of the requests that a client sends in one turn. It is nil
+	// for Registers, whose requests are those of an ordinary scenario.
 	Generate func(Turn) []string
-	// FinalRequests returns the requests that each client makes at the end of a run, when all nodes
-	// should agree; nil if there are none. There are so many keys.
+	// FinalRequests returns the requests that each client sends at the end of a run, when all nodes
+	// should agree, given the number of keys. It is nil if the workload has no such requests.
 	FinalRequests func(keys int) []string
-	// Model is that of its transactions, nil if it has none.
+	// Model returns the model for the workload's transactions. It is nil if there are none.
 	Model func() history.Model
+	// check examines the recorded calls and reports violations to the checker.
 	check func(*checker)
 }
 
-// The workloads that others have to tell apart.
+// The names of the workloads that other packages treat specially.
 const (
+	// Registers is the workload of a linearizable key-value store.
 	Registers = "lin-kv"
+	// Broadcast is the workload whose nodes need a topology.
 	Broadcast = "broadcast"
 )
 
-// Turn is what a request is drawn from.
+// Turn holds the inputs from which Workload.Generate makes a client's next requests.
 type Turn struct {
-	// Number is different for each turn of a run, and grows with time.
+	// Number is unique within a run and increases with time, so it can serve as a fresh value.
 	Number int
-	// IsRead: the client is to read, not to change something.
+	// IsRead is true if the client should read rather than update.
 	IsRead bool
-	// Keys is how many keys are in use at a time.
-	Keys   int
+	// Keys is the number of keys in use at a time.
+	Keys int
+	// Random is the source of all random choices.
 	Random network.Source
 }
 
+// randomBelow returns a random integer from 0 to n-1.
 func (t Turn) randomBelow(n int) int { return int(network.Below(t.Random, uint64(n))) }
 
 // All returns the workloads, in the order of Maelstrom's tutorial and challenges.
@@ -88,14 +92,14 @@ func All() []Workload {
 		{Name: "g-set", check: setChecker("add", "element", "value"), Generate: orRead(`{"type":"add","element":%d}`, number), FinalRequests: final},
 		{Name: "g-counter", check: checkCounter, Generate: orRead(add, func(t Turn) int { return t.randomBelow(5) }), FinalRequests: final},
 		{Name: "pn-counter", check: checkCounter, Generate: orRead(add, func(t Turn) int { return t.randomBelow(10) - 5 }), FinalRequests: final},
-		{Name: Registers, check: func(j *checker) { j.exercised = j.succeeded }},
+		{Name: Registers, check: func(ch *checker) { ch.exercised = ch.succeeded }},
 		{Name: "txn-list-append", check: transactionChecker(true), Generate: transactionGenerator("append"), Model: history.ListAppend},
 		{Name: "txn-rw-register", check: transactionChecker(false), Generate: transactionGenerator("w"), Model: history.RWRegister},
 		{Name: "kafka", check: checkKafka, Generate: generateKafka, FinalRequests: finalKafkaRequests},
 	}
 }
 
-// Names returns the names of All.
+// Names returns the names of all workloads, in the order of [All].
 func Names() (names []string) {
 	for _, w := range All() {
 		names = append(names, w.Name)
@@ -103,143 +107,164 @@ func Names() (names []string) {
 	return names
 }
 
-// ByName returns the workload of one of the Names.
+// ByName returns the workload with the given name. It panics if the name is not among [Names].
 func ByName(name string) Workload { return All()[slices.Index(Names(), name)] }
 
-// Recording is what the clients of a run saw.
+// Recording is the input of Workload.Check: what the clients of one run observed.
 type Recording struct {
-	History history.History // in the order of invocation
-	// FaultsEnd is when the last fault ended. A read is final if it begins SettleTime after that, and must
-	// then reflect all that was known SettleTime before it began.
-	FaultsEnd, SettleTime time.Duration
+	// History holds the operations in the order of their invocations.
+	History history.History
+	// FaultsEnd is the time at which the last fault ended.
+	FaultsEnd time.Duration
+	// SettleTime is how long nodes may take to converge. A read is final if it begins at least this
+	// long after FaultsEnd. It must then reflect every update known SettleTime before it began.
+	SettleTime time.Duration
 }
 
-// Check judges what clients saw. It also returns their transactions, for the judge of the Model.
-func (w Workload) Check(seen Recording) (found history.Result, transactions history.History) {
-	j := &checker{Recording: seen}
-	var change *history.Operation // the first request for a change
+// Check checks the replies in a recording against the workload's rules. The status is Unknown if
+// too little succeeded to tell. Check also returns the recording's transactions, which the caller
+// should check against w.Model.
+func (w Workload) Check(recording Recording) (found history.Result, transactions history.History) {
+	ch := &checker{Recording: recording}
+	var change *history.Operation // the first update that was requested
 	changed := false
-	for i := range seen.History {
-		op := &seen.History[i]
+	for i := range recording.History {
+		op := &recording.History[i]
 		if op.Outcome == history.OK {
-			j.succeeded++
+			ch.succeeded++
 		}
 		if isUpdate(op) {
 			change = cmp.Or(change, op)
 			changed = changed || op.Outcome == history.OK && (op.Kind != history.CAS || op.Swapped)
 		}
 		if op.Kind == history.Request {
-			j.calls = append(j.calls, call{op, parseObject(op.In.Text)})
+			ch.calls = append(ch.calls, call{op, parseObject(op.In.Text)})
 		}
 	}
-	w.check(j)
-	found = history.Result{Status: verdict.Holds, Exercised: j.exercised, Explanation: i18n.Plain(j.explanation)}
+	w.check(ch)
+	found = history.Result{Status: verdict.Holds, Exercised: ch.exercised, Explanation: ch.explanation}
 	switch {
-	case j.offender != nil:
-		found.Status, found.OffendingID, found.Exercised = verdict.Violated, j.offender.ID, max(1, j.exercised)
-	case j.succeeded == 0 && len(seen.History) > 0:
-		first := &seen.History[0]
-		found.Status, found.Explanation = verdict.Unknown, i18n.Plain("no request succeeded; the first was "+render.English(first.DescribeRequest())+" → "+render.English(first.DescribeResponse()))
+	case ch.offender != nil:
+		found.Status, found.OffendingID, found.Exercised = verdict.Violated, ch.offender.ID, max(1, ch.exercised)
+	case ch.succeeded == 0 && len(recording.History) > 0:
+		first := &recording.History[0]
+		found.Status, found.Explanation = verdict.Unknown, i18n.New("maelstrom.no-success",
+			"Request", first.DescribeRequest(), "Response", first.DescribeResponse())
 	case change != nil && !changed:
-		found.Status, found.Explanation = verdict.Unknown, i18n.Plain("no change succeeded; the first was "+render.English(change.DescribeRequest())+" → "+render.English(change.DescribeResponse()))
-	case j.explanation != "":
+		found.Status, found.Explanation = verdict.Unknown, i18n.New("maelstrom.no-update",
+			"Request", change.DescribeRequest(), "Response", change.DescribeResponse())
+	case !ch.explanation.IsZero():
 		found.Status = verdict.Unknown
 	}
-	return found, j.transactions
+	return found, ch.transactions
 }
 
-// isUpdate reports whether an operation asks for a change. A node that refuses them all would
-// otherwise pass, with reads that rightly return nothing.
+// isUpdate reports whether op requests a change of state. Check needs to know, because a node that
+// refuses all updates and returns nothing from reads would otherwise pass.
 func isUpdate(op *history.Operation) bool {
 	marks := []string{`"type":"broadcast"`, `"type":"add"`, `"type":"send"`, `["append",`, `["w",`}
 	return op.Kind == history.Write || op.Kind == history.CAS ||
 		slices.ContainsFunc(marks, func(mark string) bool { return strings.Contains(op.In.Text, mark) })
 }
 
-// checker is the work of one Judge.
+// checker holds the state of one call of Workload.Check.
 type checker struct {
 	Recording
-	calls                []call
-	succeeded, exercised int
-	// offender is the first operation to end that shows a violation. Without one, an
-	// explanation says why the verdict is unknown.
-	offender     *history.Operation
-	explanation  string
+	// calls holds the operations of kind Request.
+	calls []call
+	// succeeded counts the operations with the outcome OK.
+	succeeded int
+	// exercised counts the replies that could have revealed a violation.
+	exercised int
+	// offender is the violating operation that returned first, or nil.
+	offender *history.Operation
+	// explanation describes the offender's violation. Without an offender, it says why the status is
+	// Unknown.
+	explanation i18n.Message
+	// transactions holds the calls of type "txn", converted for history.Check.
 	transactions history.History
 }
 
-// jsonObject are those of a JSON object.
+// jsonObject holds the undecoded fields of a JSON object, by name.
 type jsonObject map[string]json.RawMessage
 
+// parseObject returns the fields of a JSON object, or nil if the text is not an object.
 func parseObject(object string) (f jsonObject) {
-	_ = json.Unmarshal([]byte(object), &f) // bodies are objects
+	_ = json.Unmarshal([]byte(object), &f) // Callers treat the fields of invalid JSON as missing.
 	return f
 }
 
-// call is an operation with the fields of its request.
+// call is an operation of kind Request together with its parsed request body.
 type call struct {
 	*history.Operation
 	request jsonObject
 }
 
+// hasType reports whether the field "type" of the call's request has the given value.
 func (c call) hasType(kind string) bool { return string(c.request["type"]) == `"`+kind+`"` }
 
-// String says who asked what, and when.
-func (c call) String() string {
-	return fmt.Sprintf("%s by %s at %s (invoked %v)", render.English(c.DescribeRequest()), c.Client, c.Node, time.Duration(c.Invoke))
+// describe returns a noun phrase for the call, with its client, request, node and time.
+func (c call) describe() i18n.Message {
+	return i18n.New("maelstrom.call", "Client", c.Client, "Request", c.DescribeRequest(), "Node", c.Node, "Time", time.Duration(c.Invoke))
 }
 
-// successfulCalls returns the calls of a type that succeeded.
-func (j *checker) successfulCalls(kind string) []call {
-	return slices.DeleteFunc(slices.Clone(j.calls), func(c call) bool { return !c.hasType(kind) || c.Outcome != history.OK })
+// successfulCalls returns the calls of the given type that have the outcome OK.
+func (ch *checker) successfulCalls(kind string) []call {
+	return slices.DeleteFunc(slices.Clone(ch.calls), func(c call) bool { return !c.hasType(kind) || c.Outcome != history.OK })
 }
 
-// reportViolation reports what is wrong with a call; the text has the call as its subject.
-func (j *checker) reportViolation(c call, format string, args ...any) {
-	if j.offender == nil || c.Return < j.offender.Return {
-		j.offender, j.explanation = c.Operation, c.String()+" "+fmt.Sprintf(format, args...)
+// reportViolation records that the reply to c violates the workload, with the message that has
+// the given ID and arguments. It adds the argument "Call", which describes c. Of all violations,
+// the checker keeps the one whose call returned first.
+func (ch *checker) reportViolation(c call, id string, namesAndValues ...any) {
+	if ch.offender == nil || c.Return < ch.offender.Return {
+		ch.offender, ch.explanation = c.Operation, i18n.New(id, append(namesAndValues, "Call", c.describe())...)
 	}
 }
 
-// decodeReply reads a field of the reply to a call, and reports a violation if it is not what it must be.
-func (j *checker) decodeReply(c call, field string, into any, must string) bool {
+// decodeReply decodes one field of the reply to c into the pointer into. If that fails, it reports
+// a violation and returns false. The argument expected is the ID of a message for the field's type.
+func (ch *checker) decodeReply(c call, field string, into any, expected string) bool {
 	if json.Unmarshal(parseObject(c.Out.Text)[field], into) != nil {
-		j.reportViolation(c, "returned %s, but %q must be %s", render.English(c.DescribeResponse()), field, must)
+		ch.reportViolation(c, "maelstrom.malformed-field", "Reply", c.DescribeResponse(), "Field", field, "Expected", i18n.New(expected))
 		return false
 	}
 	return true
 }
 
-func checkEcho(j *checker) {
-	for _, c := range j.successfulCalls("echo") {
-		j.exercised++
+// checkEcho checks that every reply to an echo request repeats the request's payload.
+func checkEcho(ch *checker) {
+	for _, c := range ch.successfulCalls("echo") {
+		ch.exercised++
 		if external.Canonical(parseObject(c.Out.Text)["echo"]) != external.Canonical(c.request["echo"]) {
-			j.reportViolation(c, "returned %s, which does not echo it", render.English(c.DescribeResponse()))
+			ch.reportViolation(c, "maelstrom.wrong-echo", "Reply", c.DescribeResponse())
 		}
 	}
 }
 
-func checkUniqueIDs(j *checker) {
+// checkUniqueIDs checks that no two generate requests returned the same ID.
+func checkUniqueIDs(ch *checker) {
 	first := map[string]call{}
-	for _, c := range j.successfulCalls("generate") {
+	for _, c := range ch.successfulCalls("generate") {
 		var raw json.RawMessage
-		if !j.decodeReply(c, "id", &raw, "there") {
+		if !ch.decodeReply(c, "id", &raw, "maelstrom.type.any") {
 			continue
 		}
 		id := external.Canonical(raw)
 		if other, taken := first[id]; taken {
-			j.reportViolation(c, "returned the id %s, and so did %v", abbreviate(id), other)
+			ch.reportViolation(c, "maelstrom.duplicate-id", "Value", abbreviate(id), "Earlier", other.describe())
 		} else {
 			first[id] = c
 		}
 	}
-	j.exercised = max(0, len(first)-1)
+	ch.exercised = max(0, len(first)-1)
 }
 
+// abbreviate shortens a long JSON value for use in an explanation.
 func abbreviate(value string) string { return external.Abridged(value, 60) }
 
-// RegisterRequest returns the request for a read, a write or a cas. Texts that are whole numbers are
-// sent as numbers, which is what Maelstrom sends.
+// RegisterRequest returns the lin-kv request for a read, write or CAS. It sends texts that are
+// integers as JSON numbers, as Maelstrom does.
 func RegisterRequest(kind history.Kind, key, expected, value string) external.Request {
 	body := `{"type":"` + string(kind) + `","key":` + toJSON(key)
 	switch kind {
@@ -251,15 +276,18 @@ func RegisterRequest(kind history.Kind, key, expected, value string) external.Re
 	return external.Request(body + "}")
 }
 
+// toJSON returns text as a JSON number if it is an integer in canonical form, and as a JSON string
+// otherwise.
 func toJSON(text string) string {
 	if n, err := strconv.Atoi(text); err == nil && strconv.Itoa(n) == text {
 		return text
 	}
-	quoted, _ := json.Marshal(text) // every string has JSON
+	quoted, _ := json.Marshal(text) // Marshaling a string cannot fail.
 	return string(quoted)
 }
 
-// fromJSON is the inverse of toJSON; null is the absent value, and other values stay JSON.
+// fromJSON is the inverse of toJSON. It converts null to the absent value, and keeps any value that
+// toJSON does not produce as JSON text.
 func fromJSON(raw json.RawMessage) history.Value {
 	value, text := external.Canonical(raw), ""
 	switch {
@@ -271,7 +299,8 @@ func fromJSON(raw json.RawMessage) history.Value {
 	return history.Some(value)
 }
 
-// SetRequest fills in what a client asks.
+// SetRequest sets op's kind, key and arguments from a Maelstrom request. A read, write or CAS with
+// a key becomes a register operation, and any other request an operation of kind history.Request.
 func SetRequest(op *history.Operation, request external.Request) {
 	f := parseObject(string(request))
 	op.Kind, op.Key = history.Kind(strings.Trim(string(f["type"]), `"`)), fromJSON(f["key"]).Text
@@ -286,7 +315,8 @@ func SetRequest(op *history.Operation, request external.Request) {
 	}
 }
 
-// SetResponse fills in what a client got.
+// SetResponse sets op's result from the reply of a Maelstrom node. SetRequest must have been called
+// on op.
 func SetResponse(op *history.Operation, answer external.Answer) {
 	switch op.Kind {
 	case history.Request:

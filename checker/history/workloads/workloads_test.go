@@ -9,7 +9,6 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols/external"
-	"quorumlab/sim/render"
 )
 
 // recordedHistory reads lines "TYPE FIELDS → FIELDS", one operation a second. In place of the reply's
@@ -39,53 +38,53 @@ func recordedHistory(text string) (h history.History) {
 	return h
 }
 
-func TestJudges(t *testing.T) {
+func TestCheckers(t *testing.T) {
 	const (
 		sent = `send "key":"1","msg":7 → "offset":10; send "key":"1","msg":8 → "offset":20; `
 		poll = `poll "offsets":{"1":0} → "msgs":`
 	)
 	for _, c := range []struct{ workload, history, want string }{
 		{"echo", `echo "echo":{"a":1,"b":2} → "echo":{"b":2, "a":1}`, "holds"},
-		{"echo", `echo "echo":1 → "echo":"1"`, "does not echo"},
-		{"echo", `echo "echo":1 → !`, "no request succeeded"},
+		{"echo", `echo "echo":1 → "echo":"1"`, "maelstrom.wrong-echo"},
+		{"echo", `echo "echo":1 → !`, "maelstrom.no-success"},
 		{"unique-ids", `generate → "id":1; generate → "id":"1"; generate → "id":[1]`, "holds"},
-		{"unique-ids", `generate → "id":[1]; generate → "id":[ 1 ]`, "and so did"},
-		{"unique-ids", `generate → "uid":1`, `"id" must be there`},
+		{"unique-ids", `generate → "id":[1]; generate → "id":[ 1 ]`, "maelstrom.duplicate-id"},
+		{"unique-ids", `generate → "uid":1`, "maelstrom.type.any"},
 
 		{"broadcast", `broadcast "message":1 →; read → "messages":null; wait; read → "messages":[1]`, "holds"},
 		{"broadcast", `broadcast "message":1 → ?; wait; broadcast "message":2 →; read → "messages":[]`, "holds"},
-		{"broadcast", `broadcast "message":1 →; read → "messages":[1]`, "no read was answered"},
-		{"broadcast", `broadcast "message":1 →; wait; read → "messages":[]`, "lacks 1"},
-		{"broadcast", `broadcast "message":1 → ?; read → "messages":[1]; wait; read → "messages":[]`, "had returned it"},
-		{"broadcast", `broadcast "message":1 → !; read → "messages":[1]`, "no client had added"},
-		{"g-set", `read → "value":[1]; add "element":1 →`, "no client had added"},
-		{"g-set", `read → "value":1`, "must be a list"},
+		{"broadcast", `broadcast "message":1 →; read → "messages":[1]`, "maelstrom.no-final-read"},
+		{"broadcast", `broadcast "message":1 →; wait; read → "messages":[]`, "maelstrom.lost-acknowledged-element"},
+		{"broadcast", `broadcast "message":1 → ?; read → "messages":[1]; wait; read → "messages":[]`, "maelstrom.lost-read-element"},
+		{"broadcast", `broadcast "message":1 → !; read → "messages":[1]`, "maelstrom.unexpected-element"},
+		{"g-set", `read → "value":[1]; add "element":1 →`, "maelstrom.unexpected-element"},
+		{"g-set", `read → "value":1`, "maelstrom.type.list"},
 
 		{"pn-counter", `add "delta":3 →; add "delta":-5 → ?; add "delta":2 → ?; read → "value":9; wait; read → "value":0`, "holds"},
-		{"pn-counter", `add "delta":3 →; add "delta":-5 → ?; add "delta":2 → ?; wait; read → "value":1`, "no choice of the 2"},
-		{"g-counter", `add "delta":3 →; add "delta":2 → !; wait; read → "value":5`, "sum to 3"},
+		{"pn-counter", `add "delta":3 →; add "delta":-5 → ?; add "delta":2 → ?; wait; read → "value":1`, "Open=2"},
+		{"g-counter", `add "delta":3 →; add "delta":2 → !; wait; read → "value":5`, "Sum=3"},
 
 		{"kafka", sent + poll + `{"1":[[10,7]]}; poll "offsets":{"1":11} → "msgs":{"1":[[20,8]]}`, "holds"},
-		{"kafka", sent + poll + `{"1":[[20,8]]}`, "skipped offset 10"},
-		{"kafka", sent + poll + `{"1":[[10,7],[10,7]]}`, "where 11 or more"},
-		{"kafka", sent + poll + `{"1":[[10,7],[15,9]]}`, "no client had sent"},
-		{"kafka", sent + poll + `{"1":[[10,7],[20,8],[30,7]]}`, "has it at 10"},
-		{"kafka", sent + `send "key":"1","msg":9 → "offset":20`, "has 8 there"},
-		{"kafka", sent + `send "key":"1","msg":9 → "offset":15`, "although the earlier"},
+		{"kafka", sent + poll + `{"1":[[20,8]]}`, "maelstrom.kafka.poll-skip"},
+		{"kafka", sent + poll + `{"1":[[10,7],[10,7]]}`, "maelstrom.kafka.nonmonotonic-poll"},
+		{"kafka", sent + poll + `{"1":[[10,7],[15,9]]}`, "maelstrom.kafka.unsent"},
+		{"kafka", sent + poll + `{"1":[[10,7],[20,8],[30,7]]}`, "maelstrom.kafka.duplicate"},
+		{"kafka", sent + `send "key":"1","msg":9 → "offset":20`, "maelstrom.kafka.inconsistent-offset"},
+		{"kafka", sent + `send "key":"1","msg":9 → "offset":15`, "maelstrom.kafka.nonmonotonic-send"},
 		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets "offsets":{"1":10} →; list_committed_offsets → "offsets":{"1":11}`, "holds"},
 		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":11}`, "holds"},
-		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":21}`, "no client committed offset 20"},
-		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → !; list_committed_offsets → "offsets":{"1":11}`, "no client committed offset 10"},
-		{"kafka", sent + poll + `{}`, "no poll returned any"},
-		{"broadcast", `broadcast "message":1 → ?; wait; read → "messages":[]`, "no change succeeded"},
-		{"lin-kv", `write "key":1,"value":1 → ?; read "key":1 → "type":"error"`, "no change succeeded"},
-		{"txn-rw-register", `txn "txn":[["r",1,null]] → "txn":[["r",1,[]]]`, "a single value"},
-		{"txn-list-append", `txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "holds a list"},
-		{"kafka", sent + `commit_offsets "offsets":{"1":10} →; list_committed_offsets → "offsets":{"1":21}`, "no client committed offset 20"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":21}`, "Skipped=20"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → !; list_committed_offsets → "offsets":{"1":11}`, "Skipped=10"},
+		{"kafka", sent + poll + `{}`, "maelstrom.kafka.nothing-polled"},
+		{"broadcast", `broadcast "message":1 → ?; wait; read → "messages":[]`, "maelstrom.no-update"},
+		{"lin-kv", `write "key":1,"value":1 → ?; read "key":1 → "type":"error"`, "maelstrom.no-update"},
+		{"txn-rw-register", `txn "txn":[["r",1,null]] → "txn":[["r",1,[]]]`, "maelstrom.wrong-value-type"},
+		{"txn-list-append", `txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "maelstrom.wrong-value-type"},
+		{"kafka", sent + `commit_offsets "offsets":{"1":10} →; list_committed_offsets → "offsets":{"1":21}`, "Skipped=20"},
 
 		{"txn-list-append", `txn "txn":[["append",1,5]] → "txn":[["append",1,5]]; txn "txn":[["r",1,null]] → "txn":[["r",1,[5]]]`, "holds"},
 		{"txn-list-append", `txn "txn":[["append",1,5]] → "txn":[["append",1,5]]; txn "txn":[["r",1,null]] → "txn":[["r",1,null]]`, "realtime"},
-		{"txn-list-append", `txn "txn":[["append",1,5]] → "txn":[["append",1,6]]`, "another transaction"},
+		{"txn-list-append", `txn "txn":[["append",1,5]] → "txn":[["append",1,6]]`, "maelstrom.different-transaction"},
 		{"txn-rw-register", `txn "txn":[["w",2,4]] → "txn":[["w",2,4]]; txn "txn":[["w",1,5]] → ?; txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "holds"},
 		{"txn-rw-register", `txn "txn":[["w",2,4]] → "txn":[["w",2,4]]; txn "txn":[["w",1,5]] → !; txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "G1a"},
 	} {
@@ -97,7 +96,7 @@ func TestJudges(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := string(found.Status) + ": " + render.English(found.Explanation); !strings.Contains(got, c.want) {
+		if got := string(found.Status) + ": " + found.Explanation.String(); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s\n%s\nwant %s", c.workload, c.history, got, c.want)
 		}
 	}

@@ -1,16 +1,15 @@
-// Package cycles finds the cycles of a graph. The graph has the edges from each
-// point, and a function tells where an edge ends.
+// Package cycles finds strongly connected components and shortest paths in directed graphs.
 //
-// Invariants:
-//   - two points have the same component if and only if each can be reached from the other;
-//   - a way has the fewest edges that a way can have which ends as is wanted;
-//   - equal graphs give equal answers, in time linear in their edges.
+// Vertices are numbered from 0. A graph is given as the list of each vertex's outgoing edges, and a
+// function that returns the target of an edge. Both algorithms are deterministic and take time
+// linear in the size of the graph.
 package cycles
 
 import "slices"
 
-// Components numbers the strongly connected components, from 1 (Gabow 2000, without
-// recursion): only within one can there be a cycle.
+// Components returns the number of each vertex's strongly connected component, counted from 1. Two
+// vertices have the same number if and only if each can reach the other, so every cycle lies within
+// one component. It uses Gabow's path-based algorithm (2000), without recursion.
 func Components[E any](out [][]E, target func(E) int) []int {
 	preorder, nextEdge, component := make([]int, len(out)), make([]int, len(out)), make([]int, len(out))
 	count, found := 0, 0
@@ -36,7 +35,7 @@ func Components[E any](out [][]E, target func(E) int) []int {
 					continue
 				}
 				for component[next] == 0 && preorder[roots[len(roots)-1]] > preorder[next] {
-					roots = roots[:len(roots)-1] // it is in a cycle with what came before it
+					roots = roots[:len(roots)-1] // This vertex is on a cycle with an earlier one.
 				}
 				continue
 			}
@@ -53,8 +52,8 @@ func Components[E any](out [][]E, target func(E) int) []int {
 	return component
 }
 
-// ShortestPath returns the edges of a shortest path from a vertex that ends with a wanted edge, or
-// nil if there is none. The path may lead back to the vertex, forming a cycle.
+// ShortestPath returns the edges of a shortest path that starts at the vertex from and ends with an
+// edge for which isLast is true. It returns nil if there is no such path. The path may be a cycle.
 func ShortestPath[E any](out [][]E, target func(E) int, from int, isLast func(E) bool) []E {
 	type arrival struct {
 		from int

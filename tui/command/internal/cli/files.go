@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/historyfile"
 	"quorumlab/sim/trace"
 )
 
@@ -127,9 +128,9 @@ func ReadFile[T any](name string, decode func(io.Reader) (T, error)) (value T, e
 }
 
 // readHistory reads a history in any of the formats that linearize takes.
-func ReadHistory(name string, how history.DecodeOptions) (ops history.History, report history.Report, err error) {
+func ReadHistory(name string, how historyfile.DecodeOptions) (ops history.History, report historyfile.Report, err error) {
 	ops, err = ReadFile(name, func(r io.Reader) (ops history.History, err error) {
-		ops, report, err = history.Decode(r, how)
+		ops, report, err = historyfile.Decode(r, how)
 		return ops, err
 	})
 	return ops, report, err

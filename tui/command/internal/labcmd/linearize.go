@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
@@ -20,7 +21,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// linearizeFlags are the flags of `linearize`.
+// linearizeFlags holds the flags of the linearize command.
 type linearizeFlags struct {
 	model   string
 	initial string
@@ -37,63 +38,59 @@ const (
 	orderSession  = "session"
 )
 
-// judgedFile is what became of one history, as `linearize --json` lists it.
-type judgedFile struct {
+// fileSummary is the result for one history file, as "linearize --json" lists it.
+type fileSummary struct {
 	File       string `json:"file"`
 	Format     string `json:"format"`
-	Order      string `json:"order"` // that was kept: real-time or session
+	Order      string `json:"order"` // Order is the value of --order.
 	Operations int    `json:"operations"`
 	Keys       int    `json:"keys"`
-	// Open, Faults, Shifted and Unused report the parts of the file that needed special
-	// handling: see linear.Report.
-	Open        int                   `json:"open"`
-	Faults      int                   `json:"faults"`
-	Shifted     int                   `json:"shifted"`
-	Unused      []history.UnusedField `json:"unused"`
-	Verdict     verdict.Status        `json:"verdict"`
-	Key         string                `json:"key"`
-	Offender    int                   `json:"offender,omitempty"`
-	Witness     []int                 `json:"witness"` // ids of operations
-	Undecided   []string              `json:"undecided"`
-	Explanation string                `json:"explanation"`
-	Levels      []judgedLevel         `json:"levels,omitempty"` // of transactions
-	Seconds     float64               `json:"seconds"`
-	// Error says why the file could not be judged; Verdict is then "".
+	// Open, Faults, Shifted and Unused come from historyfile.Report.
+	Open    int                       `json:"open"`
+	Faults  int                       `json:"faults"`
+	Shifted int                       `json:"shifted"`
+	Unused  []historyfile.UnusedField `json:"unused"`
+	// The fields from Verdict to Levels come from history.Result. Operations are given by their IDs.
+	Verdict        verdict.Status `json:"verdict"`
+	Key            string         `json:"key"`
+	Offender       int            `json:"offender,omitempty"`
+	Counterexample []int          `json:"counterexample"`
+	Undecided      []string       `json:"undecided"`
+	Explanation    string         `json:"explanation"`
+	Levels         []levelSummary `json:"levels,omitempty"`
+	// Seconds is the time that reading and checking the file took.
+	Seconds float64 `json:"seconds"`
+	// Error says why the file could not be checked. Verdict is then "".
 	Error string `json:"error,omitempty"`
-
-	promise string // that the verdict is about
 }
 
-// judgedLevel is the verdict on one isolation level.
-type judgedLevel struct {
-	Level   string         `json:"level"`
-	Verdict verdict.Status `json:"verdict"`
-	// Anomaly is the worst anomaly found that the level forbids; Witness holds the ids of
-	// the transactions that prove it.
-	Anomaly     string `json:"anomaly,omitempty"`
-	Witness     []int  `json:"witness,omitempty"`
-	Explanation string `json:"explanation,omitempty"`
+// levelSummary is a history.LevelResult in the JSON output, with transactions given by their IDs.
+type levelSummary struct {
+	Level          string          `json:"level"`
+	Verdict        verdict.Status  `json:"verdict"`
+	Anomaly        history.Anomaly `json:"anomaly,omitempty"`
+	Counterexample []int           `json:"counterexample,omitempty"`
+	Explanation    string          `json:"explanation,omitempty"`
 }
 
-// newLinearize makes `linearize`, which judges recorded histories.
+// newLinearize returns the linearize command, which checks recorded histories.
 func newLinearize(l *lab) *cobra.Command {
 	var flags linearizeFlags
 	cmd := &cobra.Command{
 		Use:   "linearize --model MODEL FILE...",
-		Short: "Judge whether recorded histories are linearizable, or their transactions isolated",
-		Long: "Linearize reads histories of what clients saw and judges each. It takes what `run --history`\n" +
-			"writes, the history.edn, history.txt and jepsen.log of Jepsen, and the same events in JSON, as\n" +
-			"elle-cli takes them; the content tells which it is:\n\n" +
+		Short: "Check recorded histories for linearizability or transaction isolation",
+		Long: "Linearize checks histories of client operations. It reads the output of `run --history`,\n" +
+			"Jepsen's history.edn, history.txt and jepsen.log, and the same events in elle-cli's JSON.\n" +
+			"It recognizes the format by the content:\n\n" +
 			"  {\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":1,\"time\":10}\n" +
 			"  {\"process\":0,\"type\":\"ok\",\"f\":\"write\",\"value\":1,\"time\":20}\n\n" +
-			"A type is invoke and then ok, fail (it surely did not happen) or info (nobody knows). Where many\n" +
-			"keys are tested the value is [KEY,VALUE], or there is a field \"key\". Faults of the process\n" +
-			"\"nemesis\" are drawn on the page of --html. A line that is not understood is bad input.\n\n" +
-			"Models, and the values of f in them:\n" + modelTable() +
-			"\nTransactions are judged by Adya's cycles (G0, G1c, G-single, G2), level by level.\n\n" +
-			"If the recorder's clocks were skewed, --order session ignores real time: registers and keys then\n" +
-			"have to be sequentially consistent, with the order of each client as in the file, and transactions\n" +
-			"at best strong-session-serializable.\n\n" + cli.ExitCodesHelp,
+			"An operation's type is invoke, and later ok, fail (had no effect) or info (unknown). With several\n" +
+			"keys, either the value is [KEY,VALUE] or there is a field \"key\". Faults of the process \"nemesis\"\n" +
+			"are drawn on the page that --html writes. A line that cannot be parsed is an error.\n\n" +
+			"The models, with the values of f that each accepts:\n" + modelTable() +
+			"\nTransactions are checked for Adya's anomalies (G0, G1, G-single, G2) at each isolation level.\n\n" +
+			"If the recording clocks were skewed, use --order session to ignore real time. Registers are then\n" +
+			"checked for sequential consistency, and the strictest level is strong-session-serializable.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab linearize --model cas --initial 0 store/latest/history.edn\n" +
 			"  quorumlab linearize --model kv --timeout 1m --html page.html history.jsonl\n" +
 			"  quorumlab linearize --model append --level serializable store/latest/history.edn",
@@ -101,11 +98,11 @@ func newLinearize(l *lab) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return l.linearize(cmd.Context(), args, flags) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.model, "model", "", "what the operations mean: "+strings.Join(modelNames(), ", "))
-	f.StringVar(&flags.initial, "initial", "", "the `value` that every key had at first, or KEY=VALUE,... for each its own")
+	f.StringVar(&flags.model, "model", "", "the data type to check against: "+strings.Join(modelNames(), ", "))
+	f.StringVar(&flags.initial, "initial", "", "the initial `value` of all keys, or a list KEY=VALUE,...")
 	f.StringVar(&flags.order, "order", orderRealTime, "which `order` to trust: real-time, or session if clocks were skewed")
 	f.StringVar(&flags.html, "html", "", "write porcupine's page for the violated key to a `file`")
-	cli.CountFlag(cmd, &flags.steps, "steps", history.DefaultMaxSteps, 1, math.MaxInt, "limit of the search on each key, the same on every machine")
+	cli.CountFlag(cmd, &flags.steps, "steps", history.DefaultMaxSteps, 1, math.MaxInt, "maximum number of search steps per key")
 	f.DurationVar(&flags.timeout, "timeout", 0, "time limit for each file; 0: none")
 	f.StringVar(&flags.level, "level", "", "the isolation `level` that transactions must have; default: the strictest")
 	cli.RestrictFlag(cmd, "model", "model", modelNames)
@@ -114,10 +111,12 @@ func newLinearize(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
+// modelNames returns the values that --model accepts.
 func modelNames() []string {
 	return cli.Map(history.Models(), func(m history.Model) string { return m.Name })
 }
 
+// levelNames returns the names of the isolation levels, from the weakest to the strictest.
 func levelNames() []string {
 	return cli.Map(history.Levels(), func(l history.Level) string { return l.Name })
 }
@@ -131,144 +130,140 @@ func modelTable() string {
 	return table.String()
 }
 
-// check returns the model that the flags name.
-func (f *linearizeFlags) check(files []string) (history.Model, error) {
+// checkOptions converts the flags to options for checking the given files. It returns a usage
+// error if the flags do not fit together.
+func (f *linearizeFlags) checkOptions(files []string) (historyfile.CheckOptions, error) {
+	options := historyfile.CheckOptions{Initial: f.initial, SessionOrder: f.order == orderSession, Level: f.level, MaxSteps: f.steps}
 	if f.model == "" {
-		return history.Model{}, cli.UsageError("for example --model kv", "linearize needs a --model: %s", strings.Join(modelNames(), ", "))
+		return options, cli.UsageError("for example --model kv", "linearize needs a --model: %s", strings.Join(modelNames(), ", "))
 	}
-	model, _ := history.ModelByName(f.model) // the flag has checked it
+	model := history.Models()[slices.Index(modelNames(), f.model)] // The flag accepts only these names.
+	options.Model = model
 	levels := levelNames()
-	if f.order == orderSession {
-		levels[len(levels)-1] = history.SessionSerializable // the others say nothing of time
+	if options.SessionOrder {
+		levels[len(levels)-1] = history.SessionSerializable // The weaker levels ignore time anyway.
 	}
 	switch {
 	case f.html != "" && len(files) > 1:
-		return model, cli.UsageError("judge them one by one", "--html is for one history, found %d", len(files))
-	case f.html != "" && (!model.ChecksLinearizability() || f.order == orderSession):
-		return model, cli.UsageError("", "--html shows one key in real time, so it cannot be combined with --model %s or --order session", f.model)
-	case f.order == orderSession && !model.ChecksLinearizability() && !model.ChecksIsolation():
-		return model, cli.UsageError("", "--order session does not apply to --model %s", f.model)
+		return options, cli.UsageError("check them one by one", "--html is for one history, found %d", len(files))
+	case f.html != "" && (!model.ChecksLinearizability() || options.SessionOrder):
+		return options, cli.UsageError("", "--html shows one key in real time, so it cannot be combined with --model %s or --order session", f.model)
+	case options.SessionOrder && !model.ChecksLinearizability() && !model.ChecksIsolation():
+		return options, cli.UsageError("", "--order session does not apply to --model %s", f.model)
 	case f.level != "" && !slices.Contains(levels, f.level):
-		return model, cli.UsageError("", "no level %q; %s", f.level, hint.For(f.level, levels))
+		return options, cli.UsageError("", "no level %q; %s", f.level, hint.For(f.level, levels))
 	case f.level != "" && !model.ChecksIsolation():
-		return model, cli.UsageError("", "--level applies to transactions, not to --model %s", f.model)
+		return options, cli.UsageError("", "--level applies to transactions, not to --model %s", f.model)
 	case f.timeout < 0:
-		return model, cli.UsageError("", "--timeout %v: expected a time that is not negative", f.timeout)
+		return options, cli.UsageError("", "--timeout must not be negative, found %v", f.timeout)
 	}
-	return model, nil
+	return options, nil
 }
 
+// linearize checks the named files and prints each result. A file that cannot be read does not
+// stop the others from being checked, but makes the command exit with the usage code.
 func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlags) error {
-	model, err := flags.check(names)
+	options, err := flags.checkOptions(names)
 	if err != nil {
 		return err
 	}
-	var files []judgedFile
-	var bad error
+	var files []fileSummary
+	var inputErr error
 	for _, name := range names {
-		file, err := l.judgeFile(ctx, name, model, flags)
+		started := time.Now()
+		result, err := checkHistoryFile(ctx, name, options, flags.timeout)
+		file := summarizeFile(name, flags.order, &result, time.Since(started))
+		if err == nil {
+			err = l.reportHistoryResult(&file, &result, flags)
+		}
 		if err != nil {
-			bad, file.Error = cli.ExitWith(cli.ExitUsage), err.Error()
+			inputErr, file.Error = cli.ExitWith(cli.ExitUsage), err.Error()
 			cli.PrintError(l.Streams, err)
-		} else if !l.JSON {
-			l.printJudged(&file)
 		}
 		if files = append(files, file); ctx.Err() != nil {
 			break
 		}
 	}
-	l.PrintResult(cli.JSONObject{"schema": 1, "model": model.Name, "files": files}, func() {}) // each was printed in its turn
-	return cmp.Or(ctx.Err(), bad, cli.ExitWith(cli.WorstExitCode(cli.Map(files, func(j judgedFile) verdict.Status { return j.Verdict }))))
+	// The text for each file has been printed already.
+	l.PrintResult(cli.JSONObject{"schema": 1, "model": options.Model.Name, "files": files}, func() {})
+	statuses := cli.Map(files, func(file fileSummary) verdict.Status { return file.Verdict })
+	return cmp.Or(ctx.Err(), inputErr, cli.ExitWith(cli.WorstExitCode(statuses)))
 }
 
-// judgeFile reads a history and judges it.
-func (l *lab) judgeFile(ctx context.Context, name string, model history.Model, flags linearizeFlags) (judgedFile, error) {
-	judged := judgedFile{File: name, Order: flags.order, Unused: []history.UnusedField{}, Witness: []int{}, Undecided: []string{}}
-	ops, report, err := cli.ReadHistory(name, history.DecodeOptions{Model: model, IgnoreTimes: flags.order == orderSession})
-	if err != nil {
-		return judged, err
-	}
-	judged.Operations, judged.Keys, judged.Format = len(ops), len(ops.Keys()), report.Format
-	judged.Open, judged.Faults, judged.Shifted = report.Open, len(report.Faults), report.Shifted
-	judged.Unused = append(judged.Unused, report.Unused...)
-	if judged.promise = cmp.Or(model.Property, "linearizable"); flags.order == orderSession {
-		judged.promise = "sequentially consistent"
-	}
-	initial := map[string]history.Value{}
-	if flags.initial != "" {
-		if initial, err = history.ParseInitial(flags.initial, model, ops); err != nil {
-			return judged, cli.UsageError("", "--initial: %w", err)
-		}
-	}
-	if flags.timeout > 0 {
-		bounded, cancel := context.WithTimeout(ctx, flags.timeout)
+// checkHistoryFile opens and checks one history file. A timeout of 0 means no time limit.
+func checkHistoryFile(ctx context.Context, name string, options historyfile.CheckOptions, timeout time.Duration) (historyfile.FileResult, error) {
+	if timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
-		ctx = bounded
 	}
-	started := time.Now()
-	options := history.Options{MaxSteps: flags.steps, Clock: report.Clock, Level: flags.level, SessionOrder: flags.order == orderSession}
-	var result history.Result
-	if flags.order == orderSession && !model.ChecksIsolation() {
-		result, err = history.CheckSequential(ctx, ops, initial, options)
-	} else {
-		ops = append(history.InitialWrites(initial, ops), ops...)
-		result, err = history.Check(ctx, ops, model, options)
+	return cli.ReadFile(name, func(r io.Reader) (historyfile.FileResult, error) { return historyfile.Check(ctx, r, options) })
+}
+
+// summarizeFile converts the result for one file to its JSON form, in which lists are never null.
+func summarizeFile(name, order string, result *historyfile.FileResult, elapsed time.Duration) fileSummary {
+	report := &result.Report
+	return fileSummary{
+		File: name, Format: report.Format, Order: order, Operations: len(result.History), Keys: len(result.History.Keys()),
+		Open: report.Open, Faults: len(report.Faults), Shifted: report.Shifted,
+		Unused:  append([]historyfile.UnusedField{}, report.Unused...),
+		Verdict: result.Status, Key: result.Key, Offender: result.OffendingID, Counterexample: result.Counterexample.IDs(),
+		Undecided: append([]string{}, result.Undecided...), Explanation: render.English(result.Explanation),
+		Levels: cli.Map(result.Levels, func(level history.LevelResult) levelSummary {
+			return levelSummary{level.Level, level.Status, level.Anomaly, level.Counterexample.IDs(), render.English(level.Explanation)}
+		}),
+		Seconds: elapsed.Seconds(),
 	}
-	judged.Seconds = time.Since(started).Seconds()
-	if err != nil {
-		return judged, cli.WithFileName(name, err)
+}
+
+// reportHistoryResult prints the result for one file, unless --json is set, and writes the page
+// that --html asks for.
+func (l *lab) reportHistoryResult(file *fileSummary, result *historyfile.FileResult, flags linearizeFlags) error {
+	if !l.JSON {
+		l.printFileSummary(file, result.Property)
 	}
-	if why := render.English(ops.WhyVacuous(model)); why != "" && result.Status == verdict.Holds {
-		result.Status, result.Explanation = verdict.Unknown, i18n.Plain(why)
-		for i := range result.Levels {
-			result.Levels[i].Status = verdict.Unknown
-		}
-	}
-	judged.Verdict, judged.Key, judged.Offender, judged.Explanation = result.Status, result.Key, result.OffendingID, render.English(result.Explanation)
-	judged.Undecided, judged.Witness = append(judged.Undecided, result.Undecided...), result.Counterexample.IDs()
-	for _, level := range result.Levels {
-		judged.Levels = append(judged.Levels, judgedLevel{level.Level, level.Status, string(level.Anomaly), level.Counterexample.IDs(), render.English(level.Explanation)})
-	}
-	if flags.initial == "" && strings.HasSuffix(render.English(result.Explanation), "nobody wrote that") {
-		l.Hint("%s: if the value was there before the history began, give it with --initial", name)
+	if flags.initial == "" && result.Explanation.Has("history.unwritten-value") {
+		l.Hint("%s: if the value was there before the history began, give it with --initial", file.File)
 	}
 	if flags.html == "" {
-		return judged, nil
+		return nil
 	}
 	if result.Status != verdict.Violated {
-		l.Hint("%s: no page is written, because no key is violated", name)
-		return judged, nil
+		l.Hint("%s: no page is written, because no key is violated", file.File)
+		return nil
 	}
-	return judged, cli.CreateFile(flags.html, func(w io.Writer) error {
-		return history.Visualize(w, ops, result, report.Faults)
+	return cli.CreateFile(flags.html, func(w io.Writer) error {
+		ops := slices.Concat(result.InitialWrites, result.History)
+		return history.Visualize(w, ops, result.Result, result.Report.Faults, render.English)
 	})
 }
 
-// printJudged shows the verdict on one file to people.
-func (l *lab) printJudged(j *judgedFile) {
-	fmt.Fprintf(l.Out, "%s: %s\n", l.Paint.ForStatus(j.Verdict, string(j.Verdict)), j.File)
-	what := cli.Plural(j.Operations, "transaction")
-	if len(j.Levels) == 0 {
-		not := map[verdict.Status]string{verdict.Violated: "not ", verdict.Unknown: "not known to be "}
-		what = not[j.Verdict] + j.promise + ", " + cli.Plural(j.Operations, "operation")
+// printFileSummary prints the verdict on the named property for one file, its explanation, and
+// hints about irregularities in the file.
+func (l *lab) printFileSummary(file *fileSummary, property string) {
+	fmt.Fprintf(l.Out, "%s: %s\n", l.Paint.ForStatus(file.Verdict, string(file.Verdict)), file.File)
+	checked := cli.Plural(file.Operations, "transaction")
+	if len(file.Levels) == 0 {
+		claim := i18n.New("history.claim."+string(file.Verdict), "Property", i18n.New("history.property."+property))
+		checked = render.English(claim) + ", " + cli.Plural(file.Operations, "operation")
 	}
-	fmt.Fprintf(l.Out, "    %s on %s, format %s, judged in %.3f s\n", what, cli.Plural(j.Keys, "key"), j.Format, j.Seconds)
-	for _, level := range j.Levels {
+	fmt.Fprintf(l.Out, "    %s on %s, format %s, checked in %.3f s\n", checked, cli.Plural(file.Keys, "key"), file.Format, file.Seconds)
+	for _, level := range file.Levels {
 		if level.Anomaly != "" {
-			level.Level += " (" + level.Anomaly + ")"
+			level.Level += " (" + string(level.Anomaly) + ")"
 		}
 		fmt.Fprintf(l.Out, "    %s: %s\n", l.Paint.ForStatus(level.Verdict, string(level.Verdict)), level.Level)
 	}
-	if j.Explanation != "" {
-		cli.PrintParagraph(l.Out, "    ", "    ", j.Explanation)
+	if file.Explanation != "" {
+		cli.PrintParagraph(l.Out, "    ", "    ", file.Explanation)
 	}
-	if j.Open > 0 {
-		l.Hint("%s: %d were invoked and never completed", j.File, j.Open)
+	if file.Open > 0 {
+		l.Hint("%s: %s never completed", file.File, cli.Plural(file.Open, "operation"))
 	}
-	if j.Shifted > 0 {
-		l.Hint("%s: %d events had a time that did not increase; their order was kept", j.File, j.Shifted)
+	if file.Shifted > 0 {
+		l.Hint("%s: the time did not increase at %s; the order in the file was used", file.File, cli.Plural(file.Shifted, "event"))
 	}
-	for _, u := range j.Unused {
-		l.Hint("%s: the field %s has no meaning here, %d times", j.File, u.Field, u.Count)
+	for _, unused := range file.Unused {
+		l.Hint("%s: the field %s was ignored in %s", file.File, unused.Field, cli.Plural(unused.Count, "event"))
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/recorded"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
@@ -230,7 +231,7 @@ const historyName = "history.jsonl"
 // folders, one of which holds the trace: `torture` writes it there.
 func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
 	name := filepath.Join(filepath.Dir(filepath.Dir(trace)), historyName)
-	ops, _, err := cli.ReadHistory(name, history.DecodeOptions{Model: history.KV()})
+	ops, _, err := cli.ReadHistory(name, historyfile.DecodeOptions{Model: history.KV()})
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {

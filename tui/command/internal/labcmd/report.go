@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/historyfile"
 	"quorumlab/protocols/hint"
 	"quorumlab/reports"
 	"quorumlab/tui/command/internal/cli"
@@ -165,7 +166,7 @@ func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
 
 // readRecording reads a history of operations, transactions or both.
 func readRecording(name, initial string) (reports.Recording, error) {
-	ops, report, err := cli.ReadHistory(name, history.DecodeOptions{})
+	ops, report, err := cli.ReadHistory(name, historyfile.DecodeOptions{})
 	if err != nil {
 		return reports.Recording{}, err
 	}
@@ -177,7 +178,7 @@ func readRecording(name, initial string) (reports.Recording, error) {
 	r := reports.Recording{Name: filepath.Base(name), Registers: report.HasRegisterTxns, Clock: report.Clock, Faults: report.Faults}
 	r.History, r.Transactions = ops.SplitTransactions()
 	if initial != "" {
-		if r.Initial, err = history.ParseInitial(initial, history.KV(), ops); err != nil {
+		if r.Initial, err = historyfile.ParseInitial(initial, history.KV(), ops); err != nil {
 			return r, cli.UsageError("", "--initial: %w", err)
 		}
 	}

@@ -1,0 +1,260 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/anishathalye/porcupine"
+
+	"quorumlab/protocols/i18n"
+)
+
+// A transfer is one operation on two keys, or on three if it reads another. Keys that transfers
+// connect, directly or indirectly, form one object and are checked together. The shortcuts for
+// single registers (prepare.go, narrow.go) do not apply to such an object, so its search is
+// slower, but equally exact.
+
+// accounts is the sequential specification of a set of keys that transfers connect. Its state is an
+// index into states.
+type accounts struct {
+	register *register               // register interns the values and executes single-key operations.
+	keys     []string                // keys is sorted.
+	states   vectorInterner[valueID] // states interns vectors with one value for each of keys.
+}
+
+// accountsInput is an operation on accounts with its response, in the form that porcupine passes to
+// the step function.
+type accountsInput struct {
+	registerInput
+	key, to       int // key and to are indices into accounts.keys.
+	amount        int64
+	readKey       int    // readKey is an index into accounts.keys, or -1.
+	keyBits       uint64 // keyBits has bit i%64 set for each key i that the operation uses.
+	indeterminate bool
+}
+
+// apply executes an operation on the accounts. It reports whether the recorded response is possible
+// in the given state, and returns the next state.
+func (s *accounts) apply(state int, in accountsInput) (bool, int) {
+	values := s.states.vectors[state]
+	if in.kind != Transfer {
+		ok, value := s.register.apply(values[in.key], in.registerInput)
+		if value == values[in.key] {
+			return ok, state
+		}
+		values = slices.Clone(values)
+		values[in.key] = value
+		return ok, s.states.intern(values)
+	}
+	from, to, moved := applyTransfer(s.register.values[values[in.key]], s.register.values[values[in.to]], in.amount)
+	if in.hasResponse && in.swapped != moved {
+		return false, state
+	}
+	if !moved {
+		return true, state
+	}
+	if in.readKey >= 0 && in.hasResponse && in.out != values[in.readKey] {
+		return false, state
+	}
+	values = slices.Clone(values)
+	values[in.key], values[in.to] = s.register.intern(from), s.register.intern(to)
+	return true, s.states.intern(values)
+}
+
+// applyTransfer returns the two balances after amount has moved from one to the other. It refuses
+// the transfer if a balance is not an integer, the first would become negative, or the second would
+// overflow. An absent value counts as 0.
+func applyTransfer(from, to Value, amount int64) (left, gained Value, moved bool) {
+	a, fromOK := parseBalance(from)
+	b, toOK := parseBalance(to)
+	if !fromOK || !toOK || a < amount || b > math.MaxInt64-amount {
+		return from, to, false
+	}
+	return Some(strconv.FormatInt(a-amount, 10)), Some(strconv.FormatInt(b+amount, 10)), true
+}
+
+// parseBalance returns the integer in v, or 0 if v is absent. The boolean is false if v is not an
+// integer.
+func parseBalance(v Value) (int64, bool) {
+	if !v.Present {
+		return 0, true
+	}
+	n, err := strconv.ParseInt(v.Text, 10, 64)
+	return n, err == nil
+}
+
+// searchLazily is a fast but incomplete search, which reports whether it found a linearization. It
+// places indeterminate operations only in short runs, directly before an operation on a common key
+// whose response is impossible without them.
+//
+// Transfers commute unless an account runs out of money, so a linearizable history nearly always
+// has such a linearization. The complete search places k indeterminate operations early, and may
+// try 2^k subsets of them before a response refutes its choice.
+func (s *accounts) searchLazily(ops History, operations []porcupine.Operation, b *budget) bool {
+	known := len(slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return op.Outcome == Info }))
+	for maxRun := 1; maxRun < len(ops)-known && !b.exhausted(); maxRun *= 2 {
+		if porcupine.CheckOperations(b.limitModel(s.lazyModel(known, maxRun)), operations) {
+			return true
+		}
+	}
+	return false
+}
+
+// lazyState is the state of the search in accounts.searchLazily.
+type lazyState struct {
+	// state is the state of the accounts after all operations linearized so far.
+	state int
+	// afterLastOK is the state of the accounts after the last operation with the outcome OK.
+	afterLastOK int
+	// runLength counts the indeterminate operations linearized since afterLastOK.
+	runLength int
+	// sharedKeys is the intersection of the keyBits of those indeterminate operations.
+	sharedKeys uint64
+	// remainingOK is the number of operations with the outcome OK that are not linearized yet.
+	remainingOK int
+}
+
+// lazyModel returns the porcupine model for searchLazily. The history has known operations with the
+// outcome OK, and the model allows at most maxRun indeterminate operations before each.
+func (s *accounts) lazyModel(known, maxRun int) porcupine.Model {
+	step := func(at lazyState, in accountsInput) (bool, lazyState) {
+		if at.remainingOK == 0 { // All responses are explained, so the remaining order is irrelevant.
+			return true, at
+		}
+		shared := at.sharedKeys & in.keyBits
+		if shared == 0 || in.indeterminate && at.runLength == maxRun {
+			return false, at
+		}
+		ok, next := s.apply(at.state, in)
+		if in.indeterminate {
+			return next != at.state, lazyState{next, at.afterLastOK, at.runLength + 1, shared, at.remainingOK}
+		}
+		if ok && at.runLength > 0 {
+			needless, _ := s.apply(at.afterLastOK, in)
+			ok = !needless
+		}
+		return ok, lazyState{next, next, 0, math.MaxUint64, at.remainingOK - 1}
+	}
+	return newPorcupineModel(lazyState{sharedKeys: math.MaxUint64, remainingOK: known}, step, func(at lazyState) int { return at.state })
+}
+
+// searchModel implements specification.
+func (s *accounts) searchModel() porcupine.Model {
+	return newPorcupineModel(0, s.apply, func(state int) int { return state })
+}
+
+// displayModel implements specification.
+func (s *accounts) displayModel(render func(i18n.Message) string) porcupine.Model {
+	model := s.searchModel()
+	model.DescribeState = func(state any) string {
+		var balances []string
+		for i, id := range s.states.vectors[state.(int)] {
+			balances = append(balances, fmt.Sprintf("%s: %v", render(keyName(s.keys[i])), s.register.values[id]))
+		}
+		return strings.Join(balances, ", ")
+	}
+	return model
+}
+
+// input implements specification. It converts op to an accountsInput.
+func (s *accounts) input(op *Operation) any {
+	in := accountsInput{registerInput: s.register.input(op).(registerInput), amount: op.Amount, readKey: -1, indeterminate: op.Outcome == Info}
+	place := func(key string) int {
+		i, _ := slices.BinarySearch(s.keys, key)
+		in.keyBits |= 1 << (i % 64)
+		return i
+	}
+	in.key = place(op.Key)
+	if op.Kind == Transfer {
+		in.to = place(op.To)
+		if op.ReadKey != "" {
+			in.readKey = place(op.ReadKey)
+		}
+	}
+	return in
+}
+
+// spansKeys reports whether ops involves more than one key.
+func spansKeys(ops History) bool {
+	return slices.ContainsFunc(ops, func(op Operation) bool { return op.Kind == Transfer || op.Key != ops[0].Key })
+}
+
+// mayChangeState reports whether the operation changed its object, or may have.
+func (o *Operation) mayChangeState() bool {
+	switch o.Kind {
+	case Read:
+		return false
+	case CAS, Transfer:
+		return o.Outcome == Info || o.Swapped
+	}
+	return o.Outcome != Fail
+}
+
+// objectRoots maps each key to the smallest key that transfers connect it with, which may be the
+// key itself. Keys with the same root form one object.
+func (h History) objectRoots() map[string]string {
+	first, keys := make(map[string]string), h.Keys()
+	for _, key := range keys {
+		first[key] = key
+	}
+	root := func(key string) string {
+		for first[key] != key {
+			key = first[key]
+		}
+		return key
+	}
+	for i := range h {
+		if h[i].Kind == Transfer && h[i].Outcome != Fail {
+			for _, other := range [...]string{h[i].To, cmp.Or(h[i].ReadKey, h[i].To)} {
+				a, b := root(h[i].Key), root(other)
+				first[max(a, b)] = min(a, b)
+			}
+		}
+	}
+	for _, key := range keys {
+		first[key] = root(key)
+	}
+	return first
+}
+
+// splitByObject returns the operations on each object, which can be checked independently. An
+// object is one key, or a set of keys that transfers connect. The objects are sorted by their
+// smallest key.
+func (h History) splitByObject() []History {
+	objects := h.objectRoots()
+	sizes, byObject := map[string]int{}, map[string]History{}
+	for i := range h {
+		sizes[objects[h[i].Key]]++
+	}
+	for i := range h {
+		first := objects[h[i].Key]
+		if byObject[first] == nil { // Allocate once, because operations are expensive to copy.
+			byObject[first] = make(History, 0, sizes[first])
+		}
+		byObject[first] = append(byObject[first], h[i])
+	}
+	var parts []History
+	for _, first := range slices.Sorted(maps.Keys(byObject)) {
+		parts = append(parts, byObject[first])
+	}
+	return parts
+}
+
+// objectHistory returns the operations on the given key and on all keys that transfers connect it
+// with.
+func (h History) objectHistory(key string) History {
+	objects := h.objectRoots()
+	return slices.DeleteFunc(slices.Clone(h), func(op Operation) bool { return objects[op.Key] != objects[key] })
+}
+
+// WithoutKey returns a copy of h without the operations on the given key and on all keys that
+// transfers connect it with. Checking the result finds the next violated key.
+func (h History) WithoutKey(key string) History {
+	objects := h.objectRoots()
+	return slices.DeleteFunc(slices.Clone(h), func(op Operation) bool { return objects[op.Key] == objects[key] })
+}

@@ -1,0 +1,202 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+
+	"quorumlab/checker/verdict"
+)
+
+// A counterexample must be small, and it must prove that the full history is not linearizable.
+// Deleting arbitrary operations would prove nothing, because every read looks wrong without the
+// write that it saw. This file therefore makes only two kinds of cut, both of which are sound:
+//
+//   - It cuts the history off at some time. Operations that had not returned by then become
+//     indeterminate, and later ones are removed. A linearization of the full history, cut at that
+//     time, is a linearization of the prefix.
+//   - It removes operations that no remaining operation depends on (see isSoundReduction).
+
+// maxReduceSteps limits each of the many searches that shrink a counterexample. A search that
+// reaches the limit only leaves the counterexample larger.
+const maxReduceSteps = 400_000
+
+// findCounterexample shrinks the operations on one object, which must not be linearizable. It
+// returns the first operation whose response cannot be explained, and a subset of ops that is still
+// not linearizable and from which no operation or group of related operations can be removed.
+func findCounterexample(ops History, b *budget) (Operation, History) {
+	returned := sortedByReturn(ops)
+	// A longer prefix only has more constraints, so binary search finds the shortest prefix that is
+	// not linearizable. The longest prefix is the full history.
+	at, _ := slices.BinarySearchFunc(returned[:len(returned)-1], true, func(op Operation, _ bool) int {
+		if checkObject(prefixUntil(ops, op), b.withLimit(b.limit)) == verdict.Violated {
+			return 0
+		}
+		return -1
+	})
+	offender := returned[at]
+	part := prefixUntil(ops, offender)
+	part = reduce(part, offender.ID, b.withLimit(min(b.limit, maxReduceSteps)))
+	// Restore the outcomes that prefixUntil made indeterminate. That only adds constraints, so the
+	// result is still a violation.
+	in := part.idSet()
+	restored := slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return !in[op.ID] })
+	if isQueueOrLock(part) {
+		restored = keepDequeuesUnknown(restored, part)
+	}
+	return offender, sortByInvocation(restored)
+}
+
+// sortedByReturn returns the operations with the outcome OK, sorted by return time. Only their
+// responses can reveal a violation.
+func sortedByReturn(ops History) History {
+	known := slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return op.Outcome != OK })
+	slices.SortFunc(known, func(a, b Operation) int { return compareReturns(&a, &b) })
+	return known
+}
+
+// compareReturns orders operations by return time, and then by ID.
+func compareReturns(a, b *Operation) int {
+	return cmp.Or(cmp.Compare(a.Return, b.Return), cmp.Compare(a.ID, b.ID))
+}
+
+// prefixUntil returns the history as it was known when the operation last returned. Operations that
+// were still in flight become indeterminate. Later and failed operations are omitted.
+func prefixUntil(ops History, last Operation) History {
+	var part History
+	for _, op := range ops {
+		if op.Invoke > last.Return || op.Outcome == Fail {
+			continue
+		}
+		if op.Outcome == OK && compareReturns(&op, &last) > 0 {
+			op.Outcome, op.Out, op.Swapped = Info, Value{}, false
+		}
+		part = append(part, op)
+	}
+	return part
+}
+
+// reduce removes operations from part for as long as the removal is sound and the rest is still not
+// linearizable. It never removes the operation with the ID offender. The method is delta debugging
+// (Zeller and Hildebrandt, 2002).
+func reduce(part History, offender int, b *budget) History {
+	for {
+		before := len(part)
+		if isQueueOrLock(part) {
+			part = removeGroups(part, offender, queueOrLockGroups(part), b)
+		} else {
+			part = removeGroups(part, offender, groupByValue(part), b)
+		}
+		part = removeGroups(part, offender, singletonGroups(part), b)
+		if len(part) == before {
+			return part
+		}
+	}
+}
+
+// groupByValue groups operation IDs by the value that the operations write or observe. Removing all
+// operations on a value is sound, whereas removing only its write is not.
+func groupByValue(part History) [][]int {
+	var byValue grouping[Value]
+	for i := range part {
+		written, writes := part[i].writtenValue()
+		if writes {
+			byValue.add(written, part[i].ID)
+		}
+		if observed, observes := part[i].observedValue(); observes && !(writes && observed == written) {
+			byValue.add(observed, part[i].ID)
+		}
+	}
+	return byValue.ids
+}
+
+// grouping collects operation IDs into groups by a key of type K. The groups are in the order in
+// which their keys first appeared.
+type grouping[K comparable] struct {
+	indexOf map[K]int // indexOf maps a key to the index of its group in ids.
+	ids     [][]int
+}
+
+// add adds an operation ID to the group with the given key.
+func (g *grouping[K]) add(key K, id int) {
+	at, known := g.indexOf[key]
+	if !known {
+		if g.indexOf == nil {
+			g.indexOf = map[K]int{}
+		}
+		at = len(g.ids)
+		g.indexOf[key], g.ids = at, append(g.ids, nil)
+	}
+	g.ids[at] = append(g.ids[at], id)
+}
+
+// singletonGroups returns one group for each operation, which contains only that operation's ID.
+func singletonGroups(part History) [][]int {
+	groups := make([][]int, len(part))
+	for i := range part {
+		groups[i] = []int{part[i].ID}
+	}
+	return groups
+}
+
+// removeGroups tries to remove consecutive groups of operations from part, first many at a time and
+// then fewer. It keeps each removal that is sound and leaves a violation, and returns the remaining
+// operations.
+func removeGroups(part History, offender int, groups [][]int, b *budget) History {
+	for size := max(1, len(groups)/2); ; size /= 2 {
+		for from := 0; from < len(groups); {
+			to := min(from+size, len(groups))
+			rest := withoutGroups(part, groups[from:to], offender)
+			if len(rest) < len(part) && isSoundReduction(part, rest) && checkObject(rest, b.withLimit(b.limit)) == verdict.Violated {
+				part = rest
+				groups = slices.Delete(groups, from, to)
+				continue
+			}
+			from = to
+		}
+		if size <= 1 {
+			return part
+		}
+	}
+}
+
+// withoutGroups returns the operations of part whose IDs are in none of the groups. The operation
+// with the ID offender is always kept.
+func withoutGroups(part History, groups [][]int, offender int) History {
+	removed := make(map[int]bool)
+	for _, group := range groups {
+		for _, id := range group {
+			removed[id] = id != offender
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(part), func(op Operation) bool { return removed[op.ID] })
+}
+
+// isSoundReduction reports whether a violation in rest, which is a subset of part, proves a
+// violation in part. That is so if rest does not depend on any removed operation.
+//
+// An operation that only reads can always be removed. By the lemma at dropUnobservedWrites, a write
+// can be removed if rest does not observe its value and dependsOnUnobservedWrites(rest) is false.
+func isSoundReduction(part, rest History) bool {
+	if isQueueOrLock(part) {
+		return isSoundQueueOrLockReduction(part, rest)
+	}
+	kept, observed := rest.idSet(), rest.observedValues()
+	hides, joined := dependsOnUnobservedWrites(rest), spansKeys(part)
+	for i := range part {
+		op := &part[i]
+		if kept[op.ID] {
+			continue
+		}
+		v, writes := op.writtenValue()
+		if op.Kind == Append || joined && op.mayChangeState() {
+			return false
+		}
+		if !writes {
+			continue
+		}
+		if observed[v] || hides {
+			return false
+		}
+	}
+	return true
+}

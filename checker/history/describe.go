@@ -1,0 +1,292 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/protocols/i18n"
+)
+
+// This file turns times, keys, values and single operations into messages, from which the
+// checkers build their explanations.
+
+// Clock is the unit of the times in a history. It affects only how explanations state times.
+type Clock int
+
+// The clocks.
+const (
+	// Nanoseconds means that times are nanoseconds since the start of the run.
+	Nanoseconds Clock = iota
+	// LineNumbers means that the history has an order but no times, so that the time of an event
+	// is its line number in the file.
+	LineNumbers
+	// StepNumbers means that the history comes from the model checker, which has steps but no
+	// time. An event of step n has a time of at least n*TicksPerStep and below (n+1)*TicksPerStep.
+	StepNumbers
+)
+
+// TicksPerStep is the number of time units in one step of the clock [StepNumbers].
+const TicksPerStep = 1 << 20
+
+// at returns a phrase for the time t, such as "at 7.0 s", "in line 12" or "in step 3".
+func (c Clock) at(t int64) i18n.Message {
+	switch {
+	case c == LineNumbers:
+		return i18n.New("history.time.line", "Line", t)
+	case c == StepNumbers && t < TicksPerStep:
+		return i18n.New("history.time.before-steps")
+	case c == StepNumbers:
+		return i18n.New("history.time.step", "Step", i18n.Step(t/TicksPerStep))
+	}
+	return i18n.New("history.time.at", "Time", time.Duration(t))
+}
+
+// interval returns a phrase for the interval in which op may have taken effect, such as
+// "between 12 ms and 14 ms".
+func (c Clock) interval(op *Operation) i18n.Message {
+	firstStep, lastStep := i18n.Step(op.Invoke/TicksPerStep), i18n.Step(op.Return/TicksPerStep)
+	switch {
+	case op.isInitialWrite():
+		return i18n.New("history.time.before-run")
+	case op.Outcome == Info:
+		return i18n.New("history.time.or-later", "At", c.at(op.Invoke))
+	case op.Invoke == op.Return, c == StepNumbers && (firstStep == lastStep || op.Invoke < TicksPerStep):
+		return c.at(op.Return)
+	case c == LineNumbers:
+		return i18n.New("history.time.lines", "From", op.Invoke, "To", op.Return)
+	case c == StepNumbers:
+		return i18n.New("history.time.steps", "From", firstStep, "To", lastStep)
+	}
+	return i18n.New("history.time.between", "From", time.Duration(op.Invoke), "To", time.Duration(op.Return))
+}
+
+// when is like interval, but gives only the invocation time of an operation that was so short
+// that its return time is less than 1% later.
+func (c Clock) when(op *Operation) i18n.Message {
+	if c == Nanoseconds && op.Outcome == OK && op.Return-op.Invoke < op.Invoke/100 {
+		return c.at(op.Invoke)
+	}
+	return c.interval(op)
+}
+
+// withDistinctTimes returns m with more digits in its times if the renderer's rounding could
+// make two different times look equal. An explanation often rests on which of two events came
+// first, and "at 7.0 s, although it finished at 7.0 s" would look wrong.
+func withDistinctTimes(m i18n.Message) i18n.Message {
+	times := slices.Compact(slices.Sorted(slices.Values(timesIn(m))))
+	collideAt := func(resolution time.Duration) bool {
+		return len(slices.CompactFunc(slices.Clone(times), func(a, b time.Duration) bool {
+			return a.Round(resolution) == b.Round(resolution)
+		})) < len(times)
+	}
+	// These are the resolutions to which the renderer rounds, depending on the size of a time.
+	if !slices.ContainsFunc([]time.Duration{time.Millisecond, 100 * time.Microsecond, time.Microsecond}, collideAt) {
+		return m
+	}
+	resolution := time.Millisecond
+	for collideAt(resolution) || resolution > 1 && resolution*10 > times[len(times)-1].Abs() {
+		resolution /= 10
+	}
+	return formatTimes(m, resolution)
+}
+
+// timesIn returns the durations among the arguments of m and of the messages nested in it.
+func timesIn(m i18n.Message) []time.Duration {
+	var times []time.Duration
+	for _, arg := range m.Args {
+		if arg.Kind == i18n.DurationArg {
+			times = append(times, time.Duration(arg.Number))
+		}
+		times = append(times, timesIn(arg.Message)...)
+	}
+	return times
+}
+
+// formatTimes returns a copy of m in which every duration is replaced by its text, rounded to
+// the given resolution. The renderer does not round text.
+func formatTimes(m i18n.Message, resolution time.Duration) i18n.Message {
+	m.Args = slices.Clone(m.Args)
+	for i, arg := range m.Args {
+		if arg.Kind == i18n.DurationArg {
+			text := formatTime(time.Duration(arg.Number).Round(resolution))
+			m.Args[i] = i18n.Arg{Name: arg.Name, Message: i18n.Plain(text)}
+		} else {
+			m.Args[i].Message = formatTimes(arg.Message, resolution)
+		}
+	}
+	return m
+}
+
+// formatTime formats t without rounding, in the largest unit that fits: "7.0002 s", "40 ns".
+func formatTime(t time.Duration) string {
+	switch {
+	case t < 0:
+		return "-" + formatTime(t.Abs())
+	case t == 0:
+		return "0 s"
+	case t >= time.Second:
+		fraction := strings.TrimRight(fmt.Sprintf("%09d", int64(t%time.Second)), "0")
+		return fmt.Sprintf("%d.%s s", int64(t/time.Second), cmp.Or(fraction, "0"))
+	}
+	text := t.String()
+	number := strings.TrimRight(text, "mµns")
+	return number + " " + text[len(number):]
+}
+
+// quoteKey returns the key, in quotes if it contains a space, a comma or an unusual character.
+func quoteKey(key string) string {
+	if strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r == '"' || r == ',' || !strconv.IsPrint(r) }) {
+		return strconv.Quote(key)
+	}
+	return key
+}
+
+// keyName returns the name of a key for use in a sentence. The empty key is "the register".
+func keyName(key string) i18n.Message {
+	if key == "" {
+		return i18n.New("history.unnamed.register")
+	}
+	return i18n.Plain(quoteKey(key))
+}
+
+// keyName returns the name of a key for use in a sentence. The empty key is named after the
+// model: "the set", "the counter" or "the register".
+func (m Model) keyName(key string) i18n.Message {
+	if key == "" && (m.Name == "set" || m.Name == "counter") {
+		return i18n.New("history.unnamed." + m.Name)
+	}
+	return keyName(key)
+}
+
+// describeRead describes the result of a read within a transaction, as in "x = [1 2]".
+func (m Model) describeRead(key string, elements []string) i18n.Message {
+	return i18n.New("history.response.list", "Key", m.keyName(key), "Elements", strings.Join(elements, " "))
+}
+
+// clientName returns the name of op's client, or "client 3" if it has only a session number.
+func clientName(op *Operation) i18n.Message {
+	if op.Client != "" {
+		return i18n.Plain(op.Client)
+	}
+	return i18n.New("history.client", "Session", op.Session)
+}
+
+// describe returns the value for use in a sentence. It adds quotes only where they are needed,
+// and abbreviates a very long value.
+func (v Value) describe() i18n.Message {
+	const maxBytes, prefixBytes = 1000, 20
+	switch {
+	case !v.Present:
+		return i18n.New("history.value.absent")
+	case len(v.Text) > maxBytes:
+		prefix := Some(strings.ToValidUTF8(v.Text[:prefixBytes], ""))
+		return i18n.New("history.value.abbreviated", "Prefix", prefix.describe(), "Bytes", len(v.Text))
+	case v.Text == "" || v.Text == "nothing" || strings.ContainsAny(v.Text, " \t\n\""):
+		return i18n.Plain(strconv.Quote(v.Text))
+	}
+	return i18n.Plain(v.Text)
+}
+
+// DescribeRequest returns a short description of what the client requested, such as "write x=1".
+func (o *Operation) DescribeRequest() i18n.Message {
+	key := quoteKey(o.Key)
+	switch o.Kind {
+	case Request:
+		return i18n.Plain(o.In.Text)
+	case Write:
+		if !o.In.Present {
+			return i18n.New("history.request.delete", "Key", key)
+		}
+	case CAS:
+		return i18n.New("history.request.cas", "Key", key, "Expected", o.Expected.describe(), "Value", o.In.describe())
+	case Transfer:
+		return i18n.New("history.request.transfer", "Amount", o.Amount, "From", keyName(o.Key), "To", keyName(o.To),
+			"ReadKey", quoteKey(o.ReadKey))
+	case Txn:
+		parts := make([]i18n.Message, len(o.MicroOps))
+		for i, micro := range o.MicroOps {
+			if micro.Read {
+				parts[i] = i18n.New("history.request.read", "Key", micro.Key)
+			} else {
+				parts[i] = i18n.New("history.request.append", "Key", micro.Key, "Value", micro.In)
+			}
+		}
+		return i18n.Clauses(parts...)
+	}
+	return i18n.New("history.request."+string(o.Kind), "Key", key, "Value", o.In.describe())
+}
+
+// maxShownReplyBytes is the length at which DescribeResponse cuts off the reply to a Request.
+const maxShownReplyBytes = 160
+
+// DescribeResponse returns a short description of the response that the client received, such as
+// "ok", the value that was read, or "unknown: timeout".
+func (o *Operation) DescribeResponse() i18n.Message {
+	switch {
+	case o.Outcome == Fail:
+		return i18n.New("history.response.fail", "Error", o.Error)
+	case o.Outcome == Info:
+		return i18n.New("history.response.info", "Error", o.Error)
+	case o.Kind == Request && len(o.Out.Text) > maxShownReplyBytes:
+		return i18n.Plain(strings.ToValidUTF8(o.Out.Text[:maxShownReplyBytes], "") + "…")
+	case o.Kind == Request:
+		return i18n.Plain(o.Out.Text)
+	case o.Kind == Read || o.Kind == Dequeue || o.Kind == Acquire && o.Out.Present:
+		return o.Out.describe()
+	case (o.Kind == CAS || o.Kind == Transfer) && !o.Swapped:
+		return i18n.New("history.response.not-done")
+	case o.hasReadThirdKey():
+		return i18n.Clauses(i18n.New("history.response.ok"), o.Out.describe())
+	}
+	var reads []i18n.Message
+	for _, micro := range o.MicroOps {
+		if micro.Read {
+			reads = append(reads, Model{}.describeRead(micro.Key, micro.Out))
+		}
+	}
+	return i18n.First(i18n.List(reads...), i18n.New("history.response.ok"))
+}
+
+// label returns one short line with op's client, node, request and response, such as
+// "A at N1: read x → 1".
+func label(op *Operation) i18n.Message {
+	return i18n.New("history.label", "Client", clientName(op), "Node", op.Node,
+		"Request", op.DescribeRequest(), "Response", op.DescribeResponse())
+}
+
+// describeEvent returns a clause that says what op did and when, such as "B got 1 for x at
+// 7.0 s". The clause names the given key, unless that is "".
+func describeEvent(op *Operation, key string, when i18n.Message) i18n.Message {
+	event, value := string(op.Kind), op.In
+	if op.returnsValue() || op.Kind == Transfer {
+		value = op.Out
+	}
+	switch {
+	case (op.Kind == CAS || op.Kind == Transfer) && op.Outcome == OK && !op.Swapped:
+		event += "-refused"
+	case op.Kind == Dequeue && !op.Out.Present:
+		event = "dequeue-empty"
+	case op.Kind == Acquire && op.Out.Present:
+		event = "acquire-token"
+	}
+	return i18n.New("history.event."+event, "Client", clientName(op), "When", when, "Key", quoteKey(key),
+		"Value", value.describe(), "Expected", op.Expected.describe(),
+		"Amount", op.Amount, "From", keyName(op.Key), "To", keyName(op.To), "ReadKey", quoteKey(op.ReadKey))
+}
+
+// describe returns a clause that says what op did, to which key, and in which interval. A single
+// time would not do, because in a chain of overlapping operations it could seem to run backwards.
+func (c Clock) describe(op *Operation) i18n.Message { return describeEvent(op, op.Key, c.interval(op)) }
+
+// inSequence joins one or more clauses as "a, then b, then c".
+func inSequence(clauses []i18n.Message) i18n.Message {
+	joined := clauses[0]
+	for _, clause := range clauses[1:] {
+		joined = i18n.New("history.then", "First", joined, "Second", clause)
+	}
+	return joined
+}

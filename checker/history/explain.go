@@ -1,0 +1,267 @@
+package history
+
+import (
+	"slices"
+	"strings"
+
+	"quorumlab/protocols/i18n"
+)
+
+// explainer explains why the history of one object is not linearizable. Each of its methods that
+// is named after an anomaly returns an explanation if the history shows that anomaly, and the
+// empty message otherwise. An explanation states only facts of the history.
+type explainer struct {
+	// ops holds all operations on the object.
+	ops History
+	// counterexample is the subset of ops that proves the violation.
+	counterexample History
+	// offender is the first operation whose response no linearization explains.
+	offender *Operation
+	// key is the key that explanations name. It is "" if the history has only one key.
+	key string
+	// clock is the unit of the times in ops.
+	clock Clock
+}
+
+// explain returns the most specific explanation that applies. If no well-known anomaly fits, the
+// explanation lists the counterexample.
+func (e *explainer) explain() i18n.Message {
+	var specific i18n.Message
+	observed, observes := e.offender.observedValue()
+	switch {
+	case e.offender.Kind == Dequeue && e.offender.Out.Present:
+		specific = e.invalidDequeue()
+	case e.offender.Kind == Release:
+		specific = e.releaseWithoutAcquire()
+	case e.offender.Kind == Acquire:
+		specific = e.invalidAcquire()
+	case spansKeys(e.ops) || !observes:
+		// The remaining anomalies assume an observed value of a single key.
+	case hasAppend(e.counterexample):
+		specific = e.lostAppend(observed)
+	default:
+		specific = i18n.First(e.unwrittenValue(observed), e.futureRead(observed), e.staleRead(observed),
+			e.readOlderThanEarlierRead(observed), e.revertedValue(observed))
+	}
+	return withDistinctTimes(i18n.First(specific, e.listCounterexample()))
+}
+
+// event returns a clause that says what op did and when.
+func (e *explainer) event(op *Operation) i18n.Message {
+	return describeEvent(op, e.key, e.clock.when(op))
+}
+
+// listCounterexample returns the general explanation, which lists the last few operations of
+// the counterexample with their exact intervals.
+func (e *explainer) listCounterexample() i18n.Message {
+	const maxListed = 6
+	var others []i18n.Message
+	for i := range e.counterexample {
+		if op := &e.counterexample[i]; op.ID != e.offender.ID {
+			others = append(others, i18n.New("history.timed-label", "Label", label(op), "When", e.clock.interval(op)))
+		}
+	}
+	event := describeEvent(e.offender, e.key, e.clock.interval(e.offender))
+	if len(others) == 0 {
+		return i18n.New("history.linearizable.impossible", "Event", event)
+	}
+	if omitted := len(others) - maxListed; omitted > 0 {
+		others = append([]i18n.Message{i18n.New("history.earlier-operations", "Count", omitted)}, others[omitted:]...)
+	}
+	return i18n.New("history.linearizable.no-order", "Event", event, "Others", i18n.Clauses(others...))
+}
+
+// writersOf returns the operations that wrote v or may have written it.
+func writersOf(ops History, v Value) History {
+	var writers History
+	for i := range ops {
+		if written, writes := ops[i].writtenValue(); writes && written == v {
+			writers = append(writers, ops[i])
+		}
+	}
+	return writers
+}
+
+// unwrittenValue explains the violation if the offender observed a value that no client wrote,
+// or whose only write failed.
+func (e *explainer) unwrittenValue(observed Value) i18n.Message {
+	if !observed.Present || len(writersOf(e.ops, observed)) > 0 {
+		return i18n.Message{}
+	}
+	for i := range e.ops {
+		if op := &e.ops[i]; op.Outcome == Fail && op.Kind != Read && op.In == observed {
+			return i18n.New("history.linearizable.failed-write", "Event", e.event(e.offender),
+				"Writer", clientName(op), "Value", observed.describe(), "At", e.clock.at(op.Return), "Error", op.Error)
+		}
+	}
+	return i18n.New("history.unwritten-value", "Event", e.event(e.offender))
+}
+
+// futureRead explains the violation if every write of the observed value began after the
+// offender had returned.
+func (e *explainer) futureRead(observed Value) i18n.Message {
+	if !observed.Present {
+		return i18n.Message{}
+	}
+	var first *Operation
+	for _, w := range writersOf(e.ops, observed) {
+		switch {
+		case w.ID == e.offender.ID:
+		case w.Invoke <= e.offender.Return:
+			return i18n.Message{}
+		case first == nil || w.Invoke < first.Invoke:
+			first = &w
+		}
+	}
+	if first == nil {
+		return i18n.Message{}
+	}
+	return i18n.New("history.linearizable.future-read", "Event", e.event(e.offender),
+		"Writer", clientName(first), "Value", observed.describe(), "At", e.clock.at(first.Invoke))
+}
+
+// writtenBefore reports whether every write of v that the offender could have observed had
+// finished before op was invoked. That is trivially true of the initial value.
+func (e *explainer) writtenBefore(v Value, op *Operation) bool {
+	return !slices.ContainsFunc(writersOf(e.ops, v), func(w Operation) bool {
+		return w.Invoke <= e.offender.Return && (w.Outcome != OK || w.Return >= op.Invoke)
+	})
+}
+
+// staleRead explains the violation if a completed write had replaced the observed value before
+// the offender was invoked. If the offender is a CAS, the anomaly is called a lost update.
+func (e *explainer) staleRead(observed Value) i18n.Message {
+	for i := range e.counterexample {
+		w := &e.counterexample[i]
+		v, writes := w.writtenValue()
+		if !writes || v == observed || w.Outcome != OK || w.Return >= e.offender.Invoke || !e.writtenBefore(observed, w) {
+			continue
+		}
+		if w.isInitialWrite() {
+			return i18n.New("history.linearizable.missed-initial-value", "Event", e.event(e.offender), "Value", v.describe())
+		}
+		write := i18n.New("history.write-by", "Writer", clientName(w), "Value", v.describe())
+		if !v.Present {
+			write = i18n.New("history.delete-by", "Writer", clientName(w))
+		}
+		if e.offender.Kind == CAS {
+			return i18n.New("history.linearizable.lost-update", "Event", e.event(e.offender), "Write", write, "At", e.clock.at(w.Return))
+		}
+		return i18n.New("history.linearizable.stale-read", "Event", e.event(e.offender), "Write", write, "At", e.clock.at(w.Return))
+	}
+	return i18n.Message{}
+}
+
+// readOlderThanEarlierRead explains the violation if an operation that had returned before the
+// offender was invoked observed a newer value.
+func (e *explainer) readOlderThanEarlierRead(observed Value) i18n.Message {
+	for i := range e.counterexample {
+		r := &e.counterexample[i]
+		v, observes := r.observedValue()
+		if !observes || r.Outcome != OK || v == observed || r.Return >= e.offender.Invoke || !v.Present {
+			continue
+		}
+		writers := writersOf(e.ops, v)
+		if len(writers) > 0 && !slices.ContainsFunc(writers, func(w Operation) bool { return !e.writtenBefore(observed, &w) }) {
+			return i18n.New("history.linearizable.newer-value-read", "Event", e.event(e.offender),
+				"Reader", clientName(r), "Value", v.describe(), "At", e.clock.at(r.Return))
+		}
+	}
+	return i18n.Message{}
+}
+
+// revertedValue explains the violation if clients saw the observed value, then a different
+// value, and then the first value again, although it was written at most once.
+func (e *explainer) revertedValue(observed Value) i18n.Message {
+	if len(writersOf(e.ops, observed)) > 1 {
+		return i18n.Message{}
+	}
+	for _, a := range e.counterexample {
+		if v, observes := a.observedValue(); !observes || v != observed || a.Outcome != OK || a.ID == e.offender.ID {
+			continue
+		}
+		for _, b := range e.counterexample {
+			v, observes := b.observedValue()
+			if observes && b.Outcome == OK && v != observed && a.Return < b.Invoke && b.Return < e.offender.Invoke {
+				return i18n.New("history.linearizable.reverted-value", "Event", e.event(e.offender),
+					"Value", observed.describe(), "First", e.event(&a), "Second", e.event(&b))
+			}
+		}
+	}
+	return i18n.Message{}
+}
+
+// lostAppend explains the violation if the observed value lacks a text whose append had finished
+// before the offender was invoked, and no write can have replaced the value since.
+func (e *explainer) lostAppend(observed Value) i18n.Message {
+	for _, a := range e.counterexample {
+		if a.Kind != Append || a.Outcome != OK || a.Return >= e.offender.Invoke || strings.Contains(observed.Text, a.In.Text) {
+			continue
+		}
+		if !slices.ContainsFunc(e.counterexample, func(w Operation) bool {
+			return w.MayWrite() && (w.Outcome != OK || w.Return >= a.Invoke)
+		}) {
+			return i18n.New("history.linearizable.lost-append", "Event", e.event(e.offender),
+				"Writer", clientName(&a), "Value", a.In.describe(), "At", e.clock.at(a.Return))
+		}
+	}
+	return i18n.Message{}
+}
+
+// invalidDequeue explains the violation if the dequeued element was never enqueued, was enqueued
+// only later, or had already been dequeued.
+func (e *explainer) invalidDequeue() i18n.Message {
+	var enqueues, dequeues []*Operation
+	for i := range e.ops {
+		switch op := &e.ops[i]; {
+		case op.ID == e.offender.ID || elementOf(op) != e.offender.Out.Text:
+		case op.Kind == Enqueue && op.Outcome != Fail:
+			enqueues = append(enqueues, op)
+		case op.Kind == Dequeue && op.Outcome == OK && op.Out.Present && op.Return < e.offender.Return:
+			dequeues = append(dequeues, op)
+		}
+	}
+	event := e.event(e.offender)
+	switch {
+	case len(enqueues) == 0:
+		return i18n.New("history.queue.never-enqueued", "Event", event)
+	case len(enqueues) == 1 && enqueues[0].Invoke > e.offender.Return:
+		return i18n.New("history.queue.enqueued-later", "Event", event,
+			"Writer", clientName(enqueues[0]), "At", e.clock.at(enqueues[0].Invoke))
+	case len(enqueues) == 1 && len(dequeues) > 0:
+		return i18n.New("history.queue.duplicate", "Event", event, "Earlier", e.event(dequeues[0]))
+	}
+	return i18n.Message{}
+}
+
+// releaseWithoutAcquire explains the violation if the offender released a lock that its session
+// had never acquired.
+func (e *explainer) releaseWithoutAcquire() i18n.Message {
+	if slices.ContainsFunc(e.ops, func(op Operation) bool {
+		return op.Kind == Acquire && op.Outcome != Fail && op.Session == e.offender.Session && op.Invoke <= e.offender.Return
+	}) {
+		return i18n.Message{}
+	}
+	return i18n.New("history.lock.never-acquired", "Event", e.event(e.offender))
+}
+
+// invalidAcquire explains the violation if the offender got a lower fencing token than an earlier
+// acquire, or got the lock although an earlier holder had not released it.
+func (e *explainer) invalidAcquire() i18n.Message {
+	for _, earlier := range e.counterexample {
+		if earlier.Kind != Acquire || earlier.Outcome != OK || earlier.Return >= e.offender.Invoke {
+			continue
+		}
+		event, holder, at := e.event(e.offender), clientName(&earlier), e.clock.at(earlier.Return)
+		if earlier.Out.Present && e.offender.Out.Present && parseToken(earlier.Out) > parseToken(e.offender.Out) {
+			return i18n.New("history.lock.token-decreased", "Event", event, "Holder", holder, "Token", earlier.Out.Text, "At", at)
+		}
+		if !slices.ContainsFunc(e.ops, func(op Operation) bool {
+			return op.Kind == Release && op.Outcome != Fail && op.Session == earlier.Session &&
+				op.Invoke <= e.offender.Return && op.Return >= earlier.Invoke
+		}) {
+			return i18n.New("history.lock.still-held", "Event", event, "Holder", holder, "At", at)
+		}
+	}
+	return i18n.Message{}
+}

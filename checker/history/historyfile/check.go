@@ -1,0 +1,101 @@
+package historyfile
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/verdict"
+)
+
+// CheckOptions configures [Check].
+type CheckOptions struct {
+	// Model is the model to check the history against.
+	Model history.Model
+	// Initial gives the keys' initial values in the syntax of [ParseInitial]. "" means all absent.
+	Initial string
+	// SessionOrder makes the check ignore real time and rely only on the order within each session.
+	// Registers are then checked for sequential consistency instead of linearizability.
+	SessionOrder bool
+	// Level is the isolation level that transactions must satisfy. "" means the strictest.
+	Level string
+	// MaxSteps limits the search on each key. 0 means history.DefaultMaxSteps.
+	MaxSteps int
+}
+
+// FileResult is the outcome of [Check].
+type FileResult struct {
+	// Result is the verdict with its evidence.
+	history.Result
+	// Report describes the file.
+	Report Report
+	// History holds the operations in the file.
+	History history.History
+	// InitialWrites holds the writes that stand for CheckOptions.Initial.
+	InitialWrites history.History
+	// Property names the property that was checked: the model's, or "sequential".
+	Property string
+}
+
+// Check reads a history from r and checks it. If no response in the history could have been
+// wrong, the status is Unknown rather than Holds. The errors are those of [Decode], [ParseInitial]
+// and history.Check; the result then holds whatever had been decoded.
+func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, error) {
+	model := options.Model
+	ops, report, err := Decode(r, DecodeOptions{Model: model, IgnoreTimes: options.SessionOrder})
+	if err != nil {
+		return FileResult{}, err
+	}
+	result := FileResult{Report: report, History: ops, Property: model.Property}
+	var initial map[string]history.Value
+	if options.Initial != "" {
+		if initial, err = ParseInitial(options.Initial, model, ops); err != nil {
+			return result, err
+		}
+	}
+	search := history.Options{MaxSteps: options.MaxSteps, Clock: report.Clock, Level: options.Level, SessionOrder: options.SessionOrder}
+	if options.SessionOrder && !model.ChecksIsolation() {
+		result.Property = "sequential"
+		result.Result, err = history.CheckSequential(ctx, ops, initial, search)
+	} else {
+		result.InitialWrites = history.InitialWrites(initial, ops)
+		result.Result, err = history.Check(ctx, slices.Concat(result.InitialWrites, ops), model, search)
+	}
+	if why := ops.WhyVacuous(model); !why.IsZero() && result.Status == verdict.Holds {
+		result.Status, result.Explanation = verdict.Unknown, why
+		for i := range result.Levels {
+			result.Levels[i].Status = verdict.Unknown
+		}
+	}
+	return result, err
+}
+
+// ParseInitial parses the initial values of the keys in ops. The text is either one value for all
+// keys or, if the model has several keys, a list of the form KEY=VALUE,KEY=VALUE. ParseInitial
+// returns an error if the model has no writes, the list is malformed, or a key is not in ops.
+func ParseInitial(text string, model history.Model, ops history.History) (map[string]history.Value, error) {
+	if !model.Supports(history.Write) {
+		return nil, fmt.Errorf("the model %s has no initial value; only register, cas and kv do", model.Name)
+	}
+	values, keys := map[string]history.Value{}, ops.Keys()
+	if !model.MultiKey || !strings.Contains(text, "=") {
+		for _, key := range keys {
+			values[key] = history.Some(text)
+		}
+		return values, nil
+	}
+	for pair := range strings.SplitSeq(text, ",") {
+		key, value, found := strings.Cut(pair, "=")
+		if _, duplicate := values[key]; !found || duplicate {
+			return nil, fmt.Errorf("initial value %s, expected KEY=VALUE with each key once", quote(pair))
+		}
+		if !slices.Contains(keys, key) {
+			return nil, fmt.Errorf("initial value of %s, which the history does not have; its keys are %s", quote(key), strings.Join(keys, ", "))
+		}
+		values[key] = history.Some(value)
+	}
+	return values, nil
+}

@@ -1,0 +1,143 @@
+package historyfile
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"unicode/utf8"
+
+	"quorumlab/checker/history"
+)
+
+// maxEventBytes is the largest size of one line or event, so that a bad file cannot exhaust memory.
+const maxEventBytes = 16 << 20
+
+// Report describes a decoded file, apart from its operations.
+type Report struct {
+	// Format is "JSON", "EDN" or "text".
+	Format string
+	// Clock is the unit of the decoded times: nanoseconds, or line numbers if the file has no times.
+	Clock history.Clock
+	// Open counts the operations that were invoked and never completed.
+	Open int
+	// HasRegisterTxns is true if some transaction writes a register ([:w KEY VALUE]).
+	HasRegisterTxns bool
+	// Faults lists the faults that the nemesis injected.
+	Faults []history.Fault
+	// Shifted counts the events whose time was not later than that of the previous event. The order
+	// in the file takes precedence, so each was moved to one nanosecond after the previous event.
+	Shifted int
+	// Unused lists the fields of client events that Decode ignored, sorted by name.
+	Unused []UnusedField
+}
+
+// UnusedField is a field of client events that has no meaning for any check.
+type UnusedField struct {
+	// Field is the name of the field.
+	Field string `json:"field"`
+	// Count is the number of events that have the field.
+	Count int `json:"count"`
+}
+
+// SyntaxError reports malformed input at a position in a file.
+type SyntaxError struct {
+	// Line is the line number, counted from 1.
+	Line int
+	// Column is the position in the line, in characters counted from 1, or 0 for the entire line.
+	Column int
+	// Found describes the input at that position.
+	Found string
+	// Expected describes what would have been valid there.
+	Expected string
+}
+
+// Error returns the position, what was found there and what was expected.
+func (e *SyntaxError) Error() string {
+	position := fmt.Sprintf("line %d", e.Line)
+	if e.Column > 0 {
+		position += fmt.Sprintf(", column %d", e.Column)
+	}
+	return fmt.Sprintf("%s: found %s, expected %s", position, e.Found, e.Expected)
+}
+
+// DecodeOptions configures [Decode].
+type DecodeOptions struct {
+	// Model is the model that the history will be checked against. An operation that it does not
+	// support is a *SyntaxError. The zero Model supports all operations.
+	Model history.Model
+	// IgnoreTimes makes Decode use line numbers as times, for histories recorded with skewed
+	// clocks.
+	IgnoreTimes bool
+}
+
+// Decode reads a history in one of the formats described in the package comment. It numbers the
+// operations from 1, in the order of their invocations in the file. It returns a *SyntaxError for
+// input that it does not understand, or an error from r. The Report counts everything that was
+// ignored.
+func Decode(r io.Reader, options DecodeOptions) (history.History, Report, error) {
+	in := bufio.NewReaderSize(r, 1<<16)
+	next, format, err := detectFormat(in)
+	if err != nil {
+		return nil, Report{}, err
+	}
+	d := &decoder{
+		options: options, report: Report{Format: format}, open: map[string]openCall{},
+		sessionByName: map[string]uint64{}, unused: map[string]int{}, declaredCount: -1,
+	}
+	for {
+		event, err := next()
+		if errors.Is(err, io.EOF) {
+			return d.finish()
+		}
+		if err == nil {
+			err = d.addEvent(event)
+		}
+		if err != nil {
+			return nil, d.report, err
+		}
+	}
+}
+
+// detectFormat recognizes the format of a history by its first bytes. It returns the format's name,
+// and a function that returns the next event as a map with Jepsen's fields, or io.EOF.
+func detectFormat(in *bufio.Reader) (next func() (form, error), format string, err error) {
+	if mark, _ := in.Peek(3); string(mark) == "\ufeff" {
+		_, _ = in.Discard(len(mark))
+	}
+	head, err := in.Peek(4096)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, "", err
+	}
+	text := bytes.TrimLeft(head, " \t\r\n,")
+	if len(text) == 0 && err != nil {
+		return nil, "", &SyntaxError{Line: 1, Found: "an empty file", Expected: "a history"}
+	}
+	line, _, _ := bytes.Cut(text, []byte("\n"))
+	switch {
+	case len(text) > 0 && strings.ContainsRune("{[(#;", rune(text[0])):
+		if inside := bytes.TrimLeft(text, "[{ \t\r\n"); len(inside) > 0 && inside[0] == '"' {
+			return newEDNReader(in).next, "JSON", nil
+		}
+		return newEDNReader(in).next, "EDN", nil
+	case logStart.Match(line) || operationStart.Match(line):
+		lines := bufio.NewScanner(in)
+		lines.Buffer(nil, maxEventBytes)
+		return (&textReader{lines: lines, isLog: logStart.Match(line)}).next, "text", nil
+	}
+	return nil, "", &SyntaxError{
+		Line: 1 + bytes.Count(head[:len(head)-len(text)], []byte("\n")), Found: quote(string(line)),
+		Expected: "a history: JSON or EDN with a :process, :type, :f and :value, or Jepsen's history.txt or jepsen.log",
+	}
+}
+
+// quote returns a piece of input in quotes, shortened to fit on one line of an error message.
+func quote(text string) string {
+	const runesMax = 40
+	if utf8.RuneCountInString(text) > runesMax {
+		text = string([]rune(text)[:runesMax]) + "…"
+	}
+	return fmt.Sprintf("%q", text)
+}

@@ -1,0 +1,129 @@
+package historyfile
+
+import (
+	"bufio"
+	"encoding/json"
+	"io"
+
+	"quorumlab/checker/history"
+)
+
+// These constants identify this program's own format in the first line of a file.
+const (
+	formatName    = "quorumlab-history"
+	formatVersion = 2
+)
+
+// headerJSON is the first line of what Encode writes.
+type headerJSON struct {
+	Format     string `json:"format"`
+	Version    int    `json:"version"`
+	Operations int    `json:"operations"`
+}
+
+// eventJSON is one line that Encode writes after the header. It holds a complete operation or a
+// fault.
+type eventJSON struct {
+	Process any             `json:"process"`
+	Client  string          `json:"client,omitempty"`
+	Node    string          `json:"node,omitempty"`
+	Side    string          `json:"side,omitempty"`
+	Type    history.Outcome `json:"type"`
+	F       history.Kind    `json:"f"`
+	Key     *string         `json:"key,omitempty"`
+	Value   any             `json:"value"`
+	Refused bool            `json:"refused,omitempty"`
+	Invoke  int64           `json:"invoke"`
+	Return  *int64          `json:"return"`
+	Error   string          `json:"error,omitempty"`
+}
+
+// transferJSON is the field "value" in the event of a transfer.
+type transferJSON struct {
+	From   string  `json:"from"`
+	To     string  `json:"to"`
+	Amount int64   `json:"amount"`
+	Look   string  `json:"look,omitempty"`
+	Found  *string `json:"found,omitempty"`
+}
+
+// Encode writes the operations in their given order, followed by the faults, in the JSON format
+// described in the package comment. It writes transactions as transactions on lists. It returns
+// an error if the history is invalid or writing fails.
+func Encode(w io.Writer, ops history.History, faults ...history.Fault) error {
+	if err := ops.Validate(); err != nil {
+		return err
+	}
+	out := bufio.NewWriter(w)
+	encoder := json.NewEncoder(out)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(headerJSON{formatName, formatVersion, len(ops)}); err != nil {
+		return err
+	}
+	for i := range ops {
+		if err := encoder.Encode(toEvent(&ops[i])); err != nil {
+			return err
+		}
+	}
+	for _, f := range faults {
+		event := eventJSON{Process: nemesis, Type: history.Info, F: history.Kind(f.Name), Invoke: f.From, Return: &f.To}
+		if f.Details != "" {
+			event.Value = f.Details
+		}
+		if err := encoder.Encode(event); err != nil {
+			return err
+		}
+	}
+	return out.Flush()
+}
+
+// toEvent converts an operation to its line in the file.
+func toEvent(o *history.Operation) eventJSON {
+	event := eventJSON{
+		Process: o.Session, Client: o.Client, Node: o.Node, Side: o.Side, Type: o.Outcome, F: o.Kind, Key: &o.Key,
+		Invoke: o.Invoke, Error: o.Error,
+	}
+	switch o.Kind {
+	case history.Read, history.Dequeue, history.Acquire:
+		event.Value = textOrNil(o.Out)
+	case history.Write, history.Append, history.Enqueue:
+		event.Value = textOrNil(o.In)
+	case history.CAS:
+		event.Value = [...]*string{textOrNil(o.Expected), textOrNil(o.In)}
+	case history.Transfer:
+		event.Key, event.Value = nil, transferJSON{o.Key, o.To, o.Amount, o.ReadKey, textOrNil(o.Out)}
+	case history.Txn:
+		event.Key, event.F, event.Value = nil, "txn", microOpsJSON(o)
+	}
+	if (o.Kind == history.CAS || o.Kind == history.Transfer) && o.Outcome == history.OK && !o.Swapped {
+		event.Type, event.Refused = history.Fail, true
+	}
+	if o.Return != history.Never {
+		event.Return = &o.Return
+	}
+	return event
+}
+
+// microOpsJSON returns the micro-operations of a transaction as triples of function, key and value.
+func microOpsJSON(o *history.Operation) [][3]any {
+	steps := make([][3]any, 0, len(o.MicroOps))
+	for _, step := range o.MicroOps {
+		switch {
+		case !step.Read:
+			steps = append(steps, [3]any{"append", step.Key, step.In})
+		case o.Outcome == history.OK:
+			steps = append(steps, [3]any{"r", step.Key, append([]string{}, step.Out...)})
+		default:
+			steps = append(steps, [3]any{"r", step.Key, nil})
+		}
+	}
+	return steps
+}
+
+// textOrNil returns a Value's JSON form: a string or null.
+func textOrNil(v history.Value) *string {
+	if !v.Present {
+		return nil
+	}
+	return &v.Text
+}

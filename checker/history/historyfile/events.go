@@ -1,0 +1,255 @@
+package historyfile
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"quorumlab/checker/history"
+)
+
+// In every format, a history is a sequence of events with Jepsen's fields. This file pairs each
+// invocation with its completion to form an operation. An event with the field "invoke", as
+// Encode writes it, is both an invocation and a completion.
+
+// decoder builds a history from a sequence of events.
+type decoder struct {
+	options DecodeOptions
+	ops     history.History
+	report  Report
+	// open holds the operation that each process has in flight.
+	open map[string]openCall
+	// sessionByName holds the session numbers assigned to processes that have names.
+	sessionByName map[string]uint64
+	// firstEvent is the first event of a client.
+	firstEvent form
+	// timeField is the field that holds each event's time: "time", "invoke", or "" if there is none.
+	timeField string
+	// independentKeys is true if values have the form [KEY VALUE]. The first value decides that.
+	independentKeys bool
+	// firstValueLine is the line of that first value, or 0 before it has been read.
+	firstValueLine int
+	// bareScalarKind is the kind of ambiguous scalar that disambiguate leaves unmarked.
+	bareScalarKind formKind
+	// unused counts the occurrences of each unknown field.
+	unused map[string]int
+	faults faultTracker
+	// clock is the time of the latest event.
+	clock int64
+	// declaredCount is the number of operations that the header announces, or -1.
+	declaredCount int
+}
+
+// openCall is an operation that has been invoked and has not completed yet.
+type openCall struct {
+	index   int  // index is the position of the operation in decoder.ops.
+	invoked form // invoked is the invocation event.
+}
+
+// addEvent processes the next event of the file: the header, an event of the nemesis, an invocation
+// or a completion.
+func (d *decoder) addEvent(event form) error {
+	switch {
+	case event.kind != mapForm:
+		return event.syntaxError(event.describe(), "a map, {:process …, :type …, :f …, :value …}")
+	case event.field("format").isPresent():
+		return d.readHeader(event)
+	case event.field("process").text == nemesis:
+		return d.addNemesisEvent(event)
+	}
+	if d.firstEvent.kind == noForm {
+		d.detectTimeField(event)
+	}
+	for i := 0; i < len(event.items); i += 2 {
+		if name := event.items[i].text; !slices.Contains(knownFields(), name) {
+			d.unused[name]++
+		}
+	}
+	if err := d.advanceClock(event); err != nil {
+		return err
+	}
+	kind := event.field("type")
+	outcome := history.Outcome(kind.text)
+	switch {
+	case kind.text == "invoke":
+		return d.addInvocation(event)
+	case outcome != history.OK && outcome != history.Fail && outcome != history.Info:
+		return kind.syntaxError(":type "+kind.describe(), ":invoke, :ok, :fail or :info")
+	case d.timeField == "invoke":
+		if err := d.addInvocation(event); err != nil {
+			return err
+		}
+	}
+	return d.addCompletion(event, outcome)
+}
+
+// knownFields returns the names of the event fields that Decode does not report as unused.
+func knownFields() []string {
+	return []string{
+		"process", "type", "f", "value", "time", "error", "index",
+		"key", "client", "node", "side", "invoke", "return", "refused",
+	}
+}
+
+// readHeader validates the first line of the format that Encode writes, and records the announced
+// number of operations.
+func (d *decoder) readHeader(event form) error {
+	format, version, operations := event.field("format"), event.field("version"), event.field("operations")
+	count, err := strconv.Atoi(operations.text)
+	switch {
+	case format.text != formatName:
+		return format.syntaxError("the format "+quote(format.text), quote(formatName))
+	case version.text != strconv.Itoa(formatVersion):
+		return version.syntaxError("version "+version.describe(), fmt.Sprintf("%d, the only one that this program reads", formatVersion))
+	case err != nil && operations.isPresent():
+		return operations.syntaxError("operations "+operations.describe(), "a number")
+	case operations.isPresent():
+		d.declaredCount = count
+	}
+	return nil
+}
+
+// detectTimeField determines from the first client event which field holds the time in all events.
+func (d *decoder) detectTimeField(event form) {
+	d.firstEvent = event
+	for _, name := range [...]string{"time", "invoke"} {
+		if event.field(name).kind != noForm {
+			d.timeField = name
+		}
+	}
+	if d.timeField == "" || d.options.IgnoreTimes {
+		d.report.Clock = history.LineNumbers
+	}
+}
+
+// advanceClock sets d.clock to the time of the event. The order in the file takes precedence over
+// the field "time": if an event's time is not later than the previous one's, it is moved forward.
+// Otherwise equal times would make two ordered operations concurrent.
+func (d *decoder) advanceClock(event form) error {
+	if d.timeField != "" && event.field(d.timeField).kind == noForm || d.timeField == "" && event.field("time").isPresent() {
+		return event.syntaxError("an event with other times", fmt.Sprintf("the same fields as in line %d", d.firstEvent.line))
+	}
+	if d.report.Clock == history.LineNumbers {
+		d.clock = max(d.clock+1, int64(event.line))
+		return nil
+	}
+	time, err := parseTime(event.field(d.timeField))
+	if d.timeField == "time" && len(d.ops) > 0 && time <= d.clock {
+		d.report.Shifted++
+		time = d.clock + 1
+	}
+	d.clock = time
+	return err
+}
+
+// parseTime parses a time in nanoseconds. It returns a *SyntaxError if the form is not an integer.
+func parseTime(at form) (int64, error) {
+	time, err := strconv.ParseInt(at.text, 10, 64)
+	if err != nil || at.kind != intForm || time == history.Never {
+		return 0, at.syntaxError("the time "+at.describe(), "an integer, in nanoseconds")
+	}
+	return time, nil
+}
+
+// addInvocation appends the operation that an invocation event starts. The operation is
+// indeterminate until addCompletion completes it.
+func (d *decoder) addInvocation(event form) error {
+	process := event.field("process")
+	if earlier, open := d.open[process.text]; open {
+		expected := fmt.Sprintf("a completion of its first, in line %d", earlier.invoked.line)
+		if process.kind == noForm {
+			expected = "a :process that tells it from the one in line " + strconv.Itoa(earlier.invoked.line)
+		}
+		return event.syntaxError("a second invocation by process "+cmp.Or(process.text, "0"), expected)
+	}
+	op := history.Operation{
+		ID: len(d.ops) + 1, Client: event.field("client").text, Node: event.field("node").text, Side: event.field("side").text,
+		Invoke: d.clock, Return: history.Never, Outcome: history.Info,
+	}
+	number, err := strconv.ParseUint(process.text, 10, 63)
+	switch {
+	case err == nil || process.kind == noForm:
+	case process.kind != stringForm && process.kind != keywordForm && process.kind != symbolForm:
+		return process.syntaxError(":process "+process.describe(), "an integer that is not negative, a name, or :nemesis")
+	default:
+		if _, known := d.sessionByName[process.text]; !known {
+			d.sessionByName[process.text] = 1<<32 + uint64(len(d.sessionByName))
+		}
+		number, op.Client = d.sessionByName[process.text], cmp.Or(op.Client, process.text)
+	}
+	op.Session = number
+	if err := d.interpret(&op, event, form{line: event.line, column: event.column}); err != nil {
+		return err
+	}
+	d.open[process.text] = openCall{len(d.ops), event}
+	d.ops = append(d.ops, op)
+	return nil
+}
+
+// addCompletion records the outcome, the return time and the result of the operation that the
+// event's process has in flight.
+func (d *decoder) addCompletion(event form, outcome history.Outcome) error {
+	process, f := event.field("process"), event.field("f")
+	c, open := d.open[process.text]
+	if !open {
+		return event.syntaxError(fmt.Sprintf("a completion (%s) by process %s", outcome, cmp.Or(process.text, "0")), "its invocation before it")
+	}
+	if invoked := c.invoked.field("f"); f.isPresent() && f.text != invoked.text {
+		return f.syntaxError("the completion of a "+f.text, fmt.Sprintf("that of the %s invoked in line %d", invoked.text, c.invoked.line))
+	}
+	delete(d.open, process.text)
+	op := &d.ops[c.index]
+	op.Outcome, op.Return = outcome, d.clock
+	if reason := event.field("error"); reason.isPresent() {
+		op.Error = reason.name()
+	}
+	if d.timeField == "invoke" {
+		if err := d.readReturnTime(op, event.field("return")); err != nil {
+			return err
+		}
+	}
+	if err := d.interpret(op, c.invoked, event); err != nil {
+		return err
+	}
+	if err := op.Validate(); err != nil {
+		return event.syntaxError("an impossible operation: "+err.Error(), "a possible one")
+	}
+	return nil
+}
+
+// readReturnTime sets the return time of an operation that is given as a single event, from that
+// event's field "return".
+func (d *decoder) readReturnTime(op *history.Operation, at form) error {
+	var err error
+	switch {
+	case !at.isPresent():
+		op.Return = history.Never
+		d.report.Open++
+	case d.report.Clock == history.LineNumbers:
+	default:
+		op.Return, err = parseTime(at)
+	}
+	if err == nil && op.Return < op.Invoke {
+		return at.syntaxError("a return before the invocation", "a later time; if the clocks were skewed, check the order of each session instead")
+	}
+	return err
+}
+
+// finish returns the history after the last event. Operations that are still in flight stay
+// indeterminate. It returns an error if the header announced a different number of operations.
+func (d *decoder) finish() (history.History, Report, error) {
+	d.report.Open += len(d.open)
+	d.report.Faults = d.faults.finish(d.clock)
+	for _, field := range slices.Sorted(maps.Keys(d.unused)) {
+		d.report.Unused = append(d.report.Unused, UnusedField{Field: field, Count: d.unused[field]})
+	}
+	if d.declaredCount >= 0 && d.declaredCount != len(d.ops) {
+		return nil, d.report, &SyntaxError{
+			Line: len(d.ops) + 1, Found: fmt.Sprintf("the end after %d operations", len(d.ops)),
+			Expected: fmt.Sprintf("%d, as the header says; the file was cut or changed", d.declaredCount),
+		}
+	}
+	return d.ops, d.report, nil
+}

@@ -1,0 +1,100 @@
+package historyfile
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
+)
+
+// recorded is where porcupine keeps the histories that it tests with. They are
+// in the module, so that whoever can build this package has them, unless the
+// modules are vendored.
+func recorded(tb testing.TB) string {
+	tb.Helper()
+	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine").Output()
+	if err != nil {
+		tb.Fatalf("go list: %v", err)
+	}
+	dir := filepath.Join(strings.TrimSpace(string(out)), "test_data")
+	if _, err := os.Stat(dir); err != nil {
+		tb.Skipf("porcupine's test data is not here: %v", err)
+	}
+	return dir
+}
+
+func decodeFile(tb testing.TB, path string) (history.History, Report) {
+	tb.Helper()
+	file, err := os.Open(path)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	defer file.Close()
+	ops, report, err := Decode(file, DecodeOptions{})
+	if err != nil {
+		tb.Fatalf("%s: %v", path, err)
+	}
+	return ops, report
+}
+
+// TestRecordedEtcd checks the 102 runs of a Jepsen test of etcd as porcupine's
+// own tests do. In run 95 the cluster did not start; its file is empty.
+func TestRecordedEtcd(t *testing.T) {
+	linearizable := []int{2, 5, 7, 18, 25, 31, 38, 45, 48, 49, 51, 53, 56, 67, 75, 76, 80, 87, 92, 98, 100, 101, 102}
+	dir := recorded(t)
+	for run := range 103 {
+		if run == 95 {
+			continue
+		}
+		ops, report := decodeFile(t, filepath.Join(dir, "jepsen", fmt.Sprintf("etcd_%03d.log", run)))
+		if report.Clock != history.LineNumbers {
+			t.Fatalf("run %d: %+v", run, report)
+		}
+		result, err := history.Check(context.Background(), ops, mustModel("cas"), history.Options{Clock: report.Clock})
+		if err != nil {
+			t.Fatalf("run %d: %v", run, err)
+		}
+		want := verdict.Violated
+		if slices.Contains(linearizable, run) {
+			want = verdict.Holds
+		}
+		if result.Status != want {
+			t.Errorf("run %d: %s, want %s", run, result.Status, want)
+		}
+		if testing.Verbose() && want == verdict.Violated {
+			t.Logf("run %d: %d operations: %s", run, len(result.Counterexample), render.English(result.Explanation))
+		}
+	}
+}
+
+func TestRecordedKV(t *testing.T) {
+	dir := recorded(t)
+	for _, name := range []string{"c01-ok", "c01-bad", "c10-ok", "c10-bad", "c50-ok", "c50-bad"} {
+		ops, report := decodeFile(t, filepath.Join(dir, "kv", name+".txt"))
+		if report.Clock != history.LineNumbers {
+			t.Fatalf("%s: %+v", name, report)
+		}
+		result, err := history.Check(context.Background(), ops, history.KV(), history.Options{Clock: report.Clock})
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		want := verdict.Holds
+		if strings.HasSuffix(name, "bad") {
+			want = verdict.Violated
+		}
+		if result.Status != want {
+			t.Errorf("%s: %s, want %s: %s", name, result.Status, want, render.English(result.Explanation))
+		}
+		if testing.Verbose() && want == verdict.Violated {
+			t.Logf("%s: %d operations: %s", name, len(result.Counterexample), render.English(result.Explanation))
+		}
+	}
+}

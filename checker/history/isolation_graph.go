@@ -1,0 +1,251 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+
+	"quorumlab/checker/internal/cycles"
+	"quorumlab/protocols/i18n"
+)
+
+// dependencyKind is the reason why one transaction must precede another. The kinds are bits, so a
+// dependencyKind can also be a set of kinds.
+type dependencyKind uint8
+
+// The kinds of dependency from a transaction A to a transaction B.
+const (
+	// ww (write-write) means that B wrote the version that follows A's.
+	ww dependencyKind = 1 << iota
+	// wr (write-read) means that B read the version that A wrote.
+	wr
+	// rw (read-write, or anti-dependency) means that B wrote the version after the one that A read.
+	rw
+	// rt (real time) means that A returned before B was invoked.
+	rt
+)
+
+// dependency is an edge of the dependency graph: transaction from must precede transaction to.
+type dependency struct {
+	from, to int
+	kind     dependencyKind
+	// version is the version that the later transaction wrote (ww, rw) or read (wr). It is nil for rt.
+	version *version
+}
+
+// dependencyGraph is the part of Adya's direct serialization graph that a history reveals.
+type dependencyGraph struct {
+	*isolationChecker
+	// orders holds the version order of each key, from which the edges were derived.
+	orders []versionOrder
+	// out holds the outgoing edges of each vertex. The first len(txns) vertices are the
+	// transactions. The others are points in time, which addRealTimeEdges adds.
+	out [][]dependency
+	// suffix is added to the names of cycles if the graph includes real-time or session order.
+	suffix Anomaly
+}
+
+// buildGraph returns the graph of the ww, wr and rw dependencies that the given version orders
+// imply.
+func (t *isolationChecker) buildGraph(orders []versionOrder) *dependencyGraph {
+	g := &dependencyGraph{isolationChecker: t, orders: orders, out: make([][]dependency, len(t.txns))}
+	for _, order := range orders {
+		for at, group := range order {
+			for _, v := range group {
+				for _, reader := range v.readers {
+					g.addDependency(v.writer, reader, wr, v)
+				}
+				if at+1 == len(order) {
+					continue
+				}
+				for _, next := range order[at+1] {
+					g.addDependency(v.writer, next.writer, ww, next)
+					for _, reader := range v.readers {
+						g.addDependency(reader, next.writer, rw, next)
+					}
+				}
+			}
+		}
+	}
+	return g
+}
+
+// addDependency adds an edge, unless it would start at the initial state or lead from a transaction
+// to itself.
+func (g *dependencyGraph) addDependency(from, to int, kind dependencyKind, v *version) {
+	if from != initialWriter && from != to {
+		g.out[from] = append(g.out[from], dependency{from, to, kind, v})
+	}
+}
+
+// addRealTimeEdges orders each of the given transactions before those among them that were invoked
+// after it returned. It adds a chain with one vertex per return time, so that it needs O(n) edges
+// instead of O(n²).
+func (g *dependencyGraph) addRealTimeEdges(txns []int) {
+	ends := slices.DeleteFunc(slices.Clone(txns), func(i int) bool { return g.txns[i].Outcome != OK })
+	slices.SortStableFunc(ends, func(a, b int) int { return cmp.Compare(g.txns[a].Return, g.txns[b].Return) })
+	first := len(g.out)
+	g.out = append(g.out, make([][]dependency, len(ends))...)
+	for at, i := range ends {
+		g.addDependency(i, first+at, rt, nil)
+		if at > 0 {
+			g.addDependency(first+at-1, first+at, rt, nil)
+		}
+	}
+	for _, i := range txns {
+		// Touching intervals are concurrent.
+		over, _ := slices.BinarySearchFunc(ends, g.txns[i].Invoke, func(end int, invoke int64) int {
+			return cmp.Compare(g.txns[end].Return, invoke)
+		})
+		if over > 0 {
+			g.addDependency(first+over-1, i, rt, nil)
+		}
+	}
+}
+
+// components returns the strongly connected component of each vertex, considering only edges of the
+// given kinds.
+func (g *dependencyGraph) components(kinds dependencyKind) []int {
+	return cycles.Components(g.out, func(d dependency) int {
+		if d.kind&kinds == 0 {
+			return d.from // An edge of another kind becomes a self-loop, which connects nothing.
+		}
+		return d.to
+	})
+}
+
+// findCycle returns a short cycle of edges of the given kinds as an anomaly, or nil if there is no
+// such cycle.
+func (g *dependencyGraph) findCycle(kinds dependencyKind) *finding {
+	component := g.components(kinds)
+	var closing []dependency
+	for i := range g.txns {
+		for _, d := range g.out[i] {
+			if d.kind&kinds&^rt != 0 && component[d.from] == component[d.to] {
+				closing = append(closing, d)
+			}
+		}
+	}
+	// Try edges that point backwards in time first, because they tend to lie on short cycles.
+	slices.SortStableFunc(closing, func(a, b dependency) int {
+		return cmp.Compare(g.txns[a.to].Return-g.txns[a.from].Invoke, g.txns[b.to].Return-g.txns[b.from].Invoke)
+	})
+	return g.shortestCycle(closing, kinds, component)
+}
+
+// shortestCycle returns, as an anomaly, the shortest cycle that starts with an edge of closing and
+// continues with edges of the given kinds. Every edge of closing must lie on such a cycle. It
+// returns nil if closing is empty.
+func (g *dependencyGraph) shortestCycle(closing []dependency, kinds dependencyKind, component []int) *finding {
+	best := lightestCycle(closing, func(d dependency) []dependency { return g.shortestPath(d.to, d.from, kinds, component) }, g.countTxns)
+	if best == nil {
+		return nil
+	}
+	return g.explain(best)
+}
+
+// countTxns returns the number of transactions on a path, not counting the vertices that are points
+// in time.
+func (g *dependencyGraph) countTxns(way []dependency) int {
+	n := 0
+	for _, d := range way {
+		if d.to < len(g.txns) {
+			n++
+		}
+	}
+	return n
+}
+
+// shortestPath returns the path between two vertices of one component that has the fewest
+// transactions and uses only edges of the given kinds. Such a path must exist.
+func (g *dependencyGraph) shortestPath(from, to int, kinds dependencyKind, component []int) []dependency {
+	came := map[int]dependency{}
+	var next []int // the vertices that are one transaction further away
+	for queue := []int{from}; queue[0] != to; {
+		for _, d := range g.out[queue[0]] {
+			if _, been := came[d.to]; been || d.to == from || d.kind&kinds == 0 || component[d.to] != component[to] {
+				continue
+			}
+			if came[d.to] = d; d.to < len(g.txns) {
+				next = append(next, d.to)
+			} else {
+				queue = append(queue, d.to)
+			}
+		}
+		if queue = queue[1:]; len(queue) == 0 {
+			queue, next = next, nil
+		}
+	}
+	var way []dependency
+	for at := to; at != from; at = came[at].from {
+		way = append(way, came[at])
+	}
+	slices.Reverse(way)
+	return way
+}
+
+// explain classifies a cycle and describes it with one sentence per edge. It starts at an
+// anti-dependency, if the cycle has one.
+func (g *dependencyGraph) explain(cycle []dependency) *finding {
+	if at := slices.IndexFunc(cycle, func(d dependency) bool { return d.kind == rw }); at > 0 {
+		cycle = slices.Concat(cycle[at:], cycle[:at])
+	}
+	var txns []int
+	var names, reasons []i18n.Message
+	var direct []dependency
+	for at := 0; at < len(cycle); at++ {
+		d := cycle[at]
+		for d.to >= len(g.txns) { // Skip the vertices that are points in time.
+			at++
+			d.to = cycle[at].to
+		}
+		direct = append(direct, d)
+		txns = append(txns, d.from)
+		names, reasons = append(names, g.describeTxn(d.from)), append(reasons, g.explainDependency(d))
+	}
+	detail := i18n.New("history.isolation.cycle", "Txns", i18n.And(names...), "Reasons", i18n.Sentences(reasons...))
+	// The suffix shows that the cycle violates only the level that respects time or sessions.
+	return g.newFinding(classifyCycle(direct)+g.suffix, detail, txns...)
+}
+
+// classifyCycle returns the anomaly that a cycle represents, according to the kinds of its edges.
+func classifyCycle(cycle []dependency) Anomaly {
+	var kinds dependencyKind
+	anti, adjacent := 0, false
+	for i, d := range cycle {
+		kinds |= d.kind
+		if d.kind == rw {
+			anti++
+			adjacent = adjacent || cycle[(i+1)%len(cycle)].kind == rw
+		}
+	}
+	name := g2Item
+	switch {
+	case anti == 0 && kinds&wr == 0:
+		name = g0
+	case anti == 0:
+		name = g1c
+	case anti == 1 && len(cycle) == 2 && kinds == rw|ww && cycle[0].version.key == cycle[1].version.key:
+		name = lostUpdate
+	case anti == 1:
+		name = gSingle
+	case !adjacent:
+		name = gNonadjacent
+	}
+	return name
+}
+
+// explainDependency returns a sentence that says why one transaction must precede another.
+func (g *dependencyGraph) explainDependency(d dependency) i18n.Message {
+	first, second := g.txnName(d.from), g.txnName(d.to)
+	if d.kind == rt {
+		return i18n.New("history.dependency.rt", "First", first, "Second", second, "At", g.clock.at(g.txns[d.to].Invoke))
+	}
+	value, key := Some(d.version.text).describe(), g.model.keyName(d.version.key)
+	switch d.kind {
+	case ww:
+		return i18n.New("history.dependency.ww", "First", first, "Second", second, "Value", value, "Key", key)
+	case wr:
+		return i18n.New("history.dependency.wr", "First", first, "Second", second, "Value", value, "Key", key)
+	}
+	return i18n.New("history.dependency.rw", "First", first, "Second", second, "Value", value, "Key", key)
+}

@@ -1,0 +1,501 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"quorumlab/checker/effort"
+	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
+)
+
+// isolationOracle knows the definitions: it tries every fate of the transactions of
+// unknown outcome, and every order of transactions or of the versions of each key.
+type isolationOracle struct {
+	txns  History
+	lists bool
+	// committed are those that happened in the case that is being tried.
+	committed []bool
+}
+
+// keeps tells whether a history keeps a level in any case.
+func (o *isolationOracle) keeps(level string) bool {
+	o.committed = make([]bool, len(o.txns))
+	return o.fates(0, level)
+}
+
+func (o *isolationOracle) fates(at int, level string) bool {
+	if at == len(o.txns) {
+		switch level {
+		case "serializable", "strict-serializable", SessionSerializable:
+			return o.inOrder(make([]bool, len(o.txns)), map[string][]string{}, level)
+		}
+		return o.possible(level) && o.versions(o.keys(), map[string][]wrote{}, level)
+	}
+	o.committed[at] = false
+	if o.txns[at].Outcome != OK && o.fates(at+1, level) {
+		return true
+	}
+	o.committed[at] = true
+	return o.txns[at].Outcome != Fail && o.fates(at+1, level)
+}
+
+// inOrder tells whether the committed transactions that are not done can follow each
+// other so that each reads what is there (Bernstein et al.; Herlihy and Wing for real
+// time).
+func (o *isolationOracle) inOrder(done []bool, state map[string][]string, level string) bool {
+	left := false
+	for at := range o.txns {
+		if done[at] || !o.committed[at] {
+			continue
+		}
+		left = true
+		t := &o.txns[at]
+		if o.laterThanAnother(at, done, level) {
+			continue
+		}
+		after := map[string][]string{}
+		for key, list := range state {
+			after[key] = list
+		}
+		fits := true
+		for _, step := range t.MicroOps {
+			switch {
+			case step.Read:
+				fits = fits && (t.Outcome != OK || slices.Equal(step.Out, after[step.Key]))
+			case o.lists:
+				after[step.Key] = append(slices.Clip(after[step.Key]), step.In)
+			default:
+				after[step.Key] = []string{step.In}
+			}
+		}
+		if fits {
+			done[at] = true
+			if o.inOrder(done, after, level) {
+				return true
+			}
+			done[at] = false
+		}
+	}
+	return !left
+}
+
+func (o *isolationOracle) laterThanAnother(at int, done []bool, level string) bool {
+	for i := range o.txns {
+		counts := level == "strict-serializable" || level == SessionSerializable && o.txns[i].Session == o.txns[at].Session
+		if counts && !done[i] && o.committed[i] && o.txns[i].Outcome == OK && o.txns[i].Return < o.txns[at].Invoke {
+			return true
+		}
+	}
+	return false
+}
+
+// wrote is a write: of whom, the how-manieth step.
+type wrote struct{ txn, step int }
+
+func (o *isolationOracle) keys() []string {
+	seen := map[string]bool{}
+	var keys []string
+	for i := range o.txns {
+		for _, step := range o.txns[i].MicroOps {
+			if !seen[step.Key] {
+				seen[step.Key] = true
+				keys = append(keys, step.Key)
+			}
+		}
+	}
+	return keys
+}
+
+func (o *isolationOracle) writeOf(key, text string) (wrote, bool) {
+	for i := range o.txns {
+		for at, step := range o.txns[i].MicroOps {
+			if !step.Read && step.Key == key && step.In == text {
+				return wrote{i, at}, true
+			}
+		}
+	}
+	return wrote{}, false
+}
+
+func (o *isolationOracle) isFinal(w wrote) bool {
+	steps := o.txns[w.txn].MicroOps
+	return !slices.ContainsFunc(steps[w.step+1:], func(s MicroOp) bool { return !s.Read && s.Key == steps[w.step].Key })
+}
+
+// possible tells whether each read by itself can be in a history, and be in one that
+// keeps the level: no garbage, own writes are seen; of read-committed, no dirty,
+// intermediate or future read.
+func (o *isolationOracle) possible(level string) bool {
+	for i := range o.txns {
+		if o.txns[i].Outcome != OK {
+			continue
+		}
+		for at, step := range o.txns[i].MicroOps {
+			if !step.Read {
+				continue
+			}
+			own := wrote{-1, -1}
+			for before := range at {
+				if s := o.txns[i].MicroOps[before]; !s.Read && s.Key == step.Key {
+					own = wrote{i, before}
+				}
+			}
+			last := wrote{-1, -1}
+			for n, text := range step.Out {
+				w, written := o.writeOf(step.Key, text)
+				if !written || slices.Contains(step.Out[:n], text) {
+					return false
+				}
+				last = w
+				if level != "read-uncommitted" && (!o.committed[w.txn] || w.txn == i && w.step > at) {
+					return false
+				}
+			}
+			if own.txn >= 0 && last != own {
+				return false
+			}
+			if level != "read-uncommitted" && last.txn >= 0 && last.txn != i && !o.isFinal(last) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// versions tries every order of the committed writes of each key, those of a
+// transaction in its own order, that is consistent with what was read.
+func (o *isolationOracle) versions(keys []string, orders map[string][]wrote, level string) bool {
+	if len(keys) == 0 {
+		return o.graphKeeps(orders, level)
+	}
+	key := keys[0]
+	var writes []wrote
+	for i := range o.txns {
+		for at, step := range o.txns[i].MicroOps {
+			if w := (wrote{i, at}); o.committed[i] && !step.Read && step.Key == key && (o.lists || o.isFinal(w)) {
+				writes = append(writes, w)
+			}
+		}
+	}
+	lists := o.committedLists(key)
+	if slices.ContainsFunc(lists, func(list []wrote) bool { return len(list) > len(writes) }) {
+		return false
+	}
+	var try func(order, rest []wrote) bool
+	try = func(order, rest []wrote) bool {
+		if len(rest) == 0 {
+			orders[key] = order
+			return o.versions(keys[1:], orders, level)
+		}
+		for at, w := range rest {
+			if slices.ContainsFunc(rest[:at], func(earlier wrote) bool { return earlier.txn == w.txn }) ||
+				slices.ContainsFunc(lists, func(list []wrote) bool { return len(list) > len(order) && list[len(order)] != w }) {
+				continue
+			}
+			if try(append(slices.Clip(order), w), slices.Delete(slices.Clone(rest), at, at+1)) {
+				return true
+			}
+		}
+		return false
+	}
+	return try(nil, writes)
+}
+
+// committedLists returns what was read of a list, but for elements that were not
+// committed. Each must begin the order of the versions.
+func (o *isolationOracle) committedLists(key string) [][]wrote {
+	var lists [][]wrote
+	for i := range o.txns {
+		for _, step := range o.txns[i].MicroOps {
+			if o.txns[i].Outcome != OK || !o.lists || !step.Read || step.Key != key {
+				continue
+			}
+			var list []wrote
+			for _, text := range step.Out {
+				if w, _ := o.writeOf(key, text); o.committed[w.txn] {
+					list = append(list, w)
+				}
+			}
+			lists = append(lists, list)
+		}
+	}
+	return lists
+}
+
+// graphKeeps builds Adya's direct serialization graph and looks for the cycles that the
+// level forbids.
+func (o *isolationOracle) graphKeeps(orders map[string][]wrote, level string) bool {
+	n := len(o.txns)
+	depends, anti := make([][]bool, n), make([][]bool, n)
+	for i := range n {
+		depends[i], anti[i] = make([]bool, n), make([]bool, n)
+	}
+	for _, order := range orders {
+		for at := 1; at < len(order); at++ {
+			depends[order[at-1].txn][order[at].txn] = true
+		}
+	}
+	for i := range o.txns {
+		for _, step := range o.txns[i].MicroOps {
+			if o.txns[i].Outcome != OK || !step.Read || level == "read-uncommitted" {
+				continue
+			}
+			order, next := orders[step.Key], 0
+			if len(step.Out) > 0 {
+				w, _ := o.writeOf(step.Key, step.Out[len(step.Out)-1])
+				depends[w.txn][i] = true
+				if next = slices.Index(order, w) + 1; next == 0 {
+					continue // an own write that is not the last
+				}
+			}
+			if next < len(order) {
+				anti[i][order[next].txn] = true
+			}
+		}
+	}
+	for i := range n {
+		depends[i][i], anti[i][i] = false, false
+	}
+	for k := range n {
+		for i := range n {
+			for j := range n {
+				depends[i][j] = depends[i][j] || depends[i][k] && depends[k][j]
+			}
+		}
+	}
+	for i := range n {
+		if depends[i][i] {
+			return false
+		}
+		for j := range n {
+			if level == "consistent-view" && anti[i][j] && depends[j][i] {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// execution makes a history of up to 5 transactions, by a store that errs in one of
+// several ways.
+type execution struct {
+	random  *rand.Rand
+	txns    History
+	left    []int // steps, by transaction
+	state   map[string][]string
+	written map[string][]string
+	// start is what each transaction found when it began, own what it wrote itself.
+	start, own []map[string][]string
+	snapshots  bool // each transaction reads its start
+	certain    bool // all are committed
+}
+
+func drawn(random *rand.Rand, lists bool) History {
+	n := 2 + random.IntN(4)
+	e := execution{
+		random: random, txns: make(History, n), left: make([]int, n), state: map[string][]string{}, written: map[string][]string{},
+		start: make([]map[string][]string, n), own: make([]map[string][]string, n), snapshots: random.IntN(2) == 0,
+		certain: random.IntN(2) == 0,
+	}
+	for i := range e.txns {
+		e.txns[i] = Operation{ID: i + 1, Session: uint64(i%3 + 1), Kind: Txn, Outcome: OK}
+		e.left[i], e.own[i] = 1+random.IntN(3), map[string][]string{}
+		if e.snapshots && e.certain {
+			e.left[i] = 2 + random.IntN(2)
+		}
+	}
+	keys := []string{"x", "y", "z"}[:1+random.IntN(3)]
+	isolated, weird, stale := random.IntN(4) == 0, random.IntN(5) == 0, random.IntN(6)*random.IntN(2)
+	now := int64(1)
+	for open := n; open > 0; now++ {
+		i := random.IntN(n)
+		if isolated {
+			i = slices.IndexFunc(e.left, func(k int) bool { return k > 0 })
+		}
+		if e.left[i] > 0 {
+			e.step(i, now, keys[random.IntN(len(keys))], stale)
+			if e.left[i] == 0 {
+				open--
+			}
+		}
+	}
+	for i := range e.txns {
+		for at := range e.txns[i].MicroOps {
+			step := &e.txns[i].MicroOps[at]
+			if !step.Read {
+				continue
+			}
+			if weird && random.IntN(2) == 0 { // anything that was written, in any order
+				step.Out = nil
+				for range random.IntN(3) {
+					if all := e.written[step.Key]; len(all) > 0 {
+						step.Out = append(step.Out, all[random.IntN(len(all))])
+					}
+				}
+			}
+			if !lists && len(step.Out) > 1 {
+				step.Out = step.Out[len(step.Out)-1:]
+			}
+			if e.txns[i].Outcome != OK {
+				step.Out = nil
+			}
+		}
+	}
+	return e.txns
+}
+
+// step does the next step of a transaction.
+func (e *execution) step(i int, now int64, key string, stale int) {
+	t, random := &e.txns[i], e.random
+	if t.Invoke == 0 {
+		t.Invoke = max(now-int64(random.IntN(4)), 1)
+		e.start[i] = maps.Clone(e.state)
+	}
+	if random.IntN(2) == 0 {
+		list := e.state[key]
+		if e.snapshots {
+			list = slices.Concat(e.start[i][key], e.own[i][key])
+		}
+		if random.IntN(6) < stale && len(list) > 0 {
+			list = list[:random.IntN(len(list))]
+		}
+		t.MicroOps = append(t.MicroOps, MicroOp{Key: key, Read: true, Out: slices.Clone(list)})
+	} else {
+		text := fmt.Sprint(i+1, "-", e.left[i])
+		t.MicroOps = append(t.MicroOps, MicroOp{Key: key, In: text})
+		e.written[key] = append(e.written[key], text)
+		e.own[i][key] = append(e.own[i][key], text)
+		if !e.snapshots {
+			e.state[key] = append(slices.Clip(e.state[key]), text)
+		}
+	}
+	if e.left[i]--; e.left[i] > 0 {
+		return
+	}
+	t.Return = now + int64(random.IntN(3))
+	if e.certain {
+		t.Outcome = OK
+	} else if t.Outcome = []Outcome{OK, OK, OK, OK, OK, Info, Info, Fail}[random.IntN(8)]; t.Outcome == Info && random.IntN(2) == 0 {
+		t.Return = Never
+	}
+	if e.snapshots && (t.Outcome != Fail || random.IntN(4) == 0) {
+		for key, own := range e.own[i] {
+			e.state[key] = slices.Concat(e.state[key], own)
+		}
+	}
+}
+
+// drawnSet is a history of adds to a set, and of reads that show some of the elements.
+func drawnSet(random *rand.Rand) History {
+	history := make(History, 2+random.IntN(5))
+	good := random.IntN(2) == 0
+	var added []string
+	for i := range history {
+		at := int64(3*i + 1)
+		op := Operation{ID: i + 1, Session: uint64(i%2 + 1), Kind: Txn, Outcome: OK, Invoke: at, Return: at + int64(random.IntN(10))}
+		if op.Outcome = []Outcome{OK, OK, OK, OK, OK, OK, Info, Fail}[random.IntN(8)]; op.Outcome == Info {
+			op.Return = Never
+		}
+		if random.IntN(2) == 0 {
+			op.MicroOps = []MicroOp{{Key: "s", In: fmt.Sprint(i)}}
+			if op.Outcome != Fail || random.IntN(4) == 0 {
+				added = append(added, fmt.Sprint(i))
+			}
+		} else {
+			step := MicroOp{Key: "s", Read: true}
+			for _, text := range added {
+				if op.Outcome == OK && (good || random.IntN(3) > 0) {
+					step.Out = append(step.Out, text)
+				}
+			}
+			random.Shuffle(len(step.Out), func(i, j int) { step.Out[i], step.Out[j] = step.Out[j], step.Out[i] })
+			op.MicroOps = []MicroOp{step}
+		}
+		history[i] = op
+	}
+	return history
+}
+
+// asRegisters has a register for each element of a set, which is written when it is added.
+func asRegisters(history History) History {
+	history = slices.Clone(history)
+	var elements []string
+	for i := range history {
+		if step := history[i].MicroOps[0]; !step.Read {
+			elements = append(elements, step.In)
+			history[i].MicroOps = []MicroOp{{Key: step.In, In: "there"}}
+		}
+	}
+	for i := range history {
+		if step := history[i].MicroOps[0]; step.Read {
+			history[i].MicroOps = nil
+			for _, text := range elements {
+				register := MicroOp{Key: text, Read: true}
+				if slices.Contains(step.Out, text) {
+					register.Out = []string{"there"}
+				}
+				history[i].MicroOps = append(history[i].MicroOps, register)
+			}
+		}
+	}
+	return history
+}
+
+// TestIsolationAgainstDefinitions compares the check with the definition of each level.
+func TestIsolationAgainstDefinitions(t *testing.T) {
+	for _, model := range []Model{ListAppend(), RWRegister(), mustModel("set")} {
+		t.Run(model.Name, func(t *testing.T) {
+			kept, broken := map[string]int{}, map[string]int{}
+			for seed := range effort.Of(500, 4000, 100_000) {
+				random := rand.New(rand.NewPCG(uint64(seed), 1))
+				history := drawn(random, model.Name == "append")
+				if model.Name == "set" {
+					history = drawnSet(random)
+				}
+				result, err := Check(context.Background(), history, model, Options{Clock: LineNumbers})
+				bySession, again := Check(context.Background(), history, model, Options{Clock: LineNumbers, SessionOrder: true})
+				if err := errors.Join(err, again); err != nil {
+					t.Fatal(err)
+				}
+				oracle := &isolationOracle{txns: history, lists: model.Name == "append"}
+				if model.Name == "set" {
+					oracle.txns = asRegisters(history)
+				}
+				for _, level := range append(result.Levels, bySession.Levels[strictSerializable]) {
+					want := verdict.Violated
+					if oracle.keeps(level.Level) {
+						want = verdict.Holds
+						kept[level.Level]++
+					} else {
+						broken[level.Level]++
+					}
+					if level.Status != want {
+						t.Fatalf("seed %d: %s is %s, by definition %s: %s\n%s", seed, level.Level, level.Status, want, render.English(level.Explanation), shown(history))
+					}
+				}
+			}
+			for level := range kept {
+				if !testing.Short() && model.Name != "set" && (kept[level] < 100 || broken[level] < 100) {
+					t.Errorf("%s: %d histories keep it, %d do not", level, kept[level], broken[level])
+				}
+			}
+			t.Log(kept, broken)
+		})
+	}
+}
+
+// shown has a transaction a line.
+func shown(history History) string {
+	text := ""
+	for i := range history {
+		op := &history[i]
+		text += fmt.Sprintf("%d %s %d-%d: %s\n", op.ID, op.Outcome, op.Invoke, op.Return, render.English(describeMicroOps(op)))
+	}
+	return text
+}

@@ -1,0 +1,327 @@
+package history
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"quorumlab/checker/internal/cycles"
+	"quorumlab/checker/shrink"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
+// This file checks the isolation levels that forbid anti-dependency cycles. Where the reads do not
+// reveal the order of all versions, it builds a polygraph and searches for an order without a
+// forbidden cycle.
+
+// checkLevel checks whether some order of the versions satisfies an isolation level, and returns an
+// anomaly if none does.
+//
+// The transactions of a real database mostly take effect in real-time order, and an order that
+// respects real time is quick to find. So checkLevel tries that first, but ignores the times of the
+// transactions in late, which are known to contradict real time. Each failed round adds more
+// transactions to that set.
+func (g *dependencyGraph) checkLevel(level int, committed []bool, late History, b *budget) (verdict.Status, *finding) {
+	before, open := ww|wr|rw, g2Item // the kinds of edge that must not form a cycle, and the anomaly to report
+	switch level {
+	case strictSerializable:
+		if g.sessionOrder {
+			return g.withSessionOrder(committed).solve(before|rt, g2Item+processSuffix, b)
+		}
+		return g.withRealTime(committed, nil).solve(before|rt, g2Item+realtimeSuffix, b)
+	case consistentView: // A cycle may not contain exactly one rw edge either.
+		before, open = ww|wr, gSingle
+		if found := g.findLostUpdate(); found != nil {
+			return verdict.Violated, found
+		}
+	}
+	timeless := map[int]bool{}
+	for range maxRealTimeRounds {
+		for i := range late {
+			timeless[late[i].ID] = true
+		}
+		status, found := g.withRealTime(committed, timeless).solve(before|rt, open, b)
+		if status == verdict.Holds {
+			return verdict.Holds, nil
+		}
+		if status == verdict.Unknown {
+			break
+		}
+		late = found.Counterexample
+		if part := g.indicesOf(late); g.buildPolygraph(part, before).solve(b) == verdict.Violated {
+			return verdict.Violated, g.explainUnsolvable(part, before, open, b) // The violation does not depend on real time.
+		}
+		if !slices.ContainsFunc(late, func(op Operation) bool { return !timeless[op.ID] }) {
+			break
+		}
+	}
+	return g.solve(before, open, b)
+}
+
+// maxRealTimeRounds limits how often checkLevel tries an order guided by real time before it falls
+// back to the general search.
+const maxRealTimeRounds = 5
+
+// solve searches for an order of the versions in which the edges of the kinds in before form no
+// cycle. It solves each independent part of the graph separately. If there is no such order but
+// also no definite cycle, it reports the anomaly open.
+func (g *dependencyGraph) solve(before dependencyKind, open Anomaly, b *budget) (verdict.Status, *finding) {
+	if found := g.findCycle(before); found != nil {
+		return verdict.Violated, found
+	}
+	status := verdict.Holds
+	for _, part := range g.independentParts() {
+		// Try the stricter problem with rw edges first. It is solved faster, because more of its
+		// order is forced.
+		if before&rw == 0 && g.buildPolygraph(part, before|rw).solve(b) == verdict.Holds {
+			continue
+		}
+		switch g.buildPolygraph(part, before).solve(b) {
+		case verdict.Unknown:
+			status = verdict.Unknown
+		case verdict.Violated:
+			return verdict.Violated, g.explainUnsolvable(part, before, open, b)
+		}
+	}
+	return status, nil
+}
+
+// indicesOf returns the indices in g.txns of the given transactions, in increasing order.
+func (g *dependencyGraph) indicesOf(counterexample History) []int {
+	var places []int
+	in := counterexample.idSet()
+	for i := range g.txns {
+		if in[g.txns[i].ID] {
+			places = append(places, i)
+		}
+	}
+	return places
+}
+
+// explainUnsolvable returns the anomaly for a set of transactions that no order of versions can
+// explain. It prefers a cycle that exists under every order, and otherwise reports a small subset
+// under the name open.
+func (g *dependencyGraph) explainUnsolvable(part []int, before dependencyKind, open Anomaly, b *budget) *finding {
+	if found := g.findCycle(before); found != nil {
+		return found
+	}
+	if found := g.findGSingle(part, before); found != nil {
+		return found
+	}
+	return g.minimizeUnsolvable(open, part, before, b)
+}
+
+// findLostUpdate returns an anomaly if two transactions read the same version of a key and both
+// wrote that key, and nil otherwise. Whichever of them came second missed the other's write.
+func (g *dependencyGraph) findLostUpdate() *finding {
+	for _, order := range g.orders {
+		for _, v := range slices.Concat(order...) {
+			first := initialWriter
+			for _, reader := range v.readers {
+				if _, writes := lastWrite(g.txns[reader].MicroOps, v.key); !writes {
+					continue
+				}
+				if first == initialWriter {
+					first = reader
+					continue
+				}
+				detail := i18n.New("history.isolation.lost-update", "First", g.describeTxn(first), "Second", g.describeTxn(reader),
+					"Key", g.model.keyName(v.key), "Value", Value{Text: v.text, Present: v.writer != initialWriter}.describe())
+				return g.newFinding(lostUpdate, detail, first, reader)
+			}
+		}
+	}
+	return nil
+}
+
+// withRealTime returns a new graph in which real time adds rt edges and also orders versions that
+// the reads leave unordered. It ignores the times of the transactions whose IDs are in timeless.
+func (g *dependencyGraph) withRealTime(committed []bool, timeless map[int]bool) *dependencyGraph {
+	over := make([]int64, len(g.txns)) // the time by which each transaction had certainly taken effect
+	for i := range g.txns {
+		if over[i] = Never; g.txns[i].Outcome == OK {
+			over[i] = g.txns[i].Return
+		}
+	}
+	for _, order := range g.orders {
+		for _, v := range slices.Concat(order[1:]...) {
+			for _, reader := range v.readers {
+				if !timeless[g.txns[reader].ID] {
+					over[v.writer] = min(over[v.writer], g.txns[reader].Return)
+				}
+			}
+		}
+	}
+	var orders []versionOrder
+	for _, order := range g.orders {
+		var timed versionOrder
+		for _, group := range order {
+			if len(group) == 1 || slices.ContainsFunc(group, func(v *version) bool { return timeless[g.txns[v.writer].ID] }) {
+				timed = append(timed, group)
+				continue
+			}
+			latest := int64(math.MinInt64)
+			for i, v := range group { // The group is sorted by invocation.
+				if i == 0 || g.txns[v.writer].Invoke > latest {
+					timed = append(timed, nil)
+				}
+				timed[len(timed)-1] = append(timed[len(timed)-1], v)
+				latest = max(latest, over[v.writer])
+			}
+		}
+		orders = append(orders, timed)
+	}
+	timed := g.buildGraph(orders)
+	timed.suffix = realtimeSuffix
+	var counted []int
+	for i := range g.txns {
+		if committed[i] && !timeless[g.txns[i].ID] {
+			counted = append(counted, i)
+		}
+	}
+	timed.addRealTimeEdges(counted)
+	return timed
+}
+
+// withSessionOrder returns a new graph that also orders the committed transactions within each
+// session.
+func (g *dependencyGraph) withSessionOrder(committed []bool) *dependencyGraph {
+	ordered := g.buildGraph(g.orders)
+	ordered.suffix = processSuffix
+	sessions := map[uint64][]int{}
+	for i := range g.txns {
+		if committed[i] {
+			sessions[g.txns[i].Session] = append(sessions[g.txns[i].Session], i)
+		}
+	}
+	for _, session := range slices.Sorted(maps.Keys(sessions)) {
+		ordered.addRealTimeEdges(sessions[session])
+	}
+	return ordered
+}
+
+// independentParts returns the sets of vertices that could form a cycle under some order of the
+// versions. No cycle can span two sets, so each can be checked separately.
+func (g *dependencyGraph) independentParts() [][]int {
+	out := slices.Clone(g.out)
+	for i := range out {
+		out[i] = slices.Clip(out[i])
+	}
+	for _, order := range g.orders {
+		for _, group := range order {
+			for i, v := range group {
+				if len(group) > 1 { // A ring of edges stands for every possible order of the group.
+					next := dependency{to: group[(i+1)%len(group)].writer}
+					out[v.writer] = append(out[v.writer], next)
+					for _, reader := range v.readers {
+						out[reader] = append(out[reader], next)
+					}
+				}
+			}
+		}
+	}
+	component := cycles.Components(out, func(d dependency) int { return d.to })
+	members := map[int][]int{}
+	for i, c := range component {
+		members[c] = append(members[c], i)
+	}
+	var parts [][]int
+	for i, c := range component {
+		if len(members[c]) > 1 && members[c][0] == i {
+			parts = append(parts, members[c])
+		}
+	}
+	return parts
+}
+
+// buildPolygraph returns the polygraph of the vertices in part, renumbered from 0. Dependencies of
+// the kinds in before become its edges, and the others its forbiddenBackPaths.
+func (g *dependencyGraph) buildPolygraph(part []int, before dependencyKind) *polygraph {
+	p := &polygraph{edges: make([][]edge, len(part)), antiDependenciesAreEdges: before&rw != 0}
+	local := make(map[int]int, len(part))
+	for n, i := range part {
+		local[i] = n
+	}
+	for n, i := range part {
+		for _, d := range g.out[i] {
+			if to, inside := local[d.to]; inside && d.kind&before != 0 {
+				p.edges[n] = append(p.edges[n], edge{from: n, to: to})
+			} else if inside {
+				p.forbiddenBackPaths = append(p.forbiddenBackPaths, [2]int{n, to})
+			}
+		}
+	}
+	for _, order := range g.orders {
+		for _, group := range order {
+			var versions []*version
+			for _, v := range group {
+				writer, inside := local[v.writer]
+				if len(group) == 1 || !inside {
+					continue
+				}
+				own := &version{writer: writer}
+				for _, reader := range v.readers {
+					if reader, inside := local[reader]; inside {
+						own.readers = append(own.readers, reader)
+					}
+				}
+				for _, other := range versions {
+					p.choices = append(p.choices, [2]*version{other, own})
+				}
+				versions = append(versions, own)
+			}
+		}
+	}
+	return p
+}
+
+// findGSingle returns a cycle within part that has exactly one anti-dependency and exists under
+// every order of the versions, or nil if there is none.
+func (g *dependencyGraph) findGSingle(part []int, before dependencyKind) *finding {
+	if before&rw != 0 {
+		return nil // findCycle would have found such a cycle already.
+	}
+	o := newPartialOrder(g.buildPolygraph(part, before).edges)
+	o.computeClosure()
+	var closing []dependency
+	for n, i := range part {
+		for _, d := range g.out[i] {
+			if to, inside := slices.BinarySearch(part, d.to); inside && d.kind == rw && o.before(to, n) {
+				closing = append(closing, d)
+			}
+		}
+	}
+	return g.shortestCycle(closing, before, g.components(before|rw))
+}
+
+// maxIsolationShrinkTests limits the number of subsets that minimizeUnsolvable tests.
+const maxIsolationShrinkTests = 2000
+
+// minimizeUnsolvable shrinks part to a small set of transactions that still no order of versions
+// explains, and reports that set as the given anomaly.
+func (g *dependencyGraph) minimizeUnsolvable(anomaly Anomaly, part []int, before dependencyKind, b *budget) *finding {
+	again := b.withLimit(b.limit)
+	small := shrink.Minimize(part, func(part []int) bool {
+		return g.buildPolygraph(part, before).solve(again) == verdict.Violated
+	}, shrink.Options{MaxTests: maxIsolationShrinkTests}).Items
+	small = slices.DeleteFunc(small, func(i int) bool { return i >= len(g.txns) })
+	txns := make([]i18n.Message, len(small))
+	for n, i := range small {
+		txns[n] = i18n.New("history.txn-actions", "Txn", g.describeTxn(i), "Actions", describeMicroOps(&g.txns[i]))
+	}
+	return g.newFinding(anomaly, i18n.New("history.isolation.no-version-order", "Txns", i18n.Clauses(txns...)), small...)
+}
+
+// describeMicroOps lists the reads and writes of a transaction, as in "read x = [1], wrote 2 to y".
+func describeMicroOps(txn *Operation) i18n.Message {
+	actions := make([]i18n.Message, len(txn.MicroOps))
+	for i, micro := range txn.MicroOps {
+		if micro.Read {
+			actions[i] = i18n.New("history.action.read", "Result", Model{}.describeRead(micro.Key, micro.Out))
+		} else {
+			actions[i] = i18n.New("history.action.write", "Value", Some(micro.In).describe(), "Key", keyName(micro.Key))
+		}
+	}
+	return i18n.List(actions...)
+}

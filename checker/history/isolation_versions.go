@@ -1,0 +1,389 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+
+	"quorumlab/protocols/i18n"
+)
+
+// This file finds the anomalies that single reads reveal, and infers the order of each key's
+// versions together with their writers and readers.
+
+// isolationChecker checks a history of transactions against the isolation levels. Transactions
+// are identified by their index in txns.
+type isolationChecker struct {
+	// txns holds the transactions, sorted by invocation.
+	txns  History
+	clock Clock
+	model Model
+	// sessionOrder is true if the strictest level respects session order instead of real time.
+	sessionOrder bool
+	// writer maps each written element to its transaction.
+	writer map[element]int
+	// isFinalWrite is true for an element that is its transaction's last write to the key.
+	isFinalWrite map[element]bool
+	// numDependencies counts the edges of the dependency graph, for Result.Exercised.
+	numDependencies int
+}
+
+// newIsolationChecker sorts a copy of the transactions and indexes their writes.
+func newIsolationChecker(history History, model Model, clock Clock) *isolationChecker {
+	t := &isolationChecker{
+		txns: sortByInvocation(slices.Clone(history)), clock: clock, model: model,
+		writer: map[element]int{}, isFinalWrite: map[element]bool{},
+	}
+	for i := range t.txns {
+		steps := t.txns[i].MicroOps
+		for at, step := range steps {
+			if !step.Read {
+				t.writer[element{step.Key, step.In}] = i
+				_, again := lastWrite(steps[at+1:], step.Key)
+				t.isFinalWrite[element{step.Key, step.In}] = !again
+			}
+		}
+	}
+	return t
+}
+
+// lastWrite returns the last value that the given micro-operations write to key, and whether they
+// write to it at all.
+func lastWrite(steps []MicroOp, key string) (text string, wrote bool) {
+	for _, step := range slices.Backward(steps) {
+		if step.Key == key && !step.Read {
+			return step.In, true
+		}
+	}
+	return "", false
+}
+
+// txnRead is one read within a successful transaction.
+type txnRead struct {
+	txn   int // txn is the index of the transaction.
+	index int // index is the position of the read in the transaction's MicroOps.
+	MicroOp
+}
+
+// lastElement returns the last element of the read's result, which identifies the version that it
+// saw. The boolean is false if the result is empty.
+func (r *txnRead) lastElement() (e element, some bool) {
+	if len(r.Out) == 0 {
+		return element{}, false
+	}
+	return element{r.Key, r.Out[len(r.Out)-1]}, true
+}
+
+// reads iterates over all reads of the transactions with the outcome OK.
+func (t *isolationChecker) reads() iter.Seq[txnRead] {
+	return func(yield func(txnRead) bool) {
+		for i := range t.txns {
+			for at, step := range t.txns[i].MicroOps {
+				if t.txns[i].Outcome == OK && step.Read && !yield(txnRead{i, at, step}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// findImpossibleRead returns the first read that violates every isolation level, or nil. Such a
+// read returns an unwritten or duplicate element, or misses its own transaction's write.
+func (t *isolationChecker) findImpossibleRead() *finding {
+	longestValid := map[string][]string{} // by key, the longest result that has been validated
+	for r := range t.reads() {
+		known := longestValid[r.Key]
+		if shared := min(len(known), len(r.Out)); !slices.Equal(known[:shared], r.Out[:shared]) {
+			known = nil
+		}
+		if len(r.Out) > len(known) {
+			seen := make(map[string]bool, len(r.Out))
+			for _, text := range r.Out {
+				if _, written := t.writer[element{r.Key, text}]; !written {
+					return t.newFinding(garbageRead, i18n.New("history.isolation.unwritten", "Read", t.describeRead(r), "Value", Some(text).describe()), r.txn)
+				}
+				if seen[text] {
+					return t.newFinding(duplicateElements, i18n.New("history.isolation.duplicate", "Read", t.describeRead(r), "Value", Some(text).describe()), r.txn)
+				}
+				seen[text] = true
+			}
+			if len(r.Out) > len(longestValid[r.Key]) {
+				longestValid[r.Key] = r.Out
+			}
+		}
+		own, wrote := lastWrite(t.txns[r.txn].MicroOps[:r.index], r.Key)
+		if last, some := r.lastElement(); wrote && (!some || last.text != own) {
+			return t.newFinding(internalInconsistency, i18n.New("history.isolation.own-write", "Read", t.describeRead(r), "Value", Some(own).describe()), r.txn)
+		}
+	}
+	return nil
+}
+
+// findDirtyRead returns the first read of an aborted write (G1a), of an intermediate write (G1b) or
+// of its own transaction's later write. It returns nil if there is none.
+func (t *isolationChecker) findDirtyRead() *finding {
+	for r := range t.reads() {
+		for _, text := range r.Out {
+			if by := t.writer[element{r.Key, text}]; t.txns[by].Outcome == Fail {
+				return t.newFinding(g1a, i18n.New("history.isolation.aborted", "Read", t.describeRead(r),
+					"Writer", t.describeTxn(by), "Value", Some(text).describe()), r.txn, by)
+			}
+		}
+		for _, later := range t.txns[r.txn].MicroOps[r.index:] {
+			if !later.Read && later.Key == r.Key && slices.Contains(r.Out, later.In) {
+				return t.newFinding(futureRead, i18n.New("history.isolation.future", "Read", t.describeRead(r), "Value", Some(later.In).describe()), r.txn)
+			}
+		}
+		last, some := r.lastElement()
+		if by := t.writer[last]; some && by != r.txn && !t.isFinalWrite[last] {
+			final, _ := lastWrite(t.txns[by].MicroOps, r.Key)
+			return t.newFinding(g1b, i18n.New("history.isolation.intermediate", "Read", t.describeRead(r),
+				"Writer", t.describeTxn(by), "Value", Some(last.text).describe(), "Final", Some(final).describe()), r.txn, by)
+		}
+	}
+	return nil
+}
+
+// version is one state of a key, identified by the element whose write created it.
+type version struct {
+	element
+	writer  int   // writer is the index of the writing transaction, or initialWriter.
+	readers []int // readers holds the indices of the other transactions that read this version.
+}
+
+// versionOrder is the known order of one key's versions, as a sequence of groups. Every version in
+// a group precedes all versions in the next group. The order within a group is unknown.
+type versionOrder [][]*version
+
+// longestReads returns the longest read of each list, which gives the order of its elements. It
+// returns an anomaly instead if some other read is not a prefix of the longest. Uncommitted
+// elements are ignored, because a level that allows reading them also allows them to vanish.
+func (t *isolationChecker) longestReads(committed []bool) (map[string]txnRead, *finding) {
+	longest := map[string]txnRead{}
+	if t.model.Name != "append" {
+		return longest, nil
+	}
+	for r := range t.reads() {
+		vanishes := func(text string) bool { return !committed[t.writer[element{r.Key, text}]] }
+		if slices.ContainsFunc(r.Out, vanishes) {
+			r.Out = slices.DeleteFunc(slices.Clone(r.Out), vanishes)
+		}
+		known := longest[r.Key]
+		if shared := min(len(known.Out), len(r.Out)); !slices.Equal(known.Out[:shared], r.Out[:shared]) {
+			return nil, t.newFinding(incompatibleOrder,
+				i18n.New("history.isolation.reads-differ", "First", t.describeRead(known), "Second", t.describeRead(r)), known.txn, r.txn)
+		}
+		if len(r.Out) > len(known.Out) {
+			longest[r.Key] = r
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(longest)) {
+		if found := t.findReorderedAppend(longest[key]); found != nil {
+			return nil, found
+		}
+	}
+	return longest, nil
+}
+
+// findReorderedAppend returns an anomaly if the read r shows the appends of one transaction out of
+// order, or shows one without an earlier one. Otherwise it returns nil.
+func (t *isolationChecker) findReorderedAppend(r txnRead) *finding {
+	next := map[int]int{} // by transaction, the index of its next unmatched micro-operation
+	for _, text := range r.Out {
+		by := t.writer[element{r.Key, text}]
+		steps := t.txns[by].MicroOps
+		at := next[by]
+		for steps[at].Read || steps[at].Key != r.Key {
+			at++
+		}
+		if steps[at].In != text {
+			return t.newFinding(incompatibleOrder, i18n.New("history.isolation.reordered", "Read", t.describeRead(r),
+				"Writer", t.describeTxn(by), "First", Some(steps[at].In).describe(), "Second", Some(text).describe()), r.txn, by)
+		}
+		next[by] = at + 1
+	}
+	return nil
+}
+
+// committedTxns reports for each transaction whether it counts as committed. Those with the outcome
+// OK do. If includeObserved is set, so does any transaction whose write was read. The remaining
+// indeterminate transactions had no visible effect, so they can be treated as aborted.
+func (t *isolationChecker) committedTxns(includeObserved bool) []bool {
+	committed := make([]bool, len(t.txns))
+	for i := range t.txns {
+		committed[i] = t.txns[i].Outcome == OK
+	}
+	if includeObserved {
+		for r := range t.reads() {
+			for _, text := range r.Out {
+				committed[t.writer[element{r.Key, text}]] = true
+			}
+		}
+	}
+	return committed
+}
+
+// versionOrders returns the order of the committed versions of each key, sorted by key. It returns
+// an anomaly instead if the reads of a list contradict each other.
+func (t *isolationChecker) versionOrders(committed []bool) ([]versionOrder, *finding) {
+	if t.model.Name == "set" {
+		return t.setVersionOrders(committed), nil
+	}
+	longest, found := t.longestReads(committed)
+	if found != nil {
+		return nil, found
+	}
+	orders, of := map[string]versionOrder{}, map[element]*version{}
+	open := map[string][]*version{}
+	key := func(name string) {
+		if orders[name] == nil {
+			orders[name] = versionOrder{{{element: element{key: name}, writer: initialWriter}}}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(longest)) {
+		key(name)
+		for _, text := range longest[name].Out {
+			e := element{name, text}
+			of[e] = &version{element: e, writer: t.writer[e]}
+			orders[name] = append(orders[name], []*version{of[e]})
+		}
+	}
+	for i := range t.txns {
+		for _, step := range t.txns[i].MicroOps {
+			key(step.Key)
+			e := element{step.Key, step.In}
+			if !step.Read && t.isFinalWrite[e] && of[e] == nil && committed[i] {
+				of[e] = &version{element: e, writer: i}
+				open[step.Key] = append(open[step.Key], of[e])
+			}
+		}
+	}
+	for r := range t.reads() {
+		v := orders[r.Key][0][0]
+		if last, some := r.lastElement(); some {
+			v = of[last]
+		}
+		// A version that is not committed is not in the order.
+		if v != nil && v.writer != r.txn && (len(v.readers) == 0 || v.readers[len(v.readers)-1] != r.txn) {
+			v.readers = append(v.readers, r.txn)
+		}
+	}
+	var all []versionOrder
+	for _, name := range slices.Sorted(maps.Keys(orders)) {
+		order := orders[name]
+		if len(open[name]) > 0 {
+			order = append(order, open[name])
+		}
+		all = append(all, order)
+	}
+	return all, nil
+}
+
+// The rest of this file handles the model set. Each element is treated as a key of its own with two
+// versions, absent and present. When the reads of a set are sorted by size, each must contain the
+// previous one. It is then enough to relate an element to the last reads that lack it and the first
+// reads that contain it.
+
+// setVersionOrders returns one version order for each set element that a committed transaction
+// added.
+func (t *isolationChecker) setVersionOrders(committed []bool) []versionOrder {
+	reads := map[string][]txnRead{}
+	for r := range t.reads() {
+		reads[r.Key] = append(reads[r.Key], r)
+	}
+	added := map[string]map[string]bool{} // the committed elements of each set
+	for i := range t.txns {
+		for _, step := range t.txns[i].MicroOps {
+			if added[step.Key] == nil {
+				added[step.Key] = map[string]bool{}
+			}
+			if !step.Read && committed[i] {
+				added[step.Key][step.In] = true
+			}
+		}
+	}
+	var orders []versionOrder
+	for _, key := range slices.Sorted(maps.Keys(added)) {
+		slices.SortStableFunc(reads[key], func(a, b txnRead) int { return cmp.Compare(len(a.Out), len(b.Out)) })
+		orders = append(orders, t.elementVersionOrders(key, added[key], reads[key])...)
+	}
+	return orders
+}
+
+// elementVersionOrders returns the version orders of the elements of one set. The reads must be
+// sorted by size. The map unseen holds the set's committed elements, and is modified. If two reads
+// each contain an element that the other lacks, it stops after those two elements, which form a
+// cycle.
+func (t *isolationChecker) elementVersionOrders(key string, unseen map[string]bool, reads []txnRead) []versionOrder {
+	var orders []versionOrder
+	link := func(text string, without, with []int) {
+		e := element{key, text}
+		first := &version{element: element{key: key}, writer: initialWriter, readers: without}
+		orders = append(orders, versionOrder{{first}, {{element: e, writer: t.writer[e], readers: with}}})
+	}
+	var before []int // the transactions of the largest reads so far, which all returned shown
+	var shown []string
+	for len(reads) > 0 {
+		n := 1
+		for n < len(reads) && len(reads[n].Out) == len(reads[0].Out) {
+			n++
+		}
+		same, r := []int{}, reads[0]
+		for _, other := range reads[:n] {
+			if lost, more := findDifference(r.Out, other.Out); lost != "" {
+				link(lost, []int{other.txn}, []int{r.txn})
+				link(more, []int{r.txn}, []int{other.txn})
+				return orders
+			}
+			same = append(same, other.txn)
+		}
+		if lost, more := findDifference(shown, r.Out); lost != "" {
+			link(lost, []int{r.txn}, before)
+			link(more, before, []int{r.txn})
+			return orders
+		}
+		for _, text := range r.Out {
+			if unseen[text] {
+				delete(unseen, text)
+				link(text, before, same)
+			}
+		}
+		before, shown, reads = same, r.Out, reads[n:]
+	}
+	for _, text := range slices.Sorted(maps.Keys(unseen)) {
+		link(text, before, nil)
+	}
+	return orders
+}
+
+// findDifference returns an element that only smaller contains, and one that only other contains.
+// Both results are "" if smaller is a subset of other. The set other must be at least as large as
+// smaller.
+func findDifference(smaller, other []string) (lost, more string) {
+	in := func(list []string) map[string]bool {
+		all := make(map[string]bool, len(list))
+		for _, text := range list {
+			all[text] = true
+		}
+		return all
+	}
+	has := in(other)
+	at := slices.IndexFunc(smaller, func(text string) bool { return !has[text] })
+	if at < 0 {
+		return "", ""
+	}
+	has = in(smaller)
+	return smaller[at], other[slices.IndexFunc(other, func(text string) bool { return !has[text] })]
+}
+
+// validateSet returns an error unless every transaction consists of exactly one add or one read.
+func validateSet(history History) error {
+	for i := range history {
+		if len(history[i].MicroOps) != 1 {
+			return fmt.Errorf("transaction %d has %d micro-operations, but the model set has single adds and reads; try the model append", history[i].ID, len(history[i].MicroOps))
+		}
+	}
+	return nil
+}

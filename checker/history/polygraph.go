@@ -1,0 +1,271 @@
+package history
+
+import (
+	"slices"
+
+	"quorumlab/checker/internal/cycles"
+	"quorumlab/checker/verdict"
+)
+
+// polygraph is a graph with fixed edges and with choices between edges (Papadimitriou, "The
+// serializability of concurrent database updates", 1979). Each choice is the order of two versions
+// of a key, and a solution makes all choices without creating a cycle. Finding one is NP-complete,
+// but in practice the fixed edges force most choices.
+type polygraph struct {
+	// edges holds the outgoing edges of each vertex. After a successful solve, it is the solution.
+	edges [][]edge
+	// forbiddenBackPaths holds pairs of vertices (a, b) such that no path may lead from b to a.
+	forbiddenBackPaths [][2]int
+	// choices holds the pairs of versions whose order is still open.
+	choices [][2]*version
+	// antiDependenciesAreEdges is true if an anti-dependency is added to edges, and false if it is
+	// added to forbiddenBackPaths, which forbids only the cycles with a single anti-dependency.
+	antiDependenciesAreEdges bool
+}
+
+// orderVersions decides that version a precedes version b. That puts a's writer and a's readers
+// before b's writer.
+func (p *polygraph) orderVersions(a, b *version) {
+	add := func(from int) { p.edges[from] = append(p.edges[from], edge{from: from, to: b.writer}) }
+	add(a.writer)
+	for _, reader := range a.readers {
+		switch {
+		case reader == b.writer:
+		case p.antiDependenciesAreEdges:
+			add(reader)
+		default:
+			p.forbiddenBackPaths = append(p.forbiddenBackPaths, [2]int{reader, b.writer})
+		}
+	}
+}
+
+// withoutChoices returns a copy of p that has no open choices. Adding edges to the copy does not
+// change p.
+func (p *polygraph) withoutChoices() *polygraph {
+	links := slices.Clone(p.edges)
+	for i := range links {
+		links[i] = slices.Clip(links[i])
+	}
+	return &polygraph{edges: links, forbiddenBackPaths: slices.Clip(p.forbiddenBackPaths), antiDependenciesAreEdges: p.antiDependenciesAreEdges}
+}
+
+// withChoice returns a copy of p in which version a precedes version b.
+func (p *polygraph) withChoice(a, b *version) *polygraph {
+	next := p.withoutChoices()
+	for _, pair := range p.choices {
+		if pair != [2]*version{a, b} && pair != [2]*version{b, a} {
+			next.choices = append(next.choices, pair)
+		}
+	}
+	next.orderVersions(a, b)
+	return next
+}
+
+// mustPrecede reports whether the order o forces version a to precede version b, because a's writer
+// precedes b's writer or one of b's readers.
+func mustPrecede(o *partialOrder, a, b *version) bool {
+	return o.before(a.writer, b.writer) || slices.ContainsFunc(b.readers, func(reader int) bool { return o.before(a.writer, reader) })
+}
+
+// solve makes all forced choices and then searches over the remaining ones. It returns Holds if it
+// finds a solution, Violated if there is none, and Unknown if the budget runs out.
+func (p *polygraph) solve(b *budget) verdict.Status {
+	var o *partialOrder
+	for progress := true; progress; {
+		if !b.spend(p.cost()) {
+			return verdict.Unknown
+		}
+		if o = newPartialOrder(p.edges); o.hasCycle() {
+			return verdict.Violated
+		}
+		o.computeClosure()
+		if slices.ContainsFunc(p.forbiddenBackPaths, func(n [2]int) bool { return o.before(n[1], n[0]) }) {
+			return verdict.Violated
+		}
+		progress = false
+		var open [][2]*version
+		for i, pair := range p.choices {
+			if i%choicesPerBudgetCheck == 0 && b.exhausted() {
+				return verdict.Unknown
+			}
+			ab, ba := mustPrecede(o, pair[0], pair[1]), mustPrecede(o, pair[1], pair[0])
+			switch {
+			case ab && ba:
+				return verdict.Violated
+			case ab:
+				p.orderVersions(pair[0], pair[1])
+			case ba:
+				p.orderVersions(pair[1], pair[0])
+			default:
+				open = append(open, pair)
+			}
+			progress = progress || ab || ba
+		}
+		p.choices = open
+	}
+	if len(p.choices) == 0 {
+		return verdict.Holds
+	}
+	return p.guess(o, b)
+}
+
+// choicesPerBudgetCheck is the number of choices that the solver of a polygraph handles between two
+// checks of whether its context is done.
+const choicesPerBudgetCheck = 1 << 10
+
+// cost estimates how many budget steps one round of solve is worth.
+func (p *polygraph) cost() int {
+	links := len(p.edges)
+	for i := range p.edges {
+		links += len(p.edges[i])
+	}
+	return 1 + links*len(p.edges)/(1<<12) + len(p.choices)/(1<<4)
+}
+
+// guess makes all open choices according to a topological order of o. If that creates a forbidden
+// cycle, it picks one choice that is involved and solves the polygraph for both of its
+// alternatives.
+func (p *polygraph) guess(o *partialOrder, b *budget) verdict.Status {
+	place := make([]int, len(p.edges))
+	for at, i := range o.topological {
+		place[i] = at
+	}
+	trial := p.withoutChoices()
+	for i, pair := range p.choices {
+		if i%choicesPerBudgetCheck == 0 && b.exhausted() {
+			return verdict.Unknown
+		}
+		if place[pair[0].writer] > place[pair[1].writer] {
+			pair[0], pair[1] = pair[1], pair[0]
+			p.choices[i] = pair
+		}
+		trial.orderVersions(pair[0], pair[1])
+	}
+	if !b.spend(trial.cost()) {
+		return verdict.Unknown
+	}
+	part := trial.findConflict()
+	if part == nil {
+		p.edges = trial.edges
+		return verdict.Holds
+	}
+	at := slices.IndexFunc(p.choices, func(pair [2]*version) bool { return part(pair[0], pair[1]) })
+	x, y := p.choices[at][0], p.choices[at][1]
+	status := verdict.Violated
+	for _, next := range [...]*polygraph{p.withChoice(y, x), p.withChoice(x, y)} {
+		switch next.solve(b) {
+		case verdict.Holds:
+			p.edges = next.edges
+			return verdict.Holds
+		case verdict.Unknown:
+			status = verdict.Unknown
+		}
+	}
+	return status
+}
+
+// findConflict returns nil if p, which must have no open choices, has no forbidden cycle. Otherwise
+// it returns a function that reports whether ordering version a before version b contributes to
+// such a cycle.
+func (p *polygraph) findConflict() func(a, b *version) bool {
+	o := newPartialOrder(p.edges)
+	if o.hasCycle() {
+		component := cycles.Components(p.edges, edge.target)
+		return func(a, b *version) bool {
+			in := func(i int) bool { return component[i] == component[b.writer] }
+			return in(a.writer) || slices.ContainsFunc(a.readers, func(r int) bool { return r != b.writer && in(r) })
+		}
+	}
+	o.computeClosure()
+	at := slices.IndexFunc(p.forbiddenBackPaths, func(n [2]int) bool { return o.before(n[1], n[0]) })
+	if at < 0 {
+		return nil
+	}
+	from, to := p.forbiddenBackPaths[at][1], p.forbiddenBackPaths[at][0]
+	return func(a, b *version) bool {
+		return (from == a.writer || o.before(from, a.writer)) && (to == b.writer || o.before(b.writer, to))
+	}
+}
+
+// edge says that the operation from must precede the operation to.
+type edge struct {
+	from, to int
+	// read is set by the causal check if it inferred the edge. It is the index of a read that
+	// returned the value written by to, although the write from preceded that read.
+	read int
+	// round is the round in which the causal check inferred the edge, or 0 for a direct edge.
+	round int
+}
+
+// target returns the vertex to which the edge leads.
+func (l edge) target() int { return l.to }
+
+// partialOrder is a "must precede" relation on operations, together with its transitive closure.
+type partialOrder struct {
+	// edges holds the outgoing edges of each operation.
+	edges [][]edge
+	// predecessors holds, for each operation, the bit set of all operations that must precede it.
+	// It is filled by computeClosure.
+	predecessors [][]uint64
+	// topological lists the operations in a topological order. It is filled by hasCycle.
+	topological []int
+}
+
+// newPartialOrder returns the relation with the given outgoing edges of each operation.
+func newPartialOrder(edges [][]edge) *partialOrder { return &partialOrder{edges: slices.Clone(edges)} }
+
+// hasCycle reports whether the relation has a cycle. If it has none, o.topological is a topological
+// order afterwards.
+func (o *partialOrder) hasCycle() bool {
+	waits := make([]int, len(o.edges))
+	for _, out := range o.edges {
+		for _, l := range out {
+			waits[l.to]++
+		}
+	}
+	o.topological = o.topological[:0]
+	for i, n := range waits {
+		if n == 0 {
+			o.topological = append(o.topological, i)
+		}
+	}
+	for at := 0; at < len(o.topological); at++ {
+		for _, l := range o.edges[o.topological[at]] {
+			if waits[l.to]--; waits[l.to] == 0 {
+				o.topological = append(o.topological, l.to)
+			}
+		}
+	}
+	return len(o.topological) < len(o.edges)
+}
+
+// computeClosure computes the transitive closure of the relation, which the method before needs. It
+// panics if the relation has a cycle.
+func (o *partialOrder) computeClosure() {
+	if o.hasCycle() {
+		panic("history: the relation has a cycle")
+	}
+	if o.predecessors == nil {
+		o.predecessors = make([][]uint64, len(o.edges))
+		for i := range o.predecessors {
+			o.predecessors[i] = make([]uint64, (len(o.edges)+63)/64)
+		}
+	}
+	for _, i := range o.topological {
+		for _, l := range o.edges[i] {
+			for word, before := range o.predecessors[i] {
+				o.predecessors[l.to][word] |= before
+			}
+			o.predecessors[l.to][i/64] |= 1 << (i % 64)
+		}
+	}
+}
+
+// before reports whether operation a must precede operation b, directly or transitively. It
+// requires an earlier call of computeClosure.
+func (o *partialOrder) before(a, b int) bool { return o.predecessors[b][a/64]>>(a%64)&1 != 0 }
+
+// path returns a shortest path of edges between two operations, or nil if there is none.
+func (o *partialOrder) path(from, to int) []edge {
+	return cycles.ShortestPath(o.edges, edge.target, from, func(last edge) bool { return last.to == to })
+}

@@ -1,0 +1,288 @@
+package history
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/anishathalye/porcupine"
+
+	"quorumlab/protocols/i18n"
+)
+
+// isQueueOrLock reports whether ops, the operations on one object, are queue or lock operations.
+func isQueueOrLock(ops History) bool {
+	return len(ops) > 0 && slices.Contains([]Kind{Enqueue, Dequeue, Acquire, Release}, ops[0].Kind)
+}
+
+// prepareQueueOrLock returns the queue or lock operations that the search needs, each with a finite
+// return time. It drops failed operations, and indeterminate ones that cannot matter.
+//
+// An indeterminate enqueue cannot matter if no dequeue returned its element: the enqueue and any
+// indeterminate dequeue that removed the element can move to the end of the order. An indeterminate
+// acquire cannot matter unless its session certainly releases the lock later: another session could
+// get the lock only after an indeterminate release, and without both operations the lock is just as
+// free.
+func prepareQueueOrLock(ops History) History {
+	dequeued, released := map[string]bool{}, map[uint64]int64{}
+	for i := range ops {
+		switch op := &ops[i]; {
+		case op.Outcome != OK:
+		case op.Kind == Dequeue && op.Out.Present:
+			dequeued[op.Out.Text] = true
+		case op.Kind == Release:
+			last, known := released[op.Session]
+			if !known || op.Return > last {
+				released[op.Session] = op.Return
+			}
+		}
+	}
+	kept := slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool {
+		last, releases := released[op.Session]
+		return op.Outcome == Fail || op.Outcome == Info &&
+			(op.Kind == Enqueue && !dequeued[op.In.Text] || op.Kind == Acquire && (!releases || last < op.Invoke))
+	})
+	completeIndeterminate(kept)
+	return kept
+}
+
+// queueOrLockState is the state of a queue or of a lock during the search.
+type queueOrLockState struct {
+	elements     int    // elements is the index of the queue's contents in queueOrLock.queues.
+	infoDequeues int    // infoDequeues counts the indeterminate dequeues linearized so far.
+	locked       bool   // locked is true while a session holds the lock.
+	holder       uint64 // holder is the session that holds the lock.
+	token        int64  // token is the last fencing token, or math.MinInt64 if there was none.
+}
+
+// queueOrLock is the sequential specification of a FIFO queue or of a lock.
+type queueOrLock struct {
+	// elements is used only to intern the queue's elements.
+	elements *register
+	// queues interns the contents of the queue, oldest element first.
+	queues vectorInterner[valueID]
+	// dequeueRanks numbers the indeterminate dequeues in invocation order, by operation ID. They
+	// are interchangeable, so the search tries them in that order only.
+	dequeueRanks map[int]int
+	// dequeueIntervals holds the invocation and return time of each element's dequeue, for elements
+	// that are enqueued once and dequeued at most once. Both times are Never if the element
+	// certainly stays in the queue.
+	dequeueIntervals map[valueID][2]int64
+}
+
+// newQueueOrLock returns the specification for the given queue or lock operations.
+func newQueueOrLock(ops History) *queueOrLock {
+	o := &queueOrLock{elements: newRegister(), dequeueRanks: map[int]int{}, dequeueIntervals: map[valueID][2]int64{}}
+	o.queues.intern(nil)
+	enqueues, dequeues := map[valueID]int{}, map[valueID]int{}
+	for _, op := range sortByInvocation(slices.Clone(ops)) {
+		switch {
+		case op.Kind == Enqueue:
+			enqueues[o.elements.intern(op.In)]++
+		case op.Kind == Dequeue && op.Outcome == Info:
+			o.dequeueRanks[op.ID] = len(o.dequeueRanks)
+		case op.Kind == Dequeue && op.Out.Present:
+			dequeues[o.elements.intern(op.Out)]++
+			o.dequeueIntervals[o.elements.intern(op.Out)] = [2]int64{op.Invoke, op.Return}
+		}
+	}
+	for _, element := range slices.Sorted(maps.Keys(enqueues)) {
+		switch {
+		case enqueues[element] > 1 || dequeues[element] > 1:
+			delete(o.dequeueIntervals, element)
+		case dequeues[element] == 0 && len(o.dequeueRanks) == 0:
+			o.dequeueIntervals[element] = [2]int64{Never, Never}
+		}
+	}
+	return o
+}
+
+// apply executes op on the queue or lock. It reports whether the recorded response is possible in
+// state s, and returns the next state. An indeterminate acquire or release that is impossible in s
+// has no effect.
+func (o *queueOrLock) apply(s queueOrLockState, op *Operation) (bool, queueOrLockState) {
+	queue, known := o.queues.vectors[s.elements], op.Outcome == OK
+	switch op.Kind {
+	case Enqueue:
+		element := o.elements.intern(op.In)
+		if o.wouldOvertake(queue, element) {
+			return false, s
+		}
+		s.elements = o.queues.intern(append(slices.Clip(queue), element))
+	case Dequeue:
+		oldest := absentID
+		if len(queue) > 0 {
+			oldest, queue = queue[0], queue[1:]
+		}
+		if known && oldest != o.elements.intern(op.Out) || !known && s.infoDequeues != o.dequeueRanks[op.ID] {
+			return false, s
+		}
+		if s.elements = o.queues.intern(queue); !known {
+			s.infoDequeues++
+		}
+	case Acquire:
+		fenced := known && op.Out.Present
+		if s.locked || fenced && parseToken(op.Out) <= s.token {
+			return !known, s
+		}
+		if s.locked, s.holder = true, op.Session; fenced {
+			s.token = parseToken(op.Out)
+		}
+	case Release:
+		if !s.locked || s.holder != op.Session {
+			return !known, s
+		}
+		s.locked, s.holder = false, 0
+	}
+	return true, s
+}
+
+// wouldOvertake reports whether element was dequeued strictly before some element that is already
+// in the queue. Enqueuing it now would then violate FIFO order, so the search can backtrack early.
+func (o *queueOrLock) wouldOvertake(queue []valueID, element valueID) bool {
+	own, known := o.dequeueIntervals[element]
+	return known && slices.ContainsFunc(queue, func(earlier valueID) bool {
+		other, known := o.dequeueIntervals[earlier]
+		return known && own[1] < other[0]
+	})
+}
+
+// searchModel implements specification.
+func (o *queueOrLock) searchModel() porcupine.Model {
+	return newPorcupineModel(queueOrLockState{token: math.MinInt64}, o.apply, func(s queueOrLockState) int { return s.elements })
+}
+
+// displayModel implements specification.
+func (o *queueOrLock) displayModel(render func(i18n.Message) string) porcupine.Model {
+	model := o.searchModel()
+	model.DescribeState = func(state any) string {
+		s := state.(queueOrLockState)
+		if s.locked {
+			return render(i18n.New("history.state.locked", "Session", s.holder))
+		}
+		var elements []string
+		for _, id := range o.queues.vectors[s.elements] {
+			elements = append(elements, o.elements.values[id].Text)
+		}
+		if elements == nil {
+			return render(i18n.New("history.state.empty-or-free"))
+		}
+		return fmt.Sprintf("%q", elements)
+	}
+	return model
+}
+
+// input implements specification. The step function takes the operation itself.
+func (o *queueOrLock) input(op *Operation) any { return op }
+
+// parseToken returns the number in a fencing token. Operation.Validate has checked its syntax.
+func parseToken(v Value) int64 {
+	n, _ := strconv.ParseInt(v.Text, 10, 64)
+	return n
+}
+
+// isToken reports whether text is a valid fencing token: a 64-bit decimal integer without a plus
+// sign.
+func isToken(text string) bool {
+	_, err := strconv.ParseInt(text, 10, 64)
+	return err == nil && !strings.HasPrefix(text, "+")
+}
+
+// queueOrLockGroups returns groups of operation IDs that can be removed together from a
+// counterexample: all operations on one queue element, each acquire with the next release in its
+// session, and all lock operations of one session.
+func queueOrLockGroups(part History) [][]int {
+	var elements grouping[string]
+	var sessions grouping[uint64]
+	var pairs [][]int
+	last := map[uint64]int{}
+	for i := range part {
+		op := &part[i]
+		switch {
+		case op.Kind == Enqueue || op.Kind == Dequeue && op.Out.Present:
+			elements.add(elementOf(op), op.ID)
+		case op.Kind == Acquire || op.Kind == Release:
+			if at, known := last[op.Session]; known && op.Kind == Release && part[at].Kind == Acquire {
+				pairs = append(pairs, []int{part[at].ID, op.ID})
+			}
+			last[op.Session] = i
+			sessions.add(op.Session, op.ID)
+		}
+	}
+	return slices.Concat(elements.ids, pairs, sessions.ids)
+}
+
+// keepDequeuesUnknown replaces each dequeue in restored by its version in part, which may be
+// indeterminate, if part lacks the enqueue of the dequeued element. Otherwise the counterexample
+// would seem to dequeue an element that was never enqueued.
+func keepDequeuesUnknown(restored, part History) History {
+	for i := range restored {
+		op := &restored[i]
+		enqueued := slices.ContainsFunc(part, func(other Operation) bool {
+			return other.Kind == Enqueue && other.In == op.Out
+		})
+		at := slices.IndexFunc(part, func(other Operation) bool { return other.ID == op.ID })
+		if op.Kind == Dequeue && op.Out.Present && !enqueued {
+			*op = part[at]
+		}
+	}
+	return restored
+}
+
+// elementOf returns the element that an Enqueue added or a Dequeue returned.
+func elementOf(op *Operation) string {
+	if op.Kind == Enqueue {
+		return op.In.Text
+	}
+	return op.Out.Text
+}
+
+// isSoundQueueOrLockReduction is isSoundReduction for queues and locks. A linearization of part
+// stays valid if one removes all operations on an element, dequeues that found the queue empty, all
+// operations of a session, or an acquire together with the release that certainly matches it.
+func isSoundQueueOrLockReduction(part, rest History) bool {
+	kept, keptElements, sessions := map[int]bool{}, map[string]bool{}, map[uint64]bool{}
+	for i := range rest {
+		op := &rest[i]
+		kept[op.ID], sessions[op.Session] = true, true
+		if op.Kind == Enqueue || op.Out.Present {
+			keptElements[elementOf(op)] = true
+		}
+	}
+	pending := map[uint64]*Operation{} // each session's previous operation
+	overlapping := map[uint64]bool{}   // sessions whose operations may overlap
+	for _, op := range sortByInvocation(slices.Clone(part)) {
+		before := pending[op.Session]
+		pending[op.Session] = &op
+		removed := !kept[op.ID]
+		overlapping[op.Session] = overlapping[op.Session] || op.Outcome != OK || before != nil && before.Return >= op.Invoke
+		switch {
+		case op.Kind == Enqueue || op.Kind == Dequeue && op.Out.Present:
+			if removed && keptElements[elementOf(&op)] {
+				return false
+			}
+		case op.Kind == Dequeue:
+			if removed && op.Outcome == Info {
+				return false
+			}
+		case !sessions[op.Session]:
+		case before != nil && !kept[before.ID] && before.Kind == Acquire:
+			// The session's previous acquire was removed, so this must be its removed release.
+			if !removed || op.Kind != Release || overlapping[op.Session] {
+				return false
+			}
+		case removed && (op.Kind != Acquire || overlapping[op.Session]):
+			return false
+		}
+	}
+	for _, session := range slices.Sorted(maps.Keys(pending)) {
+		last := pending[session]
+		if sessions[session] && last.Kind == Acquire && !kept[last.ID] {
+			return false
+		}
+	}
+	return true
+}

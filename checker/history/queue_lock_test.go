@@ -1,0 +1,201 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"quorumlab/checker/effort"
+	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
+)
+
+// orders is the oracle for one queue or lock: it tries every order of everything
+// that may have happened, and each time goes through it with plain slices.
+func orders(done, rest []Operation, lock bool) bool {
+	sure := 0
+	for i, next := range rest {
+		if next.Outcome == OK {
+			sure++
+		}
+		if !mayBeNext(next, rest) {
+			continue
+		}
+		tried := append(slices.Clone(done), next)
+		if replays(tried, lock) && orders(tried, append(slices.Clone(rest[:i]), rest[i+1:]...), lock) {
+			return true
+		}
+	}
+	return sure == 0
+}
+
+// replays goes through an order in which everything has happened.
+func replays(order []Operation, lock bool) bool {
+	var queue []Value
+	var holders []uint64
+	var tokens []string
+	for _, op := range order {
+		known := op.Outcome == OK
+		switch op.Kind {
+		case Enqueue:
+			queue = append(queue, op.In)
+		case Dequeue:
+			first := Value{}
+			if len(queue) > 0 {
+				first, queue = queue[0], queue[1:]
+			}
+			if known && op.Out != first {
+				return false
+			}
+		case Acquire:
+			if len(holders) > 0 {
+				return false
+			}
+			holders = append(holders, op.Session)
+			if known && op.Out.Present {
+				tokens = append(tokens, op.Out.Text)
+			}
+		case Release:
+			if len(holders) == 0 || holders[0] != op.Session {
+				return false
+			}
+			holders = nil
+		}
+	}
+	return slices.IsSorted(tokens) && len(slices.Compact(tokens)) == len(tokens) // of one digit each
+}
+
+func oracleOf(history History) bool {
+	byKey := map[string][]Operation{}
+	for _, op := range history {
+		if op.Outcome != Fail {
+			byKey[op.Key] = append(byKey[op.Key], op)
+		}
+	}
+	for _, ops := range byKey {
+		if !orders(nil, ops, ops[0].Kind == Acquire) {
+			return false
+		}
+	}
+	return true
+}
+
+// drawObject draws a tiny history on queues or locks.
+func drawObject(t *rapid.T, model Model) History {
+	var history History
+	keys := []string{"", "x"}[:rapid.SampledFrom([]int{1, 1, 1, 2}).Draw(t, "keys")]
+	clock := map[uint64]int64{} // most sessions are sequential
+	for i := range rapid.IntRange(1, 6).Draw(t, "operations") {
+		op := Operation{
+			ID: i + 1, Session: uint64(rapid.IntRange(1, 3).Draw(t, "session")), Kind: rapid.SampledFrom(model.Kinds).Draw(t, "kind"),
+			Key:     rapid.SampledFrom(keys).Draw(t, "key"),
+			Outcome: rapid.SampledFrom([]Outcome{OK, OK, OK, OK, Info, Fail}).Draw(t, "outcome"),
+		}
+		if rapid.IntRange(0, 3).Draw(t, "apart") > 0 {
+			op.Invoke = clock[op.Session]
+		}
+		op.Invoke += int64(rapid.IntRange(0, 4).Draw(t, "pause"))
+		op.Return = op.Invoke + int64(rapid.IntRange(0, 6).Draw(t, "length"))
+		clock[op.Session] = op.Return + 1
+		value := Value{}
+		if n := rapid.IntRange(0, 3).Draw(t, "value"); n > 0 {
+			value = Some(fmt.Sprint(n))
+		}
+		switch {
+		case op.Kind == Enqueue:
+			op.In = Some(fmt.Sprint(rapid.IntRange(1, 3).Draw(t, "element")))
+		case op.Kind != Release && op.Outcome == OK:
+			op.Out = value
+		}
+		if op.Outcome == Info && rapid.Bool().Draw(t, "open") {
+			op.Return = Never
+		}
+		history = append(history, op)
+	}
+	return history
+}
+
+// TestObjectsAgainstOracle compares verdicts, and demands of a counterexample that it is
+// violated by itself, holds the offender and only what the history has.
+func TestObjectsAgainstOracle(t *testing.T) {
+	for _, model := range []Model{mustModel("queue"), mustModel("lock")} {
+		seen := map[verdict.Status]int{}
+		many(t, func(t *rapid.T) {
+			history := drawObject(t, model)
+			result := mustCheckRapid(t, history, model)
+			seen[result.Status]++
+			if oracleOf(history) != (result.Status == verdict.Holds) {
+				t.Fatalf("%s, but the oracle says otherwise, of %+v", result.Status, history)
+			}
+			if result.Status != verdict.Violated {
+				return
+			}
+			if oracleOf(result.Counterexample) {
+				t.Fatalf("counterexample %+v is linearizable", result.Counterexample)
+			}
+			offends := false
+			for _, op := range result.Counterexample {
+				offends = offends || op.ID == result.OffendingID
+				if !slices.ContainsFunc(history, func(o Operation) bool { return o.ID == op.ID && o.Key == result.Key }) {
+					t.Fatalf("counterexample has %+v, which the history has not", op)
+				}
+			}
+			if !offends || result.Explanation.IsZero() {
+				t.Fatalf("offender %d is not in %+v: %q", result.OffendingID, result.Counterexample, render.English(result.Explanation))
+			}
+		})
+		if total := seen[verdict.Holds] + seen[verdict.Violated]; seen[verdict.Holds]*6 < total || seen[verdict.Violated]*6 < total {
+			t.Errorf("%s: verdicts %v: too much of one to mean anything", model.Name, seen)
+		}
+	}
+}
+
+// TestObjectAdmissibleIsSound: what may be taken away leaves an order one.
+func TestObjectAdmissibleIsSound(t *testing.T) {
+	useful := 0
+	many(t, func(t *rapid.T) {
+		part := dropFails(drawObject(t, rapid.SampledFrom([]Model{mustModel("queue"), mustModel("lock")}).Draw(t, "model")))
+		part = slices.DeleteFunc(part, func(op Operation) bool { return op.Key != "" })
+		var rest History
+		for i := range part {
+			if rapid.Bool().Draw(t, "kept") {
+				rest = append(rest, part[i])
+			}
+		}
+		if len(part) == 0 || len(rest) == len(part) || !isSoundReduction(part, rest) {
+			return
+		}
+		useful++
+		if oracleOf(part) && !oracleOf(rest) {
+			t.Fatalf("%+v is linearizable, %+v is not", part, rest)
+		}
+	})
+	if useful < 50 {
+		t.Errorf("only %d times admissible", useful)
+	}
+}
+
+// TestLongQueue: many concurrent enqueues that are drained in the end, so that an
+// order shows to be wrong only long after.
+func TestLongQueue(t *testing.T) {
+	var history History
+	n := effort.Of(100, 400, 400)
+	for i := range n {
+		at := int64(i / 5 * 10)
+		history = append(history, Operation{ID: i + 1, Session: uint64(i % 5), Kind: Enqueue, In: Some(fmt.Sprint(i)), Invoke: at, Return: at + 9, Outcome: OK})
+	}
+	for i := range n {
+		element := i/5*5 + 4 - i%5
+		at := int64(10*n + 2*i)
+		history = append(history, Operation{ID: n + i + 1, Session: 9, Kind: Dequeue, Out: Some(fmt.Sprint(element)), Invoke: at, Return: at + 1, Outcome: OK})
+	}
+	if result := mustCheck(t, history, mustModel("queue")); result.Status != verdict.Holds {
+		t.Errorf("%s: %s", result.Status, render.English(result.Explanation))
+	}
+	history[2*n-1].Out = Some("3")
+	if result := mustCheck(t, history, mustModel("queue")); result.Status != verdict.Violated || len(result.Counterexample) != 3 {
+		t.Errorf("%s: %d operations: %s", result.Status, len(result.Counterexample), render.English(result.Explanation))
+	}
+}

@@ -1,0 +1,87 @@
+package history
+
+import (
+	"encoding/binary"
+
+	"github.com/anishathalye/porcupine"
+
+	"quorumlab/protocols/i18n"
+)
+
+// specification is the sequential specification of one object, in the forms that porcupine needs.
+// It is implemented by register, accounts and queueOrLock.
+type specification interface {
+	// searchModel returns the model for the search, which may merge equivalent states.
+	searchModel() porcupine.Model
+	// displayModel returns a model that keeps all states distinct and can describe them.
+	displayModel(render func(i18n.Message) string) porcupine.Model
+	// input converts an operation and its response to the input of both models' step functions.
+	input(op *Operation) any
+}
+
+// toPorcupine converts a prepared operation to porcupine's form, for the given row of the
+// timeline. The input includes the response, so the output is free to carry the original
+// operation for Visualize. Porcupine's intervals are closed, like those of this package.
+func toPorcupine(s specification, op, original *Operation, row int) porcupine.Operation {
+	return porcupine.Operation{ClientId: row, Call: op.Invoke, Return: op.Return, Input: s.input(op), Output: original}
+}
+
+// newPorcupineModel returns the porcupine model with the given initial state and step function.
+// The function hash must return the same number for equal states.
+func newPorcupineModel[S comparable, I any](initial S, step func(S, I) (bool, S), hash func(S) int) porcupine.Model {
+	return porcupine.Model{
+		Init: func() any { return initial },
+		Step: func(state, input, _ any) (bool, any) {
+			if ok, next := step(state.(S), input.(I)); ok {
+				return true, next
+			}
+			return false, state
+		},
+		Equal: func(a, b any) bool { return a.(S) == b.(S) },
+		// The multiplier is 2^64 divided by the golden ratio, as in Knuth's multiplicative hashing.
+		Hash: func(state any) uint64 { return uint64(hash(state.(S))) * 0x9e3779b97f4a7c15 },
+	}
+}
+
+// newSpecification returns the specification for ops, which are the prepared operations on one
+// object, sorted by invocation.
+func newSpecification(ops History) specification {
+	if isQueueOrLock(ops) {
+		return newQueueOrLock(ops)
+	}
+	c := newRegister()
+	if spansKeys(ops) {
+		l := &accounts{register: c, keys: ops.Keys()}
+		l.states.intern(make([]valueID, len(l.keys))) // In state 0 all keys are absent.
+		return l
+	}
+	c.collectComparedTexts(ops)
+	c.classifyIndeterminate(ops)
+	return c
+}
+
+// vectorInterner assigns consecutive numbers, from 0, to distinct slices of integers. A search
+// state can then hold a number instead of a slice.
+type vectorInterner[T ~int | ~int32] struct {
+	vectors [][]T          // vectors maps a number to its slice.
+	index   map[string]int // index maps the encoding of a slice to its number.
+}
+
+// intern returns the number of vector, and assigns the next free number if it is new. The interner
+// keeps the slice, so the caller must not modify it afterwards.
+func (n *vectorInterner[T]) intern(vector []T) int {
+	var name []byte
+	for _, element := range vector {
+		name = binary.AppendUvarint(name, uint64(element))
+	}
+	number, known := n.index[string(name)]
+	if !known {
+		if n.index == nil {
+			n.index = map[string]int{}
+		}
+		number = len(n.vectors)
+		n.vectors = append(n.vectors, vector)
+		n.index[string(name)] = number
+	}
+	return number
+}

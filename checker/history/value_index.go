@@ -1,0 +1,89 @@
+package history
+
+import "slices"
+
+// keyValue identifies one value of one key.
+type keyValue struct {
+	key   string
+	value Value
+}
+
+// valueIndex numbers all initial and written values of a history, and records which operation
+// wrote each. The session and causal checks use it to find the write that a read returned.
+type valueIndex struct {
+	// ops holds the operations that took effect or may have, sorted by invocation.
+	ops History
+	// values maps the number of a value to its key and content.
+	values []keyValue
+	// ids is the inverse of values.
+	ids map[keyValue]int
+	// writer holds, for each value, the index in ops of its write, or initialWriter or multipleWriters.
+	writer []int
+}
+
+// These constants take the place of an operation's index where a value has no single writer.
+const (
+	// initialWriter marks a key's initial value.
+	initialWriter = -1
+	// multipleWriters marks a value that was written more than once, or is initial and also written.
+	multipleWriters = -2
+)
+
+// newValueIndex indexes the values of a history whose keys start with the given initial values.
+func newValueIndex(history History, initial map[string]Value) valueIndex {
+	o := valueIndex{ops: sortByInvocation(dropIneffective(history)), ids: map[keyValue]int{}}
+	number := func(v keyValue, writer int) {
+		if id, known := o.ids[v]; known {
+			o.writer[id] = multipleWriters
+			return
+		}
+		o.ids[v] = len(o.values)
+		o.values, o.writer = append(o.values, v), append(o.writer, writer)
+	}
+	for _, key := range history.Keys() {
+		number(keyValue{key, initial[key]}, initialWriter)
+	}
+	for i := range o.ops {
+		if v, writes := o.ops[i].writtenValue(); writes {
+			number(keyValue{o.ops[i].Key, v}, i)
+		}
+	}
+	return o
+}
+
+// returnedValues returns the values that a successful operation observed. It splits the result into
+// siblings, unless some operation wrote exactly that result.
+func (o *valueIndex) returnedValues(op *Operation) []Value {
+	v, observes := op.observedValue()
+	if !observes || op.Outcome != OK {
+		return nil
+	}
+	if _, written := o.ids[keyValue{op.Key, v}]; written {
+		return []Value{v}
+	}
+	return v.Siblings()
+}
+
+// identifiedValues returns the numbers of the values that op observed and that are initial or have
+// exactly one write, which was invoked before op returned. The result all is true if that covers
+// every value that op observed.
+func (o *valueIndex) identifiedValues(op *Operation) (ids []int, all bool) {
+	values := o.returnedValues(op)
+	for _, v := range values {
+		id, known := o.ids[keyValue{op.Key, v}]
+		if known && (o.writer[id] == initialWriter || o.writer[id] >= 0 && o.ops[o.writer[id]].Invoke < op.Return) {
+			ids = append(ids, id)
+		}
+	}
+	return ids, len(ids) == len(values)
+}
+
+// operationsAt returns the operations with the given indices, without duplicates and sorted by
+// invocation. It modifies its argument.
+func (o *valueIndex) operationsAt(places []int) (ops History) {
+	slices.Sort(places)
+	for _, i := range slices.Compact(places) {
+		ops = append(ops, o.ops[i])
+	}
+	return ops
+}
