@@ -96,9 +96,9 @@ func parseBalance(v Value) (int64, bool) {
 // has such a linearization. The complete search places k indeterminate operations early, and may
 // try 2^k subsets of them before a response refutes its choice.
 func (s *accounts) searchLazily(ops History, operations []porcupine.Operation, b *budget) bool {
-	known := len(slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return op.Outcome == Info }))
-	for maxRun := 1; maxRun < len(ops)-known && !b.exhausted(); maxRun *= 2 {
-		if porcupine.CheckOperations(b.limitModel(s.lazyModel(known, maxRun)), operations) {
+	numOK := len(slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return op.Outcome == Info }))
+	for maxRun := 1; maxRun < len(ops)-numOK && !b.exhausted(); maxRun *= 2 {
+		if porcupine.CheckOperations(b.limitModel(s.lazyModel(numOK, maxRun)), operations) {
 			return true
 		}
 	}
@@ -119,9 +119,9 @@ type lazyState struct {
 	remainingOK int
 }
 
-// lazyModel returns the porcupine model for searchLazily. The history has known operations with the
+// lazyModel returns the porcupine model for searchLazily. The history has numOK operations with the
 // outcome OK, and the model allows at most maxRun indeterminate operations before each.
-func (s *accounts) lazyModel(known, maxRun int) porcupine.Model {
+func (s *accounts) lazyModel(numOK, maxRun int) porcupine.Model {
 	step := func(at lazyState, in accountsInput) (bool, lazyState) {
 		if at.remainingOK == 0 { // All responses are explained, so the remaining order is irrelevant.
 			return true, at
@@ -140,7 +140,7 @@ func (s *accounts) lazyModel(known, maxRun int) porcupine.Model {
 		}
 		return ok, lazyState{next, next, 0, math.MaxUint64, at.remainingOK - 1}
 	}
-	return newPorcupineModel(lazyState{sharedKeys: math.MaxUint64, remainingOK: known}, step, func(at lazyState) int { return at.state })
+	return newPorcupineModel(lazyState{sharedKeys: math.MaxUint64, remainingOK: numOK}, step, func(at lazyState) int { return at.state })
 }
 
 // searchModel implements specification.

@@ -34,7 +34,8 @@ func readOf(id int, key, value string, invoke, ret int64) Operation {
 	return o
 }
 
-// TestTransfersJoinKeys: each key by itself looks well, both together do not.
+// TestTransfersJoinKeys checks a history in which each of two keys looks correct alone, but a
+// transfer between them is not atomic.
 func TestTransfersJoinKeys(t *testing.T) {
 	torn := bank(transfer(10, 1, "a", "b", 4, true, 10, 20), readOf(11, "b", "14", 11, 12), readOf(12, "a", "10", 13, 14))
 	result := mustCheck(t, torn, KV())
@@ -58,8 +59,8 @@ func TestTransfersJoinKeys(t *testing.T) {
 	}
 }
 
-// TestManyOpenTransfers: of 40 transfers of unknown outcome, to an account each, every third has
-// happened. The full search alone does not find that within the default bound.
+// TestManyOpenTransfers checks 40 indeterminate transfers, of which every third took effect.
+// Without the lazy search, that is not decided within the default limit.
 func TestManyOpenTransfers(t *testing.T) {
 	history := History{{ID: 1, Key: "a", Kind: Write, In: Some("100"), Outcome: OK, Return: 1}}
 	for i := range 40 {
@@ -75,11 +76,12 @@ func TestManyOpenTransfers(t *testing.T) {
 	}
 }
 
-// TestLazySearchAgainstBruteForce: the lazy search finds an order only if there is one, and the
-// verdict is exact with it. Money is short and answers are nearly right, so both verdicts are common.
+// TestLazySearchAgainstBruteForce checks that the lazy search finds a linearization only if there
+// is one, and that verdicts stay exact. Balances are small and responses nearly right, so both
+// verdicts are common.
 func TestLazySearchAgainstBruteForce(t *testing.T) {
 	keys, found, violated := []string{"a", "b", "c"}, 0, 0
-	many(t, func(t *rapid.T) {
+	checkManyTimes(t, func(t *rapid.T) {
 		draw := func(what string, most int) int { return rapid.IntRange(0, most).Draw(t, what) }
 		history := History{{ID: 1, Key: "a", Kind: Write, In: Some("3"), Outcome: OK, Return: 1}}
 		for i := range 3 + draw("more", 3) {
@@ -115,20 +117,19 @@ func TestLazySearchAgainstBruteForce(t *testing.T) {
 	}
 }
 
-// looking lets a transfer look at a key as well.
-func looking(o Operation, key string, found Value) Operation {
+// withReadKey returns a copy of a transfer that also reads the given key and finds the given value.
+func withReadKey(o Operation, key string, found Value) Operation {
 	o.ReadKey, o.Out = key, found
 	return o
 }
 
-// TestTransfersLook: what a transfer finds at a third key, it finds in the instant in
-// which it moves its amount. Of two that each look at what the other changes (write
-// skew) one must have seen the other.
-func TestTransfersLook(t *testing.T) {
+// TestTransfersReadAtomically checks that a transfer reads its third key at the instant at which it
+// moves its amount. Of two transfers that each read what the other changes, one must see the other.
+func TestTransfersReadAtomically(t *testing.T) {
 	crossed := func(found string) History {
 		return append(bank(
-			looking(transfer(10, 1, "a", "d", 4, true, 10, 20), "b", Some("10")),
-			looking(transfer(11, 2, "b", "e", 3, true, 11, 19), "a", Some(found)),
+			withReadKey(transfer(10, 1, "a", "d", 4, true, 10, 20), "b", Some("10")),
+			withReadKey(transfer(11, 2, "b", "e", 3, true, 11, 19), "a", Some(found)),
 		), readOf(12, "a", "6", 30, 31), readOf(13, "b", "7", 30, 31))
 	}
 	if result := mustCheck(t, crossed("6"), KV()); result.Status != verdict.Holds {
@@ -139,11 +140,11 @@ func TestTransfersLook(t *testing.T) {
 		!strings.Contains(render.English(result.Explanation), "client 2: transfer 3 from b to e, reading a → ok; 10") {
 		t.Errorf("%s: %s", result.Status, render.English(result.Explanation))
 	}
-	nothing := looking(transfer(14, 1, "a", "b", 4, true, 10, 20), "d", Value{})
+	nothing := withReadKey(transfer(14, 1, "a", "b", 4, true, 10, 20), "d", Value{})
 	if result := mustCheck(t, bank(nothing), KV()); result.Status != verdict.Holds {
 		t.Errorf("%s", render.English(result.Explanation))
 	}
-	same := looking(transfer(10, 1, "a", "b", 4, true, 10, 20), "b", Some("10"))
+	same := withReadKey(transfer(10, 1, "a", "b", 4, true, 10, 20), "b", Some("10"))
 	if err := bank(same).Validate(); err == nil || !strings.Contains(err.Error(), "expected a third key") {
 		t.Errorf("%v", err)
 	}

@@ -12,9 +12,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// load describes a synthetic history of a true register for each key: every
-// operation takes effect at a drawn instant of its interval, so that it is
-// linearizable however much its clients overlap.
+// load describes a synthetic history of registers. Every operation takes effect at a random time
+// within its interval, so the history is linearizable however much its clients overlap.
 type load struct {
 	operations, keys, clients int
 	// values is how many different values are written, 0 if every one is new.
@@ -24,7 +23,7 @@ type load struct {
 	cas  bool
 }
 
-// history draws one; the same load gives the same history.
+// history generates the history that l describes. The same load always gives the same history.
 func (l load) history() History {
 	random := rand.New(rand.NewPCG(1, 2))
 	free := make([]int64, l.clients)
@@ -46,12 +45,12 @@ func (l load) history() History {
 		}
 		history = append(history, o)
 	}
-	l.answer(history, random)
+	l.fillResponses(history, random)
 	return history
 }
 
-// answer lets every operation take effect at its instant.
-func (l load) answer(history History, random *rand.Rand) {
+// fillResponses executes the operations at their chosen times and records their responses.
+func (l load) fillResponses(history History, random *rand.Rand) {
 	order := make([]int, len(history))
 	instant := make([]int64, len(history))
 	for i := range history {
@@ -76,8 +75,9 @@ func (l load) answer(history History, random *rand.Rand) {
 	}
 }
 
-// spoil makes the last read that can be wrong return what its key held long ago.
-func spoil(history History) History {
+// withStaleRead changes a late read of the history to return a value that was overwritten long
+// before.
+func withStaleRead(history History) History {
 	first := make(map[string]Value)
 	for i := range history {
 		if history[i].Kind == Write && first[history[i].Key] == (Value{}) {
@@ -105,9 +105,9 @@ func benchmarkCheck(b *testing.B, history History, want verdict.Status) {
 	b.ReportMetric(float64(len(history)*b.N)/b.Elapsed().Seconds(), "operations/s")
 }
 
-// TestSteps bounds the work, without a clock: a thousand operations on a key, of
-// ten clients, are decided in a few steps each.
-func TestSteps(t *testing.T) {
+// TestFewStepsPerOperation checks that 1,000 operations by ten clients on one key are decided in a
+// few search steps each. Counting steps keeps the test independent of the machine's speed.
+func TestFewStepsPerOperation(t *testing.T) {
 	for _, lost := range []int{0, 10, 50} {
 		history := load{10_000, 10, 10, 0, lost, false}.history()
 		result, err := Check(context.Background(), history, KV(), Options{MaxSteps: 20_000})
@@ -134,9 +134,9 @@ func BenchmarkCheck(b *testing.B) {
 		b.Run(c.name, func(b *testing.B) { benchmarkCheck(b, history, verdict.Holds) })
 	}
 	b.Run("clients=10,violated", func(b *testing.B) {
-		benchmarkCheck(b, spoil(load{10_000, 10, 10, 0, 10, false}.history()), verdict.Violated)
+		benchmarkCheck(b, withStaleRead(load{10_000, 10, 10, 0, 10, false}.history()), verdict.Violated)
 	})
 	b.Run("clients=100,violated", func(b *testing.B) {
-		benchmarkCheck(b, spoil(load{10_000, 10, 100, 0, 10, false}.history()), verdict.Violated)
+		benchmarkCheck(b, withStaleRead(load{10_000, 10, 100, 0, 10, false}.history()), verdict.Violated)
 	})
 }

@@ -12,8 +12,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// causalOracle knows the definition: it computes what depends on what by trying
-// all triples, and tries every order of what a session may have seen.
+// causalOracle checks causal memory by its definition. It computes the causal order by brute force,
+// and tries every order in which a session may have seen the writes.
 type causalOracle struct {
 	sessionOracle
 	co [][]bool
@@ -49,7 +49,7 @@ func (o *causalOracle) writer(read *Operation) *Operation {
 	if read.Kind != Read || read.Outcome != OK {
 		return nil
 	}
-	w, ok := o.from(read)
+	w, ok := o.sourceOf(read)
 	if !ok {
 		return nil
 	}
@@ -59,7 +59,7 @@ func (o *causalOracle) writer(read *Operation) *Operation {
 func (o *causalOracle) violated() bool {
 	sessions := map[uint64]bool{}
 	for i := range o.ops {
-		if o.co[i][i] || o.invented(&o.ops[i]) {
+		if o.co[i][i] || o.readsUnwritten(&o.ops[i]) {
 			return true
 		}
 		sessions[o.ops[i].Session] = true
@@ -83,8 +83,8 @@ func (o *causalOracle) violated() bool {
 	return false
 }
 
-// invented: nobody wrote what it returned.
-func (o *causalOracle) invented(read *Operation) bool {
+// readsUnwritten reports whether an operation returned a value that no client wrote.
+func (o *causalOracle) readsUnwritten(read *Operation) bool {
 	return read.Kind == Read && read.Outcome == OK && read.Out.Present && !slices.ContainsFunc(o.ops, func(w Operation) bool {
 		return w.Kind == Write && w.Outcome != Fail && w.Key == read.Key && w.In == read.Out
 	})
@@ -110,7 +110,7 @@ func (o *causalOracle) inOrder(session uint64, rest []int, state map[string]Valu
 			}
 			continue
 		}
-		_, known := o.from(op)
+		_, known := o.sourceOf(op)
 		if (!known || op.Out == state[op.Key]) && o.inOrder(session, left, state) {
 			return true
 		}
@@ -122,9 +122,9 @@ func TestCausalAgainstAllOrders(t *testing.T) {
 	var violated, held int
 	rapid.Check(t, func(t *rapid.T) {
 		for range 50 {
-			history := tinySessions(t)
+			history := drawTinySessions(t)
 			if rapid.Bool().Draw(t, "near") {
-				history = nearViolation(t)
+				history = drawNearViolation(t)
 			}
 			result, err := CheckCausal(history, nil, Nanoseconds)
 			if err != nil {
@@ -150,12 +150,13 @@ func TestCausalAgainstAllOrders(t *testing.T) {
 	}
 }
 
-// TestCausalImpliesSessionGuarantees: it is the stronger promise.
+// TestCausalImpliesSessionGuarantees checks that a history which violates a session guarantee also
+// violates causal memory.
 func TestCausalImpliesSessionGuarantees(t *testing.T) {
 	broken := 0
 	rapid.Check(t, func(t *rapid.T) {
 		for range 50 {
-			history := tinySessions(t)
+			history := drawTinySessions(t)
 			causal, err := CheckCausal(history, nil, Nanoseconds)
 			if err != nil {
 				t.Fatal(err)
@@ -190,9 +191,9 @@ func TestCausalCounterexamples(t *testing.T) {
 		{
 			"an answer without its question",
 			History{
-				row(1, 1, Write, "question"),
-				row(2, 2, Read, "question"), atKey("y", row(2, 3, Write, "answer")),
-				atKey("y", row(3, 4, Read, "answer")), row(3, 5, Read, ""),
+				shortOp(1, 1, Write, "question"),
+				shortOp(2, 2, Read, "question"), atKey("y", shortOp(2, 3, Write, "answer")),
+				atKey("y", shortOp(3, 4, Read, "answer")), shortOp(3, 5, Read, ""),
 			},
 			verdict.Violated,
 			[]int{1, 2, 3, 4, 5},
@@ -200,21 +201,21 @@ func TestCausalCounterexamples(t *testing.T) {
 		},
 		{
 			"two orders for two sessions", History{
-				row(1, 1, Write, "a"), row(2, 2, Write, "b"),
-				row(3, 3, Read, "a"), row(3, 4, Read, "b"), row(4, 5, Read, "b"), row(4, 6, Read, "a"),
+				shortOp(1, 1, Write, "a"), shortOp(2, 2, Write, "b"),
+				shortOp(3, 3, Read, "a"), shortOp(3, 4, Read, "b"), shortOp(4, 5, Read, "b"), shortOp(4, 6, Read, "a"),
 			}, verdict.Holds, nil, "",
 		},
 		{
 			"there and back",
 			History{
-				row(1, 1, Write, "a"), row(2, 2, Write, "b"),
-				row(3, 3, Read, "a"), row(3, 4, Read, "b"), row(3, 5, Read, "a"),
+				shortOp(1, 1, Write, "a"), shortOp(2, 2, Write, "b"),
+				shortOp(3, 3, Read, "a"), shortOp(3, 4, Read, "b"), shortOp(3, 5, Read, "a"),
 			},
 			verdict.Violated,
 			[]int{1, 2, 4, 3, 5},
 			"history.causal.inferred",
 		},
-		{"from nowhere", History{row(1, 1, Read, "a")}, verdict.Violated, []int{1}, "history.unwritten-value"},
+		{"from nowhere", History{shortOp(1, 1, Read, "a")}, verdict.Violated, []int{1}, "history.unwritten-value"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result, err := CheckCausal(test.history, nil, Nanoseconds)
@@ -240,7 +241,7 @@ func TestCausalCounterexamples(t *testing.T) {
 func TestCausalBounds(t *testing.T) {
 	history := make(History, maxCausalOps+1)
 	for i := range history {
-		history[i] = row(1, int64(i), Write, fmt.Sprint(i))
+		history[i] = shortOp(1, int64(i), Write, fmt.Sprint(i))
 	}
 	result, err := CheckCausal(history, nil, Nanoseconds)
 	if err != nil || result.Status != verdict.Unknown || !strings.Contains(render.English(result.Explanation), "20001 operations") {

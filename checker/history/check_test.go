@@ -71,9 +71,9 @@ func mustCheck(tb testing.TB, history History, model Model) Result {
 	return result
 }
 
-// TestTraps has a case for each way in which porcupine, or a history handed to
-// it carelessly, gives a wrong verdict.
-func TestTraps(t *testing.T) {
+// TestEdgeCases covers the cases in which porcupine gives a wrong verdict unless the history is
+// prepared for it.
+func TestEdgeCases(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		model   Model
@@ -174,10 +174,10 @@ func TestCheckRejects(t *testing.T) {
 	}
 }
 
-// hard is a history that takes very many steps to refute: open writes, each of a
-// value of its own that a comparison needs not to be there, so that nothing can be
-// prepared away and none is like another.
-func hard() History {
+// hardHistory returns a history that takes very many steps to refute. It has many indeterminate
+// writes, and each value occurs in a failed comparison, so no write can be dropped or treated as
+// equivalent to another.
+func hardHistory() History {
 	var history History
 	for i := range 18 {
 		value := fmt.Sprint("v", i)
@@ -188,26 +188,26 @@ func hard() History {
 }
 
 func TestUnknown(t *testing.T) {
-	result, err := Check(context.Background(), hard(), mustModel("cas"), Options{MaxSteps: 1000})
+	result, err := Check(context.Background(), hardHistory(), mustModel("cas"), Options{MaxSteps: 1000})
 	if err != nil || result.Status != verdict.Unknown || !result.Explanation.Has("history.unknown.step-limit") {
 		t.Errorf("%+v %v, want unknown", result, err)
 	}
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
-	result, err = Check(ended, hard(), mustModel("cas"), Options{})
+	result, err = Check(ended, hardHistory(), mustModel("cas"), Options{})
 	if err != nil || result.Status != verdict.Unknown || !result.Explanation.Has("history.unknown.stopped") {
 		t.Errorf("%+v %v, want unknown", result, err)
 	}
 	// A key that cannot be decided does not hide one that is violated.
-	history := append(onKey("a", hard()...), onKey("b", write(200, 1, "x", 0, 1), read(201, 1, "", 2, 3))...)
+	history := append(onKey("a", hardHistory()...), onKey("b", write(200, 1, "x", 0, 1), read(201, 1, "", 2, 3))...)
 	result, err = Check(context.Background(), history, KV(), Options{MaxSteps: 1000})
 	if err != nil || result.Status != verdict.Violated || result.Key != "b" {
 		t.Errorf("%+v %v, want b violated", result, err)
 	}
 }
 
-// drawHistory draws a tiny history whose answers are near enough to the truth
-// for both verdicts to be common.
+// drawHistory generates a tiny history whose responses are plausible enough that both verdicts are
+// common.
 func drawHistory(t *rapid.T, model Model) History {
 	kinds, values := model.Kinds, []string{"a", "b", "c"}
 	moves := slices.Contains(kinds, Transfer) && rapid.Bool().Draw(t, "moves")
@@ -272,22 +272,23 @@ func drawHistory(t *rapid.T, model Model) History {
 	return history
 }
 
-// many draws ten times as often as rapid does by default: tiny histories are
-// checked in microseconds.
-func many(t *testing.T, property func(*rapid.T)) {
+// checkManyTimes runs a property ten times as often as rapid does by default, because tiny
+// histories are checked in microseconds.
+func checkManyTimes(t *testing.T, property func(*rapid.T)) {
 	t.Helper()
 	for range 10 {
 		rapid.Check(t, property)
 	}
 }
 
-// TestCheckAgainstBruteForce compares the verdicts, and demands of every counterexample
-// that it be violated by itself, be part of the history, and hold the offender.
+// TestCheckAgainstBruteForce compares Check with the brute-force checker. It also requires every
+// counterexample to be a violation by itself, to be part of the history, and to contain the
+// offending operation.
 func TestCheckAgainstBruteForce(t *testing.T) {
 	for _, model := range []Model{mustModel("cas"), KV(), mustModel("register")} { // the others: object_test.go
 		t.Run(model.Name, func(t *testing.T) {
 			seen := map[verdict.Status]int{}
-			many(t, func(t *rapid.T) {
+			checkManyTimes(t, func(t *rapid.T) {
 				history := drawHistory(t, model)
 				result := mustCheckRapid(t, history, model)
 				seen[result.Status]++
@@ -350,11 +351,11 @@ func checkCounterexample(t *rapid.T, history History, result Result) {
 	}
 }
 
-// TestAdmissibleIsSound: if a part from which admissible operations were taken
-// is violated, so is the whole, however the part was chosen.
-func TestAdmissibleIsSound(t *testing.T) {
+// TestReductionIsSound checks that a history is not linearizable if isSoundReduction accepts a
+// random subset of it that is not linearizable.
+func TestReductionIsSound(t *testing.T) {
 	useful := 0
-	many(t, func(t *rapid.T) {
+	checkManyTimes(t, func(t *rapid.T) {
 		part := dropFails(drawHistory(t, rapid.SampledFrom([]Model{mustModel("cas"), mustModel("register")}).Draw(t, "model")))
 		var rest History
 		for _, o := range part {
@@ -379,11 +380,9 @@ func dropFails(history History) History {
 	return slices.DeleteFunc(history, func(o Operation) bool { return o.Outcome == Fail })
 }
 
-// TestOpenOperationsThatDoTheSame: what prepare must keep, because a comparison
-// failed, costs little nevertheless. Swarms have such histories: a client gave up
-// ten writes of values that nobody saw, and each time another client's comparison
-// needed one of them, or none.
-func TestOpenOperationsThatDoTheSame(t *testing.T) {
+// TestEquivalentIndeterminateOperations checks that many indeterminate writes are cheap even if
+// failed comparisons prevent dropping them. Swarm tests produce such histories.
+func TestEquivalentIndeterminateOperations(t *testing.T) {
 	history := History{write(1, 1, "a", 0, 1)}
 	for i := range 60 {
 		history = append(history, info(write(100+i, uint64(100+i), fmt.Sprint("lost", i), int64(i), Never)),
@@ -412,8 +411,9 @@ func TestOpenOperationsThatDoTheSame(t *testing.T) {
 
 func dropLast(history History, n int) History { return history[:len(history)-n] }
 
-// TestPrepareForgets: writes of unknown outcome that nobody saw cost nothing.
-func TestPrepareForgets(t *testing.T) {
+// TestPrepareDropsUnobservedWrites checks that indeterminate writes which no client observed never
+// reach the search.
+func TestPrepareDropsUnobservedWrites(t *testing.T) {
 	history := History{write(1, 1, "a", 0, 1), read(2, 2, "a", 2, 3)}
 	for i := range 60 {
 		history = append(history, info(write(10+i, uint64(10+i), fmt.Sprint("lost", i), 0, Never)))

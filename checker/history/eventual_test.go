@@ -12,8 +12,8 @@ import (
 
 const settle = 5
 
-// eventualOracle knows the definition: of any two reads that began late enough
-// neither may contradict the other, and each must be of something written.
+// eventualOracle checks eventual consistency by its definition: any two late reads of a key must
+// agree, and each must return a value that was written.
 func eventualOracle(history History) verdict.Status {
 	status, unsure := 0, false
 	for _, a := range history {
@@ -45,8 +45,8 @@ func eventualOracle(history History) verdict.Status {
 	return verdict.Holds
 }
 
-// eventualOfKey is Violated if two late reads disagree before one that is unsure
-// has been met.
+// eventualOfKey returns the expected status for the operations on one key. Two late reads that
+// disagree are a violation, unless an earlier one may have read an indeterminate write.
 func eventualOfKey(ops History) verdict.Status {
 	var late History
 	for _, r := range sortByInvocation(slices.Clone(ops)) {
@@ -77,7 +77,7 @@ func TestEventualAgainstTheDefinition(t *testing.T) {
 	found := map[verdict.Status]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		for range 50 {
-			history := tinySessions(t)
+			history := drawTinySessions(t)
 			for i := range history { // most are read late
 				if history[i].Kind == Read && rapid.IntRange(0, 3).Draw(t, "late") > 0 {
 					history[i].Invoke += 20
@@ -106,24 +106,24 @@ func TestEventualAgainstTheDefinition(t *testing.T) {
 }
 
 func TestEventualCounterexamples(t *testing.T) {
-	written := row(1, 1, Write, "new")
+	written := shortOp(1, 1, Write, "new")
 	for _, test := range []struct {
 		name      string
 		history   History
 		verdict   verdict.Status
 		messageID string
 	}{
-		{"agreed", History{written, row(1, 20, Read, "new"), row(2, 21, Read, "new")}, verdict.Holds, ""},
+		{"agreed", History{written, shortOp(1, 20, Read, "new"), shortOp(2, 21, Read, "new")}, verdict.Holds, ""},
 		{
 			"one never heard of it",
-			History{written, row(1, 20, Read, "new"), row(2, 21, Read, "")},
+			History{written, shortOp(1, 20, Read, "new"), shortOp(2, 21, Read, "")},
 			verdict.Violated,
 			"history.eventual.diverged",
 		},
-		{"stale while it may be", History{written, row(2, 2, Read, ""), row(2, 20, Read, "new")}, verdict.Holds, ""},
-		{"nobody looked", History{written, row(2, 2, Read, "")}, verdict.Unknown, "history.eventual.no-late-read"},
-		{"of siblings one", History{written, row(2, 2, Write, "b"), row(1, 20, Read, "new"+SiblingSeparator+"b"), row(2, 21, Read, "new"+SiblingSeparator+"b")}, verdict.Holds, ""},
-		{"of siblings one that nobody wrote", History{written, row(1, 20, Read, "new"+SiblingSeparator+"b")}, verdict.Violated, "history.unwritten-value"},
+		{"stale while it may be", History{written, shortOp(2, 2, Read, ""), shortOp(2, 20, Read, "new")}, verdict.Holds, ""},
+		{"nobody looked", History{written, shortOp(2, 2, Read, "")}, verdict.Unknown, "history.eventual.no-late-read"},
+		{"of siblings one", History{written, shortOp(2, 2, Write, "b"), shortOp(1, 20, Read, "new"+SiblingSeparator+"b"), shortOp(2, 21, Read, "new"+SiblingSeparator+"b")}, verdict.Holds, ""},
+		{"of siblings one that nobody wrote", History{written, shortOp(1, 20, Read, "new"+SiblingSeparator+"b")}, verdict.Violated, "history.unwritten-value"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result, err := CheckEventual(test.history, EventualOptions{SettleTime: 10_000})

@@ -145,9 +145,9 @@ func (g *dependencyGraph) shortestCycle(closing []dependency, kinds dependencyKi
 
 // countTxns returns the number of transactions on a path, not counting the vertices that are points
 // in time.
-func (g *dependencyGraph) countTxns(way []dependency) int {
+func (g *dependencyGraph) countTxns(path []dependency) int {
 	n := 0
-	for _, d := range way {
+	for _, d := range path {
 		if d.to < len(g.txns) {
 			n++
 		}
@@ -175,12 +175,12 @@ func (g *dependencyGraph) shortestPath(from, to int, kinds dependencyKind, compo
 			queue, next = next, nil
 		}
 	}
-	var way []dependency
+	var path []dependency
 	for at := to; at != from; at = came[at].from {
-		way = append(way, came[at])
+		path = append(path, came[at])
 	}
-	slices.Reverse(way)
-	return way
+	slices.Reverse(path)
+	return path
 }
 
 // explain classifies a cycle and describes it with one sentence per edge. It starts at an

@@ -11,9 +11,9 @@ import (
 	"quorumlab/sim/render"
 )
 
-// executed is a long history of a store that executes each transaction at one instant
-// between its invocation and its return, on a few registers at a time.
-func executed(n int, random *rand.Rand) History {
+// serializableHistory generates n transactions on registers, each of which takes effect atomically
+// between its invocation and its return.
+func serializableHistory(n int, random *rand.Rand) History {
 	history := make(History, n)
 	state := map[string][]string{}
 	for i := range history {
@@ -41,11 +41,11 @@ func executed(n int, random *rand.Rand) History {
 	return history
 }
 
-// TestLargeRegisters: though reads do not tell the order of writes, long histories are
-// decided, also where something is wrong in their midst.
+// TestLargeRegisters checks that long histories of register transactions are decided, with and
+// without an anomaly, although their reads do not reveal the order of writes.
 func TestLargeRegisters(t *testing.T) {
 	n := effort.Of(500, 2000, 10_000)
-	good := executed(n, rand.New(rand.NewPCG(1, 1)))
+	good := serializableHistory(n, rand.New(rand.NewPCG(1, 1)))
 	half := int64(100 * n / 2)
 	wrong := func(steps ...[]MicroOp) History {
 		history := good[:n:n]

@@ -14,8 +14,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// isolationOracle knows the definitions: it tries every fate of the transactions of
-// unknown outcome, and every order of transactions or of the versions of each key.
+// isolationOracle checks isolation levels by their definitions. It tries every outcome of the
+// indeterminate transactions, and every order of the transactions or of each key's versions.
 type isolationOracle struct {
 	txns  History
 	lists bool
@@ -23,8 +23,9 @@ type isolationOracle struct {
 	committed []bool
 }
 
-// keeps tells whether a history keeps a level in any case.
-func (o *isolationOracle) keeps(level string) bool {
+// satisfies reports whether the history satisfies a level for some outcome of its indeterminate
+// transactions.
+func (o *isolationOracle) satisfies(level string) bool {
 	o.committed = make([]bool, len(o.txns))
 	return o.fates(0, level)
 }
@@ -33,9 +34,9 @@ func (o *isolationOracle) fates(at int, level string) bool {
 	if at == len(o.txns) {
 		switch level {
 		case "serializable", "strict-serializable", SessionSerializable:
-			return o.inOrder(make([]bool, len(o.txns)), map[string][]string{}, level)
+			return o.hasSerialOrder(make([]bool, len(o.txns)), map[string][]string{}, level)
 		}
-		return o.possible(level) && o.versions(o.keys(), map[string][]wrote{}, level)
+		return o.readsArePossible(level) && o.tryVersionOrders(o.keys(), map[string][]writeRef{}, level)
 	}
 	o.committed[at] = false
 	if o.txns[at].Outcome != OK && o.fates(at+1, level) {
@@ -45,10 +46,9 @@ func (o *isolationOracle) fates(at int, level string) bool {
 	return o.txns[at].Outcome != Fail && o.fates(at+1, level)
 }
 
-// inOrder tells whether the committed transactions that are not done can follow each
-// other so that each reads what is there (Bernstein et al.; Herlihy and Wing for real
-// time).
-func (o *isolationOracle) inOrder(done []bool, state map[string][]string, level string) bool {
+// hasSerialOrder reports whether the remaining committed transactions can run one after another so
+// that every read returns the current state (Bernstein et al.; with real time, Herlihy and Wing).
+func (o *isolationOracle) hasSerialOrder(done []bool, state map[string][]string, level string) bool {
 	left := false
 	for at := range o.txns {
 		if done[at] || !o.committed[at] {
@@ -76,7 +76,7 @@ func (o *isolationOracle) inOrder(done []bool, state map[string][]string, level 
 		}
 		if fits {
 			done[at] = true
-			if o.inOrder(done, after, level) {
+			if o.hasSerialOrder(done, after, level) {
 				return true
 			}
 			done[at] = false
@@ -95,8 +95,8 @@ func (o *isolationOracle) laterThanAnother(at int, done []bool, level string) bo
 	return false
 }
 
-// wrote is a write: of whom, the how-manieth step.
-type wrote struct{ txn, step int }
+// writeRef identifies a write by its transaction and its position in that transaction.
+type writeRef struct{ txn, step int }
 
 func (o *isolationOracle) keys() []string {
 	seen := map[string]bool{}
@@ -112,26 +112,26 @@ func (o *isolationOracle) keys() []string {
 	return keys
 }
 
-func (o *isolationOracle) writeOf(key, text string) (wrote, bool) {
+func (o *isolationOracle) writeOf(key, text string) (writeRef, bool) {
 	for i := range o.txns {
 		for at, step := range o.txns[i].MicroOps {
 			if !step.Read && step.Key == key && step.In == text {
-				return wrote{i, at}, true
+				return writeRef{i, at}, true
 			}
 		}
 	}
-	return wrote{}, false
+	return writeRef{}, false
 }
 
-func (o *isolationOracle) isFinal(w wrote) bool {
+func (o *isolationOracle) isFinal(w writeRef) bool {
 	steps := o.txns[w.txn].MicroOps
 	return !slices.ContainsFunc(steps[w.step+1:], func(s MicroOp) bool { return !s.Read && s.Key == steps[w.step].Key })
 }
 
-// possible tells whether each read by itself can be in a history, and be in one that
-// keeps the level: no garbage, own writes are seen; of read-committed, no dirty,
-// intermediate or future read.
-func (o *isolationOracle) possible(level string) bool {
+// readsArePossible reports whether the level allows each read taken by itself. No level allows
+// garbage or a missed own write. Read committed also forbids aborted, intermediate and future
+// reads.
+func (o *isolationOracle) readsArePossible(level string) bool {
 	for i := range o.txns {
 		if o.txns[i].Outcome != OK {
 			continue
@@ -140,13 +140,13 @@ func (o *isolationOracle) possible(level string) bool {
 			if !step.Read {
 				continue
 			}
-			own := wrote{-1, -1}
+			own := writeRef{-1, -1}
 			for before := range at {
 				if s := o.txns[i].MicroOps[before]; !s.Read && s.Key == step.Key {
-					own = wrote{i, before}
+					own = writeRef{i, before}
 				}
 			}
-			last := wrote{-1, -1}
+			last := writeRef{-1, -1}
 			for n, text := range step.Out {
 				w, written := o.writeOf(step.Key, text)
 				if !written || slices.Contains(step.Out[:n], text) {
@@ -168,34 +168,34 @@ func (o *isolationOracle) possible(level string) bool {
 	return true
 }
 
-// versions tries every order of the committed writes of each key, those of a
-// transaction in its own order, that is consistent with what was read.
-func (o *isolationOracle) versions(keys []string, orders map[string][]wrote, level string) bool {
+// tryVersionOrders tries every order of each key's committed writes that agrees with the reads and
+// with the order within each transaction.
+func (o *isolationOracle) tryVersionOrders(keys []string, orders map[string][]writeRef, level string) bool {
 	if len(keys) == 0 {
-		return o.graphKeeps(orders, level)
+		return o.graphSatisfies(orders, level)
 	}
 	key := keys[0]
-	var writes []wrote
+	var writes []writeRef
 	for i := range o.txns {
 		for at, step := range o.txns[i].MicroOps {
-			if w := (wrote{i, at}); o.committed[i] && !step.Read && step.Key == key && (o.lists || o.isFinal(w)) {
+			if w := (writeRef{i, at}); o.committed[i] && !step.Read && step.Key == key && (o.lists || o.isFinal(w)) {
 				writes = append(writes, w)
 			}
 		}
 	}
 	lists := o.committedLists(key)
-	if slices.ContainsFunc(lists, func(list []wrote) bool { return len(list) > len(writes) }) {
+	if slices.ContainsFunc(lists, func(list []writeRef) bool { return len(list) > len(writes) }) {
 		return false
 	}
-	var try func(order, rest []wrote) bool
-	try = func(order, rest []wrote) bool {
+	var try func(order, rest []writeRef) bool
+	try = func(order, rest []writeRef) bool {
 		if len(rest) == 0 {
 			orders[key] = order
-			return o.versions(keys[1:], orders, level)
+			return o.tryVersionOrders(keys[1:], orders, level)
 		}
 		for at, w := range rest {
-			if slices.ContainsFunc(rest[:at], func(earlier wrote) bool { return earlier.txn == w.txn }) ||
-				slices.ContainsFunc(lists, func(list []wrote) bool { return len(list) > len(order) && list[len(order)] != w }) {
+			if slices.ContainsFunc(rest[:at], func(earlier writeRef) bool { return earlier.txn == w.txn }) ||
+				slices.ContainsFunc(lists, func(list []writeRef) bool { return len(list) > len(order) && list[len(order)] != w }) {
 				continue
 			}
 			if try(append(slices.Clip(order), w), slices.Delete(slices.Clone(rest), at, at+1)) {
@@ -207,16 +207,16 @@ func (o *isolationOracle) versions(keys []string, orders map[string][]wrote, lev
 	return try(nil, writes)
 }
 
-// committedLists returns what was read of a list, but for elements that were not
-// committed. Each must begin the order of the versions.
-func (o *isolationOracle) committedLists(key string) [][]wrote {
-	var lists [][]wrote
+// committedLists returns the results of the reads of a list without their uncommitted elements.
+// Each must be a prefix of the version order.
+func (o *isolationOracle) committedLists(key string) [][]writeRef {
+	var lists [][]writeRef
 	for i := range o.txns {
 		for _, step := range o.txns[i].MicroOps {
 			if o.txns[i].Outcome != OK || !o.lists || !step.Read || step.Key != key {
 				continue
 			}
-			var list []wrote
+			var list []writeRef
 			for _, text := range step.Out {
 				if w, _ := o.writeOf(key, text); o.committed[w.txn] {
 					list = append(list, w)
@@ -228,9 +228,9 @@ func (o *isolationOracle) committedLists(key string) [][]wrote {
 	return lists
 }
 
-// graphKeeps builds Adya's direct serialization graph and looks for the cycles that the
-// level forbids.
-func (o *isolationOracle) graphKeeps(orders map[string][]wrote, level string) bool {
+// graphSatisfies builds Adya's direct serialization graph, and reports whether it is free of the
+// cycles that the level forbids.
+func (o *isolationOracle) graphSatisfies(orders map[string][]writeRef, level string) bool {
 	n := len(o.txns)
 	depends, anti := make([][]bool, n), make([][]bool, n)
 	for i := range n {
@@ -282,8 +282,8 @@ func (o *isolationOracle) graphKeeps(orders map[string][]wrote, level string) bo
 	return true
 }
 
-// execution makes a history of up to 5 transactions, by a store that errs in one of
-// several ways.
+// execution generates a history of up to 5 transactions by simulating a store with one of several
+// bugs.
 type execution struct {
 	random  *rand.Rand
 	txns    History
@@ -350,7 +350,7 @@ func drawn(random *rand.Rand, lists bool) History {
 	return e.txns
 }
 
-// step does the next step of a transaction.
+// step executes the next micro-operation of a transaction.
 func (e *execution) step(i int, now int64, key string, stale int) {
 	t, random := &e.txns[i], e.random
 	if t.Invoke == 0 {
@@ -391,8 +391,9 @@ func (e *execution) step(i int, now int64, key string, stale int) {
 	}
 }
 
-// drawnSet is a history of adds to a set, and of reads that show some of the elements.
-func drawnSet(random *rand.Rand) History {
+// drawSetHistory generates a history of adds to a set, and of reads that return some of the
+// elements.
+func drawSetHistory(random *rand.Rand) History {
 	history := make(History, 2+random.IntN(5))
 	good := random.IntN(2) == 0
 	var added []string
@@ -422,7 +423,8 @@ func drawnSet(random *rand.Rand) History {
 	return history
 }
 
-// asRegisters has a register for each element of a set, which is written when it is added.
+// asRegisters converts a history of a set to one with a register for each element, which the
+// element's add writes.
 func asRegisters(history History) History {
 	history = slices.Clone(history)
 	var elements []string
@@ -456,7 +458,7 @@ func TestIsolationAgainstDefinitions(t *testing.T) {
 				random := rand.New(rand.NewPCG(uint64(seed), 1))
 				history := drawn(random, model.Name == "append")
 				if model.Name == "set" {
-					history = drawnSet(random)
+					history = drawSetHistory(random)
 				}
 				result, err := Check(context.Background(), history, model, Options{Clock: LineNumbers})
 				bySession, again := Check(context.Background(), history, model, Options{Clock: LineNumbers, SessionOrder: true})
@@ -469,14 +471,14 @@ func TestIsolationAgainstDefinitions(t *testing.T) {
 				}
 				for _, level := range append(result.Levels, bySession.Levels[strictSerializable]) {
 					want := verdict.Violated
-					if oracle.keeps(level.Level) {
+					if oracle.satisfies(level.Level) {
 						want = verdict.Holds
 						kept[level.Level]++
 					} else {
 						broken[level.Level]++
 					}
 					if level.Status != want {
-						t.Fatalf("seed %d: %s is %s, by definition %s: %s\n%s", seed, level.Level, level.Status, want, render.English(level.Explanation), shown(history))
+						t.Fatalf("seed %d: %s is %s, by definition %s: %s\n%s", seed, level.Level, level.Status, want, render.English(level.Explanation), formatTxns(history))
 					}
 				}
 			}
@@ -490,8 +492,8 @@ func TestIsolationAgainstDefinitions(t *testing.T) {
 	}
 }
 
-// shown has a transaction a line.
-func shown(history History) string {
+// formatTxns formats a history for a failure message, with one transaction per line.
+func formatTxns(history History) string {
 	text := ""
 	for i := range history {
 		op := &history[i]

@@ -23,25 +23,25 @@ import (
 // transactions in late, which are known to contradict real time. Each failed round adds more
 // transactions to that set.
 func (g *dependencyGraph) checkLevel(level int, committed []bool, late History, b *budget) (verdict.Status, *finding) {
-	before, open := ww|wr|rw, g2Item // the kinds of edge that must not form a cycle, and the anomaly to report
+	kinds, fallback := ww|wr|rw, g2Item // the kinds of edge that must not form a cycle, and the anomaly to report
 	switch level {
 	case strictSerializable:
 		if g.sessionOrder {
-			return g.withSessionOrder(committed).solve(before|rt, g2Item+processSuffix, b)
+			return g.withSessionOrder(committed).solve(kinds|rt, g2Item+processSuffix, b)
 		}
-		return g.withRealTime(committed, nil).solve(before|rt, g2Item+realtimeSuffix, b)
+		return g.withRealTime(committed, nil).solve(kinds|rt, g2Item+realtimeSuffix, b)
 	case consistentView: // A cycle may not contain exactly one rw edge either.
-		before, open = ww|wr, gSingle
+		kinds, fallback = ww|wr, gSingle
 		if found := g.findLostUpdate(); found != nil {
 			return verdict.Violated, found
 		}
 	}
-	timeless := map[int]bool{}
+	untimed := map[int]bool{}
 	for range maxRealTimeRounds {
 		for i := range late {
-			timeless[late[i].ID] = true
+			untimed[late[i].ID] = true
 		}
-		status, found := g.withRealTime(committed, timeless).solve(before|rt, open, b)
+		status, found := g.withRealTime(committed, untimed).solve(kinds|rt, fallback, b)
 		if status == verdict.Holds {
 			return verdict.Holds, nil
 		}
@@ -49,39 +49,39 @@ func (g *dependencyGraph) checkLevel(level int, committed []bool, late History, 
 			break
 		}
 		late = found.Counterexample
-		if part := g.indicesOf(late); g.buildPolygraph(part, before).solve(b) == verdict.Violated {
-			return verdict.Violated, g.explainUnsolvable(part, before, open, b) // The violation does not depend on real time.
+		if part := g.indicesOf(late); g.buildPolygraph(part, kinds).solve(b) == verdict.Violated {
+			return verdict.Violated, g.explainUnsolvable(part, kinds, fallback, b) // The violation does not depend on real time.
 		}
-		if !slices.ContainsFunc(late, func(op Operation) bool { return !timeless[op.ID] }) {
+		if !slices.ContainsFunc(late, func(op Operation) bool { return !untimed[op.ID] }) {
 			break
 		}
 	}
-	return g.solve(before, open, b)
+	return g.solve(kinds, fallback, b)
 }
 
 // maxRealTimeRounds limits how often checkLevel tries an order guided by real time before it falls
 // back to the general search.
 const maxRealTimeRounds = 5
 
-// solve searches for an order of the versions in which the edges of the kinds in before form no
+// solve searches for an order of the versions in which the edges of the given kinds form no
 // cycle. It solves each independent part of the graph separately. If there is no such order but
-// also no definite cycle, it reports the anomaly open.
-func (g *dependencyGraph) solve(before dependencyKind, open Anomaly, b *budget) (verdict.Status, *finding) {
-	if found := g.findCycle(before); found != nil {
+// also no definite cycle, it reports the anomaly fallback.
+func (g *dependencyGraph) solve(kinds dependencyKind, fallback Anomaly, b *budget) (verdict.Status, *finding) {
+	if found := g.findCycle(kinds); found != nil {
 		return verdict.Violated, found
 	}
 	status := verdict.Holds
 	for _, part := range g.independentParts() {
 		// Try the stricter problem with rw edges first. It is solved faster, because more of its
 		// order is forced.
-		if before&rw == 0 && g.buildPolygraph(part, before|rw).solve(b) == verdict.Holds {
+		if kinds&rw == 0 && g.buildPolygraph(part, kinds|rw).solve(b) == verdict.Holds {
 			continue
 		}
-		switch g.buildPolygraph(part, before).solve(b) {
+		switch g.buildPolygraph(part, kinds).solve(b) {
 		case verdict.Unknown:
 			status = verdict.Unknown
 		case verdict.Violated:
-			return verdict.Violated, g.explainUnsolvable(part, before, open, b)
+			return verdict.Violated, g.explainUnsolvable(part, kinds, fallback, b)
 		}
 	}
 	return status, nil
@@ -101,15 +101,15 @@ func (g *dependencyGraph) indicesOf(counterexample History) []int {
 
 // explainUnsolvable returns the anomaly for a set of transactions that no order of versions can
 // explain. It prefers a cycle that exists under every order, and otherwise reports a small subset
-// under the name open.
-func (g *dependencyGraph) explainUnsolvable(part []int, before dependencyKind, open Anomaly, b *budget) *finding {
-	if found := g.findCycle(before); found != nil {
+// as the anomaly fallback.
+func (g *dependencyGraph) explainUnsolvable(part []int, kinds dependencyKind, fallback Anomaly, b *budget) *finding {
+	if found := g.findCycle(kinds); found != nil {
 		return found
 	}
-	if found := g.findGSingle(part, before); found != nil {
+	if found := g.findGSingle(part, kinds); found != nil {
 		return found
 	}
-	return g.minimizeUnsolvable(open, part, before, b)
+	return g.minimizeUnsolvable(fallback, part, kinds, b)
 }
 
 // findLostUpdate returns an anomaly if two transactions read the same version of a key and both
@@ -136,8 +136,8 @@ func (g *dependencyGraph) findLostUpdate() *finding {
 }
 
 // withRealTime returns a new graph in which real time adds rt edges and also orders versions that
-// the reads leave unordered. It ignores the times of the transactions whose IDs are in timeless.
-func (g *dependencyGraph) withRealTime(committed []bool, timeless map[int]bool) *dependencyGraph {
+// the reads leave unordered. It ignores the times of the transactions whose IDs are in untimed.
+func (g *dependencyGraph) withRealTime(committed []bool, untimed map[int]bool) *dependencyGraph {
 	over := make([]int64, len(g.txns)) // the time by which each transaction had certainly taken effect
 	for i := range g.txns {
 		if over[i] = Never; g.txns[i].Outcome == OK {
@@ -147,7 +147,7 @@ func (g *dependencyGraph) withRealTime(committed []bool, timeless map[int]bool) 
 	for _, order := range g.orders {
 		for _, v := range slices.Concat(order[1:]...) {
 			for _, reader := range v.readers {
-				if !timeless[g.txns[reader].ID] {
+				if !untimed[g.txns[reader].ID] {
 					over[v.writer] = min(over[v.writer], g.txns[reader].Return)
 				}
 			}
@@ -157,7 +157,7 @@ func (g *dependencyGraph) withRealTime(committed []bool, timeless map[int]bool) 
 	for _, order := range g.orders {
 		var timed versionOrder
 		for _, group := range order {
-			if len(group) == 1 || slices.ContainsFunc(group, func(v *version) bool { return timeless[g.txns[v.writer].ID] }) {
+			if len(group) == 1 || slices.ContainsFunc(group, func(v *version) bool { return untimed[g.txns[v.writer].ID] }) {
 				timed = append(timed, group)
 				continue
 			}
@@ -176,7 +176,7 @@ func (g *dependencyGraph) withRealTime(committed []bool, timeless map[int]bool) 
 	timed.suffix = realtimeSuffix
 	var counted []int
 	for i := range g.txns {
-		if committed[i] && !timeless[g.txns[i].ID] {
+		if committed[i] && !untimed[g.txns[i].ID] {
 			counted = append(counted, i)
 		}
 	}
@@ -235,17 +235,16 @@ func (g *dependencyGraph) independentParts() [][]int {
 	return parts
 }
 
-// buildPolygraph returns the polygraph of the vertices in part, renumbered from 0. Dependencies of
-// the kinds in before become its edges, and the others its forbiddenBackPaths.
-func (g *dependencyGraph) buildPolygraph(part []int, before dependencyKind) *polygraph {
-	p := &polygraph{edges: make([][]edge, len(part)), antiDependenciesAreEdges: before&rw != 0}
+// buildPolygraph returns the polygraph of the vertices in part, renumbered from 0. Dependencies of the given kinds become its edges, and the others its forbiddenBackPaths.
+func (g *dependencyGraph) buildPolygraph(part []int, kinds dependencyKind) *polygraph {
+	p := &polygraph{edges: make([][]edge, len(part)), antiDependenciesAreEdges: kinds&rw != 0}
 	local := make(map[int]int, len(part))
 	for n, i := range part {
 		local[i] = n
 	}
 	for n, i := range part {
 		for _, d := range g.out[i] {
-			if to, inside := local[d.to]; inside && d.kind&before != 0 {
+			if to, inside := local[d.to]; inside && d.kind&kinds != 0 {
 				p.edges[n] = append(p.edges[n], edge{from: n, to: to})
 			} else if inside {
 				p.forbiddenBackPaths = append(p.forbiddenBackPaths, [2]int{n, to})
@@ -278,11 +277,11 @@ func (g *dependencyGraph) buildPolygraph(part []int, before dependencyKind) *pol
 
 // findGSingle returns a cycle within part that has exactly one anti-dependency and exists under
 // every order of the versions, or nil if there is none.
-func (g *dependencyGraph) findGSingle(part []int, before dependencyKind) *finding {
-	if before&rw != 0 {
+func (g *dependencyGraph) findGSingle(part []int, kinds dependencyKind) *finding {
+	if kinds&rw != 0 {
 		return nil // findCycle would have found such a cycle already.
 	}
-	o := newPartialOrder(g.buildPolygraph(part, before).edges)
+	o := newPartialOrder(g.buildPolygraph(part, kinds).edges)
 	o.computeClosure()
 	var closing []dependency
 	for n, i := range part {
@@ -292,7 +291,7 @@ func (g *dependencyGraph) findGSingle(part []int, before dependencyKind) *findin
 			}
 		}
 	}
-	return g.shortestCycle(closing, before, g.components(before|rw))
+	return g.shortestCycle(closing, kinds, g.components(kinds|rw))
 }
 
 // maxIsolationShrinkTests limits the number of subsets that minimizeUnsolvable tests.
@@ -300,10 +299,10 @@ const maxIsolationShrinkTests = 2000
 
 // minimizeUnsolvable shrinks part to a small set of transactions that still no order of versions
 // explains, and reports that set as the given anomaly.
-func (g *dependencyGraph) minimizeUnsolvable(anomaly Anomaly, part []int, before dependencyKind, b *budget) *finding {
+func (g *dependencyGraph) minimizeUnsolvable(anomaly Anomaly, part []int, kinds dependencyKind, b *budget) *finding {
 	again := b.withLimit(b.limit)
 	small := shrink.Minimize(part, func(part []int) bool {
-		return g.buildPolygraph(part, before).solve(again) == verdict.Violated
+		return g.buildPolygraph(part, kinds).solve(again) == verdict.Violated
 	}, shrink.Options{MaxTests: maxIsolationShrinkTests}).Items
 	small = slices.DeleteFunc(small, func(i int) bool { return i >= len(g.txns) })
 	txns := make([]i18n.Message, len(small))

@@ -11,7 +11,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// TestTransactionsInAHistory: transactions are separated from other operations, and described.
+// TestTransactionsInAHistory checks that transactions are separated from other operations,
+// described, and rejected by a model without transactions.
 func TestTransactionsInAHistory(t *testing.T) {
 	lists := []MicroOp{reads("x", "1"), writes("y", "2"), reads("y")}
 	history := History{
@@ -37,8 +38,8 @@ func txn(id int, at int64, ops ...MicroOp) Operation {
 	return Operation{Kind: Txn, ID: id, Session: uint64(id), MicroOps: ops, Invoke: at, Return: at + 10, Outcome: OK}
 }
 
-// TestAnomalies: each is found where it is, violates the level where it belongs and
-// all above, and none below.
+// TestAnomalies checks that each anomaly is found, and violates its own isolation level and the
+// stricter ones, but no weaker one.
 func TestAnomalies(t *testing.T) {
 	aborted, unknown := txn(1, 1, writes("x", "1")), txn(1, 1, writes("x", "1"), writes("y", "1"))
 	aborted.Outcome, unknown.Outcome, unknown.Return = Fail, Info, Never
@@ -144,7 +145,8 @@ func TestAnomalies(t *testing.T) {
 	}
 }
 
-// TestAnomalyAmongMany: the one that counts may come behind a thousand others.
+// TestAnomalyAmongMany checks that a G-single cycle is found after more than a thousand edges of
+// cycles that the level allows.
 func TestAnomalyAmongMany(t *testing.T) {
 	var history History
 	add := func(at int64, ops ...MicroOp) { history = append(history, txn(len(history)+1, at, ops...)) }

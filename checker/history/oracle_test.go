@@ -2,9 +2,8 @@ package history
 
 import "fmt"
 
-// The oracle: a linearizability checker with nothing in common with the real
-// one. It splits no keys, prepares nothing, and tries every order that keeps
-// real time, with every choice of which operations of unknown outcome happened.
+// This file holds a brute-force linearizability checker that shares no code with the real one. It
+// tries every order that respects real time, with every subset of the indeterminate operations.
 
 // bruteForce reports whether a tiny history (up to 7 operations) is linearizable.
 func bruteForce(history History) bool {
@@ -17,7 +16,7 @@ func bruteForce(history History) bool {
 	return tryOrders(ops, map[string]Value{})
 }
 
-// tryOrders tries each remaining operation as the next one.
+// tryOrders reports whether the operations in rest can be linearized from the given state.
 func tryOrders(rest []Operation, state map[string]Value) bool {
 	sure := 0
 	for _, op := range rest {
@@ -32,10 +31,10 @@ func tryOrders(rest []Operation, state map[string]Value) bool {
 		if !mayBeNext(next, rest) {
 			continue
 		}
-		after, allowed := effect(next, state[next.Key])
+		after, allowed := referenceApply(next, state[next.Key])
 		changed := map[string]Value{next.Key: after}
 		if next.Kind == Transfer {
-			changed, allowed = transferred(next, state[next.Key], state[next.To], state[next.ReadKey])
+			changed, allowed = referenceTransfer(next, state[next.Key], state[next.To], state[next.ReadKey])
 		}
 		if !allowed {
 			continue
@@ -53,7 +52,7 @@ func tryOrders(rest []Operation, state map[string]Value) bool {
 	return false
 }
 
-// mayBeNext: nobody who is still to come had returned before it was invoked.
+// mayBeNext reports whether no operation in rest had returned before next was invoked.
 func mayBeNext(next Operation, rest []Operation) bool {
 	for _, other := range rest {
 		if other.Outcome == OK && other.Return < next.Invoke {
@@ -63,8 +62,9 @@ func mayBeNext(next Operation, rest []Operation) bool {
 	return true
 }
 
-// transferred is the specification of a transfer, in small numbers.
-func transferred(op Operation, from, to, looked Value) (map[string]Value, bool) {
+// referenceTransfer executes a transfer on balances below 20. It returns the changed keys, and
+// whether the recorded response is possible.
+func referenceTransfer(op Operation, from, to, looked Value) (map[string]Value, bool) {
 	digits := map[Value]int64{{}: 0}
 	for i := range int64(20) {
 		digits[Some(fmt.Sprint(i))] = i
@@ -79,8 +79,9 @@ func transferred(op Operation, from, to, looked Value) (map[string]Value, bool) 
 	}, op.Outcome != OK || op.Swapped && (op.ReadKey == "" || op.Out == looked)
 }
 
-// effect is the specification once more, on values instead of numbers.
-func effect(op Operation, value Value) (Value, bool) {
+// referenceApply executes a single-key operation. It returns the key's new value, and whether the
+// recorded response is possible.
+func referenceApply(op Operation, value Value) (Value, bool) {
 	sure := op.Outcome == OK
 	switch op.Kind {
 	case Read:

@@ -9,9 +9,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestPointsExplainAnswers draws histories of a register that is one: every point
-// lies within its operation, and in their order the answers are right.
-func TestPointsExplainAnswers(t *testing.T) {
+// TestPointsExplainResponses generates linearizable histories, and checks that every linearization
+// point lies within its operation and that executing the operations in that order gives their
+// responses.
+func TestPointsExplainResponses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var history History
 		value, now := Value{}, int64(0)
@@ -43,7 +44,7 @@ func TestPointsExplainAnswers(t *testing.T) {
 	})
 }
 
-// TestPointsOfASequence: where nothing overlaps, points are in the order of time.
+// TestPointsOfASequence checks the linearization points of operations that do not overlap.
 func TestPointsOfASequence(t *testing.T) {
 	history := History{
 		{ID: 1, Key: "x", Kind: Write, In: Some("a"), Invoke: 0, Return: 10, Outcome: OK},

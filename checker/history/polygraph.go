@@ -42,11 +42,11 @@ func (p *polygraph) orderVersions(a, b *version) {
 // withoutChoices returns a copy of p that has no open choices. Adding edges to the copy does not
 // change p.
 func (p *polygraph) withoutChoices() *polygraph {
-	links := slices.Clone(p.edges)
-	for i := range links {
-		links[i] = slices.Clip(links[i])
+	edges := slices.Clone(p.edges)
+	for i := range edges {
+		edges[i] = slices.Clip(edges[i])
 	}
-	return &polygraph{edges: links, forbiddenBackPaths: slices.Clip(p.forbiddenBackPaths), antiDependenciesAreEdges: p.antiDependenciesAreEdges}
+	return &polygraph{edges: edges, forbiddenBackPaths: slices.Clip(p.forbiddenBackPaths), antiDependenciesAreEdges: p.antiDependenciesAreEdges}
 }
 
 // withChoice returns a copy of p in which version a precedes version b.
@@ -115,11 +115,11 @@ const choicesPerBudgetCheck = 1 << 10
 
 // cost estimates how many budget steps one round of solve is worth.
 func (p *polygraph) cost() int {
-	links := len(p.edges)
+	edges := len(p.edges)
 	for i := range p.edges {
-		links += len(p.edges[i])
+		edges += len(p.edges[i])
 	}
-	return 1 + links*len(p.edges)/(1<<12) + len(p.choices)/(1<<4)
+	return 1 + edges*len(p.edges)/(1<<12) + len(p.choices)/(1<<4)
 }
 
 // guess makes all open choices according to a topological order of o. If that creates a forbidden

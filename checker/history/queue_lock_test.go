@@ -12,9 +12,9 @@ import (
 	"quorumlab/sim/render"
 )
 
-// orders is the oracle for one queue or lock: it tries every order of everything
-// that may have happened, and each time goes through it with plain slices.
-func orders(done, rest []Operation, lock bool) bool {
+// hasValidOrder is the brute-force checker for one queue or lock. It reports whether the operations
+// in rest can follow those in done in some valid order.
+func hasValidOrder(done, rest []Operation, lock bool) bool {
 	sure := 0
 	for i, next := range rest {
 		if next.Outcome == OK {
@@ -24,15 +24,16 @@ func orders(done, rest []Operation, lock bool) bool {
 			continue
 		}
 		tried := append(slices.Clone(done), next)
-		if replays(tried, lock) && orders(tried, append(slices.Clone(rest[:i]), rest[i+1:]...), lock) {
+		if isValidOrder(tried, lock) && hasValidOrder(tried, append(slices.Clone(rest[:i]), rest[i+1:]...), lock) {
 			return true
 		}
 	}
 	return sure == 0
 }
 
-// replays goes through an order in which everything has happened.
-func replays(order []Operation, lock bool) bool {
+// isValidOrder reports whether executing the operations in the given order produces their recorded
+// responses.
+func isValidOrder(order []Operation, lock bool) bool {
 	var queue []Value
 	var holders []uint64
 	var tokens []string
@@ -75,15 +76,15 @@ func oracleOf(history History) bool {
 		}
 	}
 	for _, ops := range byKey {
-		if !orders(nil, ops, ops[0].Kind == Acquire) {
+		if !hasValidOrder(nil, ops, ops[0].Kind == Acquire) {
 			return false
 		}
 	}
 	return true
 }
 
-// drawObject draws a tiny history on queues or locks.
-func drawObject(t *rapid.T, model Model) History {
+// drawQueueOrLockHistory generates a tiny history of queue or lock operations.
+func drawQueueOrLockHistory(t *rapid.T, model Model) History {
 	var history History
 	keys := []string{"", "x"}[:rapid.SampledFrom([]int{1, 1, 1, 2}).Draw(t, "keys")]
 	clock := map[uint64]int64{} // most sessions are sequential
@@ -117,13 +118,13 @@ func drawObject(t *rapid.T, model Model) History {
 	return history
 }
 
-// TestObjectsAgainstOracle compares verdicts, and demands of a counterexample that it is
-// violated by itself, holds the offender and only what the history has.
-func TestObjectsAgainstOracle(t *testing.T) {
+// TestQueuesAndLocksAgainstBruteForce compares Check with the brute-force checker, and requires
+// every counterexample to be a violation by itself that contains the offending operation.
+func TestQueuesAndLocksAgainstBruteForce(t *testing.T) {
 	for _, model := range []Model{mustModel("queue"), mustModel("lock")} {
 		seen := map[verdict.Status]int{}
-		many(t, func(t *rapid.T) {
-			history := drawObject(t, model)
+		checkManyTimes(t, func(t *rapid.T) {
+			history := drawQueueOrLockHistory(t, model)
 			result := mustCheckRapid(t, history, model)
 			seen[result.Status]++
 			if oracleOf(history) != (result.Status == verdict.Holds) {
@@ -152,11 +153,12 @@ func TestObjectsAgainstOracle(t *testing.T) {
 	}
 }
 
-// TestObjectAdmissibleIsSound: what may be taken away leaves an order one.
-func TestObjectAdmissibleIsSound(t *testing.T) {
+// TestQueueOrLockReductionIsSound checks that a linearizable history stays linearizable under every
+// reduction that isSoundReduction accepts.
+func TestQueueOrLockReductionIsSound(t *testing.T) {
 	useful := 0
-	many(t, func(t *rapid.T) {
-		part := dropFails(drawObject(t, rapid.SampledFrom([]Model{mustModel("queue"), mustModel("lock")}).Draw(t, "model")))
+	checkManyTimes(t, func(t *rapid.T) {
+		part := dropFails(drawQueueOrLockHistory(t, rapid.SampledFrom([]Model{mustModel("queue"), mustModel("lock")}).Draw(t, "model")))
 		part = slices.DeleteFunc(part, func(op Operation) bool { return op.Key != "" })
 		var rest History
 		for i := range part {
@@ -177,8 +179,8 @@ func TestObjectAdmissibleIsSound(t *testing.T) {
 	}
 }
 
-// TestLongQueue: many concurrent enqueues that are drained in the end, so that an
-// order shows to be wrong only long after.
+// TestLongQueue checks a history with many concurrent enqueues that are dequeued only at the end,
+// so that a wrong order shows only much later.
 func TestLongQueue(t *testing.T) {
 	var history History
 	n := effort.Of(100, 400, 400)

@@ -234,17 +234,17 @@ func (s *sequentialSearch) unplace(i int) {
 	s.markReady(i)
 }
 
-// adjustCounts adds by to the counts of unplaced operations that include operation i. The argument
+// adjustCounts adds delta to the counts of unplaced operations that include operation i. The argument
 // is -1 when i is placed, and 1 when that is undone.
-func (s *sequentialSearch) adjustCounts(i, by int) {
+func (s *sequentialSearch) adjustCounts(i, delta int) {
 	if s.ops[i].Outcome == OK {
-		s.remainingOK += by
+		s.remainingOK += delta
 	}
 	if s.observedBy[i] != nil {
-		s.observedBy[i].unplacedObservers += by
+		s.observedBy[i].unplacedObservers += delta
 	}
 	if s.writtenBy[i] != nil {
-		s.writtenBy[i].unplacedWriters += by
+		s.writtenBy[i].unplacedWriters += delta
 	}
 }
 
@@ -335,11 +335,10 @@ func (s *sequentialSearch) indexValues() {
 	}
 }
 
-// overwritesNeededValue reports whether placing operation i would overwrite its key's current value
-// (before), although another unplaced operation must observe that value and none can write it
+// overwritesNeededValue reports whether placing operation i would overwrite its key's current value, although another unplaced operation must observe that value and none can write it
 // again.
-func (s *sequentialSearch) overwritesNeededValue(i int, before valueID) bool {
-	now := s.usageOf[keyValue{s.ops[i].Key, s.register.values[before]}]
+func (s *sequentialSearch) overwritesNeededValue(i int, current valueID) bool {
+	now := s.usageOf[keyValue{s.ops[i].Key, s.register.values[current]}]
 	if now == nil || now.unplacedWriters > 0 {
 		return false
 	}

@@ -12,8 +12,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// drawSessions draws a tiny history of two keys; the operations of a session
-// follow each other.
+// drawSessions generates a tiny history of two keys, in which the operations of a session do not
+// overlap.
 func drawSessions(t *rapid.T) History {
 	var history History
 	at := map[uint64]int64{}
@@ -46,8 +46,8 @@ func drawSessions(t *rapid.T) History {
 	return history
 }
 
-// inSomeOrder tries all orders that keep those of the sessions, with nothing in
-// common with the real search.
+// inSomeOrder is the brute-force checker of sequential consistency. It tries all orders that keep
+// the order of each session.
 func inSomeOrder(rest []Operation, state map[string]Value) bool {
 	sure := false
 	for _, op := range rest {
@@ -61,7 +61,7 @@ func inSomeOrder(rest []Operation, state map[string]Value) bool {
 		for _, other := range rest {
 			first = first && !(other.Session == next.Session && other.Outcome == OK && other.ID != next.ID && other.Return <= next.Invoke)
 		}
-		after, allowed := effect(next, state[next.Key])
+		after, allowed := referenceApply(next, state[next.Key])
 		if !first || !allowed {
 			continue
 		}
@@ -84,9 +84,8 @@ func sequential(t rapid.TB, history History) Result {
 	return result
 }
 
-// TestSequentialAgainstAllOrders: the verdict is that of trying all orders; the
-// counterexample has none either and cannot be made smaller; and what is linearizable is
-// sequentially consistent.
+// TestSequentialAgainstAllOrders compares CheckSequential with the brute-force checker. It also
+// checks that counterexamples are minimal violations, and that linearizable histories pass.
 func TestSequentialAgainstAllOrders(t *testing.T) {
 	seen := map[verdict.Status]int{}
 	rapid.Check(t, func(t *rapid.T) {
@@ -115,8 +114,9 @@ func TestSequentialAgainstAllOrders(t *testing.T) {
 	}
 }
 
-// Two sessions each write one key and then read the other's as it was before: in
-// order key by key, and in no order together (Lamport's own example).
+// TestSequentialIsNotByKey uses Lamport's example: two sessions each write one key and then read
+// the old value of the other. Each key alone is sequentially consistent, but the two together are
+// not.
 func TestSequentialIsNotByKey(t *testing.T) {
 	history := History{
 		write(1, 1, "1", 0, 1), read(2, 1, "", 2, 3), write(3, 2, "1", 0, 1), read(4, 2, "", 2, 3),
@@ -137,7 +137,8 @@ func TestSequentialIsNotByKey(t *testing.T) {
 	}
 }
 
-// A stale read is in order, if its session saw nothing newer before.
+// TestSequentialAllowsStaleReads checks that a stale read is allowed unless its session has seen a
+// newer value.
 func TestSequentialAllowsStaleReads(t *testing.T) {
 	stale := History{write(1, 1, "new", 0, 1), read(2, 2, "", 5, 6), read(3, 2, "new", 7, 8)}
 	if result := sequential(t, stale); result.Status != verdict.Holds {

@@ -298,27 +298,26 @@ func (s *sessionChecker) observedIDs(i int) []int {
 }
 
 // addConstraint adds to a set the constraint that the value from is older than the value to, unless
-// either value was written more than once. The arguments own and why become its fromGuarantee and
-// evidence.
-func (s *sessionChecker) addConstraint(in constraintSet, from, to int, own bool, why []int) {
-	if own {
+// either value was written more than once. It keeps an existing constraint that is at least as good.
+func (s *sessionChecker) addConstraint(set constraintSet, from, to int, fromGuarantee bool, evidence []int) {
+	if fromGuarantee {
 		s.exercised++
 	}
 	if from == to || s.writer[to] == multipleWriters || s.writer[from] == multipleWriters {
 		return
 	}
 	pair := [2]int{from, to}
-	old, stated := in[pair]
-	if !stated || old.isWeakerThan(own, why) {
-		in[pair] = constraint{from: from, to: to, fromGuarantee: own, evidence: why}
+	old, stated := set[pair]
+	if !stated || old.isWeakerThan(fromGuarantee, evidence) {
+		set[pair] = constraint{from: from, to: to, fromGuarantee: fromGuarantee, evidence: evidence}
 	}
 }
 
 // isWeakerThan reports whether st should be replaced by a constraint on the same values with the
-// given fromGuarantee (own) and evidence (why). A constraint from the checked guarantee is
+// given fromGuarantee and evidence. A constraint from the checked guarantee is
 // preferred, and then one with less evidence.
-func (st constraint) isWeakerThan(own bool, why []int) bool {
-	return own && !st.fromGuarantee || own == st.fromGuarantee && len(why) < len(st.evidence)
+func (st constraint) isWeakerThan(fromGuarantee bool, evidence []int) bool {
+	return fromGuarantee && !st.fromGuarantee || fromGuarantee == st.fromGuarantee && len(evidence) < len(st.evidence)
 }
 
 // maxCycleCandidates limits the number of edges through which lightestCycle looks for a cycle. It

@@ -12,22 +12,21 @@ import (
 	"quorumlab/sim/render"
 )
 
-// The oracle: it looks at every sequence of values that could be a cycle, and at
-// every pair in it whether the words of the guarantee say so of two operations.
-// It keeps no state of sessions, and nothing of what it finds.
+// sessionOracle checks a session guarantee by its definition. It tries every sequence of values
+// that could form a cycle, and tests each pair in it against all pairs of operations.
 type sessionOracle struct {
 	ops     History
 	initial map[string]Value
 }
 
-// before: in one session, one operation was over when the other began.
+// before reports whether a and b are in the same session and a had returned when b was invoked.
 func before(a, b *Operation) bool {
 	return a.Session == b.Session && a.Return <= b.Invoke && a.Invoke != b.Invoke
 }
 
-// from returns the operation that wrote what a read returned; nil if it was there
-// from the beginning. ok: that is known.
-func (o *sessionOracle) from(read *Operation) (w *Operation, ok bool) {
+// sourceOf returns the write whose value a read returned, or nil for the initial value. The boolean
+// is false if the write cannot be identified.
+func (o *sessionOracle) sourceOf(read *Operation) (w *Operation, ok bool) {
 	writers := 0
 	if o.initial[read.Key] == read.Out {
 		writers++
@@ -41,15 +40,16 @@ func (o *sessionOracle) from(read *Operation) (w *Operation, ok bool) {
 	return w, writers == 1 && (w == nil || w.Invoke < read.Return)
 }
 
-// unique: nobody else wrote that value of the key.
-func (o *sessionOracle) unique(w *Operation) bool {
-	found, ok := o.from(&Operation{Key: w.Key, Out: w.In, Return: Never})
+// isUniqueWrite reports whether no other operation wrote the same value to the same key.
+func (o *sessionOracle) isUniqueWrite(w *Operation) bool {
+	found, ok := o.sourceOf(&Operation{Key: w.Key, Out: w.In, Return: Never})
 	return ok && found != nil && found.ID == w.ID
 }
 
-// with reports whether by the guarantee whoever has seen a write has seen another.
-func (o *sessionOracle) with(g Guarantee, later, earlier *Operation, depth int) bool {
-	if depth == 0 || !o.unique(later) || earlier != nil && !o.unique(earlier) {
+// implies reports whether, under the guarantee, a session that has seen one write must have seen
+// another.
+func (o *sessionOracle) implies(g Guarantee, later, earlier *Operation, depth int) bool {
+	if depth == 0 || !o.isUniqueWrite(later) || earlier != nil && !o.isUniqueWrite(earlier) {
 		return false
 	}
 	if g == MonotonicWrites {
@@ -60,15 +60,15 @@ func (o *sessionOracle) with(g Guarantee, later, earlier *Operation, depth int) 
 		if r.Kind != Read || r.Outcome != OK || !before(r, later) {
 			continue
 		}
-		if w, ok := o.from(r); ok && w != nil && (earlier != nil && w.ID == earlier.ID || o.with(g, w, earlier, depth-1)) {
+		if w, ok := o.sourceOf(r); ok && w != nil && (earlier != nil && w.ID == earlier.ID || o.implies(g, w, earlier, depth-1)) {
 			return true
 		}
 	}
 	return false
 }
 
-// older reports whether one value of a key must be older than another one to a
-// session, and whether the guarantee alone says so.
+// older reports whether one value of a key must be older than another for a session, and whether
+// that follows from the guarantee alone.
 func (o *sessionOracle) older(g Guarantee, session uint64, key string, a, b Value) (stated, own bool) {
 	stated = a == o.initial[key]
 	for i := range o.ops {
@@ -76,11 +76,11 @@ func (o *sessionOracle) older(g Guarantee, session uint64, key string, a, b Valu
 		if second.Key != key || second.Outcome == Fail {
 			continue
 		}
-		if second.Kind == Write && second.In == b && o.unique(second) { // what a writer states
+		if second.Kind == Write && second.In == b && o.isUniqueWrite(second) { // what a writer states
 			for k := range o.ops {
 				first := &o.ops[k]
-				if w, ok := o.of(first, key, a); ok && (g == MonotonicWrites && w.ID == first.ID && first.Outcome == OK && before(first, second) ||
-					g == WritesFollowReads && o.with(g, second, w, 4)) {
+				if w, ok := o.isWriteOf(first, key, a); ok && (g == MonotonicWrites && w.ID == first.ID && first.Outcome == OK && before(first, second) ||
+					g == WritesFollowReads && o.implies(g, second, w, 4)) {
 					return true, true
 				}
 			}
@@ -88,34 +88,35 @@ func (o *sessionOracle) older(g Guarantee, session uint64, key string, a, b Valu
 		if second.Kind != Read || second.Outcome != OK || second.Out != b || second.Session != session {
 			continue
 		}
-		if _, ok := o.from(second); !ok {
+		if _, ok := o.sourceOf(second); !ok {
 			continue
 		}
-		says, its := o.reader(g, second, a)
+		says, its := o.readOrders(g, second, a)
 		stated, own = stated || says, own || its
 	}
 	return stated, own
 }
 
-// of returns the write of a value of a key, if that is what an operation is.
-func (o *sessionOracle) of(op *Operation, key string, v Value) (*Operation, bool) {
-	return op, op.Kind == Write && op.Key == key && op.In == v && o.unique(op)
+// isWriteOf reports whether an operation is the write of the given value of the given key.
+func (o *sessionOracle) isWriteOf(op *Operation, key string, v Value) (*Operation, bool) {
+	return op, op.Kind == Write && op.Key == key && op.In == v && o.isUniqueWrite(op)
 }
 
-// reader: what a session had done before a read says that its answer is not older.
-func (o *sessionOracle) reader(g Guarantee, second *Operation, a Value) (stated, own bool) {
+// readOrders reports whether a session's earlier operations imply that the result of its read is
+// not older than a given value.
+func (o *sessionOracle) readOrders(g Guarantee, second *Operation, a Value) (stated, own bool) {
 	for k := range o.ops {
 		first := &o.ops[k]
 		if !before(first, second) || first.Outcome != OK {
 			continue
 		}
-		if w, ok := o.of(first, second.Key, a); ok && g == ReadYourWrites && w != nil {
+		if w, ok := o.isWriteOf(first, second.Key, a); ok && g == ReadYourWrites && w != nil {
 			stated, own = true, true
 		}
 		if first.Kind != Read || g == ReadYourWrites {
 			continue
 		}
-		w, ok := o.from(first)
+		w, ok := o.sourceOf(first)
 		if !ok {
 			continue
 		}
@@ -126,7 +127,7 @@ func (o *sessionOracle) reader(g Guarantee, second *Operation, a Value) (stated,
 			continue
 		}
 		for m := range o.ops {
-			if earlier, ok := o.of(&o.ops[m], second.Key, a); ok && o.with(g, w, earlier, 4) {
+			if earlier, ok := o.isWriteOf(&o.ops[m], second.Key, a); ok && o.implies(g, w, earlier, 4) {
 				stated, own = true, true
 			}
 		}
@@ -138,7 +139,7 @@ func (o *sessionOracle) violated(g Guarantee) bool {
 	for _, key := range o.ops.Keys() {
 		values := []Value{o.initial[key]}
 		for i := range o.ops {
-			if op := &o.ops[i]; op.Key == key && op.Kind == Write && o.unique(op) {
+			if op := &o.ops[i]; op.Key == key && op.Kind == Write && o.isUniqueWrite(op) {
 				values = append(values, op.In)
 			}
 		}
@@ -167,10 +168,9 @@ func (o *sessionOracle) cycles(g Guarantee, session uint64, key string, start, a
 	return false
 }
 
-// tinySessions draws a history of up to 9 operations. Reads return what was
-// written before, by and large, and now and then what is written later, on
-// another key, twice or never.
-func tinySessions(t *rapid.T) History {
+// drawTinySessions generates a history of up to 9 operations. Most reads return a value that was
+// written earlier, and some return one that is written later, to another key, twice or never.
+func drawTinySessions(t *rapid.T) History {
 	var history History
 	clock := map[uint64]int64{}
 	written := []Value{{}}
@@ -199,18 +199,18 @@ func tinySessions(t *rapid.T) History {
 	return history
 }
 
-// nearViolation draws a history in which a guarantee is violated, or would be but
-// for a few operations that are now others.
-func nearViolation(t *rapid.T) History {
+// drawNearViolation generates a violation of a session guarantee, and then replaces a few of its
+// operations at random.
+func drawNearViolation(t *rapid.T) History {
 	histories := []History{
-		{row(1, 1, Write, "a"), row(2, 2, Read, "a"), row(2, 3, Read, ""), row(1, 4, Read, "a"), row(1, 5, Read, "b"), row(2, 6, Write, "b")},
-		{row(1, 1, Write, "a"), row(1, 2, Write, "b"), row(2, 3, Read, "b"), row(2, 4, Read, "a"), row(3, 5, Read, "a"), row(3, 6, Read, "b")},
-		{row(1, 1, Write, "a"), row(2, 2, Read, "a"), row(2, 3, Write, "b"), row(3, 4, Read, "b"), row(3, 5, Read, "a")},
+		{shortOp(1, 1, Write, "a"), shortOp(2, 2, Read, "a"), shortOp(2, 3, Read, ""), shortOp(1, 4, Read, "a"), shortOp(1, 5, Read, "b"), shortOp(2, 6, Write, "b")},
+		{shortOp(1, 1, Write, "a"), shortOp(1, 2, Write, "b"), shortOp(2, 3, Read, "b"), shortOp(2, 4, Read, "a"), shortOp(3, 5, Read, "a"), shortOp(3, 6, Read, "b")},
+		{shortOp(1, 1, Write, "a"), shortOp(2, 2, Read, "a"), shortOp(2, 3, Write, "b"), shortOp(3, 4, Read, "b"), shortOp(3, 5, Read, "a")},
 		{
-			row(1, 1, Write, "a"), row(2, 2, Read, "a"), atKey("y", row(2, 3, Write, "b")), atKey("y", row(3, 4, Read, "b")),
-			atKey("z", row(3, 5, Write, "c")), atKey("z", row(1, 6, Read, "c")), row(1, 7, Read, ""),
+			shortOp(1, 1, Write, "a"), shortOp(2, 2, Read, "a"), atKey("y", shortOp(2, 3, Write, "b")), atKey("y", shortOp(3, 4, Read, "b")),
+			atKey("z", shortOp(3, 5, Write, "c")), atKey("z", shortOp(1, 6, Read, "c")), shortOp(1, 7, Read, ""),
 		},
-		{row(1, 1, Write, "a"), atKey("y", row(1, 2, Write, "b")), atKey("y", row(2, 3, Read, "b")), row(2, 4, Read, "")},
+		{shortOp(1, 1, Write, "a"), atKey("y", shortOp(1, 2, Write, "b")), atKey("y", shortOp(2, 3, Read, "b")), shortOp(2, 4, Read, "")},
 	}
 	history := histories[rapid.IntRange(0, len(histories)-1).Draw(t, "history")]
 	for range rapid.IntRange(0, 3).Draw(t, "changes") {
@@ -238,9 +238,9 @@ func TestSessionsAgreeWithTheOracle(t *testing.T) {
 	violated := map[Guarantee]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		for range 100 {
-			history := tinySessions(t)
+			history := drawTinySessions(t)
 			if rapid.Bool().Draw(t, "near") {
-				history = nearViolation(t)
+				history = drawNearViolation(t)
 			}
 			for _, g := range Guarantees() {
 				if compareWithOracle(t, history, g) {
@@ -272,8 +272,8 @@ func compareWithOracle(t *rapid.T, history History, g Guarantee) (violated bool)
 	return violated
 }
 
-// checkSessionCounterexample: with the writes of what it read the counterexample is violated by
-// itself.
+// checkSessionCounterexample fails the test unless a violation has a counterexample of at least two
+// operations, and an explanation that mentions the result of each read in it.
 func checkSessionCounterexample(t *rapid.T, g Guarantee, result Result) {
 	if len(result.Counterexample) < 2 || result.Exercised == 0 || result.Explanation.IsZero() {
 		t.Fatalf("%s: %+v", g, result)
@@ -285,8 +285,9 @@ func checkSessionCounterexample(t *rapid.T, g Guarantee, result Result) {
 	}
 }
 
-// row makes an operation on key x of a session that takes one unit of time.
-func row(session uint64, at int64, kind Kind, value string) Operation {
+// shortOp returns a read or write of the key x that is invoked at the given microsecond and takes
+// half a microsecond.
+func shortOp(session uint64, at int64, kind Kind, value string) Operation {
 	op := Operation{
 		ID: int(at), Session: session, Client: fmt.Sprint("c", session), Key: "x", Kind: kind,
 		Invoke: at * 1000, Return: at*1000 + 500, Outcome: OK,
@@ -311,7 +312,7 @@ func TestSessionCounterexamples(t *testing.T) {
 	}{
 		{
 			"an own write is not seen",
-			History{row(1, 1, Write, "a"), row(1, 2, Read, "old")},
+			History{shortOp(1, 1, Write, "a"), shortOp(1, 2, Read, "old")},
 			ReadYourWrites,
 			[]int{1, 2},
 			"Own write missed: a client did not see its own write of x. Since c1 wrote a to x between 1 µs and 1.5 µs, " +
@@ -319,43 +320,43 @@ func TestSessionCounterexamples(t *testing.T) {
 		},
 		{
 			"a read goes back",
-			History{row(1, 1, Write, "a"), row(2, 2, Read, "a"), row(2, 3, Read, "old")},
+			History{shortOp(1, 1, Write, "a"), shortOp(2, 2, Read, "a"), shortOp(2, 3, Read, "old")},
 			MonotonicReads,
 			[]int{2, 3},
 			"old must be at least as new as a",
 		},
 		{
 			"writes are seen out of order",
-			History{row(1, 1, Write, "a"), row(1, 2, Write, "b"), row(2, 3, Read, "b"), row(2, 4, Read, "a")},
+			History{shortOp(1, 1, Write, "a"), shortOp(1, 2, Write, "b"), shortOp(2, 3, Read, "b"), shortOp(2, 4, Read, "a")},
 			MonotonicWrites,
 			[]int{1, 2, 3, 4},
 			"b must be at least as new as a",
 		},
 		{
 			"of two keys the later is seen without the earlier",
-			History{row(1, 1, Write, "a"), atKey("y", row(1, 2, Write, "b")), atKey("y", row(2, 3, Read, "b")), row(2, 4, Read, "old")},
+			History{shortOp(1, 1, Write, "a"), atKey("y", shortOp(1, 2, Write, "b")), atKey("y", shortOp(2, 3, Read, "b")), shortOp(2, 4, Read, "old")},
 			MonotonicWrites,
 			[]int{1, 2, 3, 4},
 			"The initial value, old, is older than a.",
 		},
 		{
 			"an answer is seen without the question",
-			History{row(1, 1, Write, "a"), row(2, 2, Read, "a"), atKey("y", row(2, 3, Write, "b")), atKey("y", row(3, 4, Read, "b")), row(3, 5, Read, "old")},
+			History{shortOp(1, 1, Write, "a"), shortOp(2, 2, Read, "a"), atKey("y", shortOp(2, 3, Write, "b")), atKey("y", shortOp(3, 4, Read, "b")), shortOp(3, 5, Read, "old")},
 			WritesFollowReads,
 			[]int{2, 3, 4, 5},
 			"c2 wrote b to y",
 		},
 		{
-			"all is well", History{row(1, 1, Write, "a"), row(1, 2, Read, "a"), row(2, 2, Read, "old"), row(2, 3, Read, "a")}, "", nil, "",
+			"all is well", History{shortOp(1, 1, Write, "a"), shortOp(1, 2, Read, "a"), shortOp(2, 2, Read, "old"), shortOp(2, 3, Read, "a")}, "", nil, "",
 		},
 		{
 			"siblings have seen both",
-			History{row(1, 1, Write, "a"), row(2, 1, Write, "b"), row(1, 2, Read, "a"+SiblingSeparator+"b"), row(1, 3, Read, "old")},
+			History{shortOp(1, 1, Write, "a"), shortOp(2, 1, Write, "b"), shortOp(1, 2, Read, "a"+SiblingSeparator+"b"), shortOp(1, 3, Read, "old")},
 			"both", nil, "",
 		},
 		{
 			"who reads siblings is given the benefit of the doubt",
-			History{row(1, 1, Write, "a"), row(2, 2, Write, "b"), row(1, 3, Read, "b"), row(1, 4, Read, "a"+SiblingSeparator+"b")},
+			History{shortOp(1, 1, Write, "a"), shortOp(2, 2, Write, "b"), shortOp(1, 3, Read, "b"), shortOp(1, 4, Read, "a"+SiblingSeparator+"b")},
 			"", nil, "",
 		},
 	} {
@@ -392,12 +393,13 @@ func TestSessionCounterexamples(t *testing.T) {
 	}
 }
 
-// TestSeenTwice: what a session must have seen it must not forget because it reads it
-// once more. Session 1 has seen b, whose writer had seen a, and then goes back from a.
+// TestSeenTwice checks that reading a value again does not make a session forget the values that it
+// has seen implicitly. Session 1 has seen b, whose writer had seen a, and then reads a value older
+// than a.
 func TestSeenTwice(t *testing.T) {
 	history := History{
-		row(3, 1, Write, "a"), row(2, 2, Read, "a"), atKey("y", row(2, 3, Write, "b")), atKey("y", row(1, 4, Read, "b")),
-		row(1, 5, Read, "a"), row(1, 6, Read, ""),
+		shortOp(3, 1, Write, "a"), shortOp(2, 2, Read, "a"), atKey("y", shortOp(2, 3, Write, "b")), atKey("y", shortOp(1, 4, Read, "b")),
+		shortOp(1, 5, Read, "a"), shortOp(1, 6, Read, ""),
 	}
 	for _, again := range []bool{true, false} {
 		if !again {

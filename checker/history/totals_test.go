@@ -11,10 +11,10 @@ import (
 	"quorumlab/sim/render"
 )
 
-// possibleSum tells whether a read of a counter lies between the least and the most that
-// some of the adds come to: those that were over before it, and any of those that had
-// begun.
-func possibleSum(history History, read *Operation, value int) bool {
+// isPossibleSum reports whether value lies between the smallest and the largest sum that a read of
+// a counter could see. Such a sum includes all adds that preceded the read, and any that overlap
+// it.
+func isPossibleSum(history History, read *Operation, value int) bool {
 	least, most := 1<<30, -1<<30
 	for some := range 1 << len(history) {
 		sum, fits := 0, true
@@ -54,17 +54,17 @@ func TestCounterAgainstAllSums(t *testing.T) {
 		read := &history[0]
 		value := random.IntN(9)
 		read.Outcome, read.MicroOps = OK, []MicroOp{{Read: true, Out: []string{fmt.Sprint(value)}}}
-		if !possibleSum(history, read, value) {
+		if !isPossibleSum(history, read, value) {
 			want = verdict.Violated
 		}
 		result, err := Check(context.Background(), history, mustModel("counter"), Options{})
 		if err != nil || result.Status != want {
-			t.Fatalf("seed %d: %s, %v, expected %s: %s\n%s", seed, result.Status, err, want, render.English(result.Explanation), shown(history))
+			t.Fatalf("seed %d: %s, %v, expected %s: %s\n%s", seed, result.Status, err, want, render.English(result.Explanation), formatTxns(history))
 		}
 		if found[want]++; want == verdict.Violated {
 			small, err := Check(context.Background(), result.Counterexample, mustModel("counter"), Options{})
 			if err != nil || small.Status != verdict.Violated {
-				t.Fatalf("seed %d: the counterexample does not prove it: %v\n%s", seed, err, shown(result.Counterexample))
+				t.Fatalf("seed %d: the counterexample does not prove it: %v\n%s", seed, err, formatTxns(result.Counterexample))
 			}
 		}
 	}
@@ -104,7 +104,8 @@ func TestBank(t *testing.T) {
 	}
 }
 
-// TestBoundsOfTransactions: beyond its steps or its context a check knows nothing.
+// TestBoundsOfTransactions checks that the status is Unknown if the step limit is reached or the
+// context is done.
 func TestBoundsOfTransactions(t *testing.T) {
 	over, cancel := context.WithCancel(context.Background())
 	cancel()

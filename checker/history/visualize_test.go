@@ -11,9 +11,9 @@ import (
 	"quorumlab/sim/render"
 )
 
-// badKey is a history on two keys of which one is violated, with everything
-// that a page can show: open, failed and forgotten operations.
-func badKey() History {
+// oneViolatedKey returns a history of two keys, one of which is not linearizable. It has every kind
+// of operation that a page can show: indeterminate, failed and dropped ones.
+func oneViolatedKey() History {
 	history := onKey("good", write(500, 1, "goodvalue", 0, 1), read(501, 2, "goodvalue", 2, 3))
 	var bad History
 	for i := range 8 {
@@ -27,7 +27,7 @@ func badKey() History {
 }
 
 func TestVisualize(t *testing.T) {
-	history := badKey()
+	history := oneViolatedKey()
 	result := mustCheck(t, history, KV())
 	if result.Status != verdict.Violated || result.Key != "bad" {
 		t.Fatalf("%s on %s", result.Status, result.Key)
@@ -51,9 +51,9 @@ func TestVisualize(t *testing.T) {
 	}
 }
 
-// TestVisualizeIsDeterministic: each of the reads can follow all writes, but no
-// two can, so that porcupine finds an order for each, and collects them from a
-// map. A page in map order would differ in one of so many tries.
+// TestVisualizeIsDeterministic checks that the page does not depend on map order. In its history
+// each read can follow all writes but no two can, so porcupine collects several partial
+// linearizations from a map.
 func TestVisualizeIsDeterministic(t *testing.T) {
 	var history History
 	for i := range 6 {
@@ -76,7 +76,7 @@ func TestVisualizeIsDeterministic(t *testing.T) {
 	}
 }
 
-// TestVisualizeAppends: the page distinguishes states that the search merges.
+// TestVisualizeAppends checks that the page distinguishes states that the search merges.
 func TestVisualizeAppends(t *testing.T) {
 	history := onKey("x", appendOf(1, 1, "p", 0, 1), appendOf(2, 1, "q", 2, 3), read(3, 2, "qp", 4, 5))
 	var page bytes.Buffer
@@ -88,9 +88,9 @@ func TestVisualizeAppends(t *testing.T) {
 	}
 }
 
-// TestVisualizeHard: a search that meets its bound still gives a page.
+// TestVisualizeHard checks that a search which reaches its step limit still gives a page.
 func TestVisualizeHard(t *testing.T) {
-	history := onKey("x", hard()...)
+	history := onKey("x", hardHistory()...)
 	result := Result{Status: verdict.Violated, Key: "x"}
 	if err := visualize(io.Discard, history, result, nil, render.English, 1000); err != nil {
 		t.Error(err)
@@ -98,10 +98,10 @@ func TestVisualizeHard(t *testing.T) {
 }
 
 func TestVisualizeRejects(t *testing.T) {
-	if err := Visualize(io.Discard, badKey(), Result{Status: verdict.Holds}, nil, render.English); err == nil {
+	if err := Visualize(io.Discard, oneViolatedKey(), Result{Status: verdict.Holds}, nil, render.English); err == nil {
 		t.Error("a result that holds was shown")
 	}
-	if err := Visualize(io.Discard, badKey(), Result{Status: verdict.Violated, Key: "other"}, nil, render.English); err == nil {
+	if err := Visualize(io.Discard, oneViolatedKey(), Result{Status: verdict.Violated, Key: "other"}, nil, render.English); err == nil {
 		t.Error("a key without operations was shown")
 	}
 }

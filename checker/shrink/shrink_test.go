@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// failure is a predicate over lists of numbers, of a shape as found in faults.
+// failure is a predicate on lists of numbers, which models how a bug depends on a list of faults.
 type failure struct {
 	name  string
 	fails func([]int) bool
@@ -52,7 +52,7 @@ func containsAll(list, some []int) bool {
 	return !slices.ContainsFunc(some, func(item int) bool { return !slices.Contains(list, item) })
 }
 
-// recorder counts what a predicate is asked.
+// recorder wraps a predicate and records its calls.
 type recorder struct {
 	asked map[string]int
 	empty []int // how many were kept when the empty list was asked about
@@ -162,7 +162,7 @@ func TestMinimizeWithinABudget(t *testing.T) {
 	})
 }
 
-// The one item that matters is found by bisection.
+// TestMinimizeFindsOneItemFast checks that a single failing item is found by bisection.
 func TestMinimizeFindsOneItemFast(t *testing.T) {
 	for _, n := range []int{1, 2, 3, 64, 1000, 4097} {
 		for _, wanted := range []int{0, n / 3, n - 1} {
@@ -177,7 +177,8 @@ func TestMinimizeFindsOneItemFast(t *testing.T) {
 	}
 }
 
-// The example of the paper: of eight changes 1, 7 and 8 together fail.
+// TestMinimizeExampleOfThePaper uses Zeller and Hildebrandt's example, in which changes 1, 7 and 8
+// of eight fail together.
 func TestMinimizeExampleOfThePaper(t *testing.T) {
 	outcome := Minimize([]int{1, 2, 3, 4, 5, 6, 7, 8}, func(list []int) bool {
 		return containsAll(list, []int{1, 7, 8})

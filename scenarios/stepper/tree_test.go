@@ -126,7 +126,7 @@ func TestLesson(t *testing.T) {
 	}
 }
 
-// TestSteps goes on and back, and compares worlds with those that were recorded.
+// TestFewStepsPerOperation goes on and back, and compares worlds with those that were recorded.
 func TestSteps(t *testing.T) {
 	result := open(t, "zab-partition", 0)
 	line := result.Branch()

@@ -13,7 +13,7 @@ import (
 
 func BenchmarkRecordedKV(b *testing.B) {
 	for name, want := range map[string]verdict.Status{"c50-ok": verdict.Holds, "c50-bad": verdict.Violated} {
-		ops, _ := decodeFile(b, filepath.Join(recorded(b), "kv", name+".txt"))
+		ops, _ := decodeFile(b, filepath.Join(porcupineTestData(b), "kv", name+".txt"))
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				if result, err := history.Check(b.Context(), ops, history.KV(), history.Options{}); err != nil || result.Status != want {

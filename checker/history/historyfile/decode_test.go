@@ -19,7 +19,7 @@ import (
 	"quorumlab/sim/render"
 )
 
-// TestFiles reads files of each form, good and bad.
+// TestFiles decodes and checks the files in testdata, which cover every format.
 func TestFiles(t *testing.T) {
 	for _, c := range []struct {
 		file   string
@@ -99,7 +99,8 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-// roundTrip writes a history and reads it again, which numbers it anew.
+// roundTrip fails the test unless encoding and decoding a history gives the same operations, apart
+// from their IDs.
 func roundTrip(t *testing.T, ops history.History) {
 	t.Helper()
 	ops = slices.Clone(ops)
@@ -116,7 +117,7 @@ func roundTrip(t *testing.T, ops history.History) {
 	}
 }
 
-// TestEncode pins the format to the letter.
+// TestEncode compares the output of Encode with the exact expected text.
 func TestEncode(t *testing.T) {
 	var file strings.Builder
 	write := history.Operation{
@@ -147,7 +148,8 @@ const (
 	invoke = "{:process 0, :type :invoke, :f :write, :value 1}\n"
 )
 
-// TestBadInput: every fault has its place, what was found and what was expected.
+// TestBadInput checks that every syntax error gives its position, what was found and what was
+// expected.
 func TestBadInput(t *testing.T) {
 	replaced := func(old, fresh string) string { return header + strings.Replace(goodOp, old, fresh, 1) }
 	for _, c := range []struct{ name, input, want string }{
@@ -211,8 +213,9 @@ func TestBadInput(t *testing.T) {
 	}
 }
 
-// TestSingleSteps: in sets, counters and banks a read or an add is a transaction by itself.
-func TestSingleSteps(t *testing.T) {
+// TestSingleOpTransactions checks that a read or an add of a set, counter or bank is decoded as a
+// transaction.
+func TestSingleOpTransactions(t *testing.T) {
 	const add = `{:process 0, :type :invoke, :f :add, :value 7}{:process 0, :type :ok, :f :add, :value 7}`
 	const read = `{:process 0, :type :invoke, :f :read}{:process 0, :type :ok, :f :read, :value `
 	for _, c := range []struct {
@@ -233,10 +236,10 @@ func TestSingleSteps(t *testing.T) {
 	}
 }
 
-// endless gives "x" for ever: 100 MB on one line, or more.
-type endless struct{ read int }
+// endlessReader is an io.Reader that returns "x" forever and counts the bytes read.
+type endlessReader struct{ read int }
 
-func (e *endless) Read(p []byte) (int, error) {
+func (e *endlessReader) Read(p []byte) (int, error) {
 	for i := range p {
 		p[i] = 'x'
 	}
@@ -244,10 +247,10 @@ func (e *endless) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestEndlessLine: a line without end is given up after a bounded part of it.
+// TestEndlessLine checks that Decode gives up on an endless line after a bounded number of bytes.
 func TestEndlessLine(t *testing.T) {
 	for _, start := range []string{"INFO ", ";", header, "{:process ", "{:process \""}[:effort.Of(1, 2, 5)] {
-		var source endless
+		var source endlessReader
 		_, _, err := Decode(io.MultiReader(strings.NewReader(start), &source), DecodeOptions{})
 		var fault *SyntaxError
 		if !errors.As(err, &fault) || !strings.Contains(err.Error(), "more than 16 MiB") || source.read > 64<<20 {
@@ -256,7 +259,7 @@ func TestEndlessLine(t *testing.T) {
 	}
 }
 
-// TestReadFails: an error of the reader is given back, wherever it comes.
+// TestReadFails checks that Decode returns the reader's error, wherever in the input it occurs.
 func TestReadFails(t *testing.T) {
 	broken := errors.New("disk on fire")
 	for _, start := range []string{"", header + `{"id"`, "{:process", `{:process "`, "{:process 0 ", "INFO  jepsen.util"} {
@@ -271,7 +274,7 @@ type failing struct{ err error }
 
 func (f *failing) Read([]byte) (int, error) { return 0, f.err }
 
-// TestValues: equal values have the same text, in EDN and in JSON.
+// TestValues checks that equal values are decoded to the same text, in EDN and in JSON.
 func TestValues(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"3", "3"},
@@ -312,9 +315,9 @@ func TestValues(t *testing.T) {
 	}
 }
 
-// TestDigits: a string is not the number, boolean or keyword that looks like it; a history
-// that has only the one kind of digits shows them alone.
-func TestDigits(t *testing.T) {
+// TestAmbiguousScalars checks that a string differs from the number, boolean or keyword that looks
+// the same, and that the kind which occurs first keeps its plain text.
+func TestAmbiguousScalars(t *testing.T) {
 	for written, answers := range map[string][2]string{
 		"1": {"1", `"1"`}, `"1"`: {`"1"`, "1"}, "true": {"true", `"true"`}, ":a": {":a", `"a"`},
 	} {
@@ -332,8 +335,8 @@ func TestDigits(t *testing.T) {
 	}
 }
 
-// TestOddButFine: forms that occur in histories from elsewhere.
-func TestOddButFine(t *testing.T) {
+// TestUnusualValidInput decodes variants of the formats that occur in histories from other tools.
+func TestUnusualValidInput(t *testing.T) {
 	for name, input := range map[string]string{
 		"windows line ends": strings.ReplaceAll(header+goodOp+"\n", "\n", "\r\n"),
 		"no last line end":  header + goodOp,
@@ -354,9 +357,9 @@ func TestOddButFine(t *testing.T) {
 	}
 }
 
-// TestSequenceBeatsClock: the order of events is kept when their times are not
-// in it; equal times must not make operations concurrent.
-func TestSequenceBeatsClock(t *testing.T) {
+// TestFileOrderOverridesTimes checks that events keep their order in the file if their times are
+// equal or decrease.
+func TestFileOrderOverridesTimes(t *testing.T) {
 	const input = `{:process 0, :type :invoke, :f :write, :value 1, :time 10}
 		{:process 0, :type :ok, :f :write, :value 1, :time 20}
 		{:process 1, :type :invoke, :f :read, :value nil, :time 20}
@@ -370,8 +373,8 @@ func TestSequenceBeatsClock(t *testing.T) {
 	}
 }
 
-// FuzzDecode reads anything: never a panic, and what is read is valid and survives being
-// written.
+// FuzzDecode checks that Decode never panics, that its errors have a position, and that every
+// decoded history survives a round trip.
 func FuzzDecode(f *testing.F) {
 	files, err := filepath.Glob("testdata/*.*")
 	if err != nil || len(files) == 0 {

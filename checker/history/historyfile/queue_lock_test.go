@@ -49,8 +49,9 @@ func objectLines(ops string) string {
 	return file
 }
 
-// TestObjectsInEveryFormat: a history that holds and one that is violated.
-func TestObjectsInEveryFormat(t *testing.T) {
+// TestQueuesAndLocksInEveryFormat decodes and checks valid and invalid queue and lock histories in
+// each file format.
+func TestQueuesAndLocksInEveryFormat(t *testing.T) {
 	twice := strings.TrimSuffix(queueEDN, ":value nil}\n") + ":value 1}\n"
 	stolen := strings.Replace(lockEDN, ":type :ok, :f :release", ":type :fail, :f :release", 1)
 	fallen := strings.Replace(lockEDN, "34", "32", 1)
@@ -91,7 +92,7 @@ func TestObjectsInEveryFormat(t *testing.T) {
 	}
 }
 
-func TestObjectErrors(t *testing.T) {
+func TestQueueAndLockErrors(t *testing.T) {
 	for _, c := range []struct {
 		text  string
 		model history.Model

@@ -15,10 +15,9 @@ import (
 	"quorumlab/sim/render"
 )
 
-// recorded is where porcupine keeps the histories that it tests with. They are
-// in the module, so that whoever can build this package has them, unless the
-// modules are vendored.
-func recorded(tb testing.TB) string {
+// porcupineTestData returns the folder of the histories that come with the porcupine module. It
+// skips the test if the folder is missing, as it is when modules are vendored.
+func porcupineTestData(tb testing.TB) string {
 	tb.Helper()
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine").Output()
 	if err != nil {
@@ -49,7 +48,7 @@ func decodeFile(tb testing.TB, path string) (history.History, Report) {
 // own tests do. In run 95 the cluster did not start; its file is empty.
 func TestRecordedEtcd(t *testing.T) {
 	linearizable := []int{2, 5, 7, 18, 25, 31, 38, 45, 48, 49, 51, 53, 56, 67, 75, 76, 80, 87, 92, 98, 100, 101, 102}
-	dir := recorded(t)
+	dir := porcupineTestData(t)
 	for run := range 103 {
 		if run == 95 {
 			continue
@@ -76,7 +75,7 @@ func TestRecordedEtcd(t *testing.T) {
 }
 
 func TestRecordedKV(t *testing.T) {
-	dir := recorded(t)
+	dir := porcupineTestData(t)
 	for _, name := range []string{"c01-ok", "c01-bad", "c10-ok", "c10-bad", "c50-ok", "c50-bad"} {
 		ops, report := decodeFile(t, filepath.Join(dir, "kv", name+".txt"))
 		if report.Clock != history.LineNumbers {

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// TestCycles compares both functions, on small random graphs, with the distances between
-// all points.
+// TestCycles compares Components and ShortestPath with all-pairs distances on small random graphs.
 func TestCycles(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	self := func(to int) int { return to }
