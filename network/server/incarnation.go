@@ -175,12 +175,12 @@ func (s *server) startDriver(driver *tcp.Config, incarnation Incarnation) (err e
 		record := func(step tcp.Step) { recorder.Observe(step.At, step.Now, step.Event, step.Effects) }
 		driver.Observe = slices.Insert(driver.Observe, 0, record)
 	}
-	s.admin.Began(incarnation.Members)
+	s.admin.SetInitialMembers(incarnation.Members)
 	if s.driver, err = tcp.Start(*driver); err != nil {
 		return failure(err)
 	}
 	s.incarnationClosers = append(s.incarnationClosers, s.driver)
-	s.admin.Open(s.driver)
+	s.admin.SetDriver(s.driver)
 	if s.port != nil {
 		s.port.Open(s.driver)
 	}
@@ -231,7 +231,7 @@ func (s *server) reload(ctx context.Context) error {
 func (s *server) transferLeadership() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	s.admin.HandOver(ctx)
+	s.admin.TransferLeadership(ctx)
 }
 
 // restrictFolderAccess sets the mode of an existing, empty data folder to 0700. A folder that already

@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"time"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/internal/admin"
+	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/server/nodeconfig"
-	"quorumlab/network/server/zkport"
 	"quorumlab/network/tcp"
 )
 
@@ -81,7 +81,7 @@ func (s *server) listenForCommands() (err error) {
 		s.log.Warn("anybody who reaches this address can read, change and delete everything", "address", s.clientListener.Addr().String(),
 			"hint", "set "+c.Example("http.login", "NAME:PASSWORD")+", or listen on 127.0.0.1")
 	}
-	s.serveHTTP(tcp.LimitListener(s.clientListener, min(s.connectionLimits.Clients, maxHTTPClients)), s.admin.Guard(s.admin.Clients()))
+	s.serveHTTP(tcp.LimitListener(s.clientListener, min(s.connectionLimits.Clients, maxHTTPClients)), s.admin.GuardClients(s.admin.ClientHandler()))
 	return nil
 }
 
@@ -95,7 +95,7 @@ func (s *server) listenForAdmins() error {
 	if err != nil {
 		return err
 	}
-	access := admin.AdminAccess{
+	access := admin.Access{
 		NeedsLogin: s.adminNeedsLogin(listensOnLoopback(listener)), Disabled: s.disabledOperations(),
 		HostHint: "use the node's address, log in, or set " + c.Example("http.hosts", "NAME"),
 	}
@@ -107,7 +107,7 @@ func (s *server) listenForAdmins() error {
 		access.LoginHint += ", and restart the node"
 		s.log.Warn("the admin address serves only health and metrics", "address", listener.Addr().String(), "hint", access.LoginHint)
 	}
-	handler := s.admin.Admin()
+	handler := s.admin.AdminHandler()
 	if s.port != nil {
 		mux := http.NewServeMux()
 		mux.Handle("/", handler)

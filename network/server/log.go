@@ -89,7 +89,7 @@ func (s *server) observeNotes(step tcp.Step) {
 // saveDivergedData writes a backup of the node's data to the data folder before the node adopts the
 // history of its peers. Some of the data may have been acknowledged and exist nowhere else.
 func (s *server) saveDivergedData(node protocols.Node) {
-	write := s.admin.Keep(node)
+	write := s.admin.CaptureLocalBackup(node)
 	file := filepath.Join(s.config.Data, time.Now().UTC().Format("diverged-20060102T150405.jsonl"))
 	go func() {
 		s.log.Error("this node's history diverges from the cluster's, because a node continued with an older copy of its disk: " +

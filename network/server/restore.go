@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/wal"
 )
 
@@ -71,7 +71,7 @@ func (s *server) importInstructions(snapshots, logs string) string {
 	}
 	login := ""
 	if s.adminNeedsLogin(isLoopback(address)) {
-		if login = " with the login (NAME:PASSWORD) in " + admin.LoginVariable; !s.hasAdminLogin() {
+		if login = " with the login (NAME:PASSWORD) in " + adminapi.LoginVariable; !s.hasAdminLogin() {
 			settings = append(settings, c.Example("http.login", "NAME:PASSWORD"))
 		}
 	}

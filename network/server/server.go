@@ -17,9 +17,9 @@ import (
 	"syscall"
 	"time"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/internal/admin"
+	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/server/nodeconfig"
-	"quorumlab/network/server/zkport"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -78,7 +78,7 @@ type server struct {
 	machine     string
 	diskMonitor *wal.Monitor
 	// admin serves the node's HTTP requests.
-	admin *admin.Door
+	admin *admin.Service
 	// port serves ZooKeeper's clients. It is nil for other protocols.
 	port           *zkport.Port
 	clientListener net.Listener
@@ -154,7 +154,7 @@ func (s *server) run(ctx context.Context) error {
 		return err
 	}
 	log.Info("serving", "protocol", config.Protocol, "clients", s.clientListener.Addr().String(), "peers", config.Listen.Peers, "data", config.Data)
-	go s.admin.CompareCopies(ctx, time.Minute)
+	go s.admin.CompareReplicas(ctx, time.Minute)
 	for {
 		select {
 		case <-hangups:
@@ -209,16 +209,19 @@ func (s *server) start(ctx context.Context) error {
 	}
 	adminConfig := admin.Config{
 		ID: c.ID, Cluster: c.Cluster, Protocol: c.Protocol, Hosts: c.HTTP.Hosts, Login: c.HTTP.Login, Log: s.log,
-		Bare: s.machine == machineKV, Fixed: !s.protocol.SupportsReconfigure, Disk: s.diskMonitor, Reload: s.requestReload,
+		SupportsReconfigure: s.protocol.SupportsReconfigure, Disk: s.diskMonitor, Reload: s.requestReload,
 		ReportedFile: filepath.Join(c.Data, "reported"), AwaitsRestore: s.awaitsRestore.Load, OnRestored: s.onRestored,
 	}
 	adminConfig.FailureTimeout, _ = s.protocol.Timeouts.Durations(plan.parameters, c.Tick)
+	if s.machine == machineJournal {
+		adminConfig.Store = admin.JournalStore
+	}
 	listenForClients := s.listenForCommands
 	if nodeconfig.Znodes(c.Protocol) {
 		if s.port, err = s.newPort(plan.parameters); err != nil {
 			return err
 		}
-		adminConfig.Figures, adminConfig.Counters = s.port.Figures, s.port.Counters
+		adminConfig.Store, adminConfig.Gauges, adminConfig.Counters = admin.TreeStore, s.port.Figures, s.port.Counters
 		listenForClients = s.listenForZooKeeperClients
 	}
 	s.admin = admin.New(adminConfig)

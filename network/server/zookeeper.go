@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/server/nodeconfig"
-	"quorumlab/network/server/zkport"
 )
 
 // newPort returns the port that serves ZooKeeper's clients, as configured. It logs a warning if the

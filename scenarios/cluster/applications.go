@@ -14,6 +14,7 @@ import (
 
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -109,13 +110,8 @@ func (s *stage) hear(node protocols.NodeID, output io.Reader) {
 // strikeApplication injects a fault into an application.
 func (s *stage) strikeApplication(f sim.Fault) error {
 	var arguments []string
-	if service := s.options.Services[s.play.Run.Protocol]; service != nil {
-		setup := s.play.Ledger.World.Setup()
-		for recipe, names := range s.play.Run.Applications {
-			if slices.Contains(names, setup.Name(f.Node)) {
-				arguments = service.Application(recipe, setup, s.reached(&sim.Client{Place: f.Node}))
-			}
-		}
+	if setup := s.play.Ledger.World.Setup(); nodeconfig.Znodes(s.play.Run.Protocol) && slices.Contains(s.play.Run.Applications["lock"], setup.Name(f.Node)) {
+		arguments = lockApplicationArguments(setup, s.reached(&sim.Client{Place: f.Node}))
 	}
 	signals := map[sim.FaultKind]syscall.Signal{sim.CrashNode: syscall.SIGKILL, sim.PauseNode: syscall.SIGSTOP, sim.ResumeNode: syscall.SIGCONT}
 	signal, can := signals[f.Kind]
@@ -157,11 +153,11 @@ func (s *stage) ephemeral(ctx context.Context) *verdict.Verdict {
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	service := s.options.Services[s.play.Run.Protocol]
+	client := connectZooKeeper(ctx, s.cluster.Layout().Doors(), false)
 	v := &verdict.Verdict{Property: "ephemeral", Status: verdict.Holds}
-	for since, epoch, most := time.Now(), s.leader.epoch, service.Silence()+outlives; ctx.Err() == nil; tcp.Rest(ctx, 100*time.Millisecond) {
+	for since, epoch, most := time.Now(), s.leader.epoch, sessionTimeout+outlives; ctx.Err() == nil; tcp.Rest(ctx, 100*time.Millisecond) {
 		late := time.Since(since) > most
-		left, err := service.Left(ctx, s.cluster.Layout().Doors())
+		left, err := client.Children(ctx, lockPath)
 		if s.Leader(); s.leader.epoch != epoch {
 			since, epoch = time.Now(), s.leader.epoch
 			continue

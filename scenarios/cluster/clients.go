@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
@@ -45,10 +45,7 @@ func (c *clients) start(s *stage) error {
 	c.ctx, c.cancel = ctx, cancel
 	for i := range s.play.Clients {
 		who := &s.play.Clients[i]
-		client, err := s.connect(ctx, s.reached(who), admin.ClientOptions{Attempt: who.Timeout, Once: true})
-		if err != nil {
-			return err
-		}
+		client := s.connect(ctx, s.reached(who), adminapi.RetryOptions{AttemptTimeout: who.Timeout, SingleRound: true})
 		c.all.Go(func() { s.live(ctx, who, client) })
 	}
 	return s.judgeApplications()
@@ -115,8 +112,8 @@ func (s *stage) isScripted(client protocols.ClientID, operation *sim.Operation) 
 // fate maps an error to an operation's outcome, either definitely not executed or unknown,
 // and a one-word reason.
 func fate(command protocols.Command, err error) (sim.Outcome, string) {
-	fault, told := errors.AsType[*admin.Fault](err)
-	_, unknown := errors.AsType[*admin.UnknownError](err)
+	fault, told := errors.AsType[*adminapi.Error](err)
+	unknown := errors.Is(err, tcp.ErrUnknown)
 	if c, single := command.(kv.Command); single && c.Op == kv.Get && !told {
 		unknown = true
 	}

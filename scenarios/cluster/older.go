@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/network"
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/sim"
@@ -43,7 +43,7 @@ func (s *stage) introduce(id protocols.NodeID) error {
 	defer cancel()
 	address := s.cluster.Layout().Admins()[id-1]
 	for {
-		status, err := admin.AskStatus(ctx, address)
+		status, err := adminapi.GetStatus(ctx, address)
 		if err == nil && len(status.Connected) == s.servers()-1 || !tcp.Rest(ctx, glance) {
 			return s.ctx.Err()
 		}

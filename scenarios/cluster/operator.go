@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
 
 	"quorumlab/checker/verdict"
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -34,23 +33,20 @@ func (s *stage) SendAdminRequest(client protocols.ClientID, contacts []protocols
 		admins = append(admins, layout.Nodes[id-1].Admin)
 	}
 	patience := s.play.Ledger.World.Setup().Clients[client-1].Timeout
-	if s.operator == nil {
-		s.operator = admin.NewClient(layout.Doors(), admin.ClientOptions{Attempt: patience, Once: true})
-	}
 	go func() {
 		var err error
 		switch c := command.(type) {
 		case protocols.Reconfigure:
-			err = s.operator.Reconfigure(s.ctx, admins, c.Members)
+			err = adminapi.Reconfigure(s.ctx, admins, c.Members, adminapi.RetryOptions{AttemptTimeout: patience, SingleRound: true})
 		case protocols.TransferLeadership:
 			ctx, cancel := context.WithTimeout(s.ctx, patience)
 			defer cancel()
-			err = admin.TransferLeadership(ctx, admins[0], c.To)
+			err = adminapi.TransferLeadership(ctx, admins[0], c.To)
 		}
 		answer := sim.ClientStep{Client: client, Command: command, Returned: true, Outcome: sim.Info, Reason: "timeout"}
 		if err == nil {
 			answer.Outcome, answer.Reason = sim.OK, ""
-		} else if refusal, told := errors.AsType[*admin.Fault](err); told {
+		} else if refusal, told := errors.AsType[*adminapi.Error](err); told {
 			answer.Reason = refusal.Kind
 		}
 		select {
@@ -68,11 +64,11 @@ func (s *stage) Leader() protocols.NodeID {
 	if l := &s.leader; time.Since(l.asked) > fresh {
 		ctx, cancel := context.WithTimeout(s.ctx, patience)
 		defer cancel()
-		said := make([]admin.Status, len(nodes))
+		said := make([]adminapi.Status, len(nodes))
 		var all sync.WaitGroup
 		for i, address := range s.cluster.Layout().Admins() {
 			if nodes[i].Up && !nodes[i].Paused {
-				all.Go(func() { said[i], _ = admin.AskStatus(ctx, address) })
+				all.Go(func() { said[i], _ = adminapi.GetStatus(ctx, address) })
 			}
 		}
 		all.Wait()
@@ -148,11 +144,11 @@ func (s *stage) compareOnce(ctx context.Context) verdict.Verdict {
 	}
 	ctx, cancel := context.WithTimeout(ctx, compareWithin)
 	defer cancel()
-	var marked admin.Digest
-	if err := admin.Ask(ctx, http.MethodPost, admins, "/mark?timeout=1s", nil, &marked); err != nil {
+	marked, err := adminapi.AppendMark(ctx, admins, time.Second)
+	if err != nil {
 		return uncompared(verdict.Unknown, "the copies could not be compared: "+err.Error())
 	}
-	digests, errs := admin.AskEach[admin.Digest](ctx, admins, "/digest?mark="+marked.Mark)
+	digests, errs := adminapi.GetDigests(ctx, admins, marked)
 	for i := range copies {
 		copies[i].digest, copies[i].err = digests[i], errs[i]
 	}
@@ -170,7 +166,7 @@ func uncompared(result verdict.Status, why string) verdict.Verdict {
 type nodeCopy struct {
 	id     protocols.NodeID
 	name   string
-	digest admin.Digest
+	digest adminapi.Digest
 	err    error
 }
 

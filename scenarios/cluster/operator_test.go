@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"quorumlab/checker/verdict"
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -19,7 +19,7 @@ func TestEqualCopies(t *testing.T) {
 	} {
 		copies := make([]nodeCopy, len(digests))
 		for i, digest := range digests {
-			if copies[i] = (nodeCopy{id: protocols.NodeID(i + 1), digest: admin.Digest{SHA256: string(digest)}}); digest == '-' {
+			if copies[i] = (nodeCopy{id: protocols.NodeID(i + 1), digest: adminapi.Digest{SHA256: string(digest)}}); digest == '-' {
 				copies[i].err = errors.New("no answer")
 			}
 		}

@@ -14,7 +14,7 @@ import (
 	"quorumlab/checker/recorded"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
@@ -39,9 +39,6 @@ type Options struct {
 	// Judge judges what the nodes of a cluster's folder have recorded, and shows a watcher
 	// every step.
 	Judge func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error)
-	// Services are the services whose clients speak their own protocol, keyed by the nodes'
-	// protocol. All others are accessed through package door.
-	Services map[string]Service
 	// Written are the runs as the scenario has them, before anything was drawn. Clients never skip
 	// the operations of their scripts.
 	Written []spec.Run
@@ -81,7 +78,6 @@ type stage struct {
 	leader   leader
 	unplayed []string
 	jobs     jobs
-	operator *admin.Client       // who asks for other members, nil until then
 	answers  chan sim.ClientStep // that he gets
 }
 
@@ -179,10 +175,7 @@ func (s *stage) initialize(ctx context.Context, doors []string) error {
 			}
 		}
 	}
-	client, err := s.connect(ctx, doors, admin.ClientOptions{})
-	if err != nil {
-		return err
-	}
+	client := s.connect(ctx, doors, adminapi.RetryOptions{})
 	for _, write := range runner.Initial(run) {
 		if _, err := client.Do(ctx, kv.Command{Op: kv.Put, Key: write.Key, Value: write.In.Text}); err != nil {
 			return fmt.Errorf("%s cannot be written before the run: %w", write.Key, err)

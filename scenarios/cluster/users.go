@@ -1,12 +1,13 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"quorumlab/network"
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -19,21 +20,6 @@ import (
 // been executed; any other error, that it was not and will not be.
 type Client interface {
 	Do(ctx context.Context, command protocols.Command) (protocols.Result, error)
-}
-
-// Service is how clients use a service.
-type Service interface {
-	// Open opens a session with some servers (host:port), until the context ends. patience
-	// bounds each command; if it is 0, only the command's context does.
-	Open(ctx context.Context, setup *sim.Setup, servers []string, patience time.Duration) (Client, error)
-	// Application returns the arguments that make the program do what an application following a recipe does on its
-	// own, nil if it does nothing. The program exits when its standard input ends, and prints the application's
-	// notes (Noted). For a resource's admissions (protocols.TokenAccepted), Slot gives the order.
-	Application(recipe string, setup *sim.Setup, servers []string) []string
-	// Silence is how long a session lasts without a sign of life. Left returns the
-	// ephemeral nodes that applications created and that still exist.
-	Silence() time.Duration
-	Left(ctx context.Context, servers []string) ([]string, error)
 }
 
 // servers returns how many of the nodes, the first ones, are processes.
@@ -72,14 +58,6 @@ func (s *stage) strikeLinks(f sim.Fault) []network.Pair {
 	return inner
 }
 
-// connect returns a client that asks nodes at some addresses, until the context ends.
-func (s *stage) connect(ctx context.Context, nodes []string, options admin.ClientOptions) (Client, error) {
-	if service := s.options.Services[s.play.Run.Protocol]; service != nil {
-		return service.Open(ctx, s.play.Ledger.World.Setup(), nodes, options.Attempt)
-	}
-	return admin.NewClient(nodes, options), nil
-}
-
 // reached returns the addresses at which a client reaches the nodes it asks. It sits next
 // to its home node: anything cut off from that node is cut off from the client. No cut
 // affects a client with Place 0.
@@ -100,4 +78,14 @@ func (s *stage) reached(c *sim.Client) []string {
 		nodes = append(nodes, address)
 	}
 	return nodes
+}
+
+// connect returns a client of the nodes with the given client addresses, which closes when ctx is canceled.
+// It speaks ZooKeeper's protocol if the nodes do, and sends raw commands otherwise.
+func (s *stage) connect(ctx context.Context, addresses []string, options adminapi.RetryOptions) Client {
+	if !nodeconfig.Znodes(s.play.Run.Protocol) {
+		return adminapi.NewCommandClient(addresses, options)
+	}
+	client := connectZooKeeper(ctx, addresses, s.play.Ledger.World.Setup().Parameters["reads"] == "local")
+	return timeoutClient{client, cmp.Or(options.AttemptTimeout, startWithin)}
 }

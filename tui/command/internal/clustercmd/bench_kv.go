@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/server/zkport"
+	"quorumlab/network/server/zkclient"
 	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/scenarios/cluster/load"
 	"quorumlab/scenarios/cluster/supervisor"
@@ -118,7 +118,7 @@ func NewBenchKV(e *cli.Env) *cobra.Command {
 func (b *kvBench) measure(ctx context.Context) error {
 	servers, err := b.cluster.addresses(ctx)
 	if err == nil {
-		err = notZooKeeper(ctx, servers)
+		err = checkSpeaksZooKeeper(ctx, servers)
 	}
 	if err != nil {
 		return err
@@ -136,25 +136,27 @@ func (b *kvBench) measure(ctx context.Context) error {
 			b.load.Processes = append(b.load.Processes, node.PID)
 		}
 	}
-	calling, end := context.WithCancel(ctx)
-	defer end()
-	callers, errs := make([]*zkport.Caller, b.report.Clients), make([]error, b.report.Clients)
-	var all sync.WaitGroup
-	for i := range callers {
-		callers[i] = zkport.NewCaller(calling, current, i)
-		all.Go(func() {
-			_, errs[i] = callers[i].Do(tree.Operation{Op: tree.Create, Path: benchBelow, ACL: tree.Open()})
+	clients, errs := make([]*zkclient.Client, b.report.Clients), make([]error, b.report.Clients)
+	sessionCtx, closeSessions := context.WithCancel(ctx)
+	setupCtx, cancel := context.WithTimeout(ctx, benchSetupTimeout)
+	defer cancel()
+	var wg sync.WaitGroup
+	for i := range clients {
+		clients[i] = zkclient.Connect(sessionCtx, zkclient.Options{Servers: current, FirstServer: i, SessionTimeout: sessionTimeout, ReconnectDelay: 10 * time.Millisecond})
+		defer clients[i].Close()
+		wg.Go(func() {
+			_, errs[i] = clients[i].Call(setupCtx, tree.Operation{Op: tree.Create, Path: benchBelow, ACL: tree.Open()})
 		})
 	}
-	all.Wait()
+	defer closeSessions() // This runs before the deferred calls of Close, so that the sessions close in parallel.
+	wg.Wait()
 	if err := cmp.Or(errs...); err != nil {
-		return unanswered(servers, err)
+		return noServerError(servers, err)
 	}
-	defer time.AfterFunc(b.load.Warmup+b.load.Duration, end).Stop()
 	b.value, b.made = strings.Repeat("x", b.report.Bytes), make([]atomic.Bool, b.report.Keys)
-	b.load.Clients = len(callers) * b.report.Ahead
-	b.load.Do = func(_ context.Context, client int, n uint64) error {
-		return b.ask(callers[client%len(callers)], int(n%uint64(len(b.made))), n*61%100 < uint64(b.report.Reads))
+	b.load.Clients = len(clients) * b.report.Ahead
+	b.load.Do = func(ctx context.Context, client int, n uint64) error {
+		return b.ask(ctx, clients[client%len(clients)], int(n%uint64(len(b.made))), n*61%100 < uint64(b.report.Reads))
 	}
 	result := load.Run(ctx, b.load)
 	if result.Done == 0 {
@@ -171,20 +173,20 @@ func (b *kvBench) measure(ctx context.Context) error {
 const benchBelow = "/bench"
 
 // ask reads or writes a key. The first write creates it.
-func (b *kvBench) ask(caller *zkport.Caller, number int, reads bool) error {
+func (b *kvBench) ask(ctx context.Context, client *zkclient.Client, number int, reads bool) error {
 	o := tree.Operation{Op: tree.SetData, Path: benchBelow + "/" + strconv.Itoa(number), Data: b.value, Version: -1}
 	if !b.made[number].Load() {
 		o.Op, o.ACL = tree.Create, tree.Open()
 	} else if reads {
 		o.Op = tree.GetData
 	}
-	result, err := caller.Do(o)
+	result, err := client.Call(ctx, o)
 	switch {
 	case err != nil:
 		return err
 	case result.Code == tree.NodeExists:
 		b.made[number].Store(true)
-		return b.ask(caller, number, reads)
+		return b.ask(ctx, client, number, reads)
 	case result.Code != tree.OK:
 		return fmt.Errorf("%s: ZooKeeper's error %d", o.Path, result.Code)
 	case o.Op == tree.Create:
@@ -227,3 +229,6 @@ func (l *app) printKV(report *kvReport) {
 		fmt.Fprintf(l.Out, "resident memory of the largest node: %.1f MB\n", float64(run.Resident)/1e6)
 	}
 }
+
+// benchSetupTimeout is how long the clients may take to connect before the load begins.
+const benchSetupTimeout = 20 * time.Second

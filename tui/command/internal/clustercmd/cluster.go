@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server"
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/cluster/supervisor"
@@ -170,7 +170,7 @@ func locate(given string) (located, error) {
 func clusterVerb(cmd *cobra.Command, do func(ctx context.Context, c located, args []string) error) *cobra.Command {
 	var dir string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		ctx := admin.WithLogin(cmd.Context(), os.Getenv(admin.LoginVariable))
+		ctx := adminapi.WithLogin(cmd.Context(), os.Getenv(adminapi.LoginVariable))
 		if admins, _ := cmd.Flags().GetStringSlice("admin"); len(admins) > 0 {
 			if dir != "" {
 				return cli.UsageError(cli.HelpHint(cmd), "use either --admin or --dir")
@@ -189,7 +189,7 @@ func clusterVerb(cmd *cobra.Command, do func(ctx context.Context, c located, arg
 
 // withAdminFlag lets a command work on a cluster that `cluster up` did not start.
 func withAdminFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringSlice("admin", nil, "the admin `addresses` (host:port,…) of a cluster that \"cluster up\" did not start; the login, NAME:PASSWORD, is taken from "+admin.LoginVariable)
+	cmd.Flags().StringSlice("admin", nil, "the admin `addresses` (host:port,…) of a cluster that \"cluster up\" did not start; the login, NAME:PASSWORD, is taken from "+adminapi.LoginVariable)
 	return cmd
 }
 

@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
@@ -47,16 +46,15 @@ func newClusterBackup(l *app) *cobra.Command {
 			return cli.UsageError("name another file, or replace this one with --force", "%s exists", args[0])
 		}
 		admins := c.Admins()
-		asked, path := admins, "/backup?timeout=5s"
+		asked := admins
 		if cmd.Flags().Changed("local") {
 			if local < 1 || local > len(admins) {
 				return cli.UsageError("", "no node %d: there are 1 to %d", local, len(admins))
 			}
-			asked, path = admins[local-1:local], "/backup?local=yes"
+			asked = admins[local-1 : local]
 		}
-		var body io.ReadCloser
-		err := admin.Ask(ctx, http.MethodGet, asked, path, nil, &body)
-		if fault, told := errors.AsType[*admin.Fault](err); told && slices.Contains([]string{protocols.Unsupported, "unauthorized", "forbidden"}, fault.Kind) {
+		body, err := adminapi.OpenBackup(ctx, asked, local != 0)
+		if fault, told := errors.AsType[*adminapi.Error](err); told && slices.Contains([]string{protocols.Unsupported, "unauthorized", "forbidden"}, fault.Kind) {
 			return cli.UsageError(fault.Hint, "%s", fault.Message)
 		}
 		if err != nil || local != 0 {
@@ -72,10 +70,10 @@ func newClusterBackup(l *app) *cobra.Command {
 
 // keepBackup writes a backup to a file.
 func (l *app) keepBackup(from io.Reader, name string) error {
-	var first admin.Backup
+	var first adminapi.BackupHeader
 	var count int
 	if err := cli.ReplaceFile(name, func(w io.Writer) (err error) {
-		first, count, err = admin.ReadBackup(io.TeeReader(from, w), nil)
+		first, count, err = adminapi.ReadBackup(io.TeeReader(from, w), nil)
 		return err
 	}); err != nil {
 		return err
@@ -92,7 +90,7 @@ func (l *app) keepBackup(from io.Reader, name string) error {
 }
 
 // incomplete says why a backup may lack what its node once had; "" if it has all of that.
-func incomplete(b admin.Backup) string {
+func incomplete(b adminapi.BackupHeader) string {
 	if !b.Damaged && b.Missing == 0 {
 		return ""
 	}
@@ -110,7 +108,7 @@ const copyWithin = 2 * time.Second
 func (l *app) tellCopies(ctx context.Context, admins []string) {
 	ctx, cancel := context.WithTimeout(ctx, copyWithin)
 	defer cancel()
-	copies, errs := admin.AskEach[admin.Backup](ctx, admins, "/backup?local=yes")
+	copies, errs := adminapi.GetLocalBackupHeaders(ctx, admins)
 	for i, own := range copies {
 		switch {
 		case errs[i] != nil:
@@ -148,15 +146,15 @@ func newClusterRestore(l *app) *cobra.Command {
 		if _, err := file.Seek(0, io.SeekCurrent); err != nil {
 			return cli.UsageError("save the backup to a file first", "%s is a pipe, and restore reads a backup twice: it checks all of it before it writes", args[0])
 		}
-		first, _, err := admin.ReadBackup(file, nil) // before anything is written
+		first, _, err := adminapi.ReadBackup(file, nil) // before anything is written
 		if err != nil {
 			return cli.FileError(args[0], err)
 		}
 		if why := incomplete(first); why != "" {
 			l.Hint("%s", why)
 		}
-		var restored admin.Restored
-		if err := admin.Ask(ctx, http.MethodPut, c.Admins(), "/backup?timeout=1m", file, &restored); err != nil {
+		restored, err := adminapi.Restore(ctx, c.Admins(), file)
+		if err != nil {
 			return failure(err)
 		}
 		l.Hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)

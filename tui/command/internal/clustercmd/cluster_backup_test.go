@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"quorumlab/checker/recorded"
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -27,7 +27,7 @@ import (
 // returns the last. Acknowledged returns one that was acknowledged just now.
 func (c *town) writes() (acknowledged func() int, stop func() int) {
 	c.t.Helper()
-	client := c.gateway(admin.ClientOptions{})
+	client := c.gateway(adminapi.RetryOptions{})
 	ctx, cancel := context.WithCancel(c.t.Context())
 	done, last := make(chan int), 0
 	go func() {

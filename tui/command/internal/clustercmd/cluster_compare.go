@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
@@ -36,17 +35,17 @@ func newClusterCompare(l *app) *cobra.Command {
 		defer cancel()
 		nodes := slices.DeleteFunc(slices.Clone(c.Nodes), func(n supervisor.NodeLayout) bool { return n.Removed })
 		admins := supervisor.Layout{Nodes: nodes}.Admins()
-		var marked admin.Digest
-		if err := admin.Ask(ctx, http.MethodPost, admins, "/mark?timeout=5s", nil, &marked); err != nil {
+		marked, err := adminapi.AppendMark(ctx, admins, 5*time.Second)
+		if err != nil {
 			return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
 		}
-		digests, errs := admin.AskEach[admin.Digest](ctx, admins, "/digest?mark="+marked.Mark)
+		digests, errs := adminapi.GetDigests(ctx, admins, marked)
 		return l.judgeCopies(nodes, marked.Members, digests, errs)
 	})
 }
 
 // judgeCopies says what each node has answered.
-func (l *app) judgeCopies(nodes []supervisor.NodeLayout, members []protocols.NodeID, digests []admin.Digest, errs []error) error {
+func (l *app) judgeCopies(nodes []supervisor.NodeLayout, members []protocols.NodeID, digests []adminapi.Digest, errs []error) error {
 	same := map[string]int{} // how many nodes have a digest
 	for i := range digests {
 		if errs[i] == nil {

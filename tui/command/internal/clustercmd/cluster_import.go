@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/tui/command/internal/cli"
@@ -102,10 +102,10 @@ func (l *app) keepImport(data *datadir.Data, name string) error {
 		return cli.UsageError(otherServer, "%s", done.Error)
 	}
 	whole.CountQuotas()
-	first := admin.Backup{
+	first := adminapi.BackupHeader{
 		Schema: 1, Cluster: "import", Protocol: "zookeeper", Epoch: uint64(load.Zxid) >> 32, Revision: uint64(load.Zxid), Time: time.Now().UTC(),
 	}
-	if err := cli.ReplaceFile(name, func(w io.Writer) error { return admin.WriteBackup(w, first, whole) }); err != nil {
+	if err := cli.ReplaceFile(name, func(w io.Writer) error { return adminapi.WriteBackup(w, first, whole) }); err != nil {
 		return err
 	}
 	l.Hint("%s: %s, as of transaction 0x%x", name, cli.Plural(whole.Nodes.Count, "znode"), data.Zxid)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -66,8 +65,8 @@ func newClusterMembers(l *app) *cobra.Command {
 
 // printRemoteMembers prints the members as the first node that answers knows them.
 func (l *app) printRemoteMembers(ctx context.Context, c located) error {
-	var status admin.Status
-	if err := admin.Ask(ctx, http.MethodGet, c.Admins(), "/v1/status", nil, &status); err != nil {
+	status, err := adminapi.GetAnyStatus(ctx, c.Admins())
+	if err != nil {
 		return failure(err)
 	}
 	fmt.Fprintln(l.Out, joinNodes(status.Members))
@@ -77,8 +76,8 @@ func (l *app) printRemoteMembers(ctx context.Context, c located) error {
 // transferRemoteLeadership asks each node in turn to hand over, until one of them is the leader.
 func transferRemoteLeadership(ctx context.Context, c located, to protocols.NodeID) (err error) {
 	for _, client := range c.Admins() {
-		err = admin.TransferLeadership(ctx, client, to)
-		if fault, answered := errors.AsType[*admin.Fault](err); err == nil || answered && fault.Kind != protocols.NotLeader {
+		err = adminapi.TransferLeadership(ctx, client, to)
+		if fault, answered := errors.AsType[*adminapi.Error](err); err == nil || answered && fault.Kind != protocols.NotLeader {
 			break
 		}
 	}
@@ -92,10 +91,9 @@ const membersWithin = 15 * time.Second
 func reconfigure(ctx context.Context, c located, members []protocols.NodeID) error {
 	ctx, cancel := context.WithTimeout(ctx, membersWithin)
 	defer cancel()
-	client := admin.NewClient(c.Admins(), admin.ClientOptions{})
-	err := client.Reconfigure(ctx, c.Admins(), members)
-	_, unknown := errors.AsType[*admin.UnknownError](err)
-	if fault, told := errors.AsType[*admin.Fault](err); unknown || told && fault.Unknown() {
+	err := adminapi.Reconfigure(ctx, c.Admins(), members, adminapi.RetryOptions{})
+	unknown := errors.Is(err, tcp.ErrUnknown)
+	if fault, told := errors.AsType[*adminapi.Error](err); unknown || told && fault.IsOutcomeUnknown() {
 		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New("no node confirms that the members have changed\n  hint: `quorumlab cluster status` shows who votes as soon as there is a leader")}
 	} else if told {
 		return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("the members stay as they are: %w", fault)}
@@ -148,7 +146,7 @@ func newClusterAdd(l *app) *cobra.Command {
 			return n.ID == leader.ID || n.PID == 0 && !slices.Contains(members, n.ID)
 		})
 		for _, node := range append(followers, *leader) {
-			if err := admin.Reload(ctx, node.Admin); err != nil {
+			if err := adminapi.Reload(ctx, node.Admin); err != nil {
 				l.Hint("node %d does not know the new one: %v", node.ID, err)
 				continue
 			}
@@ -206,8 +204,8 @@ func newClusterLead(l *app) *cobra.Command {
 		} else if !slices.Contains(members, id) {
 			return cli.UsageError("", "node %d has no vote, so it cannot lead; the voters are %s", id, joinNodes(members))
 		}
-		err = admin.TransferLeadership(ctx, leader.Admin, id)
-		if fault, refused := errors.AsType[*admin.Fault](err); refused && !fault.Unknown() {
+		err = adminapi.TransferLeadership(ctx, leader.Admin, id)
+		if fault, refused := errors.AsType[*adminapi.Error](err); refused && !fault.IsOutcomeUnknown() {
 			return failure(err)
 		}
 		return until(ctx, func() error { // also if the answer was lost

@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -51,7 +51,7 @@ func TestMembersChangeOnce(t *testing.T) {
 			for _, other := range c.status().Nodes[1:] {
 				admins = append(admins, other.Admin)
 			}
-			if err := admin.NewClient(admins, admin.ClientOptions{}).Reconfigure(t.Context(), admins, []protocols.NodeID{1, 2}); err != nil {
+			if err := adminapi.Reconfigure(t.Context(), admins, []protocols.NodeID{1, 2}, adminapi.RetryOptions{}); err != nil {
 				t.Error(err)
 			}
 			if lost.Load() != 1 {

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network"
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols/display"
 	"quorumlab/scenarios/cluster/supervisor"
@@ -36,7 +36,7 @@ type nodeStatus struct {
 	Clients string `json:"clients"`
 	Admin   string `json:"admin"`
 	// Door is the node's own status report, nil if it gives none.
-	Door *admin.Status `json:"door,omitempty"`
+	Door *adminapi.Status `json:"door,omitempty"`
 }
 
 // newClusterStatus makes `cluster status`.
@@ -76,7 +76,7 @@ func statusOf(ctx context.Context, dir string) (clusterStatus, error) {
 		}
 		if status.State == "running" {
 			asking, cancel := context.WithTimeout(ctx, statusWithin)
-			if said, err := admin.AskStatus(asking, node.Admin); err == nil {
+			if said, err := adminapi.GetStatus(asking, node.Admin); err == nil {
 				status.Door = &said
 			}
 			cancel()

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols/kv"
 )
 
@@ -18,7 +18,7 @@ func TestFailover(t *testing.T) {
 	for _, protocol := range tried("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
 			c := newTown(t, "--protocol", protocol)
-			client := c.gateway(door.ClientOptions{Attempt: 300 * time.Millisecond})
+			client := c.gateway(door.ClientOptions{AttemptTimeout: 300 * time.Millisecond})
 			put := func(value string) {
 				if _, err := client.Do(t.Context(), kv.Command{Op: machine.Put, Key: "k", Value: value}); err != nil {
 					t.Fatal(err)

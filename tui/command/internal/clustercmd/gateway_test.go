@@ -5,15 +5,15 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/cluster/supervisor"
 )
 
 // gateway returns a client of a cluster whose replicas hold keys and no znodes.
-func (c *town) gateway(options admin.ClientOptions) *admin.Client {
-	return admin.NewClient(c.doors(), options)
+func (c *town) gateway(options adminapi.RetryOptions) *adminapi.CommandClient {
+	return adminapi.NewCommandClient(c.doors(), options)
 }
 
 // from returns addresses in a circle that begins with one of them.
@@ -35,7 +35,7 @@ func (c *town) doors() []string {
 func (c *town) do(within time.Duration, command protocols.Command) (protocols.Result, error) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), within)
 	defer cancel()
-	return c.gateway(admin.ClientOptions{}).Do(ctx, command)
+	return c.gateway(adminapi.RetryOptions{}).Do(ctx, command)
 }
 
 func (c *town) put(key, value string) {

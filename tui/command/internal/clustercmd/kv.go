@@ -6,20 +6,23 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"os"
 	"strings"
 	"time"
 	"unicode"
 
-	"github.com/go-zookeeper/zk"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/server/zkclient"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/scenarios/cluster"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -39,7 +42,7 @@ func newKV(l *app) *cobra.Command {
 		Short: "Read, write and watch the keys of a real cluster",
 		Long: "Kv talks to a cluster as any ZooKeeper client does, and so works with ZooKeeper servers, too. A key\n" +
 			"is a path: `a` means /a, and writing a/b creates /a if necessary. Clusters of the lab's protocols\n" +
-			"have no znodes, and are reached through their gateway. A write takes effect only once, whatever\n" +
+			"have no znodes, and get raw commands over HTTP. A write takes effect at most once, whatever\n" +
 			"fails. The cluster is the one given by --servers or --dir, or the last one started with `cluster\n" +
 			"up`. The exit code is 1 if a key has no value or a condition did not hold, and 3 if nobody answers\n" +
 			"in time; the message says whether a write may have taken effect.",
@@ -74,55 +77,9 @@ func (f *kvFlags) addresses(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	if !nodeconfig.Znodes(c.Protocol) {
-		return nil, otherProtocol(c.Nodes[0].Clients, c.Protocol)
+		return nil, notZooKeeperError(c.Nodes[0].Clients, c.Protocol)
 	}
 	return c.Doors(), c.runs(ctx)
-}
-
-// requestMost is the maximum size of a request in bytes, valueMost that of a value: by
-// default, servers accept a little more than 1 MiB.
-const (
-	requestMost = valueMost + 64<<10
-	valueMost   = 1 << 20
-)
-
-// do has the cluster execute a kv.Command or a kv.Transaction, within the time limit.
-func do[R any](ctx context.Context, f *kvFlags, command protocols.Command) (result R, err error) {
-	ctx, cancel := context.WithTimeout(ctx, f.timeout)
-	defer cancel()
-	var client cluster.Client
-	var servers []string
-	if c, missing := locate(f.dir); len(f.servers) == 0 && missing == nil && !nodeconfig.Znodes(c.Protocol) {
-		servers, client, err = c.Doors(), admin.NewClient(c.Doors(), admin.ClientOptions{}), c.runs(ctx)
-	} else if servers, client, err = f.connect(ctx); err == nil {
-		defer client.(*znodes).close()
-	}
-	if err != nil {
-		return result, err
-	}
-	got, err := client.Do(ctx, command)
-	result, _ = got.(R)
-	return result, kvError(ctx, servers, err)
-}
-
-// kvError adds an exit code and a hint to a client error.
-func kvError(ctx context.Context, servers []string, err error) error {
-	_, unknown := errors.AsType[*admin.UnknownError](err)
-	switch {
-	case err == nil:
-		return nil
-	case unknown:
-		return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
-	case ctx.Err() != nil:
-		return unanswered(servers, err)
-	case errors.Is(err, zk.ErrNotEmpty):
-		return cli.UsageError("delete those first", "there are other keys below this one")
-	case errors.Is(err, zk.ErrNoAuth):
-		return cli.UsageError("", "the znode's access rules forbid it")
-	case errors.Is(err, zk.ErrNoChildrenForEphemerals):
-		return cli.UsageError("", "the parent znode ends with its client's session, and can have no children")
-	}
-	return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 }
 
 // keyOf returns the key for a name, which may begin with a slash like a path.
@@ -145,14 +102,14 @@ type kvAnswer struct {
 	Done *bool `json:"done,omitempty"`
 	// Version is how often the value was replaced since the key was made; only `watch` tells.
 	Version *int32 `json:"version,omitempty"`
-	admin.Value
+	adminapi.Value
 }
 
 // answerOf tells what a result says about its key.
 func answerOf(key string, r kv.Result) kvAnswer {
 	answer := kvAnswer{Schema: 1, Key: "/" + key, Found: r.Found}
 	if r.Found {
-		answer.Value = admin.ValueOf(r.Value)
+		answer.Value = adminapi.NewValue(r.Value)
 	}
 	return answer
 }
@@ -214,7 +171,7 @@ func (l *app) kv(ctx context.Context, flags *kvFlags, c kv.Command) (err error) 
 	answer, reads := answerOf(c.Key, result), c.Op == kv.Get
 	done := c.Op == kv.Put || result.Swapped || c.Op == kv.Delete && result.Found
 	if done {
-		answer.Found, answer.Value = c.Op != kv.Delete, admin.Value{}
+		answer.Found, answer.Value = c.Op != kv.Delete, adminapi.Value{}
 	}
 	if !reads {
 		answer.Done = &done
@@ -285,10 +242,11 @@ func newKVWatch(l *app, flags *kvFlags) *cobra.Command {
 			"ZooKeeper.",
 		Example: "  quorumlab kv watch a",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return flags.follow(cmd.Context(), args[0], func(key string, now znode) bool {
-				answer, text := answerOf(key, now.Result), holding(key, now.Result)
-				if now.Found {
-					answer.Version, text = &now.version, fmt.Sprint(text, ", version ", now.version)
+			return flags.follow(cmd.Context(), args[0], func(key string, now zkclient.Znode) bool {
+				result := kv.Result{Found: now.Exists, Value: now.Data}
+				answer, text := answerOf(key, result), holding(key, result)
+				if now.Exists {
+					answer.Version, text = &now.Version, fmt.Sprint(text, ", version ", now.Version)
 				}
 				if l.JSON { // one line each
 					encoder := json.NewEncoder(l.Out)
@@ -306,16 +264,8 @@ func newKVWatch(l *app, flags *kvFlags) *cobra.Command {
 	return cmd
 }
 
-// connect opens a session with the cluster, and returns its servers. The caller must close the session.
-func (f *kvFlags) connect(ctx context.Context) (servers []string, z *znodes, err error) {
-	if servers, err = f.addresses(ctx); err == nil {
-		z, err = openZnodes(ctx, servers, f.timeout, net.DialTimeout)
-	}
-	return servers, z, err
-}
-
 // follow reports a key's value, and then each change to it, until tell returns false or it is interrupted.
-func (f *kvFlags) follow(ctx context.Context, name string, tell func(key string, now znode) bool) error {
+func (f *kvFlags) follow(ctx context.Context, name string, tell func(key string, now zkclient.Znode) bool) error {
 	key, err := keyOf(name)
 	if err != nil {
 		return err
@@ -324,8 +274,8 @@ func (f *kvFlags) follow(ctx context.Context, name string, tell func(key string,
 	if err != nil {
 		return err
 	}
-	defer z.close()
-	err = z.follow(ctx, "/"+key, func(now znode) bool { return tell(key, now) })
+	defer z.Close()
+	err = z.Watch(ctx, "/"+key, func(now zkclient.Znode) bool { return tell(key, now) })
 	if ctx.Err() != nil {
 		return nil // as it has to be
 	}
@@ -338,4 +288,128 @@ func holding(key string, r kv.Result) string {
 		return "/" + key + " has no value"
 	}
 	return fmt.Sprintf("/%s = %q", key, r.Value)
+}
+
+// valueMost is the size in bytes of the largest value, which is about what servers accept by default.
+const valueMost = 1 << 20
+
+// sessionTimeout is how long the servers keep the session of a command that was killed.
+const sessionTimeout = 10 * time.Second
+
+// do executes a kv.Command or a kv.Transaction within --timeout, and returns its result, which has the
+// type R. It uses ZooKeeper's protocol, unless the cluster is a local one with another protocol.
+func do[R any](ctx context.Context, f *kvFlags, command protocols.Command) (result R, err error) {
+	ctx, cancel := context.WithTimeout(ctx, f.timeout)
+	defer cancel()
+	var untyped protocols.Result
+	if c, err := locate(f.dir); len(f.servers) == 0 && err == nil && !nodeconfig.Znodes(c.Protocol) {
+		if err := c.runs(ctx); err != nil {
+			return result, err
+		}
+		untyped, err = adminapi.NewCommandClient(c.Doors(), adminapi.RetryOptions{}).Do(ctx, command)
+		result, _ = untyped.(R)
+		return result, kvError(ctx, c.Doors(), err)
+	}
+	servers, client, err := f.connect(ctx)
+	if err != nil {
+		return result, err
+	}
+	defer client.Close()
+	untyped, err = client.Do(ctx, command)
+	result, _ = untyped.(R)
+	return result, kvError(ctx, servers, err)
+}
+
+// connect opens a ZooKeeper session with the cluster within --timeout, and returns the cluster's
+// addresses and the client. The caller must close the client.
+func (f *kvFlags) connect(ctx context.Context) ([]string, *zkclient.Client, error) {
+	servers, err := f.addresses(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	client := zkclient.Connect(ctx, zkclient.Options{
+		Servers: func() []string { return servers }, FirstServer: rand.IntN(len(servers)), SessionTimeout: sessionTimeout,
+	})
+	connectCtx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer time.AfterFunc(f.timeout, func() { cancel(context.DeadlineExceeded) }).Stop()
+	// If there is no session after a second, the servers have no leader yet or speak another protocol.
+	defer time.AfterFunc(time.Second, func() {
+		if err := checkSpeaksZooKeeper(connectCtx, servers); err != nil {
+			cancel(err)
+		}
+	}).Stop()
+	if err = client.AwaitSession(connectCtx); err == nil {
+		return servers, client, nil
+	}
+	client.Close()
+	if _, isUsageError := errors.AsType[*cli.ExitError](err); !isUsageError {
+		err = noServerError(servers, err)
+	}
+	return nil, nil, err
+}
+
+// checkSpeaksZooKeeper returns a usage error if one of the servers says over HTTP that it runs a
+// protocol without znodes.
+func checkSpeaksZooKeeper(ctx context.Context, servers []string) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	for _, server := range servers {
+		if status, err := adminapi.GetStatus(ctx, server); err == nil && !nodeconfig.Znodes(status.Protocol) {
+			return notZooKeeperError(server, status.Protocol)
+		}
+	}
+	return nil
+}
+
+// notZooKeeperError returns the error for a ZooKeeper request to a server with another protocol.
+func notZooKeeperError(server, protocol string) error {
+	return cli.UsageError(fmt.Sprintf(`send it a raw command: curl http://%s/v1/command -d '{"op": "get", "key": "a"}'`+"\n"+
+		"        or start a cluster for ZooKeeper's clients: quorumlab cluster up --dir /tmp/q (on Paxos: --protocol zookeeper-paxos)", server),
+		"the node at %s runs %s, which has no znodes", server, protocol)
+}
+
+// noServerError returns the error for a request that none of the servers answered in time.
+func noServerError(servers []string, cause error) error {
+	const hint = "`quorumlab cluster status` shows which nodes run. Without a majority none serves; " +
+		"a node also rejects connections above its limit per client address (maxClientCnxns)"
+	return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("no node serves at %s: %w\n  hint: %s", strings.Join(servers, ", "), cause, hint)}
+}
+
+// kvError adds an exit code and a hint to the error of a client. It returns nil if err is nil.
+func kvError(ctx context.Context, servers []string, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, tcp.ErrUnknown):
+		return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
+	case ctx.Err() != nil:
+		return noServerError(servers, err)
+	case errors.Is(err, zkclient.Error{Code: tree.NotEmpty}):
+		return cli.UsageError("delete those first", "there are other keys below this one")
+	case errors.Is(err, zkclient.Error{Code: tree.NoAuth}):
+		return cli.UsageError("", "the znode's ACL forbids this")
+	case errors.Is(err, zkclient.Error{Code: tree.NoChildrenForEphemerals}):
+		return cli.UsageError("", "the parent znode is ephemeral, and cannot have children")
+	}
+	return &cli.ExitError{Code: cli.ExitUsage, Err: err}
+}
+
+// newKVLock returns the hidden command `kv lock`, which `torture` starts as an application process.
+func newKVLock(l *app, flags *kvFlags) *cobra.Command {
+	var hold, rest time.Duration
+	cmd := &cobra.Command{
+		Use: "lock", Short: "Take turns with a lock until the standard input ends, and print what happens", Hidden: true, Args: cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			ctx := untilReturns(cmd.Context(), func() { io.Copy(io.Discard, l.In) })
+			servers, err := flags.addresses(ctx)
+			if err == nil {
+				cluster.RunLockApplication(ctx, servers, hold, rest, l.Out)
+			}
+			return err
+		},
+	}
+	cmd.Flags().DurationVar(&hold, "hold", time.Second, "how long to hold the lock")
+	cmd.Flags().DurationVar(&rest, "rest", time.Second, "how long to wait before the next turn")
+	return cmd
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/server/zkport"
+	"quorumlab/network/server/zkclient"
 	"quorumlab/protocols/recipes"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -120,12 +120,12 @@ func runnable(cmd *cobra.Command, args []string) error {
 func (l *app) hold(cmd *cobra.Command, flags *recipeFlags, kind string, args []string, lost func() error) error {
 	ctx, end := untilHangup(cmd.Context())
 	defer end()
-	servers, session, err := flags.open(ctx)
+	servers, session, err := flags.newSession(ctx)
 	if err != nil {
 		return err
 	}
 	lock := &recipes.ZnodeLock{Session: session, Path: "/" + flags.name, Kind: kind, Wanted: true}
-	app := zkport.NewApplication(lock, servers)
+	app := zkclient.NewApplication(lock, servers)
 	waits := func() string { return lock.Path + " is held by another process; waiting" }
 	var granted atomic.Int32 // milliseconds that the session lasts: servers may grant less than --session
 	for turn, token := range l.turns(ctx, app, &lock.Session, waits, func() uint64 {
@@ -163,12 +163,12 @@ func newRecipeWatch(l *app, flags *recipeFlags) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			var failed error
-			err := flags.follow(ctx, args[0], func(key string, now znode) bool {
-				if !now.Found {
+			err := flags.follow(ctx, args[0], func(key string, now zkclient.Znode) bool {
+				if !now.Exists {
 					l.Hint("/%s has no value; waiting for one", key)
 					return true
 				}
-				failed = l.command(ctx, args[1:], sessionTimeout, strings.NewReader(now.Value))
+				failed = l.command(ctx, args[1:], sessionTimeout, strings.NewReader(now.Data))
 				return failed == nil
 			})
 			return cmp.Or(failed, err)

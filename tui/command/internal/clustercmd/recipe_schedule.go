@@ -13,7 +13,7 @@ import (
 	"github.com/robfig/cron/v3"
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/server/zkport"
+	"quorumlab/network/server/zkclient"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/recipes"
@@ -87,7 +87,7 @@ func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
 func (l *app) work(ctx context.Context, flags *recipeFlags, worker *recipes.Worker, alert string, args []string) error {
 	ctx, end := untilHangup(ctx)
 	defer end()
-	servers, session, err := flags.open(ctx)
+	servers, session, err := flags.newSession(ctx)
 	if err != nil {
 		return err
 	}
@@ -102,11 +102,11 @@ func (l *app) work(ctx context.Context, flags *recipeFlags, worker *recipes.Work
 	client := &zookeeper.Client{Session: session}
 	worker.Name = fmt.Sprint(host, ":", os.Getpid())
 	worker.Caller = recipes.Caller{Znodes: client, Patience: flags.session}
-	app := zkport.NewApplication(worker, servers)
+	app := zkclient.NewApplication(worker, servers)
 	app.Clock = wallClock
 	var alerts sync.WaitGroup
 	defer alerts.Wait()
-	app.Noted = func(note protocols.Note) {
+	app.OnNote = func(note protocols.Note) {
 		if note.Kind != recipes.Alerted {
 			return
 		}

@@ -3,6 +3,7 @@ package clustercmd
 import (
 	"bufio"
 	"io"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -117,7 +118,7 @@ func TestElectedAgain(t *testing.T) {
 	c := newTown(t, "--nodes", "1")
 	w := startWorker(t, c, "elect", "--name", "shop/boss", "--", "sh", "-c", `echo leads with $QUORUMLAB_TOKEN; read x`)
 	before := w.says("leads with")
-	z, _, err := zk.Connect([]string{c.status().Nodes[0].Clients}, 10*time.Second, zk.WithLogger(mute{}))
+	z, _, err := zk.Connect([]string{c.status().Nodes[0].Clients}, 10*time.Second, zk.WithLogger(log.New(io.Discard, "", 0)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"iter"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -14,23 +13,11 @@ import (
 	"syscall"
 	"time"
 
-	"quorumlab/network/server/zkport"
+	"quorumlab/network/server/zkclient"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/tui/command/internal/cli"
 )
-
-// open returns the cluster's servers, by number, and a session with them for an application.
-func (f *recipeFlags) open(ctx context.Context) (map[protocols.NodeID]string, zookeeper.Session, error) {
-	session := zookeeper.Session{Self: protocols.NodeID(rand.Uint32()), Timeout: int32(f.session.Milliseconds())} // spread over the servers
-	all, err := f.addresses(ctx)
-	servers := map[protocols.NodeID]string{}
-	for i, server := range all {
-		id := protocols.NodeID(i + 1)
-		servers[id], session.Servers = server, append(session.Servers, id)
-	}
-	return servers, session, err
-}
 
 // untilHangup returns a context that also ends when the terminal hangs up, unless nohup(1) prevents that.
 func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
@@ -50,10 +37,10 @@ type turn struct {
 // turns runs an application, and yields each of its turns with a context that ends with the turn.
 // Number returns the application's current turn, 0 for none. Its session is closed when the loop
 // ends or is interrupted. If the first turn is slow to come, the user is told why it waits.
-func (l *app) turns(ctx context.Context, app *zkport.Application, session *zookeeper.Session, waits func() string, number func() uint64) iter.Seq2[context.Context, uint64] {
+func (l *app) turns(ctx context.Context, app *zkclient.Application, session *zookeeper.Session, waits func() string, number func() uint64) iter.Seq2[context.Context, uint64] {
 	return func(yield func(context.Context, uint64) bool) {
 		present, next := turn{end: func() {}}, make(chan turn, 1)
-		app.Stepped = func() {
+		app.AfterStep = func() {
 			now := number()
 			if now == present.number {
 				return
@@ -150,4 +137,11 @@ func killIfOrphaned(pid int, group bool) (release func()) {
 		_ = guard.Process.Kill()
 		_ = guard.Wait()
 	}
+}
+
+// newSession returns the client addresses of the cluster's servers, and a session with them that lasts
+// as long as --session says.
+func (f *recipeFlags) newSession(ctx context.Context) ([]string, zookeeper.Session, error) {
+	servers, err := f.addresses(ctx)
+	return servers, zkclient.NewSession(len(servers), f.session), err
 }

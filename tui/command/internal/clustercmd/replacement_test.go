@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -9,14 +10,16 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/cluster/load"
 	"quorumlab/scenarios/cluster/supervisor"
 )
 
 // TestRollingReplacement: all three machines of a cluster are replaced, one after the other,
-// under 500 writes a second. None fails, none is lost or done twice, and nobody waits long.
+// under 500 writes a second. None fails, none is lost or done twice, and nobody waits long. Only a
+// write that reaches a node as it shuts down may have an unknown outcome.
 func TestRollingReplacement(t *testing.T) {
 	for _, protocol := range tried("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
@@ -33,22 +36,25 @@ func TestRollingReplacement(t *testing.T) {
 			known()
 			const clients = 8
 			type session struct {
-				client *admin.Client
+				client *adminapi.CommandClient
 				doors  *[]string
 			}
 			sessions := make([]session, clients)
-			var answered atomic.Uint64
+			var answered, unknown atomic.Uint64
 			ctx, stop := context.WithCancel(t.Context())
 			results := make(chan *load.Result, 1)
 			go func() {
 				results <- load.Run(ctx, load.Options{Clients: clients, Rate: 500, Duration: time.Minute, Do: func(_ context.Context, client int, _ uint64) error {
 					s := &sessions[client]
 					if now := doors.Load(); s.doors != now {
-						*s = session{admin.NewClient(from(client, *now), admin.ClientOptions{Attempt: time.Second}), now}
+						*s = session{adminapi.NewCommandClient(from(client, *now), adminapi.RetryOptions{AttemptTimeout: time.Second}), now}
 					}
 					_, err := s.client.Do(t.Context(), kv.Command{Op: kv.Add, Key: "sum", Value: "1"})
 					if err == nil {
 						answered.Add(1)
+					} else if errors.Is(err, tcp.ErrUnknown) {
+						unknown.Add(1)
+						return nil
 					}
 					return err
 				}})
@@ -61,7 +67,7 @@ func TestRollingReplacement(t *testing.T) {
 			stop()
 			result := <-results
 			sum, err := strconv.ParseUint(c.get("sum"), 10, 64)
-			if err != nil || result.Failed > 0 || sum != answered.Load() {
+			if err != nil || result.Failed > 0 || sum < answered.Load() || sum > answered.Load()+unknown.Load() || unknown.Load() > 3*clients {
 				t.Errorf("%d writes are answered and %d fail (%v), and the sum is %d", answered.Load(), result.Failed, result.FirstError, sum)
 			}
 			longest := result.Percentile(100)
@@ -85,7 +91,7 @@ func TestWritesGoToTheNextLeader(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			client := admin.NewClient(layout.Doors()[leader.ID%3:][:1], admin.ClientOptions{Attempt: 40 * time.Second, Once: true})
+			client := adminapi.NewCommandClient(layout.Doors()[leader.ID%3:][:1], adminapi.RetryOptions{AttemptTimeout: 40 * time.Second, SingleRound: true})
 			answer, err := client.Do(t.Context(), kv.Command{Op: kv.Add, Key: "sum", Value: "1"})
 			if sum := c.get("sum"); err != nil || sum != "2" {
 				t.Errorf("%+v, %v, and the sum is %s", answer, err, sum)

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -127,7 +127,7 @@ func (s *zooServer) await(what, want string) {
 // runShell runs a command line in the server's folder, as an operator who has logged in.
 func (s *zooServer) runShell(line string) (code int, output string) {
 	command := exec.Command("sh", "-c", line)
-	command.Dir, command.Env = s.dir, append(os.Environ(), admin.LoginVariable+"="+superLogin)
+	command.Dir, command.Env = s.dir, append(os.Environ(), adminapi.LoginVariable+"="+superLogin)
 	text, err := command.CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		code = exit.ExitCode()
@@ -144,7 +144,7 @@ func TestAdminPortFailsClosed(t *testing.T) {
 		"GET /healthz": {200, 200}, "GET /metrics": {200, 200}, "GET /commands/mntr": {200, 200}, "GET /v1/status": {200, 200},
 		"GET /backup": {401, 200}, "GET /backup?local=yes": {401, 200}, "PUT /backup": {401, 403}, "PUT /members": {401, 403}, "PUT /leader": {401, 400},
 		"POST /reload": {401, 200}, "POST /mark": {401, 200}, "GET /debug/pprof/heap": {401, 200}, "GET /commands/dump": {401, 200},
-		"GET /commands/wchp": {401, 200}, "GET /v1/kv/zookeeper": {401, 200}, "GET /metrics/../backup": {401, 200}, "GET /unknown": {401, 404},
+		"GET /commands/wchp": {401, 200}, "GET /metrics/../backup": {401, 200}, "GET /unknown": {401, 404},
 	} {
 		for login, status := range map[string]int{"": want.anonymous, "super:wrong": want.anonymous, "anybody:else": want.anonymous, superLogin: want.superuser} {
 			if got, body := s.request(what, login, ""); got != status {
@@ -152,7 +152,7 @@ func TestAdminPortFailsClosed(t *testing.T) {
 			}
 		}
 	}
-	if code, output := s.runShell(admin.LoginVariable + "= quorumlab cluster backup b --admin " + s.admin); code != cli.ExitUsage || !strings.Contains(output, admin.LoginVariable) {
+	if code, output := s.runShell(adminapi.LoginVariable + "= quorumlab cluster backup b --admin " + s.admin); code != cli.ExitUsage || !strings.Contains(output, adminapi.LoginVariable) {
 		t.Errorf("a backup without a login: code %d, %s", code, output)
 	}
 	audit := s.read("zookeeper_audit.log")

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,7 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/network/server/admin"
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
@@ -115,7 +117,7 @@ func (c *town) write(clients int) *writers {
 	c.t.Helper()
 	l := &writers{t: c.t, acked: make(chan struct{})}
 	for i := range clients {
-		client := admin.NewClient(from(i, c.doors()), admin.ClientOptions{Attempt: 500 * time.Millisecond})
+		client := adminapi.NewCommandClient(from(i, c.doors()), adminapi.RetryOptions{AttemptTimeout: 500 * time.Millisecond})
 		l.clients.Go(func() {
 			l.run(client, fmt.Sprint("k", i))
 		})
@@ -124,7 +126,7 @@ func (c *town) write(clients int) *writers {
 }
 
 // run changes a key again and again, each time only if the write before it is still there.
-func (l *writers) run(client *admin.Client, key string) {
+func (l *writers) run(client *adminapi.CommandClient, key string) {
 	command := kv.Command{Op: kv.CAS, Key: key, Absent: true}
 	var longest time.Duration
 	for number := 1; !l.stop.Load(); number++ {
@@ -132,6 +134,11 @@ func (l *writers) run(client *admin.Client, key string) {
 		begin := time.Now()
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		result, err := client.Do(ctx, command)
+		for errors.Is(err, tcp.ErrUnknown) && ctx.Err() == nil { // A repeated compare-and-set finds its own value.
+			if result, err = client.Do(ctx, command); result == (kv.Result{Found: true, Value: command.Value}) {
+				result = kv.Result{Swapped: true}
+			}
+		}
 		cancel()
 		if r, ok := result.(kv.Result); err != nil || !ok || !r.Swapped {
 			l.t.Errorf("%+v after %v: %+v, %v", command, time.Since(begin), result, err)

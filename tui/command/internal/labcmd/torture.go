@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/recorded"
-	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/cluster"
@@ -150,12 +149,7 @@ func (l *lab) realOptions(flags *tortureFlags, program string, written []spec.Ru
 		Judge: func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
 			return l.judgeLives(ctx, clusterTraces(dir), watcher)
 		},
-		Services: map[string]cluster.Service{}, Written: written,
-	}
-	for _, name := range l.ServableProtocols() {
-		if nodeconfig.Znodes(name) {
-			options.Services[name] = clustercmd.ZookeeperClients{}
-		}
+		Written: written,
 	}
 	return options
 }

@@ -1,0 +1,128 @@
+package adminapi
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"strconv"
+	"sync"
+	"time"
+
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+)
+
+// The functions in this file take admin addresses, as host:port. If a node rejects a request, their
+// error wraps an *Error.
+
+// GetStatus returns the status of the node at an admin address, or at a client address that serves raw
+// commands.
+func GetStatus(ctx context.Context, address string) (status Status, err error) {
+	err = request{method: http.MethodGet, path: "/v1/status", response: &status}.send(ctx, address)
+	return status, err
+}
+
+// CheckReady returns nil if the node at an admin address can serve clients, and otherwise the reason.
+func CheckReady(ctx context.Context, address string) error {
+	return request{method: http.MethodGet, path: "/readyz"}.send(ctx, address)
+}
+
+// retryPeriod is how long sendToAny keeps trying nodes that are starting or have no leader.
+const retryPeriod = 5 * time.Second
+
+// sendToAny sends a request that is safe to repeat to one node after another, until one succeeds. It
+// starts no new attempt after retryPeriod, but lets a running attempt finish.
+func (r request) sendToAny(ctx context.Context, addresses []string) error {
+	retryCtx, cancel := context.WithTimeout(ctx, retryPeriod)
+	defer cancel()
+	_, err := (&failover{addresses: addresses}).try(retryCtx, false, func(address string) error {
+		return r.sendIfAlive(ctx, address, "/healthz")
+	})
+	return err
+}
+
+// getFromEach sends a GET request to all addresses concurrently. It returns the first JSON object of each
+// response, and each error, in the order of the addresses.
+func getFromEach[T any](ctx context.Context, addresses []string, path string) ([]T, []error) {
+	responses, errs := make([]T, len(addresses)), make([]error, len(addresses))
+	var wg sync.WaitGroup
+	for i := range addresses {
+		wg.Go(func() {
+			errs[i] = request{method: http.MethodGet, path: path, response: &responses[i]}.sendToAny(ctx, addresses[i:i+1])
+		})
+	}
+	wg.Wait()
+	return responses, errs
+}
+
+// Reconfigure makes the given nodes the voting members. It tries one address after another with the same
+// idempotency key, so the change is made at most once. If the error matches tcp.ErrUnknown, the change
+// may have been made.
+func Reconfigure(ctx context.Context, addresses []string, members []protocols.NodeID, options RetryOptions) error {
+	r := request{method: http.MethodPut, path: "/members", idempotencyKey: strconv.Itoa(1 + rand.IntN(MaxIdempotencyKey)), body: Members{members}}
+	nodes := failover{addresses: addresses, singleRound: options.SingleRound}
+	outcomeUnknown, err := nodes.try(ctx, false, func(address string) error {
+		ctx, cancel := context.WithTimeout(ctx, options.attemptTimeout())
+		defer cancel()
+		return r.sendIfAlive(ctx, address, "/healthz")
+	})
+	if outcomeUnknown {
+		return fmt.Errorf("%w: %w", tcp.ErrUnknown, err)
+	}
+	return err
+}
+
+// TransferLeadership asks the leader at address to hand over to another node. Unless the error is an
+// *Error whose outcome is known, the transfer may have happened despite the error.
+func TransferLeadership(ctx context.Context, address string, to protocols.NodeID) error {
+	return request{method: http.MethodPut, path: "/leader", body: Leader{to}}.sendIfAlive(ctx, address, "/healthz")
+}
+
+// Reload asks a node to adopt the peers that its configuration file lists now. It returns when the node
+// has restarted with them.
+func Reload(ctx context.Context, address string) error {
+	return request{method: http.MethodPost, path: "/reload"}.sendIfAlive(ctx, address, "/healthz")
+}
+
+// AppendMark appends a mark to the log through any of the nodes, each of which gets the given time.
+func AppendMark(ctx context.Context, addresses []string, timeout time.Duration) (mark Mark, err error) {
+	err = request{method: http.MethodPost, path: "/mark?timeout=" + timeout.String(), response: &mark}.sendToAny(ctx, addresses)
+	return mark, err
+}
+
+// GetDigests returns each node's digest at a mark, and each node's error, in the order of the addresses.
+func GetDigests(ctx context.Context, addresses []string, mark Mark) ([]Digest, []error) {
+	return getFromEach[Digest](ctx, addresses, "/digest?mark="+mark.Name)
+}
+
+// OpenBackup starts to download a backup from the first node that can provide one. If local is true, the
+// node does not need a quorum, and the backup may lack acknowledged writes. The caller must close the
+// result.
+func OpenBackup(ctx context.Context, addresses []string, local bool) (backup io.ReadCloser, err error) {
+	r := request{method: http.MethodGet, path: "/backup?timeout=5s", response: &backup}
+	if local {
+		r.path = "/backup?local=yes"
+	}
+	err = r.sendToAny(ctx, addresses)
+	return backup, err
+}
+
+// GetLocalBackupHeaders returns the header of each node's local backup, which says how recent its data
+// is, and each node's error, in the order of the addresses.
+func GetLocalBackupHeaders(ctx context.Context, addresses []string) ([]BackupHeader, []error) {
+	return getFromEach[BackupHeader](ctx, addresses, "/backup?local=yes")
+}
+
+// Restore writes a backup into a cluster through any of its nodes.
+func Restore(ctx context.Context, addresses []string, backup io.ReaderAt) (result RestoreResult, err error) {
+	err = request{method: http.MethodPut, path: "/backup?timeout=1m", body: backup, response: &result}.sendToAny(ctx, addresses)
+	return result, err
+}
+
+// GetAnyStatus returns the status of the first of the nodes that answers.
+func GetAnyStatus(ctx context.Context, addresses []string) (status Status, err error) {
+	err = request{method: http.MethodGet, path: "/v1/status", response: &status}.sendToAny(ctx, addresses)
+	return status, err
+}

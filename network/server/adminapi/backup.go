@@ -1,0 +1,211 @@
+package adminapi
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// BackupHeader is the first line of a backup. The package documentation describes the other lines.
+type BackupHeader struct {
+	// Schema is the version of the format, 1.
+	Schema int `json:"schema"`
+	// Cluster is the name of the cluster from which the backup was taken.
+	Cluster string `json:"cluster"`
+	// Protocol is the name of that cluster's protocol.
+	Protocol string `json:"protocol"`
+	// Node is the node that wrote the backup.
+	Node protocols.NodeID `json:"node"`
+	// Epoch is the epoch of the node's log. Of two local backups, the one with the higher Epoch is more
+	// recent; Revision breaks a tie.
+	Epoch uint64 `json:"epoch"`
+	// Revision is the last zxid of the znodes, or the number of changes to the keys.
+	Revision uint64 `json:"revision"`
+	// Local is true if the node wrote the backup without asking a quorum whether it is up to date.
+	Local bool `json:"local"`
+	// Missing is the number of records in the node's log that it could not read.
+	Missing int `json:"missing,omitempty"`
+	// Damaged is true if the node had not recovered from a replaced or damaged disk, so that the backup may
+	// lack any amount of data.
+	Damaged bool `json:"damaged,omitempty"`
+	// Time is when the backup was taken.
+	Time time.Time `json:"time"`
+}
+
+// backupLine is a line of a backup after the header: a key with its value, a znode with its data, or a
+// checksum.
+type backupLine struct {
+	Key string `json:"key,omitempty"`
+	tree.Znode
+	// Grants is the znode's ACL. It is left out if everybody may do everything.
+	Grants []aclEntry `json:"acl,omitempty"`
+	Value
+	// Count is the number of keys or znodes before this checksum.
+	Count int `json:"count,omitempty"`
+	// End is true for the last checksum, which ends the backup.
+	End    bool   `json:"end,omitempty"`
+	SHA256 string `json:"sha256,omitempty"`
+}
+
+// aclEntry is the JSON form of a tree.ACL. The embedded Value is the ID of the identity.
+type aclEntry struct {
+	Permissions tree.Permissions `json:"perms"`
+	Scheme      string           `json:"scheme"`
+	Value
+}
+
+// encodeACL returns the JSON form of an ACL entry.
+func encodeACL(a tree.ACL) aclEntry {
+	return aclEntry{a.Permissions, a.Identity.Scheme, NewValue(a.Identity.ID)}
+}
+
+// decode returns the tree.ACL that e stands for.
+func (e aclEntry) decode() tree.ACL {
+	return tree.ACL{Permissions: e.Permissions, Identity: tree.Identity{Scheme: e.Scheme, ID: e.optional()}}
+}
+
+const (
+	// partBytes is the size of the lines between two checksums. A restore writes each such part of the
+	// backup as one log entry.
+	partBytes = 128 << 10
+	// maxLineBytes is the length of the longest line of a backup. A znode may be as large as a message
+	// between nodes, and JSON may turn one byte into six.
+	maxLineBytes = 6 * (16 << 20)
+)
+
+// backupLines returns one line for each key of a *kv.Journal, or for each znode of a *tree.Tree.
+func backupLines(machine protocols.StateMachine) iter.Seq[backupLine] {
+	return func(yield func(backupLine) bool) {
+		switch m := machine.(type) {
+		case *kv.Journal:
+			for key, value := range m.Values.All() {
+				if !yield(backupLine{Key: key, Value: NewValue(value)}) {
+					return
+				}
+			}
+		case *tree.Tree:
+			for z := range m.Znodes() {
+				if !yield(backupLine{Znode: z, Grants: convertAll(z.ACL, encodeACL), Value: NewValue(z.Data)}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// WriteBackup writes the contents of a *kv.Journal or a *tree.Tree to w as a backup, with one Write for
+// each part.
+func WriteBackup(w io.Writer, header BackupHeader, machine protocols.StateMachine) error {
+	var part bytes.Buffer // Writes to a buffer never fail.
+	encoder := json.NewEncoder(&part)
+	encoder.SetEscapeHTML(false)
+	hash := sha256.New()
+	count := 0
+	endPart := func(isLast bool) error {
+		hash.Write(part.Bytes())
+		checksumOffset := part.Len()
+		encoder.Encode(backupLine{Count: count, End: isLast, SHA256: hex.EncodeToString(hash.Sum(nil))})
+		hash.Write(part.Bytes()[checksumOffset:])
+		_, err := part.WriteTo(w)
+		return err
+	}
+	encoder.Encode(header)
+	for line := range backupLines(machine) {
+		count++
+		encoder.Encode(line)
+		if part.Len() >= partBytes {
+			if err := endPart(false); err != nil {
+				return err
+			}
+		}
+	}
+	return endPart(true)
+}
+
+// BackupPart holds the entries of a backup between two checksums.
+type BackupPart struct {
+	// Puts holds a command for each key, which creates that key if it is absent.
+	Puts []kv.Command
+	// Znodes holds the znodes, each after its parent.
+	Znodes []tree.Znode
+	// SHA256 is the checksum of the backup from its beginning to the end of this part.
+	SHA256 string
+	// IsLast is true if this part ends the backup.
+	IsLast bool
+}
+
+// ReadBackup reads a backup to its end, and returns its header and its number of keys or znodes. If
+// onPart is not nil, it is called with each part once the part's checksum has been verified. The error
+// is that of onPart, or says in which line the backup is damaged.
+func ReadBackup(r io.Reader, onPart func(BackupHeader, BackupPart) error) (header BackupHeader, count int, err error) {
+	lines := bufio.NewScanner(r)
+	lines.Buffer(nil, maxLineBytes)
+	hash := sha256.New()
+	lineNumber, partStart, partSize := 0, 1, 0
+	damaged := func(format string, args ...any) error {
+		return NewError(BadRequest, "the backup is damaged: "+fmt.Sprintf(format, args...), "use another copy of it")
+	}
+	var part BackupPart
+	for lines.Scan() {
+		var line struct {
+			BackupHeader
+			backupLine
+		}
+		text := append(lines.Bytes(), '\n')
+		err := json.Unmarshal(text, &line)
+		lineNumber++
+		switch {
+		case lineNumber == 1 && (err != nil || line.Schema != 1):
+			return header, 0, errors.New("this is not a backup in a format that this version can read")
+		case lineNumber == 1:
+			header = line.BackupHeader
+		case line.SHA256 != "":
+			if line.SHA256 != hex.EncodeToString(hash.Sum(nil)) || line.Count != count {
+				return header, count, damaged("lines %d to %d do not match their checksum", partStart, lineNumber)
+			}
+			if line.End && lines.Scan() {
+				return header, count, damaged("data follows its end in line %d", lineNumber)
+			}
+			if part.SHA256, part.IsLast = line.SHA256, line.End; onPart != nil {
+				err = onPart(header, part)
+			}
+			if err != nil || line.End {
+				return header, count, err
+			}
+			part, partStart, partSize = BackupPart{}, lineNumber+1, 0
+		case err != nil || partSize >= partBytes || part.add(&line.backupLine) != nil:
+			return header, count, damaged("line %d is neither a key, nor a znode, nor a checksum", lineNumber)
+		default:
+			count++
+			partSize += len(text)
+		}
+		hash.Write(text)
+	}
+	if err := lines.Err(); err != nil {
+		return header, count, fmt.Errorf("after line %d: %w", lineNumber, err)
+	}
+	return header, count, damaged("it is cut off after line %d", lineNumber)
+}
+
+// add appends the key or znode of a line to the part. It returns an error if the line is malformed.
+func (p *BackupPart) add(line *backupLine) error {
+	value, err := line.required()
+	if line.Path == "" {
+		p.Puts = append(p.Puts, kv.Command{Op: kv.CAS, Key: line.Key, Value: value, Absent: true})
+		return errors.Join(err, checkKey(line.Key))
+	}
+	line.Data, line.ACL = value, convertAll(line.Grants, aclEntry.decode)
+	p.Znodes = append(p.Znodes, line.Znode)
+	return err
+}

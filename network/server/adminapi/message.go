@@ -1,0 +1,342 @@
+package adminapi
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+)
+
+// The limits of a Command.
+const (
+	// maxKeyBytes is the length of the longest key.
+	maxKeyBytes = 1 << 10
+	// maxValueBytes is the length of the longest value.
+	maxValueBytes = 1 << 20
+	// maxTransactionCommands is the largest number of commands in a transaction.
+	maxTransactionCommands = 128
+)
+
+// MaxBodyBytes is the size of the largest request body, except for a backup.
+const MaxBodyBytes = 8 << 20
+
+// strictString is a string whose JSON decoding fails on invalid UTF-8 and on half of a surrogate pair.
+// Package json would replace both by U+FFFD, and so store a value that the client never sent.
+type strictString string
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (s *strictString) UnmarshalJSON(b []byte) error {
+	if err := json.Unmarshal(b, (*string)(s)); err != nil || !strings.Contains(string(*s), "\uFFFD") {
+		return err
+	}
+	source := string(b)
+	escapes := strings.ToLower(strings.ReplaceAll(source, `\\`, ""))
+	if strings.Count(string(*s), "\uFFFD") != strings.Count(source, "\uFFFD")+strings.Count(escapes, `\ufffd`) {
+		return errors.New(`a string is not UTF-8, or has half of a surrogate pair; send bytes as "base64"`)
+	}
+	return nil
+}
+
+// Value is the JSON form of a string with arbitrary bytes. At most one of its fields is set.
+type Value struct {
+	// Text holds the string if it is valid UTF-8.
+	Text *strictString `json:"value,omitempty"`
+	// Base64 holds any other string.
+	Base64 []byte `json:"base64,omitzero"`
+}
+
+// NewValue returns the JSON form of s.
+func NewValue(s string) Value {
+	if utf8.ValidString(s) {
+		return Value{Text: (*strictString)(&s)}
+	}
+	return Value{Base64: []byte(s)}
+}
+
+// optional returns the string that v holds, or "" if neither field is set.
+func (v Value) optional() string {
+	if v.Text != nil {
+		return string(*v.Text)
+	}
+	return string(v.Base64)
+}
+
+// required returns the string that v holds, or an error unless exactly one field is set.
+func (v Value) required() (string, error) {
+	switch {
+	case v.Text != nil && v.Base64 != nil:
+		return "", errors.New(`both "value" and "base64" are given`)
+	case v.Text == nil && v.Base64 == nil:
+		return "", errors.New(`neither "value" nor "base64" is given`)
+	}
+	return v.optional(), nil
+}
+
+// convertAll returns the result of convert for each item, or nil if there are no items.
+func convertAll[From, To any](items []From, convert func(From) To) (converted []To) {
+	for _, item := range items {
+		converted = append(converted, convert(item))
+	}
+	return converted
+}
+
+// Command is the body of POST /v1/command: the JSON form of a kv.Command, or of a kv.Transaction if
+// Commands is set.
+type Command struct {
+	// Op is the operation, such as get or put.
+	Op kv.Op `json:"op,omitempty"`
+	// Key is the key that the operation reads or writes.
+	Key strictString `json:"key,omitempty"`
+	// Value is the operand of every operation except get and delete.
+	Value
+	// Expect is the value that the key must have for a cas to succeed.
+	Expect *strictString `json:"expect,omitempty"`
+	// Absent makes a cas succeed only if the key does not exist.
+	Absent bool `json:"absent,omitempty"`
+	// Commands holds the commands of a transaction. It excludes all other fields.
+	Commands []Command `json:"commands,omitzero"`
+}
+
+// encodeCommand returns the JSON form of a single command.
+func encodeCommand(c kv.Command) Command {
+	encoded := Command{Op: c.Op, Key: strictString(c.Key), Absent: c.Absent}
+	if c.Op != kv.Get && c.Op != kv.Delete {
+		encoded.Value = NewValue(c.Value)
+	}
+	if c.Op == kv.CAS && !c.Absent {
+		encoded.Expect = (*strictString)(&c.Expect)
+	}
+	return encoded
+}
+
+// Decode validates c, and returns the kv.Command or kv.Transaction that it stands for.
+func (c Command) Decode() (protocols.Command, error) {
+	switch {
+	case c.Commands == nil:
+		return c.decodeSingle()
+	case c.Op != "" || c.Key != "":
+		return nil, errors.New(`a transaction has only the field "commands"`)
+	case len(c.Commands) == 0 || len(c.Commands) > maxTransactionCommands:
+		return nil, fmt.Errorf("the transaction has %d commands, use 1 to %d", len(c.Commands), maxTransactionCommands)
+	}
+	var transaction kv.Transaction
+	for i, part := range c.Commands {
+		command, err := part.decodeSingle()
+		if err != nil {
+			return nil, fmt.Errorf("command %d: %w", i+1, err)
+		}
+		transaction.Commands = append(transaction.Commands, command)
+	}
+	return transaction, nil
+}
+
+// decodeSingle validates a command that is not a transaction, and returns it as a kv.Command.
+func (c Command) decodeSingle() (command kv.Command, err error) {
+	if !slices.Contains([]kv.Op{kv.Get, kv.Put, kv.CAS, kv.Delete, kv.Add, kv.Append}, c.Op) {
+		return command, fmt.Errorf("no operation %q; there are: get, put, delete, cas, add, append", c.Op)
+	}
+	command = kv.Command{Op: c.Op, Key: string(c.Key), Expect: Value{Text: c.Expect}.optional(), Absent: c.Absent}
+	if c.Op != kv.Get && c.Op != kv.Delete {
+		if command.Value, err = c.required(); err != nil {
+			return command, err
+		}
+	}
+	switch {
+	case c.Commands != nil:
+		return command, errors.New("transactions cannot be nested")
+	case c.Op == kv.CAS && c.Absent == (c.Expect != nil):
+		return command, errors.New(`a cas needs either "expect": "…" or "absent": true`)
+	case !utf8.ValidString(command.Expect):
+		return command, errors.New("the expected value is not UTF-8")
+	case len(command.Value) > maxValueBytes:
+		return command, NewError(TooLarge, fmt.Sprintf("the value has %d bytes, and the limit is %d", len(command.Value), maxValueBytes), "")
+	}
+	return command, checkKey(command.Key)
+}
+
+// ProbeKey is a key that no client can write. A node reads it to test whether it can serve.
+const ProbeKey = "\x00probe"
+
+// checkKey returns an error unless clients may use the key.
+func checkKey(key string) error {
+	switch {
+	case key == "" || len(key) > maxKeyBytes:
+		return fmt.Errorf("the key has %d bytes, use 1 to %d", len(key), maxKeyBytes)
+	case key[0] == 0:
+		return errors.New("the key begins with a zero byte; such keys are reserved for the server")
+	case !utf8.ValidString(key):
+		return errors.New("the key is not UTF-8")
+	}
+	return nil
+}
+
+// Result is the response to POST /v1/command: the JSON form of a kv.Result or a kv.TransactionResult.
+type Result struct {
+	// Found is true if the key existed before the command.
+	Found bool `json:"found,omitempty"`
+	// Swapped is true if the condition of a conditional write held, so that the write was made.
+	Swapped bool `json:"swapped,omitempty"`
+	// Value is the value that the command read.
+	Value
+	// Aborted is true if a transaction had no effect.
+	Aborted bool `json:"aborted,omitempty"`
+	// Results holds the result of each command of a transaction, up to the one that aborted it.
+	Results []Result `json:"results,omitempty"`
+	// Error says why the state machine rejected the command, if it did.
+	Error string `json:"error,omitempty"`
+}
+
+// EncodeResult returns the JSON form of a kv.Result or a kv.TransactionResult. A result of any other
+// type is an error.
+func EncodeResult(result protocols.Result) (Result, error) {
+	switch r := result.(type) {
+	case kv.Result:
+		return encodeSingleResult(r), nil
+	case kv.TransactionResult:
+		return Result{Aborted: r.Aborted, Results: convertAll(r.Results, encodeSingleResult), Error: r.Error}, nil
+	}
+	return Result{}, fmt.Errorf("the node answers with a %T", result)
+}
+
+// encodeSingleResult returns the JSON form of the result of a single command.
+func encodeSingleResult(r kv.Result) Result {
+	encoded := Result{Found: r.Found, Swapped: r.Swapped, Error: r.Error}
+	if r.Value != "" {
+		encoded.Value = NewValue(r.Value)
+	}
+	return encoded
+}
+
+// decodeSingle returns the kv.Result that r stands for.
+func (r Result) decodeSingle() kv.Result {
+	return kv.Result{Found: r.Found, Swapped: r.Swapped, Value: r.optional(), Error: r.Error}
+}
+
+// Status is the response to GET /v1/status. It holds the view of one node, which may be outdated.
+type Status struct {
+	// Schema is the version of this format, 1.
+	Schema int `json:"schema"`
+	// ID is the node's ID.
+	ID protocols.NodeID `json:"id"`
+	// Cluster is the name of the node's cluster.
+	Cluster string `json:"cluster"`
+	// Protocol is the name of the protocol that the node runs.
+	Protocol string `json:"protocol"`
+	// Role is the protocol's name for the node's role, such as "following".
+	Role string `json:"role"`
+	// Leading is true if the node considers itself the established leader.
+	Leading bool `json:"leading"`
+	// Epoch is the highest epoch, term or ballot that the node has seen.
+	Epoch uint64 `json:"epoch"`
+	// Members holds the nodes that vote.
+	Members []protocols.NodeID `json:"members"`
+	// Recovering is true if the node's disk was replaced or damaged, and its vote does not count yet.
+	Recovering bool `json:"recovering,omitempty"`
+	// Revision is the last zxid of the node's znodes, or the number of changes to its keys.
+	Revision uint64 `json:"revision"`
+	// Keys is the number of keys or znodes that the node holds.
+	Keys int `json:"keys"`
+	// Connected holds the peers to which the node has a connection.
+	Connected []protocols.NodeID `json:"connected"`
+	// DiskStall describes an fsync that has been outstanding for too long. It is "" if there is none.
+	DiskStall string `json:"diskStall,omitempty"`
+}
+
+// Members is the body of PUT /members.
+type Members struct {
+	// Members holds the nodes that are to vote.
+	Members []protocols.NodeID `json:"members"`
+}
+
+// IdempotencyHeader is the header that identifies all attempts of one PUT /members. Its value is a
+// number from 1 to MaxIdempotencyKey.
+const IdempotencyHeader = "Idempotency-Key"
+
+// MaxIdempotencyKey is the largest value of IdempotencyHeader. The value serves as a client ID, and
+// the nodes use higher client IDs for themselves.
+const MaxIdempotencyKey = 1<<31 - 1
+
+// Leader is the body of PUT /leader.
+type Leader struct {
+	// Leader is the node that is to lead next, or 0 for any other member.
+	Leader protocols.NodeID `json:"leader"`
+}
+
+// Mark is the response to POST /mark.
+type Mark struct {
+	// Name identifies the new log entry at which the nodes compute their digests.
+	Name string `json:"mark"`
+	// Members holds the nodes that vote.
+	Members []protocols.NodeID `json:"members,omitempty"`
+}
+
+// Digest is the response to GET /digest. Replicas with equal digests at one mark held equal data there.
+type Digest struct {
+	// Mark is the name of the mark.
+	Mark string `json:"mark"`
+	// Revision is the node's Status.Revision at the mark.
+	Revision uint64 `json:"revision,omitempty"`
+	// SHA256 is the hash of all keys or znodes at the mark, in hexadecimal.
+	SHA256 string `json:"sha256,omitempty"`
+}
+
+// RestoreResult is the response to PUT /backup.
+type RestoreResult struct {
+	// Count is the number of keys or znodes in the backup.
+	Count int `json:"count"`
+	// Written is the number that this request wrote; an earlier attempt had written the others.
+	Written int `json:"written"`
+}
+
+// The values of Error.Kind, besides the refusals of package protocols, such as protocols.NoQuorum. The
+// package documentation explains them.
+const (
+	BadRequest   = "bad-request"
+	Unauthorized = "unauthorized"
+	Forbidden    = "forbidden"
+	NotFound     = "not-found"
+	Compacted    = "compacted"
+	TooLarge     = "too-large"
+	Busy         = "busy"
+	Stopped      = "stopped"
+	Timeout      = "timeout"
+)
+
+// Error is the body of an error response.
+type Error struct {
+	// Kind classifies the error, for example as Busy or protocols.NoQuorum.
+	Kind string `json:"error"`
+	// Done is "no" if the request had no effect and will have none, and "unknown" otherwise.
+	Done string `json:"done"`
+	// Message says what went wrong.
+	Message string `json:"message"`
+	// Hint says what the user can do about it. It may be empty.
+	Hint string `json:"hint,omitempty"`
+}
+
+// NewError returns an Error for a request that had no effect.
+func NewError(kind, message, hint string) *Error {
+	return &Error{Kind: kind, Done: "no", Message: message, Hint: hint}
+}
+
+// NewUnknownError returns an Error for a request that may have had an effect.
+func NewUnknownError(kind, message, hint string) *Error {
+	return &Error{Kind: kind, Done: "unknown", Message: message, Hint: hint}
+}
+
+// Error returns the kind and the message, followed by the hint on a line of its own.
+func (e *Error) Error() string {
+	text := e.Kind + ": " + e.Message
+	if e.Hint != "" {
+		text += "\n  hint: " + e.Hint
+	}
+	return text
+}
+
+// IsOutcomeUnknown reports whether the request may have been executed, or may still be.
+func (e *Error) IsOutcomeUnknown() bool { return e.Done != "no" }

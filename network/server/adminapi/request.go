@@ -1,0 +1,193 @@
+package adminapi
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+)
+
+// httpClient keeps idle connections to nodes. Its dial timeout is short, so that a client soon moves on
+// from a machine that is down.
+var httpClient = &http.Client{Transport: &http.Transport{
+	DialContext:         (&net.Dialer{Timeout: time.Second}).DialContext,
+	MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, ExpectContinueTimeout: time.Second, DisableCompression: true,
+}}
+
+// LoginVariable is the environment variable from which commands take the login for the admin address.
+const LoginVariable = "QUORUMLAB_LOGIN"
+
+// loginKey is the context key under which WithLogin stores the login.
+type loginKey struct{}
+
+// WithLogin returns a context whose requests to nodes carry a login, NAME:PASSWORD, unless that is "".
+// A login can also precede an address, as in NAME:PASSWORD@host:port.
+func WithLogin(ctx context.Context, login string) context.Context {
+	if login == "" {
+		return ctx
+	}
+	return context.WithValue(ctx, loginKey{}, login)
+}
+
+// request describes an HTTP request to a node, and where its response is to be stored.
+type request struct {
+	method, path string
+	// unsafeToRepeat is true if sending the request twice could have its effect twice.
+	unsafeToRepeat bool
+	// idempotencyKey is the value of IdempotencyHeader, or "".
+	idempotencyKey string
+	// body is sent as JSON, unless it is nil or an io.ReaderAt, whose bytes are sent as they are.
+	body any
+	// response, unless it is nil, is a pointer into which the first JSON object of the response is
+	// decoded. An *io.ReadCloser receives the whole response body instead, which the caller must close.
+	response any
+}
+
+// notSentError wraps the error of a request that certainly did not reach its node.
+type notSentError struct{ error }
+
+// send sends the request to one node. If the node itself rejects it, the error is an *Error.
+func (r request) send(ctx context.Context, address string) error {
+	var body io.Reader
+	header := http.Header{}
+	if file, ok := r.body.(io.ReaderAt); ok {
+		body = io.NewSectionReader(file, 0, math.MaxInt64)
+		header.Set("Expect", "100-continue") // The node can reject a backup before it is uploaded.
+	} else if r.body != nil {
+		text, _ := json.Marshal(r.body) // The bodies are plain data.
+		body = bytes.NewReader(text)
+	}
+	if !r.unsafeToRepeat {
+		// With this header, even without a value, net/http resends a request on a stale idle connection.
+		header[IdempotencyHeader] = strings.Fields(r.idempotencyKey)
+	}
+	httpRequest, err := http.NewRequestWithContext(ctx, r.method, "http://"+address+r.path, body)
+	if err != nil {
+		return notSentError{err}
+	}
+	httpRequest.Header = header
+	if login, ok := ctx.Value(loginKey{}).(string); ok {
+		name, password, _ := strings.Cut(login, ":")
+		httpRequest.SetBasicAuth(name, password)
+	}
+	response, err := httpClient.Do(httpRequest)
+	if opError, ok := errors.AsType[*net.OpError](err); ok && opError.Op == "dial" {
+		return notSentError{err}
+	} else if err != nil {
+		return err
+	}
+	return r.readResponse(response)
+}
+
+// readResponse stores a successful response in r.response, and turns any other into an error.
+func (r request) readResponse(response *http.Response) error {
+	if stream, ok := r.response.(*io.ReadCloser); ok && response.StatusCode == http.StatusOK {
+		*stream = response.Body
+		return nil
+	}
+	defer response.Body.Close()
+	body := io.LimitReader(response.Body, 2*MaxBodyBytes)
+	if response.StatusCode != http.StatusOK {
+		var apiError Error
+		if text, _ := io.ReadAll(body); json.Unmarshal(text, &apiError) != nil || apiError.Kind == "" {
+			return fmt.Errorf("%s: %.200s", response.Status, bytes.TrimSpace(text))
+		}
+		return &apiError
+	}
+	// Reading the body to its end lets the connection be reused. After a GET that is not worth it,
+	// because a whole backup may follow the first object.
+	if r.method != http.MethodGet {
+		defer io.Copy(io.Discard, body)
+	}
+	if r.response == nil {
+		return nil
+	}
+	return json.NewDecoder(body).Decode(r.response)
+}
+
+// probeTimeout is how soon a node that is running answers a cheap request.
+const probeTimeout = 2 * time.Second
+
+// sendIfAlive sends the request only if the node first answers a GET of probePath in time. So a request
+// that may take long, or that must not be repeated, is not lost at a paused node.
+func (r request) sendIfAlive(ctx context.Context, address, probePath string) error {
+	probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	if err := (request{method: http.MethodGet, path: probePath}).send(probeCtx, address); err != nil {
+		return notSentError{err}
+	}
+	return r.send(ctx, address)
+}
+
+// The bounds of the exponential backoff between two rounds of attempts.
+const (
+	minBackoff = 5 * time.Millisecond
+	maxBackoff = 200 * time.Millisecond
+)
+
+// transientKinds are the kinds of Error after which another attempt may succeed.
+var transientKinds = []string{protocols.NoQuorum, protocols.NotLeader, Stopped, Busy, Timeout}
+
+// failover tries a request at one node after another.
+type failover struct {
+	addresses []string
+	// next counts the attempts that failed. It selects the node of the next attempt.
+	next int
+	// singleRound limits the attempts to one for each node.
+	singleRound bool
+}
+
+// try calls attempt with one address after another, until an attempt succeeds or fails for a permanent
+// reason, or ctx is canceled. If unsafeToRepeat is true, it also stops at an attempt whose outcome is
+// unknown. It reports whether any failed attempt may have had an effect.
+func (f *failover) try(ctx context.Context, unsafeToRepeat bool, attempt func(address string) error) (outcomeUnknown bool, err error) {
+	var cause error // A node's own Error explains more than a connection error, so it takes precedence.
+	for attempts, backoff := 1, minBackoff; ; attempts++ {
+		if err = attempt(f.addresses[f.next%len(f.addresses)]); err == nil {
+			return false, nil
+		}
+		apiError, isAPIError := errors.AsType[*Error](err)
+		_, notSent := errors.AsType[notSentError](err)
+		outcomeUnknown = outcomeUnknown || !notSent && (!isAPIError || apiError.IsOutcomeUnknown())
+		if cause == nil || isAPIError {
+			cause = err
+		}
+		if isAPIError && !slices.Contains(transientKinds, apiError.Kind) {
+			return outcomeUnknown, err
+		}
+		if f.next++; outcomeUnknown && unsafeToRepeat {
+			return true, err
+		}
+		endsRound := attempts%len(f.addresses) == 0
+		if ctx.Err() != nil || endsRound && (f.singleRound || !tcp.Rest(ctx, backoff)) {
+			return outcomeUnknown, fmt.Errorf("no node serves: %w", cause)
+		}
+		if endsRound {
+			backoff = min(2*backoff, maxBackoff)
+		}
+	}
+}
+
+// RetryOptions say how a request is retried. The zero value retries until the context is canceled.
+type RetryOptions struct {
+	// AttemptTimeout is how long one node gets to answer. The default is 2 s.
+	AttemptTimeout time.Duration
+	// SingleRound sends a request to each node at most once, starting with the first node, as a
+	// simulated client does.
+	SingleRound bool
+}
+
+// attemptTimeout returns AttemptTimeout, or its default.
+func (o RetryOptions) attemptTimeout() time.Duration { return cmp.Or(o.AttemptTimeout, 2*time.Second) }

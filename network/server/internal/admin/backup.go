@@ -1,0 +1,214 @@
+package admin
+
+import (
+	"errors"
+	"io"
+	"iter"
+	"math"
+	"net/http"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// serveBackup serves GET /backup.
+func (s *Service) serveBackup(r *request) (any, error) {
+	local := r.URL.Query().Get("local") == "yes"
+	if !local {
+		// Once the node has applied a new mark, it has applied every write that was acknowledged before.
+		if _, err := s.serveMark(r); err != nil {
+			return nil, err
+		}
+	}
+	r.setReadDeadline(time.Time{})
+	header, machine, err := s.copyState(r, local)
+	if err != nil {
+		return nil, err
+	}
+	if t, ok := machine.(*tree.Tree); ok && t.Loaded.Unfinished() && !local {
+		return nil, adminapi.NewError(protocols.Conflict, "the cluster has only a part of the backup that was restored last", "complete that restore first")
+	}
+	if err := adminapi.WriteBackup(deadlineWriter{r.w}, header, machine); err != nil {
+		s.config.Log.Warn("the download of a backup was interrupted", "error", err)
+	}
+	return responseWritten{}, nil
+}
+
+// deadlineWriter gives each Write of a long response a new deadline of ioTimeout.
+type deadlineWriter struct{ w http.ResponseWriter }
+
+// Write implements io.Writer.
+func (d deadlineWriter) Write(b []byte) (int, error) {
+	http.NewResponseController(d.w).SetWriteDeadline(time.Now().Add(ioTimeout)) // Not every writer supports deadlines.
+	return d.w.Write(b)
+}
+
+// CaptureLocalBackup captures a node's data, including uncommitted log entries, and returns a function
+// that writes it as a backup. CaptureLocalBackup must be called between two steps of the node; the
+// function that it returns may run concurrently with later steps.
+func (s *Service) CaptureLocalBackup(node protocols.Node) (write func(io.Writer) error) {
+	materialize := s.captureState(node, true)
+	return func(w io.Writer) error {
+		header, machine := materialize()
+		return adminapi.WriteBackup(w, header, machine)
+	}
+}
+
+// copyState returns a copy of the node's state machine, and the header for a backup of that copy. The
+// meaning of local is that of captureState.
+func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeader, machine protocols.StateMachine, err error) {
+	var materialize func() (adminapi.BackupHeader, protocols.StateMachine)
+	if !r.driver.Look(r.Context(), func(node protocols.Node, _ time.Duration) { materialize = s.captureState(node, local) }) {
+		return header, nil, stoppedError()
+	}
+	header, machine = materialize()
+	return header, machine, nil
+}
+
+// captureState takes a cheap snapshot of a node between two steps. The function that it returns builds a
+// state machine from that snapshot, outside the event loop. If local is true, the readable uncommitted
+// entries of the node's log are applied to the result as well.
+func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi.BackupHeader, protocols.StateMachine) {
+	header := adminapi.BackupHeader{
+		Schema: 1, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Node: s.config.ID, Time: time.Now().UTC(),
+		Local: local, Damaged: local && isRecovering(node),
+	}
+	snapshot := stateMachineOf(node).Snapshot()
+	var uncommitted []protocols.CommandCarrier
+	if log, ok := protocols.As[protocols.UncommittedLog](node); ok {
+		var records []protocols.Record
+		records, header.Epoch = log.UncommittedEntries()
+		for _, record := range records {
+			if record == nil && local {
+				header.Missing++
+			}
+			if entry, ok := record.(protocols.CommandCarrier); ok && local {
+				if _, executed, obsolete := log.CachedResult(entry.Origin()); !executed && !obsolete {
+					uncommitted = append(uncommitted, entry)
+				}
+			}
+		}
+	}
+	fill := func(machine protocols.StateMachine) {
+		machine.Restore(snapshot)
+		sessions := kv.NewSessions(machine)
+		for _, entry := range uncommitted {
+			client, request := entry.Origin()
+			sessions.Apply(client, request, entry.ClientCommand())
+		}
+	}
+	return func() (adminapi.BackupHeader, protocols.StateMachine) {
+		if s.config.Store == TreeStore {
+			znodes := tree.New()
+			fill(znodes)
+			znodes.EndSessions()
+			header.Revision = uint64(znodes.Zxid)
+			return header, znodes
+		}
+		journal := kv.NewJournal()
+		fill(journal)
+		header.Revision = journal.Revision
+		return header, journal
+	}
+}
+
+// serveRestore serves PUT /backup: it writes a backup into the cluster through the log. The cluster must
+// be empty, except for the first parts of the same backup from an interrupted attempt.
+func (s *Service) serveRestore(r *request) (any, error) {
+	if err := s.catchUp(r); err != nil {
+		return nil, err
+	}
+	_, machine, err := s.copyState(r, false)
+	var result adminapi.RestoreResult
+	switch m := machine.(type) {
+	case *kv.Journal:
+		result, err = s.restoreKeys(r, m)
+	case *tree.Tree:
+		result, err = s.restoreTree(r, m.Loaded)
+	}
+	if apiError, ok := errors.AsType[*adminapi.Error](err); ok && apiError.IsOutcomeUnknown() {
+		apiError.Message, apiError.Hint = "the restore is incomplete: "+apiError.Message, "send the same backup again; the restore continues where it stopped"
+	}
+	return result, err
+}
+
+// restoreKeys writes the keys of the backup in the request's body, one transaction for each part. It
+// skips the keys of existing, which must be a prefix of the backup's keys.
+func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi.RestoreResult, err error) {
+	const foreignKeys = "the cluster has keys that are not from this backup"
+	nextExisting, stop := iter.Pull2(existing.Values.All())
+	defer stop()
+	key, value, hasExisting := nextExisting()
+	_, result.Count, err = adminapi.ReadBackup(r.Body, func(_ adminapi.BackupHeader, part adminapi.BackupPart) error {
+		defer func() { r.setReadDeadline(time.Now().Add(ioTimeout)) }()
+		if len(part.Znodes) > 0 {
+			return wrongStoreError("znodes", "keys")
+		}
+		puts := part.Puts
+		for ; hasExisting && len(puts) > 0; puts = puts[1:] {
+			if puts[0].Key != key || puts[0].Value != value {
+				return notEmptyError(foreignKeys)
+			}
+			key, value, hasExisting = nextExisting()
+		}
+		if hasExisting || len(puts) == 0 {
+			return nil
+		}
+		result.Written += len(puts)
+		outcome, err := s.execute(r, "restore", s.submitWrite, kv.Transaction{Commands: puts})
+		if err == nil && outcome.(kv.TransactionResult).Aborted { // The next attempt finds out whose keys are there.
+			return busyError("another client is writing to the cluster, or an earlier attempt still is")
+		}
+		return err
+	})
+	if err == nil && hasExisting {
+		err = notEmptyError(foreignKeys)
+	}
+	if err == nil && result.Written > 0 {
+		_, err = s.execute(r, "mark", s.submitOnce, s.markCommand(restoreMarkPrefix+s.newMarkName()))
+	}
+	return result, err
+}
+
+// restoreTree writes the znodes of the backup in the request's body, one log entry for each part. It
+// skips the parts that progress says the tree has already. The tree accepts no clients until it has all.
+func (s *Service) restoreTree(r *request, progress tree.Loaded) (result adminapi.RestoreResult, err error) {
+	var load tree.Load
+	_, result.Count, err = adminapi.ReadBackup(r.Body, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {
+		defer func() { r.setReadDeadline(time.Now().Add(ioTimeout)) }()
+		if len(part.Puts) > 0 {
+			return wrongStoreError("keys", "znodes")
+		}
+		if load.Part++; load.Part == 1 {
+			load.Backup, load.Time = part.SHA256[:32], header.Time.UnixMilli()
+			load.Zxid = int64(min(header.Revision, math.MaxInt64))
+		}
+		if load.Backup == progress.Backup && load.Part <= progress.Parts {
+			return nil
+		}
+		load.Nodes, load.Last = part.Znodes, part.IsLast
+		result.Written += len(part.Znodes)
+		outcome, err := s.execute(r, "load", s.submitIdempotent, load)
+		if loaded, _ := outcome.(tree.Loaded); loaded.Error == tree.Full {
+			return notEmptyError(loaded.Error)
+		} else if loaded.Error != "" {
+			return errors.New(loaded.Error)
+		}
+		return err
+	})
+	return result, err
+}
+
+// notEmptyError returns the error for a restore into a cluster that holds other data.
+func notEmptyError(message string) error {
+	return adminapi.NewError(protocols.Conflict, message, "restore it into a new cluster, which clients do not use yet")
+}
+
+// wrongStoreError returns the error for restoring keys into a cluster of znodes, or the reverse.
+func wrongStoreError(inBackup, inCluster string) error {
+	return adminapi.NewError(adminapi.BadRequest, "the backup has "+inBackup+", and this cluster keeps "+inCluster,
+		"`cluster up --protocol` decides what a new cluster keeps")
+}

@@ -1,0 +1,202 @@
+package admin_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// operate asks something at the house's admin address, and returns the code and the answer.
+func (h *house) operate(method, path, body string) (int, string) {
+	h.t.Helper()
+	request, err := http.NewRequest(method, h.admin.URL+path, strings.NewReader(body))
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	defer response.Body.Close()
+	said, err := io.ReadAll(response.Body)
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	return response.StatusCode, strings.TrimSpace(string(said))
+}
+
+// keysOf returns the lines of a backup that have keys.
+func keysOf(backup string) (keys []string) {
+	for line := range strings.Lines(backup) {
+		if strings.HasPrefix(line, `{"key":`) {
+			keys = append(keys, line)
+		}
+	}
+	return keys
+}
+
+// TestBackup: what is restored is what was there, also when it takes several attempts, and
+// nothing else is taken.
+func TestBackup(t *testing.T) {
+	old, young := newHouse(t, "zab", nil), newHouse(t, "paxos", nil)
+	client := old.client()
+	values := []string{"", "1", "\xff\x00", "\r\n\u2028<>\"", strings.Repeat("v", 20_000)}
+	for i := range 60 {
+		value := values[i%len(values)]
+		if i == 17 {
+			value = strings.Repeat("\x01", 1<<20) // JSON makes six bytes of each
+		}
+		if _, err := client.Do(t.Context(), kv.Command{Op: kv.Put, Key: fmt.Sprintf("k%02d", i), Value: value}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, backup := old.operate("GET", "/backup", "")
+	if got := keysOf(backup); len(got) != 60 || got[2] != `{"key":"k02","base64":"/wA="}`+"\n" {
+		t.Fatalf("the backup has %d keys: %.1000s", len(got), backup)
+	}
+	lines := strings.SplitAfter(backup, "\n")
+	half := strings.Join(lines[:len(lines)/2], "")
+	for _, test := range []struct{ backup, want string }{
+		{"", "cut off after line 0"},
+		{`{"schema":2}`, "not a backup in a format"},
+		{strings.Replace(backup, `"1"`, `"2"`, 1), "lines 1 to 20 do not match"},
+		{strings.Replace(backup, `"node":1`, `"node":2`, 1), "lines 1 to 20 do not match"},
+		{lines[0] + "rubbish", "line 2 is neither"},
+	} {
+		if status, said := young.operate("PUT", "/backup", test.backup); status != 400 || !strings.Contains(said, test.want) {
+			t.Errorf("%d %s, want %s", status, said, test.want)
+		}
+	}
+	if _, said := young.ask("GET", "/v1/status", "", nil); !strings.Contains(said, `"keys":0`) {
+		t.Errorf("of a damaged part something was written: %s", said)
+	}
+	if status, said := young.operate("PUT", "/backup", half); status != 400 || !strings.Contains(said, fmt.Sprintf("cut off after line %d", len(lines)/2)) {
+		t.Errorf("half of it: %d %s", status, said)
+	}
+	_, some := young.operate("GET", "/backup?local=yes", "")
+	if there := len(keysOf(some)); there == 0 || there == 60 {
+		t.Errorf("half of it has %d keys", there)
+	}
+	for _, want := range []string{fmt.Sprintf(`{"count":60,"written":%d}`, 60-len(keysOf(some))), `{"count":60,"written":0}`} {
+		if status, said := young.operate("PUT", "/backup", backup); status != 200 || said != want {
+			t.Errorf("%d %s, want %s", status, said, want)
+		}
+	}
+	_, again := young.operate("GET", "/backup", "")
+	if strings.Join(keysOf(again), "") != strings.Join(keysOf(backup), "") {
+		t.Error("what was restored is not what there was")
+	}
+	young.ask("POST", "/v1/command", `{"op":"put","key":"k","value":"new"}`, nil)
+	if status, said := young.operate("PUT", "/backup", backup); status != 409 || !strings.Contains(said, "not from this backup") {
+		t.Errorf("into a cluster with another key: %d %s", status, said)
+	}
+}
+
+// treeBackup returns a backup of a tree with nodes of all kinds, and how many there are.
+func treeBackup(t *testing.T) (backup string, count int) {
+	t.Helper()
+	load := tree.Load{Part: 1, Last: true, Zxid: 1<<32 + 7, Nodes: []tree.Znode{
+		{Path: "/", Pzxid: 1<<32 + 7, Creates: 80},
+		{Path: "/jobs", Data: "\xff\x00", Czxid: 1<<32 + 1, Mzxid: 1<<32 + 2, Pzxid: 1<<32 + 3, Ctime: 5, Mtime: 6, Version: 7, Creates: 8, Aversion: 9},
+		{Path: "/jobs/é", NoData: true, ACL: []tree.ACL{{Permissions: 5, Identity: tree.Identity{Scheme: "digest", ID: "a:\xff"}}, {Permissions: 1, Identity: tree.Identity{Scheme: "world", ID: "anyone"}}}},
+		{Path: "/container", Container: true},
+		{Path: "/timed", TTL: 1 << 39},
+		{Path: "/large", Data: strings.Repeat("\x01", 5<<18)}, // JSON makes six bytes of each
+	}}
+	for i := range 70 {
+		load.Nodes = append(load.Nodes, tree.Znode{Path: fmt.Sprintf("/jobs/%02d", i), Data: strings.Repeat("d", 1000)})
+	}
+	whole := tree.New()
+	if done := whole.Apply(load).(tree.Loaded); done.Error != "" {
+		t.Fatal(done.Error)
+	}
+	var written strings.Builder
+	if err := adminapi.WriteBackup(&written, adminapi.BackupHeader{Schema: 1, Revision: uint64(load.Zxid)}, whole); err != nil {
+		t.Fatal(err)
+	}
+	return written.String(), whole.Nodes.Count
+}
+
+// znodesOf returns the lines of a backup that have znodes.
+func znodesOf(backup string) string {
+	return strings.Join(slices.DeleteFunc(strings.SplitAfter(backup, "\n"), func(line string) bool { return !strings.HasPrefix(line, `{"path":`) }), "")
+}
+
+// TestBackupOfTree: a tree comes out of a cluster as it went in, also when it takes several attempts.
+// Half of one is no backup, and what is no new cluster takes none.
+func TestBackupOfTree(t *testing.T) {
+	backup, count := treeBackup(t)
+	h, keys := newHouse(t, "zookeeper", nil), newHouse(t, "zab", nil)
+	lines := strings.SplitAfter(backup, "\n")
+	for _, test := range []struct {
+		of           *house
+		method, body string
+		status       int
+		want         string
+	}{
+		{keys, "PUT", backup, 400, "the backup has znodes, and this cluster keeps keys"},
+		{h, "PUT", strings.Join(lines[:len(lines)/2], ""), 400, "cut off after"},
+		{h, "GET", "", 409, "only a part of the backup"},
+		{h, "PUT", backup, 200, fmt.Sprintf(`{"count":%d,"written":`, count)},
+		{h, "PUT", backup, 200, fmt.Sprintf(`{"count":%d,"written":0}`, count)},
+		{h, "PUT", strings.Replace(backup, `"d`, `"e`, 1), 400, "do not match"},
+	} {
+		if status, said := test.of.operate(test.method, "/backup", test.body); status != test.status || !strings.Contains(said, test.want) {
+			t.Errorf("%s of %d bytes: %d %s, want %s", test.method, len(test.body), status, said, test.want)
+		}
+	}
+	_, again := h.operate("GET", "/backup", "")
+	if want := znodesOf(backup); strings.Count(want, "\n") != count || znodesOf(again+"\n") != want {
+		t.Errorf("what was restored is not what there was: %.3000s", again)
+	}
+	if status, said := h.operate("PUT", "/backup", again+"\n"); status != 409 || !strings.Contains(said, "not from this backup") {
+		t.Errorf("another backup into the same cluster: %d %s", status, said)
+	}
+	keys.ask("POST", "/v1/command", `{"op":"put","key":"k","value":"v"}`, nil)
+	_, ofKeys := keys.operate("GET", "/backup", "")
+	if status, said := newHouse(t, "zookeeper", nil).operate("PUT", "/backup", ofKeys+"\n"); status != 400 || !strings.Contains(said, "the backup has keys") {
+		t.Errorf("keys as znodes: %d %s", status, said)
+	}
+}
+
+// TestDigest: equal copies have equal digests, others do not, and the last is a metric.
+func TestDigest(t *testing.T) {
+	a, b := newHouse(t, "zab", nil), newHouse(t, "paxos", nil)
+	trees := []*house{newHouse(t, "zookeeper", nil), newHouse(t, "zookeeper", nil)}
+	digest := func(h *house) string {
+		_, marked := h.operate("POST", "/mark", "")
+		name := strings.Split(marked, `"`)[3]
+		status, said := h.operate("GET", "/digest?mark="+name, "")
+		_, sum, found := strings.Cut(said, `"sha256":`)
+		if status != 200 || !found {
+			t.Fatalf("%s, and then %d %s", marked, status, said)
+		}
+		return strings.Trim(sum, `"}`)
+	}
+	if digest(a) != digest(b) {
+		t.Error("empty copies differ")
+	}
+	for i, h := range []*house{a, b} {
+		h.ask("POST", "/v1/command", `{"op":"put","key":"a","value":"1"}`, nil)
+		if differ := digest(a) != digest(b); differ != (i == 0) {
+			t.Errorf("after %d of them has a key: do they differ? %v", i+1, differ)
+		}
+	}
+	backup, _ := treeBackup(t)
+	for i, h := range trees {
+		h.operate("PUT", "/backup", backup)
+		if differ := digest(trees[0]) != digest(trees[1]); differ != (i == 0) {
+			t.Errorf("after %d of them has znodes: do they differ? %v", i+1, differ)
+		}
+	}
+	if status, said := a.operate("GET", "/digest?mark=other", ""); status != 410 {
+		t.Errorf("at a mark that is not known: %d %s", status, said)
+	}
+}

@@ -1,0 +1,178 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+)
+
+// serveCommand serves POST /v1/command.
+func (s *Service) serveCommand(r *request) (any, error) {
+	var body adminapi.Command
+	if err := r.decodeBody(&body); err != nil {
+		return nil, err
+	}
+	command, err := body.Decode()
+	if err != nil {
+		return nil, err
+	}
+	submit := s.submitWrite
+	if body.Op == kv.Get {
+		submit = s.submitOnce
+	}
+	result, err := s.execute(r, cmp.Or(string(body.Op), "transaction"), submit, command)
+	if err != nil {
+		return nil, err
+	}
+	if single, ok := result.(kv.Result); ok && single.Error != "" {
+		return nil, errors.New(single.Error)
+	}
+	return adminapi.EncodeResult(result)
+}
+
+// A submitFunc passes a command to the node, and waits for the answer until ctx is canceled. The
+// implementations differ in when they submit the command again.
+type submitFunc func(ctx context.Context, command protocols.Command) tcp.Answer
+
+// execute submits a command within the request's timeout, and returns the result or the error for the
+// client. It records the latency in the metrics, with the label operation.
+func (s *Service) execute(r *request, operation string, submit submitFunc, command protocols.Command) (protocols.Result, error) {
+	ctx, cancel, err := r.withTimeout()
+	if err != nil {
+		return nil, err
+	}
+	defer cancel()
+	start := time.Now()
+	answer := submit(ctx, command)
+	if err := answerError(answer); err != nil {
+		return nil, err
+	}
+	if result, ok := answer.Result.(kv.Result); ok && result.Error == kv.ResultTooLarge {
+		return nil, adminapi.NewUnknownError(adminapi.TooLarge, result.Error, "read the keys that you need one by one")
+	}
+	if s.acquireLargeSlot(r, int64(kv.SizeOf(answer.Result))) != nil {
+		return nil, answerError(tcp.Answer{Err: tcp.ErrUnknown})
+	}
+	s.metrics.requestLatency.histogram("operation", operation).Update(time.Since(start).Seconds())
+	return answer.Result, nil
+}
+
+// answerError returns the error that the client gets for an answer without a result, or nil if the
+// answer has a result.
+func answerError(answer tcp.Answer) error {
+	const checkOutcome = "check whether the request took effect before you send it again"
+	switch {
+	case errors.Is(answer.Err, tcp.ErrBusy):
+		return busyError(answer.Err.Error())
+	case errors.Is(answer.Err, tcp.ErrStopped):
+		return stoppedError()
+	case answer.Err != nil:
+		return adminapi.NewUnknownError(adminapi.Timeout, "the node did not get a result in time", checkOutcome)
+	case answer.Refusal == protocols.SessionExpired:
+		return adminapi.NewUnknownError(answer.Refusal, "the replicas no longer know whether they have executed this request", checkOutcome)
+	case answer.Refusal != "":
+		return adminapi.NewError(answer.Refusal, refusalMessages[answer.Refusal], "")
+	}
+	return nil
+}
+
+// refusalMessages explains each reason for which a node can refuse a request.
+var refusalMessages = map[string]string{
+	protocols.NoQuorum:    "the node has no leader, or no quorum",
+	protocols.NotLeader:   "the node is not the leader",
+	protocols.Aborted:     "the transaction was aborted",
+	protocols.Conflict:    "the command conflicts with another one",
+	protocols.Unsupported: "the protocol cannot execute such a command",
+}
+
+// submitOnce submits a command a single time. A protocol with a log gets it from client 0, for which the
+// replicas keep no record, so the command must be harmless if the network duplicates it.
+func (s *Service) submitOnce(ctx context.Context, command protocols.Command) tcp.Answer {
+	if s.config.Store == OpaqueStore { // Such a protocol need not support client 0.
+		return s.submitWrite(ctx, command)
+	}
+	return s.driver.Load().Request(ctx, 0, s.lastRequest.Add(1), command)
+}
+
+// submitIdempotent submits a command that is harmless to execute twice, and submits it again whenever
+// the leader changes.
+func (s *Service) submitIdempotent(ctx context.Context, command protocols.Command) tcp.Answer {
+	return s.submitAcrossEpochs(ctx, 0, s.lastRequest.Add(1), command)
+}
+
+// submitWrite submits a command so that it takes effect at most once, under one of this node's own
+// client IDs. Protocols with a log discard duplicates by client ID and request number, so for them it
+// also submits the command again whenever the leader changes.
+func (s *Service) submitWrite(ctx context.Context, command protocols.Command) tcp.Answer {
+	select {
+	case client := <-s.idleClients:
+		client.lastRequest++
+		defer func() { s.idleClients <- client }()
+		if s.config.Store == OpaqueStore {
+			return s.driver.Load().Request(ctx, client.id, client.lastRequest, command)
+		}
+		return s.submitAcrossEpochs(ctx, client.id, client.lastRequest, command)
+	default:
+		return tcp.Answer{Err: tcp.ErrBusy}
+	}
+}
+
+// The bounds of the exponential backoff while a request waits for a new leader.
+const (
+	minBackoff = 5 * time.Millisecond
+	maxBackoff = 200 * time.Millisecond
+)
+
+// submitAcrossEpochs submits a request, and submits it again each time that the node sees a new epoch or
+// restarts, because a former leader may never answer. The request must be safe to repeat.
+func (s *Service) submitAcrossEpochs(ctx context.Context, client protocols.ClientID, request uint64, command protocols.Command) tcp.Answer {
+	for attempt, backoff := 1, minBackoff; ; attempt++ {
+		attemptCtx, cancel := context.WithCancel(ctx)
+		stop := context.AfterFunc(s.roles.get().epochCtx, cancel)
+		answer := s.driver.Load().Request(attemptCtx, client, request, command)
+		stop()
+		cancel()
+		unanswered := errors.Is(answer.Err, tcp.ErrUnknown)
+		isTransient := answer.Refusal == protocols.NoQuorum || answer.Refusal == protocols.NotLeader ||
+			errors.Is(answer.Err, tcp.ErrBusy) || errors.Is(answer.Err, tcp.ErrStopped)
+		switch {
+		case answer.Err == nil && answer.Refusal == "", !unanswered && attempt == 1:
+			return answer
+		case unanswered && ctx.Err() == nil:
+		case !isTransient || !tcp.Rest(ctx, backoff):
+			return tcp.Answer{Err: tcp.ErrUnknown} // An earlier attempt may have been executed.
+		default:
+			backoff = min(2*backoff, maxBackoff)
+		}
+	}
+}
+
+// localClientsPerNode is the number of client IDs that a node has for HTTP requests, and so the number of
+// writes that it can have in flight.
+const localClientsPerNode = 128
+
+// localClient is a client ID under which a node submits the writes that arrive over HTTP.
+type localClient struct {
+	id          protocols.ClientID
+	lastRequest uint64
+}
+
+// newLocalClients returns a channel that holds a node's client IDs, which no other node uses. Their
+// request numbers start at the wall-clock time, and so exceed those of the node's earlier processes.
+func newLocalClients(node protocols.NodeID) chan localClient {
+	idle := make(chan localClient, localClientsPerNode)
+	for i := range protocols.ClientID(localClientsPerNode) {
+		idle <- localClient{
+			id:          math.MaxUint32 - protocols.ClientID(node)*localClientsPerNode - i,
+			lastRequest: uint64(time.Now().UnixMicro()),
+		}
+	}
+	return idle
+}

@@ -1,0 +1,147 @@
+package admin
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// pendingDigest is the digest of the node's data at a mark, which a goroutine may still be computing.
+type pendingDigest struct {
+	adminapi.Digest
+	// done is closed when SHA256 and duration are set.
+	done chan struct{}
+	// duration is how long the computation took.
+	duration time.Duration
+}
+
+// serveMark serves POST /mark.
+func (s *Service) serveMark(r *request) (any, error) {
+	mark := adminapi.Mark{Name: s.newMarkName(), Members: s.roles.get().members}
+	_, err := s.execute(r, "mark", s.submitOnce, s.markCommand(mark.Name))
+	return mark, err
+}
+
+// newMarkName returns a name that no other mark has.
+func (s *Service) newMarkName() string { return strconv.FormatUint(s.lastRequest.Add(1), 36) }
+
+// markCommand returns the command that appends a mark to the log. The text is the mark's name,
+// optionally followed by " NAME=SHA256", which is the leader's digest at an earlier mark.
+func (s *Service) markCommand(text string) protocols.Command {
+	if s.config.Store == TreeStore {
+		return tree.Mark{Name: text}
+	}
+	return kv.Command{Op: kv.Mark, Value: text}
+}
+
+// CompareReplicas appends a mark once per interval while the node leads, until ctx is canceled. Each mark
+// carries the leader's digest at the previous mark, which every node compares with its own. Large
+// replicas are compared less often, so that hashing takes at most 1/500 of a processor.
+func (s *Service) CompareReplicas(ctx context.Context, interval time.Duration) {
+	for pause := interval; tcp.Rest(ctx, pause); {
+		if s.driver.Load() == nil || !s.roles.get().isLeader || s.config.Store == OpaqueStore {
+			continue
+		}
+		text := s.newMarkName()
+		if last := s.digests.Load()[0]; last != nil {
+			<-last.done
+			text, pause = text+" "+last.Mark+"="+last.SHA256, max(interval, 500*last.duration)
+		}
+		submitCtx, cancel := context.WithTimeout(ctx, defaultTimeout)
+		s.submitOnce(submitCtx, s.markCommand(text)) // After a failure the next round tries again.
+		cancel()
+	}
+}
+
+// digestNewMark starts computing a digest if the state machine has applied a mark since the last call.
+func (s *Service) digestNewMark(machine protocols.StateMachine) {
+	switch m := machine.(type) {
+	case *kv.Journal:
+		if text := m.Marked.Name; text != "" && text != s.lastMark {
+			snapshot := m.Marked
+			s.startDigest(text, snapshot.Revision, snapshot.Values.All())
+		}
+	case *tree.Tree:
+		if text := m.Marked.Name; text != "" && text != s.lastMark {
+			snapshot := m.Marked.Snapshot
+			s.startDigest(text, uint64(snapshot.Zxid), snapshot.Entries())
+		}
+	}
+}
+
+// startDigest hashes the entries that the state machine held at a mark, in a new goroutine, and records
+// the result in s.digests. The text is that of markCommand.
+func (s *Service) startDigest(text string, revision uint64, entries iter.Seq2[string, string]) {
+	mark, leaderDigest, _ := strings.Cut(text, " ")
+	digest := &pendingDigest{Digest: adminapi.Digest{Mark: mark, Revision: revision}, done: make(chan struct{})}
+	previous := s.digests.Load()[0]
+	s.lastMark = text
+	s.digests.Store(&[2]*pendingDigest{digest, previous})
+	go func() {
+		defer close(digest.done)
+		s.compareWithLeader(previous, leaderDigest)
+		start, hash := time.Now(), sha256.New()
+		var entry []byte
+		for key, value := range entries {
+			entry = append(binary.AppendUvarint(entry[:0], uint64(len(key))), key...)
+			entry = append(binary.AppendUvarint(entry, uint64(len(value))), value...)
+			hash.Write(entry)
+		}
+		digest.SHA256, digest.duration = hex.EncodeToString(hash.Sum(nil)), time.Since(start)
+	}()
+}
+
+// compareWithLeader logs and counts a mismatch if the leader's digest, given as NAME=SHA256, belongs to the
+// same mark as this node's digest and differs from it.
+func (s *Service) compareWithLeader(own *pendingDigest, leaderDigest string) {
+	mark, sum, _ := strings.Cut(leaderDigest, "=")
+	if own == nil || own.Mark != mark {
+		return
+	}
+	if <-own.done; own.SHA256 != sum {
+		s.metrics.digestMismatches.increment()
+		s.config.Log.Error("this node's data differs from the leader's", "revision", own.Revision,
+			"hint", "quorumlab cluster compare shows which node differs from the majority")
+	}
+}
+
+// catchUp waits until this node has applied every write that was acknowledged before the call.
+func (s *Service) catchUp(r *request) error {
+	if s.config.Store == TreeStore { // A Probe is always a linearizable read.
+		_, err := s.execute(r, "get", s.submitOnce, tree.Probe{})
+		return err
+	}
+	// Reads may be configured as local, so the barrier is a write that changes nothing.
+	_, err := s.execute(r, "barrier", s.submitIdempotent, kv.Command{Op: kv.Delete, Key: adminapi.ProbeKey})
+	return err
+}
+
+// serveDigest serves GET /digest.
+func (s *Service) serveDigest(r *request) (any, error) {
+	if err := s.catchUp(r); err != nil { // Afterwards the node has applied the mark.
+		return nil, err
+	}
+	digests := s.digests.Load()
+	i := slices.IndexFunc(digests[:], func(d *pendingDigest) bool { return d != nil && d.Mark == r.URL.Query().Get("mark") })
+	if i < 0 {
+		return nil, adminapi.NewError(adminapi.Compacted, "this is not one of the node's last two marks", "append a new one with POST /mark")
+	}
+	select {
+	case <-digests[i].done:
+		return digests[i].Digest, nil
+	case <-r.Context().Done():
+		return nil, r.Context().Err()
+	}
+}

@@ -1,0 +1,104 @@
+package admin
+
+import (
+	"encoding/json"
+	"os"
+	"slices"
+	"strings"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// Every node logs and counts a restore and a change of the members when it applies them, whichever
+// node received the request. Only the node's event loop calls the functions of this file.
+
+// reportedEvents holds the latest event of each kind that the node has logged. It is kept in
+// Config.ReportedFile, because a node that restarts applies the end of its log again.
+type reportedEvents struct {
+	// MembersSlot is the log position of the latest membership change.
+	MembersSlot uint64 `json:"membersSlot"`
+	// Restore identifies the latest restore that was completed.
+	Restore string `json:"restore"`
+}
+
+// loadReported reads Config.ReportedFile. Without a readable file, old events are only logged again.
+func (s *Service) loadReported() {
+	if text, err := os.ReadFile(s.config.ReportedFile); err == nil && json.Unmarshal(text, &s.reported) != nil {
+		s.reported = reportedEvents{}
+	}
+}
+
+// saveReported writes Config.ReportedFile without an fsync, because the event loop must not block.
+func (s *Service) saveReported() {
+	if s.config.ReportedFile == "" {
+		return
+	}
+	text, _ := json.Marshal(s.reported) // It is plain data.
+	if err := os.WriteFile(s.config.ReportedFile, text, 0o600); err != nil {
+		s.config.Log.Warn("a restart may log the last restore or change of members again", "error", err)
+	}
+}
+
+// reportMembers logs and counts a MembershipChanged note, unless the members stay the same or the
+// change was reported before.
+func (s *Service) reportMembers(note protocols.Note) {
+	before, after := s.roles.get().members, note.Value.(protocols.Reconfigure).Members
+	if note.Slot <= s.reported.MembersSlot || slices.Equal(before, after) {
+		return
+	}
+	s.metrics.memberChanges.increment()
+	s.config.Log.Info("the members have changed", "members", after, "before", before)
+	s.reported.MembersSlot = note.Slot
+	s.saveReported()
+}
+
+// restoreMarkPrefix begins the name of the mark that follows a restore of keys. Keys are restored by
+// ordinary transactions, so other nodes could not recognize a restore without it.
+const restoreMarkPrefix = "restore-"
+
+// reportRestore logs the start, failure or completion of a restore, judging by the node's state machine
+// after a step. fromSnapshot is true if a snapshot replaced the state machine in that step.
+func (s *Service) reportRestore(state protocols.StateMachine, fromSnapshot bool) {
+	switch m := state.(type) {
+	case *kv.Journal:
+		if strings.HasPrefix(m.Marked.Name, restoreMarkPrefix) {
+			s.reportRestored(m.Marked.Name, fromSnapshot, "revision", m.Marked.Revision)
+		}
+	case *tree.Tree:
+		before := s.restoreProgress
+		if s.restoreProgress = m.Loaded; before == m.Loaded {
+			return
+		}
+		s.restoring.Store(m.Loaded.Unfinished())
+		switch {
+		case m.Loaded.Done:
+			s.reportRestored(m.Loaded.Backup, fromSnapshot, "znodes", m.Nodes.Count)
+			if s.config.OnRestored != nil {
+				s.config.OnRestored()
+			}
+		case m.Loaded.Backup == s.reported.Restore && m.Loaded.Parts > 0: // The node is replaying a restore that it has reported.
+		case m.Loaded.Unfinished() && before.Backup != m.Loaded.Backup:
+			s.config.Log.Info("a restore has started; no client is accepted until it is complete", "backup", m.Loaded.Backup)
+		case before.Unfinished() && m.Loaded.Parts == 0:
+			s.config.Log.Warn("a restore has failed, and the tree is empty again", "backup", before.Backup)
+		}
+	}
+}
+
+// reportRestored logs and counts the completed restore of a backup, once. A restore that arrives inside a
+// snapshot may be years old, so it is logged but not counted.
+func (s *Service) reportRestored(backup string, fromSnapshot bool, details ...any) {
+	if backup == s.reported.Restore {
+		return
+	}
+	if fromSnapshot {
+		s.config.Log.Info("the snapshot includes an earlier restore", "backup", backup)
+	} else {
+		s.metrics.restores.increment()
+		s.config.Log.With("backup", backup).Info("a restore is complete", details...)
+	}
+	s.reported.Restore = backup
+	s.saveReported()
+}

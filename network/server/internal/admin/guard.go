@@ -1,0 +1,207 @@
+package admin
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"quorumlab/network/server/adminapi"
+)
+
+// A listener that needs no login trusts anyone who reaches it. That must not include a web page open
+// in such a person's browser: its script may send requests to any address, and through a name that
+// the page's owner points at the node (DNS rebinding) it could even read the answers.
+
+// GuardClients passes on requests that do not come from a web page and that carry the login, if there is one.
+// It is for the clients' address; the admin address uses GuardAdmin.
+func (s *Service) GuardClients(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if rejection := s.checkAccess(r, s.config.Login != "", s.isOwnLogin(loginOf(r))); rejection != nil {
+			s.writeError(w, rejection)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// Access says who may do what at the admin address.
+type Access struct {
+	// NeedsLogin is true if everything but health and metrics needs a login, even without Config.Login.
+	// It must be true unless the listener is on loopback.
+	NeedsLogin bool
+	// IsAdministrator, if not nil, reports whether a login (NAME:PASSWORD) other than Config.Login is valid.
+	IsAdministrator func(login string) bool
+	// IsPublic, if not nil, reports whether a path that this package does not know only shows health or metrics.
+	IsPublic func(path string) bool
+	// Disabled maps an operation (OperationMembers, OperationBackup or OperationRestore) that is
+	// refused to a hint on how to enable it.
+	Disabled map[string]string
+	// LoginHint tells an operator how to configure a login.
+	LoginHint string
+	// HostHint tells an operator how to allow another host name.
+	HostHint string
+	// Audit, if not nil, records a request in the audit log. The result is invoked, success or failure.
+	Audit func(user, address, operation, result string)
+}
+
+// The operations that Access can disable, by their names in the audit log.
+const (
+	OperationMembers = "reconfig"
+	OperationBackup  = "backup"
+	OperationRestore = "restore"
+)
+
+// GuardAdmin protects the handlers of the admin address. Health and metrics are answered under any
+// host name and without a login. Every other path, including those added later, is subject to
+// access and is audited.
+func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		login, path := loginOf(r), r.URL.Path
+		loggedIn := s.isOwnLogin(login) || login != "" && access.IsAdministrator != nil && access.IsAdministrator(login)
+		rejection := s.checkAccess(r, access.NeedsLogin || s.config.Login != "", loggedIn)
+		if rejection == nil {
+			r = r.WithContext(context.WithValue(r.Context(), authorizedKey{}, true))
+		}
+		public := path == "/healthz" || path == "/readyz" || path == "/metrics" || access.IsPublic != nil && access.IsPublic(path)
+		if public || path == "/v1/status" && (rejection == nil || s.config.Login == "") {
+			next.ServeHTTP(w, r)
+			return
+		}
+		operation := operationOf(r)
+		switch hint, disabled := access.Disabled[operation]; {
+		case rejection == nil && disabled:
+			rejection = adminapi.NewError(adminapi.Forbidden, "the configuration disables the operation "+operation, hint)
+		case rejection != nil && rejection.Kind == adminapi.Unauthorized && access.LoginHint != "":
+			rejection.Hint += "; " + access.LoginHint
+		case rejection != nil && rejection.Kind == adminapi.Forbidden && !s.isOwnHost(r.Host):
+			rejection.Hint = access.HostHint
+		}
+		user, _, hasPassword := strings.Cut(login, ":")
+		// A text without a colon may be a password. A caller who needs no login must not be able to
+		// act under somebody else's name.
+		if !hasPassword || rejection == nil && !loggedIn {
+			user = ""
+		}
+		s.serveAudited(w, r, next, access, user, rejection)
+	})
+}
+
+// authorizedKey marks the context of a request that has passed the access check.
+type authorizedKey struct{}
+
+// IsAuthorized reports whether GuardAdmin would let a request see data. A handler of a public path
+// uses it to decide how much to show.
+func IsAuthorized(r *http.Request) bool { return r.Context().Value(authorizedKey{}) != nil }
+
+// serveAudited serves a request, or answers it with rejection if that is not nil. It records the outcome
+// in the log and the audit log.
+func (s *Service) serveAudited(w http.ResponseWriter, r *http.Request, next http.Handler, access Access, user string, rejection *adminapi.Error) {
+	user, operation := user[:min(len(user), maxAuditTextBytes)], operationOf(r)
+	audit := func(result string) {
+		if access.Audit != nil {
+			host, _, _ := net.SplitHostPort(r.RemoteAddr)
+			access.Audit(user, host, operation, result)
+		}
+	}
+	log := s.config.Log.With("operation", operation, "address", r.RemoteAddr, "user", user)
+	if rejection != nil {
+		log.Warn("an admin request was refused", "reason", rejection.Message)
+		audit("failure")
+		s.writeError(w, rejection)
+		return
+	}
+	audit("invoked") // The request may take effect even if this process dies before it is answered.
+	recorder := &statusRecorder{ResponseWriter: w, status: http.StatusOK}
+	next.ServeHTTP(recorder, r)
+	log.Info("an admin request was answered", "status", recorder.status)
+	if recorder.status < http.StatusBadRequest {
+		audit("success")
+	} else {
+		audit("failure")
+	}
+}
+
+// maxAuditTextBytes bounds the length of a user name or path that a caller can put into the logs.
+const maxAuditTextBytes = 128
+
+// operationOf returns the name of a request in the audit log.
+func operationOf(r *http.Request) string {
+	switch path := r.URL.Path; {
+	case path == "/members":
+		return OperationMembers
+	case path == "/backup" && r.Method == http.MethodPut:
+		return OperationRestore
+	case path == "/backup":
+		return OperationBackup
+	}
+	text := r.Method + " " + r.URL.Path
+	return text[:min(len(text), maxAuditTextBytes)]
+}
+
+// statusRecorder remembers the status code of a response.
+type statusRecorder struct {
+	http.ResponseWriter
+	status int
+}
+
+// WriteHeader implements http.ResponseWriter.
+func (s *statusRecorder) WriteHeader(status int) {
+	s.status = status
+	s.ResponseWriter.WriteHeader(status)
+}
+
+// Unwrap lets an http.ResponseController set deadlines.
+func (s *statusRecorder) Unwrap() http.ResponseWriter { return s.ResponseWriter }
+
+// checkAccess returns why a request is refused, or nil. A valid login is accepted under any host
+// name, because a page that rebinds its name to the node does not know the login.
+func (s *Service) checkAccess(r *http.Request, needsLogin, loggedIn bool) *adminapi.Error {
+	switch origin := r.Header.Get("Origin"); {
+	case origin != "" && !sameHost(origin, r.Host):
+		return adminapi.NewError(adminapi.Forbidden, "requests from web pages of other sites are rejected", "")
+	case loggedIn:
+	case needsLogin:
+		return adminapi.NewError(adminapi.Unauthorized, "the login is missing or wrong", "use curl --user NAME:PASSWORD, or set "+adminapi.LoginVariable+" for quorumlab cluster")
+	case !s.isOwnHost(r.Host):
+		return adminapi.NewError(adminapi.Forbidden, "requests for this host name are rejected", "use the node's address, or add the name to http: {hosts: [NAME]}")
+	}
+	return nil
+}
+
+// isOwnHost reports whether the Host header of a request is an IP address, which DNS rebinding cannot
+// redirect, or localhost, or one of Config.Hosts.
+func (s *Service) isOwnHost(host string) bool {
+	name := (&url.URL{Host: host}).Hostname()
+	_, err := netip.ParseAddr(name)
+	return err == nil || strings.EqualFold(name, "localhost") || slices.ContainsFunc(s.config.Hosts, func(own string) bool { return strings.EqualFold(own, name) })
+}
+
+// sameHost reports whether the URL in an Origin header has the given host and port.
+func sameHost(origin, host string) bool {
+	from, err := url.Parse(origin)
+	return err == nil && strings.EqualFold(from.Host, host)
+}
+
+// loginOf returns the NAME:PASSWORD of a request, or "". It accepts HTTP Basic, and the header
+// "Authorization: digest NAME:PASSWORD" of ZooKeeper's admin server.
+func loginOf(r *http.Request) string {
+	if name, password, ok := r.BasicAuth(); ok {
+		return name + ":" + password
+	}
+	if scheme, login, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "digest") {
+		return login
+	}
+	return ""
+}
+
+// isOwnLogin reports whether a login is Config.Login. It takes constant time.
+func (s *Service) isOwnLogin(login string) bool {
+	given, want := sha256.Sum256([]byte(login)), sha256.Sum256([]byte(s.config.Login))
+	return subtle.ConstantTimeCompare(given[:], want[:]) == 1 && s.config.Login != ""
+}

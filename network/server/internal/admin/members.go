@@ -1,0 +1,96 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+)
+
+// membersHints maps each reason for refusing a membership change to advice for the operator.
+var membersHints = map[string]string{
+	protocols.Conflict: "another change is in progress, or the other nodes do not know one of the named nodes",
+	protocols.NoQuorum: "a majority of the current members and a majority of the new ones must be running and up to date; if they are gone for good, see quorumlab cluster backup --help",
+	protocols.Aborted:  "name at least one node, and only nodes that all others have among their peers",
+}
+
+// serveMembers serves PUT /members.
+func (s *Service) serveMembers(r *request) (any, error) {
+	var body adminapi.Members
+	if err := r.decodeBody(&body); err != nil {
+		return nil, err
+	}
+	slices.Sort(body.Members)
+	body.Members = slices.Compact(body.Members)
+	if node, unknownPeer := r.driver.Unaware(r.Context(), slices.Concat(s.roles.get().members, body.Members)); node != 0 {
+		return nil, adminapi.NewError(protocols.Aborted, fmt.Sprintf("node %d does not know the address of node %d", node, unknownPeer),
+			"add it to that node's peers (server.N in a zoo.cfg), and then POST /reload there")
+	}
+	client, err := r.idempotencyKey()
+	if err != nil {
+		return nil, err
+	}
+	submit := func(ctx context.Context, command protocols.Command) tcp.Answer {
+		return s.submitAcrossEpochs(ctx, client, 1, command)
+	}
+	if _, err := s.execute(r, "members", submit, protocols.Reconfigure{Members: body.Members}); err != nil {
+		apiError := toAPIError(err)
+		apiError.Hint = cmp.Or(membersHints[apiError.Kind], apiError.Hint)
+		return nil, apiError
+	}
+	return body, nil
+}
+
+// idempotencyKey returns the client ID by which the replicas recognize a repetition of the request: the
+// value of its Idempotency-Key header, or a random ID if there is no such header.
+func (r *request) idempotencyKey() (protocols.ClientID, error) {
+	text := r.Header.Get(adminapi.IdempotencyHeader)
+	if text == "" {
+		return protocols.ClientID(1 + rand.IntN(adminapi.MaxIdempotencyKey)), nil
+	}
+	key, err := strconv.Atoi(text)
+	if err != nil || key < 1 || key > adminapi.MaxIdempotencyKey {
+		return 0, fmt.Errorf("the header %s is %q: use a random number from 1 to %d", adminapi.IdempotencyHeader, text, adminapi.MaxIdempotencyKey)
+	}
+	return protocols.ClientID(key), nil
+}
+
+// serveLeader serves PUT /leader.
+func (s *Service) serveLeader(r *request) (any, error) {
+	var body adminapi.Leader
+	if err := r.decodeBody(&body); err != nil {
+		return nil, err
+	}
+	_, err := s.execute(r, "leader", s.submitOnce, protocols.TransferLeadership{To: body.Leader})
+	if apiError, ok := errors.AsType[*adminapi.Error](err); ok {
+		switch apiError.Kind {
+		case protocols.NoQuorum:
+			apiError.Message = "that node is not a member, or is not up to date"
+		case protocols.NotLeader:
+			apiError.Hint = "send the request to the leader, whose GET /v1/status says \"leading\": true"
+		}
+	}
+	return body, err
+}
+
+// TransferLeadership makes any other member the leader, if this node leads. It returns when the node has
+// seen the successor's epoch, or when ctx is canceled.
+func (s *Service) TransferLeadership(ctx context.Context) {
+	role := s.roles.get()
+	if s.driver.Load() == nil || !role.isLeader || !s.config.SupportsReconfigure {
+		return
+	}
+	if answerError(s.submitOnce(ctx, protocols.TransferLeadership{})) == nil {
+		select {
+		case <-role.epochCtx.Done():
+		case <-ctx.Done():
+		}
+	}
+}

@@ -1,0 +1,191 @@
+package admin
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"time"
+
+	prometheus "github.com/VictoriaMetrics/metrics"
+
+	"quorumlab/protocols"
+)
+
+// metrics holds a node's counters and histograms for Prometheus. The library is VictoriaMetrics', because
+// Prometheus' own client depends on protocol buffers, which would add a tenth to the first build.
+type metrics struct {
+	requestLatency, persistLatency, fsyncLatency *family
+	requestErrors, roleChanges, electionsWon     *family
+	digestMismatches, restores, memberChanges    *family
+
+	// persistHistogram and fsyncHistogram are the only series of persistLatency and fsyncLatency. They are
+	// cached because every write updates them.
+	persistHistogram, fsyncHistogram *prometheus.PrometheusHistogram
+
+	// pendingPersists holds the Persist effects that the disk has not confirmed, the oldest first. Only the
+	// event loop uses it.
+	pendingPersists []pendingPersist
+}
+
+// pendingPersist records when the node issued the Persist effect with a given mark.
+type pendingPersist struct {
+	mark  uint64
+	start time.Time
+}
+
+// family is a Prometheus metric family: the counters or histograms of one node that share a name.
+type family struct {
+	kind, name, help string
+	node             protocols.NodeID
+	set              *prometheus.Set
+}
+
+// newFamily returns a family without series. The kind is "counter" or "histogram".
+func newFamily(node protocols.NodeID, kind, name, help string) *family {
+	return &family{kind, name, help, node, prometheus.NewSet()}
+}
+
+// series returns the name of one of the family's series, with the label node. A second label may be given
+// as a name followed by a value.
+func (f *family) series(label ...string) string {
+	if len(label) == 0 {
+		return fmt.Sprintf(`%s{node="%d"}`, f.name, f.node)
+	}
+	return fmt.Sprintf(`%s{node="%d",%s=%q}`, f.name, f.node, label[0], label[1])
+}
+
+// increment adds one to the family's counter with the given label, as in series.
+func (f *family) increment(label ...string) { f.set.GetOrCreateCounter(f.series(label...)).Inc() }
+
+// latencyBuckets are the upper bounds of the histograms' buckets, in seconds, from 50 µs to 13 s.
+var latencyBuckets = prometheus.ExponentialBuckets(50e-6, 2, 19)
+
+// histogram returns the family's histogram with the given label, as in series.
+func (f *family) histogram(label ...string) *prometheus.PrometheusHistogram {
+	return f.set.GetOrCreatePrometheusHistogramExt(f.series(label...), latencyBuckets)
+}
+
+// writeHeader writes the family's HELP and TYPE lines in Prometheus' text format.
+func (f *family) writeHeader(w io.Writer) {
+	fmt.Fprintf(w, "# HELP %[1]s %[2]s\n# TYPE %[1]s %[3]s\n", f.name, f.help, f.kind)
+}
+
+// newMetrics returns the metrics of a node. Counters without labels are visible from the start, as 0.
+func newMetrics(node protocols.NodeID) *metrics {
+	counter := func(name, help string) *family { return newFamily(node, "counter", name, help) }
+	histogram := func(name, help string) *family { return newFamily(node, "histogram", name, help) }
+	m := &metrics{
+		requestLatency:   histogram("quorumlab_request_seconds", "Time from an HTTP request to its result, by operation."),
+		persistLatency:   histogram("quorumlab_persist_seconds", "Time from the start of a write until the node learns that it is durable."),
+		fsyncLatency:     histogram("quorumlab_fsync_seconds", "Duration of an fsync."),
+		requestErrors:    counter("quorumlab_request_errors_total", "HTTP requests that failed, by kind of error."),
+		roleChanges:      counter("quorumlab_role_changes_total", "How often the node entered a role."),
+		electionsWon:     counter("quorumlab_elections_won_total", "How often the node became the established leader."),
+		digestMismatches: counter("digest_mismatches_count", "How often the node's data differed from the leader's; it must be 0. The name is ZooKeeper's."),
+		restores:         counter("quorumlab_restores_total", "Restores of a backup that the node has applied completely."),
+		memberChanges:    counter("quorumlab_member_changes_total", "Changes of the voting members that the node has applied."),
+	}
+	m.persistHistogram, m.fsyncHistogram = m.persistLatency.histogram(), m.fsyncLatency.histogram()
+	for _, f := range []*family{m.electionsWon, m.digestMismatches, m.restores, m.memberChanges} {
+		f.set.NewCounter(f.series())
+	}
+	return m
+}
+
+// observePersisted records the latency of each pending Persist effect up to and including mark.
+func (m *metrics) observePersisted(mark uint64) {
+	for now := time.Now(); len(m.pendingPersists) > 0 && m.pendingPersists[0].mark <= mark; m.pendingPersists = m.pendingPersists[1:] {
+		m.persistHistogram.Update(now.Sub(m.pendingPersists[0].start).Seconds())
+	}
+}
+
+// serveMetrics serves GET /metrics, in Prometheus' text format.
+func (s *Service) serveMetrics(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
+	m := s.metrics
+	for _, f := range []*family{
+		m.requestLatency, m.persistLatency, m.fsyncLatency, m.requestErrors, m.roleChanges, m.electionsWon, m.digestMismatches, m.restores, m.memberChanges,
+	} {
+		f.writeHeader(w)
+		f.set.WritePrometheus(w)
+	}
+	for _, f := range s.transfers.families() {
+		f.writeHeader(w)
+		f.set.WritePrometheus(w)
+	}
+	s.writeSampledMetrics(w)
+	prometheus.WriteProcessMetrics(w)
+	prometheus.WriteFDMetrics(w)
+}
+
+// writeSampledMetrics writes the metrics whose values are read from the node at the time of the request.
+func (s *Service) writeSampledMetrics(w io.Writer) {
+	const gauge, counter, prefix = "gauge", "counter", "quorumlab_"
+	described := map[string]bool{}
+	write := func(kind, name string, value float64, help string, label ...string) {
+		f := family{kind: kind, name: name, help: help, node: s.config.ID}
+		if !described[name] {
+			described[name] = true
+			f.writeHeader(w)
+		}
+		fmt.Fprintln(w, f.series(label...), value)
+	}
+	role := s.roles.get()
+	if role.name != "" {
+		write(gauge, prefix+"role", 1, "1 for the role that the node has.", "role", role.name)
+	}
+	write(counter, prefix+"elections_total", float64(role.elections), "How often the node heard of a new epoch (ballot): each begins with an election.")
+	write(gauge, prefix+"leading", zeroOrOne(role.isLeader), "1 if the node is the established leader.")
+	write(gauge, prefix+"epoch", float64(role.epoch), "The highest epoch (ballot) that the node knows.")
+	disk := s.config.Disk.Stats()
+	write(gauge, prefix+"fsync_outstanding_seconds", disk.Outstanding.Seconds(), "How long the current fsync has been outstanding; 0 if the disk is idle.")
+	write(gauge, prefix+"fsync_stalled", zeroOrOne(s.DiskStall() != ""), "1 if the current fsync has taken so long that the node is not ready.")
+	write(counter, prefix+"fsync_slow_total", float64(disk.SlowCalls), "Fsyncs that have exceeded the warning threshold.")
+	write(gauge, prefix+"members", float64(len(role.members)), "How many nodes vote, as far as this node knows.")
+	write(gauge, prefix+"restore_in_progress", zeroOrOne(s.restoring.Load()), "1 while the node has only a part of a backup, and accepts no clients.")
+	if s.config.Counters != nil {
+		s.config.Counters(func(name, help string, value float64, label ...string) { write(counter, name, value, help, label...) })
+	}
+	node := s.driver.Load()
+	if node == nil {
+		return
+	}
+	if s.config.Gauges != nil {
+		s.config.Gauges(func(name string, value float64) { write(gauge, name, value, "As in ZooKeeper.") })
+	}
+	stats := node.Stats()
+	write(counter, prefix+"steps_total", float64(stats.Steps), "Steps of the node.")
+	write(counter, prefix+"connections_accepted_total", float64(stats.Accepted), "Connections that came in at the peers' port.")
+	write(counter, prefix+"connections_rejected_total", float64(stats.Rejected), "Connections at the peers' port that were rejected.")
+	write(gauge, prefix+"mailbox_events", float64(stats.Mailbox), "Events that wait for the node.")
+	write(gauge, prefix+"requests_in_flight", float64(stats.Requests), "Clients' requests that wait for an answer.")
+	write(gauge, prefix+"request_bytes", float64(stats.RequestBytes), "Bytes of the commands of the requests in flight.")
+	for i, metric := range []struct{ kind, name, help string }{
+		{gauge, "connected", "1 if there is a connection with the peer."},
+		{gauge, "queue_bytes", "Bytes that wait for the peer."},
+		{counter, "connects_total", "Connections with the peer so far."},
+		{counter, "breaks_total", "Connections with the peer that broke."},
+		{counter, "messages_sent_total", "Messages sent to the peer."},
+		{counter, "messages_received_total", "Messages received from the peer."},
+		{counter, "messages_lost_total", "Messages for which there was no connection or no room."},
+		{counter, "bytes_sent_total", "Bytes sent to the peer."},
+		{counter, "bytes_received_total", "Bytes received from the peer."},
+	} {
+		for _, p := range stats.Peers { // The text format requires the series of one family to be adjacent.
+			values := []float64{
+				zeroOrOne(p.Connected), float64(p.Queued), float64(p.Connects), float64(p.Breaks),
+				float64(p.Sent), float64(p.Received), float64(p.Lost), float64(p.BytesOut), float64(p.BytesIn),
+			}
+			write(metric.kind, prefix+"peer_"+metric.name, values[i], metric.help, "peer", strconv.Itoa(int(p.ID)))
+		}
+	}
+}
+
+// zeroOrOne returns the value of a gauge that stands for a boolean.
+func zeroOrOne(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}

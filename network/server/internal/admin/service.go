@@ -1,0 +1,224 @@
+// Package admin implements the HTTP interface of a real node, which package adminapi defines: health,
+// status, metrics, membership changes, backups, digests, and the endpoint for raw commands.
+//
+// A Service learns about its node in two ways. The node's event loop calls Observe after every step,
+// which keeps the role, the metrics and the digests current. Handlers submit commands to the node's
+// driver, or inspect the node between two steps.
+package admin
+
+import (
+	"context"
+	"log/slog"
+	"math/rand/v2"
+	"net/http"
+	"net/http/pprof"
+	"sync/atomic"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// Store says which kind of state machine a node replicates, and so which operations it supports.
+type Store int
+
+const (
+	// OpaqueStore is for a protocol without a single log that the Service can see, such as two-phase
+	// commit. Such a node executes commands, but has no backups or digests.
+	OpaqueStore Store = iota
+	// JournalStore is for a kv.Journal that a replicated log orders.
+	JournalStore
+	// TreeStore is for ZooKeeper's tree of znodes.
+	TreeStore
+)
+
+// Config describes the node that a Service belongs to.
+type Config struct {
+	// ID is the node's ID.
+	ID protocols.NodeID
+	// Cluster is the name of the node's cluster.
+	Cluster string
+	// Protocol is the name of the node's protocol.
+	Protocol string
+	// Store is the kind of state machine that the node replicates.
+	Store Store
+	// SupportsReconfigure is true if the protocol can change its members and transfer leadership.
+	SupportsReconfigure bool
+	// Hosts holds the host names, besides localhost and IP addresses, that requests without a login may use.
+	Hosts []string
+	// Login is the NAME:PASSWORD that requests must carry, or "" if none is configured.
+	Login string
+	// Gauges, if not nil, reports further gauges for /metrics, under ZooKeeper's names.
+	Gauges func(report func(name string, value float64))
+	// Counters, if not nil, reports further counters for /metrics. A label is a name followed by a value.
+	Counters func(report func(name, help string, value float64, label ...string))
+	// Disk, if not nil, knows how long the current fsync has been outstanding.
+	Disk *wal.Monitor
+	// FailureTimeout is how long the other nodes wait for this one, or 0 if the protocol does not say.
+	FailureTimeout time.Duration
+	// ReportedFile, if not "", is the file in which the Service remembers the last restore and the last
+	// membership change that it has logged, so that a restart does not log them again.
+	ReportedFile string
+	// OnRestored, if not nil, is called by the node's event loop when the tree holds a complete backup.
+	OnRestored func()
+	// AwaitsRestore, if not nil, reports whether the node rejects clients until a backup is restored.
+	AwaitsRestore func() bool
+	// Reload, if not nil, makes the node read its configuration again.
+	Reload func(context.Context) error
+	// Log receives the Service's log. If it is nil, nothing is logged.
+	Log *slog.Logger
+}
+
+// A Service serves the HTTP requests of one node. It is created before the node's driver, whose steps
+// it observes, and it outlives restarts of the node within one process.
+type Service struct {
+	config  Config
+	metrics *metrics
+	roles   roleTracker
+	// transfers logs and counts the snapshots that the node sends and receives.
+	transfers *transfers
+	// driver runs the current incarnation of the node. It is nil until SetDriver is first called.
+	driver atomic.Pointer[tcp.Driver]
+	// largeSlots is a semaphore that bounds the requests with a large body or a large response.
+	largeSlots chan struct{}
+	// idleClients holds the client IDs of this node that have no request in flight.
+	idleClients chan localClient
+	// lastRequest numbers the requests that are submitted without a client ID. It starts at a random
+	// value, so that no two nodes or processes use the same numbers.
+	lastRequest atomic.Uint64
+	// digests holds the digests at the last two marks, the latest first.
+	digests atomic.Pointer[[2]*pendingDigest]
+	// restoring is true while the tree holds only a part of a backup.
+	restoring atomic.Bool
+
+	// Only the node's event loop uses the remaining fields.
+
+	// lastMark is the text of the latest mark that the node has applied.
+	lastMark string
+	// reported holds the last restore and membership change that were logged.
+	reported reportedEvents
+	// restoreProgress is the state of the tree's restore after the previous step.
+	restoreProgress tree.Loaded
+}
+
+// New returns a Service that answers "stopped" to requests for the node until SetDriver is called.
+func New(config Config) *Service {
+	if config.Log == nil {
+		config.Log = slog.New(slog.DiscardHandler)
+	}
+	s := &Service{
+		config: config, metrics: newMetrics(config.ID), transfers: newTransfers(config.ID, config.Log),
+		largeSlots: make(chan struct{}, maxLargeRequests), idleClients: newLocalClients(config.ID),
+	}
+	s.roles.current.epochCtx, s.roles.endEpoch = context.WithCancel(context.Background())
+	s.digests.Store(new([2]*pendingDigest))
+	s.loadReported()
+	s.lastRequest.Store(rand.Uint64() | 1<<63) // Package zookeeper numbers its own requests without the top bit.
+	return s
+}
+
+// SetInitialMembers records the nodes that voted when the cluster was new. It must be called before the
+// node's first step.
+func (s *Service) SetInitialMembers(members []protocols.NodeID) {
+	s.trackRole(protocols.Note{Kind: protocols.MembershipChanged, Value: protocols.Reconfigure{Members: members}})
+}
+
+// SetDriver directs all further requests to the driver of a new incarnation of the node.
+func (s *Service) SetDriver(driver *tcp.Driver) { s.driver.Store(driver) }
+
+// Observe updates the role, the metrics and the digests after a step of the node. The node's event loop
+// must call it after every step.
+func (s *Service) Observe(step tcp.Step) {
+	s.transfers.observe(&step)
+	if persisted, ok := step.Event.(protocols.Persisted); ok {
+		s.metrics.observePersisted(persisted.Mark)
+	}
+	fromSnapshot := false
+	for _, effect := range step.Effects {
+		switch e := effect.(type) {
+		case protocols.Persist:
+			s.metrics.pendingPersists = append(s.metrics.pendingPersists, pendingPersist{e.Mark, time.Now()})
+		case protocols.Note:
+			switch e.Kind {
+			case protocols.Role, protocols.Leading, protocols.Synchronized, notes.Promised, notes.LeaseExpired:
+				s.trackRole(e)
+			case protocols.Restored:
+				fromSnapshot = true
+			case protocols.MembershipChanged:
+				s.reportMembers(e)
+				s.trackRole(e)
+			}
+		}
+	}
+	if s.config.Store != OpaqueStore {
+		machine := stateMachineOf(step.Node)
+		s.digestNewMark(machine)
+		s.reportRestore(machine, fromSnapshot)
+	}
+}
+
+// ObserveFsync records the duration of one fsync in the metrics.
+func (s *Service) ObserveFsync(duration time.Duration) {
+	s.metrics.fsyncHistogram.Update(duration.Seconds())
+}
+
+// stateMachineOf returns the state machine that a node replicates, or nil if the node exposes none.
+func stateMachineOf(node protocols.Node) protocols.StateMachine {
+	if replica, ok := protocols.As[protocols.Replica](node); ok {
+		return replica.StateMachine()
+	}
+	return nil
+}
+
+// ClientHandler returns the handler of the client address of a protocol other than ZooKeeper. It must be
+// wrapped by GuardClients.
+func (s *Service) ClientHandler() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("POST /v1/command", s.handle(s.serveCommand))
+	mux.Handle("GET /v1/status", s.handle(s.serveStatus))
+	mux.Handle("/", s.handle(func(r *request) (any, error) {
+		return nil, adminapi.NewError(adminapi.NotFound, "no "+r.Method+" "+r.URL.Path, "use POST /v1/command or GET /v1/status")
+	}))
+	return mux
+}
+
+// AdminHandler returns the handler of the admin address. It must be wrapped by GuardAdmin.
+func (s *Service) AdminHandler() http.Handler {
+	mux := http.NewServeMux()
+	hasLog, reconfigures := s.config.Store != OpaqueStore, s.config.SupportsReconfigure
+	mux.Handle("GET /healthz", plainTextHandler(s.checkRunning, http.StatusServiceUnavailable))
+	mux.Handle("GET /readyz", plainTextHandler(s.checkReady, http.StatusServiceUnavailable))
+	mux.Handle("GET /v1/status", s.handle(s.serveStatus))
+	mux.Handle("PUT /members", s.handle(s.ifSupported(reconfigures, "membership changes", s.serveMembers)))
+	mux.Handle("PUT /leader", s.handle(s.ifSupported(reconfigures, "leadership transfer", s.serveLeader)))
+	if s.config.Reload != nil {
+		mux.Handle("POST /reload", plainTextHandler(s.config.Reload, http.StatusConflict))
+	}
+	mux.Handle("GET /backup", s.handle(s.ifSupported(hasLog, "backups", s.serveBackup)))
+	mux.HandleFunc("PUT /backup", func(w http.ResponseWriter, r *http.Request) { // The body may have any length.
+		s.respond(&request{Request: r, w: w}, s.ifSupported(hasLog, "backups", s.serveRestore))
+	})
+	mux.Handle("POST /mark", s.handle(s.ifSupported(hasLog, "log at which to compare replicas", s.serveMark)))
+	mux.Handle("GET /digest", s.handle(s.ifSupported(hasLog, "log at which to compare replicas", s.serveDigest)))
+	mux.HandleFunc("GET /metrics", s.serveMetrics)
+	mux.HandleFunc("/debug/pprof/", pprof.Index)
+	mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
+	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
+	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
+	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
+	return mux
+}
+
+// ifSupported returns serve if the protocol supports a feature, and otherwise an endpoint that says so.
+func (s *Service) ifSupported(supported bool, feature string, serve endpoint) endpoint {
+	if supported {
+		return serve
+	}
+	return func(*request) (any, error) {
+		return nil, adminapi.NewError(protocols.Unsupported, "the protocol "+s.config.Protocol+" has no "+feature, "")
+	}
+}

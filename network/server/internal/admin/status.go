@@ -1,0 +1,100 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// serveStatus serves GET /v1/status.
+func (s *Service) serveStatus(r *request) (any, error) {
+	status := adminapi.Status{Schema: 1, ID: s.config.ID, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Connected: []protocols.NodeID{}}
+	isRunning := r.driver.Look(r.Context(), func(node protocols.Node, _ time.Duration) {
+		status.Recovering = isRecovering(node)
+		switch m := stateMachineOf(node).(type) {
+		case *kv.KV:
+			status.Keys = len(m.Values)
+		case *tree.Tree:
+			status.Revision, status.Keys = uint64(m.Zxid), m.Nodes.Count
+		case *kv.Journal:
+			status.Revision, status.Keys = m.Revision, m.Values.Count
+		}
+	})
+	if !isRunning {
+		return nil, stoppedError()
+	}
+	role := s.roles.get()
+	status.Role, status.Leading, status.Epoch, status.Members = role.name, role.isLeader, role.epoch, role.members
+	status.DiskStall = s.DiskStall()
+	for _, peer := range r.driver.Stats().Peers {
+		if peer.Connected {
+			status.Connected = append(status.Connected, peer.ID)
+		}
+	}
+	return status, nil
+}
+
+// isRecovering reports whether a node has yet to recover the data that its disk lost.
+func isRecovering(node protocols.Node) bool {
+	repairable, ok := protocols.As[protocols.Repairable](node)
+	return ok && !repairable.Repaired()
+}
+
+// checkRunning implements GET /healthz. It returns an error unless the node's event loop is running.
+func (s *Service) checkRunning(context.Context) error {
+	driver := s.driver.Load()
+	if driver == nil {
+		return errors.New("the node is starting")
+	}
+	select {
+	case <-driver.Done():
+		return errors.New("the node has stopped")
+	default:
+		return nil
+	}
+}
+
+// minProbeTimeout is the shortest time that a readiness probe allows an fsync or a read. It keeps a node
+// with very short timeouts from flapping in and out of a load balancer.
+const minProbeTimeout = time.Second
+
+// checkReady implements GET /readyz. It returns an error unless the node's disk works and the node
+// answers a read in time.
+func (s *Service) checkReady(ctx context.Context) error {
+	if stall := s.DiskStall(); stall != "" {
+		return errors.New(stall)
+	}
+	if s.driver.Load() == nil {
+		return stoppedError()
+	}
+	if s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
+		return errors.New("the node accepts no clients until a backup has been restored")
+	}
+	// Slow links need long timeouts between nodes, so the read's timeout grows with those.
+	ctx, cancel := context.WithTimeout(ctx, max(minProbeTimeout, s.config.FailureTimeout/4))
+	defer cancel()
+	answer := s.submitOnce(ctx, kv.Command{Op: kv.Get, Key: adminapi.ProbeKey})
+	if answer.Refusal == protocols.NotLeader && s.config.Store == OpaqueStore { // In some protocols backups never serve.
+		return nil
+	}
+	err := answerError(answer)
+	if disk := s.config.Disk.Stats(); err != nil && disk.Stalled {
+		return fmt.Errorf("%s; %w", disk.Describe(), err)
+	}
+	return err
+}
+
+// DiskStall describes an fsync that has been outstanding for as long as the other nodes wait for
+// this one. It returns "" if there is none.
+func (s *Service) DiskStall() string {
+	if stats := s.config.Disk.Stats(); stats.Outstanding >= max(minProbeTimeout, s.config.FailureTimeout) {
+		return stats.Describe()
+	}
+	return ""
+}

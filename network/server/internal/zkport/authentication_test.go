@@ -1,0 +1,69 @@
+package zkport_test
+
+import (
+	"slices"
+	"testing"
+
+	"quorumlab/network/server/internal/zkport"
+	service "quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/jute"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+func authentication(scheme, login string) tree.Operation {
+	return tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: scheme, ID: login}}}
+}
+
+func TestRequireAuth(t *testing.T) {
+	s := newService(t, zkport.Config{Words: []string{"*"}, RequireAuth: []string{"digest"}})
+	s.awaitService()
+	create := tree.Operation{Op: tree.Create, Path: "/a", ACL: tree.Open()}
+	wantRefusal := func(c *client, o tree.Operation) {
+		t.Helper()
+		if got := c.ask(o).Code; got != -124 {
+			t.Errorf("without a login, operation %d gets the code %d", o.Op, got)
+		}
+		c.ends()
+	}
+	for _, o := range []tree.Operation{create, {Op: tree.GetData, Path: "/"}, {Op: service.Ping}} {
+		c, _ := s.connect(service.Hello{Timeout: 5000})
+		c.ask(authentication("ip", "127.0.0.1")) // A login by another scheme does not count.
+		wantRefusal(c, o)
+	}
+
+	// What is pipelined behind a refused request is not executed, even after a login.
+	c, _ := s.connect(service.Hello{Timeout: 5000})
+	var packets [][]byte
+	for _, o := range []tree.Operation{create, authentication("digest", "ann:pw"), create} {
+		packets = append(packets, jute.AppendCall(nil, &service.Call{Xid: 1, Operation: o}))
+	}
+	c.write(slices.Concat(packets...))
+	if got := c.answer(tree.Create); got.Result.Code != tree.AuthRequired || got.Zxid != 0 {
+		t.Errorf("the first request gets %+v", got)
+	}
+	c.ends()
+
+	c, welcome := s.connect(service.Hello{Timeout: 20_000})
+	c.ask(authentication("digest", "ann:pw"))
+	if got := c.ask(create).Code; got != tree.OK {
+		t.Errorf("after a login, create gets the code %d", got)
+	}
+	again, _ := s.connect(service.Hello{Timeout: 20_000, Session: welcome.Session, Password: welcome.Password})
+	wantRefusal(again, tree.Operation{Op: tree.GetData, Path: "/a"})
+}
+
+func TestOwnsRoot(t *testing.T) {
+	s := newService(t, zkport.Config{Words: []string{"*"}})
+	s.awaitService()
+	c, _ := s.connect(service.Hello{Timeout: 20_000})
+	c.ask(authentication("digest", "ann:pw"))
+	for _, permissions := range []tree.Permissions{tree.Read | tree.Admin, tree.All} {
+		if s.port.OwnsRoot("ann:pw") || s.port.IsSuperuser("") {
+			t.Fatal("a login without all permissions is accepted")
+		}
+		c.ask(tree.Operation{Op: tree.SetACL, Path: "/", Version: -1, ACL: []tree.ACL{{Permissions: permissions, Identity: tree.Identity{Scheme: "auth"}}}})
+	}
+	if !s.port.OwnsRoot("ann:pw") || s.port.OwnsRoot("ann:other") {
+		t.Error("the root's ACL does not decide")
+	}
+}

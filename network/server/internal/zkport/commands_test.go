@@ -1,0 +1,72 @@
+package zkport_test
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"testing"
+
+	"quorumlab/network/server/internal/zkport"
+	service "quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// TestCommands: operators' tools read the fields that ZooKeeper's AdminServer has.
+func TestCommands(t *testing.T) {
+	s := newStage(t, zkport.Config{Words: []string{"srvr"}, Data: t.TempDir(), Settings: "clientPort=2181\ndataDir=/d\n"})
+	c, _ := s.connect(service.Hello{Timeout: 5000})
+	c.write(call(3, tree.GetData))
+	c.answer(tree.GetData)
+	server := httptest.NewServer(s.port.Commands(func(*http.Request) bool { return true }))
+	defer server.Close()
+	ask := func(name string) (int, string) {
+		answer, err := http.Get(server.URL + "/commands/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer answer.Body.Close()
+		text, err := io.ReadAll(answer.Body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return answer.StatusCode, string(text)
+	}
+	for name, want := range map[string]string{
+		"ruok":          `{"command":"ruok","error":null}`,
+		"isro":          `{"command":"is_read_only","error":null,"read_only":false}`,
+		"leader":        `{"command":"leader","error":null,"is_leader":true,"leader_id":1}`,
+		"monitor":       `{.*"packets_received":2,.*"server_state":"leader",.*"znode_count":6}`,
+		"server_stats":  `{.*"node_count":6,.*"packets_received":2,.*}`,
+		"stat":          `{"command":"stats","connections":\[{.*"session_id":7,"session_timeout":5000}\],.*"node_count":6,.*}`,
+		"conf":          `{"client_port":2181,"command":"configuration","data_dir":"/d","error":null}`,
+		"envi":          `{.*"zookeeper.version":"3.9.5.*}`,
+		"dump":          `{.*"session_id_to_ephemeral_paths":{"7":\["/a","/b"\]}}`,
+		"wchc":          `{.*"session_id_to_watched_paths":{"7":\["/a","/b"\],"8":\["/a"\]}}`,
+		"wchp":          `{.*"path_to_session_ids":{"/a":\[8,7\],"/b":\[7\]}}`,
+		"dirs":          `{"command":"dirs","datadir_size":0,.*}`,
+		"watch_summary": `{.*"num_connections":2,"num_paths":2,"num_total_watches":3}`,
+	} {
+		if code, got := ask(name); code != http.StatusOK || !regexp.MustCompile(`\A`+want+`\n\z`).MatchString(got) {
+			t.Errorf("%s is answered with %d %s, want %s", name, code, got, want)
+		}
+	}
+	anonymous := httptest.NewRecorder()
+	s.port.Commands(func(*http.Request) bool { return false }).ServeHTTP(anonymous, httptest.NewRequest("GET", "/commands/stat", nil))
+	if got := anonymous.Body.String(); !strings.Contains(got, `"connections":[]`) || !strings.Contains(got, "node_count") {
+		t.Errorf("without a login, stats answers %s", got)
+	}
+	if code, got := ask("nothing"); code != http.StatusNotFound {
+		t.Errorf("%d %s", code, got)
+	}
+	figures := map[string]float64{}
+	s.port.Figures(func(name string, value float64) { figures[name] = value })
+	if figures["readlatency_count"] != 1 || figures["updatelatency_count"] != 0 {
+		t.Errorf("%v", figures)
+	}
+	s.driver.Close()
+	if code, got := ask("monitor"); code != http.StatusServiceUnavailable {
+		t.Errorf("a server that is stopped answers %d %s", code, got)
+	}
+}

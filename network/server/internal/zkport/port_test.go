@@ -1,0 +1,435 @@
+package zkport_test
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"quorumlab/network/server/internal/zkport"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
+	service "quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/jute"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// patience is how long a test waits for what must happen.
+const patience = 20 * time.Second
+
+// puppet is a server whose one node "/a" has some data, and that tells what it got. A write,
+// and what the client asks behind it, it answers only when it is told to.
+type puppet struct {
+	data   string
+	mu     sync.Mutex
+	hellos []service.Hello
+	calls  []service.Call
+	held   []protocols.Send
+	asked  chan int32 // the xids of calls
+	gone   chan protocols.NodeID
+	// backlogged gets a token for a Backlogged, if it has room.
+	backlogged chan struct{}
+}
+
+func (p *puppet) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch e := event.(type) {
+	case protocols.Requested: // the writes are done
+		for _, send := range p.held {
+			out.Send(send.To, send.Message)
+		}
+		p.held = nil
+		out.Reply(e.Client, e.Request, nil)
+	case protocols.Disconnected:
+		p.gone <- e.Peer
+	case protocols.Received:
+		switch m := e.Message.(type) {
+		case service.Hello:
+			p.hellos = append(p.hellos, m)
+			if m.Session == 13 {
+				out.Send(e.From, service.Welcome{})
+				out.Send(e.From, service.Bye{})
+				return
+			}
+			out.Send(e.From, service.Welcome{Timeout: m.Timeout, Session: 7, Password: m.Secret})
+		case service.Backlogged:
+			select {
+			case p.backlogged <- struct{}{}:
+			default:
+			}
+		case service.Call:
+			p.calls = append(p.calls, m)
+			answer := service.Answer{Xid: m.Xid, Zxid: 5, Result: tree.Result{Op: m.Operation.Op}}
+			switch m.Operation.Op {
+			case tree.GetData:
+				answer.Result.Data = p.data
+			case tree.GetChildren:
+				answer.Result.Children = []string{p.data, m.Operation.Path}
+			}
+			p.asked <- m.Xid
+			behind := slices.ContainsFunc(p.held, func(held protocols.Send) bool { return held.To == e.From })
+			if behind && m.Xid != service.HeartbeatXid || m.Operation.Op == tree.SetData {
+				p.held = append(p.held, protocols.Send{To: e.From, Message: answer})
+				return
+			}
+			if m.Watch {
+				out.Send(e.From, service.Event{Zxid: 5, Change: tree.Change{Kind: tree.DataChanged, Path: m.Operation.Path}})
+			}
+			out.Send(e.From, answer)
+			if m.Operation.Op == tree.CloseSession {
+				out.Send(e.From, service.Bye{})
+			}
+		}
+	}
+}
+
+func (p *puppet) Status() service.Status {
+	return service.Status{Role: "leader", Leader: 1, Zxid: 0x500000001, Nodes: 6, Watches: 3}
+}
+
+func (p *puppet) Voters(service.MemberChange) []protocols.NodeID { return nil }
+
+func (p *puppet) Lists() service.Lists {
+	return service.Lists{
+		Timeouts:   map[service.SessionID]int32{7: 5000, 8: 6000},
+		Ephemerals: map[service.SessionID][]string{7: {"/a", "/b"}},
+		Watched:    map[service.SessionID][]string{7: {"/a", "/b"}, 8: {"/a"}},
+		Watchers:   map[string][]service.SessionID{"/a": {8, 7}, "/b": {7}},
+	}
+}
+
+// stage is a node with its port.
+type stage struct {
+	t       testing.TB
+	node    *puppet
+	driver  *tcp.Driver
+	port    *zkport.Port
+	address string
+}
+
+func newStage(t testing.TB, config zkport.Config) *stage {
+	t.Helper()
+	codec, err := codec.NewCodec()
+	if err != nil {
+		t.Fatal(err)
+	}
+	node := &puppet{data: "x", asked: make(chan int32, 1<<16), gone: make(chan protocols.NodeID, 100), backlogged: make(chan struct{}, 1)}
+	s := start(t, config, tcp.Config{Cluster: "test", Self: 1, Links: protocols.Stream, Node: node, Codec: codec, Disk: disk{}})
+	s.node = node
+	return s
+}
+
+// start starts a node with its port.
+func start(t testing.TB, config zkport.Config, node tcp.Config) *stage {
+	t.Helper()
+	s := &stage{t: t}
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	config.Log = slog.New(slog.NewTextHandler(testWriter{t}, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	s.port, s.address = zkport.New(config), listener.Addr().String()
+	node.Observe = append(node.Observe, s.port.Observe)
+	if s.driver, err = tcp.Start(node); err != nil {
+		t.Fatal(err)
+	}
+	s.port.Open(s.driver)
+	served := make(chan error, 1)
+	transport := zkport.Plain
+	if config.TLS != nil {
+		transport = zkport.Secure
+	}
+	go func() { served <- s.port.Serve(listener, transport) }()
+	t.Cleanup(func() {
+		listener.Close()
+		if err := <-served; err != nil {
+			t.Error(err)
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		defer cancel()
+		s.port.Close(ctx)
+		s.driver.Close()
+	})
+	return s
+}
+
+// gets waits until the node has got a call.
+func (s *stage) gets(xid int32) {
+	s.t.Helper()
+	for limit := time.After(patience); ; {
+		select {
+		case got := <-s.node.asked:
+			if got == xid {
+				return
+			}
+		case <-limit:
+			s.t.Fatalf("the node did not get call %d", xid)
+		}
+	}
+}
+
+// finishWrites has the node answer the writes so far.
+func (s *stage) finishWrites() {
+	s.t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	if a := s.driver.Request(ctx, 1, 1, "go on"); a.Err != nil {
+		s.t.Fatal(a.Err)
+	}
+}
+
+// client is one that speaks the bytes.
+type client struct {
+	t    testing.TB
+	conn net.Conn
+	in   *bufio.Reader
+}
+
+func (s *stage) dial() *client {
+	s.t.Helper()
+	conn, err := net.Dial("tcp", s.address)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.t.Cleanup(func() { conn.Close() })
+	conn.SetDeadline(time.Now().Add(patience))
+	return &client{s.t, conn, bufio.NewReader(conn)}
+}
+
+func (s *stage) connect(hello service.Hello) (*client, service.Welcome) {
+	s.t.Helper()
+	c := s.dial()
+	c.write(jute.AppendHello(nil, hello))
+	welcome, err := jute.DecodeWelcome(c.read())
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return c, welcome
+}
+
+func (c *client) write(packet []byte) {
+	c.t.Helper()
+	if _, err := c.conn.Write(packet); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *client) read() []byte {
+	c.t.Helper()
+	packet, err := jute.ReadPacket(c.in, 64<<20)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return slices.Clone(packet)
+}
+
+func (c *client) answer(op tree.Op) service.Answer {
+	c.t.Helper()
+	answer, err := jute.DecodeAnswer(c.read(), op)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return answer
+}
+
+// ends waits until the server has closed the connection.
+func (c *client) ends() {
+	c.t.Helper()
+	if rest, err := io.ReadAll(c.in); errors.Is(err, context.DeadlineExceeded) || len(rest) > 0 {
+		c.t.Fatalf("the connection ended with %q, %v", rest, err)
+	}
+}
+
+func call(xid int32, op tree.Op) []byte {
+	return jute.AppendCall(nil, &service.Call{Xid: xid, Operation: tree.Operation{Op: op, Path: "/a", Identities: []tree.Identity{{}}}})
+}
+
+// A client is greeted, asks several things at once, and is answered in order.
+func TestDialogue(t *testing.T) {
+	s := newStage(t, zkport.Config{})
+	c, welcome := s.connect(service.Hello{Timeout: 5000, LastZxid: 3})
+	hello := s.node.hellos[0]
+	if welcome.Session != 7 || welcome.Timeout != 5000 || len(hello.Secret) != 16 || welcome.Password != hello.Secret || hello.LastZxid != 3 {
+		t.Errorf("%+v for %+v", welcome, hello)
+	}
+	if want := []tree.Identity{{Scheme: "ip", ID: "127.0.0.1"}}; !reflect.DeepEqual(hello.Identities, want) {
+		t.Errorf("the client is %v, want %v", hello.Identities, want)
+	}
+	if _, other := s.connect(service.Hello{}); other.Password == welcome.Password {
+		t.Error("two sessions have one password")
+	}
+	watch := jute.AppendCall(nil, &service.Call{Xid: 2, Operation: tree.Operation{Op: tree.GetData, Path: "/a"}, Watch: true})
+	c.write(slices.Concat(call(1, tree.GetData), watch, call(3, tree.CloseSession)))
+	if got := c.answer(tree.GetData); got.Xid != 1 || got.Zxid != 5 || got.Result.Data != "x" {
+		t.Errorf("%+v", got)
+	}
+	packet := c.read()
+	if event, err := jute.DecodeEvent(packet); err != nil || !jute.IsEvent(packet) || event.Change.Path != "/a" {
+		t.Errorf("%+v, %v", event, err)
+	}
+	if got := c.answer(tree.GetData); got.Xid != 2 {
+		t.Errorf("%+v", got)
+	}
+	if got := c.answer(tree.CloseSession); got.Xid != 3 {
+		t.Errorf("%+v", got)
+	}
+	c.ends()
+	if id := <-s.node.gone; id != 65535 {
+		t.Errorf("client %d is gone", id)
+	}
+}
+
+// A session that is over is told, and the connection closed.
+func TestSessionIsOver(t *testing.T) {
+	s := newStage(t, zkport.Config{})
+	c, welcome := s.connect(service.Hello{Session: 13})
+	if welcome.Session != 0 {
+		t.Errorf("%+v", welcome)
+	}
+	c.ends()
+}
+
+// A heartbeat that the node answers early does not take the place of the requests before it.
+func TestHeartbeatAnsweredEarly(t *testing.T) {
+	s := newStage(t, zkport.Config{})
+	c, _ := s.connect(service.Hello{})
+	malformed := []byte("\x00\x00\x00\x09\x00\x00\x00\x02\x00\x00\x00\x01x")
+	c.write(slices.Concat(call(1, tree.SetData), malformed, call(service.HeartbeatXid, service.Ping)))
+	if got := c.answer(service.Ping); got.Xid != service.HeartbeatXid || got.Result.Code != tree.OK {
+		t.Errorf("first answer: %+v", got)
+	}
+	s.finishWrites()
+	if got := c.answer(tree.SetData); got.Xid != 1 || got.Result.Code != tree.OK {
+		t.Errorf("second answer: %+v", got)
+	}
+	if got := c.answer(0); got.Xid != 2 || got.Result.Code != tree.MarshallingError {
+		t.Errorf("third answer: %+v", got)
+	}
+}
+
+// What makes no sense is answered in its turn, and nothing of it reaches the node.
+func TestMalformedRequest(t *testing.T) {
+	s := newStage(t, zkport.Config{})
+	c, _ := s.connect(service.Hello{})
+	c.write(slices.Concat(call(1, tree.SetData), []byte("\x00\x00\x00\x09\x00\x00\x00\x02\x00\x00\x00\x01x"), call(3, tree.GetData)))
+	s.gets(3)
+	s.finishWrites()
+	if got := c.answer(tree.SetData); got.Xid != 1 || got.Result.Code != tree.OK {
+		t.Errorf("%+v", got)
+	}
+	if got := c.answer(0); got.Xid != 2 || got.Zxid != 5 || got.Result.Code != tree.MarshallingError {
+		t.Errorf("%+v", got)
+	}
+	if got := c.answer(tree.GetData); got.Xid != 3 || got.Result.Code != tree.OK {
+		t.Errorf("%+v", got)
+	}
+	for _, call := range s.node.calls {
+		if call.Operation.Op == tree.Create {
+			t.Errorf("the node got %+v", call)
+		}
+	}
+	for _, packet := range []string{
+		"\x00\x00\x00\x04\x00\x00\x00\x01",                 // no operation
+		"\x00\x00\x00\x08\x00\x00\x00\x01\x00\x00\x00\x64", // an authentication without anything
+		"\x00\x10\x00\x00", "\xff\xff\xff\xff",             // no lengths
+	} {
+		c, _ := s.connect(service.Hello{})
+		c.write([]byte(packet))
+		c.ends()
+	}
+	c = s.dial()
+	c.write([]byte("GET / HTTP/1.1\r\n\r\n"))
+	c.ends()
+}
+
+// When many requests are under way a connection that has some waits; one that has none does
+// not, and so is answered.
+func TestRequestsUnderWay(t *testing.T) {
+	s := newStage(t, zkport.Config{Limits: zkport.Limits{Requests: 10}})
+	busy, _ := s.connect(service.Hello{})
+	for xid := range int32(11) {
+		busy.write(call(xid, tree.SetData))
+	}
+	other, _ := s.connect(service.Hello{})
+	other.write(call(100, tree.GetData))
+	other.answer(tree.GetData)
+	s.gets(9) // the next one comes only now
+	s.finishWrites()
+	s.gets(10)
+	s.finishWrites()
+	for xid := range int32(11) {
+		if got := busy.answer(tree.SetData); got.Xid != xid {
+			t.Fatalf("%+v instead of answer %d", got, xid)
+		}
+	}
+}
+
+// Too many connections from one address are turned away; those that are there stay.
+func TestConnectionsOfAnAddress(t *testing.T) {
+	s := newStage(t, zkport.Config{Limits: zkport.Limits{Address: 2}})
+	first, _ := s.connect(service.Hello{})
+	second, _ := s.connect(service.Hello{})
+	s.dial().ends()
+	s.wantDrops(map[string]float64{"too_many_connections_from_address": 1})
+	second.conn.Close()
+	<-s.node.gone
+	first.write(call(1, tree.GetData))
+	first.answer(tree.GetData)
+}
+
+// A port that closes lets requests under way be answered.
+func TestClose(t *testing.T) {
+	s := newStage(t, zkport.Config{})
+	c, _ := s.connect(service.Hello{})
+	c.write(slices.Concat(call(1, tree.SetData), call(2, tree.GetData)))
+	s.gets(2)
+	closed := make(chan struct{})
+	go func() {
+		defer close(closed)
+		s.port.Close(t.Context())
+	}()
+	s.finishWrites()
+	for _, op := range []tree.Op{tree.SetData, tree.GetData} {
+		if got := c.answer(op); got.Result.Code != tree.OK {
+			t.Errorf("%+v", got)
+		}
+	}
+	c.ends()
+	<-closed
+}
+
+// When the node stops its clients look for another one.
+func TestNodeStops(t *testing.T) {
+	s := newStage(t, zkport.Config{})
+	c, _ := s.connect(service.Hello{})
+	s.driver.Close()
+	c.ends()
+	c = s.dial()
+	c.write(jute.AppendHello(nil, service.Hello{}))
+	c.ends()
+}
+
+// disk keeps nothing.
+type disk struct{}
+
+func (disk) Recover(func(uint64, error)) (protocols.Disk, error) { return protocols.Disk{}, nil }
+func (disk) Persist(protocols.Persist)                           {}
+func (disk) Close() error                                        { return nil }
+
+// testWriter writes a log into that of a test.
+type testWriter struct{ t testing.TB }
+
+func (w testWriter) Write(line []byte) (int, error) {
+	w.t.Log(strings.TrimSpace(string(line)))
+	return len(line), nil
+}

@@ -1,0 +1,72 @@
+package zkport_test
+
+import (
+	"io"
+	"regexp"
+	"strings"
+	"testing"
+
+	"quorumlab/network/server/internal/zkport"
+	service "quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+func (s *stage) word(word string) string {
+	s.t.Helper()
+	c := s.dial()
+	c.write([]byte(word))
+	answer, err := io.ReadAll(c.in)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return string(answer)
+}
+
+// Tools parse the answers: they are those of ZooKeeper 3.9.
+func TestWords(t *testing.T) {
+	s := newStage(t, zkport.Config{Words: []string{"*"}, Settings: "clientPort=2181\n", Data: t.TempDir()})
+	c, _ := s.connect(service.Hello{Timeout: 5000})
+	c.write(call(3, tree.GetData))
+	c.answer(tree.GetData)
+	const version = `Zookeeper version: 3\.9\.5[-a-z]*, built on \d\d/\d\d/\d{4} \d\d:\d\d UTC\n`
+	const figures = `Latency min/avg/max: \d+/\d+\.\d/\d+\nReceived: \d+\nSent: \d+\nConnections: 2\nOutstanding: 0\n` +
+		`Zxid: 0x500000001\nMode: leader\nNode count: 6\n`
+	for word, want := range map[string]string{
+		"ruok": "imok",
+		"isro": "rw",
+		"srvr": version + figures,
+		"stat": version + `Clients:\n /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=2,sent=2\)\n /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=0,sent=0\)\n\n` + figures,
+		"cons": ` /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=2,sent=2,sid=0x7,lop=GETD,est=\d+,to=5000,lcxid=0x3,lzxid=0x5,lresp=\d+,llat=\d+,minlat=\d+,avglat=\d+,maxlat=\d+\)\n` +
+			` /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=0,sent=0\)\n\n`,
+		"mntr": `zk_version\t3\.9\.5[^\n]*\nzk_server_state\tleader\n(zk_[a-z_]+\t[0-9.]+\n)+`,
+		"conf": "clientPort=2181\n",
+		"envi": `Environment:\nzookeeper\.version=3\.9\.5(.*\n)+`,
+		"dirs": `datadir_size: 0\nlogdir_size: 0\n`,
+		"dump": `SessionTracker dump:\nGlobal Sessions\(2\):\n0x7\t5000ms\n0x8\t6000ms\nephemeral nodes dump:\nSessions with Ephemerals \(1\):\n0x7:\n\t/a\n\t/b\n`,
+		"wchs": `2 connections watching 2 paths\nTotal watches:3\n`,
+		"wchc": `0x7\n\t/a\n\t/b\n0x8\n\t/a\n\n`,
+		"wchp": `/a\n\t0x8\n\t0x7\n/b\n\t0x7\n\n`,
+		"gtmk": "306",
+		"hash": "",
+	} {
+		if got := s.word(word); !regexp.MustCompile(`\A` + want + `\z`).MatchString(got) {
+			t.Errorf("%s is answered with\n%s, want\n%s", word, got, want)
+		}
+	}
+	if got := s.word("srst") + s.word("crst") + s.word("srvr"); !strings.Contains(got, "Server stats reset.\nConnection stats reset.\n") || !strings.Contains(got, "Received: 0\n") {
+		t.Error(got)
+	}
+}
+
+// Only srvr is answered to everybody, unless the configuration says more; and nothing of a node
+// that is not there.
+func TestWordsThatAreNotAllowed(t *testing.T) {
+	s := newStage(t, zkport.Config{Words: []string{"srvr"}})
+	if got, want := s.word("ruok"), "ruok is not executed because it is not in the whitelist.\n"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+	s.driver.Close()
+	if got, want := s.word("srvr"), "This ZooKeeper instance is not currently serving requests\n"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

@@ -1,0 +1,307 @@
+// Package zkclient is the project's one client for ZooKeeper's wire protocol. It works with
+// quorumlab's servers and with ZooKeeper 3.6 or later.
+//
+// The session logic (pings, fail-over, restoring watches) is zookeeper.Session, the same code that the
+// simulator runs. An [Application] connects any node that embeds such a session, for example a lock
+// recipe, to real sockets and timers. A [Client] is an Application with a blocking API on top.
+package zkclient
+
+import (
+	"bufio"
+	"context"
+	"math/rand/v2"
+	"net"
+	"sync"
+	"time"
+
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/jute"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// An Application runs a node that uses ZooKeeper through a zookeeper.Session. It carries out the node's
+// messages on TCP connections, and its timers on the real clock. The exported fields must not change
+// once Run has been called.
+type Application struct {
+	// Clock returns the time that the node sees. The default is the time since the machine was booted.
+	Clock func() time.Duration
+	// OnNote, if not nil, is called with each note of the node, in order.
+	OnNote func(protocols.Note)
+	// AfterStep, if not nil, is called after each step of the node.
+	AfterStep func()
+
+	node protocols.Node
+	// addressOf returns the host:port to dial for one of the session's servers, or "" for any other ID.
+	addressOf func(protocols.NodeID) string
+	// goroutines counts the readers and writers of the connections.
+	goroutines sync.WaitGroup
+
+	// mu guards the remaining fields, and is held while the node takes a step.
+	mu      sync.Mutex
+	stopped bool
+	// deadlines holds the time at which each of the node's timers fires.
+	deadlines map[protocols.Timer]time.Time
+	// wakeup fires at the earliest of the deadlines.
+	wakeup      *time.Timer
+	connections map[protocols.NodeID]*connection
+	// effects is reused by every step.
+	effects protocols.Effects
+}
+
+// connection is a TCP connection to a server, from the moment at which it is dialed. Application.mu
+// guards its fields.
+type connection struct {
+	// close closes the connection, or cancels the dial.
+	close context.CancelFunc
+	// established is true once the server has answered the session handshake.
+	established bool
+	// pendingOps holds the operations of the unanswered calls, in order. A response can be decoded only
+	// if its operation is known.
+	pendingOps []tree.Op
+	// unsent holds the bytes that wait for the writer goroutine, and hasUnsent wakes that goroutine.
+	unsent    []byte
+	hasUnsent chan struct{}
+}
+
+// closeTimeout is how long an Application that stops waits for the server to close its session.
+const closeTimeout = 2 * time.Second
+
+// maxResponseBytes is the size of the largest packet that is accepted from a server.
+const maxResponseBytes = 16 * jute.PacketMost
+
+// sessionTimer is the timer with which a zookeeper.Session schedules its pings and reconnections.
+var sessionTimer = protocols.Timer{Name: "session"}
+
+// NewSession returns a session that requests the given timeout, and knows its servers by the IDs 1 to
+// servers. It starts with a random server, which spreads many clients over the cluster.
+func NewSession(servers int, timeout time.Duration) zookeeper.Session {
+	session := zookeeper.Session{Self: protocols.NodeID(rand.Uint32()), Timeout: int32(timeout.Milliseconds())}
+	for i := range servers {
+		session.Servers = append(session.Servers, protocols.NodeID(i+1))
+	}
+	return session
+}
+
+// NewApplication returns an Application for a node whose session comes from NewSession. The server
+// with the ID i has the address servers[i-1], as host:port.
+func NewApplication(node protocols.Node, servers []string) *Application {
+	return newApplication(node, func(id protocols.NodeID) string {
+		if id < 1 || int(id) > len(servers) {
+			return ""
+		}
+		return servers[id-1]
+	})
+}
+
+// newApplication is like NewApplication, but calls addressOf each time that the node connects.
+func newApplication(node protocols.Node, addressOf func(protocols.NodeID) string) *Application {
+	a := &Application{
+		Clock: tcp.BootTime, node: node, addressOf: addressOf,
+		deadlines: map[protocols.Timer]time.Time{}, connections: map[protocols.NodeID]*connection{},
+	}
+	a.wakeup = time.AfterFunc(time.Hour, func() { a.withLock(func() {}) })
+	return a
+}
+
+// Run runs the node until ctx is canceled. It then closes the session, so that the session's ephemeral
+// znodes disappear at once. Run must be called only once.
+func (a *Application) Run(ctx context.Context) {
+	a.withLock(func() { a.step(protocols.Recovered{}) })
+	<-ctx.Done()
+	a.withLock(func() {
+		a.stopped = true
+		clear(a.deadlines)
+		for server, c := range a.connections {
+			a.send(server, zookeeper.Call{Operation: tree.Operation{Op: tree.CloseSession}}) // The server then disconnects.
+			if !c.established {
+				c.close()
+			}
+			time.AfterFunc(closeTimeout, c.close)
+		}
+	})
+	a.wakeup.Stop()
+	a.goroutines.Wait()
+}
+
+// Do calls f between two steps of the node, and carries out the effects that f adds to out. It does
+// nothing once the Application has stopped.
+func (a *Application) Do(f func(now time.Duration, out *protocols.Effects)) {
+	a.withLock(func() { a.apply(f) })
+}
+
+// withLock calls f with a.mu held, unless the Application has stopped. Overdue timers fire first, so a
+// process that was paused learns that its session may be over before it handles new events.
+func (a *Application) withLock(f func()) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !a.stopped {
+		a.fireDueTimers()
+		f()
+		a.wakeup.Reset(a.fireDueTimers())
+	}
+}
+
+// fireDueTimers fires all timers that are due, in order, and returns the time until the next one.
+func (a *Application) fireDueTimers() time.Duration {
+	for {
+		var first protocols.Timer
+		now := time.Now()
+		earliest := now.Add(time.Hour)
+		for timer, deadline := range a.deadlines {
+			if deadline.Before(earliest) {
+				first, earliest = timer, deadline
+			}
+		}
+		if earliest.After(now) {
+			return earliest.Sub(now)
+		}
+		delete(a.deadlines, first)
+		a.step(protocols.TimerFired{Timer: first})
+	}
+}
+
+// step passes an event to the node, and carries out the resulting effects.
+func (a *Application) step(event protocols.Event) {
+	a.apply(func(now time.Duration, out *protocols.Effects) { a.node.Step(now, event, out) })
+}
+
+// apply calls f with the node's current time, and carries out the effects that f adds to out.
+func (a *Application) apply(f func(now time.Duration, out *protocols.Effects)) {
+	a.effects = a.effects[:0]
+	f(a.Clock(), &a.effects)
+	for _, effect := range a.effects {
+		switch e := effect.(type) {
+		case protocols.Send:
+			a.send(e.To, e.Message)
+		case protocols.Note:
+			if a.OnNote != nil {
+				a.OnNote(e)
+			}
+		case protocols.SetTimer:
+			a.deadlines[e.Timer] = time.Now().Add(e.Min + rand.N(e.Max-e.Min+1))
+		case protocols.CancelTimer:
+			delete(a.deadlines, e.Timer)
+		}
+	}
+	if a.AfterStep != nil {
+		a.AfterStep()
+	}
+}
+
+// send queues a message for a server, without blocking. A Hello opens a new connection, and a Bye closes
+// the current one.
+func (a *Application) send(server protocols.NodeID, message protocols.Message) {
+	switch m := message.(type) {
+	case zookeeper.Hello:
+		a.disconnect(server)
+		if address := a.addressOf(server); address != "" {
+			ctx, cancel := context.WithCancel(context.Background())
+			c := &connection{close: cancel, hasUnsent: make(chan struct{}, 1)}
+			a.connections[server] = c
+			a.goroutines.Go(func() { a.runConnection(ctx, server, address, c, m) })
+		}
+	case zookeeper.Bye:
+		a.disconnect(server)
+	case zookeeper.Call:
+		if c := a.connections[server]; c != nil && c.established {
+			if m.Xid != zookeeper.HeartbeatXid { // The response to a ping may overtake other responses.
+				c.pendingOps = append(c.pendingOps, m.Operation.Op)
+			}
+			c.unsent = jute.AppendCall(c.unsent, &m)
+			select {
+			case c.hasUnsent <- struct{}{}:
+			default:
+			}
+		}
+	}
+}
+
+// disconnect closes the connection to a server, if there is one, without telling the node.
+func (a *Application) disconnect(server protocols.NodeID) {
+	if c := a.connections[server]; c != nil {
+		c.close()
+		delete(a.connections, server)
+	}
+}
+
+// runConnection dials a server, sends the session handshake, and passes each packet that arrives to the
+// node. When the connection breaks, the node gets a Disconnected event.
+func (a *Application) runConnection(ctx context.Context, server protocols.NodeID, address string, c *connection, hello zookeeper.Hello) {
+	defer c.close()
+	defer a.withLock(func() {
+		if a.connections[server] == c {
+			a.disconnect(server)
+			a.step(protocols.Disconnected{Peer: server})
+		}
+	})
+	socket, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return
+	}
+	context.AfterFunc(ctx, func() { socket.Close() })
+	socket.Write(jute.AppendHello(nil, hello)) // After a write error the next read fails, too.
+	a.goroutines.Go(func() { a.writeCalls(ctx, c, socket) })
+	for reader := bufio.NewReader(socket); ; {
+		packet, err := jute.ReadPacket(reader, maxResponseBytes)
+		if err != nil {
+			return
+		}
+		a.withLock(func() {
+			if a.connections[server] != c {
+				return
+			}
+			message, err := c.decode(packet, hello.Secret)
+			if err != nil {
+				c.close()
+				return
+			}
+			a.step(protocols.Received{From: server, Message: message})
+			if _, isWelcome := message.(zookeeper.Welcome); isWelcome {
+				// The session's timer is still the deadline of the handshake. Firing it early makes the session
+				// schedule its first ping, which would otherwise be too late for the response.
+				a.step(protocols.TimerFired{Timer: sessionTimer})
+			}
+		})
+	}
+}
+
+// writeCalls writes the queued calls of a connection to its socket until ctx is canceled. It writes
+// without holding a.mu, so that a server which reads slowly cannot block responses and timers.
+func (a *Application) writeCalls(ctx context.Context, c *connection, socket net.Conn) {
+	var buffer []byte
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.hasUnsent:
+		}
+		a.mu.Lock()
+		buffer, c.unsent = c.unsent, buffer[:0]
+		a.mu.Unlock()
+		socket.Write(buffer) // After a write error the reader fails, too.
+	}
+}
+
+// decode returns the message in a packet from the server. The first packet is the Welcome. The wire
+// format lacks the secret by which the session matches that to its Hello, so decode fills it in.
+func (c *connection) decode(packet []byte, secret string) (protocols.Message, error) {
+	if !c.established {
+		c.established = true
+		welcome, err := jute.DecodeWelcome(packet)
+		welcome.Secret = secret
+		return welcome, err
+	}
+	switch {
+	case jute.IsEvent(packet):
+		return jute.DecodeEvent(packet)
+	case jute.IsHeartbeat(packet):
+		return jute.DecodeAnswer(packet, zookeeper.Ping)
+	case len(c.pendingOps) == 0:
+		return nil, jute.ErrHeader
+	}
+	op := c.pendingOps[0]
+	c.pendingOps = c.pendingOps[1:]
+	return jute.DecodeAnswer(packet, op)
+}

@@ -1,0 +1,174 @@
+package zkclient
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// Options configure a Client.
+type Options struct {
+	// Servers returns the addresses of the servers, as host:port; there must be at least one. It is called
+	// before each connection attempt, so the list may change.
+	Servers func() []string
+	// FirstServer is the index of the server that is tried first, modulo the number of servers.
+	FirstServer int
+	// SessionTimeout is the session timeout that the client requests. The client leaves a server that has
+	// been silent for two thirds of it.
+	SessionTimeout time.Duration
+	// ReconnectDelay is the pause after all servers were tried in vain. The default is a twentieth of the
+	// session timeout.
+	ReconnectDelay time.Duration
+	// LocalReads makes Do read without a preceding sync, so that it may return stale values.
+	LocalReads bool
+}
+
+// A Client is a ZooKeeper session with a blocking API. It fails over to another server when a
+// connection breaks, and opens a new session when its session expires. It is safe for concurrent use.
+type Client struct {
+	options Options
+	app     *Application
+	// node may be used only inside app.Do.
+	node *clientNode
+	stop context.CancelFunc
+	// stopped is closed when the session has been closed.
+	stopped chan struct{}
+}
+
+// ErrClosed is the error of a call on a Client that has been closed.
+var ErrClosed = errors.New("the ZooKeeper client is closed")
+
+// Connect returns a Client that connects in the background. The Client is closed when ctx is canceled.
+func Connect(ctx context.Context, options Options) *Client {
+	node := &clientNode{
+		session: NewSession(len(options.Servers()), options.SessionTimeout), reconnectDelay: options.ReconnectDelay,
+		pending: map[int32]chan<- tree.Result{}, connected: make(chan struct{}), changed: make(chan struct{}),
+	}
+	attempts := options.FirstServer
+	app := newApplication(node, func(protocols.NodeID) string {
+		servers := options.Servers()
+		attempts++
+		return servers[(attempts-1)%len(servers)]
+	})
+	ctx, stop := context.WithCancel(ctx)
+	c := &Client{options: options, app: app, node: node, stop: stop, stopped: make(chan struct{})}
+	go func() {
+		defer close(c.stopped)
+		app.Run(ctx)
+	}()
+	return c
+}
+
+// Close closes the session, and waits briefly for the server to confirm that.
+func (c *Client) Close() {
+	c.stop()
+	<-c.stopped
+}
+
+// AwaitSession waits until the client is connected to a server that has accepted its session.
+func (c *Client) AwaitSession(ctx context.Context) error {
+	var connected <-chan struct{}
+	c.app.Do(func(time.Duration, *protocols.Effects) { connected = c.node.connected })
+	_, _, err := receive(ctx, c, connected)
+	return err
+}
+
+// Call executes an operation and returns the server's result, whose Code may be an error code. If the
+// connection breaks, Call sends the operation again, so the operation may be executed more than once.
+// The error is that of ctx, or ErrClosed.
+func (c *Client) Call(ctx context.Context, operation tree.Operation) (tree.Result, error) {
+	result, _, err := c.call(ctx, operation, false)
+	return result, err
+}
+
+// call implements Call, and also sets a watch if watch is true. It reports whether an attempt went
+// unanswered, and so may have been executed.
+func (c *Client) call(ctx context.Context, operation tree.Operation, watch bool) (result tree.Result, lostAttempt bool, err error) {
+	for ctx.Err() == nil {
+		response, sent := make(chan tree.Result, 1), false
+		c.app.Do(func(now time.Duration, out *protocols.Effects) {
+			var xid int32
+			if xid, sent = c.node.session.Call(now, operation, watch, out); sent {
+				c.node.pending[xid] = response
+			}
+		})
+		if !sent {
+			if err := c.AwaitSession(ctx); err != nil {
+				return result, lostAttempt, err
+			}
+			continue
+		}
+		result, answered, err := receive(ctx, c, response)
+		if answered && result.Code != tree.SessionExpired && result.Code != tree.SessionMoved {
+			return result, lostAttempt, nil
+		}
+		if lostAttempt = true; err != nil {
+			return result, true, err
+		}
+	}
+	return result, lostAttempt, context.Cause(ctx)
+}
+
+// receive receives from a channel; ok is false if the channel is closed. It returns an error if ctx is
+// canceled or the client is closed first.
+func receive[T any](ctx context.Context, c *Client, channel <-chan T) (value T, ok bool, err error) {
+	select {
+	case value, ok = <-channel:
+		return value, ok, nil
+	case <-ctx.Done():
+		return value, false, context.Cause(ctx)
+	case <-c.stopped:
+		return value, false, cmp.Or(context.Cause(ctx), ErrClosed)
+	}
+}
+
+// clientNode is the node that a Client's Application runs. It turns the events of the session into
+// channel operations for the goroutines that wait in the Client's methods.
+type clientNode struct {
+	session        zookeeper.Session
+	reconnectDelay time.Duration
+	// pending holds, by xid, the channel that gets the result of each unanswered call. The channel is closed
+	// if the connection breaks first.
+	pending map[int32]chan<- tree.Result
+	// connected is closed while the session is attached to a server, and replaced when it loses that server.
+	connected chan struct{}
+	// changed is closed and replaced when a watch fires, or when the watches are lost with the session.
+	changed chan struct{}
+}
+
+// Step implements protocols.Node.
+func (n *clientNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	wasAttached, wasPausing := n.session.Attached, n.session.Server == 0
+	notifications, _ := n.session.Step(now, event, out)
+	for _, notification := range notifications {
+		switch e := notification.(type) {
+		case zookeeper.Answer:
+			if response, ok := n.pending[e.Xid]; ok {
+				response <- e.Result
+				delete(n.pending, e.Xid)
+			}
+		case zookeeper.Lost:
+			for _, response := range n.pending {
+				close(response)
+			}
+			clear(n.pending)
+		case zookeeper.Event, zookeeper.Expired:
+			close(n.changed)
+			n.changed = make(chan struct{})
+		}
+	}
+	switch {
+	case n.session.Attached && !wasAttached:
+		close(n.connected)
+	case !n.session.Attached && wasAttached:
+		n.connected = make(chan struct{})
+	}
+	if n.session.Server == 0 && !wasPausing && n.reconnectDelay > 0 {
+		out.SetTimer(sessionTimer, n.reconnectDelay, n.reconnectDelay)
+	}
+}

@@ -1,0 +1,133 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/network/server/zkclient"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
+	"quorumlab/protocols/recipes"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/sim"
+)
+
+// sessionTimeout is the session timeout of a scenario's ZooKeeper clients. It is so short that they leave
+// a partitioned or paused server while the fault lasts.
+const sessionTimeout = 2 * time.Second
+
+// connectZooKeeper returns a ZooKeeper client of the servers (host:port) that closes when ctx is canceled.
+func connectZooKeeper(ctx context.Context, servers []string, localReads bool) *zkclient.Client {
+	return zkclient.Connect(ctx, zkclient.Options{
+		Servers: func() []string { return servers }, FirstServer: rand.IntN(len(servers)), SessionTimeout: sessionTimeout, LocalReads: localReads,
+	})
+}
+
+// timeoutClient is a Client that gives each command a time limit.
+type timeoutClient struct {
+	Client
+	timeout time.Duration
+}
+
+// Do implements Client.
+func (c timeoutClient) Do(ctx context.Context, command protocols.Command) (protocols.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	return c.Client.Do(ctx, command)
+}
+
+const (
+	// lockPath is the znode of the lock that a scenario's applications take.
+	lockPath = "/lock"
+	// fencedKey is the resource that the lock protects. Its value begins with the last writer's fencing token.
+	fencedKey = "fenced"
+)
+
+// lockApplicationArguments returns the command line on which the program calls RunLockApplication, with the
+// times that the scenario's parameters give.
+func lockApplicationArguments(setup *sim.Setup, servers []string) []string {
+	duration := func(parameter string) string {
+		ticks, _ := strconv.Atoi(setup.Parameters[parameter]) // The protocol has validated the number.
+		return (time.Duration(ticks) * setup.Tick).String()
+	}
+	return []string{"kv", "lock", "--servers", strings.Join(servers, ","), "--hold", duration("hold"), "--rest", duration("rest")}
+}
+
+// RunLockApplication is the main function of a scenario's application process. Until ctx is canceled, it
+// repeatedly acquires a lock at the ZooKeeper servers (host:port), writes to a fenced resource while it
+// holds the lock for the time hold, and then waits for the time rest. It reports each acquisition, release
+// and write to out as a line of JSON, which the process that runs the scenario checks.
+func RunLockApplication(ctx context.Context, servers []string, hold, rest time.Duration, out io.Writer) {
+	a := &lockApplication{out: out, resource: connectZooKeeper(ctx, servers, false)}
+	lock := &recipes.ZnodeLock{Session: zkclient.NewSession(len(servers), sessionTimeout), Path: lockPath, Kind: "lock"}
+	app, stopWriting := zkclient.NewApplication(&recipes.Holder{Lock: lock, Hold: hold, Rest: rest}, servers), func() {}
+	app.OnNote = func(note protocols.Note) {
+		if note.Kind != notes.LockAcquired && note.Kind != notes.LockReleased {
+			return
+		}
+		stopWriting()
+		a.report(note.Kind, lockPath, note.Term, 0)
+		if note.Kind == notes.LockAcquired {
+			var holdCtx context.Context
+			holdCtx, stopWriting = context.WithCancel(ctx)
+			go func() {
+				for holdCtx.Err() == nil && a.writeFenced(note.Term) == nil {
+					tcp.Rest(holdCtx, rest)
+				}
+			}()
+		}
+	}
+	app.Run(ctx)
+}
+
+// lockApplication is the state of RunLockApplication.
+type lockApplication struct {
+	out io.Writer
+	// resource is a separate session for the fenced resource. It outlives the lock's session, as a
+	// connection to a database would, so only the token protects the resource from a paused holder.
+	resource *zkclient.Client
+}
+
+// report writes a note to a.out, as one line of JSON with the current time.
+func (a *lockApplication) report(kind protocols.NoteKind, text string, term, slot uint64) {
+	json.NewEncoder(a.out).Encode(Noted{At: time.Now(), Kind: kind, Text: text, Term: term, Slot: slot})
+}
+
+// writeFenced writes a fencing token to the resource, and reports that with the resource's new version.
+// It returns an error if a higher token has been written before.
+func (a *lockApplication) writeFenced(token uint64) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*sessionTimeout)
+	defer cancel()
+	put := kv.Command{Op: kv.Put, Key: fencedKey, Value: fmt.Sprint(token, time.Now().UnixNano())}
+	for {
+		current, err := a.resource.ReadAll(ctx, zookeeper.Reading(put))
+		if err != nil {
+			return err
+		}
+		var lastToken uint64
+		resource := current[1] // The first result is that of the guard znode.
+		if fmt.Sscan(resource.Data, &lastToken); lastToken > token {
+			return fmt.Errorf("token %d is stale: token %d has already written", token, lastToken)
+		}
+		write, _, _ := zookeeper.Writing(put, current)
+		if conflict, err := a.resource.WriteAll(ctx, write); err != nil {
+			return err
+		} else if !conflict {
+			version := uint64(0)
+			if resource.Code == tree.OK {
+				version = uint64(resource.Stat.Version) + 1
+			}
+			a.report(notes.TokenAccepted, "/"+fencedKey, token, version)
+			return nil
+		}
+	}
+}
