@@ -71,7 +71,7 @@ func BenchmarkFate(b *testing.B) {
 	var s Source = &splitMix{}
 	b.ReportAllocs()
 	for b.Loop() {
-		c.Fate(s, protocols.Datagram)
+		c.DrawTransit(s, protocols.Datagram)
 	}
 }
 

@@ -7,61 +7,69 @@ import (
 	"quorumlab/protocols"
 )
 
-// Conditions describe how one ordered link behaves. The zero value is a perfect link. They
-// are not part of Network: only a scheduler that draws at random needs them.
+// Conditions describe the quality of one direction of a link. The zero value is a perfect link.
+// Conditions are not part of Network, because only a scheduler that makes random choices needs
+// them.
 type Conditions struct {
-	Delay Distribution
-	// Loss, Duplicate and Reorder apply to datagrams only: a stream
-	// retransmits, discards duplicates and keeps its order.
-	Loss, Duplicate, Reorder Probability
-	// ReorderDelay is added to the delay of a packet that is reordered, so
-	// that later ones overtake it.
-	ReorderDelay Distribution
-	// Corrupt is the chance that a packet arrives with flipped bits. The
-	// checksum finds it: a datagram is discarded, a stream breaks.
-	Corrupt Probability
-	// Bandwidth in bytes per second, 0 for unlimited.
-	Bandwidth uint64
-	// MTU is the size in bytes, headers included, above which a message never arrives, as on a
-	// path whose MTU discovery is broken. It is 0 if there is no limit.
-	MTU uint64 `json:",omitzero"`
+	// Delay is the one-way latency.
+	Delay Distribution `json:"delay,omitzero"`
+	// Loss is the probability that a datagram is lost. Streams retransmit, and ignore it.
+	Loss Probability `json:"loss,omitzero"`
+	// Duplicate is the probability that a datagram is delivered twice. Streams ignore it.
+	Duplicate Probability `json:"duplicate,omitzero"`
+	// Reorder is the probability that a datagram is delayed by ReorderDelay. Streams ignore it.
+	Reorder Probability `json:"reorder,omitzero"`
+	// ReorderDelay is added to the delay of a reordered packet, so that later packets overtake it.
+	ReorderDelay Distribution `json:"reorder_delay,omitzero"`
+	// Corrupt is the probability that a packet arrives with flipped bits. The checksum detects that: a
+	// datagram is discarded, and a stream breaks.
+	Corrupt Probability `json:"corrupt,omitzero"`
+	// Bandwidth is in bytes per second. It is 0 if there is no limit.
+	Bandwidth uint64 `json:"bandwidth,omitzero"`
+	// MTU is the size in bytes, headers included, above which a message never arrives, as on a path
+	// whose MTU discovery is broken. It is 0 if there is no limit.
+	MTU uint64 `json:"mtu,omitzero"`
 }
 
-// Fate is what happens to one packet and its duplicate.
-type Fate struct {
-	Delay      time.Duration
-	Lost       bool
-	Corrupted  bool
+// Transit is the result of the random choices for one packet.
+type Transit struct {
+	// Delay is the time until the packet arrives.
+	Delay time.Duration
+	// Lost is true if the packet does not arrive.
+	Lost bool
+	// Corrupted is true if the packet arrives with flipped bits.
+	Corrupted bool
+	// Duplicated is true if a second copy is delivered.
 	Duplicated bool
-	// DuplicateDelay is the delay of the duplicate, if there is one.
+	// DuplicateDelay is the delay of the second copy, if there is one.
 	DuplicateDelay time.Duration
 }
 
-// Fate draws what happens to a packet sent on a link of this kind. All chances are always
-// drawn, and drawn first, so that changing one of them changes neither the other outcomes
-// nor, unless a packet is newly reordered or duplicated, the delays that follow.
-func (c *Conditions) Fate(s Source, kind protocols.LinkKind) Fate {
-	var fate Fate
+// DrawTransit makes the random choices for a packet on a link of the given kind. It always draws
+// all the probabilities, and draws them before the delays. Changing one probability therefore
+// leaves the other choices as they were, unless it makes a packet be reordered or duplicated.
+func (c *Conditions) DrawTransit(s Source, kind protocols.LinkKind) Transit {
+	var transit Transit
 	reordered := false
-	fate.Corrupted = Chance(s, c.Corrupt)
+	transit.Corrupted = Chance(s, c.Corrupt)
 	if kind == protocols.Datagram {
-		fate.Lost = Chance(s, c.Loss)
-		fate.Duplicated = Chance(s, c.Duplicate)
+		transit.Lost = Chance(s, c.Loss)
+		transit.Duplicated = Chance(s, c.Duplicate)
 		reordered = Chance(s, c.Reorder)
 	}
-	fate.Delay = c.Delay.Draw(s)
+	transit.Delay = c.Delay.Draw(s)
 	if reordered {
-		fate.Delay += c.ReorderDelay.Draw(s)
+		transit.Delay += c.ReorderDelay.Draw(s)
 	}
-	if fate.Duplicated {
-		fate.DuplicateDelay = c.Delay.Draw(s)
+	if transit.Duplicated {
+		transit.DuplicateDelay = c.Delay.Draw(s)
 	}
-	return fate
+	return transit
 }
 
-// Transmission returns how long a message of so many bytes occupies the link:
-// bytes/Bandwidth, rounded up to a nanosecond, at most DelayMax. The next
-// message can start only when it is over; the scheduler keeps that instant.
+// Transmission returns how long a message of the given size occupies the link: bytes/Bandwidth,
+// rounded up to a nanosecond and limited to MaxDelay. The scheduler does not start the next message
+// before that time has passed.
 func (c Conditions) Transmission(bytes uint64) time.Duration {
 	if c.Bandwidth == 0 {
 		return 0
@@ -70,8 +78,8 @@ func (c Conditions) Transmission(bytes uint64) time.Duration {
 	low, carry := bits.Add64(low, c.Bandwidth-1, 0)
 	high += carry
 	if high >= c.Bandwidth {
-		return DelayMax
+		return MaxDelay
 	}
 	nanoseconds, _ := bits.Div64(high, low, c.Bandwidth)
-	return time.Duration(min(nanoseconds, uint64(DelayMax)))
+	return time.Duration(min(nanoseconds, uint64(MaxDelay)))
 }

@@ -4,42 +4,52 @@ import (
 	"time"
 )
 
-// DelayMax bounds every delay: a scenario may name no longer one, and what a
-// log-normal distribution or a spike draws beyond it is cut down to it.
-const DelayMax = 24 * time.Hour
+// MaxDelay is the longest possible delay. A scenario may not specify a longer one, and a longer
+// random delay is reduced to it.
+const MaxDelay = 24 * time.Hour
 
-// SigmaMax bounds the spread of a log-normal distribution.
-const SigmaMax = 10_000
+// MaxSigma is the largest allowed value of Distribution.Sigma.
+const MaxSigma = 10_000
 
 // DistributionKind is the shape of a distribution.
 type DistributionKind string
 
-// The shapes. The zero kind stands for Constant.
+// These are the kinds of distribution. The empty kind means Constant.
 const (
 	// Constant always gives Min.
 	Constant DistributionKind = "constant"
-	// Uniform gives Min to Max, both included.
+	// Uniform gives a delay between Min and Max, inclusive.
 	Uniform DistributionKind = "uniform"
-	// LogNormal gives Median * e^(Sigma/1000 * z), z standard normal.
+	// LogNormal gives Median × e^(z × Sigma/1000), where z has the standard normal distribution.
 	LogNormal DistributionKind = "log-normal"
 )
 
-// Distribution is the distribution of a delay. The zero value is no delay.
-// Fields that its kind does not use are zero.
+// Distribution is the probability distribution of a delay. The zero value is no delay. The fields
+// that Kind does not use are zero.
 type Distribution struct {
-	Kind     DistributionKind
-	Min, Max time.Duration
-	Median   time.Duration
-	// Sigma is the standard deviation of the delay's natural logarithm, in
-	// thousandths: with 500, one delay in six is above e^0.5 = 1.65 medians.
-	Sigma uint32
-	Spike Spike
+	// Kind is the shape of the distribution.
+	Kind DistributionKind `json:"kind,omitzero"`
+	// Min is the constant delay, or the lower bound of a uniform one.
+	Min time.Duration `json:"min,omitzero"`
+	// Max is the upper bound of a uniform delay.
+	Max time.Duration `json:"max,omitzero"`
+	// Median is the median of a log-normal delay.
+	Median time.Duration `json:"median,omitzero"`
+	// Sigma is the standard deviation of the natural logarithm of a log-normal delay, in thousandths.
+	// With 500, one delay in six exceeds e^0.5 = 1.65 times the median.
+	Sigma uint32 `json:"sigma,omitzero"`
+	// Spike occasionally adds a further delay.
+	Spike Spike `json:"spike,omitzero"`
 }
 
-// Spike is a rare extra delay: with probability Chance, Min to Max (inclusive) is added.
+// Spike is a rare extra delay.
 type Spike struct {
-	Chance   Probability
-	Min, Max time.Duration
+	// Chance is the probability that the extra delay is added.
+	Chance Probability `json:"chance,omitzero"`
+	// Min is the shortest extra delay.
+	Min time.Duration `json:"min,omitzero"`
+	// Max is the longest extra delay.
+	Max time.Duration `json:"max,omitzero"`
 }
 
 // ConstantDelay returns the distribution that always gives d.
@@ -52,18 +62,17 @@ func UniformDelay(shortest, longest time.Duration) Distribution {
 	return Distribution{Kind: Uniform, Min: shortest, Max: longest}
 }
 
-// LogNormalDelay returns the log-normal distribution with this median and
-// this standard deviation of its logarithm, in thousandths.
+// LogNormalDelay returns the log-normal distribution with the given median and Sigma.
 func LogNormalDelay(median time.Duration, sigma uint32) Distribution {
 	return Distribution{Kind: LogNormal, Median: median, Sigma: sigma}
 }
 
-// Typical returns a delay that a distribution often gives.
+// Typical returns the median delay, ignoring spikes.
 func (d Distribution) Typical() time.Duration { return max(d.Median, d.Min, (d.Min+d.Max)/2) }
 
-// Draw draws a delay, 0 to DelayMax, from a distribution within the bounds above.
-// Constant takes no draw, the others one; a spike with a chance takes one more to
-// decide and one more if it happens.
+// Draw returns a random delay between 0 and MaxDelay. A constant distribution takes no number from
+// s, and the others take one. A Spike takes one more to decide whether it occurs, and another if it
+// does.
 func (d *Distribution) Draw(s Source) time.Duration {
 	delay := d.Min
 	switch d.Kind {
@@ -75,5 +84,5 @@ func (d *Distribution) Draw(s Source) time.Duration {
 	if d.Spike.Chance > 0 && Chance(s, d.Spike.Chance) {
 		delay += Between(s, d.Spike.Min, d.Spike.Max)
 	}
-	return min(delay, DelayMax)
+	return min(delay, MaxDelay)
 }

@@ -60,14 +60,14 @@ func TestLogNormalIsMonotonous(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		u := rapid.Uint64().Draw(t, "number") &^ 1
 		v := rapid.Uint64Min(u).Draw(t, "larger") &^ 1
-		median := time.Duration(rapid.Int64Range(0, int64(DelayMax)).Draw(t, "median"))
-		sigma := rapid.Uint32Range(0, SigmaMax).Draw(t, "sigma")
+		median := time.Duration(rapid.Int64Range(0, int64(MaxDelay)).Draw(t, "median"))
+		sigma := rapid.Uint32Range(0, MaxSigma).Draw(t, "sigma")
 		upper, inner := logNormal(u, median, sigma), logNormal(v, median, sigma)
 		lower, below := logNormal(u|1, median, sigma), logNormal(v|1, median, sigma)
 		if upper < inner || inner < below || below < lower {
 			t.Fatalf("out of order: %d %d %d %d", lower, below, inner, upper)
 		}
-		if lower < 0 || upper > DelayMax {
+		if lower < 0 || upper > MaxDelay {
 			t.Fatalf("out of bounds: %d %d", lower, upper)
 		}
 		if sigma == 0 && upper != median {
@@ -86,7 +86,7 @@ func goldenDraws() string {
 		ConstantDelay(3 * time.Millisecond),
 		UniformDelay(time.Millisecond, 5*time.Millisecond),
 		LogNormalDelay(20*time.Millisecond, 400),
-		LogNormalDelay(time.Hour, SigmaMax),
+		LogNormalDelay(time.Hour, MaxSigma),
 		spiked,
 	} {
 		fmt.Fprintf(&b, "%s min %d max %d median %d sigma %d spike %d\n",
@@ -119,10 +119,10 @@ func TestDrawWithoutSpread(t *testing.T) {
 	if got := second.Draw(s); got != time.Second {
 		t.Errorf("constant second drew %v", got)
 	}
-	d := ConstantDelay(DelayMax)
+	d := ConstantDelay(MaxDelay)
 	d.Spike = Spike{Chance: Certain, Min: 1, Max: 2}
-	if got := d.Draw(&splitMix{}); got != DelayMax {
-		t.Errorf("spike beyond the bound drew %v, want %v", got, DelayMax)
+	if got := d.Draw(&splitMix{}); got != MaxDelay {
+		t.Errorf("spike beyond the bound drew %v, want %v", got, MaxDelay)
 	}
 }
 
@@ -131,11 +131,11 @@ func TestFateOfStream(t *testing.T) {
 		Delay: ConstantDelay(7), ReorderDelay: ConstantDelay(100),
 		Loss: Certain, Duplicate: Certain, Corrupt: Certain, Reorder: Certain,
 	}
-	if got, want := c.Fate(&splitMix{}, protocols.Stream), (Fate{Delay: 7, Corrupted: true}); got != want {
+	if got, want := c.DrawTransit(&splitMix{}, protocols.Stream), (Transit{Delay: 7, Corrupted: true}); got != want {
 		t.Errorf("stream: %+v, want %+v", got, want)
 	}
-	want := Fate{Delay: 107, Lost: true, Corrupted: true, Duplicated: true, DuplicateDelay: 7}
-	if got := c.Fate(&splitMix{}, protocols.Datagram); got != want {
+	want := Transit{Delay: 107, Lost: true, Corrupted: true, Duplicated: true, DuplicateDelay: 7}
+	if got := c.DrawTransit(&splitMix{}, protocols.Datagram); got != want {
 		t.Errorf("datagram: %+v, want %+v", got, want)
 	}
 }
@@ -149,9 +149,9 @@ func TestFateDrawsAlike(t *testing.T) {
 			Duplicate: 300_000, Corrupt: 300_000, Reorder: 300_000,
 			ReorderDelay: UniformDelay(1, time.Second),
 		}
-		calm := c.Fate(&splitMix{state: seed}, protocols.Datagram)
+		calm := c.DrawTransit(&splitMix{state: seed}, protocols.Datagram)
 		c.Loss = Certain
-		lossy := c.Fate(&splitMix{state: seed}, protocols.Datagram)
+		lossy := c.DrawTransit(&splitMix{state: seed}, protocols.Datagram)
 		if calm.Lost || !lossy.Lost {
 			t.Fatalf("lost: %v without, %v with loss", calm.Lost, lossy.Lost)
 		}
@@ -171,7 +171,7 @@ func TestTransmission(t *testing.T) {
 		{1000, 1500, 1500 * time.Millisecond},
 		{3, 1, 333_333_334},
 		{1, 0, 0},
-		{1, math.MaxUint64, DelayMax},
+		{1, math.MaxUint64, MaxDelay},
 		{math.MaxUint64, 1, 1},
 		{math.MaxUint64, math.MaxUint64, time.Second},
 	} {

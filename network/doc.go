@@ -1,79 +1,61 @@
-// Package network models the links between nodes as plain data: what is in flight, which
-// connections exist, who is up, which partitions are in force. It also has the delays and
-// probabilities from which a scheduler draws, and the frame that carries a message over a
-// real socket.
+// Package network models the links between nodes as plain data: the packets in flight, the open
+// connections, the nodes that are up and the active partitions. It also provides the random
+// distributions of delays, and the frame format in which messages cross real sockets.
 //
-// # Who decides
+// # The scheduler decides
 //
-// Nothing here decides when or whether something happens. A scheduler does: it calls Send
-// for what nodes send, and Deliver, Drop, Duplicate, Corrupt, Break, Crash, Restart, Cut
-// and Heal for everything else. All of these are deterministic. The simulator draws
-// delays and faults from Conditions; the explorer tries every choice. Send, Break, Crash
-// and Deliver return the IDs of what they put in flight, so that a time can be drawn for
-// it. By that time the packet may be gone: that is Absent, not an error.
+// This package never decides when or whether something happens. A scheduler calls Send when a node
+// sends, and Deliver, Drop, Duplicate, Corrupt, Break, Crash, Restart, Cut and Heal as it chooses.
+// All of these are deterministic. The simulator draws its choices from Conditions, and the model
+// checker tries all of them. Methods that put a packet in flight return its ID, so that the
+// scheduler can plan its delivery. If the packet is gone by then, Deliver reports Absent.
 //
 // # Datagrams
 //
-// The queue of a link is a bag: any packet can be delivered, dropped or duplicated. Cuts
-// and crashes take effect on delivery, so that a partition affects what is in flight when
-// it begins; nothing reaches a node that is down or cut off. A packet to or from a node
-// that crashed stays in flight.
+// The queue of a datagram link is unordered: any packet can be delivered, dropped or duplicated.
+// Partitions and crashes take effect on delivery, so a partition also affects the packets that are
+// in flight when it begins. A packet to or from a node that crashes stays in flight.
 //
 // # Streams
 //
-// Two nodes have at most one connection at a time, as over TCP. The first Send opens it.
-// A break keeps a prefix of what was in flight in each direction and drops the rest, and
-// puts a marker after that prefix: the news of the break, which reaches the end as
-// protocols.Disconnected. Each end learns of it in its own time; until then everything it
-// sends is lost, even if the other end has already opened the next connection.
+// As with TCP, two nodes have at most one connection, which the first Send opens. When it breaks,
+// a prefix of the messages in flight survives in each direction, followed by a marker. The marker
+// stands for TCP's reset, and is delivered as protocols.Disconnected. Each end receives its marker
+// at its own time. Until then everything that it sends is lost, even if the other end has already
+// opened the next connection.
 //
-// The state of a pair is Connection.Established, and per end the number of
-// markers in flight to it, Link.Breaks. Seen from end X with peer Y:
+// The state of a pair of nodes is Connection.Established and, for each end, the number of markers
+// in flight to it, Link.Breaks. For an end X whose peer is Y:
 //
 //	Established  markers to X  Send by X                              state of X
-//	no           0             opens if Y is up and neither way cut:  no connection
-//	                           Established, in flight; else lost,
-//	                           marker to X
+//	no           0             opens a connection if Y is up and      not connected
+//	                           neither direction is cut; otherwise
+//	                           lost, and a marker is sent to X
 //	yes          0             in flight                              connected
-//	no           1 or more     lost                                   does not know that it broke
-//	yes          1 or more     lost                                   does not know that it broke,
-//	                                                                  nor that Y is on the next one
+//	no           1 or more     lost                                   unaware of the break
+//	yes          1 or more     lost                                   unaware of the break, and of
+//	                                                                  Y's new connection
 //
-//	Deliver      first packet, if X can be reached now; else it is held (the
-//	             sender's machine retransmits), or, if it comes before a marker,
-//	             lost with all up to the marker (nobody retransmits any more)
-//	marker       delivered: one marker less; nothing else changes
-//	Break        only if Established: not any more; both queues cut, a marker to
-//	             both ends, but to none whose queue ends with a marker
-//	Y crashes    all in flight to Y is gone; the queue to X as for Break
-//	Cut          changes nothing but what can arrive; in flight is held until
-//	             Heal, or Break when a timeout is up (Stalled)
+//	Deliver      takes the first packet if X is reachable. Otherwise the packet is held, as the
+//	             sender retransmits it; if the connection is already broken, the packet is
+//	             lost together with all others up to the marker.
+//	Break        applies only if Established, which it clears. It truncates both queues, and
+//	             appends a marker to each that does not already end with one.
+//	Y crashes    drops everything in flight to Y, and treats the queue to X as Break does.
+//	Cut          holds the packets in flight until Heal, or until a timeout causes a Break.
 //
-// The tests check the resulting invariants against an independent model made of sockets:
+// The tests check these invariants against an independent model of sockets:
 //
-//   - Between two Disconnected at X, what X receives from Y is a prefix of what
-//     Y sent on one connection, without a gap.
-//   - Nothing from a connection reaches X before X has learned of the end of the previous
-//     one.
-//   - If a pair is not Established, each of its two queues is empty or ends
-//     with a marker.
+//   - Between two Disconnected events, X receives a prefix of what Y sent on one connection.
+//   - X receives nothing on a connection before it has learned that the previous one ended.
+//   - If a pair is not Established, each of its queues is empty or ends with a marker.
 //   - Nothing is in flight to a node that is down.
-//   - No message crosses a cut: what is in flight when a cut begins has not
-//     reached the receiver's machine, whatever has become of the sender.
+//   - No message crosses a cut link, even if it was sent before the cut.
 //
-// # Randomness
+// # Determinism
 //
-// Random draws come from a Source, use only integers, and take a stated number of values
-// from it. Equal sources give equal draws on every machine.
-//
-// # Data
-//
-// Network, Link, Packet, Conditions and the rest are exported plain data, and canonical:
-// a queue holds only what is in flight, and partitions are sorted by name. Two networks
-// with equal histories are equal, and so are their canonical bytes. Only IDs and
-// Packet.Sent reveal how a state came about; leave them out to compare states reached in
-// different ways.
-//
-// The package imports protocols and nothing else of this module. It reads no
-// clock, random source, file or socket.
+// Random choices take a documented number of values from a Source, and use only integer
+// arithmetic, so they are the same on every machine. All types are plain data in canonical form:
+// a queue holds only the packets in flight, and partitions are sorted by name. Only the IDs and
+// Packet.Sent depend on how a state was reached.
 package network

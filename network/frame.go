@@ -9,28 +9,28 @@ import (
 	"slices"
 )
 
-// FrameHeader is the length in bytes of what comes before a frame's payload:
-// the payload's length, the payload's checksum, and the checksum of these
-// eight bytes, 32 bits each, most significant byte first. The header has a
-// checksum of its own so that a flipped bit in the length is found at once,
-// and does not make the reader wait for bytes that never come.
+// FrameHeader is the length in bytes of the header of a frame. The header holds three big-endian
+// 32-bit numbers: the length of the payload, the checksum of the payload, and the checksum of these
+// first eight bytes. The last one detects a corrupt length at once, which would otherwise make the
+// reader wait for bytes that never come.
 const FrameHeader = 12
 
-// Errors from reading a frame. Each means that the rest of the stream is unusable too.
+// ReadFrame returns these errors. After either of them, the rest of the stream is unusable.
 var (
-	// ErrFrameCorrupt: a checksum is wrong.
+	// ErrFrameCorrupt means that a checksum is wrong.
 	ErrFrameCorrupt = errors.New("frame is corrupt: checksum mismatch")
-	// ErrFrameLimit: the payload is longer than the reader allows.
+	// ErrFrameLimit means that the payload is longer than the reader allows.
 	ErrFrameLimit = errors.New("frame is longer than the limit")
 )
 
-// Checksum returns the CRC-32C (Castagnoli, RFC 3720) of data. It finds any
-// three flipped bits in up to 256 MiB, and any five in a frame's header.
+// Checksum returns the CRC-32C of data (Castagnoli, RFC 3720). It detects any three flipped bits in
+// up to 256 MiB, and any five in the header of a frame.
 func Checksum(data []byte) uint32 {
 	return crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli))
 }
 
-// AppendFrame appends the frame of a payload, shorter than 4 GiB, to dst.
+// AppendFrame appends a frame with the given payload to dst. The payload must be shorter than 4
+// GiB.
 func AppendFrame(dst, payload []byte) []byte {
 	start := len(dst)
 	dst = append(dst, make([]byte, FrameHeader)...)
@@ -39,8 +39,8 @@ func AppendFrame(dst, payload []byte) []byte {
 	return dst
 }
 
-// SealFrame fills in the header of a frame whose payload, shorter than 4 GiB, begins
-// at FrameHeader, so that no payload has to be copied.
+// SealFrame fills in the first FrameHeader bytes of frame for the payload that follows them. Unlike
+// AppendFrame, it does not copy the payload. It panics if the payload has 4 GiB or more.
 func SealFrame(frame []byte) {
 	payload := frame[FrameHeader:]
 	if uint64(len(payload)) > uint64(^uint32(0)) {
@@ -51,10 +51,10 @@ func SealFrame(frame []byte) {
 	binary.BigEndian.PutUint32(frame[8:], Checksum(frame[:8]))
 }
 
-// ReadFrame reads one frame and returns its payload, of at most limit bytes,
-// in buffer's memory if that suffices. Errors: io.EOF before the first byte,
-// io.ErrUnexpectedEOF within the frame, ErrFrameCorrupt, ErrFrameLimit, or
-// what r says.
+// ReadFrame reads one frame and returns its payload, reusing buffer if that is large enough. It
+// returns io.EOF if the stream ends before the frame, io.ErrUnexpectedEOF if it ends within the
+// frame, ErrFrameCorrupt for a wrong checksum, and ErrFrameLimit if the payload is longer than
+// limit bytes. Other errors come from r.
 func ReadFrame(r io.Reader, buffer []byte, limit uint32) ([]byte, error) {
 	if cap(buffer) < FrameHeader {
 		buffer = make([]byte, FrameHeader)
@@ -81,16 +81,17 @@ func ReadFrame(r io.Reader, buffer []byte, limit uint32) ([]byte, error) {
 	return payload, nil
 }
 
-// payloadStep is how much memory a payload gets before any of it has come.
-const payloadStep = 64 << 10
+// initialPayloadBuffer is the number of bytes that are allocated for a payload before any of it has
+// arrived.
+const initialPayloadBuffer = 64 << 10
 
-// readPayload reads length bytes. Memory for a long payload is allocated as it arrives, so
-// a peer that announces much and sends little costs little.
+// readPayload reads length bytes. It grows the buffer as the bytes arrive, so that a peer cannot
+// exhaust memory by merely announcing a long payload.
 func readPayload(r io.Reader, buffer []byte, length int) ([]byte, error) {
 	payload := buffer[:0]
 	for len(payload) < length {
 		have := len(payload)
-		want := min(length, max(cap(payload), payloadStep, 2*have))
+		want := min(length, max(cap(payload), initialPayloadBuffer, 2*have))
 		payload = slices.Grow(payload, want-have)[:want]
 		if _, err := io.ReadFull(r, payload[have:]); err != nil {
 			if errors.Is(err, io.EOF) {

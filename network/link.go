@@ -8,44 +8,45 @@ import (
 	"quorumlab/protocols"
 )
 
-// Packet is one message in flight, or the marker of a break.
+// Packet is a message in flight, or the marker that tells the receiver that a stream has broken.
 type Packet struct {
-	// ID is unique in its network and grows.
+	// ID identifies the packet in its network. Later packets have higher IDs.
 	ID uint64
-	// Sent is the true virtual time at which the message was handed to the
-	// link; 0 for a marker.
-	Sent    time.Duration
+	// Sent is the simulated time at which the message was sent. It is 0 for a marker.
+	Sent time.Duration
+	// Message is the message, or nil for a marker.
 	Message protocols.Message
-	// Break makes this a marker without a message: delivered, it becomes
-	// protocols.Disconnected. Streams only.
+	// Break is true for a marker, which is delivered as protocols.Disconnected.
 	Break bool
-	// Corrupted says that bits were flipped in transit.
+	// Corrupted is true if bits were flipped in transit.
 	Corrupted bool
 }
 
-// Link is one direction of what connects two nodes.
+// Link carries packets in one direction between two nodes.
 type Link struct {
-	From, To protocols.NodeID
-	Kind     protocols.LinkKind
-	// Queue holds the packets in flight, by ascending ID. Any packet can be taken from a
-	// datagram link, only the first from a stream.
+	// From is the sender.
+	From protocols.NodeID
+	// To is the receiver.
+	To protocols.NodeID
+	// Kind says whether the link carries datagrams or a stream.
+	Kind protocols.LinkKind
+	// Queue holds the packets in flight, in increasing order of ID. A datagram link can deliver any of
+	// them, and a stream only the first.
 	Queue []Packet
-	// Breaks counts the markers in Queue. While it is not 0, what To sends to
-	// From is lost.
+	// Breaks counts the markers in Queue. While it is not 0, everything that To sends to From is lost.
 	Breaks int
 }
 
-// queueShort is the length up to which removing a packet moves the rest down.
-// It keeps the memory of a short queue in use for ever; a long one lets its
-// head go by slicing instead, and gets new memory when it has used up its own,
-// which is rare precisely because it is long. Either way Queue is no more and
-// no less than what is in flight: no offset, nothing stale within its length.
-const queueShort = 64
+// shortQueue is the length up to which a packet is removed from a queue by moving the later ones
+// forward, which reuses the memory for ever. A longer queue is resliced instead, to avoid copying
+// it for every packet.
+const shortQueue = 64
 
-// Index returns where in Queue a packet is, and whether it is there.
+// Index returns the position in Queue of the packet with the given ID, and reports whether it is
+// there.
 func (l *Link) Index(id uint64) (int, bool) {
 	if len(l.Queue) > 0 && l.Queue[0].ID == id {
-		return 0, true // nearly always so on a stream
+		return 0, true // On a stream it is nearly always the first.
 	}
 	return slices.BinarySearchFunc(l.Queue, id, func(p Packet, id uint64) int {
 		return cmp.Compare(p.ID, id)
@@ -65,9 +66,9 @@ func (l *Link) push(p Packet) {
 func (l *Link) remove(i int) Packet {
 	queue := l.Queue
 	taken, last := queue[i], len(queue)-1
-	if last >= queueShort && i < last/2 {
+	if last >= shortQueue && i < last/2 {
 		copy(queue[1:i+1], queue[:i])
-		queue[0] = Packet{} // lets the garbage collector have its message
+		queue[0] = Packet{} // This lets the garbage collector free the message.
 		l.Queue = queue[1:]
 	} else {
 		copy(queue[i:], queue[i+1:])
@@ -80,7 +81,7 @@ func (l *Link) remove(i int) Packet {
 	return taken
 }
 
-// truncate loses all packets from index from on.
+// truncate drops the packets from the given index to the end of the queue.
 func (l *Link) truncate(from int) {
 	for i := from; i < len(l.Queue); i++ {
 		if l.Queue[i].Break {
@@ -91,8 +92,8 @@ func (l *Link) truncate(from int) {
 	l.Queue = l.Queue[:from]
 }
 
-// current returns the index in Queue of the first packet of the current
-// connection: the one after the last marker.
+// current returns the index in Queue of the first packet after the last marker, which is where the
+// current connection's packets begin.
 func (l *Link) current() int {
 	if l.Breaks == 0 {
 		return 0

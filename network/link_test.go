@@ -16,12 +16,12 @@ func TestLinkAgainstSlice(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		link := Link{From: 1, To: 2, Kind: protocols.Datagram}
 		id := uint64(0)
-		for range rapid.IntRange(0, 3*queueShort).Draw(t, "length") {
+		for range rapid.IntRange(0, 3*shortQueue).Draw(t, "length") {
 			id++
 			link.push(Packet{ID: id, Message: id})
 		}
 		model := slices.Clone(link.Queue)
-		for range rapid.IntRange(0, 3*queueShort).Draw(t, "steps") {
+		for range rapid.IntRange(0, 3*shortQueue).Draw(t, "steps") {
 			id++
 			at := rapid.IntRange(0, len(model)).Draw(t, "at")
 			wanted := id // not there
@@ -60,7 +60,7 @@ func TestStreamsDoNotDropOrDuplicate(t *testing.T) {
 func TestTakenPacketsAreForgotten(t *testing.T) {
 	// Nothing that left a queue stays in its memory, where it would keep
 	// messages alive.
-	for _, length := range []int{1, 5, queueShort + 5} {
+	for _, length := range []int{1, 5, shortQueue + 5} {
 		for _, at := range []int{0, length / 3, length - 1} {
 			link := Link{Kind: protocols.Datagram}
 			for i := range length {

@@ -12,39 +12,39 @@ const log2e = 25380159565
 // ln2 is the natural logarithm of 2 in units of 2^-32.
 const ln2 = 2977044472
 
-// logNormal returns median * e^(sigma/1000 * z), z being the standard normal
-// number that u stands for, at most DelayMax.
+// logNormal maps the uniform random number u to a log-normal delay, median × e^(z × sigma/1000),
+// where z is standard normal. The result is at most MaxDelay.
 func logNormal(u uint64, median time.Duration, sigma uint32) time.Duration {
 	magnitude, negative := normal(u)
 	high, low := bits.Mul64(magnitude*uint64(sigma), log2e)
-	exponent := int64(high<<24 | low>>40) // units of 2^-32
+	exponent := int64(high<<24 | low>>40) // The unit is 2^-32.
 	if negative {
 		exponent = -exponent
 	}
 	whole, fraction := int(exponent>>32), uint32(exponent)
 	high, low = bits.Mul64(uint64(median), power(fraction))
-	return shifted(high, low, 63-whole)
+	return shiftRight(high, low, 63-whole)
 }
 
-// shifted returns a 128-bit number, 0 or at least 2^63, shifted right, at most
-// DelayMax.
-func shifted(high, low uint64, by int) time.Duration {
+// shiftRight shifts a 128-bit number right and limits the result to MaxDelay. The number must be 0
+// or at least 2^63.
+func shiftRight(high, low uint64, by int) time.Duration {
 	switch {
 	case high == 0 && low == 0:
 		return 0
-	case by <= 0: // so it stays at least 2^63
-		return DelayMax
+	case by <= 0: // The result is at least 2^63.
+		return MaxDelay
 	case by >= 64:
-		return time.Duration(min(high>>(by-64), uint64(DelayMax)))
+		return time.Duration(min(high>>(by-64), uint64(MaxDelay)))
 	case high>>by != 0:
-		return DelayMax
+		return MaxDelay
 	}
-	return time.Duration(min(high<<(64-by)|low>>by, uint64(DelayMax)))
+	return time.Duration(min(high<<(64-by)|low>>by, uint64(MaxDelay)))
 }
 
-// power returns 2^(fraction/2^32) in units of 2^-63, with a relative error
-// below 2^-25: the upper 12 bits by multiplication of constants, the rest by
-// 2^x = 1 + x ln 2.
+// power returns 2^(fraction/2^32) in units of 2^-63, with a relative error below 2^-25. It handles
+// the upper 12 bits of fraction with the table powers, and the rest with the approximation 2^x = 1
+// + x ln 2.
 func power(fraction uint32) uint64 {
 	product := powers[0][fraction>>28]
 	for i, group := range powers[1:] {

@@ -7,64 +7,69 @@ import (
 	"quorumlab/protocols"
 )
 
-// Network is all links between the nodes 1 to Nodes, as plain data. A copy
-// must be deep.
+// Network holds the state of all links between the nodes of a cluster, as plain data.
 type Network struct {
+	// Nodes is the number of nodes, whose IDs are 1 to Nodes.
 	Nodes int
-	// Kind is the kind of all links, repeated in each.
+	// Kind is the kind of all links.
 	Kind protocols.LinkKind
-	// Links holds the link from node f to node t at (f-1)*Nodes + t-1. The
-	// places on the diagonal are unused.
+	// Links holds the link from node f to node t at index (f-1)*Nodes + t-1. The entries with f = t
+	// are unused.
 	Links []Link
-	// Connections holds the connection of the nodes a < b at
-	// (b-1)*(b-2)/2 + a-1. It is nil for datagrams.
+	// Connections holds the connection between the nodes a < b at index (b-1)*(b-2)/2 + a-1. It is
+	// nil for datagram links.
 	Connections []Connection
-	// Up says of node i, at i-1, whether it runs.
+	// Up[i-1] is true if node i is running.
 	Up []bool
-	// Partitions holds the partitions in force, sorted by name.
+	// Partitions holds the active partitions, sorted by name.
 	Partitions []Partition
 	// Severed counts how many partitions cut each link, indexed like Links.
 	Severed []uint32
-	// LastID is the ID given last to a packet.
+	// LastID is the ID of the latest packet.
 	LastID uint64
 }
 
-// Sent is what became of a Send: at most one of the two is not 0.
+// Sent is the result of Send. At most one of its fields is set; if neither is, the message was lost
+// silently.
 type Sent struct {
 	// Packet is the ID of the packet now in flight to the peer.
 	Packet uint64
-	// Marker is the ID of the marker now in flight from the peer back to the
-	// sender, because no connection could be opened.
+	// Marker is the ID of the marker that is now in flight back to the sender, because no
+	// connection could be opened.
 	Marker uint64
 }
 
-// Marker names a marker of a break that is newly in flight.
+// Marker identifies a packet that will tell its receiver that a stream has broken.
 type Marker struct {
-	From, To protocols.NodeID
-	ID       uint64
+	// From is the node at the far end of the broken stream.
+	From protocols.NodeID
+	// To is the node that will receive protocols.Disconnected.
+	To protocols.NodeID
+	// ID is the ID of the packet.
+	ID uint64
 }
 
-// Outcome is what became of a Deliver.
+// Outcome says what happened to a packet in Deliver.
 type Outcome uint8
 
-// The outcomes.
+// These are the outcomes of Deliver.
 const (
-	// Absent: no such packet is in flight (any more). Nothing changed.
+	// Absent means that no such packet is in flight. Nothing has changed.
 	Absent Outcome = iota
-	// Held: the packet is on a stream and cannot arrive now: another is ahead of it, or the
-	// link is cut. It stays in flight; nothing changed.
+	// Held means that a packet on a stream cannot arrive yet, because another is ahead of it or the
+	// link is cut. Nothing has changed.
 	Held
-	// Delivered: Packet.Message reached the receiver.
+	// Delivered means that the message has reached the receiver.
 	Delivered
-	// Broken: the packet was a marker; the receiver is to be given
-	// protocols.Disconnected with From as its Peer.
+	// Broken means that the packet was a marker. The caller must give protocols.Disconnected to the
+	// receiver.
 	Broken
-	// Dropped: the message is gone: the link is cut or the receiver down. On a stream,
-	// whose connection broke before the cut, everything behind it is gone too.
+	// Dropped means that the message is lost, because the link is cut or the receiver is down. On a
+	// stream this happens only after the connection has broken, and its remaining messages are lost
+	// too.
 	Dropped
-	// Discarded: the packet was corrupted and the receiver's checksum found
-	// it. A datagram is gone; on a stream the receiver closes the connection,
-	// so all behind it is gone too.
+	// Discarded means that the receiver rejected a corrupted packet. On a stream the receiver also
+	// closes the connection, so the later messages are lost too.
 	Discarded
 )
 
@@ -75,16 +80,16 @@ func (o Outcome) String() string {
 
 // Delivery is the result of a Deliver.
 type Delivery struct {
+	// Outcome says what happened to the packet.
 	Outcome Outcome
-	// Packet is the packet taken from the link, zero if Absent or Held.
+	// Packet is the packet that was taken from the link. It is zero if Outcome is Absent or Held.
 	Packet Packet
-	// Markers are new markers in flight, after a Discarded on a stream.
+	// Markers holds the markers that were put in flight because a corrupted packet broke a stream.
 	Markers []Marker
 }
 
-// New returns a network of nodes that are all down: first boot, like every
-// other, is Restart. It panics unless there are 1 to 65,535 nodes and a known
-// kind of link.
+// New returns a network whose nodes are all down; Restart starts them. It panics unless the number
+// of nodes is between 1 and 65,535 and the kind of link is known.
 func New(nodes int, kind protocols.LinkKind) *Network {
 	if nodes < 1 || nodes > int(^protocols.NodeID(0)) {
 		panic(fmt.Sprintf("network: cannot have %d nodes", nodes))
@@ -115,10 +120,10 @@ func New(nodes int, kind protocols.LinkKind) *Network {
 // Link returns the link from one node to another. It panics if they are not
 // two different nodes of the network.
 func (n *Network) Link(from, to protocols.NodeID) *Link {
-	return &n.Links[n.place(from, to)]
+	return &n.Links[n.linkIndex(from, to)]
 }
 
-func (n *Network) place(from, to protocols.NodeID) int {
+func (n *Network) linkIndex(from, to protocols.NodeID) int {
 	f, t := int(from)-1, int(to)-1
 	if f == t || f < 0 || t < 0 || f >= n.Nodes || t >= n.Nodes {
 		panic(fmt.Sprintf("network: no link from node %d to node %d among %d nodes", from, to, n.Nodes))
@@ -131,10 +136,10 @@ func (n *Network) nextID() uint64 {
 	return n.LastID
 }
 
-// Send hands a message to the link. A datagram is then always in flight, because partitions
-// take effect on delivery. On a stream see Connection: the message is in flight, or lost,
-// or lost with a marker to the sender. now is the true virtual time. It panics if the
-// sender is down.
+// Send puts a message on the link from one node to another at the simulated time now. A datagram is
+// always put in flight, because partitions take effect on delivery. A message on a stream may be
+// lost at once, as the table in the package documentation describes. Send panics if the sender is
+// down.
 func (n *Network) Send(from, to protocols.NodeID, message protocols.Message, now time.Duration) Sent {
 	link := n.Link(from, to)
 	if !n.Up[from-1] {
@@ -148,7 +153,7 @@ func (n *Network) Send(from, to protocols.NodeID, message protocols.Message, now
 		if connection := n.Connection(from, to); !connection.Established {
 			// The handshake takes a packet each way.
 			if !n.Up[to-1] || !n.Reachable(from, to) || !n.Reachable(to, from) {
-				return Sent{Marker: n.mark(back)}
+				return Sent{Marker: n.sendMarker(back)}
 			}
 			connection.Established = true
 		}
@@ -158,7 +163,7 @@ func (n *Network) Send(from, to protocols.NodeID, message protocols.Message, now
 	return Sent{Packet: id}
 }
 
-// Deliver takes a packet from its link and says what became of it.
+// Deliver tries to deliver the packet with the given ID, and returns the outcome.
 func (n *Network) Deliver(from, to protocols.NodeID, id uint64) Delivery {
 	link := n.Link(from, to)
 	i, found := link.Index(id)
@@ -178,8 +183,9 @@ func (n *Network) Deliver(from, to protocols.NodeID, id uint64) Delivery {
 	return Delivery{Outcome: Delivered, Packet: packet}
 }
 
-// Drop loses a message in flight, and reports whether it could. A stream retransmits, so it can
-// lose only what is left of a connection that broke: its first message, with all up to the marker.
+// Drop loses a message in flight, and reports whether that was possible. A stream retransmits, so
+// it can lose messages only after its connection has broken: dropping the first one drops all of
+// them up to the marker.
 func (n *Network) Drop(from, to protocols.NodeID, id uint64) bool {
 	link := n.Link(from, to)
 	i, found := link.Index(id)
@@ -187,15 +193,15 @@ func (n *Network) Drop(from, to protocols.NodeID, id uint64) bool {
 	case found && n.Kind == protocols.Datagram:
 		link.remove(i)
 	case found && i == 0 && link.Breaks > 0 && !link.Queue[0].Break:
-		link.skip()
+		link.dropToMarker()
 	default:
 		return false
 	}
 	return true
 }
 
-// Duplicate puts a second copy of a datagram in flight and returns its ID, 0
-// if there is none of this ID or the link is a stream.
+// Duplicate puts a second copy of a datagram in flight and returns the ID of the copy. It returns 0
+// if there is no such datagram or the link is a stream.
 func (n *Network) Duplicate(from, to protocols.NodeID, id uint64) uint64 {
 	link := n.Link(from, to)
 	i, found := link.Index(id)
@@ -208,8 +214,8 @@ func (n *Network) Duplicate(from, to protocols.NodeID, id uint64) uint64 {
 	return double.ID
 }
 
-// Corrupt flips bits of a packet in flight, which the receiver's checksum will
-// find: see Discarded. It reports false if there is no message of this ID.
+// Corrupt marks a message in flight as having flipped bits, so that its delivery has the outcome
+// Discarded. It reports false if there is no such message.
 func (n *Network) Corrupt(from, to protocols.NodeID, id uint64) bool {
 	link := n.Link(from, to)
 	i, found := link.Index(id)
@@ -220,8 +226,8 @@ func (n *Network) Corrupt(from, to protocols.NodeID, id uint64) bool {
 	return true
 }
 
-// Restart lets a node run, at first boot and after a crash. It panics if the
-// node runs already.
+// Restart marks a node as up, at its first start or after a crash. It panics if the node is already
+// up.
 func (n *Network) Restart(node protocols.NodeID) {
 	if n.Up[node-1] {
 		panic(fmt.Sprintf("network: node %d is started while it runs", node))
@@ -229,12 +235,12 @@ func (n *Network) Restart(node protocols.NodeID) {
 	n.Up[node-1] = true
 }
 
-// Crash stops a node. Datagrams stay in flight: they may arrive after a restart, or be
-// dropped by a receiver that is down. On streams, everything in flight to the node is lost.
-// Its own messages in flight on a connection are cut to the prefix that keep allows (it is
-// called for each peer that has a choice, in increasing order, with the number in flight,
-// and returns how many of the first of them still arrive; nil keeps none), and a marker
-// follows. It returns the new markers, and panics if the node is down.
+// Crash marks a node as down and returns the markers that this puts in flight. It panics if the
+// node is already down.
+//
+// Datagrams stay in flight, and may arrive after a restart. On streams, all messages to the node
+// are lost. For each peer to which the node has messages in flight, in increasing order, keep is
+// called and returns how many of the first ones still arrive. If keep is nil, none does.
 func (n *Network) Crash(node protocols.NodeID, keep func(to protocols.NodeID, inFlight int) int) []Marker {
 	if !n.Up[node-1] {
 		panic(fmt.Sprintf("network: node %d crashes while it is down", node))
@@ -259,7 +265,7 @@ func (n *Network) Crash(node protocols.NodeID, keep func(to protocols.NodeID, in
 		if inFlight := n.InFlight(node, peer); inFlight > 0 && keep != nil {
 			kept = keep(peer, inFlight)
 		}
-		markers = n.end(markers, n.Link(node, peer), kept)
+		markers = n.closeLink(markers, n.Link(node, peer), kept)
 	}
 	return markers
 }

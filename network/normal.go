@@ -2,32 +2,31 @@ package network
 
 import "math/bits"
 
-// normalOctaves is how many halvings of the tail probability the table covers.
-// Draws further out than 1 in 2^(normalOctaves+1) on a side (5.4 standard
-// deviations) are taken for the last entry.
+// normalOctaves is the number of halvings of the tail probability that normalTail covers. A draw
+// beyond that, at more than 5.4 standard deviations, gets the last entry.
 const normalOctaves = 24
 
-// normal turns a uniform number into a standard normal one: its magnitude in units of 2^-28
-// and whether it is negative. It inverts the distribution function by linear interpolation,
-// to within 0.0006. It uses only integers, because compilers may fuse floating-point
-// operations differently on each machine.
+// normal maps a uniform random number to a standard normal one, and returns its magnitude in units
+// of 2^-28 and its sign. It inverts the distribution function by linear interpolation in a table,
+// with an error below 0.0006. It uses only integers, because floating-point results may differ
+// between machines.
 func normal(u uint64) (magnitude uint64, negative bool) {
 	negative = u&1 == 1
-	tail := u>>1 | 1 // the probability of lying further out is tail/2^64 < 1/2
+	tail := u>>1 | 1 // The tail probability is tail/2^64, which is below 1/2.
 	octave := bits.LeadingZeros64(tail) - 1
 	if octave >= normalOctaves {
 		return uint64(normalTail[16*normalOctaves]), negative
 	}
-	fraction := tail << (octave + 2) // what follows the leading 1
+	fraction := tail << (octave + 2) // These are the bits after the leading 1.
 	sixteenth, rest := int(fraction>>60), fraction<<4>>32
 	outer := 16*(octave+1) - sixteenth
 	far, near := uint64(normalTail[outer]), uint64(normalTail[outer-1])
 	return far - (far-near)*rest>>32, negative
 }
 
-// normalTail holds, in units of 2^-28, the number that a standard normal one
-// exceeds with probability t: for t = 1/2 first, then from each octave to the
-// next, 1/2^(k+1) down to 1/2^(k+2), in 16 equal steps of t.
+// normalTail holds quantiles of the standard normal distribution in units of 2^-28: each entry is
+// the value that is exceeded with some probability t. The first entry is for t = 1/2, and each
+// following group of 16 halves t in equal steps.
 var normalTail = [16*normalOctaves + 1]uint32{
 	0, 10516250, 21048672, 31613610, 42227765, 52908383, 63673456, 74541960,
 	85534103, 96671632, 107978180, 119479689, 131204919, 143186078, 155459606, 168067174,

@@ -9,19 +9,25 @@ import (
 	"quorumlab/protocols"
 )
 
-// Pair names an ordered link, for a partition that cuts it.
-type Pair struct{ From, To protocols.NodeID }
+// Pair identifies the link from one node to another.
+type Pair struct {
+	// From is the sender.
+	From protocols.NodeID `json:"from"`
+	// To is the receiver.
+	To protocols.NodeID `json:"to"`
+}
 
-// Partition is a named set of cut links. Partitions may overlap: a link works
-// only when no partition cuts it, so healing one never heals another.
+// Partition is a named set of cut links. Partitions may overlap: a link works only if no partition
+// cuts it, so healing one partition never heals another.
 type Partition struct {
+	// Name identifies the partition for Heal.
 	Name string
-	// Pairs are sorted by From and then To, without duplicates.
+	// Pairs holds the cut links, sorted by From and then To, without duplicates.
 	Pairs []Pair
 }
 
-// Cut puts a partition in force, replacing any of the same name. An error names a pair that
-// is not a link of the network; then nothing has changed.
+// Cut starts a partition, replacing any with the same name. If a pair is not a link of the network,
+// it returns an error and changes nothing.
 func (n *Network) Cut(name string, pairs []Pair) error {
 	for _, p := range pairs {
 		if p.From == p.To || !n.has(p.From) || !n.has(p.To) {
@@ -34,35 +40,35 @@ func (n *Network) Cut(name string, pairs []Pair) error {
 	pairs = sortedPairs(slices.Clone(pairs))
 	n.Partitions = slices.Insert(n.Partitions, i, Partition{Name: name, Pairs: pairs})
 	for _, p := range pairs {
-		n.Severed[n.place(p.From, p.To)]++
+		n.Severed[n.linkIndex(p.From, p.To)]++
 	}
 	return nil
 }
 
-// Heal ends a partition. It reports false if none of this name is in force.
+// Heal ends the partition with the given name. It reports false if there is none.
 func (n *Network) Heal(name string) bool {
 	i, found := n.partition(name)
 	if !found {
 		return false
 	}
 	for _, p := range n.Partitions[i].Pairs {
-		n.Severed[n.place(p.From, p.To)]--
+		n.Severed[n.linkIndex(p.From, p.To)]--
 	}
 	n.Partitions = slices.Delete(n.Partitions, i, i+1)
 	return true
 }
 
-// Mend takes some links out of every partition that cuts them. A partition with no links
-// left ends.
-func (n *Network) Mend(pairs []Pair) {
+// HealLinks removes the given links from every partition that cuts them. A partition that has no
+// links left ends.
+func (n *Network) HealLinks(pairs []Pair) {
 	for i := range n.Partitions {
 		partition := &n.Partitions[i]
 		partition.Pairs = slices.DeleteFunc(partition.Pairs, func(p Pair) bool {
-			mended := slices.Contains(pairs, p)
-			if mended {
-				n.Severed[n.place(p.From, p.To)]--
+			healed := slices.Contains(pairs, p)
+			if healed {
+				n.Severed[n.linkIndex(p.From, p.To)]--
 			}
-			return mended
+			return healed
 		})
 	}
 	n.Partitions = slices.DeleteFunc(n.Partitions, func(p Partition) bool { return len(p.Pairs) == 0 })
@@ -74,10 +80,10 @@ func (n *Network) HealAll() {
 	clear(n.Severed)
 }
 
-// Reachable reports whether no partition cuts the link from one node to
-// another. It says nothing of the way back.
+// Reachable reports whether the link from one node to another is not cut. The opposite direction
+// may differ.
 func (n *Network) Reachable(from, to protocols.NodeID) bool {
-	return n.Severed[n.place(from, to)] == 0
+	return n.Severed[n.linkIndex(from, to)] == 0
 }
 
 func (n *Network) has(node protocols.NodeID) bool {

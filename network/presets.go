@@ -6,11 +6,12 @@ import (
 	"quorumlab/protocols"
 )
 
-// The functions below return the links cut by a partition of a common shape, sorted, for
-// Cut. nodes is the size of the network. They panic if a node is not in it.
+// The functions in this file return the links that a partition of a common shape cuts, sorted, as
+// an argument for Cut. Their parameter nodes is the size of the network. They panic if a node is
+// not in it.
 
-// Split cuts the groups from each other, both ways. Nodes in no group keep all
-// their links.
+// Split returns the links between the given groups of nodes, in both directions. A node that is in
+// no group keeps all its links.
 func Split(groups ...[]protocols.NodeID) []Pair {
 	var pairs []Pair
 	for i, group := range groups {
@@ -25,7 +26,7 @@ func Split(groups ...[]protocols.NodeID) []Pair {
 	return sortedPairs(pairs)
 }
 
-// All cuts every link.
+// All returns every link of the network.
 func All(nodes int) []Pair {
 	var pairs []Pair
 	for i := range nodes {
@@ -37,26 +38,27 @@ func All(nodes int) []Pair {
 	return pairs
 }
 
-// Isolate cuts one node from all others, both ways.
+// Isolate returns the links between one node and all others, in both directions.
 func Isolate(nodes int, node protocols.NodeID) []Pair {
 	return Split([]protocols.NodeID{node}, others(nodes, node))
 }
 
-// OneWay cuts the link from one node to another, but not the way back.
+// OneWay returns the link from one node to another, without the opposite direction.
 func OneWay(from, to protocols.NodeID) []Pair {
 	return []Pair{{from, to}}
 }
 
-// Bridge cuts the nodes other than node into a lower and an upper half (the
-// lower is the larger if they are odd in number), which meet only in node.
+// Bridge returns the links to cut so that the other nodes form two halves which are connected only
+// through the given node, as in Jepsen's bridge partition. If the halves differ in size, the one
+// with the lower IDs is larger.
 func Bridge(nodes int, node protocols.NodeID) []Pair {
 	rest := others(nodes, node)
 	half := (len(rest) + 1) / 2
 	return Split(rest[:half], rest[half:])
 }
 
-// Ring leaves each node only its two neighbours, the last and the first being neighbours
-// too.
+// Ring returns the links to cut so that each node is connected only to its two neighbours in a
+// ring.
 func Ring(nodes int) []Pair {
 	return slices.DeleteFunc(All(nodes), func(p Pair) bool {
 		distance := (int(p.To) - int(p.From) + nodes) % nodes
@@ -64,14 +66,15 @@ func Ring(nodes int) []Pair {
 	})
 }
 
-// Majority cuts off the largest minority without node: node and its successors, wrapping
-// around, are the smallest majority. With fewer than three nodes there is nothing to cut.
+// Majority returns the links to cut so that the given node is in the smallest possible majority,
+// together with the nodes that follow it in cyclic order. With fewer than three nodes it returns
+// none.
 func Majority(nodes int, node protocols.NodeID) []Pair {
 	return splitAfter(nodes, node, nodes/2+1)
 }
 
-// Minority cuts off the largest minority with node: node and its successors, wrapping
-// around; with two nodes, node alone.
+// Minority returns the links to cut so that the given node is in the largest possible minority,
+// together with the nodes that follow it in cyclic order. With two nodes it isolates the node.
 func Minority(nodes int, node protocols.NodeID) []Pair {
 	return splitAfter(nodes, node, max(1, (nodes-1)/2))
 }
@@ -83,7 +86,7 @@ func splitAfter(nodes int, node protocols.NodeID, size int) []Pair {
 	return Split(group, successors[size-1:])
 }
 
-// others returns all nodes but one, in order.
+// others returns the IDs of all nodes except the given one, in increasing order.
 func others(nodes int, node protocols.NodeID) []protocols.NodeID {
 	if node < 1 || int(node) > nodes {
 		panic("network: a partition names a node that does not exist")

@@ -180,8 +180,8 @@ func TestShifted(t *testing.T) {
 		low := rapid.Uint64Min(1<<63).Draw(t, "low")
 		by := rapid.IntRange(-100, 140).Draw(t, "by")
 		want := math.Ldexp(float64(high), 64-by) + math.Ldexp(float64(low), -by)
-		want = math.Min(math.Floor(want), float64(DelayMax))
-		got := float64(shifted(high, low, by))
+		want = math.Min(math.Floor(want), float64(MaxDelay))
+		got := float64(shiftRight(high, low, by))
 		if math.Abs(got-want) > 1+want/(1<<50) {
 			t.Fatalf("%#x:%#x >> %d = %.0f, want %.0f", high, low, by, got, want)
 		}

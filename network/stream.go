@@ -2,28 +2,29 @@ package network
 
 import "quorumlab/protocols"
 
-// Connection is the one connection that two nodes may have, which carries the
-// streams of both directions. The table in the package's documentation says
-// how it comes and goes. Whether one of its ends has yet to learn that the
-// last connection broke needs no field: it is so as long as a marker is in
-// flight to it (Link.Breaks).
+// Connection is the state of the connection between two nodes, which carries the streams in both
+// directions. The package documentation describes its transitions.
 type Connection struct {
-	A, B        protocols.NodeID // A < B
+	// A is the node with the lower ID.
+	A protocols.NodeID
+	// B is the node with the higher ID.
+	B protocols.NodeID
+	// Established is true if the connection is open. An end that has not yet learned of an earlier
+	// break has a marker in flight to it (Link.Breaks).
 	Established bool
 }
 
 // Connection returns the connection of two nodes. It panics if they are not
 // two different nodes of a network of streams.
 func (n *Network) Connection(a, b protocols.NodeID) *Connection {
-	n.place(a, b) // panics
+	n.linkIndex(a, b) // This panics if there is no such link.
 	low, high := int(min(a, b)), int(max(a, b))
 	return &n.Connections[(high-1)*(high-2)/2+low-1]
 }
 
-// InFlight returns how many messages on the current connection from one node to another
-// could have reached the receiver's machine: what a Break or a Crash may keep. It is 0
-// while the link is cut, since everything in flight is then on the sender's side: otherwise
-// a break would carry messages across a partition.
+// InFlight returns how many messages of the current connection, from one node to another, may
+// survive a Break or a Crash. It is 0 while the link is cut, because a break must not carry
+// messages across a partition.
 func (n *Network) InFlight(from, to protocols.NodeID) int {
 	link := n.Link(from, to)
 	if !n.Reachable(from, to) {
@@ -32,8 +33,8 @@ func (n *Network) InFlight(from, to protocols.NodeID) int {
 	return len(link.Queue) - link.current()
 }
 
-// Stalled reports whether two nodes have a connection on which something is
-// held by a cut, so that it may be broken by a sender's timeout.
+// Stalled reports whether a partition holds up a message on the open connection between two nodes.
+// A real sender would then eventually time out and break the connection.
 func (n *Network) Stalled(a, b protocols.NodeID) bool {
 	if n.Kind != protocols.Stream || !n.Connection(a, b).Established {
 		return false
@@ -46,35 +47,34 @@ func (n *Network) stalled(from, to protocols.NodeID) bool {
 	return !n.Reachable(from, to) && len(link.Queue) > link.current()
 }
 
-// Break breaks the connection of two nodes. In each direction the first keepAB
-// (keepBA) messages in flight, at most InFlight, still arrive; the rest is
-// lost, and a marker follows. Until an end has been given its marker, all it
-// sends is lost. It returns the new markers: none if there is no connection,
-// and none towards an end that has yet to learn of an earlier break and has
-// nothing to receive from this connection, so that it never saw it.
+// Break breaks the connection between two nodes, and returns the markers that this puts in flight.
+// The first keepAB messages from a to b and the first keepBA in the other direction still arrive,
+// as far as InFlight allows; the rest are lost. Break does nothing if there is no connection. An
+// end that has not yet learned of an earlier break, and receives nothing from this connection, gets
+// no second marker.
 func (n *Network) Break(a, b protocols.NodeID, keepAB, keepBA int) []Marker {
 	connection := n.Connection(a, b)
 	if !connection.Established {
 		return nil
 	}
 	connection.Established = false
-	markers := n.end(nil, n.Link(a, b), keepAB)
-	return n.end(markers, n.Link(b, a), keepBA)
+	markers := n.closeLink(nil, n.Link(a, b), keepAB)
+	return n.closeLink(markers, n.Link(b, a), keepBA)
 }
 
-// end cuts what is in flight on the current connection of a link to its first
-// keep packets, and adds a marker unless one is last.
-func (n *Network) end(markers []Marker, link *Link, keep int) []Marker {
+// closeLink drops all but the first keep packets of the link's current connection. It then appends
+// a marker to the link and to markers, unless the queue already ends with one.
+func (n *Network) closeLink(markers []Marker, link *Link, keep int) []Marker {
 	keep = max(0, min(keep, n.InFlight(link.From, link.To)))
 	link.truncate(link.current() + keep)
 	if last := len(link.Queue); last > 0 && link.Queue[last-1].Break {
 		return markers
 	}
-	return append(markers, Marker{From: link.From, To: link.To, ID: n.mark(link)})
+	return append(markers, Marker{From: link.From, To: link.To, ID: n.sendMarker(link)})
 }
 
-// mark puts the marker of a break in flight, and returns its ID.
-func (n *Network) mark(link *Link) uint64 {
+// sendMarker puts a marker on the link, and returns its ID.
+func (n *Network) sendMarker(link *Link) uint64 {
 	id := n.nextID()
 	link.push(Packet{ID: id, Break: true})
 	return id
@@ -92,7 +92,7 @@ func (n *Network) deliverStream(link *Link, i int) Delivery {
 			return Delivery{Outcome: Held}
 		}
 		lost := *packet
-		link.skip()
+		link.dropToMarker()
 		return Delivery{Outcome: Dropped, Packet: lost}
 	case packet.Corrupted:
 		discarded := *packet
@@ -101,19 +101,19 @@ func (n *Network) deliverStream(link *Link, i int) Delivery {
 	return Delivery{Outcome: Delivered, Packet: link.remove(0)}
 }
 
-// discard has the receiver find the first packet of a stream corrupted: it reads no further
-// on that connection, and closes it if it is the current one. Its own messages still arrive
-// (Break gives the other choices).
+// discard handles a corrupted packet at the head of a stream. The receiver reads nothing more from
+// that connection, and closes it if it is still open. The messages that the receiver has sent still
+// arrive.
 func (n *Network) discard(link *Link) []Marker {
 	if link.Breaks == 0 {
 		return n.Break(link.From, link.To, 0, n.InFlight(link.To, link.From))
 	}
-	link.skip()
+	link.dropToMarker()
 	return nil
 }
 
-// skip loses what is left of a connection that broke, up to its marker.
-func (l *Link) skip() {
+// dropToMarker drops the remaining messages of a broken connection, up to its marker.
+func (l *Link) dropToMarker() {
 	for !l.Queue[0].Break {
 		l.remove(0)
 	}

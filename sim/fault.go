@@ -150,7 +150,7 @@ func (w *World) heal(f *Fault) {
 	case f.Cut != "":
 		w.Network.Heal(f.Cut)
 	case f.Pairs != nil:
-		w.Network.Mend(f.Pairs)
+		w.Network.HealLinks(f.Pairs)
 	default:
 		w.Network.HealAll()
 	}

@@ -76,7 +76,7 @@ func (s *Simulator) scheduleFlight(f Flight) {
 		l.free = max(l.free, at) + l.conditions.Transmission(s.size(f))
 		at = l.free
 	}
-	fate := l.conditions.Fate(&l.random, s.World.Network.Kind)
+	fate := l.conditions.DrawTransit(&l.random, s.World.Network.Kind)
 	if fate.Corrupted {
 		s.schedule(at, Choice{Kind: Corrupt, Node: f.From, Peer: f.To, ID: f.ID})
 	}

@@ -189,7 +189,7 @@ func (r *Run) nextIncarnation(n *node) error {
 	if n.player != nil {
 		r.incarnations = append(r.incarnations, Incarnation{
 			Live: n.player.Live, Mutant: n.mutant, Steps: n.player.Steps(), Hash: n.player.Hash(),
-			Time: n.player.Step.Time, Unfinished: n.player.Cut,
+			Time: n.player.Step.Time, Unfinished: n.player.Incomplete,
 		})
 	}
 	n.player = nil
@@ -198,11 +198,11 @@ func (r *Run) nextIncarnation(n *node) error {
 		return err
 	}
 	if header.Live() == nil {
-		return n.reader.Damaged(errors.New("this section was not recorded by a real node"))
+		return n.reader.BadHeader(errors.New("this section was not recorded by a real node"))
 	}
 	fresh, err := NewNode(r.catalog, header.Live(), header.Mutant)
 	if err != nil {
-		return n.reader.Damaged(err)
+		return n.reader.BadHeader(err)
 	}
 	player, err := trace.NewPlayer(n.reader, header, r.codec, fresh)
 	if err != nil {

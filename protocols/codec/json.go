@@ -19,6 +19,9 @@ import (
 // An integer or string type with a String method appears as the result of that method, except that
 // durations are in nanoseconds. Byte slices are in base64.
 //
+// Traces hold this view, so a field that is renamed must keep its old name there with a struct tag
+// such as `trace:"zxid"`.
+//
 // Different values can have the same view: an int and an int64 look alike. AppendJSON panics if v
 // holds a type that is not registered.
 func (c *Codec) AppendJSON(dst []byte, v any) []byte {

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 )
 
@@ -102,5 +103,18 @@ func TestJSONAllocatesNothing(t *testing.T) {
 	dst := make([]byte, 0, 1024)
 	if n := testing.AllocsPerRun(100, func() { codec.AppendJSON(dst, message) }); n != 0 {
 		t.Errorf("%v allocations for a message", n)
+	}
+}
+
+func TestTagKeepsTheNameOfARenamedField(t *testing.T) {
+	type renamed struct {
+		LastZxid int `trace:"zxid"`
+	}
+	c, err := codec.NewCodec(protocols.Types{"test.Ack": renamed{}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := string(c.AppendJSON(nil, renamed{7})), `{"type":"test.Ack","zxid":7}`; got != want {
+		t.Errorf("the view is %s, want %s", got, want)
 	}
 }

@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"cmp"
 	"fmt"
 	"hash/fnv"
 	"reflect"
@@ -137,7 +138,7 @@ func (s *shape) addFields(path string) {
 		if !f.IsExported() {
 			refuse("%s.%s is not exported", path, f.Name)
 		}
-		name := jsonName(f.Name)
+		name := cmp.Or(f.Tag.Get("trace"), jsonName(f.Name))
 		if other := names[name]; other != "" {
 			refuse("%s.%s and %s.%s would both show as %q: rename one", path, f.Name, path, other, name)
 		}

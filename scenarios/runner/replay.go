@@ -35,11 +35,11 @@ func (l *Runner) Replay(ctx context.Context, r io.Reader) (*Report, error) {
 func (l *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, read trace.Header) (*spec.Scenario, *Result, error) {
 	scenario, err := spec.Parse("the trace's scenario", read.Document, l.vocabulary)
 	if err != nil {
-		return nil, nil, reader.Damaged(err)
+		return nil, nil, reader.BadHeader(err)
 	}
 	run, err := runNamed(scenario, read.Run)
 	if err != nil {
-		return nil, nil, reader.Damaged(err)
+		return nil, nil, reader.BadHeader(err)
 	}
 	if _, err := l.program(run); err != nil {
 		return nil, nil, err // the trace is not to blame
@@ -48,12 +48,12 @@ func (l *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, read t
 	made := header(scenario, run, options)
 	made.Document, made.Code = read.Document, read.Code // another version may have written it
 	if !reflect.DeepEqual(read, made) {
-		return nil, nil, reader.Damaged(errors.New("its names are not those of the scenario that it holds"))
+		return nil, nil, reader.BadHeader(errors.New("its names are not those of the scenario that it holds"))
 	}
 	options.Trace = reader.Comparer()
 	result, err := l.Execute(ctx, scenario, run, options)
 	if _, parted := errors.AsType[*trace.Problem](err); err != nil && !parted && ctx.Err() == nil {
-		err = reader.Damaged(err) // a mutant that there is not, say
+		err = reader.BadHeader(err) // a mutant that there is not, say
 	}
 	return scenario, result, err
 }

@@ -12,11 +12,17 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// Problem is what is wrong with a trace, and where.
+// Problem is an error in a trace, with its position.
 type Problem struct {
-	Line, Column int // from 1; Column counts bytes, 0 if it is the whole line
-	What, Hint   string
-	// Diverged: the trace is valid, but rerunning it gives a different result.
+	// Line is the number of the line, counted from 1.
+	Line int
+	// Column is the byte offset in the line, counted from 1. It is 0 if the whole line is wrong.
+	Column int
+	// What describes the error.
+	What string
+	// Hint suggests a cause or a remedy, or is "".
+	Hint string
+	// Diverged is true if the file is intact, but replaying it gives a different run.
 	Diverged bool
 }
 
@@ -31,17 +37,17 @@ func (p *Problem) Error() string {
 	return place + ": " + p.What
 }
 
-// LineBytesMax is the longest line that is read. The longest that we write is
-// a step in which a node recovers with its whole log.
-const LineBytesMax = 64 << 20
+// MaxLineBytes is the length of the longest line that a Reader accepts. The longest lines are the
+// steps in which a node recovers with its whole log.
+const MaxLineBytes = 64 << 20
 
 // Reader reads a trace section by section.
 type Reader struct {
 	lines  *bufio.Reader
-	number int    // of the line read last
-	hash   uint64 // rolling hash of the section's header, and of the records that were checked
-	// again is a line that was pushed back to be reread. torn: the file ends within the
-	// last line read.
+	number int    // number is the number of the last line read.
+	hash   uint64 // hash is the rolling hash of the header and of the records checked so far.
+	// again is a line that was pushed back to be read again. torn is true if the file ends in the
+	// middle of the last line read.
 	again []byte
 	torn  bool
 }
@@ -49,8 +55,8 @@ type Reader struct {
 // NewReader returns a reader of a trace.
 func NewReader(r io.Reader) *Reader { return &Reader{lines: bufio.NewReaderSize(r, 1<<16)} }
 
-// Next reads the header of the next section. It returns io.EOF at the end, if there was at
-// least one section, and a *Problem if this is not a trace.
+// Next reads the header of the next section. It returns io.EOF after the last section, and a
+// *Problem if the input is empty or not a trace.
 func (r *Reader) Next() (Header, error) {
 	line, err := r.line()
 	if errors.Is(err, io.EOF) {
@@ -67,11 +73,11 @@ func (r *Reader) Next() (Header, error) {
 	}
 	if err := json.Unmarshal(line, &version); err != nil || version.Trace == nil {
 		return Header{}, r.problem(0, fmt.Sprintf("found %s, expected a trace's header", excerpt(line)),
-			`a section begins with {"trace":1,…}`)
+			`a section begins with {"trace":2,…}`)
 	}
 	if *version.Trace != Version {
 		return Header{}, r.problem(0, fmt.Sprintf("found a trace of version %d, expected %d", *version.Trace, Version),
-			"replay it with the version of quorumlab that wrote it, or run the scenario and seed of its header anew")
+			"replay it with the version of quorumlab that wrote it, or run the scenario and seed in its header again")
 	}
 	var header Header
 	decoder := json.NewDecoder(bytes.NewReader(line))
@@ -79,12 +85,12 @@ func (r *Reader) Next() (Header, error) {
 	if err := decoder.Decode(&header); err != nil {
 		return Header{}, r.problem(0, "the header is damaged: "+err.Error(), "")
 	}
-	r.hash, err = header.identity()
+	r.hash, err = header.initialHash()
 	return header, err
 }
 
-// Sections calls read with the header of each section, and stops at the first error. read must
-// go to the section's end.
+// Sections calls read with the header of each section, and stops at the first error. The function
+// must read to the end of the section.
 func (r *Reader) Sections(read func(Header) error) error {
 	for {
 		header, err := r.Next()
@@ -100,9 +106,8 @@ func (r *Reader) Sections(read func(Header) error) error {
 	}
 }
 
-// Skip goes to the end of the section whose header was read last. It does not interpret the
-// lines, but checks that the steps are as written: one that does not match its own hash is
-// a *Problem.
+// Skip reads to the end of the current section. It does not interpret the steps, but returns a
+// *Problem if one does not match its hash.
 func (r *Reader) Skip() error {
 	for {
 		line, err := r.line()
@@ -116,8 +121,8 @@ func (r *Reader) Skip() error {
 			continue
 		}
 		at, end := bytes.LastIndex(line, hashKey), bytes.HasPrefix(line, endKey)
-		if at < 0 || !r.fits(line, at, end) {
-			return r.problem(0, "this is not the line that was written here", unfit)
+		if at < 0 || !r.matchesHash(line, at, end) {
+			return r.problem(0, "the line does not match its hash", hintAltered)
 		}
 		if end {
 			return nil
@@ -148,9 +153,9 @@ func (r *Reader) line() ([]byte, error) {
 			return nil, r.problem(len(line), "the file ends within a line", "it was cut off, or is still being written")
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return nil, fmt.Errorf("trace: %w", err)
-		case len(line) > LineBytesMax:
+		case len(line) > MaxLineBytes:
 			r.number++
-			return nil, r.problem(0, fmt.Sprintf("the line is longer than %d MiB", LineBytesMax>>20), "this is no trace")
+			return nil, r.problem(0, fmt.Sprintf("the line is longer than %d MiB", MaxLineBytes>>20), "the file is not a trace")
 		}
 	}
 }
@@ -159,8 +164,8 @@ func (r *Reader) problem(column int, what, hint string) *Problem {
 	return &Problem{Line: r.number, Column: column, What: what, Hint: hint}
 }
 
-// Comparer returns a writer that compares a recorder's new output with the section whose header
-// was read last. Its Write returns a *Problem at the first line that differs.
+// Comparer returns a writer for the Recorder of a replay, which compares each line with the current
+// section. Its Write returns a *Problem at the first line that differs.
 func (r *Reader) Comparer() io.Writer { return &comparer{reader: r} }
 
 type comparer struct {
@@ -168,9 +173,9 @@ type comparer struct {
 	started bool
 }
 
-// Write compares one line; the recorder writes each with one call.
+// Write compares one line. A Recorder writes each line with a single call.
 func (c *comparer) Write(line []byte) (int, error) {
-	if !c.started { // the header: the reader has read it
+	if !c.started { // The reader has already consumed the header.
 		c.started = true
 		return len(line), nil
 	}
@@ -187,7 +192,8 @@ func (c *comparer) Write(line []byte) (int, error) {
 	return len(line), c.reader.compare(found, want)
 }
 
-// compare compares a line of the section with the newly written one.
+// compare returns a *Problem if the line found in the file differs from the one that the replay
+// wrote.
 func (r *Reader) compare(found, want []byte) error {
 	if !bytes.Equal(found, want) {
 		return r.difference(found, want)
@@ -205,14 +211,15 @@ var (
 	endKey     = []byte(`{"end":`)
 )
 
-// unfit is the hint for a line that was altered.
-const unfit = "the line does not fit its own hash: the file was changed after it was written"
+// hintAltered is the hint for a line that does not match its hash.
+const hintAltered = "the file was changed after it was written"
 
 func sum(before uint64, record []byte) uint64 {
 	return xxhash.Sum64(append(binary.LittleEndian.AppendUint64(nil, before), record...))
 }
 
-// difference distinguishes a damaged line from one that a rerun does not reproduce.
+// difference returns the *Problem for two lines that differ. It tells an altered file from a replay
+// that diverges.
 func (r *Reader) difference(found, want []byte) error {
 	column := 0
 	for column < min(len(found), len(want)) && found[column] == want[column] {
@@ -220,21 +227,21 @@ func (r *Reader) difference(found, want []byte) error {
 	}
 	from := max(0, column-24)
 	what := fmt.Sprintf("found %s, expected %s", excerpt(found[min(from, len(found)):]), excerpt(want[min(from, len(want)):]))
-	p := r.problem(column+1, what, unfit)
+	p := r.problem(column+1, what, hintAltered)
 	at, end := bytes.LastIndex(found, hashKey), bytes.HasPrefix(found, endKey)
 	switch {
-	case at >= 0 && !(end && bytes.HasPrefix(want, endKey)) && r.fits(found, at, end):
+	case at >= 0 && !(end && bytes.HasPrefix(want, endKey)) && r.matchesHash(found, at, end):
 		p.Diverged = true
-		p.Hint = "the file is sound: this program does something else than the one that wrote it"
+		p.Hint = "the file is intact, but this program behaves differently from the one that wrote it"
 	case bytes.HasPrefix(found, verdictKey):
-		p.Hint = "the steps before are the same: the file was changed, or this program judges otherwise"
+		p.Hint = "all steps are the same: either the file was changed, or this program reaches another verdict"
 	}
 	return p
 }
 
-// fits reports whether a line, whose hash is at the given offset, is the one written after
-// those that were checked. The end line carries the last step's hash.
-func (r *Reader) fits(line []byte, at int, end bool) bool {
+// matchesHash reports whether the hash at the given offset in a line is the correct continuation of
+// the rolling hash. The end line repeats the hash of the last step.
+func (r *Reader) matchesHash(line []byte, at int, end bool) bool {
 	stored := line[at+len(hashKey):]
 	if end {
 		return string(stored) == string(appendHash(nil, r.hash))+`"}}`
@@ -251,7 +258,7 @@ func excerpt(line []byte) string {
 	return fmt.Sprintf("%q", line)
 }
 
-// Damaged returns a problem saying that the last header read is unusable.
-func (r *Reader) Damaged(err error) *Problem {
+// BadHeader returns a *Problem which says that the last header read cannot be used because of err.
+func (r *Reader) BadHeader(err error) *Problem {
 	return r.problem(0, "the header cannot be used: "+err.Error(), "")
 }

@@ -248,7 +248,7 @@ func TestEndlessLine(t *testing.T) {
 	if p := problem(t, err); p.Line != 1 || !strings.Contains(p.What, "longer than 64 MiB") {
 		t.Errorf("got %+v", p)
 	}
-	if e.read > trace.LineBytesMax+1<<20 {
+	if e.read > trace.MaxLineBytes+1<<20 {
 		t.Errorf("%d bytes were read", e.read)
 	}
 	file := written(t, 1)

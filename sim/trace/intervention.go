@@ -9,31 +9,33 @@ import (
 	"quorumlab/sim"
 )
 
-// Intervention is a manual action in a run, neither drawn by the seed nor planned by the
-// scenario. Afterwards the run continues on its own, with the same seed and the rest of the
-// plan. Exactly one of Choose, InjectFault, Delay and Cancel is set.
+// Intervention is an action that a user took in the stepper. After it, the run continues with the
+// same seed and the rest of the scenario's timeline. Exactly one of Choose, InjectFault, Delay and
+// Cancel is set.
 type Intervention struct {
-	// After is the number of steps before it: it is applied as soon as that many are done,
-	// but whatever the scenario is then doing completes first.
+	// After is the number of steps that precede the intervention. If the timeline is in the middle
+	// of an action at that step, the action completes first.
 	After uint64 `json:"after"`
-	// Choose is made now, out of turn.
+	// Choose is a scheduling choice that is made at once, ahead of its time.
 	Choose *sim.Choice `json:"choose,omitempty"`
-	// InjectFault strikes now.
+	// InjectFault is a fault that is injected at once.
 	InjectFault *sim.Fault `json:"fault,omitempty"`
-	// Delay puts off what is to come.
+	// Delay postpones a scheduled choice.
 	Delay *Delay `json:"delay,omitempty"`
-	// Cancel prevents an entry of the scenario's timeline, numbered from 1.
+	// Cancel is the number, from 1, of an entry of the timeline that is skipped.
 	Cancel int `json:"cancel,omitempty"`
 }
 
 // Delay postpones a scheduled choice.
 type Delay struct {
-	Choice sim.Choice    `json:"choice"`
-	By     time.Duration `json:"by"`
+	// Choice is the scheduled choice, such as the delivery of a message.
+	Choice sim.Choice `json:"choice"`
+	// By is how much later it happens.
+	By time.Duration `json:"by"`
 }
 
-// Check reports why an intervention is impossible in a run with the given numbers of nodes,
-// clients and timeline entries.
+// Check returns an error if the intervention is impossible in a run with the given numbers of
+// nodes, clients and timeline entries.
 func (d *Intervention) Check(nodes, clients, entries int) error {
 	set := 0
 	for _, is := range []bool{d.Choose != nil, d.InjectFault != nil, d.Delay != nil, d.Cancel != 0} {
@@ -44,24 +46,24 @@ func (d *Intervention) Check(nodes, clients, entries int) error {
 	switch {
 	case set != 1:
 		return fmt.Errorf("an intervention is one of choose, fault, delay and cancel, found %d of them", set)
-	case d.Choose != nil && !within(*d.Choose, nodes, clients):
+	case d.Choose != nil && !inRange(*d.Choose, nodes, clients):
 		return fmt.Errorf("no such choice: %+v", *d.Choose)
 	case d.InjectFault != nil:
 		return checkFault(d.InjectFault, nodes)
-	case d.Delay != nil && (d.Delay.By <= 0 || !within(d.Delay.Choice, nodes, clients)):
-		return fmt.Errorf("nothing can be delayed like this: %+v by %v", d.Delay.Choice, d.Delay.By)
+	case d.Delay != nil && (d.Delay.By <= 0 || !inRange(d.Delay.Choice, nodes, clients)):
+		return fmt.Errorf("cannot delay %+v by %v", d.Delay.Choice, d.Delay.By)
 	case d.Cancel < 0 || d.Cancel > entries:
 		return fmt.Errorf("the timeline has no entry %d, it has %d", d.Cancel, entries)
 	}
 	return nil
 }
 
-// within reports whether a choice names only things that exist.
-func within(c sim.Choice, nodes, clients int) bool {
+// inRange reports whether a choice refers only to nodes and clients that exist.
+func inRange(c sim.Choice, nodes, clients int) bool {
 	return c.Kind != 0 && int(c.Node) <= nodes && int(c.Peer) <= nodes && int(c.Client) <= clients
 }
 
-// checkFault reports an error if a fault cannot be injected by hand, or names something
+// checkFault returns an error if users cannot inject this kind of fault, or if it refers to a node
 // that does not exist.
 func checkFault(f *sim.Fault, nodes int) error {
 	ofLinks := []sim.FaultKind{sim.CutLinks, sim.HealLinks, sim.BreakStream}
@@ -76,7 +78,7 @@ func checkFault(f *sim.Fault, nodes int) error {
 	case slices.Contains(ofNodes, f.Kind):
 		return nil
 	case !slices.Contains(ofLinks, f.Kind):
-		return fmt.Errorf("nobody injects %q by hand", f.Kind)
+		return fmt.Errorf("the fault %q cannot be injected by hand", f.Kind)
 	}
 	for _, p := range f.Pairs {
 		if !there(p.From) || !there(p.To) || p.From == p.To {

@@ -13,29 +13,39 @@ import (
 	"quorumlab/sim"
 )
 
-// Live describes a real node. It is the Document of a section that records one incarnation
-// of the node, and holds what is needed to recreate it.
+// Live is the configuration of one incarnation of a real node. It is the Document of that
+// incarnation's section, and holds what is needed to create the node again.
 type Live struct {
-	Cluster    string             `json:"cluster"`
-	Protocol   string             `json:"protocol"`
-	Self       protocols.NodeID   `json:"self"`
-	Nodes      []protocols.NodeID `json:"nodes"`
-	Members    []protocols.NodeID `json:"members,omitempty"`
-	Machine    string             `json:"machine"`
-	Tick       time.Duration      `json:"tick"`
-	Parameters map[string]string  `json:"parameters,omitempty"`
-	// Started is the wall-clock time when the incarnation began; times count from it. Host
-	// names the machine whose clock that was.
+	// Cluster is the name of the cluster.
+	Cluster string `json:"cluster"`
+	// Protocol is the name of the protocol.
+	Protocol string `json:"protocol"`
+	// Self is the ID of the node.
+	Self protocols.NodeID `json:"self"`
+	// Nodes holds the IDs of all nodes.
+	Nodes []protocols.NodeID `json:"nodes"`
+	// Members holds the initial voters, or is nil if all nodes vote.
+	Members []protocols.NodeID `json:"members,omitempty"`
+	// Machine names the kind of state machine.
+	Machine string `json:"machine"`
+	// Tick is the unit of the protocol's timeouts.
+	Tick time.Duration `json:"tick"`
+	// Parameters holds the protocol's parameters.
+	Parameters map[string]string `json:"parameters,omitempty"`
+	// Started is the wall-clock time at which the incarnation began. The section's times count from
+	// it.
 	Started time.Time `json:"started"`
-	Host    string    `json:"host,omitempty"`
+	// Host names the machine whose clock Started was read from.
+	Host string `json:"host,omitempty"`
 }
 
-// liveDocument distinguishes a Live from a scenario.
+// liveDocument wraps a Live in the key "live", which tells it from a scenario.
 type liveDocument struct {
 	Live *Live `json:"live"`
 }
 
-// Header returns the header of a section. Mutant and code are as in Header.
+// Header returns the header for the incarnation's section, with the given values of Header.Mutant
+// and Header.Code.
 func (l *Live) Header(mutant, code string) (Header, error) {
 	document, err := json.Marshal(liveDocument{l})
 	if err != nil {
@@ -51,8 +61,8 @@ func (l *Live) Header(mutant, code string) (Header, error) {
 	return h, nil
 }
 
-// Live returns the real node that ran in this section, nil if the section is from a
-// simulated run.
+// Live returns the configuration of the real node that wrote this section, or nil if the section is
+// from a simulation.
 func (h *Header) Live() *Live {
 	var document liveDocument
 	if h.Scenario != "live" || json.Unmarshal(h.Document, &document) != nil {
@@ -61,8 +71,8 @@ func (h *Header) Live() *Live {
 	return document.Live
 }
 
-// Record writes a step of a real node, with the bytes of its event, by which it
-// can be executed again. It sets the step's number and choice.
+// Record writes a step of a real node together with the canonical bytes of its event, from which a
+// Player can repeat the step. It sets the step's Number and Choice.
 func (r *Recorder) Record(step *sim.Step) error {
 	event, err := r.codec.AppendCanonical(r.raw[:0], step.Event)
 	if err != nil {
@@ -74,8 +84,8 @@ func (r *Recorder) Record(step *sim.Step) error {
 	return r.err
 }
 
-// LiveChoice expresses an event at a real node as the choice that a scheduler would have
-// made.
+// LiveChoice returns the choice with which a simulator's scheduler would have caused the event of a
+// real node's step.
 func LiveChoice(step *sim.Step) sim.Choice {
 	switch e := step.Event.(type) {
 	case protocols.Recovered:
@@ -94,12 +104,16 @@ func LiveChoice(step *sim.Step) sim.Choice {
 	return sim.Choice{}
 }
 
-// Player re-executes one incarnation of a real node, step by step, and compares.
+// Player replays one incarnation of a real node step by step, and checks that the node produces the
+// recorded effects.
 type Player struct {
+	// Live is the recorded configuration of the node.
 	Live *Live
+	// Node is the node that is being replayed.
 	Node protocols.Node
-	// Cut: the section has no end. The node was killed, or is still running.
-	Cut bool
+	// Incomplete is true if the section has no end line, because the node was killed or is still
+	// running.
+	Incomplete bool
 	// Step is the step that was executed last.
 	Step sim.Step
 
@@ -107,14 +121,14 @@ type Player struct {
 	recorder *Recorder
 	codec    *codec.Codec
 	want     bytes.Buffer
-	// line is the record of the next step, if it was peeked at.
+	// line is the record of the next step after Peek has read it, and next is its decoded form.
 	line []byte
 	next sim.Step
-	over bool // the end was found
+	over bool // over is true after the end line has been read.
 }
 
-// NewPlayer returns a player for the section whose header was read last. The node must
-// match the header's Live and not yet have received Recovered.
+// NewPlayer returns a Player for the reader's current section. The node must have been created from
+// the header's Live, and must not yet have received Recovered.
 func NewPlayer(reader *Reader, header Header, codec *codec.Codec, node protocols.Node) (*Player, error) {
 	p := &Player{Live: header.Live(), Node: node, reader: reader, codec: codec}
 	var err error
@@ -122,7 +136,7 @@ func NewPlayer(reader *Reader, header Header, codec *codec.Codec, node protocols
 	return p, err
 }
 
-// liveLine is the part of a record from which the step is executed again.
+// liveLine holds the keys of a record that are needed to repeat the step.
 type liveLine struct {
 	Time  time.Duration    `json:"t"`
 	Node  protocols.NodeID `json:"node"`
@@ -131,8 +145,8 @@ type liveLine struct {
 	End   json.RawMessage  `json:"end"`
 }
 
-// Peek returns the next step's cause without its effects: it has not been executed yet.
-// Errors are as for Next.
+// Peek returns the next step with its event but without effects, and does not execute it. Its
+// errors are those of Next.
 func (p *Player) Peek() (*sim.Step, error) {
 	switch {
 	case p.over:
@@ -144,11 +158,11 @@ func (p *Player) Peek() (*sim.Step, error) {
 	switch {
 	case errors.Is(err, io.EOF) || err == nil && bytes.HasPrefix(line, []byte(`{"trace":`)):
 		p.reader.again = line
-		p.Cut = true
+		p.Incomplete = true
 		return nil, io.EOF
 	case err != nil:
 		if p.reader.torn {
-			p.Cut = true
+			p.Incomplete = true
 			return nil, io.EOF
 		}
 		return nil, err
@@ -172,7 +186,7 @@ func (p *Player) Peek() (*sim.Step, error) {
 	return &p.next, nil
 }
 
-// end compares the last line of a section; if it is right the error is io.EOF.
+// end checks the end line of a section, and returns io.EOF if it is correct.
 func (p *Player) end(line []byte) error {
 	p.want.Reset()
 	if err := p.recorder.Close(); err != nil {
@@ -200,11 +214,11 @@ func (p *Player) Next() error {
 	return p.compare(line)
 }
 
-// execute has the node handle an event, and records what it does.
+// execute passes the current step's event to the node, and records the effects.
 func (p *Player) execute() (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = p.reader.problem(0, fmt.Sprintf("the node panics: %v", r), "it had not when the line was written")
+			err = p.reader.problem(0, fmt.Sprintf("the node panics: %v", r), "it did not panic when the trace was written")
 			err.(*Problem).Diverged = true
 		}
 	}()
@@ -212,13 +226,14 @@ func (p *Player) execute() (err error) {
 	return p.recorder.Record(&p.Step)
 }
 
-// compare compares a line with the newly written one.
+// compare returns a *Problem if a line of the file differs from the one that the replay has just
+// produced.
 func (p *Player) compare(line []byte) error {
 	return p.reader.compare(line, bytes.TrimSuffix(p.want.Bytes(), []byte("\n")))
 }
 
-// Steps returns how many steps were executed, and Hash the rolling hash.
+// Steps returns the number of steps that have been executed.
 func (p *Player) Steps() uint64 { return p.recorder.steps }
 
-// Hash returns the rolling hash of what was executed.
+// Hash returns the rolling hash of the steps that have been executed.
 func (p *Player) Hash() string { return p.recorder.Hash() }

@@ -115,7 +115,7 @@ func playLives(t *testing.T, file []byte) (steps, sections, cut int, err error) 
 		}
 		steps += int(player.Steps())
 		sections++
-		if player.Cut {
+		if player.Incomplete {
 			cut++
 		}
 		if !errors.Is(err, io.EOF) {

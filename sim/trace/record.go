@@ -8,7 +8,7 @@ import (
 	"quorumlab/sim"
 )
 
-// appendStep appends a step's record up to, not including, its hash.
+// appendStep appends the JSON record of a step, without the hash and the closing brace.
 func appendStep(b []byte, codec *codec.Codec, step *sim.Step) []byte {
 	b = append(b, `{"n":`...)
 	b = strconv.AppendUint(b, step.Number, 10)
@@ -138,7 +138,7 @@ func appendWrite(b []byte, codec *codec.Codec, write protocols.Write) []byte {
 			b = append(b, `,"redundant":true`...)
 		}
 	case protocols.Truncate:
-		b = appendUint(b, `"cutTail":`, w.From)
+		b = appendUint(b, `"truncate":`, w.From)
 	}
 	return b
 }
@@ -146,7 +146,7 @@ func appendWrite(b []byte, codec *codec.Codec, write protocols.Write) []byte {
 func appendClient(b []byte, codec *codec.Codec, c *sim.ClientStep) []byte {
 	b = appendUint(b, `,"client":{"id":`, uint64(c.Client))
 	b = appendUint(b, `,"operation":`, uint64(c.Operation))
-	b = appendUint(b, `,"asks":`, uint64(c.Node))
+	b = appendUint(b, `,"node":`, uint64(c.Node))
 	switch {
 	case c.Invoked:
 		b = append(b, `,"does":"invoke"`...)
@@ -181,8 +181,8 @@ func appendText(b []byte, name string, codec *codec.Codec, text string) []byte {
 	return appendQuoted(append(b, name...), codec, text)
 }
 
-// appendQuoted appends a JSON string. Nearly all are short constants of plain
-// letters, for which the codec's boxing would be most of the cost.
+// appendQuoted appends a JSON string. It bypasses the codec for text that needs no escapes, which
+// is nearly all, because converting it to an interface would dominate the cost.
 func appendQuoted(b []byte, codec *codec.Codec, text string) []byte {
 	for i := range len(text) {
 		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {

@@ -15,33 +15,39 @@ import (
 	"quorumlab/sim"
 )
 
-// Version is the version of the format.
-const Version = 1
+// Version is the version of the trace format.
+const Version = 2
 
-// Header is the first line of a section: all that is needed to run it again.
+// Header is the first line of a section. It holds everything that is needed to repeat the run.
 type Header struct {
-	Trace    int    `json:"trace"` // Version
+	// Trace is the Version of the format.
+	Trace int `json:"trace"`
+	// Scenario is the name of the scenario.
 	Scenario string `json:"scenario"`
-	Run      string `json:"run"`
-	Seed     uint64 `json:"seed"`
-	Mutant   string `json:"mutant,omitempty"`
-	// Refine: the run is also checked against its protocol's specification. That changes no
-	// step, and is not part of the hash.
+	// Run is the name of the run within the scenario.
+	Run string `json:"run"`
+	// Seed is the seed of the run.
+	Seed uint64 `json:"seed"`
+	// Mutant is the name of the planted bug, or "".
+	Mutant string `json:"mutant,omitempty"`
+	// Refine is true if the run is also checked against its protocol's specification. That changes
+	// no step, so it is not part of the hash.
 	Refine bool `json:"refine,omitempty"`
-	// Interventions are the manual actions in the run, in order.
+	// Interventions holds the user's actions in the run, in order.
 	Interventions []Intervention `json:"interventions,omitempty"`
-	// Nodes and Clients are names: number i+1 has the i'th.
-	Nodes   []string `json:"nodes"`
+	// Nodes holds the names of the nodes. Node i is at index i-1.
+	Nodes []string `json:"nodes"`
+	// Clients holds the names of the clients. Client i is at index i-1.
 	Clients []string `json:"clients"`
-	// Document is the compiled scenario. Its form is up to the code that runs scenarios.
+	// Document is the scenario, or a Live for a real node. This package does not interpret a
+	// scenario.
 	Document json.RawMessage `json:"document"`
-	// Code is the version of the program. It does not enter the hash.
+	// Code is the version of the program. It is not part of the hash.
 	Code string `json:"code,omitempty"`
 }
 
-// identity returns the hash before the first step: it covers everything the header says
-// about the run.
-func (h Header) identity() (uint64, error) {
+// initialHash returns the value of the rolling hash before the first step, which covers the header.
+func (h Header) initialHash() (uint64, error) {
 	h.Code, h.Refine = "", false
 	line, err := json.Marshal(h)
 	if err != nil {
@@ -52,13 +58,16 @@ func (h Header) identity() (uint64, error) {
 
 // End is the last line of a section.
 type End struct {
-	Steps uint64        `json:"steps"`
-	Time  time.Duration `json:"time"`
-	Hash  string        `json:"hash"`
+	// Steps is the number of steps in the section.
+	Steps uint64 `json:"steps"`
+	// Time is the time of the last step.
+	Time time.Duration `json:"time"`
+	// Hash is the rolling hash after the last step.
+	Hash string `json:"hash"`
 }
 
-// Recorder is an observer that writes a section. An error of the writer stops
-// it from writing more; Close returns it.
+// Recorder is an observer of a simulation that writes one section of a trace. After an error of the
+// writer it writes nothing more, and Close returns the error.
 type Recorder struct {
 	codec *codec.Codec
 	w     io.Writer
@@ -79,7 +88,7 @@ func NewRecorder(w io.Writer, codec *codec.Codec, header Header) (*Recorder, err
 		return nil, fmt.Errorf("trace: header: %w", err)
 	}
 	r := &Recorder{codec: codec, w: w}
-	if r.hash, err = header.identity(); err != nil {
+	if r.hash, err = header.initialHash(); err != nil {
 		return nil, err
 	}
 	r.write(append(line, '\n'))
@@ -108,11 +117,11 @@ func (r *Recorder) observe(step *sim.Step, event []byte) {
 	r.write(r.buf[hashBytes:])
 }
 
-// Verdict writes a verdict after the steps it is about. Its form, a struct of plain data,
-// is up to the code that judges runs.
+// Verdict writes a verdict after the steps. The value must be encodable as JSON; this package does
+// not interpret it.
 func (r *Recorder) Verdict(v any) { r.writeJSON(map[string]any{"verdict": v}) }
 
-// Close writes the end of the section, and returns the first error there was.
+// Close writes the end line of the section, and returns the first error of the writer.
 func (r *Recorder) Close() error {
 	r.writeJSON(map[string]any{"end": End{Steps: r.steps, Time: r.time, Hash: r.Hash()}})
 	return r.err
@@ -121,7 +130,7 @@ func (r *Recorder) Close() error {
 func (r *Recorder) writeJSON(content any) {
 	line, err := json.Marshal(content)
 	if err != nil {
-		panic(err) // plain data always marshals
+		panic(err) // Verdicts and End are always encodable.
 	}
 	r.write(append(line, '\n'))
 }
@@ -138,8 +147,8 @@ func (r *Recorder) write(line []byte) {
 	}
 }
 
-// hashBytes is how many bytes of the previous hash are prepended to a record to compute its
-// own hash.
+// hashBytes is the length of the previous hash, which is prepended to a record to compute the next
+// one.
 const hashBytes = 8
 
 // appendHash appends a hash as 16 hexadecimal digits.

@@ -246,11 +246,11 @@ func (m *Mesh) read(direction network.Pair, from net.Conn, pieces chan<- piece) 
 
 // fate draws what happens to so many bytes in one direction. The delays include the time that
 // the link is busy.
-func (m *Mesh) fate(direction network.Pair, bytes int) network.Fate {
+func (m *Mesh) fate(direction network.Pair, bytes int) network.Transit {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	w, now := m.ways[direction], time.Now()
-	fate := w.conditions.Fate(chance{}, m.links)
+	fate := w.conditions.DrawTransit(chance{}, m.links)
 	if w.flip && bytes > 0 {
 		fate.Corrupted, w.flip = true, false
 	}
