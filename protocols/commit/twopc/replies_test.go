@@ -39,14 +39,14 @@ func TestRepliesAreBounded(t *testing.T) {
 		return out
 	}
 	if out := ask(clients); len(out) != 1 || out[0] != (protocols.Reply{Client: clients, Request: 1, Result: kv.Result{Value: "done"}}) {
-		t.Errorf("the last one is told %v", out)
+		t.Errorf("the newest client got %v", out)
 	}
 	if checkpoint := node.Checkpoint().(twopc.Checkpoint); len(checkpoint.Replies) != kv.SessionLimit || len(checkpoint.Decisions) != 0 {
 		t.Errorf("a snapshot has %d answers and %d decisions", len(checkpoint.Replies), len(checkpoint.Decisions))
 	}
 	for _, effect := range ask(1) {
 		if _, ok := effect.(protocols.Reply); ok {
-			t.Error("the first one is told what nobody remembers")
+			t.Error("the oldest client got a reply that should have been forgotten")
 		}
 	}
 }

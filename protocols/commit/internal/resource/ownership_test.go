@@ -69,7 +69,7 @@ func TestSplitAndJoin(t *testing.T) {
 	}
 	if !parts[0].IsReadOnly() || parts[1].IsReadOnly() || !reflect.DeepEqual(resource.Nodes(parts), []protocols.NodeID{1, 3}) ||
 		!reflect.DeepEqual(resource.Writers(parts), []protocols.NodeID{3}) {
-		t.Error("who reads only, and who takes part")
+		t.Error("wrong read-only parts or participants")
 	}
 	parts, conditional, _ = o.Split(get("p"))
 	joined := resource.Join(parts, conditional, [][]kv.Result{{{Value: "9", Found: true}}})

@@ -256,7 +256,7 @@ func TestSessionsAndWatermarksAreRecovered(t *testing.T) {
 	}
 	disk.Rot(0)
 	if _, err := back.Recover(disk.Image()); err == nil {
-		t.Error("damage is not told")
+		t.Error("a damaged disk is not reported")
 	}
 }
 

@@ -125,7 +125,7 @@ func TestReadsShareLocks(t *testing.T) {
 	}
 	free := s.Release(second.Transaction)
 	if len(free) != 1 {
-		t.Fatalf("nobody is let in: %+v", s)
+		t.Fatalf("no waiting request was resumed: %+v", s)
 	}
 	expectVote(t, s.Execute(free[0]), resource.Yes, "")
 	if len(s.Waiting) != 0 {
@@ -189,7 +189,7 @@ func TestRetriesAreExecutedOnce(t *testing.T) {
 	s.ApplyOnePhase(resource.RefuseOnePhase(&refused, protocols.Aborted))
 	refused.Transaction = resource.NewID(3, 11)
 	if o := s.Execute(refused); !o.Duplicate || o.Refusal != protocols.Aborted {
-		t.Errorf("retry of what was refused: %+v", o)
+		t.Errorf("retry of a refused request: %+v", o)
 	}
 }
 
@@ -206,14 +206,14 @@ func TestWatermarkDropsOldDecisions(t *testing.T) {
 	s.AdvanceWatermark(2, 2) // an old message
 	s.AdvanceWatermark(4, 9)
 	if len(s.Finished) != 2 {
-		t.Errorf("over: %v", s.Finished)
+		t.Errorf("finished: %v", s.Finished)
 	}
 	for id, want := range map[resource.ID]bool{
 		resource.NewID(2, 1): true, resource.NewID(2, 3): true, resource.NewID(2, 4): false, resource.NewID(3, 1): true,
 		open.Transaction: false, resource.NewID(4, 8): true,
 	} {
 		if _, over := s.IsFinished(id); over != want {
-			t.Errorf("%v over: %v, want %v", id, over, want)
+			t.Errorf("%v finished: %v, want %v", id, over, want)
 		}
 	}
 	s.Resolve(resource.NewID(2, 2), resource.Abort)

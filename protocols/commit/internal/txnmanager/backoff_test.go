@@ -20,16 +20,16 @@ func TestBackoffDoublesOnLateAnswers(t *testing.T) {
 	}
 	backoff.RecordLateAnswer(0)
 	backoff.RecordLateAnswer(7)
-	expect("an answer to a ballot that gave way", 5)
+	expect("an answer to a preempted ballot", 5)
 	backoff.RecordTimeout(8)
 	backoff.RecordLateAnswer(7)
-	expect("an answer to an earlier one", 5)
+	expect("an answer to an earlier ballot", 5)
 	backoff.RecordLateAnswer(8)
 	backoff.RecordLateAnswer(8)
-	expect("two answers to the one that was given up", 10)
+	expect("two answers to the ballot that timed out", 10)
 	for ballot := range protocols.Ballot(100) {
 		backoff.RecordTimeout(9 + ballot)
 		backoff.RecordLateAnswer(9 + ballot)
 	}
-	expect("for ever", 5<<6)
+	expect("many late answers", 5<<6)
 }

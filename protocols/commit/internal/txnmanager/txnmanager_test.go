@@ -20,14 +20,14 @@ func TestClientRequestReply(t *testing.T) {
 		decision resource.Decision
 		want     string
 	}{
-		"committed":                                {[]txnmanager.Answer{done, done}, resource.Commit, "{{}{}}"},
-		"committed, and one result is not known":   {[]txnmanager.Answer{done}, resource.Commit, "nothing"},
-		"committed, and no result is known":        {nil, resource.Commit, "nothing"},
-		"aborted":                                  {[]txnmanager.Answer{done}, resource.Abort, "refused: abort"},
-		"refused":                                  {[]txnmanager.Answer{done, {Refusal: protocols.Conflict}}, resource.Abort, "refused: conflict"},
-		"all carried it out before":                {[]txnmanager.Answer{earlier, earlier}, resource.Abort, "{{then}{then}}"},
-		"one carried it out before":                {[]txnmanager.Answer{earlier, {Refusal: protocols.Conflict}}, resource.Abort, "nothing"},
-		"somebody has heard a later request of it": {[]txnmanager.Answer{{Superseded: true}}, resource.Abort, "nothing"},
+		"committed":                              {[]txnmanager.Answer{done, done}, resource.Commit, "{{}{}}"},
+		"committed, and one result is not known": {[]txnmanager.Answer{done}, resource.Commit, "nothing"},
+		"committed, and no result is known":      {nil, resource.Commit, "nothing"},
+		"aborted":                                {[]txnmanager.Answer{done}, resource.Abort, "refused: abort"},
+		"refused":                                {[]txnmanager.Answer{done, {Refusal: protocols.Conflict}}, resource.Abort, "refused: conflict"},
+		"duplicate at all participants":          {[]txnmanager.Answer{earlier, earlier}, resource.Abort, "{{then}{then}}"},
+		"duplicate at one participant":           {[]txnmanager.Answer{earlier, {Refusal: protocols.Conflict}}, resource.Abort, "nothing"},
+		"superseded by a later request":          {[]txnmanager.Answer{{Superseded: true}}, resource.Abort, "nothing"},
 	} {
 		parts, conditional, err := ownership.Split(kv.Transfer("a", "z", 1))
 		if err != nil {
@@ -40,7 +40,7 @@ func TestClientRequestReply(t *testing.T) {
 		var out protocols.Effects
 		e.Reply(c.decision, &out)
 		if got := describeReply(out); got != c.want {
-			t.Errorf("%s: the client is told %s, want %s", name, got, c.want)
+			t.Errorf("%s: the reply is %s, want %s", name, got, c.want)
 		}
 		if complete := e.Result() != nil; complete != (len(c.answers) == 2 && c.answers[1].Results != nil) {
 			t.Errorf("%s: the result is known: %v", name, complete)
@@ -49,7 +49,7 @@ func TestClientRequestReply(t *testing.T) {
 	var out protocols.Effects
 	(&txnmanager.ClientRequest{}).Reply(resource.Commit, &out) // The request was made before a restart.
 	if len(out) > 0 {
-		t.Errorf("nobody asked, and is told %v", out)
+		t.Errorf("a transaction without a client replied %v", out)
 	}
 }
 
@@ -64,7 +64,7 @@ func TestReplyToRefusalWithPartialResults(t *testing.T) {
 	var out protocols.Effects
 	e.Reply(resource.Abort, &out)
 	if got := describeReply(out); got != "refused: abort" {
-		t.Errorf("the client is told %s", got)
+		t.Errorf("the reply is %s", got)
 	}
 }
 
@@ -128,11 +128,11 @@ func TestTableIsSortedByTransaction(t *testing.T) {
 	}
 	list.RemoveAndCancel(resource.NewID(1, 3), "t", &out)
 	if len(out) > 0 || len(list) != 3 {
-		t.Errorf("what is not there was dropped: %v", out)
+		t.Errorf("removing a missing entry had an effect: %v", out)
 	}
 	list.RemoveAndCancel(resource.NewID(1, 2), "t", &out)
 	if list.Find(resource.NewID(1, 2)) != nil || len(out) != 1 {
-		t.Errorf("not dropped, or its timer runs on: %v", out)
+		t.Errorf("the entry or its timer remains: %v", out)
 	}
 }
 
