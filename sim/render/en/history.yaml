@@ -97,7 +97,7 @@ history.eventual.no-late-read: "No read began late enough after the last write a
 history.eventual.indeterminate-write: "Convergence cannot be checked: {{.Event}}, which may come from a write with an unknown outcome."
 
 # Counters and banks.
-history.counter.out-of-bounds: "Wrong count: {{.Client}} got {{.Value}} for {{.Key}} {{.When}}, but the adds allow only {{.Min}} to {{.Max}}."
+history.counter.out-of-bounds: "Wrong count: {{.Client}} got {{.Value}} for {{.Key}} {{.When}}, but the adds allow only {{.Min}}{{if ne .Max .Min}} to {{.Max}}{{end}}."
 history.bank.missing-balance: "Missing account: {{.Client}} found no balance for {{.Key}} {{.When}}."
 history.bank.negative-balance: "Negative balance: {{.Client}} found {{.Balance}} in {{.Key}} {{.When}}."
 history.bank.reads-differ: "Inconsistent accounts: {{.First}}, but {{.Second}}."

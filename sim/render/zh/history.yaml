@@ -97,7 +97,7 @@ history.eventual.no-late-read: "在最后一次写入和故障之后没有足够
 history.eventual.indeterminate-write: "无法检查收敛：{{.Event}}，这个值可能来自一次结果未知的写入。"
 
 # Counters and banks.
-history.counter.out-of-bounds: "计数错误：{{.Client}} {{.When}} 读到{{.Key}}的值 {{.Value}}，但按已有的加法只可能是 {{.Min}} 到 {{.Max}}。"
+history.counter.out-of-bounds: "计数错误：{{.Client}} {{.When}} 读到{{.Key}}的值 {{.Value}}，但按已有的加法只可能是 {{.Min}}{{if ne .Max .Min}} 到 {{.Max}}{{end}}。"
 history.bank.missing-balance: "账户缺失：{{.Client}} {{.When}} 没有读到 {{.Key}} 的余额。"
 history.bank.negative-balance: "余额为负：{{.Client}} {{.When}} 读到 {{.Key}} 的余额为 {{.Balance}}。"
 history.bank.reads-differ: "账目不一致：{{.First}}，但{{.Second}}。"
