@@ -145,7 +145,7 @@ func recordedSample(ctx context.Context, r *Recording, models []Model) sample {
 		model = history.RWRegister()
 	}
 	h := newJudged(ctx, r.History, r.Transactions, model, r.Initial, r.Clock)
-	h.Quiet = quiet
+	h.FaultsEnd = quiet
 	if r.Transactions == nil {
 		h.linearizable = new(h.inOrder(ctx))
 	}

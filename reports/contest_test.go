@@ -21,6 +21,7 @@ import (
 	"quorumlab/reports"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
+	"quorumlab/sim/render"
 )
 
 // files are those of a report, in memory.
@@ -321,7 +322,7 @@ func TestFaultsStrikeWhereItHurts(t *testing.T) {
 			}
 			fault, leader := result.Faults[0], "n1"
 			for _, line := range result.Events {
-				if name, leads := strings.CutSuffix(strings.Split(line.Text, ",")[0], " leads"); leads && line.At < fault.From {
+				if name, leads := strings.CutSuffix(strings.Split(render.English(line.Text), ",")[0], " leads"); leads && line.At < fault.From {
 					leader = name
 				}
 			}

@@ -4,8 +4,10 @@ import (
 	"context"
 	"slices"
 
+	"quorumlab/checker"
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
@@ -27,7 +29,7 @@ type Model struct {
 }
 
 // linearizable is the name of the strongest model.
-const linearizable = runner.Linearizable
+const linearizable = property.Linearizable
 
 // Models returns the ladder, the strongest first.
 func Models() []Model {
@@ -36,11 +38,11 @@ func Models() []Model {
 		sessions = append(sessions, string(g))
 	}
 	models := []Model{
-		{Name: linearizable, Implies: append([]string{runner.Sequential, runner.Causal, runner.Eventual}, sessions...)},
-		{Name: runner.Sequential, Implies: append([]string{runner.Causal}, sessions...)},
-		{Name: runner.Causal, Sticky: true, Implies: sessions},
+		{Name: linearizable, Implies: append([]string{property.Sequential, property.Causal, property.Eventual}, sessions...)},
+		{Name: property.Sequential, Implies: append([]string{property.Causal}, sessions...)},
+		{Name: property.Causal, Sticky: true, Implies: sessions},
 	}
-	for _, name := range append(sessions, runner.Eventual) {
+	for _, name := range append(sessions, property.Eventual) {
 		models = append(models, Model{Name: name, Sticky: true})
 	}
 	return models
@@ -59,14 +61,14 @@ func ladderOf(transactions bool) []Model {
 		weaker = append(weaker, level.Name)
 	}
 	for i := range models {
-		models[i].Meaning = find(runner.Properties(), func(d *invariant.Description) bool { return d.Name == models[i].Name }).Statement
+		models[i].Meaning = find(property.All(), func(d *invariant.Description) bool { return d.Name == models[i].Name }).Statement
 	}
 	return models
 }
 
 // judged is a history to be judged.
 type judged struct {
-	runner.Seen
+	checker.KVHistory
 	// plain is the history without transfers or anything touching their keys.
 	plain history.History
 	// linearizable is the verdict on that, if it is known already.
@@ -100,8 +102,8 @@ const settle = int64(2e9)
 // newJudged prepares a history. Its transactions are judged by the model.
 func newJudged(ctx context.Context, single, transactions history.History, model history.Model, initial map[string]history.Value, clock history.Clock) *judged {
 	h := &judged{
-		Seen:  runner.Seen{History: single, Initial: initial, Search: history.Options{MaxSteps: linearSteps, Clock: clock}, Settle: settle},
-		plain: plainOf(single), transactions: transactions,
+		KVHistory: checker.KVHistory{History: single, Initial: initial, Search: history.Options{MaxSteps: linearSteps, Clock: clock}, SettleTime: settle},
+		plain:     plainOf(single), transactions: transactions,
 	}
 	if len(transactions) > 0 {
 		h.isolation, h.invalid = history.Check(ctx, transactions, model, history.Options{Clock: clock})
@@ -111,7 +113,7 @@ func newJudged(ctx context.Context, single, transactions history.History, model 
 
 // by judges by a model. Weaker models are checked on the plain keys only.
 func (h *judged) by(ctx context.Context, m *Model) judgement {
-	seen := h.Seen
+	seen := h.KVHistory
 	seen.History = h.plain
 	switch {
 	case m.Isolation:
@@ -120,15 +122,15 @@ func (h *judged) by(ctx context.Context, m *Model) judgement {
 		return unknown("transactions on lists are judged by levels of isolation", true)
 	case m.Name == linearizable:
 		return h.inOrder(ctx)
-	case m.Name == runner.Sequential && h.linearizable != nil && h.linearizable.Status == verdict.Holds: // and so this, too
+	case m.Name == property.Sequential && h.linearizable != nil && h.linearizable.Status == verdict.Holds: // and so this, too
 		return *h.linearizable
-	case m.Name == runner.Sequential:
+	case m.Name == property.Sequential:
 		seen.Search.MaxSteps = sequentialSteps
-	case m.Name == runner.Eventual:
+	case m.Name == property.Eventual:
 		if seen.Search.Clock == history.LineNumbers {
 			return unknown("the history has no times, and eventual is a matter of time", true)
 		}
-		seen.History = readTwice(h.plain, h.Quiet+h.Settle)
+		seen.History = readTwice(h.plain, h.FaultsEnd+h.SettleTime)
 		j := judge(ctx, seen, m.Name)
 		j.vacuous = j.Status == verdict.Unknown && j.Exercised == 0
 		return j
@@ -136,8 +138,8 @@ func (h *judged) by(ctx context.Context, m *Model) judgement {
 	return judge(ctx, seen, m.Name)
 }
 
-func judge(ctx context.Context, seen runner.Seen, model string) judgement {
-	found, err := seen.Judge(ctx, model)
+func judge(ctx context.Context, seen checker.KVHistory, model string) judgement {
+	found, err := seen.CheckModel(ctx, model)
 	if err != nil {
 		return unknown(err.Error(), false)
 	}
@@ -154,11 +156,11 @@ func (h *judged) inOrder(ctx context.Context) judgement {
 	if h.linearizable != nil {
 		return *h.linearizable
 	}
-	seen := h.Seen
+	seen := h.KVHistory
 	seen.History = h.plain
 	j := judge(ctx, seen, linearizable)
 	if j.Status != verdict.Violated {
-		j = judge(ctx, h.Seen, linearizable)
+		j = judge(ctx, h.KVHistory, linearizable)
 	}
 	return j
 }

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/checker"
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/runner"
 )
 
 // availableFrom is the minimum share of operations answered within the deadline for a side
@@ -191,7 +191,7 @@ func (r *Report) gaveUp(row *RowReport) string {
 		gave = append(gave, fmt.Sprintf("%s %s (%s)", what, cmp.Or(places[side.Side], "on side "+side.Side), kindsInWords(&side)))
 	}
 	for _, p := range row.Phases {
-		if d := p.InDoubt; d != nil && d.Longest.Median >= 1000*runner.DoubtLong {
+		if d := p.InDoubt; d != nil && d.Longest.Median >= float64(checker.LongInDoubt.Milliseconds()) {
 			gave = append(gave, fmt.Sprintf("time, in the %s phase: locks stay in doubt for %.1f s (median of the longest)", p.Name, d.Longest.Median/1000))
 		}
 	}

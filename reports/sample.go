@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -48,7 +49,7 @@ type sample struct {
 	staleVersions, of int      // of reads, by the order of versions
 	diverged          *float64 // nil: there are no copies
 	lost              LostReport
-	inDoubt           *runner.InDoubt
+	inDoubt           *record.InDoubt
 	decided, mixed    int
 	cost              *cost.Cost
 	verdicts          []judgement // of the models, in their order
@@ -57,7 +58,7 @@ type sample struct {
 	timeline          []measure.SideTimeline
 	// ops are kept for the plots, of one seed only.
 	ops    []measure.Operation
-	faults []runner.FaultSpan
+	faults []record.FaultSpan
 }
 
 // class is one kind of operation on one side, scheduled to start in one part of the run.
@@ -82,8 +83,8 @@ func measured(ctx context.Context, result *runner.Result, seed uint64, models []
 	s.clientSide(ops, deadline)
 	s.onlooker(result, deadline)
 	single, transactions := result.History.SplitTransactions()
-	h := newJudged(ctx, single, transactions, history.ListAppend(), runner.Before(&result.Run), history.Nanoseconds)
-	h.Settle, h.Quiet = runner.Settle(&result.Run), result.FaultsEnd()
+	h := newJudged(ctx, single, transactions, history.ListAppend(), record.InitialValues(result.Run.Initial), history.Nanoseconds)
+	h.SettleTime, h.FaultsEnd = int64(result.SettleTime()), result.FaultsEnd()
 	for _, v := range result.Verdicts {
 		if v.Property == linearizable && v.Status == verdict.Holds {
 			h.linearizable = &judgement{Result: history.Result{Status: verdict.Holds, Exercised: int(v.Exercised)}}
@@ -111,13 +112,13 @@ func operationsOf(result *runner.Result) []measure.Operation {
 }
 
 // isCut reports whether a fault left the nodes in groups.
-func isCut(f runner.FaultSpan) bool { return f.Kind == spec.FaultPartition && len(f.Groups) > 1 }
+func isCut(f record.FaultSpan) bool { return f.Kind == record.Partition && len(f.Groups) > 1 }
 
 // lastingOf returns the windows in which availability is measured. Cuts have their own: an
 // answer after the heal says nothing about a side, even if another fault is still active.
 func lastingOf(result *runner.Result) []measure.Window {
 	cuts := *result
-	cuts.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f runner.FaultSpan) bool { return !isCut(f) || f.To == f.From })
+	cuts.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f record.FaultSpan) bool { return !isCut(f) || f.To == f.From })
 	if len(cuts.Faults) == 0 {
 		return result.FaultWindows()
 	}
@@ -129,13 +130,13 @@ func lastingOf(result *runner.Result) []measure.Window {
 func sideOf(result *runner.Result, session int, at time.Duration) string {
 	run, client := &result.Run, &result.Run.Clients[session-1]
 	home := run.Cluster.Nodes[client.Nodes[0]-1].Name
-	faults := slices.DeleteFunc(slices.Clone(result.Faults), func(f runner.FaultSpan) bool { return at < f.From || at > f.To })
+	faults := slices.DeleteFunc(slices.Clone(result.Faults), func(f record.FaultSpan) bool { return at < f.From || at > f.To })
 	if len(faults) == 0 {
 		faults = result.Faults[:min(1, len(result.Faults))]
 	}
 	cut := slices.IndexFunc(faults, isCut)
-	silences := []spec.FaultKind{spec.FaultCrash, spec.FaultPause, spec.FaultDisk}
-	struck := slices.ContainsFunc(faults, func(f runner.FaultSpan) bool {
+	silences := []record.FaultKind{record.Crash, record.Pause, record.Disk}
+	struck := slices.ContainsFunc(faults, func(f record.FaultSpan) bool {
 		return f.Node == home && (cut < 0 || slices.Contains(silences, f.Kind)) // no cut silenced it
 	})
 	switch {
@@ -150,7 +151,7 @@ func sideOf(result *runner.Result, session int, at time.Duration) string {
 		return client.Side
 	case struck:
 		return SideStruck
-	case slices.ContainsFunc(faults, func(f runner.FaultSpan) bool { return f.Node != "" }):
+	case slices.ContainsFunc(faults, func(f record.FaultSpan) bool { return f.Node != "" }):
 		return SideOthers
 	}
 	return SideAll
@@ -208,8 +209,8 @@ func (s *sample) clientSide(ops []measure.Operation, deadline int64) {
 	stands := func(op *measure.Operation) bool {
 		return op.Kind != history.Read && op.Kind != history.Txn && op.Side != SideMinority && op.Side != SideStruck
 	}
-	s.broken = slices.ContainsFunc(s.faults, func(f runner.FaultSpan) bool {
-		return f.Kind == spec.FaultPartition || f.Kind == spec.FaultCrash
+	s.broken = slices.ContainsFunc(s.faults, func(f record.FaultSpan) bool {
+		return f.Kind == record.Partition || f.Kind == record.Crash
 	})
 	if s.broken {
 		s.failover = knownMillis(measure.FailoverTime(ops, s.during, stands))

@@ -6,9 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/reports"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
+	"quorumlab/sim/render"
 )
 
 // reportOf returns what a report says of the runs of a scenario, and what `run` says was given up.
@@ -32,7 +34,7 @@ func reportOf(t *testing.T, text string) (*reports.Report, [][]string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		givenUp = append(givenUp, result.Tradeoffs(0))
+		givenUp = append(givenUp, strings.Split(render.English(i18n.Clauses(result.Tradeoffs(0)...)), "; "))
 	}
 	report := collected.Summary("quorumlab report", "")
 	if err := collected.Write(context.Background(), lab, report, files{}.create); err != nil {

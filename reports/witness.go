@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
@@ -147,7 +148,7 @@ func again(ctx context.Context, lab *scenarios.Lab, row *Row, w *Witness, create
 // page name for the given key.
 func pages(ctx context.Context, folder, run, key string, result *runner.Result, create Create) (string, error) {
 	single, _ := result.History.SplitTransactions()
-	left := append(runner.Initial(&result.Run), single...)
+	left := append(record.InitialWrites(result.Run.Initial), single...)
 	wanted := ""
 	for ctx.Err() == nil {
 		found, err := history.Check(ctx, left, history.KV(), history.Options{MaxSteps: linearSteps})
@@ -170,7 +171,7 @@ func pages(ctx context.Context, folder, run, key string, result *runner.Result, 
 }
 
 // faultsWords names all faults of a run.
-func faultsWords(faults []runner.FaultSpan) string {
+func faultsWords(faults []record.FaultSpan) string {
 	var list []string
 	for _, f := range faults {
 		words := string(f.Kind)
@@ -179,7 +180,7 @@ func faultsWords(faults []runner.FaultSpan) string {
 			words += " of " + f.Node
 		case isCut(f):
 			words = "cut: " + f.FormatGroups()
-		case f.Kind == spec.FaultLinks:
+		case f.Kind == record.Links:
 			words = "the links change"
 		}
 		if !slices.Contains(list, words) {

@@ -7,7 +7,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/scenarios/runner"
+	"quorumlab/checker/property"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -212,7 +212,7 @@ func (m *Model) verdictLine() string {
 		switch p.State {
 		case stepper.Holds:
 			holds++
-			if p.Property == runner.Linearizable {
+			if p.Property == property.Linearizable {
 				linear = m.say("  linearizable so far")
 			}
 		case stepper.Violated:

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/property"
 	"quorumlab/protocols/primarybackup"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -34,7 +34,7 @@ func TestPropertiesWithTakeover(t *testing.T) {
 		},
 		Nodes:  []int{2, 3, 4},
 		Faults: spec.FaultKinds(),
-		Expect: map[string]spec.Verdict{runner.Linearizable: spec.Any},
+		Expect: map[string]spec.Verdict{property.Linearizable: spec.Any},
 	})
 }
 

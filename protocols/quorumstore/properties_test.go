@@ -6,9 +6,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"quorumlab/checker/property"
 	"quorumlab/protocols/quorumstore"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -56,6 +56,6 @@ func TestPropertiesOfOtherModes(t *testing.T) {
 		Nodes:    []int{3, 5, 4},
 		Faults:   spec.FaultKinds(),
 		Liveness: 12 * time.Second,
-		Expect:   map[string]spec.Verdict{runner.Linearizable: spec.Any},
+		Expect:   map[string]spec.Verdict{property.Linearizable: spec.Any},
 	})
 }

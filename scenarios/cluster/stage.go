@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"quorumlab/checker/record"
 	"quorumlab/checker/recorded"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
@@ -176,7 +177,7 @@ func (s *stage) initialize(ctx context.Context, doors []string) error {
 		}
 	}
 	client := s.connect(ctx, doors, adminapi.RetryOptions{})
-	for _, write := range runner.Initial(run) {
+	for _, write := range record.InitialWrites(run.Initial) {
 		if _, err := client.Do(ctx, kv.Command{Op: kv.Put, Key: write.Key, Value: write.In.Text}); err != nil {
 			return fmt.Errorf("%s cannot be written before the run: %w", write.Key, err)
 		}

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -45,7 +45,7 @@ func Glossary(l *scenarios.Lab, lang string) ([]Term, error) {
 		terms = append(terms, term)
 	}
 	say := scenarios.Phrases(lang).Say
-	for _, d := range append(invariant.All(l.Catalog...), runner.Properties()...) {
+	for _, d := range append(invariant.All(l.Catalog...), property.All()...) {
 		if !slices.ContainsFunc(terms, func(t Term) bool { return slices.Contains(t.Names, d.Name) }) {
 			terms = append(terms, Term{slices.Compact([]string{say(d.Name), d.Name}), say(d.Statement)})
 		}

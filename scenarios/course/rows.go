@@ -3,42 +3,71 @@ package course
 import (
 	"slices"
 
+	"quorumlab/checker"
+	"quorumlab/checker/expect"
+	"quorumlab/checker/property"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
-// Row is what a library run teaches about a system or claim in the project's source.
+// Row links a well-known system or claim to a run of the library that demonstrates it.
+// `quorumlab list rows` prints these rows.
 type Row struct {
-	Row      string `json:"row"`
+	// Row is the name of the system or claim, one of spec.Rows.
+	Row string `json:"row"`
+	// Scenario is the name of the scenario.
 	Scenario string `json:"scenario"`
-	Run      string `json:"run"`
-	Lesson   string `json:"lesson"`
-	// Expected has the verdicts it must reach, holds or violated, keyed by subject: a
-	// property, a figure, or a required event.
+	// Run is the name of the run within the scenario.
+	Run string `json:"run"`
+	// Lesson says what the run teaches about the system or claim.
+	Lesson string `json:"lesson"`
+	// Expected maps each property, bound and condition of the run to "holds" or "violated".
 	Expected map[string]string `json:"expected"`
-	// Story lists the required events among them, in the order in which the scenario tells them.
+	// Story lists the keys of Expected that are conditions, in the order in which the scenario has them.
 	Story []string `json:"-"`
-	// Words explain those subjects whose names do not speak for themselves.
-	Words map[string]string `json:"-"`
+	// Words explains those keys of Expected whose names are not self-explanatory.
+	Words map[string]i18n.Message `json:"-"`
 }
 
-// Rows lists the lessons of the library in the order of the source.
-func Rows(l *scenarios.Lab) ([]Row, error) {
+// Rows returns the rows of all scenarios in the library, in the order of spec.Rows.
+func Rows(lab *scenarios.Lab) ([]Row, error) {
 	var rows []Row
-	for _, name := range l.BuiltinNames() {
-		scenario, err := l.LoadBuiltin(name)
+	for _, name := range lab.BuiltinNames() {
+		scenario, err := lab.LoadBuiltin(name)
 		if err != nil {
 			return nil, err
 		}
 		for i := range scenario.Runs {
-			run := &scenario.Runs[i]
-			for row, lesson := range run.Lessons {
-				rows = append(rows, Row{row, name, run.Name, lesson, runner.Demanded(run), runner.ConditionNames(run)[:len(run.Expect.Happens)], runner.Subjects(run)})
+			for topic, lesson := range scenario.Runs[i].Lessons {
+				row := rowOf(&scenario.Runs[i])
+				row.Row, row.Scenario, row.Lesson = topic, name, lesson
+				rows = append(rows, row)
 			}
 		}
 	}
 	order := spec.Rows()
 	slices.SortStableFunc(rows, func(a, b Row) int { return slices.Index(order, a.Row) - slices.Index(order, b.Row) })
 	return rows, nil
+}
+
+// rowOf returns a row with the name and the expectations of a run.
+func rowOf(run *spec.Run) Row {
+	e := runner.Expectations(run)
+	row := Row{Run: run.Name, Expected: map[string]string{}, Story: e.ConditionSubjects()[:len(e.Happens)], Words: map[string]i18n.Message{}}
+	for name, expected := range e.Properties {
+		if expected != expect.Any {
+			row.Expected[name], row.Words[name] = expected, checker.Guarantee(name)
+		}
+	}
+	for _, bound := range e.BoundProperties(run.Deadline) {
+		if bound.Name != property.Lost { // Lost writes are among the conditions.
+			row.Expected[bound.Name], row.Words[bound.Name] = bound.Expected, bound.Label
+		}
+	}
+	for _, subject := range row.Story {
+		row.Expected[subject] = expect.Holds
+	}
+	return row
 }

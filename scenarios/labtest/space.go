@@ -9,7 +9,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"quorumlab/checker"
 	"quorumlab/checker/history"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
@@ -98,7 +100,7 @@ func checksWanted() int {
 func patience() (steps, undecided int) {
 	wanted := checksWanted()
 	if wanted >= 100 {
-		return runner.LinearSteps, wanted / 10
+		return checker.DefaultMaxSearchSteps, wanted / 10
 	}
 	return 500_000, wanted/4 + 2
 }
@@ -152,5 +154,5 @@ func (c *checks) one(t *rapid.T) {
 // wrong reports whether a verdict fails a check. An unknown verdict on progress does not, nor
 // one for want of answers: the drawn faults may have left no quorum.
 func wrong(v verdict.Verdict) bool {
-	return !v.AsExpected && (v.Status == verdict.Violated || v.Property != runner.Termination && v.Property != runner.Happens)
+	return !v.AsExpected && (v.Status == verdict.Violated || v.Property != property.Termination && v.Property != property.Happens)
 }

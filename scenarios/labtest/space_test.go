@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/paxos"
 	"quorumlab/protocols/zab"
@@ -132,7 +133,7 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 func TestEmptyChecksFail(t *testing.T) {
 	made := try(t, 20, Space{
 		Protocol: zab.Protocol(), Nodes: []int{2}, Mutant: "canary-1-percent",
-		Expect: map[string]spec.Verdict{runner.Linearizable: spec.Any},
+		Expect: map[string]spec.Verdict{property.Linearizable: spec.Any},
 		Faults: []spec.FaultKind{},
 	})
 	if made.failed {
@@ -163,8 +164,8 @@ func TestWrong(t *testing.T) {
 		{verdict.Verdict{Property: "prefix", Status: verdict.Violated, AsExpected: true}, false},
 		{verdict.Verdict{Property: "prefix", Status: verdict.Violated}, true},
 		{verdict.Verdict{Property: "prefix", Status: verdict.Unknown}, true},
-		{verdict.Verdict{Property: runner.Termination, Status: verdict.Unknown}, false},
-		{verdict.Verdict{Property: runner.Termination, Status: verdict.Violated}, true},
+		{verdict.Verdict{Property: property.Termination, Status: verdict.Unknown}, false},
+		{verdict.Verdict{Property: property.Termination, Status: verdict.Violated}, true},
 	} {
 		if got := wrong(test.verdict); got != test.wrong {
 			t.Errorf("%+v: %v", test.verdict, got)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 // TestApplicationsAsWritten runs scenarios as a newcomer writes them, with nothing expected: the verdicts are
@@ -33,7 +34,7 @@ expect: {all: {conservation: any, settled: holds, happens: [{note: decided, node
 		if err != nil {
 			t.Fatal(err)
 		}
-		said := slices.ContainsFunc(report.Runs[0].Events, func(l Event) bool { return strings.Contains(l.Text, test.says) })
+		said := slices.ContainsFunc(report.Runs[0].Events, func(l Event) bool { return strings.Contains(render.English(l.Text), test.says) })
 		if !report.Passed() || report.Inconclusive() != test.inconclusive || !said && test.says != "" {
 			t.Errorf("%s\n%+v\n%+v", test.document, report.Verdicts, report.Runs[0].Events)
 		}
@@ -47,7 +48,7 @@ func TestStoriesOfApplications(t *testing.T) {
 		scenario, run string
 		tells         []string
 	}{
-		{"scheduled-jobs", "repeatable", []string{"ann finishes job 1, due at 3s, which bob has already run", "overlap: for 3"}},
+		{"scheduled-jobs", "repeatable", []string{"ann finishes job 1, due at 3.0 s, which bob has already run", "overlap: for 3"}},
 		{"locks", "mutex", []string{"at once for 8"}}, // half of half of 32 s
 		{"audit", "main", []string{"half of transfer 1.3 is missing", "came up to 3."}},
 		{"configuration", "disconf", []string{"subscribers skipped"}},
@@ -64,7 +65,7 @@ func TestStoriesOfApplications(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, text := range test.tells {
-				if !slices.ContainsFunc(report.Runs[0].Events, func(l Event) bool { return strings.Contains(l.Text, text) }) {
+				if !slices.ContainsFunc(report.Runs[0].Events, func(l Event) bool { return strings.Contains(render.English(l.Text), text) }) {
 					t.Errorf("%s, %s, seed %d does not tell %q: %+v", test.scenario, test.run, seed+1, text, report.Runs[0].Events)
 				}
 			}

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/spec"
 )
@@ -138,7 +139,7 @@ expect: {all: {read-uncommitted: violated, sequential: holds}}
 	_, r := exploreAround(t, lab, scenario, &scenario.Runs[0])
 	want := map[string]verdict.Status{"read-uncommitted": verdict.Violated, "sequential": verdict.Unknown}
 	for _, v := range lab.JudgeExplored(&scenario.Runs[0], r.Findings) {
-		if v.Property == Linearizable {
+		if v.Property == property.Linearizable {
 			t.Error("nobody asks anything but transactions on lists, and what was seen is called linearizable")
 		}
 		if judgement, asked := want[v.Property]; asked && judgement == v.Status && v.AsExpected == (judgement != verdict.Unknown) {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -53,10 +54,10 @@ func TestExchangedDisks(t *testing.T) {
 				}
 			}))
 		})
-		if got := judgedAs(t, result, Linearizable, ""); got.Status != want || compares != (refused == 3) {
+		if got := judgedAs(t, result, property.Linearizable, ""); got.Status != want || compares != (refused == 3) {
 			t.Errorf("compares %t: %+v, %d nodes do not start", compares, got, refused)
 		}
-		if got := judgedAs(t, result, Termination, ""); got.Status != verdict.Holds {
+		if got := judgedAs(t, result, property.Termination, ""); got.Status != verdict.Holds {
 			t.Errorf("compares %t: %+v", compares, got)
 		}
 	}
@@ -75,7 +76,7 @@ func TestEditedTerms(t *testing.T) {
 			r.World().Setup().Trusting = !compares
 			r.Watch(steps(func(_ *sim.World, step *sim.Step) { refusal += step.Refusal }))
 		})
-		got := judgedAs(t, result, Linearizable, "")
+		got := judgedAs(t, result, property.Linearizable, "")
 		if (got.Status == verdict.Violated) == compares || strings.Contains(refusal, "q1=3 q2=1") != compares {
 			t.Errorf("compares %t: %+v, %q", compares, got, refusal)
 		}

@@ -11,9 +11,9 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -24,30 +24,23 @@ import (
 // ending is an execution like any other, with the same judges: its first steps are the
 // explored ones, and take the place of the scenario's crashes and cuts.
 
-// Lost is the property that a condition `lost` expects to hold or to be violated.
-const Lost = "lost"
-
 // ended returns the properties that a run has judged on endings: its figures, and those
 // that it names and that need time or an end.
 func (l *Runner) ended(run *spec.Run) (properties []explore.Property) {
 	protocol, _ := l.vocabulary.Protocol(run)
-	described := append(invariant.All(protocol), Properties()...)
+	described := append(invariant.All(protocol), property.All()...)
 	for _, name := range slices.Sorted(maps.Keys(run.Expect.Properties)) {
 		at := protocols.IndexOfInvariant(protocol.Lab.Invariants, name)
-		if run.Expect.Properties[name] != spec.Any && (atEnd(name) || at >= 0 && invariant.IsCheckedAtEnd(protocol.Lab.Invariants[at])) {
+		if run.Expect.Properties[name] != spec.Any && (property.NeedsEnd(name) || at >= 0 && invariant.IsCheckedAtEnd(protocol.Lab.Invariants[at])) {
 			d := described[slices.IndexFunc(described, func(d invariant.Description) bool { return d.Name == name })]
 			properties = append(properties, explore.Property{Name: name, Sentence: d.Statement})
 		}
 	}
-	for _, f := range boundFigures(run) {
-		properties = append(properties, explore.Property{Name: f.name, Sentence: f.sentence})
+	expected := Expectations(run)
+	for _, f := range expected.BoundProperties(run.Deadline) {
+		properties = append(properties, explore.Property{Name: f.Name, Sentence: render.English(f.Statement)})
 	}
 	return properties
-}
-
-// atEnd reports whether a property of whole runs says something about their end.
-func atEnd(property string) bool {
-	return property == Termination || property == Convergence || property == Eventual || property == LockAvailable
 }
 
 // endings returns how many runs are played on by default: some seconds' worth, guessing a
@@ -133,21 +126,8 @@ func (l *Runner) playOn(ctx context.Context, run *spec.Run, options Options, lea
 	if err != nil {
 		return nil, err
 	}
-	verdicts := result.Verdicts
-	for i := range verdicts {
-		v := &verdicts[i]
-		if v.Property != AvailableAs && v.Subject != "" && v.Expected == string(verdict.Violated) && !v.AsExpected {
-			v.Status = verdict.Holds // there is always some wait, but not one as long as the scenario shows
-		}
-		v.Property, v.Detail = figureName(v.Property, v.Subject), i18n.Plain(cmp.Or(render.English(v.Detail), render.English(v.Measured)))
-	}
-	if n, idle := x.lost(); n > 0 {
-		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Status: verdict.Violated, Detail: i18n.Plain(fmt.Sprintf("acknowledged writes that are gone at the end: %d", n))})
-	} else if idle == "" {
-		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Status: verdict.Holds, Exercised: 1})
-	}
-	return slices.DeleteFunc(verdicts, func(v verdict.Verdict) bool {
-		return v.Property != NoFailure && !slices.ContainsFunc(wanted, func(p explore.Property) bool { return p.Name == v.Property })
+	return slices.DeleteFunc(result.Verdicts, func(v verdict.Verdict) bool {
+		return v.Property != property.NoFailure && !slices.ContainsFunc(wanted, func(p explore.Property) bool { return p.Name == v.Property })
 	}), nil
 }
 
@@ -169,67 +149,6 @@ func (x *Execution) follow(lead nodes.Lead) (failed error) {
 	for i := range clients {
 		clients[i].Place = placed[i].Place
 	}
-	for i, moment := range x.clients.moments {
-		op := &x.clients.history[i]
-		if op.Invoke = int64(moment.Invoke); moment.Return != 0 {
-			op.Return = int64(moment.Return)
-		}
-	}
-	x.explored = true
+	x.recorder.EndExploredPrefix()
 	return cmp.Or(err, failed)
-}
-
-// boundFigure is a figure that a run bounds, as a property.
-type boundFigure struct {
-	name, sentence string
-	// words name it for people, with its bound; "" if its name is clear.
-	words string
-	// expected is holds if the ideal (all are answered, nobody waits) meets the bound.
-	expected string
-}
-
-// boundFigures returns a run's bounds on availability, waits, times in doubt and lost writes.
-func boundFigures(run *spec.Run) (all []boundFigure) {
-	add := func(name, words string, bound spec.Bound, best int64, met, missed string) {
-		if !slices.ContainsFunc(all, func(f boundFigure) bool { return f.name == name }) {
-			all = append(all, boundFigure{name, map[bool]string{true: met, false: missed}[bound.Met(best)], words, wants(bound, best)})
-		}
-	}
-	for _, e := range run.Expect.Availability {
-		add(figureName(AvailableAs, sideInWords(e.Side, e.Kind)), "", e.Bound, spec.Whole,
-			fmt.Sprintf("The share of these requests that is answered within %v is %s.", run.Deadline, boundInProse(e.Bound, "%")),
-			fmt.Sprintf("All of these requests are answered within %v.", run.Deadline))
-	}
-	within := func(name, what string, bound spec.Bound, unit string) {
-		limit := boundInProse(bound, unit)
-		add(name, "the "+what+" ("+limit+")", bound, 0, "The "+what+" is "+limit+".", "The "+what+" is never "+limit+" (in the scenario, it is).")
-	}
-	for _, e := range run.Expect.Waits {
-		within(figureName(WaitsAs, waitInWords(e)), waitInProse(e), e.Bound, "ns")
-	}
-	for figure, bound := range run.Expect.InDoubt.All() {
-		within(figureName(InDoubtAs, figure), doubtsInProse[figure], bound, map[bool]string{false: "ns"}[figure == "bystanders"])
-	}
-	for _, c := range run.Expect.Happens {
-		if Explorable(c) {
-			const sentence = "No acknowledged write, such as a user's session, is gone at the end."
-			add(Lost, "", c.Count, 0, sentence, sentence)
-		}
-	}
-	return all
-}
-
-// Explorable reports whether exploration judges a condition: one that says whether writes are
-// lost. The others count what happens in the scenario's own story.
-func Explorable(c spec.Condition) bool { return c.Lost && !(c.Count.Met(0) && c.Count.Met(1)) }
-
-// figureName returns the name of a property together with the figure that it bounds, if any.
-func figureName(property, subject string) string {
-	switch {
-	case subject == "":
-		return property
-	case property == InDoubtAs:
-		return property + ", " + subject
-	}
-	return property + " of " + subject
 }

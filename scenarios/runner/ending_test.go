@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
@@ -34,20 +35,20 @@ expect: {all: {linearizable: any, convergence: holds}}
 		steps                   int
 		reason                  string
 	}{
-		{pair + "protocol: quorumstore\nparameters: {n: 2, r: 1, w: 1}", "", Convergence, map[string]string{"idle": "0", "clients": "1"}, verdict.Holds, 0, ""},
-		{strings.NewReplacer("at: n", "at: web", "crash: n", "crash: web", "restart: n", "restart: web").Replace(pair) + sessions, "", Convergence, nil, verdict.Violated, 0, "at the end"},
-		{"web-sessions", "sticky", Lost, nil, verdict.Violated, 1, "acknowledged writes that are gone at the end: 2"},
-		{"web-sessions", "synchronous", Lost, map[string]string{"idle": "0"}, verdict.Holds, 0, ""},
-		{"web-sessions", "synchronous", Lost, map[string]string{"idle": "0", "endings": "3"}, verdict.Unknown, 0, ""},
-		{"web-sessions", "synchronous", Lost, map[string]string{"idle": "0", "endings": "0"}, "", 0, ""},
-		{"primarybackup-failover", "sync", Lost, map[string]string{"idle": "0", "cuts": "0", "clients": "1"}, verdict.Holds, 0, ""}, // not applied is not lost
+		{pair + "protocol: quorumstore\nparameters: {n: 2, r: 1, w: 1}", "", property.Convergence, map[string]string{"idle": "0", "clients": "1"}, verdict.Holds, 0, ""},
+		{strings.NewReplacer("at: n", "at: web", "crash: n", "crash: web", "restart: n", "restart: web").Replace(pair) + sessions, "", property.Convergence, nil, verdict.Violated, 0, "at the end"},
+		{"web-sessions", "sticky", property.Lost, nil, verdict.Violated, 1, "acknowledged writes that are gone at the end: 2"},
+		{"web-sessions", "synchronous", property.Lost, map[string]string{"idle": "0"}, verdict.Holds, 0, ""},
+		{"web-sessions", "synchronous", property.Lost, map[string]string{"idle": "0", "endings": "3"}, verdict.Unknown, 0, ""},
+		{"web-sessions", "synchronous", property.Lost, map[string]string{"idle": "0", "endings": "0"}, "", 0, ""},
+		{"primarybackup-failover", "sync", property.Lost, map[string]string{"idle": "0", "cuts": "0", "clients": "1"}, verdict.Holds, 0, ""}, // not applied is not lost
 		{"scheduled-jobs", "crontab", "job", nil, verdict.Violated, 1, "had not taken effect"},
 		{"configuration", "cut", "versions-fresh", map[string]string{"endings": "5"}, verdict.Violated, 0, "still used version"},
 		{"configuration", "diamond", "versions-fresh", map[string]string{"idle": "1"}, verdict.Holds, 0, ""},
 		{"configuration", "long-poll", "waits of learned after published", map[string]string{"idle": "0", "endings": "8"}, verdict.Violated, 1, "it took"},
 		{"overload", "wait", "availability of side users", nil, verdict.Violated, 0, "got answers to"},
 		{"overload", "plain", "availability of side users, writes", map[string]string{"clients": "1"}, verdict.Holds, 0, ""},
-		{"locks", "row", LockAvailable, map[string]string{"crashes": "1", "hints": "all"}, verdict.Violated, 8, "nobody got the lock"},
+		{"locks", "row", property.LockAvailable, map[string]string{"crashes": "1", "hints": "all"}, verdict.Violated, 8, "nobody got the lock"},
 	} {
 		scenario, err := lab.LoadBuiltin(test.scenario)
 		if test.run == "" {

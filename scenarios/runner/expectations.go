@@ -1,234 +1,107 @@
 package runner
 
 import (
-	"cmp"
-	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
-	"quorumlab/checker/verdict"
+	"quorumlab/checker"
+	"quorumlab/checker/expect"
+	"quorumlab/checker/history"
 	"quorumlab/scenarios/spec"
 )
 
-// Some ways of playing a run cannot check all that it expects: a swarm replaces the faults for which
-// its figures were written, and exploration has no time. This file is the one place that takes
-// expectations out of a run, and it records each with a reason, which every report then shows.
-
-// livenessKey is the key of the one expectation that stands outside of `expect`.
-const livenessKey = "liveness"
-
-// expectationItem is one thing that a run expects.
-type expectationItem struct {
-	// key is what the item is written under: the name of a property, a key such as happens, or livenessKey.
-	key string
-	// text describes the item with its bound.
-	text string
-	// verdict is what is expected of a property, and empty for all other items.
-	verdict spec.Verdict
-	// figure is the name that exploration has for a bound on a figure, and empty for all other items.
-	figure string
-	// condition is not nil for an item of `happens`.
-	condition *spec.Condition
-	// required is true if the item was given on the command line.
-	required bool
-}
-
-// waive takes the expectations for which reason returns a text out of a run, and adds them to
-// run.Unchecked. A waived property is still checked and shown, but either result is accepted. A waived
-// condition is still counted (run.Sometimes). The run's slices and maps are replaced, not modified.
-func waive(run *spec.Run, reason func(expectationItem) string) {
-	keeps := func(item expectationItem) bool {
-		item.required = slices.Contains(run.Required, item.text)
-		why := reason(item)
-		if why != "" {
-			run.Unchecked = append(slices.Clip(run.Unchecked), spec.Unchecked{Run: run.Name, Expectation: item.text, Reason: why})
-		}
-		return why == ""
+// Expectations converts what a run of a scenario expects to the form that package checker takes.
+func Expectations(run *spec.Run) checker.Expectations {
+	e := checker.Expectations{Properties: make(map[string]string, len(run.Expect.Properties)), Liveness: run.Liveness}
+	for name, expected := range run.Expect.Properties {
+		e.Properties[name] = string(expected)
 	}
-	keepsFigure := func(key, subject string, bound spec.Bound, unit string) bool {
-		name := figureName(key, subject)
-		return keeps(expectationItem{key: key, text: name + " " + boundInWords(bound, unit), figure: name})
+	for _, a := range run.Expect.Availability {
+		e.Availability = append(e.Availability, convertAvailability(a))
 	}
-	expect := &run.Expect
-	expect.Properties = maps.Clone(expect.Properties)
-	for _, name := range slices.Sorted(maps.Keys(expect.Properties)) {
-		if v := expect.Properties[name]; v != spec.Any && !keeps(expectationItem{key: name, text: name + " " + string(v), verdict: v}) {
-			expect.Properties[name] = spec.Any
+	for _, w := range run.Expect.Waits {
+		e.Waits = append(e.Waits, convertWait(w))
+	}
+	for _, field := range inDoubtFields(&run.Expect.InDoubt) {
+		if *field.bound != nil {
+			e.InDoubt = append(e.InDoubt, expect.InDoubt{Measure: field.measure, Bound: convertBound(**field.bound, field.unit)})
 		}
 	}
-	expect.Availability = filter(expect.Availability, func(e spec.AvailabilityExpectation) bool {
-		return keepsFigure(AvailableAs, sideInWords(e.Side, e.Kind), e.Bound, "%")
-	})
-	expect.Waits = filter(expect.Waits, func(e spec.WaitExpectation) bool { return keepsFigure(WaitsAs, waitInWords(e), e.Bound, "ns") })
-	for _, doubt := range []struct {
-		name, unit string
-		bound      **spec.Bound
-	}{{"longest", "ns", &expect.InDoubt.Longest}, {"lock-time", "ns", &expect.InDoubt.LockTime}, {"bystanders", "", &expect.InDoubt.Bystanders}} {
-		if *doubt.bound != nil && !keepsFigure(InDoubtAs, doubt.name, **doubt.bound, doubt.unit) {
-			*doubt.bound = nil
-		}
+	for _, c := range run.Expect.Happens {
+		e.Happens = append(e.Happens, convertCondition(run, c))
 	}
-	expect.Happens = filter(expect.Happens, func(c spec.Condition) bool {
-		text := fmt.Sprintf("%s (count %s)", cmp.Or(c.Phrase, conditionInWords(c, run)), boundInWords(c.Count, ""))
-		kept := keeps(expectationItem{key: Happens, text: text, condition: &c})
-		if !kept {
-			run.Sometimes = append(slices.Clip(run.Sometimes), c)
-		}
-		return kept
-	})
-	if run.Liveness > 0 && !keeps(expectationItem{key: livenessKey, text: fmt.Sprint("liveness within ", run.Liveness)}) {
-		run.Liveness = 0
+	for _, c := range run.Sometimes {
+		e.Sometimes = append(e.Sometimes, convertCondition(run, c))
 	}
-}
-
-// filter returns a new slice of the elements to keep, or nil if there are none.
-func filter[S ~[]E, E any](all S, keep func(E) bool) (kept S) {
-	for _, element := range all {
-		if keep(element) {
-			kept = append(kept, element)
-		}
+	if run.Program != nil {
+		e.Workload, e.WorkloadSettleTime = run.Program.Workload, run.Program.Settle
 	}
-	return kept
+	return e
 }
 
-// expectationItems lists all that a run expects.
-func expectationItems(run spec.Run) (items []expectationItem) {
-	waive(&run, func(item expectationItem) string {
-		items = append(items, item)
-		return ""
-	})
-	return items
+// Exploration returns what checker.CheckFindings needs to know about a run that is model-checked.
+func Exploration(run *spec.Run) checker.Exploration {
+	return checker.Exploration{Plan: planOf(run), Expect: Expectations(run), HasFaults: HasFaults(run)}
 }
 
-// AllUnchecked lists all that a run expects as not checked, for a caller that does not play the run
-// or does not compare it with its expectations.
-func AllUnchecked(run spec.Run, reason string) []spec.Unchecked {
-	waive(&run, func(expectationItem) string { return reason })
-	return run.Unchecked
+// convertBound returns the checker's form of a bound whose numbers are in the given unit.
+func convertBound(b spec.Bound, unit expect.Unit) expect.Bound {
+	return expect.Bound{Relation: expect.Relation(b.Relation), Value: b.Value, Tolerance: b.Tolerance, Unit: unit}
 }
 
-// waiveUnderDrawnFaults waives what was written for the faults of a run's own timeline, unless the
-// user has asked for it.
-func waiveUnderDrawnFaults(run *spec.Run, hadFaults bool) {
-	waive(run, func(item expectationItem) string {
-		switch {
-		case item.required, item.key == livenessKey, item.verdict == spec.Holds:
-			return ""
-		case run.Episodic && !hadFaults && item.condition != nil && demandsWork(*item.condition):
-			return ""
-		}
-		return "the seed draws other faults than those for which this was written; an expectation that is given with --set is checked all the same"
-	})
+// convertAvailability returns the checker's form of a bound on availability.
+func convertAvailability(a spec.AvailabilityExpectation) expect.Availability {
+	return expect.Availability{Side: a.Side, Kind: history.Kind(a.Kind), Bound: convertBound(a.Bound, expect.Millionths)}
 }
 
-// UncheckedByExploration lists what a run expects and `check` does not demand.
-func UncheckedByExploration(run spec.Run) []spec.Unchecked {
-	demanded := expectedExplored(&run)
-	waive(&run, func(item expectationItem) string {
-		switch {
-		case item.condition != nil && !Explorable(*item.condition):
-			return "exploration does not count events; `quorumlab run` does"
-		case item.figure != "" && demanded[item.figure] == spec.Any:
-			return "exploration moves the scenario's faults to any node, so it shows this figure but does not demand it; `quorumlab run` does"
-		case item.key == livenessKey && cmp.Or(demanded[Termination], spec.Any) == spec.Any:
-			return "exploration checks it only if `expect` names termination; `quorumlab run` always does"
-		}
-		return ""
-	})
-	return run.Unchecked
-}
-
-// OverridesExpectation reports whether an override (path=value) changes what a scenario expects.
-func OverridesExpectation(override string) bool {
-	_, _, sets := expectationPath(override)
-	return sets
-}
-
-// expectationPath returns the run and the key whose expectation an override sets. Each is empty if
-// the override concerns all.
-func expectationPath(override string) (run, key string, sets bool) {
-	text, _, _ := strings.Cut(override, "=")
-	path := append(strings.Split(text, "."), "", "")
-	switch {
-	case path[0] == livenessKey:
-		return "", livenessKey, true
-	case path[0] == "runs" && path[2] == livenessKey:
-		return path[1], livenessKey, true
-	case path[0] == "expect" && path[1] == "all":
-		return "", path[2], true
-	}
-	return path[1], path[2], path[0] == "expect"
-}
-
-// MarkRequired marks the expectations that overrides have put into a scenario, so that they are never
-// waived for drawn faults. original is the scenario without those overrides, or nil if there is none.
-func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
-	for i := range scenario.Runs {
-		run := &scenario.Runs[i]
-		var before []expectationItem
-		if original != nil {
-			before = expectationItems(original.Runs[i])
-		}
-		for _, override := range overrides {
-			name, key, sets := expectationPath(override)
-			if !sets || name != "" && name != run.Name {
-				continue
-			}
-			given := filter(expectationItems(*run), func(item expectationItem) bool { return item.key == key || key == "" && item.key != livenessKey })
-			// The file may have other items under the same key. An override that changes nothing means them all.
-			if changed := filter(given, func(item expectationItem) bool {
-				return !slices.ContainsFunc(before, func(old expectationItem) bool { return old.text == item.text })
-			}); changed != nil {
-				given = changed
-			}
-			for _, item := range given {
-				run.Required = append(run.Required, item.text)
-			}
-		}
+// convertWait returns the checker's form of a bound on waits.
+func convertWait(w spec.WaitExpectation) expect.Wait {
+	return expect.Wait{
+		Side: w.Side, Kind: history.Kind(w.Kind), Since: w.Since, Until: w.Until, Percentile: w.Of,
+		Bound: convertBound(w.Bound, expect.Nanoseconds),
 	}
 }
 
-// Focus returns a run with only the expectations that concern a failure: a smaller run need
-// not show the rest.
-func Focus(run spec.Run, property string) spec.Run {
-	figureFailed := slices.Contains([]string{AvailableAs, WaitsAs, InDoubtAs, Happens}, property)
-	waive(&run, func(item expectationItem) string {
-		if item.verdict != "" || item.key == livenessKey && property == Termination || item.key != livenessKey && figureFailed {
-			return ""
-		}
-		return "a shrunk run only has to show the failure"
-	})
-	return run
+// convertCondition returns the checker's form of a condition, which names nodes and clients.
+func convertCondition(run *spec.Run, c spec.Condition) expect.Condition {
+	converted := expect.Condition{
+		Phrase: c.Phrase, Note: c.Note, Operation: history.Kind(c.Operation), Fault: string(c.Fault), Lost: c.Lost,
+		Text: c.Text, Side: c.Side, Outcome: history.Outcome(c.Outcome), Value: c.Value, During: expect.Phase(c.During),
+		Count: convertBound(c.Count, expect.Times),
+	}
+	if c.Node != 0 {
+		converted.Node = run.Cluster.Nodes[c.Node-1].Name
+	}
+	if c.Client != 0 {
+		converted.Client = run.Clients[c.Client-1].Name
+	}
+	return converted
 }
 
-// Subjects returns the words for a run's properties and figures.
-func Subjects(run *spec.Run) map[string]string {
-	all := map[string]string{}
-	for property, words := range forgone {
-		all[property] = words + " (" + property + ")"
-	}
-	all[LockAvailable] = "a lock that becomes free again (" + LockAvailable + ")" // forgone describes only its violation
-	for _, f := range boundFigures(run) {
-		all[f.name] = f.words
-	}
-	return all
+// inDoubtField points to one of the optional bounds in the `in-doubt` section of a scenario.
+type inDoubtField struct {
+	measure expect.InDoubtMeasure
+	unit    expect.Unit
+	bound   **spec.Bound
 }
 
-// Demanded returns the verdicts that a run must reach.
-func Demanded(run *spec.Run) map[string]string {
-	all := map[string]string{}
-	for property, want := range run.Expect.Properties {
-		if want != spec.Any {
-			all[property] = string(want)
-		}
+// inDoubtFields returns the fields of an `in-doubt` section, in the order of their verdicts.
+func inDoubtFields(d *spec.Doubts) []inDoubtField {
+	return []inDoubtField{
+		{expect.LongestInDoubt, expect.Nanoseconds, &d.Longest},
+		{expect.LockTime, expect.Nanoseconds, &d.LockTime},
+		{expect.Bystanders, expect.Times, &d.Bystanders},
 	}
-	for _, f := range boundFigures(run) {
-		all[f.name] = f.expected
-	}
-	delete(all, Lost) // it is among the phrases
-	for _, phrase := range ConditionNames(run)[:len(run.Expect.Happens)] {
-		all[phrase] = string(verdict.Holds)
-	}
-	return all
+}
+
+// HasTransactions reports whether the clients of a run issue list-append transactions.
+func HasTransactions(run *spec.Run) bool {
+	return HasOperation(run, func(kind spec.OperationKind) bool { return kind == spec.Transaction })
+}
+
+// HasOperation reports whether the script or a generator of a run has an operation of a kind that matches.
+func HasOperation(run *spec.Run, matches func(spec.OperationKind) bool) bool {
+	return slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return matches(o.Kind) }) ||
+		slices.ContainsFunc(run.Random, func(g spec.Generator) bool {
+			return slices.ContainsFunc(g.Mix, func(w spec.Weight) bool { return matches(w.Kind) })
+		})
 }

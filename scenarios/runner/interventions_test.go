@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols/catalog"
@@ -44,7 +45,7 @@ func answering(t *testing.T, interventions ...trace.Intervention) (*Runner, *Res
 // asked for at 7 s.
 func TestVerdictNamesTheOperation(t *testing.T) {
 	_, result, _ := answering(t)
-	v := judgedAs(t, result, Linearizable, "")
+	v := judgedAs(t, result, property.Linearizable, "")
 	if v.Operation != 4 || v.Step == 0 || result.OperationSteps[3].Return != v.Step || result.History[3].ID != 4 {
 		t.Errorf("found %+v, moments %v", v, result.OperationSteps)
 	}
@@ -59,7 +60,7 @@ func TestInterventionCancelsAPartition(t *testing.T) {
 		return is
 	})
 	lab, result, file := answering(t, trace.Intervention{After: 10, Cancel: cut})
-	if v := judgedAs(t, result, Linearizable, ""); v.Status != verdict.Holds {
+	if v := judgedAs(t, result, property.Linearizable, ""); v.Status != verdict.Holds {
 		t.Errorf("found %+v", v)
 	}
 	report, err := lab.Replay(context.Background(), bytes.NewReader(file))

@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 
+	"quorumlab/checker/property"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/recipes"
@@ -21,7 +24,7 @@ type LibraryEntry struct {
 }
 
 // BuiltinNames lists the names of the shipped scenarios, without reading them.
-func (l *Runner) BuiltinNames() []string { return sortedKeys(l.shelves) }
+func (l *Runner) BuiltinNames() []string { return slices.Sorted(maps.Keys(l.shelves)) }
 
 // titleLine is where a shipped scenario has its title.
 var titleLine = regexp.MustCompile(`(?m)^title: .*`)
@@ -94,7 +97,7 @@ func (l *Runner) Parse(file string, r io.Reader, sets ...string) (*spec.Scenario
 
 func vocabulary(known catalog.Catalog) spec.Vocabulary {
 	v := spec.Vocabulary{Protocols: known, Applications: recipes.Names(), Around: recipes.Around}
-	for _, d := range Properties() {
+	for _, d := range property.All() {
 		v.Properties = append(v.Properties, d.Name)
 	}
 	for _, bound := range bounds() {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
@@ -47,8 +48,8 @@ func TestTransactionsOnLists(t *testing.T) {
 		if strict.Status != want || strict.IsVacuous() || judged["read-committed"].Status == "" || judged["serializable"].Status != "" {
 			t.Errorf("%s: %+v, %+v", replication, strict, judged["read-committed"])
 		}
-		if !judged[Linearizable].IsVacuous() || judged[Happens].Status != verdict.Holds {
-			t.Errorf("%s: %+v, %+v", replication, judged[Linearizable], judged[Happens])
+		if !judged[property.Linearizable].IsVacuous() || judged[property.Happens].Status != verdict.Holds {
+			t.Errorf("%s: %+v, %+v", replication, judged[property.Linearizable], judged[property.Happens])
 		}
 		ops, moments := report.Runs[0].History, report.Runs[0].OperationSteps
 		over := map[uint64]bool{}

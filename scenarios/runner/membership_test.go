@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -17,6 +18,7 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // council is a protocol that is enough to change members with: node 1 decides
@@ -123,7 +125,7 @@ func playCouncil(t *testing.T, text string) *Result {
 func told(result *Result) string {
 	var lines []string
 	for _, line := range result.Events {
-		if strings.Contains(line.Text, "operator") {
+		if strings.Contains(render.English(line.Text), "operator") {
 			lines = append(lines, fmt.Sprintf("%v %s", line.At.Truncate(100*time.Millisecond), line.Text))
 		}
 	}
@@ -176,7 +178,6 @@ func TestTheOperatorInsists(t *testing.T) {
 		t.Errorf("the story tells\n%s", got)
 	}
 }
-
 
 // TestCoreFollowsTheMembers: the core is found when it is needed, among those
 // who are members by then, may become some, and are sound. Who is down is restarted if the others
@@ -305,7 +306,7 @@ timeline:
 until: 15s
 liveness: {within: 8s}
 `, Options{Seed: 1})
-	if v := judgedAs(t, result, Termination, ""); v.Status != verdict.Unknown {
+	if v := judgedAs(t, result, property.Termination, ""); v.Status != verdict.Unknown {
 		t.Errorf("%+v", v)
 	}
 }

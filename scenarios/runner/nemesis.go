@@ -4,11 +4,11 @@ import (
 	"errors"
 	"time"
 
-	"quorumlab/protocols"
+	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
-	"quorumlab/sim/render"
 )
 
 // ErrSwarmless is the error for a scenario without a `swarm` section that is run with random faults.
@@ -47,15 +47,15 @@ func (l *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
 	run.Unchecked = nil
 	properties := map[string]spec.Verdict{}
 	for name, expected := range run.Expect.Properties {
-		if !atEnd(name) && name != SessionExpiry {
+		if !property.NeedsEnd(name) && name != property.SessionExpiry {
 			properties[name] = expected
 		}
 	}
 	if protocol.HasLeader() {
-		properties[Stability] = spec.Holds
+		properties[property.Stability] = spec.Holds
 	}
 	if nemesis.CrashesApplications(&run) {
-		properties[SessionExpiry] = spec.Holds
+		properties[property.SessionExpiry] = spec.Holds
 	}
 	run.Expect.Properties = properties
 	return run, true
@@ -65,7 +65,7 @@ func (l *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
 func (x *Execution) startNemesis(options Options) (err error) {
 	config := nemesis.Config{
 		Run: x.run, Seed: options.Seed, Backend: x.stage, World: x.sim.World, Membership: x.members,
-		Faults: faultLog{&x.phases}, Interventions: options.Interventions, Log: x.logNemesisEvent,
+		Faults: faultLog{&x.recorder.Faults}, Interventions: options.Interventions, Log: x.logNemesisEvent,
 	}
 	if options.Stage == nil {
 		config.Simulator = x.sim
@@ -85,20 +85,15 @@ func (x *Execution) logNemesisEvent(e nemesis.Event) {
 	if e.IsRequest {
 		kind = FaultEvent
 	}
-	x.tally.tell(&sim.Step{Time: e.Time, Number: e.Step}, kind, "%s", render.English(e.Text))
+	x.log.add(&sim.Step{Time: e.Time, Number: e.Step}, kind, e.Text)
 }
 
-// faultLog adapts phases to nemesis.FaultLog.
-type faultLog struct{ phases *phases }
+// faultLog adapts the recorder's fault tracker to nemesis.FaultLog.
+type faultLog struct{ *record.FaultTracker }
 
-func (f faultLog) IsDown(node protocols.NodeID) bool { return f.phases.down(node) }
-
-func (f faultLog) NeedsRepair(node protocols.NodeID, at time.Duration) bool {
-	return f.phases.lacks(node, at)
-}
-
+// RecordAdminRequest implements nemesis.FaultLog.
 func (f faultLog) RecordAdminRequest(kind spec.FaultKind, at time.Duration) {
-	f.phases.strike(kind, place{}, at)
+	f.RecordInstant(record.FaultKind(kind), at)
 }
 
 // HasFaults reports whether the timeline of a run contains a fault.

@@ -310,10 +310,10 @@ func TestEndOfTheContextEndsARun(t *testing.T) {
 	s := newScene(t, head("zab", 3)+"workload: {random: {rate: 100/s}}}", Options{Seed: 1})
 	ctx, cancel := context.WithCancel(context.Background())
 	s.Watch(steps(func(w *sim.World, _ *sim.Step) {
-if w.Now >= 5*time.Second {
-cancel()
-}
-}))
+		if w.Now >= 5*time.Second {
+			cancel()
+		}
+	}))
 	defer cancel()
 	if err := s.nemesis.RunUntil(ctx, s.run.Until); !errors.Is(err, context.Canceled) {
 		t.Errorf("the error is %v", err)
@@ -340,14 +340,14 @@ func TestChangedLinksComeBack(t *testing.T) {
 	if s.run.Links.Of(1, 2).Delay != network.ConstantDelay(3*time.Millisecond) {
 		t.Error("the links are all alike: this shows little")
 	}
-	if from, to, _ := s.phases.faults(); from != time.Second || to != 7*time.Second || s.phases.count("links") != 1 {
-		t.Errorf("faults from %v to %v, %d of links", from, to, s.phases.count("links"))
+	if from, to := s.recording().FaultInterval(); from != time.Second || to != 7*time.Second || s.recording().CountFaults("links") != 1 {
+		t.Errorf("faults from %v to %v, %d of links", from, to, s.recording().CountFaults("links"))
 	}
 	// By hand they come back to what is no worse than before.
 	for delay, want := range map[string]time.Duration{"2ms": 2 * time.Second, "{uniform: [1ms, 9ms]}": sim.Forever} {
 		s := newScene(t, head("zab", 3)+"timeline: [{at: 1s, links: {delay: 3s}}, {at: 2s, links: {delay: "+delay+"}}]}", Options{Seed: 1})
 		s.play()
-		if _, to, _ := s.phases.faults(); to != want {
+		if _, to := s.recording().FaultInterval(); to != want {
 			t.Errorf("with a delay of %s the fault lasts until %v", delay, to)
 		}
 	}

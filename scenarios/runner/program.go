@@ -1,14 +1,11 @@
 package runner
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
-	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
@@ -19,9 +16,6 @@ import (
 // This file handles runs whose nodes are an external program: see package
 // protocols/external. Their world has one extra node, for the services; the scenario does
 // not include it, so no timeline fault strikes it.
-
-// Workload is the property that clients see what the workload of a program requires.
-const Workload = "workload"
 
 // WithPrograms returns a lab that can run programs; open opens them by path.
 func (l *Runner) WithPrograms(open func(path string) (external.Program, error)) *Runner {
@@ -89,24 +83,6 @@ func request(o *spec.Operation) protocols.Command {
 		return external.Request(o.Body)
 	}
 	return workloads.RegisterRequest(history.Kind(o.Kind), o.Key, o.Expect, o.Value)
-}
-
-
-// workload judges what the clients of a program saw.
-func (j *judgement) workload(ctx context.Context) {
-	p := j.x.run.Program
-	if p == nil {
-		return
-	}
-	w := workloads.ByName(p.Workload)
-	found, transactions := w.Check(workloads.Recording{History: j.result.History, FaultsEnd: time.Duration(j.result.FaultsEnd()), SettleTime: p.Settle})
-	j.add(verdict.Verdict{
-		Property: Workload, Status: found.Status, Detail: found.Explanation, Exercised: uint64(found.Exercised),
-		Operation: found.OffendingID, Step: j.over(found.OffendingID),
-	})
-	if w.Model != nil {
-		j.isolation(ctx, transactions, w.Model())
-	}
 }
 
 // Drawn returns a scenario of one run with the faults that a seed draws for it: what a sweep

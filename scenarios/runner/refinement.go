@@ -26,18 +26,3 @@ func RequireSpec(s *spec.Scenario) error {
 	return fmt.Errorf("%s has runs of %s alone, and there is a specification (zab-spec) of zab only\n  hint: zab-leader-crash is a scenario of zab",
 		s.Name, strings.Join(slices.Sorted(maps.Keys(protocols)), ", "))
 }
-
-// refinement adds the refinement verdict. It comes first: the run's other findings are
-// consequences of the step that the specification does not allow.
-func (j *judgement) refinement() {
-	w := j.x.refinement
-	if w == nil {
-		return
-	}
-	finding := w.Verdict()
-	finding.Invariant = true
-	j.add(finding)
-	for _, action := range refine.Actions() {
-		j.result.Milestones["zab-spec's "+action.String()] = int64(min(1, w.Count(action)))
-	}
-}

@@ -1,107 +1,42 @@
 package runner
 
 import (
+	"fmt"
+	"hash/fnv"
+	"io"
 	"slices"
-	"time"
 
-	"quorumlab/checker/history"
+	"quorumlab/checker"
+	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 )
 
-// ReportVersion is the version of the JSON forms of Report and Report.
-const ReportVersion = 1
-
-// Report is the result of executing all runs of a scenario with one seed. Its JSON form is
-// that of `run --json`.
-type Report struct {
-	Schema   int    `json:"schema"` // ReportVersion
-	Scenario string `json:"scenario"`
-	Seed     uint64 `json:"seed"`
-	Mutant   string `json:"mutant,omitempty"`
-	// Hash is the trace's hash: that of its only section, or of the hashes of all sections
-	// in order.
-	Hash           string            `json:"hash"`
-	Steps          uint64            `json:"steps"`
-	VirtualSeconds float64           `json:"virtual_seconds"`
-	Verdicts       []verdict.Verdict `json:"verdicts"`
-	Availability   []Availability    `json:"availability"`
-	// InDoubt is the cost of being in doubt, for each run where it occurred.
-	InDoubt []InDoubt `json:"in_doubt,omitempty"`
-	// Cost is what operations cost, by run, if it was measured.
-	Cost []RunCost `json:"cost,omitempty"`
-	// Unplayed lists the scenario's unplayed parts, with reasons.
-	Unplayed []string `json:"unplayed,omitempty"`
-	// Unchecked lists the expectations that were not checked, with reasons.
-	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
-	// Work is what the clients got done, for each run on real processes.
-	Work []Work   `json:"work,omitempty"`
-	Runs []Result `json:"-"`
-}
-
-// Passed reports whether no verdict contradicts what is expected. Verdicts that
-// are unknown do not; see Inconclusive.
-func (r *Report) Passed() bool {
-	return !slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Status != verdict.Unknown })
-}
-
-// Inconclusive reports whether some verdict is unknown and not as expected.
-func (r *Report) Inconclusive() bool {
-	return slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Status == verdict.Unknown })
-}
-
-// Availability is how many of one side's operations were answered ok within the run's
-// deadline, out of those due during faults (out of all, in a run without faults): see
-// measure.Availability.
-type Availability struct {
-	Run string `json:"run"`
-	measure.SideShare
-}
-
-// RunCost is what the operations of one run cost.
-type RunCost struct {
-	Run string `json:"run"`
-	cost.Cost
-}
-
-// Result is what one run showed.
+// Result is the outcome of one run: what was recorded, what the checker made of it, and the event log.
 type Result struct {
-	Run   spec.Run
-	Steps uint64
-	// Duration is the virtual time that passed.
-	Duration       time.Duration
-	Hash           string
-	History        history.History
-	OperationSteps []StepRange // of the operations of the same places in History
-	Verdicts       []verdict.Verdict
-	Availability   []Availability
-	Cost           *cost.Cost // nil if it was not measured
-	InDoubt        *InDoubt   // nil if nothing ever was
-	// Faults are the faults that took effect, by start time.
-	Faults      []FaultSpan
-	GroundTruth *GroundTruth // nil if it was not wanted
-	// Unplayed lists the run's unplayed parts, with reasons.
-	Unplayed []string
-	// Unchecked lists the expectations that were not checked, with reasons.
-	Unchecked []spec.Unchecked
-	// Work is what the clients of a real cluster got done; nil in a simulation.
-	Work *Work
-	// Maintenance counts the operators' jobs on a real cluster, in words; "" in a simulation.
-	Maintenance string
-	// Events is the run's narration, faults and milestones, in order.
+	checker.Recording
+	checker.Assessment
+	// Run is the run that was executed, with its random operations drawn.
+	Run spec.Run
+	// Hash is the hash of the run's trace, or "" if Options.SkipHash was set.
+	Hash string
+	// Cost holds the messages and fsyncs per operation. It is nil unless Options.Cost was set.
+	Cost *cost.Cost
+	// Events is the event log, ordered by time.
 	Events []Event
-	// ConditionCounts counts how often each expected event happened, by phrase.
-	ConditionCounts map[string]int64
-	// Milestones records, for each protocol milestone, whether the run reached it (1) or
-	// not (0).
-	Milestones map[string]int64
-	// Failure is the error of a node itself (*sim.Failure), nil if none.
-	Failure error
+	// Unplayed describes the entries of the timeline that could not be executed, and why.
+	Unplayed []i18n.Message
+	// Unchecked lists the expectations that were not checked, and why.
+	Unchecked []spec.Unchecked
+	// Maintenance summarizes the operator's jobs on a real cluster. It is "" for a simulated run.
+	Maintenance string
 }
 
-// CitedSteps returns the numbers of the steps to which the run's violations refer.
+// CitedSteps returns the numbers of the steps that the violated verdicts refer to.
 func (r *Result) CitedSteps() (steps []uint64) {
 	for _, v := range r.Verdicts {
 		steps = append(steps, v.Steps()...)
@@ -109,30 +44,119 @@ func (r *Result) CitedSteps() (steps []uint64) {
 	return steps
 }
 
-// StepRange holds the steps at which an operation began and ended; Return is 0 if it never
-// ended.
-type StepRange struct{ Invoke, Return uint64 }
-
-// Event is one line of the story of a run.
-type Event struct {
-	At   time.Duration `json:"at"`
-	Kind EventKind     `json:"kind"`
-	Text string        `json:"text"`
-	// Answer is what an Asks reveals.
-	Answer string `json:"answer,omitempty"`
-	// Step is the number of the step that it tells of; 0 for narration and figures.
-	Step uint64 `json:"-"`
-	turn bool   // a lock is acquired or released
+// Tradeoffs summarizes what the protocol gave up in the run; see checker.Tradeoffs.
+func (r *Result) Tradeoffs(maxSides int) []i18n.Message {
+	return checker.Tradeoffs(&r.Recording, &r.Assessment, maxSides)
 }
 
-// EventKind tells the lines of a story apart.
-type EventKind string
+// WriteHistory writes the client history, preceded by writes of the initial values, to the named
+// file. List-append transactions, if there are any, go to transactionsFile instead. The function
+// create must create a file and call write with it.
+func (r *Result) WriteHistory(create func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
+	single, transactions := r.History.SplitTransactions()
+	err := create(file, func(w io.Writer) error {
+		return historyfile.Encode(w, append(record.InitialWrites(r.Initial), single...), r.HistoryFaults()...)
+	})
+	if err != nil || len(transactions) == 0 {
+		return err
+	}
+	return create(transactionsFile, func(w io.Writer) error {
+		return historyfile.Encode(w, transactions, r.HistoryFaults()...)
+	})
+}
 
-// The kinds of line.
-const (
-	NarrationEvent EventKind = "say"
-	QuestionEvent  EventKind = "ask"
-	FaultEvent     EventKind = "fault"
-	NoteEvent      EventKind = "note"
-	ClientEvent    EventKind = "client"
-)
+// ReportVersion is the version of the JSON form of the reports of runs and sweeps.
+const ReportVersion = 1
+
+// Report is the outcome of all runs of a scenario with one seed. `run --json` prints it.
+type Report struct {
+	// Schema is ReportVersion.
+	Schema int `json:"schema"`
+	// Scenario is the name of the scenario.
+	Scenario string `json:"scenario"`
+	// Seed is the seed of all runs.
+	Seed uint64 `json:"seed"`
+	// Mutant is the name of the planted bug, or "" if there was none.
+	Mutant string `json:"mutant,omitempty"`
+	// Hash is the hash of the only run's trace, or else a hash of the hashes of all runs in order.
+	Hash string `json:"hash"`
+	// Steps is the total number of steps of all runs.
+	Steps uint64 `json:"steps"`
+	// VirtualSeconds is the total simulated time of all runs.
+	VirtualSeconds float64 `json:"virtual_seconds"`
+	// Verdicts holds the verdicts of all runs, in order.
+	Verdicts []verdict.Verdict `json:"verdicts"`
+	// Availability holds the availability of each run, side and kind of operation.
+	Availability []Availability `json:"availability"`
+	// InDoubt has an entry for each run in which a transaction was in doubt.
+	InDoubt []record.InDoubt `json:"in_doubt,omitempty"`
+	// Cost has an entry for each run if Options.Cost was set.
+	Cost []RunCost `json:"cost,omitempty"`
+	// Unplayed describes the entries of the timelines that could not be executed, without repetitions.
+	Unplayed []i18n.Message `json:"unplayed,omitempty"`
+	// Unchecked lists the expectations that were not checked, and why.
+	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
+	// Work has an entry for each run on real processes.
+	Work []checker.Work `json:"work,omitempty"`
+	// Runs holds the complete result of each run.
+	Runs []Result `json:"-"`
+}
+
+// Availability is the share of one side's operations of one kind that succeeded within the
+// deadline, among those scheduled while faults lasted. See measure.Availability.
+type Availability struct {
+	// Run is the name of the run.
+	Run string `json:"run"`
+	measure.SideShare
+}
+
+// RunCost holds the messages and fsyncs per operation of one run.
+type RunCost struct {
+	// Run is the name of the run.
+	Run string `json:"run"`
+	cost.Cost
+}
+
+// Passed reports whether no verdict contradicts its expectation. An unknown verdict contradicts
+// nothing, so callers should also check Inconclusive.
+func (r *Report) Passed() bool {
+	return !slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Status != verdict.Unknown })
+}
+
+// Inconclusive reports whether the verdict on some required property is unknown.
+func (r *Report) Inconclusive() bool {
+	return slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Status == verdict.Unknown })
+}
+
+// add appends the result of one run to the report.
+func (r *Report) add(result Result) {
+	if len(r.Runs) == 0 || result.Hash == "" {
+		r.Hash = result.Hash
+	} else {
+		hash := fnv.New64a()
+		fmt.Fprint(hash, r.Hash, result.Hash)
+		r.Hash = fmt.Sprintf("%016x", hash.Sum64())
+	}
+	r.Runs = append(r.Runs, result)
+	r.Steps += result.Steps
+	r.VirtualSeconds += result.Duration.Seconds()
+	r.Verdicts = append(r.Verdicts, result.Verdicts...)
+	for _, share := range result.Availability {
+		r.Availability = append(r.Availability, Availability{result.Run.Name, share})
+	}
+	for _, entry := range result.Unplayed {
+		if !slices.ContainsFunc(r.Unplayed, entry.Equal) {
+			r.Unplayed = append(r.Unplayed, entry)
+		}
+	}
+	r.Unchecked = append(r.Unchecked, result.Unchecked...)
+	if result.Work != nil {
+		r.Work = append(r.Work, *result.Work)
+	}
+	if result.InDoubt != nil {
+		r.InDoubt = append(r.InDoubt, *result.InDoubt)
+	}
+	if result.Cost != nil {
+		r.Cost = append(r.Cost, RunCost{Run: result.Run.Name, Cost: *result.Cost})
+	}
+}

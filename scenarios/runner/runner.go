@@ -5,17 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"hash/fnv"
 	"io"
 	"io/fs"
 	"runtime/debug"
-	"slices"
 	"sync"
 
 	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/history"
-	"quorumlab/checker/invariant"
-	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -86,6 +81,8 @@ type Options struct {
 	Stage func(Play) (Stage, error)
 	// MaxSearchSteps bounds the search for an order of what clients saw; 0: LinearSteps.
 	MaxSearchSteps int
+	// IgnoreExpectations makes every verdict acceptable, for a run that a user has changed by hand.
+	IgnoreExpectations bool
 }
 
 // Run executes all runs of a scenario. The error is a usage error, the Trace writer's or
@@ -103,64 +100,6 @@ func (l *Runner) Run(ctx context.Context, scenario *spec.Scenario, options Optio
 	return report, nil
 }
 
-func (r *Report) add(result Result) {
-	if len(r.Runs) == 0 || result.Hash == "" {
-		r.Hash = result.Hash
-	} else {
-		hash := fnv.New64a()
-		fmt.Fprint(hash, r.Hash, result.Hash)
-		r.Hash = fmt.Sprintf("%016x", hash.Sum64())
-	}
-	r.Runs = append(r.Runs, result)
-	r.Steps += result.Steps
-	r.VirtualSeconds += result.Duration.Seconds()
-	r.Verdicts = append(r.Verdicts, result.Verdicts...)
-	r.Availability = append(r.Availability, result.Availability...)
-	for _, what := range result.Unplayed {
-		if !slices.Contains(r.Unplayed, what) {
-			r.Unplayed = append(r.Unplayed, what)
-		}
-	}
-	r.Unchecked = append(r.Unchecked, result.Unchecked...)
-	if result.Work != nil {
-		r.Work = append(r.Work, *result.Work)
-	}
-	if result.InDoubt != nil {
-		r.InDoubt = append(r.InDoubt, *result.InDoubt)
-	}
-	if result.Cost != nil {
-		r.Cost = append(r.Cost, RunCost{Run: result.Run.Name, Cost: *result.Cost})
-	}
-}
-
-// Execution is a run under way. It is executed in stages, so that callers can inspect it in
-// between: Begin, Watch, Execute, Judge.
-type Execution struct {
-	run        *spec.Run
-	stage      Stage
-	sim        *sim.Simulator    // the stage itself, or the ledger of another
-	conclusion Conclusion        // of another
-	programs   *external.Cluster // nil if the nodes run none
-	nemesis    *nemesis.Nemesis
-	leaders    Leaders
-	members    *nemesis.Membership
-	phases     phases
-	clients    *recorder
-	tally      *tally
-	doubts     *doubts
-	usage      *usage
-	stability  *stabilityChecker // nil unless the run expects that property
-	expiry     *expiryChecker    // nil unless the run expects that property
-	invariants *invariant.Set
-	trace      *trace.Recorder     // nil: no hash is wanted
-	cost       *cost.Meter         // nil: it is not wanted
-	truth      *omniscientObserver // nil: likewise
-	refinement *refine.Checker     // nil: likewise, or there is no specification
-	explored   bool                // it is an ending: exploration has judged what clients see
-	failure    error               // of a node
-	search     history.Options     // for an order of what clients saw
-}
-
 // Execute executes one run of a scenario, and judges it. The run need not be the scenario's
 // own (it may be a Swarm's, or a smaller one), but then its trace does not replay:
 // replaying takes the run from the scenario. The error is a usage error, the Trace writer's
@@ -174,80 +113,6 @@ func (l *Runner) Execute(ctx context.Context, scenario *spec.Scenario, run *spec
 		return nil, err
 	}
 	return running.Check(ctx)
-}
-
-// prepare makes a simulator and all that watches it.
-func (l *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Execution, error) {
-	wrap, err := l.wrapper(options.Mutant, run.Protocol)
-	if err != nil {
-		return nil, err
-	}
-	setup, err := l.setup(run, wrap)
-	if err != nil {
-		return nil, err
-	}
-	if wrap != nil {
-		m, _ := l.mutant(options.Mutant)
-		setup.Trusting = m.SkipConfigCheck
-	}
-	x := &Execution{
-		run: run, phases: phases{normal: conditions(run)}, clients: newRecorder(run),
-		search: history.Options{MaxSteps: cmp.Or(options.MaxSearchSteps, LinearSteps)},
-	}
-	if x.programs, err = l.host(run, setup, options); err != nil {
-		return nil, err
-	}
-	invariants := setup.Protocol.Lab.Invariants
-	if options.Stage != nil {
-		invariants = nil // another stage has them judged: see Conclusion
-	}
-	if x.invariants, err = invariant.NewSet(invariants...); err != nil {
-		return nil, fmt.Errorf("scenarios: %w", err)
-	}
-	service, _ := l.Catalog.Lookup(run.Protocol) // applications may have none
-	if err := x.takeStage(setup, service, options); err != nil {
-		return nil, err
-	}
-	x.addObservers(setup, options)
-	if options.Cost {
-		x.cost = cost.NewMeter(l.codec)
-		x.sim.Watch(x.cost)
-	}
-	if options.GroundTruth {
-		x.truth = newTruth(run)
-		x.sim.Watch(x.truth)
-	}
-	if options.Refine && refine.HasSpec(setup.Protocol.Name) {
-		x.refinement = refine.NewChecker()
-		x.sim.Watch(x.refinement)
-	}
-	if !options.SkipHash && options.Stage == nil {
-		x.trace, err = trace.NewRecorder(options.Trace, l.codec, header(scenario, run, options))
-		if err != nil {
-			return nil, err
-		}
-		x.sim.Watch(x.trace)
-	}
-	return x, x.startNemesis(options)
-}
-
-// addObservers adds the observers on which the verdicts are based.
-func (x *Execution) addObservers(setup *sim.Setup, options Options) {
-	run := x.run
-	x.tally = newTally(run, &x.phases, setup)
-	x.doubts, x.usage = newDoubts(), newUsage()
-	x.members = nemesis.NewMembership(run)
-	heard := &noteWatcher{listeners: []listener{&x.leaders, &x.phases, x.members, x.tally, x.doubts}}
-	for _, o := range []sim.Observer{&x.leaders, &x.phases, x.clients, x.tally, heard, x.invariants} {
-		x.sim.Watch(o)
-	}
-	if len(run.Applications) > 0 {
-		heard.listeners = append(heard.listeners, x.usage)
-		x.sim.Watch(x.usage)
-	}
-	if options.Stage == nil { // The checks of timing look into the nodes, which only the simulator has.
-		x.watchTiming(heard)
-	}
 }
 
 // wrapper returns a function that turns nodes into mutants, or nil if none are wanted.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols/catalog"
@@ -133,3 +134,6 @@ func newTestLab(t testing.TB) *Runner {
 	}
 	return lab
 }
+
+// recording returns what the recorder has observed so far.
+func (s *scene) recording() *checker.Recording { return s.recorder.Finish(s.sim.Steps, nil) }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/kv"
 	"quorumlab/sim/render"
@@ -21,7 +22,7 @@ func TestConvergenceOfParts(t *testing.T) {
 		"{w: 1, r: 1, n: 2, sync_every: 0}":                      verdict.Holds, // by way of hints
 	} {
 		result := judged(t, head("quorumstore", 4)+text+"parameters: "+parameters+"}", Options{Seed: 1})
-		if v := judgedAs(t, result, Convergence, ""); v.Status != want || want == verdict.Violated && !strings.Contains(render.English(v.Detail), "of key k") {
+		if v := judgedAs(t, result, property.Convergence, ""); v.Status != want || want == verdict.Violated && !strings.Contains(render.English(v.Detail), "of key k") {
 			t.Errorf("%s: %+v, want %s", parameters, v, want)
 		}
 	}
@@ -75,16 +76,16 @@ func TestCausalAndEventual(t *testing.T) {
 		"{replication: none, reads: local}":  verdict.Violated,
 	} {
 		result := judged(t, head("primarybackup", 2)+text+"parameters: "+parameters+"}", Options{Seed: 1})
-		if v := judgedAs(t, result, Causal, ""); v.Status != verdict.Holds || v.IsVacuous() {
+		if v := judgedAs(t, result, property.Causal, ""); v.Status != verdict.Holds || v.IsVacuous() {
 			t.Errorf("%s: %+v", parameters, v)
 		}
-		if v := judgedAs(t, result, Eventual, ""); v.Status != want || v.IsVacuous() || want == verdict.Violated && v.Operation != 4 {
+		if v := judgedAs(t, result, property.Eventual, ""); v.Status != want || v.IsVacuous() || want == verdict.Violated && v.Operation != 4 {
 			t.Errorf("%s: %+v, want %s", parameters, v, want)
 		}
 	}
 	// Replicas that are still cut off from each other need not agree yet.
 	cut := judged(t, head("primarybackup", 2)+text+"parameters: {replication: async, reads: local}, timeline: [{at: 500ms, partition: {isolate: n2}}]}", Options{Seed: 1})
-	if v := judgedAs(t, cut, Eventual, ""); v.Status != verdict.Unknown {
+	if v := judgedAs(t, cut, property.Eventual, ""); v.Status != verdict.Unknown {
 		t.Errorf("a fault lasts, but %+v", v)
 	}
 	// The client goes from a replica that has the answer to one that lacks the question.
@@ -95,7 +96,7 @@ func TestCausalAndEventual(t *testing.T) {
 		timeline: [{at: 500ms, partition: {one-way: {from: n1, to: n2}}}, {at: 3s, crash: n1}, {at: 3500ms, heal: all}],
 		expect: {all: {linearizable: violated, causal: violated}}}`
 	result := judged(t, head("quorumstore", 2)+apart, Options{Seed: 1})
-	if v := judgedAs(t, result, Causal, ""); v.Status != verdict.Violated || !strings.Contains(render.English(v.Detail), `c at n2 read "old" of x`) || v.Step == 0 {
+	if v := judgedAs(t, result, property.Causal, ""); v.Status != verdict.Violated || !strings.Contains(render.English(v.Detail), `c at n2 read "old" of x`) || v.Step == 0 {
 		t.Errorf("%+v", v)
 	}
 }

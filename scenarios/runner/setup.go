@@ -90,3 +90,16 @@ func config(run *spec.Run, seed uint64) sim.Config {
 		StreamTimeout: run.Links.StreamTimeout, DialTimeout: run.Links.DialTimeout, AuditEvery: auditEvery,
 	}
 }
+
+// transaction is what a client asks of the nodes for a transaction on lists.
+func transaction(steps []spec.ListStep) kv.Transaction {
+	var t kv.Transaction
+	for _, step := range steps {
+		c := kv.Command{Op: kv.Get, Key: step.Key}
+		if step.Element != "" {
+			c = kv.Command{Op: kv.Append, Key: step.Key, Value: step.Element}
+		}
+		t.Commands = append(t.Commands, c)
+	}
+	return t
+}

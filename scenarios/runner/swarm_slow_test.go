@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
@@ -41,11 +42,11 @@ func TestSlowClustersAreStable(t *testing.T) {
 					t.Errorf("seed %d: %s", seed, render.English(v.Line()))
 				}
 			}
-			property := Stability
+			name := property.Stability
 			if run.Protocol == "quorumstore" { // It has neither a leader nor sessions.
-				property = Termination
+				name = property.Termination
 			}
-			if v := judgedAs(t, result, property, ""); v.Status != verdict.Holds {
+			if v := judgedAs(t, result, name, ""); v.Status != verdict.Holds {
 				t.Errorf("seed %d: %s", seed, render.English(v.Line()))
 			}
 		})
@@ -99,7 +100,7 @@ func TestStabilityVerdicts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v := judgedAs(t, result, Stability, ""); v.Status != c.want || !strings.Contains(render.English(v.Detail), c.witness) {
+			if v := judgedAs(t, result, property.Stability, ""); v.Status != c.want || !strings.Contains(render.English(v.Detail), c.witness) {
 				t.Errorf("got %s; want %s with %q", render.English(v.Line()), c.want, c.witness)
 			}
 		})

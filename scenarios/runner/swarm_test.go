@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
@@ -380,13 +381,13 @@ func shape(action spec.Action) string {
 func TestSwarmForgives(t *testing.T) {
 	s := newScene(t, head("zab", 3)+"swarm: {faults: [crash]}, expect: {all: {linearizable: violated, durability: holds, prefix: any, "+
 		"happens: [{note: leading}], availability: {n1: 100%}}}}", Options{})
-	before := s.scenario.Runs[0].Expect.Properties[Linearizable]
+	before := s.scenario.Runs[0].Expect.Properties[property.Linearizable]
 	expect := s.lab.Swarm(s.scenario.Runs[0], 1).Expect
-	want := map[string]spec.Verdict{Linearizable: spec.Any, "durability": spec.Holds, "prefix": spec.Any}
+	want := map[string]spec.Verdict{property.Linearizable: spec.Any, "durability": spec.Holds, "prefix": spec.Any}
 	if !reflect.DeepEqual(expect, spec.Expectation{Properties: want}) {
 		t.Errorf("%+v", expect)
 	}
-	if s.scenario.Runs[0].Expect.Properties[Linearizable] != before {
+	if s.scenario.Runs[0].Expect.Properties[property.Linearizable] != before {
 		t.Error("the scenario itself was changed")
 	}
 }

@@ -61,17 +61,3 @@ func TestTransfers(t *testing.T) {
 		t.Errorf("%d moved, %d refused", moved, refused)
 	}
 }
-
-// A value that a transfer replaced is not lost.
-func TestTransferReplaces(t *testing.T) {
-	const ok = history.OK
-	write := operation("A", history.Write, 1000, 1, ok)
-	move := operation("A", history.Transfer, 2000, 1, ok)
-	write.ID, move.ID = 1, 2
-	move.In, move.Key, move.To, move.Amount = history.Value{}, "other", write.Key, 5
-	for _, move.Swapped = range []bool{true, false} {
-		if last := writesOf(history.History{write, move}).last(&write); last == move.Swapped {
-			t.Errorf("swapped %v: the write is the last: %v", move.Swapped, last)
-		}
-	}
-}

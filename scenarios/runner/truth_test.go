@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"quorumlab/checker/measure"
+	"quorumlab/checker/record"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/spec"
 )
 
 const truthScenario = `
@@ -69,11 +69,11 @@ func TestTruth(t *testing.T) {
 		t.Fatalf("faults are %+v, want two", result.Faults)
 	}
 	cut, crash := result.Faults[0], result.Faults[1]
-	if cut.Kind != spec.FaultPartition || cut.Open || cut.From != 2*time.Second || cut.To != 6*time.Second ||
+	if cut.Kind != record.Partition || cut.Open || cut.From != 2*time.Second || cut.To != 6*time.Second ||
 		len(cut.Groups) != 2 || !slices.Equal(cut.Groups[0], []string{"B", "C"}) || !slices.Equal(cut.Groups[1], []string{"A"}) {
 		t.Errorf("the cut is %+v", cut)
 	}
-	if crash.Kind != spec.FaultCrash || crash.Node != "C" || !crash.Open || crash.To != 12*time.Second {
+	if crash.Kind != record.Crash || crash.Node != "C" || !crash.Open || crash.To != 12*time.Second {
 		t.Errorf("the crash is %+v", crash)
 	}
 }

@@ -1,13 +1,16 @@
 package runner
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"quorumlab/checker"
+	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -33,11 +36,11 @@ func TestRotIsCarriedOut(t *testing.T) {
 	if got := strings.Join(faults, ", "); got != "disk-rot-meta, the metadata is damaged" {
 		t.Errorf("what struck: %s", got)
 	}
-	if s.phases.count(spec.FaultDisk) != 1 || !s.phases.lacks(1, s.run.Until) || s.phases.lacks(2, 0) {
-		t.Errorf("%+v", s.phases)
+	if s.recording().CountFaults(record.Disk) != 1 || !s.recorder.Faults.NeedsRepair(1, s.run.Until) || s.recorder.Faults.NeedsRepair(2, 0) {
+		t.Errorf("%+v", s.recording().Health)
 	}
-	if core := s.core(s.phases.settled()); len(core) != 2 || core[0] == 1 || core[1] == 1 {
-		t.Errorf("the core is %v", core)
+	if r := s.recording(); !r.IsImpaired(1) || r.IsImpaired(2) || r.IsImpaired(3) {
+		t.Errorf("only n1 should have halted: %+v", r.Faults)
 	}
 }
 
@@ -50,7 +53,7 @@ func TestClientsLoseCalls(t *testing.T) {
 			lost++
 		}
 	}
-	if judgedAs(t, result, Linearizable, "").Status != verdict.Holds || lost == 0 || lost == len(result.History) {
+	if judgedAs(t, result, property.Linearizable, "").Status != verdict.Holds || lost == 0 || lost == len(result.History) {
 		t.Errorf("%d of %d operations are lost; %+v", lost, len(result.History), result.Verdicts)
 	}
 }
@@ -70,8 +73,8 @@ func TestALostDiskIsEmpty(t *testing.T) {
 	if empty != 1 || s.sim.World.Nodes[1].Up || s.sim.World.Nodes[1].Disk.Durable.Meta != nil {
 		t.Errorf("%d boots with an empty disk; n2: %+v", empty, s.sim.World.Nodes[1].Disk.Durable)
 	}
-	if s.phases.lacks(1, s.run.Until) || !s.phases.lacks(2, s.run.Until) || s.phases.lacks(3, 0) {
-		t.Errorf("%+v", s.phases)
+	if s.recorder.Faults.NeedsRepair(1, s.run.Until) || !s.recorder.Faults.NeedsRepair(2, s.run.Until) || s.recorder.Faults.NeedsRepair(3, 0) {
+		t.Errorf("%+v", s.recording().Health)
 	}
 }
 
@@ -86,20 +89,20 @@ func TestRepairedNodesCount(t *testing.T) {
 			"{at: 2s, disk: n1, lost: true, spared: true}, "+also+"{at: 3s, restart: n1}, "+
 			"{at: 6s, disk: n2, lost: true, spared: true}, {at: 6s, disk: n3, rot: 1, spared: true}]}", Options{})
 		s.play()
-		if s.phases.lacks(1, 6*time.Second) || !s.phases.lacks(2, s.run.Until) || s.phases.count(spec.FaultDisk) != 2 {
-			t.Errorf("%s: %+v", protocol, s.phases)
+		if s.recorder.Faults.NeedsRepair(1, 6*time.Second) || !s.recorder.Faults.NeedsRepair(2, s.run.Until) || s.recording().CountFaults(record.Disk) != 2 {
+			t.Errorf("%s: %+v", protocol, s.recording().Health)
 		}
-		if core := s.core(s.phases.settled()); len(core) != 2 {
-			t.Errorf("%s: the core is %v", protocol, core)
+		r := s.recording()
+		termination := func() verdict.Verdict {
+			return judgedAs(t, &Result{Assessment: checker.Check(t.Context(), r, s.expect)}, property.Termination, "")
 		}
-		j := judgement{x: s.Execution, result: &Result{History: s.clients.history}}
-		if judged, why := j.termination(); judged != verdict.Holds {
-			t.Errorf("%s: %v, %s", protocol, judged, why)
+		if v := termination(); v.Status != verdict.Holds {
+			t.Errorf("%s: %+v", protocol, v)
 		}
-		s.sim.World.Nodes[1].Up = true
-		s.phases.end(place{fault: sim.CrashNode, node: 2}, 6*time.Second)
-		if judged, why := j.termination(); judged != verdict.Violated || !strings.Contains(why, "n2 did not get back by 9s") {
-			t.Errorf("%s: with n2 up: %v, %s", protocol, judged, why)
+		r.World.Nodes[1].Up = true // Pretend that n2 restarted at once, but recovered nothing.
+		r.Faults = slices.DeleteFunc(r.Faults, func(f record.FaultSpan) bool { return f.Open && f.Node == "n2" })
+		if v := termination(); v.Status != verdict.Violated || !v.Detail.Has("check.termination.not-repaired") {
+			t.Errorf("%s: with n2 up: %+v", protocol, v)
 		}
 	}
 }

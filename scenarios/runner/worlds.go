@@ -2,6 +2,7 @@ package runner
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,7 +96,7 @@ func checkWorld(protocol protocols.Protocol) error {
 	for _, p := range slices.Concat(worldParameters(protocol), ownParameters(protocol)) {
 		names = append(names, p.Name)
 	}
-	for _, name := range sortedKeys(protocol.Lab.CheckBounds) {
+	for _, name := range slices.Sorted(maps.Keys(protocol.Lab.CheckBounds)) {
 		if !slices.Contains(names, name) {
 			return fmt.Errorf("the World of %s sets %q, which does not exist; %s", protocol.Name, name, hint.For(name, names))
 		}

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
+	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
@@ -101,7 +102,7 @@ func (l *Branch) Check(ctx context.Context) error {
 // function returns record, which stores the verdicts and must be called by the goroutine that owns
 // the branch.
 func (l *Branch) PrepareCheck() func(context.Context) (record func(), err error) {
-	running, initial := l.execution, runner.Initial(l.Run)
+	running, initial := l.execution, record.InitialWrites(l.Run.Initial)
 	return func(ctx context.Context) (func(), error) {
 		var points map[int]int64
 		result, err := running.Check(ctx)

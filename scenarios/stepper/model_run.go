@@ -8,9 +8,12 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/checker"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/history"
+	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols/i18n"
@@ -102,7 +105,7 @@ func (c *ModelRun) recordHistory(l *Branch) {
 		// A model step may consist of several simulator steps. An operation is invoked in the first
 		// of them and returns in the last.
 		step := int(op.Invoke / history.TicksPerStep)
-		moment := runner.StepRange{Invoke: uint64(l.simSteps[max(step, 1)-1] + min(step, 1))}
+		moment := record.StepRange{Invoke: uint64(l.simSteps[max(step, 1)-1] + min(step, 1))}
 		if op.Return != history.Never {
 			moment.Return = uint64(max(1, l.simSteps[op.Return/history.TicksPerStep]))
 		}
@@ -112,7 +115,7 @@ func (c *ModelRun) recordHistory(l *Branch) {
 	l.linearizationPoints, _ = history.LinearizationPoints(context.Background(), all, history.KV(), options) // Transactions have no points.
 	if found, err := history.Check(context.Background(), all, history.KV(), options); err == nil {
 		for i := range l.result.Verdicts {
-			if v := &l.result.Verdicts[i]; v.Property == runner.Linearizable {
+			if v := &l.result.Verdicts[i]; v.Property == property.Linearizable {
 				v.Operation = found.OffendingID
 			}
 		}
@@ -187,7 +190,7 @@ func samePairs(a, b []network.Pair) bool {
 
 // judge reports which of the model's properties a run violates, and at which step.
 func (c *ModelRun) judge(l *Branch) *runner.Result {
-	result := &runner.Result{Steps: uint64(l.simSteps[len(l.path.Steps)])}
+	result := &runner.Result{Recording: checker.Recording{Steps: uint64(l.simSteps[len(l.path.Steps)])}}
 	expander, expected := c.model.Expander(), string(spec.Holds)
 	if c.trace.Parameters["scenario"] != "" {
 		expected = "" // that is for the scenario to say

@@ -8,8 +8,8 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -126,7 +126,7 @@ func testChecked(t *testing.T, prompt string) {
 	if err != nil || len(path.Steps) > result.Branch().Len() || prompt == "any" && len(path.Steps) < result.Branch().Len() || acts == 0 {
 		t.Errorf("saved and read again: %v, %d acts", err, acts)
 	}
-	if p := result.Branch().Properties(result.Step()); len(p) == 0 || p[0].State == stepper.Violated && p[0].Property != runner.Linearizable {
+	if p := result.Branch().Properties(result.Step()); len(p) == 0 || p[0].State == stepper.Violated && p[0].Property != property.Linearizable {
 		t.Errorf("found %+v", p)
 	}
 }
@@ -142,7 +142,7 @@ func checkCalls(t *testing.T, line *stepper.Branch, prompt string) {
 		}
 		if c.Violates != "" {
 			offending++
-			if c.Violates != runner.Linearizable || c.Return != line.Len() || c.Point != 0 {
+			if c.Violates != property.Linearizable || c.Return != line.Len() || c.Point != 0 {
 				t.Errorf("%s: the answer that does not fit: %+v, of %d steps", prompt, c, line.Len())
 			}
 		} else if c.Return > 0 && (c.Point < c.Invoke || c.Point > c.Return) {

@@ -9,6 +9,8 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim/render"
 )
 
 // Cue is a line of narration: it is told from Step on.
@@ -163,7 +165,7 @@ func (t *Tree) Ending() (givenUp string, try []Suggestion) {
 	if len(t.NodeNames()) > 1 {
 		try = append(try, Suggestion{"P", "Go back with N and partition the nodes. Who still answers?"})
 	}
-	return "Given up: " + strings.Join(t.Branch().Result().Tradeoffs(1), "; "), try[:min(len(try), 2)]
+	return "Given up: " + render.English(i18n.Clauses(t.Branch().Result().Tradeoffs(1)...)), try[:min(len(try), 2)]
 }
 
 // Consequence says what a judged branch changed in the verdicts; "" if there is nothing to say.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 )
 
@@ -57,10 +57,10 @@ func (l *Branch) Properties(step int) []PropertyProgress {
 	all := make([]PropertyProgress, 0, len(l.result.Verdicts))
 	for _, v := range l.result.Verdicts {
 		if len(l.Interventions) > 0 {
-			if v.Property == runner.Happens { // it was expected only of the run as planned
+			if v.Property == property.Happens { // it was expected only of the run as planned
 				continue
 			}
-			if !v.Measured.IsZero() && !v.AsExpected && v.Property != runner.AvailableAs { // a time is judged by the bound that the scenario sets
+			if !v.Measured.IsZero() && !v.AsExpected && v.Property != property.Availability { // a time is judged by the bound that the scenario sets
 				v.Status = map[bool]verdict.Status{true: verdict.Holds, false: verdict.Violated}[v.Expected == string(verdict.Violated)]
 			}
 			v.Expected, v.AsExpected = "", true
@@ -81,7 +81,7 @@ func (l *Branch) first(v *verdict.Verdict) int {
 		return 0
 	case v.Step > 0 && int(v.Step) <= l.Len():
 		return int(v.Step)
-	case v.Property == runner.AvailableAs || v.Property == runner.WaitsAs || v.Property == runner.InDoubtAs:
+	case v.Property == property.Availability || v.Property == property.Waits || v.Property == property.InDoubt:
 		return l.lastBroken()
 	}
 	return l.Len()
@@ -93,7 +93,7 @@ func stateOf(v *verdict.Verdict, first, step, last int) PropertyState {
 		return Violated
 	case v.Status == verdict.Unknown:
 		return Open
-	case v.Invariant || v.Property == runner.Linearizable || v.Property == runner.NoFailure || step >= last:
+	case v.Invariant || v.Property == property.Linearizable || v.Property == property.NoFailure || step >= last:
 		return Holds
 	}
 	return Open // it depends on the whole run

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 
+	"quorumlab/checker"
 	"quorumlab/checker/recorded"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
@@ -94,7 +95,7 @@ func (v *RecordedRun) execute(ctx context.Context, l *Branch) (*Branch, error) {
 	if err = errors.Join(err, worldErr); err != nil {
 		return nil, err
 	}
-	l.result = &runner.Result{Verdicts: report.Verdicts, Steps: uint64(l.Len())}
+	l.result = &runner.Result{Assessment: checker.Assessment{Verdicts: report.Verdicts}, Recording: checker.Recording{Steps: uint64(l.Len())}}
 	return l, nil
 }
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"quorumlab/scenarios/runner"
+	"quorumlab/checker/property"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -20,7 +20,7 @@ func TestGlance(t *testing.T) {
 		}
 		return facts[at]
 	}
-	if result.GoToStep(v.ViolatedAt); v.Property != runner.Linearizable || !slices.Equal(fact("V").Values, []string{"V1", "V0"}) {
+	if result.GoToStep(v.ViolatedAt); v.Property != property.Linearizable || !slices.Equal(fact("V").Values, []string{"V1", "V0"}) {
 		t.Errorf("at the violation of %s V is %v", v.Property, fact("V").Values)
 	}
 	for result.GoToStep(1); !fact("V").Changed[0]; result.GoToStep(result.Step() + 1) {

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"quorumlab/checker/property"
 	"quorumlab/network"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -88,15 +89,15 @@ func state(t testing.TB, result *stepper.Tree, property string) stepper.Property
 func TestLesson(t *testing.T) {
 	result := open(t, "cap-partition", 1)
 	v := result.Violations()[0]
-	if v.Property != runner.Linearizable {
+	if v.Property != property.Linearizable {
 		t.Fatalf("found %+v", v)
 	}
 	result.GoToStep(v.ViolatedAt - 1)
-	if p := state(t, result, runner.Linearizable); p.State != stepper.Holds {
+	if p := state(t, result, property.Linearizable); p.State != stepper.Holds {
 		t.Errorf("a step before it is %s", p.State)
 	}
 	result.GoToStep(result.Step() + 1)
-	if p := state(t, result, runner.Linearizable); p.State != stepper.Violated || p.Detail.IsZero() {
+	if p := state(t, result, property.Linearizable); p.State != stepper.Violated || p.Detail.IsZero() {
 		t.Errorf("then it is %+v", p)
 	}
 	ops := result.Branch().Operations(result.Step(), 9)
@@ -115,7 +116,7 @@ func TestLesson(t *testing.T) {
 	}
 	act(t, result, intervention)
 	result.GoToStep(result.Branch().Len())
-	if p := state(t, result, runner.Linearizable); p.State != stepper.Holds || result.Branch().Name != "branch 1" {
+	if p := state(t, result, property.Linearizable); p.State != stepper.Holds || result.Branch().Name != "branch 1" {
 		t.Errorf("without the cut it is %+v, on %s", p, result.Branch().Name)
 	}
 	if result.Undo(); result.Branch().Parent != nil || result.Step() != cut-1 {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker/property"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/shrink"
 	"quorumlab/checker/verdict"
@@ -120,7 +121,7 @@ func (s *shrinking) witness(run spec.Run) *verdict.Verdict {
 		s.struck = &struck
 	}
 	// Availability during a fault and without one are different figures.
-	if s.failure.Property == runner.AvailableAs && struck != *s.struck {
+	if s.failure.Property == property.Availability && struck != *s.struck {
 		return nil
 	}
 	at := slices.IndexFunc(result.Verdicts, func(v verdict.Verdict) bool {

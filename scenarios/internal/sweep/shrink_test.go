@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim"
 	"quorumlab/sim/render"
 	"quorumlab/sim/trace"
 )
@@ -116,7 +116,7 @@ func TestFailuresOfSweepsReplay(t *testing.T) {
 func TestShrinkOfWhatDoesNotFail(t *testing.T) {
 	lab := newTestLab(t)
 	scenario := parsed(t, lab, rare)[0]
-	failure := Failure{Scenario: "rare", Verdict: verdict.Verdict{Run: "main", Property: runner.Linearizable}, Seed: 1, Document: scenario}
+	failure := Failure{Scenario: "rare", Verdict: verdict.Verdict{Run: "main", Property: property.Linearizable}, Seed: 1, Document: scenario}
 	if _, err := Shrink(context.Background(), lab, failure, nil); err == nil || !strings.Contains(err.Error(), "does not fail in linearizable") {
 		t.Errorf("%v", err)
 	}
@@ -229,8 +229,8 @@ func TestFailureOfANode(t *testing.T) {
 	}
 	result := &report.Runs[0]
 	v := report.Verdicts[0]
-	failure, ok := result.Failure.(*sim.Failure)
-	if !ok || v.Property != runner.NoFailure || v.Status != verdict.Violated || v.Step != failure.Step || !strings.Contains(render.English(v.Detail), "boom") {
+	failure := result.Failure
+	if failure == nil || v.Property != property.NoFailure || v.Status != verdict.Violated || v.Step != failure.Step || !strings.Contains(render.English(v.Detail), "boom") {
 		t.Fatalf("%+v, failure %v", v, result.Failure)
 	}
 	if report.Passed() || result.Steps != failure.Step-1 || result.Duration >= scenario.Runs[0].Until {
@@ -239,7 +239,7 @@ func TestFailureOfANode(t *testing.T) {
 	for _, v := range report.Verdicts[1:] {
 		want := verdict.Holds
 		switch {
-		case slices.Contains([]string{runner.Termination, runner.Convergence, runner.AvailableAs, runner.WaitsAs, runner.Happens}, v.Property):
+		case slices.Contains([]string{property.Termination, property.Convergence, property.Availability, property.Waits, property.Happens}, v.Property):
 			want = verdict.Unknown
 		case v.IsVacuous():
 			want = verdict.Vacuous
@@ -256,7 +256,7 @@ func TestFailureOfANode(t *testing.T) {
 		t.Errorf("the replay gave %+v", again)
 	}
 	found, err := FailureInTrace(context.Background(), lab, strings.NewReader(file.String()))
-	if err != nil || found.Property != runner.NoFailure {
+	if err != nil || found.Property != property.NoFailure {
 		t.Fatalf("%+v, %v", found, err)
 	}
 	shrunk, err := Shrink(context.Background(), lab, found, nil)

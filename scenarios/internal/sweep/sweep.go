@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"quorumlab/checker"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
@@ -206,7 +208,7 @@ func sweepSeed(ctx context.Context, l *runner.Runner, sweep *Options, seed uint6
 			found.Undecided = append(found.Undecided, Failure{
 				Scenario: scenario.Name, Seed: seed, Mode: sweep.Mode, Document: scenario,
 				Verdict: verdict.Verdict{
-					Run: scenario.Runs[0].Name, Property: runner.Happens, Status: verdict.Unknown, Expected: string(verdict.Holds),
+					Run: scenario.Runs[0].Name, Property: property.Happens, Status: verdict.Unknown, Expected: string(verdict.Holds),
 					Detail: i18n.Plain(runner.ErrSwarmless.Error()),
 				},
 			})
@@ -221,7 +223,7 @@ func each(ctx context.Context, l *runner.Runner, scenario *spec.Scenario, wanted
 	for i := range scenario.Runs {
 		for _, v := range variants(l, scenario.Runs[i], wanted, options.Seed) {
 			options := options
-			if v.run.Expect.Properties[runner.Linearizable] == spec.Any {
+			if v.run.Expect.Properties[property.Linearizable] == spec.Any {
 				options.MaxSearchSteps = 10_000 // much work for an answer that counts for nothing
 			}
 			result, err := l.Execute(ctx, scenario, &v.run, options)
@@ -263,8 +265,10 @@ func (r *Report) take(scenario *spec.Scenario, result *runner.Result, mode Mode,
 	r.VirtualSeconds += result.Duration.Seconds()
 	r.addUnchecked(scenario.Name+"/", result.Unchecked)
 	// Faults may keep one seed from testing anything. The sweep is inconclusive only if no seed does.
-	if mode == Swarm && !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == runner.Happens && v.Subject == runner.IdleSubject }) {
-		r.Tested[expectation(scenario.Name, result.Run.Name, runner.Happens, runner.IdleSubject)]++
+	if mode == Swarm && !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
+		return v.Property == property.Happens && v.Subject == checker.NoOperations
+	}) {
+		r.Tested[expectation(scenario.Name, result.Run.Name, property.Happens, checker.NoOperations)]++
 	}
 	for i := range result.Verdicts {
 		v := &result.Verdicts[i]
@@ -285,13 +289,20 @@ func (r *Report) take(scenario *spec.Scenario, result *runner.Result, mode Mode,
 	for _, phrase := range slices.Sorted(maps.Keys(result.ConditionCounts)) {
 		r.Reached[place+phrase] += uint64(min(1, result.ConditionCounts[phrase]))
 	}
-	for _, milestone := range slices.Sorted(maps.Keys(result.Milestones)) {
-		r.Reached[result.Run.Protocol+": "+milestone] += uint64(result.Milestones[milestone])
+	for milestone, reached := range result.Milestones {
+		count(r.Reached, result.Run.Protocol+": "+milestone, reached)
 	}
 	for _, v := range result.Verdicts {
-		if v.Invariant || v.Property == runner.Linearizable {
+		if v.Invariant || v.Property == property.Linearizable {
 			name := result.Run.Protocol + ": " + v.Property
 			r.Tested[name] += map[bool]uint64{false: 1, true: 0}[v.IsVacuous()]
 		}
+	}
+}
+
+// count makes sure that counts has the key, and increments it if occurred is true.
+func count(counts map[string]uint64, key string, occurred bool) {
+	if counts[key] += 0; occurred {
+		counts[key]++
 	}
 }

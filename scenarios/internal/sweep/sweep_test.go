@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -47,7 +49,7 @@ func TestCanary(t *testing.T) {
 		t.Errorf("%d of 2000 runs failed, want about 20", n)
 	}
 	for _, f := range report.Failed {
-		if f.Property != runner.Linearizable || f.Mode != Scripted || f.Mutant != "canary-1-percent" {
+		if f.Property != property.Linearizable || f.Mode != Scripted || f.Mutant != "canary-1-percent" {
 			t.Errorf("%+v", f)
 		}
 	}
@@ -111,7 +113,7 @@ func TestNeverReached(t *testing.T) {
 	if len(report.Reached) != 3+len(milestonesOf(t, "primarybackup")) {
 		t.Errorf("counted are %v", report.Reached)
 	}
-	if len(report.Failed) != 5 || report.Failed[0].Property != runner.Happens || report.Failed[0].Subject != "it halts" {
+	if len(report.Failed) != 5 || report.Failed[0].Property != property.Happens || report.Failed[0].Subject != "it halts" {
 		t.Errorf("%+v", report.Failed)
 	}
 	// Shrinking aims at just that: nothing is needed for it not to happen.
@@ -138,7 +140,7 @@ func TestUnknownIsCounted(t *testing.T) {
 		t.Fatalf("one node converges with nobody, yet %+v, %v", report, err)
 	}
 	for i, undecided := range report.Undecided {
-		if undecided.Property != runner.Convergence || undecided.Seed != uint64(i+1) || undecided.Detail.IsZero() {
+		if undecided.Property != property.Convergence || undecided.Seed != uint64(i+1) || undecided.Detail.IsZero() {
 			t.Errorf("undecided: %+v", undecided)
 		}
 	}
@@ -301,7 +303,7 @@ func TestNothingRan(t *testing.T) {
 // TestSwarmSeedMayTestNothing: a sweep is inconclusive only if none of its seeds tests anything.
 func TestSwarmSeedMayTestNothing(t *testing.T) {
 	scenario := &spec.Scenario{}
-	idleRun := runner.Result{Verdicts: []verdict.Verdict{{Property: runner.Happens, Subject: runner.IdleSubject, Status: verdict.Unknown}}}
+	idleRun := runner.Result{Assessment: checker.Assessment{Verdicts: []verdict.Verdict{{Property: property.Happens, Subject: checker.NoOperations, Status: verdict.Unknown}}}}
 	for busy, want := range []int{1, 0} {
 		report := Report{Reached: map[string]uint64{}, Tested: map[string]uint64{}}
 		report.take(scenario, &idleRun, Swarm, runner.Options{})

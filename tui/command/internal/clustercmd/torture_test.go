@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"quorumlab/scenarios/runner"
+	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -31,7 +32,7 @@ func testTorture(t *testing.T, protocol string) {
 	if jsonErr := json.Unmarshal(out, &r); err != nil || jsonErr != nil {
 		t.Fatalf("%v, %v: %s%s", err, jsonErr, out, said.String())
 	}
-	if len(r.Unplayed) != 1 || !strings.Contains(r.Unplayed[0], "clock-jump: impossible on real nodes") {
+	if len(r.Unplayed) != 1 || !strings.Contains(render.English(r.Unplayed[0]), "clock-jump: impossible on real nodes") {
 		t.Errorf("not played: %q", r.Unplayed)
 	}
 	// What it leaves can be judged and replayed by hand.

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/history/workloads"
+	"quorumlab/checker/property"
 	"quorumlab/network/wasi"
-	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -60,7 +60,7 @@ func (f *foreignFlags) add(cmd *cobra.Command, faults string) {
 	cli.CountFlag(cmd, &f.rate, "rate", 50, 1, math.MaxInt, "with --node: requests per second, of all clients together; about half are reads")
 	set.DurationVar(&f.limit, "time-limit", 10*time.Second, "with --node: for how long there are requests and faults")
 	set.StringSliceVar(&f.faults, "faults", []string{faults}, "with --node: the `kinds` of fault that the seed draws: "+strings.Join(faultNames(), ", "))
-	set.StringVar(&f.consistency, "consistency", runner.Strictest(), "with --node: the isolation `level` that transactions must keep")
+	set.StringVar(&f.consistency, "consistency", property.StrictestIsolation(), "with --node: the isolation `level` that transactions must keep")
 	cli.RestrictFlag(cmd, "workload", "workload", workloads.Names)
 	cli.RestrictFlag(cmd, "faults", "kind", faultNames)
 	cli.RestrictFlag(cmd, "consistency", "isolation level", levelNames)
@@ -107,8 +107,8 @@ func (f *foreignFlags) document() string {
 	if kinds := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(f.faults))), func(kind string) bool { return kind == noFaults }); len(kinds) > 0 {
 		fmt.Fprintf(&b, "swarm: {faults: [%s], until: %v}\n", strings.Join(kinds, ", "), f.limit)
 	}
-	if w.Model != nil && f.consistency != runner.Strictest() {
-		fmt.Fprintf(&b, "expect: {all: {%s: holds, %s: any}}\n", f.consistency, runner.Strictest())
+	if w.Model != nil && f.consistency != property.StrictestIsolation() {
+		fmt.Fprintf(&b, "expect: {all: {%s: holds, %s: any}}\n", f.consistency, property.StrictestIsolation())
 	}
 	return b.String()
 }

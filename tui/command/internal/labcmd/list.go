@@ -13,6 +13,7 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
 	"quorumlab/checker/recorded"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
@@ -124,7 +125,7 @@ func (l *lab) entries(kind string) ([]listed, error) {
 			return listed{m.Name, text, form}
 		}), nil
 	case "invariants":
-		all := slices.Concat(invariant.All(l.promising()...), []invariant.Description{refine.Description()}, runner.Properties())
+		all := slices.Concat(invariant.All(l.promising()...), []invariant.Description{refine.Description()}, property.All())
 		return cli.Map(all, func(d invariant.Description) listed {
 			form := cli.JSONObject{"name": d.Name, "sentence": d.Statement, "source": d.Source}
 			if stages := l.stages(d.Name); stages != nil { // else it is a property of whole runs
@@ -158,7 +159,7 @@ func (l *lab) rowText(r course.Row) string {
 		names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Expected)), func(of string) bool { return r.Expected[of] != string(expected) })
 		slices.SortStableFunc(names, func(a, b string) int { return slices.Index(r.Story, a) - slices.Index(r.Story, b) })
 		if len(names) > 0 {
-			cli.PrintParagraph(&w, "      "+l.Paint.ForStatus(expected, ""), "        ", strings.Join(cli.Map(names, func(of string) string { return cmp.Or(r.Words[of], of) }), "; "))
+			cli.PrintParagraph(&w, "      "+l.Paint.ForStatus(expected, ""), "        ", strings.Join(cli.Map(names, func(of string) string { return cmp.Or(render.English(r.Words[of]), of) }), "; "))
 		}
 	}
 	return w.String()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/checker"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/history"
@@ -237,11 +238,7 @@ func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	found, err := runner.Seen{History: ops, Search: history.Options{MaxSteps: runner.LinearSteps}}.Judge(ctx, runner.Linearizable)
-	judged := verdict.Verdict{
-		Property: runner.Linearizable, Status: found.Status, Detail: found.Explanation, Exercised: uint64(found.Exercised),
-	}
-	judged.Expect(string(verdict.Holds))
+	judged, err := checker.CheckHistory(ctx, ops)
 	return []verdict.Verdict{judged}, err
 }
 

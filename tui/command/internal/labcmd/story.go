@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -40,13 +42,14 @@ func (l *lab) printStory(story []runner.Event, cited []uint64) {
 		if line.Kind == runner.NarrationEvent {
 			kind = ""
 		}
+		text := render.English(line.Text)
 		if slices.Contains(cited, line.Step) {
-			line.Text += fmt.Sprintf(" (step %d)", line.Step)
+			text += fmt.Sprintf(" (step %d)", line.Step)
 		}
 		if line.Kind != runner.NarrationEvent && line.Kind != runner.QuestionEvent { // narration is translated with its scenario
-			line.Text = l.Say(line.Text)
+			text = l.Say(text)
 		}
-		tell(line.At, kind, line.Text)
+		tell(line.At, kind, text)
 		if line.Answer != "" {
 			tell(line.At, "answer", line.Answer)
 		}
@@ -65,7 +68,7 @@ func withClients(result *runner.Result) []runner.Event {
 	story := slices.Clone(result.Events)
 	tell := func(at int64, step uint64, format string, args ...any) {
 		story = append(story, runner.Event{
-			At: time.Duration(at), Step: step, Kind: runner.ClientEvent, Text: fmt.Sprintf(format, args...),
+			At: time.Duration(at), Step: step, Kind: runner.ClientEvent, Text: i18n.Plain(fmt.Sprintf(format, args...)),
 		})
 	}
 	for i := range result.History {
@@ -133,9 +136,9 @@ func (l *lab) printRun(result *runner.Result, operations int) {
 		cli.PrintParagraph(l.Out, "  maintenance: ", "    ", result.Maintenance)
 	}
 	if len(result.Unplayed) > 0 {
-		cli.PrintParagraph(l.Out, "  ", "    ", l.Say("not played: "+strings.Join(result.Unplayed, "; ")))
+		cli.PrintParagraph(l.Out, "  ", "    ", l.Say("not played: "+render.English(i18n.Clauses(result.Unplayed...))))
 	}
-	cli.PrintParagraph(l.Out, "  ", "    ", l.Say("given up: "+strings.Join(result.Tradeoffs(0), "; ")))
+	cli.PrintParagraph(l.Out, "  ", "    ", l.Say("given up: "+render.English(i18n.Clauses(result.Tradeoffs(0)...))))
 }
 
 // ofApplications returns the verdicts to print. If a run has applications it is about them: the
@@ -148,7 +151,7 @@ func (l *lab) ofApplications(run *spec.Run, verdicts []verdict.Verdict) []verdic
 	count := map[verdict.Status]int{}
 	rest := slices.DeleteFunc(slices.Clone(verdicts), func(v verdict.Verdict) bool {
 		_, named := run.Expect.Properties[v.Property]
-		plain := service.HasInvariant(v.Property) && !named && v.AsExpected || v.Property == runner.Linearizable && v.Status == verdict.Vacuous && v.AsExpected
+		plain := service.HasInvariant(v.Property) && !named && v.AsExpected || v.Property == property.Linearizable && v.Status == verdict.Vacuous && v.AsExpected
 		if plain {
 			count[v.Status]++
 		}
@@ -171,7 +174,7 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 			untested = append(untested, v.Property)
 		case v.Status == verdict.Unknown && v.Detail.IsZero() && v.Measured.IsZero():
 			unknown = append(unknown, v.Property)
-		case same && v.Symbol() == verdict.SymbolHolds && v.Property != runner.Linearizable:
+		case same && v.Symbol() == verdict.SymbolHolds && v.Property != property.Linearizable:
 			plain = append(plain, v.Property)
 		default:
 			l.printVerdict(v)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
@@ -104,7 +105,7 @@ func TestReportCode(t *testing.T) {
 	}
 	for _, test := range []struct {
 		name     string
-		failure  error
+		failure  *sim.Failure
 		verdicts []verdict.Verdict
 		want     int
 	}{
@@ -115,7 +116,7 @@ func TestReportCode(t *testing.T) {
 		{"panic", &sim.Failure{Deterministic: true}, []verdict.Verdict{judged(verdict.Violated, false)}, cli.ExitViolated},
 		{"chance", &sim.Failure{}, []verdict.Verdict{judged(verdict.Violated, false)}, cli.ExitInternal},
 	} {
-		report := &runner.Report{Verdicts: test.verdicts, Runs: []runner.Result{{Failure: test.failure}}}
+		report := &runner.Report{Verdicts: test.verdicts, Runs: []runner.Result{{Recording: checker.Recording{Failure: test.failure}}}}
 		if got := reportCode(report); got != test.want {
 			t.Errorf("%s: exit code %d, want %d", test.name, got, test.want)
 		}

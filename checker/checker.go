@@ -1,0 +1,229 @@
+// Package checker decides whether a run was correct.
+//
+// A [Recorder] observes the steps of a run and produces a [Recording]. [Check] compares the
+// recording with the [Expectations] and returns one [Verdict] for each property and bound: the
+// consistency of the client history, the protocol's invariants, termination, the final state,
+// availability, latencies and the number of times that events occurred. Simulated runs, runs on
+// real processes and continuations of model-checked paths all go through Check, and no caller
+// changes a verdict afterwards.
+//
+// [CheckHistory] checks a history for which there is no recording. [CheckFindings] and
+// [CheckPath] give verdicts on the results of the model checker.
+//
+// # Nothing passes because nothing ran
+//
+// Each verdict counts the occasions on which the run could have violated its property. If there
+// were none, the verdict is vacuous; if the expectations name that property, it is unknown, which
+// makes the run inconclusive.
+package checker
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"quorumlab/checker/expect"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/property"
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/recipes"
+	"quorumlab/sim"
+)
+
+// Verdict is the status of one property in one run, together with what was expected of it.
+type Verdict = verdict.Verdict
+
+// Expectations lists the properties and bounds that a run must satisfy.
+type Expectations = expect.Expectations
+
+// Recorder is a sim.Observer that turns the steps of one run into a Recording.
+type Recorder = record.Recorder
+
+// RecorderConfig says what a Recorder records.
+type RecorderConfig = record.Config
+
+// Recording is what a Recorder has observed of a run that has ended.
+type Recording = record.Recording
+
+// NewRecorder returns a recorder for a run that starts in the given world. It returns an error if
+// the protocol declares an invalid invariant.
+func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
+	return record.NewRecorder(w, config)
+}
+
+// Assessment is the result of checking a recorded run.
+type Assessment struct {
+	// Verdicts holds one verdict for each property and bound. Causes come before their likely
+	// consequences, so the first unexpected verdict is the one to report.
+	Verdicts []Verdict
+	// Availability holds the share of operations that succeeded in time, by side and kind.
+	Availability []measure.SideShare
+	// ConditionCounts maps the subject of each condition that requires an event to the number of
+	// times that the event occurred.
+	ConditionCounts map[string]int64
+	// Work counts the operations that a real cluster completed. It is nil for a simulated run.
+	Work *Work
+	// lostWrites is the number of lost acknowledged writes, if a condition requires some.
+	lostWrites int64
+	// longWaits describes the waits whose verdicts are violated.
+	longWaits []i18n.Message
+}
+
+// NoOperations is the subject of the unknown verdict on property.Happens that a run gets if it
+// expects nothing in particular and no client operation exercised any property.
+const NoOperations = "operations"
+
+// Check compares a recorded run with the expectations that its recorder was given. If ctx ends,
+// the searches that are cut short have unknown verdicts. Check panics if the recorded history is
+// malformed, which would be a bug in the recorder.
+func Check(ctx context.Context, recording *Recording, expectations Expectations) Assessment {
+	c := &runChecker{run: recording, expect: &expectations}
+	if recording.Refinement != nil { // A step that the specification forbids explains all else.
+		c.addInvariant(*recording.Refinement)
+	}
+	c.checkNodeFailure()
+	c.checkConsistency(ctx)
+	for _, v := range recording.Invariants {
+		c.addInvariant(v)
+	}
+	c.checkWorkload(ctx)
+	if expectations.Liveness > 0 || expectations.Names(property.Termination) {
+		c.checkAtEnd(property.Termination, c.termination)
+	}
+	if expectations.Names(property.Convergence) {
+		c.checkAtEnd(property.Convergence, c.convergence)
+	}
+	if expectations.Names(property.LockAvailable) {
+		c.checkAtEnd(property.LockAvailable, c.lockAvailable)
+	}
+	for _, v := range recording.Timing {
+		c.add(v)
+	}
+	c.addUnchecked()
+	c.checkMeasurements()
+	c.Verdicts = append(c.Verdicts, checkNotIdle(&recording.Plan, c.expect, len(recording.History) > 0, c.Verdicts)...)
+	c.checkConditions()
+	if recording.Real {
+		c.checkWork()
+	}
+	if recording.Explored {
+		c.restateForModelChecker()
+	}
+	if expectations.Waived {
+		c.waiveExpectations()
+	}
+	return c.Assessment
+}
+
+// runChecker holds the inputs of one call of Check, and the assessment so far.
+type runChecker struct {
+	Assessment
+	run    *Recording
+	expect *Expectations
+}
+
+// add appends the verdict on a property, and compares it with the expectation. A property that the
+// expectations do not name must hold. One that they name is unknown if the run never exercised it.
+func (c *runChecker) add(v Verdict) {
+	expected, named := c.expect.Properties[v.Property]
+	if !named {
+		expected = expect.Holds
+	} else if v.Status == verdict.Holds && v.IsVacuous() && expected != expect.Any {
+		v.Status, v.Detail = verdict.Unknown, i18n.First(v.Detail, i18n.New("check.not-exercised"))
+	}
+	v.Run, v.Named = c.run.Name, named
+	v.Expect(expected)
+	c.Verdicts = append(c.Verdicts, v)
+}
+
+// addInvariant is like add, for a property that was checked after every step.
+func (c *runChecker) addInvariant(v Verdict) {
+	v.Invariant = true
+	c.add(v)
+}
+
+// addUnchecked adds an unknown verdict for each required property that has no verdict yet, such
+// as an isolation level in a run without transactions.
+func (c *runChecker) addUnchecked() {
+	for _, name := range slices.Sorted(maps.Keys(c.expect.Properties)) {
+		if c.expect.Properties[name] != expect.Any && !hasVerdict(c.Verdicts, name) {
+			c.add(Verdict{Property: name, Status: verdict.Unknown, Detail: i18n.New("check.not-applicable")})
+		}
+	}
+}
+
+// hasVerdict reports whether any of the verdicts is on the named property.
+func hasVerdict(verdicts []Verdict, name string) bool {
+	return slices.ContainsFunc(verdicts, func(v Verdict) bool { return v.Property == name })
+}
+
+// checkAtEnd adds the verdict that check returns for a property of the end of the run. The verdict
+// is unknown if a node failure ended the run early.
+func (c *runChecker) checkAtEnd(name string, check func() (verdict.Status, i18n.Message)) {
+	v := Verdict{Property: name, Status: verdict.Unknown, Detail: i18n.New("check.ended-early")}
+	if c.run.Failure == nil {
+		v.Status, v.Detail = check()
+	}
+	if v.Status != verdict.Unknown {
+		v.Exercised = 1
+	}
+	c.add(v)
+}
+
+// checkNodeFailure adds the verdict on property.NoFailure if a node panicked or was
+// nondeterministic, or if the expectations name that property.
+func (c *runChecker) checkNodeFailure() {
+	v := Verdict{Property: property.NoFailure, Status: verdict.Holds, Exercised: c.run.Steps}
+	if failure := c.run.Failure; failure != nil {
+		v.Status, v.Detail, v.Step = verdict.Violated, i18n.Plain(failure.Error()), failure.Step
+	} else if !c.expect.Names(property.NoFailure) {
+		return
+	}
+	c.add(v)
+}
+
+// checkNotIdle returns one unknown verdict if a run would pass without having shown anything: it
+// expects nothing in particular, and neither clients nor applications exercised any of the given
+// verdicts. Otherwise it returns nil.
+func checkNotIdle(plan *record.Plan, expectations *Expectations, hasOperations bool, verdicts []Verdict) []Verdict {
+	for _, expected := range expectations.Properties {
+		if expected != expect.Any {
+			return nil
+		}
+	}
+	exercised := slices.ContainsFunc(verdicts, func(v Verdict) bool { return !v.IsVacuous() })
+	if exercised && hasOperations || expectations.HasBounds() || plan.HasApplications && slices.ContainsFunc(verdicts, isExercisedByApplication) {
+		return nil
+	}
+	return []Verdict{{
+		Run: plan.Name, Property: property.Happens, Subject: NoOperations, Status: verdict.Unknown, Expected: expect.Holds,
+		Detail: i18n.New("check.no-operations"),
+	}}
+}
+
+// isExercisedByApplication reports whether v is on an invariant of an application, such as mutual
+// exclusion, and is not vacuous. Applications exercise their invariants without any clients.
+func isExercisedByApplication(v Verdict) bool {
+	return !v.IsVacuous() && slices.ContainsFunc(recipes.All(), func(r recipes.Recipe) bool { return protocols.IndexOfInvariant(r.Invariants, v.Property) >= 0 })
+}
+
+// waiveExpectations makes every verdict acceptable, for a run that a user has changed by hand.
+// Verdicts on event counts are dropped, because they only make sense for the planned run. A time
+// that misses its bound counts as violated if the bound was a limit, and as holding if the bound
+// demanded a long time.
+func (c *runChecker) waiveExpectations() {
+	c.Verdicts = slices.DeleteFunc(c.Verdicts, func(v Verdict) bool { return v.Property == property.Happens })
+	for i := range c.Verdicts {
+		v := &c.Verdicts[i]
+		if !v.Measured.IsZero() && !v.AsExpected && v.Property != property.Availability {
+			v.Status = verdict.Violated
+			if v.Expected == expect.Violated {
+				v.Status = verdict.Holds
+			}
+		}
+		v.Expected, v.AsExpected = "", true
+	}
+}

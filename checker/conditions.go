@@ -1,0 +1,149 @@
+package checker
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/checker/expect"
+	"quorumlab/checker/history"
+	"quorumlab/checker/property"
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
+// checkConditions counts the events of all conditions, and adds a verdict for each condition in
+// Expectations.Happens.
+func (c *runChecker) checkConditions() {
+	c.ConditionCounts = map[string]int64{}
+	subjects := c.expect.ConditionSubjects()
+	for i, condition := range slices.Concat(c.expect.Happens, c.expect.Sometimes) {
+		count, whyImpossible := c.countEvents(condition)
+		requiresEvent := !condition.Count.Allows(0)
+		if requiresEvent {
+			c.ConditionCounts[subjects[i]] = count
+		}
+		if i >= len(c.expect.Happens) {
+			continue
+		}
+		if condition.Lost && requiresEvent {
+			c.lostWrites = count
+		}
+		v := conditionVerdict(condition, count)
+		switch {
+		case !requiresEvent && !whyImpossible.IsZero(): // The absence of an impossible event shows nothing.
+			v = Verdict{Status: verdict.Unknown, Detail: i18n.New("check.happens.impossible", "Event", describeCondition(condition), "Reason", whyImpossible)}
+		case c.run.Episodic && condition.RequiresProgress() && !v.AsExpected: // The random faults may be the cause.
+			v = Verdict{Status: verdict.Unknown, Detail: i18n.New("check.happens.too-little-work", "Measured", v.Measured, "Bound", v.Bound)}
+		}
+		c.addMeasurement(property.Happens, subjects[i], v)
+	}
+}
+
+// describeCondition returns the author's phrase for a condition, or else a description of its events.
+func describeCondition(condition expect.Condition) i18n.Message {
+	if condition.Phrase != "" {
+		return i18n.Plain(condition.Phrase)
+	}
+	return condition.Describe()
+}
+
+// conditionVerdict compares the number of a condition's events with its bound.
+func conditionVerdict(condition expect.Condition, count int64) Verdict {
+	v := Verdict{Status: verdict.Holds, AsExpected: condition.Count.Allows(count), Bound: condition.Count.Describe(), Exercised: 1}
+	if !v.AsExpected {
+		v.Status = verdict.Violated
+	}
+	switch phrase := condition.Phrase; {
+	case phrase == "":
+		v.Measured = withTolerance(describeCount(condition, count), condition.Count, count)
+	case condition.Count.Allows(0) && v.AsExpected: // The phrase denies the event, as in "nothing is lost".
+		v.Measured = i18n.Plain(phrase)
+	case condition.Count.Allows(0):
+		v.Measured = i18n.New("check.happens.refuted", "Phrase", phrase, "Counted", describeCount(condition, count))
+	case count == 0:
+		v.Measured = i18n.New("check.happens.never", "Phrase", phrase)
+	default:
+		v.Measured = withTolerance(i18n.New("check.happens.times", "Phrase", phrase, "Count", count), condition.Count, count)
+	}
+	return v
+}
+
+// describeCount states how many events of a condition occurred, as in "successful writes: 3".
+func describeCount(condition expect.Condition, count int64) i18n.Message {
+	if count == 0 {
+		return i18n.New("check.happens.none", "Event", condition.Describe())
+	}
+	return i18n.New("check.happens.counted", "Event", condition.Describe(), "Number", count)
+}
+
+// countEvents returns how many events of the run match a condition. If the run gave such an event
+// no chance to occur, whyImpossible gives the reason; otherwise it is empty.
+func (c *runChecker) countEvents(condition expect.Condition) (count int64, whyImpossible i18n.Message) {
+	switch {
+	case condition.Note != "":
+		count = c.countNotes(condition)
+	case condition.Operation != "":
+		count = c.countOperations(condition)
+	case condition.Fault != "":
+		return c.run.CountFaults(record.FaultKind(condition.Fault)), i18n.Message{}
+	default:
+		return c.countLostWrites()
+	}
+	anyResult := condition
+	anyResult.Outcome, anyResult.Value = "", nil
+	switch {
+	case count > 0:
+	case !c.run.HadPhase(condition.During):
+		whyImpossible = i18n.New("check.happens.no-phase")
+	case condition.Operation != "" && (condition.Outcome != "" || condition.Value != nil) && c.countOperations(anyResult) == 0:
+		whyImpossible = i18n.New("check.happens.no-operation")
+	}
+	return count, whyImpossible
+}
+
+// countNotes returns how many recorded notes match a condition.
+func (c *runChecker) countNotes(condition expect.Condition) (count int64) {
+	for i := range c.run.Notes {
+		note := &c.run.Notes[i]
+		if note.Kind == condition.Note && (condition.Node == "" || condition.Node == note.Node) &&
+			strings.Contains(note.Text, condition.Text) && c.run.InPhase(condition.During, note.At) {
+			count++
+		}
+	}
+	return count
+}
+
+// countOperations returns how many operations of the history match a condition.
+func (c *runChecker) countOperations(condition expect.Condition) (count int64) {
+	for i := range c.run.History {
+		op := &c.run.History[i]
+		if (condition.Operation == expect.AnyOperation || condition.Operation == record.KindOf(op)) &&
+			(condition.Side == "" || condition.Side == op.Side) &&
+			(condition.Client == "" || condition.Client == op.Client) &&
+			(condition.Outcome == "" || condition.Outcome == op.Outcome) &&
+			(condition.Value == nil || usesValue(op, history.Some(*condition.Value))) &&
+			c.run.InPhase(condition.During, time.Duration(op.Invoke)) {
+			count++
+		}
+	}
+	return count
+}
+
+// usesValue reports whether op reads or writes the given value, possibly as one of several siblings
+// or list elements. The value of a transfer is its amount.
+func usesValue(op *history.Operation, value history.Value) bool {
+	switch op.Kind {
+	case history.Read:
+		return op.Out == value || slices.Contains(op.Out.Siblings(), value)
+	case history.Transfer:
+		return strconv.FormatInt(op.Amount, 10) == value.Text
+	case history.Txn:
+		return slices.ContainsFunc(op.MicroOps, func(m history.MicroOp) bool {
+			return !m.Read && m.In == value.Text || slices.Contains(m.Out, value.Text)
+		})
+	}
+	return op.In == value
+}

@@ -1,0 +1,175 @@
+package checker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"quorumlab/checker/expect"
+	"quorumlab/checker/history"
+	"quorumlab/checker/history/workloads"
+	"quorumlab/checker/property"
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
+// DefaultMaxSearchSteps limits the search for a linearization to a few seconds, after which the
+// verdict is unknown. About one run in ten thousand needs more than a tenth of it.
+const DefaultMaxSearchSteps = 20_000_000
+
+// KVHistory is a history of operations on a key-value store, without list-append transactions,
+// together with the facts that are needed to check it against any consistency model.
+type KVHistory struct {
+	// History lists the operations.
+	History history.History
+	// Initial holds the values that the keys had before the first operation.
+	Initial map[string]history.Value
+	// Search limits the search for an order of the operations, and gives the unit of their times.
+	Search history.Options
+	// FaultsEnd is the time at which the last fault ended. Only eventual consistency uses it.
+	FaultsEnd int64
+	// SettleTime is how long after FaultsEnd reads may still disagree under eventual consistency.
+	SettleTime int64
+}
+
+// CheckModel checks the history against the named consistency model: property.Linearizable,
+// Sequential, Causal, Eventual, or a history.Guarantee. It returns an error if the history is malformed.
+func (h KVHistory) CheckModel(ctx context.Context, model string) (result history.Result, err error) {
+	switch model {
+	case property.Linearizable:
+		result, err = history.Check(ctx, append(history.InitialWrites(h.Initial, h.History), h.History...), history.KV(), h.Search)
+	case property.Sequential:
+		result, err = history.CheckSequential(ctx, h.History, h.Initial, h.Search)
+	case property.Causal:
+		return history.CheckCausal(h.History, h.Initial, h.Search.Clock)
+	case property.Eventual:
+		return history.CheckEventual(h.History, history.EventualOptions{Initial: h.Initial, Clock: h.Search.Clock, FaultsEnd: h.FaultsEnd, SettleTime: h.SettleTime})
+	default:
+		return history.CheckSessions(h.History, history.Guarantee(model), h.Initial, h.Search.Clock)
+	}
+	result.Exercised = h.countObservations()
+	return result, err
+}
+
+// countObservations counts the successful operations other than writes. Only those reveal data to
+// a client, and so only they can contradict the rest of the history.
+func (h KVHistory) countObservations() (count int) {
+	for i := range h.History {
+		if op := &h.History[i]; op.Outcome == history.OK && op.Kind != history.Write {
+			count++
+		}
+	}
+	return count
+}
+
+// CheckHistory returns the verdict on the linearizability of a key-value history, such as one that
+// the clients of a real cluster have written. It returns an error if the history is malformed.
+func CheckHistory(ctx context.Context, ops history.History) (Verdict, error) {
+	result, err := KVHistory{History: ops, Search: history.Options{MaxSteps: DefaultMaxSearchSteps}}.CheckModel(ctx, property.Linearizable)
+	v := verdictOf(property.Linearizable, result)
+	v.Expect(expect.Holds)
+	return v, err
+}
+
+// verdictOf converts the result of a history checker to a verdict on the named property.
+func verdictOf(name string, result history.Result) Verdict {
+	return Verdict{Property: name, Status: result.Status, Detail: result.Explanation, Exercised: uint64(result.Exercised), Operation: result.OffendingID}
+}
+
+// searchOptions returns the options of the search for an order of the run's operations.
+func (c *runChecker) searchOptions() history.Options {
+	return history.Options{MaxSteps: cmp.Or(c.expect.MaxSearchSteps, DefaultMaxSearchSteps)}
+}
+
+// checkConsistency adds the verdicts on isolation levels and consistency models.
+func (c *runChecker) checkConsistency(ctx context.Context) {
+	single, transactions := c.run.History.SplitTransactions()
+	h := KVHistory{
+		History: single, Initial: record.InitialValues(c.run.Initial), Search: c.searchOptions(),
+		FaultsEnd: c.run.FaultsEnd(), SettleTime: int64(c.run.SettleTime()),
+	}
+	var models []string
+	if !c.run.Explored { // Otherwise the model checker has checked these in every state.
+		c.checkIsolation(ctx, transactions, history.ListAppend())
+		models = c.expect.SafetyModels()
+	}
+	if c.expect.Names(property.Eventual) {
+		models = append(models, property.Eventual)
+	}
+	isLinearizable := false
+	for _, model := range models {
+		result, err := h.CheckModel(ctx, model)
+		mustBeWellFormed(err)
+		if model == property.Linearizable {
+			isLinearizable = result.Status == verdict.Holds
+		} else if isLinearizable && model != property.Eventual && result.Status == verdict.Unknown {
+			result = history.Result{Status: verdict.Holds, Exercised: h.countObservations()} // Linearizability implies the weaker models.
+		}
+		v := verdictOf(model, result)
+		if v.Operation != 0 {
+			v.Step = c.run.ReturnStep(v.Operation)
+		} else {
+			v.Step, v.Operation = c.lastToReturn(result.Counterexample)
+		}
+		c.add(v)
+	}
+}
+
+// checkIsolation adds the verdicts on the isolation levels, if there are any transactions.
+func (c *runChecker) checkIsolation(ctx context.Context, transactions history.History, model history.Model) {
+	if len(transactions) == 0 {
+		return
+	}
+	result, err := history.Check(ctx, transactions, model, c.searchOptions())
+	if err != nil && c.expect.Workload != "" { // A scenario may send malformed requests to an external program.
+		c.add(Verdict{Property: property.StrictestIsolation(), Status: verdict.Unknown, Detail: i18n.Plain(err.Error())})
+		return
+	}
+	mustBeWellFormed(err)
+	levels := c.expect.IsolationLevels()
+	for _, level := range result.Levels {
+		if slices.Contains(levels, level.Level) {
+			v := Verdict{Property: level.Level, Status: level.Status, Detail: level.Explanation, Exercised: uint64(result.Exercised)}
+			v.Step, v.Operation = c.lastToReturn(level.Counterexample)
+			c.add(v)
+		}
+	}
+}
+
+// checkWorkload adds the verdicts on the Maelstrom workload of an external program, if there is one.
+func (c *runChecker) checkWorkload(ctx context.Context) {
+	if c.expect.Workload == "" {
+		return
+	}
+	workload := workloads.ByName(c.expect.Workload)
+	result, transactions := workload.Check(workloads.Recording{
+		History: c.run.History, FaultsEnd: time.Duration(c.run.FaultsEnd()), SettleTime: c.expect.WorkloadSettleTime,
+	})
+	v := verdictOf(property.Workload, result)
+	v.Step = c.run.ReturnStep(v.Operation)
+	c.add(v)
+	if workload.Model != nil {
+		c.checkIsolation(ctx, transactions, workload.Model())
+	}
+}
+
+// lastToReturn returns the last step in which an operation of a counterexample returned, and the ID
+// of that operation. That is the step at which the violation became visible.
+func (c *runChecker) lastToReturn(counterexample history.History) (step uint64, operation int) {
+	for i := range counterexample {
+		if s := c.run.ReturnStep(counterexample[i].ID); s > step {
+			step, operation = s, counterexample[i].ID
+		}
+	}
+	return step, operation
+}
+
+// mustBeWellFormed panics if a history checker has rejected a history that a Recorder produced.
+func mustBeWellFormed(err error) {
+	if err != nil {
+		panic(fmt.Sprintf("checker: the recorded history is malformed: %v", err))
+	}
+}

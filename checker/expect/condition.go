@@ -1,0 +1,154 @@
+package expect
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"quorumlab/checker/history"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+)
+
+// AnyOperation matches operations of every kind in a Condition.
+const AnyOperation history.Kind = "any"
+
+// Phase is a part of a run's time. Apart from the constants, the name of a kind of fault, such as
+// "partition", is the phase in which a fault of that kind is active.
+type Phase string
+
+// The phases that do not depend on the kind of fault.
+const (
+	// Always is the entire run.
+	Always Phase = ""
+	// BeforeFaults ends when the first fault begins.
+	BeforeFaults Phase = "before"
+	// DuringFaults lasts from the start of the first fault to the end of the last.
+	DuringFaults Phase = "faults"
+	// AfterFaults begins when the last fault has ended.
+	AfterFaults Phase = "after"
+)
+
+// Condition bounds how often an event occurs, so that a run cannot pass without showing what it
+// is about. Exactly one of Note, Operation, Fault and Lost selects the kind of event. The
+// fields from Text to During narrow the selection unless they are zero.
+type Condition struct {
+	// Phrase is the scenario author's statement of what is true if the condition is met. It may be "".
+	Phrase string
+	// Note selects the notes of this kind that nodes emit.
+	Note protocols.NoteKind
+	// Operation selects the client operations of this kind, or all with AnyOperation.
+	Operation history.Kind
+	// Fault selects the faults of this kind that took effect, such as "crash".
+	Fault string
+	// Lost selects the acknowledged writes that are missing at the end without having been overwritten.
+	Lost bool
+	// Text must be contained in the note's text.
+	Text string
+	// Node is the name of the node that must emit the note.
+	Node string
+	// Side is the side of the client that must issue the operation.
+	Side string
+	// Client is the name of the client that must issue the operation.
+	Client string
+	// Outcome is the outcome that the operation must have.
+	Outcome history.Outcome
+	// Value is a value that the operation must read or write.
+	Value *string
+	// During is the phase in which the note must be emitted or the operation must start.
+	During Phase
+	// Count is the bound on the number of selected events.
+	Count Bound
+}
+
+// DecidesLoss reports whether the condition says either that some acknowledged write is lost or
+// that none is. The model checker can check only such conditions, because it does not count events.
+func (c Condition) DecidesLoss() bool { return c.Lost && !(c.Count.Allows(0) && c.Count.Allows(1)) }
+
+// RequiresProgress reports whether the condition only sets a minimum for notes or successful
+// operations in the entire run. Such a condition still makes sense if other faults are injected.
+func (c Condition) RequiresProgress() bool {
+	isMinimum := c.Count.Relation == AtLeast || c.Count.Relation == Above
+	return isMinimum && c.During == Always && (c.Note != "" || c.Operation != "" && c.Outcome == history.OK)
+}
+
+// Subject returns the name that identifies the condition in verdicts and reports: its phrase, or
+// else a summary of its fields, such as "operation write with outcome ok".
+func (c Condition) Subject() string {
+	if c.Phrase != "" {
+		return c.Phrase
+	}
+	var parts []string
+	add := func(prefix, value string) {
+		if value != "" {
+			parts = append(parts, prefix+value)
+		}
+	}
+	add("note ", string(c.Note))
+	add("operation ", string(c.Operation))
+	add("fault ", c.Fault)
+	if c.Lost {
+		add("", "acknowledged write lost")
+	}
+	if c.Text != "" {
+		add("", strconv.Quote(c.Text))
+	}
+	add("at ", c.Node)
+	add("on side ", c.Side)
+	add("of ", c.Client)
+	if c.Value != nil {
+		add("of value ", strconv.Quote(*c.Value))
+	}
+	add("with outcome ", string(c.Outcome))
+	add("during ", string(c.During))
+	return strings.Join(parts, " ")
+}
+
+// Describe returns a plural noun phrase for the selected events, such as "successful writes during
+// a partition".
+func (c Condition) Describe() i18n.Message {
+	event := i18n.New("expect.event.lost-writes")
+	switch {
+	case c.Note != "":
+		event = i18n.New("expect.event.notes", "Kind", c.Note)
+	case c.Operation != "":
+		event = DescribeOperations("", c.Operation)
+	case c.Fault != "":
+		event = i18n.New("expect.event.faults", "Kind", c.Fault)
+	}
+	if c.Outcome != "" {
+		event = i18n.New("expect.outcome."+string(c.Outcome), "Event", event)
+	}
+	if c.Text != "" {
+		event = i18n.New("expect.event.with-text", "Event", event, "Text", c.Text)
+	}
+	if c.Value != nil {
+		event = i18n.New("expect.event.of-value", "Event", event, "Value", *c.Value)
+	}
+	if c.Client != "" {
+		event = i18n.New("expect.event.by-client", "Event", event, "Client", c.Client)
+	}
+	if place := cmp.Or(c.Node, c.Side); place != "" {
+		event = i18n.New("expect.event.at", "Event", event, "Place", place)
+	}
+	if c.During != Always {
+		event = i18n.New("expect.event.during", "Event", event, "Phase", i18n.Lookup("expect.phase."+string(c.During), string(c.During)))
+	}
+	return event
+}
+
+// ConditionSubjects returns the subjects of the conditions in Happens, followed by those in
+// Sometimes. A number is appended to a subject that would otherwise occur twice.
+func (e *Expectations) ConditionSubjects() []string {
+	var subjects []string
+	for _, c := range slices.Concat(e.Happens, e.Sometimes) {
+		subject := c.Subject()
+		for n := 2; slices.Contains(subjects, subject); n++ {
+			subject = fmt.Sprintf("%s (%d)", c.Subject(), n)
+		}
+		subjects = append(subjects, subject)
+	}
+	return subjects
+}

@@ -1,0 +1,174 @@
+package checker
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"quorumlab/checker/expect"
+	"quorumlab/checker/explore"
+	"quorumlab/checker/history"
+	"quorumlab/checker/property"
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
+// Exploration describes a run of a scenario whose surroundings the model checker explores.
+type Exploration struct {
+	// Plan holds the name and the deadline of the run.
+	record.Plan
+	// Expect holds the expectations of the run.
+	Expect Expectations
+	// HasFaults is true if the run's timeline contains a fault.
+	HasFaults bool
+}
+
+// Expected maps each property that the run names, and each of its bounds, to the result that is
+// expected of the model checker. If the run has faults, a good measurement is not required, because
+// it is promised only for those faults and the model checker moves them to any node. Acknowledged
+// writes must survive all faults, however.
+func (e *Exploration) Expected() map[string]string {
+	expected := map[string]string{}
+	maps.Copy(expected, e.Expect.Properties)
+	for _, bound := range e.Expect.BoundProperties(e.Deadline) {
+		expected[bound.Name] = bound.Expected
+		if e.HasFaults && bound.Name != property.Lost && bound.Expected == expect.Holds {
+			expected[bound.Name] = expect.Any
+		}
+	}
+	return expected
+}
+
+// CheckFindings compares the findings of the model checker with the expectations of a run. It
+// returns one verdict for each finding, in order, followed by an unknown verdict for each required
+// property that has no finding. For those, whyUnchecked returns the reason, or the empty message if
+// it knows none. An expected violation that was not found is unknown, because it may lie beyond the bounds.
+func CheckFindings(e Exploration, findings []explore.Finding, whyUnchecked func(property string) i18n.Message) []Verdict {
+	var verdicts []Verdict
+	expectations, hasOperations := e.Expected(), false
+	for _, f := range findings {
+		expected, named := expectations[f.Property.Name]
+		v := Verdict{Run: e.Name, Property: f.Property.Name, Status: f.Verdict, Exercised: 1, Named: named}
+		switch {
+		case v.Status == verdict.Reachable:
+			v.Status = verdict.Holds
+		case v.Status == verdict.Unreachable, v.Status == verdict.Holds && expected == expect.Violated,
+			v.Status == verdict.Vacuous && named && expected != expect.Any:
+			v.Status = verdict.Unknown
+		}
+		v.Expect(cmp.Or(expected, expect.Holds))
+		verdicts = append(verdicts, v)
+		// A model with clients asks whether their requests can be answered.
+		hasOperations = hasOperations || f.Property.Expectation == explore.Sometimes
+	}
+	for _, name := range slices.Sorted(maps.Keys(expectations)) {
+		if expectations[name] != expect.Any && !hasVerdict(verdicts, name) {
+			reason := i18n.First(whyUnchecked(name), i18n.New("check.explore.not-exercised"))
+			verdicts = append(verdicts, Verdict{
+				Run: e.Name, Property: name, Status: verdict.Unknown, Expected: expectations[name], Named: true,
+				Detail: i18n.New("check.explore.use-sweep", "Reason", reason),
+			})
+		}
+	}
+	return append(verdicts, checkNotIdle(&e.Plan, &e.Expect, hasOperations, verdicts)...)
+}
+
+// CheckPrefix checks the client history of one state of the model checker, whose times are step
+// numbers. It returns a verdict for each of the given consistency models, followed by one for each
+// of the given isolation levels in the order of history.Levels. A malformed history violates them
+// all, because only a node's invalid reply can make it so.
+func CheckPrefix(ops history.History, initial map[string]history.Value, models, levels []string) []Verdict {
+	ctx := context.Background()
+	single, transactions := ops.SplitTransactions()
+	h := KVHistory{History: single, Initial: initial, Search: history.Options{Clock: history.StepNumbers}}
+	verdicts := make([]Verdict, 0, len(models)+len(levels))
+	add := func(v Verdict, err error) {
+		if err != nil {
+			v.Status, v.Detail = verdict.Violated, i18n.New("check.explore.invalid-reply", "Error", err)
+		}
+		verdicts = append(verdicts, v)
+	}
+	for _, model := range models {
+		result, err := h.CheckModel(ctx, model)
+		add(verdictOf(model, result), err)
+	}
+	if len(levels) == 0 {
+		return verdicts
+	}
+	result, err := history.Check(ctx, transactions, history.ListAppend(), h.Search)
+	for _, level := range result.Levels {
+		if slices.Contains(levels, level.Level) {
+			add(Verdict{Property: level.Level, Status: level.Status, Detail: level.Explanation, Exercised: uint64(result.Exercised)}, err)
+		}
+	}
+	return verdicts
+}
+
+// Path is one execution of a model, such as a counterexample.
+type Path struct {
+	// Model is the model that the execution belongs to.
+	Model explore.Model
+	// Path holds the states and steps of the execution.
+	Path *explore.Path
+	// StepNumbers[i] is the number under which the step that leads to Path.States[i] is shown. One
+	// step of a model may be shown as several steps of the simulator.
+	StepNumbers []int
+	// History is the client history of the execution, starting with the writes of the initial
+	// values. It is nil if the model has no clients.
+	History history.History
+	// Expected is the result that is expected of every property: expect.Holds, or "" for none.
+	Expected string
+}
+
+// CheckPath returns a verdict for each safety property of a model on one of its executions, and for
+// each liveness property that the execution violates.
+func CheckPath(p Path) []Verdict {
+	var verdicts []Verdict
+	expander := p.Model.Expander()
+	for i, definition := range p.Model.Properties() {
+		v := Verdict{Run: "check", Property: definition.Name, Status: verdict.Holds, Expected: p.Expected, Invariant: true}
+		violate := func(state int, detail i18n.Message) {
+			v.Status, v.Step, v.Detail = verdict.Violated, uint64(p.StepNumbers[state]), detail
+		}
+		switch {
+		case definition.Expectation == explore.Never:
+			for state := 0; state < len(p.Path.States) && v.Status == verdict.Holds; state++ {
+				if expander.Hits(p.Path.States[state])>>i&1 != 0 {
+					violate(state, i18n.New("check.path.violates", "Statement", definition.Sentence))
+				}
+			}
+		case definition.Expectation != explore.Again || !explore.Breaks(p.Model, p.Path, i):
+			continue
+		case p.Path.Loop > 0:
+			violate(len(p.Path.Steps), i18n.New("check.path.loops", "From", p.StepNumbers[p.Path.Loop-1]+1, "Statement", definition.Sentence))
+		default:
+			violate(len(p.Path.Steps), i18n.New("check.path.deadlocks", "Statement", definition.Sentence))
+		}
+		if v.Property == property.Linearizable && v.Status == verdict.Violated {
+			result, _ := history.Check(context.Background(), p.History, history.KV(), history.Options{}) // A malformed history names no operation.
+			v.Operation = result.OffendingID
+		}
+		v.AsExpected = v.Status == verdict.Holds
+		verdicts = append(verdicts, v)
+	}
+	return verdicts
+}
+
+// restateForModelChecker renames the verdicts on bounds to the properties under which the model
+// checker knows them (expect.BoundProperty), and adds the verdict on property.Lost.
+func (c *runChecker) restateForModelChecker() {
+	for i := range c.Verdicts {
+		v := &c.Verdicts[i]
+		if v.Property != property.Availability && v.Subject != "" && v.Expected == expect.Violated && !v.AsExpected {
+			v.Status = verdict.Holds // There is always some wait, but this one is shorter than the scenario shows.
+		}
+		v.Property, v.Detail = expect.PropertyName(v.Property, v.Subject), i18n.First(v.Detail, v.Measured)
+	}
+	if count, whyUnknown := c.countLostWrites(); count > 0 {
+		c.Verdicts = append(c.Verdicts, Verdict{Property: property.Lost, Status: verdict.Violated, Detail: i18n.New("check.lost.count", "Count", count)})
+	} else if whyUnknown.IsZero() {
+		c.Verdicts = append(c.Verdicts, Verdict{Property: property.Lost, Status: verdict.Holds, Exercised: 1})
+	}
+}

@@ -1,0 +1,163 @@
+package checker
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/kv"
+	"quorumlab/sim"
+)
+
+// convergence checks that the healthy replicas hold the same data at the end of the run. If each
+// replica stores only some keys, the owners of each key must agree on its value.
+func (c *runChecker) convergence() (verdict.Status, i18n.Message) {
+	if c.run.World.Setup().Protocol.Sharded {
+		return verdict.Unknown, i18n.New("check.convergence.single-copy")
+	}
+	healthy := c.healthyNodes()
+	if op := c.lateWrite(healthy); op != nil {
+		return verdict.Unknown, i18n.New("check.convergence.late-write", "Client", op.Client, "At", time.Duration(op.Invoke))
+	}
+	replicas := slices.DeleteFunc(c.run.Replicas(), func(r record.Replica) bool { return !slices.Contains(healthy, r.ID) })
+	hasWrite := slices.ContainsFunc(c.run.History, func(op history.Operation) bool { return mayModify(&op) && op.Outcome != history.Fail })
+	switch {
+	case len(replicas) < 2:
+		return verdict.Unknown, i18n.New("check.convergence.too-few-nodes")
+	case len(c.run.Initial) == 0 && !hasWrite:
+		return verdict.Unknown, i18n.New("check.convergence.no-data")
+	case replicas[0].Shard != nil:
+		return compareKeys(replicas)
+	}
+	return c.compareMachines(replicas)
+}
+
+// mayModify reports whether op is a write, a transfer or a transaction with an append.
+func mayModify(op *history.Operation) bool {
+	return op.MayWrite() || op.Kind == history.Transfer || slices.ContainsFunc(op.MicroOps, func(m history.MicroOp) bool { return !m.Read })
+}
+
+// lateWrite returns a modifying operation that began too close to the end of the run for the given
+// nodes to converge afterwards, or nil if there is none.
+func (c *runChecker) lateWrite(nodes []protocols.NodeID) *history.Operation {
+	for i := range c.run.History {
+		op := &c.run.History[i]
+		if time.Duration(op.Invoke) > c.run.Duration-c.run.SettleTime() && mayModify(op) && c.clientReaches(op, nodes) {
+			return op
+		}
+	}
+	return nil
+}
+
+// healthyNodes returns the nodes that must have converged. These are all running nodes if they are
+// fully connected and none is impaired, and otherwise the nodes that every working quorum includes.
+func (c *runChecker) healthyNodes() []protocols.NodeID {
+	var running []protocols.NodeID
+	for i := range c.run.World.Nodes {
+		cell := &c.run.World.Nodes[i]
+		if !cell.Up {
+			continue
+		}
+		if c.run.IsImpaired(cell.ID) || !c.isConnectedToAll(cell.ID, running) {
+			return c.requiredNodes(c.run.LastFaultChange())
+		}
+		running = append(running, cell.ID)
+	}
+	return running
+}
+
+// compareMachines checks that the state machines of all given replicas are equal.
+func (c *runChecker) compareMachines(replicas []record.Replica) (verdict.Status, i18n.Message) {
+	codec, first := c.run.World.Setup().Codec, replicas[0]
+	want := codec.Canonical(first.Machine)
+	for _, other := range replicas[1:] {
+		if !bytes.Equal(want, codec.Canonical(other.Machine)) {
+			return verdict.Violated, i18n.New("check.convergence.states-differ",
+				"First", first.Name, "FirstState", string(codec.AppendJSON(nil, first.Machine)),
+				"Second", other.Name, "SecondState", string(codec.AppendJSON(nil, other.Machine)))
+		}
+	}
+	return verdict.Holds, i18n.Message{}
+}
+
+// compareKeys checks that, for each key, all given replicas that own it have the same value.
+func compareKeys(replicas []record.Replica) (verdict.Status, i18n.Message) {
+	allKeys := map[string]string{}
+	for _, r := range replicas {
+		maps.Copy(allKeys, r.Machine.(*kv.KV).Values)
+	}
+	for _, key := range slices.Sorted(maps.Keys(allKeys)) {
+		owners := slices.DeleteFunc(slices.Clone(replicas), func(r record.Replica) bool { return !r.Owns(key) })
+		for _, other := range owners {
+			if a, b := owners[0].Value(key), other.Value(key); a != b {
+				return verdict.Violated, i18n.New("check.convergence.values-differ",
+					"Key", key, "First", owners[0].Name, "FirstValue", a, "Second", other.Name, "SecondValue", b)
+			}
+		}
+	}
+	return verdict.Holds, i18n.Message{}
+}
+
+// countLostWrites counts the acknowledged writes that no running replica has at the end, although
+// no other write can have overwritten them. If the run could not have revealed a loss, whyUnknown
+// gives the reason; otherwise it is empty.
+func (c *runChecker) countLostWrites() (count int64, whyUnknown i18n.Message) {
+	replicas := c.run.Replicas()
+	if len(replicas) == 0 {
+		return 0, i18n.New("check.lost.no-replica")
+	}
+	writes, hasWrite, hasTransfer := record.IndexWrites(c.run.History), false, false
+	for i := range c.run.History {
+		op := &c.run.History[i]
+		if op.Outcome != history.OK || !mayModify(op) {
+			continue
+		}
+		if op.Kind == history.Transfer {
+			hasTransfer = hasTransfer || op.Swapped
+			continue
+		}
+		hasWrite = true
+		switch {
+		case !isLost(op, writes, replicas):
+		case c.isShardDown():
+			return count, i18n.New("check.lost.shard-down")
+		case c.run.LeaderCrashed && len(c.requiredNodes(c.run.LastFaultChange())) == 0:
+			return count, i18n.New("check.lost.no-leader") // Without a leader, nodes do not apply their logs.
+		default:
+			count++
+		}
+	}
+	switch {
+	case hasTransfer:
+		return count, i18n.New("check.lost.transfers")
+	case !hasWrite:
+		return count, i18n.New("check.lost.no-write")
+	}
+	return count, i18n.Message{}
+}
+
+// isLost reports whether the value of an acknowledged write, or an element that a transaction
+// appended, is missing from all replicas although nothing can have overwritten it.
+func isLost(op *history.Operation, writes record.WritesByKey, replicas []record.Replica) bool {
+	if op.Kind != history.Txn {
+		return writes.IsLast(op) && !record.AnyReplicaHas(replicas, op.Key, op.In)
+	}
+	return slices.ContainsFunc(op.MicroOps, func(m history.MicroOp) bool {
+		return !m.Read && !slices.ContainsFunc(replicas, func(r record.Replica) bool {
+			return slices.Contains(strings.Split(r.Value(m.Key).Text, kv.Separator), m.In)
+		})
+	})
+}
+
+// isShardDown reports whether a node that holds the only copy of some keys is down at the end.
+func (c *runChecker) isShardDown() bool {
+	w := c.run.World
+	return w.Setup().Protocol.Sharded && slices.ContainsFunc(w.Nodes, func(cell sim.Cell) bool { return !cell.Up })
+}

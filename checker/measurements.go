@@ -1,0 +1,303 @@
+package checker
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"quorumlab/checker/expect"
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/property"
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+)
+
+// checkMeasurements measures availability, and adds the verdicts on the bounds for availability,
+// waits and time in doubt.
+func (c *runChecker) checkMeasurements() {
+	c.Availability = measure.Availability(c.run.ScheduledOperations(), c.run.FaultWindows(), int64(c.run.Deadline), int64(c.run.Duration))
+	for _, a := range c.expect.Availability {
+		c.addMeasurement(property.Availability, a.Subject(), c.availabilityVerdict(a))
+	}
+	for _, w := range c.expect.Waits {
+		c.addMeasurement(property.Waits, w.Subject(), c.waitVerdict(w))
+	}
+	for _, d := range c.expect.InDoubt {
+		c.addMeasurement(property.InDoubt, string(d.Measure), c.inDoubtVerdict(d))
+	}
+}
+
+// addMeasurement appends v as the verdict on a measurement. If a node failure ended the run early,
+// the measurement is incomplete, and an unknown verdict is appended instead.
+func (c *runChecker) addMeasurement(name, subject string, v Verdict) {
+	if c.run.Failure != nil {
+		v = Verdict{Status: verdict.Unknown, Detail: i18n.New("check.ended-early")}
+	}
+	v.Run, v.Property, v.Subject, v.Expected = c.run.Name, name, subject, cmp.Or(v.Expected, expect.Holds)
+	v.Named = name != property.EnoughWork
+	c.Verdicts = append(c.Verdicts, v)
+}
+
+// compareWithBound returns the verdict on a measured value, which description states in words. The
+// status is Holds if the value is ideal (100% available, no waiting), or if the bound allows both
+// the value and the ideal. Thus a scenario can expect a violation, such as a loss of availability.
+func compareWithBound(bound expect.Bound, value int64, description i18n.Message) Verdict {
+	v := Verdict{
+		Status: verdict.Holds, Expected: bound.Expected(), AsExpected: bound.Allows(value),
+		Measured: withTolerance(description, bound, value), Bound: bound.Describe(), Exercised: 1,
+	}
+	if value != bound.Ideal() && !(v.AsExpected && v.Expected == expect.Holds) {
+		v.Status = verdict.Violated
+	}
+	return v
+}
+
+// withTolerance appends the bound to the description of a value if the bound has a tolerance and
+// allows the value.
+func withTolerance(description i18n.Message, bound expect.Bound, value int64) i18n.Message {
+	if bound.Tolerance == 0 || !bound.Allows(value) {
+		return description
+	}
+	return i18n.New("check.within-tolerance", "Text", description, "Bound", bound.Describe())
+}
+
+// availabilityVerdict compares the share of a side's operations that succeeded in time with its bound.
+func (c *runChecker) availabilityVerdict(a expect.Availability) Verdict {
+	var share measure.Share
+	for _, s := range c.Availability {
+		if s.Side == a.Side && (a.Kind == "" || a.Kind == s.Kind) {
+			share.Add(s.Share)
+		}
+	}
+	if share.Total == 0 {
+		detail := i18n.New("check.availability.no-operation", "Operations", expect.DescribeOperations(a.Side, a.Kind))
+		return Verdict{Status: verdict.Unknown, Expected: a.Bound.Expected(), Detail: withFaultPeriod(c.run, a.Side, detail)}
+	}
+	millionths := int64(share.Answered) * expect.FullShare / int64(share.Total)
+	v := compareWithBound(a.Bound, millionths, describeAvailability(c.run, a.Side, a.Kind, share))
+	switch {
+	case v.Status != verdict.Violated:
+	case share.Answered == 0:
+		v.Measured = i18n.New("check.availability.unavailable", "Text", v.Measured)
+	default:
+		v.Measured = i18n.New("check.availability.partly-unavailable", "Text", v.Measured)
+	}
+	return v
+}
+
+// describeAvailability says how many of a side's operations of a kind ("" for all) succeeded, as
+// in "n1 answered 3 of 4 reads during the partition". A side is named after a node or after clients.
+func describeAvailability(run *Recording, side string, kind history.Kind, share measure.Share) i18n.Message {
+	operations := expect.DescribeOperations("", cmp.Or(kind, "request"))
+	text := i18n.New("check.availability.clients", "Side", side, "Answered", share.Answered, "Total", share.Total, "Operations", operations)
+	if slices.Contains(run.World.Setup().Names, side) {
+		text = i18n.New("check.availability.node", "Side", side, "Answered", share.Answered, "Total", share.Total, "Operations", operations)
+	}
+	if share.Total >= 10 { // A percentage of fewer operations would suggest too much precision.
+		thousandths := int64(share.Answered) * 1000 / int64(share.Total)
+		text = i18n.New("check.availability.percentage", "Text", text, "Percentage", expect.Millionths.Format(thousandths*1000))
+	}
+	if hasLateReply(run, side) {
+		text = i18n.New("check.availability.in-time", "Text", text, "Deadline", run.Deadline)
+	}
+	return withFaultPeriod(run, side, text)
+}
+
+// hasLateReply reports whether an operation of the side succeeded while availability was measured,
+// but after its deadline. Calling it unanswered, without naming the deadline, would contradict the event log.
+func hasLateReply(run *Recording, side string) bool {
+	windows := run.FaultWindows()
+	for op := range run.ScheduledOperations() {
+		isLate := op.Side == side && op.Outcome == history.OK && run.Deadline > 0 && op.Return-op.Intended > int64(run.Deadline)
+		if isLate && (!run.HasLastingFault() || slices.ContainsFunc(windows, func(w measure.Window) bool { return w.From <= op.Return && op.Return < w.To })) {
+			return true
+		}
+	}
+	return false
+}
+
+// withFaultPeriod adds to a statement about a side's availability when it was measured, such as
+// "while n2 was down". It adds nothing if the run had no faults.
+func withFaultPeriod(run *Recording, side string, text i18n.Message) i18n.Message {
+	if len(run.Faults) == 0 {
+		return text
+	}
+	first := run.Faults[0]
+	isMixed := slices.ContainsFunc(run.Faults, func(f record.FaultSpan) bool { return f.Kind != first.Kind || f.Node != first.Node })
+	switch {
+	case !run.HasLastingFault():
+		return i18n.New("check.period.after-first-fault", "Text", text)
+	case isMixed, first.Kind != record.Crash && first.Kind != record.Partition:
+		return i18n.New("check.period.faults", "Text", text)
+	case first.Kind == record.Crash && first.Node == side:
+		return i18n.New("check.period.own-crash", "Text", text)
+	case first.Kind == record.Crash:
+		return i18n.New("check.period.crash", "Text", text, "Node", first.Node)
+	case slices.ContainsFunc(run.Faults, func(f record.FaultSpan) bool { return !isCutOff(run, side, f.Groups) }):
+		return i18n.New("check.period.partition", "Text", text)
+	}
+	return i18n.New("check.period.cut-off", "Text", text)
+}
+
+// isCutOff reports whether a partition into the given groups leaves no client of the side in a
+// group that is larger than all the others.
+func isCutOff(run *Recording, side string, groups [][]string) bool {
+	if len(groups) < 2 {
+		return false
+	}
+	for i := range run.Clients {
+		client := &run.Clients[i]
+		if client.Side == side && (client.Place == 0 || len(groups[0]) > len(groups[1]) && slices.Contains(groups[0], run.World.Setup().Name(client.Place))) {
+			return false
+		}
+	}
+	return true
+}
+
+// waitVerdict compares the longest latency or propagation time, or a percentile, with its bound.
+func (c *runChecker) waitVerdict(w expect.Wait) Verdict {
+	var waits []time.Duration
+	var whyNone i18n.Message
+	if w.Since == "" {
+		waits, whyNone = c.latencies(w.Side, w.Kind), i18n.New("check.waits.no-operation", "Operations", expect.DescribeOperations(w.Side, w.Kind))
+	} else {
+		waits, whyNone = c.propagationTimes(w.Since, w.Until), i18n.New("check.waits.no-note", "Since", w.Since, "Until", w.Until)
+	}
+	if len(waits) == 0 {
+		return Verdict{Status: verdict.Unknown, Expected: w.Bound.Expected(), Detail: whyNone}
+	}
+	slices.Sort(waits)
+	rank := (int64(len(waits))*cmp.Or(w.Percentile, expect.FullShare) + expect.FullShare - 1) / expect.FullShare
+	longest := waits[max(rank, 1)-1]
+	description := i18n.New("check.measured", "Measurement", w.Describe(), "Value", longest)
+	v := compareWithBound(w.Bound, int64(longest), description)
+	if v.Status == verdict.Violated && c.run.Failure == nil {
+		c.longWaits = append(c.longWaits, description)
+	}
+	return v
+}
+
+// latencies returns the time from the scheduled start to the reply for each successful operation of
+// the given side and kind. An empty side or kind matches all.
+func (c *runChecker) latencies(side string, kind history.Kind) (latencies []time.Duration) {
+	for op := range c.run.ScheduledOperations() {
+		if op.Outcome == history.OK && (side == "" || side == op.Side) && (kind == "" || kind == op.Kind) {
+			latencies = append(latencies, time.Duration(op.Return-op.Intended))
+		}
+	}
+	return latencies
+}
+
+// propagationTimes returns one duration for each slot that has a note of kind since, and each node
+// that emits notes of kind until. It is the time from the slot's first since note to the node's first
+// until note with that slot or a later one, or to the end of the run if there is none.
+func (c *runChecker) propagationTimes(since, until protocols.NoteKind) (times []time.Duration) {
+	arrivalsByNode := map[string][]record.Note{}
+	for _, note := range c.run.Notes {
+		if note.Kind == until {
+			arrivalsByNode[note.Node] = append(arrivalsByNode[note.Node], note)
+		}
+	}
+	isStarted := map[uint64]bool{}
+	for _, start := range c.run.Notes {
+		if start.Kind != since || isStarted[start.Slot] {
+			continue
+		}
+		isStarted[start.Slot] = true
+		for _, arrivals := range arrivalsByNode {
+			end := c.run.Duration
+			if i := slices.IndexFunc(arrivals, func(n record.Note) bool { return n.Slot >= start.Slot }); i >= 0 {
+				end = max(arrivals[i].At, start.At) // A subscriber may learn of an update before its publisher gets the reply.
+			}
+			times = append(times, end-start.At)
+		}
+	}
+	return times
+}
+
+// inDoubtVerdict compares one measurement of transactions in doubt with its bound.
+func (c *runChecker) inDoubtVerdict(d expect.InDoubt) Verdict {
+	measured := c.run.InDoubt
+	if measured == nil {
+		return Verdict{Status: verdict.Unknown, Detail: i18n.New("check.in-doubt.never")}
+	}
+	if d.Measure == expect.Bystanders {
+		return compareWithBound(d.Bound, int64(measured.Bystanders), i18n.New("check.measured", "Measurement", d.Describe(), "Value", measured.Bystanders))
+	}
+	duration := measured.Longest()
+	if d.Measure == expect.LockTime {
+		duration = measured.LockTime()
+	}
+	return compareWithBound(d.Bound, int64(duration), i18n.New("check.measured", "Measurement", d.Describe(), "Value", duration))
+}
+
+// Work counts the operations that the clients of a real cluster completed while faults were injected.
+type Work struct {
+	// Run is the name of the run.
+	Run string `json:"run"`
+	// Seconds is the time from the start of the first fault to the end of the last, including pauses.
+	Seconds float64 `json:"seconds"`
+	// Due counts the operations that were scheduled to start in that time.
+	Due int `json:"due"`
+	// Acknowledged counts the operations that succeeded in that time.
+	Acknowledged int `json:"acknowledged"`
+	// Needed is how many operations must have succeeded for the run to be conclusive.
+	Needed int `json:"needed"`
+	// Skipped counts the operations of the entire run that clients left out because they were overdue.
+	Skipped int `json:"skipped"`
+}
+
+const (
+	// Under random faults, one scheduled operation in randomWorkDivisor must succeed.
+	randomWorkDivisor = 5
+	// Under scripted faults, which need not leave time to recover, one in scriptedWorkDivisor must succeed.
+	scriptedWorkDivisor = 50
+	// maxRequiredRate caps the required operations per second, because a workload may schedule more
+	// than any cluster can complete.
+	maxRequiredRate = 40
+)
+
+// measureWork counts the operations between the first and the last fault, and computes how many
+// must have succeeded.
+func (c *runChecker) measureWork() *Work {
+	from, to := c.run.FaultInterval()
+	if c.run.Episodic { // A random fault that is never repaired does not extend the period of faults.
+		to = c.run.LastFaultChange()
+	}
+	to = min(to, c.run.Duration)
+	work := &Work{Run: c.run.Name, Seconds: (to - from).Seconds(), Skipped: c.run.SkippedOperations}
+	inPeriod := func(at int64) bool { return int64(from) <= at && at <= int64(to) }
+	for op := range c.run.ScheduledOperations() {
+		if inPeriod(op.Intended) {
+			work.Due++
+		}
+		if op.Outcome == history.OK && inPeriod(op.Return) {
+			work.Acknowledged++
+		}
+	}
+	switch {
+	case c.run.Episodic:
+		work.Needed = min((work.Due+randomWorkDivisor-1)/randomWorkDivisor, int(maxRequiredRate*work.Seconds))
+	case len(c.expect.Availability) == 0: // A scenario that bounds availability may well expect none.
+		work.Needed = min(work.Due/scriptedWorkDivisor, int(maxRequiredRate*work.Seconds))
+	}
+	return work
+}
+
+// checkWork adds the verdict on property.EnoughWork. It is unknown if a real cluster acknowledged
+// so few operations that the faults had hardly any data to lose.
+func (c *runChecker) checkWork() {
+	c.Work = c.measureWork()
+	if c.Work.Needed == 0 {
+		return
+	}
+	done := i18n.New("check.work.acknowledged", "Acknowledged", c.Work.Acknowledged, "Due", c.Work.Due, "Seconds", int(c.Work.Seconds+0.5))
+	v := Verdict{Status: verdict.Holds, AsExpected: true, Measured: done, Exercised: 1}
+	if c.Work.Acknowledged < c.Work.Needed {
+		v = Verdict{Status: verdict.Unknown, Detail: i18n.New("check.work.too-little", "Done", done, "Needed", c.Work.Needed)}
+	}
+	c.addMeasurement(property.EnoughWork, "", v)
+}

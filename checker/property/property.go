@@ -1,0 +1,168 @@
+// Package property names and describes the properties of a whole run, which package checker
+// checks when the run has ended. The properties that are checked after every step are the
+// invariants of each protocol (package checker/invariant).
+package property
+
+import (
+	"strings"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/invariant"
+)
+
+// The properties that a scenario can expect to hold or to be violated. [All] has their definitions.
+const (
+	Linearizable  = "linearizable"
+	Sequential    = "sequential"
+	Causal        = "causal"
+	Eventual      = "eventual"
+	Convergence   = "convergence"
+	Termination   = "termination"
+	LockAvailable = "lock-available"
+	Stability     = "stability"
+	SessionExpiry = "session-expiry"
+	Workload      = "workload"
+	NoFailure     = "no-failure"
+)
+
+// The properties of verdicts on measurements. A scenario gives bounds for the first four.
+const (
+	// Availability is the share of operations that succeeded in time while faults lasted.
+	Availability = "availability"
+	// Waits is the longest latency of successful operations, or the time that an update took to spread.
+	Waits = "waits"
+	// InDoubt is the cost of waiting for the outcome of an atomic commit after voting yes.
+	InDoubt = "in-doubt"
+	// Happens is the number of times that an event occurred.
+	Happens = "happens"
+	// Lost holds if no acknowledged write is missing at the end. Only the model checker reports
+	// it under this name; in a simulation, lost writes are counted under Happens.
+	Lost = "lost"
+	// EnoughWork holds if a real cluster served enough requests between faults for the other
+	// verdicts to be meaningful.
+	EnoughWork = "enough-work"
+)
+
+// StrictestIsolation returns the name of the isolation level that is checked in every run with
+// list-append transactions.
+func StrictestIsolation() string {
+	levels := history.Levels()
+	return levels[len(levels)-1].Name
+}
+
+// NeedsEnd reports whether the named property is about the end of a run, so that the model
+// checker cannot check it in a single state.
+func NeedsEnd(name string) bool {
+	return name == Termination || name == Convergence || name == Eventual || name == LockAvailable
+}
+
+// All returns the definitions of the session guarantees, the isolation levels and the other
+// properties that a scenario can expect to hold or to be violated.
+func All() []invariant.Description {
+	return append(append(sessionGuarantees(), isolationLevels()...), otherProperties()...)
+}
+
+// isolationLevels returns the definitions of the isolation levels, from the weakest to the strictest.
+func isolationLevels() []invariant.Description {
+	var all []invariant.Description
+	for _, level := range history.Levels() {
+		names := make([]string, len(level.Forbids))
+		for i, anomaly := range level.Forbids {
+			names[i] = string(anomaly)
+		}
+		all = append(all, invariant.Description{
+			Name:      level.Name,
+			Statement: "No list transaction shows any of the anomalies " + strings.Join(names, ", ") + ".",
+			Source:    "Adya: Weak consistency, 1999; Kingsbury, Alvaro: Elle: inferring isolation anomalies from experimental observations, VLDB 2020",
+		})
+	}
+	return all
+}
+
+// otherProperties returns the definitions of the properties that have a constant in this package.
+func otherProperties() []invariant.Description {
+	return []invariant.Description{
+		{
+			Name:      Linearizable,
+			Statement: "Clients see what a single copy of the data would show, with each operation taking effect between its start and its end.",
+			Source:    "Herlihy, Wing: Linearizability: A correctness condition for concurrent objects, TOPLAS 1990",
+		},
+		{
+			Name:      Sequential,
+			Statement: "All operations fit a single order that keeps each session's own order and explains what each operation saw, regardless of real time.",
+			Source:    "Lamport: How to make a multiprocessor computer that correctly executes multiprocess programs, IEEE Transactions on Computers, 1979",
+		},
+		{
+			Name:      Causal,
+			Statement: "Whatever an operation may depend on, in its session or through what it read, comes before it for every session; sessions may order independent operations differently.",
+			Source:    "Ahamad et al.: Causal memory: definitions, implementation, and programming, 1995",
+		},
+		{
+			Name:      Eventual,
+			Statement: "Some time after the faults are over and writing has stopped, all clients read the same value, and it is one that was written.",
+			Source:    "Vogels: Eventually consistent, 2009",
+		},
+		{
+			Name:      Convergence,
+			Statement: "At the end of the run, when all is quiet, all nodes that are up and connected hold the same data.",
+			Source:    "Terry et al.: Managing update conflicts in Bayou, SOSP 1995; Vogels: Eventually consistent, 2008",
+		},
+		{
+			Name:      Termination,
+			Statement: "Once the last fault is over and a quorum is up, some operation succeeds within the scenario's time limit.",
+			Source:    "without a bound and a majority it is impossible: Fischer, Lynch, Paterson: Impossibility of distributed consensus with one faulty process, JACM 1985",
+		},
+		{
+			Name:      LockAvailable,
+			Statement: "Once the last fault is over, some application holds the lock again: it is not stuck with an owner that has crashed.",
+			Source:    "Redis: Distributed Locks with Redis, liveness property A (deadlock free)",
+		},
+		{
+			Name:      Stability,
+			Statement: "Without a fault, no client is disconnected, no session expires and no leader is deposed, however slow links and disks are within the timeouts.",
+			Source:    "Aguilera, Delporte-Gallet, Fauconnier, Toueg: Stable leader election, DISC 2001",
+		},
+		{
+			Name:      SessionExpiry,
+			Statement: "While the servers are healthy, the session of a client that has crashed ends within four thirds of its timeout plus three ticks and 3 s, however many clients crash together.",
+			Source:    "Apache ZooKeeper: Programmer's Guide, ZooKeeper Sessions",
+		},
+		{
+			Name:      Workload,
+			Statement: "The clients of a foreign program see what its workload requires: ids are unique, no message or increment is lost, offsets are consistent.",
+			Source:    "Kingsbury: Maelstrom, doc/workloads.md",
+		},
+		{
+			Name:      NoFailure,
+			Statement: "No node panics, and each is deterministic.",
+			Source:    "this project: the code that was checked is the code that runs",
+		},
+	}
+}
+
+// sessionGuarantees returns the definitions of the four session guarantees.
+func sessionGuarantees() []invariant.Description {
+	const source = "Terry et al.: Session guarantees for weakly consistent replicated data, PDIS 1994"
+	return []invariant.Description{
+		{
+			Name:      string(history.ReadYourWrites),
+			Statement: "A session never reads anything older than its own earlier writes.",
+			Source:    source,
+		},
+		{
+			Name:      string(history.MonotonicReads),
+			Statement: "A session never reads anything older than what it has read before.",
+			Source:    source,
+		},
+		{
+			Name:      string(history.MonotonicWrites),
+			Statement: "A client that has seen a session's write has also seen the session's earlier writes.",
+			Source:    source,
+		},
+		{
+			Name:      string(history.WritesFollowReads),
+			Statement: "A client that has seen a session's write has also seen what the session had read before it.",
+			Source:    source,
+		},
+	}
+}

@@ -1,0 +1,291 @@
+package record
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/sim"
+)
+
+// FaultTracker records when each fault was active. It goes by the steps that took effect, not by
+// the timeline that was planned.
+type FaultTracker struct {
+	// normal returns the conditions of a link before any fault.
+	normal func(from, to protocols.NodeID) network.Conditions
+	spans  []span
+	// degraded lists the links that are now slower or less reliable than normal.
+	degraded []network.Pair
+	// currentMTUs holds the MTU, or 0 for none, of each link whose conditions a fault has set.
+	currentMTUs map[network.Pair]uint64
+	// faultyMTUs holds the MTU of each link that now has an MTU other than its normal one.
+	faultyMTUs map[network.Pair]uint64
+	// mtusChangedAt is the last time at which link conditions changed while faultyMTUs was in use.
+	mtusChangedAt time.Duration
+	diskLosses    []DiskLoss
+	// cuts holds the links that each partition cut, by the partition's name.
+	cuts map[string][]network.Pair
+}
+
+// span is an interval in which a fault was active. While it still is, to is sim.Forever.
+type span struct {
+	kind     FaultKind
+	target   target
+	from, to time.Duration
+}
+
+// target identifies a lasting fault by its kind and the node or named partition that it affects.
+// A fault that begins while another with the same target is active extends that one.
+type target struct {
+	fault sim.FaultKind
+	node  protocols.NodeID
+	cut   string
+}
+
+// IsDown reports whether a node has crashed or halted, and has not been restarted.
+func (t *FaultTracker) IsDown(node protocols.NodeID) bool {
+	return t.activeSpan(target{fault: sim.CrashNode, node: node}) >= 0
+}
+
+// NeedsRepair reports whether, at the given time, a node had yet to recover data that its disk lost.
+func (t *FaultTracker) NeedsRepair(node protocols.NodeID, at time.Duration) bool {
+	return needsRepair(t.diskLosses, node, at)
+}
+
+// RecordInstant records a fault without duration that no step shows, such as an operator's request.
+func (t *FaultTracker) RecordInstant(kind FaultKind, at time.Duration) {
+	t.addInstant(kind, target{}, at)
+}
+
+// observe begins or ends the spans of the faults that a step begins or ends.
+func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
+	now := step.Time
+	switch {
+	case step.Fault != nil:
+		t.observeFault(w, step.Fault, now)
+	case step.Stopped != 0:
+		t.end(target{fault: sim.PauseNode, node: step.Stopped}, now) // A crash ends a pause.
+		t.begin(Crash, target{fault: sim.CrashNode, node: step.Stopped}, now)
+	case step.Choice.Kind == sim.Restart:
+		t.end(target{fault: sim.CrashNode, node: step.Choice.Node}, now)
+	case step.Choice.Kind == sim.Pause:
+		t.begin(Pause, target{fault: sim.PauseNode, node: step.Choice.Node}, now)
+	case step.Choice.Kind == sim.Resume:
+		t.end(target{fault: sim.PauseNode, node: step.Choice.Node}, now)
+	}
+	for i := range t.diskLosses {
+		t.diskLosses[i].update(w, now)
+	}
+}
+
+// update asks the node whether it has recovered the data that its disk lost. A running node does
+// not notice the damage until it restarts, and so counts as repaired until then.
+func (l *DiskLoss) update(w *sim.World, now time.Duration) {
+	node := w.Nodes[l.Node-1].Node
+	if node == nil {
+		return
+	}
+	switch r, ok := protocols.As[protocols.Repairable](node); {
+	case ok && !r.Repaired():
+		l.RepairedAt = sim.Forever
+	case l.RepairedAt == sim.Forever:
+		l.RepairedAt = now
+	}
+}
+
+// observeNote counts a node that halts as crashed until it is restarted, because its process would
+// have exited.
+func (t *FaultTracker) observeNote(step *sim.Step, note *protocols.Note) {
+	if note.Kind == protocols.Halted {
+		t.begin(Crash, target{fault: sim.CrashNode, node: step.Node}, step.Time)
+	}
+}
+
+// observeFault records an injected fault other than a crash, restart, pause or resumption.
+func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duration) {
+	affected := target{fault: f.Kind, node: f.Node}
+	switch f.Kind {
+	case sim.CutLinks:
+		if t.cuts == nil {
+			t.cuts = map[string][]network.Pair{}
+		}
+		t.cuts[f.Cut] = slices.Clone(f.Pairs)
+		t.begin(Partition, target{fault: sim.CutLinks, cut: f.Cut}, now)
+	case sim.HealLinks:
+		t.endHealedPartitions(&w.Network, now)
+	case sim.SetLinks:
+		t.updateDegraded(f)
+		t.updateMTUs(f, now)
+		t.setActive(len(t.degraded)+len(t.faultyMTUs) > 0, Links, affected, now)
+	case sim.SlowNode:
+		t.setActive(f.By > 0, Slow, affected, now)
+	case sim.SlowDisk:
+		t.setActive(f.By > 0, Disk, affected, now)
+	case sim.FillDisk, sim.HangDisk:
+		t.setActive(f.On, Disk, affected, now)
+	case sim.RotRecord, sim.RotMeta, sim.RotSnapshot, sim.LoseDisk:
+		t.diskLosses = slices.DeleteFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == f.Node })
+		t.diskLosses = append(t.diskLosses, DiskLoss{Node: f.Node, RepairedAt: sim.Forever})
+		t.addInstant(Disk, affected, now)
+	case sim.FailForce, sim.ExchangeDisks:
+		t.addInstant(Disk, affected, now)
+	case sim.JumpClock, sim.DriftClock:
+		t.addInstant(Clock, affected, now)
+	case sim.EditConfig:
+		t.addInstant(Edit, affected, now)
+	}
+}
+
+// addInstant records a fault that has no duration.
+func (t *FaultTracker) addInstant(kind FaultKind, affected target, now time.Duration) {
+	t.spans = append(t.spans, span{kind: kind, target: affected, from: now, to: now})
+}
+
+// setActive begins a span for the target if active is true, and ends it otherwise.
+func (t *FaultTracker) setActive(active bool, kind FaultKind, affected target, now time.Duration) {
+	if active {
+		t.begin(kind, affected, now)
+	} else {
+		t.end(affected, now)
+	}
+}
+
+// begin opens a span for the target, unless one is open already.
+func (t *FaultTracker) begin(kind FaultKind, affected target, now time.Duration) {
+	if t.activeSpan(affected) < 0 {
+		t.spans = append(t.spans, span{kind: kind, target: affected, from: now, to: sim.Forever})
+	}
+}
+
+// end closes the open span of the target, if there is one.
+func (t *FaultTracker) end(affected target, now time.Duration) {
+	if i := t.activeSpan(affected); i >= 0 {
+		t.spans[i].to = now
+	}
+}
+
+// activeSpan returns the index in t.spans of the target's open span, or -1 if it has none.
+func (t *FaultTracker) activeSpan(affected target) int {
+	return slices.IndexFunc(t.spans, func(s span) bool { return s.to == sim.Forever && s.target == affected })
+}
+
+// endHealedPartitions closes the spans of the partitions that no longer cut any link.
+func (t *FaultTracker) endHealedPartitions(n *network.Network, now time.Duration) {
+	for i := range t.spans {
+		s := &t.spans[i]
+		isSame := func(p network.Partition) bool { return p.Name == s.target.cut }
+		if s.to == sim.Forever && s.target.fault == sim.CutLinks && !slices.ContainsFunc(n.Partitions, isSame) {
+			s.to = now
+		}
+	}
+}
+
+// updateDegraded adds the links of a SetLinks fault to t.degraded, or removes them from it.
+func (t *FaultTracker) updateDegraded(f *sim.Fault) {
+	for _, pair := range f.Pairs {
+		i := slices.Index(t.degraded, pair)
+		switch degraded := isDegraded(f.Conditions, t.normal(pair.From, pair.To)); {
+		case degraded && i < 0:
+			t.degraded = append(t.degraded, pair)
+		case !degraded && i >= 0:
+			t.degraded = slices.Delete(t.degraded, i, i+1)
+		}
+	}
+}
+
+// isDegraded reports whether a link is slower or less reliable than normal. A delay that never
+// exceeds the normal typical delay does not count, and neither does the MTU.
+func isDegraded(now, normal network.Conditions) bool {
+	d := &now.Delay
+	if d.Kind != network.LogNormal && max(d.Min, d.Max)+d.Spike.Max <= normal.Delay.Typical() {
+		now.Delay = normal.Delay
+	}
+	now.Loss, now.Duplicate = max(now.Loss, normal.Loss), max(now.Duplicate, normal.Duplicate)
+	now.Reorder, now.Corrupt = max(now.Reorder, normal.Reorder), max(now.Corrupt, normal.Corrupt)
+	now.MTU = normal.MTU
+	return now != normal
+}
+
+// updateMTUs records the MTUs that a SetLinks fault sets. They are kept apart from degraded links
+// because an MTU does not excuse a lack of progress: it only counts like a cut of those links.
+func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
+	if t.currentMTUs == nil {
+		t.currentMTUs, t.faultyMTUs = map[network.Pair]uint64{}, map[network.Pair]uint64{}
+	}
+	before := len(t.faultyMTUs)
+	for _, pair := range f.Pairs {
+		t.currentMTUs[pair] = f.Conditions.MTU
+		delete(t.faultyMTUs, pair)
+		if mtu := f.Conditions.MTU; mtu > 0 && mtu != t.normal(pair.From, pair.To).MTU {
+			t.faultyMTUs[pair] = mtu
+		}
+	}
+	if before+len(t.faultyMTUs) > 0 {
+		t.mtusChangedAt = now
+	}
+}
+
+// health returns the state of the links and disks of a cluster with the given number of nodes.
+func (t *FaultTracker) health(nodes int) Health {
+	h := Health{
+		LinksDegraded: len(t.degraded) > 0, FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses,
+		DiskHangs: slices.ContainsFunc(t.spans, func(s span) bool { return s.to == sim.Forever && s.target.fault == sim.HangDisk }),
+	}
+	for from := protocols.NodeID(1); int(from) <= nodes; from++ {
+		for to := protocols.NodeID(1); int(to) <= nodes; to++ {
+			pair := network.Pair{From: from, To: to}
+			mtu, changed := t.currentMTUs[pair]
+			if !changed && from != to {
+				mtu = t.normal(from, to).MTU
+			}
+			if mtu > 0 {
+				h.LinksWithMTU = append(h.LinksWithMTU, pair)
+			}
+		}
+	}
+	return h
+}
+
+// faultSpans returns the faults of a run that has ended in the given world.
+func (t *FaultTracker) faultSpans(w *sim.World) []FaultSpan {
+	var faults []FaultSpan
+	for _, s := range t.spans {
+		fault := FaultSpan{Kind: s.kind, From: s.from, To: s.to}
+		if s.to == sim.Forever {
+			fault.Open, fault.To = true, w.Now
+		}
+		switch {
+		case s.target.node != 0:
+			fault.Node = w.Setup().Name(s.target.node)
+		case s.target.cut != "":
+			fault.Groups = connectedGroups(w.Setup(), t.cuts[s.target.cut])
+		}
+		faults = append(faults, fault)
+	}
+	return faults
+}
+
+// connectedGroups returns the names of the nodes in each connected component that remains when the
+// given links are cut, the largest group first. A link connects two nodes only if it works both ways.
+func connectedGroups(setup *sim.Setup, cut []network.Pair) (groups [][]string) {
+	visited := map[protocols.NodeID]bool{}
+	var visit func(from protocols.NodeID) []string
+	visit = func(from protocols.NodeID) []string {
+		names := []string{setup.Name(from)}
+		visited[from] = true
+		for to := protocols.NodeID(1); int(to) <= len(setup.Names); to++ {
+			if !visited[to] && !slices.Contains(cut, network.Pair{From: from, To: to}) && !slices.Contains(cut, network.Pair{From: to, To: from}) {
+				names = append(names, visit(to)...)
+			}
+		}
+		return names
+	}
+	for id := protocols.NodeID(1); int(id) <= len(setup.Names); id++ {
+		if !visited[id] {
+			groups = append(groups, slices.Sorted(slices.Values(visit(id))))
+		}
+	}
+	slices.SortStableFunc(groups, func(a, b []string) int { return len(b) - len(a) })
+	return groups
+}

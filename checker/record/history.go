@@ -1,0 +1,214 @@
+package record
+
+import (
+	"fmt"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/history/workloads"
+	"quorumlab/protocols"
+	"quorumlab/protocols/external"
+	"quorumlab/protocols/kv"
+	"quorumlab/sim"
+)
+
+// Delete is the kind that KindOf returns for a delete. In a history, a delete is a write of the
+// absent value.
+const Delete history.Kind = "delete"
+
+// KindOf returns the kind of an operation as scenarios name it, which distinguishes deletes from writes.
+func KindOf(op *history.Operation) history.Kind {
+	if op.Kind == history.Write && !op.In.Present {
+		return Delete
+	}
+	return op.Kind
+}
+
+// historyRecorder builds the client history from the steps of a run.
+type historyRecorder struct {
+	history history.History
+	// steps[i] holds the steps at which history[i] was invoked and returned.
+	steps []StepRange
+	// indexByID maps the ID of a started operation to its index in history.
+	indexByID []int
+	// lostCalls contains the IDs of the operations for which the network lost a request or reply.
+	lostCalls map[int]bool
+	// clients is the highest ID of a client whose operations are recorded.
+	clients int
+}
+
+func newHistoryRecorder(clients, operations int) historyRecorder {
+	return historyRecorder{
+		history: make(history.History, 0, operations), steps: make([]StepRange, 0, operations),
+		indexByID: make([]int, operations+1), lostCalls: map[int]bool{}, clients: clients,
+	}
+}
+
+// observe records the invocation or completion of an operation in a step. It panics with a
+// protocols.ContractError if a node replies with a value that no state machine returns.
+func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
+	if step.Choice.Kind == sim.Lose && step.Done {
+		r.recordLostCall(w, step.Choice.ID)
+	}
+	c := &step.Client
+	if c.Client == 0 || int(c.Client) > r.clients {
+		return
+	}
+	if c.Invoked {
+		r.indexByID[c.Operation] = len(r.history)
+		r.history = append(r.history, newOperation(w, step))
+		r.steps = append(r.steps, StepRange{Invoke: step.Number})
+		return
+	}
+	i := r.indexByID[c.Operation]
+	op := &r.history[i]
+	op.Node = w.Setup().Name(c.Node)
+	if !c.Returned {
+		return
+	}
+	r.steps[i].Return = step.Number
+	op.Return, op.Outcome, op.Error = int64(step.Time), history.Outcome(c.Outcome), c.Reason
+	if c.Outcome == sim.OK && !SetResponse(op, c.Result) {
+		panic(protocols.ContractError(fmt.Sprintf("%s answers %+v with %#v; reply with what the state machine returns for the command", op.Node, c.Command, c.Result)))
+	}
+}
+
+// recordLostCall marks the operation to which a lost call belongs, if its client is still waiting for it.
+func (r *historyRecorder) recordLostCall(w *sim.World, call uint64) {
+	for i := range w.Clients {
+		if client := &w.Clients[i]; client.Open && client.Call == call {
+			r.lostCalls[client.Script[client.Next-1].Number] = true
+		}
+	}
+}
+
+// newOperation returns the operation that a step invokes. Its outcome is unknown until it returns.
+func newOperation(w *sim.World, step *sim.Step) history.Operation {
+	c := &step.Client
+	op := history.Operation{
+		ID: c.Operation, Session: uint64(c.Client), Client: w.Clients[c.Client-1].Name,
+		Node: w.Setup().Name(c.Node), Side: w.Clients[c.Client-1].Side,
+		Invoke: int64(step.Time), Return: history.Never, Outcome: history.Info, Error: sim.TimedOut,
+	}
+	SetRequest(&op, c.Command)
+	return op
+}
+
+// SetRequest fills in the kind, key and arguments of op from a client's command. It panics unless
+// the command is a kv.Command, a transfer, a list-append transaction or an external.Request.
+func SetRequest(op *history.Operation, command protocols.Command) {
+	switch c := command.(type) {
+	case external.Request:
+		workloads.SetRequest(op, c)
+	case kv.Transaction:
+		if isTransfer(c) {
+			setTransferRequest(op, c)
+		} else {
+			op.Kind, op.MicroOps = history.Txn, microOpsOf(c)
+		}
+	default:
+		setRegisterRequest(op, command.(kv.Command))
+	}
+}
+
+// setRegisterRequest fills in op from a command on a single key.
+func setRegisterRequest(op *history.Operation, command kv.Command) {
+	op.Key = command.Key
+	switch command.Op {
+	case kv.Get:
+		op.Kind = history.Read
+	case kv.Put:
+		op.Kind, op.In = history.Write, history.Some(command.Value)
+	case kv.Delete:
+		op.Kind = history.Write // op.In stays the absent value.
+	case kv.CAS:
+		op.Kind, op.In = history.CAS, history.Some(command.Value)
+		if !command.Absent {
+			op.Expected = history.Some(command.Expect)
+		}
+	default:
+		panic("record: unknown operation " + string(command.Op))
+	}
+}
+
+// isTransfer reports whether a transaction is a bank transfer rather than a list-append transaction.
+func isTransfer(t kv.Transaction) bool {
+	return len(t.Commands) > 0 && t.Commands[0].Op == kv.Add
+}
+
+// setTransferRequest fills in the accounts and the amount of op. It panics if the transaction was
+// not made by kv.Transfer.
+func setTransferRequest(op *history.Operation, t kv.Transaction) {
+	amount, err := strconv.ParseInt(t.Commands[1].Value, 10, 64)
+	op.Kind, op.Key, op.To, op.Amount = history.Transfer, t.Commands[0].Key, t.Commands[1].Key, amount
+	rebuilt := kv.Transfer(op.Key, op.To, amount)
+	if len(t.Commands) == 3 {
+		op.ReadKey = t.Commands[2].Key
+		rebuilt = rebuilt.WithRead(op.ReadKey)
+	}
+	if err != nil || !reflect.DeepEqual(t, rebuilt) {
+		panic(fmt.Sprintf("record: not a transfer: %+v", t))
+	}
+}
+
+// microOpsOf returns the reads and appends of a list-append transaction. It panics on other commands.
+func microOpsOf(t kv.Transaction) []history.MicroOp {
+	ops := make([]history.MicroOp, len(t.Commands))
+	for i, c := range t.Commands {
+		switch ops[i].Key = c.Key; c.Op {
+		case kv.Get:
+			ops[i].Read = true
+		case kv.Append:
+			ops[i].In = c.Value
+		default:
+			panic(fmt.Sprintf("record: not a list-append transaction: %+v", t))
+		}
+	}
+	return ops
+}
+
+// SetResponse fills in the results of op from a node's successful reply. It returns false if no
+// state machine could have given that reply. A faulty node may send the reply to another request,
+// so only the parts that the client of op would look at are recorded.
+func SetResponse(op *history.Operation, reply protocols.Result) (ok bool) {
+	switch result := reply.(type) {
+	case external.Answer:
+		workloads.SetResponse(op, result)
+		return true
+	case kv.TransactionResult:
+		if op.Kind == history.Txn && result.Error == "" && !result.Aborted {
+			setListResponse(op, result)
+			return true
+		}
+		if op.Kind == history.Transfer && result.Error == "" {
+			setTransferResponse(op, result)
+			return true
+		}
+	case kv.Result:
+		if op.Kind == history.Read && result.Found {
+			op.Out = history.Some(result.Value)
+		}
+		op.Swapped = op.Kind == history.CAS && result.Swapped
+		return result.Error == ""
+	}
+	return false
+}
+
+// setTransferResponse records whether a transfer moved its amount, and the balance that it read.
+func setTransferResponse(op *history.Operation, result kv.TransactionResult) {
+	op.Swapped = !result.Aborted
+	if op.Swapped && op.ReadKey != "" && len(result.Results) == 3 && result.Results[2].Found {
+		op.Out = history.Some(result.Results[2].Value)
+	}
+}
+
+// setListResponse records the lists that a committed list-append transaction read.
+func setListResponse(op *history.Operation, result kv.TransactionResult) {
+	for i, r := range result.Results {
+		if i < len(op.MicroOps) && op.MicroOps[i].Read && r.Found {
+			op.MicroOps[i].Out = strings.Split(r.Value, kv.Separator)
+		}
+	}
+}

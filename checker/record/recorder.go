@@ -1,0 +1,283 @@
+package record
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"quorumlab/checker/expect"
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
+	"quorumlab/checker/refine"
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
+	"quorumlab/sim"
+)
+
+// Config says what a Recorder records.
+type Config struct {
+	Plan
+	// Expect holds the expectations that the recording will be checked against. They determine
+	// which notes are kept, and whether stability and session expiry are monitored.
+	Expect expect.Expectations
+	// Links returns the conditions of a link before any fault. If it is nil, links are perfect.
+	Links func(from, to protocols.NodeID) network.Conditions
+	// FirstFault is the planned time of the first fault, at which the check of stability ends. It
+	// is sim.Forever if no fault is planned.
+	FirstFault time.Duration
+	// Refine makes the recorder compare each step with the protocol's specification, if it has one.
+	Refine bool
+	// GroundTruth makes the recorder collect a GroundTruth, which slows the run down.
+	GroundTruth bool
+	// OnNote, if not nil, is called for every note that a node emits. It must not keep the note.
+	OnNote func(w *sim.World, step *sim.Step, note *protocols.Note)
+}
+
+// Recorder is a sim.Observer that turns the steps of one run into a Recording.
+type Recorder struct {
+	// Faults tracks the faults that have taken effect. A fault injector may query it during the run.
+	Faults FaultTracker
+
+	config     Config
+	world      *sim.World
+	schedule   []ScheduledOperation
+	clients    historyRecorder
+	milestones milestoneTracker
+	inDoubt    inDoubtMeter
+	lock       lockTracker
+	invariants *invariant.Set
+	// The following observers are nil unless the configuration calls for them.
+	stability  *stabilityChecker
+	expiry     *expiryChecker
+	truth      *truthRecorder
+	refinement *refine.Checker
+	// noteKinds contains the kinds of note that are appended to notes.
+	noteKinds map[protocols.NoteKind]bool
+	notes     []Note
+	// currentNote is passed to the observers by pointer. As a local variable it would be allocated.
+	currentNote protocols.Note
+	// leader is the last node that announced its leadership in the highest term, leaderTerm. It is
+	// 0 if there has been none, or if that node has crashed.
+	leader     protocols.NodeID
+	leaderTerm uint64
+	// explored is true once EndExploredPrefix has been called.
+	explored bool
+}
+
+// NewRecorder returns a recorder for a run that starts in the given world. It returns an error if
+// the protocol declares an invalid invariant.
+func NewRecorder(w *sim.World, config Config) (*Recorder, error) {
+	protocol := &w.Setup().Protocol
+	if config.Links == nil {
+		config.Links = func(_, _ protocols.NodeID) network.Conditions { return network.Conditions{} }
+	}
+	r := &Recorder{
+		Faults: FaultTracker{normal: config.Links}, config: config, world: w, schedule: scheduleOf(config.Clients),
+		milestones: newMilestoneTracker(protocol.Lab.Milestones), inDoubt: newInDoubtMeter(), noteKinds: config.Expect.NoteKinds(),
+	}
+	r.clients = newHistoryRecorder(len(config.Clients), len(r.schedule))
+	var invariants []protocols.Invariant
+	if !config.Real { // These checks inspect the nodes. A real cluster's traces are checked after the run.
+		invariants = protocol.Lab.Invariants
+		if config.Expect.Names(property.Stability) {
+			r.stability = &stabilityChecker{faults: &r.Faults, until: config.FirstFault}
+		}
+		if config.Expect.Names(property.SessionExpiry) {
+			r.expiry = &expiryChecker{faults: &r.Faults, sessions: map[protocols.NodeID]clientSession{}}
+		}
+	}
+	if config.GroundTruth {
+		r.truth = newTruthRecorder(len(w.Nodes), len(config.Clients))
+	}
+	if config.Refine && refine.HasSpec(protocol.Name) {
+		r.refinement = refine.NewChecker()
+	}
+	var err error
+	if r.invariants, err = invariant.NewSet(invariants...); err != nil {
+		return nil, fmt.Errorf("protocol %s: %w", protocol.Name, err)
+	}
+	return r, nil
+}
+
+// scheduleOf merges the scripts of the clients into one list, indexed by operation number minus 1.
+func scheduleOf(clients []sim.Client) []ScheduledOperation {
+	count := 0
+	for i := range clients {
+		count += len(clients[i].Script)
+	}
+	schedule := make([]ScheduledOperation, count)
+	for i := range clients {
+		for _, op := range clients[i].Script {
+			schedule[op.Number-1] = ScheduledOperation{At: op.At, Client: clients[i].ID, Command: op.Command}
+		}
+	}
+	return schedule
+}
+
+// Observe implements sim.Observer.
+func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
+	if step.Stopped != 0 {
+		r.lock.set(step.Time, step.Stopped, false)
+		if step.Stopped == r.leader {
+			r.leader = 0
+		}
+	}
+	r.Faults.observe(w, step)
+	r.clients.observe(w, step)
+	for i := range step.Effects {
+		if note, ok := step.Effects[i].(protocols.Note); ok {
+			r.currentNote = note
+			r.observeNote(w, step, &r.currentNote)
+		}
+	}
+	r.invariants.Observe(w, step)
+	if r.stability != nil {
+		r.stability.observe(w, step)
+	}
+	if r.expiry != nil {
+		r.expiry.observe(w, step)
+	}
+	if r.truth != nil {
+		r.truth.observe(w, step)
+	}
+	if r.refinement != nil {
+		r.refinement.Observe(w, step)
+	}
+}
+
+// observeNote passes a note that a step has emitted to every observer that uses notes.
+func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
+	if note.Kind == protocols.Leading && note.Term >= r.leaderTerm {
+		r.leader, r.leaderTerm = step.Node, note.Term
+	}
+	if r.noteKinds[note.Kind] {
+		r.notes = append(r.notes, Note{Note: *note, At: step.Time, Node: w.Setup().Name(step.Node)})
+	}
+	r.Faults.observeNote(step, note)
+	r.milestones.observeNote(note)
+	r.inDoubt.observeNote(w, step, note)
+	r.lock.observeNote(step, note)
+	if r.stability != nil {
+		r.stability.observeNote(w, step, note)
+	}
+	if r.expiry != nil {
+		r.expiry.observeNote(step, note)
+	}
+	if r.config.OnNote != nil {
+		r.config.OnNote(w, step, note)
+	}
+}
+
+// EndExploredPrefix tells the recorder that the steps so far were a path of the model checker.
+// Such steps all happen at time 0, so the recorder uses their numbers as the times, in
+// nanoseconds, of the operations so far. That preserves their order for the history checkers.
+func (r *Recorder) EndExploredPrefix() {
+	for i, steps := range r.clients.steps {
+		op := &r.clients.history[i]
+		op.Invoke = int64(steps.Invoke)
+		if steps.Return != 0 {
+			op.Return = int64(steps.Return)
+		}
+	}
+	r.explored = true
+}
+
+// Finish returns the recording of a run that has ended after the given number of steps. The
+// failure is nil unless a node ended the run. Membership is set to the initial voters; a caller
+// that changes the membership during the run must replace it.
+func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
+	w := r.world
+	voters := w.Setup().Members
+	for id := 1; w.Setup().Members == nil && id <= w.Setup().Servers(); id++ {
+		voters = append(voters, protocols.NodeID(id))
+	}
+	recording := &Recording{
+		Plan: r.config.Plan, Steps: steps, Duration: w.Now, Failure: failure, World: w, Explored: r.explored,
+		Schedule: r.schedule, History: r.clients.history, OperationSteps: r.clients.steps, LostCalls: r.clients.lostCalls,
+		Faults: r.Faults.faultSpans(w), Health: r.Faults.health(len(w.Nodes)),
+		Membership:    Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}},
+		LeaderCrashed: r.leaderTerm > 0 && r.leader == 0,
+		Notes:         r.notes, Milestones: r.milestones.reached(), InDoubt: r.inDoubt.measure(r.config.Name, w.Now),
+		LockLastHeld: r.lock.lastHeld(w.Now), Invariants: r.invariants.Verdicts(),
+	}
+	if r.stability != nil {
+		recording.Timing = append(recording.Timing, r.stability.verdict())
+	}
+	if r.expiry != nil {
+		recording.Timing = append(recording.Timing, r.expiry.verdict())
+	}
+	if r.truth != nil {
+		recording.GroundTruth = r.truth.finish(recording)
+	}
+	if r.refinement != nil {
+		recording.Refinement = new(r.refinement.Verdict())
+		for _, action := range refine.Actions() {
+			recording.Milestones["zab-spec's "+action.String()] = r.refinement.Count(action) > 0
+		}
+	}
+	return recording
+}
+
+// milestoneTracker records which of a protocol's milestones a run has reached.
+type milestoneTracker struct {
+	all []protocols.Milestone
+	// unreached holds, for each kind of note, the indexes in all of the milestones not yet reached.
+	unreached map[protocols.NoteKind][]int
+}
+
+func newMilestoneTracker(milestones []protocols.Milestone) milestoneTracker {
+	t := milestoneTracker{all: milestones, unreached: map[protocols.NoteKind][]int{}}
+	for i, m := range milestones {
+		t.unreached[m.Kind] = append(t.unreached[m.Kind], i)
+	}
+	return t
+}
+
+// observeNote marks the milestones that the note matches as reached.
+func (t *milestoneTracker) observeNote(note *protocols.Note) {
+	if indexes := t.unreached[note.Kind]; len(indexes) > 0 {
+		t.unreached[note.Kind] = slices.DeleteFunc(indexes, func(i int) bool { return t.all[i].Text == "" || t.all[i].Text == note.Text })
+	}
+}
+
+// reached maps the name of each milestone to whether the run has reached it.
+func (t *milestoneTracker) reached() map[string]bool {
+	reached := make(map[string]bool, len(t.all))
+	for i, m := range t.all {
+		reached[m.String()] = !slices.Contains(t.unreached[m.Kind], i)
+	}
+	return reached
+}
+
+// lockTracker records until when any application held the distributed lock.
+type lockTracker struct {
+	holders []protocols.NodeID
+	// releasedAt is the last time at which a holder released the lock or crashed.
+	releasedAt time.Duration
+}
+
+// observeNote updates the holders if the note says that the lock was acquired or released.
+func (t *lockTracker) observeNote(step *sim.Step, note *protocols.Note) {
+	if note.Kind == notes.LockAcquired || note.Kind == notes.LockReleased {
+		t.set(step.Time, step.Node, note.Kind == notes.LockAcquired)
+	}
+}
+
+// set records whether a node holds the lock from now on.
+func (t *lockTracker) set(now time.Duration, node protocols.NodeID, holds bool) {
+	if i := slices.Index(t.holders, node); i >= 0 {
+		t.holders, t.releasedAt = slices.Delete(t.holders, i, i+1), now
+	}
+	if holds {
+		t.holders = append(t.holders, node)
+	}
+}
+
+// lastHeld returns the last time, up to now, at which the lock had a holder, or 0 if it never had one.
+func (t *lockTracker) lastHeld(now time.Duration) time.Duration {
+	if len(t.holders) > 0 {
+		return now
+	}
+	return t.releasedAt
+}

@@ -1,0 +1,181 @@
+// Package record observes the steps of a run and keeps what package checker needs afterwards:
+// the client history, the faults that took effect, selected notes, and the results of the checks
+// that must see every step. It works for any backend that reports steps to a [sim.Observer].
+package record
+
+import (
+	"iter"
+	"time"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/sim"
+)
+
+// Recording is what a Recorder has observed of a run that has ended.
+type Recording struct {
+	Plan
+	// Steps is the number of steps that were executed.
+	Steps uint64
+	// Duration is the virtual time at which the run ended.
+	Duration time.Duration
+	// Failure is the panic or nondeterminism of a node that ended the run early, or nil.
+	Failure *sim.Failure
+	// World is the state of the cluster at the end of the run.
+	World *sim.World
+	// Schedule lists the operations that the clients were to start. Operation n is at index n-1.
+	Schedule []ScheduledOperation
+	// History lists the operations that the clients did start, in that order.
+	History history.History
+	// OperationSteps[i] holds the steps at which History[i] was invoked and returned.
+	OperationSteps []StepRange
+	// LostCalls contains the IDs of the operations for which the network lost a request or reply.
+	LostCalls map[int]bool
+	// Faults lists the faults that took effect, ordered by their start.
+	Faults []FaultSpan
+	// Health describes the damage to links and disks that Faults does not show.
+	Health Health
+	// Membership holds the sets of voters that may be in force at the end.
+	Membership Membership
+	// LeaderCrashed is true if the node that led in the highest term has since crashed.
+	LeaderCrashed bool
+	// Notes lists, in order, the notes of the kinds that the expectations refer to.
+	Notes []Note
+	// Milestones maps each milestone of the protocol to whether the run reached it.
+	Milestones map[string]bool
+	// InDoubt measures how transactions were blocked. It is nil if none was ever in doubt.
+	InDoubt *InDoubt
+	// LockLastHeld is the last time at which an application held the distributed lock, or 0.
+	LockLastHeld time.Duration
+	// Refinement is the result of comparing the run with the protocol's specification. It is nil
+	// if that was not requested, or the protocol has no specification.
+	Refinement *verdict.Verdict
+	// Invariants holds the results of the protocol's invariants.
+	Invariants []verdict.Verdict
+	// Timing holds the results of the properties stability and session-expiry, if they are expected.
+	Timing []verdict.Verdict
+	// GroundTruth is nil unless Config.GroundTruth was set.
+	GroundTruth *GroundTruth
+	// SkippedOperations counts the overdue operations that the clients of a real cluster left out.
+	SkippedOperations int
+	// Explored is true if the run began with a path of the model checker, and the simulator
+	// continued it to its end.
+	Explored bool
+}
+
+// Plan holds the facts about a run that are known before it starts.
+type Plan struct {
+	// Name is the name of the run within its scenario.
+	Name string
+	// Until is the virtual time at which the run is planned to end.
+	Until time.Duration
+	// Deadline is the latency above which an operation counts as unavailable.
+	Deadline time.Duration
+	// Initial holds the values that keys have before the run.
+	Initial map[string]string
+	// Clients lists the clients whose operations are recorded, with their scripts. The steps of
+	// clients with higher IDs, such as an operator who changes the membership, are ignored.
+	Clients []sim.Client
+	// HasApplications is true if some nodes are applications that use the other nodes.
+	HasApplications bool
+	// Real is true if the nodes are real processes, whose state cannot be inspected.
+	Real bool
+	// Episodic is true if the faults were drawn at random, with pauses in which the cluster recovers.
+	Episodic bool
+}
+
+// ScheduledOperation is an operation that a client was to start.
+type ScheduledOperation struct {
+	// At is the planned start. The operation starts later if its client is still busy.
+	At time.Duration
+	// Client is the client that issues the operation.
+	Client protocols.ClientID
+	// Command is the request that the client sends.
+	Command protocols.Command
+}
+
+// StepRange holds the numbers of the steps that begin and end a client operation.
+type StepRange struct {
+	// Invoke is the step in which the client sent the request.
+	Invoke uint64
+	// Return is the step in which the operation ended, or 0 if it never did.
+	Return uint64
+}
+
+// Note is a note that a node emitted, with its time and origin.
+type Note struct {
+	protocols.Note
+	// At is the virtual time of the step that emitted the note.
+	At time.Duration
+	// Node is the name of the node that emitted the note.
+	Node string
+}
+
+// Membership holds the sets of voters that may be in force. There can be several, because an
+// observer cannot tell whether a change of membership has been committed.
+type Membership struct {
+	// Latest is the set of voters with the highest slot that any node uses.
+	Latest []protocols.NodeID
+	// Possible lists every set of voters that is in force at some member or may yet take effect.
+	Possible [][]protocols.NodeID
+	// Requested lists those sets in Possible that an operator has requested without getting a reply.
+	Requested [][]protocols.NodeID
+}
+
+// InitialValues converts the initial values of keys to the type that package history uses.
+func InitialValues(initial map[string]string) map[string]history.Value {
+	values := make(map[string]history.Value, len(initial))
+	for key, value := range initial {
+		values[key] = history.Some(value)
+	}
+	return values
+}
+
+// InitialWrites returns, for each initial value, a write that completed before the run began.
+func InitialWrites(initial map[string]string) history.History {
+	return history.InitialWrites(InitialValues(initial), nil)
+}
+
+// SettleTime returns how long replicas may take to converge once faults and writes have ended.
+// It is three times the deadline of an operation.
+func (p *Plan) SettleTime() time.Duration { return 3 * p.Deadline }
+
+// ScheduledOperations yields the operations in History, followed by those that their clients never
+// got to start. Each has its planned start time, and deletes have the kind Delete.
+func (r *Recording) ScheduledOperations() iter.Seq[measure.Operation] {
+	return func(yield func(measure.Operation) bool) {
+		started := make([]bool, len(r.Schedule))
+		for i := range r.History {
+			op := measure.Operation{Operation: r.History[i], Started: true}
+			started[op.ID-1] = true
+			op.Intended, op.Kind = int64(r.Schedule[op.ID-1].At), KindOf(&op.Operation)
+			if !yield(op) {
+				return
+			}
+		}
+		for i, scheduled := range r.Schedule {
+			if started[i] {
+				continue
+			}
+			op := history.Operation{ID: i + 1, Session: uint64(scheduled.Client), Side: r.Clients[scheduled.Client-1].Side, Return: history.Never}
+			SetRequest(&op, scheduled.Command)
+			op.Kind = KindOf(&op)
+			if !yield(measure.Operation{Operation: op, Intended: int64(scheduled.At)}) {
+				return
+			}
+		}
+	}
+}
+
+// ReturnStep returns the step in which the operation with the given ID ended. It returns 0 if the
+// operation never ended, or is a write of an initial value and so is not in History.
+func (r *Recording) ReturnStep(id int) uint64 {
+	for i := range r.History {
+		if r.History[i].ID == id {
+			return r.OperationSteps[i].Return
+		}
+	}
+	return 0
+}

@@ -1,0 +1,106 @@
+package record
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/sim"
+)
+
+// The leader may take expiryTicks to notice that a session has timed out, and expiryCommitTime to
+// replicate its expiry.
+const (
+	expiryTicks      = 3
+	expiryCommitTime = 3 * time.Second
+)
+
+// expiryChecker checks the session-expiry property. A new leader gives every session its full
+// timeout again, so the check ends with the first fault that is not the crash of a client.
+type expiryChecker struct {
+	faults *FaultTracker
+	// sessions holds the current session of each client that is up.
+	sessions map[protocols.NodeID]clientSession
+	// orphans are the sessions of crashed clients that have not been checked yet.
+	orphans []orphanSession
+	// expired counts the sessions that ended in time.
+	expired uint64
+	// violation describes the first session that expired late, and step is when that was noticed.
+	violation i18n.Message
+	step      uint64
+}
+
+// clientSession is a ZooKeeper session.
+type clientSession struct {
+	id      int64
+	timeout time.Duration
+}
+
+// orphanSession is a session whose client has crashed.
+type orphanSession struct {
+	clientSession
+	client    protocols.NodeID
+	crashedAt time.Duration
+	// deadline is when the session must have ended at every server.
+	deadline time.Duration
+}
+
+// observeNote records the ID and the timeout of a session when its client connects.
+func (c *expiryChecker) observeNote(step *sim.Step, note *protocols.Note) {
+	if note.Kind == zookeeper.Connected {
+		c.sessions[step.Node] = clientSession{id: int64(note.Term), timeout: time.Duration(note.Slot) * time.Millisecond}
+	}
+}
+
+// observe starts the deadline for the session of a client that crashes in this step, and checks the
+// sessions whose deadlines have passed.
+func (c *expiryChecker) observe(w *sim.World, step *sim.Step) {
+	if session, connected := c.sessions[step.Stopped]; connected {
+		delete(c.sessions, step.Stopped)
+		deadline := step.Time + session.timeout*4/3 + expiryTicks*w.Setup().Tick + expiryCommitTime
+		c.orphans = append(c.orphans, orphanSession{clientSession: session, client: step.Stopped, crashedAt: step.Time, deadline: deadline})
+	}
+	c.orphans = slices.DeleteFunc(c.orphans, func(orphan orphanSession) bool {
+		if step.Time < orphan.deadline {
+			return false
+		}
+		c.check(w, step, orphan)
+		return true
+	})
+}
+
+// check records a violation if a server still has the session, whose deadline has passed.
+func (c *expiryChecker) check(w *sim.World, step *sim.Step, orphan orphanSession) {
+	servers := w.Setup().Servers()
+	affectsServers := func(s span) bool { return s.target.fault != sim.CrashNode || int(s.target.node) <= servers }
+	if !c.violation.IsZero() || slices.ContainsFunc(c.faults.spans, affectsServers) {
+		return
+	}
+	for _, cell := range w.Nodes[:servers] {
+		server, _ := protocols.As[*zookeeper.Server](cell.Node)
+		if _, open := server.StateMachine().(*tree.Tree).Sessions[orphan.id]; open {
+			c.violation = i18n.New("check.session-expiry.late", "Client", w.Setup().Name(orphan.client), "CrashedAt", orphan.crashedAt,
+				"Server", w.Setup().Name(cell.ID), "Timeout", orphan.timeout, "At", step.Time)
+			c.step = step.Number
+			return
+		}
+	}
+	c.expired++
+}
+
+// verdict returns the result of the check, which is unknown if no session was due to expire.
+func (c *expiryChecker) verdict() verdict.Verdict {
+	v := verdict.Verdict{Property: property.SessionExpiry, Status: verdict.Holds, Exercised: c.expired}
+	switch {
+	case !c.violation.IsZero():
+		v.Status, v.Detail, v.Step, v.Exercised = verdict.Violated, c.violation, c.step, c.expired+1
+	case c.expired == 0:
+		v.Status, v.Detail = verdict.Unknown, i18n.New("check.session-expiry.none-due")
+	}
+	return v
+}

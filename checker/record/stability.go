@@ -1,0 +1,101 @@
+package record
+
+import (
+	"time"
+
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/sim"
+)
+
+// stabilityChecker checks the stability property. Candidates may compete while a cluster starts,
+// so the check begins once all servers follow the same leader. It ends with the first fault or
+// planned change of leader.
+type stabilityChecker struct {
+	faults *FaultTracker
+	// until is the time of the first planned fault or leadership transfer.
+	until time.Duration
+	// leader is the node that all servers follow, or 0 while the cluster starts.
+	leader protocols.NodeID
+	// steps counts the steps that were checked.
+	steps uint64
+	// violation describes the first disruption, and step is its number.
+	violation i18n.Message
+	step      uint64
+}
+
+// shouldCheck reports whether the step comes before any violation, fault or leadership transfer.
+func (c *stabilityChecker) shouldCheck(step *sim.Step) bool {
+	return c.violation.IsZero() && step.Time < c.until && len(c.faults.spans) == 0
+}
+
+// observe checks that the server that took the step still follows the common leader.
+func (c *stabilityChecker) observe(w *sim.World, step *sim.Step) {
+	if !c.shouldCheck(step) || step.Node == 0 || int(step.Node) > w.Setup().Servers() {
+		return
+	}
+	if c.leader == 0 {
+		c.leader = commonLeader(w)
+		return
+	}
+	c.steps++
+	switch {
+	case leaderOf(w, step.Node) == c.leader:
+	case step.Node == c.leader:
+		c.recordViolation(step, i18n.New("check.stability.stopped-leading", "Node", w.Setup().Name(step.Node), "At", step.Time))
+	default:
+		c.recordViolation(step, i18n.New("check.stability.stopped-following", "Node", w.Setup().Name(step.Node), "Leader", w.Setup().Name(c.leader), "At", step.Time))
+	}
+}
+
+// observeNote checks that no ZooKeeper client is disconnected or loses its session.
+func (c *stabilityChecker) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
+	switch {
+	case note.Kind == protocols.TransferringLeadership:
+		c.until = min(c.until, step.Time)
+	case c.leader == 0 || !c.shouldCheck(step):
+	case note.Kind == zookeeper.Suspended:
+		c.recordViolation(step, i18n.New("check.stability.disconnected", "Node", w.Setup().Name(step.Node), "At", step.Time))
+	case note.Kind == zookeeper.Ended:
+		c.recordViolation(step, i18n.New("check.stability.session-lost", "Node", w.Setup().Name(step.Node), "At", step.Time))
+	}
+}
+
+// recordViolation records the step that disrupted the cluster, which ends the check.
+func (c *stabilityChecker) recordViolation(step *sim.Step, detail i18n.Message) {
+	c.violation, c.step = detail, step.Number
+}
+
+// verdict returns the result of the check, which is unknown if no step was checked.
+func (c *stabilityChecker) verdict() verdict.Verdict {
+	v := verdict.Verdict{Property: property.Stability, Status: verdict.Holds, Exercised: c.steps}
+	switch {
+	case !c.violation.IsZero():
+		v.Status, v.Detail, v.Step = verdict.Violated, c.violation, c.step
+	case c.steps == 0:
+		v.Status, v.Detail = verdict.Unknown, i18n.New("check.stability.no-leader")
+	}
+	return v
+}
+
+// leaderOf returns the leader that a server follows, which may be itself, or 0 if it has none.
+func leaderOf(w *sim.World, server protocols.NodeID) protocols.NodeID {
+	if replicator, ok := protocols.As[protocols.Replicator](w.Nodes[server-1].Node); ok {
+		return replicator.CurrentLeader()
+	}
+	return 0
+}
+
+// commonLeader returns the leader that all servers follow, or 0 if they do not agree on one.
+func commonLeader(w *sim.World) protocols.NodeID {
+	leader := leaderOf(w, 1)
+	for id := 2; id <= w.Setup().Servers(); id++ {
+		if leaderOf(w, protocols.NodeID(id)) != leader {
+			return 0
+		}
+	}
+	return leader
+}

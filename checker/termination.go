@@ -1,0 +1,214 @@
+package checker
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim"
+)
+
+// termination checks that the cluster makes progress. Within Expectations.Liveness after the last
+// fault began or ended, some new operation must succeed, and nodes must have recovered the data
+// that their disks lost. The status is unknown if the healthy nodes are not a quorum, or if no
+// client gave them a fair chance to respond.
+func (c *runChecker) termination() (verdict.Status, i18n.Message) {
+	if c.expect.Liveness == 0 {
+		return verdict.Unknown, i18n.New("check.termination.no-limit")
+	}
+	health, from := &c.run.Health, c.run.LastFaultChange()
+	due := from + c.expect.Liveness
+	quorum := c.requiredNodes(from)
+	progress := c.observeProgress(from, quorum)
+	unrepaired := slices.IndexFunc(quorum, func(id protocols.NodeID) bool { return health.NeedsRepair(id, due) })
+	switch {
+	case unrepaired >= 0 && due <= c.run.Until && !health.LinksDegraded:
+		return verdict.Violated, i18n.New("check.termination.not-repaired", "Node", c.run.World.Setup().Name(quorum[unrepaired]), "Due", due, "From", from)
+	case progress.succeeded:
+		return verdict.Holds, i18n.Message{}
+	case health.LinksDegraded:
+		return verdict.Unknown, i18n.New("check.termination.links-degraded")
+	case len(quorum) == 0:
+		return verdict.Unknown, i18n.New("check.termination.no-quorum", "From", from)
+	case due > c.run.Until:
+		return verdict.Unknown, i18n.New("check.termination.run-too-short", "End", c.run.Until, "Due", due)
+	case health.HasGrayFailure() && !progress.probedEarly:
+		return verdict.Unknown, i18n.New("check.termination.gray-not-probed", "From", from)
+	case !progress.requested:
+		return verdict.Unknown, i18n.New("check.termination.no-request", "From", from, "Due", due)
+	case health.HasGrayFailure():
+		return verdict.Violated, i18n.New("check.termination.gray-stalls", "From", from+c.expect.Liveness/2, "Due", due)
+	case len(c.run.Faults) == 0:
+		return verdict.Violated, i18n.New("check.termination.stalled-without-fault", "Due", due)
+	}
+	return verdict.Violated, i18n.New("check.termination.stalled", "From", from, "Due", due)
+}
+
+// progressEvidence summarizes the operations that began after the last change of faults.
+type progressEvidence struct {
+	// succeeded is true if an operation succeeded within the liveness limit.
+	succeeded bool
+	// requested is true if an operation was pending at a required node in the second half of the
+	// limit, when elections are over, with time left for a reply and no message lost.
+	requested bool
+	// probedEarly is true if a write in the first quarter of the limit let nodes notice a gray failure.
+	probedEarly bool
+}
+
+// observeProgress examines the operations that began at or after the given time. While a gray
+// failure lasts, only writes that probe it count, and only in the second half of the liveness limit.
+func (c *runChecker) observeProgress(from time.Duration, quorum []protocols.NodeID) (progress progressEvidence) {
+	limit, gray := c.expect.Liveness, c.run.Health.HasGrayFailure()
+	for i := range c.run.History {
+		op := &c.run.History[i]
+		invoked, returned := time.Duration(op.Invoke), time.Duration(op.Return)
+		if invoked < from || op.Error == measure.Unsupported || gray && !c.probesGrayFailure(op, quorum) {
+			continue
+		}
+		if gray && invoked < from+limit/2 {
+			progress.probedEarly = progress.probedEarly || invoked < from+limit/4
+			continue
+		}
+		progress.succeeded = progress.succeeded || measure.IsServed(op) && returned <= from+limit
+		progress.requested = progress.requested ||
+			returned >= from+limit/2 && !c.run.LostCalls[op.ID] && invoked+c.run.Deadline <= from+limit && c.clientReaches(op, quorum)
+	}
+	return progress
+}
+
+// probesGrayFailure reports whether op is a write that is larger than every faulty MTU and was not
+// sent to an unhealthy server. Other operations may succeed although a gray failure stalls the cluster.
+func (c *runChecker) probesGrayFailure(op *history.Operation, healthy []protocols.NodeID) bool {
+	if op.Kind != history.Write {
+		return false
+	}
+	for _, mtu := range c.run.Health.FaultyMTUs {
+		if mtu > uint64(len(op.In.Text)) {
+			return false
+		}
+	}
+	setup := c.run.World.Setup()
+	server := slices.Index(setup.Names[:setup.Servers()], op.Node)
+	return server < 0 || slices.Contains(healthy, protocols.NodeID(server+1))
+}
+
+// requiredNodes returns the nodes that belong to every quorum that can make progress from the given
+// time on. It returns none if there is no such quorum.
+//
+// A quorum consists of members that are up, not impaired and fully connected, and that have all
+// their data or can recover it from each other. There can be several: if two nodes are cut off
+// from each other but both reach a third, either pair may proceed and exclude the remaining node.
+// One candidate is built around each node, which finds all quorums if partitions form disjoint groups.
+func (c *runChecker) requiredNodes(from time.Duration) (required []protocols.NodeID) {
+	members := &c.run.Membership
+	foundQuorum := false
+	for first := range c.run.World.Nodes {
+		group := c.connectedMembers(first)
+		intact := slices.DeleteFunc(slices.Clone(group), func(id protocols.NodeID) bool { return c.run.Health.NeedsRepair(id, from) })
+		if len(intact) < len(group) && c.canRepair(group, intact, members.Possible) && c.canRepair(group, c.withoutReplacedJoiners(intact), members.Requested) {
+			intact = group
+		}
+		if !c.canProgress(intact, members.Possible) || !c.canProgress(c.withoutReplacedJoiners(intact), members.Requested) {
+			continue
+		}
+		if !foundQuorum {
+			foundQuorum, required = true, intact
+		}
+		required = slices.DeleteFunc(required, func(id protocols.NodeID) bool { return !slices.Contains(intact, id) })
+	}
+	return required
+}
+
+// canProgress reports whether the protocol guarantees progress with the given nodes under each of
+// the given sets of voters.
+func (c *runChecker) canProgress(nodes []protocols.NodeID, voterSets [][]protocols.NodeID) bool {
+	setup := c.run.World.Setup()
+	return !slices.ContainsFunc(voterSets, func(voters []protocols.NodeID) bool {
+		return !setup.Protocol.GuaranteesProgress(setup.Parameters, voters, nodes)
+	})
+}
+
+// canRepair reports whether the protocol guarantees, under each of the given sets of voters, that
+// the intact nodes restore the data that the other given nodes have lost.
+func (c *runChecker) canRepair(nodes, intact []protocols.NodeID, voterSets [][]protocols.NodeID) bool {
+	setup := c.run.World.Setup()
+	return !slices.ContainsFunc(voterSets, func(voters []protocols.NodeID) bool {
+		return !setup.Protocol.GuaranteesRepair(setup.Parameters, voters, nodes, intact)
+	})
+}
+
+// withoutReplacedJoiners returns the given nodes except those that are not yet members and have
+// lost a disk. A pending membership change identifies a joining node by its disk, so such a node
+// may be unable to vote after the change.
+func (c *runChecker) withoutReplacedJoiners(nodes []protocols.NodeID) []protocols.NodeID {
+	return slices.DeleteFunc(slices.Clone(nodes), func(id protocols.NodeID) bool {
+		lostDisk := slices.ContainsFunc(c.run.Health.DiskLosses, func(l record.DiskLoss) bool { return l.Node == id })
+		return lostDisk && !slices.Contains(c.run.Membership.Latest, id)
+	})
+}
+
+// connectedMembers returns a group of possible members that are up, not impaired and fully
+// connected. It builds the group greedily, going through the nodes cyclically from the given index.
+func (c *runChecker) connectedMembers(first int) (group []protocols.NodeID) {
+	nodes := c.run.World.Nodes
+	for i := range nodes {
+		cell := &nodes[(first+i)%len(nodes)]
+		isMember := slices.ContainsFunc(c.run.Membership.Possible, func(voters []protocols.NodeID) bool { return slices.Contains(voters, cell.ID) })
+		if cell.Up && isMember && !c.run.IsImpaired(cell.ID) && c.isConnectedToAll(cell.ID, group) {
+			group = append(group, cell.ID)
+		}
+	}
+	return group
+}
+
+// isConnectedToAll reports whether messages of any size get through, in both directions, between a
+// node and each node of a group.
+func (c *runChecker) isConnectedToAll(node protocols.NodeID, group []protocols.NodeID) bool {
+	limited := c.run.Health.LinksWithMTU
+	return !slices.ContainsFunc(group, func(peer protocols.NodeID) bool {
+		return !reachEachOther(c.run.World, node, peer) ||
+			slices.Contains(limited, network.Pair{From: node, To: peer}) || slices.Contains(limited, network.Pair{From: peer, To: node})
+	})
+}
+
+// clientReaches reports whether the client of op can reach one of the given servers at the end of
+// the run, directly or through the application node at which the client is located.
+func (c *runChecker) clientReaches(op *history.Operation, servers []protocols.NodeID) bool {
+	w := c.run.World
+	client := &w.Clients[op.Session-1]
+	if int(client.Place) > w.Setup().Servers() {
+		return w.Nodes[client.Place-1].Up && slices.ContainsFunc(servers, func(id protocols.NodeID) bool { return reachEachOther(w, client.Place, id) })
+	}
+	return slices.ContainsFunc(client.Contacts, func(id protocols.NodeID) bool {
+		return slices.Contains(servers, id) && (client.Place == 0 || id == client.Place || reachEachOther(w, client.Place, id))
+	})
+}
+
+// reachEachOther reports whether neither direction of the link between two nodes is cut.
+func reachEachOther(w *sim.World, a, b protocols.NodeID) bool {
+	return w.Network.Reachable(a, b) && w.Network.Reachable(b, a)
+}
+
+// stuckLockTicks is how many ticks after the last fault a lock must have had no holder to count as stuck.
+const stuckLockTicks = 50
+
+// lockAvailable checks that some application holds the distributed lock after the last fault.
+func (c *runChecker) lockAvailable() (verdict.Status, i18n.Message) {
+	setup, from := c.run.World.Setup(), c.run.LastFaultChange()
+	_, faultsEnd := c.run.FaultInterval()
+	switch {
+	case !setup.Protocol.HasInvariant("lock"), c.run.Real && c.run.LockLastHeld == 0: // Real applications may not report their locks.
+		return verdict.Unknown, i18n.New("check.lock.unused")
+	case c.run.LockLastHeld > from:
+		return verdict.Holds, i18n.Message{}
+	case faultsEnd == sim.Forever || c.run.Duration < from+stuckLockTicks*setup.Tick:
+		return verdict.Unknown, i18n.New("check.lock.run-too-short", "Ticks", stuckLockTicks)
+	}
+	return verdict.Violated, i18n.New("check.lock.stuck", "From", from, "End", c.run.Duration)
+}

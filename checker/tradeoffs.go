@@ -1,0 +1,136 @@
+package checker
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/checker/expect"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
+// LongInDoubt is the time in doubt from which blocking counts as a trade-off of a commit protocol.
+const LongInDoubt = time.Second
+
+// SideAvailability is the availability that one group of clients experienced.
+type SideAvailability struct {
+	// Name is the label of the side.
+	Name string
+	// Kinds holds the share of successful operations for each kind of operation.
+	Kinds []measure.SideShare
+	// All is the share over all kinds.
+	All measure.Share
+}
+
+// Sides groups Availability by side, in the order in which the sides first appear.
+func (a *Assessment) Sides() []SideAvailability {
+	var sides []SideAvailability
+	for _, share := range a.Availability {
+		i := slices.IndexFunc(sides, func(s SideAvailability) bool { return s.Name == share.Side })
+		if i < 0 {
+			i, sides = len(sides), append(sides, SideAvailability{Name: share.Side})
+		}
+		sides[i].Kinds = append(sides[i].Kinds, share)
+		sides[i].All.Add(share.Share)
+	}
+	return sides
+}
+
+// Guarantee returns the textbook name of what a property guarantees, followed by the property's own
+// name, as in "mutual exclusion (lock)". It returns the empty message for most properties: only
+// termination, atomic commitment and the invariants of applications have such names.
+func Guarantee(name string) i18n.Message {
+	switch name {
+	case "lock", "fencing", "job", "versions-all", "versions-monotone", "versions-fresh", "versions-latest",
+		"conservation", "booked-once", "settled", "ac1", property.LockAvailable, property.Termination:
+		return i18n.Lookup("check.guarantee."+name, name)
+	}
+	return i18n.Message{}
+}
+
+// Tradeoffs summarizes what the protocol gave up in a checked run, in the terms of the CAP theorem:
+// consistency or isolation, a guarantee to applications, durability, availability, or time spent
+// in doubt. If it gave up none of these, the list names long waits and other violated properties,
+// or else says "nothing". If maxSides is positive, only that many of the least available sides are named.
+func Tradeoffs(run *Recording, assessment *Assessment, maxSides int) []i18n.Message {
+	var tradeoffs []i18n.Message
+	for _, v := range assessment.Verdicts {
+		if guarantee := brokenGuarantee(v); !guarantee.IsZero() {
+			tradeoffs = append(tradeoffs, guarantee)
+		}
+	}
+	if assessment.lostWrites > 0 {
+		tradeoffs = append(tradeoffs, i18n.New("check.tradeoff.durability", "Count", assessment.lostWrites))
+	}
+	var unavailable []i18n.Message
+	for _, side := range assessment.unavailableSides(maxSides) {
+		unavailable = append(unavailable, describeAvailability(run, side.Name, "", side.All))
+	}
+	if unavailable != nil {
+		tradeoffs = append(tradeoffs, i18n.New("check.tradeoff.availability", "Sides", i18n.List(unavailable...)))
+	}
+	if run.InDoubt != nil && run.InDoubt.Longest() >= LongInDoubt {
+		tradeoffs = append(tradeoffs, i18n.New("check.tradeoff.in-doubt", "Longest", run.InDoubt.Longest()))
+	}
+	if tradeoffs == nil {
+		return assessment.minorTradeoffs()
+	}
+	return tradeoffs
+}
+
+// brokenGuarantee names the consistency, isolation or application guarantee that v shows to be
+// given up. It returns the empty message if v shows no such thing.
+func brokenGuarantee(v Verdict) i18n.Message {
+	switch {
+	case v.Property == property.Linearizable && v.Status == verdict.Unknown && !v.IsVacuous():
+		return i18n.New("check.tradeoff.maybe-consistency")
+	case v.Status != verdict.Violated:
+		return i18n.Message{}
+	case v.Property == property.Linearizable:
+		return i18n.New("check.tradeoff.consistency")
+	case v.Property == property.StrictestIsolation():
+		return i18n.New("check.tradeoff.isolation", "Level", v.Property)
+	case v.Property == property.Workload:
+		return i18n.New("check.tradeoff.workload")
+	}
+	return Guarantee(v.Property)
+}
+
+// unavailableSides returns the sides on which some operation failed, except those that satisfy a
+// bound on their availability. If limit is positive, it returns at most that many, the worst first.
+func (a *Assessment) unavailableSides(limit int) []SideAvailability {
+	sides := slices.DeleteFunc(a.Sides(), func(side SideAvailability) bool {
+		subject := expect.Availability{Side: side.Name}.Subject()
+		return side.All.Answered == side.All.Total || slices.ContainsFunc(a.Verdicts, func(v Verdict) bool {
+			return v.Property == property.Availability && v.Subject == subject && v.Status == verdict.Holds
+		})
+	})
+	if limit > 0 && len(sides) > limit {
+		slices.SortStableFunc(sides, func(a, b SideAvailability) int { return a.All.Answered*b.All.Total - b.All.Answered*a.All.Total })
+		return sides[:limit]
+	}
+	return sides
+}
+
+// minorTradeoffs lists the long waits and the violated properties of a run, or says "nothing".
+func (a *Assessment) minorTradeoffs() []i18n.Message {
+	var tradeoffs []i18n.Message
+	for _, wait := range a.longWaits {
+		tradeoffs = append(tradeoffs, i18n.New("check.tradeoff.time", "Wait", wait))
+	}
+	var violated []string
+	for _, v := range a.Verdicts {
+		if v.Status == verdict.Violated && v.Subject == "" {
+			violated = append(violated, v.Property)
+		}
+	}
+	if violated != nil {
+		tradeoffs = append(tradeoffs, i18n.New("check.tradeoff.properties", "Properties", i18n.List(violated...)))
+	}
+	if tradeoffs == nil {
+		return []i18n.Message{i18n.New("check.tradeoff.nothing")}
+	}
+	return tradeoffs
+}

@@ -1,0 +1,156 @@
+package runner
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/notes"
+	"quorumlab/protocols/recipes"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+	"quorumlab/sim/narrate"
+)
+
+// Event is one line of a run's event log: a fault, a notable action of a node, or narration.
+type Event struct {
+	// At is the virtual time of the event.
+	At time.Duration `json:"at"`
+	// Kind says where the event comes from.
+	Kind EventKind `json:"kind"`
+	// Text describes the event. Narration and questions are plain text from the scenario.
+	Text i18n.Message `json:"text"`
+	// Answer is the answer to a QuestionEvent.
+	Answer string `json:"answer,omitempty"`
+	// Step is the number of the step that caused the event, or 0 if no single step did.
+	Step uint64 `json:"-"`
+	// isLockHandoff is true if an application acquires or releases the lock.
+	isLockHandoff bool
+}
+
+// EventKind classifies the events of a run.
+type EventKind string
+
+// The kinds of event.
+const (
+	// NarrationEvent is a `say` entry of the scenario's timeline.
+	NarrationEvent EventKind = "say"
+	// QuestionEvent is an `ask` entry of the scenario's timeline.
+	QuestionEvent EventKind = "ask"
+	// FaultEvent is a fault, its repair, or a request of the operator.
+	FaultEvent EventKind = "fault"
+	// NoteEvent is a notable action of a node, such as winning an election.
+	NoteEvent EventKind = "note"
+	// ClientEvent is the start or the end of a client operation.
+	ClientEvent EventKind = "client"
+)
+
+// eventLog is an observer that collects the faults and the notable notes of a run as events.
+type eventLog struct {
+	narrator *narrate.Narrator
+	events   []Event
+}
+
+// add appends an event that the given step caused.
+func (l *eventLog) add(step *sim.Step, kind EventKind, text i18n.Message) {
+	l.events = append(l.events, Event{At: step.Time, Step: step.Number, Kind: kind, Text: text})
+}
+
+// Observe implements sim.Observer. It logs faults, crashes, restarts and pauses.
+func (l *eventLog) Observe(_ *sim.World, step *sim.Step) {
+	kind := step.Choice.Kind
+	if step.Stopped != 0 && step.Time == 0 && step.Refusal == "" {
+		l.add(step, FaultEvent, i18n.New("run.event.down-at-start", "Node", l.narrator.NodeName(step.Stopped)))
+	} else if step.Fault != nil || step.Stopped != 0 || kind == sim.Restart && step.Time > 0 || kind == sim.Pause || kind == sim.Resume {
+		l.add(step, FaultEvent, l.narrator.Disruption(step))
+	}
+}
+
+// observeNote logs a note if it is of a kind that explains the course of a run.
+func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
+	brief := func(term uint64) i18n.Message {
+		return l.narrator.NodeNote(step.Node, &protocols.Note{Kind: note.Kind, Text: note.Text, Term: term})
+	}
+	name := w.Setup().Name(step.Node)
+	switch note.Kind {
+	case protocols.Synchronized:
+		if w.Setup().Protocol.Lab.Applications == 0 { // Otherwise the run is about the applications, not the servers.
+			l.addOncePerFault(step, brief(0))
+		}
+	case notes.LockAcquired, notes.LockReleased:
+		l.events = append(l.events, Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: brief(0), isLockHandoff: true})
+	case protocols.Leading:
+		l.add(step, NoteEvent, brief(note.Term))
+	case protocols.Halted:
+		l.add(step, NoteEvent, brief(0))
+	case notes.Heuristic, notes.HeuristicDamage:
+		text := l.narrator.NodeNote(step.Node, note)
+		if e, ok := step.Event.(protocols.Received); ok { // A coordinator gets one such message from each participant.
+			text = i18n.New("run.event.with-sender", "Event", text, "Sender", l.narrator.NodeName(e.From))
+		}
+		l.add(step, NoteEvent, text)
+	case recipes.Refused:
+		l.add(step, NoteEvent, i18n.New("run.event.token-refused", "Node", name, "Token", note.Term))
+	case recipes.Found:
+		l.add(step, NoteEvent, i18n.New("run.event.half-transfer", "Node", name, "Transfer", display.Slot(note.Slot)))
+	case recipes.Alerted:
+		due := time.Duration(note.Slot) * time.Millisecond
+		l.add(step, NoteEvent, i18n.New("run.event.job-alert", "Node", name, "Job", note.Term, "Due", due, "Text", narrate.Phrase(note.Text)))
+	case recipes.Operated:
+		l.add(step, NoteEvent, i18n.New("run.event.job-row", "Job", note.Term, "Text", narrate.Phrase(note.Text)))
+	}
+}
+
+// addOncePerFault logs a recurring event unless an equal one has been logged since the last fault.
+func (l *eventLog) addOncePerFault(step *sim.Step, text i18n.Message) {
+	for _, event := range slices.Backward(l.events) {
+		if event.Kind == FaultEvent {
+			break
+		}
+		if event.Text.Equal(text) {
+			return
+		}
+	}
+	l.add(step, NoteEvent, text)
+}
+
+// condensed returns the events with long sequences of lock handoffs shortened to the first four, an
+// ellipsis and the last two. It never removes an event of one of the cited steps.
+func (l *eventLog) condensed(cited []uint64) (events []Event) {
+	const first, last = 4, 2
+	handoffs := 0
+	for _, event := range l.events {
+		events = append(events, event)
+		if !event.isLockHandoff || slices.Contains(cited, event.Step) {
+			handoffs = 0
+		} else if handoffs++; handoffs > first+1+last {
+			ellipsis := len(events) - last - 2
+			events[ellipsis].Text = i18n.New("run.event.more-lock-handoffs")
+			events = slices.Delete(events, ellipsis+1, ellipsis+2)
+		}
+	}
+	return events
+}
+
+// events returns the event log of a run that has ended, ordered by time. Narration precedes the
+// other events of the same instant. The events of the cited steps are never condensed away.
+func (x *Execution) events(cited []uint64) []Event {
+	var events []Event
+	for _, entry := range x.run.Timeline {
+		switch a := entry.Action.(type) {
+		case spec.Say:
+			events = append(events, Event{At: entry.At, Kind: NarrationEvent, Text: i18n.Plain(a.Text)})
+		case spec.Ask:
+			events = append(events, Event{At: entry.At, Kind: QuestionEvent, Text: i18n.Plain(a.Question), Answer: a.Answer})
+		}
+	}
+	events = append(events, x.log.condensed(cited)...)
+	if x.applications != nil {
+		events = append(events, x.applications.summary(x.World().Now)...)
+	}
+	slices.SortStableFunc(events, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
+	return events
+}

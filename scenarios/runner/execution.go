@@ -1,0 +1,208 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"quorumlab/checker"
+	"quorumlab/checker/measure/cost"
+	"quorumlab/checker/record"
+	"quorumlab/protocols"
+	"quorumlab/protocols/external"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/nemesis"
+	"quorumlab/scenarios/internal/workload"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+	"quorumlab/sim/narrate"
+	"quorumlab/sim/trace"
+)
+
+// Execution is one run of a scenario in progress. Runner.Prepare creates it; the caller may then add
+// observers with Watch, and must call Execute and Check in that order.
+type Execution struct {
+	run    *spec.Run
+	expect checker.Expectations
+	stage  Stage
+	// sim is the simulator. If the run is on another backend, sim only mirrors that backend's faults.
+	sim     *sim.Simulator
+	nemesis *nemesis.Nemesis
+	// programs is nil unless the nodes run an external program.
+	programs *external.Cluster
+
+	leaders  Leaders
+	members  *nemesis.Membership
+	recorder *checker.Recorder
+	log      eventLog
+	// The following observers are nil unless the run or the options call for them.
+	applications *applicationMeter
+	trace        *trace.Recorder
+	cost         *cost.Meter
+
+	// failure is the panic or nondeterminism of a node that ended the run early, or nil.
+	failure *sim.Failure
+	// conclusion is what a backend other than the simulator reported when the run ended.
+	conclusion Conclusion
+}
+
+// Prepare draws the random operations of a run and sets up its cluster, without executing a step.
+// It returns an error if the options do not fit the run, or if Options.Trace cannot be written.
+func (r *Runner) Prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Execution, error) {
+	return r.prepare(scenario, new(workload.Concrete(*run, options.Seed)), options)
+}
+
+// prepare is Prepare for a run whose random operations have been drawn.
+func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Execution, error) {
+	wrap, err := r.wrapper(options.Mutant, run.Protocol)
+	if err != nil {
+		return nil, err
+	}
+	setup, err := r.setup(run, wrap)
+	if err != nil {
+		return nil, err
+	}
+	if wrap != nil {
+		m, _ := r.mutant(options.Mutant)
+		setup.Trusting = m.SkipConfigCheck
+	}
+	x := &Execution{run: run, expect: Expectations(run), members: nemesis.NewMembership(run)}
+	x.expect.MaxSearchSteps, x.expect.Waived = options.MaxSearchSteps, options.IgnoreExpectations
+	if x.programs, err = r.host(run, setup, options); err != nil {
+		return nil, err
+	}
+	clients := setup.Clients[:len(run.Clients)]
+	service, _ := r.Catalog.Lookup(run.Protocol) // A run with only applications has no such protocol.
+	if err := x.takeStage(setup, service, options); err != nil {
+		return nil, err
+	}
+	if err := x.addObservers(clients, options); err != nil {
+		return nil, err
+	}
+	if options.Cost {
+		x.cost = cost.NewMeter(r.codec)
+		x.Watch(x.cost)
+	}
+	if !options.SkipHash && options.Stage == nil {
+		if x.trace, err = trace.NewRecorder(options.Trace, r.codec, header(scenario, run, options)); err != nil {
+			return nil, err
+		}
+		x.Watch(x.trace)
+	}
+	return x, x.startNemesis(options)
+}
+
+// addObservers adds the recorder for the given clients, and the observers that write the event log.
+func (x *Execution) addObservers(clients []sim.Client, options Options) (err error) {
+	plan := planOf(x.run)
+	plan.Clients, plan.Real = clients, options.Stage != nil
+	x.recorder, err = checker.NewRecorder(x.World(), checker.RecorderConfig{
+		Plan: plan, Expect: x.expect, Links: conditions(x.run), FirstFault: firstFaultTime(x.run),
+		Refine: options.Refine, GroundTruth: options.GroundTruth, OnNote: x.observeNote,
+	})
+	if err != nil {
+		return err
+	}
+	x.log.narrator = narrate.Of(x.World().Setup())
+	x.Watch(&x.leaders)
+	x.Watch(&x.log)
+	x.Watch(x.recorder)
+	if plan.HasApplications {
+		x.applications = newApplicationMeter()
+		x.Watch(x.applications)
+	}
+	return nil
+}
+
+// observeNote passes a node's note on to the observers of the execution that use notes.
+func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
+	x.leaders.Heard(w, step, note)
+	x.members.Heard(w, step, note)
+	x.log.observeNote(w, step, note)
+	if x.applications != nil {
+		x.applications.observeNote(w, step, note)
+	}
+}
+
+// planOf returns the facts about a run that the checker needs, except for its clients.
+func planOf(run *spec.Run) record.Plan {
+	return record.Plan{
+		Name: run.Name, Until: run.Until, Deadline: run.Deadline, Initial: run.Initial,
+		HasApplications: len(run.Applications) > 0, Episodic: run.Episodic,
+	}
+}
+
+// firstFaultTime returns the time of the first entry of the timeline that is not narration, or
+// sim.Forever if there is none.
+func firstFaultTime(run *spec.Run) time.Duration {
+	i := slices.IndexFunc(run.Timeline, func(entry spec.Entry) bool { return !entry.Narrates() })
+	if i < 0 {
+		return sim.Forever
+	}
+	return run.Timeline[i].At
+}
+
+// Run returns the run that is being executed, with its random operations drawn.
+func (x *Execution) Run() *spec.Run { return x.run }
+
+// World returns the current state of the cluster. The execution goes on modifying it, so the caller
+// must clone it to keep or change it.
+func (x *Execution) World() *sim.World { return x.sim.World }
+
+// Watch adds an observer that is called after every step.
+func (x *Execution) Watch(o sim.Observer) { x.sim.Watch(o) }
+
+// Unseen returns the changes to the world that no step records, in order.
+func (x *Execution) Unseen() []sim.Unseen { return x.sim.Unseen() }
+
+// Interventions returns the result of each of Options.Interventions that the run has reached, in order.
+func (x *Execution) Interventions() []nemesis.InterventionResult {
+	return x.nemesis.InterventionResults()
+}
+
+// Execute executes the run to its end. If a node panics, the run ends early, but Execute does not
+// return an error: Check reports the failure as a verdict.
+func (x *Execution) Execute(ctx context.Context) error {
+	err := x.nemesis.RunUntil(ctx, x.run.Until)
+	if failure, ok := errors.AsType[*sim.Failure](err); ok {
+		x.failure, err = failure, nil
+	}
+	if x.programs != nil {
+		x.programs.Stop()
+	}
+	var stopErr error
+	x.conclusion, stopErr = x.stage.Conclude(ctx)
+	return errors.Join(err, stopErr)
+}
+
+// Check passes the recording of the executed run to checker.Check, and completes the trace with the
+// verdicts. It returns an error if ctx has ended or the trace cannot be written.
+func (x *Execution) Check(ctx context.Context) (*Result, error) {
+	recording := x.recorder.Finish(x.sim.Steps, x.failure)
+	recording.Membership = record.Membership{Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed()}
+	recording.Invariants = append(recording.Invariants, x.conclusion.Findings...)
+	recording.SkippedOperations = x.conclusion.Skipped
+	result := &Result{
+		Recording: *recording, Assessment: checker.Check(ctx, recording, x.expect), Run: *x.run,
+		Unplayed: x.nemesis.Skipped(), Unchecked: slices.Concat(x.run.Unchecked, x.conclusion.Unchecked), Maintenance: x.conclusion.Maintenance,
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err // Some verdicts may be unknown only because their search was canceled.
+	}
+	for _, text := range x.conclusion.Unplayed {
+		result.Unplayed = append(result.Unplayed, i18n.Plain(text))
+	}
+	result.Events = x.events(result.CitedSteps())
+	if x.cost != nil {
+		result.Cost = new(x.cost.Cost())
+	}
+	if x.trace == nil {
+		return result, nil
+	}
+	result.Hash = x.trace.Hash()
+	for _, v := range result.Verdicts {
+		x.trace.Verdict(v)
+	}
+	return result, x.trace.Close()
+}

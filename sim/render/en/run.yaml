@@ -1,0 +1,17 @@
+# Packages scenarios/runner and scenarios/internal/sweep: the event log of a run, and sweeps.
+run.event.down-at-start: "{{.Node}} is down from the start"
+run.event.more-lock-handoffs: "… the lock is acquired and released several more times"
+run.event.with-sender: "{{.Event}} (message from {{.Sender}})"
+run.event.token-refused: "{{.Node}} refuses token {{.Token}}"
+run.event.half-transfer: "{{.Node}} finds that half of transfer {{.Transfer}} is missing, and has it booked"
+run.event.job-alert: "{{.Node}} raises an alert about job {{.Job}}, due at {{.Due}}: {{.Text}}"
+run.event.job-row: "the row of job {{.Job}} lists its last runs: {{.Text}}"
+run.event.job-repeated: "{{.Node}} finishes job {{.Job}}, due at {{.Due}}, which {{.Earlier}} has already run"
+run.summary.lock-overlap: "several owners held the lock at once for {{.Duration}} in all"
+run.summary.job-overlap: "overlap: for {{.Duration}} in all, several workers each took the same run to be theirs"
+run.summary.versions-skipped:
+  one: "subscribers skipped 1 version in all"
+  other: "subscribers skipped {{.Count}} versions in all"
+run.summary.booking-delay: "the last booking of a transfer came up to {{.Duration}} after its first"
+run.summary.job-runs: "of {{.Runs}} runs, another worker repeated {{.Repeated}}; the busiest worker did {{.Most}}, the least busy {{.Fewest}}"
+run.sweep.no-swarm: "Nothing ran, because the scenario has no `swarm` section."
