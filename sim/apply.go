@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// deliver hands the packet to its receiver. A datagram that meets a cut or a node that is
-// down is lost; a stream buffers what a cut blocks.
+// deliver passes a packet to its receiver. A datagram is lost if the link is cut or the receiver is
+// down, whereas a stream holds its packets while the link is cut.
 func (w *World) deliver(c Choice, step *Step) {
 	receiver := w.cell(c.Peer)
 	if receiver.Up && receiver.Paused {
@@ -28,7 +28,7 @@ func (w *World) deliver(c Choice, step *Step) {
 	}
 }
 
-// disturb applies a network fault to packets in flight.
+// applyNetworkFault applies a choice of the kind Drop, Duplicate, Corrupt or Break.
 func (w *World) disturb(c Choice, step *Step) {
 	switch c.Kind {
 	case Drop:
@@ -83,8 +83,8 @@ func (w *World) sync(c Choice, step *Step) {
 	w.handle(cell, protocols.Persisted{Mark: mark}, step)
 }
 
-// crash stops a node. What it had in flight to its peers may still arrive;
-// what was in flight to it is lost; its clients' connections break.
+// crash stops a node. Messages that it has sent may still arrive, messages in flight to it on
+// streams are lost, and the connections of its clients break.
 func (w *World) crash(c Choice, step *Step) {
 	cell := w.cell(c.Node)
 	if !cell.stops(c) {
@@ -103,8 +103,8 @@ func (w *World) crash(c Choice, step *Step) {
 	}
 }
 
-// restart boots a node. It stops at once if its disk is another node's, or if its configuration
-// was edited in a way that its cluster does not allow, as a real one does (network/wal).
+// restart starts a node from its disk. Like a real server, the node refuses to start if the disk
+// belongs to another node or if its edited configuration conflicts with the cluster's.
 func (w *World) restart(c Choice, step *Step) {
 	cell := w.cell(c.Node)
 	if cell.Up {
@@ -125,7 +125,7 @@ func (w *World) restart(c Choice, step *Step) {
 	w.handle(cell, protocols.Recovered{Disk: cell.Disk.Image()}, step)
 }
 
-// handle lets a node handle an event and carries out its effects.
+// handle passes an event to a node and performs the resulting effects.
 func (w *World) handle(cell *Cell, event protocols.Event, step *Step) {
 	step.Node, step.Event, step.Clock = cell.ID, event, cell.Clock.Read(w.Now)
 	cell.Node.Step(step.Clock, event, &step.Effects)
@@ -151,9 +151,10 @@ func (w *World) handle(cell *Cell, event protocols.Event, step *Step) {
 	}
 }
 
-// FromNewer returns the effects of a step as those of a newer version of the program. Each message
-// goes through the codec with an additional field. One of a new kind follows those that the node sends
-// of its own accord, at boot or on a timer. It panics if the codec cannot read a message.
+// FromNewer changes the effects of a step into those that a newer version of the program might
+// have. Each message is encoded with an extra field and decoded again. After a start or a timer,
+// each message is also followed by a protocols.UnknownMessage. FromNewer panics if the codec cannot
+// decode a message.
 func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (newer protocols.Effects) {
 	for _, effect := range effects {
 		e, sends := effect.(protocols.Send)
@@ -174,7 +175,7 @@ func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (new
 	return newer
 }
 
-// send puts a message on its link.
+// send puts a message on its link, and records in step whether it is in flight or lost.
 func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
 	if why := e.CheckAddress(from, len(w.Nodes)); why != "" {
 		panic(why)
@@ -193,7 +194,7 @@ func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
 
 func (w *World) setTimer(cell *Cell, e protocols.SetTimer, step *Step) {
 	if e.Min < 0 || e.Max < e.Min {
-		panic(fmt.Sprintf("sim: timer %q is to run out after %v to %v", e.Timer.Name, e.Min, e.Max))
+		panic(fmt.Sprintf("sim: timer %q has the invalid range %v to %v", e.Timer.Name, e.Min, e.Max))
 	}
 	w.Timers++
 	armed := Armed{
@@ -210,15 +211,15 @@ func (w *World) setTimer(cell *Cell, e protocols.SetTimer, step *Step) {
 	cell.Timers = append(cell.Timers, armed)
 }
 
-// launch reports packets that the network itself sent (notices of a broken stream).
+// recordMarkers adds to step the markers that the network has put in flight for broken streams.
 func launch(markers []network.Marker, step *Step) {
 	for _, m := range markers {
 		step.Sent = append(step.Sent, Flight{From: m.From, To: m.To, ID: m.ID, Marker: true})
 	}
 }
 
-// keepAll lets everything arrive that a node sent before it crashed: packets in flight have
-// already left it. (What the network loses is the network's choice.)
+// keepAll is the argument of Network.Crash for a crashed process: all messages that it has sent
+// have left the machine, and still arrive.
 func keepAll(_ protocols.NodeID, inFlight int) int { return inFlight }
 
 func count(b bool) int {

@@ -7,8 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// auditor executes selected steps twice, the second time on a copy of the node, and
-// compares effects and states: a node must be deterministic.
+// auditor checks that nodes are deterministic. It executes some steps a second time on a copy of
+// the node, and compares the effects and the resulting states.
 type auditor struct {
 	count   uint64
 	node    protocols.NodeID
@@ -16,7 +16,7 @@ type auditor struct {
 	failure error
 }
 
-// before copies the node that a choice will step, if its turn has come.
+// before copies the node that is about to handle the choice, if this step is to be audited.
 func (a *auditor) before(s *Simulator, c Choice) {
 	a.copy = nil
 	if s.config.AuditEvery == 0 {
@@ -33,7 +33,7 @@ func (a *auditor) before(s *Simulator, c Choice) {
 	a.node, a.copy = id, s.World.setup.Codec.Clone(s.World.cell(id).Node).(protocols.Node)
 }
 
-// after does the step again on the copy.
+// after repeats the step on the copy, and records a Failure if the results differ.
 func (a *auditor) after(s *Simulator) {
 	if a.copy == nil || s.step.Node != a.node {
 		return

@@ -20,8 +20,8 @@ func (w *World) invoke(id protocols.ClientID, step *Step) {
 	step.Client.Invoked = true
 }
 
-// ask sends the open operation to the next contact. A retry carries the same request
-// number, by which the nodes recognize it.
+// sendRequest sends the client's open operation to its next contact. A retry carries the same
+// request number, so that the nodes can recognize it.
 func (w *World) ask(client *Client, step *Step) {
 	operation := client.Script[client.Next-1]
 	node := client.Contacts[client.Attempt%len(client.Contacts)]
@@ -35,8 +35,7 @@ func (w *World) ask(client *Client, step *Step) {
 	step.Client = ClientStep{Client: client.ID, Operation: operation.Number, Node: node, Command: operation.Command}
 }
 
-// arrive moves a call on: the request reaches its node, or the answer its
-// client.
+// arrive delivers a call's request to its node, or its reply to the client.
 func (w *World) arrive(id uint64, step *Step) {
 	at := w.call(id)
 	if at < 0 || (w.Calls[at].Waiting && !w.Calls[at].Answered) {
@@ -72,7 +71,7 @@ func (w *World) arrive(id uint64, step *Step) {
 	}
 	event := protocols.Requested{Client: call.Client, Request: call.Request, Command: call.Command}
 	if call.Waiting = client.Open && client.Call == id; !call.Waiting {
-		w.Calls = slices.Delete(w.Calls, at, at+1) // the client has given up; the node cannot know
+		w.Calls = slices.Delete(w.Calls, at, at+1) // The client has given up, but the node still gets the request.
 	}
 	w.handle(cell, event, step)
 }
@@ -86,7 +85,8 @@ func (w *World) lose(id uint64, step *Step) {
 	}
 }
 
-// receiver returns the node that a call is on its way to, 0 if to none.
+// receiver returns the node to which a call is in flight, or 0 if the call has been answered or has
+// ended.
 func (w *World) receiver(id uint64) protocols.NodeID {
 	if at := w.call(id); at >= 0 && !w.Calls[at].Answered {
 		return w.Calls[at].Node
@@ -94,7 +94,7 @@ func (w *World) receiver(id uint64) protocols.NodeID {
 	return 0
 }
 
-// call returns a call's index in Calls, -1 if it is over.
+// callIndex returns the index of a call in Calls, or -1 if the call has ended.
 func (w *World) call(id uint64) int {
 	for i := range w.Calls {
 		if w.Calls[i].ID == id {
@@ -104,13 +104,13 @@ func (w *World) call(id uint64) int {
 	return -1
 }
 
-// reaches reports whether messages from a client at one node reach another node; 0 stands
-// for a client that no cut affects.
+// reaches reports whether a message can pass between a node and the location of a client, in the
+// given direction. The location 0 is unaffected by partitions.
 func (w *World) reaches(from, to protocols.NodeID) bool {
 	return from == to || from == 0 || to == 0 || w.Network.Reachable(from, to)
 }
 
-// reply puts a node's answer on its way, if the client still waits there.
+// reply puts a node's reply in flight, if the client is still waiting for it at that node.
 func (w *World) reply(node protocols.NodeID, e protocols.Reply, step *Step) {
 	for i := range w.Calls {
 		call := &w.Calls[i]
@@ -121,8 +121,8 @@ func (w *World) reply(node protocols.NodeID, e protocols.Reply, step *Step) {
 	}
 }
 
-// answer gives the client the response. Only the latest call counts: the client has closed
-// the earlier calls' connections.
+// deliverReply passes a reply to its client. A reply to any but the latest call is ignored, because
+// the client has closed that connection.
 func (w *World) answer(client *Client, call Call, step *Step) {
 	if !client.Open || client.Call != call.ID {
 		return
@@ -136,7 +136,7 @@ func (w *World) answer(client *Client, call Call, step *Step) {
 	w.retry(client, call.Refusal, step)
 }
 
-// expire times out the client's call.
+// expire makes a client's call time out.
 func (w *World) expire(c Choice, step *Step) {
 	client := w.client(c.Client)
 	if !client.Open || client.Call != c.ID {
@@ -150,8 +150,8 @@ func (w *World) expire(c Choice, step *Step) {
 	w.retry(client, TimedOut, step)
 }
 
-// retry asks the next contact, or ends the operation: it definitely failed only if no
-// attempt's outcome is unknown.
+// retry sends the operation to the client's next contact, or ends it if none is left. The outcome
+// is Fail only if every attempt definitely failed.
 func (w *World) retry(client *Client, reason string, step *Step) {
 	if client.Attempt < len(client.Contacts) {
 		w.ask(client, step)
@@ -174,7 +174,7 @@ func (w *World) finish(client *Client, outcome Outcome, step *Step) {
 	}
 }
 
-// contact returns the node that the client asked last.
+// contact returns the node to which the client sent its latest call.
 func (w *World) contact(client *Client) protocols.NodeID {
 	return client.Contacts[(client.Attempt-1)%len(client.Contacts)]
 }

@@ -11,12 +11,13 @@ import (
 // Kind is the kind of a Choice.
 type Kind uint8
 
-// The kinds of choice. Each lists the fields of Choice that it uses.
+// These are the kinds of choice. Each comment names the fields of Choice that the kind uses.
 const (
-	// Deliver takes packet ID off the link Node→Peer and gives it to Peer.
-	// On a stream ID is that of the oldest packet in flight.
+	// Deliver passes packet ID of the link from Node to Peer to its receiver. On a stream, ID must
+	// be the oldest packet in flight.
 	Deliver Kind = iota + 1
-	// Drop loses packet ID of the link Node→Peer: a datagram, or what is left of a broken stream.
+	// Drop loses packet ID of the link from Node to Peer: a datagram, or the remaining messages of
+	// a broken stream.
 	Drop
 	// Duplicate copies packet ID of the datagram link Node→Peer.
 	Duplicate
@@ -26,35 +27,37 @@ const (
 	// Break breaks the stream between Node and Peer. Of the packets in flight, Keep on
 	// Node→Peer and ID on Peer→Node still arrive.
 	Break
-	// Fire fires the timer that Node armed as number ID.
+	// Fire fires the timer with the given ID on Node.
 	Fire
-	// Sync completes the force (fsync) under way on Node's disk.
+	// Sync completes the fsync in progress on Node's disk.
 	Sync
-	// FailSync fails the force in progress on Node's disk, which stops the node. Keep of
-	// the unforced writes reach the disk anyway. ID is as for Crash.
+	// FailSync makes the fsync in progress on Node's disk fail, which stops the node. The first
+	// Keep unsynced writes still reach the disk. ID is as for Crash.
 	FailSync
-	// Crash stops Node. Keep of its unforced writes are on the disk. ID is Torn if the
-	// next one was being written and is torn, Unsaved if a redundant snapshot that
-	// was being written is lost, or the sum of both.
+	// Crash stops Node. Its first Keep unsynced writes reach the disk. ID is the sum of the flags
+	// Torn and SnapshotLost that apply.
 	Crash
-	// Restart boots Node from its disk, unless that is another node's.
+	// Restart starts Node from its disk.
 	Restart
-	// Pause stops Node from handling events; Resume lets it continue.
+	// Pause stops Node from handling events, like SIGSTOP.
 	Pause
+	// Resume lets a paused Node handle events again.
 	Resume
 	// Invoke lets Client start the next operation of its script.
 	Invoke
-	// Arrive lets call ID of a client, or the answer to it, arrive.
+	// Arrive delivers the request or the reply of call ID.
 	Arrive
-	// Expire makes Client stop waiting for the answer to call ID.
+	// Expire makes call ID of Client time out.
 	Expire
-	// Lose loses call ID of a client, or the answer to it, on the way.
+	// Lose loses the request or the reply of call ID.
 	Lose
 )
 
-// What ID says of a Crash.
+// These flags make up the ID of a Crash or FailSync.
 const (
-	Torn    = 1
+	// Torn means that the first write that is not kept was partly written.
+	Torn = 1
+	// Unsaved means that the snapshot that was being written in the background is lost.
 	Unsaved = 2
 )
 
@@ -73,10 +76,10 @@ func (k Kind) String() string {
 	return "none"
 }
 
-// MarshalText gives the kind's name.
+// MarshalText implements encoding.TextMarshaler with the kind's name.
 func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// UnmarshalText reads the kind's name.
+// UnmarshalText implements encoding.TextUnmarshaler.
 func (k *Kind) UnmarshalText(text []byte) error {
 	at := slices.Index(kindNames[:], string(text))
 	if at < 1 {
@@ -86,74 +89,95 @@ func (k *Kind) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Choice is one thing that may happen next in a world. It is small, plain and
-// comparable: schedulers keep many of them.
+// Choice is one thing that can happen next in a world, such as the delivery of a packet. It is
+// small and comparable, because schedulers keep many of them.
 type Choice struct {
-	Kind   Kind               `json:"kind"`
-	Node   protocols.NodeID   `json:"node,omitzero"`
-	Peer   protocols.NodeID   `json:"peer,omitzero"`
-	Keep   uint32             `json:"keep,omitzero"`
+	// Kind says what happens, and which of the other fields are used.
+	Kind Kind `json:"kind"`
+	// Node is the affected node, or the sender on a link.
+	Node protocols.NodeID `json:"node,omitzero"`
+	// Peer is the receiver on a link.
+	Peer protocols.NodeID `json:"peer,omitzero"`
+	// Keep is the number of writes or packets that survive a crash or a break.
+	Keep uint32 `json:"keep,omitzero"`
+	// Client is the affected client.
 	Client protocols.ClientID `json:"client,omitzero"`
-	ID     uint64             `json:"id,omitzero"`
+	// ID identifies a packet, a timer or a call.
+	ID uint64 `json:"id,omitzero"`
 }
 
-// Step describes what applying one choice or fault did. A caller may reuse a Step: the
-// slices are emptied, not reallocated.
+// Step records what happened when one choice or fault was applied. A caller may reuse a Step, whose
+// slices are then overwritten.
 type Step struct {
-	// Number counts the steps of a run, from 1. Time is the true virtual
-	// time. Both are the scheduler's.
+	// Number counts the steps of a run from 1. The scheduler sets it.
 	Number uint64
-	Time   time.Duration
-	// Choice is what was applied; its Kind is 0 if it was a Fault.
+	// Time is the simulated time of the step. The scheduler sets it.
+	Time time.Duration
+	// Choice is the choice that was applied. Its Kind is 0 if Fault is set.
 	Choice Choice
-	Fault  *Fault
-	// Done is true if the choice was enabled: something changed.
+	// Fault is the fault that was injected, or nil.
+	Fault *Fault
+	// Done is true if the choice was enabled. Otherwise nothing has changed.
 	Done bool
-	// Node is the node that handled Event, at its own clock reading Clock,
-	// with Effects; 0 if none did.
-	Node    protocols.NodeID
-	Clock   time.Duration
-	Event   protocols.Event
+	// Node is the node that handled Event, or 0 if no node was involved.
+	Node protocols.NodeID
+	// Clock is the reading of Node's own clock.
+	Clock time.Duration
+	// Event is the event that Node handled.
+	Event protocols.Event
+	// Effects are Node's effects.
 	Effects protocols.Effects
-	// Stopped is the node that went down in this step, or failed to boot; 0 if none.
+	// Stopped is the node that crashed or refused to start in this step, or 0.
 	Stopped protocols.NodeID
-	// Refusal says why it did not boot.
+	// Refusal explains why Stopped refused to start, or is "".
 	Refusal string
-	// Lost counts messages that this step lost: dropped, cut off, corrupted
-	// or sent to a node that is down.
+	// Lost counts the messages that were lost in this step, for any reason.
 	Lost int
-	// Client is what a client saw.
+	// Client is what a client did or observed in this step.
 	Client ClientStep
-	// What the step started; the scheduler picks the times.
-	Sent  []Flight
+	// Sent holds the packets that this step put in flight. The scheduler chooses their delays.
+	Sent []Flight
+	// Armed holds the timers that this step set.
 	Armed []Armed
+	// Calls holds the IDs of the calls whose request or reply this step put in flight.
 	Calls []uint64
-	// Syncing: a force began on Node's disk.
+	// Syncing is true if an fsync began on Node's disk.
 	Syncing bool
-	// Words describes an event outside any world: in the run of a model without nodes, or
-	// at a client of real nodes. The simulator leaves it empty.
+	// Words describes a step that did not happen in a World: one of a model without nodes, or one of a
+	// client of real nodes. The simulator leaves it empty.
 	Words string
 }
 
-// Flight is a packet in flight on the link From→To.
+// Flight identifies a packet in flight.
 type Flight struct {
-	From, To protocols.NodeID
-	ID       uint64
-	// Marker: it is not a message but a notice that the stream broke.
+	// From is the sender.
+	From protocols.NodeID
+	// To is the receiver.
+	To protocols.NodeID
+	// ID is the ID of the packet in the network.
+	ID uint64
+	// Marker is true if the packet is not a message, but tells the receiver that the stream broke.
 	Marker bool
 }
 
-// Armed is a timer that is set: the ID'th of all timers that Node ever set.
+// Armed is a timer that has been set and has not fired yet.
 type Armed struct {
-	Node     protocols.NodeID
-	ID       uint64
-	Timer    protocols.Timer
-	Min, Max time.Duration // on the node's own clock, from Set
-	Set      time.Duration
+	// Node is the node that set the timer.
+	Node protocols.NodeID
+	// ID identifies this setting of the timer among all in the run.
+	ID uint64
+	// Timer is the node's name for the timer.
+	Timer protocols.Timer
+	// Min is the shortest delay, measured on the node's clock.
+	Min time.Duration
+	// Max is the longest delay, measured on the node's clock.
+	Max time.Duration
+	// Set is the reading of the node's clock when it set the timer.
+	Set time.Duration
 }
 
-// reset makes it a step that did nothing; Number and Time stay. It runs before each step,
-// and replacing the whole struct costs several times as much as emptying it.
+// reset clears everything except Number and Time. It runs before every step, and clearing the
+// fields one by one is several times faster than assigning a zero Step.
 func (s *Step) reset() {
 	s.Choice, s.Fault, s.Done = Choice{}, nil, false
 	s.Node, s.Clock, s.Event, s.Effects = 0, 0, nil, s.Effects[:0]

@@ -6,81 +6,108 @@ import (
 	"quorumlab/protocols"
 )
 
-// Client is one client session: it has at most one operation open at a time.
+// Client is a simulated client session. It has at most one operation in flight.
 type Client struct {
-	ID   protocols.ClientID
+	// ID identifies the client.
+	ID protocols.ClientID
+	// Name is the client's name in the scenario.
 	Name string
-	// Side is a label under which figures are gathered; Place is the node next to which the
-	// client sits: a cut between Place and another node cuts the client off from that node
-	// too. No cut affects a client with Place 0.
-	Side  string
+	// Side names the group under which the client's availability is reported.
+	Side string
+	// Place is the node at whose location the client runs. A partition between that node and another
+	// also separates the client from the other node. If Place is 0, no partition affects the client.
 	Place protocols.NodeID
-	// Contacts are the nodes that it asks, in order, each for at most Timeout (true time).
+	// Contacts holds the nodes that the client tries, in order.
 	Contacts []protocols.NodeID
-	Timeout  time.Duration
-	// Script holds its operations; Next is the index of the next one.
+	// Timeout is how long the client waits for each contact.
+	Timeout time.Duration
+	// Script holds the client's operations.
 	Script []Operation
-	Next   int
-	// Open reports whether Script[Next-1] is under way, and how far.
+	// Next is the index in Script of the next operation to start.
+	Next int
+	// Open is true while Script[Next-1] is in flight.
 	Open bool
-	// Attempt counts the nodes asked for it, from 1; Call is the number of
-	// the latest call. Unknown: an earlier attempt may have been executed.
+	// Attempt counts the contacts that have been tried for the open operation.
 	Attempt int
-	Call    uint64
+	// Call is the ID of the latest call.
+	Call uint64
+	// Unknown is true if an earlier attempt of the open operation may have been executed.
 	Unknown bool
 }
 
 // Operation is one entry of a client's script.
 type Operation struct {
-	// Number is the operation's number in the whole run, from 1.
+	// Number counts the operations of all clients in the run, from 1.
 	Number int
-	// At is the intended start, in true time; it starts later if the
-	// session is still busy then.
-	At      time.Duration
+	// At is the simulated time at which the operation is due. It starts later if the client's previous
+	// operation is still in flight.
+	At time.Duration
+	// Command is the command to send.
 	Command protocols.Command
 }
 
-// Call is a request on its way to a node, or the answer on its way back.
+// Call is one attempt of an operation: a request to one node, and its reply.
 type Call struct {
-	ID      uint64
-	Client  protocols.ClientID
+	// ID identifies the call in the run.
+	ID uint64
+	// Client is the caller.
+	Client protocols.ClientID
+	// Request is the request number, which all attempts of an operation share.
 	Request uint64
-	Node    protocols.NodeID
+	// Node is the node that is called.
+	Node protocols.NodeID
+	// Command is the command of the request.
 	Command protocols.Command
-	// Waiting: the node has it. Answered: it is on its way back. Broken: the
-	// connection broke, so that nobody knows whether the node acted on the
-	// request; Refusal is then the reason.
-	Waiting, Answered, Broken bool
-	Result                    protocols.Result
-	Refusal                   string
+	// Waiting is true once the node has received the request.
+	Waiting bool
+	// Answered is true while the reply is in flight.
+	Answered bool
+	// Broken is true if the connection broke, so that the client cannot know whether the node executed
+	// the request.
+	Broken bool
+	// Result is the result in the reply.
+	Result protocols.Result
+	// Refusal is the refusal in the reply, or the reason why the connection broke.
+	Refusal string
 }
 
-// Outcome is what a client knows of an operation that is over.
+// Outcome is the result of an operation as its client sees it, in Jepsen's terms.
 type Outcome string
 
-// The outcomes.
 const (
-	OK   Outcome = "ok"
-	Fail Outcome = "fail" // surely did not happen
-	Info Outcome = "info" // nobody knows
+	// OK means that the operation took effect.
+	OK Outcome = "ok"
+	// Fail means that the operation certainly did not take effect.
+	Fail Outcome = "fail"
+	// Info means that the operation may or may not take effect.
+	Info Outcome = "info"
 )
 
-// Reasons why an operation did not succeed, besides the protocols' refusals.
+// These are the reasons for a failed call that are not refusals by the protocol.
 const (
 	Crashed  = "crashed"
 	TimedOut = "timeout"
 )
 
-// ClientStep is what a client did or saw in a step. Client 0: nothing.
+// ClientStep records what a client did in a step. If neither Invoked nor Returned is true, the
+// client retried its operation at another node.
 type ClientStep struct {
-	Client    protocols.ClientID
-	Operation int // its Number
-	Node      protocols.NodeID
-	// Invoked: the operation began in this step. Returned: it ended, with
-	// Outcome, Result if OK, else Reason. Neither: another node is asked.
-	Invoked, Returned bool
-	Command           protocols.Command
-	Outcome           Outcome
-	Result            protocols.Result
-	Reason            string
+	// Client is the client, or 0 if no client took part in the step.
+	Client protocols.ClientID
+	// Operation is the Number of the operation.
+	Operation int
+	// Node is the node that the client contacted last.
+	Node protocols.NodeID
+	// Invoked is true if the operation began in this step.
+	Invoked bool
+	// Returned is true if the operation ended in this step.
+	Returned bool
+	// Command is the command of the operation.
+	Command protocols.Command
+	// Outcome is set if Returned is true.
+	Outcome Outcome
+	// Result is the result if Outcome is OK.
+	Result protocols.Result
+	// Reason says why the last attempt failed if Outcome is Fail or Info.
+	Reason string
 }

@@ -6,25 +6,28 @@ import (
 	"quorumlab/protocols"
 )
 
-// Disk is a node's stable storage: the durable image, and what was written
-// but is not yet forced.
+// Disk is a node's simulated disk: the durable data, and the writes that are not yet synced.
 type Disk struct {
+	// Durable is the data that survives any crash.
 	Durable protocols.Disk
-	// Pending holds the Persist effects not yet stable, in order. Syncing, if not 0, is how
-	// many of them the force (fsync) in progress covers.
+	// Pending holds, in order, the Persist effects that are not yet durable.
 	Pending []protocols.Persist
+	// Syncing is the number of entries of Pending that the fsync in progress covers. It is 0 if there
+	// is no such fsync.
 	Syncing int
-	// Saving is the redundant snapshot being written in the background, nil if none.
+	// Saving is the redundant snapshot that is being written in the background, or nil.
 	Saving protocols.Write
-	// Full: every force ends in an error. Failing: the next force ends in an error (EIO).
-	// Either stops the node: after a failed fsync nobody knows what the disk holds.
-	Full, Failing bool
+	// Full makes every fsync fail (ENOSPC). A failed fsync stops the node, because the content of the
+	// disk is then unknown.
+	Full bool
+	// Failing makes the next fsync fail (EIO).
+	Failing bool
 	// Hung is true while no fsync returns, neither with success nor with an error.
 	Hung bool
 }
 
-// Start begins a force that covers all that is pending, unless one is under
-// way or nothing is pending. It reports whether it did.
+// StartSync begins an fsync of all pending writes, and reports whether it did. It does nothing if
+// an fsync is in progress or no write is pending.
 func (d *Disk) Start() bool {
 	if d.Syncing > 0 || len(d.Pending) == 0 {
 		return false
@@ -33,7 +36,8 @@ func (d *Disk) Start() bool {
 	return true
 }
 
-// Complete ends the force under way and returns the mark that is now stable.
+// CompleteSync ends the fsync in progress, and returns the mark of the last Persist that is now
+// durable.
 func (d *Disk) Complete() uint64 {
 	mark := d.Pending[d.Syncing-1].Mark
 	for _, persist := range d.Pending[:d.Syncing] {
@@ -46,7 +50,8 @@ func (d *Disk) Complete() uint64 {
 	return mark
 }
 
-// apply performs one write. For a redundant snapshot it only starts the write.
+// apply makes one write durable. A redundant snapshot is only started, and is completed before the
+// next snapshot.
 func (d *Disk) apply(write protocols.Write) {
 	save, saves := write.(protocols.SaveSnapshot)
 	if saves && d.Saving != nil {
@@ -60,8 +65,8 @@ func (d *Disk) apply(write protocols.Write) {
 	}
 }
 
-// Saves reports whether a redundant snapshot is being written once keep unforced writes are
-// on the disk.
+// SavesSnapshot reports whether a redundant snapshot would be in progress after the first keep
+// unsynced writes have reached the disk.
 func (d *Disk) Saves(keep int) bool {
 	saving := d.Saving != nil
 	for _, persist := range d.Pending {
@@ -75,7 +80,7 @@ func (d *Disk) Saves(keep int) bool {
 	return saving
 }
 
-// Unforced returns the number of individual writes that a crash may lose, excluding Saving.
+// Unsynced returns the number of writes that a crash may lose, not counting Saving.
 func (d *Disk) Unforced() int {
 	n := 0
 	for _, persist := range d.Pending {
@@ -84,7 +89,7 @@ func (d *Disk) Unforced() int {
 	return n
 }
 
-// Forced returns how many of the unforced writes the force under way covers.
+// WritesInSync returns the number of writes that the fsync in progress covers.
 func (d *Disk) Forced() int {
 	n := 0
 	for _, persist := range d.Pending[:d.Syncing] {
@@ -93,8 +98,8 @@ func (d *Disk) Forced() int {
 	return n
 }
 
-// Crash keeps the first keep unforced writes (all, if there are fewer) and loses the rest.
-// A redundant snapshot being written at that point is kept entirely or not at all.
+// Crash makes the first keep unsynced writes durable and loses the rest. A redundant snapshot that
+// is in progress at that point is completed if saved is true, and lost otherwise.
 func (d *Disk) Crash(keep int, saved bool) {
 	for _, persist := range d.Pending {
 		for _, write := range persist.Writes {
@@ -111,17 +116,17 @@ func (d *Disk) Crash(keep int, saved bool) {
 	d.Pending, d.Syncing, d.Saving, d.Failing = nil, 0, nil, false
 }
 
-// Left returns what remains after a crash that keeps no unforced writes, except the
-// redundant snapshot being written, if saved is set. It shares no slice with the disk.
+// AfterCrash returns a copy of what Durable would be after Crash(0, saved). It does not change the
+// disk.
 func (d *Disk) Left(saved bool) protocols.Disk {
 	left := Disk{Durable: d.Copy(), Saving: d.Saving}
 	left.Crash(0, saved)
 	return left.Durable
 }
 
-// Rot makes one durable record unreadable: the one at position of the log,
-// counted from its start and taken modulo its length. It returns the record's
-// index, or 0 if there is no readable record there.
+// CorruptRecord makes the durable log record at the given offset unreadable. The offset counts from
+// the start of the log, modulo its length. CorruptRecord returns the index of the record, or 0 if
+// the log is empty or the record is already damaged.
 func (d *Disk) Rot(position uint64) uint64 {
 	if len(d.Durable.Log) == 0 {
 		return 0
@@ -136,8 +141,8 @@ func (d *Disk) Rot(position uint64) uint64 {
 	return index
 }
 
-// RotMeta makes the durable metadata unreadable. It reports false if there is no readable
-// metadata.
+// CorruptMeta makes the durable metadata unreadable, and gives the disk a new serial. It reports
+// false if there is no readable metadata.
 func (d *Disk) RotMeta() bool {
 	rots := d.Durable.Meta != nil && !d.Durable.MetaDamaged
 	if rots {
@@ -147,7 +152,8 @@ func (d *Disk) RotMeta() bool {
 	return rots
 }
 
-// RotSnapshot is RotMeta for the snapshot.
+// CorruptSnapshot makes the durable snapshot unreadable. It reports false if there is no readable
+// snapshot.
 func (d *Disk) RotSnapshot() bool {
 	rots := d.Durable.Snapshot != nil && !d.Durable.SnapshotDamaged
 	d.Durable.SnapshotDamaged = d.Durable.SnapshotDamaged || rots
@@ -164,15 +170,15 @@ func (d *Disk) Replace(earlier protocols.Disk) {
 	d.Durable.Serial = serial
 }
 
-// Copy returns the durable content. It shares no slice with the disk.
+// Copy returns a copy of Durable that shares no slice with the disk.
 func (d *Disk) Copy() protocols.Disk {
 	durable := d.Durable
 	durable.Log, durable.Damaged = slices.Clone(durable.Log), slices.Clone(durable.Damaged)
 	return durable
 }
 
-// Image returns the durable content as a recovering node may see it: what is
-// damaged is unreadable. It shares no slice with the disk.
+// Image returns a copy of Durable as a restarting node reads it, with nil in place of damaged
+// records.
 func (d *Disk) Image() protocols.Disk {
 	image := d.Copy()
 	for _, index := range image.Damaged {

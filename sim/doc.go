@@ -1,59 +1,51 @@
-// Package sim holds the simulated system as data, and the scheduler that runs
-// it by virtual time.
+// Package sim is the deterministic simulator: the state of a simulated cluster, the faults that
+// can be injected into it, and a scheduler that runs it in simulated time.
 //
-// A World is a State (nodes with their disks, timers and clocks, the network, the clients
-// with their calls) that can step. Each world has enabled Choices: deliver or drop a
-// packet, let a timer fire, complete an fsync, crash keeping a part of what was not yet
-// forced, restart, start an operation. Apply makes one of them and returns a Step that
-// says what it did. Nothing in a world is random and nothing has a time: a world can be
-// copied, and stepped by anybody in any order.
+// A [World] holds the nodes with their disks, timers and clocks, the network, and the clients. In
+// each state some choices are enabled: deliver or drop a packet, fire a timer, complete an fsync,
+// crash a node, start an operation. [World.Apply] makes one [Choice] and records a [Step]. A world
+// contains no randomness and does not advance time, so it can be copied and stepped in any order.
 //
-// The Simulator is one scheduler. It gives every choice that a step has made possible a
-// time, drawn from named streams of one seed (Stream), and makes the earliest. Faults
-// come from outside, through InjectFault, and single choices out of order through Choose
-// (package sim/simtest tells stories with it). An Observer sees each step before the
-// simulator schedules what follows from it.
+// The [Simulator] is the scheduler. It draws a time for every choice that a step enables, from
+// random streams that are derived from one seed, and always makes the earliest choice. Callers
+// add faults with [Simulator.InjectFault], and make single choices out of order with
+// [Simulator.Choose]. An [Observer] sees every step.
 //
-// What the package guarantees:
-//   - equal worlds and choices give equal steps; equal seeds, configurations
-//     and faults give equal runs, on every machine;
-//   - an additional draw from one stream shifts no other: the network has one stream per
-//     ordered pair, timers and disks have one per node, the clients have one;
-//   - no hidden ordering: a Send leaves at once, whatever is still waiting for the disk;
-//     a crash keeps any prefix of what was not forced, and after a failed fsync nobody
-//     knows what was kept, and the node stops;
-//   - a cut loses the datagrams on their way, and holds up streams until the link is
-//     healed or the stream breaks; a link's MTU does the same to large messages only;
-//   - a client's operation fails only if it certainly did not happen: after a timeout or
-//     a broken connection its outcome is Info.
+// # Guarantees
 //
-// # Where it is kinder than the world
+//   - The same seed, configuration and faults give the same run on every machine.
+//   - An extra draw from one random stream does not shift another. There is a stream for each
+//     link, for each node's timers, for each disk, and for the clients.
+//   - Effects are not ordered behind the protocol's back: a Send leaves at once, even if an
+//     earlier Persist is pending. A crash keeps an arbitrary prefix of the unsynced writes, and so
+//     does a failed fsync, which stops the node.
+//   - A partition loses datagrams, and holds up streams until it heals or they break. A link's MTU
+//     does the same to large messages only.
+//   - An operation has the outcome Fail only if it certainly did not happen. After a timeout or a
+//     broken connection its outcome is Info.
 //
-// No run can show what is listed here:
+// # Limits of the model
 //
-//   - disks: unforced writes reach the disk in order, each as a whole; a torn one is
-//     always recognized by its length, and counts as not written; a force that succeeds
-//     never lies (except in a mutant); every damaged record is detected by its checksum, and
-//     every older copy of a disk at once (in reality only when a peer that knows better is up);
-//   - links: a corrupted packet is always detected; queues are unbounded; a client's
-//     connection is never half open, and only loss, cuts and crashes affect it: no
-//     damage, no limited bandwidth, no MTU; its clock is exact;
-//   - nodes: a step takes no time unless the node is slowed down, memory is unlimited,
-//     and a node stops as a whole or not at all.
+// Real systems can fail in ways that no simulated run shows:
 //
-// # What operators do
+//   - Disks: unsynced writes reach the disk in order and atomically. A torn write is always
+//     recognized and counts as not written. A successful fsync never lies. Every damaged record is
+//     detected by its checksum. A rolled-back disk is reported to the node at once, unless the
+//     nodes run inside package bootstrap, which has to detect it.
+//   - Links: corruption is always detected, and queues are unbounded. A client's connection is
+//     affected only by loss, partitions and crashes; it is never half open and has no limit on
+//     bandwidth or size. A client's clock is exact.
+//   - Nodes: a step takes no time unless a fault slows the node down, memory is unlimited, and a
+//     node stops completely or not at all.
 //
-// Faults replace, roll back and exchange disks, and edit a node's configuration (EditConfig).
-// The world then does what the real driver does (package network/tcp):
+// # Operators' mistakes
 //
-//   - a node whose fixed settings differ from its cluster's does not boot, and says why;
-//   - an edited list of peers does not change who votes: a node is always given the members
-//     with which its cluster began. It cannot talk to a peer that is missing from the list,
-//     so package scenarios cuts that link;
-//   - a newer version's additional fields are dropped by the codec. Its additional messages
-//     reach the node, as they do in reality if the codec knows their type for another purpose.
+// Faults can replace, roll back and exchange disks, and edit a node's configuration. The world
+// then behaves like the real server:
 //
-// The package is pure: no clock, no randomness but that of its streams, no input
-// or output, no goroutine. It may import protocols, protocols/codec and network;
-// it knows no protocol by name.
+//   - A node whose fixed settings differ from its cluster's refuses to start, and says why.
+//   - An edited list of peers does not change who votes. The node cannot reach a peer that is
+//     missing from its list, so the nemesis cuts that link.
+//   - Extra fields that a newer version sends are dropped by the codec, and its extra messages
+//     reach the node as protocols.UnknownMessage.
 package sim

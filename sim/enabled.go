@@ -5,12 +5,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// Choices returns every enabled choice once, in an order that depends only on the state:
-// links, connections, nodes, clients, calls. Apply accepts each of them, and rejects any
-// choice that differs from these in a field that its kind uses (a Break is listed from the
-// lower node to the higher). The caller decides which disturbances may happen, and how
-// often: all possible ones are listed, so a link with many packets in flight, or a disk
-// with many unforced writes, yields many.
+// Choices returns all enabled choices, each once, in an order that depends only on the state:
+// links, connections, nodes, clients, calls. A Break is listed with the lower node first. The list
+// includes every possible fault, so it is long if many packets are in flight or many writes are
+// unsynced; the caller decides which faults to allow.
 func (w *World) Choices() []Choice {
 	var choices []Choice
 	for i := range w.Network.Links {
@@ -40,7 +38,7 @@ func (w *World) Choices() []Choice {
 	return choices
 }
 
-// addPackets adds what may happen to the packets of one link.
+// addPackets appends the enabled choices for the packets of one link.
 func (w *World) addPackets(choices []Choice, link *network.Link) []Choice {
 	receiver := w.cell(link.To)
 	datagram := link.Kind == protocols.Datagram
@@ -62,13 +60,13 @@ func (w *World) addPackets(choices []Choice, link *network.Link) []Choice {
 	return choices
 }
 
-// of returns the choice with its kind changed.
+// withKind returns a copy of the choice with the given kind.
 func (c Choice) of(kind Kind) Choice {
 	c.Kind = kind
 	return c
 }
 
-// addBreaks adds every way in which a stream may break.
+// addBreaks appends a Break between two nodes for every combination of surviving messages.
 func (w *World) addBreaks(choices []Choice, a, b protocols.NodeID) []Choice {
 	for there := range w.Network.InFlight(a, b) + 1 {
 		for back := range w.Network.InFlight(b, a) + 1 {
@@ -78,7 +76,8 @@ func (w *World) addBreaks(choices []Choice, a, b protocols.NodeID) []Choice {
 	return choices
 }
 
-// addChoices adds what may happen to a node by itself.
+// addChoices appends the enabled choices that involve only this node: timers, fsyncs, pauses,
+// crashes and a restart.
 func (c *Cell) addChoices(choices []Choice) []Choice {
 	if !c.Up {
 		return append(choices, Choice{Kind: Restart, Node: c.ID})
@@ -100,7 +99,8 @@ func (c *Cell) addChoices(choices []Choice) []Choice {
 	return c.addCrashes(choices, Crash)
 }
 
-// addCrashes adds every way in which a node may stop.
+// addCrashes appends a choice of the given kind, Crash or FailSync, for every possible content of
+// the disk afterwards.
 func (c *Cell) addCrashes(choices []Choice, kind Kind) []Choice {
 	for keep := range c.Disk.Unforced() + 1 {
 		for id := range uint64(Torn + Unsaved + 1) {
@@ -112,7 +112,7 @@ func (c *Cell) addCrashes(choices []Choice, kind Kind) []Choice {
 	return choices
 }
 
-// stops reports whether a Crash or FailSync is enabled.
+// canStop reports whether a Crash or FailSync is enabled.
 func (c *Cell) stops(choice Choice) bool {
 	keep, unforced := uint64(choice.Keep), uint64(c.Disk.Unforced())
 	return c.Up && keep <= unforced && choice.ID <= Torn+Unsaved &&
@@ -121,7 +121,8 @@ func (c *Cell) stops(choice Choice) bool {
 		(choice.Kind == Crash || !c.Paused && c.Disk.Syncing > 0)
 }
 
-// addChoices adds what a client may do.
+// addChoices appends the client's enabled choice, which is a timeout or the start of its next
+// operation.
 func (c *Client) addChoices(choices []Choice) []Choice {
 	switch {
 	case c.Open:
@@ -132,8 +133,8 @@ func (c *Client) addChoices(choices []Choice) []Choice {
 	return choices
 }
 
-// moves reports whether a call, or the answer to it, can arrive. One lost to a cut arrives
-// nowhere, but that too is a step.
+// canArrive reports whether Arrive is enabled for a call. It is also enabled if a partition is in
+// the way; the step then loses the request or the reply.
 func (w *World) moves(call *Call) bool {
 	if call.Answered {
 		return true

@@ -8,97 +8,124 @@ import (
 	"quorumlab/protocols"
 )
 
-// Fault is one change of the environment, or its end. Everything that strikes
-// a run is one of these, at an instant that the caller chooses.
+// Fault starts or ends one disturbance of a run, such as a crash or a partition. The documentation
+// of each FaultKind names the fields that it uses.
 type Fault struct {
-	Kind FaultKind        `json:"kind"`
+	// Kind says what happens.
+	Kind FaultKind `json:"kind"`
+	// Node is the affected node.
 	Node protocols.NodeID `json:"node,omitzero"`
-	// Peer is the node that Node swaps disks with.
+	// Peer is the node with which Node exchanges disks.
 	Peer protocols.NodeID `json:"peer,omitzero"`
-	// Pairs are the ordered pairs that CutLinks, HealLinks and SetLinks affect; nil means
-	// all, but for a cut it means none.
+	// Pairs holds the affected links. For HealLinks and SetLinks, nil means all links.
 	Pairs []network.Pair `json:"pairs,omitempty"`
-	// Cut names what CutLinks cuts, so that HealLinks heals just that. ""
-	// in HealLinks heals whatever cuts the pairs.
+	// Cut names the partition that CutLinks starts and HealLinks ends. If it is "", HealLinks heals
+	// Pairs in every partition.
 	Cut string `json:"cut,omitzero"`
-	// By is a delay, a jump or an age, Drift a clock's new rate (parts per million).
-	By    time.Duration `json:"by,omitzero"`
-	Drift int64         `json:"drift,omitzero"`
-	// Keep is how many unforced writes a crash keeps; -1: all, and a redundant snapshot, too.
+	// By is an added delay, the size of a clock's jump, or the age of a restored disk.
+	By time.Duration `json:"by,omitzero"`
+	// Drift is a clock's new drift in parts per million.
+	Drift int64 `json:"drift,omitzero"`
+	// Keep is the number of unsynced writes that survive a crash. With -1 all survive, and so does a
+	// snapshot in progress.
 	Keep int `json:"keep,omitzero"`
-	// Torn: the write after them is torn. Before applies to CrashAtSync.
-	Torn   bool `json:"torn,omitzero"`
+	// Torn is true if the first write that does not survive a crash was partly written.
+	Torn bool `json:"torn,omitzero"`
+	// Before makes CrashAtSync crash the node before the fsync completes, instead of just after.
 	Before bool `json:"before,omitzero"`
-	// Power: the node has lost power; see CrashNode.
+	// Power is true if a crash is a power loss of the whole machine, and false if only the process
+	// dies.
 	Power bool `json:"power,omitzero"`
-	// Count is the number of forces until CrashAtSync (1: the next), or the
-	// position of RotRecord.
+	// Count is the number of the fsync at which CrashAtSync crashes the node, where 1 is the next. For
+	// CorruptRecord it is the offset of the record in the log.
 	Count uint64 `json:"count,omitzero"`
-	// On switches FillDisk and HangDisk.
+	// On is true to start FillDisk or HangDisk, and false to end it.
 	On bool `json:"on,omitzero"`
-	// Conditions are what SetLinks sets.
+	// Conditions are the new conditions for SetLinks.
 	Conditions network.Conditions `json:"conditions,omitzero"`
-	// Disk replaces the disk that LoseDisk removes: it is empty, or holds what the disk
-	// held By ago.
+	// Disk is the content of the disk after LoseDisk: empty, or a copy that is By old.
 	Disk protocols.Disk `json:"disk,omitzero"`
-	// Edit is what EditConfig changes.
+	// Edit is the change that EditConfig makes.
 	Edit Edit `json:"edit,omitzero"`
 }
 
-// Edit is how a node's configuration differs from the one with which its cluster began.
+// Edit describes how a node's configuration differs from the one with which its cluster was
+// bootstrapped.
 type Edit struct {
-	// Tick is 0 if it is unchanged.
-	Tick       time.Duration     `json:"tick,omitzero"`
+	// Tick is the new length of a tick, or 0 if that is unchanged.
+	Tick time.Duration `json:"tick,omitzero"`
+	// Parameters holds the changed parameters of the protocol.
 	Parameters map[string]string `json:"parameters,omitempty"`
-	// Peers are the nodes that its file names, itself included; nil if that is unchanged. They
-	// do not change who votes, except with Setup.Trusting.
+	// Peers holds the nodes that the configuration lists, including the node itself, or is nil if the
+	// list is unchanged. It does not change who votes, unless Setup.SkipConfigCheck is set.
 	Peers []protocols.NodeID `json:"peers,omitempty"`
-	// Newer runs a newer version of the program: see Setup.FromNewer.
+	// Newer makes the node behave like a newer version of the program; see Setup.FromNewer.
 	Newer bool `json:"newer,omitzero"`
 }
 
-// FaultKind names a Fault in traces.
+// FaultKind is the type of a Fault. Its value is the name that traces use.
 type FaultKind string
 
-// The kinds of fault. Each lists the fields that it uses.
-//
-// When a process crashes, its machine closes its connections: what it had sent still
-// arrives, and its peers learn of the crash after Config.DialTimeout, or
-// Config.StreamTimeout later if a cut blocks the notice. When the machine loses power, a
-// suffix of what the process had sent is lost, and its peers are not notified: the
-// connection is half open. A peer finds out only when it sends and gets no answer for
-// Config.StreamTimeout, when the rebooted machine tells it that there is no such
-// connection, or when the node reconnects.
+// These are the kinds of fault.
 const (
-	CutLinks    FaultKind = "cut"           // Pairs, Cut
-	HealLinks   FaultKind = "heal"          // Pairs, Cut
-	SetLinks    FaultKind = "links"         // Pairs, Conditions
-	BreakStream FaultKind = "break"         // Pairs; all in flight is lost
-	CrashNode   FaultKind = "crash"         // Node, Keep, Torn, Power
-	CrashAtSync FaultKind = "crash-at-sync" // Node, Count, Before, Keep, Torn, Power
-	RestartNode FaultKind = "restart"       // Node; no CrashAtSync or FailForce waits any more
-	PauseNode   FaultKind = "pause"         // Node
-	ResumeNode  FaultKind = "resume"        // Node
-	SlowNode    FaultKind = "slow"          // Node, By a step; 0 ends it
-	JumpClock   FaultKind = "clock-jump"    // Node, By
-	DriftClock  FaultKind = "clock-drift"   // Node, Drift
-	SlowDisk    FaultKind = "disk-slow"     // Node, By a force; 0 ends it
-	HangDisk    FaultKind = "disk-hung"     // Node, On; it outlasts restarts
-	FillDisk    FaultKind = "disk-full"     // Node, On
-	FailForce   FaultKind = "disk-eio"      // Node: the next force fails
-	RotRecord   FaultKind = "disk-rot"      // Node, Count
-	RotMeta     FaultKind = "disk-rot-meta"
+	// CutLinks starts the partition named Cut, which cuts Pairs.
+	CutLinks FaultKind = "cut"
+	// HealLinks ends the partition named Cut, or heals Pairs.
+	HealLinks FaultKind = "heal"
+	// SetLinks gives Pairs new Conditions.
+	SetLinks FaultKind = "links"
+	// BreakStream breaks the connections of Pairs, and loses all messages in flight on them.
+	BreakStream FaultKind = "break"
+	// CrashNode stops Node, as Keep, Torn and Power describe.
+	//
+	// When only the process dies, its machine closes the connections. Its messages still arrive, and
+	// its peers learn of the crash after Config.DialTimeout, or Config.StreamTimeout later if a
+	// partition is in the way.
+	//
+	// After a power loss, a suffix of its messages is lost and the connections are half open. A peer
+	// finds out only when it sends and gets no answer for Config.StreamTimeout, when the restarted
+	// machine resets the connection, or when the node reconnects.
+	CrashNode FaultKind = "crash"
+	// CrashAtSync is a CrashNode that waits for the fsync selected by Count and Before.
+	CrashAtSync FaultKind = "crash-at-sync"
+	// RestartNode starts Node, and cancels any CrashAtSync or FailFsync that is waiting for it.
+	RestartNode FaultKind = "restart"
+	// PauseNode stops Node from handling events.
+	PauseNode FaultKind = "pause"
+	// ResumeNode ends a pause of Node.
+	ResumeNode FaultKind = "resume"
+	// SlowNode makes every step of Node take the time By. A By of 0 ends the fault.
+	SlowNode FaultKind = "slow"
+	// JumpClock moves Node's clock by By.
+	JumpClock FaultKind = "clock-jump"
+	// DriftClock sets the Drift of Node's clock.
+	DriftClock FaultKind = "clock-drift"
+	// SlowDisk adds By to every fsync of Node. A By of 0 ends the fault.
+	SlowDisk FaultKind = "disk-slow"
+	// HangDisk keeps Node's fsyncs from returning while On is true, even across restarts.
+	HangDisk FaultKind = "disk-hung"
+	// FillDisk makes Node's fsyncs fail while On is true.
+	FillDisk FaultKind = "disk-full"
+	// FailFsync makes Node's next fsync fail.
+	FailForce FaultKind = "disk-eio"
+	// CorruptRecord makes the log record of Node that Count selects unreadable (bit rot).
+	RotRecord FaultKind = "disk-rot"
+	// CorruptMeta makes Node's metadata unreadable.
+	RotMeta FaultKind = "disk-rot-meta"
+	// CorruptSnapshot makes Node's snapshot unreadable.
 	RotSnapshot FaultKind = "disk-rot-snapshot"
-	LoseDisk    FaultKind = "disk-lost" // Node, if it is down: it will boot with an empty disk, or By and Disk
-	// ExchangeDisks swaps the disks of Node and Peer, if both are down: neither boots until
-	// it has its own disk back, or another one.
+	// LoseDisk replaces the disk of Node, which must be down, with Disk.
+	LoseDisk FaultKind = "disk-lost"
+	// ExchangeDisks swaps the disks of Node and Peer, which must both be down. Neither node starts
+	// until it gets its own disk back, or a new one.
 	ExchangeDisks FaultKind = "disks-exchanged"
-	// EditConfig gives Node the configuration that Edit describes, from its next boot on. It does not
-	// boot with one that is invalid or has other terms (protocols.Protocol.FixedSettings).
+	// EditConfig applies Edit to the configuration of Node from its next start on. The node refuses to
+	// start if the result is invalid or changes a fixed setting (protocols.Protocol.FixedSettings).
 	EditConfig FaultKind = "edit"
 )
 
-// injectFault applies the part of a fault that changes the world.
+// injectFault applies the part of a fault that changes the world's state. The Simulator handles the
+// part that affects scheduling.
 func (w *World) injectFault(f *Fault, step *Step) {
 	step.reset()
 	step.Choice, step.Fault, step.Done = Choice{}, f, true
@@ -144,7 +171,8 @@ func (w *World) injectFault(f *Fault, step *Step) {
 	}
 }
 
-// heal restores links: those of one cut, of some pairs, or all.
+// heal ends the partition that the fault names, or heals the links that it lists, or else heals all
+// links.
 func (w *World) heal(f *Fault) {
 	switch {
 	case f.Cut != "":

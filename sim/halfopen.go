@@ -5,12 +5,12 @@ import (
 	"quorumlab/protocols"
 )
 
-// A node that loses power leaves its connections half open: nobody tells its peers. The
-// marker that notifies a peer enters the network at once, as after every break, but is not
-// scheduled until something makes it due.
+// A node that loses power leaves its connections half open, and its peers are not told. The marker
+// for each peer is put in flight at once, as after any break, but its delivery is scheduled only
+// when the peer has a way of finding out.
 
-// cutPower breaks the connections of a node that is about to lose power. On each, a random
-// suffix of what it sent never left the node.
+// cutPower breaks the connections of a node that is about to lose power. On each connection, a
+// random suffix of its messages is lost because it had not left the machine.
 func (s *Simulator) cutPower(node protocols.NodeID) {
 	n := &s.World.Network
 	if n.Kind != protocols.Stream || !s.World.cell(node).Up {
@@ -29,8 +29,8 @@ func (s *Simulator) cutPower(node protocols.NodeID) {
 	s.cutting = false
 }
 
-// probe schedules the markers that report a power loss: for peers that have just sent into
-// the void, and for nodes that have just reconnected.
+// detectHalfOpen schedules the discovery of the half-open connections on which the last step sent a
+// message.
 func (s *Simulator) probe() {
 	for _, effect := range s.step.Effects {
 		if send, is := effect.(protocols.Send); is {
@@ -40,17 +40,17 @@ func (s *Simulator) probe() {
 	}
 }
 
-// probed is what the other end of a half-open connection did to discover it.
+// probeState says how a node has used a half-open connection to a peer that lost power.
 type probed uint8
 
 const (
 	notProbed   probed = iota
-	probedDead         // it sent to a machine that is off: its time-out tells
-	probedAlive        // it sent to one that runs again, which answers
+	probedDead         // It sent to a machine that is off, and will time out.
+	probedAlive        // It sent to a machine that has restarted, which replies with a reset.
 )
 
-// reveal schedules the marker on the link from a node that lost power to a peer, after one
-// of the two has sent to the other.
+// revealPowerLoss schedules the marker on the link from a node that lost power to its peer, after
+// one of the two has sent a message to the other.
 func (s *Simulator) reveal(from, to protocols.NodeID) {
 	l, back := s.link(from, to), s.link(to, from)
 	if l.unheard == 0 {
@@ -61,10 +61,10 @@ func (s *Simulator) reveal(from, to protocols.NodeID) {
 	_, waits := n.Link(from, to).Index(l.unheard)
 	alive := s.World.cell(from).Up && n.Reachable(to, from) && n.Reachable(from, to)
 	switch {
-	case !waits: // it was told
+	case !waits: // The marker has already been delivered.
 		l.unheard = 0
 		s.halfOpen--
-	case s.step.Node == from: // what it sends now comes behind the marker
+	case s.step.Node == from: // The restarted node's new messages are queued behind the marker.
 		s.schedule(s.World.Now, choice)
 		l.unheard = 0
 		s.halfOpen--
@@ -77,8 +77,9 @@ func (s *Simulator) reveal(from, to protocols.NodeID) {
 	}
 }
 
-// delayFarewell keeps the notice of a node's crash from crossing a cut: the peer learns of
-// it when the link is healed, or through its own timeout.
+// delayCrashNotice keeps the marker that reports a node's crash from crossing a partition, and
+// reports whether it delayed the marker. The peer then learns of the crash when the link heals or
+// its own timeout expires.
 func (s *Simulator) delayFarewell(next *due) bool {
 	c := next.choice
 	l := s.link(c.Node, c.Peer)
@@ -94,8 +95,8 @@ func (s *Simulator) delayFarewell(next *due) bool {
 	return true
 }
 
-// redraw reschedules the timers of a node whose clock rate is about to change: their
-// remaining time is measured on that clock.
+// rescheduleTimers moves the timers of a node whose clock is about to get a new drift, because
+// their remaining time is measured on that clock.
 func (s *Simulator) redraw(node protocols.NodeID, drift int64) {
 	now, clock := s.World.Now, s.World.cell(node).Clock
 	after := clock

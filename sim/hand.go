@@ -8,9 +8,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Choose makes a choice now, out of turn: the caller decides, not the seed. Anything
-// scheduled for the same event then has no effect. It reports whether the choice was
-// enabled. A node that panics or is not deterministic causes an error of type *Failure.
+// Choose makes a choice at once, ahead of its scheduled time, and reports whether it was enabled.
+// The scheduled occurrence of the same event then has no effect. If a node panics or is not
+// deterministic, the error is a *Failure.
 func (s *Simulator) Choose(c Choice) (done bool, err error) {
 	defer s.rescue(&err)
 	if !s.World.Valid(c) {
@@ -24,11 +24,12 @@ func (s *Simulator) Choose(c Choice) (done bool, err error) {
 	return s.step.Done, s.auditor.failure
 }
 
-// Ask makes an idle client start an operation now, outside its script.
+// Submit gives an idle client an operation that is not in its script, to be started now. It panics
+// if the client is busy.
 func (s *Simulator) Ask(id protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
 	client := s.World.client(id)
 	if client.Open || client.Next < len(client.Script) {
-		panic("sim: a client that is busy is asked to ask")
+		panic("sim: Submit needs an idle client")
 	}
 	asked := Asked{Client: id, Contacts: contacts, Operation: Operation{Number: number, At: s.World.Now, Command: command}}
 	s.unseen = append(s.unseen, Unseen{After: s.Steps, Asked: &asked})
@@ -36,15 +37,15 @@ func (s *Simulator) Ask(id protocols.ClientID, contacts []protocols.NodeID, numb
 	s.scheduleInvoke(client)
 }
 
-// Hold holds back current and future packets on some links until they are released: they
-// are not lost, and unlike with a cut, nothing breaks. Only Choose can still move them.
+// Hold delays all current and future packets on the given links until Release. Unlike a partition,
+// it loses nothing and breaks no stream. Choose can still deliver the packets.
 func (s *Simulator) Hold(pairs []network.Pair) {
 	for _, pair := range pairs {
 		s.link(pair.From, pair.To).held = true
 	}
 }
 
-// Release ends Hold: packets that became due meanwhile arrive now.
+// Release ends a Hold on the given links. Packets that became due in the meantime arrive now.
 func (s *Simulator) Release(pairs []network.Pair) {
 	for _, pair := range pairs {
 		l := s.link(pair.From, pair.To)
@@ -56,10 +57,10 @@ func (s *Simulator) Release(pairs []network.Pair) {
 	}
 }
 
-// Held reports whether Hold is in force on a link.
+// Held reports whether a link is under a Hold.
 func (s *Simulator) Held(from, to protocols.NodeID) bool { return s.link(from, to).held }
 
-// withhold keeps back a delivery on a link that is held.
+// withhold sets a due delivery aside if its link is under a Hold, and reports whether it did.
 func (s *Simulator) withhold(next *due) bool {
 	if next.choice.Kind != Deliver {
 		return false
@@ -71,9 +72,9 @@ func (s *Simulator) withhold(next *due) bool {
 	return l.held
 }
 
-// Postpone delays a scheduled choice by a positive duration: a delivery, a timer, the end
-// of a force, or a client action. It reports whether the choice was scheduled. Later
-// packets on a stream wait for it.
+// Postpone delays a scheduled choice, such as a delivery, a timer or the end of an fsync, by a
+// positive duration. It reports whether the choice was scheduled. On a stream, the later packets
+// wait for a postponed one.
 func (s *Simulator) Postpone(c Choice, by time.Duration) bool {
 	if c.Kind == Sync && s.World.Valid(c) {
 		c.ID = s.nodes[c.Node-1].forces
@@ -96,7 +97,7 @@ func (s *Simulator) Postpone(c Choice, by time.Duration) bool {
 }
 
 // sortQueue restores the heap order after times in the queue have changed.
-func (s *Simulator) sortQueue() { // a sorted queue is a heap
+func (s *Simulator) sortQueue() { // A sorted slice is a valid heap.
 	slices.SortFunc(s.queue, func(a, b due) int {
 		if a.before(&b) {
 			return -1

@@ -7,8 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// InjectFault starts or ends a fault now. An observer sees it as a step. A node that panics
-// while booting causes an error of type *Failure.
+// InjectFault starts or ends a fault now. Observers see it as a step. If a node panics while it
+// restarts, the error is a *Failure.
 func (s *Simulator) InjectFault(f Fault) (err error) {
 	defer s.rescue(&err)
 	switch f.Kind {
@@ -18,7 +18,7 @@ func (s *Simulator) InjectFault(f Fault) (err error) {
 		}
 		s.crash(f.Node, f.Keep, f.Torn)
 	case RestartNode:
-		// What waited for a force of this life that never came is called off.
+		// Faults that were waiting for an fsync of the previous incarnation are cancelled.
 		s.nodes[f.Node-1].traps = nil
 		if disk := &s.World.cell(f.Node).Disk; disk.Failing {
 			disk.Failing = false
@@ -40,7 +40,7 @@ func (s *Simulator) InjectFault(f Fault) (err error) {
 	return s.auditor.failure
 }
 
-// injectFault applies the faults that are not choices of the world.
+// injectFault applies a fault that has no corresponding Choice.
 func (s *Simulator) injectFault(f Fault) {
 	switch f.Kind {
 	case CrashAtSync:
@@ -62,7 +62,7 @@ func (s *Simulator) injectFault(f Fault) {
 	s.step.Number, s.step.Time = s.Steps+1, s.World.Now
 	s.World.injectFault(&f, &s.step)
 	s.finish()
-	if f.Kind == HealLinks || f.Kind == CutLinks { // a cut replaces one of its name
+	if f.Kind == HealLinks || f.Kind == CutLinks { // A partition replaces one with the same name, which may heal links.
 		s.resume()
 	}
 }
@@ -77,14 +77,14 @@ func (s *Simulator) setLinks(pairs []network.Pair, c network.Conditions) {
 	}
 }
 
-// Conditions returns an ordered pair's current conditions.
+// Conditions returns the current conditions of the link from one node to another.
 func (s *Simulator) Conditions(from, to protocols.NodeID) network.Conditions {
 	return s.link(from, to).conditions
 }
 
-// crash stops a node; keep of its unforced writes reach the disk, or all if keep is
-// negative or too large. Keeping all includes a redundant snapshot being written; if that
-// is the only write, keeping none excludes it.
+// crash stops a node. The first keep unsynced writes reach the disk. If keep is negative or too
+// large, all of them do, and so does a snapshot in progress. If that snapshot is the only write and
+// keep is 0, it is lost.
 func (s *Simulator) crash(node protocols.NodeID, keep int, torn bool) {
 	disk := &s.World.cell(node).Disk
 	unforced := disk.Unforced()
@@ -103,7 +103,8 @@ func (s *Simulator) crash(node protocols.NodeID, keep int, torn bool) {
 	s.choose(c)
 }
 
-// unsaved draws whether a crash loses the snapshot that is being written, if one is.
+// drawSnapshotLoss decides at random whether a crash loses the snapshot in progress, if there is
+// one, and returns the choice with that flag.
 func (s *Simulator) unsaved(c Choice) Choice {
 	if s.World.cell(c.Node).Disk.Saves(int(c.Keep)) {
 		c.ID += Unsaved * network.Below(&s.nodes[c.Node-1].disk, 2)
@@ -111,8 +112,8 @@ func (s *Simulator) unsaved(c Choice) Choice {
 	return c
 }
 
-// undefer requeues what arrived while a node was paused, now that it has resumed or gone
-// down; if it is down, datagrams are lost and requests refused.
+// requeueDeferred schedules the events that became due while a node was paused. It is called when
+// the node resumes or crashes.
 func (s *Simulator) undefer(node protocols.NodeID) {
 	host := &s.nodes[node-1]
 	for _, d := range host.deferred {
@@ -121,8 +122,9 @@ func (s *Simulator) undefer(node protocols.NodeID) {
 	host.deferred = nil
 }
 
-// springTrap crashes the node if a trap is set for this fsync boundary: before
-// the force completes, or right after, when the node does not know of it yet.
+// triggerCrashAtSync crashes a node if a CrashAtSync fault is waiting for the fsync that c
+// completes, and reports whether it did. The crash comes just before the fsync completes, or just
+// after and before the node is told.
 func (s *Simulator) springTrap(c Choice) bool {
 	cell, host := s.World.cell(c.Node), &s.nodes[c.Node-1]
 	if len(host.traps) == 0 || !cell.Up || cell.Disk.Syncing == 0 {
@@ -148,8 +150,8 @@ func (s *Simulator) springTrap(c Choice) bool {
 	return true
 }
 
-// forceOutcome turns the end of a force into an error if the disk is full or failing. What
-// such a force left on the disk is random: nobody may rely on it.
+// syncOutcome turns the completion of an fsync into a FailSync if the disk is full or failing. A
+// random prefix of the writes then reaches the disk.
 func (s *Simulator) forceOutcome(c Choice) Choice {
 	cell := s.World.cell(c.Node)
 	if !cell.Up || cell.Disk.Syncing == 0 || !(cell.Disk.Full || cell.Disk.Failing) {

@@ -5,11 +5,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// A link with an MTU (network.Conditions.MTU) is a black hole for larger messages. Like a cut,
-// it takes effect when a message is due to arrive. A datagram is lost. On a stream the sender
-// retransmits in vain, so the message blocks all behind it until the MTU is raised or the
-// connection breaks, which it does after Config.StreamTimeout. The next connection works until
-// it carries a large message too.
+// A link with an MTU (network.Conditions.MTU) is a black hole for larger messages. Like a
+// partition, the limit takes effect when a message is due to arrive. A datagram is lost. On a
+// stream the sender retransmits in vain, so the message blocks all later ones until the MTU is
+// raised or the connection breaks after Config.StreamTimeout.
 
 // oversized reports whether a packet in flight is a message that exceeds its link's MTU.
 func (s *Simulator) oversized(from, to protocols.NodeID, packet *network.Packet) bool {
@@ -52,7 +51,7 @@ func (s *Simulator) applyMTU(c Choice) bool {
 	return at == 0
 }
 
-// blockedTooLong reports whether a Break that is due is the timeout of a message that still
+// blockedTooLong reports whether a due Break is the timeout of an oversized message that still
 // blocks its connection.
 func (s *Simulator) blockedTooLong(next *due) bool {
 	c := next.choice
@@ -61,7 +60,8 @@ func (s *Simulator) blockedTooLong(next *due) bool {
 	return l.blockedBreak == next.number && waits && inFlight.Breaks == 0 && s.oversized(c.Node, c.Peer, &inFlight.Queue[0])
 }
 
-// retransmit tries the message that blocks a stream again, after the link's conditions have changed.
+// retransmit schedules another delivery of the oversized message that blocks a stream, after the
+// link's conditions have changed.
 func (s *Simulator) retransmit(from, to protocols.NodeID) {
 	l := s.link(from, to)
 	if _, waits := s.World.Network.Link(from, to).Index(l.blocked); waits {

@@ -2,18 +2,18 @@ package sim
 
 import "time"
 
-// patience is the timeout of a client's latest call. Most calls are answered long before
-// they time out, so each client has only one timeout in the queue: if it comes up and is
-// not the latest call's, the latest call's timeout replaces it. A queue that held them all
-// would be many times as long.
+// clientTimeout tracks the timeout of a client's latest call. Most calls are answered long before
+// they time out, so to keep the event queue short, it holds only one timeout for each client. When
+// that one is due and belongs to an earlier call, the latest call's timeout is queued in its place.
 type patience struct {
 	last due
-	// queued is the call whose timeout is in the queue, 0 if none; at is when it is due.
+	// queued is the ID of the call whose timeout is in the queue, or 0. at is when that timeout is
+	// due.
 	queued uint64
 	at     time.Duration
 }
 
-// schedulePatience schedules the timeout of a client's call.
+// scheduleTimeout schedules the timeout of a client's latest call.
 func (s *Simulator) schedulePatience(client *Client) {
 	s.scheduled++
 	p := &s.patiences[client.ID-1]
@@ -21,19 +21,19 @@ func (s *Simulator) schedulePatience(client *Client) {
 		at: s.World.Now + client.Timeout, number: s.scheduled,
 		choice: Choice{Kind: Expire, Client: client.ID, ID: client.Call},
 	}
-	if p.queued == 0 || p.last.at < p.at { // somebody put the other off
+	if p.queued == 0 || p.last.at < p.at { // The queued timeout may have been postponed.
 		s.await(p)
 	}
 }
 
-// await queues the timeout of a client's latest call.
+// queueTimeout puts the timeout of a client's latest call into the event queue.
 func (s *Simulator) await(p *patience) {
 	p.queued, p.at = p.last.choice.ID, p.last.at
 	s.queue.push(p.last)
 }
 
-// outlasted reports whether a choice is the timeout of a call that ended long ago, and if
-// so queues the client's next timeout.
+// timeoutIsStale reports whether an Expire belongs to an earlier call than the client's latest. If
+// so, it queues the latest call's timeout.
 func (s *Simulator) outlasted(c Choice) bool {
 	p := &s.patiences[c.Client-1]
 	over := c.ID != p.last.choice.ID
@@ -46,8 +46,8 @@ func (s *Simulator) outlasted(c Choice) bool {
 	return over
 }
 
-// putOff delays a client's timeout, and reports whether it was still pending. The caller
-// must delay any entry in the queue itself.
+// postponeTimeout delays a client's timeout. It reports whether the timeout was pending, and
+// whether it is in the event queue, where the caller must then delay it too.
 func (s *Simulator) putOff(c Choice, by time.Duration) (pending, inQueue bool) {
 	p := &s.patiences[c.Client-1]
 	if p.queued == 0 || p.last.choice != c || p.last.at > Forever-by {

@@ -2,15 +2,15 @@ package sim
 
 import "time"
 
-// due is a choice that the simulator has scheduled.
+// scheduledChoice is an entry of the event queue: a choice and the time at which it is due.
 type due struct {
 	at     time.Duration
-	number uint64 // breaks ties: earlier scheduled, earlier done
+	number uint64 // number breaks ties in the order of scheduling.
 	choice Choice
 }
 
-// queue is a 4-ary heap, earliest first. It is the simulator's hottest data structure:
-// container/heap costs an allocation and two dynamic calls per push.
+// queue is the event queue, a 4-ary heap with the earliest entry first. It is written by hand
+// because it is the simulator's hottest data structure, and container/heap allocates on every push.
 type queue []due
 
 func (d *due) before(other *due) bool {

@@ -1,12 +1,15 @@
 package sim
 
-// Random is one named stream of pseudo-random numbers (SplitMix64: Steele,
-// Lea and Flood, "Fast splittable pseudorandom number generators", 2014). It
-// is plain data, and the same on every machine and Go version.
-type Random struct{ State uint64 }
+// Random is a stream of pseudo-random numbers (SplitMix64: Steele, Lea and Flood, "Fast splittable
+// pseudorandom number generators", 2014). It gives the same numbers on every machine and with every
+// version of Go.
+type Random struct {
+	// State is the generator's counter.
+	State uint64
+}
 
-// Stream returns the stream of the given name and index under a seed. Streams are
-// independent: an extra draw in one shifts no other.
+// Stream derives a random stream from a seed, a name and an index. Different streams are
+// independent, so an extra draw from one does not shift the others.
 func Stream(seed uint64, name string, index uint64) Random {
 	const fnvOffset, fnvPrime = 14695981039346656037, 1099511628211
 	hash := uint64(fnvOffset)

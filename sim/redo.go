@@ -6,31 +6,33 @@ import (
 	"quorumlab/protocols"
 )
 
-// Unseen is a change to the world between two steps that no step records.
+// ExternalChange is a change to the world between two steps that no Step records. A replay of the
+// steps must repeat it.
 type Unseen struct {
-	// After is the number of steps before it.
+	// After is the number of steps that precede the change.
 	After uint64
-	// Asked, if not nil, is the operation given to a client (Simulator.Ask).
+	// Submitted is the operation that Simulator.Submit gave to a client, or nil.
 	Asked *Asked
-	// CalledOff is the node whose next force will not fail after all, because its restart
-	// was requested; 0 if none.
+	// FailureCancelled is the node whose pending fsync failure was cancelled by a restart, or 0.
 	CalledOff protocols.NodeID
 }
 
-// Asked is an operation given to a client during the run.
+// Submission is an operation that was given to a client during the run.
 type Asked struct {
-	Client    protocols.ClientID
-	Contacts  []protocols.NodeID
+	// Client is the client that performs the operation.
+	Client protocols.ClientID
+	// Contacts holds the nodes that the client tries, in order.
+	Contacts []protocols.NodeID
+	// Operation is the operation.
 	Operation Operation
 }
 
-// Unseen returns the changes to the world so far that no step records, in order. There are
-// few.
+// ExternalChanges returns, in order, the changes to the world so far that no Step records.
 func (s *Simulator) Unseen() []Unseen { return s.unseen }
 
-// Redo repeats a step that a simulator made in an equal world: its choice or, if it was a
-// fault, that fault. step receives what it did. This lets an observer record a run
-// compactly and replay it.
+// Redo repeats a step that a simulator made in an equal world: the fault if that is not nil, and
+// otherwise the choice. It records the result in step. An observer can thus store only choices and
+// faults, and reconstruct the run from them.
 func (w *World) Redo(at time.Duration, c Choice, fault *Fault, step *Step) {
 	w.Now = at
 	step.Time = at
@@ -41,7 +43,7 @@ func (w *World) Redo(at time.Duration, c Choice, fault *Fault, step *Step) {
 	w.Apply(c, step)
 }
 
-// RedoUnseen repeats what a simulator did between two steps.
+// RedoExternal repeats a change that a simulator made between two steps.
 func (w *World) RedoUnseen(u Unseen) {
 	if u.Asked != nil {
 		w.entrust(u.Asked)

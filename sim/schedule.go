@@ -13,7 +13,8 @@ func (s *Simulator) schedule(at time.Duration, c Choice) {
 	s.queue.push(due{at: at, number: s.scheduled, choice: c})
 }
 
-// scheduleConsequences draws a time for everything the last step started.
+// scheduleConsequences draws a time for each packet, timer, fsync and call that the last step
+// started.
 func (s *Simulator) scheduleConsequences() {
 	step := &s.step
 	if s.halfOpen > 0 {
@@ -44,7 +45,8 @@ func (s *Simulator) scheduleConsequences() {
 	}
 }
 
-// link returns an ordered pair. With many nodes most pairs never communicate, so it is created on first use.
+// link returns the scheduler's state of the link from one node to another. It is created on first
+// use, because most pairs in a large cluster never communicate.
 func (s *Simulator) link(from, to protocols.NodeID) *link {
 	i := (int(from)-1)*len(s.nodes) + int(to) - 1
 	if s.links[i] == nil {
@@ -53,8 +55,8 @@ func (s *Simulator) link(from, to protocols.NodeID) *link {
 	return s.links[i]
 }
 
-// scheduleFlight draws the fate of a packet: when it arrives, and whether it is lost,
-// duplicated, corrupted or overtaken on the way.
+// scheduleFlight decides at random when a packet arrives, and whether it is lost, duplicated,
+// corrupted or reordered on the way.
 func (s *Simulator) scheduleFlight(f Flight) {
 	l := s.link(f.From, f.To)
 	choice := Choice{Kind: Deliver, Node: f.From, Peer: f.To, ID: f.ID}
@@ -95,13 +97,13 @@ func (s *Simulator) scheduleFlight(f Flight) {
 	s.schedule(at, choice)
 }
 
-// scheduleDouble schedules a duplicate at its drawn time: it otherwise shares its
-// original's fate, and is not duplicated itself.
+// scheduleDuplicate schedules the delivery of the copy of packet of. A copy is never lost or
+// duplicated again.
 func (s *Simulator) scheduleDouble(f Flight, of uint64) {
 	l := s.link(f.From, f.To)
 	at := slices.IndexFunc(l.doubles, func(d double) bool { return d.of == of })
 	var delay time.Duration
-	if at < 0 { // somebody chose to have it
+	if at < 0 { // The duplicate was made by Choose, so no delay has been drawn.
 		delay = l.conditions.Delay.Draw(&l.random)
 	} else {
 		delay = l.doubles[at].delay
@@ -110,9 +112,9 @@ func (s *Simulator) scheduleDouble(f Flight, of uint64) {
 	s.schedule(s.World.Now+delay, Choice{Kind: Deliver, Node: f.From, Peer: f.To, ID: f.ID})
 }
 
-// size returns how many bytes a packet has on the wire.
+// size returns the size of a packet on the wire, in bytes.
 func (s *Simulator) size(f Flight) uint64 {
-	const overhead = 40 + 8 // headers of IP and TCP, our frame
+	const overhead = 40 + 8 // These are the headers of IP and TCP, and of the frame.
 	link := s.World.Network.Link(f.From, f.To)
 	at, found := link.Index(f.ID)
 	if !found {
@@ -125,7 +127,7 @@ func (s *Simulator) size(f Flight) uint64 {
 	return uint64(overhead + len(encoded))
 }
 
-// scheduleTimer draws the instant at which a timer runs out.
+// scheduleTimer draws the time at which a timer fires.
 func (s *Simulator) scheduleTimer(t *Armed) {
 	host, clock := &s.nodes[t.Node-1], s.World.cell(t.Node).Clock
 	wait := t.Min
@@ -142,7 +144,8 @@ func (s *Simulator) scheduleSync(node protocols.NodeID) {
 	s.schedule(at, Choice{Kind: Sync, Node: node, ID: host.forces})
 }
 
-// scheduleClient sets the timeout of a call, or the start of the next one.
+// scheduleClient schedules the timeout of a client's call or, if its operation has ended, the start
+// of the next.
 func (s *Simulator) scheduleClient(c ClientStep) {
 	client := s.World.client(c.Client)
 	if client.Open {
@@ -159,9 +162,9 @@ func (s *Simulator) scheduleInvoke(client *Client) {
 	}
 }
 
-// follow keeps a stream moving after one of its packets was due. If the packet could not be
-// delivered because a cut blocks the stream, the stream may break after a while; if it was
-// not the first in line, it follows as soon as the first is delivered.
+// advanceStream does the bookkeeping after the delivery c on a stream was attempted. A packet that
+// was held behind an earlier one is delivered as soon as it is first in the queue. If a partition
+// held the packet, the stream is scheduled to break after Config.StreamTimeout.
 func (s *Simulator) follow(c Choice) {
 	l := s.link(c.Node, c.Peer)
 	queue := s.World.Network.Link(c.Node, c.Peer).Queue
@@ -185,7 +188,7 @@ func (s *Simulator) follow(c Choice) {
 	}
 }
 
-// resume reschedules the packets held on streams that have healed.
+// resumeStreams reschedules the packets that were held on streams whose links have healed.
 func (s *Simulator) resume() {
 	n := &s.World.Network
 	for i, l := range s.links {

@@ -9,116 +9,120 @@ import (
 	"quorumlab/protocols"
 )
 
-// Observer watches a run. It must not keep the step or its slices, and must
-// not change the world.
+// Observer is called after every step of a run. It must not change the world, and must not keep the
+// step or its slices, which are reused.
 type Observer interface {
+	// Observe receives the world after the step.
 	Observe(w *World, step *Step)
 }
 
-// Config is what a run of the simulator draws from.
+// Config holds the seed and the distributions from which a Simulator draws.
 type Config struct {
-	// Seed decides everything that is drawn.
+	// Seed determines all random choices.
 	Seed uint64
-	// Conditions returns the conditions of an ordered pair at the start.
+	// Conditions returns the initial conditions of the link from one node to another.
 	Conditions func(from, to protocols.NodeID) network.Conditions
-	// DiskLatency returns the distribution of a node's force (fsync) durations.
+	// DiskLatency returns the distribution of the duration of a node's fsyncs.
 	DiskLatency func(node protocols.NodeID) network.Distribution
-	// ClientDelay is drawn for each trip between a client and a node; a request or an
-	// answer is lost with probability ClientLoss.
+	// ClientDelay is the one-way latency between a client and a node.
 	ClientDelay network.Distribution
-	ClientLoss  network.Probability
-	// StreamTimeout is how long a stream buffers what a cut blocks before it breaks;
-	// DialTimeout is how long a node takes to learn that a peer cannot be reached.
-	StreamTimeout, DialTimeout time.Duration
-	// AuditEvery is the interval at which a node's step is executed twice, on copies, and
-	// compared; 0: never.
+	// ClientLoss is the probability that a request or a reply is lost.
+	ClientLoss network.Probability
+	// StreamTimeout is how long a stream survives while a partition holds up its messages.
+	StreamTimeout time.Duration
+	// DialTimeout is how long a node takes to learn that a peer is unreachable.
+	DialTimeout time.Duration
+	// AuditEvery makes the simulator execute every n-th step twice and compare the results, to detect
+	// nodes that are not deterministic. It is 0 for never.
 	AuditEvery uint64
 }
 
-// Simulator is the scheduler that picks the earliest choice by virtual time.
+// Simulator runs a World in simulated time. It gives each enabled choice a random time, and always
+// makes the earliest.
 type Simulator struct {
+	// World is the current state of the run.
 	World *World
-	// Steps counts the steps done.
+	// Steps is the number of steps made so far.
 	Steps uint64
 
 	config    Config
 	observers []Observer
 	queue     queue
-	scheduled uint64
+	scheduled uint64 // scheduled counts the choices ever put into the queue.
 	step      Step
-	links     []*link // of the ordered pair (a,b): (a-1)*n + b-1
+	links     []*link // The link from a to b is at index (a-1)*n + b-1.
 	nodes     []host
 	clients   Random
-	patiences []patience // of client i+1
+	patiences []patience // The timeout of client i is at index i-1.
 	auditor   auditor
-	foreign   bool // an observer or stop is at work: a panic is theirs
-	halfOpen  int  // connections whose one end lost its power unheard
-	cutting   bool // a node is losing its power
+	foreign   bool // A panic now comes from an observer or a stop function, not from a node.
+	halfOpen  int  // halfOpen counts the connections whose peer has not yet noticed a power loss.
+	cutting   bool // cuttingPower is true while cutPower breaks a node's connections.
 	unseen    []Unseen
-	rush      int // steps since time went on
+	rush      int // stepsAtInstant counts the steps since time last advanced.
 }
 
-// rushMost is the most steps allowed at one instant. No scenario has had more than a few
-// thousand; a node that keeps setting a zero-length timer would never stop.
+// maxStepsAtInstant limits the steps at one instant, so that a node which keeps setting a timer of
+// length zero fails instead of running for ever. No scenario has had more than a few thousand.
 const rushMost = 1_000_000
 
-// link is what the simulator knows of an ordered pair.
+// link is the scheduler's state for the link from one node to another.
 type link struct {
 	random     Random
 	conditions network.Conditions
-	latest     time.Duration // when the last packet arrives
-	free       time.Duration // when the sender has sent all it was given
-	// stalled is the number of the choice that will break the stream blocked by a cut, 0 if
-	// none; a choice from an earlier stall is void.
+	latest     time.Duration // latest is the arrival time of the last packet on a stream.
+	free       time.Duration // free is when the sender will have transmitted all its packets.
+	// stalled is the sequence number of the Break that is scheduled because a partition holds up
+	// the stream, or 0. A Break from an earlier partition is ignored.
 	stalled uint64
 	// blocked is the latest message that blocked the stream because it exceeded the MTU.
 	blocked uint64
-	// blockedBreak is the number of the choice that breaks the stream if that message still blocks it.
+	// blockedBreak is the sequence number of the Break that is scheduled because of that message.
 	blockedBreak uint64
-	// doubles are the duplicates drawn but not yet made.
+	// duplicates holds the delays of the duplicates that have been drawn but not yet made.
 	doubles []double
-	// overdue are packets of a stream that became due while an earlier one was still
-	// pending, because the receiver was slow or paused.
+	// overdue holds the packets of a stream that became due while an earlier one was still pending,
+	// because the receiver was slow or paused.
 	overdue []uint64
-	// held keeps back deliveries: those that were due are withheld.
+	// held is true during a Hold, and withheld collects the deliveries that became due meanwhile.
 	held     bool
 	withheld []due
-	// unheard is the marker that will report the sender's power loss, 0 if there is none;
-	// probed is what the receiver did to learn of it.
+	// powerLossMarker is the ID of the marker that will report the sender's power loss, or 0. probe
+	// says what the receiver has done that could reveal the loss.
 	unheard uint64
 	probed  probed
-	// farewell is the marker with which a crashed sender's machine reports the crash, 0 if
-	// there is none; delayed: a cut has held it back.
+	// crashNotice is the ID of the marker with which the sender's machine reports the crash of its
+	// process, or 0. delayed is true if a partition has held that marker back.
 	farewell uint64
 	delayed  bool
 }
 
-// double is the delay drawn for the duplicate of a packet.
+// duplicate is the delay that was drawn for the copy of a packet.
 type double struct {
 	of    uint64
 	delay time.Duration
 }
 
-// host is what the simulator knows of a node.
+// host is the scheduler's state for one node.
 type host struct {
 	timers, disk Random
 	latency      network.Distribution
-	busy         time.Duration // until when it handles its last event
-	slow         time.Duration // added to each event
-	diskSlow     time.Duration // added to each force
-	deferred     []due         // while it is paused
-	forces       uint64        // counts the forces begun, to know a stale one
+	busy         time.Duration // busy is when a slow node finishes handling its last event.
+	slow         time.Duration // slow is the duration of each step.
+	diskSlow     time.Duration // diskSlow is added to each fsync.
+	deferred     []due         // deferred holds the events that became due during a pause.
+	forces       uint64        // fsyncs counts the fsyncs begun, so that a stale completion is recognized.
 	traps        []trap
 }
 
-// trap is a crash at a future fsync boundary.
+// pendingCrash is a CrashAtSync fault that is waiting for its fsync.
 type trap struct {
 	fault Fault
-	left  uint64 // forces to go
+	left  uint64 // left counts the fsyncs until the crash.
 }
 
-// NewSimulator returns a simulator at time 0 of a world in which every node is
-// down: the caller boots them with InjectFault.
+// NewSimulator returns a simulator at time 0. All nodes of the world are down, and the caller
+// starts them with InjectFault.
 func NewSimulator(world *World, config Config) *Simulator {
 	n := len(world.Nodes)
 	s := &Simulator{
@@ -137,7 +141,7 @@ func NewSimulator(world *World, config Config) *Simulator {
 	return s
 }
 
-// Watch adds an observer. All observers see each step in the order added.
+// Watch adds an observer. Observers are called in the order in which they were added.
 func (s *Simulator) Watch(o Observer) { s.observers = append(s.observers, o) }
 
 // Relate shows the observers a step that was made elsewhere, and numbers it.
@@ -149,12 +153,12 @@ func (s *Simulator) Relate(step *Step) {
 	}
 }
 
-// Forever is later than anything.
+// Forever is a time that is later than any other.
 const Forever = time.Duration(math.MaxInt64)
 
-// RunUntil runs everything due up to and including an instant. It returns true early when
-// stop (if not nil) says so after a step. A node that panics or is not deterministic ends
-// the run with an error of type *Failure.
+// RunUntil makes all steps that are due up to and including the given time. If stop is not nil, it
+// is called after each step, and RunUntil returns true as soon as stop does. If a node panics or is
+// not deterministic, the error is a *Failure.
 func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
 	defer s.rescue(&err)
 	for len(s.queue) > 0 && s.queue[0].at <= until {
@@ -225,9 +229,10 @@ func (s *Simulator) rescue(err *error) {
 	}
 }
 
-// postpone defers what a paused or slow node cannot handle yet, and drops the break of a
-// healed stream, the timeout of a finished call, and the start of an operation that Choose
-// has begun.
+// deferOrDiscard reports whether a due choice must not be made now. It defers the events of a
+// paused or slow node. It discards choices that have become obsolete: the break of a stream that
+// has healed, the timeout of a finished call, and the start of an operation that Choose has already
+// begun.
 func (s *Simulator) postpone(next *due) bool {
 	switch c := next.choice; c.Kind {
 	case Break:
@@ -258,7 +263,7 @@ func (s *Simulator) postpone(next *due) bool {
 	return next.choice.Kind == Deliver && s.delayFarewell(next)
 }
 
-// handler returns the node that would handle a choice's event.
+// handler returns the node that would handle the event of a choice, or 0 if no node would.
 func (s *Simulator) handler(c Choice) protocols.NodeID {
 	switch c.Kind {
 	case Deliver:
@@ -288,7 +293,7 @@ func (s *Simulator) choose(c Choice) {
 	}
 }
 
-// finish reports the step to the observers and schedules what it started.
+// finish shows the completed step to the observers and schedules its consequences.
 func (s *Simulator) finish() {
 	if !s.step.Done {
 		return

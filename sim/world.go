@@ -12,72 +12,89 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// Setup is what does not change in a world: who takes part and how nodes are
-// made. Worlds that come from one another share it.
+// Setup is the part of a world that never changes: the nodes and clients, and how nodes are
+// created. Clones of a world share it.
 type Setup struct {
+	// Protocol is the protocol that the nodes run.
 	Protocol protocols.Protocol
-	// Tick and Parameters go into every node's Config.
-	Tick       time.Duration
+	// Tick is every node's Config.Tick.
+	Tick time.Duration
+	// Parameters is every node's Config.Parameters.
 	Parameters map[string]string
-	// Names holds the nodes' names; node i+1 has Names[i].
+	// Names holds the names of the nodes. Node i is at index i-1.
 	Names []string
-	// Members go into every node's Config: the initial voters, nil for all.
+	// Members holds the initial voters, or is nil if all nodes vote.
 	Members []protocols.NodeID
-	// Machine makes the state machine of a node; nil if there is none.
+	// Machine creates a node's state machine. It is nil if the protocol replicates nothing.
 	Machine func() protocols.StateMachine
-	// Wrap, if not nil, wraps every node that is made (a mutant).
+	// Wrap, if not nil, is applied to every new node, for example to plant a mutant.
 	Wrap func(protocols.Node) protocols.Node
-	// Trusting gives nodes whatever their edited configurations say (protocols.Mutant.SkipConfigCheck).
+	// SkipConfigCheck makes nodes accept any edited configuration. See
+	// protocols.Mutant.SkipConfigCheck.
 	Trusting bool
-	// Links overrides the protocol's kind of link, if not "".
+	// Links overrides the protocol's kind of link unless it is "".
 	Links protocols.LinkKind
-	// Clients holds all clients; client i+1 is Clients[i].
+	// Clients holds the clients in their initial state. Client i is at index i-1.
 	Clients []Client
-	// Codec knows the types of the protocol, the machine and of State.
+	// Codec knows the types of the protocol and its state machine, and those of Types.
 	Codec *codec.Codec
 }
 
-// Servers returns how many of the nodes, the first ones, use none of the others. Only these can be
-// members.
+// Servers returns the number of nodes that run the protocol itself. They come first; the remaining
+// nodes are applications, which cannot be members.
 func (s *Setup) Servers() int { return len(s.Names) - s.Protocol.Lab.Applications }
 
-// State is the whole simulated system as exported plain data.
+// State is the state of the whole simulated system, as plain data.
 type State struct {
-	// Now is the true virtual time. The world itself never advances it.
-	Now     time.Duration
-	Nodes   []Cell // node i+1 is Nodes[i]
+	// Now is the simulated time. Only the scheduler advances it.
+	Now time.Duration
+	// Nodes holds the nodes. Node i is at index i-1.
+	Nodes []Cell
+	// Network holds the links between the nodes.
 	Network network.Network
+	// Clients holds the clients. Client i is at index i-1.
 	Clients []Client
-	Calls   []Call // under way, or waiting at a node
-	// Timers and Called count all timers ever set and all calls ever made.
-	Timers, Called uint64
+	// Calls holds the calls that are in flight or waiting at a node.
+	Calls []Call
+	// Timers is the ID of the last timer that was set.
+	Timers uint64
+	// LastCall is the ID of the last call that was made.
+	Called uint64
 }
 
-// Cell is one node with all that belongs to it.
+// Cell is one simulated machine: a node with its disk, timers and clock.
 type Cell struct {
-	ID         protocols.NodeID
-	Up, Paused bool
-	Newer      bool           // it was booted with Edit.Newer
-	Node       protocols.Node // nil when down
-	Disk       Disk
-	DiskOf     protocols.NodeID // the node that the disk belongs to
-	Timers     []Armed
-	Clock      Clock
+	// ID identifies the node.
+	ID protocols.NodeID
+	// Up is true while the node is running or paused.
+	Up bool
+	// Paused is true while the node handles no events.
+	Paused bool
+	// Newer is true if the node was started with Edit.Newer.
+	Newer bool
+	// Node is the protocol's state, or nil while the node is down.
+	Node protocols.Node
+	// Disk is the node's disk.
+	Disk Disk
+	// DiskOf is the node that the disk belongs to. It differs from ID after ExchangeDisks.
+	DiskOf protocols.NodeID
+	// Timers holds the timers that are set.
+	Timers []Armed
+	// Clock is the node's own clock.
+	Clock Clock
 }
 
-// World is a State that can step. Steps are deterministic: equal states and
-// choices give equal steps.
+// World is a State together with the Setup that is needed to step it. The same state and choice
+// always give the same step.
 type World struct {
 	State
 	setup *Setup
-	// edits are shared by clones, and never changed in place. Only a fault makes them, so
-	// they are not part of the State that an explorer compares.
+	// edits holds the edited configurations. Clones share the map, so it is never changed in place.
 	edits map[protocols.NodeID]Edit
 }
 
-// NewWorld returns a world in which every node is down and nothing is under
-// way; each node has yet to be restarted. It reports what is wrong with the
-// protocol's parameters.
+// NewWorld returns a world in which every node is down and nothing is in flight. It returns an
+// error if the protocol rejects its parameters.
 func NewWorld(setup *Setup) (*World, error) {
 	kind := setup.Links
 	if kind == "" {
@@ -96,15 +113,15 @@ func NewWorld(setup *Setup) (*World, error) {
 	return w, nil
 }
 
-// Setup returns what does not change.
+// Setup returns the world's Setup, which the caller must not change.
 func (w *World) Setup() *Setup { return w.setup }
 
-// Clone returns a world that shares nothing changeable with w.
+// Clone returns a deep copy of the world, which shares only its Setup.
 func (w *World) Clone() *World {
 	return &World{State: w.setup.Codec.Clone(w.State).(State), setup: w.setup, edits: w.edits}
 }
 
-// Name returns the name of a node.
+// Name returns the name of a node, or "" if there is no such node.
 func (s *Setup) Name(id protocols.NodeID) string {
 	if id == 0 || int(id) > len(s.Names) {
 		return ""
@@ -116,8 +133,8 @@ func (w *World) cell(id protocols.NodeID) *Cell { return &w.Nodes[id-1] }
 
 func (w *World) client(id protocols.ClientID) *Client { return &w.Clients[id-1] }
 
-// NewNode makes a node from its configuration, as at every boot. The error says what is wrong with
-// the parameters, or why the node's cluster does not allow the edit.
+// NewNode creates a node as at every start, with the given edit to its configuration. It returns an
+// error if a parameter is invalid or the edit changes a fixed setting.
 func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) {
 	config := protocols.Config{
 		Self: id, Members: slices.Clone(s.Members), Tick: cmp.Or(edit.Tick, s.Tick), Parameters: s.Parameters,
@@ -150,8 +167,8 @@ func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) 
 	return node, nil
 }
 
-// Valid reports whether a choice names nodes, clients and numbers that exist,
-// so that Apply cannot fail on it; it may still not be enabled.
+// Valid reports whether a choice refers only to nodes and clients that exist. A valid choice need
+// not be enabled.
 func (w *World) Valid(c Choice) bool {
 	nodes, clients := protocols.NodeID(len(w.Nodes)), protocols.ClientID(len(w.Clients))
 	switch c.Kind {
@@ -167,8 +184,8 @@ func (w *World) Valid(c Choice) bool {
 	return false
 }
 
-// Apply makes one choice and records in step what it did; step.Done is false, and nothing
-// has changed, if the choice is not enabled.
+// Apply makes one choice and records the result in step. If the choice is not enabled, nothing
+// changes and step.Done is false.
 func (w *World) Apply(c Choice, step *Step) {
 	step.reset()
 	step.Choice = c
