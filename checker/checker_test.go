@@ -27,7 +27,7 @@ func newRecording(t *testing.T, faults []record.FaultSpan, ops history.History) 
 	protocol := zab.Protocol()
 	w, err := sim.NewWorld(&sim.Setup{
 		Protocol: protocol, Tick: 100 * time.Millisecond, Links: protocol.Links, Names: []string{"n1", "n2", "n3"},
-		Clients: clients, Machine: kv.Factory(protocol, nil),
+		Clients: clients, NewStateMachine: kv.Factory(protocol, nil),
 	})
 	if err != nil {
 		t.Fatal(err)

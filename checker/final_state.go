@@ -159,5 +159,5 @@ func isLost(op *history.Operation, writes record.WritesByKey, replicas []record.
 // isShardDown reports whether a node that holds the only copy of some keys is down at the end.
 func (c *runChecker) isShardDown() bool {
 	w := c.run.World
-	return w.Setup().Protocol.Sharded && slices.ContainsFunc(w.Nodes, func(cell sim.Cell) bool { return !cell.Up })
+	return w.Setup().Protocol.Sharded && slices.ContainsFunc(w.Nodes, func(cell sim.Machine) bool { return !cell.Up })
 }

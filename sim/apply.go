@@ -11,7 +11,7 @@ import (
 // deliver passes a packet to its receiver. A datagram is lost if the link is cut or the receiver is
 // down, whereas a stream holds its packets while the link is cut.
 func (w *World) deliver(c Choice, step *Step) {
-	receiver := w.cell(c.Peer)
+	receiver := w.machine(c.Peer)
 	if receiver.Up && receiver.Paused {
 		return
 	}
@@ -24,12 +24,12 @@ func (w *World) deliver(c Choice, step *Step) {
 		w.handle(receiver, protocols.Disconnected{Peer: c.Node}, step)
 	case network.Dropped, network.Discarded:
 		step.Lost = 1
-		launch(delivery.Markers, step)
+		recordMarkers(delivery.Markers, step)
 	}
 }
 
 // applyNetworkFault applies a choice of the kind Drop, Duplicate, Corrupt or Break.
-func (w *World) disturb(c Choice, step *Step) {
+func (w *World) applyNetworkFault(c Choice, step *Step) {
 	switch c.Kind {
 	case Drop:
 		step.Done = w.Network.Drop(c.Node, c.Peer, c.ID)
@@ -37,7 +37,7 @@ func (w *World) disturb(c Choice, step *Step) {
 	case Duplicate:
 		if id := w.Network.Duplicate(c.Node, c.Peer, c.ID); id != 0 {
 			step.Done = true
-			step.Sent = append(step.Sent, Flight{From: c.Node, To: c.Peer, ID: id})
+			step.Sent = append(step.Sent, PacketRef{From: c.Node, To: c.Peer, ID: id})
 		}
 	case Corrupt:
 		link := w.Network.Link(c.Node, c.Peer)
@@ -57,43 +57,43 @@ func (w *World) breakStream(c Choice, step *Step) {
 		return
 	}
 	step.Done = true
-	launch(w.Network.Break(c.Node, c.Peer, int(c.Keep), int(c.ID)), step)
+	recordMarkers(w.Network.Break(c.Node, c.Peer, int(c.Keep), int(c.ID)), step)
 }
 
 func (w *World) fire(c Choice, step *Step) {
-	cell := w.cell(c.Node)
-	at := slices.IndexFunc(cell.Timers, func(t Armed) bool { return t.ID == c.ID })
-	if at < 0 || !cell.Up || cell.Paused {
+	machine := w.machine(c.Node)
+	at := slices.IndexFunc(machine.Timers, func(t PendingTimer) bool { return t.ID == c.ID })
+	if at < 0 || !machine.Up || machine.Paused {
 		return
 	}
-	timer := cell.Timers[at].Timer
-	cell.Timers = slices.Delete(cell.Timers, at, at+1)
+	timer := machine.Timers[at].Timer
+	machine.Timers = slices.Delete(machine.Timers, at, at+1)
 	step.Done = true
-	w.handle(cell, protocols.TimerFired{Timer: timer}, step)
+	w.handle(machine, protocols.TimerFired{Timer: timer}, step)
 }
 
 func (w *World) sync(c Choice, step *Step) {
-	cell := w.cell(c.Node)
-	if !cell.Up || cell.Paused || cell.Disk.Syncing == 0 || cell.Disk.Full || cell.Disk.Failing || cell.Disk.Hung {
+	machine := w.machine(c.Node)
+	if !machine.Up || machine.Paused || machine.Disk.Syncing == 0 || machine.Disk.Full || machine.Disk.Failing || machine.Disk.Hung {
 		return
 	}
 	step.Done = true
-	mark := cell.Disk.Complete()
-	step.Syncing = cell.Disk.Start()
-	w.handle(cell, protocols.Persisted{Mark: mark}, step)
+	mark := machine.Disk.CompleteSync()
+	step.Syncing = machine.Disk.StartSync()
+	w.handle(machine, protocols.Persisted{Mark: mark}, step)
 }
 
 // crash stops a node. Messages that it has sent may still arrive, messages in flight to it on
 // streams are lost, and the connections of its clients break.
 func (w *World) crash(c Choice, step *Step) {
-	cell := w.cell(c.Node)
-	if !cell.stops(c) {
+	machine := w.machine(c.Node)
+	if !machine.canStop(c) {
 		return
 	}
 	step.Done, step.Stopped = true, c.Node
-	cell.Disk.Crash(int(c.Keep), c.ID&Unsaved == 0)
-	cell.Up, cell.Paused, cell.Node, cell.Timers = false, false, nil, nil
-	launch(w.Network.Crash(c.Node, keepAll), step)
+	machine.Disk.Crash(int(c.Keep), c.ID&SnapshotLost == 0)
+	machine.Up, machine.Paused, machine.Node, machine.Timers = false, false, nil, nil
+	recordMarkers(w.Network.Crash(c.Node, keepAll), step)
 	for i := range w.Calls {
 		call := &w.Calls[i]
 		if call.Node == c.Node && call.Waiting && !call.Answered {
@@ -106,11 +106,11 @@ func (w *World) crash(c Choice, step *Step) {
 // restart starts a node from its disk. Like a real server, the node refuses to start if the disk
 // belongs to another node or if its edited configuration conflicts with the cluster's.
 func (w *World) restart(c Choice, step *Step) {
-	cell := w.cell(c.Node)
-	if cell.Up {
+	machine := w.machine(c.Node)
+	if machine.Up {
 		return
 	}
-	if cell.DiskOf != cell.ID {
+	if machine.DiskOf != machine.ID {
 		step.Done, step.Stopped, step.Refusal = true, c.Node, "its disk is another node's"
 		return
 	}
@@ -121,31 +121,31 @@ func (w *World) restart(c Choice, step *Step) {
 	}
 	step.Done = true
 	w.Network.Restart(c.Node)
-	cell.Up, cell.Node, cell.Newer = true, node, w.edits[c.Node].Newer
-	w.handle(cell, protocols.Recovered{Disk: cell.Disk.Image()}, step)
+	machine.Up, machine.Node, machine.Newer = true, node, w.edits[c.Node].Newer
+	w.handle(machine, protocols.Recovered{Disk: machine.Disk.Image()}, step)
 }
 
 // handle passes an event to a node and performs the resulting effects.
-func (w *World) handle(cell *Cell, event protocols.Event, step *Step) {
-	step.Node, step.Event, step.Clock = cell.ID, event, cell.Clock.Read(w.Now)
-	cell.Node.Step(step.Clock, event, &step.Effects)
+func (w *World) handle(machine *Machine, event protocols.Event, step *Step) {
+	step.Node, step.Event, step.Clock = machine.ID, event, machine.Clock.Read(w.Now)
+	machine.Node.Step(step.Clock, event, &step.Effects)
 	effects := step.Effects
-	if cell.Newer {
+	if machine.Newer {
 		effects = w.setup.FromNewer(event, effects)
 	}
 	for _, effect := range effects {
 		switch e := effect.(type) {
 		case protocols.Send:
-			w.send(cell.ID, e, step)
+			w.send(machine.ID, e, step)
 		case protocols.SetTimer:
-			w.setTimer(cell, e, step)
+			w.setTimer(machine, e, step)
 		case protocols.CancelTimer:
-			cell.Timers = slices.DeleteFunc(cell.Timers, func(t Armed) bool { return t.Timer == e.Timer })
+			machine.Timers = slices.DeleteFunc(machine.Timers, func(t PendingTimer) bool { return t.Timer == e.Timer })
 		case protocols.Persist:
-			cell.Disk.Pending = append(cell.Disk.Pending, e)
-			step.Syncing = cell.Disk.Start() || step.Syncing
+			machine.Disk.Pending = append(machine.Disk.Pending, e)
+			step.Syncing = machine.Disk.StartSync() || step.Syncing
 		case protocols.Reply:
-			w.reply(cell.ID, e, step)
+			w.reply(machine.ID, e, step)
 		case protocols.Note:
 		}
 	}
@@ -183,38 +183,38 @@ func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
 	sent := w.Network.Send(from, e.To, e.Message, w.Now)
 	switch {
 	case sent.Packet != 0:
-		step.Sent = append(step.Sent, Flight{From: from, To: e.To, ID: sent.Packet})
+		step.Sent = append(step.Sent, PacketRef{From: from, To: e.To, ID: sent.Packet})
 	case sent.Marker != 0:
 		step.Lost++
-		step.Sent = append(step.Sent, Flight{From: e.To, To: from, ID: sent.Marker, Marker: true})
+		step.Sent = append(step.Sent, PacketRef{From: e.To, To: from, ID: sent.Marker, Marker: true})
 	default:
 		step.Lost++
 	}
 }
 
-func (w *World) setTimer(cell *Cell, e protocols.SetTimer, step *Step) {
+func (w *World) setTimer(machine *Machine, e protocols.SetTimer, step *Step) {
 	if e.Min < 0 || e.Max < e.Min {
 		panic(fmt.Sprintf("sim: timer %q has the invalid range %v to %v", e.Timer.Name, e.Min, e.Max))
 	}
 	w.Timers++
-	armed := Armed{
-		Node: cell.ID, ID: w.Timers, Timer: e.Timer,
+	pending := PendingTimer{
+		Node: machine.ID, ID: w.Timers, Timer: e.Timer,
 		Min: e.Min, Max: e.Max, Set: step.Clock,
 	}
-	step.Armed = append(step.Armed, armed)
-	for i := range cell.Timers {
-		if cell.Timers[i].Timer == e.Timer {
-			cell.Timers[i] = armed
+	step.TimersSet = append(step.TimersSet, pending)
+	for i := range machine.Timers {
+		if machine.Timers[i].Timer == e.Timer {
+			machine.Timers[i] = pending
 			return
 		}
 	}
-	cell.Timers = append(cell.Timers, armed)
+	machine.Timers = append(machine.Timers, pending)
 }
 
 // recordMarkers adds to step the markers that the network has put in flight for broken streams.
-func launch(markers []network.Marker, step *Step) {
+func recordMarkers(markers []network.Marker, step *Step) {
 	for _, m := range markers {
-		step.Sent = append(step.Sent, Flight{From: m.From, To: m.To, ID: m.ID, Marker: true})
+		step.Sent = append(step.Sent, PacketRef{From: m.From, To: m.To, ID: m.ID, Marker: true})
 	}
 }
 

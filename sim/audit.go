@@ -27,10 +27,10 @@ func (a *auditor) before(s *Simulator, c Choice) {
 		return
 	}
 	id := s.handler(c)
-	if id == 0 || s.World.cell(id).Node == nil {
+	if id == 0 || s.World.machine(id).Node == nil {
 		return
 	}
-	a.node, a.copy = id, s.World.setup.Codec.Clone(s.World.cell(id).Node).(protocols.Node)
+	a.node, a.copy = id, s.World.setup.Codec.Clone(s.World.machine(id).Node).(protocols.Node)
 }
 
 // after repeats the step on the copy, and records a Failure if the results differ.
@@ -44,7 +44,7 @@ func (a *auditor) after(s *Simulator) {
 	what := ""
 	if !bytes.Equal(codec.Canonical(s.step.Effects), codec.Canonical(again)) {
 		what = fmt.Sprintf("effects %s and %s", codec.AppendJSON(nil, s.step.Effects), codec.AppendJSON(nil, again))
-	} else if node := s.World.cell(a.node).Node; node != nil {
+	} else if node := s.World.machine(a.node).Node; node != nil {
 		if !bytes.Equal(codec.Canonical(node), codec.Canonical(a.copy)) {
 			what = "equal effects, but different states"
 		}

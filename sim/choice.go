@@ -57,8 +57,8 @@ const (
 const (
 	// Torn means that the first write that is not kept was partly written.
 	Torn = 1
-	// Unsaved means that the snapshot that was being written in the background is lost.
-	Unsaved = 2
+	// SnapshotLost means that the snapshot that was being written in the background is lost.
+	SnapshotLost = 2
 )
 
 var kindNames = [...]string{
@@ -136,9 +136,9 @@ type Step struct {
 	// Client is what a client did or observed in this step.
 	Client ClientStep
 	// Sent holds the packets that this step put in flight. The scheduler chooses their delays.
-	Sent []Flight
-	// Armed holds the timers that this step set.
-	Armed []Armed
+	Sent []PacketRef
+	// TimersSet holds the timers that this step set.
+	TimersSet []PendingTimer
 	// Calls holds the IDs of the calls whose request or reply this step put in flight.
 	Calls []uint64
 	// Syncing is true if an fsync began on Node's disk.
@@ -148,8 +148,8 @@ type Step struct {
 	Words string
 }
 
-// Flight identifies a packet in flight.
-type Flight struct {
+// PacketRef identifies a packet in flight.
+type PacketRef struct {
 	// From is the sender.
 	From protocols.NodeID
 	// To is the receiver.
@@ -160,8 +160,8 @@ type Flight struct {
 	Marker bool
 }
 
-// Armed is a timer that has been set and has not fired yet.
-type Armed struct {
+// PendingTimer is a timer that has been set and has not fired yet.
+type PendingTimer struct {
 	// Node is the node that set the timer.
 	Node protocols.NodeID
 	// ID identifies this setting of the timer among all in the run.
@@ -185,5 +185,5 @@ func (s *Step) reset() {
 	if s.Client.Client != 0 {
 		s.Client = ClientStep{}
 	}
-	s.Sent, s.Armed, s.Calls = s.Sent[:0], s.Armed[:0], s.Calls[:0]
+	s.Sent, s.TimersSet, s.Calls = s.Sent[:0], s.TimersSet[:0], s.Calls[:0]
 }

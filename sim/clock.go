@@ -18,11 +18,11 @@ const million = 1_000_000
 
 // Read returns what the clock shows at the simulated time now, which must not be before Base.
 func (c Clock) Read(now time.Duration) time.Duration {
-	return c.Reading + c.Advances(now-c.Base)
+	return c.Reading + c.AdvanceIn(now-c.Base)
 }
 
 // TimeToAdvance returns how much simulated time passes while the clock advances by d, rounded up.
-func (c Clock) Lasts(d time.Duration) time.Duration {
+func (c Clock) TimeToAdvance(d time.Duration) time.Duration {
 	if c.Drift == 0 {
 		return d
 	}
@@ -32,7 +32,7 @@ func (c Clock) Lasts(d time.Duration) time.Duration {
 
 // AdvanceIn returns how far the clock advances during the span d of simulated time. The product is
 // split so that it does not overflow within a century.
-func (c Clock) Advances(d time.Duration) time.Duration {
+func (c Clock) AdvanceIn(d time.Duration) time.Duration {
 	return d + (d/million)*time.Duration(c.Drift) + (d%million)*time.Duration(c.Drift)/million
 }
 

@@ -77,7 +77,7 @@ func TestClockLasts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := sim.Clock{Drift: drift().Draw(t, "drift")}
 		d := instant(t, "d", century/4)
-		got := c.Lasts(d)
+		got := c.TimeToAdvance(d)
 		exact := new(big.Int).Mul(big.NewInt(int64(d)), big.NewInt(1_000_000))
 		rate := big.NewInt(1_000_000 + c.Drift)
 		exact.Add(exact, rate).Sub(exact, big.NewInt(1)).Quo(exact, rate)

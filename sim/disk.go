@@ -28,7 +28,7 @@ type Disk struct {
 
 // StartSync begins an fsync of all pending writes, and reports whether it did. It does nothing if
 // an fsync is in progress or no write is pending.
-func (d *Disk) Start() bool {
+func (d *Disk) StartSync() bool {
 	if d.Syncing > 0 || len(d.Pending) == 0 {
 		return false
 	}
@@ -38,7 +38,7 @@ func (d *Disk) Start() bool {
 
 // CompleteSync ends the fsync in progress, and returns the mark of the last Persist that is now
 // durable.
-func (d *Disk) Complete() uint64 {
+func (d *Disk) CompleteSync() uint64 {
 	mark := d.Pending[d.Syncing-1].Mark
 	for _, persist := range d.Pending[:d.Syncing] {
 		for _, write := range persist.Writes {
@@ -67,7 +67,7 @@ func (d *Disk) apply(write protocols.Write) {
 
 // SavesSnapshot reports whether a redundant snapshot would be in progress after the first keep
 // unsynced writes have reached the disk.
-func (d *Disk) Saves(keep int) bool {
+func (d *Disk) SavesSnapshot(keep int) bool {
 	saving := d.Saving != nil
 	for _, persist := range d.Pending {
 		for _, write := range persist.Writes[:min(keep, len(persist.Writes))] {
@@ -81,7 +81,7 @@ func (d *Disk) Saves(keep int) bool {
 }
 
 // Unsynced returns the number of writes that a crash may lose, not counting Saving.
-func (d *Disk) Unforced() int {
+func (d *Disk) Unsynced() int {
 	n := 0
 	for _, persist := range d.Pending {
 		n += len(persist.Writes)
@@ -90,7 +90,7 @@ func (d *Disk) Unforced() int {
 }
 
 // WritesInSync returns the number of writes that the fsync in progress covers.
-func (d *Disk) Forced() int {
+func (d *Disk) WritesInSync() int {
 	n := 0
 	for _, persist := range d.Pending[:d.Syncing] {
 		n += len(persist.Writes)
@@ -118,7 +118,7 @@ func (d *Disk) Crash(keep int, saved bool) {
 
 // AfterCrash returns a copy of what Durable would be after Crash(0, saved). It does not change the
 // disk.
-func (d *Disk) Left(saved bool) protocols.Disk {
+func (d *Disk) AfterCrash(saved bool) protocols.Disk {
 	left := Disk{Durable: d.Copy(), Saving: d.Saving}
 	left.Crash(0, saved)
 	return left.Durable
@@ -127,7 +127,7 @@ func (d *Disk) Left(saved bool) protocols.Disk {
 // CorruptRecord makes the durable log record at the given offset unreadable. The offset counts from
 // the start of the log, modulo its length. CorruptRecord returns the index of the record, or 0 if
 // the log is empty or the record is already damaged.
-func (d *Disk) Rot(position uint64) uint64 {
+func (d *Disk) CorruptRecord(position uint64) uint64 {
 	if len(d.Durable.Log) == 0 {
 		return 0
 	}
@@ -143,7 +143,7 @@ func (d *Disk) Rot(position uint64) uint64 {
 
 // CorruptMeta makes the durable metadata unreadable, and gives the disk a new serial. It reports
 // false if there is no readable metadata.
-func (d *Disk) RotMeta() bool {
+func (d *Disk) CorruptMeta() bool {
 	rots := d.Durable.Meta != nil && !d.Durable.MetaDamaged
 	if rots {
 		d.Durable.MetaDamaged = true
@@ -154,7 +154,7 @@ func (d *Disk) RotMeta() bool {
 
 // CorruptSnapshot makes the durable snapshot unreadable. It reports false if there is no readable
 // snapshot.
-func (d *Disk) RotSnapshot() bool {
+func (d *Disk) CorruptSnapshot() bool {
 	rots := d.Durable.Snapshot != nil && !d.Durable.SnapshotDamaged
 	d.Durable.SnapshotDamaged = d.Durable.SnapshotDamaged || rots
 	return rots

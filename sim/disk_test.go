@@ -52,17 +52,17 @@ func TestCrashKeepsAnyPrefix(t *testing.T) {
 			var d sim.Disk
 			d.Pending = append(d.Pending, protocols.Persist{Mark: 1, Writes: disks.writes[:split]})
 			if keep%2 == 0 {
-				d.Start()
+				d.StartSync()
 			}
 			d.Pending = append(d.Pending, protocols.Persist{Mark: 2, Writes: disks.writes[split:]})
-			if d.Unforced() != len(disks.writes) {
-				t.Fatalf("%d unforced", d.Unforced())
+			if d.Unsynced() != len(disks.writes) {
+				t.Fatalf("%d unforced", d.Unsynced())
 			}
 			d.Crash(keep, true)
 			if got, want := show(d.Durable), disks.logs[min(keep, len(disks.writes))]; got != want {
 				t.Errorf("split %d keep %d: %s, want %s", split, keep, got, want)
 			}
-			if d.Unforced() != 0 || d.Syncing != 0 || d.Start() {
+			if d.Unsynced() != 0 || d.Syncing != 0 || d.StartSync() {
 				t.Errorf("split %d keep %d: something is still pending: %+v", split, keep, d)
 			}
 		}
@@ -71,25 +71,25 @@ func TestCrashKeepsAnyPrefix(t *testing.T) {
 
 func TestForceCoversWhatWasThere(t *testing.T) {
 	var d sim.Disk
-	if d.Start() {
+	if d.StartSync() {
 		t.Error("a force of nothing began")
 	}
 	for i, write := range disks.writes {
 		d.Pending = append(d.Pending, protocols.Persist{Mark: uint64(i + 1), Writes: []protocols.Write{write}})
-		if began := d.Start(); began != (i == 0 || i == 3) {
+		if began := d.StartSync(); began != (i == 0 || i == 3) {
 			t.Errorf("write %d: force began: %v", i+1, began)
 		}
 		if i == 2 { // the first alone is covered
-			if d.Forced() != 1 || d.Complete() != 1 || show(d.Durable) != disks.logs[1] {
+			if d.WritesInSync() != 1 || d.CompleteSync() != 1 || show(d.Durable) != disks.logs[1] {
 				t.Errorf("after the first force: %+v", d)
 			}
 		}
 	}
 	// The second force began with write 4 and covers 2 to 4.
-	if d.Forced() != 3 || d.Complete() != 4 || show(d.Durable) != disks.logs[4] {
+	if d.WritesInSync() != 3 || d.CompleteSync() != 4 || show(d.Durable) != disks.logs[4] {
 		t.Errorf("after the second force: %+v", d)
 	}
-	if !d.Start() || d.Complete() != 8 || show(d.Durable) != disks.logs[8] {
+	if !d.StartSync() || d.CompleteSync() != 8 || show(d.Durable) != disks.logs[8] {
 		t.Errorf("after the third force: %+v", d)
 	}
 }
@@ -104,7 +104,7 @@ func TestRottenRecordsCannotBeRead(t *testing.T) {
 		}
 		rotten := map[uint64]bool{}
 		for _, position := range rapid.SliceOfN(rapid.Uint64(), 0, 8).Draw(t, "positions") {
-			index := d.Rot(position)
+			index := d.CorruptRecord(position)
 			if records == 0 {
 				if index != 0 {
 					t.Fatal("a record of an empty log rots")
@@ -138,7 +138,7 @@ func TestCutRemovesWhatIsDamagedThere(t *testing.T) {
 	build := func() sim.Disk {
 		d := sim.Disk{Durable: protocols.Disk{First: 3, Log: []protocols.Record{"a", "b", "c"}}}
 		for position := range uint64(3) {
-			d.Rot(position)
+			d.CorruptRecord(position)
 		}
 		return d
 	}
@@ -190,7 +190,7 @@ func TestSlowDisk(t *testing.T) {
 func TestFailingDiskStopsTheNode(t *testing.T) {
 	lengths := map[int]bool{}
 	for seed := range uint64(40) {
-		for _, fault := range []sim.Fault{{Kind: sim.FillDisk, Node: 1, On: true}, {Kind: sim.FailForce, Node: 1}} {
+		for _, fault := range []sim.Fault{{Kind: sim.FillDisk, Node: 1, On: true}, {Kind: sim.FailFsync, Node: 1}} {
 			s := newScene(t, 1, protocols.Stream)
 			s.config.Seed = seed
 			s.do(0, 1, write("a", "b"))
@@ -211,7 +211,7 @@ func TestFailingDiskStopsTheNode(t *testing.T) {
 }
 
 func TestFullDiskUntilItIsNot(t *testing.T) {
-	for kind, again := range map[sim.FaultKind]bool{sim.FillDisk: true, sim.FailForce: false} {
+	for kind, again := range map[sim.FaultKind]bool{sim.FillDisk: true, sim.FailFsync: false} {
 		s := newScene(t, 1, protocols.Stream)
 		s.do(0, 1, write("a"))
 		s.do(50*ms, 1, write("b"))
@@ -274,13 +274,13 @@ func crashAtForce(t *testing.T, s *sim.Simulator, marks []int, k int, fault sim.
 	}
 	var seen forces
 	s.Watch(&seen)
-	codec, cell := s.World.Setup().Codec, &s.World.Nodes[0]
+	codec, machine := s.World.Setup().Codec, &s.World.Nodes[0]
 	copied := func() sim.Disk {
-		return codec.Clone(sim.State{Nodes: []sim.Cell{{Disk: cell.Disk}}}).(sim.State).Nodes[0].Disk
+		return codec.Clone(sim.State{Nodes: []sim.Machine{{Disk: machine.Disk}}}).(sim.State).Nodes[0].Disk
 	}
 	last := copied()
 	crashed, err := s.RunUntil(5*time.Second, func() bool {
-		if !cell.Up {
+		if !machine.Up {
 			return true
 		}
 		last = copied()
@@ -296,17 +296,17 @@ func crashAtForce(t *testing.T, s *sim.Simulator, marks []int, k int, fault sim.
 	}
 	want := fault.Keep
 	if want < 0 {
-		want = last.Unforced()
+		want = last.Unsynced()
 	} else if !fault.Before {
-		want = max(want, last.Forced())
+		want = max(want, last.WritesInSync())
 	}
 	if last.Syncing == 0 {
 		t.Fatalf("force %d: none was under way", k+1)
 	}
 	last.Crash(want, true)
-	got, expected := codec.Canonical(last.Durable), codec.Canonical(cell.Disk.Durable)
+	got, expected := codec.Canonical(last.Durable), codec.Canonical(machine.Disk.Durable)
 	if !slices.Equal(got, expected) {
-		t.Errorf("force %d of %+v left %+v, want %+v", k+1, fault, cell.Disk.Durable, last.Durable)
+		t.Errorf("force %d of %+v left %+v, want %+v", k+1, fault, machine.Disk.Durable, last.Durable)
 	}
 }
 

@@ -28,7 +28,7 @@ func (w *World) Choices() []Choice {
 		choices = w.Clients[i].addChoices(choices)
 	}
 	for i := range w.Calls {
-		if w.moves(&w.Calls[i]) {
+		if w.canArrive(&w.Calls[i]) {
 			choices = append(choices, Choice{Kind: Arrive, ID: w.Calls[i].ID})
 		}
 		if w.Calls[i].Answered || !w.Calls[i].Waiting {
@@ -40,28 +40,28 @@ func (w *World) Choices() []Choice {
 
 // addPackets appends the enabled choices for the packets of one link.
 func (w *World) addPackets(choices []Choice, link *network.Link) []Choice {
-	receiver := w.cell(link.To)
+	receiver := w.machine(link.To)
 	datagram := link.Kind == protocols.Datagram
 	for i, packet := range link.Queue {
 		c := Choice{Node: link.From, Peer: link.To, ID: packet.ID}
 		arrives := datagram || i == 0 && (link.Breaks > 0 || w.Network.Reachable(link.From, link.To))
 		if arrives && !(receiver.Up && receiver.Paused) {
-			choices = append(choices, c.of(Deliver))
+			choices = append(choices, c.withKind(Deliver))
 		}
 		if datagram {
-			choices = append(choices, c.of(Drop), c.of(Duplicate))
+			choices = append(choices, c.withKind(Drop), c.withKind(Duplicate))
 		} else if i == 0 && link.Breaks > 0 && !packet.Break {
-			choices = append(choices, c.of(Drop))
+			choices = append(choices, c.withKind(Drop))
 		}
 		if !packet.Break && !packet.Corrupted {
-			choices = append(choices, c.of(Corrupt))
+			choices = append(choices, c.withKind(Corrupt))
 		}
 	}
 	return choices
 }
 
 // withKind returns a copy of the choice with the given kind.
-func (c Choice) of(kind Kind) Choice {
+func (c Choice) withKind(kind Kind) Choice {
 	c.Kind = kind
 	return c
 }
@@ -78,7 +78,7 @@ func (w *World) addBreaks(choices []Choice, a, b protocols.NodeID) []Choice {
 
 // addChoices appends the enabled choices that involve only this node: timers, fsyncs, pauses,
 // crashes and a restart.
-func (c *Cell) addChoices(choices []Choice) []Choice {
+func (c *Machine) addChoices(choices []Choice) []Choice {
 	if !c.Up {
 		return append(choices, Choice{Kind: Restart, Node: c.ID})
 	}
@@ -101,10 +101,10 @@ func (c *Cell) addChoices(choices []Choice) []Choice {
 
 // addCrashes appends a choice of the given kind, Crash or FailSync, for every possible content of
 // the disk afterwards.
-func (c *Cell) addCrashes(choices []Choice, kind Kind) []Choice {
-	for keep := range c.Disk.Unforced() + 1 {
-		for id := range uint64(Torn + Unsaved + 1) {
-			if choice := (Choice{Kind: kind, Node: c.ID, Keep: uint32(keep), ID: id}); c.stops(choice) {
+func (c *Machine) addCrashes(choices []Choice, kind Kind) []Choice {
+	for keep := range c.Disk.Unsynced() + 1 {
+		for id := range uint64(Torn + SnapshotLost + 1) {
+			if choice := (Choice{Kind: kind, Node: c.ID, Keep: uint32(keep), ID: id}); c.canStop(choice) {
 				choices = append(choices, choice)
 			}
 		}
@@ -113,11 +113,11 @@ func (c *Cell) addCrashes(choices []Choice, kind Kind) []Choice {
 }
 
 // canStop reports whether a Crash or FailSync is enabled.
-func (c *Cell) stops(choice Choice) bool {
-	keep, unforced := uint64(choice.Keep), uint64(c.Disk.Unforced())
-	return c.Up && keep <= unforced && choice.ID <= Torn+Unsaved &&
-		(choice.ID&Torn == 0 || choice.Kind == Crash && keep < unforced) &&
-		(choice.ID&Unsaved == 0 || c.Disk.Saves(int(keep))) &&
+func (c *Machine) canStop(choice Choice) bool {
+	keep, unsynced := uint64(choice.Keep), uint64(c.Disk.Unsynced())
+	return c.Up && keep <= unsynced && choice.ID <= Torn+SnapshotLost &&
+		(choice.ID&Torn == 0 || choice.Kind == Crash && keep < unsynced) &&
+		(choice.ID&SnapshotLost == 0 || c.Disk.SavesSnapshot(int(keep))) &&
 		(choice.Kind == Crash || !c.Paused && c.Disk.Syncing > 0)
 }
 
@@ -135,11 +135,11 @@ func (c *Client) addChoices(choices []Choice) []Choice {
 
 // canArrive reports whether Arrive is enabled for a call. It is also enabled if a partition is in
 // the way; the step then loses the request or the reply.
-func (w *World) moves(call *Call) bool {
+func (w *World) canArrive(call *Call) bool {
 	if call.Answered {
 		return true
 	}
-	node := w.cell(call.Node)
+	node := w.machine(call.Node)
 	held := node.Up && node.Paused && w.reaches(w.client(call.Client).Place, call.Node)
 	return !call.Waiting && !held
 }

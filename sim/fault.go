@@ -107,13 +107,13 @@ const (
 	// FillDisk makes Node's fsyncs fail while On is true.
 	FillDisk FaultKind = "disk-full"
 	// FailFsync makes Node's next fsync fail.
-	FailForce FaultKind = "disk-eio"
+	FailFsync FaultKind = "disk-eio"
 	// CorruptRecord makes the log record of Node that Count selects unreadable (bit rot).
-	RotRecord FaultKind = "disk-rot"
+	CorruptRecord FaultKind = "disk-rot"
 	// CorruptMeta makes Node's metadata unreadable.
-	RotMeta FaultKind = "disk-rot-meta"
+	CorruptMeta FaultKind = "disk-rot-meta"
 	// CorruptSnapshot makes Node's snapshot unreadable.
-	RotSnapshot FaultKind = "disk-rot-snapshot"
+	CorruptSnapshot FaultKind = "disk-rot-snapshot"
 	// LoseDisk replaces the disk of Node, which must be down, with Disk.
 	LoseDisk FaultKind = "disk-lost"
 	// ExchangeDisks swaps the disks of Node and Peer, which must both be down. Neither node starts
@@ -137,29 +137,29 @@ func (w *World) injectFault(f *Fault, step *Step) {
 	case HealLinks:
 		w.heal(f)
 	case JumpClock:
-		w.cell(f.Node).Clock.Jump(w.Now, f.By)
+		w.machine(f.Node).Clock.Jump(w.Now, f.By)
 	case DriftClock:
-		w.cell(f.Node).Clock.SetDrift(w.Now, f.Drift)
+		w.machine(f.Node).Clock.SetDrift(w.Now, f.Drift)
 	case HangDisk:
-		w.cell(f.Node).Disk.Hung = f.On
+		w.machine(f.Node).Disk.Hung = f.On
 	case FillDisk:
-		w.cell(f.Node).Disk.Full = f.On
-	case FailForce:
-		w.cell(f.Node).Disk.Failing = true
-	case RotRecord:
-		step.Done = w.cell(f.Node).Disk.Rot(f.Count) != 0
-	case RotMeta:
-		step.Done = w.cell(f.Node).Disk.RotMeta()
-	case RotSnapshot:
-		step.Done = w.cell(f.Node).Disk.RotSnapshot()
+		w.machine(f.Node).Disk.Full = f.On
+	case FailFsync:
+		w.machine(f.Node).Disk.Failing = true
+	case CorruptRecord:
+		step.Done = w.machine(f.Node).Disk.CorruptRecord(f.Count) != 0
+	case CorruptMeta:
+		step.Done = w.machine(f.Node).Disk.CorruptMeta()
+	case CorruptSnapshot:
+		step.Done = w.machine(f.Node).Disk.CorruptSnapshot()
 	case LoseDisk:
-		cell := w.cell(f.Node)
-		if step.Done = !cell.Up; step.Done {
-			cell.Disk.Replace(f.Disk)
-			cell.DiskOf = cell.ID
+		machine := w.machine(f.Node)
+		if step.Done = !machine.Up; step.Done {
+			machine.Disk.Replace(f.Disk)
+			machine.DiskOf = machine.ID
 		}
 	case ExchangeDisks:
-		a, b := w.cell(f.Node), w.cell(f.Peer)
+		a, b := w.machine(f.Node), w.machine(f.Peer)
 		if step.Done = !a.Up && !b.Up; step.Done {
 			a.Disk.Durable, a.DiskOf, b.Disk.Durable, b.DiskOf = b.Disk.Durable, b.DiskOf, a.Disk.Durable, a.DiskOf
 		}

@@ -46,13 +46,13 @@ func trouble() []struct {
 		{6600 * ms, sim.Fault{Kind: sim.SlowNode, Node: 1, By: ms}},
 		{7000 * ms, sim.Fault{Kind: sim.JumpClock, Node: 2, By: -time.Hour}},
 		{7200 * ms, sim.Fault{Kind: sim.BreakStream, Pairs: network.Split([]protocols.NodeID{1}, []protocols.NodeID{2})}},
-		{7500 * ms, sim.Fault{Kind: sim.FailForce, Node: 2}},
+		{7500 * ms, sim.Fault{Kind: sim.FailFsync, Node: 2}},
 		{7900 * ms, sim.Fault{Kind: sim.FillDisk, Node: 3, On: true}},
 		{8800 * ms, sim.Fault{Kind: sim.FillDisk, Node: 3}},
 		{9000 * ms, sim.Fault{Kind: sim.RestartNode, Node: 2}},
 		{9100 * ms, sim.Fault{Kind: sim.RestartNode, Node: 3}},
 		{9900 * ms, sim.Fault{Kind: sim.CrashNode, Node: 1, Keep: -1}},
-		{9900 * ms, sim.Fault{Kind: sim.RotRecord, Node: 1, Count: 3}},
+		{9900 * ms, sim.Fault{Kind: sim.CorruptRecord, Node: 1, Count: 3}},
 		{9950 * ms, sim.Fault{Kind: sim.RestartNode, Node: 1}},
 	}
 }

@@ -13,10 +13,10 @@ import (
 // random suffix of its messages is lost because it had not left the machine.
 func (s *Simulator) cutPower(node protocols.NodeID) {
 	n := &s.World.Network
-	if n.Kind != protocols.Stream || !s.World.cell(node).Up {
+	if n.Kind != protocols.Stream || !s.World.machine(node).Up {
 		return
 	}
-	s.cutting = true
+	s.cuttingPower = true
 	for i := range s.World.Nodes {
 		peer := protocols.NodeID(i + 1)
 		if peer == node || !n.Connection(node, peer).Established {
@@ -26,53 +26,53 @@ func (s *Simulator) cutPower(node protocols.NodeID) {
 		keep := network.Below(&l.random, uint64(n.InFlight(node, peer))+1)
 		s.choose(Choice{Kind: Break, Node: node, Peer: peer, Keep: uint32(keep)})
 	}
-	s.cutting = false
+	s.cuttingPower = false
 }
 
 // detectHalfOpen schedules the discovery of the half-open connections on which the last step sent a
 // message.
-func (s *Simulator) probe() {
+func (s *Simulator) detectHalfOpen() {
 	for _, effect := range s.step.Effects {
 		if send, is := effect.(protocols.Send); is {
-			s.reveal(send.To, s.step.Node)
-			s.reveal(s.step.Node, send.To)
+			s.revealPowerLoss(send.To, s.step.Node)
+			s.revealPowerLoss(s.step.Node, send.To)
 		}
 	}
 }
 
 // probeState says how a node has used a half-open connection to a peer that lost power.
-type probed uint8
+type probeState uint8
 
 const (
-	notProbed   probed = iota
-	probedDead         // It sent to a machine that is off, and will time out.
-	probedAlive        // It sent to a machine that has restarted, which replies with a reset.
+	notProbed   probeState = iota
+	probedDead             // It sent to a machine that is off, and will time out.
+	probedAlive            // It sent to a machine that has restarted, which replies with a reset.
 )
 
 // revealPowerLoss schedules the marker on the link from a node that lost power to its peer, after
 // one of the two has sent a message to the other.
-func (s *Simulator) reveal(from, to protocols.NodeID) {
+func (s *Simulator) revealPowerLoss(from, to protocols.NodeID) {
 	l, back := s.link(from, to), s.link(to, from)
-	if l.unheard == 0 {
+	if l.powerLossMarker == 0 {
 		return
 	}
-	choice := Choice{Kind: Deliver, Node: from, Peer: to, ID: l.unheard}
+	choice := Choice{Kind: Deliver, Node: from, Peer: to, ID: l.powerLossMarker}
 	n := &s.World.Network
-	_, waits := n.Link(from, to).Index(l.unheard)
-	alive := s.World.cell(from).Up && n.Reachable(to, from) && n.Reachable(from, to)
+	_, waits := n.Link(from, to).Index(l.powerLossMarker)
+	alive := s.World.machine(from).Up && n.Reachable(to, from) && n.Reachable(from, to)
 	switch {
 	case !waits: // The marker has already been delivered.
-		l.unheard = 0
+		l.powerLossMarker = 0
 		s.halfOpen--
 	case s.step.Node == from: // The restarted node's new messages are queued behind the marker.
 		s.schedule(s.World.Now, choice)
-		l.unheard = 0
+		l.powerLossMarker = 0
 		s.halfOpen--
-	case alive && l.probed != probedAlive:
-		l.probed = probedAlive
+	case alive && l.probe != probedAlive:
+		l.probe = probedAlive
 		s.schedule(s.World.Now+back.conditions.Delay.Draw(&back.random)+l.conditions.Delay.Draw(&l.random), choice)
-	case !alive && l.probed == notProbed:
-		l.probed = probedDead
+	case !alive && l.probe == notProbed:
+		l.probe = probedDead
 		s.schedule(s.World.Now+s.config.StreamTimeout, choice)
 	}
 }
@@ -80,14 +80,14 @@ func (s *Simulator) reveal(from, to protocols.NodeID) {
 // delayCrashNotice keeps the marker that reports a node's crash from crossing a partition, and
 // reports whether it delayed the marker. The peer then learns of the crash when the link heals or
 // its own timeout expires.
-func (s *Simulator) delayFarewell(next *due) bool {
+func (s *Simulator) delayCrashNotice(next *scheduledChoice) bool {
 	c := next.choice
 	l := s.link(c.Node, c.Peer)
 	switch {
-	case l.farewell != c.ID:
+	case l.crashNotice != c.ID:
 		return false
 	case l.delayed || s.World.Network.Reachable(c.Node, c.Peer):
-		l.farewell, l.delayed = 0, false
+		l.crashNotice, l.delayed = 0, false
 		return false
 	}
 	l.delayed = true
@@ -97,15 +97,15 @@ func (s *Simulator) delayFarewell(next *due) bool {
 
 // rescheduleTimers moves the timers of a node whose clock is about to get a new drift, because
 // their remaining time is measured on that clock.
-func (s *Simulator) redraw(node protocols.NodeID, drift int64) {
-	now, clock := s.World.Now, s.World.cell(node).Clock
+func (s *Simulator) rescheduleTimers(node protocols.NodeID, drift int64) {
+	now, clock := s.World.Now, s.World.machine(node).Clock
 	after := clock
 	after.Drift = drift
 	moved := false
 	for i := range s.queue {
 		d := &s.queue[i]
 		if d.choice.Kind == Fire && d.choice.Node == node && d.at > now {
-			d.at, moved = now+after.Lasts(clock.Advances(d.at-now)), true
+			d.at, moved = now+after.TimeToAdvance(clock.AdvanceIn(d.at-now)), true
 		}
 	}
 	if moved {

@@ -13,7 +13,7 @@ import (
 // oversized reports whether a packet in flight is a message that exceeds its link's MTU.
 func (s *Simulator) oversized(from, to protocols.NodeID, packet *network.Packet) bool {
 	mtu := s.link(from, to).conditions.MTU
-	return mtu > 0 && !packet.Break && s.size(Flight{From: from, To: to, ID: packet.ID}) > mtu
+	return mtu > 0 && !packet.Break && s.size(PacketRef{From: from, To: to, ID: packet.ID}) > mtu
 }
 
 // applyMTU reports whether a delivery that is due is prevented by the link's MTU.
@@ -30,7 +30,7 @@ func (s *Simulator) applyMTU(c Choice) bool {
 	if inFlight.Kind == protocols.Datagram {
 		lost := s.oversized(c.Node, c.Peer, &inFlight.Queue[at])
 		if lost {
-			s.choose(c.of(Drop))
+			s.choose(c.withKind(Drop))
 		}
 		return lost
 	}
@@ -42,7 +42,7 @@ func (s *Simulator) applyMTU(c Choice) bool {
 		// The connection has ended, so nobody retransmits the message any more.
 		drop := Choice{Kind: Drop, Node: c.Node, Peer: c.Peer, ID: first.ID}
 		s.choose(drop)
-		s.follow(drop)
+		s.advanceStream(drop)
 		return s.applyMTU(c)
 	case first.ID != l.blocked:
 		l.blocked, l.blockedBreak = first.ID, s.scheduled+1
@@ -53,7 +53,7 @@ func (s *Simulator) applyMTU(c Choice) bool {
 
 // blockedTooLong reports whether a due Break is the timeout of an oversized message that still
 // blocks its connection.
-func (s *Simulator) blockedTooLong(next *due) bool {
+func (s *Simulator) blockedTooLong(next *scheduledChoice) bool {
 	c := next.choice
 	l, inFlight := s.link(c.Node, c.Peer), s.World.Network.Link(c.Node, c.Peer)
 	_, waits := inFlight.Index(l.blocked)

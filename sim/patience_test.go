@@ -14,25 +14,25 @@ import (
 func TestPatienceEndsAtItsInstant(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		client := Client{ID: 1, Timeout: 100}
-		s := &Simulator{World: &World{State: State{Clients: []Client{client}}}, patiences: make([]patience, 1)}
+		s := &Simulator{World: &World{State: State{Clients: []Client{client}}}, timeouts: make([]clientTimeout, 1)}
 		var model queue
 		delays := 0
 		for range rapid.IntRange(0, 200).Draw(t, "operations") {
 			switch rapid.IntRange(0, 5).Draw(t, "operation") {
 			default:
 				client.Call++
-				s.schedulePatience(&client)
-				model.push(due{s.World.Now + client.Timeout, s.scheduled, Choice{Kind: Expire, Client: 1, ID: client.Call}})
+				s.scheduleTimeout(&client)
+				model.push(scheduledChoice{s.World.Now + client.Timeout, s.scheduled, Choice{Kind: Expire, Client: 1, ID: client.Call}})
 			case 0:
 				c, by := Choice{Kind: Expire, Client: 1, ID: client.Call}, time.Duration(rapid.IntRange(1, 300).Draw(t, "by"))
-				at := slices.IndexFunc(model, func(d due) bool { return d.choice == c })
+				at := slices.IndexFunc(model, func(d scheduledChoice) bool { return d.choice == c })
 				if s.Postpone(c, by) != (at >= 0) {
 					t.Fatalf("the end of call %d is put off: %v", c.ID, at < 0)
 				}
 				if at >= 0 {
 					delays++
 					model[at].at += by
-					slices.SortFunc(model, func(a, b due) int { return int(a.at - b.at) })
+					slices.SortFunc(model, func(a, b scheduledChoice) int { return int(a.at - b.at) })
 				}
 			case 1:
 				s.World.Now += time.Duration(rapid.IntRange(0, 120).Draw(t, "passes"))
@@ -52,11 +52,11 @@ func TestPatienceEndsAtItsInstant(t *testing.T) {
 }
 
 // earliest takes the first out that is not over.
-func earliest(s *Simulator) due {
+func earliest(s *Simulator) scheduledChoice {
 	for len(s.queue) > 0 {
-		if next := s.queue.pop(); !s.postpone(&next) {
+		if next := s.queue.pop(); !s.deferOrDiscard(&next) {
 			return next
 		}
 	}
-	return due{}
+	return scheduledChoice{}
 }

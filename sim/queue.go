@@ -3,7 +3,7 @@ package sim
 import "time"
 
 // scheduledChoice is an entry of the event queue: a choice and the time at which it is due.
-type due struct {
+type scheduledChoice struct {
 	at     time.Duration
 	number uint64 // number breaks ties in the order of scheduling.
 	choice Choice
@@ -11,13 +11,13 @@ type due struct {
 
 // queue is the event queue, a 4-ary heap with the earliest entry first. It is written by hand
 // because it is the simulator's hottest data structure, and container/heap allocates on every push.
-type queue []due
+type queue []scheduledChoice
 
-func (d *due) before(other *due) bool {
+func (d *scheduledChoice) before(other *scheduledChoice) bool {
 	return d.at < other.at || (d.at == other.at && d.number < other.number)
 }
 
-func (q *queue) push(d due) {
+func (q *queue) push(d scheduledChoice) {
 	*q = append(*q, d)
 	items := *q
 	i := len(items) - 1
@@ -33,7 +33,7 @@ func (q *queue) push(d due) {
 }
 
 // pop removes the earliest entry; the queue must not be empty.
-func (q *queue) pop() due {
+func (q *queue) pop() scheduledChoice {
 	items := *q
 	first, last := items[0], items[len(items)-1]
 	items = items[:len(items)-1]

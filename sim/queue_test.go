@@ -14,17 +14,17 @@ import (
 func TestQueueGivesTheEarliestFirst(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var q queue
-		var model []due
+		var model []scheduledChoice
 		number := uint64(0)
 		for range rapid.IntRange(0, 300).Draw(t, "operations") {
 			if len(model) == 0 || rapid.IntRange(0, 2).Draw(t, "push") > 0 {
 				number++
-				d := due{at: time.Duration(rapid.IntRange(0, 9).Draw(t, "at")), number: number, choice: Choice{ID: number}}
+				d := scheduledChoice{at: time.Duration(rapid.IntRange(0, 9).Draw(t, "at")), number: number, choice: Choice{ID: number}}
 				q.push(d)
 				model = append(model, d)
 				continue
 			}
-			slices.SortFunc(model, func(a, b due) int {
+			slices.SortFunc(model, func(a, b scheduledChoice) int {
 				return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.number, b.number))
 			})
 			if got := q.pop(); got != model[0] {

@@ -8,17 +8,17 @@ import (
 
 // ExternalChange is a change to the world between two steps that no Step records. A replay of the
 // steps must repeat it.
-type Unseen struct {
+type ExternalChange struct {
 	// After is the number of steps that precede the change.
 	After uint64
 	// Submitted is the operation that Simulator.Submit gave to a client, or nil.
-	Asked *Asked
+	Submitted *Submission
 	// FailureCancelled is the node whose pending fsync failure was cancelled by a restart, or 0.
-	CalledOff protocols.NodeID
+	FailureCancelled protocols.NodeID
 }
 
 // Submission is an operation that was given to a client during the run.
-type Asked struct {
+type Submission struct {
 	// Client is the client that performs the operation.
 	Client protocols.ClientID
 	// Contacts holds the nodes that the client tries, in order.
@@ -28,7 +28,7 @@ type Asked struct {
 }
 
 // ExternalChanges returns, in order, the changes to the world so far that no Step records.
-func (s *Simulator) Unseen() []Unseen { return s.unseen }
+func (s *Simulator) ExternalChanges() []ExternalChange { return s.externalChanges }
 
 // Redo repeats a step that a simulator made in an equal world: the fault if that is not nil, and
 // otherwise the choice. It records the result in step. An observer can thus store only choices and
@@ -44,16 +44,16 @@ func (w *World) Redo(at time.Duration, c Choice, fault *Fault, step *Step) {
 }
 
 // RedoExternal repeats a change that a simulator made between two steps.
-func (w *World) RedoUnseen(u Unseen) {
-	if u.Asked != nil {
-		w.entrust(u.Asked)
+func (w *World) RedoExternal(u ExternalChange) {
+	if u.Submitted != nil {
+		w.submit(u.Submitted)
 	}
-	if u.CalledOff != 0 {
-		w.cell(u.CalledOff).Disk.Failing = false
+	if u.FailureCancelled != 0 {
+		w.machine(u.FailureCancelled).Disk.Failing = false
 	}
 }
 
-func (w *World) entrust(a *Asked) {
+func (w *World) submit(a *Submission) {
 	client := w.client(a.Client)
 	client.Contacts = a.Contacts
 	client.Script = append(client.Script, a.Operation)

@@ -10,7 +10,7 @@ import (
 
 func (s *Simulator) schedule(at time.Duration, c Choice) {
 	s.scheduled++
-	s.queue.push(due{at: at, number: s.scheduled, choice: c})
+	s.queue.push(scheduledChoice{at: at, number: s.scheduled, choice: c})
 }
 
 // scheduleConsequences draws a time for each packet, timer, fsync and call that the last step
@@ -18,17 +18,17 @@ func (s *Simulator) schedule(at time.Duration, c Choice) {
 func (s *Simulator) scheduleConsequences() {
 	step := &s.step
 	if s.halfOpen > 0 {
-		s.probe()
+		s.detectHalfOpen()
 	}
 	if step.Choice.Kind == Duplicate {
-		s.scheduleDouble(step.Sent[0], step.Choice.ID)
+		s.scheduleDuplicate(step.Sent[0], step.Choice.ID)
 		return
 	}
 	for _, flight := range step.Sent {
 		s.scheduleFlight(flight)
 	}
-	for i := range step.Armed {
-		s.scheduleTimer(&step.Armed[i])
+	for i := range step.TimersSet {
+		s.scheduleTimer(&step.TimersSet[i])
 	}
 	for _, call := range step.Calls {
 		choice := Choice{Kind: Arrive, ID: call}
@@ -57,17 +57,17 @@ func (s *Simulator) link(from, to protocols.NodeID) *link {
 
 // scheduleFlight decides at random when a packet arrives, and whether it is lost, duplicated,
 // corrupted or reordered on the way.
-func (s *Simulator) scheduleFlight(f Flight) {
+func (s *Simulator) scheduleFlight(f PacketRef) {
 	l := s.link(f.From, f.To)
 	choice := Choice{Kind: Deliver, Node: f.From, Peer: f.To, ID: f.ID}
-	if f.Marker && s.cutting && f.From == s.step.Choice.Node {
-		l.unheard, l.probed = f.ID, notProbed
+	if f.Marker && s.cuttingPower && f.From == s.step.Choice.Node {
+		l.powerLossMarker, l.probe = f.ID, notProbed
 		s.halfOpen++
 		return
 	}
 	if f.Marker {
 		if f.From == s.step.Stopped {
-			l.farewell, l.delayed = f.ID, false
+			l.crashNotice, l.delayed = f.ID, false
 		}
 		l.latest = max(l.latest, s.World.Now+s.config.DialTimeout)
 		s.schedule(l.latest, choice)
@@ -78,18 +78,18 @@ func (s *Simulator) scheduleFlight(f Flight) {
 		l.free = max(l.free, at) + l.conditions.Transmission(s.size(f))
 		at = l.free
 	}
-	fate := l.conditions.DrawTransit(&l.random, s.World.Network.Kind)
-	if fate.Corrupted {
+	transit := l.conditions.DrawTransit(&l.random, s.World.Network.Kind)
+	if transit.Corrupted {
 		s.schedule(at, Choice{Kind: Corrupt, Node: f.From, Peer: f.To, ID: f.ID})
 	}
-	if fate.Duplicated {
-		l.doubles = append(l.doubles, double{of: f.ID, delay: fate.DuplicateDelay})
+	if transit.Duplicated {
+		l.duplicates = append(l.duplicates, duplicate{of: f.ID, delay: transit.DuplicateDelay})
 		s.schedule(at, Choice{Kind: Duplicate, Node: f.From, Peer: f.To, ID: f.ID})
 	}
-	if fate.Lost {
+	if transit.Lost {
 		choice.Kind = Drop
 	}
-	at += fate.Delay
+	at += transit.Delay
 	if s.World.Network.Kind == protocols.Stream {
 		at = max(at, l.latest)
 		l.latest = at
@@ -99,21 +99,21 @@ func (s *Simulator) scheduleFlight(f Flight) {
 
 // scheduleDuplicate schedules the delivery of the copy of packet of. A copy is never lost or
 // duplicated again.
-func (s *Simulator) scheduleDouble(f Flight, of uint64) {
+func (s *Simulator) scheduleDuplicate(f PacketRef, of uint64) {
 	l := s.link(f.From, f.To)
-	at := slices.IndexFunc(l.doubles, func(d double) bool { return d.of == of })
+	at := slices.IndexFunc(l.duplicates, func(d duplicate) bool { return d.of == of })
 	var delay time.Duration
 	if at < 0 { // The duplicate was made by Choose, so no delay has been drawn.
 		delay = l.conditions.Delay.Draw(&l.random)
 	} else {
-		delay = l.doubles[at].delay
-		l.doubles = slices.Delete(l.doubles, at, at+1)
+		delay = l.duplicates[at].delay
+		l.duplicates = slices.Delete(l.duplicates, at, at+1)
 	}
 	s.schedule(s.World.Now+delay, Choice{Kind: Deliver, Node: f.From, Peer: f.To, ID: f.ID})
 }
 
 // size returns the size of a packet on the wire, in bytes.
-func (s *Simulator) size(f Flight) uint64 {
+func (s *Simulator) size(f PacketRef) uint64 {
 	const overhead = 40 + 8 // These are the headers of IP and TCP, and of the frame.
 	link := s.World.Network.Link(f.From, f.To)
 	at, found := link.Index(f.ID)
@@ -128,20 +128,20 @@ func (s *Simulator) size(f Flight) uint64 {
 }
 
 // scheduleTimer draws the time at which a timer fires.
-func (s *Simulator) scheduleTimer(t *Armed) {
-	host, clock := &s.nodes[t.Node-1], s.World.cell(t.Node).Clock
+func (s *Simulator) scheduleTimer(t *PendingTimer) {
+	host, clock := &s.nodes[t.Node-1], s.World.machine(t.Node).Clock
 	wait := t.Min
 	if t.Max > t.Min {
 		wait = network.Between(&host.timers, t.Min, t.Max)
 	}
-	s.schedule(s.World.Now+clock.Lasts(wait), Choice{Kind: Fire, Node: t.Node, ID: t.ID})
+	s.schedule(s.World.Now+clock.TimeToAdvance(wait), Choice{Kind: Fire, Node: t.Node, ID: t.ID})
 }
 
 func (s *Simulator) scheduleSync(node protocols.NodeID) {
 	host := &s.nodes[node-1]
 	at := s.World.Now + host.latency.Draw(&host.disk) + host.diskSlow
-	host.forces++
-	s.schedule(at, Choice{Kind: Sync, Node: node, ID: host.forces})
+	host.fsyncs++
+	s.schedule(at, Choice{Kind: Sync, Node: node, ID: host.fsyncs})
 }
 
 // scheduleClient schedules the timeout of a client's call or, if its operation has ended, the start
@@ -149,7 +149,7 @@ func (s *Simulator) scheduleSync(node protocols.NodeID) {
 func (s *Simulator) scheduleClient(c ClientStep) {
 	client := s.World.client(c.Client)
 	if client.Open {
-		s.schedulePatience(client)
+		s.scheduleTimeout(client)
 		return
 	}
 	s.scheduleInvoke(client)
@@ -165,7 +165,7 @@ func (s *Simulator) scheduleInvoke(client *Client) {
 // advanceStream does the bookkeeping after the delivery c on a stream was attempted. A packet that
 // was held behind an earlier one is delivered as soon as it is first in the queue. If a partition
 // held the packet, the stream is scheduled to break after Config.StreamTimeout.
-func (s *Simulator) follow(c Choice) {
+func (s *Simulator) advanceStream(c Choice) {
 	l := s.link(c.Node, c.Peer)
 	queue := s.World.Network.Link(c.Node, c.Peer).Queue
 	if s.step.Done {
@@ -189,7 +189,7 @@ func (s *Simulator) follow(c Choice) {
 }
 
 // resumeStreams reschedules the packets that were held on streams whose links have healed.
-func (s *Simulator) resume() {
+func (s *Simulator) resumeStreams() {
 	n := &s.World.Network
 	for i, l := range s.links {
 		if l == nil {
@@ -198,8 +198,8 @@ func (s *Simulator) resume() {
 		from, to := protocols.NodeID(i/len(s.nodes)+1), protocols.NodeID(i%len(s.nodes)+1)
 		if l.delayed && n.Reachable(from, to) {
 			at := s.World.Now + l.conditions.Delay.Draw(&l.random)
-			s.schedule(at, Choice{Kind: Deliver, Node: from, Peer: to, ID: l.farewell})
-			l.farewell, l.delayed = 0, false
+			s.schedule(at, Choice{Kind: Deliver, Node: from, Peer: to, ID: l.crashNotice})
+			l.crashNotice, l.delayed = 0, false
 		}
 		if l.stalled == 0 || !n.Reachable(from, to) {
 			continue

@@ -63,7 +63,7 @@ func replicated(t testing.TB, protocol protocols.Protocol, nodes, clients, write
 	}
 	setup := &sim.Setup{
 		Protocol: protocol, Tick: 200 * time.Millisecond, Parameters: map[string]string{}, Codec: codec,
-		Machine: func() protocols.StateMachine { return kv.NewKV() },
+		NewStateMachine: func() protocols.StateMachine { return kv.NewKV() },
 	}
 	for _, p := range protocol.Parameters {
 		setup.Parameters[p.Name] = p.Default

@@ -45,26 +45,26 @@ type Simulator struct {
 	// Steps is the number of steps made so far.
 	Steps uint64
 
-	config    Config
-	observers []Observer
-	queue     queue
-	scheduled uint64 // scheduled counts the choices ever put into the queue.
-	step      Step
-	links     []*link // The link from a to b is at index (a-1)*n + b-1.
-	nodes     []host
-	clients   Random
-	patiences []patience // The timeout of client i is at index i-1.
-	auditor   auditor
-	foreign   bool // A panic now comes from an observer or a stop function, not from a node.
-	halfOpen  int  // halfOpen counts the connections whose peer has not yet noticed a power loss.
-	cutting   bool // cuttingPower is true while cutPower breaks a node's connections.
-	unseen    []Unseen
-	rush      int // stepsAtInstant counts the steps since time last advanced.
+	config          Config
+	observers       []Observer
+	queue           queue
+	scheduled       uint64 // scheduled counts the choices ever put into the queue.
+	step            Step
+	links           []*link // The link from a to b is at index (a-1)*n + b-1.
+	nodes           []host
+	clients         Random
+	timeouts        []clientTimeout // The timeout of client i is at index i-1.
+	auditor         auditor
+	inCallback      bool // A panic now comes from an observer or a stop function, not from a node.
+	halfOpen        int  // halfOpen counts the connections whose peer has not yet noticed a power loss.
+	cuttingPower    bool // cuttingPower is true while cutPower breaks a node's connections.
+	externalChanges []ExternalChange
+	stepsAtInstant  int // stepsAtInstant counts the steps since time last advanced.
 }
 
 // maxStepsAtInstant limits the steps at one instant, so that a node which keeps setting a timer of
 // length zero fails instead of running for ever. No scenario has had more than a few thousand.
-const rushMost = 1_000_000
+const maxStepsAtInstant = 1_000_000
 
 // link is the scheduler's state for the link from one node to another.
 type link struct {
@@ -80,43 +80,43 @@ type link struct {
 	// blockedBreak is the sequence number of the Break that is scheduled because of that message.
 	blockedBreak uint64
 	// duplicates holds the delays of the duplicates that have been drawn but not yet made.
-	doubles []double
+	duplicates []duplicate
 	// overdue holds the packets of a stream that became due while an earlier one was still pending,
 	// because the receiver was slow or paused.
 	overdue []uint64
 	// held is true during a Hold, and withheld collects the deliveries that became due meanwhile.
 	held     bool
-	withheld []due
+	withheld []scheduledChoice
 	// powerLossMarker is the ID of the marker that will report the sender's power loss, or 0. probe
 	// says what the receiver has done that could reveal the loss.
-	unheard uint64
-	probed  probed
+	powerLossMarker uint64
+	probe           probeState
 	// crashNotice is the ID of the marker with which the sender's machine reports the crash of its
 	// process, or 0. delayed is true if a partition has held that marker back.
-	farewell uint64
-	delayed  bool
+	crashNotice uint64
+	delayed     bool
 }
 
 // duplicate is the delay that was drawn for the copy of a packet.
-type double struct {
+type duplicate struct {
 	of    uint64
 	delay time.Duration
 }
 
 // host is the scheduler's state for one node.
 type host struct {
-	timers, disk Random
-	latency      network.Distribution
-	busy         time.Duration // busy is when a slow node finishes handling its last event.
-	slow         time.Duration // slow is the duration of each step.
-	diskSlow     time.Duration // diskSlow is added to each fsync.
-	deferred     []due         // deferred holds the events that became due during a pause.
-	forces       uint64        // fsyncs counts the fsyncs begun, so that a stale completion is recognized.
-	traps        []trap
+	timers, disk   Random
+	latency        network.Distribution
+	busy           time.Duration     // busy is when a slow node finishes handling its last event.
+	slow           time.Duration     // slow is the duration of each step.
+	diskSlow       time.Duration     // diskSlow is added to each fsync.
+	deferred       []scheduledChoice // deferred holds the events that became due during a pause.
+	fsyncs         uint64            // fsyncs counts the fsyncs begun, so that a stale completion is recognized.
+	pendingCrashes []pendingCrash
 }
 
 // pendingCrash is a CrashAtSync fault that is waiting for its fsync.
-type trap struct {
+type pendingCrash struct {
 	fault Fault
 	left  uint64 // left counts the fsyncs until the crash.
 }
@@ -128,7 +128,7 @@ func NewSimulator(world *World, config Config) *Simulator {
 	s := &Simulator{
 		World: world, config: config,
 		links: make([]*link, n*n), nodes: make([]host, n),
-		clients: Stream(config.Seed, "clients", 0), patiences: make([]patience, len(world.Clients)),
+		clients: Stream(config.Seed, "clients", 0), timeouts: make([]clientTimeout, len(world.Clients)),
 	}
 	for i := range s.nodes {
 		s.nodes[i].timers = Stream(config.Seed, "timers", uint64(i))
@@ -160,20 +160,20 @@ const Forever = time.Duration(math.MaxInt64)
 // is called after each step, and RunUntil returns true as soon as stop does. If a node panics or is
 // not deterministic, the error is a *Failure.
 func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
-	defer s.rescue(&err)
+	defer s.recoverPanic(&err)
 	for len(s.queue) > 0 && s.queue[0].at <= until {
 		next := s.queue.pop()
-		if s.rush++; next.at > s.World.Now {
-			s.rush = 0
+		if s.stepsAtInstant++; next.at > s.World.Now {
+			s.stepsAtInstant = 0
 		}
-		if s.World.Now = next.at; s.rush > rushMost {
-			panic(fmt.Sprintf("time stands still: %d steps at one instant", rushMost))
+		if s.World.Now = next.at; s.stepsAtInstant > maxStepsAtInstant {
+			panic(fmt.Sprintf("time stands still: %d steps at one instant", maxStepsAtInstant))
 		}
-		if s.postpone(&next) {
+		if s.deferOrDiscard(&next) {
 			continue
 		}
 		s.choose(next.choice)
-		if stop != nil && s.step.Done && s.asks(stop) {
+		if stop != nil && s.step.Done && s.callStop(stop) {
 			return true, s.auditor.failure
 		}
 		if s.auditor.failure != nil {
@@ -186,10 +186,10 @@ func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped boo
 	return false, nil
 }
 
-func (s *Simulator) asks(stop func() bool) bool {
-	s.foreign = true
+func (s *Simulator) callStop(stop func() bool) bool {
+	s.inCallback = true
 	stopped := stop()
-	s.foreign = false
+	s.inCallback = false
 	return stopped
 }
 
@@ -210,13 +210,13 @@ func (f *Failure) Error() string {
 	return fmt.Sprintf("step %d at %v: node %s %s: %s", f.Step, f.Time, f.Node, kind, f.What)
 }
 
-// rescue turns the panic of a node into a Failure that names the step.
-func (s *Simulator) rescue(err *error) {
+// recoverPanic turns the panic of a node into a Failure that names the step.
+func (s *Simulator) recoverPanic(err *error) {
 	r := recover()
 	if r == nil {
 		return
 	}
-	if s.foreign {
+	if s.inCallback {
 		panic(r)
 	}
 	node := s.step.Node
@@ -233,13 +233,13 @@ func (s *Simulator) rescue(err *error) {
 // paused or slow node. It discards choices that have become obsolete: the break of a stream that
 // has healed, the timeout of a finished call, and the start of an operation that Choose has already
 // begun.
-func (s *Simulator) postpone(next *due) bool {
+func (s *Simulator) deferOrDiscard(next *scheduledChoice) bool {
 	switch c := next.choice; c.Kind {
 	case Break:
 		cutTooLong := s.link(c.Node, c.Peer).stalled == next.number && s.World.Network.Stalled(c.Node, c.Peer)
 		return !cutTooLong && !s.blockedTooLong(next)
 	case Expire:
-		return s.outlasted(c)
+		return s.timeoutIsStale(c)
 	case Invoke:
 		client := s.World.client(c.Client)
 		return client.Next < len(client.Script) && client.Script[client.Next].At > next.at
@@ -251,16 +251,16 @@ func (s *Simulator) postpone(next *due) bool {
 	if s.withhold(next) || next.choice.Kind == Deliver && s.applyMTU(next.choice) {
 		return true
 	}
-	host, cell := &s.nodes[id-1], s.World.cell(id)
-	if cell.Paused {
+	host, machine := &s.nodes[id-1], s.World.machine(id)
+	if machine.Paused {
 		host.deferred = append(host.deferred, *next)
 		return true
 	}
-	if host.busy > next.at && cell.Up {
+	if host.busy > next.at && machine.Up {
 		s.schedule(host.busy, next.choice)
 		return true
 	}
-	return next.choice.Kind == Deliver && s.delayFarewell(next)
+	return next.choice.Kind == Deliver && s.delayCrashNotice(next)
 }
 
 // handler returns the node that would handle the event of a choice, or 0 if no node would.
@@ -279,17 +279,17 @@ func (s *Simulator) handler(c Choice) protocols.NodeID {
 // choose applies a choice now, and schedules its consequences.
 func (s *Simulator) choose(c Choice) {
 	if c.Kind == Sync {
-		if c.ID != s.nodes[c.Node-1].forces || s.World.cell(c.Node).Disk.Hung || s.springTrap(c) {
+		if c.ID != s.nodes[c.Node-1].fsyncs || s.World.machine(c.Node).Disk.Hung || s.triggerCrashAtSync(c) {
 			return
 		}
-		c = s.forceOutcome(c)
+		c = s.syncOutcome(c)
 	}
 	s.step.Number, s.step.Time = s.Steps+1, s.World.Now
 	s.auditor.before(s, c)
 	s.World.Apply(c, &s.step)
 	s.finish()
 	if c.Kind == Deliver && s.World.Network.Kind == protocols.Stream {
-		s.follow(c)
+		s.advanceStream(c)
 	}
 }
 
@@ -305,14 +305,14 @@ func (s *Simulator) finish() {
 		}
 		s.auditor.after(s)
 	}
-	s.foreign = true
+	s.inCallback = true
 	for _, o := range s.observers {
 		o.Observe(s.World, &s.step)
 	}
-	s.foreign = false
+	s.inCallback = false
 	s.scheduleConsequences()
 	if node := s.step.Stopped; node != 0 {
 		s.nodes[node-1].busy = 0
-		s.undefer(node)
+		s.requeueDeferred(node)
 	}
 }

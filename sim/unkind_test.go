@@ -154,19 +154,19 @@ func TestATimerHeedsLaterDrift(t *testing.T) {
 
 func TestRottenMetaAndSnapshot(t *testing.T) {
 	var d sim.Disk
-	if d.RotMeta() || d.RotSnapshot() {
+	if d.CorruptMeta() || d.CorruptSnapshot() {
 		t.Error("what was never written rots")
 	}
 	store := func(writes ...protocols.Write) {
 		d.Pending = append(d.Pending, protocols.Persist{Mark: 1, Writes: writes})
-		d.Start()
-		d.Complete()
+		d.StartSync()
+		d.CompleteSync()
 	}
 	store(protocols.SetMeta{Meta: "m"}, protocols.SaveSnapshot{Snapshot: "s"})
 	if image := d.Image(); image.DescribeDamage() != "" || image.Meta != "m" || image.Snapshot != "s" {
 		t.Errorf("%+v", image)
 	}
-	if !d.RotMeta() || d.RotMeta() {
+	if !d.CorruptMeta() || d.CorruptMeta() {
 		t.Error("the metadata does not rot, or twice")
 	}
 	if image := d.Image(); !image.MetaDamaged || image.Meta != nil || image.DescribeDamage() != "the metadata is damaged" {
@@ -176,7 +176,7 @@ func TestRottenMetaAndSnapshot(t *testing.T) {
 	if image := d.Image(); image.MetaDamaged || image.Meta != "n" {
 		t.Errorf("what is written anew is still damaged: %+v", image)
 	}
-	if !d.RotSnapshot() || d.RotSnapshot() {
+	if !d.CorruptSnapshot() || d.CorruptSnapshot() {
 		t.Error("the snapshot does not rot, or twice")
 	}
 	if image := d.Image(); !image.SnapshotDamaged || image.Snapshot != nil || image.DescribeDamage() != "the snapshot is damaged" {

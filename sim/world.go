@@ -25,13 +25,13 @@ type Setup struct {
 	Names []string
 	// Members holds the initial voters, or is nil if all nodes vote.
 	Members []protocols.NodeID
-	// Machine creates a node's state machine. It is nil if the protocol replicates nothing.
-	Machine func() protocols.StateMachine
+	// NewStateMachine creates a node's state machine. It is nil if the protocol replicates nothing.
+	NewStateMachine func() protocols.StateMachine
 	// Wrap, if not nil, is applied to every new node, for example to plant a mutant.
 	Wrap func(protocols.Node) protocols.Node
 	// SkipConfigCheck makes nodes accept any edited configuration. See
 	// protocols.Mutant.SkipConfigCheck.
-	Trusting bool
+	SkipConfigCheck bool
 	// Links overrides the protocol's kind of link unless it is "".
 	Links protocols.LinkKind
 	// Clients holds the clients in their initial state. Client i is at index i-1.
@@ -49,7 +49,7 @@ type State struct {
 	// Now is the simulated time. Only the scheduler advances it.
 	Now time.Duration
 	// Nodes holds the nodes. Node i is at index i-1.
-	Nodes []Cell
+	Nodes []Machine
 	// Network holds the links between the nodes.
 	Network network.Network
 	// Clients holds the clients. Client i is at index i-1.
@@ -59,11 +59,11 @@ type State struct {
 	// Timers is the ID of the last timer that was set.
 	Timers uint64
 	// LastCall is the ID of the last call that was made.
-	Called uint64
+	LastCall uint64
 }
 
-// Cell is one simulated machine: a node with its disk, timers and clock.
-type Cell struct {
+// Machine is one simulated machine: a node with its disk, timers and clock.
+type Machine struct {
 	// ID identifies the node.
 	ID protocols.NodeID
 	// Up is true while the node is running or paused.
@@ -79,7 +79,7 @@ type Cell struct {
 	// DiskOf is the node that the disk belongs to. It differs from ID after ExchangeDisks.
 	DiskOf protocols.NodeID
 	// Timers holds the timers that are set.
-	Timers []Armed
+	Timers []PendingTimer
 	// Clock is the node's own clock.
 	Clock Clock
 }
@@ -108,7 +108,7 @@ func NewWorld(setup *Setup) (*World, error) {
 		if _, err := setup.NewNode(id, Edit{}); err != nil {
 			return nil, fmt.Errorf("%s: %w", setup.Protocol.Name, err)
 		}
-		w.Nodes = append(w.Nodes, Cell{ID: id, DiskOf: id})
+		w.Nodes = append(w.Nodes, Machine{ID: id, DiskOf: id})
 	}
 	return w, nil
 }
@@ -129,7 +129,7 @@ func (s *Setup) Name(id protocols.NodeID) string {
 	return s.Names[id-1]
 }
 
-func (w *World) cell(id protocols.NodeID) *Cell { return &w.Nodes[id-1] }
+func (w *World) machine(id protocols.NodeID) *Machine { return &w.Nodes[id-1] }
 
 func (w *World) client(id protocols.ClientID) *Client { return &w.Clients[id-1] }
 
@@ -146,16 +146,16 @@ func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) 
 	}
 	own, began := s.Protocol.FixedSettings(config.Tick, config.Parameters), s.Protocol.FixedSettings(s.Tick, s.Parameters)
 	switch {
-	case s.Trusting && edit.Peers != nil:
+	case s.SkipConfigCheck && edit.Peers != nil:
 		config.Members = slices.Clone(edit.Peers)
-	case !s.Trusting && own != began:
+	case !s.SkipConfigCheck && own != began:
 		return nil, fmt.Errorf("its configuration says %q, but its cluster began with %q", own, began)
 	}
 	for i := range s.Names {
 		config.Nodes = append(config.Nodes, protocols.NodeID(i+1))
 	}
-	if s.Machine != nil {
-		config.Machine = s.Machine()
+	if s.NewStateMachine != nil {
+		config.Machine = s.NewStateMachine()
 	}
 	node, err := s.Protocol.New(config)
 	if err != nil {
@@ -196,7 +196,7 @@ func (w *World) Apply(c Choice, step *Step) {
 	case Deliver:
 		w.deliver(c, step)
 	case Drop, Duplicate, Corrupt, Break:
-		w.disturb(c, step)
+		w.applyNetworkFault(c, step)
 	case Fire:
 		w.fire(c, step)
 	case Sync:
@@ -206,9 +206,9 @@ func (w *World) Apply(c Choice, step *Step) {
 	case Restart:
 		w.restart(c, step)
 	case Pause, Resume:
-		cell := w.cell(c.Node)
-		step.Done = cell.Up && cell.Paused != (c.Kind == Pause)
-		cell.Paused = cell.Up && c.Kind == Pause
+		machine := w.machine(c.Node)
+		step.Done = machine.Up && machine.Paused != (c.Kind == Pause)
+		machine.Paused = machine.Up && c.Kind == Pause
 	case Invoke:
 		w.invoke(c.Client, step)
 	case Arrive:

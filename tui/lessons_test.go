@@ -243,7 +243,7 @@ func consensusForks() []fork {
 		{
 			"zab-leader-crash", "main", func(s student) student {
 				s.after("8s")
-				up := slices.IndexFunc(s.t.World().Nodes, func(c sim.Cell) bool { return c.Up })
+				up := slices.IndexFunc(s.t.World().Nodes, func(c sim.Machine) bool { return c.Up })
 				return s.press("c", fmt.Sprint(up+1))
 			}, is(8000, 12_000, 8500, 12_000), "led 0 times, served false; violated: ",
 		},

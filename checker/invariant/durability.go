@@ -107,10 +107,10 @@ func (r *durabilityMonitor) isWrite(s *Set, command protocols.Command) bool {
 		return false
 	}
 	if r.machine == nil {
-		if s.view.Setup().Machine == nil {
+		if s.view.Setup().NewStateMachine == nil {
 			return false
 		}
-		r.machine = s.view.Setup().Machine()
+		r.machine = s.view.Setup().NewStateMachine()
 	}
 	_, query := r.machine.Query(command)
 	return !query

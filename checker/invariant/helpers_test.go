@@ -136,10 +136,10 @@ func newWorld(t rapid.TB) *sim.World {
 			Name: "idle", Links: protocols.Stream,
 			New: func(protocols.Config) (protocols.Node, error) { return &idleNode{}, nil },
 		},
-		Tick:    time.Millisecond,
-		Names:   []string{"n1", "n2", "n3"},
-		Machine: func() protocols.StateMachine { return &countingMachine{} },
-		Clients: []sim.Client{{ID: 1, Name: "c1"}, {ID: 2, Name: "c2"}},
+		Tick:            time.Millisecond,
+		Names:           []string{"n1", "n2", "n3"},
+		NewStateMachine: func() protocols.StateMachine { return &countingMachine{} },
+		Clients:         []sim.Client{{ID: 1, Name: "c1"}, {ID: 2, Name: "c2"}},
 	})
 	if err != nil {
 		t.Fatal(err)

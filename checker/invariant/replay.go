@@ -79,12 +79,12 @@ func newReplayer() *replayer {
 // canReplay reports whether the run has a state machine and all delivered requests expose their
 // commands.
 func (p *replayer) canReplay(s *Set) bool {
-	return !p.sawOpaqueRequest && s.view.Setup().Machine != nil
+	return !p.sawOpaqueRequest && s.view.Setup().NewStateMachine != nil
 }
 
 // newReplica returns a replica that has executed nothing.
 func newReplica(s *Set) *replica {
-	return &replica{machine: s.view.Setup().Machine()}
+	return &replica{machine: s.view.Setup().NewStateMachine()}
 }
 
 // execute applies the command in a delivered value to the replica. It reports false, and changes

@@ -124,11 +124,11 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 		t.setActive(f.By > 0, Disk, affected, now)
 	case sim.FillDisk, sim.HangDisk:
 		t.setActive(f.On, Disk, affected, now)
-	case sim.RotRecord, sim.RotMeta, sim.RotSnapshot, sim.LoseDisk:
+	case sim.CorruptRecord, sim.CorruptMeta, sim.CorruptSnapshot, sim.LoseDisk:
 		t.diskLosses = slices.DeleteFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == f.Node })
 		t.diskLosses = append(t.diskLosses, DiskLoss{Node: f.Node, RepairedAt: sim.Forever})
 		t.addInstant(Disk, affected, now)
-	case sim.FailForce, sim.ExchangeDisks:
+	case sim.FailFsync, sim.ExchangeDisks:
 		t.addInstant(Disk, affected, now)
 	case sim.JumpClock, sim.DriftClock:
 		t.addInstant(Clock, affected, now)

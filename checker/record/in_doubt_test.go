@@ -23,7 +23,7 @@ func (s *fakeParticipant) Pending(uint64) int64                                 
 // If they are never released, it is in doubt until the end of the run.
 func TestInDoubt(t *testing.T) {
 	w, d := &sim.World{}, newInDoubtMeter()
-	w.Nodes = make([]sim.Cell, 3)
+	w.Nodes = make([]sim.Machine, 3)
 	for i := range w.Nodes {
 		w.Nodes[i].Node = &fakeParticipant{locks: 2}
 	}

@@ -64,15 +64,15 @@ func (n *node) classifyDisk(found *protocols.Disk) {
 	for _, persist := range last.Pending {
 		writes = append(writes, persist.Writes...)
 	}
-	for !matchesOutline(outlineOf(expected.Left(false)), found) && !matchesOutline(outlineOf(expected.Left(true)), found) {
+	for !matchesOutline(outlineOf(expected.AfterCrash(false)), found) && !matchesOutline(outlineOf(expected.AfterCrash(true)), found) {
 		if len(writes) == 0 {
 			n.rolledBackTo = 1 + slices.IndexFunc(n.startDisks, func(o diskOutline) bool { return o.serial == found.Serial && matchesOutline(o, found) })
 			n.hasUnexplainedDisk = n.rolledBackTo == 0
 			return
 		}
 		expected.Pending = []protocols.Persist{{Writes: writes[:1]}}
-		expected.Start()
-		expected.Complete()
+		expected.StartSync()
+		expected.CompleteSync()
 		writes = writes[1:]
 	}
 }
@@ -123,6 +123,6 @@ func matchesOutline(expected diskOutline, found *protocols.Disk) bool {
 func (n *node) completeWrites(mark uint64) {
 	for len(n.disk.Pending) > 0 && n.disk.Pending[0].Mark <= mark {
 		n.disk.Syncing = 1
-		n.disk.Complete()
+		n.disk.CompleteSync()
 	}
 }

@@ -32,7 +32,7 @@ func machines() map[string]func() protocols.StateMachine {
 // for missing parameters. It returns an error if the protocol, a parameter, the state machine or
 // the mutant is unknown.
 func newSetup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, error) {
-	s := &sim.Setup{Tick: l.Tick, Members: l.Members, Machine: machines()[l.Machine]}
+	s := &sim.Setup{Tick: l.Tick, Members: l.Members, NewStateMachine: machines()[l.Machine]}
 	var err error
 	if s.Protocol, err = known.Lookup(l.Protocol); err != nil {
 		return nil, err
@@ -41,9 +41,9 @@ func newSetup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, 
 		return nil, err
 	}
 	if newMachine := s.Protocol.NewMachine; newMachine != nil {
-		s.Machine = func() protocols.StateMachine { return newMachine(nil) }
+		s.NewStateMachine = func() protocols.StateMachine { return newMachine(nil) }
 	}
-	if s.Machine == nil {
+	if s.NewStateMachine == nil {
 		return nil, fmt.Errorf("no state machine %q; %s", l.Machine, hint.For(l.Machine, slices.Sorted(maps.Keys(machines()))))
 	}
 	for _, id := range l.Nodes {
@@ -71,7 +71,7 @@ func NewNode(known catalog.Catalog, l *trace.Live, mutant string) (protocols.Nod
 		return nil, err
 	}
 	node, err := s.Protocol.New(protocols.Config{
-		Self: l.Self, Nodes: l.Nodes, Members: l.Members, Machine: s.Machine(), Tick: l.Tick, Parameters: s.Parameters,
+		Self: l.Self, Nodes: l.Nodes, Members: l.Members, Machine: s.NewStateMachine(), Tick: l.Tick, Parameters: s.Parameters,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", l.Protocol, err)

@@ -162,7 +162,7 @@ func (m *model) prefix(got protocols.Disk, least int) int {
 	found, last := sim.Disk{}, -1
 	for n := 0; ; n++ {
 		for _, saved := range []bool{false, true} {
-			if left := (sim.Disk{Durable: d.Left(saved)}); n >= least && same(left.Durable, got) {
+			if left := (sim.Disk{Durable: d.AfterCrash(saved)}); n >= least && same(left.Durable, got) {
 				found, last = sim.Disk{Durable: left.Image()}, n
 			}
 		}
@@ -170,8 +170,8 @@ func (m *model) prefix(got protocols.Disk, least int) int {
 			break
 		}
 		d.Pending = []protocols.Persist{{Writes: m.writes[n : n+1]}}
-		d.Start()
-		d.Complete()
+		d.StartSync()
+		d.CompleteSync()
 	}
 	m.start, m.disk, m.writes, m.upTo = found.Image(), found, nil, nil
 	return last

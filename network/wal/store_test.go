@@ -38,8 +38,8 @@ type simulated struct{ disk sim.Disk }
 
 func (d *simulated) persist(writes ...protocols.Write) {
 	d.disk.Pending = append(d.disk.Pending, protocols.Persist{Mark: 1, Writes: writes})
-	d.disk.Start()
-	d.disk.Complete()
+	d.disk.StartSync()
+	d.disk.CompleteSync()
 }
 
 func (d *simulated) restart() protocols.Disk {

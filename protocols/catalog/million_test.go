@@ -69,7 +69,7 @@ func marathon(t *testing.T, protocol protocols.Protocol, parameters map[string]s
 	}
 	setup := &sim.Setup{
 		Protocol: protocol, Tick: 100 * time.Millisecond, Parameters: parameters, Names: []string{"n1", "n2", "n3"},
-		Machine: func() protocols.StateMachine { return kv.NewKV() }, Codec: codec, Clients: runners(*commands),
+		NewStateMachine: func() protocols.StateMachine { return kv.NewKV() }, Codec: codec, Clients: runners(*commands),
 	}
 	world, err := sim.NewWorld(setup)
 	if err != nil {
@@ -181,7 +181,7 @@ func (o *watch) count(w *sim.World) {
 	o.most(&o.flying, flying, flyingMost, "messages under way")
 	for i := range w.Nodes {
 		o.most(&o.log, len(w.Nodes[i].Disk.Durable.Log), logMost, "records on a disk")
-		o.most(&o.pending, w.Nodes[i].Disk.Unforced(), pendingMost, "unforced writes")
+		o.most(&o.pending, w.Nodes[i].Disk.Unsynced(), pendingMost, "unforced writes")
 		o.most(&o.timers, len(w.Nodes[i].Timers), timersMost, "timers")
 	}
 }

@@ -70,7 +70,7 @@ func newZabWorld(t *testing.T, protocol protocols.Protocol, wrap func(protocols.
 	setup := &sim.Setup{
 		Protocol: protocol, Tick: 100 * time.Millisecond, Parameters: map[string]string{},
 		Names: []string{"n1", "n2", "n3"}, Wrap: wrap, Codec: codec,
-		Machine: func() protocols.StateMachine { return kv.NewKV() },
+		NewStateMachine: func() protocols.StateMachine { return kv.NewKV() },
 	}
 	for _, p := range protocol.Parameters {
 		setup.Parameters[p.Name] = p.Default

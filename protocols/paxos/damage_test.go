@@ -153,7 +153,7 @@ func (w *ward) ask(p int) {
 func (w *ward) crash(p int) {
 	if w.nodes[p] != nil {
 		w.nodes[p] = nil
-		w.disks[p].Crash(w.random.IntN(w.disks[p].Unforced()+1), w.random.IntN(2) == 0)
+		w.disks[p].Crash(w.random.IntN(w.disks[p].Unsynced()+1), w.random.IntN(2) == 0)
 	}
 }
 
@@ -162,7 +162,7 @@ func (w *ward) crash(p int) {
 func (w *ward) rot(p int) {
 	disk := &w.disks[p]
 	if s, ok := disk.Durable.Snapshot.(Snapshot); ok && w.random.IntN(4) == 0 {
-		if !disk.Durable.SnapshotDamaged && w.elsewhere(p, s.Slot, math48) && disk.RotSnapshot() {
+		if !disk.Durable.SnapshotDamaged && w.elsewhere(p, s.Slot, math48) && disk.CorruptSnapshot() {
 			if disk.Durable.SnapshotDamaged = w.sound(-1); disk.Durable.SnapshotDamaged {
 				w.snapshots++
 			}
@@ -176,7 +176,7 @@ func (w *ward) rot(p int) {
 	position := uint64(len(disk.Durable.Log) - 1 - w.random.IntN(min(len(disk.Durable.Log), 1+w.random.IntN(20))))
 	vote := disk.Durable.Log[position].(Vote)
 	before := slices.Clone(disk.Durable.Damaged)
-	if !w.elsewhere(p, vote.Slot, vote.Ballot) || disk.Rot(position) == 0 {
+	if !w.elsewhere(p, vote.Slot, vote.Ballot) || disk.CorruptRecord(position) == 0 {
 		return
 	}
 	if !w.sound(-1) {
@@ -291,8 +291,8 @@ func (w *ward) lose(p int) {
 }
 
 func (w *ward) sync(p int) {
-	if w.nodes[p] != nil && w.disks[p].Start() {
-		w.step(p, protocols.Persisted{Mark: w.disks[p].Complete()})
+	if w.nodes[p] != nil && w.disks[p].StartSync() {
+		w.step(p, protocols.Persisted{Mark: w.disks[p].CompleteSync()})
 	}
 }
 

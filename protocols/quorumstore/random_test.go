@@ -40,7 +40,7 @@ func newRun(t *rapid.T, given map[string]string) *run {
 	nodes := rapid.IntRange(3, 4).Draw(t, "nodes")
 	setup := &sim.Setup{
 		Protocol: protocol, Tick: 10 * time.Millisecond, Parameters: map[string]string{}, Codec: codec,
-		Names: []string{"n1", "n2", "n3", "n4"}[:nodes], Machine: func() protocols.StateMachine { return kv.NewKV() },
+		Names: []string{"n1", "n2", "n3", "n4"}[:nodes], NewStateMachine: func() protocols.StateMachine { return kv.NewKV() },
 	}
 	for _, p := range protocol.Parameters {
 		setup.Parameters[p.Name] = p.Default

@@ -49,7 +49,7 @@ func TestLocksAreJudged(t *testing.T) {
 			t.Fatal(err)
 		}
 		world, err := sim.NewWorld(&sim.Setup{
-			Protocol: protocol, Names: []string{"s", "ann", "bob"}, Tick: time.Second, Parameters: parameters, Machine: kv.Factory(protocol, nil),
+			Protocol: protocol, Names: []string{"s", "ann", "bob"}, Tick: time.Second, Parameters: parameters, NewStateMachine: kv.Factory(protocol, nil),
 		})
 		if err != nil {
 			t.Fatal(err)

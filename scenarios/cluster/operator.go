@@ -122,7 +122,7 @@ func (s *stage) endsWithQuorum() bool {
 // canCooperate reports whether two nodes work, and messages of any size get through between them.
 func (s *stage) canCooperate(a, b protocols.NodeID) bool {
 	ledger := s.play.Ledger
-	works := func(cell *sim.Cell) bool { return cell.Up && !cell.Paused && !cell.Disk.Hung }
+	works := func(cell *sim.Machine) bool { return cell.Up && !cell.Paused && !cell.Disk.Hung }
 	reaches := func(from, to protocols.NodeID) bool {
 		return from == to || ledger.World.Network.Reachable(from, to) && ledger.Conditions(from, to).MTU == 0
 	}
@@ -214,7 +214,7 @@ func (j *jobs) count(f sim.Fault, w *sim.World, struck bool) {
 	case f.Kind == sim.LoseDisk:
 		j.empty++
 	case f.Kind != sim.RestartNode || w.Now == 0:
-	case slices.ContainsFunc(servers, func(c sim.Cell) bool { return !c.Up }):
+	case slices.ContainsFunc(servers, func(c sim.Machine) bool { return !c.Up }):
 		j.restarted = nil
 	default:
 		j.restarted = append(j.restarted[slices.Index(j.restarted, f.Node)+1:], f.Node)

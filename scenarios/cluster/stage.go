@@ -232,7 +232,7 @@ func (s *stage) InjectFault(f sim.Fault) error {
 	case sim.CutLinks, sim.HealLinks:
 		s.recut = true // when all of this instant is known: nothing is to slip through between
 		return nil
-	case sim.FailForce, sim.LoseDisk:
+	case sim.FailFsync, sim.LoseDisk:
 		s.doomed[f.Node] = f.Kind
 	case sim.FillDisk:
 		if s.doomed[f.Node] = f.Kind; !f.On {
@@ -240,7 +240,7 @@ func (s *stage) InjectFault(f sim.Fault) error {
 			s.spared[f.Node] = time.Now()
 		}
 	case sim.RestartNode:
-		if kind := s.doomed[f.Node]; kind == sim.CrashAtSync || kind == sim.FailForce {
+		if kind := s.doomed[f.Node]; kind == sim.CrashAtSync || kind == sim.FailFsync {
 			delete(s.doomed, f.Node)
 			s.spared[f.Node] = time.Now()
 		}

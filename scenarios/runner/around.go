@@ -81,7 +81,7 @@ func (l *Runner) around(scenario *spec.Scenario, run *spec.Run, mutant string, w
 			}
 			config := nodes.Config{
 				Protocol: protocol, Parameters: set, Tick: run.Cluster.Tick, Codec: codec, Wrap: wrap, Trusting: known.SkipConfigCheck,
-				Names: setup.Names, Members: run.Cluster.Members, Machine: setup.Machine, Seen: watched(run),
+				Names: setup.Names, Members: run.Cluster.Members, Machine: setup.NewStateMachine, Seen: watched(run),
 			}
 			asked, numbers := course.clients(from, values.Number("clients"), values.Number("operations"))
 			config.Clients = asked

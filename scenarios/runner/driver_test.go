@@ -73,7 +73,7 @@ func TestEditedTerms(t *testing.T) {
 	for _, compares := range []bool{true, false} {
 		refusal := ""
 		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Execution) {
-			r.World().Setup().Trusting = !compares
+			r.World().Setup().SkipConfigCheck = !compares
 			r.Watch(steps(func(_ *sim.World, step *sim.Step) { refusal += step.Refusal }))
 		})
 		got := judgedAs(t, result, property.Linearizable, "")

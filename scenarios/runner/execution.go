@@ -65,7 +65,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 	}
 	if wrap != nil {
 		m, _ := r.mutant(options.Mutant)
-		setup.Trusting = m.SkipConfigCheck
+		setup.SkipConfigCheck = m.SkipConfigCheck
 	}
 	x := &Execution{run: run, expect: Expectations(run), members: nemesis.NewMembership(run)}
 	x.expect.MaxSearchSteps, x.expect.Waived = options.MaxSearchSteps, options.IgnoreExpectations
@@ -154,7 +154,7 @@ func (x *Execution) World() *sim.World { return x.sim.World }
 func (x *Execution) Watch(o sim.Observer) { x.sim.Watch(o) }
 
 // Unseen returns the changes to the world that no step records, in order.
-func (x *Execution) Unseen() []sim.Unseen { return x.sim.Unseen() }
+func (x *Execution) Unseen() []sim.ExternalChange { return x.sim.ExternalChanges() }
 
 // Interventions returns the result of each of Options.Interventions that the run has reached, in order.
 func (x *Execution) Interventions() []nemesis.InterventionResult {

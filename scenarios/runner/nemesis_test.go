@@ -214,7 +214,7 @@ func TestCrashKeeps(t *testing.T) {
 					syncs++
 				}
 				if leader := s.leaders.Leader(); leader != 0 && crashes == 0 {
-					unforced, forced = w.Nodes[leader-1].Disk.Unforced(), w.Nodes[leader-1].Disk.Forced()
+					unforced, forced = w.Nodes[leader-1].Disk.Unsynced(), w.Nodes[leader-1].Disk.WritesInSync()
 				}
 			}))
 			s.at(10*time.Second, func() {

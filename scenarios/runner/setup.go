@@ -29,7 +29,7 @@ func (l *Runner) setup(run *spec.Run, wrap func(protocols.Node) protocols.Node) 
 	return &sim.Setup{
 		Protocol: protocol, Tick: run.Cluster.Tick, Parameters: parameters, Members: run.Cluster.Members,
 		Wrap: wrap, Links: run.Links.Kind, Codec: l.codec, Clients: clients(run),
-		Machine: kv.Factory(protocol, run.Initial), Names: run.Cluster.Names(),
+		NewStateMachine: kv.Factory(protocol, run.Initial), Names: run.Cluster.Names(),
 	}, nil
 }
 

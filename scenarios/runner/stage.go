@@ -57,7 +57,7 @@ type simulated struct {
 
 // SendAdminRequest implements Stage.
 func (s simulated) SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
-	s.Ask(client, contacts, number, command)
+	s.Submit(client, contacts, number, command)
 }
 
 // Conclude implements Stage.

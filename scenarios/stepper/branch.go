@@ -45,7 +45,7 @@ type Branch struct {
 	// customReplay replays one step of a run that the simulator did not produce. It is nil otherwise.
 	customReplay func(w *sim.World, step int, result *sim.Step)
 	steps        stepRecords
-	unseen       []sim.Unseen
+	unseen       []sim.ExternalChange
 	snapshots    snapshots
 	faultStates  []FaultState  // bands has an element for each step that injects or repairs a fault.
 	endTime      time.Duration // until is the virtual time at which the run ended.
@@ -135,7 +135,7 @@ type branchRecorder struct {
 func (r *branchRecorder) Observe(w *sim.World, step *sim.Step) {
 	e := stepRecord{
 		choice: step.Choice, at: step.Time, node: cmp.Or(step.Stopped, step.Node),
-		packets: uint32(w.Network.LastID), calls: uint32(w.Called), handledEvent: step.Node != 0,
+		packets: uint32(w.Network.LastID), calls: uint32(w.LastCall), handledEvent: step.Node != 0,
 	}
 	if step.Fault != nil {
 		fault := *step.Fault
@@ -186,7 +186,7 @@ func (l *Branch) replayStep(w *sim.World, step int, result *sim.Step) {
 	}
 	for i := range l.unseen {
 		if int(l.unseen[i].After) == step-1 {
-			w.RedoUnseen(l.unseen[i])
+			w.RedoExternal(l.unseen[i])
 		}
 	}
 	e := l.steps.at(step)

@@ -215,7 +215,7 @@ func (b *inbox) nodes() {
 			continue
 		}
 		item := InboxItem{Kind: ItemFsync, Node: cell.ID, Label: "fsync", choice: sim.Choice{Kind: sim.Sync, Node: cell.ID}, why: refusals{}}
-		item.Detail = fmt.Sprintf("%d writes are not on the disk yet; x: it fails, and stops the node", cell.Disk.Unforced())
+		item.Detail = fmt.Sprintf("%d writes are not on the disk yet; x: it fails, and stops the node", cell.Disk.Unsynced())
 		if cell.Disk.Full || cell.Disk.Failing {
 			item.why[Deliver] = "the disk is full or failing, so this fsync will fail"
 		}

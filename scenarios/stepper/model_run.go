@@ -133,7 +133,7 @@ func (c *ModelRun) executeStep(l *Branch, w *sim.World, i int, recorder *branchR
 		return number + 1, nil
 	}
 	if asked := c.nodes.Asked(label); asked != nil {
-		l.unseen = append(l.unseen, sim.Unseen{After: uint64(number), Asked: asked})
+		l.unseen = append(l.unseen, sim.ExternalChange{After: uint64(number), Submitted: asked})
 	}
 	err = c.nodes.Make(w, label, l.path.States[i], l.path.States[i+1], func(choice sim.Choice, fault *sim.Fault) {
 		number++

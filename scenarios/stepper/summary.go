@@ -85,7 +85,7 @@ func (t *Tree) IsCrashed(node protocols.NodeID) bool {
 }
 
 // waitsFor names what a node waits for besides messages: its disk, or else its next timer.
-func (t *Tree) waitsFor(cell *sim.Cell) string {
+func (t *Tree) waitsFor(cell *sim.Machine) string {
 	switch {
 	case t.IsCrashed(cell.ID):
 		return "a restart"
@@ -96,7 +96,7 @@ func (t *Tree) waitsFor(cell *sim.Cell) string {
 	case len(cell.Timers) == 0:
 		return "messages"
 	}
-	return string(StepTimer.Glyph()) + " " + slices.MinFunc(cell.Timers, func(a, b sim.Armed) int { return cmp.Compare(a.Set+a.Min, b.Set+b.Min) }).Timer.Name
+	return string(StepTimer.Glyph()) + " " + slices.MinFunc(cell.Timers, func(a, b sim.PendingTimer) int { return cmp.Compare(a.Set+a.Min, b.Set+b.Min) }).Timer.Name
 }
 
 // stateMost is how many characters State shows of one field.

@@ -117,13 +117,13 @@ func (n *Narrator) describeDiskFault(f *sim.Fault) i18n.Message {
 		return i18n.New("narrate.fault.disk-lost", "Node", node)
 	case sim.ExchangeDisks:
 		return i18n.New("narrate.fault.disks-exchanged", "Node", node, "Peer", n.NodeName(f.Peer))
-	case sim.FailForce:
+	case sim.FailFsync:
 		return i18n.New("narrate.fault.fsync-fails", "Node", node)
-	case sim.RotRecord:
+	case sim.CorruptRecord:
 		return i18n.New("narrate.fault.record-damaged", "Node", node)
-	case sim.RotMeta:
+	case sim.CorruptMeta:
 		return i18n.New("narrate.fault.metadata-damaged", "Node", node)
-	case sim.RotSnapshot:
+	case sim.CorruptSnapshot:
 		return i18n.New("narrate.fault.snapshot-damaged", "Node", node)
 	}
 	return i18n.Message{}

@@ -204,7 +204,7 @@ func (p *player) expectField(words []string) {
 	id := p.node(name)
 	var root any = p.cell(id).Node
 	if below, disk := strings.CutPrefix(path, "disk."); disk {
-		root, path = p.cell(id).Disk.Left(true), below
+		root, path = p.cell(id).Disk.AfterCrash(true), below
 	} else if !p.cell(id).Up {
 		unmet("%s is down", name)
 	}

@@ -36,7 +36,7 @@ func (p *player) crash(words []string) {
 		words = words[:last-1]
 	}
 	for _, id := range p.nodes(words) {
-		unforced := p.cell(id).Disk.Unforced()
+		unforced := p.cell(id).Disk.Unsynced()
 		switch {
 		case !p.cell(id).Up:
 			fail("%s is down already", p.name(id))
@@ -97,9 +97,9 @@ func (p *player) at(words []string) (what []string, id protocols.NodeID) {
 }
 
 // timer returns the named armed timer, with the key if one is given.
-func (p *player) timer(what []string, id protocols.NodeID) (sim.Armed, error) {
+func (p *player) timer(what []string, id protocols.NodeID) (sim.PendingTimer, error) {
 	var found, set []string
-	var armed sim.Armed
+	var armed sim.PendingTimer
 	for _, t := range p.cell(id).Timers {
 		withKey := display.Timer(t.Timer)
 		set = append(set, withKey)
@@ -126,15 +126,15 @@ func (p *player) rot(words []string) {
 	disk := &p.cell(f.Node).Disk.Durable
 	switch {
 	case words[0] == "meta" && disk.Meta != nil:
-		f.Kind = sim.RotMeta
+		f.Kind = sim.CorruptMeta
 	case words[0] == "snapshot" && disk.Snapshot != nil:
-		f.Kind = sim.RotSnapshot
+		f.Kind = sim.CorruptSnapshot
 	case words[0] == "record" && last == 3:
 		n, err := strconv.ParseUint(words[1], 10, 64)
 		if err != nil || n < disk.First || n >= disk.NextIndex() {
 			fail("%s has the records %d to %d", p.name(f.Node), disk.First, disk.NextIndex()-1)
 		}
-		f.Kind, f.Count = sim.RotRecord, n-disk.First
+		f.Kind, f.Count = sim.CorruptRecord, n-disk.First
 	default:
 		fail("%s has no such thing on its disk", p.name(f.Node))
 	}

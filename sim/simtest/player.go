@@ -121,7 +121,7 @@ func (p *player) say(format string, args ...any) {
 
 func (p *player) name(id protocols.NodeID) string { return p.narrator.NodeName(id) }
 
-func (p *player) cell(id protocols.NodeID) *sim.Cell { return &p.sim.World.Nodes[id-1] }
+func (p *player) cell(id protocols.NodeID) *sim.Machine { return &p.sim.World.Nodes[id-1] }
 
 // node returns the node of a name.
 func (p *player) node(name string) protocols.NodeID {

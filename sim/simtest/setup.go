@@ -20,7 +20,7 @@ import (
 // newPlayer returns a player with the setup of a story that says nothing about it.
 func newPlayer(protocol protocols.Protocol) *player {
 	p := &player{seed: 1, answers: map[protocols.ClientID]string{}, copies: map[protocols.NodeID]protocols.Disk{}}
-	p.setup = sim.Setup{Protocol: protocol, Tick: 100 * time.Millisecond, Parameters: map[string]string{}, Machine: kv.Factory(protocol, nil)}
+	p.setup = sim.Setup{Protocol: protocol, Tick: 100 * time.Millisecond, Parameters: map[string]string{}, NewStateMachine: kv.Factory(protocol, nil)}
 	for _, parameter := range protocol.Parameters {
 		p.setup.Parameters[parameter.Name] = parameter.Default
 	}

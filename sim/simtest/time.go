@@ -120,7 +120,7 @@ func (p *player) condition(words []string) func() bool {
 func (p *player) quiet() bool {
 	w := p.sim.World
 	return !slices.ContainsFunc(p.flying(p.links(nil)), func(q packet) bool { return !p.sim.Held(q.from, q.to) }) &&
-		!slices.ContainsFunc(w.Nodes, func(c sim.Cell) bool { return c.Up && c.Disk.Syncing > 0 }) &&
+		!slices.ContainsFunc(w.Nodes, func(c sim.Machine) bool { return c.Up && c.Disk.Syncing > 0 }) &&
 		!slices.ContainsFunc(w.Calls, func(c sim.Call) bool { return !c.Waiting || c.Answered })
 }
 

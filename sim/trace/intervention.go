@@ -69,7 +69,7 @@ func checkFault(f *sim.Fault, nodes int) error {
 	ofLinks := []sim.FaultKind{sim.CutLinks, sim.HealLinks, sim.BreakStream}
 	ofNodes := []sim.FaultKind{
 		sim.CrashNode, sim.RestartNode, sim.PauseNode, sim.ResumeNode, sim.SlowNode, sim.JumpClock, sim.SlowDisk,
-		sim.HangDisk, sim.FillDisk, sim.FailForce, sim.RotRecord, sim.RotMeta, sim.RotSnapshot,
+		sim.HangDisk, sim.FillDisk, sim.FailFsync, sim.CorruptRecord, sim.CorruptMeta, sim.CorruptSnapshot,
 	}
 	there := func(id protocols.NodeID) bool { return id >= 1 && int(id) <= nodes }
 	switch {

@@ -35,7 +35,7 @@ func newRun(t testing.TB, seed uint64) *sim.Simulator {
 	}
 	setup := &sim.Setup{
 		Protocol: protocol, Tick: 20 * time.Millisecond, Parameters: map[string]string{}, Codec: codec,
-		Machine: func() protocols.StateMachine { return kv.NewKV() }, Names: header.Nodes,
+		NewStateMachine: func() protocols.StateMachine { return kv.NewKV() }, Names: header.Nodes,
 		Clients: []sim.Client{{ID: 1, Place: 1, Contacts: []protocols.NodeID{1, 2}, Timeout: time.Second}},
 	}
 	for _, p := range protocol.Parameters {

@@ -60,8 +60,8 @@ func recordLife(t *testing.T, name, mutant string, disk *sim.Disk, request uint6
 				timers = append(timers, e)
 			case protocols.Persist:
 				disk.Pending = append(disk.Pending, e)
-				disk.Start()
-				events = append(events, protocols.Persisted{Mark: disk.Complete()})
+				disk.StartSync()
+				events = append(events, protocols.Persisted{Mark: disk.CompleteSync()})
 			case protocols.Note:
 				if e.Kind == protocols.Leading {
 					events = append(events, protocols.Requested{Client: 1, Request: request, Command: kv.Command{Op: kv.Put, Key: "a", Value: "<1>"}})

@@ -271,8 +271,8 @@ func (m *Model) force(c *content) protocols.Event {
 		disk := c.Disk.Copy()
 		c.Copy = 1 + canonically(m, &m.disks, disk, func() protocols.Disk { return disk })
 	}
-	mark := c.Disk.Complete()
-	c.Disk.Start()
+	mark := c.Disk.CompleteSync()
+	c.Disk.StartSync()
 	return protocols.Persisted{Mark: mark}
 }
 
@@ -332,7 +332,7 @@ func (m *Model) step(c *content, event protocols.Event, o *outcome, emitted []pr
 			c.drop(e.Timer)
 		case protocols.Persist:
 			c.Disk.Pending = append(c.Disk.Pending, e)
-			c.Disk.Start()
+			c.Disk.StartSync()
 		case protocols.Reply:
 			o.replies = append(o.replies, reply{e.Client, e.Request, m.result(e)})
 		case protocols.Note:

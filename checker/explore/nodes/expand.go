@@ -301,8 +301,8 @@ func (x *expander) expandNode(id protocols.NodeID) {
 		x.done(kindSync, int(id), 0, 0)
 	}
 	if x.spends(usedCrashes, x.budgets.Crashes) {
-		for keep := range x.content(id).Disk.Unforced() + 1 {
-			if x.content(id).Disk.Saves(keep) {
+		for keep := range x.content(id).Disk.Unsynced() + 1 {
+			if x.content(id).Disk.SavesSnapshot(keep) {
 				x.expandCrashes(id, keep|unsaved, 1, 0)
 			}
 			x.expandCrashes(id, keep, 1, 0)

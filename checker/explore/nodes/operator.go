@@ -130,12 +130,12 @@ func (x *expander) expandOperator(c clientState) {
 
 // Asked returns the request that the simulator's operator must be given before a step, or
 // nil if none: the operator has no script, it chooses.
-func (m *Model) Asked(label explore.Label) *sim.Asked {
+func (m *Model) Asked(label explore.Label) *sim.Submission {
 	client, next, wanted := int(label>>8&0xff), int(label>>16&0xff), uint8(label>>24)
 	if label.Kind() != kindInvoke || client != m.operator {
 		return nil
 	}
-	return &sim.Asked{
+	return &sim.Submission{
 		Client: protocols.ClientID(client + 1), Contacts: m.config.Clients[client].Contacts,
 		Operation: sim.Operation{
 			Number: 1 + client*256 + next, Command: protocols.Reconfigure{Members: membersOf(wanted)},

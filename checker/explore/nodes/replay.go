@@ -97,7 +97,7 @@ func (m *Model) makeFirst(w *sim.World, label explore.Label, before []uint32, do
 	}
 	choice, fault, err := m.Act(w, label)
 	if asked := m.Asked(label); asked != nil {
-		w.RedoUnseen(sim.Unseen{Asked: asked})
+		w.RedoExternal(sim.ExternalChange{Submitted: asked})
 	}
 	if err == nil {
 		do(choice, fault)
@@ -184,7 +184,7 @@ const persistence = 1 << 10
 func (m *Model) setUp() {
 	m.setup = &sim.Setup{
 		Protocol: m.config.Protocol, Tick: m.config.Tick, Parameters: m.config.Parameters, Names: m.config.Names,
-		Members: m.config.Members, Machine: m.config.Machine, Wrap: m.config.Wrap, Trusting: m.config.Trusting, Codec: m.codec,
+		Members: m.config.Members, NewStateMachine: m.config.Machine, Wrap: m.config.Wrap, SkipConfigCheck: m.config.Trusting, Codec: m.codec,
 	}
 	for i, client := range m.config.Clients {
 		c := sim.Client{ID: protocols.ClientID(i + 1), Name: client.Name, Contacts: client.Contacts}
@@ -239,7 +239,7 @@ func (m *Model) Act(w *sim.World, label explore.Label) (c sim.Choice, fault *sim
 	case kindSync:
 		return sim.Choice{Kind: sim.Sync, Node: c.Node}, nil, nil
 	case kindCrash:
-		return sim.Choice{Kind: sim.Crash, Node: c.Node, Keep: uint32(b &^ unsaved), ID: uint64(b & unsaved * sim.Unsaved / unsaved)}, nil, nil
+		return sim.Choice{Kind: sim.Crash, Node: c.Node, Keep: uint32(b &^ unsaved), ID: uint64(b & unsaved * sim.SnapshotLost / unsaved)}, nil, nil
 	case kindRestart:
 		return sim.Choice{Kind: sim.Restart, Node: c.Node}, nil, nil
 	case kindInvoke:

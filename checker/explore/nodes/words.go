@@ -91,7 +91,7 @@ func (m *Model) nodeDifferences(was, is *content) []explore.Change {
 	}
 	disk := m.name(is.ID) + "'s disk."
 	add(disk, codec.Diff(was.Disk.Durable, is.Disk.Durable))
-	if before, after := was.Disk.Unforced(), is.Disk.Unforced(); before != after {
+	if before, after := was.Disk.Unsynced(), is.Disk.Unsynced(); before != after {
 		changes = append(changes, explore.Change{
 			Before: fmt.Sprintf("%sUnforced: %d", disk, before), After: fmt.Sprintf("%sUnforced: %d", disk, after),
 		})

@@ -275,8 +275,8 @@ func (m *Meter) countReply(e *protocols.Reply) {
 // accountOf returns readAccount if the state machine answers the command as a query, and
 // writeAccount otherwise.
 func (m *Meter) accountOf(command protocols.Command) int {
-	if m.machine == nil && m.setup.Machine != nil {
-		m.machine = m.setup.Machine()
+	if m.machine == nil && m.setup.NewStateMachine != nil {
+		m.machine = m.setup.NewStateMachine()
 	}
 	if m.machine != nil {
 		if _, query := m.machine.Query(command); query {

@@ -101,7 +101,7 @@ func newTestRun(t *testing.T, links protocols.LinkKind, commands ...protocols.Co
 			return &scriptedNode{Then: map[uint64]protocols.Effects{}, Timers: map[string]protocols.Effects{}}, nil
 		}},
 		Names: []string{"n1", "n2", "n3"}, Codec: codec,
-		Machine: func() protocols.StateMachine { return kv.NewKV() },
+		NewStateMachine: func() protocols.StateMachine { return kv.NewKV() },
 	}
 	client := sim.Client{ID: 1, Place: 1, Contacts: []protocols.NodeID{1, 2}, Timeout: 1500 * time.Millisecond}
 	for i, command := range commands {

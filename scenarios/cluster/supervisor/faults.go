@@ -23,7 +23,7 @@ var ErrImpossible = errors.New("impossible on real nodes")
 // Possible returns why a fault cannot strike a real cluster, nil if it can.
 func Possible(f sim.Fault) error {
 	switch {
-	case f.Kind == sim.RotRecord, f.Kind == sim.RotMeta, f.Kind == sim.RotSnapshot:
+	case f.Kind == sim.CorruptRecord, f.Kind == sim.CorruptMeta, f.Kind == sim.CorruptSnapshot:
 		return fmt.Errorf("%w: a disk does not rot when told to", ErrImpossible)
 	case f.Kind == sim.EditConfig:
 		return fmt.Errorf("%w: the supervisor does not edit a node's configuration", ErrImpossible)

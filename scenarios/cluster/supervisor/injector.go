@@ -64,7 +64,7 @@ func (i *Injector) injectFault(f sim.Fault) {
 		i.resumed.Broadcast()
 	case sim.FillDisk:
 		i.full = f.On
-	case sim.FailForce:
+	case sim.FailFsync:
 		i.failing = true
 	case sim.CrashAtSync:
 		i.traps = append(i.traps, f)

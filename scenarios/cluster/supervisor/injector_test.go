@@ -32,7 +32,7 @@ func TestInjector(t *testing.T) {
 		}
 	}
 	forced(nil)
-	injectFault(sim.Fault{Kind: sim.FillDisk, On: true}, sim.Fault{Kind: sim.FailForce})
+	injectFault(sim.Fault{Kind: sim.FillDisk, On: true}, sim.Fault{Kind: sim.FailFsync})
 	forced(syscall.ENOSPC)
 	injectFault(sim.Fault{Kind: sim.FillDisk})
 	forced(syscall.EIO)

@@ -139,8 +139,8 @@ func (n *Nemesis) crash(c spec.Crash) error {
 func (n *Nemesis) drawSurvivingWrites(node protocols.NodeID, isDelayed bool) int {
 	const typicalUnsynced = 3 // A node rarely has more unsynced writes than this.
 	disk := &n.world.Nodes[node-1].Disk
-	unsynced := disk.Unforced()
-	if disk.Saves(unsynced) {
+	unsynced := disk.Unsynced()
+	if disk.SavesSnapshot(unsynced) {
 		unsynced++
 	}
 	if isDelayed {
@@ -160,7 +160,7 @@ func (n *Nemesis) injectDiskFault(f spec.DiskFault) error {
 	case f.Full:
 		return n.injectTemporary(f.Node, f.For, sim.Fault{Kind: sim.FillDisk, On: true}, sim.Fault{Kind: sim.FillDisk})
 	case f.FailFsync:
-		return n.injectAt(f.Node, sim.Fault{Kind: sim.FailForce})
+		return n.injectAt(f.Node, sim.Fault{Kind: sim.FailFsync})
 	case f.Rots():
 		return n.corruptDisk(f)
 	}
@@ -174,13 +174,13 @@ func (n *Nemesis) corruptDisk(f spec.DiskFault) error {
 	case f.Spared && !n.canLoseDisk(node.Node):
 		return nil
 	case f.Rot.Part == spec.RotMeta:
-		return n.injectAt(node, sim.Fault{Kind: sim.RotMeta})
+		return n.injectAt(node, sim.Fault{Kind: sim.CorruptMeta})
 	case f.Rot.Part == spec.RotSnapshot:
-		return n.injectAt(node, sim.Fault{Kind: sim.RotSnapshot})
+		return n.injectAt(node, sim.Fault{Kind: sim.CorruptSnapshot})
 	}
 	var err error
 	for range f.Rot.Records {
-		err = cmp.Or(err, n.injectAt(node, sim.Fault{Kind: sim.RotRecord, Count: n.random.Uint64()}))
+		err = cmp.Or(err, n.injectAt(node, sim.Fault{Kind: sim.CorruptRecord, Count: n.random.Uint64()}))
 	}
 	return err
 }

@@ -137,11 +137,11 @@ func (p *participant) decide(commit bool) {
 
 // sync completes a pending force.
 func (p *participant) sync() {
-	if !p.disk.Start() {
+	if !p.disk.StartSync() {
 		return
 	}
 	p.do(func(*protocols.Effects) {
-		for _, a := range p.journal.Persisted(p.disk.Complete()) {
+		for _, a := range p.journal.Persisted(p.disk.CompleteSync()) {
 			switch a.Reason {
 			case "reserve":
 				p.numbers.ConfirmReservation()
@@ -154,7 +154,7 @@ func (p *participant) sync() {
 
 // crash loses some of the pending writes, recovers, and checks the recovered state.
 func (p *participant) crash() {
-	p.disk.Crash(rapid.IntRange(0, p.disk.Unforced()).Draw(p.t, "kept"), rapid.Bool().Draw(p.t, "saved"))
+	p.disk.Crash(rapid.IntRange(0, p.disk.Unsynced()).Draw(p.t, "kept"), rapid.Bool().Draw(p.t, "saved"))
 	p.stable = p.disk.Durable.NextIndex() - 1
 	values := map[string]string{"a": "50", "b": "50"}
 	open := map[resource.ID]resource.Branch{}
@@ -242,8 +242,8 @@ func TestSessionsAndWatermarksAreRecovered(t *testing.T) {
 		protocols.Append{Record: resource.RefuseOnePhase(&refused, protocols.Aborted)},
 		protocols.Append{Record: "a record of the protocol"},
 	}}}
-	disk.Start()
-	disk.Complete()
+	disk.StartSync()
+	disk.CompleteSync()
 	back := newStore(t, map[string]string{"z": "1"})
 	found, err := back.Recover(disk.Image())
 	if err != nil || found.Reserved != 99 || found.Checkpoint != "coordinator" ||
@@ -254,7 +254,7 @@ func TestSessionsAndWatermarksAreRecovered(t *testing.T) {
 		back.Sessions[7].RequestNumber != 1 || back.Sessions[8].Refusal != protocols.Aborted {
 		t.Errorf("%+v", back)
 	}
-	disk.Rot(0)
+	disk.CorruptRecord(0)
 	if _, err := back.Recover(disk.Image()); err == nil {
 		t.Error("a damaged disk is not reported")
 	}

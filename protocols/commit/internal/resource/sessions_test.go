@@ -36,8 +36,8 @@ func TestSessionsAreBounded(t *testing.T) {
 	}
 	var disk sim.Disk
 	disk.Pending = []protocols.Persist{{Mark: 1, Writes: []protocols.Write{protocols.SaveSnapshot{Snapshot: s.Snapshot(0, 0, nil)}}}}
-	disk.Start()
-	disk.Complete()
+	disk.StartSync()
+	disk.CompleteSync()
 	if _, err := s.Recover(disk.Image()); err != nil {
 		t.Fatal(err)
 	}

@@ -5,8 +5,8 @@ import "time"
 // clientTimeout tracks the timeout of a client's latest call. Most calls are answered long before
 // they time out, so to keep the event queue short, it holds only one timeout for each client. When
 // that one is due and belongs to an earlier call, the latest call's timeout is queued in its place.
-type patience struct {
-	last due
+type clientTimeout struct {
+	last scheduledChoice
 	// queued is the ID of the call whose timeout is in the queue, or 0. at is when that timeout is
 	// due.
 	queued uint64
@@ -14,33 +14,33 @@ type patience struct {
 }
 
 // scheduleTimeout schedules the timeout of a client's latest call.
-func (s *Simulator) schedulePatience(client *Client) {
+func (s *Simulator) scheduleTimeout(client *Client) {
 	s.scheduled++
-	p := &s.patiences[client.ID-1]
-	p.last = due{
+	p := &s.timeouts[client.ID-1]
+	p.last = scheduledChoice{
 		at: s.World.Now + client.Timeout, number: s.scheduled,
 		choice: Choice{Kind: Expire, Client: client.ID, ID: client.Call},
 	}
 	if p.queued == 0 || p.last.at < p.at { // The queued timeout may have been postponed.
-		s.await(p)
+		s.queueTimeout(p)
 	}
 }
 
 // queueTimeout puts the timeout of a client's latest call into the event queue.
-func (s *Simulator) await(p *patience) {
+func (s *Simulator) queueTimeout(p *clientTimeout) {
 	p.queued, p.at = p.last.choice.ID, p.last.at
 	s.queue.push(p.last)
 }
 
 // timeoutIsStale reports whether an Expire belongs to an earlier call than the client's latest. If
 // so, it queues the latest call's timeout.
-func (s *Simulator) outlasted(c Choice) bool {
-	p := &s.patiences[c.Client-1]
+func (s *Simulator) timeoutIsStale(c Choice) bool {
+	p := &s.timeouts[c.Client-1]
 	over := c.ID != p.last.choice.ID
 	if p.queued == c.ID {
 		p.queued = 0
 		if over {
-			s.await(p)
+			s.queueTimeout(p)
 		}
 	}
 	return over
@@ -48,8 +48,8 @@ func (s *Simulator) outlasted(c Choice) bool {
 
 // postponeTimeout delays a client's timeout. It reports whether the timeout was pending, and
 // whether it is in the event queue, where the caller must then delay it too.
-func (s *Simulator) putOff(c Choice, by time.Duration) (pending, inQueue bool) {
-	p := &s.patiences[c.Client-1]
+func (s *Simulator) postponeTimeout(c Choice, by time.Duration) (pending, inQueue bool) {
+	p := &s.timeouts[c.Client-1]
 	if p.queued == 0 || p.last.choice != c || p.last.at > Forever-by {
 		return false, false
 	}

@@ -12,12 +12,12 @@ import (
 // The scheduled occurrence of the same event then has no effect. If a node panics or is not
 // deterministic, the error is a *Failure.
 func (s *Simulator) Choose(c Choice) (done bool, err error) {
-	defer s.rescue(&err)
+	defer s.recoverPanic(&err)
 	if !s.World.Valid(c) {
 		return false, nil
 	}
 	if c.Kind == Sync {
-		c.ID = s.nodes[c.Node-1].forces
+		c.ID = s.nodes[c.Node-1].fsyncs
 	}
 	s.step.Done = false
 	s.choose(c)
@@ -26,14 +26,14 @@ func (s *Simulator) Choose(c Choice) (done bool, err error) {
 
 // Submit gives an idle client an operation that is not in its script, to be started now. It panics
 // if the client is busy.
-func (s *Simulator) Ask(id protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
+func (s *Simulator) Submit(id protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
 	client := s.World.client(id)
 	if client.Open || client.Next < len(client.Script) {
 		panic("sim: Submit needs an idle client")
 	}
-	asked := Asked{Client: id, Contacts: contacts, Operation: Operation{Number: number, At: s.World.Now, Command: command}}
-	s.unseen = append(s.unseen, Unseen{After: s.Steps, Asked: &asked})
-	s.World.entrust(&asked)
+	submission := Submission{Client: id, Contacts: contacts, Operation: Operation{Number: number, At: s.World.Now, Command: command}}
+	s.externalChanges = append(s.externalChanges, ExternalChange{After: s.Steps, Submitted: &submission})
+	s.World.submit(&submission)
 	s.scheduleInvoke(client)
 }
 
@@ -61,7 +61,7 @@ func (s *Simulator) Release(pairs []network.Pair) {
 func (s *Simulator) Held(from, to protocols.NodeID) bool { return s.link(from, to).held }
 
 // withhold sets a due delivery aside if its link is under a Hold, and reports whether it did.
-func (s *Simulator) withhold(next *due) bool {
+func (s *Simulator) withhold(next *scheduledChoice) bool {
 	if next.choice.Kind != Deliver {
 		return false
 	}
@@ -77,17 +77,17 @@ func (s *Simulator) withhold(next *due) bool {
 // wait for a postponed one.
 func (s *Simulator) Postpone(c Choice, by time.Duration) bool {
 	if c.Kind == Sync && s.World.Valid(c) {
-		c.ID = s.nodes[c.Node-1].forces
+		c.ID = s.nodes[c.Node-1].fsyncs
 	}
 	if by <= 0 {
 		return false
 	}
 	if c.Kind == Expire && s.World.Valid(c) {
-		if pending, queued := s.putOff(c, by); !queued {
+		if pending, queued := s.postponeTimeout(c, by); !queued {
 			return pending
 		}
 	}
-	at := slices.IndexFunc(s.queue, func(d due) bool { return d.choice == c })
+	at := slices.IndexFunc(s.queue, func(d scheduledChoice) bool { return d.choice == c })
 	if at < 0 || s.queue[at].at > Forever-by {
 		return false
 	}
@@ -98,7 +98,7 @@ func (s *Simulator) Postpone(c Choice, by time.Duration) bool {
 
 // sortQueue restores the heap order after times in the queue have changed.
 func (s *Simulator) sortQueue() { // A sorted slice is a valid heap.
-	slices.SortFunc(s.queue, func(a, b due) int {
+	slices.SortFunc(s.queue, func(a, b scheduledChoice) int {
 		if a.before(&b) {
 			return -1
 		}

@@ -16,34 +16,34 @@ func (w *World) invoke(id protocols.ClientID, step *Step) {
 	client.Next++
 	client.Open, client.Attempt, client.Unknown = true, 0, false
 	step.Done = true
-	w.ask(client, step)
+	w.sendRequest(client, step)
 	step.Client.Invoked = true
 }
 
 // sendRequest sends the client's open operation to its next contact. A retry carries the same
 // request number, so that the nodes can recognize it.
-func (w *World) ask(client *Client, step *Step) {
+func (w *World) sendRequest(client *Client, step *Step) {
 	operation := client.Script[client.Next-1]
 	node := client.Contacts[client.Attempt%len(client.Contacts)]
 	client.Attempt++
-	w.Called++
-	client.Call = w.Called
+	w.LastCall++
+	client.Call = w.LastCall
 	w.Calls = append(w.Calls, Call{
-		ID: w.Called, Client: client.ID, Request: uint64(client.Next), Node: node, Command: operation.Command,
+		ID: w.LastCall, Client: client.ID, Request: uint64(client.Next), Node: node, Command: operation.Command,
 	})
-	step.Calls = append(step.Calls, w.Called)
+	step.Calls = append(step.Calls, w.LastCall)
 	step.Client = ClientStep{Client: client.ID, Operation: operation.Number, Node: node, Command: operation.Command}
 }
 
 // arrive delivers a call's request to its node, or its reply to the client.
 func (w *World) arrive(id uint64, step *Step) {
-	at := w.call(id)
+	at := w.callIndex(id)
 	if at < 0 || (w.Calls[at].Waiting && !w.Calls[at].Answered) {
 		return
 	}
 	call := &w.Calls[at]
 	client := w.client(call.Client)
-	cell := w.cell(call.Node)
+	machine := w.machine(call.Node)
 	if call.Answered {
 		arrived := *call
 		w.Calls = slices.Delete(w.Calls, at, at+1)
@@ -52,7 +52,7 @@ func (w *World) arrive(id uint64, step *Step) {
 			step.Lost = 1
 			return
 		}
-		w.answer(client, arrived, step)
+		w.deliverReply(client, arrived, step)
 		return
 	}
 	if !w.reaches(client.Place, call.Node) {
@@ -60,11 +60,11 @@ func (w *World) arrive(id uint64, step *Step) {
 		step.Done, step.Lost = true, 1
 		return
 	}
-	if cell.Up && cell.Paused {
+	if machine.Up && machine.Paused {
 		return
 	}
 	step.Done = true
-	if !cell.Up {
+	if !machine.Up {
 		call.Answered, call.Refusal = true, Crashed
 		step.Calls = append(step.Calls, call.ID)
 		return
@@ -73,13 +73,13 @@ func (w *World) arrive(id uint64, step *Step) {
 	if call.Waiting = client.Open && client.Call == id; !call.Waiting {
 		w.Calls = slices.Delete(w.Calls, at, at+1) // The client has given up, but the node still gets the request.
 	}
-	w.handle(cell, event, step)
+	w.handle(machine, event, step)
 }
 
 // lose drops a request or an answer in transit. The client is not notified and waits until
 // its timeout.
 func (w *World) lose(id uint64, step *Step) {
-	if at := w.call(id); at >= 0 && (w.Calls[at].Answered || !w.Calls[at].Waiting) {
+	if at := w.callIndex(id); at >= 0 && (w.Calls[at].Answered || !w.Calls[at].Waiting) {
 		w.Calls = slices.Delete(w.Calls, at, at+1)
 		step.Done, step.Lost = true, 1
 	}
@@ -88,14 +88,14 @@ func (w *World) lose(id uint64, step *Step) {
 // receiver returns the node to which a call is in flight, or 0 if the call has been answered or has
 // ended.
 func (w *World) receiver(id uint64) protocols.NodeID {
-	if at := w.call(id); at >= 0 && !w.Calls[at].Answered {
+	if at := w.callIndex(id); at >= 0 && !w.Calls[at].Answered {
 		return w.Calls[at].Node
 	}
 	return 0
 }
 
 // callIndex returns the index of a call in Calls, or -1 if the call has ended.
-func (w *World) call(id uint64) int {
+func (w *World) callIndex(id uint64) int {
 	for i := range w.Calls {
 		if w.Calls[i].ID == id {
 			return i
@@ -123,7 +123,7 @@ func (w *World) reply(node protocols.NodeID, e protocols.Reply, step *Step) {
 
 // deliverReply passes a reply to its client. A reply to any but the latest call is ignored, because
 // the client has closed that connection.
-func (w *World) answer(client *Client, call Call, step *Step) {
+func (w *World) deliverReply(client *Client, call Call, step *Step) {
 	if !client.Open || client.Call != call.ID {
 		return
 	}
@@ -154,7 +154,7 @@ func (w *World) expire(c Choice, step *Step) {
 // is Fail only if every attempt definitely failed.
 func (w *World) retry(client *Client, reason string, step *Step) {
 	if client.Attempt < len(client.Contacts) {
-		w.ask(client, step)
+		w.sendRequest(client, step)
 		return
 	}
 	outcome := Fail
