@@ -59,7 +59,7 @@ func (c *stabilityChecker) observeNote(w *sim.World, step *sim.Step, note *proto
 	case c.leader == 0 || !c.shouldCheck(step):
 	case note.Kind == zookeeper.Suspended:
 		c.recordViolation(step, i18n.New("check.stability.disconnected", "Node", w.Setup().Name(step.Node), "At", step.Time))
-	case note.Kind == zookeeper.Ended:
+	case note.Kind == zookeeper.ExpiryLearned:
 		c.recordViolation(step, i18n.New("check.stability.session-lost", "Node", w.Setup().Name(step.Node), "At", step.Time))
 	}
 }

@@ -46,7 +46,7 @@ type Run struct {
 	// clientSteps queues the steps in which clients receive the replies of the latest node step.
 	clientSteps []sim.Step
 	// audience derives notes from the messages of ZooKeeper clients.
-	audience zookeeper.Audience
+	audience zookeeper.ClientObserver
 
 	// restarts counts the restarts at which a disk was checked.
 	restarts uint64

@@ -20,27 +20,27 @@ type Recipe struct {
 	// Invariants must hold in every run with such applications. Notes are the kinds of note that they make.
 	Invariants []protocols.Invariant
 	Notes      []protocols.NoteKind
-	// Glance names the fields of such an application that people want to see first, as in protocols.Protocol.
-	Glance []string
-	New    func(*Place) protocols.Node
-	// Alone says that such applications need no service.
-	Alone bool
+	// SummaryFields names the fields of such an application that people want to see first, as in protocols.Protocol.
+	SummaryFields []string
+	New           func(*Environment) protocols.Node
+	// Standalone says that such applications need no service.
+	Standalone bool
 }
 
-// Place is an application's environment. Any problem with it ends up in Err.
-type Place struct {
+// Environment is an application's environment. Any problem with it ends up in Err.
+type Environment struct {
 	protocols.ParameterReader
 	// Servers are the nodes of the service, Applications all others by the recipe's name.
 	Servers      []protocols.NodeID
 	Applications map[string][]protocols.NodeID
-	// Znodes says that the service is the coordination service.
-	Znodes bool
+	// IsZooKeeper says that the service is the coordination service.
+	IsZooKeeper bool
 }
 
 // All returns all recipes, in the order of their names.
 func All() []Recipe {
-	dump, publisher, subscriber := configuration()
-	return []Recipe{auditor(), balancer(), bank(), broker(), dump, job(), lock(), outside(), publisher, resource(), subscriber, teller(), web()}
+	dump, publisher, subscriber := configRecipes()
+	return []Recipe{auditorRecipe(), balancerRecipe(), bankRecipe(), brokerRecipe(), dump, jobRecipe(), lockRecipe(), jobTargetRecipe(), publisher, resourceRecipe(), subscriber, tellerRecipe(), webRecipe()}
 }
 
 // Names returns their names.
@@ -51,9 +51,9 @@ func Names() (names []string) {
 	return names
 }
 
-// Around returns the protocol in which the first nodes run a service and the others are
+// WithApplications returns the protocol in which the first nodes run a service and the others are
 // applications: the given number per recipe, in the order of the recipes' names.
-func Around(service protocols.Protocol, counts map[string]int) protocols.Protocol {
+func WithApplications(service protocols.Protocol, counts map[string]int) protocols.Protocol {
 	p, count := service, 0
 	p.Name += " with applications"
 	if !isZooKeeper(service) {
@@ -72,12 +72,12 @@ func Around(service protocols.Protocol, counts map[string]int) protocols.Protoco
 			}
 		}
 		p.Lab.Invariants = append(p.Lab.Invariants, slices.DeleteFunc(r.Invariants, func(i protocols.Invariant) bool { return p.HasInvariant(i.Name) })...)
-		p.Lab.OtherNotes, p.Lab.SummaryFields = append(p.Lab.OtherNotes, r.Notes...), append(p.Lab.SummaryFields, r.Glance...)
+		p.Lab.OtherNotes, p.Lab.SummaryFields = append(p.Lab.OtherNotes, r.Notes...), append(p.Lab.SummaryFields, r.SummaryFields...)
 	}
 	if service.New != nil {
 		p.Lab.Applications, p.SupportsLearners = count, true // the applications, at least
 	}
-	p.New = func(config protocols.Config) (protocols.Node, error) { return create(service, counts, count, config) }
+	p.New = func(config protocols.Config) (protocols.Node, error) { return newNode(service, counts, count, config) }
 	return p
 }
 
@@ -86,14 +86,14 @@ func isZooKeeper(service protocols.Protocol) bool {
 	return slices.ContainsFunc(service.Types.Values(), func(t any) bool { _, is := t.(*zookeeper.Server); return is })
 }
 
-// create makes a node of the service, or an application.
-func create(service protocols.Protocol, counts map[string]int, count int, config protocols.Config) (protocols.Node, error) {
-	place := Place{
+// newNode makes a node of the service, or an application.
+func newNode(service protocols.Protocol, counts map[string]int, count int, config protocols.Config) (protocols.Node, error) {
+	place := Environment{
 		Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-count]),
-		Znodes: isZooKeeper(service),
+		IsZooKeeper: isZooKeeper(service),
 	}
 	if slices.Contains(place.Servers, config.Self) {
-		return serve(service, config, place.Servers, place.Znodes)
+		return newServiceNode(service, config, place.Servers, place.IsZooKeeper)
 	}
 	var mine Recipe
 	next := len(place.Servers)
@@ -108,7 +108,7 @@ func create(service protocols.Protocol, counts map[string]int, count int, config
 	switch {
 	case mine.New == nil:
 		return nil, fmt.Errorf("node %d is neither of the service nor an application", config.Self)
-	case len(place.Servers) == 0 && !mine.Alone:
+	case len(place.Servers) == 0 && !mine.Standalone:
 		return nil, fmt.Errorf("%s uses a service, and there is none", mine.Name)
 	}
 	place.ParameterReader = *config.ReadParameters(mine.Parameters)
@@ -116,8 +116,8 @@ func create(service protocols.Protocol, counts map[string]int, count int, config
 	return node, place.Err
 }
 
-// serve makes a node of the service.
-func serve(service protocols.Protocol, config protocols.Config, servers []protocols.NodeID, znodes bool) (protocols.Node, error) {
+// newServiceNode makes a node of the service.
+func newServiceNode(service protocols.Protocol, config protocols.Config, servers []protocols.NodeID, znodes bool) (protocols.Node, error) {
 	config.Nodes = servers
 	config.Members = slices.DeleteFunc(slices.Clone(config.Members), func(id protocols.NodeID) bool { return !slices.Contains(servers, id) })
 	switch {
@@ -130,16 +130,16 @@ func serve(service protocols.Protocol, config protocols.Config, servers []protoc
 	if err != nil || znodes {
 		return node, err
 	}
-	return &Desk{Service: node, Servers: slices.Max(servers)}, nil
+	return &Gateway{Service: node, Servers: slices.Max(servers)}, nil
 }
 
 // Types returns a zero value of every type that applications use as a Node, Message, Record or Note.Value.
 func Types() protocols.Types {
 	types := protocols.Types{
-		"recipes.Desk":   (*Desk)(nil),
-		"recipes.Ask":    Ask{},
-		"recipes.Answer": Answer{},
-		"recipes.Lives":  Lives{},
+		"recipes.Gateway":   (*Gateway)(nil),
+		"recipes.ServiceRequest":    ServiceRequest{},
+		"recipes.ServiceResponse": ServiceResponse{},
+		"recipes.IncarnationRecord":  IncarnationRecord{},
 	}
 	for _, r := range All() {
 		types = types.With(r.Types)
@@ -147,25 +147,25 @@ func Types() protocols.Types {
 	return types
 }
 
-// caller returns the application's Caller.
-func (p *Place) caller() Caller {
-	c := Caller{Self: p.Self, Servers: p.Servers, Patience: 3 * p.Tick}
-	if p.Znodes {
-		c.Znodes, c.Patience = &zookeeper.Client{Session: p.session(20 * p.Tick)}, 10*p.Tick
+// newClient returns the application's Caller.
+func (p *Environment) newClient() ServiceClient {
+	c := ServiceClient{Self: p.Self, Servers: p.Servers, Timeout: 3 * p.Tick}
+	if p.IsZooKeeper {
+		c.ZooKeeper, c.Timeout = &zookeeper.Client{Session: p.newSession(20 * p.Tick)}, 10*p.Tick
 	}
 	return c
 }
 
-// session returns the application's session with the coordination service. It asks for no shorter
+// newSession returns the application's session with the coordination service. It asks for no shorter
 // timeout than the service grants, because it also waits for its first connection only that long.
-func (p *Place) session(lasts time.Duration) zookeeper.Session {
-	if p.Znodes {
+func (p *Environment) newSession(lasts time.Duration) zookeeper.Session {
+	if p.IsZooKeeper {
 		lasts = max(lasts, p.Ticks("minSessionTimeout", 1))
 	}
 	return zookeeper.Session{Self: p.Self, Servers: p.Servers, Timeout: int32(lasts.Milliseconds())}
 }
 
-// one returns the only application of a recipe, 0 if there is none.
-func (p *Place) one(recipe string) protocols.NodeID {
+// firstNode returns the only application of a recipe, 0 if there is none.
+func (p *Environment) firstNode(recipe string) protocols.NodeID {
 	return cmp.Or(p.Applications[recipe]...)
 }

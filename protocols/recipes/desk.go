@@ -7,30 +7,30 @@ import (
 	"quorumlab/protocols"
 )
 
-// Ask is an application's request to a node of the service, as a message.
-type Ask protocols.Requested
+// ServiceRequest is an application's request to a node of the service, as a message.
+type ServiceRequest protocols.Requested
 
-// Answer is the reply, as a message.
-type Answer protocols.Reply
+// ServiceResponse is the reply, as a message.
+type ServiceResponse protocols.Reply
 
-// Desk is a node of the service that takes applications' requests.
-type Desk struct {
+// Gateway is a node of the service that takes applications' requests.
+type Gateway struct {
 	Service protocols.Node
 	// Servers is how many nodes the service has: the first ones.
 	Servers protocols.NodeID
-	// Askers maps each client to its application.
-	Askers map[protocols.ClientID]protocols.NodeID
+	// Applications maps each client to its application.
+	Applications map[protocols.ClientID]protocols.NodeID
 }
 
 // Unwrap returns the node of the service.
-func (d *Desk) Unwrap() protocols.Node { return d.Service }
+func (d *Gateway) Unwrap() protocols.Node { return d.Service }
 
 // Step implements protocols.Node.
-func (d *Desk) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+func (d *Gateway) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Received:
-		if ask, ok := e.Message.(Ask); ok {
-			put(&d.Askers, ask.Client, e.From)
+		if ask, ok := e.Message.(ServiceRequest); ok {
+			put(&d.Applications, ask.Client, e.From)
 			event = protocols.Requested(ask)
 		}
 	case protocols.Disconnected:
@@ -41,50 +41,50 @@ func (d *Desk) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	first := len(*out)
 	d.Service.Step(now, event, out)
 	for i, effect := range (*out)[first:] {
-		if reply, ok := effect.(protocols.Reply); ok && d.Askers[reply.Client] != 0 {
-			(*out)[first+i] = protocols.Send{To: d.Askers[reply.Client], Message: Answer(reply)}
+		if reply, ok := effect.(protocols.Reply); ok && d.Applications[reply.Client] != 0 {
+			(*out)[first+i] = protocols.Send{To: d.Applications[reply.Client], Message: ServiceResponse(reply)}
 		}
 	}
 }
 
-// Caller sends an application's requests: one command at a time, trying the service's nodes
+// ServiceClient sends an application's requests: one command at a time, trying the service's nodes
 // in turn until one answers.
-type Caller struct {
+type ServiceClient struct {
 	Self    protocols.NodeID
 	Servers []protocols.NodeID
-	// Patience is how long it waits for one node.
-	Patience time.Duration
+	// Timeout is how long it waits for one node.
+	Timeout time.Duration
 
-	// Life numbers the lives of the application. It is on the disk before anything is asked.
-	Life  uint32
-	Ready bool
+	// Incarnation numbers the lives of the application. It is on the disk before anything is asked.
+	Incarnation uint32
+	Ready       bool
 	// Request is the number of the last Command; Open says whether its answer is pending.
-	Request uint64
-	Open    bool
-	Command protocols.Command
-	// Asked is the index in Servers of the node asked last.
-	Asked int
+	Request  uint64
+	InFlight bool
+	Command  protocols.Command
+	// ServerIndex is the index in Servers of the node asked last.
+	ServerIndex int
 
-	// Znodes is a zookeeper.Client if the service is the coordination service: it keeps the keys in
+	// ZooKeeper is a zookeeper.Client if the service is the coordination service: it keeps the keys in
 	// znodes, and has a session instead of lives. Now is the time of its last input.
-	Znodes protocols.Node
-	Now    time.Duration
+	ZooKeeper protocols.Node
+	Now       time.Duration
 }
 
-// Lives is what an application has on its disk.
-type Lives struct{ Count uint32 }
+// IncarnationRecord is what an application has on its disk.
+type IncarnationRecord struct{ Count uint32 }
 
-var timerAgain = protocols.Timer{Name: "ask again"}
+var timerRetry = protocols.Timer{Name: "retry"}
 
 // Step takes an event. It reports whether that makes the caller ready for another command, and
 // then returns the last one's result: nil when the application has just booted.
-func (c *Caller) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
-	if fired, ok := event.(protocols.TimerFired); ok && fired.Timer == timerAgain && c.Open {
+func (c *ServiceClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
+	if fired, ok := event.(protocols.TimerFired); ok && fired.Timer == timerRetry && c.InFlight {
 		c.send(out)
 		return nil, false
 	}
-	if c.Znodes != nil {
-		return c.relay(now, event, out)
+	if c.ZooKeeper != nil {
+		return c.stepZooKeeper(now, event, out)
 	}
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -92,35 +92,35 @@ func (c *Caller) Step(now time.Duration, event protocols.Event, out *protocols.E
 	case protocols.Persisted:
 		ready, c.Ready = !c.Ready, true
 	case protocols.Received:
-		answer, ok := e.Message.(Answer)
+		answer, ok := e.Message.(ServiceResponse)
 		if answer.Refusal == protocols.Unsupported { // asking again would not help
-			out.CancelTimer(timerAgain)
-			out.Note(protocols.Note{Kind: protocols.Halted, Text: "its service does not support the operations that it needs"})
+			out.CancelTimer(timerRetry)
+			out.Note(protocols.Note{Kind: protocols.Halted, Text: "the service does not support the operations that the application needs"})
 		}
-		if ok && c.Open && answer.Client == c.client() && answer.Request == c.Request && answer.Refusal == "" {
-			c.Open = false
-			out.CancelTimer(timerAgain)
+		if ok && c.InFlight && answer.Client == c.clientID() && answer.Request == c.Request && answer.Refusal == "" {
+			c.InFlight = false
+			out.CancelTimer(timerRetry)
 			return answer.Result, true
 		} // after a refusal it asks again, as if there had been no answer
 	}
 	return nil, ready
 }
 
-// relay passes an event to the coordination service's client, and uses its reply as the answer.
-func (c *Caller) relay(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
+// stepZooKeeper passes an event to the coordination service's client, and uses its reply as the answer.
+func (c *ServiceClient) stepZooKeeper(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
 	c.Now = now
 	ready, c.Ready = !c.Ready, true
 	first := len(*out)
-	c.Znodes.Step(now, event, out)
+	c.ZooKeeper.Step(now, event, out)
 	for i := first; i < len(*out); i++ {
 		reply, ok := (*out)[i].(protocols.Reply)
 		if !ok {
 			continue
 		}
 		*out = slices.Delete(*out, i, i+1)
-		if c.Open && reply.Request == c.Request && reply.Refusal == "" {
-			c.Open = false
-			out.CancelTimer(timerAgain)
+		if c.InFlight && reply.Request == c.Request && reply.Refusal == "" {
+			c.InFlight = false
+			out.CancelTimer(timerRetry)
 			return reply.Result, true
 		}
 		i--
@@ -129,38 +129,38 @@ func (c *Caller) relay(now time.Duration, event protocols.Event, out *protocols.
 }
 
 // boot begins a life. Another disk knows nothing of the earlier ones, so it begins far above them.
-func (c *Caller) boot(disk *protocols.Disk, out *protocols.Effects) {
-	lives, known := disk.Meta.(Lives)
+func (c *ServiceClient) boot(disk *protocols.Disk, out *protocols.Effects) {
+	lives, known := disk.Meta.(IncarnationRecord)
 	if !known {
 		lives.Count = uint32(disk.Serial) << 10
 	}
 	lives.Count++
-	c.Life = lives.Count
+	c.Incarnation = lives.Count
 	out.Persist(1, protocols.SetMeta{Meta: lives})
 }
 
-// client is the application's ID at the service. Later lives have higher numbers, above
+// clientID is the application's ID at the service. Later lives have higher numbers, above
 // those of all users' clients.
-func (c *Caller) client() protocols.ClientID {
-	return protocols.ClientID(c.Life)*(protocols.MaxClientID+1) + protocols.ClientID(c.Self)
+func (c *ServiceClient) clientID() protocols.ClientID {
+	return protocols.ClientID(c.Incarnation)*(protocols.MaxClientID+1) + protocols.ClientID(c.Self)
 }
 
-// Ask asks the service for something. The caller must be ready.
-func (c *Caller) Ask(command protocols.Command, out *protocols.Effects) {
+// Submit asks the service for something. The caller must be ready.
+func (c *ServiceClient) Submit(command protocols.Command, out *protocols.Effects) {
 	c.Request++
-	c.Open, c.Command = true, command
+	c.InFlight, c.Command = true, command
 	c.send(out)
 }
 
-func (c *Caller) send(out *protocols.Effects) {
-	out.SetTimer(timerAgain, c.Patience, c.Patience)
-	if c.Znodes != nil {
-		c.Znodes.Step(c.Now, protocols.Requested{Client: 1, Request: c.Request, Command: c.Command}, out)
+func (c *ServiceClient) send(out *protocols.Effects) {
+	out.SetTimer(timerRetry, c.Timeout, c.Timeout)
+	if c.ZooKeeper != nil {
+		c.ZooKeeper.Step(c.Now, protocols.Requested{Client: 1, Request: c.Request, Command: c.Command}, out)
 		return
 	}
-	c.Asked = (c.Asked + 1) % len(c.Servers)
-	out.Send(c.Servers[c.Asked], Ask{c.client(), c.Request, c.Command})
+	c.ServerIndex = (c.ServerIndex + 1) % len(c.Servers)
+	out.Send(c.Servers[c.ServerIndex], ServiceRequest{c.clientID(), c.Request, c.Command})
 }
 
-// Free reports whether it can ask.
-func (c *Caller) Free() bool { return c.Ready && !c.Open }
+// IsIdle reports whether it can ask.
+func (c *ServiceClient) IsIdle() bool { return c.Ready && !c.InFlight }

@@ -30,18 +30,18 @@ func (k *keeper) step(event protocols.Event) (all protocols.Effects) {
 }
 
 func newKeeper(guarded bool) *keeper {
-	return &keeper{Bank: &Bank{Self: 1, Guarded: guarded, Balances: map[string]int64{"ann": 100}, Patience: time.Second}}
+	return &keeper{Bank: &Bank{Self: 1, Idempotent: guarded, Balances: map[string]int64{"ann": 100}, RetryInterval: time.Second}}
 }
 
 // order has a bank bring a posting of -30 to some states, one after the other.
 func (k *keeper) order(states ...PostingState) (refused bool) {
-	presumed := map[PostingState]PostingState{Booked: Held, Void: Held}
+	presumed := map[PostingState]PostingState{Booked: Reserved, Cancelled: Reserved}
 	for _, state := range states {
-		for _, effect := range k.step(protocols.Received{From: 9, Message: Order{
-			Posting: Posting{Transfer: 1, Account: "ann", Amount: -30, Other: "bob", Beyond: 2, State: state}, Presumed: presumed[state],
+		for _, effect := range k.step(protocols.Received{From: 9, Message: PostingRequest{
+			Posting: Posting{Transfer: 1, Account: "ann", Amount: -30, OtherAccount: "bob", OtherBank: 2, State: state}, AssumedState: presumed[state],
 		}}) {
 			if send, ok := effect.(protocols.Send); ok {
-				refused = send.Message.(Obeyed).Refused
+				refused = send.Message.(PostingResponse).Refused
 			}
 		}
 	}
@@ -56,23 +56,23 @@ func TestGuards(t *testing.T) {
 		guarded, naked    int64 // what is free in the end
 		refused, gullible bool
 	}{
-		{"in order", []PostingState{Held, Booked}, 70, 70, false, false},
-		{"confirmed twice", []PostingState{Held, Booked, Booked}, 70, 40, false, false},
-		{"tried late", []PostingState{Void, Held}, 100, 70, true, false},
-		{"tried again after the end", []PostingState{Held, Booked, Held}, 70, 40, false, false},
+		{"in order", []PostingState{Reserved, Booked}, 70, 70, false, false},
+		{"confirmed twice", []PostingState{Reserved, Booked, Booked}, 70, 40, false, false},
+		{"tried late", []PostingState{Cancelled, Reserved}, 100, 70, true, false},
+		{"tried again after the end", []PostingState{Reserved, Booked, Reserved}, 70, 40, false, false},
 	} {
 		for _, guarded := range []bool{true, false} {
 			k, free, refused := newKeeper(guarded), test.naked, test.gullible
 			if guarded {
 				free, refused = test.guarded, test.refused
 			}
-			if got := k.order(test.orders...); got != refused || k.free("ann") != free {
-				t.Errorf("%s, guarded %v: refused %v, %d are free, want %v, %d", test.name, guarded, got, k.free("ann"), refused, free)
+			if got := k.order(test.orders...); got != refused || k.availableBalance("ann") != free {
+				t.Errorf("%s, guarded %v: refused %v, %d are free, want %v, %d", test.name, guarded, got, k.availableBalance("ann"), refused, free)
 			}
 			again := newKeeper(guarded)
 			again.disk = k.disk
-			if again.step(protocols.Recovered{Disk: k.disk}); again.free("ann") != free || !slices.Equal(again.Postings, k.Postings) {
-				t.Errorf("%s, guarded %v: after a crash %d are free, and were %d", test.name, guarded, again.free("ann"), free)
+			if again.step(protocols.Recovered{Disk: k.disk}); again.availableBalance("ann") != free || !slices.Equal(again.Postings, k.Postings) {
+				t.Errorf("%s, guarded %v: after a crash %d are free, and were %d", test.name, guarded, again.availableBalance("ann"), free)
 			}
 		}
 	}
@@ -82,9 +82,9 @@ func TestGuards(t *testing.T) {
 func TestNoOverdraft(t *testing.T) {
 	k := newKeeper(true)
 	k.Balances["ann"] = 50
-	k.order(Held)
-	out := k.step(protocols.Received{From: 9, Message: Order{Posting: Posting{Transfer: 2, Account: "ann", Amount: -30, State: Held}}})
-	if _, answer := sent[Obeyed](t, out); !answer.Refused {
+	k.order(Reserved)
+	out := k.step(protocols.Received{From: 9, Message: PostingRequest{Posting: Posting{Transfer: 2, Account: "ann", Amount: -30, State: Reserved}}})
+	if _, answer := sent[PostingResponse](t, out); !answer.Refused {
 		t.Error("30 are reserved twice of 50")
 	}
 }
@@ -92,16 +92,16 @@ func TestNoOverdraft(t *testing.T) {
 // TestOutboxOutlivesCrash: a message is in the outbox with the change, and leaves it when the other bank has it.
 func TestOutboxOutlivesCrash(t *testing.T) {
 	k := newKeeper(true)
-	k.step(protocols.Received{From: 9, Message: Order{Posting: Posting{
-		Transfer: 1, Account: "ann", Amount: -30, Other: "bob", Beyond: 2, Outbox: true, State: Booked,
+	k.step(protocols.Received{From: 9, Message: PostingRequest{Posting: Posting{
+		Transfer: 1, Account: "ann", Amount: -30, OtherAccount: "bob", OtherBank: 2, Outbox: true, State: Booked,
 	}}})
 	again := newKeeper(true)
 	again.disk = k.disk
-	to, order := sent[Order](t, again.step(protocols.Recovered{Disk: k.disk}))
+	to, order := sent[PostingRequest](t, again.step(protocols.Recovered{Disk: k.disk}))
 	if to != 2 || order.Account != "bob" || order.Amount != 30 {
 		t.Errorf("after a crash it sends %+v to %d", order, to)
 	}
-	again.step(protocols.Received{From: 2, Message: Obeyed{Transfer: 1, Account: "bob", State: Booked}})
+	again.step(protocols.Received{From: 2, Message: PostingResponse{Transfer: 1, Account: "bob", State: Booked}})
 	if out := again.step(protocols.TimerFired{Timer: timerOutbox}); len(out) != 0 {
 		t.Errorf("what has arrived is sent again: %v", out)
 	}

@@ -10,13 +10,13 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// zoo has the known bugs of this package (see package mutant).
-type zoo struct{}
+// mutantSet has the known bugs of this package (see package mutant).
+type mutantSet struct{}
 
-func (zoo) Mutants() []protocols.Mutant { return mutants }
+func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
 // Mutants returns the known bugs of applications.
-func Mutants() []protocols.Mutant { return mutant.Of[zoo]() }
+func Mutants() []protocols.Mutant { return mutant.Of[mutantSet]() }
 
 // mutants are errors of applications, whatever service they use. Lessons show some of them as parameters.
 var mutants = []protocols.Mutant{
@@ -28,7 +28,7 @@ var mutants = []protocols.Mutant{
 		Check: protocols.MutantCheck{Protocol: "primarybackup", Violates: "fencing", Steps: 15, Scenario: `
 applications: {lock: [ann, bob], resource: account}
 cluster: {nodes: 1}
-check: {from: 1s, timers: 5, crashes: 0, fires: "look,turn,work"}
+check: {from: 1s, timers: 5, crashes: 0, fires: "poll,hold,work"}
 `},
 		Rule: mutant.AlterState(func(r *Resource) { r.Fenced = false }),
 	},
@@ -38,9 +38,9 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "look,turn,work"}
 		Source:   "Redis, Distributed Locks: DEL is not safe, the owner has to be compared first",
 		Scenario: "locks", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "leases expire in real time, which exploration does not have"},
-		Rule: mutant.AlterState(func(h *Holder) {
+		Rule: mutant.AlterState(func(h *LockClient) {
 			if lease, ok := h.Lock.(*Lease); ok {
-				lease.Careless = true
+				lease.SkipOwnerCheck = true
 			}
 		}),
 	},
@@ -50,9 +50,9 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "look,turn,work"}
 		Source:   "Gray, Cheriton: Leases (SOSP 1989): a clock that is slow at the holder",
 		Scenario: "configuration", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "leases expire in real time, which exploration does not have"},
-		Rule: mutant.After(func(_ *Holder, _ protocols.Event, effects *protocols.Effects) {
+		Rule: mutant.After(func(_ *LockClient, _ protocols.Event, effects *protocols.Effects) {
 			for i, effect := range *effects {
-				if set, ok := effect.(protocols.SetTimer); ok && set.Timer == timerLapse {
+				if set, ok := effect.(protocols.SetTimer); ok && set.Timer == timerLeaseExpiry {
 					set.Min, set.Max = set.Min*3/2, set.Max*3/2
 					(*effects)[i] = set
 				}
@@ -68,10 +68,10 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "look,turn,work"}
 		Rule: func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 			w, works := m.Inner.(*Worker)
 			received, _ := event.(protocols.Received)
-			if done, ok := received.Message.(Done); works && ok && done.Do == (Do{Shard: w.Shard, Instant: w.Doing}) {
-				w.Doing = 0
-				out.CancelTimer(timerDone)
-				out.CancelTimer(timerLapse)
+			if done, ok := received.Message.(RunResult); works && ok && done.Request == (RunRequest{Shard: w.Shard, Instant: w.Running}) {
+				w.Running = 0
+				out.CancelTimer(timerRun)
+				out.CancelTimer(timerLeaseExpiry)
 				return
 			}
 			m.Inner.Step(now, event, out)
@@ -123,7 +123,7 @@ check: {from: 1s, operations: 2, crashes: 1}
 		Source:   "Java's networkaddress.cache.ttl, by which a name that was looked up once may be kept for ever",
 		Scenario: "service-registry", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "what a balancer knows shows at last, and sessions go on for ever"},
-		Rule:  mutant.AlterSent(func(call *zookeeper.Call) { call.Watch = false }),
+		Rule:  mutant.AlterSent(func(call *zookeeper.Request) { call.Watch = false }),
 	},
 	{
 		Name: "revision-skipped", Property: "versions-all",
@@ -136,13 +136,13 @@ applications: {publisher: admin, subscriber: s1}
 cluster: {nodes: 1}
 check: {from: 1s, timers: 1, idle: 7, crashes: 0}
 `},
-		Rule: mutant.Before(func(f *Follower, event protocols.Event) protocols.Event {
-			key, reads := f.Setting.(*Key)
+		Rule: mutant.Before(func(f *ConfigClient, event protocols.Event) protocols.Event {
+			key, reads := f.Source.(*KeySource)
 			fired, _ := event.(protocols.TimerFired)
-			if reads && key.Each && f.Notes == notes.ConfigLearned && key.Caller.Open && fired.Timer == timerAgain {
+			if reads && key.KeepsEveryVersion && f.NoteKind == notes.ConfigLearned && key.Client.InFlight && fired.Timer == timerRetry {
 				key.Version++
-				key.Caller.Open = false
-				key.Ask(false, 0, new(protocols.Effects))
+				key.Client.InFlight = false
+				key.Request(false, 0, new(protocols.Effects))
 			}
 			return event
 		}),
@@ -153,11 +153,11 @@ check: {from: 1s, timers: 1, idle: 7, crashes: 0}
 func forgetCancel(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	b, ok := m.Inner.(*Bank)
 	received, _ := event.(protocols.Received)
-	order, _ := received.Message.(Order)
-	if !ok || order.State != Void || b.find(order.Transfer, order.Account, false) >= 0 {
+	order, _ := received.Message.(PostingRequest)
+	if !ok || order.State != Cancelled || b.find(order.Transfer, order.Account, false) >= 0 {
 		m.Inner.Step(now, event, out)
 		return
 	}
 	out.Note(protocols.Note{Kind: notes.Decided, Slot: uint64(order.Transfer), Text: notes.Abort, Value: order.Posting})
-	out.Send(received.From, Obeyed{Transfer: order.Transfer, Account: order.Account, State: order.State})
+	out.Send(received.From, PostingResponse{Transfer: order.Transfer, Account: order.Account, State: order.State})
 }

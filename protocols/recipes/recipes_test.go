@@ -37,25 +37,25 @@ func TestCallerAsksAnew(t *testing.T) {
 		if !kept {
 			disk = protocols.Disk{Serial: disk.Serial + 1}
 		}
-		c := Caller{Self: 4, Servers: []protocols.NodeID{1, 2, 3}, Patience: time.Second}
+		c := ServiceClient{Self: 4, Servers: []protocols.NodeID{1, 2, 3}, Timeout: time.Second}
 		var out protocols.Effects
 		c.Step(0, protocols.Recovered{Disk: disk}, &out)
 		disk.Apply(out[0].(protocols.Persist).Writes[0])
-		if _, ready := c.Step(0, protocols.Persisted{Mark: 1}, &out); !ready || !c.Free() {
+		if _, ready := c.Step(0, protocols.Persisted{Mark: 1}, &out); !ready || !c.IsIdle() {
 			t.Fatal("it is not ready when its life is on the disk")
 		}
 		out = nil
-		c.Ask(kv.Command{Op: kv.Get, Key: "x"}, &out)
-		first, ask := sent[Ask](t, out)
+		c.Submit(kv.Command{Op: kv.Get, Key: "x"}, &out)
+		first, ask := sent[ServiceRequest](t, out)
 		if ask.Client <= last || ask.Client <= protocols.MaxClientID {
 			t.Errorf("life %d asks as client %d, the one before was %d", life, ask.Client, last)
 		}
-		if _, ready := c.Step(0, protocols.Received{From: 1, Message: Answer{Client: last, Request: ask.Request}}, &out); ready {
+		if _, ready := c.Step(0, protocols.Received{From: 1, Message: ServiceResponse{Client: last, Request: ask.Request}}, &out); ready {
 			t.Error("it takes the answer to an earlier life")
 		}
 		out = nil
-		c.Step(0, protocols.TimerFired{Timer: timerAgain}, &out)
-		if second, again := sent[Ask](t, out); second == first || again != ask {
+		c.Step(0, protocols.TimerFired{Timer: timerRetry}, &out)
+		if second, again := sent[ServiceRequest](t, out); second == first || again != ask {
 			t.Errorf("without an answer of %d it asks %d for %v", first, second, again)
 		}
 		last = ask.Client
@@ -87,7 +87,7 @@ func TestResourceForgetsNoToken(t *testing.T) {
 	disk.Apply(persist.Writes[0])
 	r = Resource{Fenced: true}
 	r.Step(0, protocols.Recovered{Disk: disk}, &out)
-	if got := noted(write(4)); len(got) != 1 || got[0] != Refused {
+	if got := noted(write(4)); len(got) != 1 || got[0] != TokenRejected {
 		t.Errorf("after a crash an older token: %v", got)
 	}
 	if got := noted(write(5)); len(got) != 1 || got[0] != notes.TokenAccepted {
@@ -98,7 +98,7 @@ func TestResourceForgetsNoToken(t *testing.T) {
 // TestClocksMayShowAnything: what is due is judged by a clock that is far behind the true time, and was
 // put back before its beginning.
 func TestClocksMayShowAnything(t *testing.T) {
-	o := Outside{Every: Every(time.Second)}
+	o := JobTarget{Interval: FixedInterval(time.Second)}
 	for _, now := range []time.Duration{-10 * time.Second, 0, 3 * time.Second, -time.Second} {
 		var out protocols.Effects
 		o.Step(now, protocols.Recovered{}, &out)
@@ -117,13 +117,13 @@ func TestTriggerRepeatsWhatFailed(t *testing.T) {
 		failure string
 		again   time.Duration
 	}{{1, "", 5}, {2, "full", 2}, {3, "", 2}, {4, "full", 4}, {4, "", 2}, {2, "", 5}} {
-		row.Doing = run.instant
-		row.ended(0, run.failure)
-		if !row.Obey("trigger") || row.Again != run.again {
-			t.Errorf("after instant %d (%q) it is done again for %d, and must be for %d", run.instant, run.failure, row.Again, run.again)
+		row.Running = run.instant
+		row.endRun(0, run.failure)
+		if !row.ApplyCommand("trigger") || row.Rerun != run.again {
+			t.Errorf("after instant %d (%q) it is done again for %d, and must be for %d", run.instant, run.failure, row.Rerun, run.again)
 		}
 	}
-	if row.Obey("tigger") {
+	if row.ApplyCommand("tigger") {
 		t.Error("it obeys what is no order")
 	}
 }
@@ -133,7 +133,7 @@ func TestTriggerRepeatsWhatFailed(t *testing.T) {
 func TestBrokerDeliversAtLeastOnce(t *testing.T) {
 	const producer, consumer = 1, 2
 	var disk protocols.Disk
-	b := &Broker{Patience: time.Second}
+	b := &Broker{RedeliveryInterval: time.Second}
 	step := func(event protocols.Event, want ...protocols.NodeID) {
 		t.Helper()
 		var out protocols.Effects
@@ -151,12 +151,12 @@ func TestBrokerDeliversAtLeastOnce(t *testing.T) {
 			t.Errorf("after %T it sends to %v, want %v", event, got, want)
 		}
 	}
-	step(protocols.Received{From: producer, Message: Publish{To: consumer, Order: Order{Posting: Posting{Transfer: 7}}}})
+	step(protocols.Received{From: producer, Message: Publish{To: consumer, Request: PostingRequest{Posting: Posting{Transfer: 7}}}})
 	step(protocols.TimerFired{Timer: timerRedeliver})
 	step(protocols.Persisted{Mark: 1}, producer, consumer)
 	step(protocols.TimerFired{Timer: timerRedeliver}, consumer)
-	b = &Broker{Patience: time.Second}
+	b = &Broker{RedeliveryInterval: time.Second}
 	step(protocols.Recovered{Disk: disk}, producer, consumer)
-	step(protocols.Received{From: consumer, Message: Obeyed{Transfer: 7}})
+	step(protocols.Received{From: consumer, Message: PostingResponse{Transfer: 7}})
 	step(protocols.TimerFired{Timer: timerRedeliver})
 }

@@ -12,26 +12,26 @@ import (
 // TestRelayHandsOnAnew: a request under way at a node whose connection breaks goes to another one,
 // and a late answer to an earlier request is no answer to the present one.
 func TestRelayHandsOnAnew(t *testing.T) {
-	r := Relay{Behind: []protocols.NodeID{2, 3, 4}, Patience: time.Second}
+	r := Proxy{Backends: []protocols.NodeID{2, 3, 4}, FailTimeout: time.Second}
 	step := func(event protocols.Event) (out protocols.Effects) {
 		r.Step(0, event, &out)
 		return out
 	}
-	first, ask := sent[Ask](t, step(protocols.Requested{Client: 7, Request: 1}))
-	if other, again := sent[Ask](t, step(protocols.Disconnected{Peer: first})); other == first || again != ask {
+	first, ask := sent[ServiceRequest](t, step(protocols.Requested{Client: 7, Request: 1}))
+	if other, again := sent[ServiceRequest](t, step(protocols.Disconnected{Peer: first})); other == first || again != ask {
 		t.Errorf("when %d is gone it asks %d for %v", first, other, again)
 	}
-	if out := step(protocols.Received{From: 3, Message: Answer{Client: 7, Request: 1}}); len(out) != 1 {
+	if out := step(protocols.Received{From: 3, Message: ServiceResponse{Client: 7, Request: 1}}); len(out) != 1 {
 		t.Errorf("it does not hand the answer on: %v", out)
 	}
-	if kept, _ := sent[Ask](t, step(protocols.Requested{Client: 8, Request: 1})); kept == first {
+	if kept, _ := sent[ServiceRequest](t, step(protocols.Requested{Client: 8, Request: 1})); kept == first {
 		t.Errorf("it asks %d, which is gone", kept)
 	}
-	step(protocols.TimerFired{Timer: protocols.Timer{Name: timerBack, Key: uint64(first)}})
-	if back, _ := sent[Ask](t, step(protocols.Requested{Client: 7, Request: 2})); back != first {
+	step(protocols.TimerFired{Timer: protocols.Timer{Name: timerFailTimeout, Key: uint64(first)}})
+	if back, _ := sent[ServiceRequest](t, step(protocols.Requested{Client: 7, Request: 2})); back != first {
 		t.Errorf("the client's requests go to %d, and went to %d before that was gone", back, first)
 	}
-	if out := step(protocols.Received{From: 3, Message: Answer{Client: 7, Request: 1}}); len(out) != 0 {
+	if out := step(protocols.Received{From: 3, Message: ServiceResponse{Client: 7, Request: 1}}); len(out) != 0 {
 		t.Errorf("it hands on the answer to an earlier request: %v", out)
 	}
 }
@@ -39,7 +39,7 @@ func TestRelayHandsOnAnew(t *testing.T) {
 // TestGateKeepsRoomForWhoeverChangesSomething: when the line is full a reader gets a plain page at once, and
 // a writer waits for the turn that it has among all others.
 func TestGateKeepsRoomForWhoeverChangesSomething(t *testing.T) {
-	g := Gate{Service: &Web{Sessions: kv.NewKV()}, Takes: time.Second, Line: 2}
+	g := Throttle{Service: &WebServer{Sessions: kv.NewKV()}, ServiceTime: time.Second, MaxQueue: 2}
 	var out protocols.Effects
 	ask := func(client protocols.ClientID, op kv.Op) {
 		g.Step(0, protocols.Requested{Client: client, Request: 1, Command: kv.Command{Op: op, Key: "x", Value: "1"}}, &out)

@@ -10,46 +10,46 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// Web is a web server that keeps its users' sessions in memory: a key is a session. Other
+// WebServer is a web server that keeps its users' sessions in memory: a key is a session. Other
 // servers learn what it told a user, if at all, only when its messages arrive. It starts
 // empty at each boot.
-type Web struct {
+type WebServer struct {
 	Sessions protocols.StateMachine
-	// Others are the servers it notifies of each change, nil if none.
-	Others []protocols.NodeID
+	// Peers are the servers it notifies of each change, nil if none.
+	Peers []protocols.NodeID
 }
 
-// Copy tells another web server of a change.
-type Copy struct{ Command protocols.Command }
+// SessionUpdate tells another web server of a change.
+type SessionUpdate struct{ Command protocols.Command }
 
 // Copied notes that a web server has applied a change that another one sent it.
 const Copied protocols.NoteKind = "copied"
 
 // StateMachine implements protocols.Replica.
-func (w *Web) StateMachine() protocols.StateMachine { return w.Sessions }
+func (w *WebServer) StateMachine() protocols.StateMachine { return w.Sessions }
 
 // Step implements protocols.Node.
-func (w *Web) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+func (w *WebServer) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Requested:
 		result, reads := w.Sessions.Query(e.Command)
 		if !reads {
 			result = w.Sessions.Apply(e.Command)
-			for _, other := range w.Others {
-				out.Send(other, Copy{e.Command})
+			for _, other := range w.Peers {
+				out.Send(other, SessionUpdate{e.Command})
 			}
 		}
 		out.Reply(e.Client, e.Request, result)
 	case protocols.Received:
-		if change, ok := e.Message.(Copy); ok {
+		if change, ok := e.Message.(SessionUpdate); ok {
 			w.Sessions.Apply(change.Command)
 			out.Note(protocols.Note{Kind: Copied})
 		}
 	}
 }
 
-// web describes the recipe.
-func web() Recipe {
+// webRecipe describes the recipe.
+func webRecipe() Recipe {
 	parameters := []protocols.Parameter{
 		{
 			Name: "sessions", Default: "central", Choices: []string{"sticky", "replicated", "central"},
@@ -60,41 +60,41 @@ func web() Recipe {
 		registryParameter,
 	}
 	return Recipe{
-		Name: "web", Alone: true, Summary: "serves users on the web, who have sessions", Parameters: parameters,
+		Name: "web", Standalone: true, Summary: "serves users on the web, who have sessions", Parameters: parameters,
 		Types: protocols.Types{
-			"recipes.Web":    (*Web)(nil),
-			"recipes.Copy":   Copy{},
-			"recipes.Relay":  (*Relay)(nil),
-			"recipes.Gate":   (*Gate)(nil),
-			"recipes.Listed": (*Listed)(nil),
+			"recipes.WebServer":    (*WebServer)(nil),
+			"recipes.SessionUpdate":   SessionUpdate{},
+			"recipes.Proxy":  (*Proxy)(nil),
+			"recipes.Throttle":   (*Throttle)(nil),
+			"recipes.ServiceDiscovery": (*ServiceDiscovery)(nil),
 		}, Notes: []protocols.NoteKind{Copied, Degraded, notes.ConfigPublished},
-		New: func(p *Place) protocols.Node {
+		New: func(p *Environment) protocols.Node {
 			memory := p.Machine
-			if p.Znodes {
+			if p.IsZooKeeper {
 				memory = kv.NewKV()
 			}
-			node := protocols.Node(&Web{Sessions: memory})
+			node := protocols.Node(&WebServer{Sessions: memory})
 			switch p.Parameters["sessions"] {
 			case "replicated":
-				node.(*Web).Others = slices.DeleteFunc(slices.Clone(p.Applications["web"]), func(id protocols.NodeID) bool { return id == p.Self })
+				node.(*WebServer).Peers = slices.DeleteFunc(slices.Clone(p.Applications["web"]), func(id protocols.NodeID) bool { return id == p.Self })
 			case "central":
 				if len(p.Servers) == 0 {
 					p.Fail("sessions", "sticky or replicated, because there is no service to keep them")
 				}
-				if node = p.relay(p.Servers); p.Znodes {
-					users := p.session(20 * p.Tick)
-					users.Follows = "/"
-					node = &zookeeper.Client{Session: users, Stale: p.Parameters["reads"] == "local"}
+				if node = p.newProxy(p.Servers); p.IsZooKeeper {
+					users := p.newSession(20 * p.Tick)
+					users.RecursiveWatch = "/"
+					node = &zookeeper.Client{Session: users, SkipSync: p.Parameters["reads"] == "local"}
 				}
 			}
 			if capacity := p.Number("capacity", 0); capacity > 0 {
-				gate := &Gate{Service: node, Takes: p.Tick / time.Duration(capacity)}
+				gate := &Throttle{Service: node, ServiceTime: p.Tick / time.Duration(capacity)}
 				if p.Parameters["overload"] == "plain" {
-					gate.Line = int(capacity)
+					gate.MaxQueue = int(capacity)
 				}
 				node = gate
 			}
-			return &Desk{Service: p.registered(node), Servers: protocols.NodeID(len(p.Servers))}
+			return &Gateway{Service: p.withDiscovery(node), Servers: protocols.NodeID(len(p.Servers))}
 		},
 	}
 }

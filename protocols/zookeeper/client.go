@@ -12,14 +12,14 @@ import (
 // values and keeps them in znodes, as an application would; see Reading and Writing.
 type Client struct {
 	Session Session
-	// Stale has it read without a sync first.
-	Stale bool
-	// Errands are its unanswered requests, in order.
-	Errands []Errand
+	// SkipSync has it read without a sync first.
+	SkipSync bool
+	// Pending are its unanswered requests, in order.
+	Pending []PendingCommand
 }
 
-// Errand is one command on its way.
-type Errand struct {
+// PendingCommand is one command on its way.
+type PendingCommand struct {
 	Client  protocols.ClientID
 	Request uint64
 	Command protocols.Command
@@ -35,64 +35,64 @@ func (c *Client) Step(now time.Duration, event protocols.Event, out *protocols.E
 	told, _ := c.Session.Step(now, event, out)
 	for _, what := range told {
 		switch t := what.(type) {
-		case Answer:
-			c.answered(now, &t, out)
-		case Lost:
-			c.lost(&t)
+		case Response:
+			c.onResponse(now, &t, out)
+		case ConnectionLoss:
+			c.onConnectionLoss(&t)
 		}
 	}
 	if e, ok := event.(protocols.Requested); ok {
-		c.Errands = append(c.Errands, Errand{Client: e.Client, Request: e.Request, Command: e.Command})
+		c.Pending = append(c.Pending, PendingCommand{Client: e.Client, Request: e.Request, Command: e.Command})
 	}
-	for i := range c.Errands {
-		if e := &c.Errands[i]; e.Xid == 0 {
-			if !c.Stale {
-				c.Session.Call(now, tree.Operation{Op: tree.Sync, Path: "/"}, false, out)
+	for i := range c.Pending {
+		if e := &c.Pending[i]; e.Xid == 0 {
+			if !c.SkipSync {
+				c.Session.Submit(now, tree.Operation{Op: tree.Sync, Path: "/"}, false, out)
 			}
-			e.Xid, _ = c.Session.Call(now, Reading(e.Command), false, out)
+			e.Xid, _ = c.Session.Submit(now, ReadOperation(e.Command), false, out)
 		}
 	}
 }
 
-// answered goes on with the errand that waited for an answer.
-func (c *Client) answered(now time.Duration, a *Answer, out *protocols.Effects) {
-	at := slices.IndexFunc(c.Errands, func(e Errand) bool { return e.Xid == a.Xid })
+// onResponse goes on with the errand that waited for an answer.
+func (c *Client) onResponse(now time.Duration, a *Response, out *protocols.Effects) {
+	at := slices.IndexFunc(c.Pending, func(e PendingCommand) bool { return e.Xid == a.Xid })
 	if at < 0 {
 		return
 	}
-	e := &c.Errands[at]
+	e := &c.Pending[at]
 	if e.Writing {
-		if e.Writing = false; slices.ContainsFunc(a.Result.Parts, func(part tree.Result) bool { return Overtaken(part.Code) }) {
+		if e.Writing = false; slices.ContainsFunc(a.Result.Parts, func(part tree.Result) bool { return IsConflict(part.Code) }) {
 			e.Xid = 0
 			return
 		}
 		if a.Result.Failed() { // and would again: no node can have such a name
 			out.Refuse(e.Client, e.Request, protocols.Unsupported)
-			c.Errands = slices.Delete(c.Errands, at, at+1)
+			c.Pending = slices.Delete(c.Pending, at, at+1)
 			return
 		}
 	} else {
 		var write tree.Operation
 		var changes bool
-		if write, e.Result, changes = Writing(e.Command, a.Result.Parts); changes {
-			e.Xid, e.Writing = c.Session.Call(now, write, false, out)
+		if write, e.Result, changes = WriteOperation(e.Command, a.Result.Parts); changes {
+			e.Xid, e.Writing = c.Session.Submit(now, write, false, out)
 			return
 		}
 	}
 	out.Reply(e.Client, e.Request, e.Result)
-	c.Errands = slices.Delete(c.Errands, at, at+1)
+	c.Pending = slices.Delete(c.Pending, at, at+1)
 }
 
-// lost restarts what was only a read. The outcome of a write is unknown.
-func (c *Client) lost(l *Lost) {
-	for _, call := range l.Calls {
-		at := slices.IndexFunc(c.Errands, func(e Errand) bool { return e.Xid == call.Xid })
+// onConnectionLoss restarts what was only a read. The outcome of a write is unknown.
+func (c *Client) onConnectionLoss(l *ConnectionLoss) {
+	for _, call := range l.Requests {
+		at := slices.IndexFunc(c.Pending, func(e PendingCommand) bool { return e.Xid == call.Xid })
 		switch {
 		case at < 0:
-		case c.Errands[at].Writing:
-			c.Errands = slices.Delete(c.Errands, at, at+1)
+		case c.Pending[at].Writing:
+			c.Pending = slices.Delete(c.Pending, at, at+1)
 		default:
-			c.Errands[at].Xid = 0
+			c.Pending[at].Xid = 0
 		}
 	}
 }

@@ -21,10 +21,10 @@ func TestClientGivesUp(t *testing.T) {
 		{tree.Result{Op: tree.Create, Code: tree.NoNode}, true}, // what was above it is gone
 		{tree.Result{Op: tree.Delete, Code: tree.BadArguments}, false},
 	} {
-		client := Client{Errands: []Errand{{Client: 1, Request: 2, Command: kv.Command{Op: kv.Put, Key: "a//b"}, Xid: 3, Writing: true}}}
+		client := Client{Pending: []PendingCommand{{Client: 1, Request: 2, Command: kv.Command{Op: kv.Put, Key: "a//b"}, Xid: 3, Writing: true}}}
 		var out protocols.Effects
-		client.answered(0, &Answer{Xid: 3, Result: tree.Result{Op: tree.Multi, Parts: []tree.Result{c.part}}}, &out)
-		if again := len(client.Errands) == 1 && client.Errands[0].Xid == 0 && len(out) == 0; again != c.again {
+		client.onResponse(0, &Response{Xid: 3, Result: tree.Result{Op: tree.Multi, Parts: []tree.Result{c.part}}}, &out)
+		if again := len(client.Pending) == 1 && client.Pending[0].Xid == 0 && len(out) == 0; again != c.again {
 			t.Errorf("after %+v it tries again: %v", c.part, again)
 		}
 		if !c.again && (len(out) != 1 || out[0].(protocols.Reply).Refusal != protocols.Unsupported) {
@@ -39,7 +39,7 @@ func TestClientPauses(t *testing.T) {
 	s := Session{Self: 4, Servers: []protocols.NodeID{1, 2, 3}, Timeout: 2000}
 	var out protocols.Effects
 	s.Step(0, protocols.Recovered{}, &out)
-	s.Step(0, protocols.Received{From: s.Server, Message: Welcome{Secret: s.secret(), Timeout: 2000, Session: 7}}, &out)
+	s.Step(0, protocols.Received{From: s.Server, Message: ConnectResponse{Secret: s.secret(), Timeout: 2000, Session: 7}}, &out)
 	for i := range 4 {
 		told, _ := s.Step(0, protocols.Disconnected{Peer: s.Server}, &out)
 		if first := len(told) == 1; first != (i == 0) {

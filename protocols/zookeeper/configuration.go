@@ -11,8 +11,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Spec says where a server is, and whether it votes, as ZooKeeper's configurations do.
-type Spec struct {
+// ServerSpec says where a server is, and whether it votes, as ZooKeeper's configurations do.
+type ServerSpec struct {
 	ID protocols.NodeID
 	// Address is host:port:electionPort, or several of these separated by |. Client is
 	// host:port, or "" if it is not advertised.
@@ -21,7 +21,7 @@ type Spec struct {
 }
 
 // String returns the line of a configuration.
-func (s Spec) String() string {
+func (s ServerSpec) String() string {
 	role, client := ":participant", ""
 	if s.Observer {
 		role = ":observer"
@@ -33,7 +33,7 @@ func (s Spec) String() string {
 }
 
 // ports returns the ports nobody else may use. Port 0 is none.
-func (s *Spec) ports() []string {
+func (s *ServerSpec) ports() []string {
 	all := []string{s.Client}
 	for address := range strings.SplitSeq(s.Address, "|") {
 		election := strings.LastIndexByte(address, ':')
@@ -44,7 +44,7 @@ func (s *Spec) ports() []string {
 }
 
 // parseSpec reads server.N=host:port:electionPort[:role][;[host:]clientPort].
-func parseSpec(text string) (s Spec, ok bool) {
+func parseSpec(text string) (s ServerSpec, ok bool) {
 	name, value, _ := strings.Cut(strings.TrimSpace(text), "=")
 	number, isServer := strings.CutPrefix(strings.TrimSpace(name), "server.")
 	id, err := strconv.ParseUint(number, 10, 16)
@@ -96,20 +96,20 @@ func isAddress(text string) bool {
 
 // parseSpecs reads specs separated by newlines or commas. It reports false if one is
 // invalid or a server has two.
-func parseSpecs(text string) (all []Spec, ok bool) {
+func parseSpecs(text string) (all []ServerSpec, ok bool) {
 	for part := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == '\n' }) {
 		s, ok := parseSpec(part)
-		if !ok || slices.ContainsFunc(all, func(other Spec) bool { return other.ID == s.ID }) {
+		if !ok || slices.ContainsFunc(all, func(other ServerSpec) bool { return other.ID == s.ID }) {
 			return nil, false
 		}
 		all = append(all, s)
 	}
-	slices.SortFunc(all, func(a, b Spec) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(all, func(a, b ServerSpec) int { return cmp.Compare(a.ID, b.ID) })
 	return all, true
 }
 
-// textOf returns the text of a configuration, without its version.
-func textOf(all []Spec) string {
+// formatSpecs returns the text of a configuration, without its version.
+func formatSpecs(all []ServerSpec) string {
 	var text strings.Builder
 	for _, s := range all {
 		text.WriteString(s.String() + "\n")
@@ -118,7 +118,7 @@ func textOf(all []Spec) string {
 }
 
 // votersOf returns the voters of a configuration.
-func votersOf(all []Spec) (voters []protocols.NodeID) {
+func votersOf(all []ServerSpec) (voters []protocols.NodeID) {
 	for _, s := range all {
 		if !s.Observer {
 			voters = append(voters, s.ID)
@@ -128,7 +128,7 @@ func votersOf(all []Spec) (voters []protocols.NodeID) {
 }
 
 // apply returns a configuration after a change, or the error that ZooKeeper has for it.
-func (m *MemberChange) apply(all []Spec) ([]Spec, tree.Code) {
+func (m *ReconfigRequest) apply(all []ServerSpec) ([]ServerSpec, tree.Code) {
 	if m.Members != "" {
 		all, ok := parseSpecs(m.Members)
 		if !ok || len(votersOf(all)) < 2 {
@@ -142,21 +142,21 @@ func (m *MemberChange) apply(all []Spec) ([]Spec, tree.Code) {
 		if err != nil {
 			return nil, tree.BadArguments
 		}
-		all = slices.DeleteFunc(all, func(s Spec) bool { return int64(s.ID) == number })
+		all = slices.DeleteFunc(all, func(s ServerSpec) bool { return int64(s.ID) == number })
 	}
 	joining, ok := parseSpecs(m.Joining)
 	if !ok {
 		return nil, tree.BadArguments
 	}
 	for _, s := range joining {
-		all = slices.DeleteFunc(all, func(other Spec) bool { return other.ID == s.ID })
-		taken := func(other Spec) bool {
+		all = slices.DeleteFunc(all, func(other ServerSpec) bool { return other.ID == s.ID })
+		taken := func(other ServerSpec) bool {
 			return slices.ContainsFunc(other.ports(), func(port string) bool { return slices.Contains(s.ports(), port) })
 		}
 		if s.Client == "" || slices.ContainsFunc(all, taken) {
 			return nil, tree.BadArguments
 		}
-		at, _ := slices.BinarySearchFunc(all, s.ID, func(s Spec, id protocols.NodeID) int { return cmp.Compare(s.ID, id) })
+		at, _ := slices.BinarySearchFunc(all, s.ID, func(s ServerSpec, id protocols.NodeID) int { return cmp.Compare(s.ID, id) })
 		all = slices.Insert(all, at, s)
 	}
 	if len(votersOf(all)) < 2 {

@@ -11,7 +11,7 @@ import (
 // watchSubmittedBatch runs at every tick of a follower.
 func (s *Server) watchSubmittedBatch() {
 	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok {
-		reporter.ForwardedWrites().OnTick(s.LedBy, sizeOfEntries(s.Queue[:s.Handed]))
+		reporter.ForwardedWrites().OnTick(s.Leader, sizeOfEntries(s.Queue[:s.InFlight]))
 	}
 }
 

@@ -13,16 +13,16 @@ import (
 // effect if no znode has changed since; otherwise the client has been overtaken (see Overtaken) and
 // starts over. Both the simulated Client and the real ones do this.
 
-// guard is a znode that every ensemble has, and whose version counts the keys that were deleted. A
+// guardPath is a znode that every ensemble has, and whose version counts the keys that were deleted. A
 // znode that is deleted and created again can have the version that was read, and ZooKeeper has no
 // check against that. So every write checks the guard, too. Other programs' deletions are not counted.
-const guard = "/zookeeper"
+const guardPath = "/zookeeper"
 
-// path returns where a key is kept.
-func path(key string) string { return "/" + key }
+// keyPath returns where a key is kept.
+func keyPath(key string) string { return "/" + key }
 
-// keys returns the keys that a command touches, each once.
-func keys(command protocols.Command) (list []string) {
+// commandKeys returns the keys that a command touches, each once.
+func commandKeys(command protocols.Command) (list []string) {
 	if one, single := command.(kv.Command); single {
 		return []string{one.Key}
 	}
@@ -35,20 +35,20 @@ func keys(command protocols.Command) (list []string) {
 	return list
 }
 
-// Reading returns the operation that reads what a command touches: the values of its keys
+// ReadOperation returns the operation that reads what a command touches: the values of its keys
 // and, unless it is a Get, the guard and whether their ancestors exist (GetChildren).
-func Reading(command protocols.Command) tree.Operation {
+func ReadOperation(command protocols.Command) tree.Operation {
 	read := tree.Operation{Op: tree.MultiRead}
 	if one, single := command.(kv.Command); single && one.Op == kv.Get {
-		read.Parts = []tree.Operation{{Op: tree.GetData, Path: path(one.Key)}}
+		read.Parts = []tree.Operation{{Op: tree.GetData, Path: keyPath(one.Key)}}
 		return read
 	}
-	read.Parts = []tree.Operation{{Op: tree.GetData, Path: guard}} // first, in case the parts are read one by one
-	for _, key := range keys(command) {
-		read.Parts = append(read.Parts, tree.Operation{Op: tree.GetData, Path: path(key)})
+	read.Parts = []tree.Operation{{Op: tree.GetData, Path: guardPath}} // first, in case the parts are read one by one
+	for _, key := range commandKeys(command) {
+		read.Parts = append(read.Parts, tree.Operation{Op: tree.GetData, Path: keyPath(key)})
 	}
-	for _, key := range keys(command) {
-		for above := parent(path(key)); above != "/"; above = parent(above) {
+	for _, key := range commandKeys(command) {
+		for above := parent(keyPath(key)); above != "/"; above = parent(above) {
 			if !slices.ContainsFunc(read.Parts, func(part tree.Operation) bool { return part.Path == above }) {
 				read.Parts = append(read.Parts, tree.Operation{Op: tree.GetChildren, Path: above})
 			}
@@ -57,21 +57,21 @@ func Reading(command protocols.Command) tree.Operation {
 	return read
 }
 
-// Writing returns the result of a command, given the answers to the parts of its Reading,
+// WriteOperation returns the result of a command, given the answers to the parts of its Reading,
 // and the operation that applies it. If that changes nothing, it only confirms what was
 // read, which a client that read everything at once can skip.
-func Writing(command protocols.Command, read []tree.Result) (write tree.Operation, result protocols.Result, changes bool) {
-	w := writer{there: map[string]bool{"/": true}}
+func WriteOperation(command protocols.Command, read []tree.Result) (write tree.Operation, result protocols.Result, changes bool) {
+	w := multiBuilder{exists: map[string]bool{"/": true}}
 	before, after := kv.NewKV(), kv.NewKV()
-	names := keys(command)
-	parts, guarded := Reading(command).Parts, read[0]
+	names := commandKeys(command)
+	parts, guarded := ReadOperation(command).Parts, read[0]
 	if len(parts) > len(names) {
-		w.parts = []tree.Operation{{Op: tree.Check, Path: guard, Version: guarded.Stat.Version}}
+		w.parts = []tree.Operation{{Op: tree.Check, Path: guardPath, Version: guarded.Stat.Version}}
 		parts, read = parts[1:], read[1:]
 	}
 	for i, part := range parts {
-		w.there[part.Path] = read[i].Code != tree.NoNode
-		if i < len(names) && w.there[part.Path] {
+		w.exists[part.Path] = read[i].Code != tree.NoNode
+		if i < len(names) && w.exists[part.Path] {
 			before.Values[names[i]] = read[i].Data
 		}
 	}
@@ -81,17 +81,17 @@ func Writing(command protocols.Command, read []tree.Result) (write tree.Operatio
 	for i, key := range names {
 		old, was := before.Values[key]
 		value, is := after.Values[key]
-		part := tree.Operation{Op: tree.Check, Path: path(key), Version: read[i].Stat.Version}
+		part := tree.Operation{Op: tree.Check, Path: keyPath(key), Version: read[i].Stat.Version}
 		switch {
 		case !was && !is:
-			w.miss(part.Path)
+			w.checkAbsent(part.Path)
 			continue
-		case !w.there[part.Path]:
+		case !w.exists[part.Path]:
 			w.create(part.Path, value)
 			changes = true
 			continue
 		case !is:
-			part.Op, w.there[part.Path] = tree.Delete, false
+			part.Op, w.exists[part.Path] = tree.Delete, false
 			deletes = true
 		case !was || old != value: // it was made because something is to be below it
 			part.Op, part.Data = tree.SetData, value
@@ -100,42 +100,42 @@ func Writing(command protocols.Command, read []tree.Result) (write tree.Operatio
 		w.parts = append(w.parts, part)
 	}
 	if deletes {
-		w.parts = append(w.parts, tree.Operation{Op: tree.SetData, Path: guard, Data: guarded.Data, Version: -1})
+		w.parts = append(w.parts, tree.Operation{Op: tree.SetData, Path: guardPath, Data: guarded.Data, Version: -1})
 	}
 	return tree.Operation{Op: tree.Multi, Parts: w.parts}, result, changes
 }
 
-// writer collects the parts of a Multi, and knows which znodes exist after them.
-type writer struct {
-	parts []tree.Operation
-	there map[string]bool
+// multiBuilder collects the parts of a Multi, and knows which znodes exist after them.
+type multiBuilder struct {
+	parts  []tree.Operation
+	exists map[string]bool
 }
 
 // create makes a znode and its ancestors.
-func (w *writer) create(path, value string) {
-	if above := parent(path); !w.there[above] {
+func (w *multiBuilder) create(path, value string) {
+	if above := parent(path); !w.exists[above] {
 		w.create(above, "")
 	}
-	w.there[path] = true
-	w.parts = append(w.parts, tree.Operation{Op: tree.Create, Path: path, Data: value, ACL: tree.Open()})
+	w.exists[path] = true
+	w.parts = append(w.parts, tree.Operation{Op: tree.Create, Path: path, Data: value, ACL: tree.OpenACL()})
 }
 
-// miss makes a Multi fail if a missing znode now exists, which only creating it can detect.
+// checkAbsent makes a Multi fail if a missing znode now exists, which only creating it can detect.
 // Of several nested missing znodes it uses the highest.
-func (w *writer) miss(path string) {
-	if w.there[path] {
+func (w *multiBuilder) checkAbsent(path string) {
+	if w.exists[path] {
 		return // it is created before
 	}
-	for !w.there[parent(path)] {
+	for !w.exists[parent(path)] {
 		path = parent(path)
 	}
 	w.create(path, "")
-	w.there[path] = false
+	w.exists[path] = false
 	w.parts = append(w.parts, tree.Operation{Op: tree.Delete, Path: path, Version: -1})
 }
 
-// Overtaken reports whether a part of Writing's operation failed with this code because
+// IsConflict reports whether a part of Writing's operation failed with this code because
 // another client has written since the Reading.
-func Overtaken(code tree.Code) bool {
+func IsConflict(code tree.Code) bool {
 	return code == tree.BadVersion || code == tree.NodeExists || code == tree.NoNode
 }

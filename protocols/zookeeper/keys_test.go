@@ -31,12 +31,12 @@ func TestKeysInZnodes(t *testing.T) {
 			entry := tree.Entry{Session: int64(session), Attachment: attachment, Number: number, Operation: o}
 			return znodes.Apply(tree.Batch{Time: znodes.Time + 1, Entries: []tree.Entry{entry}}).(tree.Outcomes)[0].Result
 		}
-		own := apply(tree.Operation{Op: tree.Enter, Secret: "secret", Timeout: 9000}, 0, 0)
+		own := apply(tree.Operation{Op: tree.CreateSession, Secret: "secret", Timeout: 9000}, 0, 0)
 		number = 0 // those of a session begin with 1
 		values := func() *kv.KV {
 			kv := kv.NewKV()
 			for _, key := range all {
-				if r := znodes.Read(own.Session, tree.Operation{Op: tree.GetData, Path: path(key)}); r.Code == tree.OK {
+				if r := znodes.Read(own.Session, tree.Operation{Op: tree.GetData, Path: keyPath(key)}); r.Code == tree.OK {
 					kv.Values[key] = r.Data
 				}
 			}
@@ -49,7 +49,7 @@ func TestKeysInZnodes(t *testing.T) {
 			}
 			want := values()
 			result := want.Apply(asked)
-			write, got, changes := Writing(asked, znodes.Read(own.Session, Reading(asked)).Parts)
+			write, got, changes := WriteOperation(asked, znodes.Read(own.Session, ReadOperation(asked)).Parts)
 			if !reflect.DeepEqual(got, result) {
 				t.Fatalf("%+v came to %+v, not %+v", asked, got, result)
 			}
@@ -87,19 +87,19 @@ func TestKeyThatCameBack(t *testing.T) {
 	b := newBench(t)
 	session := b.connect(7, "secret").Session
 	prepare := func(c kv.Command) tree.Operation {
-		write, _, _ := Writing(c, b.log.Replica.Read(session, Reading(c)).Parts)
+		write, _, _ := WriteOperation(c, b.log.Replica.Read(session, ReadOperation(c)).Parts)
 		return write
 	}
 	do := func(write tree.Operation) tree.Result {
 		b.call(7, write, false)
 		b.commit()
-		return b.next(7).(Answer).Result
+		return b.next(7).(Response).Result
 	}
 	do(prepare(kv.Command{Op: kv.Put, Key: "x", Value: "old"}))
 	late := prepare(kv.Command{Op: kv.CAS, Key: "x", Expect: "old", Value: "late"})
 	do(prepare(kv.Command{Op: kv.Delete, Key: "x"}))
 	do(prepare(kv.Command{Op: kv.Put, Key: "x", Value: "new"}))
-	if got := do(late); !slices.ContainsFunc(got.Parts, func(part tree.Result) bool { return Overtaken(part.Code) }) {
+	if got := do(late); !slices.ContainsFunc(got.Parts, func(part tree.Result) bool { return IsConflict(part.Code) }) {
 		t.Errorf("the late write came to %+v", got)
 	}
 }

@@ -27,7 +27,7 @@ func TestBackloggedClientKeepsItsSession(t *testing.T) {
 		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 		b.commit()
 	}
-	if bye := b.next(5).(Bye); b.now < backlog || bye.Reason != ReasonSessionExpired {
+	if bye := b.next(5).(CloseConnection); b.now < backlog || bye.Reason != ReasonSessionExpired {
 		t.Errorf("the connection ended after %v with %+v", b.now, bye)
 	}
 	if want := []protocols.Note{{Kind: SessionExpired, Term: uint64(session), Value: 1}}; !slices.Equal(b.notes, want) {
@@ -37,18 +37,20 @@ func TestBackloggedClientKeepsItsSession(t *testing.T) {
 
 // A Bye says why the server ends the connection.
 func TestByeHasReason(t *testing.T) {
-	hello := func(b *bench, from protocols.NodeID, h Hello) { b.step(protocols.Received{From: from, Message: h}) }
-	for want, provoke := range map[Reason]func(*bench, Welcome){
-		ReasonSessionClosed:  func(b *bench, _ Welcome) { b.call(5, tree.Operation{Op: tree.CloseSession}, false) },
-		ReasonUnimplemented:  func(b *bench, _ Welcome) { b.call(5, tree.Operation{Op: 999}, false) },
-		ReasonStateReplaced:  func(b *bench, _ Welcome) { b.log.Replica.Restore(nil); b.step(protocols.Persisted{}) },
-		ReasonClientAhead:    func(b *bench, _ Welcome) { hello(b, 5, Hello{Secret: "b", LastZxid: 1000}) },
-		ReasonSessionExpired: func(b *bench, _ Welcome) { hello(b, 5, Hello{Secret: "b", Session: 1000}) },
-		ReasonAuthFailed:     func(b *bench, w Welcome) { hello(b, 5, Hello{Secret: "b", Session: w.Session}) },
-		ReasonSessionMoved: func(b *bench, w Welcome) {
-			hello(b, 6, Hello{Secret: "b", Session: w.Session, Password: w.Password})
+	hello := func(b *bench, from protocols.NodeID, h ConnectRequest) {
+		b.step(protocols.Received{From: from, Message: h})
+	}
+	for want, provoke := range map[Reason]func(*bench, ConnectResponse){
+		ReasonSessionClosed:  func(b *bench, _ ConnectResponse) { b.call(5, tree.Operation{Op: tree.CloseSession}, false) },
+		ReasonUnimplemented:  func(b *bench, _ ConnectResponse) { b.call(5, tree.Operation{Op: 999}, false) },
+		ReasonStateReplaced:  func(b *bench, _ ConnectResponse) { b.log.Replica.Restore(nil); b.step(protocols.Persisted{}) },
+		ReasonClientAhead:    func(b *bench, _ ConnectResponse) { hello(b, 5, ConnectRequest{Secret: "b", LastZxid: 1000}) },
+		ReasonSessionExpired: func(b *bench, _ ConnectResponse) { hello(b, 5, ConnectRequest{Secret: "b", Session: 1000}) },
+		ReasonAuthFailed:     func(b *bench, w ConnectResponse) { hello(b, 5, ConnectRequest{Secret: "b", Session: w.Session}) },
+		ReasonSessionMoved: func(b *bench, w ConnectResponse) {
+			hello(b, 6, ConnectRequest{Secret: "b", Session: w.Session, Password: w.Password})
 		},
-		ReasonNoLeader: func(b *bench, _ Welcome) {
+		ReasonNoLeader: func(b *bench, _ ConnectResponse) {
 			b.log.Led = 0
 			b.step(protocols.Persisted{})
 			b.now += 2 * time.Second
@@ -58,7 +60,7 @@ func TestByeHasReason(t *testing.T) {
 		b := newBench(t)
 		provoke(b, b.connect(5, "a"))
 		b.commit()
-		if !slices.ContainsFunc(b.got[5], func(m protocols.Message) bool { bye, _ := m.(Bye); return bye.Reason == want }) {
+		if !slices.ContainsFunc(b.got[5], func(m protocols.Message) bool { bye, _ := m.(CloseConnection); return bye.Reason == want }) {
 			t.Errorf("the client got %+v, want a Bye for %s", b.got[5], want)
 		}
 	}
@@ -68,7 +70,7 @@ func TestByeHasReason(t *testing.T) {
 func TestIsExpensive(t *testing.T) {
 	b := newBench(t)
 	b.connect(5, "a")
-	paths := []string{"/few", "/few/a", "/long", "/long/" + strings.Repeat("x", cheapListMax), "/many"}
+	paths := []string{"/few", "/few/a", "/long", "/long/" + strings.Repeat("x", maxCheapListBytes), "/many"}
 	for i := range 2000 {
 		paths = append(paths, fmt.Sprint("/many/", i))
 	}

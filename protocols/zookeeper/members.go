@@ -14,81 +14,81 @@ import (
 // that one knows the current members and makes one change at a time. The client's call is
 // executed once the new members are in force, by an entry that writes them into the node.
 
-// MemberChange is a client's requested change to the configuration: Joining lists server
+// ReconfigRequest is a client's requested change to the configuration: Joining lists server
 // specs and Leaving server numbers, separated by commas; or Members lists all specs.
-type MemberChange struct {
+type ReconfigRequest struct {
 	Joining, Leaving, Members string
-	// From is the version that the configuration must have, -1 for any.
-	From int64
+	// FromVersion is the version that the configuration must have, -1 for any.
+	FromVersion int64
 }
 
-// ChangeMembers has the leader's server make a change for a client's call, which Entry names.
-type ChangeMembers struct {
+// ForwardReconfig has the leader's server make a change for a client's call, which Entry names.
+type ForwardReconfig struct {
 	Entry  tree.Entry
-	Change MemberChange
+	Change ReconfigRequest
 }
 
-// Unchanged tells the client's server that nothing was changed, and why.
-type Unchanged struct {
+// ReconfigRejected tells the client's server that nothing was changed, and why.
+type ReconfigRejected struct {
 	Entry tree.Entry
 	Code  tree.Code
 }
 
-// Changing is a membership change that the protocol is making for a client at the server
+// PendingReconfig is a membership change that the protocol is making for a client at the server
 // From. Request is 0 if there is none; Answered says that the protocol has answered it.
-type Changing struct {
+type PendingReconfig struct {
 	Request  uint64
 	From     protocols.NodeID
 	Entry    tree.Entry
-	Answered bool
+	HasReply bool
 	Refusal  string
 }
 
-// refusedAs maps the protocol's refusals to errors.
-var refusedAs = map[string]tree.Code{
+// codeByRefusal maps the protocol's refusals to errors.
+var codeByRefusal = map[string]tree.Code{
 	protocols.Conflict: tree.ReconfigInProgress, protocols.NoQuorum: tree.NewConfigNoQuorum, protocols.Aborted: tree.BadArguments,
 }
 
-// changeMembers takes the call of a client that has nothing else under way.
-func (s *Server) changeMembers(now time.Duration, id protocols.NodeID, c *Connection, call *Call, out *protocols.Effects) {
+// onReconfigRequest takes the call of a client that has nothing else under way.
+func (s *Server) onReconfigRequest(now time.Duration, id protocols.NodeID, c *Connection, call *Request, out *protocols.Effects) {
 	code := tree.OK
-	if !s.Options.Reconfigure {
+	if !s.Options.ReconfigEnabled {
 		code = tree.ReconfigDisabled
 	} else if len(s.Options.Specs) == 0 {
 		code = tree.Unimplemented // as by a ZooKeeper that is alone
 	}
 	if code != tree.OK {
-		s.answer(id, c, call, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: code}, out)
+		s.respond(id, c, call, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: code}, out)
 		return
 	}
-	c.Waiting = append(c.Waiting, Waiting{Call: *call, Op: tree.Reconfigure, Number: c.Number + 1})
+	c.Pending = append(c.Pending, PendingRequest{Request: *call, Op: tree.Reconfigure, Number: c.Number + 1})
 	s.Connections[id] = *c
-	change := ChangeMembers{
-		Entry: tree.Entry{Session: c.Session, Attachment: c.Attachment, Number: c.Number + 1}, Change: call.Change,
+	change := ForwardReconfig{
+		Entry: tree.Entry{Session: c.Session, Attachment: c.Attachment, Number: c.Number + 1}, Change: call.Reconfig,
 	}
-	switch s.LedBy {
+	switch s.Leader {
 	case 0:
-		s.hangUp(id, ReasonNoLeader, out)
+		s.closeConnection(id, ReasonNoLeader, out)
 	case s.Self:
-		s.change(now, s.Self, &change, out)
+		s.startReconfig(now, s.Self, &change, out)
 	default:
-		out.Send(s.LedBy, change)
+		out.Send(s.Leader, change)
 	}
 }
 
-// change makes a change as the leader's server. A server known not to lead is no longer
+// startReconfig makes a change as the leader's server. A server known not to lead is no longer
 // asked.
-func (s *Server) change(now time.Duration, from protocols.NodeID, m *ChangeMembers, out *protocols.Effects) {
-	if s.LedBy != s.Self {
+func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *ForwardReconfig, out *protocols.Effects) {
+	if s.Leader != s.Self {
 		return
 	}
 	text, version := s.tree().Configuration()
 	specs, _ := parseSpecs(text)
 	code := tree.OK
 	switch {
-	case s.Changing.Request != 0:
+	case s.Reconfig.Request != 0:
 		code = tree.ReconfigInProgress
-	case m.Change.From != -1 && m.Change.From != version:
+	case m.Change.FromVersion != -1 && m.Change.FromVersion != version:
 		code = tree.BadVersion
 	default:
 		specs, code = m.Change.apply(specs)
@@ -97,70 +97,70 @@ func (s *Server) change(now time.Duration, from protocols.NodeID, m *ChangeMembe
 		code = tree.NoAuth
 	}
 	if code != tree.OK {
-		s.leave(now, from, m.Entry, code, out)
+		s.rejectReconfig(now, from, m.Entry, code, out)
 		return
 	}
-	m.Entry.Operation = tree.Operation{Op: tree.Reconfigure, Data: textOf(specs)}
+	m.Entry.Operation = tree.Operation{Op: tree.Reconfigure, Data: formatSpecs(specs)}
 	voters := votersOf(specs)
 	if slices.Equal(voters, s.Members) {
-		s.ask(now, []tree.Entry{m.Entry}, out)
+		s.proposeBatch(now, []tree.Entry{m.Entry}, out)
 		return
 	}
-	s.Changing = Changing{Request: s.number(), From: from, Entry: m.Entry}
-	s.replicate(now, protocols.Requested{Request: s.Changing.Request, Command: protocols.Reconfigure{Members: voters}}, out)
+	s.Reconfig = PendingReconfig{Request: s.nextRequestID(), From: from, Entry: m.Entry}
+	s.stepReplicator(now, protocols.Requested{Request: s.Reconfig.Request, Command: protocols.Reconfigure{Members: voters}}, out)
 }
 
-// changed goes on with a change when the protocol has answered.
-func (s *Server) changed(now time.Duration, out *protocols.Effects) {
-	if !s.Changing.Answered {
+// finishReconfig goes on with a change when the protocol has answered.
+func (s *Server) finishReconfig(now time.Duration, out *protocols.Effects) {
+	if !s.Reconfig.HasReply {
 		return
 	}
-	c := s.Changing
-	s.Changing = Changing{}
+	c := s.Reconfig
+	s.Reconfig = PendingReconfig{}
 	if c.Refusal != "" {
-		s.leave(now, c.From, c.Entry, refusedAs[c.Refusal], out)
+		s.rejectReconfig(now, c.From, c.Entry, codeByRefusal[c.Refusal], out)
 		return
 	}
-	s.RecordedAt = now
-	s.ask(now, []tree.Entry{c.Entry}, out)
+	s.ConfigWrittenAt = now
+	s.proposeBatch(now, []tree.Entry{c.Entry}, out)
 }
 
-// leave tells a client's server that nothing was changed.
-func (s *Server) leave(now time.Duration, from protocols.NodeID, entry tree.Entry, code tree.Code, out *protocols.Effects) {
-	if told := (Unchanged{Entry: entry, Code: code}); from == s.Self {
-		s.unchanged(now, &told, out)
+// rejectReconfig tells a client's server that nothing was changed.
+func (s *Server) rejectReconfig(now time.Duration, from protocols.NodeID, entry tree.Entry, code tree.Code, out *protocols.Effects) {
+	if told := (ReconfigRejected{Entry: entry, Code: code}); from == s.Self {
+		s.onReconfigRejected(now, &told, out)
 	} else {
 		out.Send(from, told)
 	}
 }
 
-// unchanged answers the client.
-func (s *Server) unchanged(now time.Duration, u *Unchanged, out *protocols.Effects) {
-	id, here := s.Attached[u.Entry.Session]
+// onReconfigRejected answers the client.
+func (s *Server) onReconfigRejected(now time.Duration, u *ReconfigRejected, out *protocols.Effects) {
+	id, here := s.ConnectionBySession[u.Entry.Session]
 	c := s.Connections[id]
-	if !here || c.Attachment != u.Entry.Attachment || !c.changes() {
+	if !here || c.Attachment != u.Entry.Attachment || !c.awaitsReconfig() {
 		return
 	}
-	call := c.Waiting[0].Call.(Call)
-	c.Waiting = c.Waiting[1:]
+	call := c.Pending[0].Request.(Request)
+	c.Pending = c.Pending[1:]
 	s.Connections[id] = c
-	s.answer(id, &c, &call, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: u.Code}, out)
-	s.resume(now, id, out)
+	s.respond(id, &c, &call, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: u.Code}, out)
+	s.processPending(now, id, out)
 }
 
-// changes reports whether the client is waiting for a membership change.
-func (c Connection) changes() bool {
-	return len(c.Waiting) > 0 && c.Waiting[0].Number != 0 && c.Waiting[0].Op == tree.Reconfigure
+// awaitsReconfig reports whether the client is waiting for a membership change.
+func (c Connection) awaitsReconfig() bool {
+	return len(c.Pending) > 0 && c.Pending[0].Number != 0 && c.Pending[0].Op == tree.Reconfigure
 }
 
-// record writes the voters to /zookeeper/config, if it is out of date.
-func (s *Server) record(now time.Duration, out *protocols.Effects) {
-	if len(s.Options.Specs) == 0 || s.Changing.Request != 0 || s.RecordedAt != 0 && now-s.RecordedAt <= retryAfter*s.Options.Tick {
+// writeConfig writes the voters to /zookeeper/config, if it is out of date.
+func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
+	if len(s.Options.Specs) == 0 || s.Reconfig.Request != 0 || s.ConfigWrittenAt != 0 && now-s.ConfigWrittenAt <= retryTicks*s.Options.Tick {
 		return
 	}
 	text, _ := s.tree().Configuration()
 	specs, _ := parseSpecs(text)
-	var next []Spec
+	var next []ServerSpec
 	votes := func(id protocols.NodeID) bool { return slices.Contains(s.Members, id) }
 	for _, known := range s.Options.Specs {
 		if known.Observer = !votes(known.ID); text == "" || !known.Observer {
@@ -170,21 +170,21 @@ func (s *Server) record(now time.Duration, out *protocols.Effects) {
 	for _, told := range specs { // who made a change may know better where a server is
 		before := told.Observer
 		told.Observer = !votes(told.ID)
-		if at := slices.IndexFunc(next, func(s Spec) bool { return s.ID == told.ID }); at >= 0 {
+		if at := slices.IndexFunc(next, func(s ServerSpec) bool { return s.ID == told.ID }); at >= 0 {
 			next[at] = told
 		} else if before {
 			next = append(next, told)
 		}
 	}
-	slices.SortFunc(next, func(a, b Spec) int { return int(a.ID) - int(b.ID) })
-	if wanted := textOf(next); wanted != text {
-		s.RecordedAt = now
-		s.ask(now, []tree.Entry{{Operation: tree.Operation{Op: tree.Reconfigure, Data: wanted}}}, out)
+	slices.SortFunc(next, func(a, b ServerSpec) int { return int(a.ID) - int(b.ID) })
+	if wanted := formatSpecs(next); wanted != text {
+		s.ConfigWrittenAt = now
+		s.proposeBatch(now, []tree.Entry{{Operation: tree.Operation{Op: tree.Reconfigure, Data: wanted}}}, out)
 	}
 }
 
 // Voters returns the current voters, plus those that a change would add, if it can be made.
-func (s *Server) Voters(change MemberChange) []protocols.NodeID {
+func (s *Server) Voters(change ReconfigRequest) []protocols.NodeID {
 	text, _ := s.tree().Configuration()
 	specs, _ := parseSpecs(text)
 	next, _ := change.apply(specs)

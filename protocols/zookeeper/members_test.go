@@ -17,7 +17,7 @@ func newCouncil(t *testing.T) *bench {
 	b := newBench(t)
 	b.server.Members = []protocols.NodeID{1, 2, 3}
 	b.server.Options.Specs, _ = parseSpecs(three)
-	b.server.Options.Reconfigure = true
+	b.server.Options.ReconfigEnabled = true
 	b.tick()
 	return b
 }
@@ -30,7 +30,7 @@ func (b *bench) tick() {
 
 // enter opens a session of the superuser, or of somebody else.
 func (b *bench) enter(client protocols.NodeID, super bool) {
-	hello := Hello{Timeout: 10_000, Secret: string(rune(client))}
+	hello := ConnectRequest{Timeout: 10_000, Secret: string(rune(client))}
 	if super {
 		hello.Identities = []tree.Identity{{Scheme: "super"}}
 	}
@@ -39,12 +39,12 @@ func (b *bench) enter(client protocols.NodeID, super bool) {
 	b.next(client)
 }
 
-func (b *bench) change(client protocols.NodeID, change MemberChange) tree.Result {
+func (b *bench) change(client protocols.NodeID, change ReconfigRequest) tree.Result {
 	b.Helper()
 	b.xid++
-	b.step(protocols.Received{From: client, Message: Call{Xid: b.xid, Operation: tree.Operation{Op: tree.Reconfigure}, Change: change}})
+	b.step(protocols.Received{From: client, Message: Request{Xid: b.xid, Operation: tree.Operation{Op: tree.Reconfigure}, Reconfig: change}})
 	b.commit()
-	return b.next(client).(Answer).Result
+	return b.next(client).(Response).Result
 }
 
 // TestClientsChangeMembers: who may gets what ZooKeeper answers, and everybody else its errors.
@@ -53,24 +53,24 @@ func TestClientsChangeMembers(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		user    bool
-		change  MemberChange
+		change  ReconfigRequest
 		refuses string
 		code    tree.Code
 		voters  []protocols.NodeID
 		told    string
 	}{
-		{name: "joining", change: MemberChange{Joining: four, From: -1}, voters: []protocols.NodeID{1, 2, 3, 4}, told: "server.3=c:1:2:participant\n" + four + "\nversion="},
-		{name: "leaving", change: MemberChange{Leaving: "3", From: -1}, voters: []protocols.NodeID{1, 2}, told: "server.2=b:1:2:participant\nversion="},
-		{name: "observer", change: MemberChange{Joining: "server.9=d:1:2:observer;9", From: -1}, voters: []protocols.NodeID{1, 2, 3}, told: "server.9=d:1:2:observer;0.0.0.0:9\n"},
-		{name: "all", change: MemberChange{Members: "server.3=c:1:2\nserver.2=b:1:2", From: -1}, voters: []protocols.NodeID{2, 3}, told: "server.2=b:1:2:participant\nserver.3"},
-		{name: "user", user: true, change: MemberChange{Leaving: "3", From: -1}, code: tree.NoAuth},
-		{name: "version", change: MemberChange{Leaving: "3", From: 99}, code: tree.BadVersion},
-		{name: "nonsense", change: MemberChange{Joining: "some thing", From: -1}, code: tree.BadArguments},
-		{name: "no port for clients", change: MemberChange{Joining: "server.4=d:1:2", From: -1}, code: tree.BadArguments},
-		{name: "a port that is taken", change: MemberChange{Joining: "server.4=c:2:3;9", From: -1}, code: tree.BadArguments},
-		{name: "one is left", change: MemberChange{Leaving: "2,3", From: -1}, code: tree.BadArguments},
-		{name: "no quorum", change: MemberChange{Joining: four, From: -1}, refuses: protocols.NoQuorum, code: tree.NewConfigNoQuorum},
-		{name: "another", change: MemberChange{Joining: four, From: -1}, refuses: protocols.Conflict, code: tree.ReconfigInProgress},
+		{name: "joining", change: ReconfigRequest{Joining: four, FromVersion: -1}, voters: []protocols.NodeID{1, 2, 3, 4}, told: "server.3=c:1:2:participant\n" + four + "\nversion="},
+		{name: "leaving", change: ReconfigRequest{Leaving: "3", FromVersion: -1}, voters: []protocols.NodeID{1, 2}, told: "server.2=b:1:2:participant\nversion="},
+		{name: "observer", change: ReconfigRequest{Joining: "server.9=d:1:2:observer;9", FromVersion: -1}, voters: []protocols.NodeID{1, 2, 3}, told: "server.9=d:1:2:observer;0.0.0.0:9\n"},
+		{name: "all", change: ReconfigRequest{Members: "server.3=c:1:2\nserver.2=b:1:2", FromVersion: -1}, voters: []protocols.NodeID{2, 3}, told: "server.2=b:1:2:participant\nserver.3"},
+		{name: "user", user: true, change: ReconfigRequest{Leaving: "3", FromVersion: -1}, code: tree.NoAuth},
+		{name: "version", change: ReconfigRequest{Leaving: "3", FromVersion: 99}, code: tree.BadVersion},
+		{name: "nonsense", change: ReconfigRequest{Joining: "some thing", FromVersion: -1}, code: tree.BadArguments},
+		{name: "no port for clients", change: ReconfigRequest{Joining: "server.4=d:1:2", FromVersion: -1}, code: tree.BadArguments},
+		{name: "a port that is taken", change: ReconfigRequest{Joining: "server.4=c:2:3;9", FromVersion: -1}, code: tree.BadArguments},
+		{name: "one is left", change: ReconfigRequest{Leaving: "2,3", FromVersion: -1}, code: tree.BadArguments},
+		{name: "no quorum", change: ReconfigRequest{Joining: four, FromVersion: -1}, refuses: protocols.NoQuorum, code: tree.NewConfigNoQuorum},
+		{name: "another", change: ReconfigRequest{Joining: four, FromVersion: -1}, refuses: protocols.Conflict, code: tree.ReconfigInProgress},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b := newCouncil(t)
@@ -88,12 +88,12 @@ func TestClientsChangeMembers(t *testing.T) {
 				if after, _ := b.server.tree().Configuration(); after != before || len(b.got[6]) > 0 {
 					t.Errorf("refused, and it is %q", after)
 				}
-			} else if event := b.next(6).(Event); event.Change.Kind != tree.DataChanged || !slices.Equal(b.server.Members, c.voters) {
+			} else if event := b.next(6).(WatchEvent); event.Change.Kind != tree.DataChanged || !slices.Equal(b.server.Members, c.voters) {
 				t.Errorf("the members are %v, and who watches is told %+v", b.server.Members, event)
 			}
 			b.call(5, tree.Operation{Op: tree.Create, Path: "/x"}, false)
 			b.commit()
-			if answer := b.next(5).(Answer); answer.Result.Code != tree.OK {
+			if answer := b.next(5).(Response); answer.Result.Code != tree.OK {
 				t.Errorf("then the client is answered %+v", answer)
 			}
 		})
@@ -123,15 +123,15 @@ func TestClientsAreToldOfMembers(t *testing.T) {
 func TestChangeWithALeaderThatIsGone(t *testing.T) {
 	b := newCouncil(t)
 	b.enter(5, true)
-	b.server.LedBy = 2
+	b.server.Leader = 2
 	b.server.Replicator = &led{log: b.log, by: 2}
-	b.step(protocols.Received{From: 5, Message: Call{Xid: 1, Operation: tree.Operation{Op: tree.Reconfigure}, Change: MemberChange{Leaving: "3", From: -1}}})
-	if asked, ok := b.next(2).(ChangeMembers); !ok || asked.Change.Leaving != "3" {
+	b.step(protocols.Received{From: 5, Message: Request{Xid: 1, Operation: tree.Operation{Op: tree.Reconfigure}, Reconfig: ReconfigRequest{Leaving: "3", FromVersion: -1}}})
+	if asked, ok := b.next(2).(ForwardReconfig); !ok || asked.Change.Leaving != "3" {
 		t.Errorf("the leader is told %+v", asked)
 	}
 	b.server.Replicator = &led{log: b.log, by: 3}
 	b.step(protocols.Persisted{})
-	if _, over := b.next(5).(Bye); !over {
+	if _, over := b.next(5).(CloseConnection); !over {
 		t.Error("the client waits")
 	}
 }
@@ -149,10 +149,10 @@ func TestConfigurationIsThereFirst(t *testing.T) {
 	b := newBench(t)
 	b.server.Members = []protocols.NodeID{1, 2, 3}
 	b.server.Options.Specs, _ = parseSpecs(three)
-	b.server.LedBy = 0
+	b.server.Leader = 0
 	b.step(protocols.Disconnected{Peer: 2})
 	b.commit()
-	if text, _ := b.server.tree().Configuration(); b.server.LedBy == 0 || !strings.Contains(text, "server.3=c:1:2") {
-		t.Errorf("%d leads, the configuration is %q", b.server.LedBy, text)
+	if text, _ := b.server.tree().Configuration(); b.server.Leader == 0 || !strings.Contains(text, "server.3=c:1:2") {
+		t.Errorf("%d leads, the configuration is %q", b.server.Leader, text)
 	}
 }

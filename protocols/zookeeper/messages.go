@@ -4,8 +4,8 @@ import "quorumlab/protocols/zookeeper/tree"
 
 // What a client and a server send each other, on a stream. The client begins with a Hello.
 
-// Hello opens or resumes a session.
-type Hello struct {
+// ConnectRequest opens or resumes a session.
+type ConnectRequest struct {
 	// LastZxid is the last zxid the client has seen; a server that is behind it must not
 	// serve the client.
 	LastZxid int64
@@ -22,9 +22,9 @@ type Hello struct {
 	Identities []tree.Identity
 }
 
-// Welcome answers a Hello. If the session is over or the password is wrong, Session is 0
+// ConnectResponse answers a Hello. If the session is over or the password is wrong, Session is 0
 // and the server ignores the client from then on.
-type Welcome struct {
+type ConnectResponse struct {
 	Secret   string // the Hello's
 	Timeout  int32
 	Session  int64
@@ -32,18 +32,18 @@ type Welcome struct {
 	ReadOnly bool
 }
 
-// Call is a request. Answers come in the order of calls, but one with HeartbeatXid may come early.
-type Call struct {
+// Request is a request. Answers come in the order of calls, but one with HeartbeatXid may come early.
+type Request struct {
 	// Xid is the client's number for it.
 	Xid       int32
 	Operation tree.Operation
 	// Watch asks the server to notify the client of the next change to what was read.
 	Watch bool
-	// Watching is the argument of a call whose Operation.Op is AddWatch, RemoveWatches,
+	// WatchRequest is the argument of a call whose Operation.Op is AddWatch, RemoveWatches,
 	// CheckWatches or SetWatches.
-	Watching Watching
-	// Change is the argument of a call whose Operation.Op is tree.Reconfigure.
-	Change MemberChange
+	WatchRequest WatchRequest
+	// Reconfig is the argument of a call whose Operation.Op is tree.Reconfigure.
+	Reconfig ReconfigRequest
 }
 
 // The operations that are not about the tree, by ZooKeeper's numbers.
@@ -60,35 +60,35 @@ const (
 // answers by it, not by their position.
 const HeartbeatXid = -2
 
-// Watching is a request about watches.
-type Watching struct {
+// WatchRequest is a request about watches.
+type WatchRequest struct {
 	Path string
 	// Kind is the mode of AddWatch (0 persistent, 1 persistent and recursive), and the type
 	// of CheckWatches and RemoveWatches (1 children, 2 data, 3 any, 4 persistent, 5 recursive).
 	Kind int32
-	// Since is the last zxid that the client has seen, and the others are the paths that it
+	// RelativeZxid is the last zxid that the client has seen, and the others are the paths that it
 	// watches: SetWatches has the server tell it of what it missed.
-	Since                                        int64
+	RelativeZxid                                 int64
 	Data, Exist, Children, Persistent, Recursive []string
 }
 
-// Answer answers a Call.
-type Answer struct {
+// Response answers a Call.
+type Response struct {
 	Xid int32
 	// Zxid is that of the last operation that the server had executed.
 	Zxid   int64
 	Result tree.Result
 }
 
-// Event tells a client of a change that it watches, before any Answer that shows it.
-type Event struct {
+// WatchEvent tells a client of a change that it watches, before any Answer that shows it.
+type WatchEvent struct {
 	Zxid   int64
 	Change tree.Change
 }
 
-// Bye is the last message on a connection: the receiver closes it. When connections follow
+// CloseConnection is the last message on a connection: the receiver closes it. When connections follow
 // each other on the same stream, Secret names one that had no session yet.
-type Bye struct {
+type CloseConnection struct {
 	Secret string
 	// Reason is why a server ends the connection. A client gives none.
 	Reason Reason

@@ -10,10 +10,10 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// zoo has the known bugs of this package (see package mutant).
-type zoo struct{}
+// mutantSet has the known bugs of this package (see package mutant).
+type mutantSet struct{}
 
-func (zoo) Mutants() []protocols.Mutant { return mutants }
+func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
 // mutants are errors of the coordination service's servers, and one of its clients.
 var mutants = slices.Concat(writeMutants, sessionMutants, watchMutants)
@@ -33,7 +33,7 @@ workload:
     - {at: 9s, client: b, cas: x, from: a, to: c}
 check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
 `},
-		Rule: mutant.AlterReceived(func(c *Call) {
+		Rule: mutant.AlterReceived(func(c *Request) {
 			c.Operation.Parts = slices.Clone(c.Operation.Parts)
 			for i := range c.Operation.Parts {
 				c.Operation.Parts[i].Version = -1
@@ -65,7 +65,7 @@ check: {from: 6s, clients: 2, operations: 2, timers: 0, crashes: 0}
 workload: {script: [{at: 9s, client: a, read: x}, {at: 9s, client: b, write: x, value: a}]}
 check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
 `},
-		Rule: mutant.AlterReceived(func(c *Call) {
+		Rule: mutant.AlterReceived(func(c *Request) {
 			if c.Operation.Op == tree.Sync {
 				c.Operation.Op = Ping
 			}
@@ -107,16 +107,16 @@ var sessionMutants = []protocols.Mutant{
 workload: {script: [{at: 9s, client: b, write: x, value: a}]}
 check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 `},
-		Rule: takeUpAtOnce,
+		Rule: resumeWithoutLog,
 	},
 	{
 		Name: "zookeeper-others-unheard", Property: "lock",
 		Bug:      "the leader ends the sessions of clients that only other servers hear from",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 4.4: the leader finds out if no server hears a client",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
-		Check: protocols.MutantCheck{SkipReason: noTrueTime},
+		Check: protocols.MutantCheck{SkipReason: needsRealTime},
 		Rule: mutant.Before(func(_ *Server, event protocols.Event) protocols.Event {
-			if _, alive := mutant.ReceivedMessage[Alive](event); alive {
+			if _, alive := mutant.ReceivedMessage[TouchSessions](event); alive {
 				return nil
 			}
 			return event
@@ -127,9 +127,9 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Bug:      "a server that has lost its leader keeps its clients, which meanwhile trust their sessions",
 		Source:   "Apache ZooKeeper 3.9: a follower serves until syncLimit is over, whatever the sessions' time is",
 		Scenario: "zookeeper-lock", Seeds: 1000, Seed: 6,
-		Check: protocols.MutantCheck{SkipReason: noTrueTime},
+		Check: protocols.MutantCheck{SkipReason: needsRealTime},
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
-			s.Confirmed = step.Now
+			s.LeaderConfirmedAt = step.Now
 			step.Run()
 		}),
 	},
@@ -138,7 +138,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Bug:      "a server counts only the answer to its latest probe of the leader, which never comes if a round trip takes longer than a tick",
 		Source:   "this project, with servers 35 ms apart",
 		Scenario: "zookeeper-failover", Seeds: 100, Seed: 2,
-		Check: protocols.MutantCheck{SkipReason: noTrueTime},
+		Check: protocols.MutantCheck{SkipReason: needsRealTime},
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
 			s.Probes = s.Probes[max(0, len(s.Probes)-1):]
 			step.Run()
@@ -149,7 +149,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Bug:      "the leader expires one batch of sessions, and gives the others a whole new timeout",
 		Source:   "this project, with thousands of sessions that ended together",
 		Scenario: "zookeeper-mass-expiry", Seeds: 100, Seed: 1,
-		Check: protocols.MutantCheck{SkipReason: noTrueTime},
+		Check: protocols.MutantCheck{SkipReason: needsRealTime},
 		Rule:  mutant.Around(postponeExpiries),
 	},
 	{
@@ -163,7 +163,7 @@ applications: {lock: u1}
 cluster: {nodes: [s1]}
 check: {from: 6s, timers: 3, crashes: 0, ticks: 2}
 `},
-		Rule: mutant.AlterReceived(func(c *Call) {
+		Rule: mutant.AlterReceived(func(c *Request) {
 			if c.Operation.Flags == tree.EphemeralSequential {
 				c.Operation.Flags = tree.PersistentSequential
 			}
@@ -182,7 +182,7 @@ var watchMutants = []protocols.Mutant{
 workload: {script: [{at: 9s, client: a, write: x, value: a}]}
 check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 0}
 `},
-		Rule: mutant.After(tellLate),
+		Rule: mutant.After(delayEvents),
 	},
 	{
 		Name: "zookeeper-event-twice", Property: "watch-once",
@@ -190,7 +190,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 0}
 		Source:   "Apache ZooKeeper's DataTree, which keeps two sets of watches and has to leave out of the second who was told by the first",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "watch-once", Steps: 4, Bounds: protocols.ParseSettings("crashes=0")},
-		Rule:  mutant.After(tellTwice),
+		Rule:  mutant.After(duplicateDeleteEvents),
 	},
 	{
 		Name: "zookeeper-persistent-forgotten", Property: "watch-all",
@@ -201,7 +201,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 0}
 workload: {script: [{at: 9s, client: a, write: x, value: a}, {at: 9s, client: a, read: x}]}
 check: {from: 6s, clients: 1, operations: 2, timers: 0, crashes: 0}
 `},
-		Rule: mutant.AlterReceived(func(c *Call) { c.Watching.Recursive = nil }),
+		Rule: mutant.AlterReceived(func(c *Request) { c.WatchRequest.Recursive = nil }),
 	},
 }
 
@@ -211,7 +211,7 @@ func splitMulti(m *protocols.MutantNode, now time.Duration, event protocols.Even
 	const unanswered = -77
 	first := len(*out)
 	received, _ := event.(protocols.Received)
-	if call, ok := received.Message.(Call); ok && call.Operation.Op == tree.Multi {
+	if call, ok := received.Message.(Request); ok && call.Operation.Op == tree.Multi {
 		xid, parts := call.Xid, call.Operation.Parts
 		for i := range parts {
 			if call.Xid = unanswered; i == len(parts)-1 {
@@ -226,7 +226,7 @@ func splitMulti(m *protocols.MutantNode, now time.Duration, event protocols.Even
 	}
 	rest := slices.DeleteFunc((*out)[first:], func(e protocols.Effect) bool {
 		send, _ := e.(protocols.Send)
-		answer, ok := send.Message.(Answer)
+		answer, ok := send.Message.(Response)
 		return ok && answer.Xid == unanswered
 	})
 	*out = (*out)[:first+len(rest)]
@@ -242,15 +242,15 @@ func stampByOwnClock(s *Server, step mutant.Step) {
 // postponeExpiries renews the overdue sessions that do not fit into one batch, before a tick.
 func postponeExpiries(s *Server, step mutant.Step) {
 	if fired, _ := step.Event.(protocols.TimerFired); fired.Timer.Name == timerTick {
-		overdue := slices.DeleteFunc(sorted(s.Deadlines), func(session int64) bool { return step.Now <= s.Deadlines[session] })
-		s.hear(step.Now, overdue[min(len(overdue), s.Options.BatchMax):])
+		overdue := slices.DeleteFunc(sortedKeys(s.Deadlines), func(session int64) bool { return step.Now <= s.Deadlines[session] })
+		s.touchSessions(step.Now, overdue[min(len(overdue), s.Options.MaxBatchLength):])
 	}
 	step.Run()
 }
 
 // countChildren has a server number a node itself.
 func countChildren(s *Server, event protocols.Event) protocols.Event {
-	return mutant.ForgeReceived(event, func(c *Call) {
+	return mutant.ForgeReceived(event, func(c *Request) {
 		if c.Operation.Flags != tree.EphemeralSequential {
 			return
 		}
@@ -260,16 +260,16 @@ func countChildren(s *Server, event protocols.Event) protocols.Event {
 	})
 }
 
-// takeUpAtOnce makes a server resume any session it knows, without asking for it.
-func takeUpAtOnce(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
+// resumeWithoutLog makes a server resume any session it knows, without asking for it.
+func resumeWithoutLog(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received, _ := event.(protocols.Received)
-	hello, _ := received.Message.(Hello)
+	hello, _ := received.Message.(ConnectRequest)
 	s, ok := m.Inner.(*Server)
-	if !ok || s.LedBy == 0 || hello.Session == 0 {
+	if !ok || s.Leader == 0 || hello.Session == 0 {
 		m.Inner.Step(now, event, out)
 		return
 	}
-	received.Message = Bye{} // what was before on this stream is over
+	received.Message = CloseConnection{} // what was before on this stream is over
 	m.Inner.Step(now, received, out)
 	known, open := s.tree().Sessions[hello.Session]
 	if !open {
@@ -278,10 +278,10 @@ func takeUpAtOnce(m *protocols.MutantNode, now time.Duration, event protocols.Ev
 	}
 	put(&s.Connections, received.From, Connection{
 		Session: hello.Session, Attachment: known.Attachment, Number: known.Number,
-		Timeout: time.Duration(known.Timeout) * time.Millisecond, Heard: now,
+		Timeout: time.Duration(known.Timeout) * time.Millisecond, LastHeard: now,
 	})
-	put(&s.Attached, hello.Session, received.From)
-	out.Send(received.From, Welcome{
+	put(&s.ConnectionBySession, hello.Session, received.From)
+	out.Send(received.From, ConnectResponse{
 		Secret: hello.Secret, Timeout: known.Timeout, Session: hello.Session, Password: hello.Password,
 	})
 }
@@ -289,20 +289,20 @@ func takeUpAtOnce(m *protocols.MutantNode, now time.Duration, event protocols.Ev
 // isEvent reports whether an effect notifies a client of a change of a kind; 0 matches any.
 func isEvent(effect protocols.Effect, kind tree.ChangeKind) bool {
 	send, _ := effect.(protocols.Send)
-	event, ok := send.Message.(Event)
+	event, ok := send.Message.(WatchEvent)
 	return ok && (kind == 0 || event.Change.Kind == kind)
 }
 
-// tellLate has events leave a server at the end of the step.
-func tellLate(_ *Server, _ protocols.Event, effects *protocols.Effects) {
+// delayEvents has events leave a server at the end of the step.
+func delayEvents(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	slices.SortStableFunc(*effects, func(a, b protocols.Effect) int {
 		late := map[bool]int{true: 1}
 		return late[isEvent(a, 0)] - late[isEvent(b, 0)]
 	})
 }
 
-// tellTwice makes a server report each deletion twice.
-func tellTwice(_ *Server, _ protocols.Event, effects *protocols.Effects) {
+// duplicateDeleteEvents makes a server report each deletion twice.
+func duplicateDeleteEvents(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	var told protocols.Effects
 	for _, effect := range *effects {
 		if told = append(told, effect); isEvent(effect, tree.Deleted) {
@@ -312,7 +312,7 @@ func tellTwice(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	*effects = told
 }
 
-const noTrueTime = "sessions expire in real time, which exploration does not have"
+const needsRealTime = "sessions expire in real time, which exploration does not have"
 
 const oneServer = `
 applications: {web: [u1, u2]}

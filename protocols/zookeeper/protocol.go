@@ -20,7 +20,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p.Lab.CheckBounds = protocols.ParseSettings("clients=0 timers=3 crashes=1")
 	p.Lab.Mutants, p.Lab.Variants, p.Lab.Scenarios = nil, nil, nil
 	if name == "zookeeper" { // their scenarios and worlds are those of the service on Zab
-		p.Lab.Mutants = mutant.Of[zoo]()
+		p.Lab.Mutants = mutant.Of[mutantSet]()
 	}
 	p.Links = protocols.Stream // clients need it
 	p.Summary = "a coordination service with ZooKeeper's znodes, sessions and watches, on " + replicator.Name
@@ -38,32 +38,32 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		"zookeeper.Server":        (*Server)(nil),
 		"zookeeper.Client":        (*Client)(nil),
 		"zookeeper.Replica":       (*Replica)(nil),
-		"zookeeper.Hello":         Hello{},
-		"zookeeper.Welcome":       Welcome{},
-		"zookeeper.Call":          Call{},
-		"zookeeper.Answer":        Answer{},
-		"zookeeper.Event":         Event{},
-		"zookeeper.Bye":           Bye{},
+		"zookeeper.ConnectRequest":         ConnectRequest{},
+		"zookeeper.ConnectResponse":       ConnectResponse{},
+		"zookeeper.Request":          Request{},
+		"zookeeper.Response":        Response{},
+		"zookeeper.WatchEvent":         WatchEvent{},
+		"zookeeper.CloseConnection":           CloseConnection{},
 		"zookeeper.Backlogged":    Backlogged{},
-		"zookeeper.Alive":         Alive{},
-		"zookeeper.Submit":        Submit{},
+		"zookeeper.TouchSessions":         TouchSessions{},
+		"zookeeper.ForwardEntries":        ForwardEntries{},
 		"zookeeper.WallClock":     WallClock(0),
-		"zookeeper.ChangeMembers": ChangeMembers{},
-		"zookeeper.Unchanged":     Unchanged{},
+		"zookeeper.ForwardReconfig": ForwardReconfig{},
+		"zookeeper.ReconfigRejected":     ReconfigRejected{},
 		"tree.ChangeKind":         tree.ChangeKind(0),
 	})
 	p.NewMachine = func(initial map[string]string) protocols.StateMachine {
 		t := tree.New()
-		for _, key := range sorted(initial) {
-			t.Put(path(key), initial[key])
+		for _, key := range sortedKeys(initial) {
+			t.Put(keyPath(key), initial[key])
 		}
 		return t
 	}
 	p.Lab.Invariants = append(slices.Clone(replicator.Lab.Invariants), invariants()...)
-	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), Saw, Notified, Missed, Following, Read, Numbered, Connected, Suspended, Ended, Found, SessionExpired)
+	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired)
 	p.Timeouts.Latencies = latencies(replicator)
 	p.New = func(config protocols.Config) (protocols.Node, error) {
-		options, err := optionsOf(config)
+		options, err := parseOptions(config)
 		if err != nil {
 			return nil, err
 		}
@@ -118,7 +118,7 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-func optionsOf(config protocols.Config) (Options, error) {
+func parseOptions(config protocols.Config) (Options, error) {
 	r := config.ReadParameters(parameters())
 	least, most := r.Ticks("minSessionTimeout", 1), r.Ticks("maxSessionTimeout", 1)
 	interval := r.Ticks("containerInterval", 1)
@@ -134,8 +134,8 @@ func optionsOf(config protocols.Config) (Options, error) {
 		r.Fail("servers", "a list such as server.1=host:2888:3888;2181,server.2=…")
 	}
 	return Options{
-		Specs: specs, Reconfigure: config.Parameters["reconfigure"] == "yes", ReadOnly: config.Parameters["readOnly"] == "yes",
-		Tick: config.Tick, TimeoutMin: int32(least.Milliseconds()), TimeoutMax: int32(most.Milliseconds()),
-		ContainerInterval: interval, BatchMax: int(batchMax), EnforceQuota: config.Parameters["enforceQuota"] == "yes",
+		Specs: specs, ReconfigEnabled: config.Parameters["reconfigure"] == "yes", ReadOnly: config.Parameters["readOnly"] == "yes",
+		Tick: config.Tick, MinSessionTimeout: int32(least.Milliseconds()), MaxSessionTimeout: int32(most.Milliseconds()),
+		ContainerInterval: interval, MaxBatchLength: int(batchMax), EnforceQuota: config.Parameters["enforceQuota"] == "yes",
 	}, r.Err
 }

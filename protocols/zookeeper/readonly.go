@@ -21,47 +21,47 @@ import (
 // clients. An election takes less, so it moves no client twice.
 const readOnlyAfter = 2 * time.Second
 
-// readOnly reports whether the server serves only read-only clients.
-func (s *Server) readOnly(now time.Duration) bool {
-	return s.Options.ReadOnly && s.LedBy == 0 && now-s.LostAt >= max(readOnlyAfter, s.Options.Tick)
+// isReadOnly reports whether the server serves only read-only clients.
+func (s *Server) isReadOnly(now time.Duration) bool {
+	return s.Options.ReadOnly && s.Leader == 0 && now-s.LeaderLostAt >= max(readOnlyAfter, s.Options.Tick)
 }
 
-// greetReader begins a read-only connection.
-func (s *Server) greetReader(now time.Duration, id protocols.NodeID, hello *Hello, out *protocols.Effects) {
+// connectReadOnly begins a read-only connection.
+func (s *Server) connectReadOnly(now time.Duration, id protocols.NodeID, hello *ConnectRequest, out *protocols.Effects) {
 	session, password := hello.Session, hello.Password
 	if known, open := s.tree().Sessions[session]; session <= 0 {
-		s.Asked++
-		session, password = -int64(s.Asked), hello.Secret
+		s.RequestCount++
+		session, password = -int64(s.RequestCount), hello.Secret
 	} else if !open || len(s.ephemerals(session)) > 0 { // another server may take it
-		out.Send(id, Bye{Secret: hello.Secret, Reason: ReasonNoLeader})
+		out.Send(id, CloseConnection{Secret: hello.Secret, Reason: ReasonNoLeader})
 		return
 	} else if known.Password != password {
-		out.Send(id, Welcome{Secret: hello.Secret})
-		out.Send(id, Bye{Secret: hello.Secret, Reason: ReasonAuthFailed})
+		out.Send(id, ConnectResponse{Secret: hello.Secret})
+		out.Send(id, CloseConnection{Secret: hello.Secret, Reason: ReasonAuthFailed})
 		return
 	}
 	put(&s.Connections, id, Connection{
-		Session: session, Timeout: time.Duration(hello.Timeout) * time.Millisecond, Heard: now,
+		Session: session, Timeout: time.Duration(hello.Timeout) * time.Millisecond, LastHeard: now,
 		ReadOnly: true, Identities: slices.Clone(hello.Identities),
 	})
-	out.Send(id, Welcome{Secret: hello.Secret, Timeout: hello.Timeout, Session: session, Password: password, ReadOnly: true})
+	out.Send(id, ConnectResponse{Secret: hello.Secret, Timeout: hello.Timeout, Session: session, Password: password, ReadOnly: true})
 }
 
-// callReader answers a call on a read-only connection.
-func (s *Server) callReader(id protocols.NodeID, c *Connection, call *Call, out *protocols.Effects) {
+// processReadOnlyRequest answers a call on a read-only connection.
+func (s *Server) processReadOnlyRequest(id protocols.NodeID, c *Connection, call *Request, out *protocols.Effects) {
 	result := tree.Result{Op: call.Operation.Op}
 	switch op := call.Operation.Op; {
 	case op == tree.Authenticate:
-		c.Identities, result.Code = tree.Authenticated(c.Identities, call.Operation.Identities)
+		c.Identities, result.Code = tree.AddIdentities(c.Identities, call.Operation.Identities)
 	case op == tree.CloseSession:
-	case op == tree.Reconfigure, Writes(op):
+	case op == tree.Reconfigure, IsWrite(op):
 		result.Code = tree.NotReadOnly
-	case onWatches(op):
-		result = s.watching(id, c, call, out)
+	case isServerOp(op):
+		result = s.processWatchRequest(id, c, call, out)
 	default:
 		call.Operation.Identities = c.Identities
 		result = s.tree().Read(0, call.Operation)
 	}
 	s.Connections[id] = *c
-	s.answer(id, c, call, s.tree().Zxid, result, out)
+	s.respond(id, c, call, s.tree().Zxid, result, out)
 }

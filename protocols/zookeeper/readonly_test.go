@@ -19,7 +19,7 @@ func TestReadOnly(t *testing.T) {
 	b.call(8, tree.Operation{Op: tree.Create, Path: "/lock", Flags: tree.Ephemeral}, false)
 	b.commit()
 	b.server.Replicator = &led{log: b.log}
-	hello := func(client protocols.NodeID, h Hello) protocols.Message {
+	hello := func(client protocols.NodeID, h ConnectRequest) protocols.Message {
 		b.got[client] = nil
 		h.Timeout = 2000
 		b.step(protocols.Received{From: client, Message: h})
@@ -27,7 +27,7 @@ func TestReadOnly(t *testing.T) {
 		return b.next(client)
 	}
 	b.step(protocols.Persisted{})
-	if _, over := hello(6, Hello{Secret: "b", ReadOnly: true}).(Bye); !over {
+	if _, over := hello(6, ConnectRequest{Secret: "b", ReadOnly: true}).(CloseConnection); !over {
 		t.Error("an election makes the server read-only")
 	}
 	b.now += 3 * time.Second
@@ -35,34 +35,34 @@ func TestReadOnly(t *testing.T) {
 	if role := b.server.Status().Role; role != "read-only" {
 		t.Errorf("its role is %q", role)
 	}
-	if _, over := hello(6, Hello{Secret: "c"}).(Bye); !over {
+	if _, over := hello(6, ConnectRequest{Secret: "c"}).(CloseConnection); !over {
 		t.Error("who did not ask for it is served")
 	}
-	kept := hello(5, Hello{Secret: "d", ReadOnly: true, Session: before.Session, Password: before.Password}).(Welcome)
-	own := hello(6, Hello{Secret: "e", ReadOnly: true}).(Welcome)
+	kept := hello(5, ConnectRequest{Secret: "d", ReadOnly: true, Session: before.Session, Password: before.Password}).(ConnectResponse)
+	own := hello(6, ConnectRequest{Secret: "e", ReadOnly: true}).(ConnectResponse)
 	if !kept.ReadOnly || kept.Session != before.Session || !own.ReadOnly || own.Session >= 0 {
 		t.Errorf("the sessions are %+v and %+v", kept, own)
 	}
-	if wrong := hello(7, Hello{Secret: "f", ReadOnly: true, Session: before.Session, Password: "x"}).(Welcome); wrong.Session != 0 {
+	if wrong := hello(7, ConnectRequest{Secret: "f", ReadOnly: true, Session: before.Session, Password: "x"}).(ConnectResponse); wrong.Session != 0 {
 		t.Errorf("a wrong password opens %+v", wrong)
 	}
-	if _, over := hello(8, Hello{Secret: "i", ReadOnly: true, Session: holder.Session, Password: holder.Password}).(Bye); !over {
+	if _, over := hello(8, ConnectRequest{Secret: "i", ReadOnly: true, Session: holder.Session, Password: holder.Password}).(CloseConnection); !over {
 		t.Error("the holder of a lock stays connected while its session may expire")
 	}
 	for _, client := range []protocols.NodeID{5, 6} {
 		b.call(client, tree.Operation{Op: tree.GetData, Path: "/x"}, true)
 		b.call(client, tree.Operation{Op: tree.SetData, Path: "/x", Version: -1}, false)
-		read, write := b.next(client).(Answer), b.next(client).(Answer)
+		read, write := b.next(client).(Response), b.next(client).(Response)
 		if read.Result.Data != "1" || write.Result.Code != tree.NotReadOnly {
 			t.Errorf("it reads %+v and writes %+v", read.Result, write.Result)
 		}
 	}
 	b.server.Replicator = b.log
 	b.step(protocols.Persisted{})
-	if _, over := b.next(6).(Bye); !over {
+	if _, over := b.next(6).(CloseConnection); !over {
 		t.Error("clients go on reading only")
 	}
-	if full := hello(6, Hello{Secret: "g", ReadOnly: true, Session: own.Session, Password: own.Password}).(Welcome); full.ReadOnly || full.Session <= 0 {
+	if full := hello(6, ConnectRequest{Secret: "g", ReadOnly: true, Session: own.Session, Password: own.Password}).(ConnectResponse); full.ReadOnly || full.Session <= 0 {
 		t.Errorf("then the session is %+v", full)
 	}
 }

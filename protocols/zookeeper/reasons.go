@@ -83,7 +83,7 @@ const SessionExpired protocols.NoteKind = "session-expired"
 // noteExpiry reports an outcome that expired a session. Only the leader does, so that a session is
 // reported once, and not again by a server that replays its log.
 func (s *Server) noteExpiry(o *tree.Outcome, out *protocols.Effects) {
-	if o.Result.Op != tree.Expire || len(o.Ended) == 0 || s.LedBy != s.Self {
+	if o.Result.Op != tree.ExpireSession || len(o.ClosedSessions) == 0 || s.Leader != s.Self {
 		return
 	}
 	deleted := 0
@@ -92,5 +92,5 @@ func (s *Server) noteExpiry(o *tree.Outcome, out *protocols.Effects) {
 			deleted++
 		}
 	}
-	out.Note(protocols.Note{Kind: SessionExpired, Term: uint64(o.Ended[0]), Value: deleted})
+	out.Note(protocols.Note{Kind: SessionExpired, Term: uint64(o.ClosedSessions[0]), Value: deleted})
 }

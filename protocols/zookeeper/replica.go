@@ -9,22 +9,22 @@ import (
 // the Replicator's state machine; its snapshots are the tree's.
 type Replica struct {
 	tree.Tree
-	// Done are the outcomes since the last step, in order. Restored counts how often the
+	// Outcomes are the outcomes since the last step, in order. Restored counts how often the
 	// state was replaced; the skipped operations have no outcomes.
-	Done     tree.Outcomes
-	Restored uint64
+	Outcomes tree.Outcomes
+	Restores uint64
 }
 
 // Apply implements protocols.StateMachine. A Batch has no result: its outcomes wait in Done.
 func (r *Replica) Apply(command protocols.Command) protocols.Result {
 	if batch, ok := command.(tree.Batch); ok {
-		r.Done = r.Execute(batch, r.Done)
+		r.Outcomes = r.Execute(batch, r.Outcomes)
 		return nil
 	}
-	before := r.Loaded
+	before := r.LoadStatus
 	result := r.Tree.Apply(command)
-	if r.Loaded != before {
-		r.replaced()
+	if r.LoadStatus != before {
+		r.onStateReplaced()
 	}
 	return result
 }
@@ -32,20 +32,20 @@ func (r *Replica) Apply(command protocols.Command) protocols.Result {
 // Restore implements protocols.StateMachine.
 func (r *Replica) Restore(snapshot protocols.Record) {
 	r.Tree.Restore(snapshot)
-	r.replaced()
+	r.onStateReplaced()
 }
 
-func (r *Replica) replaced() {
-	r.Restored++
-	r.Done = nil
+func (r *Replica) onStateReplaced() {
+	r.Restores++
+	r.Outcomes = nil
 }
 
-// reusedFrom is the minimum number of outcomes whose memory is worth keeping for reuse.
-const reusedFrom = 16
+// minReusedOutcomes is the minimum number of outcomes whose memory is worth keeping for reuse.
+const minReusedOutcomes = 16
 
 // recycle takes back outcomes that were taken from Done, and are no longer needed.
 func (r *Replica) recycle(done tree.Outcomes) {
-	if clear(done); r.Done == nil && cap(done) >= reusedFrom {
-		r.Done = done[:0]
+	if clear(done); r.Outcomes == nil && cap(done) >= minReusedOutcomes {
+		r.Outcomes = done[:0]
 	}
 }

@@ -55,7 +55,7 @@ func newBench(t *testing.T) *bench {
 	b := &bench{T: t, log: l, got: map[protocols.NodeID][]protocols.Message{}}
 	b.server = &Server{
 		Self: 1, Servers: []protocols.NodeID{1}, Replicator: l,
-		Options: Options{Tick: 100 * time.Millisecond, TimeoutMin: 1000, TimeoutMax: 10_000, BatchMax: 1000},
+		Options: Options{Tick: 100 * time.Millisecond, MinSessionTimeout: 1000, MaxSessionTimeout: 10_000, MaxBatchLength: 1000},
 	}
 	b.step(protocols.Recovered{})
 	return b
@@ -86,17 +86,17 @@ func (b *bench) commit() {
 }
 
 // connect opens a session, and returns it.
-func (b *bench) connect(client protocols.NodeID, secret string) Welcome {
+func (b *bench) connect(client protocols.NodeID, secret string) ConnectResponse {
 	b.Helper()
-	b.step(protocols.Received{From: client, Message: Hello{Timeout: 2000, Secret: secret}})
+	b.step(protocols.Received{From: client, Message: ConnectRequest{Timeout: 2000, Secret: secret}})
 	b.commit()
-	return b.next(client).(Welcome)
+	return b.next(client).(ConnectResponse)
 }
 
 func (b *bench) call(client protocols.NodeID, o tree.Operation, watch bool) {
 	b.xid++
-	o.ACL = tree.Open()
-	b.step(protocols.Received{From: client, Message: Call{Xid: b.xid, Operation: o, Watch: watch}})
+	o.ACL = tree.OpenACL()
+	b.step(protocols.Received{From: client, Message: Request{Xid: b.xid, Operation: o, Watch: watch}})
 }
 
 // next takes the next message that a client got.
@@ -123,7 +123,7 @@ func TestAnswersComeInOrder(t *testing.T) {
 	b.commit()
 	var data []string
 	for xid := int32(1); xid <= 5; xid++ {
-		answer := b.next(5).(Answer)
+		answer := b.next(5).(Response)
 		if answer.Xid != xid || answer.Result.Code != tree.OK {
 			t.Fatalf("answer %d is %+v", xid, answer)
 		}
@@ -145,11 +145,11 @@ func TestEventsComeFirst(t *testing.T) {
 	b.call(5, tree.Operation{Op: tree.Sync, Path: "/"}, false)
 	b.call(5, tree.Operation{Op: tree.Exists, Path: "/x"}, false)
 	b.commit()
-	if event, ok := b.next(5).(Event); !ok || event.Change.Kind != tree.Created || event.Change.Path != "/x" {
+	if event, ok := b.next(5).(WatchEvent); !ok || event.Change.Kind != tree.Created || event.Change.Path != "/x" {
 		t.Errorf("first came %+v", event)
 	}
 	b.next(5)
-	if answer := b.next(5).(Answer); answer.Result.Code != tree.OK {
+	if answer := b.next(5).(Response); answer.Result.Code != tree.OK {
 		t.Errorf("then %+v", answer)
 	}
 }
@@ -159,17 +159,17 @@ func TestEventsComeFirst(t *testing.T) {
 func TestSessionMoves(t *testing.T) {
 	b := newBench(t)
 	session := b.connect(5, "a")
-	b.step(protocols.Received{From: 6, Message: Hello{Timeout: 2000, Secret: "b", Session: session.Session, Password: session.Password}})
+	b.step(protocols.Received{From: 6, Message: ConnectRequest{Timeout: 2000, Secret: "b", Session: session.Session, Password: session.Password}})
 	b.commit()
-	if moved := b.next(6).(Welcome); moved.Session != session.Session {
+	if moved := b.next(6).(ConnectResponse); moved.Session != session.Session {
 		t.Errorf("the session went on as %+v", moved)
 	}
-	if _, over := b.next(5).(Bye); !over {
+	if _, over := b.next(5).(CloseConnection); !over {
 		t.Error("the first connection goes on")
 	}
-	b.step(protocols.Received{From: 7, Message: Hello{Timeout: 2000, Secret: "c", Session: session.Session, Password: "wrong"}})
+	b.step(protocols.Received{From: 7, Message: ConnectRequest{Timeout: 2000, Secret: "c", Session: session.Session, Password: "wrong"}})
 	b.commit()
-	if refused := b.next(7).(Welcome); refused.Session != 0 {
+	if refused := b.next(7).(ConnectResponse); refused.Session != 0 {
 		t.Errorf("a wrong password opens %+v", refused)
 	}
 }
@@ -224,7 +224,7 @@ func TestServesAfterSnapshot(t *testing.T) {
 	b.log.Held = nil
 	b.log.Replica.Restore(other.Snapshot())
 	b.step(protocols.Persisted{})
-	if _, over := b.next(5).(Bye); !over {
+	if _, over := b.next(5).(CloseConnection); !over {
 		t.Error("a client that waits for an answer is kept")
 	}
 	for range 20 { // it asks again for what it does not see executed
@@ -240,7 +240,7 @@ func TestQuotasHoldIfToldSo(t *testing.T) {
 	for _, hold := range []bool{false, true} {
 		b := newBench(t)
 		b.server.Options.EnforceQuota = hold
-		b.step(protocols.Received{From: 5, Message: Hello{Timeout: 2000, Secret: "a"}})
+		b.step(protocols.Received{From: 5, Message: ConnectRequest{Timeout: 2000, Secret: "a"}})
 		if batch := b.log.Held[0].(tree.Batch); batch.EnforceQuotas != hold {
 			t.Errorf("with enforceQuota %v the log says %v", hold, batch.EnforceQuotas)
 		}
@@ -253,13 +253,13 @@ func TestGivenUpBatchTakesEffect(t *testing.T) {
 	b := newBench(t)
 	b.connect(5, "a")
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/x"}, false)
-	b.server.Handed = 0 // the leader was lost: what is open will be asked for once more
+	b.server.InFlight = 0 // the leader was lost: what is open will be asked for once more
 	b.commit()
 	b.next(5)
 	for _, path := range []string{"/y", "/z"} {
 		b.call(5, tree.Operation{Op: tree.Create, Path: path}, false)
 		b.commit()
-		if answer := b.next(5).(Answer); answer.Result.Path != path {
+		if answer := b.next(5).(Response); answer.Result.Path != path {
 			t.Errorf("asked for %s it answers %+v", path, answer)
 		}
 	}
@@ -277,7 +277,7 @@ func TestListsStayOutOfTheLog(t *testing.T) {
 	}
 	b.commit()
 	for xid := int32(1); xid <= 3; xid++ {
-		if answer := b.next(5).(Answer); answer.Xid != xid || answer.Result.Code != tree.OK || answer.Result.Children != nil {
+		if answer := b.next(5).(Response); answer.Xid != xid || answer.Result.Code != tree.OK || answer.Result.Children != nil {
 			t.Errorf("answer %d is %+v", xid, answer)
 		}
 	}
@@ -291,7 +291,7 @@ func TestTooManyWatches(t *testing.T) {
 		b.call(id, tree.Operation{Op: tree.Exists, Path: "/x"}, true)
 		b.next(id)
 	}
-	b.server.Watches.Bytes[6] += watchesMost - 3*watchBytes
+	b.server.Watches.Bytes[6] += maxWatchBytes - 3*watchBytes
 	for _, path := range []string{"/x", "/y"} {
 		if len(b.got[6]) > 0 {
 			t.Fatalf("below the limit the client gets %+v", b.got[6])
@@ -299,7 +299,7 @@ func TestTooManyWatches(t *testing.T) {
 		b.call(5, tree.Operation{Op: tree.Exists, Path: path}, true)
 		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 	}
-	if _, over := b.next(6).(Bye); !over || b.server.Status().Watches != 2 {
+	if _, over := b.next(6).(CloseConnection); !over || b.server.Status().Watches != 2 {
 		t.Errorf("disconnected: %v; watches: %+v", over, b.server.Watches)
 	}
 }
@@ -323,7 +323,7 @@ func TestLeaderStampsTheTime(t *testing.T) {
 	leader.server.Servers = []protocols.NodeID{1, 2}
 	follower.server.Self, follower.server.Servers = 2, leader.server.Servers
 	follower.step(protocols.Requested{Command: WallClock(99 * time.Hour)})
-	follower.step(protocols.Received{From: 7, Message: Hello{Timeout: 2000, Secret: "s"}})
+	follower.step(protocols.Received{From: 7, Message: ConnectRequest{Timeout: 2000, Secret: "s"}})
 	submit := follower.next(1)
 	for _, c := range []struct{ clock, want time.Duration }{
 		{5 * time.Hour, 5 * time.Hour}, {5*time.Hour - time.Second, 5 * time.Hour}, {time.Hour, time.Hour},

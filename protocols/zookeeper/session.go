@@ -20,66 +20,66 @@ type Session struct {
 	Servers []protocols.NodeID
 	// Timeout is the requested session timeout, in milliseconds.
 	Timeout int32
-	// Follows, unless "", is a path at and below which every change is to be reported.
-	Follows string
+	// RecursiveWatch, unless "", is a path at and below which every change is to be reported.
+	RecursiveWatch string
 
 	// Server is the server it is connected or connecting to; Attached says which. It is 0 while the client
 	// waits after trying them all in vain; Tried counts the tries since it was last attached.
-	Server   protocols.NodeID
-	Attached bool
-	Tried    int
+	Server    protocols.NodeID
+	Connected bool
+	Attempts  int
 	// ID is 0 as long as there is no session. LastZxid is the last that was seen.
 	ID       int64
 	Password string
 	LastZxid int64
-	// Hellos and Calls are numbers of what was sent.
-	Hellos uint64
-	Calls  int32
-	// Open are the calls without an answer on this connection, in order.
-	Open []Call
-	// Heard is when the server was last heard from, Spoken when it was last sent something.
-	Heard, Spoken time.Duration
-	// Watched holds what is watched, by kind.
-	Watched map[Kinds]map[string]bool
+	// ConnectCount and Calls are numbers of what was sent.
+	ConnectCount uint64
+	LastXid      int32
+	// Pending are the calls without an answer on this connection, in order.
+	Pending []Request
+	// LastHeard is when the server was last heard from, LastSent when it was last sent something.
+	LastHeard, LastSent time.Duration
+	// Watches holds what is watched, by kind.
+	Watches map[WatchKinds]map[string]bool
 }
 
-// Told is what a Session has to tell its client: one of Answer, Event, Lost and Expired.
-type Told any
+// SessionEvent is what a Session has to tell its client: one of Answer, Event, Lost and Expired.
+type SessionEvent any
 
-// Lost says that the connection is gone, and nobody knows what became of calls. The session may
+// ConnectionLoss says that the connection is gone, and nobody knows what became of calls. The session may
 // be over before the client hears of it.
-type Lost struct{ Calls []Call }
+type ConnectionLoss struct{ Requests []Request }
 
-// Expired says that the session is over, and its ephemeral nodes with it. The next one has
+// SessionExpiry says that the session is over, and its ephemeral nodes with it. The next one has
 // begun.
-type Expired struct{}
+type SessionExpiry struct{}
 
 var timerSession = protocols.Timer{Name: "session"}
 
 // Step takes an event and returns what there is to report, in order; mine is false if the
 // event is not the session's.
-func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (told []Told, mine bool) {
+func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (told []SessionEvent, mine bool) {
 	switch e := event.(type) {
 	case protocols.Recovered:
 		s.connect(now, out)
-		s.look(now, out)
+		s.scheduleTimer(now, out)
 		return nil, false // who has it boots as well
 	case protocols.TimerFired:
 		if e.Timer != timerSession {
 			return nil, false
 		}
-		return s.watchOver(now, out), true
+		return s.onTimer(now, out), true
 	case protocols.Disconnected:
 		if e.Peer != s.Server {
 			return nil, slices.Contains(s.Servers, e.Peer)
 		}
-		return s.lose(now, out), true
+		return s.reconnect(now, out), true
 	case protocols.Received:
 		if !slices.Contains(s.Servers, e.From) {
 			return nil, false
 		}
 		if e.From == s.Server {
-			s.Heard = now
+			s.LastHeard = now
 			told = s.receive(now, e.Message, out)
 		}
 		return told, true
@@ -87,214 +87,218 @@ func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.
 	return nil, false
 }
 
-// Call asks the service. It reports false, and asks nothing, while there is no connection.
-func (s *Session) Call(now time.Duration, operation tree.Operation, watch bool, out *protocols.Effects) (xid int32, asked bool) {
-	if !s.Attached {
+// Submit asks the service. It reports false, and asks nothing, while there is no connection.
+func (s *Session) Submit(now time.Duration, operation tree.Operation, watch bool, out *protocols.Effects) (xid int32, asked bool) {
+	if !s.Connected {
 		return 0, false
 	}
-	s.Calls++
-	s.send(now, Call{Xid: s.Calls, Operation: operation, Watch: watch}, out)
-	return s.Calls, true
+	s.LastXid++
+	s.send(now, Request{Xid: s.LastXid, Operation: operation, Watch: watch}, out)
+	return s.LastXid, true
 }
 
-func (s *Session) send(now time.Duration, call Call, out *protocols.Effects) {
-	s.Spoken = now
-	s.Open = append(s.Open, call)
+func (s *Session) send(now time.Duration, call Request, out *protocols.Effects) {
+	s.LastSent = now
+	s.Pending = append(s.Pending, call)
 	out.Send(s.Server, call)
 }
 
-// third is a third of the session timeout. The client pings the server after sending
+// pingInterval is a third of the session timeout. The client pings the server after sending
 // nothing for one third, and leaves it after hearing nothing for two. So a client that is
 // cut off knows it before the session can end.
-func (s *Session) third() time.Duration { return time.Duration(s.Timeout) * time.Millisecond / 3 }
+func (s *Session) pingInterval() time.Duration {
+	return time.Duration(s.Timeout) * time.Millisecond / 3
+}
 
-// pause is how long a client waits after trying all servers.
-func (s *Session) pause() time.Duration { return time.Duration(s.Timeout) * time.Millisecond / 20 }
+// reconnectDelay is how long a client waits after trying all servers.
+func (s *Session) reconnectDelay() time.Duration {
+	return time.Duration(s.Timeout) * time.Millisecond / 20
+}
 
-// look sets the timer for the next action that is due.
-func (s *Session) look(now time.Duration, out *protocols.Effects) {
+// scheduleTimer sets the timer for the next action that is due.
+func (s *Session) scheduleTimer(now time.Duration, out *protocols.Effects) {
 	if s.Server == 0 {
-		out.SetTimer(timerSession, s.pause(), s.pause())
+		out.SetTimer(timerSession, s.reconnectDelay(), s.reconnectDelay())
 		return
 	}
-	next := s.Heard + 2*s.third()
-	if s.Attached {
-		next = min(next, s.Spoken+s.third())
+	next := s.LastHeard + 2*s.pingInterval()
+	if s.Connected {
+		next = min(next, s.LastSent+s.pingInterval())
 	}
 	out.SetTimer(timerSession, max(next-now, 0), max(next-now, 0))
 }
 
-// watchOver does what is due.
-func (s *Session) watchOver(now time.Duration, out *protocols.Effects) (told []Told) {
+// onTimer does what is due.
+func (s *Session) onTimer(now time.Duration, out *protocols.Effects) (told []SessionEvent) {
 	if s.Server == 0 {
 		s.connect(now, out)
-	} else if now-s.Heard >= 2*s.third() {
-		told = s.lose(now, out)
-	} else if s.Attached && now-s.Spoken >= s.third() {
-		s.send(now, Call{Xid: HeartbeatXid, Operation: tree.Operation{Op: Ping}}, out)
+	} else if now-s.LastHeard >= 2*s.pingInterval() {
+		told = s.reconnect(now, out)
+	} else if s.Connected && now-s.LastSent >= s.pingInterval() {
+		s.send(now, Request{Xid: HeartbeatXid, Operation: tree.Operation{Op: Ping}}, out)
 	}
-	s.look(now, out)
+	s.scheduleTimer(now, out)
 	return told
 }
 
 // connect asks the next server.
 func (s *Session) connect(now time.Duration, out *protocols.Effects) {
-	s.Server = s.Servers[(uint64(s.Self)+s.Hellos)%uint64(len(s.Servers))]
-	s.Hellos++
-	s.Tried++
-	s.Heard, s.Spoken, s.Attached = now, now, false
-	out.Send(s.Server, Hello{
+	s.Server = s.Servers[(uint64(s.Self)+s.ConnectCount)%uint64(len(s.Servers))]
+	s.ConnectCount++
+	s.Attempts++
+	s.LastHeard, s.LastSent, s.Connected = now, now, false
+	out.Send(s.Server, ConnectRequest{
 		LastZxid: s.LastZxid, Timeout: s.Timeout, Session: s.ID, Password: s.Password,
 		Secret: s.secret(),
 	})
 }
 
 // secret names the current connection. A real client's secret must be unguessable.
-func (s *Session) secret() string { return fmt.Sprint(s.Self, " ", s.Hellos) }
+func (s *Session) secret() string { return fmt.Sprint(s.Self, " ", s.ConnectCount) }
 
-// lose gives a connection up, and tries the next server, after a pause if none took the client.
-func (s *Session) lose(now time.Duration, out *protocols.Effects) []Told {
-	out.Send(s.Server, Bye{})
-	lost := slices.DeleteFunc(s.Open, func(c Call) bool { return onWatches(c.Operation.Op) })
-	attached := s.Attached
+// reconnect gives a connection up, and tries the next server, after a pause if none took the client.
+func (s *Session) reconnect(now time.Duration, out *protocols.Effects) []SessionEvent {
+	out.Send(s.Server, CloseConnection{})
+	lost := slices.DeleteFunc(s.Pending, func(c Request) bool { return isServerOp(c.Operation.Op) })
+	attached := s.Connected
 	if attached {
 		out.Note(protocols.Note{Kind: Suspended, Term: uint64(s.ID)})
 	}
-	s.Open = nil
-	if s.Tried < len(s.Servers) {
+	s.Pending = nil
+	if s.Attempts < len(s.Servers) {
 		s.connect(now, out)
 	} else {
-		s.Server, s.Attached, s.Tried = 0, false, 0
-		s.look(now, out)
+		s.Server, s.Connected, s.Attempts = 0, false, 0
+		s.scheduleTimer(now, out)
 	}
 	if !attached {
 		return nil
 	}
-	return []Told{Lost{Calls: lost}}
+	return []SessionEvent{ConnectionLoss{Requests: lost}}
 }
 
 // receive takes a message from the server. What comes before the answer to the last Hello
 // belongs to an earlier connection.
-func (s *Session) receive(now time.Duration, message protocols.Message, out *protocols.Effects) []Told {
+func (s *Session) receive(now time.Duration, message protocols.Message, out *protocols.Effects) []SessionEvent {
 	switch m := message.(type) {
-	case Welcome:
+	case ConnectResponse:
 		if m.Secret == s.secret() {
-			return s.welcomed(now, m, out)
+			return s.onConnectResponse(now, m, out)
 		}
-	case Bye:
-		if s.Attached || m.Secret == s.secret() {
-			return s.lose(now, out)
+	case CloseConnection:
+		if s.Connected || m.Secret == s.secret() {
+			return s.reconnect(now, out)
 		}
 	}
-	if !s.Attached {
+	if !s.Connected {
 		return nil
 	}
 	switch m := message.(type) {
-	case Event:
+	case WatchEvent:
 		m.Zxid = max(m.Zxid, 0) // what was missed meanwhile has no number
 		s.LastZxid = max(s.LastZxid, m.Zxid)
-		out.Note(protocols.Note{Kind: Notified, Term: uint64(s.ID), Slot: uint64(m.Zxid), Text: m.Change.Path, Value: m.Change.Kind})
-		s.fired(m.Change)
-		return []Told{m}
-	case Answer:
-		at := slices.IndexFunc(s.Open, func(c Call) bool { return c.Xid == m.Xid })
+		out.Note(protocols.Note{Kind: WatchTriggered, Term: uint64(s.ID), Slot: uint64(m.Zxid), Text: m.Change.Path, Value: m.Change.Kind})
+		s.removeTriggeredWatches(m.Change)
+		return []SessionEvent{m}
+	case Response:
+		at := slices.IndexFunc(s.Pending, func(c Request) bool { return c.Xid == m.Xid })
 		if at < 0 || at > 0 && m.Xid != HeartbeatXid {
-			return s.lose(now, out) // it answers another one
+			return s.reconnect(now, out) // it answers another one
 		}
-		call := s.Open[at]
-		s.Open = slices.Delete(s.Open, at, at+1)
+		call := s.Pending[at]
+		s.Pending = slices.Delete(s.Pending, at, at+1)
 		if m.Zxid > 0 { // the answer to what is about watches alone shows nothing
 			s.LastZxid = max(s.LastZxid, m.Zxid)
-			s.note(&call, &m, out)
+			s.noteResponse(&call, &m, out)
 		}
-		if onWatches(call.Operation.Op) {
+		if isServerOp(call.Operation.Op) {
 			return nil
 		}
-		s.watches(&call, m.Result.Code)
-		return []Told{m}
+		s.registerWatch(&call, m.Result.Code)
+		return []SessionEvent{m}
 	}
 	return nil
 }
 
-// welcomed goes on with the session, or with a new one if it is over.
-func (s *Session) welcomed(now time.Duration, m Welcome, out *protocols.Effects) []Told {
+// onConnectResponse goes on with the session, or with a new one if it is over.
+func (s *Session) onConnectResponse(now time.Duration, m ConnectResponse, out *protocols.Effects) []SessionEvent {
 	if m.Session == 0 {
-		out.Note(protocols.Note{Kind: Ended, Term: uint64(s.ID)})
-		s.ID, s.Password, s.Watched = 0, "", nil
+		out.Note(protocols.Note{Kind: ExpiryLearned, Term: uint64(s.ID)})
+		s.ID, s.Password, s.Watches = 0, "", nil
 		s.connect(now, out)
-		return []Told{Expired{}}
+		return []SessionEvent{SessionExpiry{}}
 	}
-	s.Tried = 0
-	s.Attached, s.ID, s.Password, s.Timeout = true, m.Session, m.Password, m.Timeout
+	s.Attempts = 0
+	s.Connected, s.ID, s.Password, s.Timeout = true, m.Session, m.Password, m.Timeout
 	out.Note(protocols.Note{Kind: Connected, Term: uint64(s.ID), Slot: uint64(s.Timeout)})
-	if len(s.Watched) == 0 && s.Follows == "" {
+	if len(s.Watches) == 0 && s.RecursiveWatch == "" {
 		return nil
 	}
-	watching := Watching{
-		Since: s.LastZxid, Data: sorted(s.Watched[OfData]), Exist: sorted(s.Watched[0]), Children: sorted(s.Watched[OfChildren]),
+	watching := WatchRequest{
+		RelativeZxid: s.LastZxid, Data: sortedKeys(s.Watches[DataWatch]), Exist: sortedKeys(s.Watches[0]), Children: sortedKeys(s.Watches[ChildWatch]),
 	}
-	if s.Follows != "" {
-		watching.Recursive = []string{s.Follows}
+	if s.RecursiveWatch != "" {
+		watching.Recursive = []string{s.RecursiveWatch}
 	}
-	s.send(now, Call{Xid: -8, Operation: tree.Operation{Op: SetWatches2}, Watching: watching}, out)
+	s.send(now, Request{Xid: -8, Operation: tree.Operation{Op: SetWatches2}, WatchRequest: watching}, out)
 	return nil
 }
 
-// note records what an answer shows, for the service's checkers.
-func (s *Session) note(call *Call, a *Answer, out *protocols.Effects) {
-	saw := protocols.Note{Kind: Saw, Term: uint64(s.ID), Slot: uint64(a.Zxid)}
+// noteResponse records what an answer shows, for the service's checkers.
+func (s *Session) noteResponse(call *Request, a *Response, out *protocols.Effects) {
+	saw := protocols.Note{Kind: ResponseReceived, Term: uint64(s.ID), Slot: uint64(a.Zxid)}
 	if call.Watch {
 		saw.Text = call.Operation.Path
 	}
 	out.Note(saw)
 	switch op := &call.Operation; {
-	case op.Op == SetWatches2 && s.Follows != "":
-		out.Note(protocols.Note{Kind: Following, Term: uint64(s.ID), Text: s.Follows})
+	case op.Op == SetWatches2 && s.RecursiveWatch != "":
+		out.Note(protocols.Note{Kind: RecursiveWatchSet, Term: uint64(s.ID), Text: s.RecursiveWatch})
 	case op.Op == tree.Create && op.Flags == tree.EphemeralSequential && a.Result.Code == tree.OK:
 		_, name, _ := strings.Cut(a.Result.Path, op.Path)
 		number, _ := strconv.ParseUint(name, 10, 64)
-		out.Note(protocols.Note{Kind: Numbered, Term: number, Slot: uint64(a.Zxid), Text: parent(op.Path)})
+		out.Note(protocols.Note{Kind: SequentialCreated, Term: number, Slot: uint64(a.Zxid), Text: parent(op.Path)})
 	case op.Op == tree.GetChildren && a.Result.Code == tree.OK:
-		for _, kind := range []Kinds{0, OfData} {
-			for _, path := range sorted(s.Watched[kind]) {
+		for _, kind := range []WatchKinds{0, DataWatch} {
+			for _, path := range sortedKeys(s.Watches[kind]) {
 				there := slices.Contains(a.Result.Children, path[strings.LastIndexByte(path, '/')+1:])
-				if parent(path) == op.Path && there != (kind == OfData) {
-					out.Note(protocols.Note{Kind: Missed, Term: uint64(s.ID), Slot: uint64(a.Zxid), Text: path})
+				if parent(path) == op.Path && there != (kind == DataWatch) {
+					out.Note(protocols.Note{Kind: WatchMissed, Term: uint64(s.ID), Slot: uint64(a.Zxid), Text: path})
 				}
 			}
 		}
-	case op.Op == tree.MultiRead && s.Follows != "":
+	case op.Op == tree.MultiRead && s.RecursiveWatch != "":
 		for i, part := range a.Result.Parts {
 			version := uint64(0)
 			if part.Code == tree.OK {
 				version = uint64(part.Stat.Version) + 1
 			}
-			out.Note(protocols.Note{Kind: Read, Term: uint64(s.ID), Slot: version, Text: op.Parts[i].Path})
+			out.Note(protocols.Note{Kind: VersionRead, Term: uint64(s.ID), Slot: version, Text: op.Parts[i].Path})
 		}
 	}
 }
 
-// watches records a watch that an answer set. On a missing node it waits for the creation
+// registerWatch records a watch that an answer set. On a missing node it waits for the creation
 // (kind 0).
-func (s *Session) watches(call *Call, code tree.Code) {
-	kind := call.watches(code)
+func (s *Session) registerWatch(call *Request, code tree.Code) {
+	kind := call.watchKind(code)
 	if kind == 0 {
 		return
 	} else if code == tree.NoNode {
 		kind = 0
 	}
-	paths := s.Watched[kind]
+	paths := s.Watches[kind]
 	put(&paths, call.Operation.Path, true)
-	put(&s.Watched, kind, paths)
+	put(&s.Watches, kind, paths)
 }
 
-// fired forgets the watches that an event has ended.
-func (s *Session) fired(change tree.Change) {
+// removeTriggeredWatches forgets the watches that an event has ended.
+func (s *Session) removeTriggeredWatches(change tree.Change) {
 	if change.Kind != tree.ChildrenChanged {
-		delete(s.Watched[0], change.Path)
-		delete(s.Watched[OfData], change.Path)
+		delete(s.Watches[0], change.Path)
+		delete(s.Watches[DataWatch], change.Path)
 	}
 	if change.Kind == tree.ChildrenChanged || change.Kind == tree.Deleted {
-		delete(s.Watched[OfChildren], change.Path)
+		delete(s.Watches[ChildWatch], change.Path)
 	}
 }

@@ -26,48 +26,48 @@ import (
 // A follower's latest answer is up to two round trips and two ticks old, so a session timeout must
 // be three times that: 2.4 s if a round trip between servers takes 300 ms and a tick 100 ms.
 
-// Alive tells the leader which sessions' clients were heard.
-type Alive struct{ Sessions []int64 }
+// TouchSessions tells the leader which sessions' clients were heard.
+type TouchSessions struct{ Sessions []int64 }
 
-// retryAfter is the minimum number of ticks after which a request with no visible effect is repeated.
-const retryAfter = 10
+// retryTicks is the minimum number of ticks after which a request with no visible effect is repeated.
+const retryTicks = 10
 
 // tick looks after sessions.
 func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerTick}, s.Options.Tick, s.Options.Tick)
 	s.limitWatches(out)
 	var heard []int64
-	for _, id := range sorted(s.Connections) {
+	for _, id := range sortedKeys(s.Connections) {
 		switch c := s.Connections[id]; {
 		case c.ReadOnly:
-			if now-c.Heard > c.Timeout {
-				s.hangUp(id, ReasonReadOnlyTimeout, out)
+			if now-c.LastHeard > c.Timeout {
+				s.closeConnection(id, ReasonReadOnlyTimeout, out)
 			}
-		case now-max(s.Confirmed, c.Greeted) > c.Timeout/3:
-			s.hangUp(id, ReasonNoLeader, out)
-		case c.Session != 0 && now-c.Heard <= c.Timeout/3:
+		case now-max(s.LeaderConfirmedAt, c.ConnectedAt) > c.Timeout/3:
+			s.closeConnection(id, ReasonNoLeader, out)
+		case c.Session != 0 && now-c.LastHeard <= c.Timeout/3:
 			heard = append(heard, c.Session)
-			s.answerHeartbeats(id, &c, out)
+			s.respondToHeartbeats(id, &c, out)
 		}
 	}
-	if s.ReadOnly = s.readOnly(now); s.LedBy == 0 {
+	if s.ReadOnly = s.isReadOnly(now); s.Leader == 0 {
 		return
 	}
-	if s.LedBy != s.Self {
+	if s.Leader != s.Self {
 		s.watchSubmittedBatch()
 	}
-	if s.Handed > 0 && now > s.ResubmitAt {
-		s.Handed = 0
+	if s.InFlight > 0 && now > s.ResubmitAt {
+		s.InFlight = 0
 	}
-	if s.LedBy == s.Self {
-		s.hear(now, heard)
-		s.expire(now, out)
+	if s.Leader == s.Self {
+		s.touchSessions(now, heard)
+		s.expireSessions(now, out)
 		s.findDeletions(now)
-		s.record(now, out)
+		s.writeConfig(now, out)
 	} else if len(heard) > 0 {
-		out.Send(s.LedBy, Alive{Sessions: heard})
+		out.Send(s.Leader, TouchSessions{Sessions: heard})
 	}
-	s.probe(now, out)
+	s.probeLeader(now, out)
 }
 
 // SentProbe is a probe that awaits its answer.
@@ -76,15 +76,15 @@ type SentProbe struct {
 	SentAt  time.Duration
 }
 
-// probe asks whether the leader still has a quorum. An answer takes two round trips, which may
+// probeLeader asks whether the leader still has a quorum. An answer takes two round trips, which may
 // be many ticks, so several probes are in flight and the answer to any of them counts.
-func (s *Server) probe(now time.Duration, out *protocols.Effects) {
+func (s *Server) probeLeader(now time.Duration, out *protocols.Effects) {
 	// An answer to an older probe than this would be too late for every session.
-	oldest := now - time.Duration(s.Options.TimeoutMax)*time.Millisecond/3
+	oldest := now - time.Duration(s.Options.MaxSessionTimeout)*time.Millisecond/3
 	s.Probes = slices.DeleteFunc(s.Probes, func(p SentProbe) bool { return p.SentAt < oldest })
-	request := s.number()
+	request := s.nextRequestID()
 	s.Probes = append(s.Probes, SentProbe{Request: request, SentAt: now})
-	s.replicate(now, protocols.Requested{Request: request, Command: tree.Probe{}}, out)
+	s.stepReplicator(now, protocols.Requested{Request: request, Command: tree.Probe{}}, out)
 }
 
 // onProbeReply handles a reply of the replicator if it answers a probe. A confirmation makes
@@ -96,14 +96,14 @@ func (s *Server) onProbeReply(reply protocols.Reply) {
 	case reply.Refusal != "":
 		s.Probes = slices.Delete(s.Probes, at, at+1)
 	default:
-		s.Confirmed = s.Probes[at].SentAt
+		s.LeaderConfirmedAt = s.Probes[at].SentAt
 		s.Probes = slices.Delete(s.Probes, 0, at+1)
 	}
 }
 
-// hear renews the full timeout of sessions, at the leader.
-func (s *Server) hear(now time.Duration, sessions []int64) {
-	if s.LedBy != s.Self {
+// touchSessions renews the full timeout of sessions, at the leader.
+func (s *Server) touchSessions(now time.Duration, sessions []int64) {
+	if s.Leader != s.Self {
 		return
 	}
 	for _, session := range sessions {
@@ -113,13 +113,13 @@ func (s *Server) hear(now time.Duration, sessions []int64) {
 	}
 }
 
-// expire ends all expired sessions, in as many batches as that takes: the tree limits the number
+// expireSessions ends all expired sessions, in as many batches as that takes: the tree limits the number
 // of sessions, so that is a few megabytes at worst. A session without a deadline is new, at least
 // to this leader, and gets its full timeout. So does one whose expiry is in flight, in case that
 // request is lost.
-func (s *Server) expire(now time.Duration, out *protocols.Effects) {
+func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
 	var entries []tree.Entry
-	for _, session := range sorted(s.tree().Sessions) {
+	for _, session := range sortedKeys(s.tree().Sessions) {
 		known := s.tree().Sessions[session]
 		deadline, expected := s.Deadlines[session]
 		if expected && now <= deadline {
@@ -128,13 +128,13 @@ func (s *Server) expire(now time.Duration, out *protocols.Effects) {
 		put(&s.Deadlines, session, now+time.Duration(known.Timeout)*time.Millisecond)
 		if expected {
 			entries = append(entries, tree.Entry{Operation: tree.Operation{
-				Op: tree.Expire, Session: session, Attachment: known.Attachment,
+				Op: tree.ExpireSession, Session: session, Attachment: known.Attachment,
 			}})
 		}
 	}
 	for len(entries) > 0 {
 		length := s.batchLength(entries)
-		s.ask(now, entries[:length:length], out)
+		s.proposeBatch(now, entries[:length:length], out)
 		entries = entries[length:]
 	}
 }
@@ -143,15 +143,15 @@ func (s *Server) expire(now time.Duration, out *protocols.Effects) {
 // time. A container in use thus survives being empty for a moment. It looks twice in each
 // interval, so that a node is gone within one interval, as in ZooKeeper.
 func (s *Server) findDeletions(now time.Duration) {
-	if now < s.DueAt {
+	if now < s.NextContainerCheck {
 		return
 	}
-	before := s.Due
-	s.Due, s.DueAt = s.tree().Due(s.wall(now)), now+s.Options.ContainerInterval/2
-	slices.Sort(s.Due)
+	before := s.DeletionCandidates
+	s.DeletionCandidates, s.NextContainerCheck = s.tree().DueForDeletion(s.wallMillis(now)), now+s.Options.ContainerInterval/2
+	slices.Sort(s.DeletionCandidates)
 	// The new list includes whatever is left of the old one, and a batch that was lost.
 	s.Deletions, s.DeletionRequest = nil, 0
-	for _, path := range s.Due {
+	for _, path := range s.DeletionCandidates {
 		if _, found := slices.BinarySearch(before, path); found {
 			s.Deletions = append(s.Deletions, tree.Entry{Operation: tree.Operation{Op: tree.DeleteContainer, Path: path}})
 		}
@@ -165,7 +165,7 @@ func (s *Server) requestDeletions(now time.Duration, out *protocols.Effects) {
 		length := s.batchLength(s.Deletions)
 		request := s.batchRequest(now, slices.Clone(s.Deletions[:length]))
 		s.Deletions, s.DeletionRequest = s.Deletions[length:], request.Request
-		s.replicate(now, request, out)
+		s.stepReplicator(now, request, out)
 	}
 }
 
@@ -177,5 +177,5 @@ func put[K comparable, V any](m *map[K]V, key K, value V) {
 	(*m)[key] = value
 }
 
-// sorted returns the keys of a map, in order.
-func sorted[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+// sortedKeys returns the keys of a map, in order.
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

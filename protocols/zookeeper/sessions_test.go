@@ -64,7 +64,7 @@ func TestManySessionsExpireTogether(t *testing.T) {
 	const sessions = 20_000
 	b := newBench(t)
 	for i := range sessions {
-		enter := tree.Operation{Op: tree.Enter, Secret: fmt.Sprint(i), Timeout: 2000}
+		enter := tree.Operation{Op: tree.CreateSession, Secret: fmt.Sprint(i), Timeout: 2000}
 		b.log.Replica.Apply(tree.Batch{Entries: []tree.Entry{{Operation: enter}}})
 	}
 	for b.now < 2*time.Second {
@@ -77,7 +77,7 @@ func TestManySessionsExpireTogether(t *testing.T) {
 	b.tickOnly()
 	b.tickOnly()
 	for _, command := range b.log.Held {
-		if length := len(command.(tree.Batch).Entries); length > b.server.Options.BatchMax {
+		if length := len(command.(tree.Batch).Entries); length > b.server.Options.MaxBatchLength {
 			t.Errorf("a batch has %d entries", length)
 		}
 	}
@@ -110,7 +110,7 @@ func TestManyExpiredNodesGoTogether(t *testing.T) {
 	const nodes = 35
 	b := newBench(t)
 	b.server.Replicator = &replyingLog{log: b.log}
-	b.server.Options.BatchMax, b.server.Options.ContainerInterval = 10, time.Minute
+	b.server.Options.MaxBatchLength, b.server.Options.ContainerInterval = 10, time.Minute
 	b.connect(5, "a")
 	before := b.server.tree().Nodes.Count
 	for i := range nodes {
@@ -137,8 +137,8 @@ func TestManyExpiredNodesGoTogether(t *testing.T) {
 // batch again at once if the connection to the leader breaks.
 func TestSlowBatchIsSubmittedOnce(t *testing.T) {
 	b := newBench(t)
-	b.server.Self, b.server.Servers, b.server.Options.TimeoutMin = 2, []protocols.NodeID{1, 2}, 6000
-	b.step(protocols.Received{From: 7, Message: Hello{Timeout: 6000, Secret: "s"}})
+	b.server.Self, b.server.Servers, b.server.Options.MinSessionTimeout = 2, []protocols.NodeID{1, 2}, 6000
+	b.step(protocols.Received{From: 7, Message: ConnectRequest{Timeout: 6000, Secret: "s"}})
 	for b.now < 2500*time.Millisecond {
 		b.tickOnly()
 	}
@@ -159,7 +159,7 @@ func TestHeartbeatOvertakesSlowWrite(t *testing.T) {
 		b := newBench(t)
 		b.connect(5, "a")
 		b.call(5, tree.Operation{Op: tree.Create, Path: "/x"}, false)
-		b.step(protocols.Received{From: 5, Message: Call{Xid: HeartbeatXid, Operation: tree.Operation{Op: Ping}}})
+		b.step(protocols.Received{From: 5, Message: Request{Xid: HeartbeatXid, Operation: tree.Operation{Op: Ping}}})
 		b.call(5, tree.Operation{Op: Ping}, false)
 		if slow {
 			b.tickOnly()
@@ -167,7 +167,7 @@ func TestHeartbeatOvertakesSlowWrite(t *testing.T) {
 		b.commit()
 		var got []int32
 		for _, message := range b.got[5] {
-			got = append(got, message.(Answer).Xid)
+			got = append(got, message.(Response).Xid)
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("with a slow commit (%v) the answers are %v, want %v", slow, got, want)

@@ -24,8 +24,8 @@ type Status struct {
 	DataBytes int64
 }
 
-// followed is a Replicator that knows, while it leads, how many others are up to date.
-type followed interface {
+// syncReporter is a Replicator that knows, while it leads, how many others are up to date.
+type syncReporter interface {
 	Synchronized() (followers, observers int)
 }
 
@@ -33,22 +33,22 @@ type followed interface {
 func (s *Server) Status() Status {
 	t := s.tree()
 	status := Status{
-		Zxid: t.Zxid, Leader: s.LedBy, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.Ephemerals(), Sessions: len(t.Sessions),
+		Zxid: t.Zxid, Leader: s.Leader, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.EphemeralCount(), Sessions: len(t.Sessions),
 		DataBytes: int64(t.Nodes.Size()),
 	}
-	for _, id := range sorted(s.Watches.Watched) {
-		status.Watches += len(s.Watches.Watched[id])
+	for _, id := range sortedKeys(s.Watches.ByConnection) {
+		status.Watches += len(s.Watches.ByConnection[id])
 	}
-	if leader, ok := s.Replicator.(followed); ok {
+	if leader, ok := s.Replicator.(syncReporter); ok {
 		status.Followers, status.Observers = leader.Synchronized()
 	}
 	switch {
 	case s.ReadOnly:
 		status.Role = "read-only"
-	case s.LedBy == 0:
+	case s.Leader == 0:
 	case len(s.Servers) == 1:
 		status.Role = "standalone"
-	case s.LedBy == s.Self:
+	case s.Leader == s.Self:
 		status.Role = "leader"
 	case !slices.Contains(s.Members, s.Self):
 		status.Role = "observer"
@@ -58,8 +58,8 @@ func (s *Server) Status() Status {
 	return status
 }
 
-// Lists are a server's sessions and watches, for operators. They may be long.
-type Lists struct {
+// Dump are a server's sessions and watches, for operators. They may be long.
+type Dump struct {
 	// Timeouts are those of all sessions, in milliseconds; Ephemerals the nodes of those that have any.
 	Timeouts   map[SessionID]int32
 	Ephemerals map[SessionID][]string
@@ -73,17 +73,17 @@ type SessionID int64
 
 func (s SessionID) String() string { return fmt.Sprintf("%#x", uint64(s)) }
 
-// Lists returns the server's sessions and watches.
-func (s *Server) Lists() Lists {
-	l := Lists{map[SessionID]int32{}, map[SessionID][]string{}, map[SessionID][]string{}, map[string][]SessionID{}}
-	for _, id := range sorted(s.tree().Sessions) {
+// Dump returns the server's sessions and watches.
+func (s *Server) Dump() Dump {
+	l := Dump{map[SessionID]int32{}, map[SessionID][]string{}, map[SessionID][]string{}, map[string][]SessionID{}}
+	for _, id := range sortedKeys(s.tree().Sessions) {
 		l.Timeouts[SessionID(id)] = s.tree().Sessions[id].Timeout
 		if paths := s.ephemerals(id); len(paths) > 0 {
 			l.Ephemerals[SessionID(id)] = paths
 		}
 	}
-	for _, path := range sorted(s.Watches.Paths) {
-		for _, watch := range s.Watches.Paths[path] {
+	for _, path := range sortedKeys(s.Watches.ByPath) {
+		for _, watch := range s.Watches.ByPath[path] {
 			id := SessionID(s.Connections[watch.Connection].Session)
 			l.Watched[id], l.Watchers[path] = append(l.Watched[id], path), append(l.Watchers[path], id)
 		}

@@ -69,7 +69,7 @@ func lockApplicationArguments(setup *sim.Setup, servers []string) []string {
 func RunLockApplication(ctx context.Context, servers []string, hold, rest time.Duration, out io.Writer) {
 	a := &lockApplication{out: out, resource: connectZooKeeper(ctx, servers, false)}
 	lock := &recipes.ZnodeLock{Session: zkclient.NewSession(len(servers), sessionTimeout), Path: lockPath, Kind: "lock"}
-	app, stopWriting := zkclient.NewApplication(&recipes.Holder{Lock: lock, Hold: hold, Rest: rest}, servers), func() {}
+	app, stopWriting := zkclient.NewApplication(&recipes.LockClient{Lock: lock, HoldTime: hold, RestTime: rest}, servers), func() {}
 	app.OnNote = func(note protocols.Note) {
 		if note.Kind != notes.LockAcquired && note.Kind != notes.LockReleased {
 			return
@@ -109,7 +109,7 @@ func (a *lockApplication) writeFenced(token uint64) error {
 	defer cancel()
 	put := kv.Command{Op: kv.Put, Key: fencedKey, Value: fmt.Sprint(token, time.Now().UnixNano())}
 	for {
-		current, err := a.resource.ReadAll(ctx, zookeeper.Reading(put))
+		current, err := a.resource.ReadAll(ctx, zookeeper.ReadOperation(put))
 		if err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func (a *lockApplication) writeFenced(token uint64) error {
 		if fmt.Sscan(resource.Data, &lastToken); lastToken > token {
 			return fmt.Errorf("token %d is stale: token %d has already written", token, lastToken)
 		}
-		write, _, _ := zookeeper.Writing(put, current)
+		write, _, _ := zookeeper.WriteOperation(put, current)
 		if conflict, err := a.resource.WriteAll(ctx, write); err != nil {
 			return err
 		} else if !conflict {

@@ -9,7 +9,7 @@ about: |
 source: XXL-JOB, User Guide; Apache ShardingSphere ElasticJob, Error Handler and Console; crontab(5)
 
 protocol: primarybackup
-parameters: {every: 10, takes: 3, patience: 20, late: 15}
+parameters: {every: 10, takes: 3, job_timeout: 20, late: 15}
 applications: {job: [ann, bob], outside: world}
 cluster: {nodes: [db1, db2, db3], tick: 100ms}
 links: {delay: {uniform: [1ms, 5ms]}}
@@ -62,4 +62,4 @@ expect:
     job: holds
     happens:
       - {note: alerted, count: ">= 2", phrase: alerts are raised}
-      - {note: operated, count: 3, phrase: the operator's commands are carried out}
+      - {note: command-applied, count: 3, phrase: the operator's commands are carried out}

@@ -50,7 +50,7 @@ runs:
     title: the message first, and then the database
     lessons:
       messages: "With the message first, a crash between them announces something that never happened."
-    parameters: {transfers: ahead}
+    parameters: {transfers: credit-first}
     timeline:
       - {at: 1s, say: "Now the shop sends the message first, so that no points can be missing."}
       - {at: 4150ms, crash: shop}

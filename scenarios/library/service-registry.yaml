@@ -9,7 +9,7 @@ about: |
 source: lecture notes on distributed systems, distributed services; Netflix, Eureka, self preservation; Apache Dubbo, registries
 
 protocol: zookeeper
-parameters: {sessions: sticky, registry: kept}
+parameters: {sessions: sticky, registry: keep-last}
 applications: {balancer: lb, web: 4}
 cluster: {nodes: [z1, z2, z3], tick: 100ms}
 links: {delay: {uniform: [1ms, 5ms]}}
@@ -36,7 +36,7 @@ runs:
     title: the registry hears from no instance, and the balancer believes it
     lessons:
       from one application to distributed services: "A registry that hears from nobody makes a healthy service unavailable, if its clients believe it."
-    parameters: {registry: obeyed}
+    parameters: {registry: on}
     timeline:
       - {at: 2s, say: "Four instances serve the users."}
       - {at: 6s, partition: {cut: [web1 <-> z1, web1 <-> z2, web1 <-> z3, web2 <-> z1, web2 <-> z2, web2 <-> z3, web3 <-> z1, web3 <-> z2, web3 <-> z3, web4 <-> z1, web4 <-> z2, web4 <-> z3]}, for: 8s}

@@ -9,7 +9,7 @@ about: |
 source: Apache ShardingSphere ElasticJob, issue 114; ZooKeeper, Recipes
 
 protocol: zookeeper
-parameters: {every: 20, takes: 6, patience: 20, shards: 4}
+parameters: {every: 20, takes: 6, job_timeout: 20, shards: 4}
 applications: {job: [ann, bob, kim], outside: database}
 cluster: {nodes: [z1, z2, z3], tick: 100ms}
 links: {delay: {uniform: [1ms, 5ms]}}
@@ -23,7 +23,7 @@ timeline:
   - {at: 20400ms, partition: {cut: [kim <-> z1, kim <-> z2, kim <-> z3]}, for: 5s}
   - {at: 26s, say: "What ZooKeeper stores is always consistent. It has no control over what the workers do elsewhere."}
 until: 40s
-check: {every: 1, shards: 1, ticks: 1, cuts: 0, fires: "look,done,stale", hints: all, idle: 6, endings: 0} # one shard, due once; no worker would keep up with one every tick
+check: {every: 1, shards: 1, ticks: 1, cuts: 0, fires: "poll,run,stale", hints: all, idle: 6, endings: 0} # one shard, due once; no worker would keep up with one every tick
 
 runs:
   repeated:

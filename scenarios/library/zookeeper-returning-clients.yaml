@@ -18,7 +18,7 @@ runs:
   children:
     title: instances come and go while a balancer is away
     applications: {balancer: lb, web: 4}
-    parameters: {sessions: sticky, registry: kept}
+    parameters: {sessions: sticky, registry: keep-last}
     clients: [{name: user, count: 2, at: lb, timeout: 500ms}]
     workload:
       random: {from: 3s, until: 12s, rate: 2/s, keys: [lamp, chair, table]}
@@ -49,7 +49,7 @@ runs:
   snapshot:
     title: a server gets a snapshot while its client waits for news
     applications: {balancer: lb, web: 4}
-    parameters: {sessions: sticky, registry: kept, commitLogCount: 1, syncLimit: 2, minSessionTimeout: 40}
+    parameters: {sessions: sticky, registry: keep-last, commitLogCount: 1, syncLimit: 2, minSessionTimeout: 40}
     clients: [{name: user, count: 2, at: lb, timeout: 500ms}]
     workload:
       random: {from: 3s, until: 12s, rate: 2/s, keys: [lamp, chair, table]}
@@ -110,4 +110,4 @@ expect:
   slow:
     linearizable: holds
     happens:
-      - {note: ended, count: 0, phrase: no session expires while its client is there}
+      - {note: expiry-learned, count: 0, phrase: no session expires while its client is there}

@@ -20,7 +20,7 @@ type applicationMeter struct {
 	// runsByWorker counts the job runs that each worker has finished.
 	runsByWorker map[protocols.NodeID]int
 	// workersByRun lists the workers that have finished each job run. There should be only one.
-	workersByRun map[recipes.Do][]protocols.NodeID
+	workersByRun map[recipes.RunRequest][]protocols.NodeID
 	// repeatedRuns has an event for each job run that a second worker has finished.
 	repeatedRuns []Event
 	// versions holds the version of the configuration that each subscriber uses.
@@ -36,7 +36,7 @@ type applicationMeter struct {
 // overlapMeter measures for how long several nodes believed that they held the same resource.
 type overlapMeter struct {
 	// holders maps each node that holds a resource to that resource: a job run, or the zero value for the lock.
-	holders map[protocols.NodeID]recipes.Do
+	holders map[protocols.NodeID]recipes.RunRequest
 	// updatedAt is the time up to which overlap has been summed.
 	updatedAt time.Duration
 	overlap   time.Duration
@@ -44,8 +44,8 @@ type overlapMeter struct {
 
 func newApplicationMeter() *applicationMeter {
 	return &applicationMeter{
-		lock: overlapMeter{holders: map[protocols.NodeID]recipes.Do{}}, jobs: overlapMeter{holders: map[protocols.NodeID]recipes.Do{}},
-		runsByWorker: map[protocols.NodeID]int{}, workersByRun: map[recipes.Do][]protocols.NodeID{},
+		lock: overlapMeter{holders: map[protocols.NodeID]recipes.RunRequest{}}, jobs: overlapMeter{holders: map[protocols.NodeID]recipes.RunRequest{}},
+		runsByWorker: map[protocols.NodeID]int{}, workersByRun: map[recipes.RunRequest][]protocols.NodeID{},
 		versions: map[protocols.NodeID]uint64{}, firstBookings: map[recipes.TransferID]time.Duration{},
 	}
 }
@@ -53,15 +53,15 @@ func newApplicationMeter() *applicationMeter {
 // Observe implements sim.Observer. It tracks which workers are running and have finished which jobs.
 func (m *applicationMeter) Observe(w *sim.World, step *sim.Step) {
 	if step.Stopped != 0 {
-		m.lock.set(step.Time, step.Stopped, recipes.Do{}, false)
-		m.jobs.set(step.Time, step.Stopped, recipes.Do{}, false)
+		m.lock.set(step.Time, step.Stopped, recipes.RunRequest{}, false)
+		m.jobs.set(step.Time, step.Stopped, recipes.RunRequest{}, false)
 	} else if step.Node != 0 {
 		if worker, ok := protocols.As[*recipes.Worker](w.Nodes[step.Node-1].Node); ok {
-			m.jobs.set(step.Time, step.Node, recipes.Do{Shard: worker.Shard, Instant: worker.Doing}, worker.Doing != 0)
+			m.jobs.set(step.Time, step.Node, recipes.RunRequest{Shard: worker.Shard, Instant: worker.Running}, worker.Running != 0)
 		}
 	}
 	e, _ := step.Event.(protocols.Received)
-	if run, ok := e.Message.(recipes.Do); ok && !slices.Contains(m.workersByRun[run], e.From) {
+	if run, ok := e.Message.(recipes.RunRequest); ok && !slices.Contains(m.workersByRun[run], e.From) {
 		if earlier := m.workersByRun[run]; earlier != nil {
 			m.repeatedRuns = append(m.repeatedRuns, Event{At: step.Time, Kind: NoteEvent, Text: i18n.New("run.event.job-repeated",
 				"Node", w.Setup().Name(e.From), "Job", run.Shard+1, "Due", run.Instant, "Earlier", w.Setup().Name(earlier[0]))})
@@ -76,7 +76,7 @@ func (m *applicationMeter) observeNote(w *sim.World, step *sim.Step, note *proto
 	_, isRecovering := step.Event.(protocols.Recovered) // A bank that restarts repeats its last booking's note.
 	switch posting, _ := note.Value.(recipes.Posting); {
 	case note.Kind == notes.LockAcquired || note.Kind == notes.LockReleased:
-		m.lock.set(step.Time, step.Node, recipes.Do{}, note.Kind == notes.LockAcquired)
+		m.lock.set(step.Time, step.Node, recipes.RunRequest{}, note.Kind == notes.LockAcquired)
 	case note.Kind == notes.ConfigLearned && w.Setup().Protocol.HasInvariant("versions-all"):
 		if previous := m.versions[step.Node]; previous > 0 && note.Slot > previous {
 			m.skippedVersions += note.Slot - previous - 1
@@ -89,7 +89,7 @@ func (m *applicationMeter) observeNote(w *sim.World, step *sim.Step, note *proto
 }
 
 // set records whether a node holds the given resource from now on.
-func (m *overlapMeter) set(now time.Duration, node protocols.NodeID, resource recipes.Do, holds bool) {
+func (m *overlapMeter) set(now time.Duration, node protocols.NodeID, resource recipes.RunRequest, holds bool) {
 	m.overlap, m.updatedAt = m.total(now), now
 	delete(m.holders, node)
 	if holds {

@@ -92,14 +92,14 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 			text = i18n.New("run.event.with-sender", "Event", text, "Sender", l.narrator.NodeName(e.From))
 		}
 		l.add(step, NoteEvent, text)
-	case recipes.Refused:
+	case recipes.TokenRejected:
 		l.add(step, NoteEvent, i18n.New("run.event.token-refused", "Node", name, "Token", note.Term))
-	case recipes.Found:
+	case recipes.MissingPostingFound:
 		l.add(step, NoteEvent, i18n.New("run.event.half-transfer", "Node", name, "Transfer", display.Slot(note.Slot)))
 	case recipes.Alerted:
 		due := time.Duration(note.Slot) * time.Millisecond
 		l.add(step, NoteEvent, i18n.New("run.event.job-alert", "Node", name, "Job", note.Term, "Due", due, "Text", narrate.Phrase(note.Text)))
-	case recipes.Operated:
+	case recipes.CommandApplied:
 		l.add(step, NoteEvent, i18n.New("run.event.job-row", "Job", note.Term, "Text", narrate.Phrase(note.Text)))
 	}
 }

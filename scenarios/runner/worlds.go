@@ -153,7 +153,7 @@ func (l *Runner) world(protocol protocols.Protocol, m *protocols.Mutant, wrap fu
 	}
 	if protocol.NewMachine != nil { // the coordination service does nothing unless it is used
 		name := protocol.Name
-		protocol = recipes.Around(protocol, map[string]int{"lock": 2})
+		protocol = recipes.WithApplications(protocol, map[string]int{"lock": 2})
 		protocol.Name = name
 	}
 	return &explore.Entry{

@@ -69,7 +69,7 @@ type connection struct {
 const closeTimeout = 2 * time.Second
 
 // maxResponseBytes is the size of the largest packet that is accepted from a server.
-const maxResponseBytes = 16 * jute.PacketMost
+const maxResponseBytes = 16 * jute.DefaultMaxPacketBytes
 
 // sessionTimer is the timer with which a zookeeper.Session schedules its pings and reconnections.
 var sessionTimer = protocols.Timer{Name: "session"}
@@ -114,7 +114,7 @@ func (a *Application) Run(ctx context.Context) {
 		a.stopped = true
 		clear(a.deadlines)
 		for server, c := range a.connections {
-			a.send(server, zookeeper.Call{Operation: tree.Operation{Op: tree.CloseSession}}) // The server then disconnects.
+			a.send(server, zookeeper.Request{Operation: tree.Operation{Op: tree.CloseSession}}) // The server then disconnects.
 			if !c.established {
 				c.close()
 			}
@@ -194,7 +194,7 @@ func (a *Application) apply(f func(now time.Duration, out *protocols.Effects)) {
 // the current one.
 func (a *Application) send(server protocols.NodeID, message protocols.Message) {
 	switch m := message.(type) {
-	case zookeeper.Hello:
+	case zookeeper.ConnectRequest:
 		a.disconnect(server)
 		if address := a.addressOf(server); address != "" {
 			ctx, cancel := context.WithCancel(context.Background())
@@ -202,14 +202,14 @@ func (a *Application) send(server protocols.NodeID, message protocols.Message) {
 			a.connections[server] = c
 			a.goroutines.Go(func() { a.runConnection(ctx, server, address, c, m) })
 		}
-	case zookeeper.Bye:
+	case zookeeper.CloseConnection:
 		a.disconnect(server)
-	case zookeeper.Call:
+	case zookeeper.Request:
 		if c := a.connections[server]; c != nil && c.established {
 			if m.Xid != zookeeper.HeartbeatXid { // The response to a ping may overtake other responses.
 				c.pendingOps = append(c.pendingOps, m.Operation.Op)
 			}
-			c.unsent = jute.AppendCall(c.unsent, &m)
+			c.unsent = jute.AppendRequest(c.unsent, &m)
 			select {
 			case c.hasUnsent <- struct{}{}:
 			default:
@@ -228,7 +228,7 @@ func (a *Application) disconnect(server protocols.NodeID) {
 
 // runConnection dials a server, sends the session handshake, and passes each packet that arrives to the
 // node. When the connection breaks, the node gets a Disconnected event.
-func (a *Application) runConnection(ctx context.Context, server protocols.NodeID, address string, c *connection, hello zookeeper.Hello) {
+func (a *Application) runConnection(ctx context.Context, server protocols.NodeID, address string, c *connection, hello zookeeper.ConnectRequest) {
 	defer c.close()
 	defer a.withLock(func() {
 		if a.connections[server] == c {
@@ -241,7 +241,7 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 		return
 	}
 	context.AfterFunc(ctx, func() { socket.Close() })
-	socket.Write(jute.AppendHello(nil, hello)) // After a write error the next read fails, too.
+	socket.Write(jute.AppendConnectRequest(nil, hello)) // After a write error the next read fails, too.
 	a.goroutines.Go(func() { a.writeCalls(ctx, c, socket) })
 	for reader := bufio.NewReader(socket); ; {
 		packet, err := jute.ReadPacket(reader, maxResponseBytes)
@@ -258,7 +258,7 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 				return
 			}
 			a.step(protocols.Received{From: server, Message: message})
-			if _, isWelcome := message.(zookeeper.Welcome); isWelcome {
+			if _, isWelcome := message.(zookeeper.ConnectResponse); isWelcome {
 				// The session's timer is still the deadline of the handshake. Firing it early makes the session
 				// schedule its first ping, which would otherwise be too late for the response.
 				a.step(protocols.TimerFired{Timer: sessionTimer})
@@ -289,7 +289,7 @@ func (a *Application) writeCalls(ctx context.Context, c *connection, socket net.
 func (c *connection) decode(packet []byte, secret string) (protocols.Message, error) {
 	if !c.established {
 		c.established = true
-		welcome, err := jute.DecodeWelcome(packet)
+		welcome, err := jute.DecodeConnectResponse(packet)
 		welcome.Secret = secret
 		return welcome, err
 	}
@@ -297,11 +297,11 @@ func (c *connection) decode(packet []byte, secret string) (protocols.Message, er
 	case jute.IsEvent(packet):
 		return jute.DecodeEvent(packet)
 	case jute.IsHeartbeat(packet):
-		return jute.DecodeAnswer(packet, zookeeper.Ping)
+		return jute.DecodeResponse(packet, zookeeper.Ping)
 	case len(c.pendingOps) == 0:
 		return nil, jute.ErrHeader
 	}
 	op := c.pendingOps[0]
 	c.pendingOps = c.pendingOps[1:]
-	return jute.DecodeAnswer(packet, op)
+	return jute.DecodeResponse(packet, op)
 }

@@ -93,7 +93,7 @@ func (c *Client) call(ctx context.Context, operation tree.Operation, watch bool)
 		response, sent := make(chan tree.Result, 1), false
 		c.app.Do(func(now time.Duration, out *protocols.Effects) {
 			var xid int32
-			if xid, sent = c.node.session.Call(now, operation, watch, out); sent {
+			if xid, sent = c.node.session.Submit(now, operation, watch, out); sent {
 				c.node.pending[xid] = response
 			}
 		})
@@ -143,29 +143,29 @@ type clientNode struct {
 
 // Step implements protocols.Node.
 func (n *clientNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	wasAttached, wasPausing := n.session.Attached, n.session.Server == 0
+	wasAttached, wasPausing := n.session.Connected, n.session.Server == 0
 	notifications, _ := n.session.Step(now, event, out)
 	for _, notification := range notifications {
 		switch e := notification.(type) {
-		case zookeeper.Answer:
+		case zookeeper.Response:
 			if response, ok := n.pending[e.Xid]; ok {
 				response <- e.Result
 				delete(n.pending, e.Xid)
 			}
-		case zookeeper.Lost:
+		case zookeeper.ConnectionLoss:
 			for _, response := range n.pending {
 				close(response)
 			}
 			clear(n.pending)
-		case zookeeper.Event, zookeeper.Expired:
+		case zookeeper.WatchEvent, zookeeper.SessionExpiry:
 			close(n.changed)
 			n.changed = make(chan struct{})
 		}
 	}
 	switch {
-	case n.session.Attached && !wasAttached:
+	case n.session.Connected && !wasAttached:
 		close(n.connected)
-	case !n.session.Attached && wasAttached:
+	case !n.session.Connected && wasAttached:
 		n.connected = make(chan struct{})
 	}
 	if n.session.Server == 0 && !wasPausing && n.reconnectDelay > 0 {

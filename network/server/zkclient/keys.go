@@ -31,11 +31,11 @@ func (e Error) Error() string {
 // an Error, it has had no effect.
 func (c *Client) Do(ctx context.Context, command protocols.Command) (protocols.Result, error) {
 	for {
-		current, err := c.ReadAll(ctx, zookeeper.Reading(command))
+		current, err := c.ReadAll(ctx, zookeeper.ReadOperation(command))
 		if err != nil {
 			return nil, err
 		}
-		write, result, changesData := zookeeper.Writing(command, current)
+		write, result, changesData := zookeeper.WriteOperation(command, current)
 		if _, isSingle := command.(kv.Command); isSingle && !changesData {
 			return result, nil
 		}
@@ -45,7 +45,7 @@ func (c *Client) Do(ctx context.Context, command protocols.Command) (protocols.R
 	}
 }
 
-// ReadAll returns the results of the parts of an operation from zookeeper.Reading. It reads them one by
+// ReadAll returns the results of the parts of an operation from zookeeper.ReadOperation. It reads them one by
 // one, after a sync unless Options.LocalReads is set. The Code of each result is OK or NoNode.
 func (c *Client) ReadAll(ctx context.Context, read tree.Operation) ([]tree.Result, error) {
 	if !c.options.LocalReads {
@@ -81,7 +81,7 @@ func (c *Client) read(ctx context.Context, operation tree.Operation, watch bool)
 	return result, err
 }
 
-// WriteAll executes a Multi operation from zookeeper.Writing at most once. It reports a conflict if the
+// WriteAll executes a Multi operation from zookeeper.WriteOperation at most once. It reports a conflict if the
 // operation had no effect because a znode has changed since it was read. Its errors are those of Do.
 func (c *Client) WriteAll(ctx context.Context, write tree.Operation) (conflict bool, err error) {
 	result, lostAttempt, err := c.call(ctx, write, false)
@@ -95,7 +95,7 @@ func (c *Client) WriteAll(ctx context.Context, write tree.Operation) (conflict b
 	if err == nil && code != tree.OK {
 		err = Error{code}
 	}
-	switch conflict = zookeeper.Overtaken(code); {
+	switch conflict = zookeeper.IsConflict(code); {
 	case lostAttempt && conflict:
 		return false, fmt.Errorf("%w: the connection broke, and the znode was changed by this write or by another", tcp.ErrUnknown)
 	case lostAttempt && err != nil:

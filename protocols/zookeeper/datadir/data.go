@@ -17,10 +17,10 @@ type Data struct {
 	Zxid, Time int64
 	// Sessions are open, with their time-outs in milliseconds.
 	Sessions map[int64]int32
-	// Passed reports newer snapshots skipped as damaged.
-	Passed []error
-	// Torn are ends of logs that the server had begun to write when it was killed.
-	Torn []*Damage
+	// SkippedSnapshots reports newer snapshots skipped as damaged.
+	SkippedSnapshots []error
+	// TornWrites are ends of logs that the server had begun to write when it was killed.
+	TornWrites []*CorruptionError
 
 	nodes map[string]*znode // the root is ""
 	// ephemerals are the paths at which each session has, or had, a node.
@@ -37,19 +37,19 @@ type znode struct {
 
 // Owners of ephemeral nodes that are not sessions.
 const (
-	container     int64 = -1 << 63
-	extended      int64 = -1 << 56 // and nothing but the time to live below
-	timeToLive    int64 = 1<<40 - 1
-	configuration       = "/zookeeper/config"
+	containerOwner int64 = -1 << 63
+	ttlOwner       int64 = -1 << 56 // and nothing but the time to live below
+	ttlMask        int64 = 1<<40 - 1
+	configPath           = "/zookeeper/config"
 )
 
-// own records the owner of a node.
-func (z *znode) own(owner int64) {
+// setOwner records the owner of a node.
+func (z *znode) setOwner(owner int64) {
 	switch {
-	case owner == container:
+	case owner == containerOwner:
 		z.Container = true
-	case owner&^timeToLive == extended, owner&^timeToLive == container: // 3.5.3 wrote the latter
-		z.TTL = owner & timeToLive
+	case owner&^ttlMask == ttlOwner, owner&^ttlMask == containerOwner: // 3.5.3 wrote the latter
+		z.TTL = owner & ttlMask
 	default:
 		z.session = owner
 	}
@@ -63,8 +63,8 @@ func (d *Data) add(path string, z *znode) {
 	}
 }
 
-// at returns the node with a path, nil if it is not there.
-func (d *Data) at(path string) *znode {
+// lookup returns the node with a path, nil if it is not there.
+func (d *Data) lookup(path string) *znode {
 	if path == "/" {
 		path = ""
 	}
@@ -82,7 +82,7 @@ func (d *Data) parent(path string) *znode {
 
 // Configuration returns the ensemble's configuration, or "" if none.
 func (d *Data) Configuration() string {
-	if z := d.nodes[configuration]; z != nil {
+	if z := d.nodes[configPath]; z != nil {
 		return z.Data
 	}
 	return ""

@@ -68,7 +68,7 @@ func plant(t testing.TB, d *Data) *tree.Tree {
 		t.Fatal(err)
 	}
 	planted := tree.New()
-	if done := planted.Apply(load).(tree.Loaded); done.Error != "" {
+	if done := planted.Apply(load).(tree.LoadStatus); done.Error != "" {
 		t.Fatal(done.Error)
 	}
 	planted.CountQuotas()
@@ -78,7 +78,7 @@ func plant(t testing.TB, d *Data) *tree.Tree {
 // TestRealFolders: from whichever snapshot it begins, what is read is what the client saw.
 func TestRealFolders(t *testing.T) {
 	for version, all := range folders(t) {
-		snapshots := files(all.folder(), "snapshot")
+		snapshots := listFiles(all.folder(), "snapshot")
 		if len(snapshots) < 2 {
 			t.Fatalf("%s has %v", version, snapshots)
 		}
@@ -88,8 +88,8 @@ func TestRealFolders(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if d.Zxid != 0x21 || len(d.Sessions) != 2 || len(d.Torn) > 0 || len(d.Passed) > 0 || d.Configuration() != "" {
-					t.Errorf("zxid %x, sessions %v, torn %v", d.Zxid, d.Sessions, d.Torn)
+				if d.Zxid != 0x21 || len(d.Sessions) != 2 || len(d.TornWrites) > 0 || len(d.SkippedSnapshots) > 0 || d.Configuration() != "" {
+					t.Errorf("zxid %x, sessions %v, torn %v", d.Zxid, d.Sessions, d.TornWrites)
 				}
 				compare(t, plant(t, d), all["want.jsonl"])
 			})
@@ -113,7 +113,7 @@ func compare(t *testing.T, got *tree.Tree, want []byte) {
 			w.Stat.Pzxid = 0x22
 		}
 		data := got.Read(0, tree.Operation{Op: tree.GetData, Path: w.Path, Identities: ann})
-		if w.Path == configuration {
+		if w.Path == configPath {
 			continue
 		}
 		if data.Data != string(w.Data) || data.NoData != w.Null || data.Stat != w.Stat {
@@ -123,8 +123,8 @@ func compare(t *testing.T, got *tree.Tree, want []byte) {
 		for _, a := range w.ACL {
 			acl = append(acl, tree.ACL{Permissions: a.Perms, Identity: tree.Identity{Scheme: a.Scheme, ID: a.ID}})
 		}
-		if told := got.Read(0, tree.Operation{Op: tree.GetACL, Path: w.Path, Identities: ann}).ACL; !reflect.DeepEqual(told, acl) {
-			t.Errorf("%s has %v, want %v", w.Path, told, acl)
+		if stored := got.Read(0, tree.Operation{Op: tree.GetACL, Path: w.Path, Identities: ann}).ACL; !reflect.DeepEqual(stored, acl) {
+			t.Errorf("%s has %v, want %v", w.Path, stored, acl)
 		}
 	}
 	if got.Nodes.Count != count || count < 20 {
@@ -140,8 +140,8 @@ func TestDamage(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := plant(t, whole).Nodes
-		snapshots, logs := files(all.folder(), "snapshot"), files(all.folder(), "log")
-		told := 0
+		snapshots, logs := listFiles(all.folder(), "snapshot"), listFiles(all.folder(), "log")
+		stored := 0
 		for _, name := range []string{snapshots[len(snapshots)-1], logs[len(logs)-1]} {
 			content := all[name]
 			try := func(what string, at int, changed []byte) {
@@ -153,11 +153,11 @@ func TestDamage(t *testing.T) {
 				}
 				d, err := Read(damaged.folder(), damaged.folder())
 				if err != nil {
-					if told++; !strings.Contains(err.Error(), name) {
+					if stored++; !strings.Contains(err.Error(), name) {
 						t.Errorf("%s, %s %s at %d: %v", version, name, what, at, err)
 					}
-				} else if len(d.Torn) > 0 {
-					told++
+				} else if len(d.TornWrites) > 0 {
+					stored++
 				} else if got := plant(t, d); what == "changed" && !reflect.DeepEqual(got.Nodes, want) {
 					t.Errorf("%s, %s changed at %d gives another tree", version, name, at)
 				}
@@ -169,8 +169,8 @@ func TestDamage(t *testing.T) {
 				try("cut", at, content[:at])
 			}
 		}
-		if told < 1000 {
-			t.Errorf("%s: %d errors", version, told)
+		if stored < 1000 {
+			t.Errorf("%s: %d errors", version, stored)
 		}
 	}
 }
@@ -201,8 +201,8 @@ func TestRead(t *testing.T) {
 		said := ""
 		if err != nil {
 			said = err.Error()
-		} else if len(d.Passed) > 0 {
-			said = d.Passed[0].Error()
+		} else if len(d.SkippedSnapshots) > 0 {
+			said = d.SkippedSnapshots[0].Error()
 		}
 		if !strings.Contains(said, test.want) || test.want == "" && said != "" {
 			t.Errorf("%q, want %q", said, test.want)

@@ -12,7 +12,7 @@ import (
 // FuzzSnapshot: whatever a snapshot has, its sum being right, it is an error or a tree.
 func FuzzSnapshot(f *testing.F) {
 	for _, all := range folders(f) {
-		for _, name := range files(all.folder(), "snapshot") {
+		for _, name := range listFiles(all.folder(), "snapshot") {
 			f.Add(all[name], uint8(0))
 			f.Add(all[name], uint8(1))
 			f.Add(all[name], uint8(2))
@@ -34,7 +34,7 @@ func FuzzSnapshot(f *testing.F) {
 // FuzzTransaction: whatever the transaction behind a snapshot is, it is an error or leaves a tree.
 func FuzzTransaction(f *testing.F) {
 	all := folders(f)["3.8.6"]
-	for _, name := range files(all.folder(), "log") {
+	for _, name := range listFiles(all.folder(), "log") {
 		for in := (&input{rest: all[name][16:]}); in.err == nil; in.bool() {
 			in.long()
 			f.Add(in.bytes())

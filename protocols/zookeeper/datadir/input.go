@@ -8,17 +8,17 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Damage is the error for a file with invalid contents. Offset is the position of the
+// CorruptionError is the error for a file with invalid contents. Offset is the position of the
 // damage in the uncompressed file, in bytes.
-type Damage struct {
+type CorruptionError struct {
 	File   string
 	Offset int64
-	What   string
+	Reason string
 }
 
 // Error implements error.
-func (d *Damage) Error() string {
-	return fmt.Sprintf("%s is damaged at byte %d: %s", d.File, d.Offset, d.What)
+func (d *CorruptionError) Error() string {
+	return fmt.Sprintf("%s is damaged at byte %d: %s", d.File, d.Offset, d.Reason)
 }
 
 // input reads records from a file, or from a part of one. After an error every read returns zero.
@@ -32,7 +32,7 @@ type input struct {
 // fail records an error, unless one is already set.
 func (in *input) fail(offset int64, format string, args ...any) {
 	if in.err == nil {
-		in.err = &Damage{File: in.file, Offset: offset, What: fmt.Sprintf(format, args...)}
+		in.err = &CorruptionError{File: in.file, Offset: offset, Reason: fmt.Sprintf(format, args...)}
 	}
 }
 
@@ -71,7 +71,7 @@ func (in *input) bytes() []byte {
 	return nil
 }
 
-func (in *input) text() string { return jute.Text(string(in.bytes())) }
+func (in *input) text() string { return jute.DecodeString(string(in.bytes())) }
 
 // items reads the length of a list, and yields once for each item until there is an error.
 func (in *input) items(yield func() bool) {
@@ -84,7 +84,7 @@ func (in *input) acl() (acl []tree.ACL) {
 	for range in.items {
 		acl = append(acl, tree.ACL{Permissions: tree.Permissions(in.int()), Identity: tree.Identity{Scheme: in.text(), ID: in.text()}})
 	}
-	if slices.Equal(acl, tree.Open()) {
+	if slices.Equal(acl, tree.OpenACL()) {
 		return nil
 	}
 	return acl

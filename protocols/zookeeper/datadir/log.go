@@ -20,39 +20,39 @@ func (d *Data) readLog(name string, content []byte) error {
 		at := in.offset
 		sum, packed := in.long(), in.bytes()
 		if len(packed) == 0 || in.number(1) != 'B' {
-			return d.end(name, at, content[at:])
+			return d.checkLogEnd(name, at, content[at:])
 		}
 		if int64(adler32.Checksum(packed)) != sum {
-			return &Damage{File: name, Offset: at, What: "a transaction does not have the sum that is told"}
+			return &CorruptionError{File: name, Offset: at, Reason: "a transaction does not have the sum that is told"}
 		}
 		in.err = d.execute(&input{file: name, rest: packed, offset: at + 12})
 	}
 	return in.err
 }
 
-// end determines whether a log ends at an offset, where the rest begins. It does unless a whole
+// checkLogEnd determines whether a log ends at an offset, where the rest begins. It does unless a whole
 // transaction follows; in that case the one at the offset is damaged.
-func (d *Data) end(name string, at int64, rest []byte) error {
+func (d *Data) checkLogEnd(name string, at int64, rest []byte) error {
 	for i, b := range rest {
-		if b == 'B' && wholeTransaction(rest[i+1:]) {
-			return &Damage{File: name, Offset: at, What: "there is no transaction, but others follow"}
+		if b == 'B' && startsWithTransaction(rest[i+1:]) {
+			return &CorruptionError{File: name, Offset: at, Reason: "there is no transaction, but others follow"}
 		}
 	}
 	if bytes.Count(rest, []byte{0}) < len(rest) {
-		d.Torn = append(d.Torn, &Damage{File: name, Offset: at, What: "a transaction was not written to its end"})
+		d.TornWrites = append(d.TornWrites, &CorruptionError{File: name, Offset: at, Reason: "a transaction was not written to its end"})
 	}
 	return nil
 }
 
-// wholeTransaction reports whether b begins with one.
-func wholeTransaction(b []byte) bool {
+// startsWithTransaction reports whether b begins with one.
+func startsWithTransaction(b []byte) bool {
 	in := input{rest: b}
 	sum, packed := in.long(), in.bytes()
 	return len(packed) > 0 && sum>>32 == 0 && int64(adler32.Checksum(packed)) == sum
 }
 
-// failed is the type of a transaction whose request was refused.
-const failed tree.Op = -1
+// opError is the type of a transaction whose request was refused.
+const opError tree.Op = -1
 
 // transaction is one that is being executed, or a part of a Multi.
 type transaction struct {
@@ -77,11 +77,11 @@ func (d *Data) execute(in *input) error {
 	}
 	d.Zxid, d.Time = t.zxid, t.time
 	if t.op != tree.Multi {
-		d.do(t)
+		d.apply(t)
 		return t.err
 	}
 	for _, part := range t.parts() {
-		if d.do(part); part.err != nil {
+		if d.apply(part); part.err != nil {
 			return part.err
 		}
 	}
@@ -94,7 +94,7 @@ func (t transaction) parts() (parts []transaction) {
 		part := t
 		part.op = tree.Op(t.int())
 		part.input = &input{file: t.file, offset: t.offset + 4}
-		if part.rest = t.bytes(); t.err != nil || part.op == failed {
+		if part.rest = t.bytes(); t.err != nil || part.op == opError {
 			return nil
 		}
 		parts = append(parts, part)
@@ -102,9 +102,9 @@ func (t transaction) parts() (parts []transaction) {
 	return parts
 }
 
-// do executes anything but a Multi. Its target may not exist, if a later transaction
+// apply executes anything but a Multi. Its target may not exist, if a later transaction
 // deleted it before the snapshot was written.
-func (d *Data) do(t transaction) {
+func (d *Data) apply(t transaction) {
 	switch t.op {
 	case tree.Create, tree.CreateStat, tree.CreateContainer, tree.CreateTTL:
 		d.create(t)
@@ -112,19 +112,19 @@ func (d *Data) do(t transaction) {
 		d.delete(t.text(), t.zxid)
 	case tree.SetData, tree.Reconfigure:
 		path, data, version := t.text(), t.bytes(), t.int()
-		if z := d.at(path); z != nil {
+		if z := d.lookup(path); z != nil {
 			z.Data, z.NoData, z.Version, z.Mzxid, z.Mtime = string(data), data == nil, version, t.zxid, t.time
 		}
 	case tree.SetACL:
 		path, acl, version := t.text(), t.acl(), t.int()
-		if z := d.at(path); z != nil {
+		if z := d.lookup(path); z != nil {
 			z.ACL, z.aclUnknown, z.Aversion = acl, false, version
 		}
-	case tree.Enter:
+	case tree.CreateSession:
 		d.Sessions[t.session] = t.int()
 	case tree.CloseSession:
-		d.close(t)
-	case failed, tree.Check:
+		d.closeSession(t)
+	case opError, tree.Check:
 	default:
 		t.fail(t.offset-4, "a transaction of type %d is not known", t.op)
 	}
@@ -167,8 +167,8 @@ func (d *Data) delete(path string, zxid int64) {
 // digestVersion begins the digest of the whole tree that may follow a transaction, in 12 bytes.
 const digestVersion = 2
 
-// close ends a session. From 3.6 on the transaction names the nodes that go with it.
-func (d *Data) close(t transaction) {
+// closeSession ends a session. From 3.6 on the transaction names the nodes that go with it.
+func (d *Data) closeSession(t transaction) {
 	if digest := len(t.rest) == 12 && binary.BigEndian.Uint32(t.rest) == digestVersion; len(t.rest) > 0 && !digest {
 		for range t.items {
 			d.delete(t.text(), t.zxid)

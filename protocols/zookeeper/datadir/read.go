@@ -20,11 +20,11 @@ var (
 // Read returns the data of a server whose snapshots and logs are in two version-2 folders, or in one.
 // It takes the newest intact snapshot, provided the logs have everything after it.
 func Read(snapshots, logs fs.FS) (*Data, error) {
-	names, logNames := files(snapshots, "snapshot"), files(logs, "log")
+	names, logNames := listFiles(snapshots, "snapshot"), listFiles(logs, "log")
 	if len(names) > 0 && len(logNames) == 0 {
 		return nil, ErrNoLog
 	}
-	var passed []error
+	var skipped []error
 	for _, name := range slices.Backward(names) {
 		content, err := fs.ReadFile(snapshots, name)
 		if err != nil {
@@ -32,19 +32,19 @@ func Read(snapshots, logs fs.FS) (*Data, error) {
 		}
 		d, err := readSnapshot(name, content)
 		if err != nil {
-			passed = append(passed, err)
+			skipped = append(skipped, err)
 			continue
 		}
 		if err = d.readLogs(logs, logNames); err == nil && d.Zxid < zxidOf(names[len(names)-1]) {
 			err = fmt.Errorf("and the logs end at transaction 0x%x, before it", d.Zxid)
 		}
 		if err != nil {
-			return nil, errors.Join(append(passed, err)...)
+			return nil, errors.Join(append(skipped, err)...)
 		}
-		d.Passed = passed
+		d.SkippedSnapshots = skipped
 		return d, nil
 	}
-	return nil, errors.Join(append(passed, ErrNoSnapshot)...)
+	return nil, errors.Join(append(skipped, ErrNoSnapshot)...)
 }
 
 // readLogs reads, in order, those of the logs that may have transactions after the snapshot.
@@ -74,8 +74,8 @@ func zxidOf(name string) int64 {
 	return int64(zxid)
 }
 
-// files returns the files of one kind, in increasing zxid order.
-func files(folder fs.FS, kind string) []string {
+// listFiles returns the files of one kind, in increasing zxid order.
+func listFiles(folder fs.FS, kind string) []string {
 	names, _ := fs.Glob(folder, kind+".*") // the pattern is well-formed
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(zxidOf(a), zxidOf(b)) })
 	return slices.DeleteFunc(names, func(name string) bool { return zxidOf(name) < 0 })

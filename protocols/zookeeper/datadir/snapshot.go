@@ -17,7 +17,7 @@ import (
 func readSnapshot(name string, content []byte) (*Data, error) {
 	content, err := decompress(name, content)
 	if err != nil {
-		return nil, &Damage{File: name, Offset: int64(len(content)), What: err.Error()}
+		return nil, &CorruptionError{File: name, Offset: int64(len(content)), Reason: err.Error()}
 	}
 	in := &input{file: name, rest: content}
 	d := &Data{Zxid: zxidOf(name), Sessions: map[int64]int32{}, nodes: map[string]*znode{}, ephemerals: map[int64][]string{}}
@@ -33,8 +33,8 @@ func readSnapshot(name string, content []byte) (*Data, error) {
 	}
 	d.readNodes(in, acls)
 	at := in.offset
-	if told, sum := in.long(), int64(adler32.Checksum(content[:at])); told != sum {
-		in.fail(at, "the sum of all before is %x, and not %x", sum, told)
+	if stored, sum := in.long(), int64(adler32.Checksum(content[:at])); stored != sum {
+		in.fail(at, "the sum of all before is %x, and not %x", sum, stored)
 	}
 	if end := in.text(); end != "/" {
 		in.fail(at, "%q follows the sum", end)
@@ -42,8 +42,8 @@ func readSnapshot(name string, content []byte) (*Data, error) {
 	return d, in.err
 }
 
-// snappyRatio is more than Snappy can compress.
-const snappyRatio = 32
+// maxSnappyRatio is more than Snappy can compress.
+const maxSnappyRatio = 32
 
 // decompress returns the content of a snapshot; after an error, as much as it could read.
 func decompress(name string, packed []byte) (content []byte, err error) {
@@ -64,7 +64,7 @@ func decompress(name string, packed []byte) (content []byte, err error) {
 	}
 	for len(in.rest) > 0 {
 		block := in.bytes()
-		if length, err := snappy.DecodedLen(block); err != nil || length > snappyRatio*len(block) {
+		if length, err := snappy.DecodedLen(block); err != nil || length > maxSnappyRatio*len(block) {
 			return content, snappy.ErrCorrupt
 		}
 		if block, err = snappy.Decode(nil, block); err != nil {
@@ -90,7 +90,7 @@ func (d *Data) readNodes(in *input, acls map[int64][]tree.ACL) {
 		z := &znode{Znode: tree.Znode{Data: string(data), NoData: data == nil, ACL: acl}, aclUnknown: !known}
 		z.Czxid, z.Mzxid, z.Ctime, z.Mtime = in.long(), in.long(), in.long(), in.long()
 		z.Version, z.Creates, z.Aversion = in.int(), in.int(), in.int()
-		z.own(in.long())
+		z.setOwner(in.long())
 		z.Pzxid = in.long()
 		d.add(path, z)
 	}

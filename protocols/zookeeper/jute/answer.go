@@ -7,34 +7,34 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// connected is the session state that every Event reports.
-const connected = 3
+// stateConnected is the session state that every Event reports.
+const stateConnected = 3
 
-// AppendAnswer appends an answer.
-func AppendAnswer(to []byte, a *zookeeper.Answer) []byte {
-	c := writer(to)
-	c.answer(a)
+// AppendResponse appends an answer.
+func AppendResponse(to []byte, a *zookeeper.Response) []byte {
+	c := newEncoder(to)
+	c.response(a)
 	return c.finish(len(to))
 }
 
-// AnswerHeaderBytes is the size of an answer's length, xid, zxid and error code. The bytes after them
+// ResponseHeaderBytes is the size of an answer's length, xid, zxid and error code. The bytes after them
 // depend only on the result.
-const AnswerHeaderBytes = 20
+const ResponseHeaderBytes = 20
 
-// SplitDataAnswer returns the bytes before and after the data in a successful answer to GetData, for
+// SplitDataResponse returns the bytes before and after the data in a successful answer to GetData, for
 // a caller that writes large data without copying all of it.
-func SplitDataAnswer(a *zookeeper.Answer) (head, tail []byte) {
+func SplitDataResponse(a *zookeeper.Response) (head, tail []byte) {
 	empty, dataBytes := *a, len(a.Result.Data)
 	empty.Result.Data = ""
-	packet := AppendAnswer(nil, &empty)
+	packet := AppendResponse(nil, &empty)
 	binary.BigEndian.PutUint32(packet, uint32(len(packet)-lengthBytes+dataBytes))
-	binary.BigEndian.PutUint32(packet[AnswerHeaderBytes:], uint32(dataBytes))
-	return packet[:AnswerHeaderBytes+lengthBytes], packet[AnswerHeaderBytes+lengthBytes:]
+	binary.BigEndian.PutUint32(packet[ResponseHeaderBytes:], uint32(dataBytes))
+	return packet[:ResponseHeaderBytes+lengthBytes], packet[ResponseHeaderBytes+lengthBytes:]
 }
 
 // AppendEvent appends an event.
-func AppendEvent(to []byte, e zookeeper.Event) []byte {
-	c := writer(to)
+func AppendEvent(to []byte, e zookeeper.WatchEvent) []byte {
+	c := newEncoder(to)
 	c.event(&e)
 	return c.finish(len(to))
 }
@@ -50,21 +50,21 @@ func hasXid(packet []byte, xid int32) bool {
 }
 
 // DecodeEvent reads an event.
-func DecodeEvent(packet []byte) (e zookeeper.Event, err error) {
-	c := reader(packet)
+func DecodeEvent(packet []byte) (e zookeeper.WatchEvent, err error) {
+	c := newDecoder(packet)
 	c.event(&e)
 	return e, c.err
 }
 
-// DecodeAnswer reads the answer to a Call with this Op.
-func DecodeAnswer(packet []byte, op tree.Op) (a zookeeper.Answer, err error) {
-	c := reader(packet)
+// DecodeResponse reads the answer to a Call with this Op.
+func DecodeResponse(packet []byte, op tree.Op) (a zookeeper.Response, err error) {
+	c := newDecoder(packet)
 	a.Result.Op = op
-	c.answer(&a)
+	c.response(&a)
 	return a, c.err
 }
 
-func (c *coder) answer(a *zookeeper.Answer) {
+func (c *coder) response(a *zookeeper.Response) {
 	c.int(&a.Xid)
 	c.long(&a.Zxid)
 	if c.int((*int32)(&a.Result.Code)); a.Result.Code == tree.OK {
@@ -73,8 +73,8 @@ func (c *coder) answer(a *zookeeper.Answer) {
 }
 
 // event has the header of an answer.
-func (c *coder) event(e *zookeeper.Event) {
-	xid, code, state := int32(eventXid), int32(tree.OK), int32(connected)
+func (c *coder) event(e *zookeeper.WatchEvent) {
+	xid, code, state := int32(eventXid), int32(tree.OK), int32(stateConnected)
 	c.int(&xid)
 	c.long(&e.Zxid)
 	c.int(&code)
@@ -124,7 +124,7 @@ func (c *coder) results(r *tree.Result) {
 	for i := range r.Parts {
 		part := &r.Parts[i]
 		if op := noOp; failed || part.Code != tree.OK || part.Op == noOp {
-			c.part(&op, part.Code, false)
+			c.multiHeader(&op, part.Code, false)
 			c.int((*int32)(&part.Code))
 			continue
 		}
@@ -132,17 +132,17 @@ func (c *coder) results(r *tree.Result) {
 		if op == tree.CreateContainer || op == tree.CreateTTL {
 			op = tree.CreateStat
 		}
-		c.part(&op, tree.OK, false)
+		c.multiHeader(&op, tree.OK, false)
 		c.result(part)
 	}
 	end := noOp
-	c.part(&end, -1, true)
+	c.multiHeader(&end, -1, true)
 }
 
 func (c *coder) readResults(r *tree.Result) {
 	for {
 		var part tree.Result
-		if c.part(&part.Op, 0, false) {
+		if c.multiHeader(&part.Op, 0, false) {
 			return
 		}
 		switch part.Op {

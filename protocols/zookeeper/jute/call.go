@@ -14,26 +14,26 @@ const eventXid = -1
 // passwordBytes is how long ZooKeeper's passwords are.
 const passwordBytes = 16
 
-// AppendHello appends the first packet of a client.
-func AppendHello(to []byte, h zookeeper.Hello) []byte {
-	c := writer(to)
-	c.hello(&h)
+// AppendConnectRequest appends the first packet of a client.
+func AppendConnectRequest(to []byte, h zookeeper.ConnectRequest) []byte {
+	c := newEncoder(to)
+	c.connectRequest(&h)
 	c.bool(&h.ReadOnly)
 	return c.finish(len(to))
 }
 
-// DecodeHello reads a client's first packet. Older clients do not know about read-only
+// DecodeConnectRequest reads a client's first packet. Older clients do not know about read-only
 // servers: brief marks such a client, whose Welcome must omit that too.
-func DecodeHello(packet []byte) (h zookeeper.Hello, brief bool, err error) {
-	c := reader(packet)
-	c.hello(&h)
-	if brief = c.in == ""; !brief {
+func DecodeConnectRequest(packet []byte) (h zookeeper.ConnectRequest, omitsReadOnly bool, err error) {
+	c := newDecoder(packet)
+	c.connectRequest(&h)
+	if omitsReadOnly = c.in == ""; !omitsReadOnly {
 		c.bool(&h.ReadOnly)
 	}
-	return h, brief, c.err
+	return h, omitsReadOnly, c.err
 }
 
-func (c *coder) hello(h *zookeeper.Hello) {
+func (c *coder) connectRequest(h *zookeeper.ConnectRequest) {
 	version, null := int32(0), false
 	c.int(&version)
 	c.long(&h.LastZxid)
@@ -42,32 +42,32 @@ func (c *coder) hello(h *zookeeper.Hello) {
 	c.buffer(&h.Password, &null)
 }
 
-// AppendWelcome appends the answer to a Hello.
-func AppendWelcome(to []byte, w zookeeper.Welcome, brief bool) []byte {
+// AppendConnectResponse appends the answer to a Hello.
+func AppendConnectResponse(to []byte, w zookeeper.ConnectResponse, omitsReadOnly bool) []byte {
 	if w.Session == 0 { // each client looks at another of these fields
 		w.Timeout, w.Password = 0, string(make([]byte, passwordBytes))
 	}
-	c := writer(to)
-	c.welcome(&w)
-	if !brief {
+	c := newEncoder(to)
+	c.connectResponse(&w)
+	if !omitsReadOnly {
 		c.bool(&w.ReadOnly)
 	}
 	return c.finish(len(to))
 }
 
-// DecodeWelcome reads the answer to a Hello.
-func DecodeWelcome(packet []byte) (w zookeeper.Welcome, err error) {
-	c := reader(packet)
-	if c.welcome(&w); c.in != "" {
+// DecodeConnectResponse reads the answer to a Hello.
+func DecodeConnectResponse(packet []byte) (w zookeeper.ConnectResponse, err error) {
+	c := newDecoder(packet)
+	if c.connectResponse(&w); c.in != "" {
 		c.bool(&w.ReadOnly)
 	}
 	if w.Session == 0 {
-		w = zookeeper.Welcome{ReadOnly: w.ReadOnly}
+		w = zookeeper.ConnectResponse{ReadOnly: w.ReadOnly}
 	}
 	return w, c.err
 }
 
-func (c *coder) welcome(w *zookeeper.Welcome) {
+func (c *coder) connectResponse(w *zookeeper.ConnectResponse) {
 	version, null := int32(0), false
 	c.int(&version)
 	c.int(&w.Timeout)
@@ -75,9 +75,9 @@ func (c *coder) welcome(w *zookeeper.Welcome) {
 	c.buffer(&w.Password, &null)
 }
 
-// AppendCall appends a request.
-func AppendCall(to []byte, call *zookeeper.Call) []byte {
-	c := writer(to)
+// AppendRequest appends a request.
+func AppendRequest(to []byte, call *zookeeper.Request) []byte {
+	c := newEncoder(to)
 	c.int(&call.Xid)
 	c.int((*int32)(&call.Operation.Op))
 	c.request(call)
@@ -87,10 +87,10 @@ func AppendCall(to []byte, call *zookeeper.Call) []byte {
 // ErrHeader means that a packet is too short to be a request at all.
 var ErrHeader = errors.New("the packet has no xid and operation")
 
-// DecodeCall reads a request. After an error other than ErrHeader its Xid and Op are known.
+// DecodeRequest reads a request. After an error other than ErrHeader its Xid and Op are known.
 // An operation that clients cannot ask for has the Op 0.
-func DecodeCall(packet []byte) (call zookeeper.Call, err error) {
-	c := reader(packet)
+func DecodeRequest(packet []byte) (call zookeeper.Request, err error) {
+	c := newDecoder(packet)
 	c.int(&call.Xid)
 	c.int((*int32)(&call.Operation.Op))
 	if c.err != nil {
@@ -103,21 +103,21 @@ func DecodeCall(packet []byte) (call zookeeper.Call, err error) {
 }
 
 // request is what follows the header of a Call.
-func (c *coder) request(call *zookeeper.Call) {
-	w := &call.Watching
+func (c *coder) request(call *zookeeper.Request) {
+	w := &call.WatchRequest
 	switch call.Operation.Op {
 	case zookeeper.Ping, tree.CloseSession, tree.WhoAmI:
-	case sasl: // no mechanism is served: so it is an Authenticate that proves nothing
+	case opSASL: // no mechanism is served: so it is an Authenticate that proves nothing
 		call.Operation = tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "sasl"}}}
 	case tree.Check: // which clients can only ask for as a part of a Multi
 		if !c.writing {
 			call.Operation.Op = 0
 		}
 	case tree.Reconfigure:
-		c.nullable(&call.Change.Joining)
-		c.nullable(&call.Change.Leaving)
-		c.nullable(&call.Change.Members)
-		c.long(&call.Change.From)
+		c.nullable(&call.Reconfig.Joining)
+		c.nullable(&call.Reconfig.Leaving)
+		c.nullable(&call.Reconfig.Members)
+		c.long(&call.Reconfig.FromVersion)
 	case zookeeper.AddWatch:
 		c.text(&w.Path)
 		c.int(&w.Kind)
@@ -125,7 +125,7 @@ func (c *coder) request(call *zookeeper.Call) {
 		c.nullable(&w.Path)
 		c.int(&w.Kind)
 	case zookeeper.SetWatches, zookeeper.SetWatches2:
-		c.long(&w.Since)
+		c.long(&w.RelativeZxid)
 		c.texts(&w.Data)
 		c.texts(&w.Exist)
 		c.texts(&w.Children)
@@ -179,8 +179,8 @@ func (c *coder) operation(o *tree.Operation, watch *bool) {
 	}
 }
 
-// sasl asks to prove an identity in several steps, of which this is one.
-const sasl tree.Op = 102
+// opSASL asks to prove an identity in several steps, of which this is one.
+const opSASL tree.Op = 102
 
 // authentication has one identity, not yet verified; in the digest scheme it is the user
 // name, a colon and the password.
@@ -194,8 +194,8 @@ func (c *coder) authentication(o *tree.Operation) {
 	c.buffer(&o.Identities[0].ID, &null)
 }
 
-// part is the header of a part of a Multi, or of its result; the last has Op -1, and is done.
-func (c *coder) part(op *tree.Op, code tree.Code, done bool) (last bool) {
+// multiHeader is the header of a part of a Multi, or of its result; the last has Op -1, and is done.
+func (c *coder) multiHeader(op *tree.Op, code tree.Code, done bool) (last bool) {
 	c.int((*int32)(op))
 	c.bool(&done)
 	c.int((*int32)(&code))
@@ -208,16 +208,16 @@ const noOp tree.Op = -1
 func (c *coder) parts(o *tree.Operation) {
 	watch, end := false, noOp
 	for i := 0; c.writing && i < len(o.Parts); i++ {
-		c.part(&o.Parts[i].Op, -1, false)
+		c.multiHeader(&o.Parts[i].Op, -1, false)
 		c.operation(&o.Parts[i], &watch)
 	}
 	if c.writing {
-		c.part(&end, -1, true)
+		c.multiHeader(&end, -1, true)
 		return
 	}
 	for {
 		var part tree.Operation
-		if c.part(&part.Op, 0, false) {
+		if c.multiHeader(&part.Op, 0, false) {
 			return
 		}
 		switch part.Op {

@@ -20,10 +20,10 @@ type coder struct {
 	err     error
 }
 
-func reader(packet []byte) coder { return coder{in: string(packet), length: len(packet)} }
+func newDecoder(packet []byte) coder { return coder{in: string(packet), length: len(packet)} }
 
-// writer appends a packet, whose length finish fills in.
-func writer(to []byte) coder { return coder{writing: true, out: append(to, 0, 0, 0, 0)} }
+// newEncoder appends a packet, whose length finish fills in.
+func newEncoder(to []byte) coder { return coder{writing: true, out: append(to, 0, 0, 0, 0)} }
 
 func (c *coder) finish(start int) []byte {
 	binary.BigEndian.PutUint32(c.out[start:], uint32(len(c.out)-start-4))
@@ -108,17 +108,17 @@ func (c *coder) text(v *string) {
 // nullable is a text that may be null, which then is "".
 func (c *coder) nullable(v *string) (null bool) {
 	if c.writing {
-		sent := surrogates(*v)
+		sent := encodeString(*v)
 		v = &sent
 	}
 	if c.buffer(v, &null); !c.writing {
-		*v = Text(*v)
+		*v = DecodeString(*v)
 	}
 	return null
 }
 
-// surrogates returns a text as Java writes it.
-func surrogates(text string) string {
+// encodeString returns a text as Java writes it.
+func encodeString(text string) string {
 	for i := range len(text) {
 		if text[i] < 0xf0 {
 			continue
@@ -136,18 +136,18 @@ func surrogates(text string) string {
 	return text
 }
 
-// Text decodes the bytes that Java wrote for a string: two surrogates, of three bytes each, become
+// DecodeString decodes the bytes that Java wrote for a string: two surrogates, of three bytes each, become
 // the character that Java writes that way, and other invalid bytes become U+FFFD.
-func Text(text string) string {
+func DecodeString(text string) string {
 	if utf8.ValidString(text) {
 		return text
 	}
 	var read strings.Builder
 	for text != "" {
 		r, length := utf8.DecodeRuneInString(text)
-		if high := surrogate(text); high != 0 {
+		if high := leadingSurrogate(text); high != 0 {
 			length = 3
-			if pair := utf16.DecodeRune(high, surrogate(text[3:])); pair != utf8.RuneError {
+			if pair := utf16.DecodeRune(high, leadingSurrogate(text[3:])); pair != utf8.RuneError {
 				r, length = pair, 6
 			}
 		}
@@ -157,8 +157,8 @@ func Text(text string) string {
 	return read.String()
 }
 
-// surrogate returns the surrogate that starts a text, or 0 if none does.
-func surrogate(text string) rune {
+// leadingSurrogate returns the surrogate that starts a text, or 0 if none does.
+func leadingSurrogate(text string) rune {
 	if len(text) < 3 || text[0] != 0xed || text[1]&0xe0 != 0xa0 || text[2]&0xc0 != 0x80 {
 		return 0
 	}
@@ -167,11 +167,11 @@ func surrogate(text string) rune {
 
 // list returns the items of a list, to be walked one by one; least is an item's minimum
 // size in bytes.
-func list[T any](c *coder, v *[]T, least int) []T {
+func list[T any](c *coder, v *[]T, minItemBytes int) []T {
 	count := int32(len(*v))
 	switch c.int(&count); {
 	case c.writing || count <= 0: // -1 is null
-	case int(count) > len(c.in)/least:
+	case int(count) > len(c.in)/minItemBytes:
 		c.fail("a list of %d, and only %d bytes are left", count, len(c.in))
 	default:
 		*v = make([]T, count)
@@ -190,7 +190,7 @@ func (c *coder) texts(v *[]string) {
 	// A list may have 100,000 names, so this loop avoids the calls and the pointers of the general way.
 	out := c.out
 	for _, text := range texts {
-		text = surrogates(text)
+		text = encodeString(text)
 		out = append(binary.BigEndian.AppendUint32(out, uint32(len(text))), text...)
 	}
 	c.out = out

@@ -19,9 +19,9 @@ import (
 
 var open = []tree.ACL{{Permissions: tree.All, Identity: tree.Identity{Scheme: "world", ID: "anyone"}}}
 
-func calls() []zookeeper.Call {
+func calls() []zookeeper.Request {
 	create := tree.Operation{Op: tree.Create, Path: "/a", Data: "x", ACL: open, Flags: tree.Ephemeral}
-	return []zookeeper.Call{
+	return []zookeeper.Request{
 		{Xid: 1, Operation: create},
 		{Xid: 2, Operation: tree.Operation{Op: tree.CreateTTL, Path: "/é", NoData: true, ACL: open, Flags: tree.WithTTL, TTL: 5000}},
 		{Xid: 3, Operation: tree.Operation{Op: tree.Delete, Path: "/a", Version: -1}},
@@ -31,15 +31,15 @@ func calls() []zookeeper.Call {
 		{Xid: 7, Operation: tree.Operation{Op: tree.Multi, Parts: []tree.Operation{create, {Op: tree.Check, Path: "/", Version: 3}}}},
 		{Xid: 8, Operation: tree.Operation{Op: tree.MultiRead, Parts: []tree.Operation{{Op: tree.GetChildren, Path: "/"}}}},
 		{Xid: -4, Operation: tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "digest", ID: "ann:😀"}}}},
-		{Xid: -8, Operation: tree.Operation{Op: zookeeper.SetWatches2}, Watching: zookeeper.Watching{Since: 9, Data: []string{"/a"}, Recursive: []string{"/", "/b"}}},
-		{Xid: 9, Operation: tree.Operation{Op: zookeeper.AddWatch}, Watching: zookeeper.Watching{Path: "/a", Kind: 1}},
+		{Xid: -8, Operation: tree.Operation{Op: zookeeper.SetWatches2}, WatchRequest: zookeeper.WatchRequest{RelativeZxid: 9, Data: []string{"/a"}, Recursive: []string{"/", "/b"}}},
+		{Xid: 9, Operation: tree.Operation{Op: zookeeper.AddWatch}, WatchRequest: zookeeper.WatchRequest{Path: "/a", Kind: 1}},
 		{Xid: -2, Operation: tree.Operation{Op: zookeeper.Ping}},
-		{Xid: 11, Operation: tree.Operation{Op: tree.Reconfigure}, Change: zookeeper.MemberChange{Joining: "server.4=a:1:2;3", Leaving: "3", From: -1}},
+		{Xid: 11, Operation: tree.Operation{Op: tree.Reconfigure}, Reconfig: zookeeper.ReconfigRequest{Joining: "server.4=a:1:2;3", Leaving: "3", FromVersion: -1}},
 		{Xid: 10, Operation: tree.Operation{Op: tree.CloseSession}},
 	}
 }
 
-func answers() []zookeeper.Answer {
+func answers() []zookeeper.Response {
 	stat := tree.Stat{Czxid: 1, Mzxid: 2, Ctime: 3, Mtime: 4, Version: 5, Cversion: 6, Aversion: 7, EphemeralOwner: -8, DataLength: 9, NumChildren: 10, Pzxid: 11}
 	results := []tree.Result{
 		{Op: tree.Create, Path: "/a0000000001"},
@@ -58,9 +58,9 @@ func answers() []zookeeper.Answer {
 		{Op: zookeeper.AddWatch},
 		{Op: zookeeper.Ping},
 	}
-	list := make([]zookeeper.Answer, len(results))
+	list := make([]zookeeper.Response, len(results))
 	for i := range results {
-		list[i] = zookeeper.Answer{Xid: int32(i), Zxid: 100, Result: results[i]}
+		list[i] = zookeeper.Response{Xid: int32(i), Zxid: 100, Result: results[i]}
 	}
 	return list
 }
@@ -68,19 +68,19 @@ func answers() []zookeeper.Answer {
 // TestRoundTrip: what one end sends is what the other reads.
 func TestRoundTrip(t *testing.T) {
 	for _, call := range calls() {
-		got, err := DecodeCall(AppendCall(nil, &call)[4:])
+		got, err := DecodeRequest(AppendRequest(nil, &call)[4:])
 		if err != nil || !reflect.DeepEqual(got, call) {
 			t.Errorf("%+v came as %+v, %v", call, got, err)
 		}
 	}
 	for _, answer := range answers() {
-		packet := AppendAnswer(nil, &answer)[4:]
-		got, err := DecodeAnswer(packet, answer.Result.Op)
+		packet := AppendResponse(nil, &answer)[4:]
+		got, err := DecodeResponse(packet, answer.Result.Op)
 		if err != nil || IsEvent(packet) || !reflect.DeepEqual(got, answer) {
 			t.Errorf("%+v came as %+v, %v", answer, got, err)
 		}
 	}
-	event := zookeeper.Event{Zxid: 3, Change: tree.Change{Kind: tree.Deleted, Path: "/a"}}
+	event := zookeeper.WatchEvent{Zxid: 3, Change: tree.Change{Kind: tree.Deleted, Path: "/a"}}
 	packet := AppendEvent(nil, event)[4:]
 	if got, err := DecodeEvent(packet); err != nil || !IsEvent(packet) || !reflect.DeepEqual(got, event) {
 		t.Errorf("%+v came as %+v, %v", event, got, err)
@@ -89,21 +89,21 @@ func TestRoundTrip(t *testing.T) {
 
 // TestHandshake: a client that does not know of servers that only read is not told of them.
 func TestHandshake(t *testing.T) {
-	hello := zookeeper.Hello{LastZxid: 1, Timeout: 2, Session: 3, Password: "0123456789abcdef"}
-	packet := AppendHello(nil, hello)[4:]
-	for _, brief := range []bool{false, true} {
-		if brief {
+	hello := zookeeper.ConnectRequest{LastZxid: 1, Timeout: 2, Session: 3, Password: "0123456789abcdef"}
+	packet := AppendConnectRequest(nil, hello)[4:]
+	for _, omitsReadOnly := range []bool{false, true} {
+		if omitsReadOnly {
 			packet = packet[:len(packet)-1]
 		}
-		if got, old, err := DecodeHello(packet); err != nil || old != brief || !reflect.DeepEqual(got, hello) {
+		if got, old, err := DecodeConnectRequest(packet); err != nil || old != omitsReadOnly || !reflect.DeepEqual(got, hello) {
 			t.Errorf("%+v came as %+v, %v, %v", hello, got, old, err)
 		}
-		for _, welcome := range []zookeeper.Welcome{{Timeout: 1, Session: 2, Password: "0123456789abcdef"}, {}} {
-			answer := AppendWelcome(nil, welcome, brief)[4:]
-			if got, err := DecodeWelcome(answer); err != nil || got != welcome {
+		for _, welcome := range []zookeeper.ConnectResponse{{Timeout: 1, Session: 2, Password: "0123456789abcdef"}, {}} {
+			answer := AppendConnectResponse(nil, welcome, omitsReadOnly)[4:]
+			if got, err := DecodeConnectResponse(answer); err != nil || got != welcome {
 				t.Errorf("%+v came as %+v, %v", welcome, got, err)
 			}
-			if want := map[bool]int{false: 37, true: 36}[brief]; len(answer) != want {
+			if want := map[bool]int{false: 37, true: 36}[omitsReadOnly]; len(answer) != want {
 				t.Errorf("the answer has %d bytes, want %d", len(answer), want)
 			}
 		}
@@ -113,9 +113,9 @@ func TestHandshake(t *testing.T) {
 // TestMalformed: whatever is cut off is missed, and no length takes memory.
 func TestMalformed(t *testing.T) {
 	for _, call := range calls() {
-		packet := AppendCall(nil, &call)[4:]
+		packet := AppendRequest(nil, &call)[4:]
 		for length := range packet {
-			got, err := DecodeCall(packet[:length])
+			got, err := DecodeRequest(packet[:length])
 			if err == nil || length >= 8 && (got.Xid != call.Xid || got.Operation.Op != call.Operation.Op) {
 				t.Fatalf("%d bytes of %+v are %+v, %v", length, call, got, err)
 			}
@@ -127,7 +127,7 @@ func TestMalformed(t *testing.T) {
 		{"\x00\x00\x00\x01\x00\x00\x00\x07\x00\x00\x00\x01/\x7f\xff\xff\xff", "operation 7: at byte 17: a list of 2147483647, and only 0 bytes are left"},
 		{"\x00\x00\x00\x01\x00\x00\x00\x0e\x00\x00\x00\x0e\x00\x00\x00\x00\x00", "operation 14: at byte 17: operation 14 as a part"},
 	} {
-		if _, err := DecodeCall([]byte(c.packet)); err == nil || err.Error() != c.want {
+		if _, err := DecodeRequest([]byte(c.packet)); err == nil || err.Error() != c.want {
 			t.Errorf("%q is %v, want %s", c.packet, err, c.want)
 		}
 	}
@@ -148,7 +148,7 @@ func TestNull(t *testing.T) {
 		{tree.Delete, "\x00\x00\x00\x00", false},
 		{tree.GetData, "\x00", false},
 	} {
-		if _, err := DecodeCall([]byte("\x00\x00\x00\x01\x00\x00\x00" + string(rune(c.op)) + "\xff\xff\xff\xff" + c.rest)); (err == nil) != c.taken {
+		if _, err := DecodeRequest([]byte("\x00\x00\x00\x01\x00\x00\x00" + string(rune(c.op)) + "\xff\xff\xff\xff" + c.rest)); (err == nil) != c.taken {
 			t.Errorf("null as the path of operation %d: %v", c.op, err)
 		}
 	}
@@ -157,7 +157,7 @@ func TestNull(t *testing.T) {
 // TestText: bytes are those of Java, and what is no text becomes one.
 func TestText(t *testing.T) {
 	path := func(text string) string {
-		c := writer(nil)
+		c := newEncoder(nil)
 		c.text(&text)
 		return string(c.out[8:])
 	}
@@ -167,7 +167,7 @@ func TestText(t *testing.T) {
 	for sent, want := range map[string]string{
 		"\xed\xa0\xbd\xed\xb8\x80": "😀", "😀": "😀", "a\xffb": "a\ufffdb", "\xed\xa0\xbd": "\ufffd", "\xed\xb8\x80\xed\xa0\xbdx": "\ufffd\ufffdx",
 	} {
-		if got := Text(sent); got != want {
+		if got := DecodeString(sent); got != want {
 			t.Errorf("%q is %q, want %q", sent, got, want)
 		}
 	}
@@ -175,9 +175,9 @@ func TestText(t *testing.T) {
 
 // TestServersOperations: a client can ask for nothing that servers do among themselves.
 func TestServersOperations(t *testing.T) {
-	for _, op := range []tree.Op{tree.Enter, tree.Attach, tree.Expire, tree.DeleteContainer, 0, 77} {
-		call := zookeeper.Call{Xid: 5, Operation: tree.Operation{Op: op, Path: "/a", Session: 7}}
-		if got, err := DecodeCall(AppendCall(nil, &call)[4:]); err != nil || got.Operation.Op != 0 || got.Xid != 5 {
+	for _, op := range []tree.Op{tree.CreateSession, tree.ReopenSession, tree.ExpireSession, tree.DeleteContainer, 0, 77} {
+		call := zookeeper.Request{Xid: 5, Operation: tree.Operation{Op: op, Path: "/a", Session: 7}}
+		if got, err := DecodeRequest(AppendRequest(nil, &call)[4:]); err != nil || got.Operation.Op != 0 || got.Xid != 5 {
 			t.Errorf("operation %d is %+v, %v", op, got, err)
 		}
 	}
@@ -186,14 +186,14 @@ func TestServersOperations(t *testing.T) {
 // FuzzCall: a request is refused, or means the same when it is sent on.
 func FuzzCall(f *testing.F) {
 	for _, call := range calls() {
-		f.Add(AppendCall(nil, &call)[4:])
+		f.Add(AppendRequest(nil, &call)[4:])
 	}
 	f.Fuzz(func(t *testing.T, packet []byte) {
-		call, err := DecodeCall(packet)
+		call, err := DecodeRequest(packet)
 		if err != nil {
 			return
 		}
-		again, err := DecodeCall(AppendCall(nil, &call)[4:])
+		again, err := DecodeRequest(AppendRequest(nil, &call)[4:])
 		if err != nil || !reflect.DeepEqual(again, call) {
 			t.Fatalf("%+v came as %+v, %v", call, again, err)
 		}
@@ -203,23 +203,23 @@ func FuzzCall(f *testing.F) {
 // FuzzReply: so is an answer, and an event.
 func FuzzReply(f *testing.F) {
 	for _, answer := range answers() {
-		f.Add(AppendAnswer(nil, &answer)[4:], int32(answer.Result.Op))
+		f.Add(AppendResponse(nil, &answer)[4:], int32(answer.Result.Op))
 	}
-	f.Add(AppendEvent(nil, zookeeper.Event{Change: tree.Change{Kind: tree.Created, Path: "/a"}})[4:], int32(0))
+	f.Add(AppendEvent(nil, zookeeper.WatchEvent{Change: tree.Change{Kind: tree.Created, Path: "/a"}})[4:], int32(0))
 	f.Fuzz(func(t *testing.T, packet []byte, op int32) {
 		if event, err := DecodeEvent(packet); err == nil && IsEvent(packet) {
-			if sent := AppendEvent(nil, event)[4:]; len(sent) != 28+len(surrogates(event.Change.Path)) {
+			if sent := AppendEvent(nil, event)[4:]; len(sent) != 28+len(encodeString(event.Change.Path)) {
 				t.Fatalf("%+v is sent as %q", event, sent)
 			}
 			return
 		}
-		answer, err := DecodeAnswer(packet, tree.Op(op))
+		answer, err := DecodeResponse(packet, tree.Op(op))
 		if err != nil {
 			return
 		}
-		sent := AppendAnswer(nil, &answer)
-		again, err := DecodeAnswer(sent[4:], tree.Op(op))
-		if err != nil || !bytes.Equal(AppendAnswer(nil, &again), sent) {
+		sent := AppendResponse(nil, &answer)
+		again, err := DecodeResponse(sent[4:], tree.Op(op))
+		if err != nil || !bytes.Equal(AppendResponse(nil, &again), sent) {
 			t.Fatalf("%+v came as %+v, %v", answer, again, err)
 		}
 	})
@@ -227,34 +227,34 @@ func FuzzReply(f *testing.F) {
 
 // FuzzHello: so is the first packet.
 func FuzzHello(f *testing.F) {
-	f.Add(AppendHello(nil, zookeeper.Hello{Timeout: 2, Session: 3, Password: strings.Repeat("x", 16)})[4:])
+	f.Add(AppendConnectRequest(nil, zookeeper.ConnectRequest{Timeout: 2, Session: 3, Password: strings.Repeat("x", 16)})[4:])
 	f.Fuzz(func(t *testing.T, packet []byte) {
-		hello, _, err := DecodeHello(packet)
+		hello, _, err := DecodeConnectRequest(packet)
 		if err != nil {
 			return
 		}
-		if again, _, err := DecodeHello(AppendHello(nil, hello)[4:]); err != nil || !reflect.DeepEqual(again, hello) {
+		if again, _, err := DecodeConnectRequest(AppendConnectRequest(nil, hello)[4:]); err != nil || !reflect.DeepEqual(again, hello) {
 			t.Fatalf("%+v came as %+v, %v", hello, again, err)
 		}
 	})
 }
 
 func BenchmarkCall(b *testing.B) {
-	packet := AppendCall(nil, &zookeeper.Call{Xid: 1, Operation: tree.Operation{Op: tree.SetData, Path: "/bench/a1", Data: strings.Repeat("x", 100)}})[4:]
+	packet := AppendRequest(nil, &zookeeper.Request{Xid: 1, Operation: tree.Operation{Op: tree.SetData, Path: "/bench/a1", Data: strings.Repeat("x", 100)}})[4:]
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := DecodeCall(packet); err != nil {
+		if _, err := DecodeRequest(packet); err != nil {
 			b.Fatal(err)
 		}
 	}
 }
 
 func BenchmarkAnswer(b *testing.B) {
-	answer := zookeeper.Answer{Xid: 1, Result: tree.Result{Op: tree.GetData, Data: strings.Repeat("x", 100)}}
+	answer := zookeeper.Response{Xid: 1, Result: tree.Result{Op: tree.GetData, Data: strings.Repeat("x", 100)}}
 	var out []byte
 	b.ReportAllocs()
 	for b.Loop() {
-		out = AppendAnswer(out[:0], &answer)
+		out = AppendResponse(out[:0], &answer)
 	}
 }
 
@@ -310,18 +310,18 @@ func TestRealPackets(t *testing.T) {
 func again(kind string, packet []byte) ([]byte, error) {
 	switch kind {
 	case "hello":
-		hello, brief, err := DecodeHello(packet)
-		sent := AppendHello(nil, hello)
-		if brief {
+		hello, omitsReadOnly, err := DecodeConnectRequest(packet)
+		sent := AppendConnectRequest(nil, hello)
+		if omitsReadOnly {
 			sent = sent[:len(sent)-1]
 		}
 		return sent, err
 	case "welcome":
-		welcome, err := DecodeWelcome(packet)
-		return AppendWelcome(nil, welcome, len(packet) == 36), err
+		welcome, err := DecodeConnectResponse(packet)
+		return AppendConnectResponse(nil, welcome, len(packet) == 36), err
 	case "call":
-		call, err := DecodeCall(packet)
-		return AppendCall(nil, &call), err
+		call, err := DecodeRequest(packet)
+		return AppendRequest(nil, &call), err
 	}
 	if kind == "event" {
 		event, err := DecodeEvent(packet)
@@ -331,6 +331,6 @@ func again(kind string, packet []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer, err := DecodeAnswer(packet, tree.Op(op))
-	return AppendAnswer(nil, &answer), err
+	answer, err := DecodeResponse(packet, tree.Op(op))
+	return AppendResponse(nil, &answer), err
 }

@@ -8,9 +8,9 @@ import (
 	"io"
 )
 
-// PacketMost is the default size limit, in bytes, of a packet that a server reads:
+// DefaultMaxPacketBytes is the default size limit, in bytes, of a packet that a server reads:
 // ZooKeeper's jute.maxbuffer.
-const PacketMost = 0xfffff
+const DefaultMaxPacketBytes = 0xfffff
 
 const lengthBytes = 4
 
@@ -25,20 +25,20 @@ func PeekLength(from *bufio.Reader) (int32, error) {
 
 // ReadPacket reads a packet, without its length. The result may alias the reader's buffer
 // and is valid until the next read. A packet that never arrives takes no memory.
-func ReadPacket(from *bufio.Reader, most int32) ([]byte, error) {
+func ReadPacket(from *bufio.Reader, limit int32) ([]byte, error) {
 	length, err := PeekLength(from)
 	if err != nil {
 		return nil, err
 	}
-	if length < 0 || length > most {
-		return nil, fmt.Errorf("a packet of %d bytes, and at most %d are read (jute.maxbuffer)", length, most)
+	if length < 0 || length > limit {
+		return nil, fmt.Errorf("a packet of %d bytes, and at most %d are read (jute.maxbuffer)", length, limit)
 	}
-	if whole := lengthBytes + int(length); whole <= from.Size() {
-		packet, err := from.Peek(whole)
+	if total := lengthBytes + int(length); total <= from.Size() {
+		packet, err := from.Peek(total)
 		if err != nil {
 			return nil, err
 		}
-		from.Discard(whole) // it is there
+		from.Discard(total) // it is there
 		return packet[lengthBytes:], nil
 	}
 	from.Discard(lengthBytes)

@@ -12,28 +12,28 @@ import (
 // must not make the replicas differ.
 var anyone = Identity{Scheme: "world", ID: "anyone"}
 
-const superuser = "super"
+const superScheme = "super"
 
-// Open returns the ACL by which everybody may do everything. A node keeps it as nil.
-func Open() []ACL { return []ACL{{Permissions: All, Identity: anyone}} }
+// OpenACL returns the ACL by which everybody may do everything. A node keeps it as nil.
+func OpenACL() []ACL { return []ACL{{Permissions: All, Identity: anyone}} }
 
-// allowed reports whether an ACL grants somebody one of the wanted permissions.
-func allowed(acl []ACL, wanted Permissions, who []Identity) bool {
-	if len(acl) == 0 || slices.ContainsFunc(who, func(i Identity) bool { return i.Scheme == superuser }) {
+// isAllowed reports whether an ACL grants somebody one of the wanted permissions.
+func isAllowed(acl []ACL, wanted Permissions, identities []Identity) bool {
+	if len(acl) == 0 || slices.ContainsFunc(identities, func(i Identity) bool { return i.Scheme == superScheme }) {
 		return true
 	}
 	return slices.ContainsFunc(acl, func(a ACL) bool {
-		return a.Permissions&wanted != 0 && (a.Identity == anyone || slices.ContainsFunc(who, a.Identity.covers))
+		return a.Permissions&wanted != 0 && (a.Identity == anyone || slices.ContainsFunc(identities, a.Identity.matches))
 	})
 }
 
-// covers reports whether an identity in an ACL includes who.
-func (i Identity) covers(who Identity) bool {
-	if i.Scheme != "ip" || who.Scheme != "ip" {
-		return i == who
+// matches reports whether an identity in an ACL includes who.
+func (i Identity) matches(identities Identity) bool {
+	if i.Scheme != "ip" || identities.Scheme != "ip" {
+		return i == identities
 	}
 	network, ok := parseNetwork(i.ID)
-	address, err := netip.ParseAddr(who.ID)
+	address, err := netip.ParseAddr(identities.ID)
 	return ok && err == nil && network.Contains(address.WithZone(""))
 }
 
@@ -47,15 +47,15 @@ func parseNetwork(text string) (netip.Prefix, bool) {
 	return network, err == nil
 }
 
-// proves reports whether a client had to prove an identity; auth stands for such
+// isAuthenticated reports whether a client had to prove an identity; auth stands for such
 // identities. An address is not one.
-func (i Identity) proves() bool {
+func (i Identity) isAuthenticated() bool {
 	return i.Scheme == "digest" || i.Scheme == "x509" || i.Scheme == "sasl"
 }
 
-// aclBytes bounds an ACL to about a thousand users. Every operation on a node reads its ACL, and
+// maxACLBytes bounds an ACL to about a thousand users. Every operation on a node reads its ACL, and
 // auth turns a few bytes of a request into kilobytes.
-const aclBytes = 64 << 10
+const maxACLBytes = 64 << 10
 
 // size returns about how many bytes an identity takes.
 func (i Identity) size() int { return 32 + len(i.Scheme) + len(i.ID) }
@@ -68,9 +68,9 @@ func aclSize(acl []ACL) (bytes int) {
 	return bytes
 }
 
-// expand returns an ACL as a node stores it: without duplicates, and with the caller's
+// expandACL returns an ACL as a node stores it: without duplicates, and with the caller's
 // identities in place of auth. It reports false if the ACL is invalid.
-func expand(acl []ACL, who []Identity) ([]ACL, bool) {
+func expandACL(acl []ACL, identities []Identity) ([]ACL, bool) {
 	if len(acl) == 1 && acl[0] == (ACL{Permissions: All, Identity: anyone}) { // the usual one
 		return nil, true
 	}
@@ -84,26 +84,26 @@ func expand(acl []ACL, who []Identity) ([]ACL, bool) {
 		before := len(expanded)
 		switch {
 		case a.Identity.Scheme == "auth":
-			for _, identity := range who {
-				if identity.proves() {
+			for _, identity := range identities {
+				if identity.isAuthenticated() {
 					expanded = append(expanded, ACL{Permissions: a.Permissions, Identity: identity})
 				}
 			}
-		case a.Identity == anyone || a.Identity.wellFormed():
+		case a.Identity == anyone || a.Identity.isWellFormed():
 			expanded = append(expanded, a)
 		}
-		if bytes += aclSize(expanded[before:]); len(expanded) == before || bytes > aclBytes {
+		if bytes += aclSize(expanded[before:]); len(expanded) == before || bytes > maxACLBytes {
 			return nil, false
 		}
 	}
-	if len(expanded) == 1 && expanded[0] == Open()[0] {
+	if len(expanded) == 1 && expanded[0] == OpenACL()[0] {
 		return nil, true
 	}
 	return expanded, len(expanded) > 0
 }
 
-// wellFormed reports whether an ACL may name an identity.
-func (i Identity) wellFormed() bool {
+// isWellFormed reports whether an ACL may name an identity.
+func (i Identity) isWellFormed() bool {
 	switch i.Scheme {
 	case "digest":
 		_, hash, _ := strings.Cut(i.ID, ":")
@@ -119,9 +119,9 @@ func (i Identity) wellFormed() bool {
 	return false
 }
 
-// masked returns an ACL for those who may read it and not change it: without the hashes of
+// maskDigests returns an ACL for those who may read it and not change it: without the hashes of
 // passwords.
-func masked(acl []ACL) []ACL {
+func maskDigests(acl []ACL) []ACL {
 	acl = slices.Clone(acl)
 	for i, a := range acl {
 		if user, _, ok := strings.Cut(a.Identity.ID, ":"); ok && a.Identity.Scheme == "digest" {
@@ -142,5 +142,5 @@ func (i Identity) User() string {
 // MaySee reports whether a watching session may be notified of a change: it must be allowed
 // to read the node, or have been allowed before the node was deleted.
 func (t *Tree) MaySee(session int64, change Change) bool {
-	return allowed(change.ACL, Read, t.Sessions[session].Identities)
+	return isAllowed(change.ACL, Read, t.Sessions[session].Identities)
 }

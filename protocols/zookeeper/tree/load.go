@@ -38,7 +38,7 @@ type Znode struct {
 // Load is the command that puts some nodes into a new tree. Until the last part is there the tree
 // has no sessions, so that no client sees half of it. A part that fails leaves an empty tree.
 type Load struct {
-	// Backup names the source of the nodes, in at most backupMost bytes; Part numbers its
+	// Backup names the source of the nodes, in at most maxBackupNameBytes bytes; Part numbers its
 	// parts, from 1.
 	Backup string
 	Part   int
@@ -50,7 +50,7 @@ type Load struct {
 	Nodes []Znode
 }
 
-const backupMost = 32
+const maxBackupNameBytes = 32
 
 // Size implements protocols.Sized.
 func (l Load) Size() int {
@@ -61,8 +61,8 @@ func (l Load) Size() int {
 	return bytes
 }
 
-// Loaded is the result of a Load, and says how much of a tree is loaded: Parts of a Backup.
-type Loaded struct {
+// LoadStatus is the result of a Load, and says how much of a tree is loaded: Parts of a Backup.
+type LoadStatus struct {
 	Backup string
 	Parts  int
 	Done   bool
@@ -70,45 +70,45 @@ type Loaded struct {
 	Error string
 }
 
-// Unfinished reports whether parts are missing. If so, there are no sessions.
-func (l *Loaded) Unfinished() bool { return l.Parts > 0 && !l.Done }
+// InProgress reports whether parts are missing. If so, there are no sessions.
+func (l *LoadStatus) InProgress() bool { return l.Parts > 0 && !l.Done }
 
-// Full is the error of a Load into a tree that has nodes which are not from the same backup.
-const Full = "the cluster has znodes that are not from this backup"
+// NotEmptyError is the error of a Load into a tree that has nodes which are not from the same backup.
+const NotEmptyError = "the cluster has znodes that are not from this backup"
 
-// zxidsOfCluster is the size of a cluster's zxid range; the next cluster loaded with its tree
+// zxidsPerCluster is the size of a cluster's zxid range; the next cluster loaded with its tree
 // starts after it. A client refuses servers whose zxid is lower than one it has seen, and it may
 // have seen some assigned after the backup. The range equals 256 ZooKeeper epochs.
-const zxidsOfCluster = 1 << 40
+const zxidsPerCluster = 1 << 40
 
 // load executes a Load. One that was executed before changes nothing.
-func (t *Tree) load(l Load) Loaded {
-	refused := func(why string) Loaded {
-		done := t.Loaded
+func (t *Tree) load(l Load) LoadStatus {
+	refused := func(why string) LoadStatus {
+		done := t.LoadStatus
 		done.Error = why
 		return done
 	}
-	switch same := l.Backup == t.Loaded.Backup && t.Loaded.Parts > 0; {
-	case len(l.Backup) > backupMost || l.Part < 1 || l.Zxid < 0 || l.Zxid > math.MaxInt64/2:
+	switch same := l.Backup == t.LoadStatus.Backup && t.LoadStatus.Parts > 0; {
+	case len(l.Backup) > maxBackupNameBytes || l.Part < 1 || l.Zxid < 0 || l.Zxid > math.MaxInt64/2:
 		return refused("the backup makes no sense")
-	case same && l.Part <= t.Loaded.Parts:
-		return t.Loaded
-	case same && t.Loaded.Unfinished() && l.Part == t.Loaded.Parts+1:
-	case l.Part == 1 && (t.Loaded.Unfinished() || t.Nodes.Count == New().Nodes.Count):
+	case same && l.Part <= t.LoadStatus.Parts:
+		return t.LoadStatus
+	case same && t.LoadStatus.InProgress() && l.Part == t.LoadStatus.Parts+1:
+	case l.Part == 1 && (t.LoadStatus.InProgress() || t.Nodes.Count == New().Nodes.Count):
 		t.clear()
 	default:
-		return refused(Full)
+		return refused(NotEmptyError)
 	}
-	if err := t.grow(l.Nodes, l.Zxid); err != nil {
+	if err := t.addZnodes(l.Nodes, l.Zxid); err != nil {
 		t.clear()
 		return refused(err.Error())
 	}
-	t.Loaded = Loaded{Backup: l.Backup, Parts: l.Part, Done: l.Last}
+	t.LoadStatus = LoadStatus{Backup: l.Backup, Parts: l.Part, Done: l.Last}
 	if l.Last {
-		t.Zxid = (max(t.Zxid, l.Zxid)/zxidsOfCluster + 1) * zxidsOfCluster
+		t.Zxid = (max(t.Zxid, l.Zxid)/zxidsPerCluster + 1) * zxidsPerCluster
 		t.Time = max(t.Time, min(l.Time, math.MaxInt64/2))
 	}
-	return t.Loaded
+	return t.LoadStatus
 }
 
 // clear resets the tree to its initial state, except for its numbers.
@@ -118,21 +118,21 @@ func (t *Tree) clear() {
 	*t = *empty
 }
 
-// grow adds nodes, whose zxids must not exceed most.
-func (t *Tree) grow(nodes []Znode, most int64) error {
+// addZnodes adds nodes, whose zxids must not exceed most.
+func (t *Tree) addZnodes(nodes []Znode, most int64) error {
 	above, parent := "", node{} // siblings come together: their parent is written once
 	end := func() {
 		if above != "" {
-			t.Nodes.Set(key(above), parent.pack())
+			t.Nodes.Set(nodeKey(above), parent.pack())
 		}
 	}
 	for i := range nodes {
 		z := &nodes[i]
-		if !ValidPath(z.Path) || z.TTL < 0 || z.TTL > ttlMost || max(z.Czxid, z.Mzxid, z.Pzxid) > most {
+		if !ValidPath(z.Path) || z.TTL < 0 || z.TTL > maxTTL || max(z.Czxid, z.Mzxid, z.Pzxid) > most {
 			return fmt.Errorf("the znode %q makes no sense", z.Path)
 		}
-		directory, _, _ := split(z.Path)
-		if directory = root(directory); directory != above || z.Path == "/" {
+		directory, _, _ := splitPath(z.Path)
+		if directory = normalizeRoot(directory); directory != above || z.Path == "/" {
 			end()
 			var found bool
 			if parent, found = t.node(directory); !found {
@@ -143,7 +143,7 @@ func (t *Tree) grow(nodes []Znode, most int64) error {
 			}
 		}
 		before, found := t.node(z.Path)
-		if found && !special(z.Path) {
+		if found && !isBuiltin(z.Path) {
 			return fmt.Errorf("the znode %q is there twice", z.Path)
 		}
 		n := node{
@@ -153,15 +153,15 @@ func (t *Tree) grow(nodes []Znode, most int64) error {
 		}
 		switch {
 		case z.Container:
-			n.Owner = container
+			n.Owner = containerOwner
 		case z.TTL > 0:
 			n.Owner = ttlOwner | z.TTL
-		case z.Path == configuration: // the new cluster has other servers, and writes that itself
+		case z.Path == configPath: // the new cluster has other servers, and writes that itself
 			n.Data, n.NoData, n.Mzxid, n.Mtime = "", false, 0, 0
 		}
-		t.Nodes.Set(key(z.Path), n.pack())
+		t.Nodes.Set(nodeKey(z.Path), n.pack())
 		if n.Owner != 0 {
-			t.Owned.Set(owned(n.Owner, z.Path), "")
+			t.Owned.Set(ownedKey(n.Owner, z.Path), "")
 		}
 		if !found {
 			parent.Children++
@@ -179,13 +179,13 @@ func (t *Tree) Znodes() iter.Seq[Znode] {
 			z := Znode{
 				Path: "/", Data: n.Data, NoData: n.NoData, ACL: n.ACL,
 				Czxid: n.Czxid, Mzxid: n.Mzxid, Pzxid: n.Pzxid, Ctime: n.Ctime, Mtime: n.Mtime,
-				Version: n.Version, Creates: n.Creates, Aversion: n.Aversion, Container: n.Owner == container,
+				Version: n.Version, Creates: n.Creates, Aversion: n.Aversion, Container: n.Owner == containerOwner,
 			}
 			if above, name, ok := strings.Cut(key, "\x00"); ok {
 				z.Path = above + "/" + name
 			}
 			if n.Owner < 0 && !z.Container {
-				z.TTL = n.Owner & ttlMost
+				z.TTL = n.Owner & maxTTL
 			}
 			if !yield(z) {
 				return
@@ -200,20 +200,20 @@ func (t *Tree) EndSessions() {
 		return
 	}
 	t.Zxid++
-	c := call{Tree: t}
+	c := txn{Tree: t}
 	for _, session := range slices.Sorted(maps.Keys(t.Sessions)) {
-		c.end(session)
+		c.closeSession(session)
 	}
 	c.flush()
 }
 
 // CountQuotas recounts the usage of each quota, for a tree whose nodes came without it.
 func (t *Tree) CountQuotas() {
-	c := call{Tree: t}
+	c := txn{Tree: t}
 	before := Tree{Nodes: t.Nodes.Copy()}
 	for z := range before.Znodes() {
-		if of, ok := strings.CutPrefix(z.Path, quotas); ok && strings.HasSuffix(of, usage) && of != usage {
-			c.recount(strings.TrimSuffix(of, usage))
+		if of, ok := strings.CutPrefix(z.Path, quotaRoot); ok && strings.HasSuffix(of, statsNode) && of != statsNode {
+			c.recountUsage(strings.TrimSuffix(of, statsNode))
 		}
 	}
 }
@@ -222,20 +222,20 @@ func (t *Tree) CountQuotas() {
 // with other trees.
 type Mark struct{ Name string }
 
-// Marked is what the tree held at the last Mark. It is dropped after markedMost operations,
+// MarkedSnapshot is what the tree held at the last Mark. It is dropped after maxMarkAge operations,
 // to save memory.
-type Marked struct {
+type MarkedSnapshot struct {
 	Name     string
 	Snapshot Snapshot
 }
 
-const markedMost = 1024
+const maxMarkAge = 1024
 
 // Entries returns a snapshot's contents as strings, which are equal if and only if the
 // trees are, however their pages are split.
 func (s *Snapshot) Entries() iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
-		if !yield("numbers", fmt.Sprint(s.Zxid, s.Time, s.Loaded)) {
+		if !yield("numbers", fmt.Sprint(s.Zxid, s.Time, s.LoadStatus)) {
 			return
 		}
 		for _, id := range slices.Sorted(maps.Keys(s.Sessions)) {

@@ -33,25 +33,25 @@ func TestLoad(t *testing.T) {
 			load.Nodes, rest = rest[:n], rest[n:]
 			load.Last = len(rest) == 0
 			for range rapid.IntRange(1, 2).Draw(t, "times") { // whoever gets no answer asks again
-				if done := young.Apply(load).(Loaded); done != (Loaded{Backup: "monday", Parts: load.Part, Done: load.Last}) {
+				if done := young.Apply(load).(LoadStatus); done != (LoadStatus{Backup: "monday", Parts: load.Part, Done: load.Last}) {
 					t.Fatalf("part %d: %+v", load.Part, done)
 				}
 			}
 			invariants(t, young)
-			if entered := serve(young, Operation{Op: Enter, Secret: "s"}); (entered.Result.Code == OK) != load.Last {
+			if entered := serve(young, Operation{Op: CreateSession, Secret: "s"}); (entered.Result.Code == OK) != load.Last {
 				t.Fatalf("after part %d, the last: %v, a client gets %+v", load.Part, load.Last, entered)
 			}
 		}
 		young.EndSessions()
 		for i := range all {
-			if z := &all[i]; z.Path == configuration {
+			if z := &all[i]; z.Path == configPath {
 				z.Data, z.NoData, z.Mzxid, z.Mtime = "", false, 0, 0
 			}
 		}
 		if diff := codec.Diff(all, slices.Collect(young.Znodes())); len(diff) > 0 {
 			t.Fatalf("%v", diff)
 		}
-		if young.Zxid <= old.Zxid+zxidsOfCluster/2 || young.Time < old.Time {
+		if young.Zxid <= old.Zxid+zxidsPerCluster/2 || young.Time < old.Time {
 			t.Fatalf("%d at %d goes on as %d at %d", old.Zxid, old.Time, young.Zxid, young.Time)
 		}
 	})
@@ -69,22 +69,22 @@ func TestLoadRefuses(t *testing.T) {
 		want  string
 		nodes int
 	}{
-		{part(2, "x", a), Full, 4},
+		{part(2, "x", a), NotEmptyError, 4},
 		{part(1, "x", b), `the znode "/a/b" has no parent`, 4},
 		{part(1, "x", a, a), `the znode "/a" is there twice`, 4},
 		{part(1, "x", Znode{Path: "a"}), `the znode "a" makes no sense`, 4},
 		{part(1, "x", Znode{Path: "/a", Mzxid: 10}), `the znode "/a" makes no sense`, 4},
 		{part(0, "x"), "the backup makes no sense", 4},
 		{part(1, "x", a), "", 5},
-		{part(3, "x", b), Full, 5},
+		{part(3, "x", b), NotEmptyError, 5},
 		{part(1, "y", a, b), "", 6}, // nobody has seen what there was of x
-		{part(2, "x"), Full, 6},
+		{part(2, "x"), NotEmptyError, 6},
 		{Load{Backup: "y", Part: 2, Last: true}, "", 6},
-		{part(3, "y"), Full, 6},
-		{part(1, "z"), Full, 6},
+		{part(3, "y"), NotEmptyError, 6},
+		{part(1, "z"), NotEmptyError, 6},
 		{part(2, "y"), "", 6},
 	} {
-		if done := tree.Apply(test.load).(Loaded); done.Error != test.want || tree.Nodes.Count != test.nodes {
+		if done := tree.Apply(test.load).(LoadStatus); done.Error != test.want || tree.Nodes.Count != test.nodes {
 			t.Errorf("%d: %+v and %d nodes, want %q and %d", i, done, tree.Nodes.Count, test.want, test.nodes)
 		}
 	}
@@ -110,7 +110,7 @@ func TestMark(t *testing.T) {
 	if slices.Equal(told(tree.Snapshot().(Snapshot)), told(before)) {
 		t.Error("other trees tell the same")
 	}
-	for range markedMost {
+	for range maxMarkAge {
 		ann.do(at(Sync, "/"))
 	}
 	if tree.Marked.Name != "" {
@@ -120,12 +120,12 @@ func TestMark(t *testing.T) {
 
 func TestCountQuotas(t *testing.T) {
 	tree := New()
-	nodes := []Znode{{Path: "/a", Data: "123"}, {Path: "/a/b", Data: "4"}, {Path: quotas + "/a"}, {Path: quotas + "/a" + usage, Data: "count=9,bytes=9"}, {Path: quotas + usage}}
-	if done := tree.Apply(Load{Part: 1, Last: true, Nodes: nodes}).(Loaded); done.Error != "" {
+	nodes := []Znode{{Path: "/a", Data: "123"}, {Path: "/a/b", Data: "4"}, {Path: quotaRoot + "/a"}, {Path: quotaRoot + "/a" + statsNode, Data: "count=9,bytes=9"}, {Path: quotaRoot + statsNode}}
+	if done := tree.Apply(Load{Part: 1, Last: true, Nodes: nodes}).(LoadStatus); done.Error != "" {
 		t.Fatal(done.Error)
 	}
 	tree.CountQuotas()
-	if n, _ := tree.node(quotas + "/a" + usage); n.Data != "count=2,bytes=4" {
+	if n, _ := tree.node(quotaRoot + "/a" + statsNode); n.Data != "count=2,bytes=4" {
 		t.Errorf("%+v", n)
 	}
 }

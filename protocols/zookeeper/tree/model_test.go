@@ -172,14 +172,14 @@ func invariants(t *rapid.T, tree *Tree) {
 		if _, found := tree.node(above); !found {
 			t.Fatalf("%q has no parent", path)
 		}
-		children[root(above)]++
+		children[normalizeRoot(above)]++
 		if n.Owner != 0 {
 			ephemeral++
-			if _, found := tree.Owned.Get(owned(n.Owner, path)); !found {
+			if _, found := tree.Owned.Get(ownedKey(n.Owner, path)); !found {
 				t.Fatalf("%q is not among those that %d owns", path, n.Owner)
 			}
 		}
-		if _, open := tree.Sessions[n.Owner]; n.ephemeral() && !open {
+		if _, open := tree.Sessions[n.Owner]; n.isEphemeral() && !open {
 			t.Fatalf("%q outlives its session %d", path, n.Owner)
 		}
 	}
@@ -202,15 +202,15 @@ func drawNonsense(t *rapid.T, depth int) Operation {
 		Op: rapid.SampledFrom([]Op{
 			Create, Create, CreateStat, CreateContainer, CreateTTL, Delete, Exists, GetData, SetData, GetACL, SetACL,
 			GetChildren, GetChildrenStat, Sync, Check, Multi, MultiRead, Authenticate, GetEphemerals, CountChildren, WhoAmI, CloseSession,
-			DeleteContainer, Enter, Attach, Expire,
+			DeleteContainer, CreateSession, ReopenSession, ExpireSession,
 		}).Draw(t, "op"),
 		Path: rapid.OneOf(rapid.Custom(drawPath), rapid.SampledFrom([]string{
-			"", "/", "//", "a", "/zookeeper", quotas, quotas + "/a", quotas + "/a" + limits, quotas + "/a" + usage, quotas + usage, quotas + limits,
+			"", "/", "//", "a", "/zookeeper", quotaRoot, quotaRoot + "/a", quotaRoot + "/a" + limitsNode, quotaRoot + "/a" + statsNode, quotaRoot + statsNode, quotaRoot + limitsNode,
 		}), rapid.StringN(0, 5, -1)).Draw(t, "path"),
 		Data:       rapid.SampledFrom([]string{"", "x", "count=2,bytes=", "countHardLimit=1", "bytes=9223372036854775807"}).Draw(t, "data"),
 		Version:    int32(rapid.IntRange(-2, 2).Draw(t, "version")),
 		Flags:      Flags(rapid.IntRange(-1, 7).Draw(t, "flags")),
-		TTL:        rapid.SampledFrom([]int64{-1, 0, 1, 5000, ttlMost, 1 << 62}).Draw(t, "ttl"),
+		TTL:        rapid.SampledFrom([]int64{-1, 0, 1, 5000, maxTTL, 1 << 62}).Draw(t, "ttl"),
 		Session:    int64(rapid.IntRange(-1, 9).Draw(t, "session")),
 		Attachment: uint64(rapid.IntRange(0, 2).Draw(t, "attachment")),
 		ACL: rapid.SliceOfN(rapid.SampledFrom([]ACL{
@@ -223,7 +223,7 @@ func drawNonsense(t *rapid.T, depth int) Operation {
 			{-1, Identity{"ip", "1.1.1.1/33"}},
 			{0, Identity{}},
 		}), 0, 2).Draw(t, "acl"),
-		Identities: rapid.SliceOfN(rapid.SampledFrom([]Identity{{"digest", "a:b"}, {"ip", "1.1.1.1"}, {"ip", ""}, {superuser, ""}, {}}), 0, 2).Draw(t, "who"),
+		Identities: rapid.SliceOfN(rapid.SampledFrom([]Identity{{"digest", "a:b"}, {"ip", "1.1.1.1"}, {"ip", ""}, {superScheme, ""}, {}}), 0, 2).Draw(t, "who"),
 	}
 	if depth < 2 {
 		for range rapid.IntRange(0, 3).Draw(t, "parts") {
@@ -264,9 +264,9 @@ func TestNonsense(t *testing.T) {
 		enter(tree, Identity{"digest", "a:b"})
 		for range rapid.IntRange(1, 30).Draw(t, "batches") {
 			if rapid.IntRange(0, 9).Draw(t, "restore") == 0 || other.Zxid < tree.Zxid {
-				whole := tree.Snapshot()
+				full := tree.Snapshot()
 				size := rapid.IntRange(400, 4000).Draw(t, "size")
-				parts := tree.SplitSnapshot(whole, size)
+				parts := tree.SplitSnapshot(full, size)
 				for _, part := range parts {
 					if bytes := len(c.Canonical(part)); bytes > size {
 						t.Fatalf("a part has %d bytes, more than %d", bytes, size)
@@ -276,7 +276,7 @@ func TestNonsense(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if diff := codec.Diff(whole, united); len(diff) > 0 {
+				if diff := codec.Diff(full, united); len(diff) > 0 {
 					t.Fatalf("united: %v", diff)
 				}
 				other.Restore(united)
@@ -293,12 +293,12 @@ func TestNonsense(t *testing.T) {
 			if string(kept) != string(c.Canonical(before)) {
 				t.Fatalf("%+v changed a snapshot", batch)
 			}
-			if tree.Time < time && time-tree.Time <= skewMost || tree.Zxid != zxid+int64(len(done)) {
+			if tree.Time < time && time-tree.Time <= maxClockSkew || tree.Zxid != zxid+int64(len(done)) {
 				t.Fatalf("%d operations lead from %d at %d to %d at %d", len(done), zxid, time, tree.Zxid, tree.Time)
 			}
 			invariants(t, tree)
 			tree.Read(int64(rapid.IntRange(-1, 9).Draw(t, "reader")), drawNonsense(t, 0))
-			tree.Due(batch.Time)
+			tree.DueForDeletion(batch.Time)
 			if diff := codec.Diff(tree, other); len(diff) > 0 {
 				t.Fatalf("a read changed %v", diff)
 			}

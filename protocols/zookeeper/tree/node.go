@@ -23,13 +23,13 @@ type node struct {
 
 // The owners that are no sessions.
 const (
-	container int64 = -1 << 63
-	ttlOwner  int64 = -1 << 56 // and the time, in milliseconds
-	ttlMost   int64 = 1<<40 - 1
+	containerOwner int64 = -1 << 63
+	ttlOwner       int64 = -1 << 56 // and the time, in milliseconds
+	maxTTL         int64 = 1<<40 - 1
 )
 
-// ephemeral reports whether the node ends with its session.
-func (n *node) ephemeral() bool { return n.Owner > 0 }
+// isEphemeral reports whether the node ends with its session.
+func (n *node) isEphemeral() bool { return n.Owner > 0 }
 
 // stat returns what clients are told of the node. Their Cversion counts the children that
 // were deleted, too.
@@ -108,9 +108,9 @@ func unpack(packed string) node {
 	return n
 }
 
-// split returns the paths of a node's parent, "" for the root, and its own name. A path that
+// splitPath returns the paths of a node's parent, "" for the root, and its own name. A path that
 // has no slash has no parent.
-func split(path string) (parent, name string, ok bool) {
+func splitPath(path string) (parent, name string, ok bool) {
 	slash := strings.LastIndexByte(path, '/')
 	if slash < 0 {
 		return "", "", false
@@ -118,10 +118,10 @@ func split(path string) (parent, name string, ok bool) {
 	return path[:slash], path[slash+1:], true
 }
 
-// key returns the key of a node, chosen so that siblings sort together; the root's key is
+// nodeKey returns the key of a node, chosen so that siblings sort together; the root's key is
 // "".
-func key(path string) string {
-	parent, name, ok := split(path)
+func nodeKey(path string) string {
+	parent, name, ok := splitPath(path)
 	switch {
 	case path == "" || path == "/":
 		return ""
@@ -131,8 +131,8 @@ func key(path string) string {
 	return parent + "\x00" + name
 }
 
-// root returns "/" for the root, which is "" as a parent path.
-func root(path string) string {
+// normalizeRoot returns "/" for the root, which is "" as a parent path.
+func normalizeRoot(path string) string {
 	if path == "" {
 		return "/"
 	}
@@ -141,15 +141,15 @@ func root(path string) string {
 
 // node returns the node at a path.
 func (t *Tree) node(path string) (node, bool) {
-	packed, found := t.Nodes.Get(key(path))
+	packed, found := t.Nodes.Get(nodeKey(path))
 	if !found {
 		return node{}, false
 	}
 	return unpack(packed), true
 }
 
-// within returns the keys that begin with a prefix, without it, and their values.
-func within(from func(string) iter.Seq2[string, string], prefix string) iter.Seq2[string, string] {
+// withPrefix returns the keys that begin with a prefix, without it, and their values.
+func withPrefix(from func(string) iter.Seq2[string, string], prefix string) iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
 		for key, value := range from(prefix) {
 			rest, ok := strings.CutPrefix(key, prefix)

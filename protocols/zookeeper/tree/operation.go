@@ -37,12 +37,12 @@ const (
 	// DeleteContainer deletes a container that is empty and once was not, or a node
 	// whose time to live is over.
 	DeleteContainer Op = 20
-	// Enter opens a session, whose number and password are in the Result.
-	Enter Op = -10
-	// Attach gives a session to another connection, if Attachment is still the present one.
-	Attach Op = -20
-	// Expire ends a session if Attachment is still the present one.
-	Expire Op = -21
+	// CreateSession opens a session, whose number and password are in the Result.
+	CreateSession Op = -10
+	// ReopenSession gives a session to another connection, if Attachment is still the present one.
+	ReopenSession Op = -20
+	// ExpireSession ends a session if Attachment is still the present one.
+	ExpireSession Op = -21
 )
 
 // Operation is one request on the tree. Which fields count depends on the Op.
@@ -74,8 +74,8 @@ type Operation struct {
 	Identities []Identity
 }
 
-// Writes reports whether an operation has to go through the log.
-func (o Op) Writes() bool {
+// IsWrite reports whether an operation has to go through the log.
+func (o Op) IsWrite() bool {
 	switch o {
 	case Exists, GetData, GetACL, GetChildren, GetChildrenStat, MultiRead, GetEphemerals, CountChildren, WhoAmI:
 		return false
@@ -83,9 +83,9 @@ func (o Op) Writes() bool {
 	return true
 }
 
-// Lists reports whether an operation is a read that may take much time and memory, however small
+// IsListing reports whether an operation is a read that may take much time and memory, however small
 // the request is.
-func (o Op) Lists() bool {
+func (o Op) IsListing() bool {
 	switch o {
 	case GetACL, GetChildren, GetChildrenStat, MultiRead, GetEphemerals, CountChildren:
 		return true
@@ -255,7 +255,7 @@ type Outcome struct {
 	Result     Result
 	// Changes are what watchers are to be told, in order.
 	Changes []Change
-	// Ended are sessions that ended with it, Moved is one that was attached anew.
-	Ended []int64
-	Moved int64
+	// ClosedSessions are sessions that ended with it, Moved is one that was attached anew.
+	ClosedSessions  []int64
+	ReopenedSession int64
 }

@@ -9,42 +9,42 @@ import (
 // A node's quota is kept in two other nodes, as ZooKeeper's tools expect: its limits in
 // /zookeeper/quota<path>/zookeeper_limits, and its usage in zookeeper_stats beside it.
 const (
-	quotas = "/zookeeper/quota"
-	limits = "/zookeeper_limits"
-	usage  = "/zookeeper_stats"
+	quotaRoot  = "/zookeeper/quota"
+	limitsNode = "/zookeeper_limits"
+	statsNode  = "/zookeeper_stats"
 )
 
-// quota returns the nearest path, from a node's own upwards, that has a quota; "" if none has.
-func (c *call) quota(path string) string {
-	if n, _ := c.node(quotas); n.Children == 0 {
+// quotaPath returns the nearest path, from a node's own upwards, that has a quota; "" if none has.
+func (c *txn) quotaPath(path string) string {
+	if n, _ := c.node(quotaRoot); n.Children == 0 {
 		return ""
 	}
-	for ; path != ""; path, _, _ = split(path) {
-		if _, found := c.node(quotas + path + limits); found {
+	for ; path != ""; path, _, _ = splitPath(path) {
+		if _, found := c.node(quotaRoot + path + limitsNode); found {
 			break
 		}
 	}
 	return path
 }
 
-// affords reports whether a quota allows a path this many more nodes and bytes.
-func (c *call) affords(path string, nodes, bytes int) bool {
-	if !c.enforced {
+// withinQuota reports whether a quota allows a path this many more nodes and bytes.
+func (c *txn) withinQuota(path string, nodes, bytes int) bool {
+	if !c.enforceQuotas {
 		return true
 	}
-	at := c.quota(path)
-	allows, _ := c.node(quotas + at + limits)
-	uses, found := c.node(quotas + at + usage)
+	at := c.quotaPath(path)
+	allows, _ := c.node(quotaRoot + at + limitsNode)
+	uses, found := c.node(quotaRoot + at + statsNode)
 	exceeded := func(limit, used string, more int) bool {
-		most := amount(allows.Data, limit)
-		return more != 0 && most >= 0 && amount(uses.Data, used)+int64(more) > most
+		most := quotaValue(allows.Data, limit)
+		return more != 0 && most >= 0 && quotaValue(uses.Data, used)+int64(more) > most
 	}
 	return at == "" || !found || !exceeded("countHardLimit", "count", nodes) && !exceeded("byteHardLimit", "bytes", bytes)
 }
 
-// amount returns a number from texts such as "count=1,bytes=-1=;countHardLimit=2", -1 if it
+// quotaValue returns a number from texts such as "count=1,bytes=-1=;countHardLimit=2", -1 if it
 // is not there.
-func amount(text, name string) int64 {
+func quotaValue(text, name string) int64 {
 	for pair := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == ';' }) {
 		if value, ok := strings.CutPrefix(pair, name+"="); ok {
 			if number, err := strconv.ParseInt(strings.TrimSuffix(value, "="), 10, 64); err == nil {
@@ -55,38 +55,38 @@ func amount(text, name string) int64 {
 	return -1
 }
 
-// count adds to a path's quota usage. When counting first begins, it counts everything.
-func (c *call) count(path string, nodes, bytes int) {
-	if of, ok := strings.CutPrefix(path, quotas); ok && nodes > 0 {
-		if of, ok = strings.CutSuffix(of, usage); ok {
-			c.recount(of)
+// addUsage adds to a path's quota usage. When counting first begins, it counts everything.
+func (c *txn) addUsage(path string, nodes, bytes int) {
+	if of, ok := strings.CutPrefix(path, quotaRoot); ok && nodes > 0 {
+		if of, ok = strings.CutSuffix(of, statsNode); ok {
+			c.recountUsage(of)
 		}
 	}
 	if nodes == 0 && bytes == 0 {
 		return
 	}
-	if at := c.quota(path); at != "" {
-		if n, found := c.node(quotas + at + usage); found {
-			c.use(at, n, amount(n.Data, "count")+int64(nodes), amount(n.Data, "bytes")+int64(bytes))
+	if at := c.quotaPath(path); at != "" {
+		if n, found := c.node(quotaRoot + at + statsNode); found {
+			c.setUsage(at, n, quotaValue(n.Data, "count")+int64(nodes), quotaValue(n.Data, "bytes")+int64(bytes))
 		}
 	}
 }
 
-func (c *call) recount(path string) {
+func (c *txn) recountUsage(path string) {
 	c.flush()
 	var nodes, bytes int
 	if n, found := c.node(path); found {
 		nodes, bytes = 1, len(n.Data)
-		nodes += c.below(path, func(packed string) {
+		nodes += c.walkDescendants(path, func(packed string) {
 			n := unpack(packed)
 			bytes += len(n.Data)
 		})
 	}
-	n, _ := c.node(quotas + path + usage)
-	c.use(path, n, int64(nodes), int64(bytes))
+	n, _ := c.node(quotaRoot + path + statsNode)
+	c.setUsage(path, n, int64(nodes), int64(bytes))
 }
 
-func (c *call) use(path string, n node, nodes, bytes int64) {
+func (c *txn) setUsage(path string, n node, nodes, bytes int64) {
 	n.Data, n.NoData = fmt.Sprintf("count=%d,bytes=%d", nodes, bytes), false
-	c.update(quotas+path+usage, n)
+	c.update(quotaRoot+path+statsNode, n)
 }

@@ -5,30 +5,30 @@ import (
 	"strings"
 )
 
-// multiReadMost bounds the data that one MultiRead returns: a small request could name a
+// maxMultiReadBytes bounds the data that one MultiRead returns: a small request could name a
 // large node many thousand times. No client takes an answer that is larger.
-const multiReadMost = 16 << 20
+const maxMultiReadBytes = 16 << 20
 
 // Read answers a read-only operation for a session. Session 0 means none; the operation's
 // Identities then apply.
 func (t *Tree) Read(session int64, o Operation) Result {
-	who := o.Identities
+	identities := o.Identities
 	if session != 0 {
 		s, open := t.Sessions[session]
 		if !open {
 			return Result{Op: o.Op, Code: SessionExpired}
 		}
-		who = s.Identities
+		identities = s.Identities
 	}
-	result := t.read(session, who, o)
+	result := t.read(session, identities, o)
 	result.Op = o.Op
 	return result
 }
 
-func (t *Tree) read(session int64, who []Identity, o Operation) Result {
+func (t *Tree) read(session int64, identities []Identity, o Operation) Result {
 	switch o.Op {
 	case WhoAmI:
-		named := slices.Clone(who)
+		named := slices.Clone(identities)
 		for i := range named {
 			named[i].ID = named[i].User()
 		}
@@ -36,7 +36,7 @@ func (t *Tree) read(session int64, who []Identity, o Operation) Result {
 	case GetEphemerals:
 		return Result{Children: t.ephemerals(session, o.Path)}
 	case MultiRead:
-		return t.multiRead(session, who, o)
+		return t.multiRead(session, identities, o)
 	case Exists, GetData, GetACL, GetChildren, GetChildrenStat, CountChildren:
 	default:
 		return Result{Code: Unimplemented}
@@ -52,7 +52,7 @@ func (t *Tree) read(session int64, who []Identity, o Operation) Result {
 	switch {
 	case !found:
 		return Result{Code: NoNode}
-	case !allowed(n.ACL, wanted, who):
+	case !isAllowed(n.ACL, wanted, identities):
 		return Result{Code: NoAuth}
 	}
 	result := Result{Stat: n.stat()}
@@ -61,14 +61,14 @@ func (t *Tree) read(session int64, who []Identity, o Operation) Result {
 		result.Data, result.NoData = n.Data, n.NoData
 	case GetACL:
 		if result.ACL = n.ACL; len(n.ACL) == 0 {
-			result.ACL = Open()
-		} else if !allowed(n.ACL, Admin, who) {
-			result.ACL = masked(n.ACL)
+			result.ACL = OpenACL()
+		} else if !isAllowed(n.ACL, Admin, identities) {
+			result.ACL = maskDigests(n.ACL)
 		}
 	case GetChildren, GetChildrenStat:
 		result.Children = t.children(o.Path, int(n.Children))
 	case CountChildren:
-		if result.Count = int32(t.below(o.Path, func(string) {})); o.Path == "" {
+		if result.Count = int32(t.walkDescendants(o.Path, func(string) {})); o.Path == "" {
 			result.Count++ // as in ZooKeeper, where "/" is below ""
 		}
 	}
@@ -78,8 +78,8 @@ func (t *Tree) read(session int64, who []Identity, o Operation) Result {
 // childPrefix returns the prefix that the keys of a node's children have.
 func childPrefix(path string) string { return strings.TrimSuffix(path, "/") + "\x00" }
 
-// nameBlockMax is the maximum size in bytes of a block of memory that several names share.
-const nameBlockMax = 16 << 10
+// maxNameBlockBytes is the maximum size in bytes of a block of memory that several names share.
+const maxNameBlockBytes = 16 << 10
 
 // children returns the names of a node's children, of which there are count. The names share blocks
 // of memory, because an allocation for each would take most of the time.
@@ -89,7 +89,7 @@ func (t *Tree) children(path string, count int) []string {
 	for name := range t.Nodes.Suffixes(childPrefix(path)) {
 		if block.Cap()-block.Len() < len(name) {
 			block.Reset()
-			block.Grow(max(len(name), min(nameBlockMax, len(name)*(count-len(names)))))
+			block.Grow(max(len(name), min(maxNameBlockBytes, len(name)*(count-len(names)))))
 		}
 		start := block.Len()
 		block.Write(name)
@@ -111,14 +111,14 @@ func (t *Tree) ListExceeds(path string, limit int) bool {
 	return false
 }
 
-// below calls a function with each node below a path, packed, and returns their number.
-func (t *Tree) below(path string, each func(packed string)) int {
+// walkDescendants calls a function with each node below a path, packed, and returns their number.
+func (t *Tree) walkDescendants(path string, each func(packed string)) int {
 	if path == "/" {
 		path = ""
 	}
 	count := 0
 	for _, prefix := range []string{path + "\x00", path + "/"} {
-		for _, packed := range within(t.Nodes.From, prefix) {
+		for _, packed := range withPrefix(t.Nodes.From, prefix) {
 			each(packed)
 			count++
 		}
@@ -131,7 +131,7 @@ func (t *Tree) ephemerals(session int64, prefix string) []string {
 		prefix = ""
 	}
 	var paths []string
-	for path := range within(t.Owned.From, owned(session, "")) {
+	for path := range withPrefix(t.Owned.From, ownedKey(session, "")) {
 		if strings.HasPrefix(path, prefix) {
 			paths = append(paths, path)
 		}
@@ -139,17 +139,17 @@ func (t *Tree) ephemerals(session int64, prefix string) []string {
 	return paths
 }
 
-func (t *Tree) multiRead(session int64, who []Identity, o Operation) Result {
+func (t *Tree) multiRead(session int64, identities []Identity, o Operation) Result {
 	results := make([]Result, len(o.Parts))
 	bytes := 0
 	for i, part := range o.Parts {
 		switch {
 		case part.Op != GetData && part.Op != GetChildren:
 			return Result{Code: MarshallingError}
-		case bytes >= multiReadMost:
+		case bytes >= maxMultiReadBytes:
 			results[i].Code = Throttled
 		default:
-			results[i] = t.read(session, who, part)
+			results[i] = t.read(session, identities, part)
 		}
 		results[i].Op = part.Op
 		bytes += results[i].Size()

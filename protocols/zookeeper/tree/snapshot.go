@@ -15,22 +15,22 @@ type Snapshot struct {
 	Zxid, Time   int64
 	Sessions     map[int64]Session
 	Nodes, Owned pages.Map
-	Loaded       Loaded
+	LoadStatus   LoadStatus
 }
 
-// Part is a part of a Snapshot: some of its sessions, or of its pages. The numbers are the
+// SnapshotPart is a part of a Snapshot: some of its sessions, or of its pages. The numbers are the
 // same in all.
-type Part struct {
+type SnapshotPart struct {
 	Zxid, Time            int64
 	NodeCount, OwnedCount int
 	Sessions              map[int64]Session
 	Nodes, Owned          pages.Part
-	Loaded                Loaded
+	LoadStatus            LoadStatus
 }
 
 // Snapshot implements protocols.StateMachine.
 func (t *Tree) Snapshot() protocols.Record {
-	return Snapshot{Zxid: t.Zxid, Time: t.Time, Sessions: maps.Clone(t.Sessions), Nodes: t.Nodes.Copy(), Owned: t.Owned.Copy(), Loaded: t.Loaded}
+	return Snapshot{Zxid: t.Zxid, Time: t.Time, Sessions: maps.Clone(t.Sessions), Nodes: t.Nodes.Copy(), Owned: t.Owned.Copy(), LoadStatus: t.LoadStatus}
 }
 
 // Restore implements protocols.StateMachine. A record of another type panics.
@@ -44,32 +44,32 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 	}
 	sessions := make(map[int64]Session, len(s.Sessions))
 	maps.Copy(sessions, s.Sessions)
-	*t = Tree{Zxid: s.Zxid, Time: s.Time, Sessions: sessions, Nodes: s.Nodes.Copy(), Owned: s.Owned.Copy(), Loaded: s.Loaded}
+	*t = Tree{Zxid: s.Zxid, Time: s.Time, Sessions: sessions, Nodes: s.Nodes.Copy(), Owned: s.Owned.Copy(), LoadStatus: s.LoadStatus}
 }
 
-// partHead is the maximum canonical size of a Part, excluding its sessions or pages.
-const partHead = 80 + backupMost + 20
+// partHeaderBytes is the maximum canonical size of a Part, excluding its sessions or pages.
+const partHeaderBytes = 80 + maxBackupNameBytes + 20
 
 // SplitSnapshot implements kv.SnapshotSplitter.
 func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
-	whole := snapshot.(Snapshot)
-	head := Part{Zxid: whole.Zxid, Time: whole.Time, NodeCount: whole.Nodes.Count, OwnedCount: whole.Owned.Count, Loaded: whole.Loaded}
+	full := snapshot.(Snapshot)
+	head := SnapshotPart{Zxid: full.Zxid, Time: full.Time, NodeCount: full.Nodes.Count, OwnedCount: full.Owned.Count, LoadStatus: full.LoadStatus}
 	var parts []protocols.Record
 	part := head
-	for _, part.Nodes = range whole.Nodes.Split(size - partHead) {
+	for _, part.Nodes = range full.Nodes.Split(size - partHeaderBytes) {
 		parts = append(parts, part)
 	}
 	part = head
-	for _, part.Owned = range whole.Owned.Split(size - partHead) {
+	for _, part.Owned = range full.Owned.Split(size - partHeaderBytes) {
 		parts = append(parts, part)
 	}
 	part, room := head, 0
-	for _, id := range slices.Sorted(maps.Keys(whole.Sessions)) {
-		session := whole.Sessions[id]
+	for _, id := range slices.Sorted(maps.Keys(full.Sessions)) {
+		session := full.Sessions[id]
 		if room -= session.size(); room < 0 {
 			part.Sessions = map[int64]Session{}
 			parts = append(parts, part)
-			room = size - partHead - session.size()
+			room = size - partHeaderBytes - session.size()
 		}
 		part.Sessions[id] = session
 	}
@@ -90,22 +90,22 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 	if len(parts) == 0 {
 		return nil, errors.New("tree: a snapshot of no parts")
 	}
-	whole := Snapshot{Sessions: map[int64]Session{}}
+	full := Snapshot{Sessions: map[int64]Session{}}
 	var nodes, owned []pages.Part
 	for _, record := range parts {
-		part, ok := record.(Part)
+		part, ok := record.(SnapshotPart)
 		if !ok {
 			return nil, fmt.Errorf("tree: a part of a snapshot is a %T", record)
 		}
-		whole.Zxid, whole.Time, whole.Nodes.Count, whole.Owned.Count = part.Zxid, part.Time, part.NodeCount, part.OwnedCount
-		whole.Loaded = part.Loaded
-		maps.Copy(whole.Sessions, part.Sessions)
+		full.Zxid, full.Time, full.Nodes.Count, full.Owned.Count = part.Zxid, part.Time, part.NodeCount, part.OwnedCount
+		full.LoadStatus = part.LoadStatus
+		maps.Copy(full.Sessions, part.Sessions)
 		nodes, owned = append(nodes, part.Nodes), append(owned, part.Owned)
 	}
 	var errNodes, errOwned error
-	whole.Nodes.Groups, errNodes = pages.Join(nodes)
-	whole.Owned.Groups, errOwned = pages.Join(owned)
-	return whole, errors.Join(errNodes, errOwned)
+	full.Nodes.Groups, errNodes = pages.Join(nodes)
+	full.Owned.Groups, errOwned = pages.Join(owned)
+	return full, errors.Join(errNodes, errOwned)
 }
 
 // Size implements protocols.Sized.

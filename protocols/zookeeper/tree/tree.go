@@ -12,29 +12,29 @@ import (
 // Tree is the state machine. Readers must not change it.
 type Tree struct {
 	// Zxid is that of the last operation; each has one, even if it failed. Zxids count up,
-	// except for a jump when a tree is loaded (see zxidsOfCluster).
+	// except for a jump when a tree is loaded (see zxidsPerCluster).
 	Zxid int64
-	// Time is that of the Batches (see skewMost), in milliseconds since 1970.
+	// Time is that of the Batches (see maxClockSkew), in milliseconds since 1970.
 	Time int64
 	// Nodes are packed by their keys: see node.
 	Nodes pages.Map
 	// Owned holds the paths of non-persistent nodes, each prefixed with its owner (see
 	// node) in eight bytes.
-	Owned    pages.Map
-	Sessions map[int64]Session
-	Loaded   Loaded
-	Marked   Marked
+	Owned      pages.Map
+	Sessions   map[int64]Session
+	LoadStatus LoadStatus
+	Marked     MarkedSnapshot
 }
 
 // New returns a tree in its initial state, with ZooKeeper's own nodes.
 func New() *Tree {
 	t := &Tree{Sessions: map[int64]Session{}}
-	set := func(path string, n node) { t.Nodes.Set(key(path), n.pack()) }
+	set := func(path string, n node) { t.Nodes.Set(nodeKey(path), n.pack()) }
 	set("/", node{Children: 1})
 	set("/zookeeper", node{Children: 2})
-	set(quotas, node{})
+	set(quotaRoot, node{})
 	// Its versions are those that ZooKeeper gives it, and only the superuser may write it.
-	set(configuration, node{Version: -1, Aversion: -1, ACL: []ACL{{Permissions: Read, Identity: anyone}}})
+	set(configPath, node{Version: -1, Aversion: -1, ACL: []ACL{{Permissions: Read, Identity: anyone}}})
 	return t
 }
 
@@ -42,13 +42,13 @@ func New() *Tree {
 func (t *Tree) Put(path, data string) {
 	root, _ := t.node("/")
 	root.Children++
-	t.Nodes.Set(key("/"), root.pack())
-	t.Nodes.Set(key(path), (&node{Data: data}).pack())
+	t.Nodes.Set(nodeKey("/"), root.pack())
+	t.Nodes.Set(nodeKey(path), (&node{Data: data}).pack())
 }
 
-// special reports whether a node is one of those that New makes. They cannot be deleted.
-func special(path string) bool {
-	return path == "/" || path == "/zookeeper" || path == quotas || path == configuration
+// isBuiltin reports whether a node is one of those that New makes. They cannot be deleted.
+func isBuiltin(path string) bool {
+	return path == "/" || path == "/zookeeper" || path == quotaRoot || path == configPath
 }
 
 // Apply implements protocols.StateMachine: the result of a Batch are its Outcomes, that of a Load
@@ -60,19 +60,19 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	case Load:
 		return t.load(c)
 	case Mark:
-		t.Marked = Marked{Name: c.Name, Snapshot: t.Snapshot().(Snapshot)}
+		t.Marked = MarkedSnapshot{Name: c.Name, Snapshot: t.Snapshot().(Snapshot)}
 	}
 	return nil
 }
 
-// skewMost is how far, in milliseconds, a Batch may be behind the tree's time without turning it
+// maxClockSkew is how far, in milliseconds, a Batch may be behind the tree's time without turning it
 // back. Leaders' clocks differ a little; more than this means that one was wrong, and time
 // must not stand still until the others have caught up with it.
-const skewMost = 60_000
+const maxClockSkew = 60_000
 
 // Execute executes a Batch, and appends its outcomes to those done so far.
 func (t *Tree) Execute(batch Batch, done Outcomes) Outcomes {
-	if stamp := min(max(batch.Time, 0), math.MaxInt64/2); stamp > t.Time || t.Time-stamp > skewMost { // bounded: differences must not overflow
+	if stamp := min(max(batch.Time, 0), math.MaxInt64/2); stamp > t.Time || t.Time-stamp > maxClockSkew { // bounded: differences must not overflow
 		t.Time = stamp
 	}
 	done = slices.Grow(done, len(batch.Entries))
@@ -81,8 +81,8 @@ func (t *Tree) Execute(batch Batch, done Outcomes) Outcomes {
 			done = append(done, outcome)
 		}
 	}
-	if t.Marked.Name != "" && t.Zxid-t.Marked.Snapshot.Zxid > markedMost {
-		t.Marked = Marked{}
+	if t.Marked.Name != "" && t.Zxid-t.Marked.Snapshot.Zxid > maxMarkAge {
+		t.Marked = MarkedSnapshot{}
 	}
 	return done
 }
@@ -99,27 +99,27 @@ func (t *Tree) Stat(path string) (Stat, bool) {
 	return n.stat(), found
 }
 
-// call is an operation that is being executed.
-type call struct {
+// txn is an operation that is being executed.
+type txn struct {
 	*Tree
-	session int64
-	who     []Identity
-	// enforced: the hard limits of quotas hold.
-	enforced bool
-	changes  []Change
-	ended    []int64
-	moved    int64
+	session    int64
+	identities []Identity
+	// enforceQuotas: the hard limits of quotas hold.
+	enforceQuotas   bool
+	changes         []Change
+	closedSessions  []int64
+	reopenedSession int64
 	// undo records a Multi's changes, in case it fails; atomic says that the call is a Multi.
 	atomic bool
-	undo   []entry
+	undo   []undoRecord
 	// large holds, by path, the large nodes that a Multi or the end of a session has changed. They
 	// are packed once, at the end: it may change them thousands of times.
 	large map[string]node
 }
 
-// entry is what a map held before a change.
-type entry struct {
-	of         *pages.Map
+// undoRecord is what a map held before a change.
+type undoRecord struct {
+	table      *pages.Map
 	key, value string
 	found      bool
 }
@@ -132,14 +132,14 @@ func (t *Tree) execute(e Entry, enforced bool) (outcome Outcome, now bool) {
 		return outcome, false
 	}
 	t.Zxid++
-	c := call{Tree: t, session: e.Session, who: session.Identities, enforced: enforced}
+	c := txn{Tree: t, session: e.Session, identities: session.Identities, enforceQuotas: enforced}
 	outcome = Outcome{Session: e.Session, Attachment: e.Attachment, Number: e.Number, Zxid: t.Zxid}
 	switch {
-	case t.Loaded.Unfinished():
+	case t.LoadStatus.InProgress():
 		outcome.Secret, outcome.Result.Code = e.Operation.Secret, Throttled
 	case e.Session == 0:
 		outcome.Secret = e.Operation.Secret
-		outcome.Result = c.serve(e.Operation)
+		outcome.Result = c.executeServerOp(e.Operation)
 	case !open:
 		outcome.Result.Code = SessionExpired
 	case !present:
@@ -147,16 +147,16 @@ func (t *Tree) execute(e Entry, enforced bool) (outcome Outcome, now bool) {
 	default:
 		session.Number++
 		t.Sessions[e.Session] = session
-		outcome.Result = c.do(e.Operation)
+		outcome.Result = c.executeClientOp(e.Operation)
 	}
 	c.flush()
 	outcome.Result.Op = e.Operation.Op
-	outcome.Changes, outcome.Ended, outcome.Moved = c.changes, c.ended, c.moved
+	outcome.Changes, outcome.ClosedSessions, outcome.ReopenedSession = c.changes, c.closedSessions, c.reopenedSession
 	return outcome, true
 }
 
-// do executes what clients may ask.
-func (c *call) do(o Operation) Result {
+// executeClientOp executes what clients may ask.
+func (c *txn) executeClientOp(o Operation) Result {
 	switch o.Op {
 	case Create, CreateStat, CreateContainer, CreateTTL:
 		return c.create(o)
@@ -175,21 +175,21 @@ func (c *call) do(o Operation) Result {
 	case Authenticate:
 		return c.authenticate(o)
 	case CloseSession:
-		c.end(c.session)
+		c.closeSession(c.session)
 		return Result{}
 	}
-	return c.read(c.session, c.who, o)
+	return c.read(c.session, c.identities, o)
 }
 
-// serve executes operations that only servers request.
-func (c *call) serve(o Operation) Result {
+// executeServerOp executes operations that only servers request.
+func (c *txn) executeServerOp(o Operation) Result {
 	switch o.Op {
-	case Enter:
-		return c.enter(o)
-	case Attach:
-		return c.attach(o)
-	case Expire:
-		return c.expire(o)
+	case CreateSession:
+		return c.createSession(o)
+	case ReopenSession:
+		return c.reopenSession(o)
+	case ExpireSession:
+		return c.expireSession(o)
 	case DeleteContainer:
 		return c.deleteContainer(o)
 	case Reconfigure:
@@ -199,10 +199,10 @@ func (c *call) serve(o Operation) Result {
 }
 
 // set gives a key of a map a value, or takes it away.
-func (c *call) set(of *pages.Map, key, value string, keep bool) {
+func (c *txn) set(of *pages.Map, key, value string, keep bool) {
 	if c.atomic {
 		before, found := of.Get(key)
-		c.undo = append(c.undo, entry{of: of, key: key, value: before, found: found})
+		c.undo = append(c.undo, undoRecord{table: of, key: key, value: before, found: found})
 	}
 	if keep {
 		of.Set(key, value)
@@ -212,22 +212,22 @@ func (c *call) set(of *pages.Map, key, value string, keep bool) {
 }
 
 // node returns the node at a path, with what the operation has done to it so far.
-func (c *call) node(path string) (node, bool) {
-	if n, changed := c.large[root(path)]; changed {
+func (c *txn) node(path string) (node, bool) {
+	if n, changed := c.large[normalizeRoot(path)]; changed {
 		return n, true
 	}
 	return c.Tree.node(path)
 }
 
 // put keeps a node.
-func (c *call) put(path string, n node) {
-	delete(c.large, root(path))
-	c.set(&c.Nodes, key(path), n.pack(), true)
+func (c *txn) put(path string, n node) {
+	delete(c.large, normalizeRoot(path))
+	c.set(&c.Nodes, nodeKey(path), n.pack(), true)
 }
 
 // update keeps a node that was there before.
-func (c *call) update(path string, n node) {
-	once := !c.atomic && len(c.ended) == 0
+func (c *txn) update(path string, n node) {
+	once := !c.atomic && len(c.closedSessions) == 0
 	if once || len(n.Data)+aclSize(n.ACL) < 512 {
 		c.put(path, n)
 		return
@@ -235,11 +235,11 @@ func (c *call) update(path string, n node) {
 	if c.large == nil {
 		c.large = map[string]node{}
 	}
-	c.large[root(path)] = n
+	c.large[normalizeRoot(path)] = n
 }
 
 // flush packs the large nodes.
-func (c *call) flush() {
+func (c *txn) flush() {
 	if len(c.large) == 0 {
 		return
 	}
@@ -248,8 +248,8 @@ func (c *call) flush() {
 	}
 }
 
-// tell has watchers told of a change.
-func (c *call) tell(kind ChangeKind, path string, n node) {
+// recordChange has watchers told of a change.
+func (c *txn) recordChange(kind ChangeKind, path string, n node) {
 	c.changes = append(c.changes, Change{Kind: kind, Path: path, ACL: n.ACL})
 }
 
@@ -261,9 +261,9 @@ func Types() protocols.Types {
 		"tree.Batch":    Batch{},
 		"tree.Probe":    Probe{},
 		"tree.Load":     Load{},
-		"tree.Loaded":   Loaded{},
+		"tree.LoadStatus":   LoadStatus{},
 		"tree.Mark":     Mark{},
 		"tree.Snapshot": Snapshot{},
-		"tree.Part":     Part{},
+		"tree.SnapshotPart":     SnapshotPart{},
 	}
 }

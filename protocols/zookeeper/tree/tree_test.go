@@ -20,7 +20,7 @@ func serve(tree *Tree, o Operation) Outcome {
 }
 
 func enter(tree *Tree, identities ...Identity) *client {
-	done := serve(tree, Operation{Op: Enter, Secret: "secret", Timeout: 9000, Identities: identities})
+	done := serve(tree, Operation{Op: CreateSession, Secret: "secret", Timeout: 9000, Identities: identities})
 	return &client{tree: tree, session: done.Result.Session, attachment: done.Result.Attachment}
 }
 
@@ -30,7 +30,7 @@ func (c *client) entry(o Operation) Entry {
 }
 
 func (c *client) do(o Operation) Outcome {
-	if !o.Op.Writes() {
+	if !o.Op.IsWrite() {
 		return Outcome{Result: c.tree.Read(c.session, o)}
 	}
 	return c.tree.Apply(Batch{Time: c.tree.Time + 1000, Entries: []Entry{c.entry(o)}}).(Outcomes)[0]
@@ -214,22 +214,22 @@ var semantics = map[string][]step{
 	},
 	"quotas": {
 		{"ann", create("/q", Persistent), "/q v0 c0 a0 n0 +/q */"},
-		{"ann", create(quotas+"/q", Persistent), quotas + "/q v0 c0 a0 n0 +" + quotas + "/q *" + quotas},
+		{"ann", create(quotaRoot+"/q", Persistent), quotaRoot + "/q v0 c0 a0 n0 +" + quotaRoot + "/q *" + quotaRoot},
 		{
 			"ann",
-			Operation{Op: Create, Path: quotas + "/q" + limits, ACL: everybody, Data: "count=1,bytes=1=;byteHardLimit=4;countHardLimit=3"},
-			quotas + "/q" + limits + " v0 c0 a0 n0 +" + quotas + "/q" + limits + " *" + quotas + "/q",
+			Operation{Op: Create, Path: quotaRoot + "/q" + limitsNode, ACL: everybody, Data: "count=1,bytes=1=;byteHardLimit=4;countHardLimit=3"},
+			quotaRoot + "/q" + limitsNode + " v0 c0 a0 n0 +" + quotaRoot + "/q" + limitsNode + " *" + quotaRoot + "/q",
 		},
-		{"ann", create(quotas+"/q"+usage, Persistent), quotas + "/q" + usage + " v0 c0 a0 n0 +" + quotas + "/q" + usage + " *" + quotas + "/q"},
-		{"ann", at(GetData, quotas+"/q"+usage), `"count=1,bytes=1" v0 c0 a0 n0`},
+		{"ann", create(quotaRoot+"/q"+statsNode, Persistent), quotaRoot + "/q" + statsNode + " v0 c0 a0 n0 +" + quotaRoot + "/q" + statsNode + " *" + quotaRoot + "/q"},
+		{"ann", at(GetData, quotaRoot+"/q"+statsNode), `"count=1,bytes=1" v0 c0 a0 n0`},
 		{"ann", create("/q/a", Persistent), "/q/a v0 c0 a0 n0 +/q/a */q"},
 		{"ann", create("/q/a/b", Persistent), "/q/a/b v0 c0 a0 n0 +/q/a/b */q/a"},
 		{"ann", create("/q/a/c", Persistent), "-125"},
 		{"ann", Operation{Op: SetData, Path: "/q/a", Version: -1, Data: "xxx"}, "-125"},
 		{"ann", Operation{Op: SetData, Path: "/q/a", Version: -1, Data: "xx"}, "v1 c1 a0 n1 =/q/a"},
-		{"ann", at(GetData, quotas+"/q"+usage), `"count=3,bytes=4" v0 c0 a0 n0`},
+		{"ann", at(GetData, quotaRoot+"/q"+statsNode), `"count=3,bytes=4" v0 c0 a0 n0`},
 		{"ann", at(Delete, "/q/a/b"), "-/q/a/b */q/a"},
-		{"ann", at(GetData, quotas+"/q"+usage), `"count=2,bytes=3" v0 c0 a0 n0`},
+		{"ann", at(GetData, quotaRoot+"/q"+statsNode), `"count=2,bytes=3" v0 c0 a0 n0`},
 	},
 }
 
@@ -240,12 +240,12 @@ func TestSemantics(t *testing.T) {
 			clients := map[string]*client{
 				"ann":  enter(tree, Identity{"digest", "ann:hash"}),
 				"bob":  enter(tree, Identity{"ip", "10.1.2.3"}),
-				"root": enter(tree, Identity{superuser, ""}),
+				"root": enter(tree, Identity{superScheme, ""}),
 			}
 			for i, s := range steps {
 				c := clients[s.client]
 				var got Outcome
-				if !s.do.Op.Writes() {
+				if !s.do.Op.IsWrite() {
 					got = c.do(s.do)
 				} else {
 					got = tree.Apply(Batch{Entries: []Entry{c.entry(s.do)}, EnforceQuotas: true}).(Outcomes)[0]
@@ -291,7 +291,7 @@ func TestExactlyOnce(t *testing.T) {
 	if len(done) != 2 || done[0].Number != 1 || done[0].Result.Path != "/a0000000000" || done[1].Result.Path != "/a0000000001" {
 		t.Errorf("%+v", done)
 	}
-	attach := Operation{Op: Attach, Session: ann.session, Password: "secret", Attachment: ann.attachment, Secret: "new", Timeout: 5}
+	attach := Operation{Op: ReopenSession, Session: ann.session, Password: "secret", Attachment: ann.attachment, Secret: "new", Timeout: 5}
 	for _, test := range []struct {
 		change func(*Operation)
 		want   Code
@@ -303,7 +303,7 @@ func TestExactlyOnce(t *testing.T) {
 	} {
 		o := attach
 		test.change(&o)
-		if got := serve(tree, o); got.Result.Code != test.want || got.Secret != "new" || (got.Moved == ann.session) != (test.want == OK) {
+		if got := serve(tree, o); got.Result.Code != test.want || got.Secret != "new" || (got.ReopenedSession == ann.session) != (test.want == OK) {
 			t.Errorf("%+v: %+v", o, got)
 		}
 	}
@@ -314,12 +314,12 @@ func TestExactlyOnce(t *testing.T) {
 	if got := anew.do(create("/b", Persistent)); got.Result.Code != OK || got.Number != 1 {
 		t.Errorf("the new connection: %+v", got)
 	}
-	expire := Operation{Op: Expire, Session: ann.session, Attachment: ann.attachment}
-	if got := serve(tree, expire); got.Result.Code != SessionMoved || got.Ended != nil {
+	expire := Operation{Op: ExpireSession, Session: ann.session, Attachment: ann.attachment}
+	if got := serve(tree, expire); got.Result.Code != SessionMoved || got.ClosedSessions != nil {
 		t.Errorf("expired though it was attached: %+v", got)
 	}
 	expire.Attachment++
-	if got := serve(tree, expire); got.Result.Code != OK || !reflect.DeepEqual(got.Ended, []int64{ann.session}) || len(tree.Sessions) != 0 {
+	if got := serve(tree, expire); got.Result.Code != OK || !reflect.DeepEqual(got.ClosedSessions, []int64{ann.session}) || len(tree.Sessions) != 0 {
 		t.Errorf("%+v", got)
 	}
 }
@@ -329,7 +329,7 @@ func TestExactlyOnce(t *testing.T) {
 func TestServersAlone(t *testing.T) {
 	tree := New()
 	ann := enter(tree)
-	for _, op := range []Op{Enter, Attach, Expire, DeleteContainer, 77} {
+	for _, op := range []Op{CreateSession, ReopenSession, ExpireSession, DeleteContainer, 77} {
 		if got := ann.do(Operation{Op: op, Session: ann.session, Password: "secret", Attachment: 1}); got.Result.Code != Unimplemented {
 			t.Errorf("%d: %+v", op, got)
 		}
@@ -354,12 +354,12 @@ func TestDue(t *testing.T) {
 			t.Fatalf("%+v: %+v", o, got)
 		}
 	}
-	for _, ttl := range []int64{0, -1, ttlMost + 1} {
+	for _, ttl := range []int64{0, -1, maxTTL + 1} {
 		if got := ann.do(Operation{Op: CreateTTL, Path: "/x", Flags: WithTTL, TTL: ttl, ACL: everybody}); got.Result.Code != BadArguments {
 			t.Errorf("a TTL of %d: %+v", ttl, got)
 		}
 	}
-	if due := tree.Due(10_000); due != nil {
+	if due := tree.DueForDeletion(10_000); due != nil {
 		t.Errorf("too early: %v", due)
 	}
 	for path, want := range map[string]Code{"/new": BadVersion, "/used": NotEmpty, "/stays": BadVersion, "/": NotEmpty, "/no": NoNode} {
@@ -368,7 +368,7 @@ func TestDue(t *testing.T) {
 		}
 	}
 	ann.do(at(Delete, "/used/a"))
-	due := tree.Due(10_001)
+	due := tree.DueForDeletion(10_001)
 	if !reflect.DeepEqual(due, []string{"/used", "/t0000000002"}) {
 		t.Errorf("due: %v", due)
 	}
@@ -377,7 +377,7 @@ func TestDue(t *testing.T) {
 			t.Errorf("%s: %+v", path, got)
 		}
 	}
-	if left := tree.Due(1 << 60); left != nil {
+	if left := tree.DueForDeletion(1 << 60); left != nil {
 		t.Errorf("left: %v", left)
 	}
 }

@@ -9,32 +9,34 @@ import (
 // Each operation first makes all its checks, in ZooKeeper's order, and only then changes
 // anything.
 
-// reach returns the node at a path, or why a client cannot have it with one of some permissions.
-func (c *call) reach(path string, wanted Permissions) (n node, code Code) {
+// checkAccess returns the node at a path, or why a client cannot have it with one of some permissions.
+func (c *txn) checkAccess(path string, wanted Permissions) (n node, code Code) {
 	n, found := c.node(path)
 	switch {
 	case !found:
 		code = NoNode
-	case !allowed(n.ACL, wanted, c.who):
+	case !isAllowed(n.ACL, wanted, c.identities):
 		code = NoAuth
 	}
 	return n, code
 }
 
-// expects reports whether an operation accepts a version.
-func (o *Operation) expects(version int32) bool { return o.Version == -1 || o.Version == version }
+// matchesVersion reports whether an operation accepts a version.
+func (o *Operation) matchesVersion(version int32) bool {
+	return o.Version == -1 || o.Version == version
+}
 
-func (c *call) create(o Operation) Result {
+func (c *txn) create(o Operation) Result {
 	owner, ok := c.owner(o)
-	above, _, below := split(o.Path)
+	above, _, below := splitPath(o.Path)
 	if !ok || !below || strings.Contains(o.Path, "\x00") {
 		return Result{Code: BadArguments}
 	}
-	acl, ok := expand(o.ACL, c.who)
+	acl, ok := expandACL(o.ACL, c.identities)
 	if !ok {
 		return Result{Code: InvalidACL}
 	}
-	parent, code := c.reach(above, CreateChildren)
+	parent, code := c.checkAccess(above, CreateChildren)
 	if code != OK {
 		return Result{Code: code}
 	}
@@ -48,10 +50,10 @@ func (c *call) create(o Operation) Result {
 	if _, found := c.node(path); found {
 		return Result{Code: NodeExists}
 	}
-	if parent.ephemeral() {
+	if parent.isEphemeral() {
 		return Result{Code: NoChildrenForEphemerals}
 	}
-	if !c.affords(path, 1, len(o.Data)) {
+	if !c.withinQuota(path, 1, len(o.Data)) {
 		return Result{Code: QuotaExceeded}
 	}
 	n := node{
@@ -60,48 +62,48 @@ func (c *call) create(o Operation) Result {
 	}
 	c.put(path, n)
 	if owner != 0 {
-		c.set(&c.Owned, owned(owner, path), "", true)
+		c.set(&c.Owned, ownedKey(owner, path), "", true)
 	}
 	parent.Creates++
 	parent.Children++
 	parent.Pzxid = c.Zxid
 	c.update(above, parent)
-	c.count(path, 1, len(o.Data))
-	c.tell(Created, path, n)
-	c.tell(ChildrenChanged, root(above), parent)
+	c.addUsage(path, 1, len(o.Data))
+	c.recordChange(Created, path, n)
+	c.recordChange(ChildrenChanged, normalizeRoot(above), parent)
 	return Result{Path: path, Stat: n.stat()}
 }
 
 // owner returns the owner of the node that an operation creates, or false if its Flags or
 // TTL are invalid.
-func (c *call) owner(o Operation) (int64, bool) {
+func (c *txn) owner(o Operation) (int64, bool) {
 	timed := o.Flags == WithTTL || o.Flags == SequentialWithTTL
 	switch {
 	case o.Flags < Persistent || o.Flags > SequentialWithTTL, timed != (o.Op == CreateTTL):
 		return 0, false
 	case timed:
-		return ttlOwner | o.TTL, o.TTL > 0 && o.TTL <= ttlMost
+		return ttlOwner | o.TTL, o.TTL > 0 && o.TTL <= maxTTL
 	case o.Op == CreateContainer: // by the flag alone it is a node that stays
-		return container, true
+		return containerOwner, true
 	case o.Flags == Ephemeral || o.Flags == EphemeralSequential:
 		return c.session, true
 	}
 	return 0, true
 }
 
-func (c *call) delete(o Operation) Result {
-	above, _, below := split(o.Path)
-	if !below || strings.Contains(o.Path, "\x00") || special(o.Path) {
+func (c *txn) delete(o Operation) Result {
+	above, _, below := splitPath(o.Path)
+	if !below || strings.Contains(o.Path, "\x00") || isBuiltin(o.Path) {
 		return Result{Code: BadArguments}
 	}
-	if _, code := c.reach(above, DeleteChildren); code != OK {
+	if _, code := c.checkAccess(above, DeleteChildren); code != OK {
 		return Result{Code: code}
 	}
 	n, found := c.node(o.Path)
 	switch {
 	case !found:
 		return Result{Code: NoNode}
-	case !o.expects(n.Version):
+	case !o.matchesVersion(n.Version):
 		return Result{Code: BadVersion}
 	case n.Children > 0:
 		return Result{Code: NotEmpty}
@@ -111,58 +113,58 @@ func (c *call) delete(o Operation) Result {
 }
 
 // remove deletes a node that has no children.
-func (c *call) remove(path string, n node) {
-	above, _, _ := split(path)
+func (c *txn) remove(path string, n node) {
+	above, _, _ := splitPath(path)
 	parent, _ := c.node(above)
 	delete(c.large, path)
-	c.set(&c.Nodes, key(path), "", false)
+	c.set(&c.Nodes, nodeKey(path), "", false)
 	if n.Owner != 0 {
-		c.set(&c.Owned, owned(n.Owner, path), "", false)
+		c.set(&c.Owned, ownedKey(n.Owner, path), "", false)
 	}
 	parent.Children--
 	parent.Pzxid = c.Zxid
 	c.update(above, parent)
-	c.count(path, -1, -len(n.Data))
-	c.tell(Deleted, path, n)
-	c.tell(ChildrenChanged, root(above), parent)
+	c.addUsage(path, -1, -len(n.Data))
+	c.recordChange(Deleted, path, n)
+	c.recordChange(ChildrenChanged, normalizeRoot(above), parent)
 }
 
-func (c *call) setData(o Operation) Result {
+func (c *txn) setData(o Operation) Result {
 	if !ValidPath(o.Path) {
 		return Result{Code: BadArguments}
 	}
-	n, code := c.reach(o.Path, Write)
+	n, code := c.checkAccess(o.Path, Write)
 	more := len(o.Data) - len(n.Data)
 	switch {
 	case code != OK:
 		return Result{Code: code}
-	case !c.affords(o.Path, 0, more):
+	case !c.withinQuota(o.Path, 0, more):
 		return Result{Code: QuotaExceeded}
-	case !o.expects(n.Version):
+	case !o.matchesVersion(n.Version):
 		return Result{Code: BadVersion}
 	}
 	n.Data, n.NoData = o.Data, o.NoData
 	n.Version++
 	n.Mzxid, n.Mtime = c.Zxid, c.Time
 	c.update(o.Path, n)
-	c.count(o.Path, 0, more)
-	c.tell(DataChanged, o.Path, n)
+	c.addUsage(o.Path, 0, more)
+	c.recordChange(DataChanged, o.Path, n)
 	return Result{Stat: n.stat()}
 }
 
-func (c *call) setACL(o Operation) Result {
+func (c *txn) setACL(o Operation) Result {
 	if !ValidPath(o.Path) {
 		return Result{Code: BadArguments}
 	}
-	acl, ok := expand(o.ACL, c.who)
+	acl, ok := expandACL(o.ACL, c.identities)
 	if !ok {
 		return Result{Code: InvalidACL}
 	}
-	n, code := c.reach(o.Path, Admin)
+	n, code := c.checkAccess(o.Path, Admin)
 	switch {
 	case code != OK:
 		return Result{Code: code}
-	case !o.expects(n.Aversion):
+	case !o.matchesVersion(n.Aversion):
 		return Result{Code: BadVersion}
 	}
 	n.ACL = acl
@@ -171,12 +173,12 @@ func (c *call) setACL(o Operation) Result {
 	return Result{Stat: n.stat()}
 }
 
-func (c *call) check(o Operation) Result {
+func (c *txn) check(o Operation) Result {
 	if !ValidPath(o.Path) {
 		return Result{Code: BadArguments}
 	}
-	n, code := c.reach(o.Path, Read)
-	if code == OK && !o.expects(n.Version) {
+	n, code := c.checkAccess(o.Path, Read)
+	if code == OK && !o.matchesVersion(n.Version) {
 		code = BadVersion
 	}
 	return Result{Code: code}
@@ -184,7 +186,7 @@ func (c *call) check(o Operation) Result {
 
 // multi executes all its parts, or none if one fails. A part creates a node according to
 // its Flags, whichever Create it is; only a time to live needs its own Create.
-func (c *call) multi(o Operation) Result {
+func (c *txn) multi(o Operation) Result {
 	parts := slices.Clone(o.Parts)
 	for i := range parts {
 		part, sensible := &parts[i], false
@@ -211,7 +213,7 @@ func (c *call) multi(o Operation) Result {
 		if part.Op == Check {
 			results[i] = c.check(part)
 		} else {
-			results[i] = c.do(part)
+			results[i] = c.executeClientOp(part)
 		}
 		results[i].Op = part.Op
 		if code := results[i].Code; code != OK {
@@ -229,9 +231,9 @@ func (c *call) multi(o Operation) Result {
 }
 
 // rollBack takes back all that was changed.
-func (c *call) rollBack() {
+func (c *txn) rollBack() {
 	c.atomic, c.changes, c.large = false, nil, nil
 	for _, before := range slices.Backward(c.undo) {
-		c.set(before.of, before.key, before.value, before.found)
+		c.set(before.table, before.key, before.value, before.found)
 	}
 }

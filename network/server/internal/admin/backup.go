@@ -28,7 +28,7 @@ func (s *Service) serveBackup(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t, ok := machine.(*tree.Tree); ok && t.Loaded.Unfinished() && !local {
+	if t, ok := machine.(*tree.Tree); ok && t.LoadStatus.InProgress() && !local {
 		return nil, adminapi.NewError(protocols.Conflict, "the cluster has only a part of the backup that was restored last", "complete that restore first")
 	}
 	if err := adminapi.WriteBackup(deadlineWriter{r.w}, header, machine); err != nil {
@@ -127,7 +127,7 @@ func (s *Service) serveRestore(r *request) (any, error) {
 	case *kv.Journal:
 		result, err = s.restoreKeys(r, m)
 	case *tree.Tree:
-		result, err = s.restoreTree(r, m.Loaded)
+		result, err = s.restoreTree(r, m.LoadStatus)
 	}
 	if apiError, ok := errors.AsType[*adminapi.Error](err); ok && apiError.IsOutcomeUnknown() {
 		apiError.Message, apiError.Hint = "the restore is incomplete: "+apiError.Message, "send the same backup again; the restore continues where it stopped"
@@ -175,7 +175,7 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 
 // restoreTree writes the znodes of the backup in the request's body, one log entry for each part. It
 // skips the parts that progress says the tree has already. The tree accepts no clients until it has all.
-func (s *Service) restoreTree(r *request, progress tree.Loaded) (result adminapi.RestoreResult, err error) {
+func (s *Service) restoreTree(r *request, progress tree.LoadStatus) (result adminapi.RestoreResult, err error) {
 	var load tree.Load
 	_, result.Count, err = adminapi.ReadBackup(r.Body, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {
 		defer func() { r.setReadDeadline(time.Now().Add(ioTimeout)) }()
@@ -192,7 +192,7 @@ func (s *Service) restoreTree(r *request, progress tree.Loaded) (result adminapi
 		load.Nodes, load.Last = part.Znodes, part.IsLast
 		result.Written += len(part.Znodes)
 		outcome, err := s.execute(r, "load", s.submitIdempotent, load)
-		if loaded, _ := outcome.(tree.Loaded); loaded.Error == tree.Full {
+		if loaded, _ := outcome.(tree.LoadStatus); loaded.Error == tree.NotEmptyError {
 			return notEmptyError(loaded.Error)
 		} else if loaded.Error != "" {
 			return errors.New(loaded.Error)

@@ -114,7 +114,7 @@ func treeBackup(t *testing.T) (backup string, count int) {
 		load.Nodes = append(load.Nodes, tree.Znode{Path: fmt.Sprintf("/jobs/%02d", i), Data: strings.Repeat("d", 1000)})
 	}
 	whole := tree.New()
-	if done := whole.Apply(load).(tree.Loaded); done.Error != "" {
+	if done := whole.Apply(load).(tree.LoadStatus); done.Error != "" {
 		t.Fatal(done.Error)
 	}
 	var written strings.Builder

@@ -68,20 +68,20 @@ func (s *Service) reportRestore(state protocols.StateMachine, fromSnapshot bool)
 		}
 	case *tree.Tree:
 		before := s.restoreProgress
-		if s.restoreProgress = m.Loaded; before == m.Loaded {
+		if s.restoreProgress = m.LoadStatus; before == m.LoadStatus {
 			return
 		}
-		s.restoring.Store(m.Loaded.Unfinished())
+		s.restoring.Store(m.LoadStatus.InProgress())
 		switch {
-		case m.Loaded.Done:
-			s.reportRestored(m.Loaded.Backup, fromSnapshot, "znodes", m.Nodes.Count)
+		case m.LoadStatus.Done:
+			s.reportRestored(m.LoadStatus.Backup, fromSnapshot, "znodes", m.Nodes.Count)
 			if s.config.OnRestored != nil {
 				s.config.OnRestored()
 			}
-		case m.Loaded.Backup == s.reported.Restore && m.Loaded.Parts > 0: // The node is replaying a restore that it has reported.
-		case m.Loaded.Unfinished() && before.Backup != m.Loaded.Backup:
-			s.config.Log.Info("a restore has started; no client is accepted until it is complete", "backup", m.Loaded.Backup)
-		case before.Unfinished() && m.Loaded.Parts == 0:
+		case m.LoadStatus.Backup == s.reported.Restore && m.LoadStatus.Parts > 0: // The node is replaying a restore that it has reported.
+		case m.LoadStatus.InProgress() && before.Backup != m.LoadStatus.Backup:
+			s.config.Log.Info("a restore has started; no client is accepted until it is complete", "backup", m.LoadStatus.Backup)
+		case before.InProgress() && m.LoadStatus.Parts == 0:
 			s.config.Log.Warn("a restore has failed, and the tree is empty again", "backup", before.Backup)
 		}
 	}

@@ -102,7 +102,7 @@ type Service struct {
 	// reported holds the last restore and membership change that were logged.
 	reported reportedEvents
 	// restoreProgress is the state of the tree's restore after the previous step.
-	restoreProgress tree.Loaded
+	restoreProgress tree.LoadStatus
 }
 
 // New returns a Service that answers "stopped" to requests for the node until SetDriver is called.

@@ -101,7 +101,7 @@ const partBytes = 256
 
 // requestBytes returns the size of a request for all limits. A short packet may hold a multi of
 // hundreds of operations, which costs as much time and memory as a large request.
-func requestBytes(packet []byte, call *zookeeper.Call) int {
+func requestBytes(packet []byte, call *zookeeper.Request) int {
 	return len(packet) + partBytes*len(call.Operation.Parts)
 }
 
@@ -110,7 +110,7 @@ func (r *asked) isLarge() bool { return r.bytes > smallRequestBytesMax }
 // hasUnboundedAnswer reports whether the request's size does not bound the time and the memory that
 // it takes, or the number of messages that answer it.
 func (r *asked) hasUnboundedAnswer() bool {
-	return r.op.Lists() || r.op == zookeeper.SetWatches || r.op == zookeeper.SetWatches2
+	return r.op.IsListing() || r.op == zookeeper.SetWatches || r.op == zookeeper.SetWatches2
 }
 
 // costEstimator is a node that knows which reads are expensive.
@@ -127,12 +127,12 @@ func (c *connection) Priority(node protocols.Node, message protocols.Message) tc
 	switch {
 	case isLarge:
 		return tcp.Bulk
-	case op == zookeeper.Ping || op == tree.Enter:
+	case op == zookeeper.Ping || op == tree.CreateSession:
 		return tcp.Urgent
-	case !op.Lists():
+	case !op.IsListing():
 		return tcp.Normal
 	}
-	operation := message.(zookeeper.Call).Operation
+	operation := message.(zookeeper.Request).Operation
 	if server, ok := protocols.As[costEstimator](node); ok && !server.IsExpensive(operation.Op, operation.Path) {
 		return tcp.Normal
 	}

@@ -22,13 +22,13 @@ func (c *connection) Send(message protocols.Message) bool {
 		return false
 	}
 	switch m := message.(type) {
-	case zookeeper.Welcome:
+	case zookeeper.ConnectResponse:
 		c.session, c.timeout = m.Session, m.Timeout
 		if m.Timeout > 0 {
 			c.socket.timeout.Store(int64(time.Duration(m.Timeout) * time.Millisecond))
 		}
 		r.asked = c.answered()
-	case zookeeper.Answer:
+	case zookeeper.Response:
 		if m.Xid == zookeeper.HeartbeatXid && m.Result.Op == zookeeper.Ping {
 			c.moveHeartbeatFirst()
 		}
@@ -37,13 +37,13 @@ func (c *connection) Send(message protocols.Message) bool {
 			return false
 		}
 		if r.asked.code != tree.OK {
-			r.message = zookeeper.Answer{Xid: m.Xid, Zxid: m.Zxid, Result: tree.Result{Code: r.asked.code}}
+			r.message = zookeeper.Response{Xid: m.Xid, Zxid: m.Zxid, Result: tree.Result{Code: r.asked.code}}
 		}
 		if r.asked.code == tree.AuthRequired { // A client without a login does not even learn the zxid.
-			r.message = zookeeper.Answer{Xid: m.Xid, Result: tree.Result{Code: r.asked.code}}
+			r.message = zookeeper.Response{Xid: m.Xid, Result: tree.Result{Code: r.asked.code}}
 			c.byeReason = reasonAuthRequired
 		}
-	case zookeeper.Bye:
+	case zookeeper.CloseConnection:
 		c.byeReason = m.Reason
 	}
 	if size := c.enqueue(r); size > writeFrom {
@@ -111,10 +111,10 @@ const eventBytes = 100
 // sizes returns about how many bytes a message has, and how many of them are its own.
 func sizes(message protocols.Message) (all, own int) {
 	switch m := message.(type) {
-	case zookeeper.Answer:
+	case zookeeper.Response:
 		all = 600 + m.Result.Size()
 		return all, all - len(m.Result.Data)
-	case zookeeper.Event:
+	case zookeeper.WatchEvent:
 		all = len(m.Change.Path)
 	}
 	return eventBytes + all, eventBytes + all
@@ -181,16 +181,16 @@ type writer struct {
 func (w *writer) writeBatch(out []reply) (last bool, err error) {
 	for i := range out {
 		switch m := out[i].message.(type) {
-		case zookeeper.Welcome:
-			w.packets = jute.AppendWelcome(w.packets, m, w.brief)
-		case zookeeper.Answer:
+		case zookeeper.ConnectResponse:
+			w.packets = jute.AppendConnectResponse(w.packets, m, w.brief)
+		case zookeeper.Response:
 			out[i].message = nil // A long list must not stay in memory beside its encoding.
 			if err = w.writeAnswer(&m); m.Result.Code == tree.AuthRequired {
 				return true, w.flush()
 			}
-		case zookeeper.Event:
+		case zookeeper.WatchEvent:
 			w.packets = jute.AppendEvent(w.packets, m)
-		case zookeeper.Bye:
+		case zookeeper.CloseConnection:
 			return true, w.flush()
 		}
 		if err == nil && len(w.packets) >= writeFrom {
@@ -215,10 +215,10 @@ func (w *writer) flush() error {
 }
 
 // writeAnswer writes an answer, or leaves all or the end of it in packets.
-func (w *writer) writeAnswer(a *zookeeper.Answer) error {
+func (w *writer) writeAnswer(a *zookeeper.Response) error {
 	switch size := a.Result.Size(); {
 	case size <= writeFrom:
-		w.packets = jute.AppendAnswer(slices.Grow(w.packets, size), a)
+		w.packets = jute.AppendResponse(slices.Grow(w.packets, size), a)
 		return nil
 	case a.Result.Op == tree.GetData:
 		return w.writeData(a)
@@ -228,8 +228,8 @@ func (w *writer) writeAnswer(a *zookeeper.Answer) error {
 }
 
 // writeData writes a node's data piece by piece from the memory of the tree.
-func (w *writer) writeData(a *zookeeper.Answer) error {
-	head, tail := jute.SplitDataAnswer(a)
+func (w *writer) writeData(a *zookeeper.Response) error {
+	head, tail := jute.SplitDataResponse(a)
 	w.packets = append(w.packets, head...)
 	data := a.Result.Data
 	for ; len(data) > writeFrom; data = data[writeFrom:] {
@@ -244,7 +244,7 @@ func (w *writer) writeData(a *zookeeper.Answer) error {
 
 // writeShared writes a large answer, whose Result has the given Size, from memory that it shares with
 // equal answers to other clients. It clears the answer.
-func (w *writer) writeShared(a *zookeeper.Answer, size int) error {
+func (w *writer) writeShared(a *zookeeper.Response, size int) error {
 	p := w.port
 	var buffer []byte
 	select {
@@ -252,9 +252,9 @@ func (w *writer) writeShared(a *zookeeper.Answer, size int) error {
 	case <-w.dead:
 		return errConnectionOver
 	}
-	buffer = jute.AppendAnswer(slices.Grow(buffer[:0], size), a)
-	w.packets = append(w.packets, buffer[:jute.AnswerHeaderBytes]...)
-	body := p.bodies.acquire(buffer[jute.AnswerHeaderBytes:])
+	buffer = jute.AppendResponse(slices.Grow(buffer[:0], size), a)
+	w.packets = append(w.packets, buffer[:jute.ResponseHeaderBytes]...)
+	body := p.bodies.acquire(buffer[jute.ResponseHeaderBytes:])
 	defer p.bodies.release(body)
 	if cap(buffer) > reusedEncodingBytesMax {
 		buffer = nil
@@ -262,7 +262,7 @@ func (w *writer) writeShared(a *zookeeper.Answer, size int) error {
 	p.encodingBuffer <- buffer
 
 	released := size - len(a.Result.Data)
-	*a = zookeeper.Answer{}
+	*a = zookeeper.Response{}
 	w.batchBytes -= released
 	w.mu.Lock()
 	w.hold(-released)

@@ -145,7 +145,7 @@ func (c *connection) audit(out []reply, unanswered []asked) {
 	a := &auditor{who: []field{{"session", zookeeper.SessionID(c.session).String()}, {"user", strings.Join(c.users, ",")}, {"ip", c.address}}}
 	c.mu.Unlock()
 	for _, r := range out {
-		if answer, ok := r.message.(zookeeper.Answer); ok && r.asked.audited != nil {
+		if answer, ok := r.message.(zookeeper.Response); ok && r.asked.audited != nil {
 			a.operation(r.asked.audited, &answer.Result)
 		}
 	}

@@ -35,18 +35,18 @@ func TestAudit(t *testing.T) {
 	var kept journal
 	s := newService(t, zkport.Config{Words: []string{"*"}, Audit: &kept})
 	s.awaitService()
-	ann, _ := s.connect(service.Hello{Timeout: 5000})
+	ann, _ := s.connect(service.ConnectRequest{Timeout: 5000})
 	ann.ask(tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "digest", ID: "ann:secret"}}})
 	for _, c := range []struct {
 		o     tree.Operation
 		wants []string
 	}{
-		{tree.Operation{Op: tree.Create, Path: "/s", ACL: tree.Open(), Flags: tree.EphemeralSequential}, []string{"INFO operation=create\tznode=/s0000000000\tznode_type=ephemeral_sequential\tresult=success"}},
+		{tree.Operation{Op: tree.Create, Path: "/s", ACL: tree.OpenACL(), Flags: tree.EphemeralSequential}, []string{"INFO operation=create\tznode=/s0000000000\tznode_type=ephemeral_sequential\tresult=success"}},
 		{tree.Operation{Op: tree.SetData, Path: "/no\nINFO result=success"}, []string{"ERROR operation=setData\tznode=/no?INFO result=success\tresult=failure"}},
-		{tree.Operation{Op: tree.SetACL, Path: "/", Version: -1, ACL: tree.Open()}, []string{"INFO operation=setAcl\tznode=/\tacl=world:anyone:cdrwa\tresult=success"}},
+		{tree.Operation{Op: tree.SetACL, Path: "/", Version: -1, ACL: tree.OpenACL()}, []string{"INFO operation=setAcl\tznode=/\tacl=world:anyone:cdrwa\tresult=success"}},
 		{tree.Operation{Op: tree.GetData, Path: "/"}, nil},
 		{
-			tree.Operation{Op: tree.Multi, Parts: []tree.Operation{{Op: tree.Create, Path: "/m", ACL: tree.Open()}, {Op: tree.Check, Path: "/m"}, {Op: tree.Delete, Path: "/m"}}},
+			tree.Operation{Op: tree.Multi, Parts: []tree.Operation{{Op: tree.Create, Path: "/m", ACL: tree.OpenACL()}, {Op: tree.Check, Path: "/m"}, {Op: tree.Delete, Path: "/m"}}},
 			[]string{"INFO operation=create\tznode=/m\tznode_type=persistent\tresult=success", "INFO operation=delete\tznode=/m\tresult=success"},
 		},
 		{tree.Operation{Op: tree.Multi, Parts: []tree.Operation{{Op: tree.Delete, Path: "/m"}}}, []string{"ERROR operation=multiOperation\tresult=failure"}},

@@ -62,7 +62,7 @@ func (c *connection) lacksLogin(op tree.Op) bool {
 // timeout, so that its owner can reconnect and log in.
 func (c *connection) refuseWithoutLogin(calls []protocols.Message, earlier []asked, bytes int, refused asked) error {
 	refused.code = tree.AuthRequired
-	ping := zookeeper.Call{Xid: refused.xid, Operation: tree.Operation{Op: zookeeper.Ping}}
+	ping := zookeeper.Request{Xid: refused.xid, Operation: tree.Operation{Op: zookeeper.Ping}}
 	c.deliver(append(calls, ping), append(earlier, refused), bytes+refused.bytes)
 	<-c.dead
 	return nil

@@ -17,7 +17,7 @@ func authentication(scheme, login string) tree.Operation {
 func TestRequireAuth(t *testing.T) {
 	s := newService(t, zkport.Config{Words: []string{"*"}, RequireAuth: []string{"digest"}})
 	s.awaitService()
-	create := tree.Operation{Op: tree.Create, Path: "/a", ACL: tree.Open()}
+	create := tree.Operation{Op: tree.Create, Path: "/a", ACL: tree.OpenACL()}
 	wantRefusal := func(c *client, o tree.Operation) {
 		t.Helper()
 		if got := c.ask(o).Code; got != -124 {
@@ -26,16 +26,16 @@ func TestRequireAuth(t *testing.T) {
 		c.ends()
 	}
 	for _, o := range []tree.Operation{create, {Op: tree.GetData, Path: "/"}, {Op: service.Ping}} {
-		c, _ := s.connect(service.Hello{Timeout: 5000})
+		c, _ := s.connect(service.ConnectRequest{Timeout: 5000})
 		c.ask(authentication("ip", "127.0.0.1")) // A login by another scheme does not count.
 		wantRefusal(c, o)
 	}
 
 	// What is pipelined behind a refused request is not executed, even after a login.
-	c, _ := s.connect(service.Hello{Timeout: 5000})
+	c, _ := s.connect(service.ConnectRequest{Timeout: 5000})
 	var packets [][]byte
 	for _, o := range []tree.Operation{create, authentication("digest", "ann:pw"), create} {
-		packets = append(packets, jute.AppendCall(nil, &service.Call{Xid: 1, Operation: o}))
+		packets = append(packets, jute.AppendRequest(nil, &service.Request{Xid: 1, Operation: o}))
 	}
 	c.write(slices.Concat(packets...))
 	if got := c.answer(tree.Create); got.Result.Code != tree.AuthRequired || got.Zxid != 0 {
@@ -43,19 +43,19 @@ func TestRequireAuth(t *testing.T) {
 	}
 	c.ends()
 
-	c, welcome := s.connect(service.Hello{Timeout: 20_000})
+	c, welcome := s.connect(service.ConnectRequest{Timeout: 20_000})
 	c.ask(authentication("digest", "ann:pw"))
 	if got := c.ask(create).Code; got != tree.OK {
 		t.Errorf("after a login, create gets the code %d", got)
 	}
-	again, _ := s.connect(service.Hello{Timeout: 20_000, Session: welcome.Session, Password: welcome.Password})
+	again, _ := s.connect(service.ConnectRequest{Timeout: 20_000, Session: welcome.Session, Password: welcome.Password})
 	wantRefusal(again, tree.Operation{Op: tree.GetData, Path: "/a"})
 }
 
 func TestOwnsRoot(t *testing.T) {
 	s := newService(t, zkport.Config{Words: []string{"*"}})
 	s.awaitService()
-	c, _ := s.connect(service.Hello{Timeout: 20_000})
+	c, _ := s.connect(service.ConnectRequest{Timeout: 20_000})
 	c.ask(authentication("digest", "ann:pw"))
 	for _, permissions := range []tree.Permissions{tree.Read | tree.Admin, tree.All} {
 		if s.port.OwnsRoot("ann:pw") || s.port.IsSuperuser("") {

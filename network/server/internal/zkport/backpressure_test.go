@@ -31,14 +31,14 @@ func (s *stage) unbuffered(timeout time.Duration) *client {
 	s.t.Cleanup(func() { conn.Close() })
 	conn.SetDeadline(time.Now().Add(patience))
 	c := &client{s.t, conn, bufio.NewReader(conn)}
-	c.write(jute.AppendHello(nil, service.Hello{Timeout: int32(timeout.Milliseconds())}))
+	c.write(jute.AppendConnectRequest(nil, service.ConnectRequest{Timeout: int32(timeout.Milliseconds())}))
 	c.read()
 	return c
 }
 
 // list is a request whose answer differs for each number.
 func list(number int) []byte {
-	return jute.AppendCall(nil, &service.Call{Xid: int32(number), Operation: tree.Operation{Op: tree.GetChildren, Path: fmt.Sprint("/", number)}})
+	return jute.AppendRequest(nil, &service.Request{Xid: int32(number), Operation: tree.Operation{Op: tree.GetChildren, Path: fmt.Sprint("/", number)}})
 }
 
 // drops returns the numbers of dropped clients that are not 0, by reason.
@@ -105,7 +105,7 @@ func TestHerdWaitsForMemory(t *testing.T) {
 	for i, c := range herd {
 		readers.Go(func() {
 			packet, _ := jute.ReadPacket(c.in, 1<<20)
-			if got, err := jute.DecodeAnswer(packet, tree.GetChildren); err != nil || !slices.Equal(got.Result.Children, []string{s.node.data, fmt.Sprint("/", i)}) {
+			if got, err := jute.DecodeResponse(packet, tree.GetChildren); err != nil || !slices.Equal(got.Result.Children, []string{s.node.data, fmt.Sprint("/", i)}) {
 				t.Errorf("client %d did not get its list: %v", i, err)
 			}
 		})
@@ -230,7 +230,7 @@ func TestEventsAreBounded(t *testing.T) {
 	s := newStage(t, zkport.Config{Limits: zkport.Limits{Queue: 10 << 10, Silence: 200 * time.Millisecond}})
 	s.unbuffered(time.Hour)
 	s.node.mu.Lock()
-	s.node.held = slices.Repeat([]protocols.Send{{To: 65535, Message: service.Event{Change: tree.Change{Path: "/a"}}}}, 1000)
+	s.node.held = slices.Repeat([]protocols.Send{{To: 65535, Message: service.WatchEvent{Change: tree.Change{Path: "/a"}}}}, 1000)
 	s.node.mu.Unlock()
 	s.finishWrites()
 	receive(t, s.node.gone)
@@ -256,7 +256,7 @@ func TestListWaitsForEarlierWrite(t *testing.T) {
 // them.
 func TestLargeWritesWait(t *testing.T) {
 	s := newStage(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 250 << 10}})
-	write := jute.AppendCall(nil, &service.Call{Xid: 1, Operation: tree.Operation{Op: tree.SetData, Path: "/a", Data: strings.Repeat("x", 100<<10)}})
+	write := jute.AppendRequest(nil, &service.Request{Xid: 1, Operation: tree.Operation{Op: tree.SetData, Path: "/a", Data: strings.Repeat("x", 100<<10)}})
 	busy := s.unbuffered(time.Minute)
 	go busy.conn.Write(bytes.Repeat(write, 9)) // An error shows below.
 	s.awaitHeldBack(1)
@@ -282,7 +282,7 @@ func TestLargeWritesWait(t *testing.T) {
 func TestLongMultiIsLarge(t *testing.T) {
 	s := newStage(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 20 << 10}})
 	parts := slices.Repeat([]tree.Operation{{Op: tree.Delete, Path: "/a"}}, 100)
-	multi := jute.AppendCall(nil, &service.Call{Xid: 2, Operation: tree.Operation{Op: tree.Multi, Parts: parts}})
+	multi := jute.AppendRequest(nil, &service.Request{Xid: 2, Operation: tree.Operation{Op: tree.Multi, Parts: parts}})
 	s.unbuffered(time.Minute).write(slices.Concat(call(1, tree.SetData), multi, multi))
 	s.awaitHeldBack(1)
 	s.finishWrites()
@@ -292,7 +292,7 @@ func TestLongMultiIsLarge(t *testing.T) {
 func TestUnfinishedRequestsDoNotStarveOthers(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 1 << 20}})
-	large := jute.AppendCall(nil, &service.Call{Xid: 1, Operation: tree.Operation{Op: tree.SetData, Path: "/a", Data: strings.Repeat("x", 100<<10)}})
+	large := jute.AppendRequest(nil, &service.Request{Xid: 1, Operation: tree.Operation{Op: tree.SetData, Path: "/a", Data: strings.Repeat("x", 100<<10)}})
 	for range 4 {
 		s.unbuffered(time.Hour).write(large[:50<<10]) // It returns once the server reads the request.
 	}
@@ -303,12 +303,12 @@ func TestUnfinishedRequestsDoNotStarveOthers(t *testing.T) {
 // A full port answers health checks, and connections that send nothing make room for others.
 func TestFullPort(t *testing.T) {
 	s := newStage(t, zkport.Config{Words: []string{"ruok"}, Limits: zkport.Limits{Connections: 2, Address: -1}})
-	first, _ := s.connect(service.Hello{})
+	first, _ := s.connect(service.ConnectRequest{})
 	var silent []*client
 	for range 1 + zkport.SpareConnections + 5 {
 		silent = append(silent, s.dial())
 	}
-	s.connect(service.Hello{})
+	s.connect(service.ConnectRequest{})
 	for _, c := range silent[:6] {
 		c.ends()
 	}
@@ -316,7 +316,7 @@ func TestFullPort(t *testing.T) {
 		t.Errorf("a full port answers ruok with %q", got)
 	}
 	third := s.dial()
-	third.write(jute.AppendHello(nil, service.Hello{}))
+	third.write(jute.AppendConnectRequest(nil, service.ConnectRequest{}))
 	third.ends()
 	first.ask(tree.Operation{Op: service.Ping})
 	s.wantDrops(map[string]float64{"too_many_connections": 8})
@@ -340,7 +340,7 @@ func TestDropReasons(t *testing.T) {
 	leaving := s.session()
 	leaving.ask(tree.Operation{Op: tree.CloseSession})
 	leaving.ends()
-	silent, _ := s.connect(service.Hello{Timeout: 600})
+	silent, _ := s.connect(service.ConnectRequest{Timeout: 600})
 	silent.ends()
 	s.wantDrops(map[string]float64{"packet_too_large": 1, "malformed_request": 3, "session_expired": 1})
 	if got := s.word("mntr"); !strings.Contains(got, "zk_stale_sessions_expired\t1\n") || !strings.Contains(got, "zk_connection_drop_count\t5\n") {

@@ -16,7 +16,7 @@ import (
 // TestCommands: operators' tools read the fields that ZooKeeper's AdminServer has.
 func TestCommands(t *testing.T) {
 	s := newStage(t, zkport.Config{Words: []string{"srvr"}, Data: t.TempDir(), Settings: "clientPort=2181\ndataDir=/d\n"})
-	c, _ := s.connect(service.Hello{Timeout: 5000})
+	c, _ := s.connect(service.ConnectRequest{Timeout: 5000})
 	c.write(call(3, tree.GetData))
 	c.answer(tree.GetData)
 	server := httptest.NewServer(s.port.Commands(func(*http.Request) bool { return true }))

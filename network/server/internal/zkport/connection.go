@@ -39,7 +39,7 @@ type connection struct {
 	reader   *bufio.Reader
 	driver   *tcp.Driver // nil until the client has said Hello
 	link     *tcp.Link
-	brief    bool // see jute.DecodeHello
+	brief    bool // see jute.DecodeConnectRequest
 
 	once sync.Once
 	dead chan struct{} // closed when the connection is over
@@ -223,7 +223,7 @@ func (c *connection) greet() error {
 	if err != nil {
 		return err
 	}
-	hello, brief, err := jute.DecodeHello(packet)
+	hello, brief, err := jute.DecodeConnectRequest(packet)
 	if err != nil {
 		return dropFor(reasonMalformed, err.Error())
 	}
@@ -253,7 +253,7 @@ func (c *connection) greet() error {
 	c.brief = brief
 	c.named(hello.Identities)
 	c.conn.SetReadDeadline(time.Time{})
-	c.deliver([]protocols.Message{hello}, []asked{{op: tree.Enter, bytes: len(packet), at: time.Now()}}, len(packet))
+	c.deliver([]protocols.Message{hello}, []asked{{op: tree.CreateSession, bytes: len(packet), at: time.Now()}}, len(packet))
 	return nil
 }
 
@@ -287,7 +287,7 @@ func (c *connection) read() error {
 			if now.IsZero() {
 				now = time.Now()
 			}
-			call, err := jute.DecodeCall(packet)
+			call, err := jute.DecodeRequest(packet)
 			a := asked{op: call.Operation.Op, xid: call.Xid, bytes: requestBytes(packet, &call), at: now, audited: c.port.audited(&call.Operation)}
 			switch {
 			case err == jute.ErrHeader, err != nil && a.op == tree.Authenticate:
@@ -296,11 +296,11 @@ func (c *connection) read() error {
 				return c.refuseWithoutLogin(calls, under, bytes, a)
 			case err != nil:
 				a.code = tree.MarshallingError
-			case a.op == tree.Reconfigure && !c.port.mayJoin(c.driver, call.Change):
+			case a.op == tree.Reconfigure && !c.port.mayJoin(c.driver, call.Reconfig):
 				a.code = tree.BadArguments
 			}
 			if a.code != tree.OK {
-				call = zookeeper.Call{Xid: call.Xid, Operation: tree.Operation{Op: zookeeper.Ping}}
+				call = zookeeper.Request{Xid: call.Xid, Operation: tree.Operation{Op: zookeeper.Ping}}
 			}
 			if a.op == tree.Authenticate {
 				call.Operation.Identities = c.prove(call.Operation.Identities[0])

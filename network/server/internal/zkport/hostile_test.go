@@ -35,7 +35,7 @@ func TestCertificate(t *testing.T) {
 	known.AppendCertsFromPEM(authority.PEM())
 	s := newStage(t, zkport.Config{TLS: &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: known}})
 	plain := s.dial()
-	plain.write(jute.AppendHello(nil, service.Hello{}))
+	plain.write(jute.AppendConnectRequest(nil, service.ConnectRequest{}))
 	if _, err := jute.ReadPacket(plain.in, 1<<20); err == nil {
 		t.Error("a client without TLS is welcome")
 	}
@@ -43,7 +43,7 @@ func TestCertificate(t *testing.T) {
 		c := s.dial()
 		c.conn = tls.Client(c.conn, &tls.Config{RootCAs: known, ServerName: tcp.PeerName(1, "test"), Certificates: shown})
 		c.in = bufio.NewReader(c.conn)
-		c.conn.Write(jute.AppendHello(nil, service.Hello{Timeout: 5000})) // it may fail
+		c.conn.Write(jute.AppendConnectRequest(nil, service.ConnectRequest{Timeout: 5000})) // it may fail
 		if _, err := jute.ReadPacket(c.in, 1<<20); (err == nil) != (shown != nil) {
 			t.Errorf("with %d certificates: %v", len(shown), err)
 		}
@@ -65,7 +65,7 @@ func TestCertificate(t *testing.T) {
 			c.conn = tls.Client(c.conn, &tls.Config{RootCAs: known, ServerName: tcp.PeerName(1, "test"), Certificates: []tls.Certificate{pair}})
 			c.in = bufio.NewReader(c.conn)
 		}
-		c.write(jute.AppendHello(nil, service.Hello{Timeout: 5000}))
+		c.write(jute.AppendConnectRequest(nil, service.ConnectRequest{Timeout: 5000}))
 		c.read()
 		c.ask(tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "x509", ID: "CN=other"}}})
 		if who := s.node.calls[identities].Operation.Identities; len(who) != identities || identities == 1 && who[0].ID != "CN=node-1.test" {
@@ -86,9 +86,9 @@ func TestSASL(t *testing.T) {
 
 // FuzzPort: whatever requests a client sends to the real service, the next client is served.
 func FuzzPort(f *testing.F) {
-	create := tree.Operation{Op: tree.Create, Path: "/a", ACL: tree.Open(), Flags: tree.Ephemeral}
+	create := tree.Operation{Op: tree.Create, Path: "/a", ACL: tree.OpenACL(), Flags: tree.Ephemeral}
 	for _, o := range []tree.Operation{create, {Op: tree.Multi, Parts: []tree.Operation{create, {Op: tree.Check, Path: "/a"}}}} {
-		f.Add(jute.AppendCall(nil, &service.Call{Operation: o}), call(1, tree.GetData))
+		f.Add(jute.AppendRequest(nil, &service.Request{Operation: o}), call(1, tree.GetData))
 	}
 	for op := range tree.WhoAmI + 1 {
 		if op <= tree.MultiRead || op >= tree.Authenticate {
@@ -124,8 +124,8 @@ func (s *stage) session() *client {
 		s.t.Cleanup(func() { conn.Close() })
 		conn.SetDeadline(limit)
 		c := &client{s.t, conn, bufio.NewReader(conn)}
-		c.write(jute.AppendHello(nil, service.Hello{Timeout: 30_000}))
-		if _, err := jute.ReadPacket(c.in, jute.PacketMost); err == nil {
+		c.write(jute.AppendConnectRequest(nil, service.ConnectRequest{Timeout: 30_000}))
+		if _, err := jute.ReadPacket(c.in, jute.DefaultMaxPacketBytes); err == nil {
 			return c
 		}
 	}

@@ -83,7 +83,7 @@ func (c *connection) answerQueuedHeartbeats(now time.Time) {
 			continue
 		}
 		r.isAnswered = true
-		c.enqueue(reply{zookeeper.Answer{Xid: r.xid, Zxid: c.figures.lastZxid, Result: tree.Result{Op: r.op}}, new(*r)})
+		c.enqueue(reply{zookeeper.Response{Xid: r.xid, Zxid: c.figures.lastZxid, Result: tree.Result{Op: r.op}}, new(*r)})
 		c.Ring()
 	}
 }

@@ -80,7 +80,7 @@ const SpareConnections = 32
 
 func (l Limits) defaults() Limits {
 	return Limits{
-		Packet: cmp.Or(l.Packet, jute.PacketMost), Connections: cmp.Or(l.Connections, math.MaxUint16), Address: cmp.Or(l.Address, 60),
+		Packet: cmp.Or(l.Packet, jute.DefaultMaxPacketBytes), Connections: cmp.Or(l.Connections, math.MaxUint16), Address: cmp.Or(l.Address, 60),
 		Requests: cmp.Or(l.Requests, 1000), RequestBytes: cmp.Or(l.RequestBytes, tcp.RequestBytes),
 		Unsent: cmp.Or(l.Unsent, 256<<10), Queue: cmp.Or(l.Queue, 128<<20),
 		Silence: cmp.Or(l.Silence, 2*time.Second),
@@ -116,7 +116,7 @@ type Port struct {
 
 	// statuses, listings and wordAnswers let concurrent requests for a report share one.
 	statuses    coalescer[zookeeper.Status]
-	listings    coalescer[zookeeper.Lists]
+	listings    coalescer[zookeeper.Dump]
 	wordAnswers map[string]*coalescer[[]byte]
 
 	mu    sync.Mutex
@@ -319,7 +319,7 @@ func (p *Port) outstanding() (requests int) {
 
 // mayJoin reports whether all servers know the addresses of all voters after a membership
 // change: a server that does not would have to stop.
-func (p *Port) mayJoin(driver *tcp.Driver, change zookeeper.MemberChange) bool {
+func (p *Port) mayJoin(driver *tcp.Driver, change zookeeper.ReconfigRequest) bool {
 	var voters []protocols.NodeID
 	p.look(func(s server) { voters = s.Voters(change) })
 	ctx, cancel := context.WithTimeout(context.Background(), lookWithin)

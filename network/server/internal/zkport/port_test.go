@@ -31,8 +31,8 @@ const patience = 20 * time.Second
 type puppet struct {
 	data   string
 	mu     sync.Mutex
-	hellos []service.Hello
-	calls  []service.Call
+	hellos []service.ConnectRequest
+	calls  []service.Request
 	held   []protocols.Send
 	asked  chan int32 // the xids of calls
 	gone   chan protocols.NodeID
@@ -54,22 +54,22 @@ func (p *puppet) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 		p.gone <- e.Peer
 	case protocols.Received:
 		switch m := e.Message.(type) {
-		case service.Hello:
+		case service.ConnectRequest:
 			p.hellos = append(p.hellos, m)
 			if m.Session == 13 {
-				out.Send(e.From, service.Welcome{})
-				out.Send(e.From, service.Bye{})
+				out.Send(e.From, service.ConnectResponse{})
+				out.Send(e.From, service.CloseConnection{})
 				return
 			}
-			out.Send(e.From, service.Welcome{Timeout: m.Timeout, Session: 7, Password: m.Secret})
+			out.Send(e.From, service.ConnectResponse{Timeout: m.Timeout, Session: 7, Password: m.Secret})
 		case service.Backlogged:
 			select {
 			case p.backlogged <- struct{}{}:
 			default:
 			}
-		case service.Call:
+		case service.Request:
 			p.calls = append(p.calls, m)
-			answer := service.Answer{Xid: m.Xid, Zxid: 5, Result: tree.Result{Op: m.Operation.Op}}
+			answer := service.Response{Xid: m.Xid, Zxid: 5, Result: tree.Result{Op: m.Operation.Op}}
 			switch m.Operation.Op {
 			case tree.GetData:
 				answer.Result.Data = p.data
@@ -83,11 +83,11 @@ func (p *puppet) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 				return
 			}
 			if m.Watch {
-				out.Send(e.From, service.Event{Zxid: 5, Change: tree.Change{Kind: tree.DataChanged, Path: m.Operation.Path}})
+				out.Send(e.From, service.WatchEvent{Zxid: 5, Change: tree.Change{Kind: tree.DataChanged, Path: m.Operation.Path}})
 			}
 			out.Send(e.From, answer)
 			if m.Operation.Op == tree.CloseSession {
-				out.Send(e.From, service.Bye{})
+				out.Send(e.From, service.CloseConnection{})
 			}
 		}
 	}
@@ -97,10 +97,10 @@ func (p *puppet) Status() service.Status {
 	return service.Status{Role: "leader", Leader: 1, Zxid: 0x500000001, Nodes: 6, Watches: 3}
 }
 
-func (p *puppet) Voters(service.MemberChange) []protocols.NodeID { return nil }
+func (p *puppet) Voters(service.ReconfigRequest) []protocols.NodeID { return nil }
 
-func (p *puppet) Lists() service.Lists {
-	return service.Lists{
+func (p *puppet) Dump() service.Dump {
+	return service.Dump{
 		Timeouts:   map[service.SessionID]int32{7: 5000, 8: 6000},
 		Ephemerals: map[service.SessionID][]string{7: {"/a", "/b"}},
 		Watched:    map[service.SessionID][]string{7: {"/a", "/b"}, 8: {"/a"}},
@@ -206,11 +206,11 @@ func (s *stage) dial() *client {
 	return &client{s.t, conn, bufio.NewReader(conn)}
 }
 
-func (s *stage) connect(hello service.Hello) (*client, service.Welcome) {
+func (s *stage) connect(hello service.ConnectRequest) (*client, service.ConnectResponse) {
 	s.t.Helper()
 	c := s.dial()
-	c.write(jute.AppendHello(nil, hello))
-	welcome, err := jute.DecodeWelcome(c.read())
+	c.write(jute.AppendConnectRequest(nil, hello))
+	welcome, err := jute.DecodeConnectResponse(c.read())
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -233,9 +233,9 @@ func (c *client) read() []byte {
 	return slices.Clone(packet)
 }
 
-func (c *client) answer(op tree.Op) service.Answer {
+func (c *client) answer(op tree.Op) service.Response {
 	c.t.Helper()
-	answer, err := jute.DecodeAnswer(c.read(), op)
+	answer, err := jute.DecodeResponse(c.read(), op)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -251,13 +251,13 @@ func (c *client) ends() {
 }
 
 func call(xid int32, op tree.Op) []byte {
-	return jute.AppendCall(nil, &service.Call{Xid: xid, Operation: tree.Operation{Op: op, Path: "/a", Identities: []tree.Identity{{}}}})
+	return jute.AppendRequest(nil, &service.Request{Xid: xid, Operation: tree.Operation{Op: op, Path: "/a", Identities: []tree.Identity{{}}}})
 }
 
 // A client is greeted, asks several things at once, and is answered in order.
 func TestDialogue(t *testing.T) {
 	s := newStage(t, zkport.Config{})
-	c, welcome := s.connect(service.Hello{Timeout: 5000, LastZxid: 3})
+	c, welcome := s.connect(service.ConnectRequest{Timeout: 5000, LastZxid: 3})
 	hello := s.node.hellos[0]
 	if welcome.Session != 7 || welcome.Timeout != 5000 || len(hello.Secret) != 16 || welcome.Password != hello.Secret || hello.LastZxid != 3 {
 		t.Errorf("%+v for %+v", welcome, hello)
@@ -265,10 +265,10 @@ func TestDialogue(t *testing.T) {
 	if want := []tree.Identity{{Scheme: "ip", ID: "127.0.0.1"}}; !reflect.DeepEqual(hello.Identities, want) {
 		t.Errorf("the client is %v, want %v", hello.Identities, want)
 	}
-	if _, other := s.connect(service.Hello{}); other.Password == welcome.Password {
+	if _, other := s.connect(service.ConnectRequest{}); other.Password == welcome.Password {
 		t.Error("two sessions have one password")
 	}
-	watch := jute.AppendCall(nil, &service.Call{Xid: 2, Operation: tree.Operation{Op: tree.GetData, Path: "/a"}, Watch: true})
+	watch := jute.AppendRequest(nil, &service.Request{Xid: 2, Operation: tree.Operation{Op: tree.GetData, Path: "/a"}, Watch: true})
 	c.write(slices.Concat(call(1, tree.GetData), watch, call(3, tree.CloseSession)))
 	if got := c.answer(tree.GetData); got.Xid != 1 || got.Zxid != 5 || got.Result.Data != "x" {
 		t.Errorf("%+v", got)
@@ -292,7 +292,7 @@ func TestDialogue(t *testing.T) {
 // A session that is over is told, and the connection closed.
 func TestSessionIsOver(t *testing.T) {
 	s := newStage(t, zkport.Config{})
-	c, welcome := s.connect(service.Hello{Session: 13})
+	c, welcome := s.connect(service.ConnectRequest{Session: 13})
 	if welcome.Session != 0 {
 		t.Errorf("%+v", welcome)
 	}
@@ -302,7 +302,7 @@ func TestSessionIsOver(t *testing.T) {
 // A heartbeat that the node answers early does not take the place of the requests before it.
 func TestHeartbeatAnsweredEarly(t *testing.T) {
 	s := newStage(t, zkport.Config{})
-	c, _ := s.connect(service.Hello{})
+	c, _ := s.connect(service.ConnectRequest{})
 	malformed := []byte("\x00\x00\x00\x09\x00\x00\x00\x02\x00\x00\x00\x01x")
 	c.write(slices.Concat(call(1, tree.SetData), malformed, call(service.HeartbeatXid, service.Ping)))
 	if got := c.answer(service.Ping); got.Xid != service.HeartbeatXid || got.Result.Code != tree.OK {
@@ -320,7 +320,7 @@ func TestHeartbeatAnsweredEarly(t *testing.T) {
 // What makes no sense is answered in its turn, and nothing of it reaches the node.
 func TestMalformedRequest(t *testing.T) {
 	s := newStage(t, zkport.Config{})
-	c, _ := s.connect(service.Hello{})
+	c, _ := s.connect(service.ConnectRequest{})
 	c.write(slices.Concat(call(1, tree.SetData), []byte("\x00\x00\x00\x09\x00\x00\x00\x02\x00\x00\x00\x01x"), call(3, tree.GetData)))
 	s.gets(3)
 	s.finishWrites()
@@ -343,7 +343,7 @@ func TestMalformedRequest(t *testing.T) {
 		"\x00\x00\x00\x08\x00\x00\x00\x01\x00\x00\x00\x64", // an authentication without anything
 		"\x00\x10\x00\x00", "\xff\xff\xff\xff",             // no lengths
 	} {
-		c, _ := s.connect(service.Hello{})
+		c, _ := s.connect(service.ConnectRequest{})
 		c.write([]byte(packet))
 		c.ends()
 	}
@@ -356,11 +356,11 @@ func TestMalformedRequest(t *testing.T) {
 // not, and so is answered.
 func TestRequestsUnderWay(t *testing.T) {
 	s := newStage(t, zkport.Config{Limits: zkport.Limits{Requests: 10}})
-	busy, _ := s.connect(service.Hello{})
+	busy, _ := s.connect(service.ConnectRequest{})
 	for xid := range int32(11) {
 		busy.write(call(xid, tree.SetData))
 	}
-	other, _ := s.connect(service.Hello{})
+	other, _ := s.connect(service.ConnectRequest{})
 	other.write(call(100, tree.GetData))
 	other.answer(tree.GetData)
 	s.gets(9) // the next one comes only now
@@ -377,8 +377,8 @@ func TestRequestsUnderWay(t *testing.T) {
 // Too many connections from one address are turned away; those that are there stay.
 func TestConnectionsOfAnAddress(t *testing.T) {
 	s := newStage(t, zkport.Config{Limits: zkport.Limits{Address: 2}})
-	first, _ := s.connect(service.Hello{})
-	second, _ := s.connect(service.Hello{})
+	first, _ := s.connect(service.ConnectRequest{})
+	second, _ := s.connect(service.ConnectRequest{})
 	s.dial().ends()
 	s.wantDrops(map[string]float64{"too_many_connections_from_address": 1})
 	second.conn.Close()
@@ -390,7 +390,7 @@ func TestConnectionsOfAnAddress(t *testing.T) {
 // A port that closes lets requests under way be answered.
 func TestClose(t *testing.T) {
 	s := newStage(t, zkport.Config{})
-	c, _ := s.connect(service.Hello{})
+	c, _ := s.connect(service.ConnectRequest{})
 	c.write(slices.Concat(call(1, tree.SetData), call(2, tree.GetData)))
 	s.gets(2)
 	closed := make(chan struct{})
@@ -411,11 +411,11 @@ func TestClose(t *testing.T) {
 // When the node stops its clients look for another one.
 func TestNodeStops(t *testing.T) {
 	s := newStage(t, zkport.Config{})
-	c, _ := s.connect(service.Hello{})
+	c, _ := s.connect(service.ConnectRequest{})
 	s.driver.Close()
 	c.ends()
 	c = s.dial()
-	c.write(jute.AppendHello(nil, service.Hello{}))
+	c.write(jute.AppendConnectRequest(nil, service.ConnectRequest{}))
 	c.ends()
 }
 

@@ -65,7 +65,7 @@ func (s *stage) awaitService() {
 // ask asks one thing, and returns what came of it.
 func (c *client) ask(o tree.Operation) tree.Result {
 	c.t.Helper()
-	c.write(jute.AppendCall(nil, &service.Call{Xid: 1, Operation: o}))
+	c.write(jute.AppendRequest(nil, &service.Request{Xid: 1, Operation: o}))
 	return c.answer(o.Op).Result
 }
 
@@ -73,7 +73,7 @@ func (c *client) ask(o tree.Operation) tree.Result {
 func TestService(t *testing.T) {
 	s := newService(t, zkport.Config{Words: []string{"*"}, SuperDigest: "super:D/InIHSb7yEEbrWz8b9l71RjZJU="})
 	s.awaitService()
-	ann, _ := s.connect(service.Hello{Timeout: 5000})
+	ann, _ := s.connect(service.ConnectRequest{Timeout: 5000})
 	login := func(c *client, as string) tree.Code {
 		return c.ask(tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "digest", ID: as}}}).Code
 	}
@@ -84,7 +84,7 @@ func TestService(t *testing.T) {
 	if want := "ann:7RJfAeIvrl4zdj6sS2fXrQHDvHM="; len(got.ACL) != 1 || got.ACL[0].Identity.ID != want {
 		t.Errorf("%+v, want %s", got.ACL, want)
 	}
-	other, _ := s.connect(service.Hello{Timeout: 5000})
+	other, _ := s.connect(service.ConnectRequest{Timeout: 5000})
 	for _, c := range []struct {
 		as   string
 		want tree.Code
@@ -94,8 +94,8 @@ func TestService(t *testing.T) {
 			t.Errorf("%s reads it with %v, want %v", c.as, got.Code, c.want)
 		}
 	}
-	other.ask(tree.Operation{Op: tree.CreateContainer, Path: "/c", ACL: tree.Open(), Flags: tree.Container})
-	other.ask(tree.Operation{Op: tree.Create, Path: "/c/a", ACL: tree.Open()})
+	other.ask(tree.Operation{Op: tree.CreateContainer, Path: "/c", ACL: tree.OpenACL(), Flags: tree.Container})
+	other.ask(tree.Operation{Op: tree.Create, Path: "/c/a", ACL: tree.OpenACL()})
 	other.ask(tree.Operation{Op: tree.Delete, Path: "/c/a", Version: -1})
 	for limit := time.Now().Add(patience); other.ask(tree.Operation{Op: tree.Exists, Path: "/c"}).Code != tree.NoNode; {
 		if time.Now().After(limit) {
@@ -118,7 +118,7 @@ func TestClientSharesItsSession(t *testing.T) {
 	for i := range 20 {
 		all.Go(func() {
 			path := fmt.Sprint("/", i)
-			got, err := client.Call(t.Context(), tree.Operation{Op: tree.CreateStat, Path: path, ACL: tree.Open()})
+			got, err := client.Call(t.Context(), tree.Operation{Op: tree.CreateStat, Path: path, ACL: tree.OpenACL()})
 			if err != nil || got.Path != path || time.Since(time.UnixMilli(got.Stat.Ctime)).Abs() > time.Minute {
 				t.Errorf("%s: %+v, %v", path, got, err)
 			}

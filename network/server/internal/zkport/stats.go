@@ -33,7 +33,7 @@ func (l *latencies) add(took time.Duration) { l.count, l.sum = l.count+1, l.sum+
 func (f *figures) add(out []reply, now time.Time) {
 	f.sent += uint64(len(out))
 	for i := range out {
-		answer, ok := out[i].message.(zookeeper.Answer)
+		answer, ok := out[i].message.(zookeeper.Response)
 		if !ok {
 			continue
 		}
@@ -45,7 +45,7 @@ func (f *figures) add(out []reply, now time.Time) {
 		f.all.add(took)
 		switch op := out[i].asked.op; {
 		case op == zookeeper.Ping:
-		case op == tree.Reconfigure || zookeeper.Writes(op):
+		case op == tree.Reconfigure || zookeeper.IsWrite(op):
 			f.updates.add(took)
 		default:
 			f.reads.add(took)

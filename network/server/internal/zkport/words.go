@@ -115,8 +115,8 @@ func (p *Port) executeWord(name string) string {
 type server interface {
 	protocols.Node
 	Status() zookeeper.Status
-	Lists() zookeeper.Lists
-	Voters(zookeeper.MemberChange) []protocols.NodeID
+	Dump() zookeeper.Dump
+	Voters(zookeeper.ReconfigRequest) []protocols.NodeID
 }
 
 // lookWithin is how soon a serving node reports its state.
@@ -150,9 +150,9 @@ func (p *Port) inquire() inquiry {
 }
 
 // lists returns the node's sessions and watches, which the caller must not change.
-func (p *Port) lists() zookeeper.Lists {
-	return p.listings.get(func() (l zookeeper.Lists) {
-		p.look(func(s server) { l = s.Lists() })
+func (p *Port) lists() zookeeper.Dump {
+	return p.listings.get(func() (l zookeeper.Dump) {
+		p.look(func(s server) { l = s.Dump() })
 		return l
 	})
 }
@@ -181,7 +181,7 @@ func (p *Port) connectionLines(brief bool) string {
 }
 
 // sessionLines lists the sessions, and then those that have ephemeral nodes.
-func sessionLines(l zookeeper.Lists) string {
+func sessionLines(l zookeeper.Dump) string {
 	text := fmt.Appendf(nil, "SessionTracker dump:\nGlobal Sessions(%d):\n", len(l.Timeouts))
 	for _, id := range slices.Sorted(maps.Keys(l.Timeouts)) {
 		text = fmt.Appendf(text, "%s\t%dms\n", id, l.Timeouts[id])
@@ -191,7 +191,7 @@ func sessionLines(l zookeeper.Lists) string {
 
 // operationNames are ZooKeeper's abbreviations; other operations are NA.
 var operationNames = map[tree.Op]string{
-	tree.Enter: "SESS", tree.CloseSession: "CLOS", zookeeper.Ping: "PING", tree.Create: "CREA", tree.CreateStat: "CREA",
+	tree.CreateSession: "SESS", tree.CloseSession: "CLOS", zookeeper.Ping: "PING", tree.Create: "CREA", tree.CreateStat: "CREA",
 	tree.Delete: "DELE", tree.Exists: "EXIS", tree.GetData: "GETD", tree.SetData: "SETD", tree.GetACL: "GETA", tree.SetACL: "SETA",
 	tree.GetChildren: "GETC", tree.GetChildrenStat: "GETC", tree.Sync: "SYNC", tree.Multi: "MULT", tree.MultiRead: "MULT",
 	zookeeper.SetWatches: "SETW", zookeeper.SetWatches2: "SETW",

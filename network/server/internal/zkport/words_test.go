@@ -25,7 +25,7 @@ func (s *stage) word(word string) string {
 // Tools parse the answers: they are those of ZooKeeper 3.9.
 func TestWords(t *testing.T) {
 	s := newStage(t, zkport.Config{Words: []string{"*"}, Settings: "clientPort=2181\n", Data: t.TempDir()})
-	c, _ := s.connect(service.Hello{Timeout: 5000})
+	c, _ := s.connect(service.ConnectRequest{Timeout: 5000})
 	c.write(call(3, tree.GetData))
 	c.answer(tree.GetData)
 	const version = `Zookeeper version: 3\.9\.5[-a-z]*, built on \d\d/\d\d/\d{4} \d\d:\d\d UTC\n`

@@ -145,7 +145,7 @@ func (b *kvBench) measure(ctx context.Context) error {
 		clients[i] = zkclient.Connect(sessionCtx, zkclient.Options{Servers: current, FirstServer: i, SessionTimeout: sessionTimeout, ReconnectDelay: 10 * time.Millisecond})
 		defer clients[i].Close()
 		wg.Go(func() {
-			_, errs[i] = clients[i].Call(setupCtx, tree.Operation{Op: tree.Create, Path: benchBelow, ACL: tree.Open()})
+			_, errs[i] = clients[i].Call(setupCtx, tree.Operation{Op: tree.Create, Path: benchBelow, ACL: tree.OpenACL()})
 		})
 	}
 	defer closeSessions() // This runs before the deferred calls of Close, so that the sessions close in parallel.
@@ -176,7 +176,7 @@ const benchBelow = "/bench"
 func (b *kvBench) ask(ctx context.Context, client *zkclient.Client, number int, reads bool) error {
 	o := tree.Operation{Op: tree.SetData, Path: benchBelow + "/" + strconv.Itoa(number), Data: b.value, Version: -1}
 	if !b.made[number].Load() {
-		o.Op, o.ACL = tree.Create, tree.Open()
+		o.Op, o.ACL = tree.Create, tree.OpenACL()
 	} else if reads {
 		o.Op = tree.GetData
 	}

@@ -76,7 +76,7 @@ func readDataDir(snapshots, logs string) (*datadir.Data, error) {
 		return nil, err
 	}
 	data, err := datadir.Read(here, there)
-	_, damaged := errors.AsType[*datadir.Damage](err)
+	_, damaged := errors.AsType[*datadir.CorruptionError](err)
 	switch {
 	case err == nil:
 	case errors.Is(err, datadir.ErrNoSnapshot) && !damaged:
@@ -98,7 +98,7 @@ func (l *app) keepImport(data *datadir.Data, name string) error {
 		return cli.UsageError(otherServer, "%w", err)
 	}
 	whole := tree.New()
-	if done := whole.Apply(load).(tree.Loaded); done.Error != "" {
+	if done := whole.Apply(load).(tree.LoadStatus); done.Error != "" {
 		return cli.UsageError(otherServer, "%s", done.Error)
 	}
 	whole.CountQuotas()
@@ -109,11 +109,11 @@ func (l *app) keepImport(data *datadir.Data, name string) error {
 		return err
 	}
 	l.Hint("%s: %s, as of transaction 0x%x", name, cli.Plural(whole.Nodes.Count, "znode"), data.Zxid)
-	for _, passed := range data.Passed {
+	for _, passed := range data.SkippedSnapshots {
 		l.Hint("%v; an older snapshot and the logs have everything", passed)
 	}
-	for _, torn := range data.Torn {
-		l.Hint("%s, byte %d: %s, and is left out", torn.File, torn.Offset, torn.What)
+	for _, torn := range data.TornWrites {
+		l.Hint("%s, byte %d: %s, and is left out", torn.File, torn.Offset, torn.Reason)
 	}
 	if len(data.Sessions) > 0 || ephemerals > 0 {
 		l.Hint("not imported: %s with %s", cli.Plural(len(data.Sessions), "session"), cli.Plural(ephemerals, "ephemeral node"))

@@ -41,7 +41,7 @@ func (c *town) keeper(seen int64) *keeper {
 	c.t.Cleanup(func() { conn.Close() })
 	conn.SetDeadline(time.Now().Add(time.Minute))
 	k := &keeper{t: c.t, conn: conn, in: bufio.NewReader(conn)}
-	welcome, err := jute.DecodeWelcome(k.exchange(jute.AppendHello(nil, zookeeper.Hello{Timeout: 10_000, LastZxid: seen})))
+	welcome, err := jute.DecodeConnectResponse(k.exchange(jute.AppendConnectRequest(nil, zookeeper.ConnectRequest{Timeout: 10_000, LastZxid: seen})))
 	if err != nil || welcome.Session == 0 {
 		c.t.Fatalf("%+v, %v", welcome, err)
 	}
@@ -62,7 +62,7 @@ func (k *keeper) exchange(packet []byte) []byte {
 
 func (k *keeper) ask(o tree.Operation) tree.Result {
 	k.t.Helper()
-	answer, err := jute.DecodeAnswer(k.exchange(jute.AppendCall(nil, &zookeeper.Call{Xid: 1, Operation: o})), o.Op)
+	answer, err := jute.DecodeResponse(k.exchange(jute.AppendRequest(nil, &zookeeper.Request{Xid: 1, Operation: o})), o.Op)
 	if err != nil {
 		k.t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func (k *keeper) ask(o tree.Operation) tree.Result {
 // create creates a node that everybody may write.
 func (k *keeper) create(path string, flags tree.Flags) string {
 	k.t.Helper()
-	done := k.ask(tree.Operation{Op: tree.Create, Path: path, Flags: flags, ACL: tree.Open()})
+	done := k.ask(tree.Operation{Op: tree.Create, Path: path, Flags: flags, ACL: tree.OpenACL()})
 	if done.Code != tree.OK {
 		k.t.Fatalf("%s: %d", path, done.Code)
 	}

@@ -20,7 +20,7 @@ func TestServiceReplays(t *testing.T) {
 	k := c.keeper(0)
 	k.create("/jobs", tree.Persistent)
 	lock := k.create("/jobs/lock-", tree.EphemeralSequential)
-	k.exchange(jute.AppendCall(nil, &zookeeper.Call{Xid: 2, Operation: tree.Operation{Op: tree.GetData, Path: lock}, Watch: true}))
+	k.exchange(jute.AppendRequest(nil, &zookeeper.Request{Xid: 2, Operation: tree.Operation{Op: tree.GetData, Path: lock}, Watch: true}))
 	c.must("cluster", "crash", "2")
 	c.must("kv", "put", lock, "mine") // another client
 	if _, err := jute.ReadPacket(k.in, 1<<20); err != nil {

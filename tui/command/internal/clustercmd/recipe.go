@@ -129,7 +129,7 @@ func (l *app) hold(cmd *cobra.Command, flags *recipeFlags, kind string, args []s
 	waits := func() string { return lock.Path + " is held by another process; waiting" }
 	var granted atomic.Int32 // milliseconds that the session lasts: servers may grant less than --session
 	for turn, token := range l.turns(ctx, app, &lock.Session, waits, func() uint64 {
-		if !lock.Has {
+		if !lock.HasLock {
 			return 0
 		}
 		granted.Store(lock.Session.Timeout)

@@ -24,7 +24,7 @@ import (
 // calendar has the times of a crontab for a worker, whose clock shows the time since 1970.
 type calendar struct{ cron.Schedule }
 
-// Next implements recipes.Times.
+// Next implements recipes.Schedule.
 func (c calendar) Next(after time.Duration) time.Duration {
 	return time.Duration(c.Schedule.Next(time.Unix(0, int64(after))).UnixNano())
 }
@@ -71,7 +71,7 @@ func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
 				return cli.UsageError("", "--late %v: it cannot be negative", late)
 			}
 			worker := &recipes.Worker{
-				Shards: []recipes.Shard{{Key: flags.name}}, Times: calendar{times}, Latest: true, Late: late, Tick: min(time.Second, flags.session/10), TTL: flags.session,
+				Shards: []recipes.Shard{{Key: flags.name}}, Schedule: calendar{times}, SkipMissed: true, AlertAfter: late, Tick: min(time.Second, flags.session/10), TTL: flags.session,
 			}
 			return l.work(cmd.Context(), flags, worker, alert, args)
 		},
@@ -101,7 +101,7 @@ func (l *app) work(ctx context.Context, flags *recipeFlags, worker *recipes.Work
 	host, _ := os.Hostname()
 	client := &zookeeper.Client{Session: session}
 	worker.Name = fmt.Sprint(host, ":", os.Getpid())
-	worker.Caller = recipes.Caller{Znodes: client, Patience: flags.session}
+	worker.Client = recipes.ServiceClient{ZooKeeper: client, Timeout: flags.session}
 	app := zkclient.NewApplication(worker, servers)
 	app.Clock = wallClock
 	var alerts sync.WaitGroup
@@ -117,15 +117,15 @@ func (l *app) work(ctx context.Context, flags *recipeFlags, worker *recipes.Work
 		}
 	}
 	waits := func() string {
-		return fmt.Sprintf("%s is due at %s", flags.name, instantWords(worker.Times.Next(wallClock())))
+		return fmt.Sprintf("%s is due at %s", flags.name, instantWords(worker.Schedule.Next(wallClock())))
 	}
-	for turn, due := range l.turns(ctx, app, &client.Session, waits, func() uint64 { return uint64(worker.Doing) }) {
+	for turn, due := range l.turns(ctx, app, &client.Session, waits, func() uint64 { return uint64(worker.Running) }) {
 		instant := time.Duration(due)
 		err := l.command(turn, args, flags.session/4, nil, "QUORUMLAB_DUE="+time.Unix(0, int64(instant)).Format(time.RFC3339))
 		if turn.Err() != nil { // another machine does it again
 			continue
 		}
-		done := recipes.Done{Do: recipes.Do{Instant: instant}}
+		done := recipes.RunResult{Request: recipes.RunRequest{Instant: instant}}
 		if code := cli.ExitCode(err); code != 0 {
 			done.Failure = fmt.Sprint("it failed with code ", code)
 		}
@@ -174,7 +174,7 @@ func newRecipeOrder(flags *recipeFlags, order, short string) *cobra.Command {
 	return &cobra.Command{
 		Use: order + " NAME", Short: short, Args: cli.OneArg("a job"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			_, err := flags.job(cmd.Context(), args[0], func(row *recipes.Row) bool { return row.Obey(order) })
+			_, err := flags.job(cmd.Context(), args[0], func(row *recipes.Row) bool { return row.ApplyCommand(order) })
 			return err
 		},
 	}
@@ -211,16 +211,16 @@ func newRecipeHistory(l *app, flags *recipeFlags) *cobra.Command {
 			}
 			h, recent, failed := jobHistory{Schema: 1, Paused: row.Paused, Worker: row.Worker, Runs: []jobRun{}}, within == 0, false
 			for _, run := range row.Runs {
-				h.Runs = append(h.Runs, jobRun{time.Unix(0, int64(run.Instant)), time.Unix(0, int64(run.Ended)), run.Worker, run.Failure})
+				h.Runs = append(h.Runs, jobRun{time.Unix(0, int64(run.Instant)), time.Unix(0, int64(run.EndedAt)), run.Worker, run.Failure})
 				failed = run.Failure != ""
-				recent = recent || !failed && wallClock()-run.Ended <= within
+				recent = recent || !failed && wallClock()-run.EndedAt <= within
 			}
 			l.PrintResult(h, func() {
 				for _, run := range h.Runs {
 					fmt.Fprintf(l.Out, "%s  ended %s  %s  %s\n", run.Due.Format(time.DateTime), run.Ended.Format(time.DateTime), run.Worker, cmp.Or(run.Failure, "done"))
 				}
 				if h.Worker != "" {
-					fmt.Fprintf(l.Out, "%s  %s is running it\n", instantWords(row.Doing), h.Worker)
+					fmt.Fprintf(l.Out, "%s  %s is running it\n", instantWords(row.Running), h.Worker)
 				}
 				if h.Paused {
 					fmt.Fprintln(l.Out, "paused")

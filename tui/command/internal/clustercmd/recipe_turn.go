@@ -70,7 +70,7 @@ func (l *app) turns(ctx context.Context, app *zkclient.Application, session *zoo
 				}
 			case <-long:
 				app.Do(func(time.Duration, *protocols.Effects) {
-					if session.Attached {
+					if session.Connected {
 						l.Hint("%s", waits())
 					} else {
 						l.Hint("no server answers yet; still trying")
