@@ -58,6 +58,9 @@ type request struct {
 // notSentError wraps the error of a request that certainly did not reach its node.
 type notSentError struct{ error }
 
+// Unwrap returns the reason why the request was not sent.
+func (e notSentError) Unwrap() error { return e.error }
+
 // send sends the request to one node. If the node itself rejects it, the error is an *Error.
 func (r request) send(ctx context.Context, address string) error {
 	var body io.Reader

@@ -176,7 +176,7 @@ func TestBadRequests(t *testing.T) {
 		{"POST", "command", `{"op":"put","key":"a","value":"` + strings.Repeat("v", 9<<20) + `"}`, nil, 413, "too large"},
 		{"POST", "command", `{"op":"cas","key":"a","value":"1"}`, nil, 400, "a cas needs"},
 		{"POST", "command", `{"op":"cas","key":"a","value":"1","expect":"0","absent":true}`, nil, 400, "a cas needs"},
-		{"POST", "command", `{"op":"add","key":"a","value":"x"}`, nil, 400, "no whole number"},
+		{"POST", "command", `{"op":"add","key":"a","value":"x"}`, nil, 400, "not an integer"},
 		{"POST", "command", `{"commands":[]}`, nil, 400, "0 commands"},
 		{"POST", "command", `{"commands":[{"op":"push","key":"a","value":""}]}`, nil, 400, `command 1: no operation \"push\"`},
 		{"POST", "command?timeout=soon", `{"op":"get","key":"a"}`, nil, 400, "timeout is"},
