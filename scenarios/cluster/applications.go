@@ -22,19 +22,20 @@ import (
 	"quorumlab/sim"
 )
 
-// This file holds the applications that act on their own: they take locks. Each is a
-// process, so it can be killed and paused like any other. One that only issues the
-// scenario's requests is a client in this process.
+// An application that takes locks runs as a process of its own, so that it can be killed and paused like
+// a node. An application that only sends the scenario's requests is a client in this process.
 
-// applications holds them, by node.
+// applications holds the application processes of a run.
 type applications struct {
+	// running holds the latest process of each application node.
 	running map[protocols.NodeID]*exec.Cmd
-	// locks judges what they note.
-	locks *invariant.Set
+	// invariants checks mutual exclusion and fencing on the notes that the applications report.
+	invariants *invariant.Set
 }
 
-// Noted is what an application prints, as a line of JSON, when it notes something.
-type Noted struct {
+// An applicationNote is a protocols.Note with a wall-clock time, which an application process
+// prints as a line of JSON.
+type applicationNote struct {
 	At   time.Time
 	Kind protocols.NoteKind
 	Text string
@@ -42,31 +43,33 @@ type Noted struct {
 	Slot uint64
 }
 
-// judgeApplications starts judging the applications' notes. Like simulated nodes, they
-// start with a restart.
-func (s *stage) judgeApplications() (err error) {
-	setup := s.play.Ledger.World.Setup()
+// watchApplications starts checking the lock invariants on the applications' notes. The
+// applications themselves are started later, by a RestartNode fault, as simulated nodes are.
+func (b *backend) watchApplications() (err error) {
+	setup := b.play.Ledger.World.Setup()
 	var invariants []protocols.Invariant
 	for _, i := range protocols.StandardInvariants("lock", "fencing") {
 		if setup.Protocol.HasInvariant(i.Name) {
 			invariants = append(invariants, i)
 		}
 	}
-	s.applications.running = map[protocols.NodeID]*exec.Cmd{}
-	s.applications.locks, err = invariant.NewSet(invariants...)
+	b.applications.running = map[protocols.NodeID]*exec.Cmd{}
+	b.applications.invariants, err = invariant.NewSet(invariants...)
 	if err == nil {
-		s.play.Ledger.Watch(s.applications.locks)
+		b.play.Ledger.Watch(b.applications.invariants)
 	}
 	return err
 }
 
-func (s *stage) startApplication(node protocols.NodeID, arguments []string) error {
-	command := exec.CommandContext(s.clients.ctx, s.options.Program, arguments...)
-	var said strings.Builder
-	command.Stderr = &said
+// startApplication starts the process of an application node, and a goroutine that records its
+// notes.
+func (b *backend) startApplication(node protocols.NodeID, arguments []string) error {
+	command := exec.CommandContext(b.clients.ctx, b.options.Program, arguments...)
+	var stderr strings.Builder
+	command.Stderr = &stderr
 	output, err := command.StdoutPipe()
 	if err == nil {
-		_, err = command.StdinPipe() // it ends with this process
+		_, err = command.StdinPipe() // The application exits when this pipe closes.
 	}
 	if err == nil {
 		err = command.Start()
@@ -74,131 +77,137 @@ func (s *stage) startApplication(node protocols.NodeID, arguments []string) erro
 	if err != nil {
 		return fmt.Errorf("an application cannot be started: %w", err)
 	}
-	s.applications.running[node] = command
-	s.clients.all.Go(func() {
-		s.hear(node, output)
-		if err := command.Wait(); err != nil && said.Len() > 0 {
-			s.clients.fail(fmt.Errorf("%s has ended (%w). Its output: %s", s.play.Ledger.World.Setup().Name(node), err, said.String()))
+	b.applications.running[node] = command
+	b.clients.goroutines.Go(func() {
+		b.readApplicationNotes(node, output)
+		if err := command.Wait(); err != nil && stderr.Len() > 0 {
+			b.clients.setApplicationErr(fmt.Errorf("%s has ended (%w). Its output: %s", b.play.Ledger.World.Setup().Name(node), err, stderr.String()))
 		}
 	})
 	return nil
 }
 
-// hear records an application's notes. What it holds ends with its process.
-func (s *stage) hear(node protocols.NodeID, output io.Reader) {
-	held := map[string]bool{}
-	take := func(n Noted) {
+// readApplicationNotes records the notes that an application prints, until its output ends. It then
+// records the release of any lock that the process still held.
+func (b *backend) readApplicationNotes(node protocols.NodeID, output io.Reader) {
+	locks := map[string]bool{}
+	record := func(n applicationNote) {
 		note := protocols.Note{Kind: n.Kind, Text: n.Text, Term: n.Term, Slot: n.Slot}
-		s.clients.take(sim.Step{Time: n.At.Sub(s.began), Node: node, Effects: protocols.Effects{note}, Done: true})
+		b.clients.record(sim.Step{Time: n.At.Sub(b.startTime), Node: node, Effects: protocols.Effects{note}, Done: true})
 	}
 	decoder := json.NewDecoder(output)
 	for {
-		var n Noted
+		var n applicationNote
 		if decoder.Decode(&n) != nil {
 			break
 		}
-		take(n)
-		if held[n.Text] = n.Kind == notes.LockAcquired; !held[n.Text] {
-			delete(held, n.Text)
+		record(n)
+		if locks[n.Text] = n.Kind == notes.LockAcquired; !locks[n.Text] {
+			delete(locks, n.Text)
 		}
 	}
-	for lock := range held {
-		take(Noted{At: time.Now(), Kind: notes.LockReleased, Text: lock})
+	for lock := range locks {
+		record(applicationNote{At: time.Now(), Kind: notes.LockReleased, Text: lock})
 	}
 }
 
-// strikeApplication injects a fault into an application.
-func (s *stage) strikeApplication(f sim.Fault) error {
+// injectIntoApplication crashes, pauses, resumes or restarts an application process. It records any
+// other fault as skipped.
+func (b *backend) injectIntoApplication(f sim.Fault) error {
 	var arguments []string
-	if setup := s.play.Ledger.World.Setup(); nodeconfig.Znodes(s.play.Run.Protocol) && slices.Contains(s.play.Run.Applications["lock"], setup.Name(f.Node)) {
-		arguments = lockApplicationArguments(setup, s.reached(&sim.Client{Place: f.Node}))
+	if setup := b.play.Ledger.World.Setup(); nodeconfig.Znodes(b.play.Run.Protocol) && slices.Contains(b.play.Run.Applications["lock"], setup.Name(f.Node)) {
+		arguments = lockApplicationArguments(setup, b.addressesFor(&sim.Client{Place: f.Node}))
 	}
 	signals := map[sim.FaultKind]syscall.Signal{sim.CrashNode: syscall.SIGKILL, sim.PauseNode: syscall.SIGSTOP, sim.ResumeNode: syscall.SIGCONT}
-	signal, can := signals[f.Kind]
+	signal, isSignal := signals[f.Kind]
 	switch restart := f.Kind == sim.RestartNode; {
-	case arguments == nil && (restart || f.Kind == sim.ResumeNode): // it was never down
+	case arguments == nil && (restart || f.Kind == sim.ResumeNode): // A client in this process is never down.
 		return nil
 	case arguments == nil:
-		s.lack("%s of applications: here they are clients in this process", f.Kind)
+		b.skip(i18n.New("cluster.skipped.client-fault", "Fault", string(f.Kind)))
 		return nil
-	case !can && !restart:
-		s.lack("%s of applications: they store nothing, and run at their own pace", f.Kind)
+	case !isSignal && !restart:
+		b.skip(i18n.New("cluster.skipped.application-fault", "Fault", string(f.Kind)))
 		return nil
 	}
-	ledger := s.play.Ledger
+	ledger := b.play.Ledger
 	before, up := ledger.Steps, ledger.World.Nodes[f.Node-1].Up
 	if err := ledger.InjectFault(f); err != nil || ledger.Steps == before {
 		return err
 	}
-	if can {
-		return s.applications.running[f.Node].Process.Signal(signal)
+	if isSignal {
+		return b.applications.running[f.Node].Process.Signal(signal)
 	}
 	if up {
-		return nil // there was nothing to call off
+		return nil // The application is still running.
 	}
-	return s.startApplication(f.Node, arguments)
+	return b.startApplication(f.Node, arguments)
 }
 
-// outlives is how long ephemeral nodes may remain after their session times out.
-const outlives = 5 * time.Second
+// ephemeralGrace is how long an ephemeral znode may still exist after its session has timed out.
+const ephemeralGrace = 5 * time.Second
 
-// ephemeral kills all applications and checks that their ephemeral nodes disappear. A new leader
-// resets all session timeouts. If the servers no longer answer, the property is untested.
-func (s *stage) ephemeral(ctx context.Context) *verdict.Verdict {
-	if len(s.applications.running) == 0 {
+// checkEphemeralsExpire kills all applications, and checks that their ephemeral znodes disappear in
+// time. The time starts again with each new leader, which resets all session timeouts. The verdict
+// is not exercised if the servers no longer answer, and is nil if the run has no application
+// processes.
+func (b *backend) checkEphemeralsExpire(ctx context.Context) *verdict.Verdict {
+	if len(b.applications.running) == 0 {
 		return nil
 	}
-	for _, command := range s.applications.running {
+	for _, command := range b.applications.running {
 		command.Process.Kill()
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	client := connectZooKeeper(ctx, s.cluster.Layout().Doors(), false)
+	client := connectZooKeeper(ctx, b.supervisor.Layout().ClientAddresses(), false)
 	v := &verdict.Verdict{Property: "ephemeral", Status: verdict.Holds}
-	for since, epoch, most := time.Now(), s.leader.epoch, sessionTimeout+outlives; ctx.Err() == nil; tcp.Rest(ctx, 100*time.Millisecond) {
-		late := time.Since(since) > most
-		left, err := client.Children(ctx, lockPath)
-		if s.Leader(); s.leader.epoch != epoch {
-			since, epoch = time.Now(), s.leader.epoch
+	for since, epoch, limit := time.Now(), b.leader.epoch, sessionTimeout+ephemeralGrace; ctx.Err() == nil; tcp.Rest(ctx, 100*time.Millisecond) {
+		late := time.Since(since) > limit
+		remaining, err := client.Children(ctx, lockPath)
+		if b.Leader(); b.leader.epoch != epoch {
+			since, epoch = time.Now(), b.leader.epoch
 			continue
 		}
-		if err != nil || !late && len(left) > 0 {
+		if err != nil || !late && len(remaining) > 0 {
 			continue
 		}
-		if v.Exercised = 1; len(left) > 0 {
+		if v.Exercised = 1; len(remaining) > 0 {
 			v.Status = verdict.Violated
-			v.Detail = i18n.Plain(fmt.Sprintf("%v after all sessions had lost their clients, %s still exists", most, strings.Join(left, ", ")))
+			v.Detail = i18n.New("cluster.ephemeral.remains", "Time", limit, "Znodes", i18n.And(remaining...))
 		}
 		break
 	}
 	return v
 }
 
-// ordered sorts the steps of clients and applications by time. A resource's admissions keep
-// the order in which it made them (Note.Slot): they may have been heard of late.
-func ordered(steps []sim.Step) []sim.Step {
+// sortSteps sorts the steps of clients and applications by time. Writes that the fenced resource
+// accepted are ordered by the resource's version (Note.Slot) instead, because an application may
+// report them late.
+func sortSteps(steps []sim.Step) []sim.Step {
 	slices.SortStableFunc(steps, func(a, b sim.Step) int { return cmp.Compare(a.Time, b.Time) })
-	var places []int
-	var admitted []sim.Step
+	var indexes []int
+	var accepted []sim.Step
 	for i, step := range steps {
-		if kind, _ := noted(step); kind == notes.TokenAccepted {
-			places, admitted = append(places, i), append(admitted, step)
+		if kind, _ := firstNote(step); kind == notes.TokenAccepted {
+			indexes, accepted = append(indexes, i), append(accepted, step)
 		}
 	}
-	slices.SortStableFunc(admitted, func(a, b sim.Step) int {
-		_, first := noted(a)
-		_, second := noted(b)
+	slices.SortStableFunc(accepted, func(a, b sim.Step) int {
+		_, first := firstNote(a)
+		_, second := firstNote(b)
 		return cmp.Compare(first, second)
 	})
-	for i, place := range places {
-		admitted[i].Time = steps[place].Time
-		steps[place] = admitted[i]
+	for i, index := range indexes {
+		accepted[i].Time = steps[index].Time
+		steps[index] = accepted[i]
 	}
 	return steps
 }
 
-// noted returns the kind and the slot of what an application noted in a step.
-func noted(step sim.Step) (protocols.NoteKind, uint64) {
+// firstNote returns the kind and the slot of the note in an application's step, or zero values for
+// a client's step.
+func firstNote(step sim.Step) (protocols.NoteKind, uint64) {
 	if len(step.Effects) == 0 {
 		return "", 0
 	}
@@ -206,9 +215,10 @@ func noted(step sim.Step) (protocols.NoteKind, uint64) {
 	return note.Kind, note.Slot
 }
 
-// replace substitutes verdicts for those on the same properties.
-func replace(findings []verdict.Verdict, better ...verdict.Verdict) []verdict.Verdict {
-	for _, v := range better {
+// replaceVerdicts returns findings with the replacements added, each in the place of any verdict on
+// the same property.
+func replaceVerdicts(findings []verdict.Verdict, replacements ...verdict.Verdict) []verdict.Verdict {
+	for _, v := range replacements {
 		findings = slices.DeleteFunc(findings, func(f verdict.Verdict) bool { return f.Property == v.Property })
 		findings = append(findings, v)
 	}

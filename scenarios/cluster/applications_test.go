@@ -61,7 +61,7 @@ func TestLocksAreJudged(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for i, step := range ordered(test.steps) {
+		for i, step := range sortSteps(test.steps) {
 			step.Number = uint64(i + 1)
 			set.Observe(world, &step)
 		}

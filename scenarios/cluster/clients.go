@@ -15,73 +15,81 @@ import (
 	"quorumlab/sim"
 )
 
-// clients are the run's clients, one goroutine each.
+// clients holds the state that the goroutines of the run's clients and applications share.
 type clients struct {
-	all    sync.WaitGroup
-	ctx    context.Context
-	cancel context.CancelFunc
+	// goroutines counts the goroutines of the clients and applications.
+	goroutines sync.WaitGroup
+	ctx        context.Context
+	cancel     context.CancelFunc
 	// skipped counts the operations that were left out because they were overdue.
 	skipped atomic.Int64
 
-	mu     sync.Mutex
-	steps  []sim.Step
-	failed error // why an application has ended by itself
+	mu sync.Mutex
+	// steps holds what the clients and applications did and observed, in no particular order.
+	steps []sim.Step
+	// applicationErr is the error of an application process that ended by itself, or nil.
+	applicationErr error
 }
 
-func (c *clients) take(step sim.Step) {
+// record adds a step of a client or an application to the run's history.
+func (c *clients) record(step sim.Step) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.steps = append(c.steps, step)
 }
 
-func (c *clients) fail(err error) {
+// setApplicationErr records that an application process ended with an error.
+func (c *clients) setApplicationErr(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.failed = err
+	c.applicationErr = err
 }
 
-func (c *clients) start(s *stage) error {
-	ctx, cancel := context.WithCancel(s.ctx)
+// start starts one goroutine for each of the run's clients, and prepares the checks of the
+// applications.
+func (c *clients) start(b *backend) error {
+	ctx, cancel := context.WithCancel(b.ctx)
 	c.ctx, c.cancel = ctx, cancel
-	for i := range s.play.Clients {
-		who := &s.play.Clients[i]
-		client := s.connect(ctx, s.reached(who), adminapi.RetryOptions{AttemptTimeout: who.Timeout, SingleRound: true})
-		c.all.Go(func() { s.live(ctx, who, client) })
+	for i := range b.play.Clients {
+		config := &b.play.Clients[i]
+		client := b.connect(ctx, b.addressesFor(config), adminapi.RetryOptions{AttemptTimeout: config.Timeout, SingleRound: true})
+		c.goroutines.Go(func() { b.runClient(ctx, config, client) })
 	}
-	return s.judgeApplications()
+	return b.watchApplications()
 }
 
-// stop ends all clients, and returns what they did and saw, in order. Pending operations
-// stay open.
+// stop stops all clients and applications, and returns their steps in order. Operations that are in
+// flight get no response.
 func (c *clients) stop() ([]sim.Step, error) {
 	if c.cancel != nil {
 		c.cancel()
 	}
-	c.all.Wait()
-	return ordered(c.steps), c.failed
+	c.goroutines.Wait()
+	return sortSteps(c.steps), c.applicationErr
 }
 
-// saw records a client step that happens now.
-func (s *stage) saw(step sim.ClientStep) {
-	s.clients.take(sim.Step{Time: s.now(), Client: step, Done: true})
+// recordClientStep adds the invocation or response of an operation to the run's history, at the
+// current time.
+func (b *backend) recordClientStep(step sim.ClientStep) {
+	b.clients.record(sim.Step{Time: b.now(), Client: step, Done: true})
 }
 
-// live issues a client's scripted requests in order, trying each node once, as a simulated
-// client does.
-func (s *stage) live(ctx context.Context, c *sim.Client, client Client) {
+// runClient sends a client's requests in order, each at its scheduled time. Like a simulated
+// client, it tries each of its nodes at most once for a request.
+func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client) {
 	for i := range c.Script {
 		operation := &c.Script[i]
-		if !tcp.Rest(ctx, operation.At-s.now()) {
+		if !tcp.Rest(ctx, operation.At-b.now()) {
 			return
 		}
-		if s.isOverdue(operation) && !s.isScripted(c.ID, operation) {
-			s.clients.skipped.Add(1)
+		if b.isOverdue(operation) && !b.isScripted(c.ID, operation) {
+			b.clients.skipped.Add(1)
 			continue
 		}
 		step := sim.ClientStep{
 			Client: c.ID, Operation: operation.Number, Node: c.Contacts[0], Command: operation.Command, Invoked: true,
 		}
-		s.saw(step)
+		b.recordClientStep(step)
 		result, err := client.Do(ctx, operation.Command)
 		if ctx.Err() != nil {
 			return
@@ -89,40 +97,40 @@ func (s *stage) live(ctx context.Context, c *sim.Client, client Client) {
 		step.Invoked, step.Returned, step.Outcome, step.Result = false, true, sim.OK, result
 		if err != nil {
 			step.Result = nil
-			step.Outcome, step.Reason = fate(operation.Command, err)
+			step.Outcome, step.Reason = outcomeOf(operation.Command, err)
 		}
-		s.saw(step)
+		b.recordClientStep(step)
 	}
 }
 
 // isOverdue reports whether it is too late to start an operation. A client that worked off its
 // backlog after a fault would miss the deadline with every later request, however well it was served.
 // Half of the deadline is left for the answer.
-func (s *stage) isOverdue(operation *sim.Operation) bool {
-	return s.now()-operation.At > s.play.Run.Deadline/2
+func (b *backend) isOverdue(operation *sim.Operation) bool {
+	return b.now()-operation.At > b.play.Run.Deadline/2
 }
 
 // isScripted reports whether the scenario's author wrote an operation, and so relies on it.
-func (s *stage) isScripted(client protocols.ClientID, operation *sim.Operation) bool {
-	return slices.ContainsFunc(s.options.Written, func(run spec.Run) bool {
-		return run.Name == s.play.Run.Name && slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return o.Client == client && o.At == operation.At })
+func (b *backend) isScripted(client protocols.ClientID, operation *sim.Operation) bool {
+	return slices.ContainsFunc(b.options.OriginalRuns, func(run spec.Run) bool {
+		return run.Name == b.play.Run.Name && slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return o.Client == client && o.At == operation.At })
 	})
 }
 
-// fate maps an error to an operation's outcome, either definitely not executed or unknown,
-// and a one-word reason.
-func fate(command protocols.Command, err error) (sim.Outcome, string) {
-	fault, told := errors.AsType[*adminapi.Error](err)
+// outcomeOf returns the outcome of an operation that ended with an error, and a one-word reason.
+// The outcome is sim.Fail if the operation certainly had no effect, and sim.Info otherwise.
+func outcomeOf(command protocols.Command, err error) (sim.Outcome, string) {
+	apiError, isAPIError := errors.AsType[*adminapi.Error](err)
 	unknown := errors.Is(err, tcp.ErrUnknown)
-	if c, single := command.(kv.Command); single && c.Op == kv.Get && !told {
+	if c, single := command.(kv.Command); single && c.Op == kv.Get && !isAPIError {
 		unknown = true
 	}
 	outcome, reason := sim.Fail, sim.TimedOut
 	if unknown {
 		outcome = sim.Info
 	}
-	if told {
-		reason = fault.Kind
+	if isAPIError {
+		reason = apiError.Kind
 	}
 	return outcome, reason
 }

@@ -17,13 +17,13 @@ func TestEqualCopies(t *testing.T) {
 		"aaaa": verdict.Holds, "aaa-": verdict.Holds, "-aaa": verdict.Unknown, "----": verdict.Unknown,
 		"aaab": verdict.Violated, "-ab-": verdict.Violated, "ab-a": verdict.Violated, "a": verdict.Vacuous,
 	} {
-		copies := make([]nodeCopy, len(digests))
+		copies := make([]replicaDigest, len(digests))
 		for i, digest := range digests {
-			if copies[i] = (nodeCopy{id: protocols.NodeID(i + 1), digest: adminapi.Digest{SHA256: string(digest)}}); digest == '-' {
+			if copies[i] = (replicaDigest{id: protocols.NodeID(i + 1), digest: adminapi.Digest{SHA256: string(digest)}}); digest == '-' {
 				copies[i].err = errors.New("no answer")
 			}
 		}
-		if got := equalCopies(copies, []protocols.NodeID{1, 2, 3}); got.Status != want || want == verdict.Holds && got.IsVacuous() {
+		if got := compareDigests(copies, []protocols.NodeID{1, 2, 3}); got.Status != want || want == verdict.Holds && got.IsVacuous() {
 			t.Errorf("digests %s: %+v, want %s", digests, got, want)
 		}
 	}
@@ -38,7 +38,7 @@ func TestRollingRestarts(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Now = time.Second
-	var j jobs
+	var j maintenanceCounts
 	for i, step := range []struct {
 		restarted, down protocols.NodeID
 		rolling         int
@@ -46,8 +46,8 @@ func TestRollingRestarts(t *testing.T) {
 		for k := range w.Nodes {
 			w.Nodes[k].Up = w.Nodes[k].ID != step.down
 		}
-		if j.count(sim.Fault{Kind: sim.RestartNode, Node: step.restarted}, w, true); j.rolling != step.rolling {
-			t.Fatalf("after restart %d: %d rolling restarts, want %d", i+1, j.rolling, step.rolling)
+		if j.countFault(sim.Fault{Kind: sim.RestartNode, Node: step.restarted}, w, true); j.rollingRestarts != step.rolling {
+			t.Fatalf("after restart %d: %d rolling restarts, want %d", i+1, j.rollingRestarts, step.rolling)
 		}
 	}
 }

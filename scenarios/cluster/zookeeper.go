@@ -99,7 +99,7 @@ type lockApplication struct {
 
 // report writes a note to a.out, as one line of JSON with the current time.
 func (a *lockApplication) report(kind protocols.NoteKind, text string, term, slot uint64) {
-	json.NewEncoder(a.out).Encode(Noted{At: time.Now(), Kind: kind, Text: text, Term: term, Slot: slot})
+	json.NewEncoder(a.out).Encode(applicationNote{At: time.Now(), Kind: kind, Text: text, Term: term, Slot: slot})
 }
 
 // writeFenced writes a fencing token to the resource, and reports that with the resource's new version.

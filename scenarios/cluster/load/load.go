@@ -14,27 +14,33 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// Options is what to ask, and how.
+// Options describe the load to generate.
 type Options struct {
-	// Clients is how many requests can be under way at once.
+	// Clients is how many requests can be in flight at once.
 	Clients int
-	// Rate is the total number of requests due per second; 0 is a closed loop.
+	// Rate is the total number of requests that are due per second in an open loop. It is 0 for a
+	// closed loop.
 	Rate float64
-	// Warmup is not measured, Duration is.
-	Warmup, Duration time.Duration
-	// Requests ends the run after so many, if it is not 0.
+	// Warmup is how long the load runs before the measurement begins.
+	Warmup time.Duration
+	// Duration is how long the measurement lasts.
+	Duration time.Duration
+	// Requests, if not 0, ends the run after that number of requests.
 	Requests uint64
-	// Processes are those of the service, if they run on this machine.
+	// Processes holds the process IDs of the service, if it runs on this machine.
 	Processes []int
 	// Do carries out request number n (from 0, across all clients) as the given client.
 	Do func(ctx context.Context, client int, n uint64) error
 }
 
-// Result is what was measured.
+// Result holds the measurements of a run.
 type Result struct {
-	// Done is how many were answered in time, Failed how many were not.
-	Done, Failed uint64
-	Elapsed      time.Duration
+	// Done is the number of requests that succeeded during the measurement.
+	Done uint64
+	// Failed is the number of requests that returned an error, or that were overdue at the end.
+	Failed uint64
+	// Elapsed is the time from the start of the measurement to the end of the last counted request.
+	Elapsed time.Duration
 	// FirstError is the error of the first failed request, nil if none.
 	FirstError error
 	// Latencies are the latencies of the answered requests, sorted.
@@ -42,19 +48,22 @@ type Result struct {
 	// Late is how many requests, in an open loop, were due and not yet sent when
 	// the time was up.
 	Late uint64
-	// Service and Own are the processor time of the service's processes and of this
-	// one, while it was measured; 0 if it is not known. Resident is the memory of
-	// the largest of the service's processes afterwards, in bytes.
-	Service, Own time.Duration
-	Resident     int64
+	// ServiceCPU is the processor time that the service's processes used during the measurement, or
+	// 0 if that is unknown.
+	ServiceCPU time.Duration
+	// GeneratorCPU is the processor time that this process used during the measurement, or 0 if
+	// that is unknown.
+	GeneratorCPU time.Duration
+	// Resident is the resident memory of the service's largest process after the run, in bytes.
+	Resident int64
 }
 
-// Each returns the given processor time per request.
-func (r *Result) Each(processor time.Duration) time.Duration {
+// PerRequest divides a processor time by the number of requests.
+func (r *Result) PerRequest(processor time.Duration) time.Duration {
 	return processor / time.Duration(max(r.Done+r.Failed, 1))
 }
 
-// PerSecond returns how many were done in a second.
+// PerSecond returns the number of successful requests per second.
 func (r *Result) PerSecond() float64 { return float64(r.Done) / r.Elapsed.Seconds() }
 
 // Percentile returns the latency that the given percentage of requests did not exceed; 0 if
@@ -64,12 +73,12 @@ func (r *Result) Percentile(percent float64) time.Duration {
 	if n == 0 {
 		return 0
 	}
-	// The smallest that is not below the wanted share.
+	// This is the nearest-rank method.
 	at := int(float64(n)*percent/100 + 0.999999)
 	return r.Latencies[min(max(at, 1), n)-1]
 }
 
-// run is one run under way.
+// run is the state of one call of Run.
 type run struct {
 	Options
 	begin, measured, end time.Time
@@ -77,69 +86,71 @@ type run struct {
 
 	mu    sync.Mutex
 	total Result
-	last  time.Time // when the last request that counts ended
+	// lastEnd is when the last counted request ended.
+	lastEnd time.Time
 }
 
-// Run puts the load on. The context's end ends it early; what was measured until
-// then is returned.
+// Run generates the load and returns its measurements. If ctx is canceled, it returns what was
+// measured until then.
 func Run(ctx context.Context, options Options) *Result {
 	r := &run{Options: options, begin: time.Now()}
 	r.measured = r.begin.Add(options.Warmup)
-	r.last, r.end = r.measured, r.measured.Add(options.Duration)
+	r.lastEnd, r.end = r.measured, r.measured.Add(options.Duration)
 	ctx, stop := context.WithDeadline(ctx, r.end)
 	defer stop()
 	var all sync.WaitGroup
 	for client := range options.Clients {
-		all.Go(func() { r.work(ctx, client) })
+		all.Go(func() { r.runClient(ctx, client) })
 	}
 	var service, own time.Duration
 	if tcp.Rest(ctx, options.Warmup) {
-		service, own = Processor(r.Processes...), Processor(os.Getpid())
+		service, own = CPUTime(r.Processes...), CPUTime(os.Getpid())
 	}
 	all.Wait()
 	total := &r.total
 	if own > 0 {
-		total.Service, total.Own = Processor(r.Processes...)-service, Processor(os.Getpid())-own
+		total.ServiceCPU, total.GeneratorCPU = CPUTime(r.Processes...)-service, CPUTime(os.Getpid())-own
 	}
-	total.Resident = Resident(r.Processes...)
+	total.Resident = MaxResident(r.Processes...)
 	slices.Sort(total.Latencies)
-	total.Done, total.Elapsed, total.Late = uint64(len(total.Latencies)), max(r.last.Sub(r.measured), time.Nanosecond), r.late()
+	total.Done, total.Elapsed, total.Late = uint64(len(total.Latencies)), max(r.lastEnd.Sub(r.measured), time.Nanosecond), r.countLate()
 	return total
 }
 
-// overdue is the age from which a request counts as failed if the time is up before it is answered.
-// Otherwise a standstill that lasts until the end would not show.
-const overdue = time.Second
+// overdueAfter is the age above which a request that is unanswered at the end counts as failed.
+// Otherwise a stall that lasts until the end would not show in the result.
+const overdueAfter = time.Second
 
+// errOverdue is the error of a request that was overdue at the end of the run.
 var errOverdue = errors.New("no answer when the time was up")
 
-// work is what one client does.
-func (r *run) work(ctx context.Context, client int) {
+// runClient sends the requests of one client, one after the other, until the run ends.
+func (r *run) runClient(ctx context.Context, client int) {
 	for {
 		n := r.next.Add(1) - 1
 		if r.Requests > 0 && n >= r.Requests {
 			return
 		}
-		due, ok := r.due(ctx, n)
+		due, ok := r.awaitDue(ctx, n)
 		if !ok {
 			return
 		}
 		err := r.Do(ctx, client, n)
 		now := time.Now()
 		switch {
-		case !now.Before(r.end) && now.Sub(due) > overdue:
-			r.count(due, r.end, errOverdue)
+		case !now.Before(r.end) && now.Sub(due) > overdueAfter:
+			r.record(due, r.end, errOverdue)
 			return
-		case now.After(r.end) || ctx.Err() != nil: // nobody waits for it any more
+		case now.After(r.end) || ctx.Err() != nil: // The request ended after the measurement.
 			return
 		case !now.Before(r.measured):
-			r.count(due, now, err)
+			r.record(due, now, err)
 		}
 	}
 }
 
-// count adds a request that has ended to the result.
-func (r *run) count(due, ended time.Time, err error) {
+// record adds a request that was due at one time and ended at another to the result.
+func (r *run) record(due, ended time.Time, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err != nil {
@@ -148,14 +159,14 @@ func (r *run) count(due, ended time.Time, err error) {
 	} else {
 		r.total.Latencies = append(r.total.Latencies, ended.Sub(due))
 	}
-	if ended.After(r.last) {
-		r.last = ended
+	if ended.After(r.lastEnd) {
+		r.lastEnd = ended
 	}
 }
 
-// due waits until request n is due, and returns when that was. In a closed loop it
-// is at once.
-func (r *run) due(ctx context.Context, n uint64) (time.Time, bool) {
+// awaitDue waits until request n is due, and returns the time at which it was. In a closed loop
+// every request is due at once. It reports false if the run ends first.
+func (r *run) awaitDue(ctx context.Context, n uint64) (time.Time, bool) {
 	now := time.Now()
 	if r.Rate == 0 {
 		return now, now.Before(r.end) && ctx.Err() == nil
@@ -164,9 +175,9 @@ func (r *run) due(ctx context.Context, n uint64) (time.Time, bool) {
 	return due, due.Before(r.end) && (!due.After(now) || tcp.Rest(ctx, due.Sub(now))) && ctx.Err() == nil
 }
 
-// late returns how many requests were due, and not yet sent, when the run ended.
-func (r *run) late() uint64 {
-	ended := r.last
+// countLate returns how many requests were due, but not yet sent, when the run ended.
+func (r *run) countLate() uint64 {
+	ended := r.lastEnd
 	if time.Now().After(r.end) {
 		ended = r.end
 	}

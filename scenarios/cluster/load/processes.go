@@ -6,9 +6,9 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// Processor returns the processor time that some processes have used so far, their own and
-// the kernel's on their behalf; 0 if it is not known.
-func Processor(pids ...int) (used time.Duration) {
+// CPUTime returns the user and system processor time that the processes have used so far, or 0 if
+// that is unknown.
+func CPUTime(pids ...int) (used time.Duration) {
 	for _, pid := range pids {
 		if process, err := procfs.NewProc(pid); err == nil {
 			stat, _ := process.Stat() // zeros, if it has just ended
@@ -18,8 +18,9 @@ func Processor(pids ...int) (used time.Duration) {
 	return used
 }
 
-// Resident returns the resident memory of the largest of some processes, in bytes; 0 if it is not known.
-func Resident(pids ...int) (most int64) {
+// MaxResident returns the resident memory of the largest of the processes, in bytes, or 0 if that
+// is unknown.
+func MaxResident(pids ...int) (most int64) {
 	for _, pid := range pids {
 		if process, err := procfs.NewProc(pid); err == nil {
 			status, _ := process.NewStatus()

@@ -12,21 +12,22 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// A protocol for datagrams relies on no connection, but its nodes have one all the same. So
+// A datagram protocol does not rely on connections, although its real nodes use TCP. So
 // each frame counts as a packet here: the links' packet conditions, and cuts, affect the
 // frame and leave the connection alone. Its handshake (the first frame from either side)
-// and its signs of life (empty frames) get through.
+// and its keepalives (empty frames) always get through.
 
-// lateMost is how many packets may be late at once in one direction of a wire. Others are
-// lost then, as from a queue that is full.
-const lateMost = 4096
+// maxDelayedPackets is how many packets may be delayed at once in one direction of a connection.
+// Further packets are lost, as from a full queue.
+const maxDelayedPackets = 4096
 
-// carryPackets copies one direction, frame by frame, until the sender is gone and its last
-// frame has arrived.
-func (m *Mesh) carryPackets(ctx context.Context, direction network.Pair, from, to net.Conn) {
-	var late sync.WaitGroup
-	defer late.Wait()
-	room := make(chan struct{}, lateMost)
+// copyPackets copies one direction of a connection frame by frame, and treats each frame as a
+// packet. It returns when the sender has closed the connection and its last frame has been
+// delivered.
+func (m *Mesh) copyPackets(ctx context.Context, direction network.Pair, from, to net.Conn) {
+	var delayed sync.WaitGroup
+	defer delayed.Wait()
+	slots := make(chan struct{}, maxDelayedPackets)
 	reader := bufio.NewReaderSize(from, 64<<10)
 	for first := true; ; first = false {
 		payload, err := network.ReadFrame(reader, nil, math.MaxUint32)
@@ -35,11 +36,11 @@ func (m *Mesh) carryPackets(ctx context.Context, direction network.Pair, from, t
 		}
 		frame := network.AppendFrame(nil, payload)
 		if first || len(payload) == 0 {
-			to.Write(frame) // to nobody, if it fails
+			to.Write(frame) // If the receiver is gone, the frame is discarded.
 			continue
 		}
-		fate := m.fate(direction, len(frame))
-		if fate.Lost || fate.Corrupted || m.cut(direction) != nil || m.exceedsMTU(direction, len(frame)) != nil {
+		fate := m.drawDelivery(direction, len(frame))
+		if fate.Lost || fate.Corrupted || m.currentCut(direction) != nil || m.exceedsMTU(direction, len(frame)) != nil {
 			continue
 		}
 		delays := []time.Duration{fate.Delay}
@@ -52,12 +53,12 @@ func (m *Mesh) carryPackets(ctx context.Context, direction network.Pair, from, t
 				continue
 			}
 			select {
-			case room <- struct{}{}:
-				late.Go(func() {
-					if tcp.Rest(ctx, delay) && m.cut(direction) == nil {
+			case slots <- struct{}{}:
+				delayed.Go(func() {
+					if tcp.Rest(ctx, delay) && m.currentCut(direction) == nil {
 						to.Write(frame)
 					}
-					<-room
+					<-slots
 				})
 			default:
 			}

@@ -15,44 +15,55 @@ import (
 	"quorumlab/protocols"
 )
 
-// Mesh is the network between some nodes.
+// A Mesh is a TCP proxy between every two nodes of a cluster, whose links can be made to fail. It
+// is safe for concurrent use.
 type Mesh struct {
-	links  protocols.LinkKind
-	ctx    context.Context // ends with the mesh
-	cancel context.CancelFunc
-	all    sync.WaitGroup
+	kind protocols.LinkKind
+	// ctx is canceled when the mesh is closed.
+	ctx        context.Context
+	cancel     context.CancelFunc
+	goroutines sync.WaitGroup
 
-	mu      sync.Mutex
-	targets map[protocols.NodeID]string
-	ways    map[network.Pair]*way
-	wires   map[*wire]struct{}
+	mu sync.Mutex
+	// targets holds each node's own address, to which the proxy forwards.
+	targets     map[protocols.NodeID]string
+	links       map[network.Pair]*link
+	connections map[*connection]struct{}
 }
 
-// way holds the state of one direction.
-type way struct {
-	address    string        // that the sender dials
-	healed     chan struct{} // closed when the cut ends; nil if there is none
-	flip       bool          // a bit of the next piece
-	conditions network.Conditions
+// link holds the state of one direction between two nodes, which all connections between them
+// share.
+type link struct {
+	// address is the proxy's listener that the sender dials to reach the receiver.
+	address string
+	// healed is closed when the current cut ends. It is nil if the link is not cut.
+	healed chan struct{}
+	// corruptNext is true if one bit of the next chunk is to be flipped.
+	corruptNext bool
+	conditions  network.Conditions
 	// changed, if not nil, is closed when the conditions change.
 	changed chan struct{}
-	free    time.Time // when the link has transmitted all that it has taken
+	// busyUntil is when the link will have transmitted all data that it has accepted.
+	busyUntil time.Time
 }
 
-// wire is one connection from end to end. Its context ends when it is broken, or when one
-// direction is over: data still waiting in the other has no receiver.
-type wire struct {
-	ctx      context.Context
-	cancel   context.CancelFunc
-	dialer   network.Pair // who dialed whom
+// connection is one proxied TCP connection. Its context is canceled when it is reset, or when one
+// of its directions has ended, because the data that waits in the other direction then has no
+// receiver.
+type connection struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+	// pair holds the node that dialed as From, and the node that it wanted to reach as To.
+	pair network.Pair
+	// from is the accepted connection, and to is the one that the proxy dialed.
 	from, to net.Conn
 }
 
-// New opens a listener for each ordered pair of nodes, on the loopback interface, in front
-// of the nodes' own addresses (host:port). Datagram links carry frames of package network;
-// other links carry anything.
+// New returns a mesh in front of the targets, which are the nodes' own addresses (host:port). It
+// opens a loopback listener for each ordered pair of nodes. Datagram links must carry the frames of
+// package network; stream links may carry any bytes.
 func New(links protocols.LinkKind, targets map[protocols.NodeID]string) (*Mesh, error) {
-	m := &Mesh{links: links, targets: map[protocols.NodeID]string{}, ways: map[network.Pair]*way{}, wires: map[*wire]struct{}{}}
+	m := &Mesh{kind: links, targets: map[protocols.NodeID]string{}, links: map[network.Pair]*link{}, connections: map[*connection]struct{}{}}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	for id, address := range targets {
 		if err := m.Add(id, address); err != nil {
@@ -63,18 +74,18 @@ func New(links protocols.LinkKind, targets map[protocols.NodeID]string) (*Mesh, 
 	return m, nil
 }
 
-// Add joins a node, which has an address (host:port), with all others.
+// Add connects one more node, whose own address is given as host:port, with all other nodes.
 func (m *Mesh) Add(id protocols.NodeID, address string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for other, there := range m.targets {
-		for pair, target := range map[network.Pair]string{{From: id, To: other}: there, {From: other, To: id}: address} {
+	for other, otherAddress := range m.targets {
+		for pair, target := range map[network.Pair]string{{From: id, To: other}: otherAddress, {From: other, To: id}: address} {
 			listener, err := net.Listen("tcp", "127.0.0.1:0")
 			if err != nil {
 				return fmt.Errorf("proxy: %w", err)
 			}
-			m.ways[pair] = &way{address: listener.Addr().String()}
-			m.all.Go(func() { m.serve(pair, listener, target) })
+			m.links[pair] = &link{address: listener.Addr().String()}
+			m.goroutines.Go(func() { m.acceptLoop(pair, listener, target) })
 		}
 	}
 	m.targets[id] = address
@@ -84,21 +95,21 @@ func (m *Mesh) Add(id protocols.NodeID, address string) error {
 // Address returns what one node has to dial to reach another, "" if there are no
 // such nodes.
 func (m *Mesh) Address(from, to protocols.NodeID) (address string) {
-	m.change([]network.Pair{{From: from, To: to}}, func(w *way) { address = w.address })
+	m.forEachLink([]network.Pair{{From: from, To: to}}, func(w *link) { address = w.address })
 	return address
 }
 
-// Cut holds up traffic in some directions. Here and below, directions that are not pairs of
-// nodes are ignored.
+// Cut blocks the traffic in the given directions until they are healed. Like the other methods, it
+// ignores a pair that names an unknown node.
 func (m *Mesh) Cut(pairs ...network.Pair) {
 	if len(pairs) > 0 {
-		m.change(pairs, func(w *way) { w.healed = cmp.Or(w.healed, make(chan struct{})) })
+		m.forEachLink(pairs, func(w *link) { w.healed = cmp.Or(w.healed, make(chan struct{})) })
 	}
 }
 
-// Heal ends cuts: those of some directions, or all if none is given.
+// Heal ends the cuts of the given directions, or of all directions if none is given.
 func (m *Mesh) Heal(pairs ...network.Pair) {
-	m.change(pairs, func(w *way) {
+	m.forEachLink(pairs, func(w *link) {
 		if w.healed != nil {
 			close(w.healed)
 		}
@@ -106,10 +117,10 @@ func (m *Mesh) Heal(pairs ...network.Pair) {
 	})
 }
 
-// Set gives some directions, or all if none is given, the conditions of a link. On a stream
-// each piece that is read is a packet, and none overtakes another.
+// Set applies link conditions to the given directions, or to all if none is given. On a stream,
+// each chunk that the proxy reads counts as one packet, and no chunk overtakes another.
 func (m *Mesh) Set(conditions network.Conditions, pairs ...network.Pair) {
-	m.change(pairs, func(w *way) {
+	m.forEachLink(pairs, func(w *link) {
 		if w.changed != nil {
 			close(w.changed)
 		}
@@ -117,14 +128,17 @@ func (m *Mesh) Set(conditions network.Conditions, pairs ...network.Pair) {
 	})
 }
 
-// Corrupt flips one bit of the next piece in each direction.
-func (m *Mesh) Corrupt(pairs ...network.Pair) { m.change(pairs, func(w *way) { w.flip = true }) }
+// Corrupt flips one bit of the next chunk in each of the given directions.
+func (m *Mesh) Corrupt(pairs ...network.Pair) {
+	m.forEachLink(pairs, func(w *link) { w.corruptNext = true })
+}
 
-// change calls a function for some directions, or for all if none is given.
-func (m *Mesh) change(pairs []network.Pair, change func(*way)) {
+// forEachLink calls change, with m.mu held, for the link of each given direction, or for all links
+// if none is given.
+func (m *Mesh) forEachLink(pairs []network.Pair, change func(*link)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for pair, w := range m.ways {
+	for pair, w := range m.links {
 		if len(pairs) == 0 || slices.Contains(pairs, pair) {
 			change(w)
 		}
@@ -136,8 +150,8 @@ func (m *Mesh) change(pairs []network.Pair, change func(*way)) {
 func (m *Mesh) Break(a, b protocols.NodeID) (count int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for w := range m.wires {
-		if w.ctx.Err() == nil && (w.dialer == network.Pair{From: a, To: b} || w.dialer == network.Pair{From: b, To: a}) {
+	for w := range m.connections {
+		if w.ctx.Err() == nil && (w.pair == network.Pair{From: a, To: b} || w.pair == network.Pair{From: b, To: a}) {
 			w.cancel()
 			reset(w.from, w.to)
 			count++
@@ -146,7 +160,7 @@ func (m *Mesh) Break(a, b protocols.NodeID) (count int) {
 	return count
 }
 
-// reset closes connections without the courtesies of TCP: what is in the sockets is lost.
+// reset closes connections with a TCP RST, which discards the data in their socket buffers.
 func reset(conns ...net.Conn) {
 	for _, conn := range conns {
 		conn.(*net.TCPConn).SetLinger(0)
@@ -154,123 +168,128 @@ func reset(conns ...net.Conn) {
 	}
 }
 
-// Close ends the mesh: nothing gets through any more.
+// Close closes all listeners and connections of the mesh, and waits for its goroutines.
 func (m *Mesh) Close() {
 	m.cancel()
-	m.all.Wait()
+	m.goroutines.Wait()
 }
 
-// serve takes the connections of one pair, which lead to a target.
-func (m *Mesh) serve(pair network.Pair, listener net.Listener, target string) {
+// acceptLoop accepts the connections that pair.From dials to reach pair.To, and forwards each to
+// target.
+func (m *Mesh) acceptLoop(pair network.Pair, listener net.Listener, target string) {
 	context.AfterFunc(m.ctx, func() { listener.Close() })
 	for {
 		if conn, err := listener.Accept(); err == nil {
-			m.all.Go(func() { m.join(pair, conn, target) })
-		} else if !tcp.Rest(m.ctx, 10*time.Millisecond) { // out of descriptors, say
+			m.goroutines.Go(func() { m.forward(pair, conn, target) })
+		} else if !tcp.Rest(m.ctx, 10*time.Millisecond) { // The process may be out of file descriptors.
 			return
 		}
 	}
 }
 
-// join dials the target and carries bytes both ways until one end closes.
-func (m *Mesh) join(pair network.Pair, from net.Conn, target string) {
+// forward dials target for an accepted connection, and copies data in both directions until one end
+// closes.
+func (m *Mesh) forward(pair network.Pair, from net.Conn, target string) {
 	dialer := net.Dialer{Timeout: 5 * time.Second}
 	to, err := dialer.DialContext(m.ctx, "tcp", target)
 	if err != nil {
-		reset(from) // as a port where nobody listens
+		reset(from) // The dialer sees a reset, as from a closed port.
 		return
 	}
 	defer context.AfterFunc(m.ctx, func() { reset(from, to) })()
-	w := &wire{dialer: pair, from: from, to: to}
+	w := &connection{pair: pair, from: from, to: to}
 	w.ctx, w.cancel = context.WithCancel(m.ctx)
 	m.mu.Lock()
-	m.wires[w] = struct{}{}
+	m.connections[w] = struct{}{}
 	m.mu.Unlock()
-	carry := m.carryStream
-	if m.links == protocols.Datagram {
-		carry = m.carryPackets
+	carry := m.copyStream
+	if m.kind == protocols.Datagram {
+		carry = m.copyPackets
 	}
 	var both sync.WaitGroup
 	for direction, ends := range map[network.Pair][2]net.Conn{pair: {from, to}, {From: pair.To, To: pair.From}: {to, from}} {
 		both.Go(func() {
 			carry(w.ctx, direction, ends[0], ends[1])
-			ends[1].Close() // the receiver learns of the end after all earlier data
+			ends[1].Close() // The receiver sees the end after all earlier data.
 			w.cancel()
 		})
 	}
 	both.Wait()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	delete(m.wires, w)
+	delete(m.connections, w)
 }
 
-// piece is the data from one read, and its earliest arrival time at the other end. The last
-// has no content: the sender has finished, or is gone.
-type piece struct {
+// chunk is the data of one read from a sender, with the earliest time at which it may be delivered.
+// The last chunk of a connection is empty, and stands for its end.
+type chunk struct {
 	content []byte
 	due     time.Time
 }
 
-// underWay is how many pieces may be in flight in one direction of a wire. Further data
-// waits at the sender.
-const underWay = 256
+// maxChunksInFlight is how many chunks may be in flight in one direction of a connection. Further
+// data waits at the sender.
+const maxChunksInFlight = 256
 
-// carryStream copies one direction until the sender has finished, or is gone. If it is the
-// receiver that is gone, the sender learns of it from the return direction, as over a
-// network: the receiver's earlier data is still on its way.
-func (m *Mesh) carryStream(ctx context.Context, direction network.Pair, from, to net.Conn) {
-	pieces := make(chan piece, underWay)
-	go m.read(direction, from, pieces)
-	for p := range pieces {
-		if m.awaitMTU(ctx, direction, len(p.content)) && m.arrives(ctx, direction, p.due) {
-			to.Write(p.content) // to nobody, if it fails
+// copyStream copies one direction of a connection until the sender closes it. It ignores write
+// errors: as on a real network, the sender learns that the receiver is gone from the opposite
+// direction, after the receiver's earlier data.
+func (m *Mesh) copyStream(ctx context.Context, direction network.Pair, from, to net.Conn) {
+	chunks := make(chan chunk, maxChunksInFlight)
+	go m.readChunks(direction, from, chunks)
+	for p := range chunks {
+		if m.awaitMTU(ctx, direction, len(p.content)) && m.awaitDelivery(ctx, direction, p.due) {
+			to.Write(p.content) // If the receiver is gone, the data is discarded.
 		}
 	}
 }
 
-// read reads from a sender, and draws the fate of each piece.
-func (m *Mesh) read(direction network.Pair, from net.Conn, pieces chan<- piece) {
-	defer close(pieces)
+// readChunks reads from a sender until its connection ends, and sends each chunk to the channel,
+// with a delay and perhaps a corruption drawn from the link's conditions.
+func (m *Mesh) readChunks(direction network.Pair, from net.Conn, chunks chan<- chunk) {
+	defer close(chunks)
 	buffer := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(buffer)
-		fate := m.fate(direction, n)
+		fate := m.drawDelivery(direction, n)
 		if fate.Corrupted {
 			buffer[n/2] ^= 0x10
 		}
-		if pieces <- (piece{slices.Clone(buffer[:n]), time.Now().Add(fate.Delay)}); err != nil {
+		if chunks <- (chunk{slices.Clone(buffer[:n]), time.Now().Add(fate.Delay)}); err != nil {
 			return
 		}
 	}
 }
 
-// fate draws what happens to so many bytes in one direction. The delays include the time that
-// the link is busy.
-func (m *Mesh) fate(direction network.Pair, bytes int) network.Transit {
+// drawDelivery draws the loss, corruption, duplication and delay of a packet of the given size in
+// one direction. The delays include the time for which the link is still busy with earlier packets.
+func (m *Mesh) drawDelivery(direction network.Pair, bytes int) network.Transit {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	w, now := m.ways[direction], time.Now()
-	fate := w.conditions.DrawTransit(chance{}, m.links)
-	if w.flip && bytes > 0 {
-		fate.Corrupted, w.flip = true, false
+	w, now := m.links[direction], time.Now()
+	fate := w.conditions.DrawTransit(unseededSource{}, m.kind)
+	if w.corruptNext && bytes > 0 {
+		fate.Corrupted, w.corruptNext = true, false
 	}
-	busy := max(0, w.free.Sub(now)) + w.conditions.Transmission(uint64(bytes))
-	w.free, fate.Delay, fate.DuplicateDelay = now.Add(busy), fate.Delay+busy, fate.DuplicateDelay+busy
+	busy := max(0, w.busyUntil.Sub(now)) + w.conditions.Transmission(uint64(bytes))
+	w.busyUntil, fate.Delay, fate.DuplicateDelay = now.Add(busy), fate.Delay+busy, fate.DuplicateDelay+busy
 	return fate
 }
 
-// chance draws without a seed: no seed decides when each piece arrives either.
-type chance struct{}
+// unseededSource is a source of random numbers without a seed. A seed would not make the timing of
+// real connections reproducible.
+type unseededSource struct{}
 
-func (chance) Uint64() uint64 { return rand.Uint64() }
+// Uint64 returns a random number.
+func (unseededSource) Uint64() uint64 { return rand.Uint64() }
 
-// arrives waits until a piece is due, and for as long as its direction is cut. It reports
-// false if the context ends meanwhile.
-func (m *Mesh) arrives(ctx context.Context, direction network.Pair, due time.Time) bool {
+// awaitDelivery waits until the time due, and then for as long as the direction is cut. It reports
+// false if ctx is canceled meanwhile.
+func (m *Mesh) awaitDelivery(ctx context.Context, direction network.Pair, due time.Time) bool {
 	if delay := time.Until(due); delay > 0 {
 		tcp.Rest(ctx, delay)
 	}
-	for healed := m.cut(direction); healed != nil && ctx.Err() == nil; healed = m.cut(direction) {
+	for healed := m.currentCut(direction); healed != nil && ctx.Err() == nil; healed = m.currentCut(direction) {
 		select {
 		case <-healed:
 		case <-ctx.Done():
@@ -279,22 +298,23 @@ func (m *Mesh) arrives(ctx context.Context, direction network.Pair, due time.Tim
 	return ctx.Err() == nil
 }
 
-// cut returns a channel that is closed when a direction is healed, nil if it is not cut.
-func (m *Mesh) cut(direction network.Pair) <-chan struct{} {
+// currentCut returns a channel that is closed when the direction is healed, or nil if the direction
+// is not cut.
+func (m *Mesh) currentCut(direction network.Pair) <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.ways[direction].healed
+	return m.links[direction].healed
 }
 
 // packetOverhead is the size in bytes of the headers of IP and TCP.
 const packetOverhead = 40
 
-// exceedsMTU returns nil if so many bytes fit through a direction in one packet. Otherwise it returns
-// a channel that is closed when the conditions of that direction change.
+// exceedsMTU returns nil if a payload of the given size fits into one packet of the direction.
+// Otherwise it returns a channel that is closed when the conditions of that direction change.
 func (m *Mesh) exceedsMTU(direction network.Pair, bytes int) <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	w := m.ways[direction]
+	w := m.links[direction]
 	if w.conditions.MTU == 0 || uint64(bytes+packetOverhead) <= w.conditions.MTU {
 		return nil
 	}
@@ -302,8 +322,8 @@ func (m *Mesh) exceedsMTU(direction network.Pair, bytes int) <-chan struct{} {
 	return w.changed
 }
 
-// awaitMTU holds up a stream for as long as its next piece is too large, as TCP does while it
-// retransmits in vain. It reports false if the context ends meanwhile.
+// awaitMTU blocks for as long as a chunk of the given size exceeds the direction's MTU, as TCP does
+// while it retransmits in vain. It reports false if ctx is canceled meanwhile.
 func (m *Mesh) awaitMTU(ctx context.Context, direction network.Pair, bytes int) bool {
 	for changed := m.exceedsMTU(direction, bytes); changed != nil; changed = m.exceedsMTU(direction, bytes) {
 		select {

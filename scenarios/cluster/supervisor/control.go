@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -13,6 +14,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
@@ -21,55 +23,58 @@ import (
 	"quorumlab/sim"
 )
 
-// Order is what a supervisor is told to do; the zero value asks for its status.
-type Order struct {
-	// Dir is the folder of the cluster that is meant; Send fills it in.
+// A Request asks a supervisor for at most one action. The zero value only asks for its status.
+type Request struct {
+	// Dir is the folder of the intended cluster. Send fills it in.
 	Dir string `json:"dir"`
-	// Fault is to strike, or end.
+	// Fault, if not nil, is to be injected.
 	Fault *sim.Fault `json:"fault,omitempty"`
-	// Named are the explicitly named nodes between which links are cut: if one of them does
-	// not exist, nothing is cut.
+	// Named holds the nodes that the user named for Fault. If one of them does not exist, the fault
+	// is not injected.
 	Named []protocols.NodeID `json:"named,omitempty"`
-	// Add has one more node start.
+	// Add starts one more node.
 	Add bool `json:"add,omitempty"`
-	// Stop is a node to stop gracefully.
+	// Stop, if not 0, is a node to shut down cleanly.
 	Stop protocols.NodeID `json:"stop,omitempty"`
-	// Remove is a node to stop, and to leave out when the cluster is started again.
+	// Remove, if not 0, is a node to shut down and to leave out when the cluster is started again.
 	Remove protocols.NodeID `json:"remove,omitempty"`
 	// Down stops all nodes and the supervisor.
 	Down bool `json:"down,omitempty"`
 }
 
-// Report is the answer to an order: how things are when it has been carried out.
-type Report struct {
+// A Response describes the cluster after a Request has been carried out.
+type Response struct {
+	// Nodes holds the status of each node's process.
 	Nodes []ProcessStatus `json:"nodes"`
-	Cuts  []network.Pair  `json:"cuts"`
-	Error string          `json:"error,omitempty"`
+	// Cuts holds the directions between nodes that are cut.
+	Cuts []network.Pair `json:"cuts"`
+	// Error says why the request failed, or is "".
+	Error string `json:"error,omitempty"`
 }
 
-// carry carries out an order.
-func (s *Supervisor) carry(order Order) error {
-	switch err := cmp.Or(s.check(order.Named...), s.check(order.Stop, order.Remove)); {
+// execute carries out a request.
+func (s *Supervisor) execute(request Request) error {
+	switch err := cmp.Or(s.checkNodesExist(request.Named...), s.checkNodesExist(request.Stop, request.Remove)); {
 	case err != nil:
 		return err
-	case order.Fault != nil:
-		return s.InjectFault(*order.Fault)
-	case order.Add:
-		return s.add()
-	case order.Stop != 0:
-		return s.signal(order.Stop, syscall.SIGTERM)
-	case order.Remove != 0:
-		s.signal(order.Remove, syscall.SIGTERM) // fails if it does not run
-		return s.update(func(l *Layout) { l.Nodes[order.Remove-1].Removed = true })
-	case order.Down: // once that is answered, nothing is written to the folder any more
+	case request.Fault != nil:
+		return s.InjectFault(*request.Fault)
+	case request.Add:
+		return s.addNode()
+	case request.Stop != 0:
+		return s.signal(request.Stop, syscall.SIGTERM)
+	case request.Remove != 0:
+		s.signal(request.Remove, syscall.SIGTERM) // The node may be down already.
+		return s.updateLayout(func(l *Layout) { l.Nodes[request.Remove-1].Removed = true })
+	case request.Down: // Nothing is written to the folder after the response.
 		s.Close()
-		return s.update(func(l *Layout) { l.Control, l.Token = "", "" })
+		return s.updateLayout(func(l *Layout) { l.Control, l.Token = "", "" })
 	}
 	return nil
 }
 
-// Serve takes orders until the context ends or an order says to go down, and then closes
-// the supervisor. Anyone who can read cluster.json can give orders.
+// Serve accepts requests on a loopback port until ctx is canceled or a request has Down set, and
+// then closes the supervisor. Anyone who can read cluster.json can send requests.
 func (s *Supervisor) Serve(ctx context.Context) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -79,28 +84,28 @@ func (s *Supervisor) Serve(ctx context.Context) error {
 	defer down()
 	token := rand.Text()
 	server := &http.Server{ReadHeaderTimeout: 5 * time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var order Order
-		err := json.NewDecoder(io.LimitReader(r.Body, 1<<16)).Decode(&order)
+		var request Request
+		err := json.NewDecoder(io.LimitReader(r.Body, 1<<16)).Decode(&request)
 		allowed := subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+token)) == 1
-		if err != nil || !allowed || !sameFile(order.Dir, s.options.Dir) {
-			http.Error(w, "it supervises another folder, of which that one may be a copy", http.StatusForbidden)
+		if err != nil || !allowed || !sameFile(request.Dir, s.options.Dir) {
+			http.Error(w, "this supervisor manages another folder; the given one may be a copy of it", http.StatusForbidden)
 			return
 		}
-		var report Report
-		if err := s.carry(order); err != nil {
+		var report Response
+		if err := s.execute(request); err != nil {
 			report.Error = err.Error()
 		}
 		report.Nodes, report.Cuts = s.Status(), s.Cuts()
-		if json.NewEncoder(w).Encode(report); order.Down {
+		if json.NewEncoder(w).Encode(report); request.Down {
 			down()
 		}
 	})}
 	go server.Serve(listener)
-	if err = s.update(func(l *Layout) { l.Control, l.Token = listener.Addr().String(), token }); err == nil {
+	if err = s.updateLayout(func(l *Layout) { l.Control, l.Token = listener.Addr().String(), token }); err == nil {
 		<-ctx.Done()
 	}
-	err = errors.Join(err, s.carry(Order{Down: true}))
-	closing, cancel := context.WithTimeout(context.Background(), time.Second) // for the answer under way
+	err = errors.Join(err, s.execute(Request{Down: true}))
+	closing, cancel := context.WithTimeout(context.Background(), time.Second) // The last response may still be in flight.
 	defer cancel()
 	server.Shutdown(closing)
 	return err
@@ -109,17 +114,17 @@ func (s *Supervisor) Serve(ctx context.Context) error {
 // sameFile reports whether two names lead to one file or folder.
 func sameFile(a, b string) bool {
 	one, err := os.Stat(a)
-	other, also := os.Stat(b)
-	return err == nil && also == nil && os.SameFile(one, other)
+	other, otherErr := os.Stat(b)
+	return err == nil && otherErr == nil && os.SameFile(one, other)
 }
 
-// ErrDown says that no supervisor is running for the folder.
+// ErrDown reports that no supervisor is running for a cluster's folder.
 var ErrDown = errors.New("the cluster is down")
 
-// Send gives an order to the supervisor of a folder. The error is ErrDown if there is
-// none.
-func Send(ctx context.Context, dir string, order Order) (Report, error) {
-	var report Report
+// Send sends a request to the supervisor of the cluster in dir, and returns its response. The error
+// matches ErrDown if no supervisor is running.
+func Send(ctx context.Context, dir string, request Request) (Response, error) {
+	var report Response
 	layout, err := ReadLayout(dir)
 	if err != nil {
 		return report, err
@@ -127,19 +132,35 @@ func Send(ctx context.Context, dir string, order Order) (Report, error) {
 	if layout.Control == "" {
 		return report, ErrDown
 	}
-	if order.Dir, err = filepath.Abs(dir); err != nil {
+	if request.Dir, err = filepath.Abs(dir); err != nil {
 		return report, err
 	}
-	body, _ := json.Marshal(order) // it is plain data
-	said, err := fetch(ctx, http.MethodPost, layout.Control, layout.Token, body)
+	body, _ := json.Marshal(request) // A Request is plain data.
+	err = post(ctx, layout.Control, layout.Token, body, &report)
 	if err != nil && ctx.Err() == nil {
 		err = fmt.Errorf("%w (its supervisor does not answer: %w)", ErrDown, err)
-	}
-	if err == nil {
-		err = json.Unmarshal(said, &report)
 	}
 	if report.Error != "" {
 		err = errors.New(report.Error)
 	}
 	return report, err
+}
+
+// post sends a JSON request to a supervisor's control address, and decodes the response into report.
+func post(ctx context.Context, address, token string, body []byte, report *Response) error {
+	httpRequest, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	httpRequest.Header.Set("Authorization", "Bearer "+token)
+	response, err := http.DefaultClient.Do(httpRequest)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
+	if line, _, _ := strings.Cut(string(text), "\n"); response.StatusCode != http.StatusOK {
+		return errors.New(cmp.Or(line, response.Status))
+	}
+	return cmp.Or(err, json.Unmarshal(text, report))
 }

@@ -16,37 +16,37 @@ import (
 
 // This file injects the simulator's faults into real processes.
 
-// ErrImpossible is the error for a fault that cannot strike a real cluster, or not this
-// one. The wrapping error says why.
+// ErrImpossible reports that a fault cannot be injected into real processes, or not into this
+// cluster. The error that wraps it says why.
 var ErrImpossible = errors.New("impossible on real nodes")
 
-// Possible returns why a fault cannot strike a real cluster, nil if it can.
-func Possible(f sim.Fault) error {
+// CheckPossible returns an error that matches ErrImpossible if no real cluster can have the fault.
+func CheckPossible(f sim.Fault) error {
 	switch {
 	case f.Kind == sim.CorruptRecord, f.Kind == sim.CorruptMeta, f.Kind == sim.CorruptSnapshot:
-		return fmt.Errorf("%w: a disk does not rot when told to", ErrImpossible)
+		return fmt.Errorf("%w: the supervisor cannot corrupt a chosen record", ErrImpossible)
 	case f.Kind == sim.EditConfig:
 		return fmt.Errorf("%w: the supervisor does not edit a node's configuration", ErrImpossible)
 	case f.Kind == sim.JumpClock && f.By < 0:
-		return fmt.Errorf("%w: the clock since a machine was booted never goes back", ErrImpossible)
+		return fmt.Errorf("%w: a machine's monotonic clock never goes back", ErrImpossible)
 	}
 	return nil
 }
 
-// InjectFault starts or ends a fault now. A fault sent to a running node lasts until it is
-// ended, even across restarts, as on a simulated node. In a crash the machine's own disk
-// keeps what was given to it, whatever the fault says; see Injector for what is lost. The
-// error is ErrImpossible if it cannot be injected.
+// InjectFault starts or ends a fault now. A slow, hung or full disk, a slow node and a drifting
+// clock outlast restarts, as in a simulation. A crash kills only the process, so the data that it
+// has written survives even without an fsync. The error matches ErrImpossible if the fault cannot
+// be injected.
 func (s *Supervisor) InjectFault(f sim.Fault) error {
-	if err := Possible(f); err != nil {
+	if err := CheckPossible(f); err != nil {
 		return err
 	}
-	if err := s.check(f.Node, f.Peer); err != nil {
+	if err := s.checkNodesExist(f.Node, f.Peer); err != nil {
 		return err
 	}
 	switch f.Kind {
 	case sim.CutLinks, sim.HealLinks, sim.SetLinks, sim.BreakStream:
-		return s.strikeLinks(f)
+		return s.injectLinkFault(f)
 	case sim.CrashNode:
 		return s.signal(f.Node, syscall.SIGKILL)
 	case sim.RestartNode:
@@ -58,23 +58,25 @@ func (s *Supervisor) InjectFault(f sim.Fault) error {
 	case sim.LoseDisk, sim.ExchangeDisks:
 		for _, p := range s.Status() {
 			if (p.ID == f.Node || p.ID == f.Peer) && p.PID != 0 {
-				return fmt.Errorf("node %d runs: it has to be down to get another disk", p.ID)
+				return fmt.Errorf("node %d is running, and must be down to get another disk", p.ID)
 			}
 		}
 		return s.replaceDisk(f)
 	}
-	return s.tell(f)
+	return s.injectInsideNode(f)
 }
 
-// disk returns the folder of a node's disk, and that of its copy.
-func (s *Supervisor) disk(id protocols.NodeID) (disk, copied string) {
-	return filepath.Join(s.folder(id), "data"), filepath.Join(s.folder(id), "data.before")
+// dataDirs returns a node's data folder, and the folder that holds the copy from the node's last
+// start.
+func (s *Supervisor) dataDirs(id protocols.NodeID) (disk, copied string) {
+	return filepath.Join(s.nodeDir(id), "data"), filepath.Join(s.nodeDir(id), "data.before")
 }
 
-// copyDisk copies the disk of a node that is about to start, if it has one.
+// copyDisk copies the data folder of a node that is about to start, if it has one and
+// Options.KeepDiskCopies is set.
 func (s *Supervisor) copyDisk(id protocols.NodeID) error {
-	disk, copied := s.disk(id)
-	if _, err := os.Stat(disk); err != nil || !s.options.Copies {
+	disk, copied := s.dataDirs(id)
+	if _, err := os.Stat(disk); err != nil || !s.options.KeepDiskCopies {
 		return nil
 	}
 	return errors.Join(os.RemoveAll(copied), os.CopyFS(copied, os.DirFS(disk)))
@@ -84,39 +86,40 @@ func (s *Supervisor) copyDisk(id protocols.NodeID) error {
 // the disk as it was when the node last started, however long ago: there is no other copy.
 // When two nodes exchange disks, each gets the other's.
 func (s *Supervisor) replaceDisk(f sim.Fault) error {
-	disk, copied := s.disk(f.Node)
+	disk, copied := s.dataDirs(f.Node)
 	if f.Kind == sim.ExchangeDisks {
-		other, _ := s.disk(f.Peer)
+		other, _ := s.dataDirs(f.Peer)
 		aside := disk + ".aside"
-		return errors.Join(move(disk, aside), move(other, disk), move(aside, other))
+		return errors.Join(renameIfExists(disk, aside), renameIfExists(other, disk), renameIfExists(aside, other))
 	}
 	if err := os.RemoveAll(disk); err != nil || f.By == 0 {
 		return err
 	}
-	return move(copied, disk)
+	return renameIfExists(copied, disk)
 }
 
-// move renames a folder, if there is one: an empty disk has none until a node starts with it.
-func move(from, to string) error {
+// renameIfExists renames a folder, and does nothing if the folder does not exist. A node with an
+// empty disk has no data folder until it starts.
+func renameIfExists(from, to string) error {
 	if err := os.Rename(from, to); !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	return nil
 }
 
-// errDirect says that there is nothing between the nodes.
+// errDirect is the error for a fault of links in a cluster that has no proxy.
 var errDirect = fmt.Errorf("%w: the nodes reach one another directly, and not through a proxy\n"+
 	"  hint: cluster up without --direct", ErrImpossible)
 
-// strikeLinks changes what gets through between the nodes, and how. Pairs that name
-// nonexistent nodes are left out, unless there are no others.
-func (s *Supervisor) strikeLinks(f sim.Fault) error {
+// injectLinkFault cuts, heals or resets the fault's links, or changes their conditions. It ignores
+// pairs that name a nonexistent node, unless the fault has no others.
+func (s *Supervisor) injectLinkFault(f sim.Fault) error {
 	pairs := network.All(len(s.Layout().Nodes))
 	if f.Pairs != nil || f.Kind == sim.CutLinks {
 		pairs = slices.DeleteFunc(pairs, func(p network.Pair) bool { return !slices.Contains(f.Pairs, p) })
 	}
 	if len(pairs) == 0 && len(f.Pairs) > 0 {
-		return s.check(f.Pairs[0].From, f.Pairs[0].To)
+		return s.checkNodesExist(f.Pairs[0].From, f.Pairs[0].To)
 	}
 	if s.options.Direct {
 		return errDirect
@@ -131,9 +134,9 @@ func (s *Supervisor) strikeLinks(f sim.Fault) error {
 		}
 	}
 	switch {
-	case len(f.Pairs) == 0: // they are so already
-	case s.spaces != nil:
-		return s.spaces.strike(f)
+	case len(f.Pairs) == 0: // The links are in that state already.
+	case s.namespaces != nil:
+		return s.namespaces.injectLinkFault(f)
 	case f.Kind == sim.CutLinks:
 		s.mesh.Cut(f.Pairs...)
 	case f.Kind == sim.HealLinks:
@@ -148,24 +151,26 @@ func (s *Supervisor) strikeLinks(f sim.Fault) error {
 	return nil
 }
 
-// tell has a running node inject a fault into itself: see Injector.
-func (s *Supervisor) tell(f sim.Fault) error {
+// injectInsideNode sends a fault to the Injector of its node, if the node is up, and remembers the
+// fault if it outlasts restarts.
+func (s *Supervisor) injectInsideNode(f sim.Fault) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if slices.Contains([]sim.FaultKind{sim.SlowNode, sim.SlowDisk, sim.HangDisk, sim.FillDisk, sim.DriftClock}, f.Kind) { // also after a restart
-		s.lasting = slices.DeleteFunc(s.lasting, func(l sim.Fault) bool { return l.Kind == f.Kind && l.Node == f.Node })
-		s.lasting = append(s.lasting, f)
+	if slices.Contains([]sim.FaultKind{sim.SlowNode, sim.SlowDisk, sim.HangDisk, sim.FillDisk, sim.DriftClock}, f.Kind) { // These outlast a restart.
+		s.persistentFaults = slices.DeleteFunc(s.persistentFaults, func(l sim.Fault) bool { return l.Kind == f.Kind && l.Node == f.Node })
+		s.persistentFaults = append(s.persistentFaults, f)
 	}
-	if p := s.nodes[f.Node]; p.runs() {
-		return p.tell(f)
+	if p := s.nodes[f.Node]; p.isAlive() {
+		return p.sendFault(f)
 	}
 	return nil
 }
 
-func (p *process) tell(f sim.Fault) error {
+// sendFault writes a fault to the standard input of the process, where its Injector reads it.
+func (p *process) sendFault(f sim.Fault) error {
 	err := json.NewEncoder(p.stdin).Encode(f)
 	if errors.Is(err, syscall.EPIPE) || errors.Is(err, os.ErrClosed) {
-		return nil // it has just ended, and nobody suffers
+		return nil // The process has just ended, so the fault has no effect.
 	}
 	return err
 }

@@ -11,20 +11,27 @@ import (
 	"quorumlab/sim"
 )
 
-// Injector injects the faults inside a node's own process that nobody can inject from
-// outside: those of its clock, its disk and its pace. Its methods are for the node's
-// driver and its store.
-//
-// A kill loses a store's unforced writes only while they are in the process's memory: a
-// slow disk holds them there.
+// An Injector runs inside a node's process, and applies the faults that cannot be caused from
+// outside: those of the node's clock, disk and speed. It implements server.FaultInjector. Killing a
+// process loses only the writes that are still in its memory, so a slow disk is imitated by holding
+// writes there.
 type Injector struct {
-	began time.Time
+	// startTime is when the node's clock showed 0.
+	startTime time.Time
 
-	mu            sync.Mutex
-	clock         sim.Clock
-	slow, force   time.Duration // that a step, and a force, take longer
-	full, failing bool
-	traps         []sim.Fault // crashes at a force to come: Count forces to go
+	mu    sync.Mutex
+	clock sim.Clock
+	// stepDelay is added to the duration of each step.
+	stepDelay time.Duration
+	// syncDelay is added to the duration of each fsync.
+	syncDelay time.Duration
+	// diskFull makes every fsync fail with ENOSPC.
+	diskFull bool
+	// syncFails makes every fsync fail with EIO.
+	syncFails bool
+	// pendingCrashes holds the CrashAtSync faults. The Count of each is the number of fsyncs until
+	// the crash.
+	pendingCrashes []sim.Fault
 	// hung is true while no fsync returns.
 	hung bool
 	// resumed is signaled when hung changes.
@@ -33,12 +40,12 @@ type Injector struct {
 
 // NewInjector returns an Injector that does nothing yet.
 func NewInjector() *Injector {
-	i := &Injector{began: time.Now()}
+	i := &Injector{startTime: time.Now()}
 	i.resumed.L = &i.mu
 	return i
 }
 
-// Follow reads faults, one JSON object each, until there are no more.
+// Follow reads faults from r, one JSON object each, and applies them. It returns when r ends.
 func (i *Injector) Follow(r io.Reader) {
 	decoder := json.NewDecoder(r)
 	for f := new(sim.Fault); decoder.Decode(f) == nil; f = new(sim.Fault) {
@@ -47,79 +54,82 @@ func (i *Injector) Follow(r io.Reader) {
 	io.Copy(io.Discard, r)
 }
 
+// injectFault starts or ends one fault.
 func (i *Injector) injectFault(f sim.Fault) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	switch f.Kind {
 	case sim.JumpClock:
-		i.clock.Jump(time.Since(i.began), f.By)
+		i.clock.Jump(time.Since(i.startTime), f.By)
 	case sim.DriftClock:
-		i.clock.SetDrift(time.Since(i.began), f.Drift)
+		i.clock.SetDrift(time.Since(i.startTime), f.Drift)
 	case sim.SlowNode:
-		i.slow = f.By
+		i.stepDelay = f.By
 	case sim.SlowDisk:
-		i.force = f.By
+		i.syncDelay = f.By
 	case sim.HangDisk:
 		i.hung = f.On
 		i.resumed.Broadcast()
 	case sim.FillDisk:
-		i.full = f.On
+		i.diskFull = f.On
 	case sim.FailFsync:
-		i.failing = true
+		i.syncFails = true
 	case sim.CrashAtSync:
-		i.traps = append(i.traps, f)
-	case sim.RestartNode: // of a node that is up: what waits for a force is called off
-		i.traps, i.failing = nil, false
+		i.pendingCrashes = append(i.pendingCrashes, f)
+	case sim.RestartNode: // For a running node this cancels the faults that wait for an fsync.
+		i.pendingCrashes, i.syncFails = nil, false
 	}
 }
 
-// Clock is the node's clock.
+// Clock returns the time that the node's clock shows, including jumps and drift.
 func (i *Injector) Clock() time.Duration {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.clock.Read(time.Since(i.began))
+	return i.clock.Read(time.Since(i.startTime))
 }
 
 // AfterStep waits for the extra time that a slow node's step takes.
 func (i *Injector) AfterStep() {
 	i.mu.Lock()
-	slow := i.slow
+	slow := i.stepDelay
 	i.mu.Unlock()
 	time.Sleep(slow)
 }
 
-// BeforeSync is called when the store is about to write and force what it holds.
+// BeforeSync is called before the log writes and syncs a batch. It sleeps for a slow disk, returns
+// the error of a full or failing disk, and kills the process if a crash is due before this fsync.
 func (i *Injector) BeforeSync() error {
 	i.mu.Lock()
-	force := i.force
+	force := i.syncDelay
 	i.mu.Unlock()
 	time.Sleep(force)
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.spring(true, 1)
+	i.crashIfDue(true, 1)
 	switch {
-	case i.full:
+	case i.diskFull:
 		return syscall.ENOSPC
-	case i.failing:
+	case i.syncFails:
 		return syscall.EIO
 	}
 	return nil
 }
 
-// AfterSync is called when all that was written is forced, before the node learns of it.
+// AfterSync is called after an fsync, before the node learns of it. It kills the process if a crash
+// is due at this point.
 func (i *Injector) AfterSync() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	for at := range i.traps {
-		i.traps[at].Count--
+	for at := range i.pendingCrashes {
+		i.pendingCrashes[at].Count--
 	}
-	i.spring(false, 0)
+	i.crashIfDue(false, 0)
 }
 
-// spring kills the process, as kill -9 does, if it is to die here: before a force is
-// done, or right after it, with so many forces left.
-func (i *Injector) spring(before bool, left uint64) {
-	if slices.ContainsFunc(i.traps, func(f sim.Fault) bool { return f.Before == before && f.Count == left }) {
+// crashIfDue kills the process with SIGKILL if a pending crash has the given number of remaining
+// fsyncs, and is to happen before the fsync if before is true, or after it otherwise.
+func (i *Injector) crashIfDue(before bool, remaining uint64) {
+	if slices.ContainsFunc(i.pendingCrashes, func(f sim.Fault) bool { return f.Before == before && f.Count == remaining }) {
 		syscall.Kill(syscall.Getpid(), syscall.SIGKILL)
 		select {}
 	}

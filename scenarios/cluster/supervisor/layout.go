@@ -1,17 +1,13 @@
 package supervisor
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	cryptorand "crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -19,33 +15,44 @@ import (
 	"strconv"
 	"strings"
 
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 )
 
-// Layout is the content of a folder's cluster.json.
+// Layout holds the addresses of a cluster. It is stored in the cluster's folder, as cluster.json.
 type Layout struct {
-	Schema   int          `json:"schema"`
-	Cluster  string       `json:"cluster"`
-	Protocol string       `json:"protocol"`
-	Nodes    []NodeLayout `json:"nodes"`
-	// Control is where the supervisor takes orders, with Token; both are empty if no
-	// running supervisor does.
+	// Schema is the version of the file's format, 1.
+	Schema int `json:"schema"`
+	// Cluster is the name of the cluster in the nodes' configurations.
+	Cluster string `json:"cluster"`
+	// Protocol is the name of the protocol that the nodes run.
+	Protocol string `json:"protocol"`
+	// Nodes holds the nodes in the order of their IDs, which start at 1.
+	Nodes []NodeLayout `json:"nodes"`
+	// Control is the address at which the supervisor accepts requests, or "" if the cluster is
+	// down.
 	Control string `json:"control,omitempty"`
-	Token   string `json:"token,omitempty"`
+	// Token is the secret that a request to Control must carry.
+	Token string `json:"token,omitempty"`
 }
 
-// NodeLayout holds the addresses of a node. In network namespaces the addresses are not on loopback
-// and need a login, so those that speak HTTP begin with NAME:PASSWORD@.
+// NodeLayout holds the addresses of a node, as host:port. In a network namespace the node is not on
+// loopback and needs a login, so its HTTP addresses begin with NAME:PASSWORD@.
 type NodeLayout struct {
-	ID      protocols.NodeID `json:"id"`
-	Clients string           `json:"clients"`
-	Peers   string           `json:"peers"`
-	Admin   string           `json:"admin"`
-	// Removed: the node is not started with the cluster.
+	// ID is the node's ID.
+	ID protocols.NodeID `json:"id"`
+	// Clients is the address for clients.
+	Clients string `json:"clients"`
+	// Peers is the address for the other nodes.
+	Peers string `json:"peers"`
+	// Admin is the address for operators.
+	Admin string `json:"admin"`
+	// Removed is true if the node is no longer started with the cluster.
 	Removed bool `json:"removed,omitempty"`
 }
 
+// layoutFile is the name of the Layout's file in the cluster's folder.
 const layoutFile = "cluster.json"
 
 // ReadLayout reads the layout of the cluster in a folder.
@@ -60,21 +67,22 @@ func ReadLayout(dir string) (Layout, error) {
 		return l, fmt.Errorf("%s: %w", name, err)
 	}
 	if l.Schema != 1 || len(l.Nodes) == 0 {
-		return l, fmt.Errorf("%s: is not of a version that this program knows", name)
+		return l, fmt.Errorf("%s: the format is not one that this version can read", name)
 	}
 	return l, nil
 }
 
-// update changes the layout, and replaces its file as a whole. That holds a secret.
-func (s *Supervisor) update(change func(*Layout)) error {
+// updateLayout applies a change to the layout, and replaces cluster.json atomically. Only the owner
+// may read the file, because it holds the control token.
+func (s *Supervisor) updateLayout(change func(*Layout)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := s.layout
-	s.layout.Nodes = slices.Clone(before.Nodes) // others may be reading them
+	s.layout.Nodes = slices.Clone(before.Nodes) // Callers of Layout may still be reading the old slice.
 	if change(&s.layout); reflect.DeepEqual(s.layout, before) {
 		return nil
 	}
-	text, _ := json.MarshalIndent(s.layout, "", "  ") // it is plain data
+	text, _ := json.MarshalIndent(s.layout, "", "  ") // A Layout is plain data.
 	name := filepath.Join(s.options.Dir, layoutFile)
 	if err := os.WriteFile(name+".new", append(text, '\n'), 0o600); err != nil {
 		return err
@@ -82,17 +90,17 @@ func (s *Supervisor) update(change func(*Layout)) error {
 	return os.Rename(name+".new", name)
 }
 
-// Doors returns the addresses of all nodes' doors for clients.
-func (l Layout) Doors() []string {
-	var doors []string
+// ClientAddresses returns the client address of each node.
+func (l Layout) ClientAddresses() []string {
+	var addresses []string
 	for _, node := range l.Nodes {
-		doors = append(doors, node.Clients)
+		addresses = append(addresses, node.Clients)
 	}
-	return doors
+	return addresses
 }
 
-// Admins returns the addresses of all nodes for operators.
-func (l Layout) Admins() []string {
+// AdminAddresses returns the admin address of each node.
+func (l Layout) AdminAddresses() []string {
 	var admins []string
 	for _, node := range l.Nodes {
 		admins = append(admins, node.Admin)
@@ -100,87 +108,62 @@ func (l Layout) Admins() []string {
 	return admins
 }
 
-// Ready returns why a node is not serving, nil if all are, except removed ones and those in but.
-func (l Layout) Ready(ctx context.Context, but ...protocols.NodeID) error {
+// CheckReady returns nil if all nodes are ready to serve, and otherwise the reason why one is not.
+// It ignores removed nodes, and those listed in except.
+func (l Layout) CheckReady(ctx context.Context, except ...protocols.NodeID) error {
 	for _, node := range l.Nodes {
-		if node.Removed || slices.Contains(but, node.ID) {
+		if node.Removed || slices.Contains(except, node.ID) {
 			continue
 		}
-		if err := Ready(ctx, node.Admin); err != nil {
+		if err := adminapi.CheckReady(ctx, node.Admin); err != nil {
 			return fmt.Errorf("node %d: %w", node.ID, err)
 		}
 	}
 	return nil
 }
 
-// Ready returns why the node at this operator address is not serving, nil if it is.
-func Ready(ctx context.Context, admin string) error {
-	_, err := fetch(ctx, http.MethodGet, admin+"/readyz", "", nil)
-	return err
-}
+// portReservations holds one otherwise unused listener for each node, for as long as its cluster
+// runs. Other clusters skip the addresses of a node whose reservation is held. Without that, a node
+// that is down might lose its addresses, and its clients might reach another cluster.
+type portReservations []net.Listener
 
-// fetch returns the body of the answer to an HTTP request. If its status is not OK, the error is
-// the first line of that body.
-func fetch(ctx context.Context, method, where, token string, body []byte) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, method, "http://"+where, bytes.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	if token != "" {
-		request.Header.Set("Authorization", "Bearer "+token)
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	said, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
-	if line, _, _ := strings.Cut(string(said), "\n"); response.StatusCode != http.StatusOK {
-		err = errors.New(cmp.Or(line, response.Status))
-	}
-	return said, err
-}
-
-// claims are unused ports, one per node, that a cluster holds for as long as it runs:
-// otherwise a node that is down might find its addresses taken, and its clients might reach
-// another cluster.
-type claims []net.Listener
-
-// take reports whether the addresses of some nodes are free, and if so claims them.
-func (c *claims) take(nodes []NodeLayout) bool {
-	var held claims
+// reserve reserves the addresses of all the given nodes if they are all free, and reports whether
+// it did.
+func (c *portReservations) reserve(nodes []NodeLayout) bool {
+	var reserved portReservations
 	for _, node := range nodes {
-		for _, address := range []string{node.claim(), node.Clients, node.Peers, node.Admin} {
+		for _, address := range []string{node.reservationAddress(), node.Clients, node.Peers, node.Admin} {
 			listener, err := net.Listen("tcp", address)
 			if err != nil {
-				held.close()
+				reserved.close()
 				return false
 			}
-			if address == node.claim() {
-				held = append(held, listener)
+			if address == node.reservationAddress() {
+				reserved = append(reserved, listener)
 			} else {
 				listener.Close()
 			}
 		}
 	}
-	*c = append(*c, held...)
+	*c = append(*c, reserved...)
 	return true
 }
 
-func (c claims) close() {
+// close releases all reservations.
+func (c portReservations) close() {
 	for _, listener := range c {
 		listener.Close()
 	}
 }
 
-// claim is the address that reserves a node's other addresses.
-func (n *NodeLayout) claim() string {
-	host, port := n.door()
+// reservationAddress returns the address whose listener marks the node's other addresses as taken.
+func (n *NodeLayout) reservationAddress() string {
+	host, port := n.clientHostPort()
 	return net.JoinHostPort(host, strconv.Itoa(port+300))
 }
 
-// door returns the parts of the address for clients.
-func (n *NodeLayout) door() (host string, port int) {
+// clientHostPort returns the host and the port of the node's client address.
+func (n *NodeLayout) clientHostPort() (host string, port int) {
 	_, address := splitLogin(n.Clients)
 	host, digits, _ := net.SplitHostPort(address)
 	port, _ = strconv.Atoi(digits)
@@ -202,8 +185,9 @@ func splitLogin(address string) (login, hostAndPort string) {
 	return "", address
 }
 
-// arrange takes over the layout that the folder has, or makes one.
-func (s *Supervisor) arrange() error {
+// loadOrCreateLayout adopts the layout in the cluster's folder if its addresses are free, and
+// otherwise writes a new layout.
+func (s *Supervisor) loadOrCreateLayout() error {
 	o := s.options
 	before, err := ReadLayout(o.Dir)
 	switch {
@@ -212,26 +196,26 @@ func (s *Supervisor) arrange() error {
 		return err
 	case len(before.Nodes) != o.Nodes || before.Protocol != o.Protocol:
 		return fmt.Errorf("%s holds a cluster of %d nodes with %s, not of %d with %s; use another folder, or take its data away", o.Dir, len(before.Nodes), before.Protocol, o.Nodes, o.Protocol)
-	case o.Namespaces || s.claims.take(before.Nodes):
+	case o.Namespaces || s.reservations.reserve(before.Nodes):
 		s.layout = before
 		return nil
 	default:
-		o.Log.Info("the addresses of the last time are taken; there are new ones")
+		o.Log.Info("the cluster's previous addresses are in use, so it gets new ones")
 	}
-	nodes, err := s.place(1, o.Nodes)
+	nodes, err := s.allocateAddresses(1, o.Nodes)
 	if err != nil {
 		return err
 	}
 	for i := range before.Nodes {
 		nodes[i].Removed = before.Nodes[i].Removed
 	}
-	return s.update(func(l *Layout) { *l = Layout{Schema: 1, Cluster: "local", Protocol: o.Protocol, Nodes: nodes} })
+	return s.updateLayout(func(l *Layout) { *l = Layout{Schema: 1, Cluster: "local", Protocol: o.Protocol, Nodes: nodes} })
 }
 
-// firstPort is node 1's client port, if it is free: node K's is K-1 higher; a node's peer
-// port is 100 above that, its operator port 200, and its claim 300. Otherwise the ports
-// start somewhere higher, but below those that systems give to outgoing connections: one of
-// those would soon be taken while a node is down.
+// firstPort is the default client port of node 1; that of node K is K-1 higher. A node's peer port
+// is 100 above its client port, its admin port 200, and its reservation 300. If these ports are
+// taken, a cluster uses higher ones, but stays below the ephemeral range, where an outgoing
+// connection could take the port of a node that is down.
 const firstPort = 4101
 
 // HasDefaultPort reports whether node 1's client address has the port that the README names.
@@ -239,28 +223,28 @@ func HasDefaultPort(address string) bool {
 	return strings.HasSuffix(address, ":"+strconv.Itoa(firstPort))
 }
 
-// place assigns free addresses to count nodes, starting at first: the usual ones, or those
-// next to node 1's, if they are free, so that people can remember them.
-func (s *Supervisor) place(first protocols.NodeID, count int) ([]NodeLayout, error) {
+// allocateAddresses finds and reserves free addresses for count nodes, whose IDs start at first. It
+// prefers the default ports, or those next to node 1's, because people can remember them.
+func (s *Supervisor) allocateAddresses(first protocols.NodeID, count int) ([]NodeLayout, error) {
 	base := firstPort
 	if first > 1 {
-		_, base = s.Layout().Nodes[0].door()
+		_, base = s.Layout().Nodes[0].clientHostPort()
 	}
 	for range 100 {
 		nodes := make([]NodeLayout, count)
 		for i := range nodes {
 			id := first + protocols.NodeID(i)
 			host, port := "127.0.0.1", base+int(id)-1
-			if s.spaces != nil {
+			if s.namespaces != nil {
 				host, port = hostOf(id), base
 			}
 			at := func(offset int) string { return net.JoinHostPort(host, strconv.Itoa(port+offset)) }
 			nodes[i] = NodeLayout{ID: id, Clients: at(0), Peers: at(100), Admin: at(200)}
-			if s.spaces != nil {
+			if s.namespaces != nil {
 				nodes[i].requireLogin("supervisor:"+cryptorand.Text(), !nodeconfig.Znodes(s.options.Protocol))
 			}
 		}
-		if s.spaces != nil || s.claims.take(nodes) {
+		if s.namespaces != nil || s.reservations.reserve(nodes) {
 			return nodes, nil
 		}
 		base = 10_000 + 400*rand.IntN(55)

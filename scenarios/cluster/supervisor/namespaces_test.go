@@ -26,7 +26,7 @@ func TestBreakUp(t *testing.T) {
 		if err := errors.Join(os.WriteFile(ip, []byte(script), 0o755), os.WriteFile(ip+".open", []byte("a connection\n"), 0o644)); err != nil {
 			t.Fatal(err)
 		}
-		if err := breakUp("n1", hostOf(2)); !errors.Is(err, c.want) {
+		if err := resetConnections("n1", hostOf(2)); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", c.name, err, c.want)
 		}
 	}

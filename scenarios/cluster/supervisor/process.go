@@ -1,40 +1,40 @@
 package supervisor
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"syscall"
 
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
 
-// process is a node's. The supervisor's lock guards state and last.
+// process is one operating-system process of a node. Supervisor.mu guards state and exitStatus.
 type process struct {
 	os    *os.Process
 	stdin io.Writer
-	done  chan struct{} // closed when it has ended
-	// state is running, paused, killed or exited; last is what is known of its end.
+	// done is closed when the process has ended.
+	done  chan struct{}
 	state string
-	last  string
+	// exitStatus says how the process ended, once it has.
+	exitStatus string
 }
 
-func (p *process) runs() bool { return p != nil && (p.state == "running" || p.state == "paused") }
+// isAlive reports whether the process is running or paused. The receiver may be nil.
+func (p *process) isAlive() bool { return p != nil && (p.state == Running || p.state == Paused) }
 
-// restart starts a node that is not running. A running node is left alone, except for
-// faults still waiting to strike it.
+// restart starts a new process for a node that is down. For a node that is up, it only cancels the
+// faults that wait for an fsync.
 func (s *Supervisor) restart(id protocols.NodeID) error {
-	if err := s.update(func(l *Layout) { l.Nodes[id-1].Removed = false }); err != nil {
+	if err := s.updateLayout(func(l *Layout) { l.Nodes[id-1].Removed = false }); err != nil {
 		return err
 	}
-	if _, err := os.Stat(filepath.Join(s.folder(id), configFile)); err != nil { // it went with the node's disk
-		if err := s.configure(s.Layout().Nodes[id-1]); err != nil {
+	if _, err := os.Stat(filepath.Join(s.nodeDir(id), configFile)); err != nil { // The node's whole folder was removed.
+		if err := s.writeConfig(s.Layout().Nodes[id-1]); err != nil {
 			return err
 		}
 	}
@@ -43,67 +43,71 @@ func (s *Supervisor) restart(id protocols.NodeID) error {
 	switch p := s.nodes[id]; {
 	case s.closed:
 		return errors.New("the cluster is going down")
-	case p.runs():
-		return p.tell(sim.Fault{Kind: sim.RestartNode, Node: id})
+	case p.isAlive():
+		return p.sendFault(sim.Fault{Kind: sim.RestartNode, Node: id})
 	}
 	log, err := os.OpenFile(s.LogFile(id), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	command := s.command(id)
+	command := s.serveCommand(id)
 	command.Stdout, command.Stderr = log, log
 	stdin, err := command.StdinPipe()
 	if err = errors.Join(err, s.copyDisk(id)); err == nil {
-		err = start(command)
+		err = startProcess(command)
 	}
 	if err != nil {
 		return fmt.Errorf("node %d cannot be started: %w", id, err)
 	}
-	p := &process{os: command.Process, stdin: stdin, done: make(chan struct{}), state: "running"}
+	p := &process{os: command.Process, stdin: stdin, done: make(chan struct{}), state: Running}
 	s.nodes[id] = p
 	s.options.Log.Info("started", "node", id, "pid", p.os.Pid)
-	go s.watch(id, p, command)
-	for _, f := range s.lasting {
+	go s.awaitExit(id, p, command)
+	for _, f := range s.persistentFaults {
 		if f.Node == id && err == nil {
-			err = p.tell(f)
+			err = p.sendFault(f)
 		}
 	}
 	return err
 }
 
-// command returns what is started for a node.
-func (s *Supervisor) command(id protocols.NodeID) *exec.Cmd {
-	words := slices.Concat([]string{s.options.Program}, s.options.Arguments, s.options.Extra(id), []string{"--config", filepath.Join(s.folder(id), configFile)})
-	if s.spaces != nil {
-		words = append([]string{"ip", "netns", "exec", s.spaces.name(id)}, words...)
+// serveCommand returns the command that runs a node.
+func (s *Supervisor) serveCommand(id protocols.NodeID) *exec.Cmd {
+	arguments := []string{s.options.Program, "serve", "--follow-stdin", "--config", filepath.Join(s.nodeDir(id), configFile), "--mutant", s.options.Mutant}
+	if s.options.Trace {
+		arguments = append(arguments, "--trace", filepath.Join(s.nodeDir(id), TraceFileName))
 	}
-	command := exec.Command(words[0], words[1:]...)
-	// The signals of this terminal do not reach it: the supervisor decides when its nodes end.
+	if s.namespaces != nil {
+		arguments = append([]string{"ip", "netns", "exec", s.namespaces.name(id)}, arguments...)
+	}
+	command := exec.Command(arguments[0], arguments[1:]...)
+	// A process group of its own shields the node from the terminal's signals.
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	return command
 }
 
-// watch waits for the end of a process.
-func (s *Supervisor) watch(id protocols.NodeID, p *process, command *exec.Cmd) {
-	command.Wait() // its state says how it ended
+// awaitExit waits until a node's process has ended, and records how it ended.
+func (s *Supervisor) awaitExit(id protocols.NodeID, p *process, command *exec.Cmd) {
+	command.Wait() // ProcessState holds the exit status.
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p.last = command.ProcessState.String(); p.state != "killed" {
-		p.state = "exited"
+	if p.exitStatus = command.ProcessState.String(); p.state != Killed {
+		p.state = Exited
 	}
-	s.options.Log.Info("ended", "node", id, "state", p.state, "how", p.last)
+	s.options.Log.Info("ended", "node", id, "state", p.state, "how", p.exitStatus)
 	close(p.done)
 }
 
-// signal sends a signal to a node that runs. If that ends the node, it waits until it is gone.
+// signal sends a signal to a node that is running or paused. After SIGKILL or SIGTERM it waits
+// until the process has ended.
 func (s *Supervisor) signal(id protocols.NodeID, signal syscall.Signal) (err error) {
 	s.mu.Lock()
 	p := s.nodes[id]
 	switch {
 	case p == nil:
 		err = fmt.Errorf("node %d does not run (not started)", id)
-	case !p.runs():
+	case !p.isAlive():
 		err = fmt.Errorf("node %d does not run (%s)", id, p.state)
 	default:
 		p.signal(signal)
@@ -115,13 +119,55 @@ func (s *Supervisor) signal(id protocols.NodeID, signal syscall.Signal) (err err
 	return err
 }
 
-// signal sends a signal, and notes the state to which it leads. That fails only if the process
-// has just ended by itself.
+// signal sends a signal to the process and updates its state. It does nothing if the process has
+// just ended.
 func (p *process) signal(signal syscall.Signal) {
 	if signal == syscall.SIGTERM {
-		p.os.Signal(syscall.SIGCONT) // if it is paused
+		p.os.Signal(syscall.SIGCONT) // A paused process could not handle SIGTERM.
 	}
 	if p.os.Signal(signal) == nil {
-		p.state = cmp.Or(map[syscall.Signal]string{syscall.SIGKILL: "killed", syscall.SIGSTOP: "paused"}[signal], "running")
+		p.state = stateAfter(signal)
 	}
+}
+
+// InstallProgram links or copies the running executable into dir, and returns the new path. A node
+// may have to be restarted after `go run` has deleted the original.
+func InstallProgram(dir string) (string, error) {
+	self, err := os.Executable()
+	if err = errors.Join(err, os.MkdirAll(dir, 0o755)); err != nil {
+		return "", err
+	}
+	name := filepath.Join(dir, "quorumlab")
+	next := name + ".new"
+	os.Remove(next)
+	defer os.Remove(next) // Rename does nothing if both names are links to one file.
+	if os.Link(self, next) != nil {
+		if err := copyExecutable(self, next); err != nil {
+			return "", err
+		}
+	}
+	return name, os.Rename(next, name)
+}
+
+// copyExecutable copies a file, and makes the copy executable.
+func copyExecutable(from, to string) error {
+	code, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(to, code, 0o755)
+}
+
+// TraceFileName is the name of the trace that a node writes into its folder if Options.Trace is set.
+const TraceFileName = "trace.jsonl"
+
+// stateAfter returns the state of a process that has just received a signal.
+func stateAfter(signal syscall.Signal) string {
+	switch signal {
+	case syscall.SIGKILL:
+		return Killed
+	case syscall.SIGSTOP:
+		return Paused
+	}
+	return Running
 }

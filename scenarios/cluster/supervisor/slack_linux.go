@@ -11,8 +11,8 @@ import (
 // while there are any: that would take a seventh of the node's processor time.
 const timerSlack = 1_000_000
 
-// start starts a node's process, which inherits the thread's timer slack.
-func start(command *exec.Cmd) error {
+// startProcess starts a node's process. On Linux the process gets a timer slack of timerSlack.
+func startProcess(command *exec.Cmd) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	if usual, _, errno := syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_GET_TIMERSLACK, 0, 0); errno == 0 {

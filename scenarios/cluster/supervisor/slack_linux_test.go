@@ -28,7 +28,7 @@ func TestTimerSlackIsInherited(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := start(command); err != nil {
+	if err := startProcess(command); err != nil {
 		t.Skipf("there is no cat: %v", err)
 	}
 	if got := slack(fmt.Sprint(command.Process.Pid)); got != fmt.Sprint(timerSlack) {

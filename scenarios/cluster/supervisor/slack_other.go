@@ -1,8 +1,8 @@
 //go:build !linux
 
-package cluster
+package supervisor
 
 import "os/exec"
 
-// start starts a node's process.
-func start(command *exec.Cmd) error { return command.Start() }
+// startProcess starts a node's process.
+func startProcess(command *exec.Cmd) error { return command.Start() }

@@ -23,65 +23,76 @@ import (
 	"quorumlab/sim"
 )
 
-// Options say what a Supervisor is to run.
+// Options describe the cluster that a Supervisor runs.
 type Options struct {
-	// Dir is the folder of the cluster, absolute.
+	// Dir is the absolute path of the cluster's folder.
 	Dir string
-	// Program is started for each node, with Arguments, those of Extra,
-	// and then --config and the name of its configuration file. It has to exit when its
-	// standard input ends; it reads faults from there: see Injector.
-	Program   string
-	Arguments []string
-	Extra     func(id protocols.NodeID) []string
-	// Namespaces gives each node a network namespace, so that the kernel, not a proxy, cuts
-	// the traffic between them. MissingNamespaces says whether that is possible.
+	// Program is the path of the executable whose command `serve` runs each node.
+	Program string
+	// Trace makes each node record its steps in the file TraceFileName of its folder.
+	Trace bool
+	// Mutant names the known bug with which all nodes run, or is "".
+	Mutant string
+	// Namespaces gives each node a network namespace, so that the kernel, not a proxy, cuts the traffic
+	// between them. CheckNamespaces says whether that is possible.
 	Namespaces bool
-	// Direct has the nodes reach each other directly: nothing can be cut then, and
-	// nothing stands between them.
+	// Direct connects the nodes without a proxy, which is faster but rules out faults of links.
 	Direct bool
-	// Nodes is how many there are; Members are those that vote at first, nil: all.
-	Nodes      int
-	Members    []protocols.NodeID
-	Protocol   string
-	Links      protocols.LinkKind // that the protocol is made for
+	// Nodes is the number of nodes, from 1 to MaxNodes.
+	Nodes int
+	// Members holds the nodes that vote at first. If it is nil, all do.
+	Members []protocols.NodeID
+	// Protocol is the name of the protocol that the nodes run.
+	Protocol string
+	// Links is the kind of link that the protocol is designed for, which the proxy imitates.
+	Links protocols.LinkKind
+	// Parameters holds the protocol's parameters that differ from their defaults.
 	Parameters map[string]string
-	Tick       time.Duration
-	// Secure has the nodes show certificates to one another.
-	Secure bool
-	// Copies has each node's disk copied before the node starts, so that a fault can
-	// restore its old state.
-	Copies bool
-	Log    *slog.Logger
+	// Tick is the unit of the protocol's timeouts.
+	Tick time.Duration
+	// TLS makes the nodes use mutual TLS with each other.
+	TLS bool
+	// KeepDiskCopies makes the supervisor copy each node's disk before the node starts, so that a fault can roll
+	// the disk back.
+	KeepDiskCopies bool
+	// Log receives the start and the end of each process. If it is nil, nothing is logged.
+	Log *slog.Logger
 }
 
 // configFile is the name of a node's configuration in its folder.
 const configFile = "node.yaml"
 
-// MaxNodeID is how many nodes a Supervisor runs at most.
-const NodesMost = 9
+// MaxNodes is the largest number of nodes in a supervised cluster.
+const MaxNodes = 9
 
 // Supervisor runs the nodes of a cluster as processes.
 type Supervisor struct {
 	options Options
 	layout  Layout
-	// Between the nodes is a mesh, or their namespaces, or nothing.
-	mesh    *proxy.Mesh
-	spaces  *namespaces
-	lock    io.Closer
-	claims  claims
-	closing sync.Once
+	// mesh is the proxy between the nodes. It is nil with Options.Direct or Options.Namespaces.
+	mesh *proxy.Mesh
+	// namespaces is set if each node has a network namespace.
+	namespaces *namespaces
+	// folderLock keeps a second supervisor out of the cluster's folder.
+	folderLock io.Closer
+	// reservations keeps other clusters from taking this cluster's ports.
+	reservations portReservations
+	closing      sync.Once
 
-	mu      sync.Mutex
-	nodes   map[protocols.NodeID]*process
-	cuts    map[network.Pair]bool
-	lasting []sim.Fault // that nodes are told of when they start
-	closed  bool
+	mu    sync.Mutex
+	nodes map[protocols.NodeID]*process
+	cuts  map[network.Pair]bool
+	// persistentFaults holds the faults that outlast a restart. They are sent to each new process
+	// of their node.
+	persistentFaults []sim.Fault
+	closed           bool
 }
 
-// Start starts a cluster in a folder: a new one, or the existing one.
+// Start starts the cluster in options.Dir, or a new cluster if the folder has none. It returns once
+// the processes are started, which is before they are ready. The caller must close the Supervisor.
 func Start(options Options) (*Supervisor, error) {
-	if options.Nodes < 1 || options.Nodes > NodesMost {
-		return nil, fmt.Errorf("%d nodes: use 1 to %d", options.Nodes, NodesMost)
+	if options.Nodes < 1 || options.Nodes > MaxNodes {
+		return nil, fmt.Errorf("%d nodes: use 1 to %d", options.Nodes, MaxNodes)
 	}
 	options.Log = cmp.Or(options.Log, slog.New(slog.DiscardHandler))
 	if err := os.MkdirAll(options.Dir, 0o755); err != nil {
@@ -91,63 +102,63 @@ func Start(options Options) (*Supervisor, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s is in use by another supervisor: %w", options.Dir, err)
 	}
-	s := &Supervisor{options: options, lock: lock, nodes: map[protocols.NodeID]*process{}, cuts: map[network.Pair]bool{}}
-	if err := s.begin(); err != nil {
+	s := &Supervisor{options: options, folderLock: lock, nodes: map[protocols.NodeID]*process{}, cuts: map[network.Pair]bool{}}
+	if err := s.setUp(); err != nil {
 		s.Close()
 		return nil, err
 	}
 	return s, nil
 }
 
-// begin sets up what is needed, and starts the nodes.
-func (s *Supervisor) begin() error {
+// setUp creates the network, the layout and the certificates of the cluster, and starts its nodes.
+func (s *Supervisor) setUp() error {
 	var err error
 	if s.options.Namespaces {
-		if s.spaces, err = newNamespaces(s.options.Nodes); err != nil {
+		if s.namespaces, err = newNamespaces(s.options.Nodes); err != nil {
 			return err
 		}
 	} else if !s.options.Direct {
 		links := s.options.Links
-		if s.options.Secure {
-			links = protocols.Stream // nobody can tell one frame from the next
+		if s.options.TLS {
+			links = protocols.Stream // TLS hides the boundaries of the frames from the proxy.
 		}
 		if s.mesh, err = proxy.New(links, nil); err != nil {
 			return err
 		}
 	}
-	if err := s.arrange(); err != nil {
+	if err := s.loadOrCreateLayout(); err != nil {
 		return err
 	}
-	if err := s.certify(); err != nil {
+	if err := s.ensureCertificates(); err != nil {
 		return err
 	}
-	return s.join(s.layout.Nodes)
+	return s.startNodes(s.layout.Nodes)
 }
 
-// add starts one more node, which has yet to become a member. The others have to read their
-// configurations again.
-func (s *Supervisor) add() error {
+// addNode starts one more node, which does not vote yet. The other nodes know it only after they
+// have reloaded their configurations.
+func (s *Supervisor) addNode() error {
 	id := protocols.NodeID(len(s.Layout().Nodes) + 1)
 	switch {
-	case id > NodesMost:
-		return fmt.Errorf("there are %d nodes, and there can be no more", NodesMost)
-	case s.spaces != nil:
+	case id > MaxNodes:
+		return fmt.Errorf("there are %d nodes, and there can be no more", MaxNodes)
+	case s.namespaces != nil:
 		return errors.New("no node can be added to a cluster whose nodes have network namespaces of their own")
 	}
-	added, err := s.place(id, 1)
+	added, err := s.allocateAddresses(id, 1)
 	if err == nil {
-		err = s.update(func(l *Layout) { l.Nodes = append(l.Nodes, added...) })
+		err = s.updateLayout(func(l *Layout) { l.Nodes = append(l.Nodes, added...) })
 	}
 	if err != nil {
 		return err
 	}
-	return s.join(added)
+	return s.startNodes(added)
 }
 
-// join connects nodes that are new in the layout, names them in all configurations, and starts
-// those that have not been removed. A node whose folder cannot be used counts as exited: its disk may
-// not be mounted, and the others can serve without it.
-func (s *Supervisor) join(nodes []NodeLayout) (err error) {
+// startNodes connects the given nodes to the proxy, rewrites the configurations of all nodes, and
+// starts those of the given nodes that are not removed. A node whose folder cannot be used counts
+// as exited, because its disk may not be mounted and the others can serve without it.
+func (s *Supervisor) startNodes(nodes []NodeLayout) (err error) {
 	for _, node := range nodes {
 		if s.mesh != nil {
 			err = errors.Join(err, s.mesh.Add(node.ID, node.Peers))
@@ -157,13 +168,13 @@ func (s *Supervisor) join(nodes []NodeLayout) (err error) {
 		return err
 	}
 	for _, node := range s.Layout().Nodes {
-		failed := s.configure(node)
+		failed := s.writeConfig(node)
 		if failed == nil && slices.Contains(nodes, node) && !node.Removed {
 			failed = s.restart(node.ID)
 		}
 		s.mu.Lock()
-		if failed != nil && !s.nodes[node.ID].runs() {
-			s.nodes[node.ID] = &process{state: "exited", last: failed.Error()}
+		if failed != nil && !s.nodes[node.ID].isAlive() {
+			s.nodes[node.ID] = &process{state: Exited, exitStatus: failed.Error()}
 		} else {
 			err = errors.Join(err, failed)
 		}
@@ -172,39 +183,41 @@ func (s *Supervisor) join(nodes []NodeLayout) (err error) {
 	return err
 }
 
-// folder is where a node has its files.
-func (s *Supervisor) folder(id protocols.NodeID) string {
+// nodeDir returns the folder that holds a node's configuration, data and log.
+func (s *Supervisor) nodeDir(id protocols.NodeID) string {
 	return filepath.Join(s.options.Dir, fmt.Sprintf("n%d", id))
 }
 
-// certify makes an authority and certificates, if they are needed and there are none.
-func (s *Supervisor) certify() error {
-	authorityFile := s.papers(1).Authority
-	if _, err := os.Stat(authorityFile); err == nil || !s.options.Secure {
+// ensureCertificates creates a certificate authority and a certificate for every possible node, if
+// the cluster uses TLS and has none yet.
+func (s *Supervisor) ensureCertificates() error {
+	authorityFile := s.tlsFiles(1).Authority
+	if _, err := os.Stat(authorityFile); err == nil || !s.options.TLS {
 		return nil
 	}
 	authority, err := tcp.NewAuthority(s.layout.Cluster)
 	err = errors.Join(err, os.MkdirAll(filepath.Dir(authorityFile), 0o700))
-	for id := protocols.NodeID(1); id <= NodesMost && err == nil; id++ { // also for those that are added later
+	for id := protocols.NodeID(1); id <= MaxNodes && err == nil; id++ { // Nodes may be added later.
 		certificate, key, failed := authority.Issue(id)
-		err = errors.Join(failed, os.WriteFile(s.papers(id).Certificate, certificate, 0o600), os.WriteFile(s.papers(id).Key, key, 0o600))
+		err = errors.Join(failed, os.WriteFile(s.tlsFiles(id).Certificate, certificate, 0o600), os.WriteFile(s.tlsFiles(id).Key, key, 0o600))
 	}
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(authorityFile, authority.PEM(), 0o600) // last: all is there
+	return os.WriteFile(authorityFile, authority.PEM(), 0o600) // This file comes last, because it marks the set as complete.
 }
 
-// papers returns the files that a node needs for TLS.
-func (s *Supervisor) papers(id protocols.NodeID) *nodeconfig.TLS {
+// tlsFiles returns the names of the files that a node needs for TLS.
+func (s *Supervisor) tlsFiles(id protocols.NodeID) *nodeconfig.TLS {
 	dir := filepath.Join(s.options.Dir, "tls")
 	own := filepath.Join(dir, fmt.Sprintf("n%d", id))
 	return &nodeconfig.TLS{Certificate: own + ".pem", Key: own + ".key", Authority: filepath.Join(dir, "ca.pem")}
 }
 
-// configure writes a node's configuration.
-func (s *Supervisor) configure(node NodeLayout) error {
-	dir := s.folder(node.ID)
+// writeConfig writes a node's configuration file, with the addresses at which that node reaches its
+// peers.
+func (s *Supervisor) writeConfig(node NodeLayout) error {
+	dir := s.nodeDir(node.ID)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
@@ -225,36 +238,37 @@ func (s *Supervisor) configure(node NodeLayout) error {
 		}
 	}
 	if nodeconfig.Znodes(c.Protocol) {
-		c.ZooKeeper.Clients, c.ZooKeeper.PerAddress = clients, -1 // all clients are on this machine
+		c.ZooKeeper.Clients, c.ZooKeeper.PerAddress = clients, -1 // All clients have the same address.
 	}
-	if s.options.Secure {
-		c.TLS = s.papers(node.ID)
+	if s.options.TLS {
+		c.TLS = s.tlsFiles(node.ID)
 	}
 	return c.Write(filepath.Join(dir, configFile))
 }
 
 // LogFile returns the name of a node's log.
-func (s *Supervisor) LogFile(id protocols.NodeID) string { return filepath.Join(s.folder(id), "log") }
+func (s *Supervisor) LogFile(id protocols.NodeID) string { return filepath.Join(s.nodeDir(id), "log") }
 
-// LastLines returns the last lines of a log: an error, and perhaps a hint.
-func LastLines(name string, most int) string {
-	said, err := os.ReadFile(name)
+// LastLines returns the last count lines of a log file, or the text of the error if the file cannot
+// be read.
+func LastLines(name string, count int) string {
+	text, err := os.ReadFile(name)
 	if err != nil {
 		return err.Error()
 	}
-	lines := strings.Split(strings.TrimSpace(string(said)), "\n")
-	return strings.Join(lines[max(0, len(lines)-most):], "\n")
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	return strings.Join(lines[max(0, len(lines)-count):], "\n")
 }
 
-// Layout returns what the cluster is.
+// Layout returns the current layout of the cluster.
 func (s *Supervisor) Layout() Layout {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.layout
 }
 
-// check returns an error for the first of some nodes that does not belong to the cluster.
-func (s *Supervisor) check(ids ...protocols.NodeID) error {
+// checkNodesExist returns an error for the first of the IDs that is above the number of nodes.
+func (s *Supervisor) checkNodesExist(ids ...protocols.NodeID) error {
 	nodes := len(s.Layout().Nodes)
 	for _, id := range ids {
 		if int(id) > nodes {
@@ -264,27 +278,43 @@ func (s *Supervisor) check(ids ...protocols.NodeID) error {
 	return nil
 }
 
-// ProcessStatus is what a Supervisor knows of a node.
+// The values of ProcessStatus.State.
+const (
+	NotStarted = "not started"
+	Running    = "running"
+	Paused     = "paused"
+	// Killed is the state after the supervisor has sent SIGKILL.
+	Killed = "killed"
+	// Exited is the state of a process that has ended for any other reason.
+	Exited = "exited"
+	// Removed is the state of a node that is no longer started with its cluster.
+	Removed = "removed"
+)
+
+// ProcessStatus describes the process of one node.
 type ProcessStatus struct {
-	ID    protocols.NodeID `json:"id"`
-	PID   int              `json:"pid,omitempty"`
-	State string           `json:"state"`
-	// Last is how it ended.
-	Last string `json:"last,omitempty"`
+	// ID is the node's ID.
+	ID protocols.NodeID `json:"id"`
+	// PID is the process ID if the node is running or paused, and 0 otherwise.
+	PID int `json:"pid,omitempty"`
+	// State is one of the constants NotStarted, Running, Paused, Killed, Exited and Removed.
+	State string `json:"state"`
+	// ExitStatus says how the node's last process ended, for example "exit status 1".
+	ExitStatus string `json:"exitStatus,omitempty"`
 }
 
-// Status returns what is known of the nodes, in increasing order.
+// Status returns the status of each node's process, in the order of the nodes' IDs.
 func (s *Supervisor) Status() []ProcessStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var all []ProcessStatus
 	for _, node := range s.layout.Nodes {
-		status := ProcessStatus{ID: node.ID, State: "not started"}
+		status := ProcessStatus{ID: node.ID, State: NotStarted}
 		if node.Removed {
-			status.State = "removed"
+			status.State = Removed
 		} else if p := s.nodes[node.ID]; p != nil {
-			status.State, status.Last = p.state, p.last
-			if p.runs() {
+			status.State, status.ExitStatus = p.state, p.exitStatus
+			if p.isAlive() {
 				status.PID = p.os.Pid
 			}
 		}
@@ -300,26 +330,27 @@ func (s *Supervisor) Cuts() []network.Pair {
 	return slices.DeleteFunc(network.All(len(s.layout.Nodes)), func(p network.Pair) bool { return !s.cuts[p] })
 }
 
-// stopWithin is how long nodes are given to stop gracefully.
-const stopWithin = 10 * time.Second
+// stopTimeout is how long a node gets to shut down after SIGTERM before it is killed.
+const stopTimeout = 10 * time.Second
 
 // Close stops all nodes, gracefully if possible, and shuts down the network between them. A
 // second Close only waits for the first.
 func (s *Supervisor) Close() { s.closing.Do(s.close) }
 
+// close implements Close.
 func (s *Supervisor) close() {
 	s.mu.Lock()
 	s.closed = true
 	var running []*process
 	for _, p := range s.nodes {
-		if p.runs() {
+		if p.isAlive() {
 			running = append(running, p)
 			p.signal(syscall.SIGTERM)
 		}
 	}
 	s.mu.Unlock()
 	for _, p := range running {
-		defer time.AfterFunc(stopWithin, func() { p.os.Kill() }).Stop()
+		defer time.AfterFunc(stopTimeout, func() { p.os.Kill() }).Stop()
 	}
 	for _, p := range running {
 		<-p.done
@@ -327,9 +358,9 @@ func (s *Supervisor) close() {
 	if s.mesh != nil {
 		s.mesh.Close()
 	}
-	if s.spaces != nil {
-		s.spaces.close()
+	if s.namespaces != nil {
+		s.namespaces.close()
 	}
-	s.claims.close()
-	s.lock.Close()
+	s.reservations.close()
+	s.folderLock.Close()
 }

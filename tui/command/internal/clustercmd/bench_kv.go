@@ -127,11 +127,11 @@ func (b *kvBench) measure(ctx context.Context) error {
 	if c, err := locate(b.cluster.dir); len(b.cluster.servers) == 0 && err == nil {
 		current = func() []string { // nodes may be added and removed meanwhile
 			if layout, err := supervisor.ReadLayout(c.dir); err == nil {
-				return layout.Doors()
+				return layout.ClientAddresses()
 			}
 			return servers
 		}
-		supervised, _ := supervisor.Send(ctx, c.dir, supervisor.Order{}) // without an answer, their use of the machine is unknown
+		supervised, _ := supervisor.Send(ctx, c.dir, supervisor.Request{}) // without an answer, their use of the machine is unknown
 		for _, node := range supervised.Nodes {
 			b.load.Processes = append(b.load.Processes, node.PID)
 		}
@@ -202,7 +202,7 @@ func (b *kvBench) run(r *load.Result) kvRun {
 	run := kvRun{
 		Loop: "closed", Rate: b.load.Rate, Seconds: r.Elapsed.Seconds(), Done: r.Done, Failed: r.Failed, Late: r.Late,
 		PerSecond: r.PerSecond(), P50: milliseconds(50), P90: milliseconds(90), P99: milliseconds(99), P999: milliseconds(99.9), Max: milliseconds(100),
-		ProcessorNodes: microseconds(r.Each(r.Service)), ProcessorLoad: microseconds(r.Each(r.Own)), Resident: r.Resident,
+		ProcessorNodes: microseconds(r.PerRequest(r.ServiceCPU)), ProcessorLoad: microseconds(r.PerRequest(r.GeneratorCPU)), Resident: r.Resident,
 	}
 	if b.load.Rate > 0 {
 		run.Loop = "open"

@@ -35,7 +35,7 @@ func newCluster(l *app) *cobra.Command {
 		newClusterUp(l), newClusterSupervise(l), newClusterStatus(l), newClusterDown(l),
 		l.faultVerb(sim.CrashNode, "Kill a node, as kill -9 does", "kill"),
 		l.nodeVerb("stop", "Shut a node down cleanly", "", func(ctx context.Context, c located, id protocols.NodeID) error {
-			return c.send(ctx, supervisor.Order{Stop: id})
+			return c.send(ctx, supervisor.Request{Stop: id})
 		}),
 		l.nodeVerb("restart", "Start a node that was killed or stopped, also with a new disk", restartHelp, restartNode),
 		l.faultVerb(sim.PauseNode, "Pause a node, as SIGSTOP does"),
@@ -50,7 +50,6 @@ func newCluster(l *app) *cobra.Command {
 type clusterFlags struct {
 	supervisor.Options
 	parameters []string
-	trace      bool
 }
 
 func (f *clusterFlags) add(cmd *cobra.Command) {
@@ -59,9 +58,9 @@ func (f *clusterFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Protocol, "protocol", "zookeeper", "the `protocol`: zookeeper serves ZooKeeper's clients, the others of \"list protocols\" HTTP")
 	cmd.Flags().StringArrayVar(&f.parameters, "set", nil, "a `parameter=value` of the protocol; may be repeated")
 	cmd.Flags().DurationVar(&f.Tick, "tick", nodeconfig.DefaultTick, "the unit of the protocol's timeouts")
-	cmd.Flags().BoolVar(&f.trace, "trace", false, "have each node write its trace to DIR/nN/"+NodeTraceName)
+	cmd.Flags().BoolVar(&f.Trace, "trace", false, "have each node write its trace to DIR/nN/"+supervisor.TraceFileName)
 	cmd.Flags().BoolVar(&f.Direct, "direct", false, "connect the nodes directly: faster, but without partitions")
-	cmd.Flags().BoolVar(&f.Secure, "tls", false, "use TLS between the nodes")
+	cmd.Flags().BoolVar(&f.TLS, "tls", false, "use TLS between the nodes")
 }
 
 func dirFlag(cmd *cobra.Command, dir *string) {
@@ -72,7 +71,7 @@ func dirFlag(cmd *cobra.Command, dir *string) {
 func (f *clusterFlags) arguments() []string {
 	arguments := []string{
 		"--dir", f.Dir, "--nodes", strconv.Itoa(f.Nodes), "--protocol", f.Protocol, "--tick", f.Tick.String(),
-		"--tls=" + strconv.FormatBool(f.Secure), "--trace=" + strconv.FormatBool(f.trace),
+		"--tls=" + strconv.FormatBool(f.TLS), "--trace=" + strconv.FormatBool(f.Trace),
 		"--direct=" + strconv.FormatBool(f.Direct),
 	}
 	for _, parameter := range f.parameters {
@@ -84,13 +83,7 @@ func (f *clusterFlags) arguments() []string {
 // options returns what the supervisor is to run, or what is wrong with the flags.
 func (f *clusterFlags) options(l *app) (supervisor.Options, error) {
 	o := f.Options
-	o.Program, o.Arguments, o.Parameters = filepath.Join(o.Dir, cli.ProgramName), []string{"serve", "--follow-stdin"}, map[string]string{}
-	o.Extra = func(id protocols.NodeID) []string {
-		if !f.trace {
-			return nil
-		}
-		return Traced(f.Dir, id)
-	}
+	o.Program, o.Parameters = filepath.Join(o.Dir, cli.ProgramName), map[string]string{}
 	for _, parameter := range f.parameters {
 		name, value, ok := strings.Cut(parameter, "=")
 		if !ok {
@@ -98,8 +91,8 @@ func (f *clusterFlags) options(l *app) (supervisor.Options, error) {
 		}
 		o.Parameters[name] = value
 	}
-	if f.Nodes < 1 || f.Nodes > supervisor.NodesMost {
-		return o, cli.UsageError("", "--nodes %d: use 1 to %d", f.Nodes, supervisor.NodesMost)
+	if f.Nodes < 1 || f.Nodes > supervisor.MaxNodes {
+		return o, cli.UsageError("", "--nodes %d: use 1 to %d", f.Nodes, supervisor.MaxNodes)
 	}
 	if f.Tick < nodeconfig.TickLeast || f.Tick > nodeconfig.TickMost {
 		return o, cli.UsageError("", "--tick %v: use 1ms to 1m", f.Tick)
@@ -215,7 +208,7 @@ func runningVerb(cmd *cobra.Command, do func(ctx context.Context, c located, arg
 }
 
 // send gives an order to the cluster's supervisor.
-func (c located) send(ctx context.Context, order supervisor.Order) error {
+func (c located) send(ctx context.Context, order supervisor.Request) error {
 	_, err := supervisor.Send(ctx, c.dir, order)
 	return err
 }
@@ -226,7 +219,7 @@ func (c located) runs(ctx context.Context) error {
 	if c.isRemote() {
 		return nil
 	}
-	err := c.send(ctx, supervisor.Order{})
+	err := c.send(ctx, supervisor.Request{})
 	if errors.Is(err, supervisor.ErrDown) {
 		err = &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%w\n  hint: quorumlab cluster up --dir %s", err, cli.QuoteArgument(c.dir))}
 	}
@@ -265,7 +258,7 @@ func newClusterDown(l *app) *cobra.Command {
 	return clusterVerb(&cobra.Command{
 		Use: "down", Short: "Shut a cluster down cleanly; its data stays", Args: cli.NoArgs,
 	}, func(ctx context.Context, c located, _ []string) error {
-		err := c.send(ctx, supervisor.Order{Down: true})
+		err := c.send(ctx, supervisor.Request{Down: true})
 		switch {
 		case errors.Is(err, supervisor.ErrDown):
 			l.Hint("the cluster in %s is already down", c.dir)
@@ -275,12 +268,4 @@ func newClusterDown(l *app) *cobra.Command {
 		}
 		return err
 	})
-}
-
-// NodeTraceName is the trace file that a supervised node writes in its folder.
-const NodeTraceName = "trace.jsonl"
-
-// Traced returns the arguments that make a node write a trace into its folder.
-func Traced(dir string, id protocols.NodeID) []string {
-	return []string{"--trace", filepath.Join(dir, fmt.Sprintf("n%d", id), NodeTraceName)}
 }

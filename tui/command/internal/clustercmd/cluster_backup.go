@@ -45,7 +45,7 @@ func newClusterBackup(l *app) *cobra.Command {
 		if old, err := os.Stat(args[0]); err == nil && old.Mode().IsRegular() && old.Size() > 0 && !force {
 			return cli.UsageError("name another file, or replace this one with --force", "%s exists", args[0])
 		}
-		admins := c.Admins()
+		admins := c.AdminAddresses()
 		asked := admins
 		if cmd.Flags().Changed("local") {
 			if local < 1 || local > len(admins) {
@@ -153,7 +153,7 @@ func newClusterRestore(l *app) *cobra.Command {
 		if why := incomplete(first); why != "" {
 			l.Hint("%s", why)
 		}
-		restored, err := adminapi.Restore(ctx, c.Admins(), file)
+		restored, err := adminapi.Restore(ctx, c.AdminAddresses(), file)
 		if err != nil {
 			return failure(err)
 		}

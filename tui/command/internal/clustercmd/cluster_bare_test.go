@@ -22,7 +22,7 @@ func TestEveryProtocolIsServed(t *testing.T) {
 			if got := c.must("kv", "get", "b"); got != "of b" {
 				t.Errorf("b is %q", got)
 			}
-			if code, _, said := c.run("cluster", "remove", "3"); name == "twopc" && (code == 0 || !strings.Contains(said, "has no changes of members")) {
+			if code, _, said := c.run("cluster", "remove", "3"); name == "twopc" && (code == 0 || !strings.Contains(said, "has no membership changes")) {
 				t.Errorf("cluster remove: code %d, %s", code, said)
 			}
 		})

@@ -34,7 +34,7 @@ func newClusterCompare(l *app) *cobra.Command {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		nodes := slices.DeleteFunc(slices.Clone(c.Nodes), func(n supervisor.NodeLayout) bool { return n.Removed })
-		admins := supervisor.Layout{Nodes: nodes}.Admins()
+		admins := supervisor.Layout{Nodes: nodes}.AdminAddresses()
 		marked, err := adminapi.AppendMark(ctx, admins, 5*time.Second)
 		if err != nil {
 			return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}

@@ -20,7 +20,7 @@ import (
 // faultVerb makes the verb of a fault that strikes one node. Aliases are what operators call it.
 func (l *app) faultVerb(kind sim.FaultKind, short string, aliases ...string) *cobra.Command {
 	cmd := l.nodeVerb(string(kind), short, "", func(ctx context.Context, c located, id protocols.NodeID) error {
-		return c.send(ctx, supervisor.Order{Fault: &sim.Fault{Kind: kind, Node: id}})
+		return c.send(ctx, supervisor.Request{Fault: &sim.Fault{Kind: kind, Node: id}})
 	})
 	cmd.Aliases = aliases
 	return cmd
@@ -37,7 +37,7 @@ const startWithin = 3 * time.Second
 
 // restartNode starts a node and waits until it answers; if it refuses to start, the error has its message.
 func restartNode(ctx context.Context, c located, id protocols.NodeID) error {
-	if err := c.send(ctx, supervisor.Order{Fault: &sim.Fault{Kind: sim.RestartNode, Node: id}}); err != nil {
+	if err := c.send(ctx, supervisor.Request{Fault: &sim.Fault{Kind: sim.RestartNode, Node: id}}); err != nil {
 		return err
 	}
 	for limit := time.Now().Add(startWithin); time.Now().Before(limit); time.Sleep(20 * time.Millisecond) {
@@ -67,8 +67,8 @@ func (l *app) nodeVerb(name, short, long string, do func(context.Context, locate
 }
 
 // orderVerb completes a verb that gives an order to the cluster's supervisor.
-func (l *app) orderVerb(cmd *cobra.Command, order func(args []string) (supervisor.Order, error)) *cobra.Command {
-	var wanted supervisor.Order
+func (l *app) orderVerb(cmd *cobra.Command, order func(args []string) (supervisor.Request, error)) *cobra.Command {
+	var wanted supervisor.Request
 	cmd.PreRunE = func(_ *cobra.Command, args []string) (err error) { // wrong words are told first
 		wanted, err = order(args)
 		return err
@@ -109,18 +109,18 @@ func newClusterPartition(l *app) *cobra.Command {
 			"Clients still reach all nodes.",
 		Example: "  quorumlab cluster partition '1,2|3'\n  quorumlab cluster partition 1",
 		Args:    cli.OneArg("the groups"),
-	}, func(args []string) (supervisor.Order, error) {
+	}, func(args []string) (supervisor.Request, error) {
 		var named []protocols.NodeID
 		var groups [][]protocols.NodeID
 		for part := range strings.SplitSeq(args[0], "|") {
 			group, err := nodeNumbers(part, named...)
 			if err != nil {
-				return supervisor.Order{}, err
+				return supervisor.Request{}, err
 			}
 			named, groups = append(named, group...), append(groups, group)
 		}
 		var others []protocols.NodeID
-		for id := protocols.NodeID(1); id <= supervisor.NodesMost; id++ {
+		for id := protocols.NodeID(1); id <= supervisor.MaxNodes; id++ {
 			if !slices.Contains(named, id) {
 				others = append(others, id)
 			}
@@ -129,8 +129,8 @@ func newClusterPartition(l *app) *cobra.Command {
 	})
 }
 
-func cutLinks(pairs []network.Pair, named []protocols.NodeID) supervisor.Order {
-	return supervisor.Order{Fault: &sim.Fault{Kind: sim.CutLinks, Pairs: pairs}, Named: named}
+func cutLinks(pairs []network.Pair, named []protocols.NodeID) supervisor.Request {
+	return supervisor.Request{Fault: &sim.Fault{Kind: sim.CutLinks, Pairs: pairs}, Named: named}
 }
 
 // newClusterCut makes `cluster cut`.
@@ -138,22 +138,22 @@ func newClusterCut(l *app) *cobra.Command {
 	return l.orderVerb(&cobra.Command{
 		Use: "cut A-B...", Short: "Hold up what one node sends to another, in that direction only", Args: cli.MinArgs(1, "a direction such as 1-2"),
 		Example: "  quorumlab cluster cut 1-2 1-3",
-	}, func(args []string) (supervisor.Order, error) {
+	}, func(args []string) (supervisor.Request, error) {
 		const example = "quorumlab cluster cut 1-2 holds up what node 1 sends to node 2"
 		var pairs []network.Pair
 		var named []protocols.NodeID
 		for _, arg := range args {
 			from, to, ok := strings.Cut(arg, "-")
 			if !ok {
-				return supervisor.Order{}, cli.UsageError(example, "%q is not a direction", arg)
+				return supervisor.Request{}, cli.UsageError(example, "%q is not a direction", arg)
 			}
 			a, errFrom := nodeNumber(from)
 			b, errTo := nodeNumber(to)
 			if err := cmp.Or(errFrom, errTo); err != nil {
-				return supervisor.Order{}, err
+				return supervisor.Request{}, err
 			}
 			if a == b {
-				return supervisor.Order{}, cli.UsageError(example, "node %d sends nothing to itself", a)
+				return supervisor.Request{}, cli.UsageError(example, "node %d sends nothing to itself", a)
 			}
 			pairs, named = append(pairs, network.Pair{From: a, To: b}), append(named, a, b)
 		}
@@ -165,7 +165,7 @@ func newClusterCut(l *app) *cobra.Command {
 func newClusterHeal(l *app) *cobra.Command {
 	return l.orderVerb(&cobra.Command{
 		Use: "heal", Short: "End all partitions and cuts", Args: cli.NoArgs,
-	}, func([]string) (supervisor.Order, error) {
-		return supervisor.Order{Fault: &sim.Fault{Kind: sim.HealLinks}}, nil
+	}, func([]string) (supervisor.Request, error) {
+		return supervisor.Request{Fault: &sim.Fault{Kind: sim.HealLinks}}, nil
 	})
 }

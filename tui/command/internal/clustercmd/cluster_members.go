@@ -65,7 +65,7 @@ func newClusterMembers(l *app) *cobra.Command {
 
 // printRemoteMembers prints the members as the first node that answers knows them.
 func (l *app) printRemoteMembers(ctx context.Context, c located) error {
-	status, err := adminapi.GetAnyStatus(ctx, c.Admins())
+	status, err := adminapi.GetAnyStatus(ctx, c.AdminAddresses())
 	if err != nil {
 		return failure(err)
 	}
@@ -75,7 +75,7 @@ func (l *app) printRemoteMembers(ctx context.Context, c located) error {
 
 // transferRemoteLeadership asks each node in turn to hand over, until one of them is the leader.
 func transferRemoteLeadership(ctx context.Context, c located, to protocols.NodeID) (err error) {
-	for _, client := range c.Admins() {
+	for _, client := range c.AdminAddresses() {
 		err = adminapi.TransferLeadership(ctx, client, to)
 		if fault, answered := errors.AsType[*adminapi.Error](err); err == nil || answered && fault.Kind != protocols.NotLeader {
 			break
@@ -91,7 +91,7 @@ const membersWithin = 15 * time.Second
 func reconfigure(ctx context.Context, c located, members []protocols.NodeID) error {
 	ctx, cancel := context.WithTimeout(ctx, membersWithin)
 	defer cancel()
-	err := adminapi.Reconfigure(ctx, c.Admins(), members, adminapi.RetryOptions{})
+	err := adminapi.Reconfigure(ctx, c.AdminAddresses(), members, adminapi.RetryOptions{})
 	unknown := errors.Is(err, tcp.ErrUnknown)
 	if fault, told := errors.AsType[*adminapi.Error](err); unknown || told && fault.IsOutcomeUnknown() {
 		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New("no node confirms that the members have changed\n  hint: `quorumlab cluster status` shows who votes as soon as there is a leader")}
@@ -135,7 +135,7 @@ func newClusterAdd(l *app) *cobra.Command {
 			return err
 		}
 		members, leader := before.voters()
-		if err := c.send(ctx, supervisor.Order{Add: true}); err != nil {
+		if err := c.send(ctx, supervisor.Request{Add: true}); err != nil {
 			return failure(err)
 		}
 		if c.Layout, err = supervisor.ReadLayout(c.dir); err != nil {
@@ -181,7 +181,7 @@ func newClusterRemove(l *app) *cobra.Command {
 				return err
 			}
 		}
-		return failure(c.send(ctx, supervisor.Order{Remove: id}))
+		return failure(c.send(ctx, supervisor.Request{Remove: id}))
 	})
 }
 
@@ -244,7 +244,7 @@ func (s *clusterStatus) voters() (members []protocols.NodeID, leader *nodeStatus
 func awaitReady(ctx context.Context, admin string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	return until(ctx, func() error { return supervisor.Ready(ctx, admin) })
+	return until(ctx, func() error { return adminapi.CheckReady(ctx, admin) })
 }
 
 // until retries until there is no error or the context ends.

@@ -61,7 +61,7 @@ func statusOf(ctx context.Context, dir string) (clusterStatus, error) {
 		return s, err
 	}
 	s.Protocol = layout.Protocol
-	report, err := supervisor.Send(ctx, dir, supervisor.Order{})
+	report, err := supervisor.Send(ctx, dir, supervisor.Request{})
 	if err != nil && !errors.Is(err, supervisor.ErrDown) {
 		return s, err
 	}
@@ -135,8 +135,8 @@ func (s *clusterStatus) print(w io.Writer, elects bool) {
 			}
 		case node.State == "running":
 			fmt.Fprintf(w, "  says nothing  %s  pid %d", node.Clients, node.PID)
-		case node.Last != "":
-			fmt.Fprintf(w, "  %s", node.Last)
+		case node.ExitStatus != "":
+			fmt.Fprintf(w, "  %s", node.ExitStatus)
 		}
 		fmt.Fprintln(w)
 	}

@@ -166,7 +166,7 @@ func TestClusterUpIsIdempotent(t *testing.T) {
 		t.Errorf("of bytes is told %s", got)
 	}
 	c.must("cluster", "stop", "1")
-	if status := c.status().Nodes[0]; status.State != "exited" || status.Last != "exit status 0" {
+	if status := c.status().Nodes[0]; status.State != "exited" || status.ExitStatus != "exit status 0" {
 		t.Errorf("stopped in good order, it is %+v", status)
 	}
 	c.must("cluster", "restart", "1")

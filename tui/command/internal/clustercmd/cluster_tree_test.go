@@ -34,7 +34,7 @@ func (c *town) keeper(seen int64) *keeper {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	conn, err := net.Dial("tcp", layout.Doors()[0])
+	conn, err := net.Dial("tcp", layout.ClientAddresses()[0])
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -57,7 +57,7 @@ func (l *app) clusterUp(ctx context.Context, flags *clusterFlags, given func(fla
 	if err == nil && !given("protocol") {
 		flags.Protocol = layout.Protocol
 	}
-	if _, err := supervisor.Send(ctx, dir, supervisor.Order{}); err == nil {
+	if _, err := supervisor.Send(ctx, dir, supervisor.Request{}); err == nil {
 		if flags.Nodes != len(layout.Nodes) || flags.Protocol != layout.Protocol {
 			return cli.UsageError("use another folder, or take that cluster down and delete its data",
 				"%s has a cluster of %d nodes of %s, and it is up", dir, len(layout.Nodes), layout.Protocol)
@@ -68,7 +68,7 @@ func (l *app) clusterUp(ctx context.Context, flags *clusterFlags, given func(fla
 	if _, err := flags.options(l); err != nil { // before anything is there
 		return err
 	}
-	program, err := KeepProgram(dir)
+	program, err := supervisor.InstallProgram(dir)
 	if err != nil {
 		return cli.UsageError("name a folder that can be written to; it need not exist", "%v", err)
 	}
@@ -77,33 +77,6 @@ func (l *app) clusterUp(ctx context.Context, flags *clusterFlags, given func(fla
 		return err
 	}
 	return l.awaitCluster(ctx, dir, ended)
-}
-
-// keepProgram copies this program into the cluster's folder: the binary of `go run` is
-// deleted when it returns, and a node may have to be restarted.
-func KeepProgram(dir string) (string, error) {
-	self, err := os.Executable()
-	if err = errors.Join(err, os.MkdirAll(dir, 0o755)); err != nil {
-		return "", err
-	}
-	name := filepath.Join(dir, cli.ProgramName)
-	next := name + ".new"
-	os.Remove(next)
-	defer os.Remove(next) // a rename leaves it if both names are links to one file
-	if os.Link(self, next) != nil {
-		if err := copyProgram(self, next); err != nil {
-			return "", err
-		}
-	}
-	return name, os.Rename(next, name)
-}
-
-func copyProgram(from, to string) error {
-	code, err := os.ReadFile(from)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(to, code, 0o755)
 }
 
 // background starts the supervisor as a process that outlives this one.
@@ -135,7 +108,7 @@ const upWithin, recoversWithin = 60 * time.Second, 10 * time.Second
 // nodeEnded reports how a node exited, with the end of its log.
 func nodeEnded(dir string, node supervisor.ProcessStatus) error {
 	return fmt.Errorf("node %d has ended (%s). Its output:\n%s",
-		node.ID, node.Last, supervisor.LastLines(filepath.Join(dir, fmt.Sprintf("n%d", node.ID), "log"), 10))
+		node.ID, node.ExitStatus, supervisor.LastLines(filepath.Join(dir, fmt.Sprintf("n%d", node.ID), "log"), 10))
 }
 
 // awaitCluster waits until all nodes answer a read.
@@ -144,7 +117,7 @@ func (l *app) awaitCluster(ctx context.Context, dir string, ended <-chan error) 
 	defer cancel()
 	var why error
 	for begun := time.Now(); ; {
-		report, err := supervisor.Send(ctx, dir, supervisor.Order{})
+		report, err := supervisor.Send(ctx, dir, supervisor.Request{})
 		if err == nil {
 			report.Nodes = slices.DeleteFunc(report.Nodes, func(n supervisor.ProcessStatus) bool { return n.State == "removed" })
 			var gone []protocols.NodeID
@@ -157,7 +130,7 @@ func (l *app) awaitCluster(ctx context.Context, dir string, ended <-chan error) 
 			}
 			switch {
 			case len(gone) == len(report.Nodes):
-				supervisor.Send(ctx, dir, supervisor.Order{Down: true})
+				supervisor.Send(ctx, dir, supervisor.Request{Down: true})
 				return failure(said)
 			case 2*len(gone) >= len(report.Nodes): // those that run may have what the others lost
 				return failure(fmt.Errorf("%w\n  hint: the other nodes run, but cannot serve alone. Once the disks are repaired: quorumlab cluster restart N."+
@@ -165,7 +138,7 @@ func (l *app) awaitCluster(ctx context.Context, dir string, ended <-chan error) 
 			}
 			var layout supervisor.Layout
 			if layout, err = supervisor.ReadLayout(dir); err == nil {
-				err = layout.Ready(ctx, gone...)
+				err = layout.CheckReady(ctx, gone...)
 			}
 			if err == nil {
 				if said != nil {

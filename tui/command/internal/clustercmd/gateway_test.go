@@ -28,7 +28,7 @@ func (c *town) doors() []string {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	return layout.Doors()
+	return layout.ClientAddresses()
 }
 
 // do has a command executed there, within some time.

@@ -79,7 +79,7 @@ func (f *kvFlags) addresses(ctx context.Context) ([]string, error) {
 	if !nodeconfig.Znodes(c.Protocol) {
 		return nil, notZooKeeperError(c.Nodes[0].Clients, c.Protocol)
 	}
-	return c.Doors(), c.runs(ctx)
+	return c.ClientAddresses(), c.runs(ctx)
 }
 
 // keyOf returns the key for a name, which may begin with a slash like a path.
@@ -306,9 +306,9 @@ func do[R any](ctx context.Context, f *kvFlags, command protocols.Command) (resu
 		if err := c.runs(ctx); err != nil {
 			return result, err
 		}
-		untyped, err = adminapi.NewCommandClient(c.Doors(), adminapi.RetryOptions{}).Do(ctx, command)
+		untyped, err = adminapi.NewCommandClient(c.ClientAddresses(), adminapi.RetryOptions{}).Do(ctx, command)
 		result, _ = untyped.(R)
-		return result, kvError(ctx, c.Doors(), err)
+		return result, kvError(ctx, c.ClientAddresses(), err)
 	}
 	servers, client, err := f.connect(ctx)
 	if err != nil {

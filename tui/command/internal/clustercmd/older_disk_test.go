@@ -100,7 +100,9 @@ func TestOlderDiskIsNoticedLate(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.must("cluster", "restart", "2")
-			c.must("kv", "put", "x", "precious") // by nodes 2 and 3
+			for range 3 { // Nodes 2 and 3 accept these. The later writes record on disk that the first is committed.
+				c.must("kv", "put", "x", "precious")
+			}
 			c.must("cluster", "crash", "2")
 			c.must("cluster", "crash", "3")
 			if err := errors.Join(os.RemoveAll(disk), os.CopyFS(disk, os.DirFS(older))); err != nil {

@@ -30,7 +30,7 @@ func TestRollingReplacement(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				all := layout.Doors()
+				all := layout.ClientAddresses()
 				doors.Store(&all)
 			}
 			known()
@@ -91,7 +91,7 @@ func TestWritesGoToTheNextLeader(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			client := adminapi.NewCommandClient(layout.Doors()[leader.ID%3:][:1], adminapi.RetryOptions{AttemptTimeout: 40 * time.Second, SingleRound: true})
+			client := adminapi.NewCommandClient(layout.ClientAddresses()[leader.ID%3:][:1], adminapi.RetryOptions{AttemptTimeout: 40 * time.Second, SingleRound: true})
 			answer, err := client.Do(t.Context(), kv.Command{Op: kv.Add, Key: "sum", Value: "1"})
 			if sum := c.get("sum"); err != nil || sum != "2" {
 				t.Errorf("%+v, %v, and the sum is %s", answer, err, sum)

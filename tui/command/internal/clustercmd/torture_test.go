@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
@@ -32,13 +33,13 @@ func testTorture(t *testing.T, protocol string) {
 	if jsonErr := json.Unmarshal(out, &r); err != nil || jsonErr != nil {
 		t.Fatalf("%v, %v: %s%s", err, jsonErr, out, said.String())
 	}
-	if len(r.Unplayed) != 1 || !strings.Contains(render.English(r.Unplayed[0]), "clock-jump: impossible on real nodes") {
+	if len(r.Unplayed) != 1 || !strings.Contains(render.English(r.Unplayed[0]), "clock-jump was not injected") {
 		t.Errorf("not played: %q", r.Unplayed)
 	}
 	// What it leaves can be judged and replayed by hand.
 	for _, arguments := range [][]string{
 		{"linearize", "--model", "kv", filepath.Join(dir, "main", "history.jsonl")},
-		{"replay", filepath.Join(dir, "main", "n1", NodeTraceName)},
+		{"replay", filepath.Join(dir, "main", "n1", supervisor.TraceFileName)},
 	} {
 		out, err := exec.Command(cli.ProgramName, arguments...).CombinedOutput()
 		if err != nil || arguments[0] == "replay" && !strings.Contains(string(out), "not judged here: the scenario's other expectations") {
@@ -90,7 +91,7 @@ func TestTracedClusterReplays(t *testing.T) {
 	l.clients.Wait()
 	c.must("cluster", "down")
 	for _, node := range []string{"n1", "n2", "n3"} {
-		name := filepath.Join(c.dir, node, NodeTraceName)
+		name := filepath.Join(c.dir, node, supervisor.TraceFileName)
 		out := c.must("replay", name)
 		if !strings.Contains(out, "with the same effects") {
 			t.Errorf("%s: %s", node, out)

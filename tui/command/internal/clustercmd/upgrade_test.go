@@ -190,7 +190,7 @@ func (c *town) serves() {
 	for limit := time.Now().Add(patience); ; {
 		layout, err := supervisor.ReadLayout(c.dir)
 		if err == nil {
-			err = layout.Ready(c.t.Context())
+			err = layout.CheckReady(c.t.Context())
 		}
 		if err == nil {
 			return
@@ -260,4 +260,13 @@ func TestRollingUpgrade(t *testing.T) {
 			}
 		})
 	}
+}
+
+// copyProgram copies a file, and makes the copy executable.
+func copyProgram(from, to string) error {
+	content, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(to, content, 0o755)
 }

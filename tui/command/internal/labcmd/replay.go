@@ -24,11 +24,11 @@ import (
 	"quorumlab/checker/recorded"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"
-	"quorumlab/tui/command/internal/clustercmd"
 )
 
 // newReplay makes `replay`: a trace is executed again, compared byte by byte,
@@ -205,7 +205,7 @@ type liveLife struct {
 // clusterTraces returns the traces of a cluster's nodes from its folder; none if dir is not
 // a folder.
 func clusterTraces(dir string) []string {
-	names, _ := filepath.Glob(filepath.Join(dir, "n*", clustercmd.NodeTraceName)) // sorted
+	names, _ := filepath.Glob(filepath.Join(dir, "n*", supervisor.TraceFileName)) // sorted
 	return names
 }
 

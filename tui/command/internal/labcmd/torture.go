@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/recorded"
-	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/cluster"
 	"quorumlab/scenarios/cluster/supervisor"
@@ -22,7 +21,6 @@ import (
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/tui/command/internal/cli"
-	"quorumlab/tui/command/internal/clustercmd"
 )
 
 // tortureFlags are the flags of `torture`.
@@ -106,13 +104,13 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 	if err := flags.folder(); err != nil {
 		return err
 	}
-	program, err := clustercmd.KeepProgram(flags.dir)
+	program, err := supervisor.InstallProgram(flags.dir)
 	if err != nil {
 		return err
 	}
-	if why := supervisor.MissingNamespaces(); flags.netns && why != "" {
+	if err := supervisor.CheckNamespaces(); flags.netns && err != nil {
 		flags.netns = false
-		l.Hint("--netns is ignored: %s; a proxy is used", why)
+		l.Hint("--netns is ignored: %v; a proxy is used", err)
 	}
 	play := l.realOptions(&flags, program, written).Stage(ctx)
 	report, ended := l.Run(ctx, scenario, runner.Options{Seed: flags.seed, Stage: func(p runner.Play) (runner.Stage, error) {
@@ -141,17 +139,13 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 
 // realOptions describes the processes that play the runs of a scenario.
 func (l *lab) realOptions(flags *tortureFlags, program string, written []spec.Run) cluster.Options {
-	options := cluster.Options{
-		Dir: flags.dir, Program: program, Arguments: []string{"serve", "--follow-stdin"}, Namespaces: flags.netns,
-		Extra: func(dir string, id protocols.NodeID) []string {
-			return append(clustercmd.Traced(dir, id), "--mutant", flags.mutant)
-		},
-		Judge: func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
+	return cluster.Options{
+		Dir: flags.dir, Program: program, Mutant: flags.mutant, Namespaces: flags.netns,
+		CheckTraces: func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
 			return l.judgeLives(ctx, clusterTraces(dir), watcher)
 		},
-		Written: written,
+		OriginalRuns: written,
 	}
-	return options
 }
 
 // playable returns the runs that are to be played, as the flags want them.

@@ -1,0 +1,90 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"quorumlab/network"
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/protocols"
+	"quorumlab/sim"
+)
+
+// A scenario may have application nodes (protocols.Lab.Applications), which use the servers as a
+// coordination service. They are numbered after the servers, and are not part of the supervised cluster.
+
+// A Client sends commands to a cluster. An error that matches tcp.ErrUnknown means that the command
+// may have been executed; after any other error it has had no effect.
+type Client interface {
+	Do(ctx context.Context, command protocols.Command) (protocols.Result, error)
+}
+
+// serverCount returns the number of nodes that are servers. The remaining nodes are applications.
+func (b *backend) serverCount() int {
+	return b.play.Ledger.World.Setup().Servers()
+}
+
+// isApplication reports whether a node is an application rather than a server.
+func (b *backend) isApplication(node protocols.NodeID) bool { return int(node) > b.serverCount() }
+
+// serverParameters returns the run's values for the parameters of the servers' protocol.
+func (b *backend) serverParameters() map[string]string {
+	parameters := map[string]string{}
+	for _, p := range b.play.Service.Parameters { // The parameters of the applications are left out.
+		parameters[p.Name] = b.play.Ledger.World.Setup().Parameters[p.Name]
+	}
+	return parameters
+}
+
+// applyToApplicationLinks applies a change of link conditions to those of the fault's links that
+// involve an application. It returns the fault's other links, which connect two servers.
+func (b *backend) applyToApplicationLinks(f sim.Fault) []network.Pair {
+	pairs := f.Pairs
+	if pairs == nil && f.Kind != sim.CutLinks {
+		pairs = network.All(len(b.play.Run.Cluster.Nodes))
+	}
+	var betweenServers []network.Pair
+	for _, pair := range pairs {
+		switch {
+		case !b.isApplication(pair.From) && !b.isApplication(pair.To):
+			betweenServers = append(betweenServers, pair)
+		case f.Kind == sim.SetLinks:
+			b.clientProxy.Set(f.Conditions, pair)
+		}
+	}
+	return betweenServers
+}
+
+// addressesFor returns the addresses at which a client reaches the nodes that it uses. A client is
+// located at its home node (Client.Place), so it reaches other nodes through the proxy and shares
+// that node's partitions. A client without a home node is never partitioned.
+func (b *backend) addressesFor(c *sim.Client) []string {
+	addresses, contacts := b.supervisor.Layout().ClientAddresses(), c.Contacts
+	if b.isApplication(c.Place) {
+		contacts = nil
+		for i := range addresses {
+			contacts = append(contacts, protocols.NodeID(i+1))
+		}
+	}
+	nodes := slices.Clone(addresses[:0])
+	for _, node := range contacts {
+		address := addresses[node-1]
+		if c.Place != 0 && node != c.Place {
+			address = b.clientProxy.Address(c.Place, node)
+		}
+		nodes = append(nodes, address)
+	}
+	return nodes
+}
+
+// connect returns a client of the nodes with the given client addresses, which closes when ctx is canceled.
+// It speaks ZooKeeper's protocol if the nodes do, and sends raw commands otherwise.
+func (b *backend) connect(ctx context.Context, addresses []string, options adminapi.RetryOptions) Client {
+	if !nodeconfig.Znodes(b.play.Run.Protocol) {
+		return adminapi.NewCommandClient(addresses, options)
+	}
+	client := connectZooKeeper(ctx, addresses, b.play.Ledger.World.Setup().Parameters["reads"] == "local")
+	return timeoutClient{client, cmp.Or(options.AttemptTimeout, startTimeout)}
+}

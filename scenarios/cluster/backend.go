@@ -1,0 +1,471 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"quorumlab/checker/record"
+	"quorumlab/checker/recorded"
+	"quorumlab/checker/verdict"
+	"quorumlab/network"
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/cluster/proxy"
+	"quorumlab/scenarios/cluster/supervisor"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+	"quorumlab/sim/render"
+)
+
+// Options describe the processes on which a scenario's runs are played.
+type Options struct {
+	// Dir is the absolute path of the folder in which each run gets a cluster folder, named after
+	// the run.
+	Dir string
+	// Program is the path of the executable that runs the nodes and the applications.
+	Program string
+	// Mutant names the known bug with which all nodes run, or is "".
+	Mutant string
+	// Namespaces connects the nodes through network namespaces instead of a proxy.
+	Namespaces bool
+	// CheckTraces replays the traces that the nodes recorded in a cluster's folder, and checks the
+	// protocol's invariants on them. It calls watcher with every step.
+	CheckTraces func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error)
+	// OriginalRuns holds the runs as the scenario's author wrote them, before random operations
+	// were added. Clients never skip the operations that these runs list.
+	OriginalRuns []spec.Run
+}
+
+// Stage returns a stage factory for runner.Options. The stages end with the context.
+func (o Options) Stage(ctx context.Context) func(runner.Play) (runner.Stage, error) {
+	return func(play runner.Play) (runner.Stage, error) {
+		return &backend{
+			options: o, play: play, ctx: ctx, dir: filepath.Join(o.Dir, play.Run.Name), expectedExits: map[protocols.NodeID]sim.FaultKind{}, exitCanceledAt: map[protocols.NodeID]time.Time{},
+			adminResults: make(chan sim.ClientStep), diskReplacements: map[protocols.NodeID]int{},
+		}, nil
+	}
+}
+
+// A backend plays one run of a scenario on real processes.
+type backend struct {
+	options Options
+	play    runner.Play
+	ctx     context.Context
+	dir     string
+	// supervisor runs the node processes. It is nil until the first fault is injected.
+	supervisor *supervisor.Supervisor
+	// clientProxy sits between the clients and the nodes, so that a partition also affects the
+	// clients.
+	clientProxy *proxy.Mesh
+	// startTime is the wall-clock time that corresponds to time 0 of the scenario.
+	startTime time.Time
+	clients   clients
+	// applications holds the application processes, which use the servers on their own.
+	applications applications
+	// cutsPending is true if the ledger has cuts or heals that were not yet applied to the real
+	// links.
+	cutsPending bool
+	// expectedExits holds, for each node that is expected to exit by itself, the kind of fault that
+	// will cause that.
+	expectedExits map[protocols.NodeID]sim.FaultKind
+	// exitCanceledAt holds when such a fault was last canceled for a node. The node may exit before
+	// it learns of that.
+	exitCanceledAt map[protocols.NodeID]time.Time
+	// diskReplacements counts how often each node was given an empty disk or an older copy.
+	diskReplacements map[protocols.NodeID]int
+	leader           leaderCache
+	// skipped holds the reasons why parts of the scenario were not played.
+	skipped []i18n.Message
+	// maintenance counts the maintenance operations that were carried out.
+	maintenance maintenanceCounts
+	// adminResults receives the outcome of each request to an admin address.
+	adminResults chan sim.ClientStep
+}
+
+// startTimeout is how long a new cluster may take to become ready.
+const startTimeout = 60 * time.Second
+
+// start starts the cluster and its clients. The run's clock starts once all nodes are ready.
+func (b *backend) start() error {
+	ctx, cancel := context.WithTimeout(b.ctx, startTimeout)
+	defer cancel()
+	for attempt := 1; ; attempt++ {
+		err := b.startNodes(ctx)
+		if err == nil {
+			break
+		}
+		if b.supervisor == nil || attempt == maxStartAttempts || ctx.Err() != nil {
+			return fmt.Errorf("the cluster does not serve: %w", err)
+		}
+		// Another process may have taken an address that was free a moment ago.
+		b.supervisor.Close()
+		if err := os.RemoveAll(b.dir); err != nil {
+			return err
+		}
+	}
+	layout := b.supervisor.Layout()
+	addresses := map[protocols.NodeID]string{}
+	for _, node := range layout.Nodes {
+		addresses[node.ID] = node.Clients
+	}
+	for id := len(addresses) + 1; id <= len(b.play.Run.Cluster.Nodes); id++ {
+		addresses[protocols.NodeID(id)] = "" // Applications accept no connections.
+	}
+	var err error
+	if b.clientProxy, err = proxy.New(protocols.Stream, addresses); err != nil {
+		return err
+	}
+	if err := b.initialize(ctx, layout.ClientAddresses()); err != nil {
+		return err
+	}
+	b.startTime = time.Now()
+	return b.clients.start(b)
+}
+
+// maxStartAttempts is how often a cluster is started before the run fails.
+const maxStartAttempts = 3
+
+// startNodes starts a cluster in a new folder, and waits until all nodes serve.
+func (b *backend) startNodes(ctx context.Context) error {
+	run := b.play.Run
+	nodes, err := supervisor.Start(supervisor.Options{
+		Dir: b.dir, Program: b.options.Program, Trace: true, Mutant: b.options.Mutant, Namespaces: b.options.Namespaces,
+		Nodes: b.serverCount(), Members: run.Cluster.Members, Protocol: run.Protocol, Links: run.Links.Kind, Tick: run.Cluster.Tick,
+		Parameters: b.serverParameters(), KeepDiskCopies: true,
+	})
+	if err != nil {
+		return err
+	}
+	b.supervisor = nodes
+	for {
+		err := nodes.Layout().CheckReady(ctx)
+		// If a node has exited, the server at its address belongs to someone else.
+		for _, status := range nodes.Status() {
+			if status.State == supervisor.Exited {
+				return fmt.Errorf("node %d has ended. Its output: %s", status.ID, supervisor.LastLines(nodes.LogFile(status.ID), 2))
+			}
+		}
+		if err == nil || !tcp.Rest(ctx, 20*time.Millisecond) {
+			return err
+		}
+	}
+}
+
+// initialize applies the run's initial link conditions, disk latencies and clocks, and writes its
+// initial values through the given client addresses.
+func (b *backend) initialize(ctx context.Context, addresses []string) error {
+	run := b.play.Run
+	for _, pair := range network.All(len(run.Cluster.Nodes)) {
+		fault := sim.Fault{Kind: sim.SetLinks, Pairs: []network.Pair{pair}, Conditions: run.Links.Of(pair.From, pair.To)}
+		if err := b.injectIntoProcesses(fault); err != nil {
+			return err
+		}
+	}
+	for _, node := range run.Cluster.Nodes[:b.serverCount()] {
+		clock := run.Cluster.Clocks[node.Name]
+		for _, fault := range []sim.Fault{
+			{Kind: sim.SlowDisk, By: run.Cluster.Disk.Latency.Typical()},
+			{Kind: sim.JumpClock, By: clock.Skew},
+			{Kind: sim.DriftClock, Drift: clock.Drift},
+		} {
+			fault.Node = node.ID
+			if fault.By == 0 && fault.Drift == 0 {
+				continue
+			}
+			if err := b.injectIntoProcesses(fault); err != nil {
+				return err
+			}
+		}
+	}
+	client := b.connect(ctx, addresses, adminapi.RetryOptions{})
+	for _, write := range record.InitialWrites(run.Initial) {
+		if _, err := client.Do(ctx, kv.Command{Op: kv.Put, Key: write.Key, Value: write.In.Text}); err != nil {
+			return fmt.Errorf("%s cannot be written before the run: %w", write.Key, err)
+		}
+	}
+	return nil
+}
+
+// now returns the time since the run began.
+func (b *backend) now() time.Duration { return time.Since(b.startTime) }
+
+// InjectFault implements runner.Stage.
+func (b *backend) InjectFault(f sim.Fault) error {
+	if b.supervisor == nil {
+		if err := b.start(); err != nil {
+			return err
+		}
+	}
+	if b.isApplication(f.Node) {
+		return b.injectIntoApplication(f)
+	}
+	if f.Kind != sim.RestartNode {
+		if err := b.checkExits(); err != nil { // The target may have exited since the last check.
+			return err
+		}
+	}
+	if err := supervisor.CheckPossible(f); err != nil {
+		b.skip(i18n.New("cluster.skipped.impossible", "Fault", string(f.Kind), "Error", err.Error()))
+		return nil
+	}
+	if f.Kind == sim.CrashAtSync { // The ledger is updated once the process has died.
+		b.expectedExits[f.Node] = f.Kind
+		return b.injectIntoProcesses(f)
+	}
+	older := f.Kind == sim.LoseDisk && f.By > 0
+	if older && !b.reachesAllPeers(f.Node) {
+		b.skip(i18n.New("cluster.skipped.rollback"))
+		return nil
+	}
+	ledger := b.play.Ledger
+	before := ledger.Steps
+	if err := ledger.InjectFault(f); err != nil {
+		return err
+	}
+	if ledger.Steps == before && f.Kind != sim.RestartNode { // A restart also cancels pending faults.
+		return nil // The fault changes nothing.
+	}
+	if f.Kind == sim.LoseDisk {
+		b.diskReplacements[f.Node]++
+	}
+	b.maintenance.countFault(f, ledger.World, ledger.Steps > before)
+	switch f.Kind {
+	case sim.CutLinks, sim.HealLinks:
+		b.cutsPending = true // All cuts of one instant are applied together, so that no message slips through.
+		return nil
+	case sim.FailFsync, sim.LoseDisk:
+		b.expectedExits[f.Node] = f.Kind
+	case sim.FillDisk:
+		if b.expectedExits[f.Node] = f.Kind; !f.On {
+			delete(b.expectedExits, f.Node)
+			b.exitCanceledAt[f.Node] = time.Now()
+		}
+	case sim.RestartNode:
+		if kind := b.expectedExits[f.Node]; kind == sim.CrashAtSync || kind == sim.FailFsync {
+			delete(b.expectedExits, f.Node)
+			b.exitCanceledAt[f.Node] = time.Now()
+		}
+	}
+	if err := b.injectIntoProcesses(f); err != nil || f.Kind != sim.RestartNode && !older {
+		return err
+	}
+	if older {
+		return b.restartAndAwaitPeers(f.Node)
+	}
+	return b.awaitDiskRejection(f.Node)
+}
+
+// awaitDiskRejection waits for the exit of a node that the ledger considers down after a restart,
+// which means that it was started with another node's disk. It returns at once for any other node.
+func (b *backend) awaitDiskRejection(id protocols.NodeID) error {
+	for end := time.Now().Add(faultReactionTimeout); !b.play.Ledger.World.Nodes[id-1].Up && b.supervisor.Status()[id-1].PID != 0; {
+		if time.Now().After(end) {
+			return fmt.Errorf("node %d continues with another node's disk", id)
+		}
+		if !tcp.Rest(b.ctx, 10*time.Millisecond) {
+			return b.ctx.Err()
+		}
+	}
+	return nil
+}
+
+// injectIntoProcesses injects a fault into the node processes or their links. It records the parts
+// of the fault that real processes cannot have as skipped.
+func (b *backend) injectIntoProcesses(f sim.Fault) error {
+	switch c := f.Conditions; {
+	case (f.Kind == sim.CrashNode || f.Kind == sim.CrashAtSync) && f.Torn:
+		b.skip(i18n.New("cluster.skipped.torn-writes"))
+	case f.Kind == sim.CrashNode && f.Power:
+		b.skip(i18n.New("cluster.skipped.power-failure"))
+	case !b.hasDatagramLinks() && (c.Loss > 0 || c.Duplicate > 0 || c.Reorder > 0):
+		b.skip(i18n.New("cluster.skipped.lossy-links"))
+	}
+	if f.Conditions.MTU > 0 && b.options.Namespaces {
+		b.skip(i18n.New("cluster.skipped.mtu"))
+		f.Conditions.MTU = 0
+	}
+	if f.Kind == sim.SetLinks || f.Kind == sim.CutLinks || f.Kind == sim.HealLinks {
+		if f.Pairs = b.applyToApplicationLinks(f); len(f.Pairs) == 0 {
+			return nil
+		}
+	}
+	err := b.supervisor.InjectFault(f)
+	if errors.Is(err, supervisor.ErrImpossible) {
+		b.skip(i18n.New("cluster.skipped.impossible", "Fault", string(f.Kind), "Error", err.Error()))
+		return nil
+	}
+	return err
+}
+
+// hasDatagramLinks reports whether the proxy can lose, duplicate and reorder single messages.
+// Otherwise the links behave like TCP streams.
+func (b *backend) hasDatagramLinks() bool {
+	return b.play.Run.Links.Kind == protocols.Datagram && !b.options.Namespaces
+}
+
+// applyCuts cuts exactly those real links that are cut in the ledger, and heals all others.
+func (b *backend) applyCuts() error {
+	b.cutsPending = false
+	var cut, connected []network.Pair
+	for _, pair := range network.All(len(b.play.Run.Cluster.Nodes)) {
+		if b.play.Ledger.World.Network.Reachable(pair.From, pair.To) {
+			connected = append(connected, pair)
+		} else {
+			cut = append(cut, pair)
+		}
+	}
+	for _, pair := range cut {
+		if !b.hasDatagramLinks() && !slices.Contains(cut, network.Pair{From: pair.To, To: pair.From}) {
+			b.skip(i18n.New("cluster.skipped.one-way-cut"))
+		}
+	}
+	b.clientProxy.Cut(cut...)
+	if err := b.injectIntoProcesses(sim.Fault{Kind: sim.CutLinks, Pairs: cut}); err != nil || connected == nil {
+		return err
+	}
+	b.clientProxy.Heal(connected...)
+	return b.injectIntoProcesses(sim.Fault{Kind: sim.HealLinks, Pairs: connected})
+}
+
+// RunUntil implements runner.Stage.
+func (b *backend) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
+	const pollInterval = 10 * time.Millisecond
+	for b.ctx.Err() == nil {
+		now := b.now()
+		if _, err := b.play.Ledger.RunUntil(min(now, until), nil); err != nil {
+			return false, err
+		}
+		switch err := b.checkExits(); {
+		case err != nil:
+			return false, err
+		case now >= until:
+			return false, nil
+		case b.cutsPending:
+			if err := b.applyCuts(); err != nil {
+				return false, err
+			}
+		}
+		select {
+		case answer := <-b.adminResults:
+			b.maintenance.countAdminResult(answer)
+			b.play.Ledger.Relate(&sim.Step{Time: now, Client: answer, Done: true})
+		default:
+		}
+		if stop() {
+			return true, nil
+		}
+		tcp.Rest(b.ctx, min(until-now, pollInterval))
+	}
+	return false, b.ctx.Err()
+}
+
+// checkExits looks for nodes that have exited by themselves. It records an exit that an injected
+// fault explains as a crash, and returns an error for any other.
+func (b *backend) checkExits() error {
+	for _, status := range b.supervisor.Status() {
+		if status.State != supervisor.Exited || !b.play.Ledger.World.Nodes[status.ID-1].Up {
+			continue
+		}
+		// A fault that was canceled too late explains a kill or a disk error, but never a panic.
+		output := strings.ReplaceAll(supervisor.LastLines(b.supervisor.LogFile(status.ID), 2), "\n", "; ")
+		diedOfFault := status.ExitStatus == "signal: killed" || strings.Contains(output, syscall.EIO.Error()) || strings.Contains(output, syscall.ENOSPC.Error())
+		late := b.expectedExits[status.ID] == "" && diedOfFault && time.Since(b.exitCanceledAt[status.ID]) < faultReactionTimeout
+		if b.expectedExits[status.ID] == "" && !late {
+			return &sim.Failure{
+				Step: b.play.Ledger.Steps, Time: b.play.Ledger.World.Now, Node: b.play.Ledger.World.Setup().Name(status.ID),
+				Deterministic: true, What: fmt.Sprintf("the process has ended (%s). Its output: %s", status.ExitStatus, output),
+			}
+		}
+		err := b.play.Ledger.InjectFault(sim.Fault{Kind: sim.CrashNode, Node: status.ID})
+		if err == nil && late {
+			err = b.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: status.ID})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// faultReactionTimeout is how long a node process may take to react to a fault, or to its
+// cancellation.
+const faultReactionTimeout = 10 * time.Second
+
+// Conclude implements runner.Stage.
+func (b *backend) Conclude(ctx context.Context) (runner.Conclusion, error) {
+	c := runner.Conclusion{Maintenance: render.English(b.maintenance.describe())}
+	for _, reason := range b.skipped {
+		c.Unplayed = append(c.Unplayed, render.English(reason))
+	}
+	if b.supervisor == nil {
+		return c, nil
+	}
+	var ownVerdicts []verdict.Verdict
+	if v := b.checkEphemeralsExpire(ctx); v != nil {
+		ownVerdicts = append(ownVerdicts, *v)
+	}
+	clientSteps, err := b.clients.stop()
+	c.Skipped = int(b.clients.skipped.Load())
+	if compared := b.compareReplicas(ctx); compared.Status == verdict.Vacuous {
+		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: b.play.Run.Name, Expectation: copiesEqual, Reason: render.English(compared.Detail)})
+	} else {
+		ownVerdicts = append(ownVerdicts, compared)
+	}
+	b.supervisor.Close()
+	if b.clientProxy != nil {
+		b.clientProxy.Close()
+	}
+	if b.startTime.IsZero() || ctx.Err() != nil {
+		return c, ctx.Err()
+	}
+	if err != nil {
+		return c, err
+	}
+	for i := range clientSteps {
+		b.play.Ledger.Relate(&clientSteps[i])
+	}
+	report, err := b.options.CheckTraces(ctx, b.dir, b.forwardStep)
+	if err != nil {
+		return c, err
+	}
+	if locks := b.applications.invariants; locks != nil {
+		ownVerdicts = append(ownVerdicts, locks.Verdicts()...)
+	}
+	c.Findings = append(replaceVerdicts(report.Verdicts, ownVerdicts...), report.FsyncVerdict(b.diskReplacements))
+	return c, nil
+}
+
+// forwardStep passes a step from a node's trace to the run's observers, with its time converted to
+// the run's clock.
+func (b *backend) forwardStep(run *recorded.Run, step *sim.Step) {
+	if step.Node == 0 || step.Node > protocols.MaxNodeID { // The step belongs to a client.
+		return
+	}
+	shifted := sim.Step{Time: max(0, step.Time-b.startTime.Sub(run.StartTime())), Node: step.Node, Event: step.Event, Effects: step.Effects, Done: true}
+	b.play.Ledger.Relate(&shifted)
+	b.play.Ledger.World.Nodes[step.Node-1].Node = run.Node(step.Node)
+}
+
+// Conditions implements runner.Stage.
+func (b *backend) Conditions(from, to protocols.NodeID) network.Conditions {
+	return b.play.Ledger.Conditions(from, to)
+}
+
+// skip records why a part of the scenario cannot be played on real processes. Each reason is
+// recorded once.
+func (b *backend) skip(reason i18n.Message) {
+	if !slices.ContainsFunc(b.skipped, reason.Equal) {
+		b.skipped = append(b.skipped, reason)
+	}
+}

@@ -1,0 +1,128 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim"
+)
+
+// compareTimeout is how long the nodes may take to compute their digests. A run may end during an
+// election or a node's recovery, so the comparison is tried several times.
+const (
+	compareTimeout     = 5 * time.Second
+	maxCompareAttempts = 4
+)
+
+// compareReplicas checks that the nodes which the leader reaches hold the same data at the same log
+// position. The verdict is vacuous, with the reason, if the scenario leaves nothing to compare, and
+// unknown if the comparison failed.
+func (b *backend) compareReplicas(ctx context.Context) verdict.Verdict {
+	if !b.play.Service.SupportsReconfigure {
+		return notCompared(verdict.Vacuous, i18n.New("cluster.copies.no-log"))
+	}
+	v := b.compareReplicasOnce(ctx)
+	if v.Status == verdict.Unknown && !b.endsWithQuorum() {
+		return notCompared(verdict.Vacuous, i18n.New("cluster.copies.no-majority"))
+	}
+	for try := 1; try < maxCompareAttempts && v.Status == verdict.Unknown && tcp.Rest(ctx, time.Second); try++ {
+		v = b.compareReplicasOnce(ctx)
+	}
+	return v
+}
+
+// endsWithQuorum reports whether the faults leave some node enough peers to make progress.
+func (b *backend) endsWithQuorum() bool {
+	members := b.play.Run.Cluster.Voters()
+	members = slices.DeleteFunc(slices.Clone(members), b.isApplication)
+	return slices.ContainsFunc(members, func(id protocols.NodeID) bool {
+		group := slices.DeleteFunc(slices.Clone(members), func(peer protocols.NodeID) bool { return !b.canCooperate(id, peer) })
+		return b.play.Service.GuaranteesProgress(b.serverParameters(), members, group)
+	})
+}
+
+// canCooperate reports whether two nodes work, and messages of any size get through between them.
+func (b *backend) canCooperate(x, y protocols.NodeID) bool {
+	ledger := b.play.Ledger
+	works := func(cell *sim.Machine) bool { return cell.Up && !cell.Paused && !cell.Disk.Hung }
+	reaches := func(from, to protocols.NodeID) bool {
+		return from == to || ledger.World.Network.Reachable(from, to) && ledger.Conditions(from, to).MTU == 0
+	}
+	return works(&ledger.World.Nodes[x-1]) && works(&ledger.World.Nodes[y-1]) && reaches(x, y) && reaches(y, x)
+}
+
+// compareReplicasOnce appends a mark to the log, and compares the digests of the nodes that the
+// leader reaches. The verdict is unknown if there is no leader, or if the mark cannot be appended.
+func (b *backend) compareReplicasOnce(ctx context.Context) verdict.Verdict {
+	leader, w := b.Leader(), b.play.Ledger.World
+	if leader == 0 || !b.canCooperate(leader, leader) {
+		return notCompared(verdict.Unknown, i18n.New("cluster.copies.no-leader"))
+	}
+	var admins []string
+	var copies []replicaDigest
+	for _, node := range b.supervisor.Layout().Nodes {
+		if b.canCooperate(leader, node.ID) {
+			admins, copies = append(admins, node.Admin), append(copies, replicaDigest{id: node.ID, name: w.Setup().Name(node.ID)})
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
+	defer cancel()
+	mark, err := adminapi.AppendMark(ctx, admins, time.Second)
+	if err != nil {
+		return notCompared(verdict.Unknown, i18n.New("cluster.copies.no-mark", "Error", err.Error()))
+	}
+	digests, errs := adminapi.GetDigests(ctx, admins, mark)
+	for i := range copies {
+		copies[i].digest, copies[i].err = digests[i], errs[i]
+	}
+	return compareDigests(copies, mark.Members)
+}
+
+// copiesEqual is the name of the property that all replicas hold the same data at the end of a run.
+const copiesEqual = "copies-equal"
+
+// notCompared returns a verdict on copiesEqual that says why the replicas were not compared.
+func notCompared(result verdict.Status, reason i18n.Message) verdict.Verdict {
+	return verdict.Verdict{Property: copiesEqual, Status: result, Detail: reason}
+}
+
+// replicaDigest holds a node's digest, or the error that it returned instead.
+type replicaDigest struct {
+	id     protocols.NodeID
+	name   string
+	digest adminapi.Digest
+	err    error
+}
+
+// compareDigests returns the verdict on whether all digests are equal. The verdict is unknown if
+// they are, but a voting member returned none; a node that was removed need not follow the log.
+func compareDigests(copies []replicaDigest, members []protocols.NodeID) verdict.Verdict {
+	v := verdict.Verdict{Property: copiesEqual, Status: verdict.Holds}
+	var first *replicaDigest
+	for _, c := range copies {
+		switch {
+		case c.err != nil && slices.Contains(members, c.id):
+			v.Status, v.Detail = verdict.Unknown, i18n.New("cluster.copies.no-digest", "Node", c.name, "Error", c.err.Error())
+		case c.err != nil:
+		case first == nil:
+			first = &c
+		case c.digest.SHA256 == first.digest.SHA256:
+			v.Exercised++
+		default:
+			v.Status, v.Exercised = verdict.Violated, v.Exercised+1
+			v.Detail = i18n.New("cluster.copies.differ",
+				"Node", first.name, "Revision", first.digest.Revision, "Peer", c.name, "PeerRevision", c.digest.Revision)
+			return v
+		}
+	}
+	if v.Status == verdict.Holds && v.IsVacuous() {
+		return notCompared(verdict.Vacuous, i18n.New("cluster.copies.single"))
+	}
+	return v
+}
