@@ -41,7 +41,7 @@ func ExampleLab_Worlds() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	worlds, err := lab.Worlds("")
+	worlds, err := lab.ProtocolModels("")
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -83,7 +83,7 @@ func TestWorldsOfStreams(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	worlds, err := lab.Worlds("")
+	worlds, err := lab.ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)
 	}

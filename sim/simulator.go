@@ -200,6 +200,8 @@ type Failure struct {
 	Node          string
 	Deterministic bool   // false: two runs of one step differ
 	What          string // the panic, or the difference
+	// Stack holds the calls that led to a panic, innermost first. It is not part of a trace.
+	Stack []StackFrame
 }
 
 func (f *Failure) Error() string {
@@ -225,7 +227,7 @@ func (s *Simulator) recoverPanic(err *error) {
 	}
 	*err = &Failure{
 		Step: s.step.Number, Time: s.World.Now, Node: s.World.setup.Name(node),
-		Deterministic: true, What: fmt.Sprint(r),
+		Deterministic: true, What: fmt.Sprint(r), Stack: PanicStack(),
 	}
 }
 

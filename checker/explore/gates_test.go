@@ -26,7 +26,7 @@ var worlds = sync.OnceValues(func() ([]explore.Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	return lab.Worlds("")
+	return lab.ProtocolModels("")
 })
 
 // gated lists models with parameters: each model there is, in several ways.

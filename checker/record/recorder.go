@@ -61,7 +61,7 @@ type Recorder struct {
 	// 0 if there has been none, or if that node has crashed.
 	leader     protocols.NodeID
 	leaderTerm uint64
-	// explored is true once EndExploredPrefix has been called.
+	// explored is true once MarkExplored has been called.
 	explored bool
 }
 
@@ -169,15 +169,18 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	}
 }
 
-// EndExploredPrefix tells the recorder that the steps so far were a path of the model checker.
-// Such steps all happen at time 0, so the recorder uses their numbers as the times, in
-// nanoseconds, of the operations so far. That preserves their order for the history checkers.
-func (r *Recorder) EndExploredPrefix() {
+
+// MarkExplored tells the recorder that the steps after the first stepsBefore were a path of the
+// model checker. Such steps all happen at one instant, so the recorder adds a nanosecond per step
+// to the times of their operations. That preserves their order for the history checkers.
+func (r *Recorder) MarkExplored(stepsBefore uint64) {
 	for i, steps := range r.clients.steps {
 		op := &r.clients.history[i]
-		op.Invoke = int64(steps.Invoke)
-		if steps.Return != 0 {
-			op.Return = int64(steps.Return)
+		if steps.Invoke > stepsBefore {
+			op.Invoke += int64(steps.Invoke - stepsBefore)
+		}
+		if steps.Return > stepsBefore {
+			op.Return += int64(steps.Return - stepsBefore)
 		}
 	}
 	r.explored = true

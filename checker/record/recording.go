@@ -60,7 +60,7 @@ type Recording struct {
 	GroundTruth *GroundTruth
 	// SkippedOperations counts the overdue operations that the clients of a real cluster left out.
 	SkippedOperations int
-	// Explored is true if the run began with a path of the model checker, and the simulator
+	// Explored is true if the run includes a path of the model checker, and the simulator
 	// continued it to its end.
 	Explored bool
 }

@@ -61,7 +61,7 @@ func TestRowsExplored(t *testing.T) {
 			continue
 		}
 		explored[[2]string{row.Scenario, row.Run}] = true
-		entry, err := lab.Around(scenario, run, "")
+		entry, err := lab.ScenarioModel(scenario, run, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -90,12 +90,12 @@ func missedAround(t *testing.T, lab *scenarios.Lab, entry *explore.Entry, run *s
 	if err != nil {
 		t.Fatal(err)
 	}
-	judged := lab.JudgeExplored(run, r.Findings)
+	judged := lab.CheckFindings(run, r.Findings)
 	for _, property := range properties {
 		at := slices.IndexFunc(judged, func(v verdict.Verdict) bool { return v.Property == property })
 		why := render.English(judged[at].Detail)
 		if at < len(r.Findings) && r.Findings[at].Verdict == verdict.Vacuous {
-			why = model.(*nodes.Model).Waits(property)
+			why = render.English(model.(*nodes.Model).WhyVacuous(property))
 		}
 		if judged[at].Status != verdict.Violated && why == "" {
 			missed = append(missed, property)

@@ -60,7 +60,7 @@ func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint6
 // a property. Each of sets is a name=value that overrides the protocol's World.
 func Explore(t rapid.TB, protocol protocols.Protocol, sets ...string) *explore.Result {
 	t.Helper()
-	worlds, err := labOf(t, protocol).Worlds("")
+	worlds, err := labOf(t, protocol).ProtocolModels("")
 	must(t, err)
 	model, _, err := worlds[len(worlds)-1].Make(protocols.ParseSettings(strings.Join(sets, " ")))
 	must(t, err)

@@ -21,7 +21,7 @@ func around(t *testing.T, document string, set map[string]string) (*nodes.Model,
 	if err != nil {
 		t.Fatal(err)
 	}
-	entry, err := lab.Around(scenario, &scenario.Runs[0], "")
+	entry, err := lab.ScenarioModel(scenario, &scenario.Runs[0], "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func around(t *testing.T, document string, set map[string]string) (*nodes.Model,
 // exploreAround explores the world around a run, and returns it with what was found.
 func exploreAround(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec.Run) (explore.Model, *explore.Result) {
 	t.Helper()
-	entry, err := lab.Around(scenario, run, "")
+	entry, err := lab.ScenarioModel(scenario, run, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +78,7 @@ func TestAround(t *testing.T) {
 		if !r.Complete() {
 			t.Errorf("%s %s: not all was explored", test.scenario, test.run)
 		}
-		for i, judged := range lab.JudgeExplored(run, r.Findings)[:len(r.Findings)] {
+		for i, judged := range lab.CheckFindings(run, r.Findings)[:len(r.Findings)] {
 			f := &r.Findings[i]
 			if f.Property.AtEnd && judged.AsExpected {
 				continue // TestEndings
@@ -138,7 +138,7 @@ expect: {all: {read-uncommitted: violated, sequential: holds}}
 	}
 	_, r := exploreAround(t, lab, scenario, &scenario.Runs[0])
 	want := map[string]verdict.Status{"read-uncommitted": verdict.Violated, "sequential": verdict.Unknown}
-	for _, v := range lab.JudgeExplored(&scenario.Runs[0], r.Findings) {
+	for _, v := range lab.CheckFindings(&scenario.Runs[0], r.Findings) {
 		if v.Property == property.Linearizable {
 			t.Error("nobody asks anything but transactions on lists, and what was seen is called linearizable")
 		}
@@ -148,43 +148,6 @@ expect: {all: {read-uncommitted: violated, sequential: holds}}
 	}
 	for property, judgement := range want {
 		t.Errorf("%s is not %s", property, judgement)
-	}
-}
-
-// TestCourse: what is due up to an instant happens before exploration begins; what comes
-// later is a bound.
-func TestCourse(t *testing.T) {
-	const document = `
-protocol: zab
-clients: [{retry: all}]
-workload: {script: [{at: 6s, write: x, value: a}, {at: 20s, write: x, value: b}]}
-timeline:
-  - {at: 5s, partition: {isolate: leader}, for: 5s}
-  - {at: 7s, fire: n1, timer: tick}
-  - {at: 12s, crash: leader}
-  - {at: 12s, restart: n1}
-  - {at: 14s, slow: n2, by: 10ms}
-  - {at: 15s, partition: [[n1], [n2, n3]]}
-`
-	for from, want := range map[string]string{
-		"":    "then a leader is elected",
-		"0s":  "every order of booting",
-		"6s":  "then a leader is elected, the leader is cut off, c1 asks",
-		"10s": "then a leader is elected, the leader is cut off, c1 asks, timer tick of n1 runs out, a leader is elected, the cut heals",
-		"14s": "then a leader is elected, the leader is cut off, c1 asks, timer tick of n1 runs out, a leader is elected, the cut heals, a leader is elected, the leader crashes, n1 restarts, a leader is elected",
-	} {
-		set := map[string]string{"from": from}
-		if from == "" {
-			set = nil
-		}
-		model, err := around(t, document, set)
-		if err != nil {
-			t.Errorf("from %s: %v", from, err)
-			continue
-		}
-		if bounds := model.Bounds(); !slices.Contains(bounds, want) {
-			t.Errorf("from %s: want %q, got %q", from, want, bounds)
-		}
 	}
 }
 

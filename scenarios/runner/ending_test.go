@@ -9,7 +9,7 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
@@ -61,7 +61,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 		if err != nil {
 			t.Fatal(err)
 		}
-		entry, err := lab.Around(scenario, run, "")
+		entry, err := lab.ScenarioModel(scenario, run, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -76,7 +76,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 		name := scenario.Name + " " + run.Name + ", " + test.property
 		at := explore.PropertyNamed(model, test.property)
 		if at < 0 {
-			if judged := lab.JudgeExplored(run, r.Findings)[len(r.Findings):]; test.want != "" || !strings.Contains(render.English(judged[0].Detail), "endings=0") {
+			if judged := lab.CheckFindings(run, r.Findings)[len(r.Findings):]; test.want != "" || !strings.Contains(render.English(judged[0].Detail), "endings=0") {
 				t.Errorf("%s is not judged: %+v", name, judged)
 			}
 			continue
@@ -88,7 +88,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 		if f.Path == nil {
 			continue
 		}
-		reason := model.(*nodes.Model).Reason(f.Path, test.property)
+		reason := render.English(model.(*nodes.Model).DescribeViolation(f.Path, test.property))
 		if len(f.Path.Steps) != test.steps || !strings.Contains(reason, test.reason) || !explore.Breaks(model, f.Path, at) {
 			t.Errorf("%s: violated in %d steps, want %d: %s", name, len(f.Path.Steps), test.steps, reason)
 		}
@@ -105,10 +105,10 @@ func TestWhatExplorationLeavesToRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := &scenario.Runs[0]
-	if left := Unplayed(run, "0s"); len(left) != 1 || !strings.Contains(left[0], "pause") {
+	if left := UnexploredFaults(run, "0s"); len(left) != 1 || !left[0].Has("nemesis.omitted.entry") {
 		t.Errorf("not explored: %q", left)
 	}
-	for _, entry := range newCourse(run, protocols.Protocol{}).ending(0, map[protocols.ClientID]int{}).Timeline {
+	for _, entry := range nemesis.PlanSearch(run, 0).Timeline {
 		if restart, ok := entry.Action.(spec.Restart); ok && restart.Node.Node == 1 {
 			t.Error("the database is restarted")
 		}

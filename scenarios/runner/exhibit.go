@@ -99,7 +99,9 @@ func (l *Runner) exploreMutant(
 	if err != nil {
 		return nil, nil, err
 	}
-	entry, err := l.world(protocol, m, wrap)
+	planted := *m
+planted.Wrap = wrap
+	entry, err := l.protocolModel(protocol, planted)
 	if err != nil {
 		return nil, nil, err
 	}

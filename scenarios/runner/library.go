@@ -13,6 +13,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/recipes"
+	"quorumlab/scenarios/internal/search"
 	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 )
@@ -100,7 +101,7 @@ func vocabulary(known catalog.Catalog) spec.Vocabulary {
 	for _, d := range property.All() {
 		v.Properties = append(v.Properties, d.Name)
 	}
-	for _, bound := range bounds() {
+	for _, bound := range search.ScenarioSettings() {
 		v.Bounds = append(v.Bounds, bound.Name)
 	}
 	return v

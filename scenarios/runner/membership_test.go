@@ -341,7 +341,7 @@ func TestHandover(t *testing.T) {
 				t.Errorf("%s: %+v", protocol, v)
 			}
 		}
-		if omitted := Unplayed(&scenario.Runs[0], "7s"); len(omitted) != 1 {
+		if omitted := UnexploredFaults(&scenario.Runs[0], "7s"); len(omitted) != 1 {
 			t.Errorf("exploration from 7s on says that it omits %q", omitted)
 		}
 	}

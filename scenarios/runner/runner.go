@@ -17,6 +17,7 @@ import (
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/external"
 	"quorumlab/scenarios/internal/nemesis"
+	"quorumlab/scenarios/internal/search"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -29,8 +30,8 @@ type Runner struct {
 	Catalog catalog.Catalog
 	codec   *codec.Codec
 	shelves map[string]fs.FS // see shelve
-	// worldCodec knows what is in the worlds of all protocols.
-	worldCodec func() (*codec.Codec, error)
+	// modelCodec knows what is in the worlds of all protocols.
+	modelCodec func() (*codec.Codec, error)
 	vocabulary spec.Vocabulary // with all protocols
 	mutant     func(name string) (protocols.Mutant, error)
 	open       func(path string) (external.Program, error) // nil: see WithPrograms
@@ -43,7 +44,7 @@ func New(known catalog.Catalog) (*Runner, error) {
 		return nil, err
 	}
 	for _, protocol := range known {
-		if err := checkWorld(protocol); err != nil {
+		if err := search.ValidateCheckBounds(protocol); err != nil {
 			return nil, err
 		}
 	}
@@ -55,7 +56,7 @@ func New(known catalog.Catalog) (*Runner, error) {
 		return codec.NewCodec(known.Types(), sim.Types(), nodes.Types(), refine.Types())
 	})
 	shelves, err := shelve(known)
-	return &Runner{Catalog: known, codec: c, worldCodec: worldCodec, shelves: shelves, vocabulary: vocabulary(known), mutant: known.Mutant}, err
+	return &Runner{Catalog: known, codec: c, modelCodec: worldCodec, shelves: shelves, vocabulary: vocabulary(known), mutant: known.Mutant}, err
 }
 
 // Options is how a scenario is run.

@@ -65,7 +65,7 @@ func TestChosenClocks(t *testing.T) {
 // limitedWorld is a world as `check` has it.
 func limitedWorld(t *testing.T, protocol string, set map[string]string) *nodes.Model {
 	t.Helper()
-	entries, err := newTestLab(t).Worlds("")
+	entries, err := newTestLab(t).ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func limitedWorld(t *testing.T, protocol string, set map[string]string) *nodes.M
 
 // TestWrongChoices: what a world cannot do is refused with the reason.
 func TestWrongChoices(t *testing.T) {
-	entries, err := newTestLab(t).Worlds("")
+	entries, err := newTestLab(t).ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -83,7 +83,7 @@ func TestLimitedWorldsAreTheSimulators(t *testing.T) {
 			if start == "leader" && protocol.Name != "zab" && protocol.Name != "paxos" {
 				continue
 			}
-			set := maps.Clone(worldLimits)
+			set := map[string]string{"disks": "prompt", "calls": "prompt", "hints": "prompt", "effectless": "skipped"}
 			maps.Copy(set, map[string]string{
 				"clients": "2", "operations": "2", "timers": "3", "idle": "15", "crashes": "2", "cuts": "1", "start": start,
 			})
@@ -137,7 +137,7 @@ func TestDefaultWorlds(t *testing.T) {
 		if test.large && !effort.Long() || testing.Short() && test.set["idle"] == "" {
 			continue
 		}
-		entries, err := newTestLab(t).Worlds("")
+		entries, err := newTestLab(t).ProtocolModels("")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,6 +18,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/notes"
+	"quorumlab/scenarios/internal/search"
 	"quorumlab/sim"
 )
 
@@ -46,7 +47,7 @@ func TestWorldsLiveness(t *testing.T) {
 	} {
 		set := map[string]string{"eventually": "on"}
 		maps.Copy(set, test.set)
-		entries, err := newTestLab(t).Worlds("")
+		entries, err := newTestLab(t).ProtocolModels("")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -130,7 +131,7 @@ func TestWorldsAskReasons(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	entries, err := newTestLab(t).Worlds("")
+	entries, err := newTestLab(t).ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -157,7 +158,7 @@ func TestWorldsAskReasons(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			model, err := newWorld(nodes.Config{Protocol: p, Codec: codec, Wrap: test.wrap}, values)
+			model, err := search.ProtocolModel(search.Subject{Protocol: p, Codec: codec, Mutant: protocols.Mutant{Wrap: test.wrap}}).New(values)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -178,7 +179,7 @@ func TestWorldsAskReasons(t *testing.T) {
 
 // TestWorldsLivenessNeedClients: without clients nothing is to come.
 func TestWorldsLivenessNeedClients(t *testing.T) {
-	entries, err := newTestLab(t).Worlds("")
+	entries, err := newTestLab(t).ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)
 	}

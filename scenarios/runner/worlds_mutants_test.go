@@ -67,7 +67,7 @@ func mutantWorld(t *testing.T, m protocols.Mutant, name string) *nodes.Model {
 	if name == "" { // its twin
 		m.Wrap = nil
 	}
-	entry, err := newTestLab(t).world(protocol, &m, m.Wrap)
+	entry, err := newTestLab(t).protocolModel(protocol, m)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func mutantWorld(t *testing.T, m protocols.Mutant, name string) *nodes.Model {
 // no locks when it restarts.
 func TestWorldsAskResources(t *testing.T) {
 	for mutant, want := range map[string]verdict.Status{"2pc-yes-before-prepared": verdict.Violated, "": verdict.Unknown} {
-		entries, err := newTestLab(t).Worlds(mutant)
+		entries, err := newTestLab(t).ProtocolModels(mutant)
 		if err != nil {
 			t.Fatal(err)
 		}

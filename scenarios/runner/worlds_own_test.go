@@ -19,7 +19,9 @@ import (
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
+	"quorumlab/scenarios/internal/search"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // Safety is a watcher such as Raft's for its elections, its log and its state machines: in
@@ -60,7 +62,7 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	entries, err := newTestLab(t).Worlds("")
+	entries, err := newTestLab(t).ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +70,7 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	model, err := newWorld(nodes.Config{Protocol: p, Codec: codec}, values)
+	model, err := search.ProtocolModel(search.Subject{Protocol: p, Codec: codec}).New(values)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +85,7 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 	if f.Verdict != verdict.Violated {
 		t.Fatalf("%+v", f)
 	}
-	if why := model.(*nodes.Model).Reason(f.Path, "never commit"); !strings.Contains(why, " says commit of ") || strings.HasSuffix(why, " 0") {
+	if why := render.English(model.(*nodes.Model).DescribeViolation(f.Path, "never commit")); !strings.Contains(why, " says commit of ") || strings.HasSuffix(why, " 0") {
 		t.Error(why)
 	}
 }
@@ -108,7 +110,7 @@ func TestWorldsAskAtRest(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		entry, err := lab.Around(scenario, run, "")
+		entry, err := lab.ScenarioModel(scenario, run, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -130,7 +132,7 @@ func TestWorldsAskAtRest(t *testing.T) {
 			if r.Complete() && f.Verdict != test.want {
 				t.Errorf("%s, %s, %+v: settled is %s, want %s", test.scenario, test.run, o, f.Verdict, test.want)
 			}
-			if told := model.(*nodes.Model).Waits("settled"); told == "" {
+			if told := model.(*nodes.Model).WhyVacuous("settled"); told.IsZero() {
 				t.Error("nothing says what puts it to the test")
 			}
 			return r.Depth

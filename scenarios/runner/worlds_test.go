@@ -11,12 +11,13 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/internal/search"
 	"quorumlab/sim"
 )
 
 func worldOf(t *testing.T, protocol, mutant string, set map[string]string) *nodes.Model {
 	t.Helper()
-	entries, err := newTestLab(t).Worlds(mutant)
+	entries, err := newTestLab(t).ProtocolModels(mutant)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +27,7 @@ func worldOf(t *testing.T, protocol, mutant string, set map[string]string) *node
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, parameter := range slices.Concat(worldParameters(p), ownParameters(p)) {
+	for _, parameter := range search.AllSettings(p) {
 		all[parameter.Name] = parameter.Default
 	}
 	maps.Copy(all, set)
@@ -148,7 +149,7 @@ func TestWorldsAreTheSimulators(t *testing.T) {
 // is established is answered in its term; a leader of a lower one, who comes later, need
 // not have delivered it.
 func TestLeadersAnswerAfterTheyLead(t *testing.T) {
-	entries, err := newTestLab(t).Worlds("")
+	entries, err := newTestLab(t).ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,7 +27,7 @@ func (*abstractState) Step(time.Duration, protocols.Event, *protocols.Effects) {
 // initialWorld returns a new world in the first state of the run.
 func (c *ModelRun) initialWorld() (*sim.World, error) {
 	if c.nodes != nil {
-		return c.nodes.Boot()
+		return c.nodes.StartWorld()
 	}
 	codec, err := codec.NewCodec(sim.Types(), codec.ByGoName((*abstractState)(nil)))
 	if err != nil {

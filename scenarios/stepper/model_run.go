@@ -132,13 +132,13 @@ func (c *ModelRun) executeStep(l *Branch, w *sim.World, i int, recorder *branchR
 		recorder.Observe(w, &step)
 		return number + 1, nil
 	}
-	if asked := c.nodes.Asked(label); asked != nil {
+	if asked := c.nodes.OperatorRequest(label); asked != nil {
 		l.unseen = append(l.unseen, sim.ExternalChange{After: uint64(number), Submitted: asked})
 	}
-	err = c.nodes.Make(w, label, l.path.States[i], l.path.States[i+1], func(choice sim.Choice, fault *sim.Fault) {
+	err = c.nodes.ReplayStep(w, label, l.path.States[i], l.path.States[i+1], func(choice sim.Choice, fault *sim.Fault) {
 		number++
 		step.Number = uint64(number)
-		w.Redo(0, choice, fault, &step)
+		w.Redo(w.Now, choice, fault, &step)
 		recorder.Observe(w, &step)
 	})
 	return number, err
@@ -152,7 +152,7 @@ func (c *ModelRun) extendPath(w *sim.World, path *explore.Path, upTo int, interv
 	for i, label := range labels {
 		choice, fault, err := abstractChoice(i), (*sim.Fault)(nil), error(nil)
 		if c.nodes != nil {
-			choice, fault, err = c.nodes.Act(w, label)
+			choice, fault, err = c.nodes.SimulatorAction(w, label)
 		}
 		if err == nil && matchesIntervention(intervention, choice, fault) {
 			return &explore.Path{

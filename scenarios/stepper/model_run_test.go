@@ -20,7 +20,7 @@ func checked(t *testing.T, prompt string) (*nodes.Model, *stepper.Tree) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	entries, err := lab.Worlds("")
+	entries, err := lab.ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)
 	}

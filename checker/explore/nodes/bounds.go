@@ -1,127 +1,139 @@
 package nodes
 
 import (
-	"fmt"
-	"strings"
+	"slices"
 
 	"quorumlab/checker/invariant"
 	"quorumlab/protocols"
-	"quorumlab/sim/render"
+	"quorumlab/protocols/i18n"
 )
 
-// Bounds describes which of the world's runs are explored, one bound per line.
-func (m *Model) Bounds() []string {
-	b, l := &m.config.Budgets, &m.config.Limits
-	streams := m.config.Protocol.Links == protocols.Stream
-	bounds := []string{counted(m.nodes, "node") + "; " + m.asking()}
-	add := func(n int, what, each string) {
-		if n > 0 {
-			bounds = append(bounds, "up to "+counted(n, what)+each)
-		}
-	}
-	restarts := "a restart at any time"
-	if l.Deathly {
-		restarts = "and no restart"
-	}
-	sent := ""
-	if streams && l.Power {
-		sent = ", and any number of the last messages sent"
-	}
-	add(b.Crashes, "crash", ", which may lose any number of the last writes not yet forced to disk"+sent+"; "+restarts)
-	if b.Crashes > 0 && !l.Deathly {
-		add(b.Losses, "disk", " lost while the node is down: it restarts with an empty one, or with an older copy that lacks the last forced write")
-		add(b.Edits, "node", " upgraded while it is down: its messages have one more field and one more kind, and the parameters that may differ between nodes do")
-	}
-	if streams {
-		add(b.Breaks, "break", " of a stream: any message may be lost, together with all that follow it in its direction")
-	}
-	add(b.Drops, "datagram", " lost")
-	add(b.Duplicates, "datagram", " duplicated")
-	add(b.Cuts, "cut", ", each of one node from all others, until it heals at any time")
-	add(b.Timers, "timer", " running out at any time")
-	add(b.Changes, "change", " of the members, each adding or removing any one node")
-	if m.config.Members != nil {
-		bounds = append(bounds, "at the start "+strings.Join(m.config.Names[:len(m.config.Members)], ", ")+" vote")
-	}
-	if m.config.AtLast {
-		turns := ""
-		if m.config.Turns {
-			turns = ", and the nodes' clocks tick in turn"
-		}
-		bounds = append(bounds, "timers that run out, as often as they like, when nothing else can happen but a fault or a restart"+turns)
-		if m.serving {
-			bounds = append(bounds, "clients ask until they are answered; what comes after that is not explored")
-		}
-	} else {
-		add(b.Idle, "timer", " running out when nothing else can happen but a fault or a restart")
-	}
-	if len(l.Fires) > 0 && b.Timers+b.Idle > 0 {
-		bounds = append(bounds, "the only timers that fire: "+strings.Join(l.Fires, ", "))
-	}
-	add(b.Expirations, "time", " that a client gives up waiting")
-	if b.Ticks > 0 {
-		bounds = append(bounds, "up to "+counted(b.Ticks, "tick")+" of time pass on the nodes' clocks, "+m.skewed())
-	}
-	if streams {
-		bounds = append(bounds, "streams deliver in order")
-	} else {
-		bounds = append(bounds, "datagrams arrive in any order")
-	}
-	bounds = append(bounds, m.beginning()...)
-	bounds = append(bounds, l.prompt()...)
+// Bounds describes which runs a search of the model explores. A verdict holds only within these bounds.
+func (m *Model) Bounds() []i18n.Message {
+	bounds := slices.Concat(m.describeCluster(), m.describeFaultBudgets(), m.describeTime(), m.describeStart(), m.describeLimits())
 	for _, i := range m.config.Protocol.Lab.Invariants {
-		if why, _ := invariant.WhyUnknown(i, Lacks()); !why.IsZero() && !m.config.AtLast && !m.ended(i.Name) {
-			bounds = append(bounds, i.Name+" is not judged: "+render.English(why))
+		if why, _ := invariant.WhyUnknown(i, MissingEvidence()); !why.IsZero() && !m.config.CheckLiveness && !m.isCheckedOnSuffixes(i.Name) {
+			bounds = append(bounds, i18n.New("model.bound.not-checked", "Invariant", i.Name, "Reason", why))
 		}
 	}
 	return bounds
 }
 
-// prompt says in words what takes no time.
-func (l *Limits) prompt() (bounds []string) {
-	if l.PromptDisks {
-		bounds = append(bounds, "a node handles no event while its disk is busy")
+// describeCluster describes the nodes, the initial voters and the clients.
+func (m *Model) describeCluster() []i18n.Message {
+	bounds := []i18n.Message{i18n.New("model.bound.nodes", "Count", m.nodeCount)}
+	if m.config.Members != nil {
+		bounds = append(bounds, i18n.New("model.bound.members", "Members", m.listNames(m.config.Members)))
 	}
-	if l.AllHints {
-		bounds = append(bounds, "every message arrives at once, in one order, unless a timer or a fault comes first")
-	} else if l.PromptHints {
-		bounds = append(bounds, "messages that are only hints (votes in elections) arrive at once, in one order")
+	commands := 0
+	for _, client := range m.config.Clients[:m.clientCount()] {
+		commands = max(commands, len(client.Commands))
+	}
+	if commands == 0 {
+		return append(bounds, i18n.New("model.bound.no-clients"))
+	}
+	return append(bounds, i18n.New("model.bound.clients", "Count", m.clientCount(), "Commands", i18n.New("model.bound.commands", "Count", commands)))
+}
+
+// describeFaultBudgets describes each kind of fault that can occur, with its budget.
+func (m *Model) describeFaultBudgets() (bounds []i18n.Message) {
+	b, limits := &m.config.Budgets, &m.config.Limits
+	add := func(budget int, id string) {
+		if budget > 0 {
+			bounds = append(bounds, i18n.New(id, "Count", budget))
+		}
+	}
+	if limits.PowerLoss && m.config.Protocol.Links == protocols.Stream {
+		add(b.Crashes, "model.bound.power-losses")
+	} else {
+		add(b.Crashes, "model.bound.crashes")
+	}
+	switch {
+	case !m.canCrashOrStartDown():
+	case limits.NoRestarts:
+		bounds = append(bounds, i18n.New("model.bound.no-restarts"))
+	default:
+		bounds = append(bounds, i18n.New("model.bound.restarts"))
+		add(b.DiskLosses, "model.bound.disk-losses")
+		add(b.Edits, "model.bound.edits")
+	}
+	add(b.Breaks, "model.bound.breaks")
+	add(b.Drops, "model.bound.drops")
+	add(b.Duplicates, "model.bound.duplicates")
+	add(b.Partitions, "model.bound.partitions")
+	add(b.MembershipChanges, "model.bound.membership-changes")
+	add(b.ClientTimeouts, "model.bound.client-timeouts")
+	return bounds
+}
+
+// canCrashOrStartDown reports whether a node can be down in some state of the search.
+func (m *Model) canCrashOrStartDown() bool {
+	return m.config.Budgets.Crashes > 0 || len(m.nodesDownAtStart()) > 0
+}
+
+// nodesDownAtStart returns the nodes that are down in the state where the search starts.
+func (m *Model) nodesDownAtStart() []protocols.NodeID {
+	return slices.DeleteFunc(slices.Clone(m.ids), func(id protocols.NodeID) bool {
+		return m.warmUp == nil || m.nodeOf(m.startState()[id-1]).Up
+	})
+}
+
+// describeTime describes when timers fire and how the clocks advance.
+func (m *Model) describeTime() (bounds []i18n.Message) {
+	config, b := &m.config, &m.config.Budgets
+	addIf := func(applies bool, bound i18n.Message) {
+		if applies {
+			bounds = append(bounds, bound)
+		}
+	}
+	addIf(b.Timers > 0, i18n.New("model.bound.timers", "Count", b.Timers))
+	addIf(b.IdleTimers > 0 && !config.CheckLiveness, i18n.New("model.bound.idle-timers", "Count", b.IdleTimers))
+	addIf(config.CheckLiveness, i18n.New("model.bound.endless-timers"))
+	addIf(config.RoundRobinClocks, i18n.New("model.bound.round-robin"))
+	addIf(m.checksService, i18n.New("model.bound.endless-retries"))
+	addIf(len(config.Limits.TimerNames) > 0 && b.Timers+b.IdleTimers > 0, i18n.New("model.bound.timer-names", "Names", i18n.List(config.Limits.TimerNames...)))
+	addIf(b.Ticks > 0, i18n.New("model.bound.ticks", "Count", b.Ticks))
+	addIf(b.Ticks > 0 && config.Skew > 0, i18n.New("model.bound.skew", "Percent", float64(config.Skew)*100/million))
+	return bounds
+}
+
+// describeStart describes the state where the search starts.
+func (m *Model) describeStart() []i18n.Message {
+	switch {
+	case m.warmUp == nil:
+		return []i18n.Message{i18n.New("model.start.boot")}
+	case m.config.Prefix == nil && m.config.Start == StartWithLeader && m.hasLeader():
+		return []i18n.Message{i18n.New("model.start.leader", "Count", len(m.warmUp.Steps))}
+	case m.config.Prefix == nil:
+		return []i18n.Message{i18n.New("model.start.rest", "Count", len(m.warmUp.Steps))}
+	}
+	bounds := []i18n.Message{i18n.New("model.start.prefix", "Time", m.prefixEnd.String(), "Count", m.prefixSteps)}
+	start := &mutableState{m: m, words: m.startState()}
+	if leader := m.monitors.At(*start.monitor()).leader; leader != 0 {
+		bounds = append(bounds, i18n.New("model.start.last-leader", "Node", m.name(leader)))
+	}
+	if down := m.nodesDownAtStart(); len(down) > 0 {
+		bounds = append(bounds, i18n.New("model.start.down", "Count", len(down), "Nodes", m.listNames(down)))
+	}
+	if node := protocols.NodeID(*start.budgets() >> isolatedField); node != 0 {
+		bounds = append(bounds, i18n.New("model.start.isolated", "Node", m.name(node)))
 	}
 	return bounds
 }
 
-// asking says in words how many clients ask how much.
-func (m *Model) asking() string {
-	clients, commands := m.config.Clients[:m.clientCount()], 0
-	for _, c := range clients {
-		commands = max(commands, len(c.Commands))
+// describeLimits describes the order in which messages arrive and fsyncs complete.
+func (m *Model) describeLimits() []i18n.Message {
+	limits, bounds := &m.config.Limits, []i18n.Message{i18n.New("model.bound.datagrams")}
+	if m.config.Protocol.Links == protocols.Stream {
+		bounds[0] = i18n.New("model.bound.streams")
 	}
-	each := ""
-	switch {
-	case commands == 0:
-		return "no clients"
-	case len(clients) > 1:
-		each = ", each"
+	if limits.BlockOnFsync {
+		bounds = append(bounds, i18n.New("model.bound.block-on-fsync"))
 	}
-	return counted(len(clients), "client") + each + " with up to " + counted(commands, "command")
-}
-
-// skewed says in words how wrong clocks may be.
-func (m *Model) skewed() string {
-	if m.config.Skew == 0 {
-		return "which all agree"
+	if limits.FixedDeliveryOrder {
+		bounds = append(bounds, i18n.New("model.bound.fixed-order"))
+	} else if limits.AdvisoryFirst {
+		bounds = append(bounds, i18n.New("model.bound.advisory-first"))
 	}
-	return fmt.Sprintf("one of which at most lags in each: as far as two clocks can part whose rates are wrong by %g %%",
-		float64(m.config.Skew)*100/million)
-}
-
-// counted counts things in words.
-func counted(n int, what string) string {
-	switch {
-	case n == 1:
-		return "1 " + what
-	case strings.HasSuffix(what, "sh"):
-		what += "e"
-	}
-	return fmt.Sprintf("%d %ss", n, what)
+	return bounds
 }

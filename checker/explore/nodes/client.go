@@ -8,105 +8,120 @@ import (
 	"quorumlab/sim"
 )
 
-// clientState is where a client is in its commands.
+// clientState is the part of a model state that belongs to one client.
 type clientState struct {
-	next    uint8 // commands begun
-	open    bool  // the last of them is not over
-	attempt uint8 // contacts asked for it
-	unknown bool  // an earlier attempt may have been executed
-	// The call of that attempt.
-	phase   phase
-	refused string // the answer on its way is none but this
-	broken  bool   // the connection broke
-	result  uint32 // the answer on its way
-	waited  uint8  // the ticks for which it has waited, with Turns only
-	// late are requests that the client has given up and that may still
-	// arrive.
-	late [expirationsMax]lateRequest
-	// electorate is the operator's (operator.go).
-	electorate electorate
+	invoked         uint8  // the number of commands that the client has invoked
+	isOpen          bool   // the last invoked command has not returned yet
+	attempt         uint8  // the number of contacts that the client has tried for the open command
+	mayHaveExecuted bool   // an earlier attempt may have taken effect
+	phase           phase  // the progress of the current attempt
+	refusal         string // the reason, if the reply in flight is a refusal
+	isDisconnected  bool   // the connection of the current attempt broke
+	result          uint32 // the interned reply in flight
+	ticksWaited     uint8  // the ticks spent waiting for the reply; counted only with round-robin clocks
+	// late holds the requests that timed out but are still in flight.
+	late [maxLateRequests]lateRequest
+	// members is set only for the operator.
+	members operatorView
 }
 
-// lateRequest is one of them; node 0 if there is none.
+// lateRequest is a request that is still in flight although its client has timed out. The zero
+// value marks an unused slot.
 type lateRequest struct{ node, request uint8 }
 
-// expirationsMax bounds how often a client times out.
-const expirationsMax = 4
+// maxLateRequests is the number of late requests that a clientState can hold.
+const maxLateRequests = 4
 
+// phase is how far a client's current attempt has got.
 type phase uint8
 
 const (
-	idle phase = iota
-	asking
-	waiting
-	answered
-	resting // until time passes: nobody could serve it (liveness.go)
+	phaseIdle            phase = iota // The client has no open command.
+	phaseRequestInFlight              // The request is in flight.
+	phaseAwaitingReply                // The node has received the request and has not replied.
+	phaseReplyInFlight                // The reply is in flight.
+	phaseBackingOff                   // All contacts have refused, and the client retries when time passes.
+	phaseLost                         // The request or its reply was lost before the start, so the client can only time out.
 )
 
-// contact returns the node that the client asks now.
+// requestNumber returns the number that nodes see for the client's nth command, counted from 1.
+func (c *Client) requestNumber(n int) uint64 { return uint64(c.earlierRequests + n) }
+
+// clientIndex returns the index in Config.Clients of the client with the given ID, or -1.
+func (m *Model) clientIndex(id protocols.ClientID) int {
+	for i := range m.config.Clients {
+		if m.config.Clients[i].id == id {
+			return i
+		}
+	}
+	return -1
+}
+
+// contact returns the node that the client's current attempt is addressed to.
 func (m *Model) contact(client int, c *clientState) protocols.NodeID {
 	contacts := m.config.Clients[client].Contacts
 	return contacts[int(c.attempt-1)%len(contacts)]
 }
 
-// invoke begins the client's next command.
-func (m *Model) invoke(s *situation, client int) {
+// invoke starts the client's next command, and puts the request in flight.
+func (m *Model) invoke(s *mutableState, client int) {
 	c := m.clients.At(s.client(client))
-	s.setClient(client, m.clients.Number(clientState{next: c.next + 1, open: true, attempt: 1, phase: asking, late: c.late, electorate: c.electorate}))
-	s.record(entry{client: uint8(client), invoked: true})
+	s.setClient(client, m.clients.Number(clientState{invoked: c.invoked + 1, isOpen: true, attempt: 1, phase: phaseRequestInFlight, late: c.late, members: c.members}))
+	s.recordEntry(historyEntry{client: uint8(client), invoked: true})
 }
 
-// arriveRequest has the request of a client reach its node.
-func (m *Model) arriveRequest(s *situation, client int) {
+// deliverRequest delivers a client's request to its contact. If the contact is down, the request is
+// refused.
+func (m *Model) deliverRequest(s *mutableState, client int) {
 	c := m.clients.At(s.client(client))
 	node := m.contact(client, &c)
-	if !s.runs(node) {
-		c.phase, c.refused = answered, sim.Crashed
-		m.answer(s, client, c)
+	if !s.isUp(node) {
+		c.phase, c.refusal = phaseReplyInFlight, sim.Crashed
+		m.sendReply(s, client, c)
 		return
 	}
-	c.phase = waiting
+	c.phase = phaseAwaitingReply
 	s.setClient(client, m.clients.Number(c))
-	s.apply(node, s.react(node, act{
-		kind: request, client: protocols.ClientID(client + 1), request: uint64(c.next), members: c.electorate.wanted,
+	s.apply(node, s.transitionOf(node, input{
+		kind: inputRequest, client: protocols.ClientID(client + 1), request: uint64(c.invoked), members: c.members.wanted,
 	}))
 }
 
-// uses reports whether the node that a client asked is itself a client of the others: it
-// gets the work it acknowledges done by sending them requests.
-func (m *Model) uses(client int, attempt uint8) bool {
+// contactsApplication reports whether the given attempt of a client goes to an application rather
+// than to a server.
+func (m *Model) contactsApplication(client int, attempt uint8) bool {
 	contacts := m.config.Clients[client].Contacts
-	asked := contacts[int(attempt-1)%len(contacts)]
-	return int(asked) > m.servers()
+	query := contacts[int(attempt-1)%len(contacts)]
+	return int(query) > m.serverCount()
 }
 
-// arriveAnswer has an answer reach its client, which is then done or asks the
-// next contact.
-func (m *Model) arriveAnswer(s *situation, client int) {
+// deliverReply delivers the reply in flight to its client. A result completes the command, and a
+// refusal makes the client try its next contact.
+func (m *Model) deliverReply(s *mutableState, client int) {
 	c := m.clients.At(s.client(client))
-	if c.refused == "" {
+	if c.refusal == "" {
 		if client == m.operator {
-			c.electorate.current = c.electorate.wanted
+			c.members.current = c.members.wanted
 		}
-		s.setClient(client, m.clients.Number(clientState{next: c.next, late: c.late, electorate: c.electorate.done()}))
-		s.record(entry{client: uint8(client), outcome: okOutcome, result: c.result})
-		if m.durable && client != m.operator && !m.uses(client, c.attempt) {
-			s.acknowledge(client, c.next)
+		s.setClient(client, m.clients.Number(clientState{invoked: c.invoked, late: c.late, members: c.members.withoutRequest()}))
+		s.recordEntry(historyEntry{client: uint8(client), outcome: okOutcome, result: c.result})
+		if m.checksDurability && client != m.operator && !m.contactsApplication(client, c.attempt) {
+			s.observeAcknowledgement(client, c.invoked)
 		}
 		return
 	}
-	c.unknown = c.unknown || c.broken
+	c.mayHaveExecuted = c.mayHaveExecuted || c.isDisconnected
 	m.retry(s, client, c)
 }
 
-// expire times out the client's request to a node. A request that is still in flight stays
-// in flight.
-func (m *Model) expire(s *situation, client int) {
+// timeOut makes the client give up its current attempt. If the request is still in flight, it may
+// yet arrive as a late request.
+func (m *Model) timeOut(s *mutableState, client int) {
 	c := m.clients.At(s.client(client))
-	c.unknown = true
-	if c.phase == asking {
+	c.mayHaveExecuted = true
+	if c.phase == phaseRequestInFlight {
 		at := slices.Index(c.late[:], lateRequest{})
-		c.late[at] = lateRequest{uint8(m.contact(client, &c)), c.next}
+		c.late[at] = lateRequest{uint8(m.contact(client, &c)), c.invoked}
 		slices.SortFunc(c.late[:], func(a, b lateRequest) int {
 			return cmp.Or(cmp.Compare(b.node, a.node), cmp.Compare(b.request, a.request))
 		})
@@ -114,109 +129,115 @@ func (m *Model) expire(s *situation, client int) {
 	m.retry(s, client, c)
 }
 
-// arriveLate delivers a request that its client has abandoned. Nobody waits for an answer;
-// a node that is down never sees it.
-func (m *Model) arriveLate(s *situation, client, at int) {
+// deliverLateRequest delivers the late request with the given index. The node handles it if the
+// node is up, but no client waits for the reply.
+func (m *Model) deliverLateRequest(s *mutableState, client, at int) {
 	c := m.clients.At(s.client(client))
 	late := c.late[at]
 	copy(c.late[at:], c.late[at+1:])
-	c.late[expirationsMax-1] = lateRequest{}
+	c.late[maxLateRequests-1] = lateRequest{}
 	s.setClient(client, m.clients.Number(c))
-	if node := protocols.NodeID(late.node); s.runs(node) {
-		s.apply(node, s.react(node, act{
-			kind: request, client: protocols.ClientID(client + 1), request: uint64(late.request),
+	if node := protocols.NodeID(late.node); s.isUp(node) {
+		s.apply(node, s.transitionOf(node, input{
+			kind: inputRequest, client: protocols.ClientID(client + 1), request: uint64(late.request),
 		}))
 	}
 }
 
-func (m *Model) retry(s *situation, client int, c clientState) {
+// retry makes a client try its next contact. After the last contact the command fails, unless the
+// model checks that clients are eventually served; then the client backs off and starts over.
+func (m *Model) retry(s *mutableState, client int, c clientState) {
 	if int(c.attempt) < len(m.config.Clients[client].Contacts) {
 		s.setClient(client, m.clients.Number(clientState{
-			next: c.next, open: true, attempt: c.attempt + 1, unknown: c.unknown, phase: asking, late: c.late, electorate: c.electorate,
+			invoked: c.invoked, isOpen: true, attempt: c.attempt + 1, mayHaveExecuted: c.mayHaveExecuted, phase: phaseRequestInFlight, late: c.late, members: c.members,
 		}))
 		return
 	}
-	if m.serving {
+	if m.checksService {
 		s.setClient(client, m.clients.Number(clientState{
-			next: c.next, open: true, attempt: c.attempt, unknown: c.unknown, phase: resting, late: c.late,
+			invoked: c.invoked, isOpen: true, attempt: c.attempt, mayHaveExecuted: c.mayHaveExecuted, phase: phaseBackingOff, late: c.late,
 		}))
 		return
 	}
-	s.setClient(client, m.clients.Number(clientState{next: c.next, late: c.late, electorate: c.electorate.done()}))
+	s.setClient(client, m.clients.Number(clientState{invoked: c.invoked, late: c.late, members: c.members.withoutRequest()}))
 	outcome := failOutcome
-	if c.unknown {
+	if c.mayHaveExecuted {
 		outcome = infoOutcome
 	}
-	s.record(entry{client: uint8(client), outcome: outcome})
+	s.recordEntry(historyEntry{client: uint8(client), outcome: outcome})
 }
 
-// reply puts a node's answer on its way, if the client still waits there.
-func (m *Model) reply(s *situation, node protocols.NodeID, r reply) {
-	client := int(r.client) - 1
-	if client < 0 || client >= len(m.config.Clients) {
+// reply puts a node's reply in flight, if the client is still waiting for it at that node.
+func (m *Model) reply(s *mutableState, node protocols.NodeID, r reply) {
+	client := m.clientIndex(r.client)
+	if client < 0 {
 		return
 	}
 	c := m.clients.At(s.client(client))
-	if c.phase != waiting || uint64(c.next) != r.request || m.contact(client, &c) != node {
+	if c.phase != phaseAwaitingReply || m.config.Clients[client].requestNumber(int(c.invoked)) != r.request || m.contact(client, &c) != node {
 		return
 	}
-	c.phase, c.result, c.refused = answered, r.result, m.results.At(r.result).Refusal
-	m.answer(s, client, c)
+	c.phase, c.result, c.refusal = phaseReplyInFlight, r.result, m.replies.At(r.result).Refusal
+	m.sendReply(s, client, c)
 }
 
-// answer puts an answer on its way to a client, or has it arrive.
-func (m *Model) answer(s *situation, client int, c clientState) {
+// sendReply stores a client state that has a reply in flight. With Limits.InstantCalls it delivers
+// the reply at once.
+func (m *Model) sendReply(s *mutableState, client int, c clientState) {
 	s.setClient(client, m.clients.Number(c))
-	if m.config.Limits.PromptCalls {
-		m.arriveAnswer(s, client)
+	if m.config.Limits.InstantCalls {
+		m.deliverReply(s, client)
 	}
 }
 
-// hangUp breaks the connections of clients that wait for a node that crashed.
-func (m *Model) hangUp(s *situation, node protocols.NodeID) {
+// disconnectClients breaks the connections of the clients that are waiting at a node which has
+// crashed.
+func (m *Model) disconnectClients(s *mutableState, node protocols.NodeID) {
 	for client := range m.config.Clients {
 		c := m.clients.At(s.client(client))
-		if c.phase == waiting && m.contact(client, &c) == node {
-			c.phase, c.broken, c.refused = answered, true, sim.Crashed
-			m.answer(s, client, c)
+		if c.phase == phaseAwaitingReply && m.contact(client, &c) == node {
+			c.phase, c.isDisconnected, c.refusal = phaseReplyInFlight, true, sim.Crashed
+			m.sendReply(s, client, c)
 		}
 	}
 }
 
-// meets reports whether a client's request arrives as soon as it begins.
-func (m *Model) meets(budgets uint32) bool {
-	return m.config.Limits.PromptCalls && used(budgets, usedExpired) >= m.config.Budgets.Expirations
+// requestsArriveAtOnce reports whether a request reaches its node in the step that invokes it. That
+// requires Limits.InstantCalls, and that no client can time out any more.
+func (m *Model) requestsArriveAtOnce(budgets uint32) bool {
+	return m.config.Limits.InstantCalls && budgetUsed(budgets, usedClientTimeouts) >= m.config.Budgets.ClientTimeouts
 }
 
-// expandClient adds what a client may do.
+// expandClient adds the steps of one client: invoking a command, the arrival of a request or a
+// reply, and a timeout.
 func (x *expander) expandClient(client int) {
-	c := x.clients.At(x.now[x.clientAt(client)])
+	c := x.clients.At(x.current[x.clientWordIndex(client)])
 	switch {
-	case client == x.operator && !c.open && int(c.next) < x.budgets.Changes:
+	case client == x.operator && !c.isOpen && int(c.invoked) < x.budgets.MembershipChanges:
 		x.expandOperator(c)
-	case !c.open && int(c.next) < len(x.config.Clients[client].Commands):
-		s := x.begin()
+	case !c.isOpen && int(c.invoked) < len(x.config.Clients[client].Commands):
+		s := x.beginStep()
 		x.invoke(s, client)
-		if x.meets(x.now[len(x.now)-1]) {
-			x.arriveRequest(s, client)
+		if x.requestsArriveAtOnce(x.current[len(x.current)-1]) {
+			x.deliverRequest(s, client)
 		}
-		x.done(kindInvoke, client, int(c.next), 0)
-	case c.phase == asking:
-		x.arriveRequest(x.begin(), client)
-		x.done(kindRequest, client, int(x.contact(client, &c)), 0)
-	case c.phase == answered:
-		x.arriveAnswer(x.begin(), client)
-		x.done(kindAnswer, client, int(x.contact(client, &c)), 0)
+		x.finishStep(kindInvoke, client, int(c.invoked), 0)
+	case c.phase == phaseRequestInFlight:
+		x.deliverRequest(x.beginStep(), client)
+		x.finishStep(kindRequest, client, int(x.contact(client, &c)), 0)
+	case c.phase == phaseReplyInFlight:
+		x.deliverReply(x.beginStep(), client)
+		x.finishStep(kindReply, client, int(x.contact(client, &c)), 0)
 	}
 	for i, late := range c.late {
 		if late.node != 0 {
-			x.arriveLate(x.begin(), client, i)
-			x.done(kindLate, client, int(late.node), uint32(late.request))
+			x.deliverLateRequest(x.beginStep(), client, i)
+			x.finishStep(kindLate, client, int(late.node), uint32(late.request))
 		}
 	}
-	if c.open && c.phase != resting && client != x.operator && x.spends(usedExpired, x.budgets.Expirations) {
-		x.expire(x.begin(), client)
-		x.spend(usedExpired)
-		x.done(kindExpire, client, int(x.contact(client, &c)), 0)
+	if c.isOpen && c.phase != phaseBackingOff && client != x.operator && x.hasBudget(usedClientTimeouts, x.budgets.ClientTimeouts) {
+		x.timeOut(x.beginStep(), client)
+		x.useBudget(usedClientTimeouts)
+		x.finishStep(kindTimeout, client, int(x.contact(client, &c)), 0)
 	}
 }

@@ -8,113 +8,115 @@ import (
 	"quorumlab/sim"
 )
 
-// With Turns the nodes' clocks tick in turn, and timer durations count, in ticks. Each node
-// gets its own part of the range in which a timer may fire, so that nodes do not act in
-// unison.
+// With Config.RoundRobinClocks the nodes' clocks tick in turn, and a timer fires after its
+// duration, counted in ticks. Each node takes a different point of a timer's random range, so that
+// the nodes do not time out together.
 
-// setTimer sets a timer of a node.
-func (m *Model) setTimer(c *content, e *protocols.SetTimer) {
+// setTimer sets or resets a timer in a node state.
+func (m *Model) setTimer(c *nodeState, e *protocols.SetTimer) {
 	at, set := slices.BinarySearchFunc(c.Timers, e.Timer, compareTimers)
 	if !set {
 		c.Timers = slices.Insert(c.Timers, at, e.Timer)
 	}
-	if !m.config.Turns {
+	if !m.config.RoundRobinClocks {
 		return
 	}
 	if !set {
-		c.Waits = slices.Insert(c.Waits, at, 0)
+		c.TimerTicks = slices.Insert(c.TimerTicks, at, 0)
 	}
-	after := e.Min + (e.Max-e.Min)*time.Duration(c.ID-1)/time.Duration(m.nodes)
-	c.Waits[at] = uint32(max(1, (after+m.config.Tick-1)/m.config.Tick))
+	after := e.Min + (e.Max-e.Min)*time.Duration(c.ID-1)/time.Duration(m.nodeCount)
+	c.TimerTicks[at] = uint32(max(1, (after+m.config.Tick-1)/m.config.Tick))
 }
 
-// drop takes a timer away, if it is set.
-func (c *content) drop(timer protocols.Timer) {
+// cancelTimer removes a timer from the node state, if that timer is set.
+func (c *nodeState) cancelTimer(timer protocols.Timer) {
 	if at, set := slices.BinarySearchFunc(c.Timers, timer, compareTimers); set {
 		c.Timers = slices.Delete(c.Timers, at, at+1)
-		if c.Waits != nil {
-			c.Waits = slices.Delete(c.Waits, at, at+1)
+		if c.TimerTicks != nil {
+			c.TimerTicks = slices.Delete(c.TimerTicks, at, at+1)
 		}
 	}
 }
 
-// due returns the timers that fire on the next tick.
-func (c *content) due() (due []protocols.Timer) {
+// dueTimers returns the timers that fire on the next tick of the node's clock.
+func (c *nodeState) dueTimers() (due []protocols.Timer) {
 	for i, timer := range c.Timers {
-		if c.Waits[i] == 1 {
+		if c.TimerTicks[i] == 1 {
 			due = append(due, timer)
 		}
 	}
 	return due
 }
 
-// tick has the clock of a node tick once.
-func (m *Model) tick(c *content, o *outcome) (notes []protocols.Note) {
-	due := c.due()
-	for i := range c.Waits {
-		c.Waits[i]--
+// tickClock advances a node's clock by one tick, fires the timers that are due, and returns the
+// notes that the node emitted.
+func (m *Model) tickClock(c *nodeState, o *transition) (notes []protocols.Note) {
+	due := c.dueTimers()
+	for i := range c.TimerTicks {
+		c.TimerTicks[i]--
 	}
 	for _, timer := range due {
 		at, set := slices.BinarySearchFunc(c.Timers, timer, compareTimers)
-		if !set || c.Waits[at] != 0 {
-			continue // what another timer led to has cancelled it, or set it anew
+		if !set || c.TimerTicks[at] != 0 {
+			continue // The handler of an earlier timer has canceled or reset this one.
 		}
-		c.drop(timer)
+		c.cancelTimer(timer)
 		o.timers |= m.timerClass(c.ID, timer)
-		notes = m.step(c, protocols.TimerFired{Timer: timer}, o, notes)
+		notes = m.stepNode(c, protocols.TimerFired{Timer: timer}, o, notes)
 	}
 	return notes
 }
 
-// patience is how many ticks of each node's clock a client waits.
-const patience = 10
+// clientTimeoutTicks is how many ticks of each node's clock a client waits for a reply, with
+// round-robin clocks.
+const clientTimeoutTicks = 10
 
-// expandWeary adds the timeouts of clients that have waited long enough, and reports
-// whether there are any.
-func (x *expander) expandWeary() (any bool) {
+// expandClientTimeouts adds a timeout for each client that has waited clientTimeoutTicks, and
+// reports whether it added any.
+func (x *expander) expandClientTimeouts() (any bool) {
 	for client := range x.config.Clients {
-		c := x.clients.At(x.now[x.clientAt(client)])
-		if x.serving && c.phase == waiting && int(c.waited) >= patience*x.nodes {
-			x.expire(x.begin(), client)
-			x.done(kindExpire, client, int(x.contact(client, &c)), 0)
+		c := x.clients.At(x.current[x.clientWordIndex(client)])
+		if x.checksService && c.phase == phaseAwaitingReply && int(c.ticksWaited) >= clientTimeoutTicks*x.nodeCount {
+			x.timeOut(x.beginStep(), client)
+			x.finishStep(kindTimeout, client, int(x.contact(client, &c)), 0)
 			any = true
 		}
 	}
 	return any
 }
 
-// expandTurn adds a clock tick of the next node that has timers. It reports whether there
-// is one.
-func (x *expander) expandTurn() bool {
-	first := max(1, used(x.now[len(x.now)-1], usedIdle)) // the field holds whose turn it is
-	for i := range x.nodes {
-		id := protocols.NodeID((first-1+i)%x.nodes + 1)
-		if len(x.content(id).Timers) == 0 || id == x.without {
+// expandClockTick adds a clock tick for the next node in turn that has a timer set. It reports
+// false if no node has one.
+func (x *expander) expandClockTick() bool {
+	first := max(1, budgetUsed(x.current[len(x.current)-1], usedIdle)) // With round-robin clocks, this field holds the node whose turn it is.
+	for i := range x.nodeCount {
+		id := protocols.NodeID((first-1+i)%x.nodeCount + 1)
+		if len(x.node(id).Timers) == 0 || id == x.frozenNode {
 			continue
 		}
-		s := x.begin()
+		s := x.beginStep()
 		for client := range x.config.Clients {
-			if c := x.clients.At(s.client(client)); x.serving && c.phase == waiting {
-				c.waited++
+			if c := x.clients.At(s.client(client)); x.checksService && c.phase == phaseAwaitingReply {
+				c.ticksWaited++
 				s.setClient(client, x.clients.Number(c))
 			}
 		}
-		if len(x.content(id).due()) > 0 {
-			x.wake(s)
+		if len(x.node(id).dueTimers()) > 0 {
+			x.wakeClients(s)
 		}
-		s.apply(id, s.react(id, act{kind: tick}))
-		x.pass(int(id)%x.nodes + 1)
-		x.done(kindTurn, int(id), 0, 0)
+		s.apply(id, s.transitionOf(id, input{kind: inputTick}))
+		x.setIdleField(int(id)%x.nodeCount + 1)
+		x.finishStep(kindClockTick, int(id), 0, 0)
 		return true
 	}
 	return false
 }
 
-// takeTurn calls do to fire those timers of a node that are due on its next tick and stay
-// unchanged until then.
-func (m *Model) takeTurn(w *sim.World, node protocols.NodeID, before []uint32, do func(sim.Choice, *sim.Fault)) {
+// replayClockTick repeats a clock tick in the simulator. It fires the node's timers that are due in
+// the model state before the tick, except those that an earlier handler cancels or resets.
+func (m *Model) replayClockTick(w *sim.World, node protocols.NodeID, before []uint32, do func(sim.Choice, *sim.Fault)) {
 	var due []uint64
-	for _, timer := range m.cellOf(before[node-1]).due() {
+	for _, timer := range m.nodeOf(before[node-1]).dueTimers() {
 		for _, armed := range w.Nodes[node-1].Timers {
 			if armed.Timer == timer {
 				due = append(due, armed.ID)
@@ -127,6 +129,81 @@ func (m *Model) takeTurn(w *sim.World, node protocols.NodeID, before []uint32, d
 				do(sim.Choice{Kind: sim.Fire, Node: node, ID: id}, nil)
 				break
 			}
+		}
+	}
+}
+
+// If Budgets.Ticks is positive, a step may advance all clocks by one tick, during which at most one
+// clock runs slow. Clocks stand still in all other steps. Timers ignore the clocks and fire
+// whenever their own budgets allow.
+//
+// Config.Skew is the largest rate error of a clock. While the fastest clock, of rate 1+skew,
+// advances by a tick, the slowest advances by (1-skew)/(1+skew) of a tick. The model treats one
+// clock as the slowest and all others as the fastest. A lease is therefore violated exactly when
+// the skew exceeds the drift that the lease allows for.
+
+// million is 100% in parts per million.
+const million = 1_000_000
+
+// slowTick returns how far the slowest possible clock advances during one tick of the fastest.
+func (c *Config) slowTick() time.Duration {
+	rate := time.Duration(million + c.Skew)
+	return (c.Tick*time.Duration(million-c.Skew) + rate - 1) / rate
+}
+
+// clock returns the reading of a node's own clock.
+func (m *Model) clock(c *nodeState) time.Duration {
+	return m.origins[c.ID-1].clock + time.Duration(c.Ticks)*m.config.Tick - time.Duration(c.SlowTicks)*(m.config.Tick-m.config.slowTick())
+}
+
+// afterTick returns the state word of a node after one tick has passed, during which its clock may
+// have run slow.
+func (m *Model) afterTick(cell uint32, lags bool) uint32 {
+	how := uint32(0)
+	if lags {
+		how = 1
+	}
+	return m.tickCache.Of(cell, how, func() uint32 {
+		older := *m.nodeOf(cell)
+		older.Ticks++
+		older.SlowTicks += how
+		return m.internNode(&older)
+	})
+}
+
+// timeCanPass reports whether the budget of ticks allows one more in the given state.
+func (x *expander) timeCanPass(words []uint32) bool {
+	return x.budgets.Ticks > 0 && int(x.nodeOf(words[0]).Ticks) < x.budgets.Ticks
+}
+
+// expandTimePassing adds the passing of one tick on all clocks and, if clocks can be skewed, one
+// variant for each node whose clock runs slow.
+func (x *expander) expandTimePassing() {
+	if !x.timeCanPass(x.current) || x.advisoryFirst && x.config.Limits.FixedDeliveryOrder {
+		return
+	}
+	for late := range x.nodeCount + 1 {
+		if late > 0 && x.config.Skew == 0 {
+			break
+		}
+		s := x.beginStep()
+		for i := range x.nodeCount {
+			s.words[i] = x.afterTick(s.words[i], i+1 == late)
+		}
+		x.finishStep(kindTimePasses, late, 0, 0)
+	}
+}
+
+// replayTimePassing advances the clocks in the simulator by one tick. The clock of the node late
+// advances by less; late is 0 if no clock runs slow.
+func (m *Model) replayTimePassing(w *sim.World, late protocols.NodeID, do func(sim.Choice, *sim.Fault)) {
+	for i := range w.Nodes {
+		id, by := w.Nodes[i].ID, m.config.Tick
+		if id == late {
+			by = m.config.slowTick()
+		}
+		if by > 0 {
+			do(sim.Choice{}, &sim.Fault{Kind: sim.JumpClock, Node: id, By: by})
 		}
 	}
 }

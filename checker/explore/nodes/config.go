@@ -1,126 +1,189 @@
 package nodes
 
 import (
+	"errors"
+	"fmt"
 	"time"
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/i18n"
 )
 
-// Config is a world to explore.
+// Config describes the cluster to explore, its clients, and the bounds of the search.
 type Config struct {
-	Protocol   protocols.Protocol
+	// Protocol is the protocol that the nodes run. Its Links field selects streams or datagrams.
+	Protocol protocols.Protocol
+	// Parameters holds a value for each of the protocol's parameters.
 	Parameters map[string]string
-	Tick       time.Duration
-	// Names are those of the nodes; node i+1 has Names[i].
+	// Tick is the unit of the nodes' timeouts, and the time that one step of Budgets.Ticks takes.
+	Tick time.Duration
+	// Names holds the names of the nodes. Node i+1 is called Names[i].
 	Names []string
-	// Members are the initial voters, nil for all.
+	// Members lists the initial voters. If it is nil, all nodes vote.
 	Members []protocols.NodeID
-	Machine func() protocols.StateMachine
-	// Wrap, if not nil, wraps every node (a mutant).
+	// NewStateMachine creates the state machine of a booting node.
+	NewStateMachine func() protocols.StateMachine
+	// Wrap, if not nil, turns each node into a mutant.
 	Wrap func(protocols.Node) protocols.Node
-	// Trusting is that of the mutant (protocols.Mutant.SkipConfigCheck).
-	Trusting bool
-	// Shadow, if not nil, creates the shadow of a booting node.
-	Shadow func(protocols.NodeID) Shadow
-	// Codec knows the types of the protocol, the machine, the shadows and those of Types.
-	Codec   *codec.Codec
+	// SkipConfigCheck lets nodes boot with any edited configuration, as some mutants require.
+	SkipConfigCheck bool
+	// NewSpec, if not nil, creates the Spec against which the steps of a booting node are checked.
+	NewSpec func(protocols.NodeID) Spec
+	// Codec must know the types of the protocol, the state machine, the Specs, the simulator and Types.
+	Codec *codec.Codec
+	// Clients lists the clients and their commands. It must be empty if Prefix is set.
 	Clients []Client
+	// Start says where the search starts if Prefix is nil.
+	Start Start
+	// Prefix, if not nil, is a simulated run whose final state is the start of the search.
+	Prefix *Prefix
+	// Budgets limit how often each kind of fault or timeout occurs in a run.
 	Budgets Budgets
-	Limits  Limits
-	// Seen holds the checks on client histories; nil means none.
-	Seen *Seen
-	// Ending holds the checks on whole runs; its zero value means none.
-	Ending Ending
-	// AtLast checks liveness (liveness.go) on infinite runs. Turns: timer durations then
-	// count, and the nodes' clocks tick in turn.
-	AtLast, Turns bool
-	// Skew is how wrong the rate of a clock may be, in parts per million (passage.go).
+	// Limits leave out some orders of events.
+	Limits Limits
+	// History holds the checks of the client history. If it is nil, the history is not checked.
+	History *HistoryChecks
+	// Suffixes holds the checks that need simulated time. It requires Prefix. The zero value means none.
+	Suffixes Suffixes
+	// CheckLiveness enables the check that participants decide, or that clients are served, in every
+	// fair infinite run.
+	CheckLiveness bool
+	// RoundRobinClocks makes the nodes' clocks tick in turn during a liveness check, so that timers
+	// fire in the order of their durations.
+	RoundRobinClocks bool
+	// Skew is the largest error in the rate of a clock, in parts per million.
 	Skew int64
 }
 
-// Seen judges what the clients saw.
-type Seen struct {
-	// Initial holds the keys' initial values.
+// HistoryChecks describes how the client history is checked in each state.
+type HistoryChecks struct {
+	// Initial holds the values that the keys have before the first operation.
 	Initial map[string]history.Value
-	// Record fills in what an operation asks and, if it has a result, what it answered.
+	// Record fills in an operation's request from a command and, unless result is nil, its response.
 	Record func(op *history.Operation, command protocols.Command, result protocols.Result)
-	// Properties are all of the kind Never. Judge judges a history by each of them.
+	// Properties lists the consistency models to check. Each must be a safety property.
 	Properties []explore.Property
-	Judge      func(history.History) []SeenVerdict
+	// Check returns one verdict for each element of Properties, in the same order.
+	Check func(history.History) []HistoryVerdict
 }
 
-// SeenVerdict is a history's verdict on a property: how it violates it ("" if it does not),
-// and whether it could have.
-type SeenVerdict struct {
-	Broken string
-	Tested bool
+// HistoryVerdict is the result of checking one client history against one consistency model.
+type HistoryVerdict struct {
+	// Violation explains how the history violates the model. It is zero if the history conforms.
+	Violation i18n.Message
+	// Exercised is true if the history has an operation that could have violated the model.
+	Exercised bool
 }
 
-// Client is a client session: it issues the commands one after the other, trying its
-// contacts in turn until one does not refuse.
+// Client is a client session that issues its commands one after the other.
 type Client struct {
-	Name     string
+	// Name is the client's name in counterexamples.
+	Name string
+	// Contacts lists the nodes that the client tries for each command, in order, until one accepts.
 	Contacts []protocols.NodeID
+	// Commands lists the commands that the client issues.
 	Commands []protocols.Command
+
+	// id is the ID by which the nodes know the client.
+	id protocols.ClientID
+	// earlierRequests is the number of the client's requests in the Prefix that precede Commands[0].
+	earlierRequests int
+	// invokedAtStart is the number of Commands that were already invoked in the Prefix.
+	invokedAtStart int
 }
 
-// Budgets bound how often the events that are possible at any time occur in a run.
+// Budgets limit how often an event that is possible at any time occurs in one run. Each budget is
+// between 0 and MaxBudget, unless its comment names another limit.
 type Budgets struct {
-	// Timers counts the timers that run out at any time, Idle those that run out
-	// when nothing else can happen but a fault or a restart.
-	Timers, Idle      int
-	Crashes           int
-	Losses            int // of disks, while their nodes are down: an empty one or a copy takes their place
-	Edits             int // of configurations, with an upgrade, while their nodes are down (operator.go)
-	Drops, Duplicates int // of datagrams
-	Breaks            int // of streams
-	Expirations       int // of clients' patience
-	// Cuts counts how often a node is cut off from all others, both ways. A cut
-	// ends at any time.
-	Cuts int
-	// Ticks counts the ticks of time that pass on the nodes' clocks.
+	// Timers is the number of timers that may fire at any time.
+	Timers int
+	// IdleTimers is the number of timers that may fire when only a fault or a restart could happen otherwise.
+	IdleTimers int
+	// Crashes is the number of node crashes.
+	Crashes int
+	// DiskLosses is the number of restarts with an empty disk or with an older copy of the disk.
+	DiskLosses int
+	// Edits is the number of nodes that restart with a newer version and an edited configuration.
+	Edits int
+	// Drops is the number of lost datagrams.
+	Drops int
+	// Duplicates is the number of duplicated datagrams.
+	Duplicates int
+	// Breaks is the number of broken streams.
+	Breaks int
+	// ClientTimeouts is the number of times that a client stops waiting, at most MaxClientTimeouts.
+	ClientTimeouts int
+	// Partitions is the number of times that one node is cut off from all others.
+	Partitions int
+	// Ticks is the number of ticks that pass on the nodes' clocks, at most MaxTicks.
 	Ticks int
-	// Changes counts an operator's requests to change the membership (operator.go).
-	Changes int
+	// MembershipChanges is the number of requests to add or remove one member.
+	MembershipChanges int
 }
 
-// Limits omit runs: some because they show nothing new, some to bound the exploration.
+// Limits make the search smaller by leaving out some orders of events. InstantCalls and
+// SkipNoOpDatagrams hide no violation. The other limits may.
 type Limits struct {
-	// Before is what happens before exploration begins, in order (start.go); nil: it
-	// begins with every order of booting.
-	Before []Act
-	// PromptDisks: a disk completes what it was given before its node is given
-	// anything else, if the node does not crash first. That is a bound.
-	PromptDisks bool
-	// PromptCalls: no time passes between a client and the node that it asks.
-	PromptCalls bool
-	// PromptHints: protocols.Advisory messages arrive before anything else happens except a fault,
-	// a restart or a timer; several arrive in one fixed order. This is a bound. AllHints does the
-	// same for every message, leaving only the timing of timers and faults to explore.
-	PromptHints, AllHints bool
-	// Fires, unless empty, are the names of the timers that run out; the others do not.
-	// That is a bound.
-	Fires []string
-	// Power: a crash may take down the machine, losing its unsent messages (power.go).
-	Power bool
-	// Deathly: a node that crashed stays down.
-	Deathly bool
-	// Effectless datagrams are not delivered as long as they would change nothing and cause
-	// no reply.
-	Effectless bool
+	// BlockOnFsync gives a node no input while its fsync is running. The node may still crash.
+	BlockOnFsync bool
+	// InstantCalls delivers the requests of clients, and the replies to them, without delay.
+	InstantCalls bool
+	// AdvisoryFirst delivers protocols.Advisory messages, such as votes in an election, in one fixed
+	// order and before any other message. Only a fault, a restart or a timer can come between them.
+	AdvisoryFirst bool
+	// FixedDeliveryOrder treats all messages as AdvisoryFirst treats advisory ones, so that only the
+	// timing of faults and timers is explored.
+	FixedDeliveryOrder bool
+	// TimerNames, if not empty, lists the only timers that may fire.
+	TimerNames []string
+	// PowerLoss lets a crash lose the last messages that the node sent on each stream.
+	PowerLoss bool
+	// NoRestarts keeps a crashed node down.
+	NoRestarts bool
+	// SkipNoOpDatagrams leaves a datagram in flight for as long as its delivery would have no effect.
+	SkipNoOpDatagrams bool
 }
 
-// BudgetMax is the maximum of a budget, TicksMax that of Ticks and ExpirationsMax that of
-// Expirations.
+// The upper limits of the budgets.
 const (
-	BudgetMax      = 15
-	TicksMax       = ticksMax
-	ExpirationsMax = expirationsMax
+	// MaxBudget is the limit for each budget that has no limit of its own.
+	MaxBudget = 1<<budgetBits - 1
+	// MaxTicks is the limit for Budgets.Ticks.
+	MaxTicks = 255
+	// MaxClientTimeouts is the limit for Budgets.ClientTimeouts.
+	MaxClientTimeouts = maxLateRequests
 )
 
-// Types returns a zero value of each type that the codec must know beside the
-// protocol's, the machine's and the simulator's.
-func Types() protocols.Types { return codec.ByGoName(&content{}, &Observation{}) }
+// validate returns an error if a size or budget is out of range, or does not suit the kind of link.
+func (c *Config) validate() error {
+	b := &c.Budgets
+	for _, budget := range []int{b.Timers, b.IdleTimers, b.Crashes, b.DiskLosses, b.Edits, b.Drops, b.Duplicates, b.Breaks, b.ClientTimeouts, b.Partitions, b.MembershipChanges} {
+		if budget < 0 || budget > MaxBudget {
+			return fmt.Errorf("a budget is %d, but must be between 0 and %d", budget, MaxBudget)
+		}
+	}
+	switch {
+	case len(c.Names) > maxClusterSize || len(c.Names) > maxIsolatedNode && b.Partitions > 0:
+		return fmt.Errorf("%d nodes are too many to explore; the limit is %d, or %d with cuts", len(c.Names), maxClusterSize, maxIsolatedNode)
+	case b.Ticks < 0 || b.Ticks > MaxTicks:
+		return fmt.Errorf("the budget of ticks is %d, but must be between 0 and %d", b.Ticks, MaxTicks)
+	case c.Skew < 0 || c.Skew > million:
+		return fmt.Errorf("the clock skew is %d ppm, but must be between 0 and %d", c.Skew, million)
+	case b.ClientTimeouts > MaxClientTimeouts:
+		return fmt.Errorf("the budget of client timeouts is %d, but must be at most %d", b.ClientTimeouts, MaxClientTimeouts)
+	case c.Protocol.Links == protocols.Stream && b.Drops+b.Duplicates > 0:
+		return errors.New("streams neither drop nor duplicate messages; use breaks instead")
+	case c.Protocol.Links == protocols.Datagram && b.Breaks > 0:
+		return errors.New("datagram links have no connections to break; use drops instead")
+	}
+	return nil
+}
+
+// maxClusterSize is the largest number of nodes that the model's bit sets can hold.
+const maxClusterSize = 32
+
+// Types returns the types of this package that Config.Codec must know.
+func Types() protocols.Types { return codec.ByGoName(&nodeState{}, &observation{}) }

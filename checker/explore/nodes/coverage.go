@@ -9,26 +9,32 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 )
 
-// covered counts what nodes did in the steps that were computed: each in a
-// distinct situation of a node. Model.adding guards it.
-type covered struct {
+// coverageCounts counts what the nodes did in the computed transitions, each of which has a
+// distinct
+// node state or input. Model.arenaMu guards it.
+type coverageCounts struct {
 	taken map[branch]uint64
-	types map[string]bool // that were sent, written or received
+	types map[string]bool // the names of the types that were sent, received or written to disk
 }
 
-// branch has a two-part name, joined only for display: joining it at each step took as long
-// as the step.
-type branch struct{ of, does, name string }
+// branch identifies one thing that a node can do. The name has separate parts because joining them
+// in each step would take as long as the step itself.
+type branch struct {
+	category string // the category, such as ofEvent
+	verb     string // verbReceived, verbFired or ""
+	name     string // the message type, timer, event, note or milestone
+}
 
-// What nodes do with something that has a name.
+// The verbs of the branches for messages and timers.
 const (
-	received = "received"
-	fired    = "fired"
+	verbReceived = "received"
+	verbFired    = "fired"
 )
 
-// What a branch is of.
+// The categories of branch.
 const (
 	ofEvent     = "event"
 	ofNote      = "note"
@@ -36,41 +42,42 @@ const (
 	ofType      = "message or record"
 )
 
-// handled is a step: an event, and what the node did.
-type handled struct {
+// nodeStep is one call of Node.Step, with its event and its effects.
+type nodeStep struct {
 	event   protocols.Event
 	effects protocols.Effects
 }
 
-// cover records the steps of an outcome that is kept. Two workers may compute the same
-// outcome at once, and the redundant one must not count.
-func (m *Model) cover(o *outcome) {
-	if o.rare == nil {
+// recordCoverage counts the node steps of a transition that is being added to the cache. Counting
+// any earlier would count twice when two workers compute the same transition.
+func (m *Model) recordCoverage(o *transition) {
+	if o.rareEffects == nil {
 		return
 	}
-	for _, h := range o.rare.handled {
-		m.coverage.step(m, h.event, h.effects)
+	for _, h := range o.rareEffects.nodeSteps {
+		m.coverage.count(m, h.event, h.effects)
 	}
-	if o.rare.handled = nil; o.rare.empty() {
-		o.rare = nil
+	if o.rareEffects.nodeSteps = nil; o.rareEffects.isEmpty() {
+		o.rareEffects = nil
 	}
 }
 
-// step records a step: its event and what the node did.
-func (c *covered) step(m *Model, event protocols.Event, effects protocols.Effects) {
+// count adds one node step to the counts. A message that is sent, or a timer that is set, gets a
+// branch with the count 0, so that reports show if it never arrives or fires.
+func (c *coverageCounts) count(m *Model, event protocols.Event, effects protocols.Effects) {
 	if c.taken == nil {
 		c.taken, c.types = map[branch]uint64{}, map[string]bool{}
 	}
 	switch e := event.(type) {
 	case protocols.Received:
-		c.taken[branch{ofEvent, received, typeName(e.Message)}]++
+		c.taken[branch{ofEvent, verbReceived, typeName(e.Message)}]++
 		c.types[typeName(e.Message)] = true
 	case protocols.TimerFired:
-		c.taken[branch{ofEvent, fired, e.Timer.Name}]++
+		c.taken[branch{ofEvent, verbFired, e.Timer.Name}]++
 	default:
 		c.taken[branch{ofEvent, "", eventName(event)}]++
 	}
-	var noted []branch // each once, however often the step noted it
+	var noted []branch // A branch counts once for each step, however many notes match it.
 	note := func(b branch) {
 		if !slices.Contains(noted, b) {
 			noted = append(noted, b)
@@ -81,12 +88,12 @@ func (c *covered) step(m *Model, event protocols.Event, effects protocols.Effect
 		switch e := effect.(type) {
 		case protocols.Send:
 			c.types[typeName(e.Message)] = true
-			c.taken[branch{ofEvent, received, typeName(e.Message)}] += 0
+			c.taken[branch{ofEvent, verbReceived, typeName(e.Message)}] += 0
 		case protocols.SetTimer:
-			c.taken[branch{ofEvent, fired, e.Timer.Name}] += 0
+			c.taken[branch{ofEvent, verbFired, e.Timer.Name}] += 0
 		case protocols.Persist:
 			for _, write := range e.Writes {
-				c.wrote(write)
+				c.countWrite(write)
 			}
 		case protocols.Note:
 			note(branch{ofNote, "", string(e.Kind)})
@@ -99,8 +106,8 @@ func (c *covered) step(m *Model, event protocols.Event, effects protocols.Effect
 	}
 }
 
-// wrote logs the record of a write, if it has one.
-func (c *covered) wrote(write protocols.Write) {
+// countWrite marks the type of the record, metadata or snapshot in a write as used.
+func (c *coverageCounts) countWrite(write protocols.Write) {
 	switch w := write.(type) {
 	case protocols.Append:
 		c.types[typeName(w.Record)] = true
@@ -111,21 +118,23 @@ func (c *covered) wrote(write protocols.Write) {
 	}
 }
 
-// eventName names the events that have no name of their own.
+// eventName returns the name under which an event other than a message or a timer appears in
+// coverage reports.
 func eventName(event protocols.Event) string {
 	switch event.(type) {
 	case protocols.Recovered:
 		return "booted"
 	case protocols.Requested:
-		return "asked by a client"
+		return "client request"
 	case protocols.Persisted:
-		return "disk completed a force"
+		return "fsync completed"
 	case protocols.Disconnected:
 		return "stream broke"
 	}
 	return typeName(event)
 }
 
+// typeName returns the name of a value's type, qualified by its package.
 func typeName(value any) string {
 	if value == nil {
 		return "nothing"
@@ -133,9 +142,9 @@ func typeName(value any) string {
 	return reflect.TypeOf(value).String()
 }
 
-// Coverage implements explore.Covering: the events, by the kind of message and
-// timer; the notes by kind; the milestones of the protocol; and which of its own
-// types were neither under way nor on a disk.
+// Coverage returns how often the nodes handled each kind of event, message and timer, emitted each
+// kind of note, and reached each milestone. It also lists the protocol's types that were never sent
+// or written. Call it only while no worker is running.
 func (m *Model) Coverage() []explore.Branch {
 	c := &m.coverage
 	all := map[branch]uint64{}
@@ -149,7 +158,7 @@ func (m *Model) Coverage() []explore.Branch {
 	for _, milestone := range m.config.Protocol.Lab.Milestones {
 		all[branch{ofMilestone, "", milestone.String()}] = 0
 	}
-	node := strings.TrimPrefix(typeName(m.newNode(&content{ID: 1})), "*")
+	node := strings.TrimPrefix(typeName(m.newNode(&nodeState{ID: 1})), "*")
 	own := node[:strings.IndexByte(node, '.')+1]
 	for _, value := range m.config.Protocol.Types.Values() {
 		if name := typeName(value); strings.HasPrefix(name, own) && name != node && !c.types[name] {
@@ -159,7 +168,7 @@ func (m *Model) Coverage() []explore.Branch {
 	maps.Copy(all, c.taken)
 	var branches []explore.Branch
 	for b, taken := range all {
-		branches = append(branches, explore.Branch{Of: b.of, Name: strings.TrimSpace(b.does + " " + b.name), Taken: taken})
+		branches = append(branches, explore.Branch{Of: b.category, Name: strings.TrimSpace(b.verb + " " + b.name), Taken: taken})
 	}
 	slices.SortFunc(branches, func(a, b explore.Branch) int {
 		return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(a.Name, b.Name))
@@ -167,13 +176,103 @@ func (m *Model) Coverage() []explore.Branch {
 	return branches
 }
 
-// Timers lists the names of the timers that were set. Call it only while no worker is running.
-func (m *Model) Timers() (names []string) {
+// TimerNames returns the sorted names of the timers that any node has set. Call it only while no
+// worker is running.
+func (m *Model) TimerNames() (names []string) {
 	for b := range m.coverage.taken {
-		if b.does == fired {
+		if b.verb == verbFired {
 			names = append(names, b.name)
 		}
 	}
+	if m.warmUp != nil {
+		for _, word := range m.startState()[:m.nodeCount] {
+			for _, timer := range m.nodeOf(word).Timers {
+				names = append(names, timer.Name)
+			}
+		}
+	}
 	slices.Sort(names)
-	return names
+	return slices.Compact(names)
 }
+
+// Gap is a kind of event that never occurred in a search, so that the verdicts say nothing about
+// it.
+type Gap struct {
+	// Kind identifies the gap for programs, such as "timer" or "crash".
+	Kind string
+	// Text says what never occurred.
+	Text i18n.Message
+	// Budget is the field of Budgets that must be raised to include the event, in the spelling of
+	// the check's settings. It is "" if no single budget is known to help.
+	Budget string
+}
+
+// Unexplored returns the kinds of event and the message types that never occurred in a finished
+// search of this model. It leaves out what cannot occur at all, such as a broken stream on datagram
+// links.
+func (m *Model) Unexplored(r *explore.Result) []Gap {
+	config, b := &m.config, &m.config.Budgets
+	gaps := m.timerGaps(r)
+	never := func(kind int) bool { return r.Kinds[kind] == 0 }
+	streams, canRestart := config.Protocol.Links == protocols.Stream, !never(kindRestart)
+	for _, event := range []struct {
+		isMissing    bool
+		kind, budget string
+	}{
+		{never(kindInvoke) && never(kindRequest), "request", "clients"},
+		{never(kindCrash), "crash", "crashes"},
+		{canRestart && b.DiskLosses == 0, "disk-loss", "losses"},
+		{canRestart && b.Edits == 0, "upgrade", "edits"},
+		{m.nodeCount > 1 && never(kindCut) && never(kindHeal), "partition", "cuts"},
+		{m.nodeCount > 1 && streams && never(kindBreak), "break", "breaks"},
+		{m.nodeCount > 1 && !streams && never(kindDuplicate), "duplicate", "duplicates"},
+		// Without idle timers, a datagram that is never delivered is as good as a lost one.
+		{m.nodeCount > 1 && !streams && never(kindDrop) && b.IdleTimers > 0, "drop", "drops"},
+		{m.clientCount() > 0 && never(kindTimeout), "client-timeout", "expirations"},
+		{config.Protocol.SupportsReconfigure && b.MembershipChanges == 0, "membership-change", "changes"},
+		{never(kindTimePasses) && never(kindClockTick), "time", "ticks"},
+	} {
+		if event.isMissing {
+			gaps = append(gaps, Gap{event.kind, i18n.New("model.gap.event." + event.kind), event.budget})
+		}
+	}
+	var types []string
+	for _, branch := range m.Coverage() {
+		if branch.Taken == 0 && branch.Of == ofType {
+			types = append(types, unqualified(branch.Name))
+		}
+	}
+	for branch, count := range m.coverage.taken {
+		if count == 0 && branch.verb == verbReceived {
+			types = append(types, unqualified(branch.name))
+		}
+	}
+	if slices.Sort(types); len(types) > 0 {
+		gaps = append(gaps, Gap{Kind: "types", Text: i18n.New("model.gap.types", "Count", len(types), "Names", i18n.List(types...))})
+	}
+	return gaps
+}
+
+// timerGaps returns a gap if nodes set timers of which none, or only some, fired in the search.
+func (m *Model) timerGaps(r *explore.Result) []Gap {
+	names := m.TimerNames()
+	if len(names) > 0 && r.Kinds[kindFire]+r.Kinds[kindClockTick] == 0 {
+		return []Gap{{"timer", i18n.New("model.gap.no-timer"), "timers"}}
+	}
+	only := m.config.Limits.TimerNames
+	isExcluded := func(name string) bool { return len(only) > 0 && !slices.Contains(only, name) }
+	names = slices.DeleteFunc(names, func(name string) bool {
+		return m.coverage.taken[branch{ofEvent, verbFired, name}] > 0 && !isExcluded(name)
+	})
+	if len(names) == 0 {
+		return nil
+	}
+	gap := Gap{"timer", i18n.New("model.gap.timers", "Count", len(names), "Names", i18n.List(names...)), "timers"}
+	if slices.ContainsFunc(names, isExcluded) {
+		gap.Budget = "fires"
+	}
+	return []Gap{gap}
+}
+
+// unqualified returns a type name without its package.
+func unqualified(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }

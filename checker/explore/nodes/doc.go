@@ -1,53 +1,34 @@
-// Package nodes turns worlds of real protocol nodes into models that the explorer can
-// search: the code that is explored is the code that runs.
+// Package nodes turns a cluster of real protocol nodes into a model for package explore, so that
+// the code that is model-checked is the code that runs.
 //
-// A state has one word per node (its state, disk and timers), one per pair of nodes (what
-// is in flight between them, and whether a stream connects them), one per client, and one
-// each for what the clients saw, what the nodes noted and how much of the fault budgets
-// is used. Each identifies an interned value. What an event does to a node is computed
-// once, by the node's own Step on a copy, and then looked up; likewise what happens on a
-// link, by the simulator's network.
+// A state is a vector of words: one for each node (its memory, disk and timers), one for each pair
+// of nodes (the packets in flight), one for each client, and one each for the client history, the
+// invariants and the used budgets. Each word refers to an interned value. The result of an event is
+// computed once, by the node's own Step method or by the simulator's network, and then cached.
 //
-// Packet and timer numbers and times are not part of a state: a packet in flight may
-// arrive at any time, and a timer that is set may fire at any time, as often as the
-// budget allows. Nodes read the clock as 0, unless time has a budget: then it passes at
-// any time, tick by tick, and clocks may diverge (passage.go).
+// States have no time. A packet in flight may arrive at any moment, and a timer that is set may fire
+// at any moment, as often as its budget allows. Clocks stand still unless [Budgets].Ticks is positive.
 //
 // # What is explored
 //
-// Every order of: deliveries (of a stream the first packet, of datagrams any), completed
-// forces of a disk, requests and answers of clients; and within the budgets: timers that
-// fire, crashes that keep any prefix of what was not yet forced and let any prefix of
-// each stream arrive (power.go), lost and duplicated datagrams, streams that break and
-// lose any suffix in either direction, partitions that isolate one node until they heal,
-// lost disks, changes of the members, upgrades and edited configurations (operator.go). A
-// node that is down may restart at any time. All nodes boot at once, before anything is delivered.
+// The search covers every order of deliveries, fsyncs, requests and replies. Within the [Budgets] it
+// also covers timers, client timeouts, crashes that lose any suffix of the unsynced writes, lost and
+// duplicated datagrams, broken streams, partitions that isolate one node, lost disks, membership
+// changes and upgrades. A crashed node may restart, and a partition may heal, at any time. A stream
+// never loses a single message: when it breaks, it loses a suffix in each direction, and both ends
+// are notified. [Limits] leave out some orders to make the search smaller.
 //
-// Config.Limits say what is left out (limits.go): some limits hide nothing (prompt calls,
-// effectless datagrams), others are bounds (the start, prompt disks, prompt hints).
-// Timers have two budgets: one for any time, one for when nothing else can happen.
+// The search starts at boot, after a fault-free warm-up ([Start]), or in the state that the simulator
+// has reached in a scenario ([Prefix]).
 //
-// A stream loses messages only through a break: then everything in flight from some point
-// on is lost, in each direction, and both ends learn of it. So a lost message and all
-// that follow it on its stream are one break; streams never lose a single message.
-// Datagrams do (links=datagram, drops), for protocols that can handle it.
+// Invariants and the client history are checked in every state. Liveness is checked on infinite
+// runs if [Config].CheckLiveness is set. Properties that need real time are checked by simulating
+// the rest of a scenario from the explored states ([Suffixes]).
 //
-// Before exploration begins, acts (start.go) may lead to an interesting situation: to a
-// leader that has lost contact with a node, or to a log whose end no other node has. They
-// are a single run, and a bound; the states after it are explored like all others.
+// # What is not explored
 //
-// Liveness is checked if Config.AtLast says so, on infinite runs, in which timers have no
-// budget (liveness.go): that participants in doubt decide, or that clients are served. On
-// runs that come to an end, where nothing more happens by itself, invariants that wait
-// for something (protocols.LivenessWatcher) are always checked. What needs time, or the end of a run
-// in which timers never stop, is judged on endings (ending.go).
-//
-// Not explored: other partitions (clients are never cut off), clocks that are set,
-// pauses, torn writes (they count as not written), damaged records, full and hung disks, and
-// links that lose large messages. Nodes detect these gray failures by their clocks, so without a
-// budget of time they never step down or give way because of one.
-//
-// Of this module the package may import protocols, protocols/codec, network,
-// sim, checker, checker/verdict, checker/history and checker/explore. It knows no protocol
-// by name.
+// The model has no other partitions, and never cuts off a client. It has no clock jumps, torn writes
+// (they count as not written), disk corruption, full or hung disks, or links that lose large
+// messages. A pause needs no step of its own, since any delay is explored anyway.
+// [Model.Unexplored] lists what a particular search never encountered.
 package nodes

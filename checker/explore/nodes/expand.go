@@ -6,321 +6,338 @@ import (
 	"quorumlab/protocols"
 )
 
-// The budgets, as fields of a state's last word.
+// The last word of a state records how much of each budget has been used. These constants are the
+// bit offsets of its fields.
 const (
-	budgetBits  = 4
-	usedTimers  = 0
-	usedCrashes = budgetBits
-	usedDrops   = 2 * budgetBits
-	usedBreaks  = usedDrops // streams lose nothing else
-	usedDoubles = 3 * budgetBits
-	usedIdle    = 4 * budgetBits
-	usedExpired = 5 * budgetBits
-	usedCuts    = 6 * budgetBits
-	// isolated is the node that is cut off, 0 if none is.
-	isolated = 7 * budgetBits
+	budgetBits         = 4
+	usedTimers         = 0
+	usedCrashes        = budgetBits
+	usedDrops          = 2 * budgetBits
+	usedBreaks         = usedDrops // Drops apply to datagrams and breaks to streams, so they share a field.
+	usedDuplicates     = 3 * budgetBits
+	usedIdle           = 4 * budgetBits
+	usedClientTimeouts = 5 * budgetBits
+	usedPartitions     = 6 * budgetBits
+	// isolatedField holds the node that is cut off from all others, or 0 if there is no partition.
+	isolatedField = 7 * budgetBits
 )
 
-// situation is a state's words, with the model that they belong to.
-type situation struct {
+// mutableState is a model state that is being read, or modified into a successor.
+type mutableState struct {
 	m     *Model
 	words []uint32
-	// blind: what is seen and noted is left out.
-	blind bool
-	// atomic: the disks complete at once what they are given.
-	atomic bool
-	// hindered: a node sent a restart-dependent message, or panicked.
-	hindered bool
-	// ups are the nodes that run, as bits.
-	ups uint32
-	// serves are the classes of timers that ran out, were set or cancelled.
-	serves uint64
+	// skipChecks leaves the history and the monitor unchanged.
+	skipChecks bool
+	// instantFsync makes fsyncs complete within the step that starts them.
+	instantFsync bool
+	// isOrderDependent is set if the step must not be explored before the steps of other actors, for
+	// example because it sends to a node that is down.
+	isOrderDependent bool
+	// upNodes has bit i set if node i+1 is up.
+	upNodes uint32
+	// timerClasses holds the fairness classes of the timers that fired, were set or were canceled.
+	timerClasses uint64
 }
 
-// runs reports whether a node runs.
-func (s *situation) runs(node protocols.NodeID) bool { return s.ups>>(node-1)&1 != 0 }
+// isUp reports whether a node is running.
+func (s *mutableState) isUp(node protocols.NodeID) bool { return s.upNodes>>(node-1)&1 != 0 }
 
-// react returns what an act does to a node here.
-func (s *situation) react(node protocols.NodeID, a act) *outcome {
-	a.atomic = s.atomic
-	return s.m.react(s.cell(node), a)
+// transitionOf returns the result of giving an input to a node in this state. It does not change
+// the state.
+func (s *mutableState) transitionOf(node protocols.NodeID, a input) *transition {
+	a.instantFsync = s.instantFsync
+	return s.m.transitionOf(s.nodeWord(node), a)
 }
 
-func (s *situation) cell(node protocols.NodeID) uint32 { return s.words[node-1] }
+func (s *mutableState) nodeWord(node protocols.NodeID) uint32 { return s.words[node-1] }
 
-// pairAt returns the word of a pair of nodes, the lower first.
-func (m *Model) pairAt(a, b protocols.NodeID) int {
-	return m.nodes + (int(b)-1)*(int(b)-2)/2 + int(a) - 1
+// linkIndex returns the index of the state word for the link between the nodes a and b, where a <
+// b.
+func (m *Model) linkIndex(a, b protocols.NodeID) int {
+	return m.nodeCount + (int(b)-1)*(int(b)-2)/2 + int(a) - 1
 }
 
-func (m *Model) clientAt(client int) int { return m.nodes + m.pairCount() + client }
+// clientWordIndex returns the index of the state word for a client.
+func (m *Model) clientWordIndex(client int) int { return m.nodeCount + m.pairCount() + client }
 
-func (s *situation) client(client int) uint32 { return s.words[s.m.clientAt(client)] }
+func (s *mutableState) client(client int) uint32 { return s.words[s.m.clientWordIndex(client)] }
 
-func (s *situation) setClient(client int, id uint32) { s.words[s.m.clientAt(client)] = id }
+func (s *mutableState) setClient(client int, id uint32) { s.words[s.m.clientWordIndex(client)] = id }
 
-func (s *situation) history() *uint32 { return &s.words[len(s.words)-3] }
+func (s *mutableState) history() *uint32 { return &s.words[len(s.words)-3] }
 
-func (s *situation) monitor() *uint32 { return &s.words[len(s.words)-2] }
+func (s *mutableState) monitor() *uint32 { return &s.words[len(s.words)-2] }
 
-func (s *situation) budgets() *uint32 { return &s.words[len(s.words)-1] }
+func (s *mutableState) budgets() *uint32 { return &s.words[len(s.words)-1] }
 
-// record adds an entry to what the clients saw.
-func (s *situation) record(e entry) {
-	if s.blind || int(e.client) == s.m.operator {
+// recordEntry appends an invocation or a return to the client history. The operator's requests are
+// not recorded.
+func (s *mutableState) recordEntry(e historyEntry) {
+	if s.skipChecks || int(e.client) == s.m.operator {
 		return
 	}
-	s.hindered = s.hindered || s.m.config.Limits.PromptCalls && s.m.clientCount() > 1
+	s.isOrderDependent = s.isOrderDependent || s.m.config.Limits.InstantCalls && s.m.clientCount() > 1
 	before := *s.history()
-	*s.history() = s.m.recording.Of(before, s.m.entries.Number(e), func() uint32 { return s.m.append(before, e) })
+	*s.history() = s.m.historyCache.Of(before, s.m.entries.Number(e), func() uint32 { return s.m.appendEntry(before, e) })
 }
 
-// up returns which nodes of a pair are up.
-func (s *situation) up(a, b protocols.NodeID) [2]bool {
-	return [2]bool{s.runs(a), s.runs(b)}
+// upPair reports for each of two nodes whether it is running.
+func (s *mutableState) upPair(a, b protocols.NodeID) [2]bool {
+	return [2]bool{s.isUp(a), s.isUp(b)}
 }
 
-// apply carries out what an act did to a node.
-func (s *situation) apply(node protocols.NodeID, o *outcome) {
-	s.words[node-1] = o.cell
-	s.ups |= 1 << (node - 1) // while it handles an event it runs, even if that ends it
+// apply updates the state with a node's transition: the new node state, the messages that the node
+// sent, its notes and its replies.
+func (s *mutableState) apply(node protocols.NodeID, o *transition) {
+	s.words[node-1] = o.node
+	s.upNodes |= 1 << (node - 1) // The node counts as up while it sends, even if it then panics.
 	for i := 0; o.send(i) != 0; i++ {
 		to, direction := o.send(i).to(), uint8(0)
 		if node > to {
 			direction = 1
 		}
 		a, b := min(node, to), max(node, to)
-		at := s.m.pairAt(a, b)
-		s.hindered = s.hindered || !s.runs(to)
-		s.words[at] = s.m.sent(s.words[at], move{
-			kind: sendMessage, direction: direction, message: o.send(i).message(), up: s.up(a, b), cut: s.cut(a, b),
+		at := s.m.linkIndex(a, b)
+		s.isOrderDependent = s.isOrderDependent || !s.isUp(to)
+		s.words[at] = s.m.linkAfterSend(s.words[at], linkEvent{
+			kind: sendMessage, direction: direction, message: o.send(i).message(), up: s.upPair(a, b), cut: s.isCut(a, b),
 		})
 	}
-	s.taken(o) // before the answers: who leads by this step does so when they are given
-	if o.rare == nil {
+	s.updateMonitor(o) // The notes come before the replies, so that a new leader is known when it answers.
+	if o.rareEffects == nil {
 		return
 	}
 	for _, r := range o.replies {
 		s.m.reply(s, node, r)
 	}
-	s.serves |= o.timers
-	if o.hits&hitsPanic != 0 {
-		s.ups &^= 1 << (node - 1)
+	s.timerClasses |= o.timers
+	if o.hits&bitPanic != 0 {
+		s.upNodes &^= 1 << (node - 1)
 	}
-	s.hindered = s.hindered || o.hits&hitsPanic != 0 || o.leads && s.m.durable || o.commits && s.m.voting
+	s.isOrderDependent = s.isOrderDependent || o.hits&bitPanic != 0 || o.becameLeader && s.m.checksDurability || o.committed && s.m.isCommitProtocol
 }
 
-// taken takes down what a node noted.
-func (s *situation) taken(o *outcome) {
-	if s.blind {
+// updateMonitor passes the notes and any violation of a transition to the invariants.
+func (s *mutableState) updateMonitor(o *transition) {
+	if s.skipChecks {
 		return
 	}
-	*s.monitor() = s.m.observe(*s.monitor(), o.emitted)
-	if o.rare != nil && o.broken != "" {
-		*s.monitor() = s.m.fail(*s.monitor(), o.hits, o.broken)
+	*s.monitor() = s.m.advanceMonitor(*s.monitor(), o.observation)
+	if o.rareEffects != nil && !o.violation.IsZero() {
+		*s.monitor() = s.m.addViolation(*s.monitor(), o.hits, o.violation)
 	}
 }
 
-// cut reports whether what is sent between two nodes does not arrive.
-func (s *situation) cut(a, b protocols.NodeID) bool {
-	alone := protocols.NodeID(*s.budgets() >> isolated)
-	return alone == a || alone == b
+// isCut reports whether the partition separates the nodes a and b.
+func (s *mutableState) isCut(a, b protocols.NodeID) bool {
+	isolatedNode := protocols.NodeID(*s.budgets() >> isolatedField)
+	return isolatedNode == a || isolatedNode == b
 }
 
-// expander computes successors.
+// expander computes the successors of states, for one worker.
 type expander struct {
 	*Model
-	asked []question
-	batch *explore.Batch
-	now   []uint32
-	next  situation
-	// Bit sets for the current state: the nodes that are up, and those given nothing until
-	// their disks are done.
-	ups, waiting uint32
-	// For partial-order reduction: whether the query is if steps may be explored ahead; the
-	// single node queried, or the idle one, and what was found about it.
-	ahead         bool
-	only, without protocols.NodeID
-	touched       bool
-	// starting: it is computing the start state, without clients, faults or limits.
-	starting   bool
-	budgets    Budgets
-	effectless bool
-	// hinted: a hint is in flight and goes first.
-	hinted bool
-	// busy: something other than a fault, restart or timer can happen in this state.
-	busy bool
+	properties []checkedProperty
+	batch      *explore.Batch
+	current    []uint32     // the state that is being expanded
+	next       mutableState // the successor that is being built
+	// upNodes is the set of running nodes, and blockedNodes the set of those that get no input until
+	// their fsync completes. Node i+1 is bit i.
+	upNodes, blockedNodes uint32
+	// inPending is true while Pending tests whether an actor's steps may go first.
+	inPending bool
+	// onlyNode restricts the expansion to the steps of one node, and frozenNode leaves out the steps
+	// of one node. Both are 0 except during partial-order reduction.
+	onlyNode, frozenNode protocols.NodeID
+	// affectsActor is the answer that Pending or Meanwhile has found so far.
+	affectsActor bool
+	// inWarmUp is true while the model computes its start state, which happens without budgets or
+	// limits.
+	inWarmUp bool
+	budgets  Budgets
+	// skipNoOps is true if a datagram stays in flight while its delivery would change nothing.
+	skipNoOps bool
+	// advisoryFirst is true if an advisory message is in flight and must arrive before any other.
+	advisoryFirst bool
+	// hasRoutineStep is true if the state allows a step other than a fault, a restart or a timer.
+	hasRoutineStep bool
 }
 
-// Hits implements explore.Expander.
+// Hits returns the properties that a state violates or reaches, with property i as bit i.
 func (x *expander) Hits(words []uint32) uint64 {
 	n := len(words)
-	judged := x.monitors.At(words[n-2])
-	found := x.histories.At(words[n-3]).hits | judged.hits
-	if (judged.owed|judged.waits&^x.tested.Load())&^found != 0 && x.rests(words) {
-		found |= judged.owed
-		x.tested.Or(judged.waits)
+	checked := x.monitors.At(words[n-2])
+	found := x.histories.At(words[n-3]).hits | checked.hits
+	if (checked.pending|checked.watching&^x.exercised.Load())&^found != 0 && x.isFinal(words) {
+		found |= checked.pending
+		x.exercised.Or(checked.watching)
 	}
-	if x.locking || x.conserving {
+	if x.checksLocks || x.checksBalances {
 		found |= x.resourceHits(words)
 	}
-	if x.config.AtLast {
-		found |= x.atLast(words)
+	if x.config.CheckLiveness {
+		found |= x.livenessHits(words)
 	}
 	if found == 0 {
 		return 0
 	}
-	disturbed := words[n-1] != 0 // there was a fault, or a timer ran out
+	disturbed := words[n-1] != 0 // A fault has occurred or a timer has fired.
 	var hits uint64
-	for i := range x.asked {
-		if found&x.asked[i].bit != 0 && !(disturbed && x.asked[i].Name == reasoned) {
+	for i := range x.properties {
+		if found&x.properties[i].bit != 0 && !(disturbed && x.properties[i].Name == faultFreeInvariant) {
 			hits |= 1 << i
 		}
 	}
 	return hits
 }
 
-// begin makes the successor a copy of the state.
-func (x *expander) begin() *situation {
-	x.next = situation{m: x.Model, words: x.batch.Next(), blind: x.without != 0, atomic: x.atomic(), ups: x.ups}
-	copy(x.next.words, x.now)
+// beginStep starts a new successor as a copy of the current state, and returns the copy.
+func (x *expander) beginStep() *mutableState {
+	x.next = mutableState{m: x.Model, words: x.batch.Next(), skipChecks: x.frozenNode != 0, instantFsync: x.fsyncsAreInstant(), upNodes: x.upNodes}
+	copy(x.next.words, x.current)
 	return &x.next
 }
 
-// done ends the successor. a, b and c tell the step apart from others of its
-// kind.
-func (x *expander) done(kind, a, b int, c uint32) {
-	x.busy = x.busy || kinds[kind].ordinary
+// finishStep adds the successor to the batch. The step's label is made of the kind and the operands
+// a, b and c.
+func (x *expander) finishStep(kind, a, b int, c uint32) {
+	x.hasRoutineStep = x.hasRoutineStep || kinds[kind].isRoutine
 	switch {
-	case x.without != 0:
-		x.heed()
-	case x.next.hindered && x.ahead:
-		x.touched = true
+	case x.frozenNode != 0:
+		x.checkAffectsFrozen()
+	case x.next.isOrderDependent && x.inPending:
+		x.affectsActor = true
 	}
 	x.attribute(kind, a, b)
-	if x.config.AtLast {
-		x.batch.Serves(x.next.serves | x.classOf(kind, a, b))
+	if x.config.CheckLiveness {
+		x.batch.Serves(x.next.timerClasses | x.classOf(kind, a, b))
 	}
 	x.batch.Done(explore.Label(kind) | explore.Label(a)<<8 | explore.Label(b)<<16 | explore.Label(c)<<24)
 }
 
-// spends reports whether a budget allows one more.
-func (x *expander) spends(field, most int) bool {
-	return used(x.now[len(x.now)-1], field) < most
+// hasBudget reports whether the budget in the given field has been used fewer than limit times.
+func (x *expander) hasBudget(field, limit int) bool {
+	return budgetUsed(x.current[len(x.current)-1], field) < limit
 }
 
-// used returns how much of a budget is used up.
-func used(budgets uint32, field int) int { return int(budgets >> field & (1<<budgetBits - 1)) }
+// budgetUsed returns the value of one field of a state's budget word.
+func budgetUsed(budgets uint32, field int) int { return int(budgets >> field & (1<<budgetBits - 1)) }
 
-func (x *expander) spend(field int) { *x.next.budgets() += 1 << field }
+// useBudget counts one more use of a budget in the successor.
+func (x *expander) useBudget(field int) { *x.next.budgets() += 1 << field }
 
-// look turns to a state.
-func (x *expander) look(words []uint32, b *explore.Batch) {
-	x.batch, x.now, x.ups, x.waiting = b, words, 0, 0
-	for i, word := range words[:x.nodes] {
-		x.ups |= word & cellUp << i
-		x.waiting |= word & cellSyncing / cellSyncing << i
+// load makes words the current state, and b the batch that receives its successors.
+func (x *expander) load(words []uint32, b *explore.Batch) {
+	x.batch, x.current, x.upNodes, x.blockedNodes = b, words, 0, 0
+	for i, word := range words[:x.nodeCount] {
+		x.upNodes |= word & nodeUp << i
+		x.blockedNodes |= word & nodeSyncing / nodeSyncing << i
 	}
-	if x.starting || !x.config.Limits.PromptDisks {
-		x.waiting = 0
+	if x.inWarmUp || !x.config.Limits.BlockOnFsync {
+		x.blockedNodes = 0
 	}
 }
 
-// content returns a node's content in the current state.
-func (x *expander) content(id protocols.NodeID) *content { return x.cellOf(x.now[id-1]) }
+// node returns the state of a node in the current state.
+func (x *expander) node(id protocols.NodeID) *nodeState { return x.nodeOf(x.current[id-1]) }
 
-// Expand implements explore.Expander.
+// Expand adds all successors of a state to the batch.
 func (x *expander) Expand(words []uint32, b *explore.Batch) {
-	x.look(words, b)
-	x.busy = false
-	if x.monitors.At(words[len(words)-2]).hits&hitsPanic != 0 {
-		return // nothing can be told of what comes after
+	x.load(words, b)
+	x.hasRoutineStep = false
+	if x.monitors.At(words[len(words)-2]).hits&bitPanic != 0 {
+		return // A run ends when a node panics.
 	}
-	if x.serving && !x.starting && x.served(words) {
-		return // what comes after is not asked about
+	if x.checksService && !x.inWarmUp && x.allClientsServed(words) {
+		return // The liveness property is satisfied, and later steps do not matter.
 	}
-	x.hinted = x.config.Limits.PromptHints && !x.starting && x.deliverHint()
-	for i := range x.nodes {
+	x.advisoryFirst = x.config.Limits.AdvisoryFirst && !x.inWarmUp && x.deliverFirstAdvisory()
+	for i := range x.nodeCount {
 		x.expandNode(protocols.NodeID(i + 1))
 		for j := range i {
-			x.expandPair(protocols.NodeID(j+1), protocols.NodeID(i+1))
+			x.expandLink(protocols.NodeID(j+1), protocols.NodeID(i+1))
 		}
 	}
 	for client := range x.config.Clients {
-		if !x.hinted {
+		if !x.advisoryFirst {
 			x.expandClient(client)
 		}
 	}
 	x.expandTimers()
-	x.expandCuts()
-	x.expandPassage()
+	x.expandPartitions()
+	x.expandTimePassing()
 }
 
-// expandCuts adds the steps that cut off a node or end the cut.
-func (x *expander) expandCuts() {
-	now := x.now[len(x.now)-1]
-	if alone := now >> isolated; alone != 0 {
-		*x.begin().budgets() = now & (1<<isolated - 1)
-		x.done(kindHeal, int(alone), 0, 0)
+// expandPartitions adds the step that heals the partition or, if there is no partition, the steps
+// that isolate each node.
+func (x *expander) expandPartitions() {
+	now := x.current[len(x.current)-1]
+	if isolatedNode := now >> isolatedField; isolatedNode != 0 {
+		*x.beginStep().budgets() = now & (1<<isolatedField - 1)
+		x.finishStep(kindHeal, int(isolatedNode), 0, 0)
 		return
 	}
-	if !x.spends(usedCuts, x.budgets.Cuts) {
+	if !x.hasBudget(usedPartitions, x.budgets.Partitions) {
 		return
 	}
-	for i := range x.nodes {
-		*x.begin().budgets() = now | uint32(i+1)<<isolated
-		x.spend(usedCuts)
-		x.done(kindCut, i+1, 0, 0)
+	for i := range x.nodeCount {
+		*x.beginStep().budgets() = now | uint32(i+1)<<isolatedField
+		x.useBudget(usedPartitions)
+		x.finishStep(kindCut, i+1, 0, 0)
 	}
 }
 
-// expandNode adds what may happen to a node by itself.
+// expandNode adds the restarts of a node that is down, or the fsync and the crashes of a node that
+// is up.
 func (x *expander) expandNode(id protocols.NodeID) {
-	word := x.now[id-1]
-	if word&cellUp == 0 {
-		if x.config.Limits.Deathly && !x.starting {
+	word := x.current[id-1]
+	if word&nodeUp == 0 {
+		if x.config.Limits.NoRestarts && !x.inWarmUp {
 			return
 		}
-		x.restart(id, kept)
-		c := x.content(id)
-		losses, edits := x.maintenance()
-		if !x.starting && losses < x.budgets.Losses {
-			x.restart(id, emptied)
-			if c.Copy != 0 && !x.disks.At(c.Copy-1).IsEmpty() {
-				x.restart(id, copied)
+		x.restart(id, restartIntact)
+		c := x.node(id)
+		losses, edits := x.countMaintenance()
+		if !x.inWarmUp && losses < x.budgets.DiskLosses {
+			x.restart(id, restartEmptyDisk)
+			if c.OlderDisk != 0 && !x.disks.At(c.OlderDisk-1).IsEmpty() {
+				x.restart(id, restartOlderDisk)
 			}
 		}
-		if !x.starting && edits < x.budgets.Edits && !c.Edited && int(id) <= x.servers() {
-			x.restart(id, edited)
+		if !x.inWarmUp && edits < x.budgets.Edits && !c.Edited && int(id) <= x.serverCount() {
+			x.restart(id, restartUpgraded)
 		}
 		return
 	}
-	if word&cellSyncing != 0 && !x.hinted {
-		s := x.begin()
-		s.apply(id, s.react(id, act{kind: sync}))
-		x.done(kindSync, int(id), 0, 0)
+	if word&nodeSyncing != 0 && !x.advisoryFirst {
+		s := x.beginStep()
+		s.apply(id, s.transitionOf(id, input{kind: inputFsync}))
+		x.finishStep(kindSync, int(id), 0, 0)
 	}
-	if x.spends(usedCrashes, x.budgets.Crashes) {
-		for keep := range x.content(id).Disk.Unsynced() + 1 {
-			if x.content(id).Disk.SavesSnapshot(keep) {
-				x.expandCrashes(id, keep|unsaved, 1, 0)
+	if x.hasBudget(usedCrashes, x.budgets.Crashes) {
+		for keep := range x.node(id).Disk.Unsynced() + 1 {
+			if x.node(id).Disk.SavesSnapshot(keep) {
+				x.expandCrashes(id, keep|snapshotLost, 1, 0)
 			}
 			x.expandCrashes(id, keep, 1, 0)
 		}
 	}
 }
 
+// restart adds the restart of a node. The argument disk is restartIntact or another restart
+// variant.
 func (x *expander) restart(id protocols.NodeID, disk int) {
-	s := x.begin()
-	s.apply(id, s.react(id, act{kind: restart, keep: disk}))
-	x.done(kindRestart, int(id), disk, 0)
+	s := x.beginStep()
+	s.apply(id, s.transitionOf(id, input{kind: inputRestart, variant: disk}))
+	x.finishStep(kindRestart, int(id), disk, 0)
 }
 
-// maintenance counts the disks that took the place of others, and the edited configurations.
-func (x *expander) maintenance() (losses, edits int) {
+// countMaintenance returns how many disks have been replaced and how many configurations have been
+// edited in the current state.
+func (x *expander) countMaintenance() (losses, edits int) {
 	for _, id := range x.ids {
-		c := x.content(id)
-		losses += int(c.Disk.Durable.Serial)
+		c := x.node(id)
+		losses += x.diskLosses(c)
 		if c.Edited {
 			edits++
 		}
@@ -328,125 +345,128 @@ func (x *expander) maintenance() (losses, edits int) {
 	return losses, edits
 }
 
-// expandPair adds what may happen between two nodes.
-func (x *expander) expandPair(a, b protocols.NodeID) {
-	at := x.pairAt(a, b)
-	word := x.now[at]
+// expandLink adds the deliveries and network faults on the link between the nodes a and b, where a
+// < b.
+func (x *expander) expandLink(a, b protocols.NodeID) {
+	at := x.linkIndex(a, b)
+	word := x.current[at]
 	datagrams := x.config.Protocol.Links == protocols.Datagram
 	for direction := range 2 {
 		from, to := a, b
 		if direction == 1 {
 			from, to = b, a
 		}
-		if word&(pairUnderway<<direction) == 0 {
+		if word&(linkInFlight<<direction) == 0 {
 			continue
 		}
-		if to == x.without || x.only != 0 && to != x.only {
-			continue // it is not asked about
+		if to == x.frozenNode || x.onlyNode != 0 && to != x.onlyNode {
+			continue // Partial-order reduction does not ask about this receiver.
 		}
-		if x.ups>>(to-1)&1 == 0 && !x.missing() {
-			continue // a datagram may wait for the restart; a stream has nothing
+		if x.upNodes>>(to-1)&1 == 0 && !x.dropsForCrashedNodes() {
+			continue // A datagram can wait for the restart, and a stream to a crashed node is empty.
 		}
-		if x.waits(to) {
+		if x.isBlocked(to) {
 			continue
 		}
-		if !x.hinted {
+		if !x.advisoryFirst {
 			x.deliver(at, from, to, direction, 0)
 		}
 		if datagrams {
 			x.expandDatagrams(at, from, to, direction)
 		}
 	}
-	if word&pairEstablished != 0 && x.only == 0 && x.spends(usedBreaks, x.budgets.Breaks) {
+	if word&linkEstablished != 0 && x.onlyNode == 0 && x.hasBudget(usedBreaks, x.budgets.Breaks) {
 		x.expandBreaks(at, a, b)
 	}
 }
 
-// expandDatagrams adds what may happen to datagrams in flight, except delivery of the
-// first. Equal ones count as one.
+// expandDatagrams adds the delivery, loss and duplication of each distinct datagram in one
+// direction of a link. It leaves the delivery of the first datagram to expandLink.
 func (x *expander) expandDatagrams(at int, from, to protocols.NodeID, direction int) {
-	queue := x.pairOf(x.now[at]).queues[direction]
+	queue := x.linkOf(x.current[at]).queues[direction]
 	for i, item := range queue {
 		if i > 0 && queue[i-1] == item {
 			continue
 		}
-		if i > 0 && !x.hinted {
+		if i > 0 && !x.advisoryFirst {
 			x.deliver(at, from, to, direction, i)
 		}
-		x.disturb(at, from, to, direction, i)
+		x.expandDatagramFaults(at, from, to, direction, i)
 	}
 }
 
-// expandBreaks adds the breaks of two nodes' stream, by how much still arrives.
+// expandBreaks adds the ways in which the stream between two nodes can break, one for each choice
+// of how many packets still arrive in each direction.
 func (x *expander) expandBreaks(at int, a, b protocols.NodeID) {
-	x.touched = x.touched || x.without == a || x.without == b
-	p := x.pairOf(x.now[at])
-	forth, hither := p.inFlight(0), p.inFlight(1)
-	if (&situation{m: x.Model, words: x.now}).cut(a, b) {
-		forth, hither = 0, 0 // it has not reached the other's machine
+	x.affectsActor = x.affectsActor || x.frozenNode == a || x.frozenNode == b
+	p := x.linkOf(x.current[at])
+	forward, backward := p.inFlight(0), p.inFlight(1)
+	if (&mutableState{m: x.Model, words: x.current}).isCut(a, b) {
+		forward, backward = 0, 0 // Packets that the partition holds back have not reached the other machine.
 	}
-	for there := range forth + 1 {
-		for back := range hither + 1 {
-			s := x.begin()
-			s.words[at] = x.happen(s.words[at], move{
-				kind: breakStream, at: uint8(there), back: uint8(back), up: s.up(a, b), cut: s.cut(a, b),
-			}).pair
-			x.spend(usedBreaks)
-			x.done(kindBreak, int(a), int(b), uint32(there)|uint32(back)<<8)
+	for there := range forward + 1 {
+		for back := range backward + 1 {
+			s := x.beginStep()
+			s.words[at] = x.linkTransitionOf(s.words[at], linkEvent{
+				kind: breakStream, at: uint8(there), back: uint8(back), up: s.upPair(a, b), cut: s.isCut(a, b),
+			}).link
+			x.useBudget(usedBreaks)
+			x.finishStep(kindBreak, int(a), int(b), uint32(there)|uint32(back)<<8)
 		}
 	}
 }
 
-// deliver adds the delivery of a packet. It reports false, and adds nothing, if
-// that would show nothing.
+// deliver adds the delivery of the packet with index i on a link. It adds nothing and reports false
+// if the packet cannot arrive now, or if the delivery is a no-op that the limits skip.
 func (x *expander) deliver(at int, from, to protocols.NodeID, direction, i int) bool {
-	s := x.begin()
-	d := x.happen(s.words[at], move{
-		kind: deliverPacket, direction: uint8(direction), at: uint8(i), up: s.up(min(from, to), max(from, to)), cut: s.cut(from, to),
+	s := x.beginStep()
+	d := x.linkTransitionOf(s.words[at], linkEvent{
+		kind: deliverPacket, direction: uint8(direction), at: uint8(i), up: s.upPair(min(from, to), max(from, to)), cut: s.isCut(from, to),
 	})
-	s.words[at] = d.pair
+	s.words[at] = d.link
 	switch d.outcome {
 	case network.Held:
 		return false
 	case network.Delivered:
-		o := s.react(to, act{kind: receive, peer: from, message: d.message})
-		if x.effectless && o.cell == s.cell(to) && o.idle() {
-			return false // as good as under way still
+		o := s.transitionOf(to, input{kind: inputMessage, peer: from, message: d.message})
+		if x.skipNoOps && o.node == s.nodeWord(to) && o.isSilent() {
+			return false // Leaving the datagram in flight covers this case.
 		}
 		s.apply(to, o)
-		x.done(kindDeliver, int(from), int(to), d.message)
+		x.finishStep(kindDeliver, int(from), int(to), d.message)
 	case network.Broken:
-		s.apply(to, s.react(to, act{kind: disconnect, peer: from}))
-		x.done(kindLearn, int(from), int(to), 0)
+		s.apply(to, s.transitionOf(to, input{kind: inputDisconnect, peer: from}))
+		x.finishStep(kindDisconnect, int(from), int(to), 0)
 	case network.Dropped:
-		if x.effectless {
+		if x.skipNoOps {
 			return false
 		}
-		kind := kindLost
-		if !s.runs(to) {
-			kind = kindMiss
+		kind := kindLostToPartition
+		if !s.isUp(to) {
+			kind = kindLostToCrash
 		}
-		x.done(kind, int(from), int(to), d.message)
+		x.finishStep(kind, int(from), int(to), d.message)
 	}
 	return true
 }
 
-// disturb adds what a network may do to a datagram.
-func (x *expander) disturb(at int, from, to protocols.NodeID, direction, i int) {
-	message := x.pairOf(x.now[at]).queues[direction][i] - 1
-	v := move{direction: uint8(direction), at: uint8(i)}
-	if x.spends(usedDrops, x.budgets.Drops) && !x.lossless() {
-		s := x.begin()
-		v.kind, v.up = dropPacket, s.up(min(from, to), max(from, to))
-		s.words[at] = x.happen(s.words[at], v).pair
-		x.spend(usedDrops)
-		x.done(kindDrop, int(from), int(to), message)
+// expandDatagramFaults adds the loss and the duplication of the datagram with index i, as far as
+// the budgets allow.
+func (x *expander) expandDatagramFaults(at int, from, to protocols.NodeID, direction, i int) {
+	message := x.linkOf(x.current[at]).queues[direction][i] - 1
+	v := linkEvent{direction: uint8(direction), at: uint8(i)}
+	if x.hasBudget(usedDrops, x.budgets.Drops) && !x.dropsAreRedundant() {
+		s := x.beginStep()
+		v.kind, v.up = dropPacket, s.upPair(min(from, to), max(from, to))
+		s.words[at] = x.linkTransitionOf(s.words[at], v).link
+		x.useBudget(usedDrops)
+		x.finishStep(kindDrop, int(from), int(to), message)
 	}
-	if x.spends(usedDoubles, x.budgets.Duplicates) {
-		s := x.begin()
-		v.kind, v.up = doublePacket, s.up(min(from, to), max(from, to))
-		s.words[at] = x.happen(s.words[at], v).pair
-		x.spend(usedDoubles)
-		x.done(kindDuplicate, int(from), int(to), message)
+	if x.hasBudget(usedDuplicates, x.budgets.Duplicates) {
+		s := x.beginStep()
+		v.kind, v.up = duplicatePacket, s.upPair(min(from, to), max(from, to))
+		s.words[at] = x.linkTransitionOf(s.words[at], v).link
+		x.useBudget(usedDuplicates)
+		x.finishStep(kindDuplicate, int(from), int(to), message)
 	}
 }

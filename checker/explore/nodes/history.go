@@ -3,24 +3,22 @@ package nodes
 import (
 	"cmp"
 	"encoding/binary"
-	"fmt"
 	"slices"
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
-	"quorumlab/sim"
-	"quorumlab/sim/render"
 )
 
-// entry is an event that a client saw: its next command began, or its command ended.
-type entry struct {
-	client  uint8
-	invoked bool
+// historyEntry is the invocation or the return of a client's command.
+type historyEntry struct {
+	client  uint8 // the index in Config.Clients
+	invoked bool  // true for an invocation
 	outcome clientOutcome
-	result  uint32
+	result  uint32 // the interned reply, if the outcome is okOutcome
 }
 
+// clientOutcome is a history.Outcome in one byte.
 type clientOutcome uint8
 
 const (
@@ -29,17 +27,20 @@ const (
 	infoOutcome
 )
 
-var outcomeNames = [...]history.Outcome{okOutcome: history.OK, failOutcome: history.Fail, infoOutcome: history.Info}
+// historyOutcomes converts a clientOutcome to a history.Outcome.
+var historyOutcomes = [...]history.Outcome{okOutcome: history.OK, failOutcome: history.Fail, infoOutcome: history.Info}
 
-// judged is an interned history with the verdict on it.
-type judged struct {
-	entries []entry
+// checkedHistory is the client history since the start of the search, with the bits of the
+// properties that it violates or reaches.
+type checkedHistory struct {
+	entries []historyEntry
 	hits    uint64
 }
 
-// append interns a history with one more entry. Invocations with no return between them
-// have no observable order, and likewise returns, so they are sorted.
-func (m *Model) append(id uint32, e entry) uint32 {
+// appendEntry returns the interned history that consists of the history id and one more entry. The
+// order of adjacent invocations is not observable, nor is that of adjacent returns, so appendEntry
+// sorts them by client.
+func (m *Model) appendEntry(id uint32, e historyEntry) uint32 {
 	entries := append(slices.Clone(m.histories.At(id).entries), e)
 	for i := len(entries) - 1; i > 0; i-- {
 		a, b := entries[i-1], entries[i]
@@ -48,134 +49,115 @@ func (m *Model) append(id uint32, e entry) uint32 {
 		}
 		entries[i-1], entries[i] = b, a
 	}
-	return m.history(entries)
+	return m.internHistory(entries)
 }
 
-func (m *Model) history(entries []entry) uint32 {
+// internHistory returns the state word for a client history, and checks the history if it is new.
+func (m *Model) internHistory(entries []historyEntry) uint32 {
 	var key []byte
 	for _, e := range entries {
 		key = append(key, e.client, byte(e.outcome))
 		key = binary.LittleEndian.AppendUint32(key, e.result)
 	}
-	return explore.NumberBytes(&m.histories, key, len(key), func() *judged { return m.judge(entries) })
+	return explore.NumberBytes(&m.histories, key, len(key), func() *checkedHistory { return m.checkHistory(entries) })
 }
 
-// judge determines what a history violates, once.
-func (m *Model) judge(entries []entry) *judged {
-	j := &judged{entries: entries}
-	for _, e := range entries {
-		if e.outcome == okOutcome {
-			j.hits |= hitsAnswered
+// checkHistory checks the history of the Prefix, continued by the given entries, against each
+// consistency model.
+func (m *Model) checkHistory(entries []historyEntry) *checkedHistory {
+	checked, ops := &checkedHistory{entries: entries}, m.operations(entries)
+	if slices.ContainsFunc(ops, func(op history.Operation) bool { return op.Outcome == history.OK }) {
+		checked.hits |= bitAnswered
+	}
+	if m.config.History == nil {
+		return checked
+	}
+	for i, v := range m.config.History.Check(ops) {
+		if v.Exercised {
+			m.exercised.Or(m.firstHistoryBit() << i)
+		}
+		if !v.Violation.IsZero() {
+			checked.hits |= m.firstHistoryBit() << i
 		}
 	}
-	if m.config.Seen == nil {
-		return j
-	}
-	for i, found := range m.config.Seen.Judge(m.operations(entries)) {
-		if found.Tested {
-			m.tested.Or(m.hitsSeen() << i)
-		}
-		if found.Broken != "" {
-			j.hits |= m.hitsSeen() << i
-		}
-	}
-	return j
+	return checked
 }
 
-// operations returns the history in the form the history checkers need: an entry's position
-// is its time.
-func (m *Model) operations(entries []entry) history.History {
-	var ops history.History
-	begun := make([]int, len(m.config.Clients))
-	open := make([]int, len(m.config.Clients))
+// operations returns the operations of the Prefix, continued by the given entries. The time of an
+// invocation or a return is its position among all of them.
+func (m *Model) operations(entries []historyEntry) history.History {
+	ops := slices.Clone(m.prefixHistory)
+	invoked, open := make([]int, len(m.config.Clients)), make([]int, len(m.config.Clients))
+	for i, client := range m.config.Clients {
+		invoked[i], open[i] = client.invokedAtStart, m.openOperations[client.id]
+	}
 	for i, e := range entries {
-		client := &m.config.Clients[e.client]
+		client, now := &m.config.Clients[e.client], m.prefixEvents+int64(i)
 		if e.invoked {
-			op := history.Operation{
-				ID: len(ops) + 1, Session: uint64(e.client) + 1, Client: client.Name,
-				Invoke: int64(i), Return: history.Never, Outcome: history.Info,
-			}
-			m.record(&op, client.Commands[begun[e.client]], nil)
 			open[e.client] = len(ops)
-			begun[e.client]++
-			ops = append(ops, op)
+			ops = append(ops, m.newOperation(len(ops)+1, client.id, client.Commands[invoked[e.client]], now))
+			invoked[e.client]++
 			continue
 		}
 		op := &ops[open[e.client]]
-		op.Return, op.Outcome = int64(i), outcomeNames[e.outcome]
+		op.Return, op.Outcome = now, historyOutcomes[e.outcome]
 		if e.outcome == okOutcome {
-			m.record(op, client.Commands[begun[e.client]-1], m.results.At(e.result).Result)
+			m.fillOperation(op, client.Commands[invoked[e.client]-1], m.replies.At(e.result).Result)
 		}
 	}
 	return ops
 }
 
-// History returns what the clients saw in a run, in the order of invocation and on the clock linear.Steps,
-// and the writes that stand for the keys' initial values.
+// newOperation returns an operation that was invoked at the given time and has not returned.
+func (m *Model) newOperation(id int, client protocols.ClientID, command protocols.Command, invoke int64) history.Operation {
+	op := history.Operation{
+		ID: id, Session: uint64(client), Client: m.narrator.ClientName(client),
+		Invoke: invoke, Return: history.Never, Outcome: history.Info,
+	}
+	m.fillOperation(&op, command, nil)
+	return op
+}
+
+// History returns the clients' operations along a path, sorted by invocation, and the writes that
+// stand for the initial values of the keys. Times are on the clock history.StepNumbers, and
+// everything before the start of the search is in step 0.
 func (m *Model) History(path *explore.Path) (initial, ops history.History) {
-	var entries []entry
-	steps := make([][]int64, len(m.config.Clients)) // of each client's entries
+	var entries []historyEntry
+	entrySteps := make([][]int64, len(m.config.Clients)) // the step of each entry, by client
 	for step, state := range path.States {
-		entries = m.histories.At(*(&situation{m: m, words: state}).history()).entries
-		count := make([]int, len(steps))
+		entries = m.histories.At(*(&mutableState{m: m, words: state}).history()).entries
+		count := make([]int, len(entrySteps))
 		for _, e := range entries {
-			if count[e.client]++; count[e.client] > len(steps[e.client]) {
-				steps[e.client] = append(steps[e.client], int64(step))
+			if count[e.client]++; count[e.client] > len(entrySteps[e.client]) {
+				entrySteps[e.client] = append(entrySteps[e.client], int64(step))
 			}
 		}
 	}
 	ops = m.operations(entries)
 	for i := range ops {
-		op := &ops[i]
-		own := &steps[op.Session-1]
-		op.Invoke += (*own)[0] * history.TicksPerStep
-		if op.Return != history.Never {
-			op.Return, *own = op.Return+(*own)[1]*history.TicksPerStep, (*own)[2:]
+		for _, at := range []*int64{&ops[i].Invoke, &ops[i].Return} {
+			if *at >= m.prefixEvents && *at != history.Never {
+				steps := &entrySteps[m.clientIndex(protocols.ClientID(ops[i].Session))]
+				*at, *steps = *at+(*steps)[0]*history.TicksPerStep, (*steps)[1:]
+			}
 		}
 	}
 	slices.SortFunc(ops, func(a, b history.Operation) int { return cmp.Compare(a.Invoke, b.Invoke) })
-	if m.config.Seen != nil {
-		initial = history.InitialWrites(m.config.Seen.Initial, nil)
+	if m.config.History != nil {
+		initial = history.InitialWrites(m.config.History.Initial, nil)
 	}
 	return initial, ops
 }
 
-// record fills in what an operation asks and answers: only in words, if nothing judges it.
-func (m *Model) record(op *history.Operation, command protocols.Command, result protocols.Result) {
-	if m.config.Seen != nil {
-		m.config.Seen.Record(op, command, result)
+// fillOperation fills in an operation's request and, unless result is nil, its response. If the
+// history is not checked, it stores both as text for display.
+func (m *Model) fillOperation(op *history.Operation, command protocols.Command, result protocols.Result) {
+	if m.config.History != nil {
+		m.config.History.Record(op, command, result)
 		return
 	}
-	answer := render.English(m.narrator.Outcome(&sim.ClientStep{Outcome: sim.OK, Command: command, Result: result}))
-	op.Kind, op.In, op.Out = history.Request, history.Some(m.narrator.Value(command)), history.Some(answer)
-}
-
-// tellHistory describes what the clients saw.
-func (m *Model) tellHistory(id uint32) string {
-	var told string
-	begun := make([]int, len(m.config.Clients))
-	for _, e := range m.histories.At(id).entries {
-		name := m.config.Clients[e.client].Name
-		switch {
-		case e.invoked:
-			begun[e.client]++
-			told += fmt.Sprintf("%s asks %s; ", name, m.tellCommand(int(e.client), begun[e.client]))
-		case e.outcome == okOutcome:
-			told += fmt.Sprintf("%s receives %s; ", name, m.tellAnswer(&e, begun[e.client]))
-		default:
-			told += fmt.Sprintf("%s: %s; ", name, outcomeNames[e.outcome])
-		}
+	op.Kind, op.In = history.Request, history.Some(m.narrator.Value(command))
+	if result != nil {
+		op.Out = history.Some(m.narrator.Value(result))
 	}
-	return told
-}
-
-func (m *Model) tellCommand(client, number int) string {
-	return m.narrator.Value(m.config.Clients[client].Commands[number-1])
-}
-
-// tellAnswer describes what a client learned about the numbered command.
-func (m *Model) tellAnswer(e *entry, number int) string {
-	return render.English(m.narrator.Outcome(&sim.ClientStep{
-		Outcome: sim.OK, Command: m.config.Clients[e.client].Commands[number-1], Result: m.results.At(e.result).Result,
-	}))
 }

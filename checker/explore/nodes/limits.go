@@ -6,62 +6,58 @@ import (
 	"quorumlab/protocols"
 )
 
-// What is left out, and why it may be.
+// This file implements the Limits. Two of them hide no violation, and two are real bounds.
 //
-// Prompt calls. Linearizability is harder to satisfy when an operation takes less time:
-// there is less room for others between its beginning and its end. So if any run violates
-// it, so does one in which each request arrives as soon as its client begins, and each
-// answer as soon as it is given; the nodes behave the same. (A client that may give up is
-// different: its request begins at once, but may arrive late.) There are fewer client
-// histories, but the same verdicts.
+// InstantCalls hides nothing. A shorter operation leaves less room for others between its
+// invocation and its return, which makes linearizability harder to satisfy. So if any run violates
+// it, then so does a run in which requests and replies take no time, and the nodes behave the same
+// in both. (While a client may still time out, its request can arrive late.)
 //
-// Effectless datagrams. A state with a datagram in flight can do everything the state
-// without it can, because a datagram need never arrive. So if its delivery changes nothing
-// else, the resulting state shows nothing new. Delivery is tried again when the node has
-// changed. For the same reason, datagrams are lost only to let timers fire when nothing
-// else can happen.
+// SkipNoOpDatagrams hides nothing. A datagram need never arrive, so a state with a datagram in
+// flight can do everything that the same state without it can. A delivery that changes nothing
+// else therefore leads to nothing new, and is tried again once the receiver has changed. For the
+// same reason, datagrams are dropped only if that lets an idle timer fire.
 //
-// Prompt hints are a bound: only one arrival order of an election's votes is explored. No
-// safety proof depends on who wins, but what the winner encounters does matter, so runs are
-// left out. With prompt hints, partial-order reduction omits nothing: the messages in
-// flight then decide what comes next.
+// AdvisoryFirst is a bound, because only one arrival order of an election's votes is explored. No
+// safety proof depends on who wins, but the log that the winner has does matter. With this limit
+// partial-order reduction skips nothing, since the messages in flight decide which step is next.
 //
-// Prompt disks are a bound: a node gets no events while its disk is busy. Once no more
-// crashes are possible, a disk completion is part of the step that issued the work: nothing
-// else can happen at the node between the two, and other nodes' steps commute.
+// BlockOnFsync is a bound, because a node gets no input while its disk is busy. Once the crash
+// budget is used up, an fsync completes within the step that starts it. Nothing else could happen
+// at that node in between, and the steps of other nodes commute with it.
 
-// atomic reports whether disks complete at once what they are given.
-func (x *expander) atomic() bool {
-	return !x.starting && x.config.Limits.PromptDisks && !x.spends(usedCrashes, x.budgets.Crashes)
+// fsyncsAreInstant reports whether an fsync completes within the step that starts it.
+func (x *expander) fsyncsAreInstant() bool {
+	return !x.inWarmUp && x.config.Limits.BlockOnFsync && !x.hasBudget(usedCrashes, x.budgets.Crashes)
 }
 
-// waits reports whether a node is given nothing until its disk is done.
-func (x *expander) waits(id protocols.NodeID) bool {
-	return x.waiting>>(id-1)&1 != 0
+// isBlocked reports whether a node gets no input until its running fsync completes.
+func (x *expander) isBlocked(id protocols.NodeID) bool {
+	return x.blockedNodes>>(id-1)&1 != 0
 }
 
-// deliverHint adds the delivery of the first hint under way, and reports whether
-// there is one.
-func (x *expander) deliverHint() bool {
+// deliverFirstAdvisory adds the delivery of the first advisory message in flight, in a fixed order
+// of the links. It reports false if no such message can arrive.
+func (x *expander) deliverFirstAdvisory() bool {
 	datagrams := x.config.Protocol.Links == protocols.Datagram
 	for i, to := range x.ids {
-		if (x.ups&^x.waiting)>>i&1 == 0 {
+		if (x.upNodes&^x.blockedNodes)>>i&1 == 0 {
 			continue
 		}
-		for j := range x.nodes {
+		for j := range x.nodeCount {
 			from := protocols.NodeID(j + 1)
 			if from == to {
 				continue
 			}
-			at, direction := x.pairAt(min(from, to), max(from, to)), towards(to, from)
-			if x.now[at]&(pairHinting<<direction) == 0 {
+			at, direction := x.linkIndex(min(from, to), max(from, to)), directionTo(to, from)
+			if x.current[at]&(linkHasAdvisory<<direction) == 0 {
 				continue
 			}
 			if !datagrams && x.deliver(at, from, to, direction, 0) {
 				return true
 			}
-			for n, item := range x.pairOf(x.now[at]).queues[direction] {
-				if datagrams && x.hint(item-1) && x.deliver(at, from, to, direction, n) {
+			for n, item := range x.linkOf(x.current[at]).queues[direction] {
+				if datagrams && x.hasPriority(item-1) && x.deliver(at, from, to, direction, n) {
 					return true
 				}
 			}
@@ -70,67 +66,73 @@ func (x *expander) deliverHint() bool {
 	return false
 }
 
-// hint reports whether a message comes first.
-func (m *Model) hint(message uint32) bool { return m.config.Limits.AllHints || m.advisory(message) }
+// hasPriority reports whether an interned message must arrive before all ordinary messages.
+func (m *Model) hasPriority(message uint32) bool {
+	return m.config.Limits.FixedDeliveryOrder || m.isAdvisory(message)
+}
 
-func (m *Model) advisory(message uint32) bool {
+// isAdvisory reports whether an interned message implements protocols.Advisory.
+func (m *Model) isAdvisory(message uint32) bool {
 	_, ok := m.messages.At(message).(protocols.Advisory)
 	return ok
 }
 
-// lossless reports whether losing a datagram shows nothing new.
-func (x *expander) lossless() bool { return x.effectless && x.budgets.Idle == 0 }
+// dropsAreRedundant reports whether dropping a datagram leads to nothing that leaving it in flight
+// would not.
+func (x *expander) dropsAreRedundant() bool { return x.skipNoOps && x.budgets.IdleTimers == 0 }
 
-// settle has the disks complete what they were given, if no crash can come any
-// more.
-func (x *expander) settle(s *situation) {
-	if !x.config.Limits.PromptDisks || used(*s.budgets(), usedCrashes) < x.budgets.Crashes {
+// completeFsyncs completes the running fsyncs of all nodes once the crash budget is used up, if
+// Limits.BlockOnFsync is set.
+func (x *expander) completeFsyncs(s *mutableState) {
+	if !x.config.Limits.BlockOnFsync || budgetUsed(*s.budgets(), usedCrashes) < x.budgets.Crashes {
 		return
 	}
-	s.atomic = true
+	s.instantFsync = true
 	for _, id := range x.ids {
-		if both := cellUp | cellSyncing; s.cell(id)&both == both {
-			s.apply(id, s.react(id, act{kind: sync}))
+		if both := nodeUp | nodeSyncing; s.nodeWord(id)&both == both {
+			s.apply(id, s.transitionOf(id, input{kind: inputFsync}))
 		}
 	}
 }
 
-// idle reports whether a step had no observable effect.
-func (o *outcome) idle() bool {
-	return o.send(0) == 0 && o.emitted == 0 && (o.rare == nil || len(o.replies) == 0 && o.broken == "")
+// isSilent reports whether the node sent no message, note or reply and violated nothing.
+func (o *transition) isSilent() bool {
+	return o.send(0) == 0 && o.observation == 0 && (o.rareEffects == nil || len(o.replies) == 0 && o.violation.IsZero())
 }
 
-// expandTimers adds the timers that may fire: at any time within one budget, or within a
-// second budget if nothing else can happen.
+// expandTimers adds the timers that may fire. A timer uses Budgets.IdleTimers if no routine step is
+// possible and that budget remains, and Budgets.Timers otherwise.
 func (x *expander) expandTimers() {
 	field := usedTimers
 	switch {
-	case x.starting:
-	case !x.busy && x.config.AtLast:
+	case x.inWarmUp:
+	case !x.hasRoutineStep && x.config.CheckLiveness:
 		x.expandIdle()
 		return
-	case !x.busy && x.spends(usedIdle, x.budgets.Idle):
+	case !x.hasRoutineStep && x.hasBudget(usedIdle, x.budgets.IdleTimers):
 		field = usedIdle
-	case !x.spends(usedTimers, x.budgets.Timers):
+	case !x.hasBudget(usedTimers, x.budgets.Timers):
 		return
 	}
 	for _, id := range x.ids {
-		if !x.waits(id) && id != x.without {
-			x.fire(id, field)
+		if !x.isBlocked(id) && id != x.frozenNode {
+			x.expandNodeTimers(id, field)
 		}
 	}
 }
 
-func (x *expander) fire(id protocols.NodeID, field int) {
-	for i, timer := range x.content(id).Timers {
-		if only := x.config.Limits.Fires; len(only) > 0 && !slices.Contains(only, timer.Name) && !x.starting {
+// expandNodeTimers adds the firing of each timer of a node, and charges it to the given budget
+// field.
+func (x *expander) expandNodeTimers(id protocols.NodeID, field int) {
+	for i, timer := range x.node(id).Timers {
+		if only := x.config.Limits.TimerNames; len(only) > 0 && !slices.Contains(only, timer.Name) && !x.inWarmUp {
 			continue
 		}
-		s, number := x.begin(), x.timers.Number(timer)
-		s.apply(id, s.react(id, act{kind: fire, timer: number}))
-		if !x.starting {
-			x.spend(field)
+		s, number := x.beginStep(), x.timers.Number(timer)
+		s.apply(id, s.transitionOf(id, input{kind: inputTimer, timer: number}))
+		if !x.inWarmUp {
+			x.useBudget(field)
 		}
-		x.done(kindFire, int(id), i, number)
+		x.finishStep(kindFire, int(id), i, number)
 	}
 }

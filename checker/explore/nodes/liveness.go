@@ -2,108 +2,109 @@ package nodes
 
 import (
 	"errors"
-	gosync "sync"
+	"sync"
 
 	"quorumlab/checker/explore"
 	"quorumlab/protocols"
 )
 
-// Liveness is checked on infinite runs (Config.AtLast): for commit protocols, that every
-// participant in doubt decides; for others, that clients are served. Faults have budgets,
-// so an infinite run has a last fault. Any other event eventually happens if it is owed
-// forever:
+// With Config.CheckLiveness the model has infinite runs. For commit protocols the property is that
+// every participant in doubt decides, and for other protocols that all clients are served. Faults
+// have budgets, so an infinite run has a last fault. Everything else is weakly fair:
 //
-//   - what is under way on a link arrives, a disk completes, a client goes on, a cut
-//     heals, and a node that is down restarts, unless it stays down (Deathly);
-//   - a timer runs out if it stays set and is not set anew.
+//   - A packet in flight arrives, an fsync completes, a client continues, a partition heals, and a
+//     crashed node restarts (unless Limits.NoRestarts is set).
+//   - A timer fires if it stays set and is not reset.
 //
-// Without bounds on message delay no such guarantee is possible (Fischer, Lynch, Paterson:
-// Impossibility of distributed consensus with one faulty process, JACM 1985). So here
-// timers fire without a budget, but only when nothing else can happen except faults and
-// restarts: from some point on, messages are faster than timers (Dwork, Lynch, Stockmeyer:
-// Consensus in the presence of partial synchrony, JACM 1988). Before that they fire at any
-// time, as often as the timer budget allows.
+// No protocol is live without a bound on message delay (Fischer, Lynch, Paterson: Impossibility of
+// distributed consensus with one faulty process, JACM 1985). So timers fire without a budget only
+// when nothing but a fault or a restart can happen, which means that messages are eventually faster
+// than timers (Dwork, Lynch, Stockmeyer: Consensus in the presence of partial synchrony, JACM
+// 1988). In addition they fire at any time, as often as Budgets.Timers allows.
 //
-// Even so, an adversary can have two nodes depose each other forever, each time before the
-// other's attempt completes: then ballots grow, no state repeats, and there is no verdict.
-// With Turns the nodes' clocks tick in turn, and timer durations count (clock.go).
+// Even then two nodes can preempt each other forever. Their ballots grow, no state repeats, and the
+// search gives no verdict. Config.RoundRobinClocks rules this out by respecting timer durations.
 //
-// Clients of replication protocols retry until they are answered: a client refused by all
-// contacts retries when time passes, that is, when a timer fires, and times out when
-// nothing else can happen. Nothing is explored after all clients are answered: elections
-// could go on forever, each with a new number. If they go on forever before that, no bound
-// is high enough, and there is no verdict.
+// Clients of replication protocols retry until they get a result. A client that all contacts have
+// refused retries when a timer fires, and a waiting client times out when nothing else can happen.
+// The search stops once all clients are served, because elections could go on forever afterwards.
 //
-// Messages to a node that is down are lost; effectless datagrams arrive.
+// Datagrams to a crashed node are lost, and no-op datagrams are delivered.
 
-// prepareLiveness prepares a model for liveness checking.
+// prepareLiveness sets up the fairness classes. It returns an error if the model has no clients.
 func (m *Model) prepareLiveness() error {
 	if len(m.config.Clients) == 0 {
-		return errors.New("eventually goes with a client or more: what is to come at last is asked of them")
+		return errors.New("eventually needs at least one client, because it checks what becomes of the clients' requests")
 	}
-	m.serving = !m.voting
-	m.owed.nodes = m.nodes
-	m.owed.first = m.nodes*m.nodes + len(m.config.Clients) + 1
-	m.owed.known = map[ownedTimer]int{}
-	m.owed.counts = make([]int, m.nodes)
+	m.checksService = !m.isCommitProtocol
+	m.timerFairness.nodes = m.nodeCount
+	m.timerFairness.first = m.nodeCount*m.nodeCount + len(m.config.Clients) + 1
+	m.timerFairness.known = map[nodeTimer]int{}
+	m.timerFairness.counts = make([]int, m.nodeCount)
 	return nil
 }
 
-// The classes of owed events, as bits: for each pair of nodes, the messages in flight from
-// one to the other; for a node paired with itself, its disk completing or its restart; then
-// the clients; the end of a cut; and timers.
+// A fairness class is a bit that stands for events of which one must eventually happen if it stays
+// enabled. There is a class for each directed link, for each node (its fsync or restart), for each
+// client, for healing the partition, and for each timer.
 
-// linkClass is the class of messages in flight to a node, or of the node itself.
+// linkClass returns the fairness class of the packets on a directed link. If from equals to, it
+// returns the class of that node's fsync and restart.
 func (m *Model) linkClass(from, to protocols.NodeID) uint64 {
-	return 1 << (int(from-1)*m.nodes + int(to-1))
+	return 1 << (int(from-1)*m.nodeCount + int(to-1))
 }
 
-func (m *Model) clientClass(client int) uint64 { return 1 << (m.nodes*m.nodes + client) }
+// clientClass returns the fairness class of a client's steps.
+func (m *Model) clientClass(client int) uint64 { return 1 << (m.nodeCount*m.nodeCount + client) }
 
-func (m *Model) healClass() uint64 { return 1 << (m.nodes*m.nodes + len(m.config.Clients)) }
+// healClass returns the fairness class of the step that heals the partition.
+func (m *Model) healClass() uint64 { return 1 << (m.nodeCount*m.nodeCount + len(m.config.Clients)) }
 
-// timerClasses gives each timer of each node a class, in order of appearance. If a node has
-// too many timers, the extra ones share the last class.
+// timerClasses assigns a fairness class to each timer of each node, in order of first appearance.
+// If a node has more timers than there are bits, the remaining timers share its last class.
 type timerClasses struct {
-	gosync.Mutex
-	nodes, first int
-	known        map[ownedTimer]int
-	counts       []int
+	sync.Mutex
+	nodes  int               // the number of nodes
+	first  int               // the lowest bit that is available for timers
+	known  map[nodeTimer]int // the bit of each timer that has appeared
+	counts []int             // the number of timers that have appeared at each node
 }
 
-type ownedTimer struct {
+// nodeTimer identifies a timer within the cluster.
+type nodeTimer struct {
 	node  protocols.NodeID
 	timer protocols.Timer
 }
 
-// timerClass returns the class of a timer, none if liveness is not checked.
+// timerClass returns the fairness class of a node's timer, or 0 if liveness is not checked.
 func (m *Model) timerClass(node protocols.NodeID, timer protocols.Timer) uint64 {
-	if !m.config.AtLast {
+	if !m.config.CheckLiveness {
 		return 0
 	}
-	t := &m.owed
+	t := &m.timerFairness
 	t.Lock()
 	defer t.Unlock()
-	key := ownedTimer{node, timer}
+	key := nodeTimer{node, timer}
 	number, known := t.known[key]
 	if !known {
 		const classes = 64
-		room := (classes - t.first) / t.nodes
-		number = t.first + int(node-1)*room + min(t.counts[node-1], room-1)
+		buffer := (classes - t.first) / t.nodes
+		number = t.first + int(node-1)*buffer + min(t.counts[node-1], buffer-1)
 		t.counts[node-1]++
 		t.known[key] = number
 	}
 	return 1 << number
 }
 
-// classOf returns the class of a step that is owed by itself.
+// classOf returns the fairness class of a step with the given kind and operands. It returns 0 for
+// timers, and for faults, which need never happen.
 func (m *Model) classOf(kind, a, b int) uint64 {
 	switch kind {
-	case kindDeliver, kindLearn, kindLost, kindMiss, kindDrop:
+	case kindDeliver, kindDisconnect, kindLostToPartition, kindLostToCrash, kindDrop:
 		return m.linkClass(protocols.NodeID(a), protocols.NodeID(b))
 	case kindSync, kindRestart:
 		return m.linkClass(protocols.NodeID(a), protocols.NodeID(a))
-	case kindInvoke, kindRequest, kindAnswer, kindExpire, kindAnew:
+	case kindInvoke, kindRequest, kindReply, kindTimeout, kindRetry:
 		return m.clientClass(a)
 	case kindHeal:
 		return m.healClass()
@@ -111,14 +112,14 @@ func (m *Model) classOf(kind, a, b int) uint64 {
 	return 0
 }
 
-// Owes implements explore.Owing.
+// Owes returns the fairness classes that are enabled in a state, or 0 if liveness is not checked.
 func (x *expander) Owes(words []uint32) (owed uint64) {
-	if !x.config.AtLast {
+	if !x.config.CheckLiveness {
 		return 0
 	}
 	for i, id := range x.ids {
-		c := x.cellOf(words[i])
-		if !c.Up && !x.config.Limits.Deathly || c.Up && c.Disk.Syncing > 0 {
+		c := x.nodeOf(words[i])
+		if !c.Up && !x.config.Limits.NoRestarts || c.Up && c.Disk.Syncing > 0 {
 			owed |= x.linkClass(id, id)
 		}
 		for _, timer := range c.Timers {
@@ -126,7 +127,7 @@ func (x *expander) Owes(words []uint32) (owed uint64) {
 		}
 		for j := range i {
 			other := protocols.NodeID(j + 1)
-			queues := &x.pairOf(words[x.pairAt(other, id)]).queues
+			queues := &x.linkOf(words[x.linkIndex(other, id)]).queues
 			if len(queues[0]) > 0 {
 				owed |= x.linkClass(other, id)
 			}
@@ -136,116 +137,120 @@ func (x *expander) Owes(words []uint32) (owed uint64) {
 		}
 	}
 	for client := range x.config.Clients {
-		if c := x.clients.At(words[x.clientAt(client)]); c.open || int(c.next) < len(x.config.Clients[client].Commands) {
+		if c := x.clients.At(words[x.clientWordIndex(client)]); c.isOpen || int(c.invoked) < len(x.config.Clients[client].Commands) {
 			owed |= x.clientClass(client)
 		}
 	}
-	if words[len(words)-1]>>isolated != 0 {
+	if words[len(words)-1]>>isolatedField != 0 {
 		owed |= x.healClass()
 	}
 	return owed
 }
 
-// missing reports whether messages to a node that is down are lost.
-func (x *expander) missing() bool {
-	return x.config.AtLast && x.config.Protocol.Links == protocols.Datagram && !x.starting
+// dropsForCrashedNodes reports whether a datagram to a crashed node is lost. Otherwise it waits for
+// the restart.
+func (x *expander) dropsForCrashedNodes() bool {
+	return x.config.CheckLiveness && x.config.Protocol.Links == protocols.Datagram && !x.inWarmUp
 }
 
-// expandIdle lets time pass when nothing else can happen: a timer fires, or a client times
-// out or retries.
+// expandIdle adds the steps by which time passes in a liveness check when nothing else can happen:
+// a timer fires, or a client times out or retries.
 func (x *expander) expandIdle() {
 	switch {
-	case !x.config.Turns:
+	case !x.config.RoundRobinClocks:
 		for _, id := range x.ids {
-			if id != x.without {
-				x.expandFree(id)
+			if id != x.frozenNode {
+				x.expandIdleTimers(id)
 			}
 		}
-	case x.expandWeary() || x.expandTurn():
+	case x.expandClientTimeouts() || x.expandClockTick():
 		return
 	}
 	for client := range x.config.Clients {
-		c := x.clients.At(x.now[x.clientAt(client)])
+		c := x.clients.At(x.current[x.clientWordIndex(client)])
 		switch {
-		case !x.serving:
-		case c.phase == waiting:
-			x.expire(x.begin(), client)
-			x.done(kindExpire, client, int(x.contact(client, &c)), 0)
-		case c.phase == resting:
-			x.ask(x.begin(), client)
-			x.done(kindAnew, client, 0, 0)
+		case !x.checksService:
+		case c.phase == phaseAwaitingReply:
+			x.timeOut(x.beginStep(), client)
+			x.finishStep(kindTimeout, client, int(x.contact(client, &c)), 0)
+		case c.phase == phaseBackingOff:
+			x.restartAttempts(x.beginStep(), client)
+			x.finishStep(kindRetry, client, 0, 0)
 		}
 	}
 }
 
-// expandFree adds the firing of a node's timer.
-func (x *expander) expandFree(id protocols.NodeID) {
-	for at, timer := range x.content(id).Timers {
-		s, number := x.begin(), x.timers.Number(timer)
-		x.wake(s)
-		s.apply(id, s.react(id, act{kind: fire, timer: number}))
-		x.pass(1) // that one ran out is remembered, no more
-		x.done(kindFire, int(id), at, number)
+// expandIdleTimers adds the firing of each timer of a node, without using a budget.
+func (x *expander) expandIdleTimers(id protocols.NodeID) {
+	for at, timer := range x.node(id).Timers {
+		s, number := x.beginStep(), x.timers.Number(timer)
+		x.wakeClients(s)
+		s.apply(id, s.transitionOf(id, input{kind: inputTimer, timer: number}))
+		x.setIdleField(1) // The state records only that some timer has fired, so that cycles can close.
+		x.finishStep(kindFire, int(id), at, number)
 	}
 }
 
-// pass writes down that time has passed.
-func (x *expander) pass(mark int) {
+// setIdleField overwrites the idle-timer field of the successor's budget word. Liveness checks have
+// no such budget, and use the field for the next node in turn or as a flag.
+func (x *expander) setIdleField(mark int) {
 	budgets := x.next.budgets()
 	*budgets = *budgets&^((1<<budgetBits-1)<<usedIdle) | uint32(mark)<<usedIdle
 }
 
-// wake has the resting clients retry.
-func (x *expander) wake(s *situation) {
+// wakeClients makes all clients that are backing off retry.
+func (x *expander) wakeClients(s *mutableState) {
 	for client := range x.config.Clients {
-		if x.clients.At(s.client(client)).phase == resting {
-			x.ask(s, client)
+		if x.clients.At(s.client(client)).phase == phaseBackingOff {
+			x.restartAttempts(s, client)
 		}
 	}
 }
 
-// ask has a client that rests ask its first contact.
-func (x *expander) ask(s *situation, client int) {
+// restartAttempts makes a client that is backing off send its request to its first contact again.
+func (x *expander) restartAttempts(s *mutableState, client int) {
 	c := x.clients.At(s.client(client))
 	s.setClient(client, x.clients.Number(clientState{
-		next: c.next, open: true, attempt: 1, unknown: c.unknown, phase: asking, late: c.late,
+		invoked: c.invoked, isOpen: true, attempt: 1, mayHaveExecuted: c.mayHaveExecuted, phase: phaseRequestInFlight, late: c.late,
 	}))
 }
 
-// atLast returns the liveness properties that a state hits.
-func (x *expander) atLast(words []uint32) (hits uint64) {
+// livenessHits returns the bit of the liveness property if a state satisfies that property's goal,
+// and 0 otherwise.
+func (x *expander) livenessHits(words []uint32) (hits uint64) {
 	switch {
-	case !x.serving && x.resolved(words):
-		return hitsResolved
-	case x.serving && x.served(words):
-		return hitsServed
+	case !x.checksService && x.noneInDoubt(words):
+		return bitNoneInDoubt
+	case x.checksService && x.allClientsServed(words):
+		return bitServed
 	}
 	return 0
 }
 
-// served reports whether all requests of all clients have been answered.
-func (x *expander) served(words []uint32) bool {
+// allClientsServed reports whether all commands of all clients have returned.
+func (x *expander) allClientsServed(words []uint32) bool {
 	for client := range x.config.Clients {
-		c := x.clients.At(words[x.clientAt(client)])
-		if c.open || int(c.next) < len(x.config.Clients[client].Commands) {
+		c := x.clients.At(words[x.clientWordIndex(client)])
+		if c.isOpen || int(c.invoked) < len(x.config.Clients[client].Commands) {
 			return false
 		}
 	}
 	return true
 }
 
-// resolved reports whether no participant is in doubt.
-func (x *expander) resolved(words []uint32) bool {
-	for _, p := range x.monitors.At(words[len(words)-2]).promises {
+// noneInDoubt reports whether every participant that voted YES has decided and released its locks.
+// With Limits.NoRestarts, crashed participants are exempt.
+func (x *expander) noneInDoubt(words []uint32) bool {
+	for _, p := range x.monitors.At(words[len(words)-2]).yesVotes {
 		cell := words[p.Node-1]
 		switch {
-		case !x.cellOf(cell).Up:
-			if !p.Decided && !x.config.Limits.Deathly {
+		case !x.nodeOf(cell).Up:
+			if !p.Decided && !x.config.Limits.NoRestarts {
 				return false
 			}
 		case !p.Decided:
 			return false
-		case x.owned(cell) != nil && x.locks(cell, p.Transaction) > 0:
+		case x.resourceOf(cell) != nil && x.lockCountOf(cell, p.Transaction) > 0:
 			return false
 		}
 	}

@@ -1,11 +1,11 @@
 package nodes
 
 import (
-	"errors"
 	"fmt"
 	"slices"
-	gosync "sync"
+	"sync"
 	"sync/atomic"
+	"time"
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/invariant"
@@ -15,245 +15,313 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// The properties, as bits: those checked here, then the judge's, in the order of
-// Model.judged, then those of client histories, in the order of Seen.Properties.
+// Each property has a bit in the masks called hits. The properties with a fixed bit come first,
+// then those of Model.invariants, then those of HistoryChecks.Properties.
 const (
-	hitsForce uint64 = 1 << iota
-	hitsPanic
-	hitsAnswered
-	hitsRefines
-	hitsConserved
-	hitsLocks
-	hitsResolved
-	hitsServed
-	hitsJudged
-	// brokenHits mark a node's forbidden actions.
-	brokenHits = hitsForce | hitsPanic | hitsRefines
+	bitFsyncOrder uint64 = 1 << iota
+	bitPanic
+	bitAnswered
+	bitRefinement
+	bitConservation
+	bitLocks
+	bitNoneInDoubt
+	bitServed
+	bitFirstInvariant
+	// stepViolationBits are the properties that a single step of a node can violate.
+	stepViolationBits = bitFsyncOrder | bitPanic | bitRefinement
 )
 
-// apart are the invariants checked on individual steps and states.
-var apart = map[string]uint64{"force-order": hitsForce, "in-doubt-locks": hitsLocks, "conservation": hitsConserved}
+// directChecks maps the invariants that the model checks itself, without an invariant.Set, to their
+// bits.
+var directChecks = map[string]uint64{"force-order": bitFsyncOrder, "in-doubt-locks": bitLocks, "conservation": bitConservation}
 
-// Model is a world as a model.
+// Model is a cluster of real protocol nodes, with their links and clients, as an explore.Model.
+// Several workers may use it at once.
 type Model struct {
-	config Config
-	codec  *codec.Codec
-	nodes  int
-	ids    []protocols.NodeID // of all nodes
+	config    Config
+	codec     *codec.Codec
+	nodeCount int
+	ids       []protocols.NodeID // the IDs of all nodes, in ascending order
+	setup     *sim.Setup
+	narrator  *narrate.Narrator
+	// operator is the index of the operator in config.Clients, or -1 if there is no operator.
+	operator int
 
-	cells     explore.Interner[string, *content]
-	disks     explore.Interner[string, protocols.Disk]
-	timers    explore.Set[protocols.Timer]
-	messages  explore.Interner[string, protocols.Message]
-	results   explore.Interner[string, protocols.Reply]
-	pairs     explore.Interner[string, *pair]
-	clients   explore.Set[clientState]
-	histories explore.Interner[string, *judged]
-	monitors  explore.Interner[string, *monitor]
-
-	// judged are the invariants that a checker.Set judges, first is one that has seen nothing.
-	judged       []protocols.Invariant
-	first        *invariant.Set
-	setup        *sim.Setup
-	narrator     *narrate.Narrator
-	observations explore.Interner[string, *Observation]
+	// The interners map the numbers in states, labels and cache keys to values.
+	nodeStates   explore.Interner[string, *nodeState]
+	disks        explore.Interner[string, protocols.Disk]
+	timers       explore.Set[protocols.Timer]
+	messages     explore.Interner[string, protocols.Message]
+	replies      explore.Interner[string, protocols.Reply]
+	linkStates   explore.Interner[string, *linkState]
+	clients      explore.Set[clientState]
+	entries      explore.Set[historyEntry]
+	histories    explore.Interner[string, *checkedHistory]
+	monitors     explore.Interner[string, *monitor]
+	observations explore.Interner[string, *observation]
 	values       explore.Interner[string, struct{}]
-
-	adding    gosync.Mutex // for the arenas
-	outcomes  explore.Arena[outcome]
-	moveds    explore.Arena[moved]
-	reacted   explore.Memo // cell, act → outcome
-	moving    explore.Memo // pair, move → moved
-	sending   explore.Memo // pair, move that sends → pair
-	judging   explore.Memo // monitor, observation → monitor
-	blurred   explore.Memo // pair, direction → pair
-	recording explore.Memo // history, entry → history
-	// tested marks, as hits, the judged invariants that were put to the test.
-	tested  atomic.Uint64
-	entries explore.Set[entry]
-
-	// durable: durability is checked; voting: ac3 is; locking: in-doubt transactions hold
-	// locks; conserving: the balances add up to the total. replaying: delivered commands
-	// are re-executed.
-	durable, voting, locking, conserving, replaying bool
-	// operator is the last of the clients, -1 if there is none (operator.go).
-	operator     int
-	total        int64
 	transactions explore.Set[uint64]
-	holding      explore.Memo // cell, question → answer
-	aging        explore.Memo // cell, whether its clock lags → cell
-	born         uint32       // the ticks that had passed where exploration begins
-	// serving: the liveness property is that clients are served.
-	serving bool
-	owed    timerClasses
-	// disturbed: a fault occurred or a timer fired before exploration began.
-	disturbed bool
-	// prologue leads from boot to where exploration begins, nil if that is boot.
-	prologue *explore.Path
 
-	coverage covered
+	arenaMu          sync.Mutex // guards additions to the two arenas, and coverage
+	transitions      explore.Arena[transition]
+	linkTransitions  explore.Arena[linkTransition]
+	transitionCache  explore.Memo // node, input → transition
+	linkCache        explore.Memo // link, link event → link transition
+	sendCache        explore.Memo // link, send event → link
+	monitorCache     explore.Memo // monitor, observation → monitor
+	abstractionCache explore.Memo // link, direction → link with a placeholder for the packets
+	historyCache     explore.Memo // history, entry → history
+	resourceCache    explore.Memo // node, query → result from the node's resource
+	tickCache        explore.Memo // node, whether its clock runs slow → node after a tick
+
+	// invariants are those of the protocol that an invariant.Set checks.
+	invariants []protocols.Invariant
+	// emptySet is a Set of these invariants that has seen no step.
+	emptySet *invariant.Set
+	// exercised holds the bits of the properties that some state could have violated.
+	exercised atomic.Uint64
+
+	checksDurability bool // the protocol has the invariant durability
+	isCommitProtocol bool // the protocol is a commit protocol
+	checksLocks      bool // the protocol has the invariant in-doubt-locks
+	checksBalances   bool // the balances must add up to initialBalance
+	checksExecution  bool // an invariant re-executes the delivered commands
+	checksService    bool // the liveness property is that all clients are served
+	initialBalance   int64
+	timerFairness    timerClasses
+
+	// warmUp leads to the state where the search starts. It is nil if the search starts at boot.
+	// After a Prefix it consists of that state alone.
+	warmUp *explore.Path
+	// startsAfterFault is true if a fault occurred or a timer fired before the start.
+	startsAfterFault bool
+	// origins[i] holds the values of node i+1 that the search counts from.
+	origins []nodeOrigin
+	prefixRecord
+
+	coverage coverageCounts
 }
 
-// commandsMax is the most commands per client: a request number is one byte.
-const commandsMax = 255
+// nodeOrigin holds a node's clock reading and disk serial at the start of the search.
+type nodeOrigin struct {
+	clock      time.Duration
+	diskSerial int
+}
 
-// nodesMax is how many nodes have a bit in situation.ups.
-const nodesMax = 32
+// maxCommands is the limit on the commands of one client, whose index must fit into a byte.
+const maxCommands = 255
 
-// New makes a model of a world. The error tells what is wrong with the
-// protocol's parameters.
+// maxIsolatedNode is the highest ID of a node that a partition can isolate, because the ID must fit
+// into a field of the budget word.
+const maxIsolatedNode = MaxBudget
+
+// New returns the model that a Config describes. It returns an error if the protocol rejects its
+// parameters, if a budget is out of range, or if the Prefix ends in a state that the model cannot
+// represent.
 func New(config Config) (*Model, error) {
-	m := &Model{config: config, codec: config.Codec, nodes: len(config.Names)}
-	// If no message is a hint, the limit has no effect and reductions can ignore it.
-	m.config.Limits.PromptHints = config.Limits.AllHints || config.Limits.PromptHints && slices.ContainsFunc(config.Protocol.Types.Values(), func(value any) bool {
+	if err := config.validate(); err != nil {
+		return nil, err
+	}
+	protocol := &config.Protocol
+	m := &Model{
+		config: config, codec: config.Codec, nodeCount: len(config.Names), origins: make([]nodeOrigin, len(config.Names)),
+		checksDurability: protocol.HasInvariant("durability"), isCommitProtocol: protocol.HasInvariant("ac3"), checksLocks: protocol.HasInvariant("in-doubt-locks"),
+		checksExecution: protocol.HasInvariant("snapshot") || protocol.HasInvariant("exactly-once"),
+	}
+	// Without advisory messages the limit has no effect, and partial-order reduction can ignore it.
+	m.config.Limits.AdvisoryFirst = config.Limits.FixedDeliveryOrder || config.Limits.AdvisoryFirst && slices.ContainsFunc(protocol.Types.Values(), func(value any) bool {
 		_, ok := value.(protocols.Advisory)
 		return ok
 	})
-	m.durable = config.Protocol.HasInvariant("durability")
-	m.voting = config.Protocol.HasInvariant("ac3")
-	m.replaying = config.Protocol.HasInvariant("snapshot") || config.Protocol.HasInvariant("exactly-once")
-	m.locking = config.Protocol.HasInvariant("in-doubt-locks")
-	if err := m.addOperator(); err != nil {
-		return nil, err
-	}
-	if m.nodes > nodesMax {
-		return nil, fmt.Errorf("%d nodes are too many to explore, %d at most", m.nodes, nodesMax)
-	}
-	for _, client := range config.Clients {
-		if len(client.Contacts) == 0 || len(client.Commands) > commandsMax {
-			return nil, errors.New("world: a client without contacts, or with too much to ask")
-		}
-	}
-	b := &config.Budgets
-	for _, budget := range []int{b.Timers, b.Idle, b.Crashes, b.Losses, b.Edits, b.Drops, b.Duplicates, b.Breaks, b.Expirations, b.Cuts, b.Changes} {
-		if budget < 0 || budget > BudgetMax {
-			return nil, fmt.Errorf("world: a budget of %d, expected 0 to %d", budget, BudgetMax)
-		}
-	}
-	if b.Ticks < 0 || b.Ticks > TicksMax || config.Skew < 0 || config.Skew > million {
-		return nil, fmt.Errorf("world: %d ticks, %d ppm; expected 0 to %d, and 0 to %d", b.Ticks, config.Skew, TicksMax, million)
-	}
-	if config.Protocol.Links == protocols.Stream && b.Drops+b.Duplicates > 0 || config.Protocol.Links == protocols.Datagram && b.Breaks > 0 {
-		return nil, errors.New("streams neither drop nor double, and datagrams do not break")
-	}
-	if b.Expirations > expirationsMax {
-		return nil, fmt.Errorf("world: clients give up %d times, expected 0 to %d", b.Expirations, expirationsMax)
-	}
-	if config.AtLast {
-		if err := m.prepareLiveness(); err != nil {
-			return nil, err
-		}
-	}
-	m.history(nil)
-	m.setUp()
 	for i := range config.Names {
 		m.ids = append(m.ids, protocols.NodeID(i+1))
-		if _, err := m.setup.NewNode(m.ids[i], sim.Edit{}); err != nil {
-			return nil, err
-		}
 	}
-	if err := m.prepareJudge(); err != nil {
+	if err := m.prepareClients(); err != nil {
 		return nil, err
 	}
-	if len(config.Limits.Before) > 0 {
-		if err := m.walkToStart(); err != nil {
+	for _, id := range m.ids {
+		if _, err := m.setup.NewNode(id, sim.Edit{}); err != nil {
 			return nil, err
 		}
-		m.born = m.cellOf(m.here()[0]).Ticks
-		m.disturbed = slices.ContainsFunc(m.prologue.Steps, func(l explore.Label) bool { return !kinds[l.Kind()].ordinary })
 	}
-	if config.Protocol.HasInvariant("conservation") {
+	if err := m.prepareInvariants(); err != nil {
+		return nil, err
+	}
+	if err := m.computeStart(); err != nil {
+		return nil, err
+	}
+	if protocol.HasInvariant("conservation") {
 		initial := explore.NewStepper(m).Initial()[0]
-		total, known := m.sum(initial)
-		m.total, m.conserving = total, known && m.conserves(initial)
+		total, known := m.totalBalance(initial)
+		m.initialBalance, m.checksBalances = total, known && m.preservesBalances(initial)
 	}
 	return m, nil
 }
 
-// Width implements explore.Model: nodes, pairs, clients, history, monitor and
-// budgets.
-func (m *Model) Width() int { return m.nodes + m.pairCount() + len(m.config.Clients) + 3 }
+// prepareClients determines the model's clients, including the operator, and describes the cluster
+// and these clients in the simulator's terms.
+func (m *Model) prepareClients() error {
+	config := &m.config
+	m.setup = &sim.Setup{
+		Protocol: config.Protocol, Tick: config.Tick, Parameters: config.Parameters, Names: config.Names,
+		Members: config.Members, NewStateMachine: config.NewStateMachine, Wrap: config.Wrap, SkipConfigCheck: config.SkipConfigCheck, Codec: m.codec,
+	}
+	config.Clients = slices.Clone(config.Clients)
+	for i := range config.Clients {
+		client := &config.Clients[i]
+		client.id = protocols.ClientID(i + 1)
+		simulated := sim.Client{ID: client.id, Name: client.Name, Contacts: client.Contacts}
+		for n, command := range client.Commands {
+			simulated.Script = append(simulated.Script, sim.Operation{Number: 1 + i*256 + n, Command: command})
+		}
+		m.setup.Clients = append(m.setup.Clients, simulated)
+	}
+	if config.Prefix != nil {
+		if err := m.selectClients(); err != nil {
+			return err
+		}
+	}
+	if err := m.addOperator(protocols.ClientID(len(m.setup.Clients) + 1)); err != nil {
+		return err
+	}
+	if m.operator >= 0 {
+		operator := &config.Clients[m.operator]
+		m.setup.Clients = append(m.setup.Clients, sim.Client{ID: operator.id, Name: operator.Name, Contacts: operator.Contacts})
+	}
+	for _, client := range config.Clients {
+		if len(client.Contacts) == 0 || len(client.Commands) > maxCommands {
+			return fmt.Errorf("client %s must have at least one contact and at most %d commands", client.Name, maxCommands)
+		}
+	}
+	m.narrator = narrate.Of(m.setup)
+	m.narrator.MaxValueLength = 0 // Different steps must have different descriptions.
+	if config.CheckLiveness {
+		return m.prepareLiveness()
+	}
+	return nil
+}
 
-func (m *Model) pairCount() int { return m.nodes * (m.nodes - 1) / 2 }
+// Width returns the number of words in a state. There is one for each node, each pair of nodes and
+// each client, followed by the history, the monitor and the used budgets.
+func (m *Model) Width() int { return m.nodeCount + m.pairCount() + len(m.config.Clients) + 3 }
 
-// Bytes implements explore.Model. What nodes hold is counted by the size of
-// their canonical bytes.
+func (m *Model) pairCount() int { return m.nodeCount * (m.nodeCount - 1) / 2 }
+
+// Bytes estimates the memory that the model's interned values and caches take.
 func (m *Model) Bytes() uint64 {
 	var sum uint64
 	for _, part := range []interface{ Bytes() uint64 }{
-		&m.cells, &m.disks, &m.timers, &m.messages, &m.results, &m.pairs, &m.clients, &m.histories, &m.observations, &m.monitors,
-		&m.values, &m.entries, &m.transactions, &m.outcomes, &m.moveds,
-		&m.reacted, &m.moving, &m.sending, &m.judging, &m.recording, &m.blurred, &m.holding, &m.aging,
+		&m.nodeStates, &m.disks, &m.timers, &m.messages, &m.replies, &m.linkStates, &m.clients, &m.histories, &m.observations, &m.monitors,
+		&m.values, &m.entries, &m.transactions, &m.transitions, &m.linkTransitions,
+		&m.transitionCache, &m.linkCache, &m.sendCache, &m.monitorCache, &m.historyCache, &m.abstractionCache, &m.resourceCache, &m.tickCache,
 	} {
 		sum += part.Bytes()
 	}
 	return sum
 }
 
-// question is a property with the bit that reports it.
-type question struct {
+// checkedProperty is a property together with its bit in the hits masks. The bit is 0 if only a
+// simulated suffix can violate the property.
+type checkedProperty struct {
 	explore.Property
 	bit uint64
 }
 
-// asked returns the properties checked for this protocol in this world: its invariants, and
-// those no protocol names.
-func (m *Model) asked() (all []question) {
-	ask := func(bit uint64, name, sentence string, expectation explore.Expectation, asked bool) {
-		if asked {
-			all = append(all, question{explore.Property{Name: name, Sentence: sentence, Expectation: expectation, AtEnd: m.ended(name)}, bit})
+// checkedProperties returns the properties of this model: those of the client history, the
+// protocol's invariants, those of simulated suffixes, and the built-in ones.
+func (m *Model) checkedProperties() (all []checkedProperty) {
+	hasRequests := m.clientCount() > 0 || len(m.prefixHistory) > 0
+	add := func(bit uint64, name, sentence string, expectation explore.Expectation, query bool) {
+		if query {
+			all = append(all, checkedProperty{explore.Property{Name: name, Sentence: sentence, Expectation: expectation, AtEnd: m.isCheckedOnSuffixes(name)}, bit})
 		}
 	}
-	if m.config.Seen != nil {
-		for i, p := range m.config.Seen.Properties {
-			ask(m.hitsSeen()<<i, p.Name, p.Sentence, explore.Never, m.clientCount() > 0)
+	if m.config.History != nil {
+		for i, p := range m.config.History.Properties {
+			add(m.firstHistoryBit()<<i, p.Name, p.Sentence, explore.Never, hasRequests)
 		}
 	}
 	for _, d := range invariant.All(m.config.Protocol) {
-		at := protocols.IndexOfInvariant(m.judged, d.Name)
-		bit := apart[d.Name]
+		at := protocols.IndexOfInvariant(m.invariants, d.Name)
+		bit := directChecks[d.Name]
 		if at >= 0 {
-			bit = hitsJudged << at
+			bit = bitFirstInvariant << at
 		}
-		ask(bit, d.Name, d.Statement, explore.Never, bit != 0 && m.config.Protocol.HasInvariant(d.Name) &&
-			(m.clientCount() > 0 || !slices.Contains(ofRequests, d.Name)) &&
-			(bit != hitsConserved || m.conserving) && (d.Name != reasoned || !m.disturbed))
+		add(bit, d.Name, d.Statement, explore.Never, bit != 0 && m.config.Protocol.HasInvariant(d.Name) &&
+			(hasRequests || !slices.Contains(requestInvariants, d.Name)) &&
+			(bit != bitConservation || m.checksBalances) && (d.Name != faultFreeInvariant || !m.startsAfterFault))
 	}
-	for _, p := range m.config.Ending.Properties { // no state hits those that are not invariants, too
-		ask(0, p.Name, p.Sentence, explore.Never, protocols.IndexOfInvariant(m.judged, p.Name) < 0)
+	for _, p := range m.config.Suffixes.Properties { // The loop above has added those that are also invariants.
+		add(0, p.Name, p.Sentence, explore.Never, protocols.IndexOfInvariant(m.invariants, p.Name) < 0)
 	}
-	ask(hitsRefines, "refines-zab-spec", "Every step of a node is a step of the specification, or changes nothing of what that speaks of.", explore.Never, m.config.Shadow != nil)
-	ask(hitsPanic, "no-failure", "No node meets what it takes for impossible.", explore.Never, true)
-	ask(hitsAnswered, "answered", "A client is answered.", explore.Sometimes, m.clientCount() > 0)
-	ask(hitsResolved, "ac5", "Whenever a participant has voted YES, it has decided at last, and holds no locks of the transaction any more; of nodes that stay down nothing is asked.", explore.Again, m.config.AtLast && m.voting)
-	ask(hitsServed, "served", "All that clients ask is answered at last.", explore.Again, m.serving)
+	add(bitRefinement, "refines-zab-spec", "Every step of a node is a step of the specification, or leaves the specification's state unchanged.", explore.Never, m.config.NewSpec != nil)
+	add(bitPanic, noFailure, "No node panics or fails an assertion.", explore.Never, true)
+	add(bitAnswered, "answered", "Some request of a client succeeds.", explore.Sometimes, hasRequests)
+	add(bitNoneInDoubt, "ac5", "Every participant that votes YES eventually decides and releases its locks, unless it stays down.", explore.Again, m.config.CheckLiveness && m.isCommitProtocol)
+	add(bitServed, "served", "Every request of a client is eventually answered.", explore.Again, m.checksService)
 	return all
 }
 
-// hitsSeen is the bit of the first property of what the clients saw.
-func (m *Model) hitsSeen() uint64 { return hitsJudged << len(m.judged) }
+// firstHistoryBit returns the bit of the first property in HistoryChecks.Properties.
+func (m *Model) firstHistoryBit() uint64 { return bitFirstInvariant << len(m.invariants) }
 
-// reasoned is the invariant that speaks of runs without faults and time-outs only.
-const reasoned = "ac4"
+// faultFreeInvariant is the name of the invariant that applies only to runs without faults and
+// timeouts.
+const faultFreeInvariant = "ac4"
 
-// ofRequests are the invariants that only a run with a request can violate.
-var ofRequests = []string{"durability", "exactly-once", "ac1", "ac2", "ac3", "ac4", "in-doubt-locks", "conservation"}
+// noFailure is the name of the property that no node panics.
+const noFailure = "no-failure"
 
-// Properties implements explore.Model.
+// requestInvariants lists the invariants that only a run with a client request can violate.
+var requestInvariants = []string{"durability", "exactly-once", "ac1", "ac2", "ac3", "ac4", "in-doubt-locks", "conservation"}
+
+// Properties returns the properties that a search of this model checks.
 func (m *Model) Properties() []explore.Property {
 	var properties []explore.Property
-	for _, q := range m.asked() {
+	for _, q := range m.checkedProperties() {
 		properties = append(properties, q.Property)
 	}
 	return properties
 }
 
-// Expander implements explore.Model.
+// Expander returns a new successor generator for one worker.
 func (m *Model) Expander() explore.Expander {
 	return &expander{
-		Model: m, asked: m.asked(), budgets: m.config.Budgets,
-		effectless: m.config.Limits.Effectless && m.config.Protocol.Links == protocols.Datagram && !m.config.AtLast,
+		Model: m, properties: m.checkedProperties(), budgets: m.config.Budgets,
+		skipNoOps: m.config.Limits.SkipNoOpDatagrams && m.config.Protocol.Links == protocols.Datagram && !m.config.CheckLiveness,
 	}
 }
 
 func (m *Model) name(id protocols.NodeID) string { return m.config.Names[id-1] }
+
+// Keep writes the model's interned values to a checkpoint, or reads them back. Node states and
+// messages are stored in their canonical encoding. Transitions are not stored, because they can be
+// recomputed.
+func (m *Model) Keep(a *explore.Archive) {
+	m.values.Keep(a)
+	m.messages.KeepKeys(a, decoder[protocols.Message](m))
+	m.replies.KeepKeys(a, decoder[protocols.Reply](m))
+	m.nodeStates.KeepKeys(a, decoder[*nodeState](m))
+	m.disks.KeepKeys(a, decoder[protocols.Disk](m))
+	m.linkStates.Keep(a)
+	m.clients.Keep(a)
+	m.histories.Keep(a)
+	m.observations.KeepKeys(a, decoder[*observation](m))
+	m.monitors.Keep(a)
+	a.Value(&m.exercised)
+}
+
+// decoder returns a function that decodes a value of type T from its canonical encoding.
+func decoder[T any](m *Model) func(key string) (T, error) {
+	return func(key string) (value T, err error) {
+		found, err := m.codec.Decode([]byte(key))
+		if err != nil {
+			return value, err
+		}
+		value, ok := found.(T)
+		if !ok {
+			return value, fmt.Errorf("the checkpoint has a %T where another type is expected", found)
+		}
+		return value, nil
+	}
+}

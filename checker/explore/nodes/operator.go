@@ -11,52 +11,56 @@ import (
 	"quorumlab/sim"
 )
 
-// With Budgets.Changes there is an operator besides the clients, who requests membership
-// changes: each adds any one member to, or removes any one from, the current membership as
-// the operator knows it. It tries all nodes in turn, waits as long as it takes, and is not
-// judged as clients are.
+// If Budgets.MembershipChanges is positive, the model has an extra client, the operator. Each of
+// its requests adds or removes one member. It tries all servers in turn, never times out, and does
+// not appear in the client history.
 //
-// With Budgets.Edits an operator upgrades nodes while they are down, and edits their configurations.
+// If Budgets.Edits is positive, a crashed node may restart with a newer version and an edited
+// configuration.
 
-// edit returns all that may differ at one node, at once: a newer version, and another value for each
-// parameter that has its default, unless the cluster or its applications rely on it. A node whose fixed
-// settings differ does not boot, and a peer that a node's list omits is as if cut off: both are explored
-// anyway. Only a mutant's driver reads more into that list.
-func (m *Model) edit(id protocols.NodeID) sim.Edit {
+// configEdit returns the edit that a node may restart with. It combines a newer version with
+// another value for each parameter that has its default and may differ between nodes.
+//
+// Edits of fixed settings and of the peer list need no steps of their own, because they amount to a
+// node that stays down and to a partition. Only a mutant that skips the configuration check gets a
+// different peer list.
+func (m *Model) configEdit(id protocols.NodeID) sim.Edit {
 	edit := sim.Edit{Newer: true, Parameters: map[string]string{}}
 	for _, p := range m.config.Protocol.Parameters {
 		if len(p.SwarmValues) > 0 && !p.Fixed && m.config.Parameters[p.Name] == p.Default && m.config.Protocol.Lab.Applications == 0 {
 			edit.Parameters[p.Name] = p.SwarmValues[len(p.SwarmValues)-1]
 		}
 	}
-	if m.config.Trusting {
+	if m.config.SkipConfigCheck {
 		edit.Peers = []protocols.NodeID{id}
 	}
 	return edit
 }
 
-// operatorName is what the operator is called, in scripts too.
+// operatorName is the name of the operator's client in counterexamples.
 const operatorName = "operator"
 
-// operatorNodesMax is the most nodes for which a member set fits into an act.
-const operatorNodesMax = 8
+// maxNodesWithOperator is the largest cluster whose membership fits into the bit set input.members.
+const maxNodesWithOperator = 8
 
-// addOperator makes the operator the last of the clients.
-func (m *Model) addOperator() error {
+// addOperator appends the operator to the clients if the budgets allow membership changes. It
+// returns an error if the protocol or the other settings rule them out.
+func (m *Model) addOperator(id protocols.ClientID) error {
 	m.operator = -1
-	changes := m.config.Budgets.Changes
+	changes := m.config.Budgets.MembershipChanges
 	switch {
 	case changes == 0:
 		return nil
 	case !m.config.Protocol.SupportsReconfigure:
-		return fmt.Errorf("the members of %s do not change", m.config.Protocol.Name)
-	case m.config.AtLast:
-		return errors.New("what comes at last is not asked while members change: eventually goes with changes=0")
-	case m.nodes > operatorNodesMax:
-		return fmt.Errorf("members change among %d nodes at most", operatorNodesMax)
+		return fmt.Errorf("%s does not support membership changes", m.config.Protocol.Name)
+	case m.config.CheckLiveness:
+		return errors.New("liveness cannot be checked together with membership changes; set changes=0 or eventually=off")
+	case m.nodeCount > maxNodesWithOperator:
+		return fmt.Errorf("membership changes can be explored with at most %d nodes", maxNodesWithOperator)
 	}
-	operator := Client{Name: operatorName, Commands: make([]protocols.Command, changes)} // which it chooses as it asks
-	for i := range m.servers() {
+	// The commands are placeholders, because expandOperator chooses each membership.
+	operator := Client{Name: operatorName, Commands: make([]protocols.Command, changes), id: id}
+	for i := range m.serverCount() {
 		operator.Contacts = append(operator.Contacts, protocols.NodeID(i+1))
 	}
 	m.operator = len(m.config.Clients)
@@ -64,7 +68,7 @@ func (m *Model) addOperator() error {
 	return nil
 }
 
-// clientCount is the number of clients, excluding the operator.
+// clientCount returns the number of clients, not counting the operator.
 func (m *Model) clientCount() int {
 	if m.operator >= 0 {
 		return m.operator
@@ -72,28 +76,28 @@ func (m *Model) clientCount() int {
 	return len(m.config.Clients)
 }
 
-// electorate is what the operator knows of the members, as bits: those in force and,
-// while it asks, those that it wants.
-type electorate struct{ current, wanted uint8 }
+// operatorView holds the membership that the operator believes to be in effect and, during a
+// request, the membership that it wants. Node i+1 is bit i.
+type operatorView struct{ current, wanted uint8 }
 
-// done is what it knows when it wants nothing more.
-func (e electorate) done() electorate { return electorate{current: e.current} }
+// withoutRequest returns the view after the operator's request has ended.
+func (e operatorView) withoutRequest() operatorView { return operatorView{current: e.current} }
 
-// firstMembers returns the members at the start, as bits.
-func (m *Model) firstMembers() (all uint8) {
-	for _, id := range m.config.Members {
+// memberBits returns a membership as a bit set. An empty list stands for all servers.
+func (m *Model) memberBits(members []protocols.NodeID) (all uint8) {
+	for _, id := range members {
 		all |= 1 << (id - 1)
 	}
 	if all == 0 {
-		all = 1<<m.servers() - 1
+		all = 1<<m.serverCount() - 1
 	}
 	return all
 }
 
-// servers is how many of the nodes, the first ones, can be members.
-func (m *Model) servers() int { return m.nodes - m.config.Protocol.Lab.Applications }
+// serverCount returns the number of nodes that can be members. They come before the applications.
+func (m *Model) serverCount() int { return m.nodeCount - m.config.Protocol.Lab.Applications }
 
-// membersOf returns the nodes in a bit set.
+// membersOf returns the nodes in a bit set, in ascending order.
 func membersOf(set uint8) (ids []protocols.NodeID) {
 	for ; set != 0; set &= set - 1 {
 		ids = append(ids, protocols.NodeID(bits.TrailingZeros8(set)+1))
@@ -101,44 +105,45 @@ func membersOf(set uint8) (ids []protocols.NodeID) {
 	return ids
 }
 
-// command returns what a request asks.
-func (m *Model) command(a act) protocols.Command {
+// command returns the command that an input of the kind inputRequest carries.
+func (m *Model) command(a input) protocols.Command {
 	if int(a.client)-1 == m.operator {
 		return protocols.Reconfigure{Members: membersOf(a.members)}
 	}
 	return m.config.Clients[a.client-1].Commands[a.request-1]
 }
 
-// expandOperator adds the operator's requests to add or remove one member.
+// expandOperator adds one request of the operator for each server that it could add or remove.
 func (x *expander) expandOperator(c clientState) {
-	for i := range x.servers() {
-		wanted := c.electorate.current ^ 1<<i
+	for i := range x.serverCount() {
+		wanted := c.members.current ^ 1<<i
 		if wanted == 0 {
 			continue
 		}
-		s := x.begin()
+		s := x.beginStep()
 		x.invoke(s, x.operator)
 		asks := x.clients.At(s.client(x.operator))
-		asks.electorate.wanted = wanted
+		asks.members.wanted = wanted
 		s.setClient(x.operator, x.clients.Number(asks))
-		if x.meets(x.now[len(x.now)-1]) {
-			x.arriveRequest(s, x.operator)
+		if x.requestsArriveAtOnce(x.current[len(x.current)-1]) {
+			x.deliverRequest(s, x.operator)
 		}
-		x.done(kindInvoke, x.operator, int(c.next), uint32(wanted))
+		x.finishStep(kindInvoke, x.operator, int(c.invoked), uint32(wanted))
 	}
 }
 
-// Asked returns the request that the simulator's operator must be given before a step, or
-// nil if none: the operator has no script, it chooses.
-func (m *Model) Asked(label explore.Label) *sim.Submission {
-	client, next, wanted := int(label>>8&0xff), int(label>>16&0xff), uint8(label>>24)
+// OperatorRequest returns the operation that the simulator's operator client must be given before
+// it can repeat a step. It returns nil unless the step invokes a membership change.
+func (m *Model) OperatorRequest(label explore.Label) *sim.Submission {
+	client, next, wanted := operands(label)
 	if label.Kind() != kindInvoke || client != m.operator {
 		return nil
 	}
+	operator := &m.config.Clients[client]
 	return &sim.Submission{
-		Client: protocols.ClientID(client + 1), Contacts: m.config.Clients[client].Contacts,
+		Client: operator.id, Contacts: operator.Contacts,
 		Operation: sim.Operation{
-			Number: 1 + client*256 + next, Command: protocols.Reconfigure{Members: membersOf(wanted)},
+			Number: 1 + client*256 + next, Command: protocols.Reconfigure{Members: membersOf(uint8(wanted))},
 		},
 	}
 }

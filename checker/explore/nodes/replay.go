@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,94 +11,153 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/sim"
-	"quorumlab/sim/narrate"
 )
 
-// Replay repeats a run of the model in a simulator world, and compares the two after every
-// step: nodes, disks, timers and messages in flight. The error names the first step after
-// which they differ, or that the simulator cannot take; then the model is wrong.
+// Replay repeats a path of the model in the simulator, and compares the nodes, disks, timers and
+// packets of the two after every step. An error means that the model is wrong. It names the first
+// step that the simulator cannot take, or after which the two differ.
 func (m *Model) Replay(path *explore.Path) error {
-	return m.play(path, func(*sim.World, *sim.Step) {})
+	_, err := m.replayObserved(path, ignoreStep)
+	return err
 }
 
-// play is Replay, but shows each step. Steps are numbered as in the run; earlier ones have
-// number 0.
-func (m *Model) play(path *explore.Path, show func(*sim.World, *sim.Step)) error {
-	w, err := m.boot(show)
-	if err != nil {
-		return err
-	}
-	return m.follow(w, path, show)
-}
+// observerFunc adapts a function to sim.Observer.
+type observerFunc func(*sim.World, *sim.Step)
 
-// Boot returns the simulator's world where a run begins.
-func (m *Model) Boot() (*sim.World, error) { return m.boot(func(*sim.World, *sim.Step) {}) }
+func (f observerFunc) Observe(w *sim.World, step *sim.Step) { f(w, step) }
 
-func (m *Model) boot(show func(*sim.World, *sim.Step)) (*sim.World, error) {
-	w, err := sim.NewWorld(m.setup)
-	if err != nil {
+func ignoreStep(*sim.World, *sim.Step) {}
+
+// replayObserved is like Replay, but passes each step of the simulator to observe. Steps have their
+// number in the path, and all steps before the start have the number 0. If the path ends with a
+// node's panic, replayObserved returns that failure.
+func (m *Model) replayObserved(path *explore.Path, observe observerFunc) (*sim.Failure, error) {
+	w, err := m.buildStartWorld(observe)
+	switch {
+	case err != nil:
 		return nil, err
+	case m.prefixFailure != nil:
+		return m.prefixFailure, nil
+	}
+	return m.replayPath(w, path, observe)
+}
+
+// StartWorld returns a new simulator world in the state where the search starts.
+func (m *Model) StartWorld() (*sim.World, error) { return m.buildStartWorld(ignoreStep) }
+
+// buildStartWorld is like StartWorld, but passes the steps that lead there to observe, with the
+// number 0.
+func (m *Model) buildStartWorld(observe observerFunc) (w *sim.World, err error) {
+	if m.config.Prefix != nil {
+		w, _, err = m.simulatePrefix(func(w *sim.World, step *sim.Step) {
+			unnumbered := *step
+			unnumbered.Number = 0
+			observe(w, &unnumbered)
+		})
+	} else {
+		w, err = sim.NewWorld(m.setup)
+	}
+	if err != nil || m.prefixFailure != nil {
+		return w, err
 	}
 	do := func(c sim.Choice, _ *sim.Fault) {
-		var step sim.Step
+		step := sim.Step{Time: w.Now}
 		w.Apply(c, &step)
-		show(w, &step)
+		observe(w, &step)
 	}
-	if m.bootAll(w, do); m.prologue == nil {
-		m.settle(w, explore.NewStepper(m).Initial()[0], do)
+	m.adaptClients(w)
+	if m.config.Prefix != nil {
+		m.finishPrefix(w, do)
 		return w, nil
 	}
-	if err := m.follow(w, m.prologue, show); err != nil {
-		return nil, fmt.Errorf("before it begins: %w", err)
+	if m.bootAll(w, do); m.warmUp == nil {
+		m.replayInstantEvents(w, explore.NewStepper(m).Initial()[0], do)
+		return w, nil
+	}
+	if _, err := m.replayPath(w, m.warmUp, observe); err != nil {
+		return nil, fmt.Errorf("before the start of the search: %w", err)
 	}
 	return w, nil
 }
 
-// Make calls do to carry out a step in the simulator's world, choice by choice or as a
-// fault; whatever the model folds into the step follows it. before and after are the
-// model's states; after is nil for a step of the prologue, in which disks take their time.
-func (m *Model) Make(w *sim.World, label explore.Label, before, after []uint32, do func(sim.Choice, *sim.Fault)) error {
-	if err := m.makeFirst(w, label, before, do); err != nil {
+// bootAll boots all nodes in the simulator as if at the same instant, so that each finds the others
+// running.
+func (m *Model) bootAll(w *sim.World, do func(sim.Choice, *sim.Fault)) {
+	for i := range m.nodeCount {
+		for j := range m.nodeCount {
+			w.Network.Up[j] = j != i
+		}
+		do(sim.Choice{Kind: sim.Restart, Node: protocols.NodeID(i + 1)}, nil)
+	}
+}
+
+// adaptClients makes the simulator's clients behave like those of the model. No partition affects
+// them, they retry without end in a liveness check, and the model's operator is among them.
+func (m *Model) adaptClients(w *sim.World) {
+	if added := m.setup.Clients[min(len(w.Clients), len(m.setup.Clients)):]; m.operator >= 0 {
+		w.Clients = append(w.Clients, added...)
+	}
+	for _, client := range m.config.Clients {
+		simulated := &w.Clients[client.id-1]
+		if simulated.Place = 0; m.checksService {
+			simulated.Contacts = slices.Repeat(client.Contacts, endlessRetries)
+		}
+	}
+}
+
+// simClient returns the simulator's counterpart of the model's client with the given index.
+func (m *Model) simClient(w *sim.World, client int) *sim.Client {
+	return &w.Clients[m.config.Clients[client].id-1]
+}
+
+// ReplayStep repeats one step of the model in a simulator world, by calling do with each choice or
+// fault that the step consists of. do must apply its argument to w. before and after are the model
+// states around the step. after is nil during the warm-up, in which fsyncs are steps of their own.
+func (m *Model) ReplayStep(w *sim.World, label explore.Label, before, after []uint32, do func(sim.Choice, *sim.Fault)) error {
+	if err := m.replayMainPart(w, label, before, do); err != nil {
 		return err
 	}
-	if label.Kind() == kindInvoke && m.meets(before[len(before)-1]) {
-		do(sim.Choice{Kind: sim.Arrive, ID: w.Clients[label>>8&0xff].Call}, nil)
+	if label.Kind() == kindInvoke && m.requestsArriveAtOnce(before[len(before)-1]) {
+		client, _, _ := operands(label)
+		do(sim.Choice{Kind: sim.Arrive, ID: m.simClient(w, client).Call}, nil)
 	}
-	m.settle(w, after, do)
+	m.replayInstantEvents(w, after, do)
 	return nil
 }
 
-// makeStep is Make for a step of a run, which may be the prologue.
-func (m *Model) makeStep(w *sim.World, path *explore.Path, i int, do func(sim.Choice, *sim.Fault)) error {
-	if path == m.prologue {
-		return m.Make(w, path.Steps[i], path.States[i], nil, do)
+// replayPathStep calls ReplayStep for step i of a path, which may be the warm-up.
+func (m *Model) replayPathStep(w *sim.World, path *explore.Path, i int, do func(sim.Choice, *sim.Fault)) error {
+	if path == m.warmUp {
+		return m.ReplayStep(w, path.Steps[i], path.States[i], nil, do)
 	}
-	return m.Make(w, path.Steps[i], path.States[i], path.States[i+1], do)
+	return m.ReplayStep(w, path.Steps[i], path.States[i], path.States[i+1], do)
 }
 
-func (m *Model) makeFirst(w *sim.World, label explore.Label, before []uint32, do func(sim.Choice, *sim.Fault)) error {
+// replayMainPart repeats a step of the model without the instant requests, replies and fsyncs that
+// follow it.
+func (m *Model) replayMainPart(w *sim.World, label explore.Label, before []uint32, do func(sim.Choice, *sim.Fault)) error {
 	switch label.Kind() {
-	case kindAnew:
-		return nil // the simulator's client has turned to the next contact by itself
-	case kindTurn:
-		m.takeTurn(w, protocols.NodeID(label>>8&0xff), before, do)
+	case kindRetry:
+		return nil // The simulator's client has already moved on to its next contact.
+	case kindClockTick:
+		m.replayClockTick(w, protocols.NodeID(label>>8&0xff), before, do)
 		return nil
-	case kindPass:
-		m.passTime(w, protocols.NodeID(label>>8&0xff), do)
+	case kindTimePasses:
+		m.replayTimePassing(w, protocols.NodeID(label>>8&0xff), do)
 		return nil
 	case kindCrash:
-		m.losePower(w, protocols.NodeID(label>>8&0xff), losses(label>>24), do)
+		m.replayPowerLoss(w, protocols.NodeID(label>>8&0xff), lostPackets(label>>24), do)
 	case kindRestart:
-		node, how, _ := parts(label)
-		if id := protocols.NodeID(node); how == edited {
-			do(sim.Choice{}, &sim.Fault{Kind: sim.EditConfig, Node: id, Edit: m.edit(id)})
-		} else if how != kept {
-			do(sim.Choice{}, &sim.Fault{Kind: sim.LoseDisk, Node: id, Disk: m.replacement(m.cellOf(before[id-1]), how)})
+		node, how, _ := operands(label)
+		if id := protocols.NodeID(node); how == restartUpgraded {
+			do(sim.Choice{}, &sim.Fault{Kind: sim.EditConfig, Node: id, Edit: m.configEdit(id)})
+		} else if how != restartIntact {
+			do(sim.Choice{}, &sim.Fault{Kind: sim.LoseDisk, Node: id, Disk: m.replacementDisk(m.nodeOf(before[id-1]), how)})
 		}
 	}
-	choice, fault, err := m.Act(w, label)
-	if asked := m.Asked(label); asked != nil {
-		w.RedoExternal(sim.ExternalChange{Submitted: asked})
+	choice, fault, err := m.SimulatorAction(w, label)
+	if query := m.OperatorRequest(label); query != nil {
+		w.RedoExternal(sim.ExternalChange{Submitted: query})
 	}
 	if err == nil {
 		do(choice, fault)
@@ -105,17 +165,18 @@ func (m *Model) makeFirst(w *sim.World, label explore.Label, before []uint32, do
 	return err
 }
 
-// settle calls do to carry out what the model folds into the previous step: forces, and the
-// answers in flight to clients.
-func (m *Model) settle(w *sim.World, words []uint32, do func(sim.Choice, *sim.Fault)) {
-	if words != nil && m.config.Limits.PromptDisks && used(words[len(words)-1], usedCrashes) >= m.config.Budgets.Crashes {
+// replayInstantEvents completes the fsyncs and delivers the replies in the simulator that take no
+// step of their own in the model. words is the model state that results, or nil if fsyncs must stay
+// pending.
+func (m *Model) replayInstantEvents(w *sim.World, words []uint32, do func(sim.Choice, *sim.Fault)) {
+	if words != nil && m.config.Limits.BlockOnFsync && budgetUsed(words[len(words)-1], usedCrashes) >= m.config.Budgets.Crashes {
 		for i := range w.Nodes {
 			for w.Nodes[i].Up && w.Nodes[i].Disk.Syncing > 0 {
 				do(sim.Choice{Kind: sim.Sync, Node: protocols.NodeID(i + 1)}, nil)
 			}
 		}
 	}
-	for m.config.Limits.PromptCalls {
+	for m.config.Limits.InstantCalls {
 		at := slices.IndexFunc(w.Calls, func(c sim.Call) bool { return c.Answered })
 		if at < 0 {
 			return
@@ -124,106 +185,89 @@ func (m *Model) settle(w *sim.World, words []uint32, do func(sim.Choice, *sim.Fa
 	}
 }
 
-// follow replays a run in a simulator world that is in the run's start state.
-func (m *Model) follow(w *sim.World, path *explore.Path, show func(*sim.World, *sim.Step)) error {
-	if err := m.same(w, path.States[0]); err != nil {
-		return fmt.Errorf("world: at the beginning %w", err)
+// replayPath repeats a path in a simulator world that is in the path's first state. If the path
+// ends
+// with a node's panic, replayPath returns that failure.
+func (m *Model) replayPath(w *sim.World, path *explore.Path, observe observerFunc) (*sim.Failure, error) {
+	if err := m.compareWithWorld(w, path.States[0]); err != nil {
+		return nil, fmt.Errorf("the model and the simulator disagree at the start: %w", err)
 	}
 	for i, label := range path.Steps {
 		var step sim.Step
-		var undone bool
+		var isDisabled bool
 		var err error
-		panicked := panics(func() {
-			err = m.makeStep(w, path, i, func(c sim.Choice, f *sim.Fault) {
-				w.Redo(0, c, f, &step)
-				undone = undone || !step.Done
-				if path != m.prologue {
+		failure := catchPanic(func() {
+			err = m.replayPathStep(w, path, i, func(c sim.Choice, f *sim.Fault) {
+				w.Redo(w.Now, c, f, &step)
+				isDisabled = isDisabled || !step.Done
+				if path != m.warmUp {
 					step.Number = uint64(i + 1)
 				}
-				show(w, &step)
+				observe(w, &step)
 			})
 		})
-		switch expected := m.panicked(path.States[i+1]); {
-		case panicked != "" && expected:
-			return nil // nothing can be told of what comes after
-		case panicked != "" || expected:
-			return fmt.Errorf("world: step %d (%s): panic %q, expected %t", i+1, m.Explain(label), panicked, expected)
-		case err != nil:
-			return fmt.Errorf("world: step %d (%s): %w", i+1, m.Explain(label), err)
-		case undone:
-			return fmt.Errorf("world: step %d (%s) is not possible", i+1, m.Explain(label))
+		switch modelPanics := m.hasPanicked(path.States[i+1]); {
+		case failure != nil && modelPanics:
+			failure.Step, failure.Time, failure.Node = uint64(i+1), w.Now, w.Setup().Name(cmp.Or(step.Node, step.Choice.Node))
+			return failure, nil
+		case failure != nil:
+			err = fmt.Errorf("only the simulator panics: %s", failure.What)
+		case modelPanics:
+			err = errors.New("only the model panics")
+		case err == nil && isDisabled:
+			err = errors.New("the simulator cannot take the step")
+		case err == nil:
+			err = m.compareWithWorld(w, path.States[i+1])
 		}
-		if err := m.same(w, path.States[i+1]); err != nil {
-			return fmt.Errorf("world: after step %d (%s) %w", i+1, m.Explain(label), err)
+		if err != nil {
+			return nil, fmt.Errorf("the model and the simulator disagree at step %d (%s): %w", i+1, m.Explain(label), err)
 		}
 	}
-	return nil
+	return nil, nil
 }
 
-// panics calls a function and returns what it panicked with, "" if it did not.
-func panics(do func()) (with string) {
+// catchPanic calls a function. It returns the value and the stack of the function's panic, or nil
+// if the function returned normally.
+func catchPanic(do func()) (failure *sim.Failure) {
 	defer func() {
 		if r := recover(); r != nil {
-			with = fmt.Sprint(r)
+			failure = &sim.Failure{Deterministic: true, What: fmt.Sprint(r), Stack: sim.PanicStack()}
 		}
 	}()
 	do()
-	return ""
+	return nil
 }
 
-// panicked reports whether a node has hit a case it considers impossible.
-func (m *Model) panicked(words []uint32) bool {
-	return m.monitors.At(words[len(words)-2]).hits&hitsPanic != 0
+// hasPanicked reports whether a node has panicked on the way to a state.
+func (m *Model) hasPanicked(words []uint32) bool {
+	return m.monitors.At(words[len(words)-2]).hits&bitPanic != 0
 }
 
-// persistence is how often a simulator client tries each contact when the model's client
-// does not give up: more often than in any run that is shown.
-const persistence = 1 << 10
+// endlessRetries is how often a simulator client tries each contact when the model's client never
+// gives up. No counterexample has that many attempts.
+const endlessRetries = 1 << 10
 
-// setUp describes the simulator's world.
-func (m *Model) setUp() {
-	m.setup = &sim.Setup{
-		Protocol: m.config.Protocol, Tick: m.config.Tick, Parameters: m.config.Parameters, Names: m.config.Names,
-		Members: m.config.Members, NewStateMachine: m.config.Machine, Wrap: m.config.Wrap, SkipConfigCheck: m.config.Trusting, Codec: m.codec,
-	}
-	for i, client := range m.config.Clients {
-		c := sim.Client{ID: protocols.ClientID(i + 1), Name: client.Name, Contacts: client.Contacts}
-		if m.serving {
-			c.Contacts = slices.Repeat(client.Contacts, persistence)
-		}
-		for n, command := range client.Commands {
-			if i == m.operator {
-				break // it chooses as it asks
-			}
-			c.Script = append(c.Script, sim.Operation{Number: 1 + i*256 + n, Command: command})
-		}
-		m.setup.Clients = append(m.setup.Clients, c)
-	}
-	m.narrator = narrate.Of(m.setup)
-	m.narrator.MaxValueLength = 0 // different steps must read differently
-}
-
-// Act returns a step's first action in the simulator's world: a choice or, if it cuts or
-// heals, a fault.
-func (m *Model) Act(w *sim.World, label explore.Label) (c sim.Choice, fault *sim.Fault, err error) {
-	a, b, detail := parts(label)
+// SimulatorAction returns the main choice with which the simulator repeats a step of the model. For
+// a step that starts or heals a partition it returns a fault instead. It returns an error if the
+// world offers no such choice.
+func (m *Model) SimulatorAction(w *sim.World, label explore.Label) (c sim.Choice, fault *sim.Fault, err error) {
+	a, b, detail := operands(label)
 	c.Node, c.Peer = protocols.NodeID(a), protocols.NodeID(b)
-	const cut = "cut"
 	switch label.Kind() {
 	case kindHeal:
-		return sim.Choice{}, &sim.Fault{Kind: sim.HealLinks, Cut: cut}, nil
+		return sim.Choice{}, &sim.Fault{Kind: sim.HealLinks}, nil
 	case kindCut:
-		return sim.Choice{}, &sim.Fault{Kind: sim.CutLinks, Cut: cut, Pairs: network.Isolate(m.nodes, c.Node)}, nil
-	case kindDeliver, kindLost, kindMiss, kindDrop, kindDuplicate:
+		return sim.Choice{}, &sim.Fault{Kind: sim.CutLinks, Cut: "cut", Pairs: network.Isolate(m.nodeCount, c.Node)}, nil
+	case kindDeliver, kindLostToPartition, kindLostToCrash, kindDrop, kindDuplicate:
 		c.Kind = sim.Deliver
 		if label.Kind() == kindDrop {
 			c.Kind = sim.Drop
 		} else if label.Kind() == kindDuplicate {
 			c.Kind = sim.Duplicate
 		}
-		c.ID, err = m.packet(w, c.Node, c.Peer, detail)
+		c.ID, err = m.findPacket(w, c.Node, c.Peer, detail)
 		return c, nil, err
-	case kindLearn:
+	case kindDisconnect:
 		c.Kind, c.ID = sim.Deliver, w.Network.Link(c.Node, c.Peer).Queue[0].ID
 		return c, nil, nil
 	case kindBreak:
@@ -239,19 +283,18 @@ func (m *Model) Act(w *sim.World, label explore.Label) (c sim.Choice, fault *sim
 	case kindSync:
 		return sim.Choice{Kind: sim.Sync, Node: c.Node}, nil, nil
 	case kindCrash:
-		return sim.Choice{Kind: sim.Crash, Node: c.Node, Keep: uint32(b &^ unsaved), ID: uint64(b & unsaved * sim.SnapshotLost / unsaved)}, nil, nil
+		return sim.Choice{Kind: sim.Crash, Node: c.Node, Keep: uint32(b &^ snapshotLost), ID: uint64(b & snapshotLost * sim.SnapshotLost / snapshotLost)}, nil, nil
 	case kindRestart:
 		return sim.Choice{Kind: sim.Restart, Node: c.Node}, nil, nil
 	case kindInvoke:
-		return sim.Choice{Kind: sim.Invoke, Client: protocols.ClientID(a + 1)}, nil, nil
-	case kindRequest, kindAnswer:
-		return sim.Choice{Kind: sim.Arrive, ID: w.Clients[a].Call}, nil, nil
-	case kindExpire:
-		return sim.Choice{Kind: sim.Expire, Client: protocols.ClientID(a + 1), ID: w.Clients[a].Call}, nil, nil
+		return sim.Choice{Kind: sim.Invoke, Client: m.config.Clients[a].id}, nil, nil
+	case kindRequest, kindReply:
+		return sim.Choice{Kind: sim.Arrive, ID: m.simClient(w, a).Call}, nil, nil
+	case kindTimeout:
+		return sim.Choice{Kind: sim.Expire, Client: m.config.Clients[a].id, ID: m.simClient(w, a).Call}, nil, nil
 	case kindLate:
-		client := &w.Clients[a]
-		for _, call := range w.Calls {
-			if call.Client == client.ID && call.Node == c.Peer && uint32(call.Request) == detail && !(client.Open && call.ID == client.Call) {
+		for _, call := range lateCalls(w, m.simClient(w, a)) {
+			if call.Node == c.Peer && call.Request == m.config.Clients[a].requestNumber(int(detail)) {
 				return sim.Choice{Kind: sim.Arrive, ID: call.ID}, nil, nil
 			}
 		}
@@ -259,28 +302,29 @@ func (m *Model) Act(w *sim.World, label explore.Label) (c sim.Choice, fault *sim
 	return sim.Choice{}, nil, errors.New("the simulator has no such choice")
 }
 
-// packet finds the packet that carries a message.
-func (m *Model) packet(w *sim.World, from, to protocols.NodeID, message uint32) (uint64, error) {
+// findPacket returns the ID of the first packet on a link that carries the interned message.
+func (m *Model) findPacket(w *sim.World, from, to protocols.NodeID, message uint32) (uint64, error) {
 	for _, packet := range w.Network.Link(from, to).Queue {
-		if !packet.Break && m.message(packet.Message) == message {
+		if !packet.Break && m.internMessage(packet.Message) == message {
 			return packet.ID, nil
 		}
 	}
-	return 0, fmt.Errorf("the message is not under way")
+	return 0, errors.New("the message is not in flight")
 }
 
-// same compares a world with a state.
-func (m *Model) same(w *sim.World, words []uint32) error {
-	s := &situation{m: m, words: words}
+// compareWithWorld returns an error that names the first difference between a simulator world and a
+// model state, or nil if they are equal.
+func (m *Model) compareWithWorld(w *sim.World, words []uint32) error {
+	s := &mutableState{m: m, words: words}
 	for i, id := range m.ids {
 		cell := &w.Nodes[i]
-		c := &content{ID: id, Up: cell.Up, Node: cell.Node, Disk: cell.Disk, Edited: cell.Newer}
+		c := &nodeState{ID: id, Up: cell.Up, Node: cell.Node, Disk: cell.Disk, Edited: cell.Newer}
 		for _, armed := range cell.Timers {
 			c.Timers = append(c.Timers, armed.Timer)
 		}
 		slices.SortFunc(c.Timers, compareTimers)
-		is := m.cellOf(s.cell(id))
-		c.Shadow, c.Waits, c.Ticks, c.Lags, c.Copy = is.Shadow, is.Waits, is.Ticks, is.Lags, is.Copy // which the simulator does not have
+		is := m.nodeOf(s.nodeWord(id))
+		c.Spec, c.TimerTicks, c.Ticks, c.SlowTicks, c.OlderDisk = is.Spec, is.TimerTicks, is.Ticks, is.SlowTicks, is.OlderDisk // The simulator has no counterpart of these fields.
 		if read := cell.Clock.Read(w.Now); read != m.clock(is) {
 			return fmt.Errorf("the clock of %s reads %v, and not %v", m.name(id), read, m.clock(is))
 		}
@@ -289,14 +333,14 @@ func (m *Model) same(w *sim.World, words []uint32) error {
 		}
 		for j := range i {
 			peer := protocols.NodeID(j + 1)
-			between := packed(&w.Network, peer, id, func(message protocols.Message) uint32 { return 1 + m.message(message) })
-			if m.pairWord(between) != s.words[m.pairAt(peer, id)] {
-				return fmt.Errorf("what is between %s and %s differs", m.config.Names[j], m.name(id))
+			between := extractLink(&w.Network, peer, id, func(message protocols.Message) uint32 { return 1 + m.internMessage(message) })
+			if m.internLink(between) != s.words[m.linkIndex(peer, id)] {
+				return fmt.Errorf("the link between %s and %s differs", m.config.Names[j], m.name(id))
 			}
 		}
 	}
-	for i := range m.config.Clients {
-		if c := m.clients.At(s.client(i)); w.Clients[i].Open != c.open || w.Clients[i].Next != int(c.next) {
+	for i, client := range m.config.Clients {
+		if c, simulated := m.clients.At(s.client(i)), m.simClient(w, i); simulated.Open != c.isOpen || simulated.Next != client.earlierRequests+int(c.invoked) {
 			return fmt.Errorf("client %s differs", m.config.Clients[i].Name)
 		}
 	}

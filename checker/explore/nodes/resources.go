@@ -7,19 +7,23 @@ import (
 	"quorumlab/protocols/commit"
 )
 
-// Participants' balances and locks are checked on the nodes themselves, in every state: a
-// node that has voted YES and not decided must hold locks, and the sum of all balances,
-// including amounts committed but not yet applied, must stay as it was when exploration
-// began. Once a sum is wrong it stays wrong, whatever order of steps led to it.
+// Two invariants of commit protocols are checked on the nodes themselves, in every state. A
+// participant that has voted YES and not decided must hold its locks. The sum of all balances,
+// including amounts that are committed but not yet applied, must stay as it was at the start of the
+// search.
 
-// conserves reports whether the clients' remaining requests leave the sum of all balances
-// unchanged.
-func (m *Model) conserves(words []uint32) bool {
-	s := &situation{m: m, words: words}
+// preservesBalances reports whether there are clients, and all of their open and future commands
+// leave the sum of all balances unchanged.
+func (m *Model) preservesBalances(words []uint32) bool {
+	s := &mutableState{m: m, words: words}
 	for client := range m.clientCount() {
 		c := m.clients.At(s.client(client))
-		for _, command := range m.config.Clients[client].Commands[c.next:] {
-			if asked, ok := command.(commit.BalancePreserving); !ok || !asked.PreservesBalance() {
+		first := int(c.invoked)
+		if c.isOpen {
+			first--
+		}
+		for _, command := range m.config.Clients[client].Commands[first:] {
+			if query, ok := command.(commit.BalancePreserving); !ok || !query.PreservesBalance() {
 				return false
 			}
 		}
@@ -27,37 +31,38 @@ func (m *Model) conserves(words []uint32) bool {
 	return m.clientCount() > 0
 }
 
-// owned returns what a node owns, nil if it is down or owns nothing.
-func (m *Model) owned(cell uint32) commit.Resource {
-	if participant, ok := protocols.As[commit.Participant](m.cellOf(cell).Node); ok {
+// resourceOf returns the resource that a participant manages. It returns nil if the node is down or
+// is not a participant.
+func (m *Model) resourceOf(cell uint32) commit.Resource {
+	if participant, ok := protocols.As[commit.Participant](m.nodeOf(cell).Node); ok {
 		return participant.Resource()
 	}
 	return nil
 }
 
-// held returns what a node's resource reports about a transaction, or about itself if that
-// is 0, cached or by asking.
-func (m *Model) held(cell uint32, question uint32, transaction uint64, ask func(commit.Resource) int64) int64 {
-	return int64(int32(m.holding.Of(cell, m.transactions.Number(transaction)<<2|question, func() uint32 {
-		value := ask(m.owned(cell))
+// queryResource returns the result of calling ask on a node's resource, and caches it under the
+// question and the transaction. The transaction is 0 for queryBalance.
+func (m *Model) queryResource(cell uint32, question uint32, transaction uint64, ask func(commit.Resource) int64) int64 {
+	return int64(int32(m.resourceCache.Of(cell, m.transactions.Number(transaction)<<2|question, func() uint32 {
+		value := ask(m.resourceOf(cell))
 		if value != int64(int32(value)) {
-			panic("world: a balance beyond what a world can count")
+			panic("nodes: a balance does not fit into 32 bits")
 		}
 		return uint32(value)
 	})))
 }
 
-// The questions of held.
+// The kinds of query that queryResource caches.
 const (
-	balanceOf uint32 = iota
-	pendingOf
-	locksOf
+	queryBalance uint32 = iota
+	queryPending
+	queryLocks
 )
 
-// locks returns how many locks of a transaction a node holds; one that owns nothing is
-// free to promise anything.
-func (m *Model) locks(cell uint32, transaction uint64) int {
-	return int(m.held(cell, locksOf, transaction, func(r commit.Resource) int64 {
+// lockCountOf returns how many locks a transaction holds at a node. A node without a resource
+// counts as holding any number of locks.
+func (m *Model) lockCountOf(cell uint32, transaction uint64) int {
+	return int(m.queryResource(cell, queryLocks, transaction, func(r commit.Resource) int64 {
 		if r == nil {
 			return math.MaxInt32
 		}
@@ -65,40 +70,41 @@ func (m *Model) locks(cell uint32, transaction uint64) int {
 	}))
 }
 
-// sum returns the sum of all balances, including amounts committed but not applied. It is
-// known only while all nodes are up.
-func (m *Model) sum(words []uint32) (sum int64, known bool) {
+// totalBalance returns the sum of all balances, including amounts that are committed but not yet
+// applied. The sum is known only while all nodes are up.
+func (m *Model) totalBalance(words []uint32) (sum int64, known bool) {
 	committed := m.monitors.At(words[len(words)-2]).committed
-	for _, cell := range words[:m.nodes] {
-		c := m.cellOf(cell)
+	for _, cell := range words[:m.nodeCount] {
+		c := m.nodeOf(cell)
 		if _, owns := protocols.As[commit.Participant](c.Node); c.Up && !owns {
 			continue
 		}
-		if m.owned(cell) == nil {
+		if m.resourceOf(cell) == nil {
 			return 0, false
 		}
-		sum += m.held(cell, balanceOf, 0, commit.Resource.Balance)
+		sum += m.queryResource(cell, queryBalance, 0, commit.Resource.Balance)
 		for _, t := range committed {
-			sum += m.held(cell, pendingOf, t, func(r commit.Resource) int64 { return r.Pending(t) })
+			sum += m.queryResource(cell, queryPending, t, func(r commit.Resource) int64 { return r.Pending(t) })
 		}
 	}
 	return sum, true
 }
 
-// resourceHits returns which of these properties a state hits.
+// resourceHits returns the bits of the invariants conservation and in-doubt-locks, if a state
+// violates them.
 func (m *Model) resourceHits(words []uint32) (hits uint64) {
-	if m.conserving {
-		if sum, known := m.sum(words); known && sum != m.total {
-			hits |= hitsConserved
+	if m.checksBalances {
+		if sum, known := m.totalBalance(words); known && sum != m.initialBalance {
+			hits |= bitConservation
 		}
 	}
-	if !m.locking {
+	if !m.checksLocks {
 		return hits
 	}
-	for _, p := range m.monitors.At(words[len(words)-2]).promises {
+	for _, p := range m.monitors.At(words[len(words)-2]).yesVotes {
 		cell := words[p.Node-1]
-		if !p.Decided && m.cellOf(cell).Up && !p.HoldsEnoughLocks(m.locks(cell, p.Transaction)) {
-			hits |= hitsLocks
+		if !p.Decided && m.nodeOf(cell).Up && !p.HoldsEnoughLocks(m.lockCountOf(cell, p.Transaction)) {
+			hits |= bitLocks
 		}
 	}
 	return hits

@@ -6,3 +6,5 @@ nemesis.skipped.no-leader: "`{{.Entry}}` at {{.Time}}: there was no leader from 
 nemesis.skipped.no-message: "the partition at {{.Time}}: no {{.Message}} arrived in time"
 nemesis.transfer.requested: "the operator asks {{.Leader}} to transfer leadership to {{.Node}}"
 nemesis.transfer.unconfirmed: "the leadership transfer is not confirmed ({{.Reason}})"
+nemesis.omitted.entry: "`{{.Entry}}` at {{.Time}}"
+nemesis.omitted.mtu: "links that lose large messages from {{.Time}} on"

@@ -6,3 +6,5 @@ nemesis.skipped.no-leader: "{{.Time}} 的 `{{.Entry}}`：此后一直没有领�
 nemesis.skipped.no-message: "{{.Time}} 的分区：没有 {{.Message}} 及时到达"
 nemesis.transfer.requested: "运维人员请求 {{.Leader}} 把领导权移交给 {{.Node}}"
 nemesis.transfer.unconfirmed: "领导权移交未获确认（{{.Reason}}）"
+nemesis.omitted.entry: "{{.Time}} 的 `{{.Entry}}`"
+nemesis.omitted.mtu: "从 {{.Time}} 起丢失大消息的链路"

@@ -195,8 +195,8 @@ func (c *checking) prepare(name string) error {
 // warnUnset warns that no timer has the name given for the timers allowed to fire.
 func (c *checking) warnUnset(l *lab) {
 	for only := range strings.SplitSeq(c.values["fires"], ",") {
-		if w, ok := c.model.(*nodes.Model); ok && only != "" && !slices.Contains(w.Timers(), only) {
-			l.Hint("fires=%s: no timer with that name was set; %s", only, hint.For(only, w.Timers()))
+		if w, ok := c.model.(*nodes.Model); ok && only != "" && !slices.Contains(w.TimerNames(), only) {
+			l.Hint("fires=%s: no timer with that name was set; %s", only, hint.For(only, w.TimerNames()))
 		}
 	}
 }
@@ -205,7 +205,7 @@ func (c *checking) warnUnset(l *lab) {
 func (c *checking) code(r *explore.Result) int {
 	if c.run != nil {
 		code := reportCode(&runner.Report{Verdicts: c.judge(r)})
-		if code == cli.ExitOK && runner.Unplayed(c.run, c.values["from"]) != nil {
+		if code == cli.ExitOK && runner.UnexploredFaults(c.run, c.values["from"]) != nil {
 			return cli.ExitInconclusive
 		}
 		return code

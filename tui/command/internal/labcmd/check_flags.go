@@ -52,7 +52,7 @@ func porWays() []string { return []string{porBoth, porPersistent, porSleep} }
 
 // checked lists what there is to check: the protocols and the reference models.
 func (l *lab) checked() ([]explore.Entry, error) {
-	worlds, err := l.Worlds("")
+	worlds, err := l.ProtocolModels("")
 	return append(worlds, reference.All()...), err
 }
 
@@ -65,7 +65,7 @@ func (l *lab) checkedNames() []string {
 func (l *lab) checkedEntry(name, mutant string) (*explore.Entry, error) {
 	all, err := l.checked()
 	if mutant != "" {
-		all, err = l.Worlds(mutant)
+		all, err = l.ProtocolModels(mutant)
 	}
 	at := slices.IndexFunc(all, func(e explore.Entry) bool { return e.Name == name })
 	switch m, _ := l.Catalog.Mutant(mutant); {
@@ -111,7 +111,7 @@ func (c *checking) subject(name string, set map[string]string) (*explore.Entry, 
 	}
 	var paths played
 	for _, argument := range f.sets {
-		if parameter, _, _ := strings.Cut(argument, "="); !runner.IsBound(parameter) {
+		if parameter, _, _ := strings.Cut(argument, "="); !runner.IsCheckSetting(parameter) {
 			paths.sets = append(paths.sets, argument)
 			delete(set, parameter)
 		}
@@ -142,7 +142,7 @@ func (c *checking) subject(name string, set map[string]string) (*explore.Entry, 
 		}
 		c.run.Check["from"] = from
 	}
-	return l.Around(scenario, c.run, f.mutant)
+	return l.ScenarioModel(scenario, c.run, f.mutant)
 }
 
 // aroundStatesMax bounds the states around a scenario, unless --max-states does: a

@@ -9,9 +9,12 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 	"quorumlab/sim/render"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
@@ -49,6 +52,8 @@ type CheckReport struct {
 	Unplayed []string `json:"unplayed,omitempty"`
 	// Unchecked lists the scenario's expectations that are not demanded, with reasons.
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
+	// Unexplored lists the kinds of event and the message types that never occurred in the search.
+	Unexplored []checkGap `json:"unexplored,omitempty"`
 	// NeverTaken names the kinds of step and the branches that were never taken.
 	NeverTaken []string `json:"never_taken"`
 }
@@ -68,6 +73,8 @@ type checkVerdict struct {
 	Run    []explore.Told `json:"run,omitempty"`
 	// Outline has the events of the run that matter to the property.
 	Outline []string `json:"outline,omitempty"`
+	// Stack holds the calls that led to the panic of a node, innermost first.
+	Stack []sim.StackFrame `json:"stack,omitempty"`
 }
 
 var expectations = [...]string{explore.Never: "always", explore.Sometimes: "sometimes", explore.Again: "again and again"}
@@ -88,14 +95,17 @@ func (c *checking) report(r *explore.Result) *CheckReport {
 	case c.flags.dfs:
 		report.Search = "depth"
 	}
-	if bounded, ok := c.model.(interface{ Bounds() []string }); ok {
-		report.Bounds = bounded.Bounds()
+	if model, ok := c.model.(*nodes.Model); ok {
+		report.Bounds = inEnglish(model.Bounds())
+		for _, gap := range model.Unexplored(r) {
+			report.Unexplored = append(report.Unexplored, checkGap{gap.Kind, render.English(gap.Text), runner.SettingToInclude(gap, c.values)})
+		}
 	}
 	if model, ok := c.model.(explore.Inseparable); ok && report.POR {
 		report.PORNothing = model.Inseparable()
 	}
 	if c.run != nil {
-		report.Unplayed = runner.Unplayed(c.run, c.values["from"])
+		report.Unplayed = inEnglish(runner.UnexploredFaults(c.run, c.values["from"]))
 		report.Unchecked = runner.UncheckedByExploration(*c.run)
 	}
 	judged := c.judge(r)
@@ -121,7 +131,7 @@ func (c *checking) judge(r *explore.Result) []verdict.Verdict {
 	if c.run == nil {
 		return make([]verdict.Verdict, len(r.Findings))
 	}
-	return c.lab.JudgeExplored(c.run, r.Findings)
+	return c.lab.CheckFindings(c.run, r.Findings)
 }
 
 func (c *checking) verdict(f explore.Finding) checkVerdict {
@@ -131,7 +141,7 @@ func (c *checking) verdict(f explore.Finding) checkVerdict {
 	}
 	w, ok := c.model.(*nodes.Model)
 	if ok && f.Verdict == verdict.Vacuous {
-		v.Reason = w.Waits(f.Property.Name)
+		v.Reason = render.English(w.WhyVacuous(f.Property.Name))
 	}
 	if f.Path == nil {
 		return v
@@ -139,7 +149,13 @@ func (c *checking) verdict(f explore.Finding) checkVerdict {
 	v.Run = explore.Tell(c.model, f.Path)
 	v.Length = len(v.Run)
 	if ok && f.Verdict == verdict.Violated {
-		v.Reason, v.Outline = w.Reason(f.Path, f.Property.Name), w.Outline(f.Path, f.Property.Name)
+		v.Reason = render.English(w.DescribeViolation(f.Path, f.Property.Name))
+		for _, line := range w.Outline(f.Path, f.Property.Name) {
+			v.Outline = append(v.Outline, fmt.Sprintf("%3d  %s", line.Step, render.English(line.Text)))
+		}
+		if failure := w.Failure(f.Path); failure != nil && f.Property.Name == property.NoFailure {
+			v.Stack = failure.Stack
+		}
 	}
 	if f.Path.Loop > 0 {
 		v.Loop = new(f.Path.Loop - 1)
@@ -184,6 +200,7 @@ func (c *checking) print(l *lab, r *explore.Result, report *CheckReport) {
 		judged := verdict.Status(v.Verdict)
 		cli.PrintParagraph(l.Out, "  "+l.Paint.Glyph(judged.Symbol(), judged.Symbol()+" "+v.Property+": "+render.English(judged.Describe()))+" — ", "      ", v.Reason)
 	}
+	report.printUnexplored(l)
 	if c.flags.coverage {
 		report.printCoverage(l)
 	}
@@ -319,6 +336,7 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 	if v.Reason != "" {
 		cli.PrintParagraph(l.Out, "      what is wrong: ", "      ", v.Reason)
 	}
+	l.printStack(v.Stack)
 	if shown == "" && (!c.brief() || f.Path.Loop > 0) {
 		l.printSteps(v.Run, f.Path.Loop)
 	}
@@ -388,4 +406,41 @@ func timesTaken(n uint64) string {
 		return "never"
 	}
 	return cli.GroupDigits(n)
+}
+
+// checkGap is the JSON form of a kind of event that never occurred in a search.
+type checkGap struct {
+	Kind string `json:"kind"`
+	Text string `json:"text"`
+	// Setting is the argument for --set that would include the event, if one is known.
+	Setting string `json:"setting,omitempty"`
+}
+
+// printUnexplored lists what never occurred in the search, each with the setting that would include it.
+func (r *CheckReport) printUnexplored(l *lab) {
+	var gaps []string
+	for _, gap := range r.Unexplored {
+		if gap.Setting != "" {
+			gap.Text += " (" + gap.Setting + ")"
+		}
+		gaps = append(gaps, gap.Text)
+	}
+	if gaps != nil {
+		cli.PrintParagraph(l.Out, "  outside these bounds (to include it, use --set): ", "      ", strings.Join(gaps, "; "))
+	}
+}
+
+// printStack prints the stack of a node's panic in the layout of the Go runtime.
+func (l *lab) printStack(stack []sim.StackFrame) {
+	for _, frame := range stack {
+		fmt.Fprintf(l.Out, "      %s\n          %s:%d\n", frame.Function, frame.File, frame.Line)
+	}
+}
+
+// inEnglish renders each message in English.
+func inEnglish(messages []i18n.Message) (texts []string) {
+	for _, m := range messages {
+		texts = append(texts, render.English(m))
+	}
+	return texts
 }

@@ -215,7 +215,7 @@ func (l *lab) stages(name string) (all []listedStage) {
 		runs  func(protocol string) bool
 	}{
 		{"run", invariant.MissingEvidence{}, func(string) bool { return true }},
-		{"check", nodes.Lacks(), func(string) bool { return true }},
+		{"check", nodes.MissingEvidence(), func(string) bool { return true }},
 		{"torture", recorded.MissingEvidence(), l.tortures},
 	} {
 		reason, _ := invariant.WhyUnknown(property, stage.lacks)

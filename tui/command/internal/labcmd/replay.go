@@ -27,6 +27,7 @@ import (
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -171,7 +172,10 @@ func (l *lab) replayCheck(file *traceFile) error {
 		}
 		fmt.Fprintf(l.Out, "  %s\n", told)
 		if w, ok := model.(*nodes.Model); ok && hit {
-			cli.PrintParagraph(l.Out, "      ", "      ", w.Reason(path, t.Property))
+			cli.PrintParagraph(l.Out, "      ", "      ", render.English(w.DescribeViolation(path, t.Property)))
+			if failure := w.Failure(path); failure != nil {
+				l.printStack(failure.Stack)
+			}
 		}
 	})
 	if !hit {

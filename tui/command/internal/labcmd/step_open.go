@@ -120,7 +120,7 @@ func (l *lab) stepModel(name string, t *explore.Trace) (s stepped, err error) {
 func (l *lab) modelOf(name string, t *explore.Trace) (model explore.Model, err error) {
 	var entry *explore.Entry
 	if document := t.Parameters["scenario"]; document != "" {
-		entry, err = l.AroundDocument(document, t.Parameters["run"], t.Mutant)
+		entry, err = l.ParseScenarioModel(document, t.Parameters["run"], t.Mutant)
 	} else {
 		entry, err = l.checkedEntry(t.Model, t.Mutant)
 	}

@@ -1,0 +1,165 @@
+package nodes
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/notes"
+	"quorumlab/sim"
+)
+
+// DescribeViolation explains how a path violates the named property, in the words of the checker
+// for simulated runs. Steps have their number in the path, and everything before the start of the
+// search is step 0. It returns the zero Message if there is nothing to add to the path itself.
+func (m *Model) DescribeViolation(path *explore.Path, property string) i18n.Message {
+	last := path.States[len(path.Steps)]
+	if m.Endings() > 0 && m.Expander().Hits(last)>>explore.PropertyNamed(m, property)&1 == 0 {
+		return m.describeSuffixViolation(path, property)
+	}
+	if checks := m.config.History; checks != nil {
+		if at := slices.IndexFunc(checks.Properties, func(p explore.Property) bool { return p.Name == property }); at >= 0 {
+			_, ops := m.History(path)
+			return checks.Check(ops)[at].Violation
+		}
+	}
+	reason, bits := m.monitors.At(last[len(last)-2]).violation, stepViolationBits
+	if at := protocols.IndexOfInvariant(m.config.Protocol.Lab.Invariants, property); at >= 0 {
+		reason = m.describeInvariantViolation(path, m.config.Protocol.Lab.Invariants[at])
+		bits = cmp.Or(directChecks[property], bitFirstInvariant<<max(0, protocols.IndexOfInvariant(m.invariants, property)))
+	} else if failure := m.Failure(path); failure != nil && property == noFailure {
+		reason, bits = i18n.New("model.violation.panic", "Node", failure.Node, "Value", failure.WithLocation()), bitPanic
+	}
+	if first := path.States[0]; !reason.IsZero() && m.monitors.At(first[len(first)-2]).hits&bits != 0 {
+		return i18n.New("model.violation.before-start", "Reason", reason)
+	}
+	return reason
+}
+
+// Failure returns the panic with which a path ends, including the stack. It returns nil if no node
+// panics on the path.
+func (m *Model) Failure(path *explore.Path) *sim.Failure {
+	if !m.hasPanicked(path.States[len(path.Steps)]) {
+		return nil
+	}
+	failure, _ := m.replayObserved(path, ignoreStep) // Replay reports a path that the simulator cannot repeat.
+	return failure
+}
+
+// describeSuffixViolation simulates the suffix of a path, and explains how it violates a property.
+func (m *Model) describeSuffixViolation(path *explore.Path, property string) i18n.Message {
+	verdicts, _ := m.End(context.Background(), path) // The search has already reported any error.
+	for _, v := range verdicts {
+		if v.Property == property && v.Status == verdict.Violated {
+			return i18n.New("model.violation.in-suffix", "Reason", v.Detail)
+		}
+	}
+	return i18n.Message{}
+}
+
+// describeInvariantViolation replays a path in the simulator, and returns the explanation that the
+// invariant gives there.
+func (m *Model) describeInvariantViolation(path *explore.Path, violated protocols.Invariant) i18n.Message {
+	set, err := invariant.NewSet(violated)
+	if err == nil {
+		_, err = m.replayObserved(path, set.Observe)
+	}
+	if err != nil {
+		return i18n.Plain(err.Error())
+	}
+	v := set.Verdicts()[0]
+	if directChecks[violated.Name] == bitConservation && v.Step == 0 { // The set has not seen the violation in an explored step.
+		sum, _ := m.totalBalance(path.States[len(path.Steps)])
+		return i18n.New("model.violation.balances", "Sum", sum, "Initial", m.initialBalance)
+	}
+	_, pending := set.Pending(0)
+	return i18n.First(v.Detail, pending)
+}
+
+// OutlineLine is one event in the outline of a counterexample.
+type OutlineLine struct {
+	// Step is the number of the step in which the event happened, or 0 if it happened before the start.
+	Step int
+	// Text describes the event.
+	Text i18n.Message
+}
+
+// Outline summarizes a path that violates the named property. It lists the faults, the timeouts,
+// the clients' operations and the important notes, but not the messages. If the explanation of the
+// violation refers to step 0, the outline begins with the last two notes before the start.
+func (m *Model) Outline(path *explore.Path, property string) (lines []OutlineLine) {
+	events, err := m.collectEvents(path, property)
+	if err != nil {
+		return nil
+	}
+	if before := events[0]; len(before) > 0 && slices.Contains(m.DescribeViolation(path, property).Steps(), 0) {
+		for _, text := range before[max(len(before)-2, 0):] {
+			lines = append(lines, OutlineLine{0, text})
+		}
+	}
+	for i, label := range path.Steps {
+		for _, text := range append([]i18n.Message{m.outlineStep(label)}, events[i+1]...) {
+			if !text.IsZero() {
+				lines = append(lines, OutlineLine{i + 1, text})
+			}
+		}
+	}
+	if last := len(path.Steps); len(lines) > 0 && lines[len(lines)-1].Step != last {
+		lines = append(lines, OutlineLine{last, i18n.New("model.outline.routine")})
+	}
+	return lines
+}
+
+// outlineNotes lists the kinds of note that appear in the outline for every property.
+var outlineNotes = []protocols.NoteKind{protocols.Leading, notes.Decided, notes.LockAcquired, notes.LockReleased}
+
+// collectEvents replays a path and returns, for each step number, the returns of operations and
+// the notes that are in outlineNotes or that the property depends on.
+func (m *Model) collectEvents(path *explore.Path, property string) ([][]i18n.Message, error) {
+	set, err := invariant.NewSet(slices.DeleteFunc(slices.Clone(m.invariants), func(i protocols.Invariant) bool { return i.Name != property })...)
+	if err != nil {
+		return nil, err
+	}
+	events := make([][]i18n.Message, len(path.Steps)+1)
+	_, err = m.replayObserved(path, func(w *sim.World, step *sim.Step) {
+		set.Observe(w, step)
+		add := func(text i18n.Message) { events[step.Number] = append(events[step.Number], text) }
+		if step.Client.Returned && step.Number > 0 {
+			add(m.narrator.Client(&step.Client))
+		}
+		_, boots := step.Event.(protocols.Recovered) // A booting node only repeats what is on its disk.
+		for _, effect := range step.Effects {
+			note, ok := effect.(protocols.Note)
+			if !ok || note.Kind == notes.TxnStarted {
+				continue
+			}
+			if set.UsesNote(note.Kind) || step.Number > 0 && !boots && slices.Contains(outlineNotes, note.Kind) {
+				text := m.narrator.NodeNote(step.Node, &note)
+				if received, ok := step.Event.(protocols.Received); ok {
+					text = i18n.New("model.outline.caused-by", "Event", text, "Sender", m.name(received.From))
+				}
+				add(text)
+			}
+		}
+	})
+	return events, err
+}
+
+// outlineStep describes a step briefly. It returns the zero Message for a step that outlines omit.
+func (m *Model) outlineStep(label explore.Label) i18n.Message {
+	node, _, c := operands(label)
+	switch {
+	case completesInFlight(label):
+		return i18n.Message{}
+	case label.Kind() == kindFire:
+		return m.narrator.Timeout(protocols.NodeID(node), m.timers.At(c))
+	case label.Kind() == kindCrash:
+		return i18n.Clauses(i18n.New("model.step.crash", "Node", m.name(protocols.NodeID(node))), m.describeLostPackets(lostPackets(c)))
+	}
+	return m.DescribeStep(label)
+}

@@ -1,0 +1,91 @@
+package nodes
+
+import (
+	"quorumlab/protocols"
+	"quorumlab/sim"
+)
+
+// With Limits.PowerLoss a crash may take down the whole machine. The last messages that the node
+// sent on a stream may then never leave it, so only a prefix of each stream arrives. Datagrams need
+// no such choice, because they may stay in flight forever.
+
+// lostPackets holds, for each peer, how many of the last packets to that peer a crash loses. Each
+// peer has lossBits bits.
+type lostPackets uint32
+
+const (
+	lossBits = 6 // A word has room for five peers.
+	maxLoss  = 1<<lossBits - 1
+)
+
+func (l lostPackets) with(peer protocols.NodeID, n int) lostPackets {
+	return l | lostPackets(n)<<(lossBits*(peer-1))
+}
+
+func (l lostPackets) of(peer protocols.NodeID) int {
+	return int(l >> (lossBits * (peer - 1)) & maxLoss)
+}
+
+// snapshotLost is a flag that is added to the number of surviving writes in a crash step. It means
+// that the snapshot which was being written is lost.
+const snapshotLost = 0x80
+
+// expandCrashes adds the crashes of a node after which keep unsynced writes survive. It recurses
+// over the peers, starting with the given one, to enumerate how many packets to each are lost.
+func (x *expander) expandCrashes(id protocols.NodeID, keep int, peer protocols.NodeID, lost lostPackets) {
+	if int(peer) > x.nodeCount {
+		x.crash(id, keep, lost)
+		return
+	}
+	for n := range x.maxLostPackets(id, peer) + 1 {
+		x.expandCrashes(id, keep, peer+1, lost.with(peer, n))
+	}
+}
+
+// maxLostPackets returns how many packets in flight from a node to a peer can be lost when the node
+// crashes.
+func (x *expander) maxLostPackets(id, peer protocols.NodeID) int {
+	if id == peer || !x.config.Limits.PowerLoss {
+		return 0
+	}
+	a, b := min(id, peer), max(id, peer)
+	p := x.linkOf(x.current[x.linkIndex(a, b)])
+	if !p.established || (&mutableState{m: x.Model, words: x.current}).isCut(a, b) {
+		return 0 // A partition holds back all packets anyway.
+	}
+	return min(p.inFlight(directionTo(peer, id)), maxLoss)
+}
+
+// crash adds one crash of a node, with the given numbers of surviving writes and lost packets.
+func (x *expander) crash(id protocols.NodeID, keep int, lost lostPackets) {
+	s := x.beginStep()
+	for _, peer := range x.ids {
+		if peer != id {
+			a, b := min(id, peer), max(id, peer)
+			v := linkEvent{kind: crashSender, at: uint8(lost.of(peer)), up: s.upPair(a, b), cut: s.isCut(a, b)}
+			if id == b {
+				v.direction = 1
+			}
+			at := x.linkIndex(a, b)
+			s.words[at] = x.linkTransitionOf(s.words[at], v).link
+		}
+	}
+	s.words[id-1] = x.transitionOf(s.nodeWord(id), input{kind: inputCrash, variant: keep}).node
+	s.upNodes &^= 1 << (id - 1)
+	s.observeCrash(id)
+	x.disconnectClients(s, id)
+	x.useBudget(usedCrashes)
+	x.completeFsyncs(s)
+	x.finishStep(kindCrash, int(id), keep, uint32(lost))
+}
+
+// replayPowerLoss breaks those streams of a crashing node in the simulator that lose packets. The
+// simulator's crash step alone would let all packets arrive.
+func (m *Model) replayPowerLoss(w *sim.World, id protocols.NodeID, lost lostPackets, do func(sim.Choice, *sim.Fault)) {
+	for _, peer := range m.ids {
+		if n := lost.of(peer); n > 0 {
+			keep := w.Network.InFlight(id, peer) - n
+			do(sim.Choice{Kind: sim.Break, Node: id, Peer: peer, Keep: uint32(keep)}, nil)
+		}
+	}
+}

@@ -1,0 +1,477 @@
+package nodes
+
+import (
+	"encoding/binary"
+	"slices"
+	"time"
+	"unsafe"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/notes"
+	"quorumlab/sim"
+)
+
+// The nodes' notes and replies are checked by an invariant.Set, as in a simulated run. A model
+// state cannot contain a Set, so it refers to a monitor, which is interned by the Set's state. When
+// a monitor meets a new observation, the model rebuilds the Set by repeating the observations that
+// first led to that monitor. The result is cached, and there are few monitors compared with states.
+
+// monitor summarizes the state of the invariant.Set after a sequence of observations.
+type monitor struct {
+	// parent is the monitor from which this one was first reached, and via is 1 plus the interned
+	// observation that led here. via is 0 if the monitor only adds a violation to its parent.
+	parent, via uint32
+	// hits holds the bits of the violated properties.
+	hits uint64
+	// watching holds the bits of the liveness invariants that have something to watch, and pending
+	// the bits of those that are violated if the run ends here.
+	watching, pending uint64
+	// violation describes a panic, a premature durability claim or a deviation from the specification.
+	violation i18n.Message
+	// leader is the node that announced itself as leader in the highest term, or 0.
+	leader protocols.NodeID
+	term   uint64
+	// yesVotes and committed are compared with the nodes' locks and balances in every state.
+	yesVotes  []invariant.YesVote
+	committed []uint64
+}
+
+// observation holds the parts of a step that matter to the invariants: a node's boot or crash, its
+// notes and replies, or the successful return of a client's request.
+type observation struct {
+	Stopped protocols.NodeID  // the node that crashed, or 0
+	Node    protocols.NodeID  // the node that took the step, or 0
+	Event   protocols.Event   // protocols.Recovered if the node booted, and nil otherwise
+	Effects protocols.Effects // the notes and replies
+	View    nodeView
+	Client  sim.ClientStep // the return of a client's request
+	Request uint64         // the number of that request
+}
+
+// checkObservation passes an observation to the invariants in the set. It overwrites step, which
+// the caller provides to avoid an allocation.
+func (m *Model) checkObservation(set *invariant.Set, o *observation, step *sim.Step) {
+	step.Stopped, step.Node, step.Event, step.Effects, step.Client = o.Stopped, o.Node, o.Event, o.Effects, o.Client
+	set.CheckStep(view{m, o}, step)
+}
+
+// MissingEvidence returns the kinds of evidence that a search cannot give to invariants, each with
+// the reason. Invariants that need such evidence are not checked on states.
+func MissingEvidence() invariant.MissingEvidence {
+	return invariant.MissingEvidence{invariant.Time: i18n.New("model.no-real-time")}
+}
+
+// prepareInvariants selects the protocol's invariants that an invariant.Set can check during a
+// search, and creates an empty Set of them. It leaves out those that need real time, and those in
+// directChecks.
+func (m *Model) prepareInvariants() error {
+	for _, i := range m.config.Protocol.Lab.Invariants {
+		why, err := invariant.WhyUnknown(i, MissingEvidence())
+		if err != nil {
+			return err
+		}
+		if _, otherwise := directChecks[i.Name]; why.IsZero() && !otherwise {
+			m.invariants = append(m.invariants, i)
+		}
+	}
+	set, err := invariant.NewSet(m.invariants...)
+	if err != nil {
+		return err
+	}
+	set.CheckStep(view{m: m}, &sim.Step{})
+	m.emptySet = set
+	return nil
+}
+
+// view implements invariant.View for one observation. It has no time and no disks.
+type view struct {
+	m *Model
+	o *observation
+}
+
+func (v view) Setup() *sim.Setup { return v.m.setup }
+
+func (v view) MissingEvidence() invariant.MissingEvidence { return MissingEvidence() }
+
+// Node returns the nodeView of the node that took the step, and nil for any other node.
+func (v view) Node(id protocols.NodeID) protocols.Node {
+	if v.o.Node == id {
+		return &v.o.View
+	}
+	return nil
+}
+
+func (v view) Durable(protocols.NodeID) protocols.Disk { return protocols.Disk{} }
+
+// LastRequest returns the number of the client's request that has just returned. For any other
+// client it returns the highest number that the client can ever use.
+func (v view) LastRequest(id protocols.ClientID) uint64 {
+	if v.o.Client.Client == id {
+		return v.o.Request
+	}
+	if i := v.m.clientIndex(id); i >= 0 {
+		client := &v.m.config.Clients[i]
+		return client.requestNumber(len(client.Commands))
+	}
+	if id == 0 || int(id) > len(v.m.setup.Clients) {
+		return 0
+	}
+	return uint64(len(v.m.setup.Clients[id-1].Script))
+}
+
+func (v view) Now() time.Duration { return 0 }
+
+func (v view) Clock(protocols.NodeID, time.Duration) time.Duration { return 0 }
+
+func (v view) IsHealthy() bool { return false }
+
+// observeNodeStep returns 1 plus the interned observation of a node's step, or 0 if the step does
+// not matter to the invariants.
+func (m *Model) observeNodeStep(c *nodeState, event protocols.Event, notes []protocols.Note, replies []reply) uint32 {
+	o := m.newObservation(c, event, notes, replies)
+	if o == nil {
+		return 0
+	}
+	return m.internObservation(o)
+}
+
+// newObservation extracts from a node's step what matters to the invariants, or returns nil if
+// nothing does. The result may point into the node's state.
+func (m *Model) newObservation(c *nodeState, event protocols.Event, notes []protocols.Note, replies []reply) *observation {
+	o := &observation{Node: c.ID}
+	if e, boots := event.(protocols.Recovered); boots {
+		var disk protocols.Disk
+		if !e.Disk.IsEmpty() {
+			disk.First = 2 // The invariants only ask whether the disk is empty.
+		}
+		o.Event = protocols.Recovered{Disk: disk}
+	}
+	for _, note := range notes {
+		if note.Kind == protocols.Leading || m.emptySet.UsesNote(note.Kind) {
+			o.Effects = append(o.Effects, note)
+		}
+	}
+	for _, r := range replies {
+		if stored := m.replies.At(r.result); m.checksExecution && stored.Refusal == "" {
+			o.Effects = append(o.Effects, protocols.Reply{Client: r.client, Request: r.request, Result: stored.Result})
+		}
+	}
+	if len(o.Effects) == 0 && o.Event == nil {
+		return nil
+	}
+	o.View = m.newNodeView(c.Node, notes)
+	return o
+}
+
+// internObservation returns 1 plus the interned number of an observation.
+func (m *Model) internObservation(o *observation) uint32 {
+	return 1 + intern(m, &m.observations, o, func() *observation { return o })
+}
+
+// advanceMonitor returns the monitor that results when the monitor id sees an interned observation.
+// It returns id if observed is 0.
+func (m *Model) advanceMonitor(id, observed uint32) uint32 {
+	if observed == 0 {
+		return id
+	}
+	if known, ok := m.monitorCache.Get(id, observed); ok {
+		return known
+	}
+	set, o := m.rebuildSet(id), m.observations.At(observed-1)
+	m.checkObservation(set, o, new(sim.Step))
+	before := m.monitors.At(id)
+	after := &monitor{
+		parent: id, via: observed, hits: before.hits & stepViolationBits, violation: before.violation, leader: before.leader, term: before.term,
+	}
+	after.trackLeader(o)
+	number := m.internMonitor(set, after)
+	m.monitorCache.Put(id, observed, number)
+	return number
+}
+
+// trackLeader updates the monitor's leader from the notes of an observation.
+func (after *monitor) trackLeader(o *observation) {
+	for _, effect := range o.Effects {
+		if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Leading && note.Term >= after.term {
+			after.leader, after.term = o.Node, note.Term
+		}
+	}
+}
+
+// rebuildSet returns a new invariant.Set in the state that a monitor stands for.
+func (m *Model) rebuildSet(id uint32) *invariant.Set {
+	set, step := m.emptySet.NewEmpty(), new(sim.Step)
+	for _, o := range slices.Concat(m.prefixObservations, m.observationsTo(id)) {
+		m.checkObservation(set, o, step)
+	}
+	return set
+}
+
+// observationsTo returns the observations that first led from the initial monitor to the given one,
+// oldest first.
+func (m *Model) observationsTo(id uint32) (all []*observation) {
+	for id != 0 {
+		o := m.monitors.At(id)
+		if o.via != 0 {
+			all = append(all, m.observations.At(o.via-1))
+		}
+		id = o.parent
+	}
+	slices.Reverse(all)
+	return all
+}
+
+// internMonitor completes the monitor o with the verdicts and the state of the set, and returns its
+// interned number.
+func (m *Model) internMonitor(set *invariant.Set, o *monitor) uint32 {
+	tested := uint64(0)
+	for i, f := range set.Verdicts() {
+		if f.Status == verdict.Violated {
+			o.hits |= bitFirstInvariant << i
+		}
+		if !f.IsVacuous() {
+			tested |= bitFirstInvariant << i
+		}
+	}
+	if tested&^m.exercised.Load() != 0 {
+		m.exercised.Or(tested)
+	}
+	buffer := keyBuffers.Get().(*[]byte)
+	defer keyBuffers.Put(buffer)
+	key := binary.LittleEndian.AppendUint64((*buffer)[:0], o.hits)
+	key = binary.AppendUvarint(append(key, byte(o.leader)), o.term)
+	key = set.AppendState(key, m.appendInterned)
+	*buffer = key
+	size := int(unsafe.Sizeof(*o)) + 2*len(key) // A vote takes about twice as much memory as its encoding.
+	return explore.NumberBytes(&m.monitors, key, size, func() *monitor {
+		o.yesVotes, o.committed = set.YesVotes(), set.CommittedTxns()
+		for i := range m.invariants {
+			waits, missing := set.Pending(i)
+			if waits {
+				o.watching |= bitFirstInvariant << i
+			}
+			if !missing.IsZero() {
+				o.pending |= bitFirstInvariant << i
+			}
+		}
+		return o
+	})
+}
+
+// Untested reports whether the search has met no state that could have violated the property. Call
+// it after the search.
+func (m *Model) Untested(property string) bool {
+	query := m.checkedProperties()
+	bit := query[slices.IndexFunc(query, func(q checkedProperty) bool { return q.Name == property })].bit
+	return bit == 0 || bit >= bitFirstInvariant && m.exercised.Load()&bit == 0
+}
+
+// WhyVacuous explains why the search did not exercise a property that needs the end of a run. It
+// returns the zero Message for any other property.
+func (m *Model) WhyVacuous(property string) i18n.Message {
+	if m.isCheckedOnSuffixes(property) {
+		return i18n.New("model.vacuous.suffixes")
+	}
+	if at := protocols.IndexOfInvariant(m.invariants, property); at < 0 || !m.emptySet.IsLiveness(at) {
+		return i18n.Message{}
+	}
+	return i18n.New("model.vacuous.no-end")
+}
+
+// appendInterned appends the interned number of a value to dst. It keeps the keys of monitors
+// short.
+func (m *Model) appendInterned(dst []byte, value any) []byte {
+	return binary.AppendUvarint(dst, uint64(intern(m, &m.values, value, func() struct{} { return struct{}{} })))
+}
+
+// addViolation returns a monitor like the given one in which the properties in hits are violated,
+// with the given description.
+func (m *Model) addViolation(id uint32, hits uint64, violation i18n.Message) uint32 {
+	o := *m.monitors.At(id)
+	o.parent, o.via, o.hits, o.violation = id, 0, o.hits|hits, violation
+	return m.internMonitor(m.rebuildSet(id), &o)
+}
+
+// observeCrash tells the invariants that a node has crashed, which ends the distributed locks that
+// it held. It does nothing if no invariant tracks such locks.
+func (s *mutableState) observeCrash(node protocols.NodeID) {
+	if !s.skipChecks && s.m.emptySet.UsesNote(notes.LockAcquired) {
+		*s.monitor() = s.m.advanceMonitor(*s.monitor(), s.m.internObservation(&observation{Stopped: node}))
+	}
+}
+
+// observeAcknowledgement tells the invariants that a client's command has succeeded. The durability
+// invariant depends on whether that happens before or after a leader is elected, so partial-order
+// reduction must keep both orders.
+func (s *mutableState) observeAcknowledgement(client int, request uint8) {
+	s.isOrderDependent = true
+	if !s.skipChecks {
+		c := &s.m.config.Clients[client]
+		o := newAcknowledgement(c.id, c.requestNumber(int(request)), c.Commands[request-1])
+		*s.monitor() = s.m.advanceMonitor(*s.monitor(), s.m.internObservation(o))
+	}
+}
+
+// newAcknowledgement returns the observation that a client's request has succeeded.
+func newAcknowledgement(client protocols.ClientID, request uint64, command protocols.Command) *observation {
+	return &observation{Request: request, Client: sim.ClientStep{Client: client, Returned: true, Outcome: sim.OK, Command: command}}
+}
+
+// Spec follows the steps of one node in a specification of its protocol. It must be a pointer to
+// exported plain data, because it is part of the model state.
+type Spec interface {
+	// Follow advances the specification by one step of the node. It returns a description of how
+	// the step deviates from the specification, or the zero Message if the step conforms.
+	Follow(event protocols.Event, effects protocols.Effects) (deviation i18n.Message)
+}
+
+// checkRefinement passes a node's step to its Spec, and records any deviation in the transition.
+// After a deviation the node is not checked again until it restarts.
+func (m *Model) checkRefinement(c *nodeState, event protocols.Event, effects protocols.Effects, o *transition) {
+	if _, boots := event.(protocols.Recovered); boots && m.config.NewSpec != nil {
+		c.Spec = m.config.NewSpec(c.ID)
+	}
+	if c.Spec == nil {
+		return
+	}
+	if deviation := c.Spec.Follow(event, effects); !deviation.IsZero() {
+		c.Spec = nil
+		o.violation = i18n.Sentences(o.violation, i18n.New("model.violation.deviates", "Node", m.name(c.ID), "Deviation", deviation))
+		o.hits |= bitRefinement
+	}
+}
+
+// isFinal reports whether nothing more can happen without a fault or a new request. All nodes are
+// up and connected, none has a timer or an fsync pending, and the messages in flight would change
+// nothing. A liveness invariant that is still pending in such a state is violated.
+func (x *expander) isFinal(words []uint32) bool {
+	if words[len(words)-1]>>isolatedField != 0 {
+		return false
+	}
+	for i, to := range x.ids {
+		if c := x.nodeOf(words[i]); !c.Up || c.Disk.Syncing > 0 || len(c.Timers) > 0 {
+			return false
+		}
+		for _, from := range x.ids {
+			if from == to {
+				continue
+			}
+			at, direction := x.linkIndex(min(from, to), max(from, to)), directionTo(to, from)
+			for _, item := range x.linkOf(words[at]).queues[direction] {
+				if item == 0 {
+					return false
+				}
+				if o := x.transitionOf(words[i], input{kind: inputMessage, peer: from, message: item - 1}); o.node != words[i] || !o.isSilent() {
+					return false
+				}
+			}
+		}
+	}
+	for client := range x.config.Clients {
+		if phase := x.clients.At(words[x.clientWordIndex(client)]).phase; phase == phaseRequestInFlight || phase == phaseReplyInFlight {
+			return false
+		}
+	}
+	return true
+}
+
+// nodeView stands in for a node when the invariants check an observation. It holds only what the
+// invariants may query, so that nodes which differ in other respects are checked once.
+type nodeView struct {
+	// Machine is the state machine of a replica.
+	Machine protocols.StateMachine
+	// CachedReplies holds what the replica would answer to each request of the model's clients.
+	CachedReplies []cachedReply
+	// Locks holds the lock counts of the transactions that the step's notes mention.
+	Locks []lockCount
+}
+
+// cachedReply holds the results of protocols.ResultCache.CachedResult for one request.
+type cachedReply struct {
+	Client         protocols.ClientID
+	Request        uint64
+	Result         protocols.Result
+	Answered, Over bool
+}
+
+// lockCount is the number of locks that a transaction holds at one node.
+type lockCount struct {
+	Transaction uint64
+	Count       int
+}
+
+// newNodeView returns the parts of a node that the invariants may query after a step with the given
+// notes.
+func (m *Model) newNodeView(node protocols.Node, emitted []protocols.Note) (h nodeView) {
+	if participant, ok := protocols.As[commit.Participant](node); ok && m.isCommitProtocol {
+		owned := participant.Resource()
+		for _, note := range emitted {
+			if owned != nil && (note.Kind == notes.Voted || note.Kind == notes.Decided) {
+				h.Locks = append(h.Locks, lockCount{note.Slot, owned.Locked(note.Slot)})
+			}
+		}
+	}
+	replica, ok := protocols.As[protocols.Replica](node)
+	if !ok || !m.checksExecution || !slices.ContainsFunc(emitted, func(note protocols.Note) bool {
+		return note.Kind == protocols.Delivered || note.Kind == protocols.Restored
+	}) {
+		return h
+	}
+	h.Machine = replica.StateMachine()
+	if knows, ok := protocols.As[protocols.ResultCache](node); ok {
+		for client := range m.clientCount() {
+			client := &m.config.Clients[client]
+			for request := range client.Commands {
+				a := cachedReply{Client: client.id, Request: client.requestNumber(request + 1)}
+				a.Result, a.Answered, a.Over = knows.CachedResult(a.Client, a.Request)
+				h.CachedReplies = append(h.CachedReplies, a)
+			}
+		}
+	}
+	return h
+}
+
+// Step panics, because a nodeView only answers queries. It exists to satisfy protocols.Node.
+func (*nodeView) Step(time.Duration, protocols.Event, *protocols.Effects) {
+	panic("nodes: a nodeView cannot take steps")
+}
+
+// StateMachine implements protocols.Replica.
+func (h *nodeView) StateMachine() protocols.StateMachine { return h.Machine }
+
+// CachedResult implements protocols.ResultCache.
+func (h *nodeView) CachedResult(client protocols.ClientID, request uint64) (protocols.Result, bool, bool) {
+	for _, a := range h.CachedReplies {
+		if a.Client == client && a.Request == request {
+			return a.Result, a.Answered, a.Over
+		}
+	}
+	return nil, false, true // The request is the operator's, or was made before the start.
+}
+
+// Resource implements commit.Participant. It returns nil if the step did not mention a transaction.
+func (h *nodeView) Resource() commit.Resource {
+	if h.Locks == nil {
+		return nil
+	}
+	return h
+}
+
+// Locked returns the number of locks that a transaction holds. It implements commit.Resource.
+func (h *nodeView) Locked(transaction uint64) int {
+	if at := slices.IndexFunc(h.Locks, func(l lockCount) bool { return l.Transaction == transaction }); at >= 0 {
+		return h.Locks[at].Count
+	}
+	return 0
+}
+
+// Balance returns 0, because the model reads balances from the nodes themselves.
+func (*nodeView) Balance() int64 { return 0 }
+
+// Pending returns 0, because the model reads pending amounts from the nodes themselves.
+func (*nodeView) Pending(uint64) int64 { return 0 }

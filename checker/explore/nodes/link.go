@@ -1,0 +1,234 @@
+package nodes
+
+import (
+	"encoding/binary"
+	"slices"
+	"unsafe"
+
+	"quorumlab/checker/explore"
+	"quorumlab/network"
+	"quorumlab/protocols"
+)
+
+// linkState is the part of a model state that belongs to one pair of nodes.
+type linkState struct {
+	// queues[0] holds the packets in flight from the lower node to the higher, and queues[1] those
+	// in the other direction. A packet is 1 plus its interned message, or 0 for the notice that the
+	// stream broke.
+	queues [2][]uint32
+	// established is true if a stream connects the two nodes.
+	established bool
+}
+
+// The state word of a link holds the link's interned number above these flags, so that most steps
+// need not load the linkState.
+const (
+	// linkInFlight<<d is set if a packet is in flight in direction d.
+	linkInFlight uint32 = 1 << (2 * iota)
+	// linkHasAdvisory<<d is set if a message with priority can arrive in direction d.
+	linkHasAdvisory
+	linkEstablished
+	linkFlagBits = 2*iota - 1
+)
+
+// linkOf returns the link state that a state word refers to.
+func (m *Model) linkOf(word uint32) *linkState { return m.linkStates.At(word >> linkFlagBits) }
+
+// linkEvent is an event on a link, in a compact form that serves as the key for cached results.
+type linkEvent struct {
+	kind      linkEventKind
+	direction uint8 // the index into linkState.queues
+	// at is the index of the packet to deliver, drop or duplicate. When the stream breaks, at and
+	// back are the numbers of packets that still arrive in directions 0 and 1. When the sender
+	// crashes, at is the number of packets that are lost.
+	at, back uint8
+	message  uint32  // the interned message to send
+	up       [2]bool // whether the lower and the higher node are running
+	cut      bool    // whether the partition separates the two nodes
+}
+
+// linkEventKind is the kind of a linkEvent.
+type linkEventKind uint8
+
+const (
+	deliverPacket linkEventKind = iota
+	dropPacket
+	duplicatePacket
+	sendMessage
+	breakStream
+	crashSender
+)
+
+// linkTransition is the cached result of a linkEvent.
+type linkTransition struct {
+	link    uint32          // the state word of the link afterwards
+	outcome network.Outcome // the result of a delivery
+	message uint32          // the interned message that was delivered
+}
+
+// internLink returns the state word for a link state. It sorts datagrams first, because their order
+// does not matter.
+func (m *Model) internLink(p *linkState) uint32 {
+	if m.config.Protocol.Links == protocols.Datagram {
+		for i := range p.queues {
+			slices.Sort(p.queues[i])
+		}
+	}
+	key := []byte{0}
+	if p.established {
+		key[0] = 1
+	}
+	for _, queue := range p.queues {
+		key = binary.LittleEndian.AppendUint32(key, uint32(len(queue)))
+		for _, item := range queue {
+			key = binary.LittleEndian.AppendUint32(key, item)
+		}
+	}
+	word := shiftNumber(explore.NumberBytes(&m.linkStates, key, int(unsafe.Sizeof(*p))+2*len(key), func() *linkState { return p }), linkFlagBits)
+	if p.established {
+		word |= linkEstablished
+	}
+	for direction, queue := range p.queues {
+		if len(queue) == 0 {
+			continue
+		}
+		word |= linkInFlight << direction
+		if m.config.Protocol.Links == protocols.Stream {
+			queue = queue[:1]
+		}
+		if slices.ContainsFunc(queue, func(item uint32) bool { return item > 0 && m.hasPriority(item-1) }) {
+			word |= linkHasAdvisory << direction
+		}
+	}
+	return word
+}
+
+// linkTransitionOf returns the result of an event on the link with the given state word, and caches
+// it.
+func (m *Model) linkTransitionOf(id uint32, v linkEvent) *linkTransition {
+	what := v.key()
+	if known, ok := m.linkCache.Get(id, what); ok {
+		return m.linkTransitions.At(known)
+	}
+	d := m.computeLinkTransition(m.linkOf(id), v)
+	m.arenaMu.Lock()
+	defer m.arenaMu.Unlock()
+	if known, ok := m.linkCache.Get(id, what); ok {
+		return m.linkTransitions.At(known)
+	}
+	number, item := m.linkTransitions.Add()
+	*item = d
+	m.linkCache.Put(id, what, number)
+	return item
+}
+
+// linkAfterSend returns the state word of a link after a sendMessage event. Sends are so frequent
+// that they have a cache of their own, which needs no indirection.
+func (m *Model) linkAfterSend(id uint32, v linkEvent) uint32 {
+	what := v.key()
+	known, ok := m.sendCache.Get(id, what)
+	if !ok {
+		known = m.computeLinkTransition(m.linkOf(id), v).link
+		m.sendCache.Put(id, what, known)
+	}
+	return known
+}
+
+// key packs the event into the word under which its result is cached.
+func (v linkEvent) key() uint32 {
+	key := uint32(v.kind)<<29 | uint32(v.direction)<<28
+	for i, up := range v.up {
+		if up {
+			key |= 1 << (26 + i)
+		}
+	}
+	if v.cut {
+		key |= 1 << 25
+	}
+	if v.kind == sendMessage {
+		return key | v.message
+	}
+	return key | uint32(v.at)<<8 | uint32(v.back)
+}
+
+// linkEnds holds the IDs of the lower and the higher node in the two-node network of
+// computeLinkTransition.
+var linkEnds = [2]protocols.NodeID{1, 2}
+
+// computeLinkTransition applies an event to a link by running the simulator's network code on a
+// network of two nodes. The model and the simulator therefore agree on how links behave.
+func (m *Model) computeLinkTransition(p *linkState, v linkEvent) linkTransition {
+	n := network.New(2, m.config.Protocol.Links)
+	n.Up[0], n.Up[1] = v.up[0], v.up[1]
+	for direction, queue := range p.queues {
+		link := n.Link(linkEnds[direction], linkEnds[1-direction])
+		for _, item := range queue {
+			n.LastID++
+			packet := network.Packet{ID: n.LastID, Break: item == 0}
+			if item == 0 {
+				link.Breaks++
+			} else {
+				packet.Message = item
+			}
+			link.Queue = append(link.Queue, packet)
+		}
+	}
+	if p.established {
+		n.Connection(1, 2).Established = true
+	}
+	if v.cut {
+		if err := n.Cut("cut", []network.Pair{{From: 1, To: 2}, {From: 2, To: 1}}); err != nil {
+			panic(err)
+		}
+	}
+	from, to := linkEnds[v.direction], linkEnds[1-v.direction]
+	var d linkTransition
+	switch v.kind {
+	case deliverPacket:
+		delivery := n.Deliver(from, to, n.Link(from, to).Queue[v.at].ID)
+		d.outcome = delivery.Outcome
+		if item, ok := delivery.Packet.Message.(uint32); ok {
+			d.message = item - 1
+		}
+	case dropPacket:
+		n.Drop(from, to, n.Link(from, to).Queue[v.at].ID)
+	case duplicatePacket:
+		n.Duplicate(from, to, n.Link(from, to).Queue[v.at].ID)
+	case sendMessage:
+		n.Send(from, to, v.message+1, 0)
+	case breakStream:
+		n.Break(1, 2, int(v.at), int(v.back))
+	case crashSender:
+		n.Crash(from, func(_ protocols.NodeID, inFlight int) int { return inFlight - int(v.at) })
+	}
+	d.link = m.internLink(extractLink(n, 1, 2, func(item protocols.Message) uint32 { return item.(uint32) }))
+	return d
+}
+
+// extractLink returns the state of the link between the nodes a < b of a network. The function item
+// converts a message to its entry in a queue.
+func extractLink(n *network.Network, a, b protocols.NodeID, item func(protocols.Message) uint32) *linkState {
+	p := &linkState{established: n.Kind == protocols.Stream && n.Connection(a, b).Established}
+	for direction, from := range []protocols.NodeID{a, b} {
+		for _, packet := range n.Link(from, a+b-from).Queue {
+			if packet.Break {
+				p.queues[direction] = append(p.queues[direction], 0)
+			} else {
+				p.queues[direction] = append(p.queues[direction], item(packet.Message))
+			}
+		}
+	}
+	return p
+}
+
+// inFlight returns the number of packets of the current connection in one direction, which are
+// those after the last notice of a break.
+func (p *linkState) inFlight(direction int) int {
+	queue := p.queues[direction]
+	for i := len(queue) - 1; i >= 0; i-- {
+		if queue[i] == 0 {
+			return len(queue) - 1 - i
+		}
+	}
+	return len(queue)
+}

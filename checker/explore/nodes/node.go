@@ -1,0 +1,425 @@
+package nodes
+
+import (
+	"cmp"
+	"sync"
+
+	"quorumlab/checker/explore"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/notes"
+	"quorumlab/sim"
+)
+
+// nodeState is the part of a model state that belongs to one node.
+type nodeState struct {
+	ID     protocols.NodeID
+	Up     bool
+	Node   protocols.Node // nil while the node is down
+	Disk   sim.Disk
+	Timers []protocols.Timer // the timers that are set, sorted by compareTimers
+	// TimerTicks[i] is the number of ticks until Timers[i] fires. It is nil unless
+	// Config.RoundRobinClocks is set.
+	TimerTicks []uint32
+	// Spec is the node's state in the specification. It is nil while the node is down, if there is
+	// no specification, and after the node has deviated from it.
+	Spec Spec
+	// Ticks counts the ticks that have passed since the start of the search.
+	Ticks uint32
+	// SlowTicks counts the ticks during which this node's clock ran slow.
+	SlowTicks uint32
+	// OlderDisk is 1 plus the interned number of the disk's contents before the last fsync, or 0 if
+	// the disk cannot be rolled back.
+	OlderDisk uint32
+	// Edited is true if the node runs a newer version with an edited configuration.
+	Edited bool
+}
+
+// input is an event at one node, in a compact form that serves as the key for cached transitions.
+// Each kind uses only some of the fields.
+type input struct {
+	kind    inputKind
+	peer    protocols.NodeID   // the sender of a message, or the other end of a broken connection
+	message uint32             // the interned message
+	timer   uint32             // the interned timer
+	client  protocols.ClientID // 1 plus the client's index in Config.Clients
+	request uint64             // 1 plus the command's index in Client.Commands
+	members uint8              // the membership that the operator requests, as a bit set
+	// variant is, for a crash, the number of unsynced writes that survive, possibly with the flag
+	// snapshotLost. For a restart it is restartIntact or one of the constants after it.
+	variant int
+	// instantFsync makes the fsyncs that the node starts complete within the same step.
+	instantFsync bool
+}
+
+// inputKind is the kind of an input, such as a message, a timer or a crash.
+type inputKind uint8
+
+const (
+	inputMessage inputKind = iota
+	inputDisconnect
+	inputTimer
+	inputFsync
+	inputCrash
+	inputRestart
+	inputRequest
+	inputTick
+)
+
+// transition is the cached result of giving one input to one node state. The search mostly waits
+// for memory, so a transition takes half a cache line and keeps its rare parts elsewhere.
+type transition struct {
+	node uint32 // the state word of the node afterwards
+	// observation is 1 plus the interned observation for the invariants, or 0 if there is none.
+	observation uint32
+	// sends holds the first messages that the node sent, padded with zeros.
+	sends [4]packedSend
+	// rareEffects is nil if all of its fields are empty, which is the usual case.
+	*rareEffects
+}
+
+// rareEffects holds the parts of a transition that most transitions lack.
+type rareEffects struct {
+	sends   []packedSend // the messages that do not fit into transition.sends
+	replies []reply
+	// violation describes a panic, a premature durability claim or a deviation from the specification.
+	violation    i18n.Message
+	hits         uint64 // the bits of the properties that the violation breaks
+	becameLeader bool   // the node announced that it is the leader
+	committed    bool   // the node decided to commit a transaction
+	// timers holds the fairness classes of the timers that fired, were set or were canceled.
+	timers uint64
+	// nodeSteps holds the calls of Node.Step until recordCoverage has counted them.
+	nodeSteps []nodeStep
+}
+
+func (r *rareEffects) isEmpty() bool {
+	return len(r.sends) == 0 && len(r.replies) == 0 && r.violation.IsZero() && r.hits == 0 && !r.becameLeader && !r.committed && r.timers == 0
+}
+
+// packedSend is an outgoing message in one word. The low detailBits bits hold the interned message,
+// and the bits above them hold the receiver.
+type packedSend uint32
+
+func (m *Model) packSend(e protocols.Send) packedSend {
+	return packedSend(e.To)<<detailBits | packedSend(mustFitDetail(m.internMessage(e.Message)))
+}
+
+func (s packedSend) to() protocols.NodeID { return protocols.NodeID(s >> detailBits) }
+
+func (s packedSend) message() uint32 { return uint32(s) & (1<<detailBits - 1) }
+
+// send returns the message with index i that the node sent, or 0 if it sent fewer messages.
+func (o *transition) send(i int) packedSend {
+	switch {
+	case i < len(o.sends):
+		return o.sends[i]
+	case o.rareEffects == nil || i-len(o.sends) >= len(o.rareEffects.sends):
+		return 0
+	}
+	return o.rareEffects.sends[i-len(o.sends)]
+}
+
+// addSend appends an outgoing message to the transition.
+func (o *transition) addSend(s packedSend) {
+	for i := range o.sends {
+		if o.sends[i] == 0 {
+			o.sends[i] = s
+			return
+		}
+	}
+	o.rareEffects.sends = append(o.rareEffects.sends, s)
+}
+
+// reply is a node's reply to a client request.
+type reply struct {
+	client  protocols.ClientID
+	request uint64
+	result  uint32 // the interned protocols.Reply
+}
+
+// The state word of a node holds the node's interned number above two flags. The flags are there
+// because loading the nodeState would cost about as much as the rest of a step.
+const (
+	nodeUp uint32 = 1 << iota
+	nodeSyncing
+	nodeFlagBits = iota
+)
+
+// internNode returns the state word for a node state. The caller must not change the state
+// afterwards.
+func (m *Model) internNode(c *nodeState) uint32 {
+	word := shiftNumber(intern(m, &m.nodeStates, c, func() *nodeState { return c }), nodeFlagBits)
+	if c.Up {
+		word |= nodeUp
+	}
+	if c.Disk.Syncing > 0 {
+		word |= nodeSyncing
+	}
+	return word
+}
+
+// nodeOf returns the node state that a state word refers to.
+func (m *Model) nodeOf(word uint32) *nodeState { return m.nodeStates.At(word >> nodeFlagBits) }
+
+// shiftNumber shifts an interned number left to make room for the given number of flag bits. It
+// panics if the result does not fit into a word.
+func shiftNumber(number uint32, bits int) uint32 {
+	if number >= 1<<(32-bits) {
+		panic("nodes: too many distinct values for a state word")
+	}
+	return number << bits
+}
+
+// transitionOf returns the result of giving an input to the node with the given state word. It
+// calls the node's Step method only the first time, and caches the result.
+func (m *Model) transitionOf(cell uint32, a input) *transition {
+	what := m.inputKey(a)
+	if known, ok := m.transitionCache.Get(cell, what); ok {
+		return m.transitions.At(known)
+	}
+	o := m.computeTransition(m.nodeOf(cell), a)
+	m.arenaMu.Lock()
+	defer m.arenaMu.Unlock()
+	if known, ok := m.transitionCache.Get(cell, what); ok {
+		return m.transitions.At(known)
+	}
+	m.recordCoverage(o)
+	id, item := m.transitions.Add()
+	*item = *o
+	m.transitionCache.Put(cell, what, id)
+	return item
+}
+
+// inputKey packs an input into the word under which its transition is cached.
+func (m *Model) inputKey(a input) uint32 {
+	detail := a.message
+	switch a.kind {
+	case inputTimer:
+		detail = a.timer
+	case inputRequest:
+		detail = uint32(a.members)<<16 | uint32(a.client)<<8 | uint32(a.request)
+	case inputCrash, inputRestart:
+		detail = uint32(a.variant)
+	}
+	key := uint32(a.kind)<<29 | uint32(a.peer)<<detailBits | mustFitDetail(detail)
+	if a.instantFsync {
+		key |= 1 << 28
+	}
+	return key
+}
+
+// detailBits is the number of bits that a cache key has for an interned message, timer or request.
+const detailBits = 24
+
+// mustFitDetail returns its argument, and panics if the argument needs more than detailBits bits.
+func mustFitDetail(detail uint32) uint32 {
+	if detail >= 1<<detailBits {
+		panic("nodes: too many distinct messages for a cache key")
+	}
+	return detail
+}
+
+// computeTransition applies an input to a copy of a node state, and interns the result.
+func (m *Model) computeTransition(before *nodeState, a input) *transition {
+	c := m.codec.Clone(before).(*nodeState)
+	var event protocols.Event
+	switch a.kind {
+	case inputMessage:
+		event = protocols.Received{From: a.peer, Message: m.messages.At(a.message)}
+	case inputDisconnect:
+		event = protocols.Disconnected{Peer: a.peer}
+	case inputTimer:
+		timer := m.timers.At(a.timer)
+		c.cancelTimer(timer)
+		event = protocols.TimerFired{Timer: timer}
+	case inputFsync:
+		event = m.completeFsync(c)
+	case inputRequest:
+		client := &m.config.Clients[a.client-1]
+		event = protocols.Requested{Client: client.id, Request: client.requestNumber(int(a.request)), Command: m.command(a)}
+	case inputRestart:
+		if a.variant == restartUpgraded {
+			c.Edited = true
+		} else if a.variant != restartIntact {
+			c.Disk.Replace(m.replacementDisk(c, a.variant))
+			c.OlderDisk = 0
+		}
+		c.Up, c.Node = true, m.newNode(c)
+		event = protocols.Recovered{Disk: c.Disk.Image()}
+	case inputCrash:
+		c.Disk.Crash(a.variant&^snapshotLost, a.variant&snapshotLost == 0)
+		c.Up, c.Node, c.Timers, c.TimerTicks, c.Spec = false, nil, nil, nil, nil
+		return &transition{node: m.internNode(c)}
+	}
+	o := &transition{rareEffects: &rareEffects{}}
+	var emitted []protocols.Note
+	switch a.kind {
+	case inputTick:
+		emitted = m.tickClock(c, o)
+	case inputTimer:
+		o.timers = m.timerClass(c.ID, m.timers.At(a.timer))
+		fallthrough
+	default:
+		emitted = m.stepNode(c, event, o, nil)
+	}
+	for a.instantFsync && c.Up && c.Disk.Syncing > 0 {
+		emitted = m.stepNode(c, m.completeFsync(c), o, emitted)
+	}
+	if len(c.Timers) == 0 {
+		c.Timers, c.TimerTicks = nil, nil
+	}
+	o.observation = m.observeNodeStep(c, event, emitted, o.replies)
+	o.node = m.internNode(c)
+	return o
+}
+
+// completeFsync completes the node's running fsync and starts the next one, if writes are pending.
+// It returns the event for the node.
+func (m *Model) completeFsync(c *nodeState) protocols.Event {
+	if m.config.Budgets.DiskLosses > m.diskLosses(c) {
+		disk := c.Disk.Copy()
+		c.OlderDisk = 1 + intern(m, &m.disks, disk, func() protocols.Disk { return disk })
+	}
+	mark := c.Disk.CompleteSync()
+	c.Disk.StartSync()
+	return protocols.Persisted{Mark: mark}
+}
+
+// diskLosses returns how often the node's disk has been replaced since the start of the search.
+func (m *Model) diskLosses(c *nodeState) int {
+	return int(c.Disk.Durable.Serial) - m.origins[c.ID-1].diskSerial
+}
+
+// The variants of a restart.
+const (
+	restartIntact    = iota // The node finds its disk as it left it.
+	restartEmptyDisk        // The node finds an empty disk.
+	restartOlderDisk        // The node finds its disk as it was before the last fsync.
+	restartUpgraded         // The node runs a newer version with an edited configuration.
+)
+
+// replacementDisk returns the contents of the disk that a node finds after restartEmptyDisk or
+// restartOlderDisk.
+func (m *Model) replacementDisk(c *nodeState, how int) protocols.Disk {
+	if how == restartOlderDisk {
+		return m.disks.At(c.OlderDisk - 1)
+	}
+	return protocols.Disk{}
+}
+
+// stepNode calls the node's Step method, applies the effects on its timers and disk, and records
+// the
+// other effects in the transition. It appends the node's notes to emitted and returns the result.
+func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emitted []protocols.Note) []protocols.Note {
+	var effects, sent protocols.Effects
+	var failure string
+	if panicked := catchPanic(func() {
+		c.Node.Step(m.clock(c), event, &effects)
+		if sent = effects; c.Edited {
+			sent = m.setup.FromNewer(event, effects)
+		}
+	}); panicked != nil {
+		failure = panicked.What
+	}
+	for _, effect := range effects {
+		if e, sends := effect.(protocols.Send); sends && failure == "" {
+			failure = e.CheckAddress(c.ID, len(m.config.Names))
+		}
+	}
+	if failure != "" {
+		o.violation, o.hits = i18n.New("model.violation.panic", "Node", m.name(c.ID), "Value", failure), bitPanic
+		c.Up, c.Node, c.Timers, c.TimerTicks, c.Spec = false, nil, nil, nil, nil
+		return emitted
+	}
+	o.rareEffects.nodeSteps = append(o.rareEffects.nodeSteps, nodeStep{event, effects})
+	for _, effect := range sent {
+		switch e := effect.(type) {
+		case protocols.Send:
+			m.checkDurableClaim(c, e.Message, o)
+			o.addSend(m.packSend(e))
+		case protocols.SetTimer:
+			o.timers |= m.timerClass(c.ID, e.Timer)
+			m.setTimer(c, &e)
+		case protocols.CancelTimer:
+			o.timers |= m.timerClass(c.ID, e.Timer)
+			c.cancelTimer(e.Timer)
+		case protocols.Persist:
+			c.Disk.Pending = append(c.Disk.Pending, e)
+			c.Disk.StartSync()
+		case protocols.Reply:
+			o.replies = append(o.replies, reply{e.Client, e.Request, m.internReply(e)})
+		case protocols.Note:
+			emitted = append(emitted, e)
+			o.becameLeader = o.becameLeader || e.Kind == protocols.Leading
+			o.committed = o.committed || e.Kind == notes.Decided && e.Text == notes.Commit
+		}
+	}
+	m.checkRefinement(c, event, effects, o)
+	return emitted
+}
+
+// checkDurableClaim records a violation in the transition if the node sends a message that claims
+// more than its disk holds.
+func (m *Model) checkDurableClaim(c *nodeState, message protocols.Message, o *transition) {
+	claim, ok := message.(protocols.DurableClaim)
+	if !ok || !o.violation.IsZero() {
+		return
+	}
+	if missing := claim.CheckDurable(c.Disk.Durable); !missing.IsZero() {
+		o.violation = i18n.New("model.violation.not-durable", "Node", m.name(c.ID), "Missing", missing)
+		o.hits |= bitFsyncOrder
+	}
+}
+
+// compareTimers orders timers by name and then by key.
+func compareTimers(a, b protocols.Timer) int {
+	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Key, b.Key))
+}
+
+// newNode creates the protocol node for a boot or a restart, with the edited configuration if there
+// is one.
+func (m *Model) newNode(c *nodeState) protocols.Node {
+	var edit sim.Edit
+	if c.Edited {
+		edit = m.configEdit(c.ID)
+	}
+	node, err := m.setup.NewNode(c.ID, edit)
+	if err != nil {
+		panic("nodes: the protocol rejects a configuration that it accepted before: " + err.Error())
+	}
+	return node
+}
+
+// internMessage returns the number that stands for a message in states and labels.
+func (m *Model) internMessage(message protocols.Message) uint32 {
+	return intern(m, &m.messages, message, func() protocols.Message { return message })
+}
+
+// internReply returns the number that stands for the result or refusal in a reply, regardless of
+// the client and the request.
+func (m *Model) internReply(e protocols.Reply) uint32 {
+	e.Client, e.Request = 0, 0
+	return intern(m, &m.replies, e, func() protocols.Reply { return e })
+}
+
+// keyBuffers holds scratch buffers for canonical encodings, most of which are only looked up and
+// then discarded.
+var keyBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// memoryPerKeyByte estimates how many bytes of memory a value takes for each byte of its canonical
+// encoding.
+const memoryPerKeyByte = 5
+
+// intern returns the number of a value in an interner, using the value's canonical encoding as the
+// key. If the value is new, the interner stores the result of keep.
+func intern[T any](m *Model, n *explore.Interner[string, T], value any, keep func() T) uint32 {
+	buffer := keyBuffers.Get().(*[]byte)
+	defer keyBuffers.Put(buffer)
+	key, err := m.codec.AppendCanonical((*buffer)[:0], value)
+	if err != nil {
+		panic(err)
+	}
+	*buffer = key
+	return explore.NumberBytes(n, key, memoryPerKeyByte*len(key), keep)
+}

@@ -1,0 +1,376 @@
+package nodes
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/history"
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
+	"quorumlab/sim"
+)
+
+// Prefix is a simulated run whose final state is the start of a search. The model takes over the
+// nodes, disks, clocks, packets and open requests as they are, and the invariants and the client
+// history include all steps of the run. A paused node may continue at any time.
+type Prefix struct {
+	// Simulate executes the run, passes each step to the observer, and returns the final world. The
+	// model calls it several times, and each call must produce the same run in a new world. If a
+	// node fails, Simulate returns the world together with the *sim.Failure.
+	Simulate func(sim.Observer) (*sim.World, error)
+	// MaxClients is how many clients may invoke further operations during the search. The model
+	// takes the first clients whose scripts are not finished.
+	MaxClients int
+	// MaxOperations is how many further operations each of these clients may invoke.
+	MaxOperations int
+}
+
+// StartError is the error for a Prefix that ends in a state which the model cannot represent.
+type StartError struct {
+	// Reason says which part of the state is the problem.
+	Reason string
+}
+
+func (e *StartError) Error() string { return e.Reason + ", which the model checker cannot represent" }
+
+func startErrorf(format string, args ...any) error { return &StartError{fmt.Sprintf(format, args...)} }
+
+// prefixRecord holds what the model remembers of the steps of its Prefix.
+type prefixRecord struct {
+	// prefixObservations are shown to every invariant.Set before the observations of the search.
+	prefixObservations []*observation
+	// prefixHistory holds the operations that were invoked in the prefix. Their times count the
+	// invocations and returns, and are all less than prefixEvents.
+	prefixHistory history.History
+	prefixEvents  int64
+	// openOperations maps a client to the index in prefixHistory of its operation that has not returned.
+	openOperations map[protocols.ClientID]int
+	// prefixFailure is the failure of a node that ended the prefix early, or nil.
+	prefixFailure *sim.Failure
+	prefixSteps   int
+	prefixEnd     time.Duration
+}
+
+// simulatePrefix executes the Prefix. It returns the failure of a node separately from other errors.
+func (m *Model) simulatePrefix(observe observerFunc) (*sim.World, *sim.Failure, error) {
+	w, err := m.config.Prefix.Simulate(observe)
+	if failure, ok := errors.AsType[*sim.Failure](err); ok {
+		return w, failure, nil
+	}
+	return w, nil, err
+}
+
+// selectClients chooses the model's clients from those of the Prefix. They are the clients with a
+// request in flight, and the first Prefix.MaxClients clients that have operations left.
+func (m *Model) selectClients() error {
+	w, failure, err := m.simulatePrefix(ignoreStep)
+	if err != nil {
+		return err
+	}
+	m.prefixFailure, m.prefixEnd = failure, w.Now
+	m.setup.Clients = slices.Clone(w.Clients)
+	clientsLeft := m.config.Prefix.MaxClients
+	for i := range w.Clients {
+		c := &w.Clients[i]
+		first, end := c.Next, c.Next
+		if c.Open {
+			first--
+		}
+		for _, call := range lateCalls(w, c) {
+			first = min(first, int(call.Request)-1)
+		}
+		if clientsLeft > 0 && c.Next < len(c.Script) && !isAdminCommand(c.Script[c.Next].Command) {
+			clientsLeft--
+			end = min(c.Next+m.config.Prefix.MaxOperations, len(c.Script))
+		}
+		client := Client{Name: c.Name, Contacts: c.Contacts, id: c.ID, earlierRequests: first, invokedAtStart: c.Next - first}
+		for _, operation := range c.Script[first:end] {
+			if isAdminCommand(operation.Command) {
+				return startErrorf("a membership change or leadership transfer is in progress")
+			}
+			client.Commands = append(client.Commands, operation.Command)
+		}
+		if len(client.Commands) > 0 {
+			m.config.Clients = append(m.config.Clients, client)
+		}
+	}
+	if m.nodeCount+len(m.config.Clients) > maxClusterSize {
+		return startErrorf("%d clients have requests in flight", len(m.config.Clients))
+	}
+	return nil
+}
+
+// isAdminCommand reports whether a command is an operator's request rather than a client's operation.
+func isAdminCommand(command protocols.Command) bool {
+	switch command.(type) {
+	case protocols.Reconfigure, protocols.TransferLeadership:
+		return true
+	}
+	return false
+}
+
+// lateCalls returns the requests of a simulator client that are still in flight although the client
+// no longer waits for them.
+func lateCalls(w *sim.World, client *sim.Client) (calls []sim.Call) {
+	for _, call := range w.Calls {
+		if call.Client == client.ID && !call.Answered && !(client.Open && call.ID == client.Call) {
+			calls = append(calls, call)
+		}
+	}
+	return calls
+}
+
+// finishPrefix takes the simulator steps after the Prefix that have no counterpart in the model. It
+// resumes paused nodes, and completes the fsyncs and replies that the Limits make instant.
+func (m *Model) finishPrefix(w *sim.World, do func(sim.Choice, *sim.Fault)) {
+	for i := range w.Nodes {
+		if w.Nodes[i].Paused {
+			do(sim.Choice{Kind: sim.Resume, Node: w.Nodes[i].ID}, nil)
+		}
+	}
+	m.replayInstantEvents(w, make([]uint32, m.Width()), do)
+}
+
+// prefixImporter observes the steps of the Prefix, and collects the parts of the start state that
+// the simulator's final world does not contain.
+type prefixImporter struct {
+	*Model
+	// tracked[i] holds the Spec and the older disk of node i+1.
+	tracked []nodeState
+	// lastDurable[i] holds the disk contents of node i+1 after its latest fsync, boot or crash.
+	lastDurable []protocols.Disk
+	// violations collects the violations that single steps have committed.
+	violations transition
+	// members is the latest membership that the operator got confirmed.
+	members []protocols.NodeID
+	// pendingCrashes has an entry for each node that is set to crash at a future fsync.
+	pendingCrashes map[protocols.NodeID]bool
+	editedNode     protocols.NodeID
+}
+
+// importPrefix simulates the Prefix and converts its final world into the start state.
+func (m *Model) importPrefix() error {
+	p := &prefixImporter{
+		Model: m, tracked: make([]nodeState, m.nodeCount), lastDurable: make([]protocols.Disk, m.nodeCount),
+		violations: transition{rareEffects: &rareEffects{}}, members: m.config.Members, pendingCrashes: map[protocols.NodeID]bool{},
+	}
+	m.openOperations = map[protocols.ClientID]int{}
+	var w *sim.World
+	var err error
+	// The fsyncs that finishPrefix completes run outside the simulator, which would catch a panic.
+	if failure := catchPanic(func() { w, err = m.buildStartWorld(p.observeStep) }); failure != nil {
+		failure.Time, m.prefixFailure = m.prefixEnd, failure
+		w, _, err = m.simulatePrefix(ignoreStep)
+	}
+	if err != nil {
+		return err
+	}
+	s := &mutableState{m: m, words: make([]uint32, m.Width())}
+	if err := errors.Join(p.importNodes(w, s), p.importLinks(w, s), p.importClients(w, s)); err != nil && m.prefixFailure == nil {
+		return err
+	}
+	initial := &monitor{hits: p.violations.hits, violation: p.violations.violation}
+	if m.prefixFailure != nil {
+		initial.hits |= bitPanic
+	}
+	for _, o := range m.prefixObservations {
+		initial.trackLeader(o)
+	}
+	*s.history(), *s.monitor() = m.internHistory(nil), m.internMonitor(m.rebuildSet(0), initial)
+	m.warmUp = &explore.Path{States: [][]uint32{s.words}}
+	return nil
+}
+
+// observeStep records one step of the Prefix.
+func (p *prefixImporter) observeStep(w *sim.World, step *sim.Step) {
+	p.prefixSteps++
+	kind := step.Choice.Kind
+	p.startsAfterFault = p.startsAfterFault || step.Fault != nil || step.Stopped != 0 || step.Lost > 0 && step.Time > 0 || kind == sim.Fire || kind == sim.Expire
+	if step.Fault != nil {
+		p.observeFault(step.Fault)
+	}
+	if id := step.Stopped; id != 0 {
+		p.tracked[id-1].Spec = nil
+		delete(p.pendingCrashes, id)
+		if p.emptySet.UsesNote(notes.LockAcquired) {
+			p.prefixObservations = append(p.prefixObservations, &observation{Stopped: id})
+		}
+	}
+	if step.Node != 0 {
+		p.observeNode(&w.Nodes[step.Node-1], step)
+	}
+	if step.Client.Invoked || step.Client.Returned {
+		p.observeClient(w, &step.Client)
+	}
+}
+
+// observeFault remembers the faults whose effect is not visible in the simulator's world.
+func (p *prefixImporter) observeFault(f *sim.Fault) {
+	switch f.Kind {
+	case sim.CrashAtSync:
+		p.pendingCrashes[f.Node] = true
+	case sim.EditConfig:
+		p.editedNode = f.Node
+	case sim.LoseDisk:
+		p.tracked[f.Node-1].OlderDisk = 0
+	}
+}
+
+// observeNode checks a node's step in the way that stepNode does during the search.
+func (p *prefixImporter) observeNode(cell *sim.Machine, step *sim.Step) {
+	c := &p.tracked[cell.ID-1]
+	c.ID, c.Node, c.Disk = cell.ID, cell.Node, cell.Disk
+	if kind := step.Choice.Kind; p.config.Budgets.DiskLosses > 0 && (kind == sim.Sync || kind == sim.Restart) {
+		if older := p.lastDurable[cell.ID-1]; kind == sim.Sync {
+			c.OlderDisk = 1 + intern(p.Model, &p.disks, older, func() protocols.Disk { return older })
+		}
+		p.lastDurable[cell.ID-1] = cell.Disk.Copy()
+	}
+	var emitted []protocols.Note
+	var replies []reply
+	for _, effect := range step.Effects {
+		switch e := effect.(type) {
+		case protocols.Send:
+			p.checkDurableClaim(c, e.Message, &p.violations)
+		case protocols.Note:
+			emitted = append(emitted, e)
+		case protocols.Reply:
+			replies = append(replies, reply{e.Client, e.Request, p.internReply(e)})
+		}
+	}
+	p.checkRefinement(c, step.Event, step.Effects, &p.violations)
+	if o := p.newObservation(c, step.Event, emitted, replies); o != nil {
+		p.prefixObservations = append(p.prefixObservations, p.codec.Clone(o).(*observation))
+	}
+}
+
+// observeClient adds the invocation or the return of an operation to the history of the Prefix.
+func (p *prefixImporter) observeClient(w *sim.World, c *sim.ClientStep) {
+	if change, ok := c.Command.(protocols.Reconfigure); ok && c.Outcome == sim.OK {
+		p.members = change.Members
+	}
+	if isAdminCommand(c.Command) {
+		return
+	}
+	client, now := &w.Clients[c.Client-1], p.prefixEvents
+	p.prefixEvents++
+	if c.Invoked {
+		p.openOperations[c.Client] = len(p.prefixHistory)
+		p.prefixHistory = append(p.prefixHistory, p.newOperation(len(p.prefixHistory)+1, c.Client, c.Command, now))
+		return
+	}
+	op := &p.prefixHistory[p.openOperations[c.Client]]
+	delete(p.openOperations, c.Client)
+	op.Return, op.Outcome = now, history.Outcome(c.Outcome)
+	if c.Outcome != sim.OK {
+		return
+	}
+	p.fillOperation(op, c.Command, c.Result)
+	if p.checksDurability && int(c.Node) <= p.serverCount() {
+		p.prefixObservations = append(p.prefixObservations, newAcknowledgement(c.Client, uint64(client.Next), c.Command))
+	}
+}
+
+// importNodes writes the words of the nodes into the start state.
+func (p *prefixImporter) importNodes(w *sim.World, s *mutableState) (err error) {
+	for i, id := range p.ids {
+		cell := &w.Nodes[i]
+		p.origins[i] = nodeOrigin{clock: cell.Clock.Read(w.Now), diskSerial: int(cell.Disk.Durable.Serial)}
+		c := &nodeState{ID: id, Up: cell.Up, Node: cell.Node, Disk: cell.Disk, Spec: p.tracked[i].Spec, OlderDisk: p.tracked[i].OlderDisk}
+		for _, armed := range cell.Timers {
+			elapsed := p.origins[i].clock - armed.Set
+			p.setTimer(c, &protocols.SetTimer{Timer: armed.Timer, Min: armed.Min - elapsed, Max: armed.Max - elapsed})
+		}
+		s.words[i] = p.internNode(c)
+		switch name := p.name(id); {
+		case cell.Disk.Hung || cell.Disk.Full || cell.Disk.Failing:
+			err = startErrorf("the disk of %s is hung, full or about to fail", name)
+		case cell.DiskOf != id:
+			err = startErrorf("%s has the disk of another node", name)
+		case p.pendingCrashes[id]:
+			err = startErrorf("%s is set to crash at a later fsync", name)
+		case p.editedNode == id:
+			err = startErrorf("the configuration of %s has been edited", name)
+		}
+	}
+	return err
+}
+
+// importLinks writes the words of the links, and the isolated node, into the start state.
+func (p *prefixImporter) importLinks(w *sim.World, s *mutableState) (err error) {
+	var cut []network.Pair
+	for _, link := range network.All(p.nodeCount) {
+		if link.From < link.To {
+			s.words[p.linkIndex(link.From, link.To)] = p.internLink(extractLink(&w.Network, link.From, link.To, func(message protocols.Message) uint32 { return 1 + p.internMessage(message) }))
+		}
+		if !w.Network.Reachable(link.From, link.To) {
+			cut = append(cut, link)
+		}
+		switch queue := w.Network.Link(link.From, link.To).Queue; {
+		case len(queue) > math.MaxUint8:
+			err = startErrorf("%d messages are in flight from %s to %s", len(queue), p.name(link.From), p.name(link.To))
+		case slices.ContainsFunc(queue, func(packet network.Packet) bool { return packet.Corrupted }):
+			err = startErrorf("a corrupted message is in flight from %s to %s", p.name(link.From), p.name(link.To))
+		}
+	}
+	if cut == nil {
+		return err
+	}
+	for _, id := range p.ids[:min(p.nodeCount, maxIsolatedNode)] {
+		avoidsNode := func(link network.Pair) bool { return link.From != id && link.To != id }
+		if len(cut) == 2*(p.nodeCount-1) && !slices.ContainsFunc(cut, avoidsNode) {
+			*s.budgets() = uint32(id) << isolatedField
+			return err
+		}
+	}
+	return startErrorf("there is a partition other than one node cut off from all others")
+}
+
+// importClients writes the words of the clients into the start state.
+func (p *prefixImporter) importClients(w *sim.World, s *mutableState) (err error) {
+	for i, client := range p.config.Clients {
+		if i == p.operator {
+			s.setClient(i, p.clients.Number(clientState{members: operatorView{current: p.memberBits(p.members)}}))
+			continue
+		}
+		simulated := p.simClient(w, i)
+		c := clientState{invoked: uint8(simulated.Next - client.earlierRequests)}
+		if simulated.Open {
+			c.isOpen, c.attempt, c.mayHaveExecuted = true, uint8(simulated.Attempt), simulated.Unknown
+			p.importCall(&c, w, simulated.Call)
+		}
+		late := lateCalls(w, simulated)
+		if len(late)+p.config.Budgets.ClientTimeouts > len(c.late) {
+			err = startErrorf("%d requests of %s are in flight after their timeouts", len(late), client.Name)
+			late = nil
+		}
+		for n, call := range late {
+			c.late[n] = lateRequest{node: uint8(call.Node), request: uint8(int(call.Request) - client.earlierRequests)}
+		}
+		s.setClient(i, p.clients.Number(c))
+	}
+	return err
+}
+
+// importCall sets the phase of a client's current attempt from the simulator's call with the given ID.
+func (p *prefixImporter) importCall(c *clientState, w *sim.World, id uint64) {
+	at := slices.IndexFunc(w.Calls, func(call sim.Call) bool { return call.ID == id })
+	if at < 0 {
+		c.phase = phaseLost
+		return
+	}
+	switch call := &w.Calls[at]; {
+	case call.Answered:
+		c.phase, c.isDisconnected, c.refusal = phaseReplyInFlight, call.Broken, call.Refusal
+		c.result = p.internReply(protocols.Reply{Result: call.Result, Refusal: call.Refusal})
+	case call.Waiting:
+		c.phase = phaseAwaitingReply
+	default:
+		c.phase = phaseRequestInFlight
+	}
+}

@@ -1,0 +1,324 @@
+package nodes
+
+import (
+	"slices"
+
+	"quorumlab/checker/explore"
+	"quorumlab/protocols"
+)
+
+// This file supports partial-order reduction. The actors are the nodes and the clients. The search
+// may explore a node's enabled steps before all others if no other actor can first give that node
+// a request or a new packet at the head of a queue. Steps of different nodes are independent
+// because of these rules:
+//
+//   - On a stream, a newly sent packet queues behind those that the receiver can already take.
+//   - The invariants combine the nodes' notes regardless of their order.
+//   - A send to a node that is down depends on the restart, so neither step goes first.
+//   - A step that uses a budget depends on all other uses of that budget, and a partition depends
+//     on every step, so such steps never go first.
+//   - While time can pass, no step goes first, because any step may read the clock.
+//
+// The client history depends on the order of invocations and returns. A client's step therefore
+// goes first only when all other clients have finished. The same holds for a node's step in which
+// an operation begins or ends, as happens with Limits.InstantCalls.
+
+// Inseparable explains why partial-order reduction cannot skip any step of this model. It returns
+// "" if the reduction can have an effect.
+func (m *Model) Inseparable() string {
+	if m.config.Limits.AdvisoryFirst {
+		return "advisory messages, such as votes in an election, arrive before all others, so any step may depend on any other; try --set hints=any"
+	}
+	return ""
+}
+
+// Actors returns the number of actors for partial-order reduction. The nodes come first, then the
+// clients.
+func (x *expander) Actors() int { return x.nodeCount + len(x.config.Clients) }
+
+// Pending adds the enabled steps of one actor to the batch, and reports whether these steps may be
+// explored before those of all other actors.
+func (x *expander) Pending(words []uint32, actor int, b *explore.Batch) bool {
+	x.load(words, b)
+	x.affectsActor = false
+	n := len(words)
+	if x.monitors.At(words[n-2]).hits&bitPanic != 0 || words[n-1]>>isolatedField != 0 || !x.noGlobalEventsLeft() {
+		return false
+	}
+	if actor >= x.nodeCount {
+		if client := actor - x.nodeCount; x.nextRecipient(client, words[x.clientWordIndex(client)]) == 0 { // Otherwise the step belongs to that node.
+			x.inPending = true
+			x.expandClient(client)
+			x.inPending = false
+		}
+		return !x.affectsActor
+	}
+	id := protocols.NodeID(actor + 1)
+	if x.upNodes>>actor&1 == 0 || x.canUseBudget(id) {
+		return false
+	}
+	x.onlyNode, x.inPending = id, true
+	x.expandNode(id)
+	for _, peer := range x.ids {
+		if peer != id {
+			x.expandLink(min(id, peer), max(id, peer))
+		}
+	}
+	for client := range x.config.Clients {
+		if x.nextRecipient(client, words[x.clientWordIndex(client)]) == id {
+			x.expandClient(client)
+		}
+	}
+	x.onlyNode, x.inPending = 0, false
+	return !x.affectsActor
+}
+
+// noGlobalEventsLeft reports whether no partition can begin, no time can pass, no client can time
+// out and no late request is in flight. Any of these events would depend on the steps of every
+// actor.
+func (x *expander) noGlobalEventsLeft() bool {
+	if x.hasBudget(usedPartitions, x.budgets.Partitions) || x.timeCanPass(x.current) {
+		return false
+	}
+	if len(x.config.Clients) > 0 && x.hasBudget(usedClientTimeouts, x.budgets.ClientTimeouts) {
+		return false
+	}
+	for client := range x.config.Clients {
+		if x.clients.At(x.current[x.clientWordIndex(client)]).late[0].node != 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// canUseBudget reports whether a crash, a timer or a network fault is still possible at a running
+// node.
+func (x *expander) canUseBudget(id protocols.NodeID) bool {
+	b := &x.budgets
+	if x.hasBudget(usedCrashes, b.Crashes) || len(x.node(id).Timers) > 0 && x.hasBudget(usedTimers, b.Timers) {
+		return true
+	}
+	disturbed := x.hasBudget(usedDrops, b.Drops) || x.hasBudget(usedDuplicates, b.Duplicates)
+	breaks := x.hasBudget(usedBreaks, b.Breaks)
+	if !disturbed && !breaks {
+		return false
+	}
+	for _, peer := range x.ids {
+		if peer == id {
+			continue
+		}
+		p := x.linkOf(x.current[x.linkIndex(min(id, peer), max(id, peer))])
+		if breaks && p.established || disturbed && len(p.queues[directionTo(id, peer)]) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// directionTo returns the index into linkState.queues of the packets from peer to node.
+func directionTo(node, peer protocols.NodeID) int {
+	if node > peer {
+		return 0
+	}
+	return 1
+}
+
+// Aside erases from a state everything that cannot influence the steps of the other actors while
+// the given actor stands still. For a node, that is its own state, the packets behind the first in
+// each queue to it, the history and the monitor.
+func (x *expander) Aside(words []uint32, actor int) {
+	if actor >= x.nodeCount { // For a client, only the client states matter.
+		clear(words[:x.clientWordIndex(0)])
+		clear(words[x.clientWordIndex(len(x.config.Clients)):])
+		return
+	}
+	s := &mutableState{m: x.Model, words: words}
+	id := protocols.NodeID(actor + 1)
+	words[actor] = x.Model.internNode(&nodeState{ID: id, Up: true})
+	*s.history(), *s.monitor() = 0, 0
+	for _, peer := range x.ids {
+		if peer != id {
+			x.abstractIncoming(words, id, peer)
+		}
+	}
+}
+
+// abstractIncoming replaces the packets in flight from peer to the node id with one placeholder, so
+// that states which differ only in these packets become equal.
+func (x *expander) abstractIncoming(words []uint32, id, peer protocols.NodeID) {
+	at, direction := x.linkIndex(min(id, peer), max(id, peer)), directionTo(id, peer)
+	words[at] = x.abstractionCache.Of(words[at], uint32(direction), func() uint32 {
+		blurred := *x.linkOf(words[at])
+		if len(blurred.queues[direction]) > 0 {
+			blurred.queues[direction] = []uint32{1}
+		}
+		return x.internLink(&blurred)
+	})
+}
+
+// Meanwhile adds the steps that the other actors can take while the given actor stands still, and
+// reports whether any of these steps affects that actor.
+func (x *expander) Meanwhile(words []uint32, actor int, b *explore.Batch) (touched bool) {
+	x.load(words, b)
+	x.affectsActor = false
+	if actor >= x.nodeCount {
+		return x.otherClientsActive(actor - x.nodeCount)
+	}
+	x.frozenNode = protocols.NodeID(actor + 1)
+	for i, id := range x.ids {
+		if id != x.frozenNode {
+			x.expandNode(id)
+		}
+		for j := range i {
+			x.expandLink(protocols.NodeID(j+1), protocols.NodeID(i+1))
+		}
+	}
+	for client := range x.config.Clients {
+		if x.nextRecipient(client, words[x.clientWordIndex(client)]) != x.frozenNode {
+			x.expandClient(client)
+		}
+	}
+	x.hasRoutineStep = true // The waiting actor has a step to take, so the cluster is not idle.
+	x.expandTimers()
+	x.frozenNode = 0
+	return x.affectsActor
+}
+
+// nextRecipient returns the node that receives a request in the client's next step, or 0 if that
+// step delivers no request.
+func (x *expander) nextRecipient(client int, state uint32) protocols.NodeID {
+	switch c := x.clients.At(state); {
+	case c.phase == phaseRequestInFlight:
+		return x.contact(client, &c)
+	case !c.isOpen && int(c.invoked) < len(x.config.Clients[client].Commands) && x.requestsArriveAtOnce(x.current[len(x.current)-1]):
+		return x.config.Clients[client].Contacts[0]
+	}
+	return 0
+}
+
+// otherClientsActive reports whether any other client has a command that is open or not yet
+// invoked.
+func (x *expander) otherClientsActive(client int) bool {
+	for other := range x.config.Clients {
+		c := x.clients.At(x.current[x.clientWordIndex(other)])
+		if other != client && (c.isOpen || int(c.invoked) < len(x.config.Clients[other].Commands)) {
+			return true
+		}
+	}
+	return false
+}
+
+// checkAffectsFrozen sets x.affectsActor if the current step gives the frozen node something new to
+// do. It then erases the irrelevant parts of the successor, as Aside does.
+func (x *expander) checkAffectsFrozen() {
+	id, next := x.frozenNode, x.next.words
+	for _, peer := range x.ids {
+		if peer == id {
+			continue
+		}
+		at, direction := x.linkIndex(min(id, peer), max(id, peer)), directionTo(id, peer)
+		if next[at] == x.current[at] {
+			continue
+		}
+		was, is := x.linkOf(x.current[at]).queues[direction], x.linkOf(next[at]).queues[direction]
+		datagrams := x.config.Protocol.Links == protocols.Datagram
+		if len(is) > len(was) && (datagrams || len(was) == 0) || len(is) < len(was) {
+			x.affectsActor = true
+		}
+		x.abstractIncoming(next, id, peer)
+	}
+	for client := range x.config.Clients {
+		at := x.clientWordIndex(client)
+		if next[at] == x.current[at] {
+			continue
+		}
+		if x.nextRecipient(client, next[at]) == id {
+			x.affectsActor = true
+		}
+	}
+	*x.next.history(), *x.next.monitor() = 0, 0
+}
+
+// attribute tells the search which actor takes the current step and which other actors the step
+// affects. Deliveries, fsyncs and requests belong to their node. Invocations and replies belong to
+// their client. Any other step gets no actor, so the search treats it as dependent on every step.
+func (x *expander) attribute(kind, a, b int) {
+	if !x.batch.Attributing() {
+		return
+	}
+	var actor int
+	switch kind {
+	case kindDeliver, kindDisconnect, kindRequest:
+		actor = b - 1
+	case kindSync:
+		actor = a - 1
+	case kindInvoke, kindReply:
+		if x.config.Limits.InstantCalls {
+			return // The node handles the request within the same step.
+		}
+		actor = x.nodeCount + a
+	default:
+		return
+	}
+	n := len(x.current)
+	if x.next.isOrderDependent || x.next.words[n-1] != x.current[n-1] {
+		return
+	}
+	touched, own := x.affectedActors(actor)
+	if own {
+		x.batch.By(actor, touched)
+	}
+}
+
+// affectedActors compares the successor with the current state, and returns the other actors that
+// the step affects, as a bit set. isLocal is false if the step changes a node other than the actor.
+//
+// A new message queues behind those in flight, so sending it does not affect the steps that the
+// receiver can already take. A reply goes to a client that waits at the replying node, so it cannot
+// conflict with another node's reply.
+func (x *expander) affectedActors(actor int) (touched uint32, isLocal bool) {
+	now, next := x.current, x.next.words
+	for i := range x.nodeCount {
+		if i != actor && next[i] != now[i] {
+			return 0, false
+		}
+		for j := range i {
+			at := x.linkIndex(protocols.NodeID(j+1), protocols.NodeID(i+1))
+			if next[at] == now[at] {
+				continue
+			}
+			if i != actor && j != actor {
+				return 0, false
+			}
+			peer := i + j - actor
+			if !x.sameIncoming(now[at], next[at], protocols.NodeID(peer+1), protocols.NodeID(actor+1)) {
+				touched |= 1 << peer
+			}
+		}
+	}
+	for client := range x.config.Clients {
+		at := x.clientWordIndex(client)
+		if next[at] == now[at] {
+			continue
+		}
+		touched |= 1 << (x.nodeCount + client)
+		if c := x.clients.At(next[at]); c.phase == phaseRequestInFlight {
+			touched |= 1 << (x.contact(client, &c) - 1)
+		}
+	}
+	if history := len(now) - 3; next[history] != now[history] {
+		touched |= (1<<len(x.config.Clients) - 1) << x.nodeCount
+	}
+	return touched, true
+}
+
+// sameIncoming reports whether the link states a and b have the same connection status and the same
+// packets in flight from peer to node.
+func (x *expander) sameIncoming(a, b uint32, node, peer protocols.NodeID) bool {
+	was, is := x.linkOf(a), x.linkOf(b)
+	if was.established != is.established {
+		return false
+	}
+	direction := directionTo(node, peer)
+	return slices.Equal(was.queues[direction], is.queues[direction])
+}

@@ -1,0 +1,175 @@
+package nemesis
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
+)
+
+// SearchPlan divides a timeline between the simulator and the model checker. The simulator plays
+// the entries up to the start of the search as they are written. The later faults become budgets,
+// within which the model checker injects faults of the same kinds at any time and at any node.
+type SearchPlan struct {
+	// Budgets says how many faults of each kind follow the start. Its keys are the names of the
+	// model checker's settings, and it has an entry for each of budgetNames.
+	Budgets map[string]int
+	// MaxDrift is the largest error in the rate of any clock, in parts per million.
+	MaxDrift int64
+	// Omitted describes the faults that the model checker does not inject.
+	Omitted []i18n.Message
+	// Timeline is the timeline for a simulated run that includes explored steps. It lacks the faults
+	// that those steps replace. It repairs the explored faults when the original timeline repairs
+	// its last one, except that it leaves down a node which the original leaves down.
+	Timeline []spec.Entry
+}
+
+// budgetNames lists the settings of the model checker that a timeline determines.
+var budgetNames = []string{"crashes", "losses", "edits", "cuts", "breaks", "drops", "duplicates", "changes"}
+
+// DefaultSearchStart returns the time just before the first fault of a run or, if it has no
+// faults, just before its first operation.
+func DefaultSearchStart(run *spec.Run) time.Duration {
+	first := run.Until
+	for _, entry := range run.Timeline {
+		if entry.Action.Kind() != "" {
+			first = min(first, entry.At)
+		}
+	}
+	if first == run.Until {
+		for _, operation := range run.Script {
+			first = min(first, operation.At)
+		}
+		for _, generator := range run.Random {
+			first = min(first, generator.From)
+		}
+	}
+	return max(0, first-time.Millisecond)
+}
+
+// PlanSearch returns the plan for a search that starts at the given time of a run.
+func PlanSearch(run *spec.Run, start time.Duration) *SearchPlan {
+	p := &SearchPlan{Budgets: map[string]int{}}
+	for _, name := range budgetNames {
+		p.Budgets[name] = 0
+	}
+	for _, clock := range run.Cluster.Clocks {
+		p.MaxDrift = max(p.MaxDrift, clock.Drift, -clock.Drift)
+	}
+	links := &run.Links.Default
+	p.countLinkFaults(&links.Loss, &links.Duplicate, &links.Corrupt)
+	if links.MTU > 0 || slices.ContainsFunc(run.Links.Between, func(l spec.LinkConditions) bool { return l.Conditions.MTU > 0 }) {
+		p.Omitted = append(p.Omitted, i18n.New("nemesis.omitted.mtu", "Time", time.Duration(0)))
+	}
+	for _, entry := range run.Timeline {
+		if change, ok := entry.Action.(spec.LinksChange); ok && change.Change.MTU != nil && *change.Change.MTU > 0 {
+			if change.For == 0 || entry.At+change.For > start {
+				p.Omitted = append(p.Omitted, i18n.New("nemesis.omitted.mtu", "Time", entry.At))
+			}
+		}
+		if entry.At <= start || p.addLaterEntry(run, entry) {
+			p.Timeline = append(p.Timeline, entry)
+		}
+	}
+	p.addRepairs(run, start)
+	return p
+}
+
+// addLaterEntry adds an entry that follows the start of the search to the budgets, or else to the
+// omitted faults. It reports whether the simulator still plays the entry after the explored steps.
+// A kind of fault without a case here is omitted from the search and played by the simulator.
+func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated bool) {
+	isOmitted := false
+	switch a := entry.Action.(type) {
+	case spec.Crash:
+		p.Budgets["crashes"]++
+	case spec.Edit:
+		p.Budgets["edits"]++
+	case spec.Reconfigure:
+		p.Budgets["changes"]++
+	case spec.Partition:
+		p.Budgets["cuts"]++
+		isOmitted = !isolatesOneNode(a, len(run.Cluster.Nodes))
+		isSimulated = isOmitted
+	case spec.DiskFault:
+		if a.Full || a.FailFsync || a.Replaces() { // Each of these stops the node.
+			p.Budgets["crashes"]++
+		}
+		if a.Replaces() {
+			p.Budgets["losses"]++
+		}
+		isOmitted, isSimulated = a.Rots() || a.Hung || a.Exchanged != spec.Target{}, a.Slow != nil || a.Hung
+	case spec.LinksChange:
+		p.countLinkFaults(a.Change.Loss, a.Change.Duplicate, a.Change.Corrupt)
+		isSimulated = true
+	case spec.ClockFault:
+		if isOmitted = a.Drift == nil; !isOmitted {
+			p.MaxDrift = max(p.MaxDrift, *a.Drift, -*a.Drift)
+		}
+	case spec.Pause: // The search covers any delay, but not the time that applications see pass.
+		isOmitted, isSimulated = len(run.Applications) > 0, true
+	case spec.Slow:
+		isSimulated = true
+	default:
+		isOmitted = a.Kind() != ""
+		isSimulated = isOmitted
+	}
+	if isOmitted {
+		p.Omitted = append(p.Omitted, i18n.New("nemesis.omitted.entry", "Entry", entry.Notation(run), "Time", entry.At))
+	}
+	return isSimulated
+}
+
+// countLinkFaults adds one to the budget for each kind of link fault whose probability is positive.
+func (p *SearchPlan) countLinkFaults(loss, duplicate, corrupt *network.Probability) {
+	for name, probability := range map[string]*network.Probability{"drops": loss, "duplicates": duplicate, "breaks": corrupt} {
+		if probability != nil && *probability > 0 {
+			p.Budgets[name]++
+		}
+	}
+}
+
+// addRepairs appends the entries that end the explored crashes and partitions. They come at the
+// time of the run's last heal or restart, and not at all if that time is not after the start.
+func (p *SearchPlan) addRepairs(run *spec.Run, start time.Duration) {
+	var lastRepair time.Duration
+	staysDown := map[spec.Target]bool{}
+	for _, entry := range run.Timeline {
+		switch a := entry.Action.(type) {
+		case spec.Crash:
+			staysDown[a.Node] = true
+		case spec.Restart:
+			lastRepair, staysDown[a.Node] = max(lastRepair, entry.At), false
+		case spec.Heal:
+			lastRepair = max(lastRepair, entry.At)
+		case spec.Partition:
+			if a.For > 0 {
+				lastRepair = max(lastRepair, entry.At+a.For)
+			}
+		}
+	}
+	if lastRepair <= start {
+		return
+	}
+	p.Timeline = append(p.Timeline, spec.Entry{At: lastRepair, Action: spec.Heal{All: true}})
+	for _, node := range run.Cluster.Nodes {
+		if target := (spec.Target{Node: node.ID}); !staysDown[target] {
+			p.Timeline = append(p.Timeline, spec.Entry{At: lastRepair, Action: spec.Restart{Node: target}})
+		}
+	}
+}
+
+// isolatesOneNode reports whether a partition cuts off exactly one node from all others, in both
+// directions. Only the shape matters, so node 1 stands in for any role.
+func isolatesOneNode(p spec.Partition, nodes int) bool {
+	pairs := p.Cuts(nodes, func(t spec.Target) protocols.NodeID { return max(t.Node, 1) })
+	for id := protocols.NodeID(1); int(id) <= nodes; id++ {
+		if slices.Equal(pairs, network.Isolate(nodes, id)) {
+			return true
+		}
+	}
+	return false
+}

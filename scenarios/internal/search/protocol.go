@@ -1,0 +1,171 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/recipes"
+)
+
+// Subject is the code that a check explores.
+type Subject struct {
+	// Protocol is the protocol that the nodes run.
+	Protocol protocols.Protocol
+	// Mutant is the bug to plant in all nodes, or the zero Mutant. If only its Wrap is nil, the
+	// check is the control run, which explores the mutant's bounds without the bug.
+	Mutant protocols.Mutant
+	// Codec must know the types that nodes.Config.Codec needs.
+	Codec *codec.Codec
+	// History holds the checks of the client history.
+	History *nodes.HistoryChecks
+}
+
+// config returns the part of a nodes.Config that the subject determines.
+func (s *Subject) config() nodes.Config {
+	return nodes.Config{
+		Protocol: s.Protocol, Codec: s.Codec, History: s.History,
+		Wrap: s.Mutant.Wrap, SkipConfigCheck: s.Mutant.Wrap != nil && s.Mutant.SkipConfigCheck,
+	}
+}
+
+// mutantDefaults returns the settings that differ by default when a mutant is planted. Refinement is
+// off, so that the counterexample shows the bug's effect and not its first deviation from the specification.
+func (s *Subject) mutantDefaults() map[string]string {
+	if s.Mutant.Wrap == nil {
+		return nil
+	}
+	return map[string]string{"refine": "off"}
+}
+
+// ProtocolModel returns the model of a small cluster with generated clients. Its default settings
+// are the protocol's CheckBounds and, if the mutant belongs to that protocol, the mutant's bounds.
+func ProtocolModel(s Subject) *explore.Entry {
+	name := s.Protocol.Name
+	if s.Protocol.NewMachine != nil { // A coordination service does nothing unless applications use it.
+		s.Protocol = recipes.WithApplications(s.Protocol, map[string]int{"lock": 2})
+		s.Protocol.Name = name
+	}
+	defaults := []map[string]string{defaultLimits, s.Protocol.Lab.CheckBounds}
+	if s.Mutant.CheckedProtocol() == name {
+		// Edits double the number of states, and few bugs need them.
+		defaults = append(defaults, map[string]string{"edits": "0"}, s.mutantDefaults(), s.Mutant.Check.Bounds)
+	}
+	return &explore.Entry{
+		Name: name, Summary: s.Protocol.Summary, Parameters: withDefaults(AllSettings(s.Protocol), defaults...),
+		New: func(values explore.Values) (explore.Model, error) { return newClusterModel(s.config(), values) },
+	}
+}
+
+// starts maps the values of the setting start to the model's constants.
+var starts = map[string]nodes.Start{"boot": nodes.StartAtBoot, "rest": nodes.StartAtRest, "leader": nodes.StartWithLeader}
+
+// newClusterModel completes a Config with the cluster and the clients that values describe, and
+// returns its model.
+func newClusterModel(config nodes.Config, values explore.Values) (explore.Model, error) {
+	protocol, nodeCount, given := config.Protocol, values.Number("nodes"), map[string]string{}
+	for _, p := range protocolSettings(protocol) {
+		given[p.Name] = values[p.Name]
+	}
+	keyCount := 2 * nodeCount // With this many keys, most nodes own at least one.
+	if given["ranges"] == onePerNode {
+		keyCount, given["ranges"] = nodeCount, oneKeyPerNode(nodeCount)
+	}
+	var err error
+	if config.Parameters, err = catalog.Parameters(protocol, given); err != nil {
+		return nil, err
+	}
+	config.Protocol.Links, config.Tick = protocols.LinkKind(values["links"]), 200*time.Millisecond
+	config.NewStateMachine, config.Start = kv.Factory(protocol, nil), starts[values["start"]]
+	if protocol.SupportsLearners {
+		servers, voters := nodeCount-protocol.Lab.Applications, values.Number("members")
+		if voters > servers {
+			return nil, &protocols.ParameterError{Name: "members", Value: values["members"], Must: fmt.Sprintf("no more than the nodes that can vote, of which there are %d", servers)}
+		}
+		for i := range voters {
+			config.Members = append(config.Members, protocols.NodeID(i+1))
+		}
+	}
+	for i := range nodeCount {
+		config.Names = append(config.Names, "n"+strconv.Itoa(i+1))
+	}
+	for i := range values.Number("clients") {
+		config.Clients = append(config.Clients, newClient(i, values))
+	}
+	if protocol.HasInvariant("ac1") {
+		config.History = nil // The history checkers do not support these transactions.
+		for i := range config.Clients {
+			useTransactions(&config.Clients[i], keyCount)
+		}
+	}
+	return newBoundedModel(config, values)
+}
+
+// onePerNode is the value of the setting ranges under which each node owns exactly one key.
+const onePerNode = "nodes"
+
+// oneKeyPerNode returns the value of a commit protocol's parameter ranges under which node i owns the key ki.
+func oneKeyPerNode(nodeCount int) string {
+	var boundaries []string
+	for i := 1; i < nodeCount; i++ {
+		boundaries = append(boundaries, keyName(i))
+	}
+	return strings.Join(boundaries, ",")
+}
+
+// keyName returns the name of the key with index i, which is "k1" for 0.
+func keyName(i int) string { return "k" + strconv.Itoa(i+1) }
+
+// newClient returns the client with index i, with the contacts and the workload that values select.
+func newClient(i int, values explore.Values) nodes.Client {
+	c, nodeCount := nodes.Client{Name: "c" + strconv.Itoa(i+1)}, values.Number("nodes")
+	for n := range nodeCount {
+		if n == 0 || values["contacts"] != "own" {
+			c.Contacts = append(c.Contacts, protocols.NodeID((i+n)%nodeCount+1))
+		}
+	}
+	if values["contacts"] == "back" {
+		slices.Reverse(c.Contacts)
+	}
+	operations := values.Number("operations")
+	if values["asks"] == "sides" && i%2 == 0 {
+		operations = 1
+	}
+	for n := range operations {
+		c.Commands = append(c.Commands, newCommand(values["asks"], i, n))
+	}
+	return c
+}
+
+// newCommand returns command n of a client in the named workload. Both indexes start at 0.
+func newCommand(workload string, client, n int) protocols.Command {
+	value := fmt.Sprintf("c%d.%d", client+1, n+1)
+	isReader := client%2 == 1
+	switch {
+	case workload == "swaps":
+		return kv.Command{Op: kv.CAS, Key: "x", Value: value, Absent: true}
+	case workload == "turns" && (client+n)%2 == 1, (workload == "sides" || workload == "parts") && isReader:
+		return kv.Command{Op: kv.Get, Key: "x"}
+	}
+	return kv.Command{Op: kv.Put, Key: "x", Value: value}
+}
+
+// useTransactions replaces each command of a client with a transaction that writes keyCount keys, so
+// that most participants of a commit protocol take part.
+func useTransactions(c *nodes.Client, keyCount int) {
+	for n := range c.Commands {
+		var writes []kv.Command
+		for k := range keyCount {
+			writes = append(writes, kv.Command{Op: kv.Put, Key: keyName(k), Value: fmt.Sprintf("%s.%d", c.Name, n+1)})
+		}
+		c.Commands[n] = kv.Transaction{Commands: writes}
+	}
+}

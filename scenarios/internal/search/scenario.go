@@ -1,0 +1,130 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/nemesis"
+	"quorumlab/scenarios/internal/workload"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// Simulator executes the parts of a run that come before and after the explored steps.
+type Simulator interface {
+	// RunPrefix simulates a run up to and including the given time, passes each step to the
+	// observer, and returns the world. If a node fails, it returns the *sim.Failure as well.
+	RunPrefix(run *spec.Run, until time.Duration, observer sim.Observer) (*sim.World, error)
+	// RunWithSteps simulates a whole run, calls takeSteps at the given time, and returns the verdicts.
+	RunWithSteps(ctx context.Context, run *spec.Run, at time.Duration, takeSteps nodes.StepTaker) ([]verdict.Verdict, error)
+}
+
+// Scenario is one run of a scenario, with the means to simulate it.
+type Scenario struct {
+	// Scenario is the scenario that Run belongs to.
+	Scenario *spec.Scenario
+	// Run is the run to explore.
+	Run *spec.Run
+	// Setup describes the run's cluster to the simulator.
+	Setup *sim.Setup
+	// SuffixProperties lists the properties that need real time or the end of the run.
+	SuffixProperties []explore.Property
+	// Simulator executes the run, with the mutant of the Subject if there is one.
+	Simulator Simulator
+}
+
+// ScenarioModel returns the model for one run of a scenario. The simulator plays the run up to the
+// time in the setting from. Starting from that state, the model has every order of events, and each
+// later fault of the timeline may occur at any time and at any node.
+func ScenarioModel(subject Subject, s Scenario) *explore.Entry {
+	run, protocol := s.Run, &subject.Protocol
+	protocol.Links = run.Links.Kind
+	if len(run.Applications) > 0 {
+		protocol.Lab.CheckBounds = nil // They suit the service alone, and are far too wide with applications.
+	}
+	from := nemesis.DefaultSearchStart(run)
+	if given, err := time.ParseDuration(run.Check["from"]); err == nil {
+		from = given
+	}
+	overridden := slices.DeleteFunc(protocolSettings(*protocol), func(p explore.Parameter) bool { return run.Check[p.Name] == "" })
+	settings := slices.Concat([]explore.Parameter{
+		{Name: "scenario", Free: true, Default: s.Scenario.Canonical, Help: "the scenario, which is given in place of a model"},
+		{Name: "run", Free: true, Default: run.Name, Help: "the run of the scenario, which --run selects"},
+	}, scenarioSettings(from), boundSettings(*protocol), overridden)
+	return &explore.Entry{
+		Name: s.Scenario.Name, Summary: cmp.Or(run.Title, s.Scenario.Title),
+		Parameters: withDefaults(settings, defaultLimits, map[string]string{"idle": "1", "endings": strconv.Itoa(defaultSuffixCount(run))},
+			protocol.Lab.CheckBounds, subject.mutantDefaults(), timelineDefaults(run, from), run.Check),
+		New: func(values explore.Values) (explore.Model, error) {
+			if values["scenario"] != s.Scenario.Canonical || values["run"] != run.Name {
+				return nil, errors.New("to check another scenario or run, name it instead of using --set")
+			}
+			config := subject.config()
+			config.Parameters = maps.Clone(s.Setup.Parameters)
+			for _, p := range overridden {
+				config.Parameters[p.Name] = values[p.Name]
+			}
+			return s.newModel(config, values)
+		},
+	}
+}
+
+// newModel completes a Config with the scenario's cluster, prefix and suffixes, and returns its model.
+func (s *Scenario) newModel(config nodes.Config, values explore.Values) (explore.Model, error) {
+	from, err := time.ParseDuration(values["from"])
+	if err != nil || from < 0 || from > s.Run.Until {
+		return nil, &protocols.ParameterError{Name: "from", Value: values["from"], Must: "a time in the run, from 0s to " + s.Run.Until.String()}
+	}
+	run := *s.Run
+	run.Parameters = config.Parameters
+	config.Tick, config.Names, config.Members, config.NewStateMachine = s.Setup.Tick, s.Setup.Names, s.Setup.Members, s.Setup.NewStateMachine
+	config.Prefix = &nodes.Prefix{
+		MaxClients: values.Number("clients"), MaxOperations: values.Number("operations"),
+		Simulate: func(observer sim.Observer) (*sim.World, error) { return s.Simulator.RunPrefix(&run, from, observer) },
+	}
+	if count := values.Number("endings"); s.SuffixProperties != nil && count > 0 && values["eventually"] == "off" && cmp.Or(values["changes"], "0") == "0" {
+		withSteps := run
+		withSteps.Timeline = nemesis.PlanSearch(&run, from).Timeline
+		config.Suffixes = nodes.Suffixes{
+			Properties: s.SuffixProperties, MaxCount: count,
+			Simulate: func(ctx context.Context, takeSteps nodes.StepTaker) ([]verdict.Verdict, error) {
+				return s.Simulator.RunWithSteps(ctx, &withSteps, from, takeSteps)
+			},
+		}
+	}
+	model, err := newBoundedModel(config, values)
+	if _, ok := errors.AsType[*nodes.StartError](err); ok {
+		err = fmt.Errorf("the search cannot start at from=%v: %w; choose another time with --set from=TIME", from, err)
+	}
+	return model, err
+}
+
+// timelineDefaults returns the default settings that follow from the faults after the given time.
+func timelineDefaults(run *spec.Run, from time.Duration) map[string]string {
+	plan, defaults := nemesis.PlanSearch(run, from), map[string]string{"clients": "2", "operations": "1"}
+	for name, count := range plan.Budgets {
+		defaults[name] = strconv.Itoa(min(count, nodes.MaxBudget))
+	}
+	if plan.MaxDrift > 0 {
+		defaults["ticks"], defaults["skew"] = "2", strconv.FormatInt(plan.MaxDrift, 10)+"ppm"
+	}
+	return defaults
+}
+
+// defaultSuffixCount returns how many suffixes of a run can be simulated in a few seconds. It
+// assumes one step per node and tick, and ten steps per operation.
+func defaultSuffixCount(run *spec.Run) int {
+	const totalSteps, minSuffixes = 5_000_000, 100
+	steps := len(run.Cluster.Nodes)*int(run.Until/run.Cluster.Tick) + 10*(len(run.Script)+workload.EstimateOperations(run.Random))
+	return min(max(minSuffixes, totalSteps/(1+steps)), maxSuffixes)
+}

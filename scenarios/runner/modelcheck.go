@@ -1,0 +1,198 @@
+package runner
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/nemesis"
+	"quorumlab/scenarios/internal/search"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// ProtocolModels returns a model for each protocol, for `quorumlab check PROTOCOL`. Unless mutant is "",
+// all nodes have that mutant's bug, and the model of its protocol has the bounds that expose it.
+func (l *Runner) ProtocolModels(mutant string) ([]explore.Entry, error) {
+	var m protocols.Mutant
+	if mutant != "" {
+		var err error
+		if m, err = l.mutant(mutant); err != nil {
+			return nil, err
+		}
+	}
+	var entries []explore.Entry
+	for _, protocol := range l.Catalog {
+		entry, err := l.protocolModel(protocol, m)
+		if err != nil {
+			return nil, err
+		}
+		entries = append(entries, *entry)
+	}
+	return entries, nil
+}
+
+// protocolModel returns the model of one protocol, with the mutant's scenario or bounds if the
+// mutant belongs to that protocol. The bug is planted unless m.Wrap is nil.
+func (l *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) (*explore.Entry, error) {
+	if m.Check.Scenario == "" || m.CheckedProtocol() != protocol.Name {
+		codec, err := l.modelCodec()
+		if err != nil {
+			return nil, err
+		}
+		return search.ProtocolModel(search.Subject{Protocol: protocol, Mutant: m, Codec: codec, History: historyChecks(&spec.Run{})}), nil
+	}
+	scenario, err := l.Parse(m.Name, strings.NewReader(fmt.Sprintf("name: %s\nprotocol: %s\n%s", m.Name, protocol.Name, m.Check.Scenario)))
+	if err != nil {
+		return nil, err
+	}
+	if m.Wrap == nil {
+		m.Name = ""
+	}
+	entry, err := l.ScenarioModel(scenario, &scenario.Runs[0], m.Name)
+	if err == nil {
+		entry.Name = protocol.Name
+	}
+	return entry, err
+}
+
+// ScenarioModel returns the model for one run of a scenario, for `quorumlab check SCENARIO`. The
+// search starts from the state that the run has with seed 1 at the time in the setting from. Unless
+// mutant is "", all nodes have that mutant's bug.
+func (l *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant string) (*explore.Entry, error) {
+	if run.Program != nil {
+		return nil, errProgram
+	}
+	wrap, err := l.wrapper(mutant, run.Protocol)
+	if err != nil {
+		return nil, err
+	}
+	codec, err := l.modelCodec()
+	if err != nil {
+		return nil, err
+	}
+	setup, err := l.setup(run, nil)
+	if err != nil {
+		return nil, err
+	}
+	subject := search.Subject{Protocol: setup.Protocol, Codec: codec, History: historyChecks(run)}
+	if wrap != nil {
+		subject.Mutant, _ = l.mutant(mutant) // l.wrapper has found it.
+	}
+	simulator := searchSimulator{l, Options{Seed: searchSeed, Mutant: mutant, SkipHash: true}, l.suffixProperties(run)}
+	return search.ScenarioModel(subject, search.Scenario{
+		Scenario: scenario, Run: run, Setup: setup, SuffixProperties: simulator.properties, Simulator: simulator,
+	}), nil
+}
+
+// ParseScenarioModel is like Around, but takes the text of the scenario and the name of
+// the run, as a trace file records them.
+func (l *Runner) ParseScenarioModel(document, run, mutant string) (*explore.Entry, error) {
+	scenario, err := l.Parse("scenario", strings.NewReader(document))
+	if err != nil {
+		return nil, err
+	}
+	found, err := runNamed(scenario, run)
+	if err != nil {
+		return nil, err
+	}
+	return l.ScenarioModel(scenario, found, mutant)
+}
+
+// IsCheckSetting reports whether name is a setting for checking a scenario, such as from or crashes.
+func IsCheckSetting(name string) bool { return search.IsScenarioSetting(name) }
+
+// UnexploredFaults describes the faults of a run that a search does not inject. from is the value of
+// that search's setting from, which must be a valid duration.
+func UnexploredFaults(run *spec.Run, from string) []i18n.Message {
+	start, _ := time.ParseDuration(from)
+	return nemesis.PlanSearch(run, start).Omitted
+}
+
+// searchSeed is the seed for the simulated parts of a check. It is the default seed of `quorumlab run`.
+const searchSeed = 1
+
+// searchSimulator implements search.Simulator with ordinary executions.
+type searchSimulator struct {
+	runner  *Runner
+	options Options
+	// properties are those whose verdicts RunWithSteps returns.
+	properties []explore.Property
+}
+
+// RunPrefix implements search.Simulator. It returns a *nodes.StartError if an entry of the timeline
+// is overdue at the end, because the search would never play that entry.
+func (s searchSimulator) RunPrefix(run *spec.Run, until time.Duration, observer sim.Observer) (*sim.World, error) {
+	x, err := s.runner.Prepare(nil, run, s.options)
+	if err != nil {
+		return nil, err
+	}
+	x.Watch(observer)
+	err = x.nemesis.RunUntil(context.Background(), until)
+	if err == nil && len(x.nemesis.Skipped()) > 0 {
+		err = &nodes.StartError{Reason: "an earlier entry of the timeline is still waiting for a leader or a message"}
+	}
+	return x.World(), err
+}
+
+// RunWithSteps implements search.Simulator.
+func (s searchSimulator) RunWithSteps(ctx context.Context, run *spec.Run, at time.Duration, takeSteps nodes.StepTaker) ([]verdict.Verdict, error) {
+	x, err := s.runner.Prepare(nil, run, s.options)
+	if err == nil {
+		err = x.nemesis.RunUntil(ctx, at)
+	}
+	if err == nil {
+		err = x.takeExploredSteps(takeSteps)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the rest of the scenario cannot be simulated (--set endings=0 skips it): %w", err)
+	}
+	if err := x.Execute(ctx); err != nil {
+		return nil, err
+	}
+	result, err := x.Check(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(result.Verdicts, func(v verdict.Verdict) bool {
+		return v.Property != property.NoFailure && !slices.ContainsFunc(s.properties, func(p explore.Property) bool { return p.Name == v.Property })
+	}), nil
+}
+
+// takeExploredSteps takes the steps of the model checker in the simulator. They all happen at one instant.
+func (x *Execution) takeExploredSteps(takeSteps nodes.StepTaker) (stepErr error) {
+	stepsBefore := x.sim.Steps
+	err := takeSteps(x.sim.World, func(c sim.Choice, f *sim.Fault) {
+		if f != nil {
+			stepErr = cmp.Or(stepErr, x.sim.InjectFault(*f))
+		} else if done, err := x.sim.Choose(c); !done || err != nil {
+			stepErr = cmp.Or(stepErr, err, fmt.Errorf("the simulator cannot make the choice %+v", c))
+		}
+	})
+	x.recorder.MarkExplored(stepsBefore)
+	return cmp.Or(err, stepErr)
+}
+
+// SettingToInclude returns a setting, such as "crashes=1", with which a search would include an event
+// that it missed with the given values. It returns "" if no such setting is known.
+func SettingToInclude(gap nodes.Gap, values explore.Values) string {
+	current, exists := values[gap.Budget]
+	if !exists {
+		return ""
+	}
+	count, err := strconv.Atoi(current)
+	if err != nil { // The setting is a list of timer names, and the empty list allows all.
+		return gap.Budget + "="
+	}
+	return gap.Budget + "=" + strconv.Itoa(count+1)
+}

@@ -1,0 +1,98 @@
+package runner
+
+import (
+	"maps"
+	"slices"
+
+	"quorumlab/checker"
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/history"
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
+)
+
+// historyChecks returns the consistency models and isolation levels against which the model checker
+// checks the client history of a run in each state. For a check without a scenario, run is empty.
+func historyChecks(run *spec.Run) *nodes.HistoryChecks {
+	expected := Expectations(run)
+	models, levels := expected.SafetyModels(), []string(nil)
+	if HasTransactions(run) {
+		levels = expected.IsolationLevels()
+		if !HasOperation(run, func(kind spec.OperationKind) bool { return kind != spec.Transaction }) {
+			models = nil
+		}
+	}
+	checks := &nodes.HistoryChecks{Initial: record.InitialValues(run.Initial)}
+	for _, name := range slices.Concat(models, levels) {
+		checks.Properties = append(checks.Properties, findProperty(property.All(), name))
+	}
+	checks.Record = func(op *history.Operation, command protocols.Command, result protocols.Result) {
+		if record.SetRequest(op, command); result != nil {
+			record.SetResponse(op, result)
+		}
+	}
+	checks.Check = func(ops history.History) (results []nodes.HistoryVerdict) {
+		for _, v := range checker.CheckPrefix(ops, checks.Initial, models, levels) {
+			result := nodes.HistoryVerdict{Exercised: !v.IsVacuous()}
+			if v.Status == verdict.Violated {
+				result.Violation = v.Detail
+			}
+			results = append(results, result)
+		}
+		return results
+	}
+	return checks
+}
+
+// findProperty returns the description with the given name as a property for the model checker. The
+// name must be among the descriptions.
+func findProperty(descriptions []invariant.Description, name string) explore.Property {
+	at := slices.IndexFunc(descriptions, func(d invariant.Description) bool { return d.Name == name })
+	return explore.Property{Name: name, Sentence: descriptions[at].Statement}
+}
+
+// suffixProperties returns the properties of a run that the model checker can check only by
+// simulating the rest of the run. They are the run's bounds on measurements, and the properties
+// that it expects and that need real time or the end of the run.
+func (l *Runner) suffixProperties(run *spec.Run) (properties []explore.Property) {
+	protocol, _ := l.vocabulary.Protocol(run)
+	descriptions := append(invariant.All(protocol), property.All()...)
+	for _, name := range slices.Sorted(maps.Keys(run.Expect.Properties)) {
+		at := protocols.IndexOfInvariant(protocol.Lab.Invariants, name)
+		if run.Expect.Properties[name] != spec.Any && (property.NeedsEnd(name) || at >= 0 && invariant.IsCheckedAtEnd(protocol.Lab.Invariants[at])) {
+			properties = append(properties, findProperty(descriptions, name))
+		}
+	}
+	expected := Expectations(run)
+	for _, bound := range expected.BoundProperties(run.Deadline) {
+		properties = append(properties, explore.Property{Name: bound.Name, Sentence: render.English(bound.Statement)})
+	}
+	return properties
+}
+
+// CheckFindings compares the findings of the model checker with a run's expectations. It returns a
+// verdict for each finding, in order. These are followed by an inconclusive verdict for each
+// expected property that the search could not check, and one if the search exercised nothing.
+func (l *Runner) CheckFindings(run *spec.Run, findings []explore.Finding) []verdict.Verdict {
+	return checker.CheckFindings(Exploration(run), findings, func(name string) i18n.Message { return l.whyNotSearched(run, name) })
+}
+
+// whyNotSearched explains why a search of a run has no finding for the named property. It returns
+// the zero Message if there is no particular reason.
+func (l *Runner) whyNotSearched(run *spec.Run, name string) (why i18n.Message) {
+	if slices.ContainsFunc(l.suffixProperties(run), func(p explore.Property) bool { return p.Name == name }) {
+		return i18n.New("model.no-suffixes")
+	}
+	protocol, _ := l.vocabulary.Protocol(run)
+	if at := protocols.IndexOfInvariant(protocol.Lab.Invariants, name); at >= 0 {
+		why, _ = invariant.WhyUnknown(protocol.Lab.Invariants[at], nodes.MissingEvidence())
+	}
+	return why
+}

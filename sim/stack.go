@@ -1,0 +1,54 @@
+package sim
+
+import (
+	"fmt"
+	"path"
+	"reflect"
+	"runtime"
+	"strings"
+)
+
+// StackFrame is one function call on the stack of a panicking node.
+type StackFrame struct {
+	// Function is the name of the function, qualified by its import path.
+	Function string `json:"function"`
+	// File is the path of the source file, as the compiler recorded it.
+	File string `json:"file"`
+	// Line is the line number in File, counted from 1.
+	Line int `json:"line"`
+}
+
+// maxStackFrames limits the stack that PanicStack reports, for example after endless recursion.
+const maxStackFrames = 64
+
+// PanicStack returns the calls that led to the current panic, innermost first. It must be called
+// from a deferred function. It leaves out the Go runtime, and ends where this package called the node.
+func PanicStack() []StackFrame {
+	callers := make([]uintptr, maxStackFrames)
+	frames := runtime.CallersFrames(callers[:runtime.Callers(1, callers)])
+	ownPrefix := reflect.TypeFor[World]().PkgPath() + "."
+	var stack []StackFrame
+	for inPanic, more := false, true; more; {
+		var frame runtime.Frame
+		frame, more = frames.Next()
+		switch {
+		case !inPanic:
+			inPanic = frame.Function == "runtime.gopanic"
+		case strings.HasPrefix(frame.Function, ownPrefix) && !strings.HasSuffix(frame.File, "_test.go"):
+			return stack
+		case !strings.HasPrefix(frame.Function, "runtime.") && !strings.HasPrefix(frame.Function, "internal/runtime/"):
+			stack = append(stack, StackFrame{frame.Function, frame.File, frame.Line})
+		}
+	}
+	return stack
+}
+
+// WithLocation returns the value of the panic, followed by the file and line where it happened, if
+// they are known. The file is given with its directory, as in "raft/log.go:42".
+func (f *Failure) WithLocation() string {
+	if len(f.Stack) == 0 {
+		return f.What
+	}
+	top := f.Stack[0]
+	return fmt.Sprintf("%s (%s:%d)", f.What, path.Join(path.Base(path.Dir(top.File)), path.Base(top.File)), top.Line)
+}
