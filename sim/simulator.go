@@ -209,7 +209,7 @@ func (f *Failure) Error() string {
 	if !f.Deterministic {
 		kind = "is not deterministic"
 	}
-	return fmt.Sprintf("step %d at %v: node %s %s: %s", f.Step, f.Time, f.Node, kind, f.What)
+	return fmt.Sprintf("step %d at %v: node %s %s: %s", f.Step, f.Time, f.Node, kind, f.WithLocation())
 }
 
 // recoverPanic turns the panic of a node into a Failure that names the step.
