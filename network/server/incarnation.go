@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper"
@@ -27,7 +29,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	typeCodec, err := codec.NewCodec(kv.Types().With(s.protocol.Types))
+	typeCodec, err := codec.NewCodec(kv.Types().With(bootstrap.Types(), s.protocol.Types))
 	if err != nil {
 		return fmt.Errorf("the types of the protocol %s: %w", s.protocol.Name, err)
 	}
@@ -54,7 +56,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	s.restrictFolderAccess(c.DataLog)
 	store := wal.New(c.Data, disk)
 	s.incarnationClosers = []io.Closer{store}
-	driver.Disk, driver.Label = store, store
+	driver.Disk = store
 	if driver.TLS, err = s.loadTLSIdentity("$.tls", c.TLS); err != nil {
 		return err
 	}
@@ -63,12 +65,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 			return err
 		}
 	}
-	incarnation := s.describeIncarnation(parameters)
-	if incarnation.Members, err = s.bootstrap(ctx, &driver); err != nil {
-		return err
-	}
-	incarnation.Nodes = slices.Sorted(slices.Values(append(c.Nodes(), driver.Founding.Gone(c.ID, c.Peers)...)))
-	return s.startDriver(&driver, incarnation)
+	return s.startDriver(ctx, driver, s.describeIncarnation(parameters))
 }
 
 // protocolIdentity returns the name of the protocol followed by the settings on which its safety
@@ -132,53 +129,53 @@ func (s *server) newNode(incarnation Incarnation) (protocols.Node, error) {
 	return node, nil
 }
 
-// bootstrap finds out, from the disk or from the peers, which nodes voted when the cluster was new, and
-// returns them.
-func (s *server) bootstrap(ctx context.Context, driver *tcp.Config) ([]protocols.NodeID, error) {
+// logConfigDifferences logs where the configuration differs from what the node's disk or its peers say
+// about the initial members and the nodes of the cluster.
+func (s *server) logConfigDifferences(members, nodes []protocols.NodeID) {
 	c := s.config
-	members := c.Members
-	if members == nil {
-		members = c.Nodes()
-	}
-	var err error
-	if driver.Founding, err = tcp.Found(ctx, *driver, members); err != nil {
-		return nil, failure(err)
-	}
-	if initial := driver.Founding.Members(); c.Members != nil && !slices.Equal(c.Members, initial) {
+	if c.Members != nil && !slices.Equal(c.Members, members) {
 		s.log.Warn("the members in the configuration are ignored: the cluster began with others, and its log has all changes since",
-			"configured", c.Members, "first", initial, "hint", "to change who votes: PUT /members at the admin address")
+			"configured", c.Members, "first", members, "hint", "to change who votes: PUT /members at the admin address")
 	}
-	if missing := driver.Founding.Gone(c.ID, c.Peers); len(missing) > 0 {
+	missing := slices.DeleteFunc(slices.Clone(nodes), func(id protocols.NodeID) bool { return slices.Contains(c.Nodes(), id) })
+	if len(missing) > 0 {
 		s.log.Info("nodes of this cluster are missing from the peers: they are presumed gone for good", "nodes", missing,
 			"hint", "add those that still vote to the peers, or take their votes away: PUT /members at the admin address")
-		driver.Peers = map[protocols.NodeID]string{} // c.Peers is nil if this node is the only one left.
-		maps.Copy(driver.Peers, c.Peers)
-		for _, id := range missing {
-			driver.Peers[id] = ""
-		}
 	}
-	return driver.Founding.Members(), nil
 }
 
-// startDriver constructs the node of an incarnation, starts its event loop, and directs the requests
-// of clients and operators to it.
-func (s *server) startDriver(driver *tcp.Config, incarnation Incarnation) (err error) {
-	if driver.Node, err = s.newNode(incarnation); err != nil {
-		return err
-	}
+// startDriver starts the event loop of an incarnation, waits until the cluster is bootstrapped and the
+// protocol's node runs, and directs the requests of clients and operators to that node.
+func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation Incarnation) error {
+	var record func(tcp.Step)
 	if s.startRecorder != nil {
-		recorder, err := s.startRecorder(incarnation)
-		if err != nil {
-			return err
+		config.Observe = slices.Insert(config.Observe, 0, func(step tcp.Step) { record(step) })
+	}
+	var nodeErr error
+	newNode := func(members, nodes []protocols.NodeID) (node protocols.Node, err error) {
+		defer func() { nodeErr = err }()
+		s.logConfigDifferences(members, nodes)
+		incarnation.Members, incarnation.Nodes = members, nodes
+		if node, err = s.newNode(incarnation); err != nil {
+			return nil, err
 		}
-		s.incarnationClosers = append(s.incarnationClosers, recorder)
-		record := func(step tcp.Step) { recorder.Observe(step.At, step.Now, step.Event, step.Effects) }
-		driver.Observe = slices.Insert(driver.Observe, 0, record)
+		if s.startRecorder != nil {
+			recorder, err := s.startRecorder(incarnation)
+			if err != nil {
+				return nil, err
+			}
+			s.incarnationClosers = append(s.incarnationClosers, recorder)
+			record = func(step tcp.Step) { recorder.Observe(step.At, step.Now, step.Event, step.Effects) }
+		}
+		s.admin.SetInitialMembers(members)
+		return node, nil
 	}
-	s.admin.SetInitialMembers(incarnation.Members)
-	if s.driver, err = tcp.Start(*driver); err != nil {
-		return failure(err)
+	configured := protocols.Config{Nodes: incarnation.Nodes, Members: incarnation.Members}
+	driver, err := tcp.Bootstrap(ctx, config, configured.Voters(), newNode)
+	if err != nil {
+		return cmp.Or(nodeErr, failure(err))
 	}
+	s.driver = driver
 	s.incarnationClosers = append(s.incarnationClosers, s.driver)
 	s.admin.SetDriver(s.driver)
 	if s.port != nil {

@@ -12,9 +12,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Authority vouches for the nodes of one cluster: a private root, for clusters set up by a
-// single operator. Certificates of any other origin also work, if they bear the nodes'
-// names (PeerName).
+// Authority is a private certificate authority for the nodes of one cluster. It is a convenience
+// for clusters that a single operator sets up: certificates from any other source work too, if they
+// contain the PeerName of their node.
 type Authority struct {
 	cluster     string
 	certificate *x509.Certificate
@@ -22,10 +22,11 @@ type Authority struct {
 	pem         []byte
 }
 
-// authorityLife is how long an Authority and what it issues are good for.
+// certificateLifetime is how long the certificate of an Authority, and those that it issues, are
+// valid.
 const authorityLife = 10 * 365 * 24 * time.Hour
 
-// NewAuthority makes an authority with a new key.
+// NewAuthority creates a certificate authority with a new key for the named cluster.
 func NewAuthority(cluster string) (*Authority, error) {
 	a := &Authority{cluster: cluster, certificate: &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}}
 	var err error
@@ -35,10 +36,10 @@ func NewAuthority(cluster string) (*Authority, error) {
 	return a, err
 }
 
-// PEM returns the authority's certificate.
+// PEM returns the authority's certificate in PEM format.
 func (a *Authority) PEM() []byte { return a.pem }
 
-// Issue returns a certificate and a key for a node, in PEM.
+// Issue creates a certificate and a key for a node, both in PEM format.
 func (a *Authority) Issue(id protocols.NodeID) (certificatePEM, keyPEM []byte, err error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -53,7 +54,8 @@ func (a *Authority) Issue(id protocols.NodeID) (certificatePEM, keyPEM []byte, e
 	return certificatePEM, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret}), errors.Join(unsigned, err)
 }
 
-// sign completes the certificate of a key, and returns it in PEM.
+// sign fills in the name and the validity of the template c, signs it for the given key, and
+// returns the certificate in PEM format.
 func (a *Authority) sign(name string, c *x509.Certificate, key *ecdsa.PrivateKey) ([]byte, error) {
 	c.Subject.CommonName, c.NotBefore, c.NotAfter = name, time.Now().Add(-time.Hour), time.Now().Add(authorityLife)
 	der, err := x509.CreateCertificate(rand.Reader, c, a.certificate, &key.PublicKey, a.key)

@@ -8,16 +8,17 @@ import (
 	"quorumlab/protocols"
 )
 
-// A client can speak a protocol's own messages: its connection is then a stream link to a
-// peer whose id belongs to no server. Other code (see tcp/zookeeper) reads and writes its
-// bytes.
+// A client may speak the protocol's own messages. To the node, its connection is then a stream link
+// to a peer with an ID above protocols.MaxNodeID. Another package, such as zkport, reads and writes
+// its bytes.
 
-// Client is where messages for a peer go. The loop calls its methods, which must not wait.
+// Client receives the messages that the node sends to one client or peer. The event loop calls its
+// methods, which must not block.
 type Client interface {
-	// Send takes a message. It reports whether Ring is to be called once the steps at hand
-	// are done.
+	// Send queues a message. It reports whether Flush must be called after the current batch of
+	// steps.
 	Send(message protocols.Message) bool
-	// Ring says that what was sent can be passed on together.
+	// Flush tells the client that the queued messages can now be written together.
 	Ring()
 }
 
@@ -34,8 +35,8 @@ const (
 	Bulk
 )
 
-// Admission decides when the node gets the messages of one client. The loop calls its methods, which
-// must not wait, for each message in the order of delivery.
+// Admission decides when the node gets the messages of one client. The event loop calls its
+// methods, which must not block, for each message in the order of delivery.
 type Admission interface {
 	// Priority returns the priority of the client's next message. It may read the node, but must not
 	// change it.
@@ -45,7 +46,7 @@ type Admission interface {
 	Admit(Priority) bool
 }
 
-// Link is a client's connection with the node.
+// Link is the connection of one client with the node. Driver.Connect creates it.
 type Link struct {
 	driver    *Driver
 	id        protocols.NodeID
@@ -75,43 +76,46 @@ type Link struct {
 	disconnected bool
 }
 
-// clients are the connected clients, by the ids they hold while connected.
+// clientTable holds the connected clients by the peer IDs that were assigned to them.
 type clients struct {
 	mu  sync.Mutex
 	all map[protocols.NodeID]Client
-	// last is the id assigned last, least the lowest ever assigned: ids count down from
-	// 65535, then wrap around.
-	last, least protocols.NodeID
+	// lastID is the ID that was assigned last. IDs count down from 65535, and start there again when
+	// they
+	// reach protocols.MaxNodeID.
+	last protocols.NodeID
 }
 
-// Connect makes a client a peer of the node until the Link is closed. The error is ErrBusy
-// if all ids are in use.
+// Connect makes a client a peer of the node until the returned Link is closed. It returns ErrBusy
+// if
+// all client IDs are in use.
 func (d *Driver) Connect(client Client, admission Admission) (*Link, error) {
 	c := &d.clients
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.all)+len(d.peers)+1 >= math.MaxUint16 {
+	if len(c.all) >= int(math.MaxUint16-protocols.MaxNodeID) {
 		return nil, ErrBusy
 	}
-	for c.last--; c.last == 0 || c.last == d.config.Self || d.peers[c.last] != nil || c.all[c.last] != nil; {
+	for c.last--; c.last <= protocols.MaxNodeID || c.all[c.last] != nil; {
 		c.last--
 	}
 	c.all[c.last] = client
-	c.least = min(c.least, c.last)
 	return &Link{driver: d, id: c.last, admission: admission}, nil
 }
 
-// Deliver queues the client's messages for the node. It never waits: the caller bounds the queue by
-// counting what Admission.Admit has let through.
+// Deliver queues messages of the client for the node. It never blocks, so the caller must bound the
+// queue by counting the messages that Admission.Admit has let through.
 func (l *Link) Deliver(messages []protocols.Message) {
 	l.driver.scheduler.wake(l, messages, false)
 }
 
-// Resume has the loop try again to admit the client's next message. Any goroutine may call it.
+// Resume has the event loop try again to admit the client's next message. Any goroutine may call
+// it.
 func (l *Link) Resume() { l.driver.scheduler.wake(l, nil, false) }
 
-// DeliverAhead gives the node a message ahead of all that wait, and without admission. The message
-// must be cheap and need no answer. It is dropped if the client is gone by then.
+// DeliverAhead gives the node a message before the client's queued messages, and without admission.
+// The message must be cheap and need no answer. It is dropped if the client has disconnected by
+// then.
 func (l *Link) DeliverAhead(message protocols.Message) {
 	l.driver.mailbox.post(letter{do: func() {
 		if !l.disconnected {
@@ -121,15 +125,18 @@ func (l *Link) DeliverAhead(message protocols.Message) {
 }
 
 // Charge counts work that another goroutine will do for the client, such as writing a large answer,
-// as time that the loop has spent on it. So the loop cannot start such work faster than it gets done.
-// Only the loop may call it, that is, a method of Client or of Admission.
+// against the current time slice. This keeps the event loop from starting such work faster than it
+// gets
+// done. It may be called only from a method of Client or Admission.
 func (l *Link) Charge(work time.Duration) { l.driver.scheduler.charged += work }
 
-// Close tells the node that the client is gone, after the messages that are still admitted without
-// a wait. Only then may another client get its id.
+// Close tells the node that the client has disconnected, after those of its messages that are
+// admitted
+// at once. Only then may another client get its ID.
 func (l *Link) Close() { l.driver.scheduler.wake(l, nil, true) }
 
-// disconnect ends a closed link.
+// disconnectClient passes protocols.Disconnected for a closed link to the node, and frees the
+// link's ID.
 func (d *Driver) disconnect(l *Link) {
 	l.messages, l.disconnected = nil, true
 	d.step(protocols.Disconnected{Peer: l.id})
@@ -138,10 +145,9 @@ func (d *Driver) disconnect(l *Link) {
 	d.clients.mu.Unlock()
 }
 
-// get returns a client; gone reports that one with this id used to exist.
-func (c *clients) get(id protocols.NodeID) (client Client, gone bool) {
+// get returns the connected client with the given ID, or nil.
+func (c *clients) get(id protocols.NodeID) Client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	client = c.all[id]
-	return client, client == nil && id >= c.least
+	return c.all[id]
 }

@@ -64,7 +64,7 @@ func TestClientIDs(t *testing.T) {
 		}
 		links = append(links, link)
 	}
-	if len(links) != 65533 {
+	if len(links) != 65535-int(protocols.MaxNodeID) {
 		t.Fatalf("%d clients had an id", len(links))
 	}
 	release := l.nodes[2].hold()

@@ -6,9 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// BootTime reads the machine clock that cannot be set and keeps running while the machine
-// sleeps (CLOCK_MONOTONIC, which Go reads, stops then: a leader that slept would mistake an
-// old lease for a valid one).
+// BootTime returns the time since the machine booted, from CLOCK_BOOTTIME. Unlike Go's monotonic
+// clock it keeps running while the machine sleeps, so a leader that slept cannot mistake an expired
+// lease for a valid one.
 func BootTime() time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {

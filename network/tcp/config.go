@@ -14,87 +14,107 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// Config is what a Driver runs, and with whom.
+// Config describes the node that a Driver runs, its disk and its peers.
 type Config struct {
-	// Cluster names the cluster: nodes of another one are turned away. Format
-	// names what the peers' bytes mean, such as the protocol and its terms.
-	Cluster, Format string
-	Self            protocols.NodeID
-	// Peers holds where the other nodes can be reached, as host:port; "" marks a node that
-	// is gone for good but that this node may still know of (Founding.Gone).
+	// Cluster is the name of the cluster. Nodes with another name are refused.
+	Cluster string
+	// Format names the protocol and the settings on which all nodes must agree. Nodes with another
+	// format
+	// are refused.
+	Format string
+	// Self is the ID of this node.
+	Self protocols.NodeID
+	// Peers holds the address of each other node, as host:port.
 	Peers map[protocols.NodeID]string
+	// Links is the kind of link that the protocol expects.
 	Links protocols.LinkKind
-	// Node is fresh: it has yet to be given Recovered.
+	// Node is the node that Start runs. It must not have received any event.
 	Node protocols.Node
-	// Codec knows all messages, and what they may carry.
+	// Codec encodes and decodes messages. It must know every type that can occur in one.
 	Codec *codec.Codec
-	Disk  Disk
-	// Founding is what Found returned; its zero value stands for a node that never had a
-	// different disk. Label is where it is kept, nil if nowhere.
-	Founding Founding
-	Label    Label
-	// Listener is where peers reach this node. The driver closes it. It may be
-	// nil if there are no peers.
+	// Disk is the node's stable storage. The driver closes it.
+	Disk Disk
+	// Listener accepts the connections of peers. The driver closes it. It may be nil if there are no
+	// peers.
 	Listener net.Listener
-	// TLS has both ends of every connection between nodes show a certificate;
-	// nil: neither does, and whoever can reach Listener can speak as a peer.
+	// TLS, if not nil, makes both ends of every peer connection present a certificate. Without it,
+	// anybody
+	// who can reach Listener can speak as a peer.
 	TLS *Identity
-	// Clock is the node's own: it grows with true time, at a rate as exact as
-	// the protocol demands, as long as the driver lives, and nobody sets it.
-	// nil stands for the machine's clock since it was booted. Where it begins
-	// does not matter: a protocol keeps no reading from one life to the next.
+	// Clock reads the node's monotonic clock, whose rate must be as exact as the protocol's leases
+	// require.
+	// Its origin does not matter. The default is BootTime.
 	Clock func() time.Duration
-	// Wall, if not nil, makes the command that tells the node how far the wall clock, counted
-	// from 1970, is ahead of Clock. The node gets it at the start and whenever that changes.
-	Wall func(ahead time.Duration) protocols.Command
-	// Observe is called by the loop after every step, in order, before any effect is
-	// carried out, and may keep the event and the effects but not the slice.
+	// WallClockCommand, if not nil, creates the command that tells the node by how much the wall clock,
+	// counted from 1970, is ahead of Clock. The node gets the command at its start and whenever the
+	// offset
+	// changes.
+	Wall func(offset time.Duration) protocols.Command
+	// Observers are called by the event loop after every step of the protocol's node, in order, before
+	// any
+	// effect is carried out. They may keep the event and the effects, but not the slice of effects.
 	Observe []func(Step)
-	Limits  Limits
-	Log     *slog.Logger
+	// Limits bounds the memory and the time that peers and clients can use.
+	Limits Limits
+	// Log receives the driver's log lines. If it is nil, they are discarded.
+	Log *slog.Logger
 }
 
-// Step is one step of the node, reported before its effects are carried out.
+// Step describes one step of the protocol's node to an observer.
 type Step struct {
-	// Now is what the node's clock read, at the instant At or right after it.
-	Now     time.Duration
-	At      time.Time
-	Event   protocols.Event
+	// Now is the reading of Config.Clock that the node was given.
+	Now time.Duration
+	// At is the wall-clock time just before Now was read.
+	At time.Time
+	// Event is the input of the step.
+	Event protocols.Event
+	// Effects are the output of the step. They have not been carried out yet.
 	Effects protocols.Effects
-	// Node is as the step left it. It must not be changed, or kept.
+	// Node is the node after the step. The observer must not change or keep it.
 	Node protocols.Node
 }
 
-// Limits bound what peers and clients can make a driver do. A field that is 0
-// stands for its default.
+// Limits bounds the memory and the time that peers and clients can make a driver use. A field that
+// is 0
+// has its default.
 type Limits struct {
-	// Frame is the maximum size in bytes of a frame between nodes, and so of a message.
+	// MaxFrameBytes is the largest frame between nodes, and so the largest message. The default is
+	// DefaultMaxFrameBytes.
 	Frame int
-	// Queue is the most bytes that may wait for one peer. Exceeding it breaks the stream (a
-	// datagram is dropped).
+	// MaxQueueBytes is how many bytes may be queued for one peer. A further message breaks a stream
+	// link,
+	// and is dropped on a datagram link. The default is 64 MiB.
 	Queue int
-	// Mailbox is the most bytes of peers' messages that wait for the loop.
+	// MaxMailboxBytes is how many bytes of the peers' messages may wait for the event loop. The default
+	// is
+	// 16 MiB.
 	Mailbox int
-	// Requests is the maximum number of client requests in progress.
+	// MaxRequests is how many client requests may be in flight. The default is 4096.
 	Requests int
-	// RequestBytes bounds the bytes of their commands, including abandoned ones that the
-	// node may still hold. A single command may be larger.
+	// MaxRequestBytes limits the total size of the commands in flight, including abandoned ones that
+	// the
+	// node may still hold. A single command may be larger. The default is DefaultMaxRequestBytes.
 	RequestBytes int
-	// Strangers is the most connections that have yet to say who they are. If
-	// one more comes the oldest is closed.
+	// MaxUnauthenticated is how many incoming connections may be in their handshake. A further one
+	// closes
+	// the oldest. The default is 64.
 	Strangers int
-	// Handshake is how long it may take to connect: to reach the peer, and to
-	// agree with it.
+	// HandshakeTimeout is how long dialing a peer and completing the handshake may take. The default is
+	// 2 s.
 	Handshake time.Duration
-	// KeepAlive is how often a sign of life is sent on an idle stream; Silence is how long
-	// the peer's machine may send nothing, or accept nothing, before the stream is broken.
-	KeepAlive, Silence time.Duration
-	// RetryMin and RetryMax bound how long a peer that could not be reached is
-	// left alone: it doubles with every failure.
-	RetryMin, RetryMax time.Duration
+	// KeepAlive is the interval of the empty frames on an idle connection. The default is 1 s.
+	KeepAlive time.Duration
+	// SilenceTimeout is how long a peer may send nothing, or accept nothing, before its connection is
+	// broken. The default is 5 s.
+	Silence time.Duration
+	// MinBackoff is the pause after the first failed dial. It doubles with every further failure. The
+	// default is 10 ms.
+	RetryMin time.Duration
+	// MaxBackoff is the longest pause between two dials. The default is 1 s.
+	RetryMax time.Duration
 }
 
-// defaults fills in what is 0.
+// withDefaults returns the limits with the default in every field that is 0.
 func (l Limits) defaults() Limits {
 	return Limits{
 		Frame: cmp.Or(l.Frame, FrameBytes), Queue: cmp.Or(l.Queue, 64<<20), Mailbox: cmp.Or(l.Mailbox, 16<<20),
@@ -111,7 +131,7 @@ const RequestBytes = 64 << 20
 // FrameBytes is the default of Limits.Frame.
 const FrameBytes = 16 << 20
 
-// defaults fills in what is not given.
+// withDefaults returns the configuration with defaults for its limits, its clock and its log.
 func (c Config) defaults() Config {
 	c.Limits = c.Limits.defaults()
 	if c.Clock == nil {
@@ -123,27 +143,57 @@ func (c Config) defaults() Config {
 	return c
 }
 
-// check returns what is wrong with the parts that the program supplies. Those that an operator
-// writes are checked where they are read, with their place in the file.
+// validate returns an error if a field that the program supplies is invalid. The fields that an
+// operator writes are checked where they are read, so that the error can name their place in the
+// file.
 func (c *Config) check() error {
 	switch {
 	case c.Self == 0:
 		return errors.New("tcp: the node has no id")
-	case c.Node == nil || c.Codec == nil || c.Disk == nil:
-		return errors.New("tcp: a node, a codec and a disk are needed")
+	case c.Codec == nil || c.Disk == nil:
+		return errors.New("tcp: a codec and a disk are needed")
 	case c.Cluster == "" || max(len(c.Cluster), len(c.Format)) > textMost:
-		return fmt.Errorf("tcp: the name of the cluster has 1 to %d bytes, that of the format at most %[1]d", textMost)
+		return fmt.Errorf("tcp: the name of the cluster must have 1 to %d bytes, and the format at most %[1]d", textMost)
 	case c.Links != protocols.Stream && c.Links != protocols.Datagram:
-		return fmt.Errorf("tcp: links of kind %q", c.Links)
+		return fmt.Errorf("tcp: links of kind %q are unknown", c.Links)
 	}
 	return nil
 }
 
-// ReadSettings reads a file that configures a node. It refuses devices and pipes, which may never
-// end and cannot be read again at a reload, and files of more than 1 MiB.
+// ReadConfigFile reads a file that configures a node. It refuses files of more than 1 MiB, and
+// devices and pipes, which may never end and cannot be read again at a reload.
 func ReadSettings(name string) ([]byte, error) {
 	if info, err := os.Stat(name); err == nil && (!info.Mode().IsRegular() || info.Size() > 1<<20) {
 		return nil, &fs.PathError{Op: "read", Path: name, Err: errors.New("not a regular file of at most 1 MiB")}
 	}
 	return os.ReadFile(name)
+}
+
+// Disk is the stable storage of one node, as a Driver uses it. wal.Store implements it. A Disk
+// belongs
+// to one Driver, which calls Recover once, before any other method.
+type Disk interface {
+	// Recover opens the disk and returns its content, which then belongs to the node. An error means
+	// that
+	// the disk cannot be used, for example because it is locked or belongs to another node. Damaged
+	// records are not an error, but are reported in the content.
+	//
+	// From then on the disk calls report, from any goroutine. A nil error means that all Persist
+	// effects
+	// up to the one with the given mark are durable. Any other error means that the disk has failed,
+	// that
+	// the outcome of the remaining writes is unknown, and that no further call follows. report does not
+	// block.
+	Recover(report func(mark uint64, err error)) (protocols.Disk, error)
+
+	// Persist queues writes behind all earlier ones. It never waits: if too much is queued, the disk
+	// fails. After a failure it does nothing. A crash keeps a prefix of the writes, and keeps each
+	// write
+	// completely or not at all.
+	Persist(persist protocols.Persist)
+
+	// Close waits for an fsync in flight and releases the disk. Any prefix of the queued writes may
+	// become
+	// durable, as in a crash. Nothing is reported after Close returns, and a second call does nothing.
+	Close() error
 }

@@ -2,35 +2,40 @@ package tcp
 
 import "fmt"
 
-// A node that cannot open a file has a failed disk, and stops. So every listener that outsiders can
-// reach gets a fixed share of the file descriptors, and the shares leave enough for the disk and for
-// the peers.
+// A node that cannot open a file must treat its disk as failed, and stops. So every listener that
+// outsiders can reach gets a fixed share of the file descriptors, and the shares leave enough for
+// the disk and the peers.
 
 const (
-	// descriptorsReserved are for the disk, the listeners, logs, certificates and the Go runtime.
+	// reservedDescriptors are kept for the disk, the listeners, logs, certificates and the Go
+	// runtime.
 	descriptorsReserved = 40
-	// descriptorsPerPeer are for a stream, its replacement, a census and a name lookup.
+	// descriptorsPerPeer are kept for a peer's connection, its replacement, a probe and a name
+	// lookup.
 	descriptorsPerPeer = 4
-	// reservedPeersMin leaves room for peers that are added while the node runs.
+	// minReservedPeers is the least number of peers for which descriptors are kept, because peers
+	// can be added while the node runs.
 	reservedPeersMin = 8
-	// sharedDescriptorsMin is the least that the listeners need together.
+	// minListenerDescriptors is the least number of descriptors that the listeners need together.
 	sharedDescriptorsMin = 56
-	// adminConnectionsMax is enough for all operators and monitors of a node.
+	// maxAdminConnections is enough for all operators and monitors of a node.
 	adminConnectionsMax = 128
 )
 
 // ConnectionLimits are the maximum numbers of open connections at a node's listeners.
 type ConnectionLimits struct {
-	// Unauthenticated is for connections to the peer port that have not completed their handshake.
+	// Unauthenticated limits the connections to the peer port that have not completed their
+	// handshake.
 	Unauthenticated int
-	// Admin is for the admin address.
+	// Admin limits the connections to the admin address.
 	Admin int
-	// Clients is for all client ports together.
+	// Clients limits the connections to all client ports together.
 	Clients int
 }
 
-// DivideDescriptors returns the limits under which a node with so many peers never needs more than
-// openFilesMax descriptors (see OpenFilesMax). The error says that this number is too small.
+// DivideDescriptors returns connection limits under which a node with the given number of peers
+// never needs more than maxOpenFiles descriptors (see MaxOpenFiles). It returns an error if that
+// number is too small for any node.
 func DivideDescriptors(openFilesMax, peers int, limits Limits) (ConnectionLimits, error) {
 	reserved := descriptorsReserved + descriptorsPerPeer*max(peers, reservedPeersMin)
 	shared := openFilesMax - reserved

@@ -10,7 +10,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// disk is one on which all is stable at once.
+// disk is a tcp.Disk in memory on which every write is durable at once.
 type disk struct {
 	content protocols.Disk
 	tell    func(mark uint64, err error)
@@ -21,7 +21,12 @@ func (d *disk) Recover(tell func(mark uint64, err error)) (protocols.Disk, error
 	return d.content, nil
 }
 
-func (d *disk) Persist(p protocols.Persist) { d.tell(p.Mark, nil) }
+func (d *disk) Persist(p protocols.Persist) {
+	for _, write := range p.Writes {
+		d.content.Apply(write)
+	}
+	d.tell(p.Mark, nil)
+}
 
 func (*disk) Close() error { return nil }
 

@@ -1,72 +1,69 @@
-// Package tcp runs a node of any protocol for real: on sockets, with the wall clock and a
-// disk that outlives it. Like the simulator it is a loop around Step, and calls the very
-// same code.
+// Package tcp runs a node of any protocol on real sockets, with the machine's clock and a real
+// disk. Like the simulator it is a loop around protocols.Node.Step, so both run the same code.
 //
-// # The loop
+// A server calls [Bootstrap], which runs the protocol's node inside a bootstrap.Node. That node
+// decides when a new cluster may start and whether a disk may vote. This package only moves bytes.
 //
-//	peers' streams ────┐ (wait for room)                  ┌─→ a queue and a writer a peer
-//	clients' requests ─┤ (bounded by their number)        ├─→ clients' writers
-//	the disk's marks ──┼─→ mailbox ───┬─→ one goroutine: ─┼─→ the disk, which tells its marks
-//	breaks ────────────┘              │   Step            ├─→ timers
-//	clients' streams ────→ scheduler ─┘                   └─→ who waits for a reply
+// # The event loop
 //
-// One goroutine calls Step (driver.go), so the node needs no lock. It carries out the
-// effects of a step before the next one, and wakes the writers after a batch of steps:
-// everything a batch sends to one peer goes out in one frame. A batch is bounded by time. In
-// each round the timers go first, then the mailbox, and then the clients' streams, which take
-// turns by priority (scheduler.go).
+//	peer connections ─┐                                  ┌─→ a queue and a writer for each peer
+//	client requests ──┤                                  ├─→ the writers of clients
+//	completed fsyncs ─┼─→ mailbox ───┬─→ one goroutine ──┼─→ the disk
+//	disconnections ───┘              │   that calls Step ├─→ timers
+//	client links ───────→ scheduler ─┘                   └─→ callers that wait for a reply
 //
-// # Streams
+// Only one goroutine calls Step (driver.go), so the node needs no lock. That goroutine carries out
+// the effects of each step before the next one, but wakes the writers only after a batch of steps,
+// so the messages of a batch to one peer share a frame. A batch is limited by time. In each round
+// the timers come first, then the mailbox, and then the client links, which take turns by priority
+// (scheduler.go).
 //
-// Between two nodes there is at most one connection, which either may dial (peer.go,
-// handshake.go, accept.go). It behaves like the virtual link of package network; the
-// conformance test checks both with the same cases. Datagram protocols use the same
-// streams: whatever a break takes with it is lost, and nobody is told.
+// # Peer connections
 //
-// Frames and their checksums are those of package network. A frame holds all messages
-// that were waiting (outbox.go), each as canonical bytes (package state). A frame beyond
-// the limit, a wrong checksum, bytes that are not a message, or silence ends the stream
-// and nothing else.
+// Two nodes share at most one connection, which either of them may dial (peer.go, handshake.go,
+// accept.go). It behaves like the simulated stream link of package network, and a conformance test
+// runs the same cases against both. Protocols with datagram links use the same connections, but are
+// not told when one breaks.
+//
+// Frames and their checksums are those of package network. A frame holds all messages that were
+// queued (outbox.go), each in the canonical encoding of package codec, where a type is identified by
+// its stable name from protocols.Types. An oversized frame, a wrong checksum, undecodable bytes or a
+// silent peer break only that one connection.
 //
 // # Clients
 //
-// A protocol either answers clients through the contract's Reply (request.go), or has its
-// own messages for them: then a client is a peer with an id of its own, and another
-// package reads and writes its bytes (client.go).
+// A protocol either answers clients with protocols.Reply ([Driver.Request]) or has its own messages
+// for them. In the second case a client is a peer with an ID above protocols.MaxNodeID, and another
+// package reads and writes its bytes ([Driver.Connect]).
 //
 // # Versions
 //
-// Nodes of different versions of the program run side by side if their handshakes have a
-// version in common; otherwise they refuse each other, and the logs of both say why. A node
-// ignores fields that it does not know, and drops messages of types that it does not know;
-// the log says so once for each type. A known message with an unknown part, such as a new
-// command, stops the node, for without that part its state would differ from the others'.
-// Package state, section Versions, says what may change within one version of the handshake.
+// Different versions of the program can run side by side if they have a [ProtocolVersion] in common.
+// Otherwise they refuse each other, and both log why. A node ignores unknown fields, and drops
+// messages of unknown types, which it logs once for each type. A known message with an unknown part,
+// such as a new command, stops the node, because its state would otherwise diverge. Package codec
+// describes what may change within one ProtocolVersion.
 //
-// # Bounds
+// # Backpressure
 //
-// Everything that comes from outside is limited (Limits). If a loop does not keep up, its
-// peers' streams stall and their queues fill, and when a queue is full its stream breaks:
-// a node never waits for another, so no two wait for each other. The listeners together
-// cannot take the file descriptors that the disk and the peers need (descriptors.go).
+// All input from outside is bounded by [Limits]. If an event loop falls behind, its peers'
+// connections stall and their queues fill. A full queue breaks the connection, so a node never waits
+// for another and two nodes cannot deadlock. The listeners cannot use up the file descriptors that
+// the disk and the peers need (descriptors.go).
 //
-// # Trust
+// # Security
 //
-// With an Identity both ends of a connection present certificates from the same
-// authority, and each proves that it is the node it claims to be (identity.go). Without
-// one, anybody who can reach the port can speak as any node. Either way nodes trust what
-// other nodes say: they are assumed to crash, not to lie.
+// With a [TLSIdentity], both ends of a connection present certificates from the same authority and
+// prove their node IDs. Without one, anybody who can reach the port can speak as any node. In both
+// cases nodes trust each other's messages: they may crash, but they do not lie.
 //
 // # Time
 //
-// Timers and the clock readings passed to Step come from one clock that nobody sets, and
-// that on Linux keeps running while the machine sleeps, as leases require. It starts
-// anywhere, since no protocol keeps a reading across a restart.
+// Timers and the readings passed to Step come from one clock that cannot be set. On Linux it keeps
+// running while the machine sleeps, as leases require. Its origin is arbitrary, because no protocol
+// keeps a reading across a restart.
 //
-// The transport's own timeouts follow the protocol's (Limits.WithTimeouts), and count the
-// time without progress, so a slow link or a short pause breaks no stream. Neither the loop
-// nor a handshake waits for a disk that hangs.
-//
-// The package knows no protocol by name: nodes, codecs and disks are passed in. Of this
-// module it may import protocols, protocols/codec and network.
+// The transport's timeouts follow those of the protocol ([Limits.WithTimeouts]) and measure the time
+// without progress, so a slow link or a short pause breaks no connection. Neither the event loop nor
+// a handshake waits for the disk.
 package tcp

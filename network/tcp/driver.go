@@ -1,12 +1,10 @@
 package tcp
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"math"
 	"runtime"
 	"slices"
 	"sync"
@@ -14,108 +12,162 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 )
 
-// Errors of a request. Each says whether the request may have caused, or may yet cause, the
-// command to be executed.
+// The errors in a Response. Each says whether the request's command may have been executed.
 var (
-	// ErrBusy: too many requests, or request bytes, are in progress. Definitely not
-	// executed.
-	ErrBusy = errors.New("too many requests are under way")
-	// ErrStopped: the driver had stopped before it got the request. Definitely not
+	// ErrBusy means that too many requests, or too many bytes of requests, are in flight. The command
+	// was not executed.
+	ErrBusy = errors.New("too many requests are in flight")
+	// ErrStopped means that the driver stopped before the node got the request. The command was not
 	// executed.
 	ErrStopped = errors.New("the node has stopped")
-	// ErrUnknown: the driver stopped while the request was in progress, or the caller
-	// stopped waiting. The outcome is unknown.
+	// ErrUnknown means that the driver stopped, or the caller gave up, while the request was in
+	// flight. The command may or may not be executed.
 	ErrUnknown = errors.New("no answer: the request may have been executed, or may yet be")
 )
 
-// HaltedError is the error of a driver whose node halted itself permanently.
-type HaltedError struct{ Why string }
+// HaltedError is the error of a driver whose node emitted a protocols.Halted note.
+type HaltedError struct {
+	// Reason is the text of the note.
+	Why string
+}
 
+// Error implements error.
 func (e *HaltedError) Error() string { return "the node halted: " + e.Why }
 
-// Driver runs one life of a node. One goroutine calls Step; all others talk to it
-// through the mailbox.
+// Driver runs one incarnation of a node. One goroutine, the event loop, calls the node's Step, and
+// all other goroutines pass their work to it through the mailbox.
 type Driver struct {
-	config    Config
-	log       *slog.Logger
-	mailbox   *mailbox
-	life      uint64 // drawn anew for each Driver, never 0
-	peers     map[protocols.NodeID]*peer
+	config  Config
+	log     *slog.Logger
+	mailbox *mailbox
+	// processID is a random, nonzero number by which peers tell this driver from another process that
+	// uses the same node ID.
+	processID uint64
+	// peers points to a map that is never modified. Bootstrap replaces it once.
+	peers     atomic.Pointer[map[protocols.NodeID]*peer]
 	clients   clients
 	scheduler scheduler
 	reception reception
-	// novel are the types of messages that were dropped because only a newer version of the
-	// program knows them.
+	burden    burden
+	// steps counts the steps of the protocol's node.
+	steps atomic.Uint64
+
+	// unknownTypesMu guards unknownTypes.
 	novelMu sync.Mutex
-	novel   []uint64
+	// unknownTypes holds the tags of the unknown message types that have been logged.
+	novel []uint64
 
-	// Owned by the loop. Now is what the clock read after everything being handled had
-	// arrived, at an instant not before at.
-	now     time.Duration
-	at      time.Time
-	ahead   time.Duration // see Config.Wall
-	timers  timers
-	effects protocols.Effects
+	// The next fields are used only by the event loop.
+
+	// root is the node that receives all events: the bootstrap node, or else an observedNode.
+	root protocols.Node
+	// bootstrap is the bootstrap node, or nil if the driver was created by Start.
+	bootstrap *bootstrap.Node
+	// node is the protocol's node. With Bootstrap it is nil until newNode has created it.
+	node    protocols.Node
+	newNode NodeFactory
+	// stopping is true once the protocol's node must get no more events.
+	stopping bool
+	// now is the reading of Config.Clock that the next steps get. It was taken after their events had
+	// arrived, and not before the wall-clock time wallTime.
+	now time.Duration
+	at  time.Time
+	// wallOffset is the value that was last passed to Config.WallClockCommand.
+	ahead  time.Duration
+	timers timers
+	// effects and nodeEffects are reused buffers for the effects of root and of node.
+	effects, nodeEffects protocols.Effects
+	// waiters holds the channels of the callers of Request, by the request that they wait for.
 	waiting map[call][]chan Answer
-	dirty   []Client // with messages that no writer was told of
-	batch   []letter
+	// unflushed holds the peers and clients that were sent messages since their writers were last
+	// woken.
+	dirty []Client
+	// batch holds the mailbox entries that are being handled.
+	batch []letter
 
-	burden burden
-	steps  atomic.Uint64
-
-	past past
-
-	ctx    context.Context // ends when the driver stops
+	// ctx ends when the driver stops.
+	ctx    context.Context
 	cancel context.CancelFunc
-	all    sync.WaitGroup // goroutines other than the loop
-	done   chan struct{}
-	err    error // why it stopped; to be read when done is closed
+	// goroutines counts all goroutines of the driver except the event loop.
+	all sync.WaitGroup
+	// idIsUnique is closed once the driver may connect to its peers under its node ID.
+	idIsUnique chan struct{}
+	// started is closed once the protocol's node has handled protocols.Recovered.
+	started chan struct{}
+	// done is closed when the driver has stopped.
+	done chan struct{}
+	// err is the reason why the driver stops. Other goroutines may read it once done is closed.
+	err error
 }
 
-// Start recovers the disk and begins the node's life. The error says what is wrong
-// with the configuration or the disk.
+// Start recovers the disk and runs config.Node on it. It trusts the disk: a wiped or rolled-back
+// disk
+// goes unnoticed, so a real server uses Bootstrap instead. The error describes a problem with the
+// configuration or the disk.
 func Start(config Config) (*Driver, error) {
-	config = config.defaults()
-	if err := config.check(); err != nil {
-		return nil, err
+	if config.Node == nil {
+		return nil, errors.New("tcp: Start needs a node")
 	}
-	d := &Driver{
-		config: config, log: config.Log, life: cmp.Or(config.Founding.present(), newSerial()), mailbox: newMailbox(config.Limits.Mailbox),
-		peers: map[protocols.NodeID]*peer{}, waiting: map[call][]chan Answer{},
-		past: past{label: config.Label, known: config.Founding}, done: make(chan struct{}),
-	}
-	d.clients = clients{all: map[protocols.NodeID]Client{}, least: math.MaxUint16}
-	d.scheduler.wakeLoop = d.mailbox.wake
-	d.reception = reception{config: &d.config, census: d.census, take: d.take}
-	d.ctx, d.cancel = context.WithCancel(context.Background())
-	for id, address := range config.Peers {
-		d.peers[id] = &peer{driver: d, id: id, address: address, out: outbox{frame: config.Limits.Frame, most: config.Limits.Queue}}
-	}
-	content, err := config.Disk.Recover(d.told)
+	d, content, err := newDriver(config)
 	if err != nil {
-		d.cancel()
-		return nil, fmt.Errorf("the disk cannot be used: %w", err)
-	}
-	// If a disk's metadata is damaged, the node's promises on it are unknown.
-	switch err := d.past.begin(content.MetaDamaged); {
-	case errors.Is(err, ErrOlderCopy):
-		d.log.Warn(err.Error())
-	case err != nil:
-		d.cancel()
-		return nil, errors.Join(err, config.Disk.Close())
-	}
-	content.Serial = d.past.now().serial(config.Self)
-	if damage := content.DescribeDamage(); damage != "" {
-		d.log.Warn("the disk is damaged: the node needs the others for what it lacks", "damage", damage, "records", len(content.Damaged),
-			"hint", "if no node serves, quorumlab cluster backup --help tells how to go on with what can be read")
+		return nil, err
 	}
 	go d.run(content)
 	return d, nil
 }
 
-// told is what the disk says.
+// newDriver checks the configuration and recovers the disk. It returns a driver that does not run
+// yet,
+// and the content of the disk.
+func newDriver(config Config) (*Driver, protocols.Disk, error) {
+	config = config.defaults()
+	if err := config.check(); err != nil {
+		return nil, protocols.Disk{}, err
+	}
+	d := &Driver{
+		config: config, log: config.Log, processID: randomID(), mailbox: newMailbox(config.Limits.Mailbox),
+		node: config.Node, waiting: map[call][]chan Answer{},
+		idIsUnique: make(chan struct{}), started: make(chan struct{}), done: make(chan struct{}),
+	}
+	d.root = observedNode{d}
+	d.clients.all = map[protocols.NodeID]Client{}
+	d.scheduler.wakeLoop = d.mailbox.wake
+	d.reception.driver = d
+	peers := map[protocols.NodeID]*peer{}
+	for id, address := range config.Peers {
+		peers[id] = d.newPeer(id, address)
+	}
+	d.peers.Store(&peers)
+	content, err := config.Disk.Recover(d.told)
+	if err != nil {
+		return nil, content, fmt.Errorf("the disk cannot be used: %w", err)
+	}
+	if damage := content.DescribeDamage(); damage != "" {
+		d.log.Warn("the disk is damaged: the node needs the other nodes to repair it", "damage", damage, "records", len(content.Damaged),
+			"hint", "if no node is serving, quorumlab cluster backup --help explains how to save the readable data")
+	}
+	d.ctx, d.cancel = context.WithCancel(context.Background())
+	return d, content, nil
+}
+
+// currentPeers returns the driver's peers by ID. The caller must not modify the map.
+func (d *Driver) currentPeers() map[protocols.NodeID]*peer { return *d.peers.Load() }
+
+// hasStarted reports whether the protocol's node has handled protocols.Recovered.
+func (d *Driver) hasStarted() bool {
+	select {
+	case <-d.started:
+		return true
+	default:
+		return false
+	}
+}
+
+// onSynced posts protocols.Persisted for a completed fsync, or stops the driver if the disk has
+// failed.
 func (d *Driver) told(mark uint64, err error) {
 	if err != nil {
 		d.fail(fmt.Errorf("the disk failed: %w", err))
@@ -124,28 +176,30 @@ func (d *Driver) told(mark uint64, err error) {
 	d.mailbox.post(letter{event: protocols.Persisted{Mark: mark}})
 }
 
-// Done is closed when the driver has stopped.
+// Done returns a channel that is closed when the driver has stopped.
 func (d *Driver) Done() <-chan struct{} { return d.done }
 
-// Close stops the driver, if it still runs, and waits until it has stopped. It returns why it
-// stopped: nil if it was closed, a HaltedError, or what the disk said.
+// Close stops the driver if it is still running, and waits until it has stopped. It returns nil if
+// the driver stopped because of Close, and otherwise the reason: a *HaltedError, ErrRolledBack,
+// ErrDuplicateID, or an error of the disk.
 func (d *Driver) Close() error {
 	d.cancel()
 	<-d.done
 	return d.err
 }
 
-// Look has the loop call a function between two steps, with the node's clock. It
-// must not change the node, nor keep anything of it that changes. It reports
-// false, without having called it, if the driver has stopped or the context ends
-// before its turn comes.
-func (d *Driver) Look(ctx context.Context, look func(node protocols.Node, now time.Duration)) (looked bool) {
-	var turn sync.Once
+// Inspect has the event loop call inspect between two steps, with the protocol's node and the
+// current
+// reading of its clock. inspect must not change the node or keep references into it. Inspect
+// reports
+// whether inspect was called; it is not if the driver stops or ctx ends first.
+func (d *Driver) Look(ctx context.Context, inspect func(node protocols.Node, now time.Duration)) (called bool) {
+	var once sync.Once
 	finished := make(chan struct{})
 	d.mailbox.post(letter{do: func() {
-		turn.Do(func() {
-			look(d.config.Node, d.config.Clock())
-			looked = true
+		once.Do(func() {
+			inspect(d.node, d.config.Clock())
+			called = true
 		})
 		close(finished)
 	}})
@@ -154,87 +208,54 @@ func (d *Driver) Look(ctx context.Context, look func(node protocols.Node, now ti
 	case <-ctx.Done():
 	case <-d.done:
 	}
-	turn.Do(func() {}) // calls it off, or waits until it is over
-	return looked
+	once.Do(func() {}) // This prevents the call, or waits for a call that has begun.
+	return called
 }
 
-// run is the life of the node.
+// run is the goroutine of the event loop. It boots the node from the disk's content, handles events
+// until the driver stops, and then shuts the driver down.
 func (d *Driver) run(content protocols.Disk) {
+	defer d.end()
 	d.all.Go(func() { d.reception.run(d.ctx) })
-	if d.config.Label != nil {
-		d.all.Go(d.remember)
+	if d.bootstrap != nil {
+		if d.awaitUniqueID(); d.ctx.Err() != nil {
+			return
+		}
 	}
+	close(d.idIsUnique)
 	d.readClock()
 	d.step(protocols.Recovered{Disk: content})
-	d.tellWall()
 	d.wakeWriters()
 	d.loop()
-	d.end()
+	d.saveLabelBeforeStop()
 }
 
-// rememberEvery is how often a disk records how many writes the peers' disks hold.
-const rememberEvery = 10 * time.Second
-
-// remember records on disk what the peers say about their disks, until the driver stops. So
-// an older copy of one is noticed even if all nodes were down in between.
-func (d *Driver) remember() {
-	for Rest(d.ctx, rememberEvery) {
-		d.count()
-	}
-}
-
-// count records on disk how many writes the peers' disks hold.
-func (d *Driver) count() {
-	said := map[protocols.NodeID]met{}
-	for id, p := range d.peers {
-		said[id] = p.last()
-	}
-	err := d.past.updatePeers(func(f *Founding) (news bool) {
-		for id, heard := range said {
-			news = f.count(id, heard) || news
-		}
-		return news
-	})
-	if err != nil {
-		d.log.Error("the disk does not take what the peers say of theirs", "error", err)
-	}
-}
-
-// forced returns how many writes the disk holds durably, or notCounted.
-func (d *Driver) forced() uint64 {
-	if d.config.Label == nil {
-		return notCounted
-	}
-	return d.config.Label.Forced()
-}
-
-// end lets go of everything.
+// shutDown closes the listener, all connections and the disk, and waits for the driver's
+// goroutines.
 func (d *Driver) end() {
 	d.cancel()
 	d.mailbox.close()
 	if d.config.Listener != nil {
 		d.config.Listener.Close()
 	}
-	for _, p := range d.peers {
+	for _, p := range d.currentPeers() {
 		p.shut()
 	}
 	d.all.Wait()
-	d.count()
-	d.past.background.Wait()
 	if err := d.config.Disk.Close(); err != nil && d.err == nil {
 		d.err = fmt.Errorf("the disk could not be closed: %w", err)
 	}
 	close(d.done)
 }
 
-// loop handles events until it is told to stop or has to.
+// loop handles timers, the mailbox and client links until the driver is closed or fails.
 func (d *Driver) loop() {
 	alarm := time.NewTimer(time.Hour)
 	defer alarm.Stop()
 	for d.err == nil && d.ctx.Err() == nil {
 		d.fire()
-		// Goroutines that are about to post more go first: output in a few large pieces is cheaper
-		// for the node and its peers.
+		// Yielding lets other goroutines post more work first. A few large batches are cheaper, for
+		// this node and its peers, than many small ones.
 		runtime.Gosched()
 		handled := d.empty()
 		if served := d.serveClients(Bulk); !handled && !served && d.err == nil {
@@ -243,9 +264,9 @@ func (d *Driver) loop() {
 	}
 }
 
-// empty handles what is in the mailbox, and reports whether there was anything. After each time
-// slice, the writers, the timers and the clients' pings have their turn. The node's clock is read
-// once for a slice: a system call for each letter would cost more than most steps.
+// drainMailbox handles all entries of the mailbox, and reports whether there were any. After each
+// time slice it also serves the timers, the writers and the clients' urgent messages. It reads the
+// clock once per slice, because a system call for each entry would cost more than most steps.
 func (d *Driver) empty() bool {
 	letters := d.mailbox.take(d.batch)
 	d.batch = letters
@@ -273,22 +294,25 @@ func (d *Driver) empty() bool {
 	return true
 }
 
-// wallSlack is how far the wall clock may move against the node's before the node is told. The
-// two are not read at the same instant.
+// wallClockTolerance is how far the wall clock may move against the node's clock before the node is
+// told. It must exceed the time between the readings of the two clocks.
 const wallSlack = 5 * time.Millisecond
 
-// tellWall tells the node of the wall clock, if it wants to know and somebody has set that clock.
+// reportWallClock passes the offset of the wall clock to the node, if the node wants it and the
+// offset
+// has changed.
 func (d *Driver) tellWall() {
-	if ahead := time.Duration(d.at.UnixNano()) - d.now; d.config.Wall != nil && (ahead-d.ahead).Abs() > wallSlack {
+	if ahead := time.Duration(d.at.UnixNano()) - d.now; d.config.Wall != nil && d.node != nil && (ahead-d.ahead).Abs() > wallSlack {
 		d.ahead = ahead
 		d.step(protocols.Requested{Command: d.config.Wall(ahead)})
 	}
 }
 
-// readClock tells the steps to come what time it is.
+// readClock updates the time that the following steps get.
 func (d *Driver) readClock() { d.at, d.now = time.Now(), d.config.Clock() }
 
-// wait returns when there may be something to do.
+// waitForWork blocks until work is posted, the next timer is due, or the driver stops. alarm is a
+// reusable timer.
 func (d *Driver) wait(alarm *time.Timer) {
 	if _, first := d.timers.first(); first != never {
 		alarm.Reset(first - d.config.Clock())
@@ -302,7 +326,7 @@ func (d *Driver) wait(alarm *time.Timer) {
 	}
 }
 
-// fire lets all timers fire that are due.
+// fireTimers passes all timers that are due to the node.
 func (d *Driver) fire() {
 	if _, first := d.timers.first(); first == never {
 		return
@@ -317,27 +341,50 @@ func (d *Driver) fire() {
 	}
 }
 
-// fail has the node stop: its disk failed or is an older copy, it has a twin, or it runs too old a version.
+// fail makes the event loop stop with the given error. Any goroutine may call it.
 func (d *Driver) fail(why error) { d.mailbox.post(letter{do: func() { d.err = why }}) }
 
-// step has the node handle an event, and carries out its effects. The node's clock is read
-// after the event arrived: whatever a lease allows then, it also allowed when the client
-// asked. Observers are called first: whatever they record is written before anybody can
-// learn of the step.
-func (d *Driver) step(event protocols.Event) {
-	now := d.now
-	d.effects = d.effects[:0]
-	d.config.Node.Step(now, event, &d.effects)
+// observedNode passes events to the protocol's node, and reports each step to Config.Observers. It
+// sits inside the bootstrap node, so observers and traces see only the protocol's own steps.
+type observedNode struct{ driver *Driver }
+
+// Step implements protocols.Node. The observers are called before any effect is carried out, so a
+// trace records a step before anybody else can learn of it.
+func (o observedNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	d := o.driver
+	if e, ok := event.(protocols.Disconnected); d.stopping || ok && d.config.Links == protocols.Datagram && e.Peer <= protocols.MaxNodeID {
+		return
+	}
+	if d.node == nil {
+		if d.err = d.createNode(); d.err != nil {
+			d.node, d.stopping = nil, true
+			return
+		}
+	}
+	d.nodeEffects = d.nodeEffects[:0]
+	d.node.Step(now, event, &d.nodeEffects)
 	d.steps.Add(1)
 	for _, observe := range d.config.Observe {
-		observe(Step{Now: now, At: d.at, Event: event, Effects: d.effects, Node: d.config.Node})
+		observe(Step{Now: now, At: d.at, Event: event, Effects: d.nodeEffects, Node: d.node})
 	}
+	*out = append(*out, d.nodeEffects...)
+	clear(d.nodeEffects)
+}
+
+// step passes an event to the node and carries out the resulting effects. The clock was read after
+// the
+// event arrived, so a lease that is valid in this step was also valid when the client sent its
+// request.
+func (d *Driver) step(event protocols.Event) {
+	isFirst := d.steps.Load() == 0
+	d.effects = d.effects[:0]
+	d.root.Step(d.now, event, &d.effects)
 	for _, effect := range d.effects {
 		switch e := effect.(type) {
 		case protocols.Send:
 			d.send(e)
 		case protocols.SetTimer:
-			d.timers.set(now, e)
+			d.timers.set(d.now, e)
 		case protocols.CancelTimer:
 			d.timers.cancel(e.Timer)
 		case protocols.Persist:
@@ -345,34 +392,53 @@ func (d *Driver) step(event protocols.Event) {
 		case protocols.Reply:
 			d.reply(e)
 		case protocols.Note:
-			if e.Kind == protocols.Halted {
-				d.err = &HaltedError{Why: e.Text}
-			}
+			d.onNote(e)
 		}
 	}
-	clear(d.effects) // lets go of what they hold
+	clear(d.effects) // This lets the garbage collector free what the effects refer to.
+	if isFirst && d.steps.Load() > 0 {
+		d.tellWall()
+		close(d.started)
+	}
 }
 
+// onNote stops the driver if the node has halted, and logs the notes of the bootstrap node.
+func (d *Driver) onNote(note protocols.Note) {
+	switch {
+	case note.Kind == protocols.Halted && d.bootstrap != nil && d.bootstrap.Phase == bootstrap.Halted:
+		d.err = ErrOlderCopy
+	case note.Kind == protocols.Halted:
+		d.err = &HaltedError{Why: note.Text}
+	case d.bootstrap != nil:
+		d.logBootstrapNote(note)
+	}
+}
+
+// send queues a message for a peer or a client. A message to a client that has disconnected is
+// dropped.
+// It panics if the receiver is neither, which is a bug in the node.
 func (d *Driver) send(e protocols.Send) {
 	var to Client
-	if p := d.peers[e.To]; p != nil {
+	if e.To > protocols.MaxNodeID {
+		if to = d.clients.get(e.To); to == nil {
+			return
+		}
+	} else if p := d.currentPeers()[e.To]; p != nil {
 		to = p
-	} else if client, gone := d.clients.get(e.To); client != nil {
-		to = client
-	} else if gone {
-		return
 	} else {
-		panic(fmt.Sprintf("tcp: node %d sends to %d, which is itself or nobody", d.config.Self, e.To))
+		panic(fmt.Sprintf("tcp: node %d sends to node %d, which is not one of its peers", d.config.Self, e.To))
 	}
 	if to.Send(e.Message) {
 		d.dirty = append(d.dirty, to)
 	}
 }
 
-// novelMost bounds how many types are logged: a hostile peer can make up any number.
+// maxLoggedUnknownTypes limits how many unknown message types are logged, because a hostile peer
+// can invent any number of them.
 const novelMost = 100
 
-// dropped logs messages that only a newer version knows, once for each type.
+// logUnknownMessage logs that a message was dropped because only a newer version knows its type. It
+// logs each type once.
 func (d *Driver) dropped(from protocols.NodeID, tag uint64) {
 	d.novelMu.Lock()
 	defer d.novelMu.Unlock()
@@ -382,7 +448,8 @@ func (d *Driver) dropped(from protocols.NodeID, tag uint64) {
 	}
 }
 
-// wakeWriters notifies the writers of messages sent since the last call.
+// wakeWriters wakes the writers of all peers and clients that were sent messages since the last
+// call.
 func (d *Driver) wakeWriters() {
 	for _, p := range d.dirty {
 		p.Ring()

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"log/slog"
 	"reflect"
-	"slices"
 	"testing"
 
 	"quorumlab/network"
@@ -12,15 +11,14 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// FuzzHandshake: whatever a stranger says, it is understood as what it encodes to,
-// or refused; at most so much of it is read.
+// FuzzHandshake checks that any bytes are either rejected or parsed into a frame that encodes to
+// the same bytes, and that no more than one handshake frame is read.
 func FuzzHandshake(f *testing.F) {
-	f.Add(network.AppendFrame(nil, hello{1, 1, 1, 2, "test", "zab", 7, 8, 9, memory{{10, 11, 12}}, false, false}.encode()))
-	f.Add(network.AppendFrame(nil, welcome{1, 7, 8, memory{{9, 10, 11}}}.encode()))
+	f.Add(network.AppendFrame(nil, hello{1, 1, 1, 2, "test", "zab", 7, false}.encode()))
+	f.Add(network.AppendFrame(nil, welcome{1, 7}.encode()))
 	f.Add(network.AppendFrame(nil, (&refusal{refuseCluster, "another one"}).encode()))
-	f.Add(network.AppendFrame(nil, append(hello{1, 9, 7, 8, "", "", 0, 0, 0, memory{}, true, true}.encode(), "more"...)))
-	f.Add(network.AppendFrame(nil, Founding{Disk: 7, Founders: map[protocols.NodeID]uint64{1: 7, 3: 9}, Begun: true, known: memory{{5, 6, 7}}}.encode()))
-	f.Add(network.AppendFrame(nil, encode(kindFounding, (&Founding{Disk: 7}).fields()[:3])))
+	f.Add(network.AppendFrame(nil, append(hello{1, 9, 7, 8, "", "", 0, true}.encode(), "more"...)))
+	f.Add(network.AppendFrame(nil, probeReply{true, []protocols.NodeID{1, 3}}.encode()))
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, said []byte) {
 		reader := bytes.NewReader(said)
@@ -43,11 +41,10 @@ func FuzzHandshake(f *testing.F) {
 			encoded = p.encode()
 		case *refusal:
 			encoded = p.encode()
-		case Founding:
+		case probeReply:
 			encoded = p.encode()
 		}
-		// An earlier version leaves out the last fields, which then are zero.
-		if payload := said[network.FrameHeader:read]; !bytes.HasPrefix(slices.Concat(payload, make([]byte, len(encoded))), encoded) {
+		if payload := said[network.FrameHeader:read]; !bytes.HasPrefix(payload, encoded) {
 			t.Fatalf("%+v encodes to %q, it was %q", parsed, encoded, payload)
 		}
 	})

@@ -9,126 +9,149 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"math/rand/v2"
 	"net"
-	"slices"
 	"time"
 
 	"quorumlab/network"
 	"quorumlab/protocols"
 )
 
-// The dialer says who it is and whom it wants (hello); the other end says welcome, or why
-// not (refusal); and the dialer, if it still wants the connection, confirms it with an
-// empty frame. Until that arrives the connection does not count: a dial abandoned long ago
-// and delayed by the network breaks no connection, and is reported to nobody.
+// The dialer of a connection sends a hello, which says who it is and whom it wants to reach. The
+// acceptor answers with a welcome or a refusal. If the dialer still wants the connection, it
+// confirms
+// it with an empty frame. The connection counts only from that confirmation on, so a delayed dial
+// that was abandoned long ago breaks no current connection.
 //
-// The first two begin with the magic number and a kind, so that whoever dials a
-// wrong port, or is dialed by something else, finds out at once. Numbers have the
-// most significant byte first, texts have their length before them in one byte.
+// Every handshake frame begins with a magic number and its kind, so a connection with some other
+// program fails at once. Numbers are big-endian, with their sizes in bits shown below. A text is
+// preceded by its length in one byte.
 //
-//	hello    "QLAB" 1  version, lowest and highest (16 bits each)  from, to (16)
-//	                   cluster  format  life (64)  founding (64)  disk (64)  known (768)  probe (8)
-//	welcome  "QLAB" 2  version (16)  life (64)  disk (64)  known (768)
-//	refusal  "QLAB" 3  code (8)  text
-//	census   "QLAB" 4  as hello
-//	founding "QLAB" 5  disk (64)  begun (8)  founders (8): each a node (16), a disk (64)
-//	                   life (64)  known (768)  nodes that it is told of (16), and each (16)
-//	                   nodes that it ever was told of (16), and each (16)  twin (8)
+//	hello        "QLAB" 1  lowest version (16)  highest version (16)  from (16)  to (16)
+//	                       cluster  format  process ID (64)
+//	welcome      "QLAB" 2  version (16)  process ID (64)
+//	refusal      "QLAB" 3  code (8)  text
+//	probe        "QLAB" 4  the fields of a hello
+//	probe reply  "QLAB" 5  duplicate ID (8)  number of nodes (16)  each node (16)
 //
-// The version has to be raised when messages change in a way that older nodes would
-// misunderstand: see Versions in the documentation of package state.
-//
-// A life is a number that is drawn when a process starts. It distinguishes a restarted node from a
-// second one that was given the same id by mistake. The founding of a hello is a number shared by
-// nodes whose cluster began together. A node that does not know how its cluster began asks for a
-// census instead of a connection (founding.go). Known are the other node's last lives that the
-// sender has heard of, one for each disk, with the writes that it held.
+// A later version may append fields to a frame, but must not change the existing ones.
 const (
-	magic              = "QLAB"
-	handshakeMost      = 4096 // bytes of a frame
-	kindHello     byte = 1
-	kindWelcome   byte = 2
-	kindRefusal   byte = 3
-	kindCensus    byte = 4
-	kindFounding  byte = 5
+	magic = "QLAB"
+	// maxHandshakeBytes is the largest handshake frame that is accepted.
+	handshakeMost       = 4096
+	kindHello      byte = 1
+	kindWelcome    byte = 2
+	kindRefusal    byte = 3
+	kindProbe      byte = 4
+	kindProbeReply byte = 5
 )
 
-// ProtocolVersion is the version of what nodes send one another.
-const ProtocolVersion = 5
+// ProtocolVersion is the version of the bytes that nodes send each other. It must be raised when
+// messages change in a way that older nodes would misunderstand; see Versions in package codec.
+const ProtocolVersion = 6
 
+// hello is the first frame that the dialer of a connection sends.
 type hello struct {
+	// VersionLow and VersionHigh are the range of protocol versions that the dialer supports.
 	VersionLow, VersionHigh uint16
-	From, To                protocols.NodeID
-	Cluster, Format         string
-	Life                    uint64
-	Founding                uint64 // 0: not known
-	Disk                    uint64 // of the sender
-	Known                   memory
-	Asks                    bool // it is a census
-	Probe                   bool // the census only looks for a twin, and is not to be remembered
+	// From is the dialer's ID, and To is the ID of the node that it wants to reach.
+	From, To protocols.NodeID
+	// Cluster and Format are those of the dialer's Config.
+	Cluster, Format string
+	// ProcessID is a random number that distinguishes the dialer from any other process that uses its
+	// node ID. It is 0 in a probe.
+	ProcessID uint64
+	// IsProbe is true if the dialer wants a probeReply instead of a connection.
+	IsProbe bool
 }
 
+// welcome is the answer of a node that accepts a connection.
 type welcome struct {
-	Version    uint16
-	Life, Disk uint64
-	Known      memory
+	// Version is the protocol version that the connection will use.
+	Version uint16
+	// ProcessID identifies the acceptor's process, as hello.ProcessID does the dialer's.
+	ProcessID uint64
 }
 
-// refusal is the answer of a node that does not take a connection.
+// probeReply is the answer to a probe.
+type probeReply struct {
+	// DuplicateID is true if a live process other than the dialer is connected under the dialer's ID.
+	DuplicateID bool
+	// Nodes lists the nodes in the configuration of the answering node, including itself.
+	Nodes []protocols.NodeID
+}
+
+// refusal is the answer of a node that does not accept a connection.
 type refusal struct {
+	// Code is one of the refuse constants. A node that does not know the code only logs Text.
 	Code byte
+	// Text explains the refusal to an operator.
 	Text string
 }
 
-// The codes of a refusal. A node that does not know a code reads the text.
+// The codes of a refusal. The values are part of the format on the wire.
 const (
-	refuseOther   byte = iota
-	refuseVersion      // no version in common
-	refuseCluster      // another cluster, or another format
-	refuseNode         // the node is not one of the cluster, or not the one meant
-	refuseDialing      // the node is dialing itself, and that stands
-	refuseTwin         // another process is connected under the dialer's id
+	// refuseVersion means that the two nodes have no protocol version in common.
+	refuseVersion byte = 1
+	// refuseCluster means that the nodes differ in Config.Cluster or Config.Format.
+	refuseCluster byte = 2
+	// refuseNode means that the dialer is not a known peer, or has reached another node than it wanted.
+	refuseNode byte = 3
+	// refuseDialing means that both nodes are dialing, and the acceptor's own connection wins.
+	refuseDialing byte = 4
+	// refuseDuplicateID means that another process is connected under the dialer's ID.
+	refuseTwin byte = 5
 )
 
-func (r *refusal) Error() string { return "the peer refuses: " + r.Text }
+// Error implements error.
+func (r *refusal) Error() string { return "the peer refuses the connection: " + r.Text }
 
-var (
-	errNoHandshake = errors.New("this is not the handshake of a node")
-	errNotNamed    = errors.New("the configuration does not name it among the peers")
-)
+// errNoHandshake means that the other end of a connection does not speak this package's handshake.
+var errNoHandshake = errors.New("the other end is not a quorumlab node")
 
-// The fields of each kind of frame, in their order on the wire.
+// errNoAddress is the result of dialing a former node of the cluster that is no longer configured.
+var errNotNamed = errors.New("the configuration does not list it among the peers")
 
+// fields returns pointers to the fields of a hello in their order on the wire.
 func (h *hello) fields() []any {
-	return []any{&h.VersionLow, &h.VersionHigh, &h.From, &h.To, &h.Cluster, &h.Format, &h.Life, &h.Founding, &h.Disk, &h.Known, &h.Probe}
-}
-func (w *welcome) fields() []any { return []any{&w.Version, &w.Life, &w.Disk, &w.Known} }
-func (r *refusal) fields() []any { return []any{&r.Code, &r.Text} }
-func (f *Founding) fields() []any {
-	return []any{&f.Disk, &f.Begun, &f.Founders, &f.life, &f.known, &f.told, &f.Nodes, &f.twin}
+	return []any{&h.VersionLow, &h.VersionHigh, &h.From, &h.To, &h.Cluster, &h.Format, &h.ProcessID}
 }
 
+// fields returns pointers to the fields of a welcome in their order on the wire.
+func (w *welcome) fields() []any { return []any{&w.Version, &w.ProcessID} }
+
+// fields returns pointers to the fields of a refusal in their order on the wire.
+func (r *refusal) fields() []any { return []any{&r.Code, &r.Text} }
+
+// fields returns pointers to the fields of a probe reply in their order on the wire.
+func (r *probeReply) fields() []any { return []any{&r.DuplicateID, &r.Nodes} }
+
+// encode returns the payload of the frame that carries the hello or probe.
 func (h hello) encode() []byte {
-	if h.Asks {
-		return encode(kindCensus, h.fields())
+	if h.IsProbe {
+		return encode(kindProbe, h.fields())
 	}
 	return encode(kindHello, h.fields())
 }
-func (w welcome) encode() []byte  { return encode(kindWelcome, w.fields()) }
-func (r *refusal) encode() []byte { return encode(kindRefusal, r.fields()) }
-func (f Founding) encode() []byte { return encode(kindFounding, f.fields()) }
 
-// textMost is how many bytes of a text are sent.
+// encode returns the payload of the frame that carries the welcome.
+func (w welcome) encode() []byte { return encode(kindWelcome, w.fields()) }
+
+// encode returns the payload of the frame that carries the refusal.
+func (r *refusal) encode() []byte { return encode(kindRefusal, r.fields()) }
+
+// encode returns the payload of the frame that carries the probe reply.
+func (r probeReply) encode() []byte { return encode(kindProbeReply, r.fields()) }
+
+// maxTextBytes is the length at which a text in a handshake is cut off.
 const textMost = 255
 
-// encode returns the payload of a frame.
+// encodeHandshake returns the payload of a handshake frame with the given kind and fields.
 func encode(kind byte, fields []any) []byte {
 	b := append([]byte(magic), kind)
 	put := func(values ...any) {
 		for _, value := range values {
-			b, _ = binary.Append(b, binary.BigEndian, value) // all have a fixed size
+			b, _ = binary.Append(b, binary.BigEndian, value) // It cannot fail for values of a fixed size.
 		}
 	}
 	for _, field := range fields {
@@ -138,11 +161,6 @@ func encode(kind byte, fields []any) []byte {
 			put(uint8(length), []byte(*f)[:length])
 		case *[]protocols.NodeID:
 			put(uint16(len(*f)), *f)
-		case *map[protocols.NodeID]uint64:
-			put(uint8(len(*f)))
-			for _, id := range slices.Sorted(maps.Keys(*f)) {
-				put(id, (*f)[id])
-			}
 		default:
 			put(f)
 		}
@@ -150,80 +168,68 @@ func encode(kind byte, fields []any) []byte {
 	return b
 }
 
-// decode fills in fields, and reports whether there were bytes for all. An earlier version may
-// have sent only the required ones; what a later version appends is left alone. So a version may add
-// fields at the end, but must not change the size of one.
-func decode(b []byte, fields []any, required int) (whole bool) {
-	r, whole := bytes.NewReader(b), true
-	get := func(into any) { whole = whole && binary.Read(r, binary.BigEndian, into) == nil }
-	for i, field := range fields {
-		if i >= required && r.Len() < max(1, binary.Size(field)) {
-			break
-		}
-		var few uint8
-		var many uint16
+// decodeFields fills in the fields from b, and reports whether b held a valid value for each. It
+// ignores further bytes, which a later version may have appended.
+func decode(b []byte, fields []any) bool {
+	r, ok := bytes.NewReader(b), true
+	get := func(into any) { ok = ok && binary.Read(r, binary.BigEndian, into) == nil }
+	for _, field := range fields {
 		switch f := field.(type) {
+		case *bool:
+			var value uint8
+			get(&value)
+			*f, ok = value == 1, ok && value <= 1
 		case *string:
-			get(&few)
-			text := make([]byte, few)
+			var length uint8
+			get(&length)
+			text := make([]byte, length)
 			get(text)
 			*f = string(text)
 		case *[]protocols.NodeID:
-			get(&many)
-			*f = make([]protocols.NodeID, many)
+			var count uint16
+			get(&count)
+			*f = make([]protocols.NodeID, count)
 			get(*f)
-		case *map[protocols.NodeID]uint64:
-			if get(&few); few > 0 {
-				*f = map[protocols.NodeID]uint64{}
-			}
-			for range few {
-				var founder struct {
-					ID   protocols.NodeID
-					Disk uint64
-				}
-				get(&founder)
-				(*f)[founder.ID] = founder.Disk
-			}
 		default:
 			get(f)
 		}
 	}
-	return whole
+	return ok
 }
 
-// parse returns the hello, welcome, *refusal or Founding that a frame holds.
+// parseHandshake returns the hello, welcome, *refusal or probeReply that a frame holds.
 func parse(frame []byte) (parsed any, err error) {
-	rest, ours := bytes.CutPrefix(frame, []byte(magic))
-	if !ours || len(rest) == 0 {
+	rest, hasMagic := bytes.CutPrefix(frame, []byte(magic))
+	if !hasMagic || len(rest) == 0 {
 		return nil, errNoHandshake
 	}
-	whole := false
+	ok := false
 	switch kind, rest := rest[0], rest[1:]; kind {
-	case kindHello, kindCensus:
-		h := hello{Asks: kind == kindCensus}
-		whole = decode(rest, h.fields(), 8)
+	case kindHello, kindProbe:
+		h := hello{IsProbe: kind == kindProbe}
+		ok = decode(rest, h.fields())
 		parsed = h
 	case kindWelcome:
 		var w welcome
-		whole = decode(rest, w.fields(), 2)
+		ok = decode(rest, w.fields())
 		parsed = w
 	case kindRefusal:
 		r := new(refusal)
-		parsed, whole = r, decode(rest, r.fields(), 2)
-	case kindFounding:
-		var f Founding
-		whole = decode(rest, f.fields(), 3)
-		parsed = f
+		parsed, ok = r, decode(rest, r.fields())
+	case kindProbeReply:
+		var r probeReply
+		ok = decode(rest, r.fields())
+		parsed = r
 	default:
-		return nil, fmt.Errorf("%w: its kind is %d", errNoHandshake, kind)
+		return nil, fmt.Errorf("%w: its handshake has the unknown kind %d", errNoHandshake, kind)
 	}
-	if !whole {
-		return nil, fmt.Errorf("%w: it is too short", errNoHandshake)
+	if !ok {
+		return nil, fmt.Errorf("%w: its handshake is malformed", errNoHandshake)
 	}
 	return parsed, nil
 }
 
-// readHandshake reads one frame of a handshake, and nothing after it.
+// readHandshake reads and parses one handshake frame. It reads no byte beyond that frame.
 func readHandshake(r io.Reader) (any, error) {
 	frame, err := network.ReadFrame(r, nil, handshakeMost)
 	switch {
@@ -235,15 +241,16 @@ func readHandshake(r io.Reader) (any, error) {
 	return parse(frame)
 }
 
+// writeHandshake writes payload as one frame.
 func writeHandshake(w io.Writer, payload []byte) error {
 	_, err := w.Write(network.AppendFrame(nil, payload))
 	return err
 }
 
-// jitter returns a duration between d/2 and d.
+// jitter returns a random duration between d/2 and d.
 func jitter(d time.Duration) time.Duration { return d/2 + rand.N(d/2+1) }
 
-// Rest waits, and reports false if the context ends first.
+// Sleep waits for d or until ctx ends, and reports whether ctx is still active.
 func Rest(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -252,31 +259,30 @@ func Rest(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// connect dials the peer and does the handshake. It also returns who the peer is.
-func (p *peer) connect(ctx context.Context) (net.Conn, met, error) {
+// connect dials the peer and performs the handshake, except for the confirmation. It also returns
+// the peer's process ID.
+func (p *peer) connect(ctx context.Context) (net.Conn, uint64, error) {
 	d := p.driver
 	ctx, cancel := context.WithTimeout(ctx, d.config.Limits.Handshake)
 	defer cancel()
-	founding := p.told()
-	conn, answer, err := d.config.call(ctx, p.id, p.address, hello{Life: d.life, Founding: founding.cluster(), Disk: founding.Disk, Known: founding.known})
+	conn, answer, err := d.config.call(ctx, p.id, p.address, hello{ProcessID: d.processID})
 	if err != nil {
-		return nil, met{}, err
+		return nil, 0, err
 	}
-	if w, ok := answer.(welcome); !ok {
+	switch w, ok := answer.(welcome); {
+	case !ok:
 		err = errNoHandshake
-	} else if w.Version != ProtocolVersion {
-		err = fmt.Errorf("the peer chose version %d, which was not on offer", w.Version)
-	} else if err = d.recall(p.id, w.Known); err == nil {
-		now := met{Life: w.Life, Disk: w.Disk}
-		d.meets(p.id, now)
-		return conn, now, nil
+	case w.Version != ProtocolVersion:
+		err = fmt.Errorf("the peer chose version %d, which this node did not offer", w.Version)
+	default:
+		return conn, w.ProcessID, nil
 	}
 	conn.Close()
-	return nil, met{}, err
+	return nil, 0, err
 }
 
-// call dials a peer, says hello and returns the connection to use from then on, and what
-// the peer answered; a refusal is an error.
+// dialAndGreet dials a peer and sends it h. It returns the connection, wrapped in TLS if that is
+// configured, and the peer's answer. A refusal is returned as the error.
 func (c *Config) call(ctx context.Context, id protocols.NodeID, address string, h hello) (net.Conn, any, error) {
 	if address == "" {
 		return nil, nil, errNotNamed
@@ -285,21 +291,21 @@ func (c *Config) call(ctx context.Context, id protocols.NodeID, address string, 
 	if err != nil {
 		return nil, nil, err
 	}
-	// The context's end makes whatever is under way on the connection fail.
+	// Closing the connection when ctx ends interrupts a read or write in flight.
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	agreed, answer, err := c.greet(conn, id, h)
 	if !stop() {
-		return nil, nil, fmt.Errorf("no handshake in time: %w", cmp.Or(err, ctx.Err()))
+		return nil, nil, fmt.Errorf("the handshake timed out: %w", cmp.Or(err, ctx.Err()))
 	} else if err != nil {
 		conn.Close()
 	}
 	return agreed, answer, err
 }
 
-// greet is the dialer's part of the handshake.
+// exchangeHello fills in h, sends it to the node id over conn, and reads the answer.
 func (c *Config) greet(conn net.Conn, id protocols.NodeID, h hello) (net.Conn, any, error) {
 	if c.TLS != nil {
-		conn = tls.Client(conn, c.TLS.client(id, c.Cluster)) // its handshake comes with the first write
+		conn = tls.Client(conn, c.TLS.client(id, c.Cluster)) // The TLS handshake happens with the first write.
 	}
 	h.VersionLow, h.VersionHigh, h.From, h.To = ProtocolVersion, ProtocolVersion, c.Self, id
 	h.Cluster, h.Format = c.Cluster, c.Format

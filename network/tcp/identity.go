@@ -12,28 +12,30 @@ import (
 	"quorumlab/protocols"
 )
 
-// Identity is who a node is to its peers: a certificate with its key, and the
-// authority that vouches for all of them. Each end shows its certificate, which has
-// to be of that authority and bear the node's PeerName.
+// TLSIdentity holds the certificate and key with which a node proves its ID to its peers, and the
+// certificate authority against which it checks theirs. A node's certificate must contain its
+// PeerName.
 //
-// The files are read again at each handshake: a certificate is renewed by replacing its
-// files, and existing connections continue. Unusable files are logged and otherwise
-// ignored.
+// The files are read again for every handshake, so a certificate is renewed by replacing them, and
+// existing connections continue. If the new files are unusable, that is logged and the previous
+// content stays in use.
 type Identity struct {
 	certificateFile, keyFile, authorityFile string
 	log                                     *slog.Logger
 
+	// mu guards the remaining fields, which hold the last usable content of the files.
 	mu          sync.Mutex
 	certificate *tls.Certificate
 	authority   *x509.CertPool
 }
 
-// NewIdentity reads the files, which are in PEM.
+// NewTLSIdentity reads a certificate, its key and the certificate authority from PEM files.
 func NewIdentity(certificateFile, keyFile, authorityFile string, log *slog.Logger) (*Identity, error) {
 	i := &Identity{certificateFile: certificateFile, keyFile: keyFile, authorityFile: authorityFile, log: log}
 	return i, i.load()
 }
 
+// load reads the three files. If any of them is unusable, it returns an error and changes nothing.
 func (i *Identity) load() error {
 	public, noPublic := ReadSettings(i.certificateFile)
 	private, noPrivate := ReadSettings(i.keyFile)
@@ -47,13 +49,14 @@ func (i *Identity) load() error {
 	}
 	authority := x509.NewCertPool()
 	if !authority.AppendCertsFromPEM(text) {
-		return fmt.Errorf("%s: holds no certificate in PEM", i.authorityFile)
+		return fmt.Errorf("%s contains no certificate in PEM format", i.authorityFile)
 	}
 	i.certificate, i.authority = &certificate, authority
 	return nil
 }
 
-// current returns what the files hold, or held when they could last be used.
+// reload reads the files again, and returns the certificate and authority from their last usable
+// content.
 func (i *Identity) current() (*tls.Certificate, *x509.CertPool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -66,7 +69,7 @@ func (i *Identity) current() (*tls.Certificate, *x509.CertPool) {
 	return i.certificate, i.authority
 }
 
-// client returns the configuration for a connection to a peer.
+// clientConfig returns the TLS configuration for dialing the given node of a cluster.
 func (i *Identity) client(id protocols.NodeID, cluster string) *tls.Config {
 	certificate, authority := i.current()
 	return &tls.Config{
@@ -75,8 +78,9 @@ func (i *Identity) client(id protocols.NodeID, cluster string) *tls.Config {
 	}
 }
 
-// Server returns the configuration for incoming clients and peers. A peer's name is checked
-// once it has identified itself.
+// ServerConfig returns the TLS configuration for incoming connections. It requires a certificate
+// from the authority. The name in a peer's certificate is checked later, against the ID in its
+// hello.
 func (i *Identity) Server() *tls.Config {
 	certificate, authority := i.current()
 	return &tls.Config{

@@ -8,36 +8,39 @@ import (
 	"time"
 )
 
-// crowd is a bounded set of connections, in the order in which they would be evicted.
+// connectionList is a bounded set of connections, ordered from the first to be evicted to the last.
 type crowd struct {
-	mu    sync.Mutex
-	conns list.List // of net.Conn
+	mu sync.Mutex
+	// conns holds values of type net.Conn.
+	conns list.List
 }
 
-// add gives a connection the last place. It closes the first ones, so that at most so many stay.
+// add appends a connection to the list. It first closes and removes connections from the front
+// until there is room within the given limit.
 func (c *crowd) add(conn net.Conn, most int) *list.Element {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for c.conns.Len() >= most {
-		c.conns.Remove(c.conns.Front()).(net.Conn).Close() // whoever serves it finds out
+		c.conns.Remove(c.conns.Front()).(net.Conn).Close() // The goroutine that serves the connection gets an error.
 	}
 	return c.conns.PushBack(conn)
 }
 
-// remove frees a place, unless its connection was evicted.
+// remove takes a connection out of the list. It does nothing if the connection was already evicted.
 func (c *crowd) remove(place *list.Element) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.conns.Remove(place)
 }
 
-// LimitListener returns a listener that limits how many connections are open at once. A
-// further one replaces the connection that has been silent longest, so neither a flood nor
-// idle connections lock out a client that asks right away.
+// LimitListener returns a listener that keeps at most maxConnections connections open. A further
+// connection closes the one that has been silent longest, so neither a flood nor idle connections
+// lock out a client that sends its request right away.
 func LimitListener(listener net.Listener, most int) net.Listener {
 	return &limited{Listener: listener, most: most}
 }
 
+// limitedListener is the listener that LimitListener returns.
 type limited struct {
 	net.Listener
 	most int
@@ -58,13 +61,15 @@ func (l *limited) Accept() (net.Conn, error) {
 	}
 }
 
+// limitedConn is a connection of a limitedListener. It keeps its place in the listener's eviction
+// order up to date.
 type limitedConn struct {
 	net.Conn
 	open  *crowd
 	place *list.Element
 }
 
-// Read implements net.Conn.
+// Read implements net.Conn. Receiving data makes the connection the last to be evicted.
 func (c *limitedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if n > 0 {

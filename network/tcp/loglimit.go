@@ -10,9 +10,9 @@ import (
 // logWindow is the period in which a LimitedLog counts its lines.
 const logWindow = 5 * time.Second
 
-// LimitedLog writes one kind of log line at a bounded rate, for events that come in floods. Of the
-// events in 5 s, it logs the first few, and then one line that counts the others. Any goroutine may
-// use it.
+// LimitedLog writes one kind of log line at a bounded rate, for events that come in floods. In each
+// window of 5 s it logs the first few events, and then one line with the number of the others. Any
+// goroutine may use it.
 type LimitedLog struct {
 	log     *slog.Logger
 	level   slog.Level
@@ -25,7 +25,8 @@ type LimitedLog struct {
 	count int
 }
 
-// NewLimitedLog returns a log of lines with one message, of which it writes at most burst in 5 s.
+// NewLimitedLog returns a LimitedLog that writes lines with the given level and message, at most
+// burst of them in 5 s.
 func NewLimitedLog(log *slog.Logger, level slog.Level, message string, burst int) *LimitedLog {
 	return &LimitedLog{log: log, level: level, message: message, burst: burst}
 }

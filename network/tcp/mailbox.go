@@ -6,28 +6,32 @@ import (
 	"quorumlab/protocols"
 )
 
-// letter is what the loop takes out of the mailbox: an event for the node, or something else
-// to do.
+// mailboxEntry is one piece of work for the event loop: an event for the node, or a function to
+// call.
 type letter struct {
 	event protocols.Event
-	do    func() // nil: handle the event
+	// do, if not nil, is called instead of passing event to the node.
+	do func()
 }
 
-// mailbox is where all goroutines of a driver leave work for the loop. It is bounded: a
-// goroutine that brings a peer's messages waits until there is room, which stalls the
-// peer's stream. Clients' requests are bounded by their number. The driver's own events (timers, disk
-// marks, breaks) are few, and never wait.
+// mailbox is the queue through which all goroutines of a driver pass work to the event loop. A
+// goroutine that delivers a peer's messages waits until there is room, which stalls that peer's
+// connection. Client requests are limited by their number instead. The driver's own events, such as
+// completed fsyncs and disconnections, are few and never wait.
 type mailbox struct {
-	mu      sync.Mutex
+	mu sync.Mutex
+	// hasRoom is signaled when the mailbox has been emptied or closed.
 	room    sync.Cond
 	letters []letter
-	// bytes is the wire size of the peers' messages, limit its maximum.
+	// bytes is the encoded size of the queued messages of peers, and maxBytes is its limit.
 	bytes, limit int
 	closed       bool
-	// wake has a token when the loop may have work.
+	// wake holds a token when the event loop may have work.
 	wake chan struct{}
 }
 
+// newMailbox returns a mailbox in which the messages of peers may take up the given number of
+// bytes.
 func newMailbox(limit int) *mailbox {
 	m := &mailbox{limit: limit, wake: make(chan struct{}, 1)}
 	m.room.L = &m.mu
@@ -54,7 +58,7 @@ func (m *mailbox) deliver(from protocols.NodeID, messages []protocols.Message, b
 	return true
 }
 
-// post leaves a letter without waiting. It reports false if the mailbox is closed.
+// post adds an entry without waiting for room. It reports false if the mailbox is closed.
 func (m *mailbox) post(l letter) bool {
 	m.mu.Lock()
 	if m.closed {
@@ -67,7 +71,8 @@ func (m *mailbox) post(l letter) bool {
 	return true
 }
 
-// ring leaves a token in a channel that has room for one, unless one is there.
+// notify puts a token into a channel with a buffer of one, unless the channel already holds a
+// token.
 func ring(wake chan<- struct{}) {
 	select {
 	case wake <- struct{}{}:
@@ -75,10 +80,10 @@ func ring(wake chan<- struct{}) {
 	}
 }
 
-// take returns all letters, and makes room for new ones, which go into the memory
-// of the letters given.
+// take empties the mailbox and returns its entries. The memory of the slice used holds the next
+// entries.
 func (m *mailbox) take(used []letter) []letter {
-	clear(used) // lets go of what was in them
+	clear(used) // This lets the garbage collector free the old events.
 	m.mu.Lock()
 	taken := m.letters
 	m.letters = used[:0]
@@ -88,14 +93,14 @@ func (m *mailbox) take(used []letter) []letter {
 	return taken
 }
 
-// depth returns how many letters wait.
+// size returns the number of entries in the mailbox.
 func (m *mailbox) depth() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.letters)
 }
 
-// close admits nothing more, and drops what is left.
+// close drops all entries and makes the mailbox reject new ones.
 func (m *mailbox) close() {
 	m.mu.Lock()
 	m.closed, m.letters = true, nil

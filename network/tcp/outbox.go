@@ -9,29 +9,30 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// A frame's payload is a sequence of messages, each preceded by its length, 32 bits, most
-// significant byte first. They may be followed by a length of 0 and, in 64 bits, how many
-// writes the sender's disk holds durably. A frame without messages is a sign of life.
-const (
-	lengthBytes = 4
-	forcedBytes = lengthBytes + 8
-)
+// lengthBytes is the size of the big-endian length that precedes each message in a frame. A frame
+// without messages is a keep-alive.
+const lengthBytes = 4
 
-// frameFull is the size in bytes at which a frame takes no more messages.
+// fullFrameBytes is the size at which a frame takes no more messages.
 const frameFull = 64 << 10
 
-// outbox holds the data queued for a peer, as frames whose header has yet to be filled in.
-// The loop does the encoding, so that the queued size is known.
+// outbox holds the messages that are queued for a peer, as frames whose headers are not filled in
+// yet.
+// Messages are encoded when they are added, so the size of the queue is always known.
 type outbox struct {
-	frame    int // the most bytes of a payload
-	most     int // the most bytes that may wait
-	frames   [][]byte
+	// maxFrameBytes is the largest payload of a frame.
+	frame int
+	// maxQueuedBytes is the limit for bytes.
+	most   int
+	frames [][]byte
+	// bytes and messages are the total size and the number of the queued messages.
 	bytes    int
 	messages int
-	spare    [][]byte
+	// spare holds empty frames whose memory can be used again.
+	spare [][]byte
 }
 
-// add queues a message. An error leaves everything as it was.
+// add encodes a message and queues it. If it returns an error, the outbox is unchanged.
 func (o *outbox) add(codec *codec.Codec, message protocols.Message) error {
 	began := len(o.frames) == 0 || len(o.frames[len(o.frames)-1]) >= frameFull
 	if began {
@@ -56,7 +57,7 @@ func (o *outbox) add(codec *codec.Codec, message protocols.Message) error {
 		return err
 	}
 	binary.BigEndian.PutUint32(frame[start:], uint32(length))
-	if len(frame)-network.FrameHeader > o.frame { // together with those before it
+	if len(frame)-network.FrameHeader > o.frame { // The message fits only into a frame of its own.
 		o.frames[at] = frame[:start]
 		o.frames = append(o.frames, append(o.fresh(), frame[start:]...))
 	} else {
@@ -67,7 +68,7 @@ func (o *outbox) add(codec *codec.Codec, message protocols.Message) error {
 	return nil
 }
 
-// fresh returns an empty frame.
+// newFrame returns an empty frame with room for the header.
 func (o *outbox) fresh() []byte {
 	if n := len(o.spare); n > 0 {
 		frame := o.spare[n-1]
@@ -77,14 +78,15 @@ func (o *outbox) fresh() []byte {
 	return make([]byte, network.FrameHeader, 4<<10)
 }
 
-// take hands over everything queued. The frames come back through recycle.
+// take empties the outbox and returns its frames. The memory of the slice used holds the next
+// frames.
 func (o *outbox) take(used [][]byte) [][]byte {
 	taken := o.frames
 	o.frames, o.bytes, o.messages = used[:0], 0, 0
 	return taken
 }
 
-// recycle takes frames back whose memory can be used again.
+// recycle keeps a few of the given frames, which have been written or dropped, for reuse.
 func (o *outbox) recycle(frames [][]byte) {
 	for _, frame := range frames {
 		if len(o.spare) < 4 && cap(frame) <= 2*frameFull {

@@ -13,69 +13,79 @@ import (
 	"quorumlab/protocols"
 )
 
-// A pair of nodes has at most one connection at a time, as with the virtual stream link
-// (package network). The first send dials it. If both dial at once, the higher node's
-// connection wins: the lower node gives up its own, and its queued messages go over the
-// other. A peer that dials although there is a connection has lost that one: the new one
-// replaces it, unless a different process dials while the first can still be heard. Two
-// nodes with one id could each be part of a quorum.
+// Two nodes have at most one connection at a time, like the simulated stream link of package
+// network. The first message to a peer dials it. If both nodes dial at once, the connection of the
+// node with the higher ID wins, and the other node sends its queued messages over that one. A peer
+// that dials although a connection exists has lost that connection, so the new one replaces it. The
+// exception is a dialer in another process while the first process is still alive: it is refused,
+// because two processes with one ID could each complete a quorum.
 
-// phase is the state of the connection with a peer.
+// connectionState is the state of the connection with a peer.
 type phase uint8
 
 const (
-	idle    phase = iota
-	resting       // a goroutine of this node will dial after a while
-	dialing       // it does
-	waiting       // the peer said that it is dialing itself
-	taking        // a goroutine answers the peer's handshake
+	// stateIdle means that there is no connection and no attempt to make one.
+	idle phase = iota
+	// stateBackoff means that this node will dial after a pause.
+	resting
+	// stateDialing means that this node is dialing the peer.
+	dialing
+	// stateAwaitingDial means that the peer has refused this node's dial because it is dialing too.
+	waiting
+	// stateAccepting means that this node is answering a handshake of the peer.
+	taking
+	// stateConnected means that messages can be exchanged.
 	connected
 )
 
-// Reasons for a break.
+// The reasons for which a connection ends or an attempt to connect fails.
 var (
 	errReplaced = errors.New("the peer opened a new connection")
-	errOverflow = errors.New("more waits for the peer than the queue may hold")
-	errStopping = errors.New("this node stops")
-	errNoDial   = errors.New("the peer wanted to dial itself, and did not")
+	errOverflow = errors.New("the queue of messages for the peer is full")
+	errStopping = errors.New("this node is stopping")
+	errNoDial   = errors.New("the peer announced that it would dial, but did not")
 )
 
-// peer is another node, as the driver deals with it.
+// peer manages a driver's connection with one other node, and the messages that are queued for it.
 type peer struct {
-	driver  *Driver
-	id      protocols.NodeID
+	driver *Driver
+	id     protocols.NodeID
+	// address is the peer's host:port, or "" for a former node that is no longer configured.
 	address string
-	// taken is held while answering a handshake of the peer, one at a time.
+	// acceptMu is held while a handshake of the peer is answered.
 	taken sync.Mutex
 
-	mu     sync.Mutex
-	phase  phase
-	stream *stream // if connected
+	// mu guards the remaining fields.
+	mu    sync.Mutex
+	phase phase
+	// stream is the established connection, or nil.
+	stream *stream
 	out    outbox
-	// markers are the break notices that the node has yet to be given. Until then all that
-	// it sends is lost (streams only). fresh: something arrived since the last of them was
-	// posted, so the next break is reported.
+	// pendingDisconnects counts the protocols.Disconnected events for this peer that wait in the
+	// mailbox.
+	// Until the node has got them, its messages to the peer are dropped, so the peer never sees a gap.
 	markers int
-	fresh   bool
-	// callOff ends this node's latest dial.
+	// receivedSinceDisconnect is true if messages have arrived since the last Disconnected was posted.
+	fresh bool
+	// cancelDial cancels this node's latest dial.
 	callOff context.CancelFunc
-	// heard is the life in which the peer was last connected, with how many writes it says
-	// its disk holds durably.
-	heard met
-	// tried is a connection that the peer dialed and has yet to confirm.
+	// unconfirmed is a connection that the peer has dialed but not confirmed yet, or nil.
 	tried net.Conn
-	// retry is how long to wait before the next dial, 0 if the last went well.
-	retry   time.Duration
-	refused string // what the peer said last, logged once
+	// backoff is the longest pause before the next dial. It is 0 if the last connection worked.
+	retry time.Duration
+	// lastLoggedError is the text of the last dial error that was logged, so that it is logged only
+	// once.
+	refused string
 	closed  bool
-
-	stats PeerStats
+	stats   PeerStats
 }
 
-// lossy reports whether the protocol's links are datagrams: losses are not reported.
-func (p *peer) lossy() bool { return p.driver.config.Links == protocols.Datagram }
+// newPeer returns an unconnected peer of the driver.
+func (d *Driver) newPeer(id protocols.NodeID, address string) *peer {
+	return &peer{driver: d, id: id, address: address, out: outbox{frame: d.config.Limits.Frame, most: d.config.Limits.Queue}}
+}
 
-// Send implements Client: it queues a message, and dials if there is no connection.
+// Send implements Client. It queues a message for the peer, and dials if there is no connection.
 func (p *peer) Send(message protocols.Message) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -84,7 +94,7 @@ func (p *peer) Send(message protocols.Message) bool {
 		return false
 	}
 	if err := p.out.add(p.driver.config.Codec, message); err != nil {
-		if err != errOverflow { // the codec does not know the type, or no frame can hold the message
+		if err != errOverflow { // The codec does not know the type, or the message exceeds a frame.
 			p.driver.log.Error("a message cannot be sent", "peer", p.id, "error", err)
 		}
 		p.overflow(err)
@@ -100,12 +110,13 @@ func (p *peer) Send(message protocols.Message) bool {
 	return false
 }
 
-// overflow handles a message that cannot be queued: a stream may not skip anything, so it
-// breaks; a datagram is lost.
+// onUnqueuedMessage handles a message that could not be queued for the given reason. A datagram is
+// simply lost. A stream must not skip a message, so its connection is broken. The caller holds
+// p.mu.
 func (p *peer) overflow(why error) {
 	p.stats.Lost++
 	switch {
-	case p.lossy():
+	case p.driver.config.Links == protocols.Datagram:
 	case p.phase == connected:
 		p.stream.fail(why)
 	case p.phase == taking:
@@ -116,7 +127,7 @@ func (p *peer) overflow(why error) {
 	}
 }
 
-// Ring implements Client: it wakes the writer.
+// Flush implements Client by waking the goroutine that writes to the peer.
 func (p *peer) Ring() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -125,7 +136,7 @@ func (p *peer) Ring() {
 	}
 }
 
-// reset calls off whatever is under way to connect.
+// abortConnecting cancels any dial in flight and makes the peer idle. The caller holds p.mu.
 func (p *peer) reset() {
 	if p.callOff != nil {
 		p.callOff()
@@ -133,12 +144,13 @@ func (p *peer) reset() {
 	p.phase = idle
 }
 
-// lose empties the queue, and posts a break notice to the mailbox, unless the node is about
-// to get such a notice and has received nothing since.
+// dropQueueAndDisconnect discards the queued messages and posts protocols.Disconnected for the
+// node. It posts nothing if such an event is already pending and no message has arrived since. The
+// caller holds p.mu.
 func (p *peer) lose() {
 	p.stats.Lost += uint64(p.out.messages)
 	p.out.recycle(p.out.take(nil))
-	if p.lossy() || p.closed || p.markers > 0 && !p.fresh {
+	if p.closed || p.markers > 0 && !p.fresh {
 		return
 	}
 	if p.driver.mailbox.post(letter{do: p.tellBreak}) {
@@ -147,7 +159,8 @@ func (p *peer) lose() {
 	}
 }
 
-// tellBreak notifies the node of a break. From then on it can send again.
+// deliverDisconnect passes protocols.Disconnected to the node, which may then send to the peer
+// again. It runs in the event loop.
 func (p *peer) tellBreak() {
 	p.mu.Lock()
 	p.markers--
@@ -155,37 +168,27 @@ func (p *peer) tellBreak() {
 	p.driver.step(protocols.Disconnected{Peer: p.id})
 }
 
-// arrived records that messages from the peer are in the mailbox, so it is reachable, and
-// how many writes its disk holds.
-func (p *peer) arrived(messages, bytes int, forced uint64) {
+// onFrameReceived records that a frame of the peer, with the given numbers of messages and bytes,
+// has
+// been put into the mailbox.
+func (p *peer) arrived(messages, bytes int) {
 	p.mu.Lock()
 	p.stats.Received += uint64(messages)
 	p.stats.BytesIn += uint64(bytes)
 	p.fresh = p.fresh || messages > 0
 	p.retry, p.refused = 0, ""
-	p.heard.Forced = max(p.heard.Forced, forced)
 	p.mu.Unlock()
 }
 
-// told returns what the peer is told of this node's disk, and of its own.
-func (p *peer) told() Founding {
-	f := p.driver.past.now()
-	f.count(p.id, p.last())
-	return f.to(p.id)
-}
-
-// last returns what was last heard of the peer's disk.
-func (p *peer) last() met {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.heard
-}
-
-// ErrTwin stops a driver when a peer is connected to another process with this node's id: if both
-// went on, each could complete a quorum of its own. At the next start, Found waits for the other to end.
+// ErrDuplicateID stops a driver when a peer is connected to another process with the same node ID.
+// If
+// both processes continued, each could complete a quorum of its own. When the node is started
+// again,
+// Bootstrap waits until the other process has ended.
 var ErrTwin = errors.New("another process has this node's id")
 
-// dial begins to connect.
+// dial starts a goroutine that connects to the peer after the current backoff. The caller holds
+// p.mu.
 func (p *peer) dial() {
 	ctx, callOff := context.WithCancel(p.driver.ctx)
 	p.phase, p.callOff = resting, callOff
@@ -195,25 +198,25 @@ func (p *peer) dial() {
 		if !Rest(ctx, delay) || !p.proceed(ctx, func() { p.phase = dialing }) {
 			return
 		}
-		conn, now, err := p.connect(ctx)
+		conn, processID, err := p.connect(ctx)
 		refused, _ := errors.AsType[*refusal](err)
-		if refused != nil && refused.Code == refuseTwin {
-			p.driver.fail(fmt.Errorf("%w: node %d says so", ErrTwin, p.id))
+		if refused != nil && refused.Code == refuseTwin && p.driver.hasStarted() {
+			p.driver.fail(fmt.Errorf("%w, as node %d reports", ErrTwin, p.id))
 		} else if refused != nil && refused.Code == refuseDialing {
 			p.proceed(ctx, func() { p.phase = waiting })
-			Rest(ctx, p.driver.config.Limits.Handshake) // the peer's dial calls this one off
+			Rest(ctx, p.driver.config.Limits.Handshake) // The peer's dial cancels ctx.
 			err = errNoDial
 		}
 		if err != nil {
 			p.proceed(ctx, func() { p.unreachable(err) })
-		} else if !p.proceed(ctx, func() { p.begin(conn, now, true) }) {
+		} else if !p.proceed(ctx, func() { p.begin(conn, processID, true) }) {
 			conn.Close()
 		}
 	})
 }
 
-// proceed takes the next step of a dial, and reports false if that has been called off. Whatever
-// else changes the phase meanwhile calls it off: see reset.
+// unlessCanceled runs step with p.mu held and reports true, unless the dial with the given context
+// has been canceled. Everything else that changes the peer's state cancels the dial first.
 func (p *peer) proceed(ctx context.Context, step func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -224,7 +227,8 @@ func (p *peer) proceed(ctx context.Context, step func()) bool {
 	return true
 }
 
-// unreachable ends an attempt to connect that failed. What waited for it is lost.
+// onDialFailed logs a failed attempt to connect, doubles the backoff, and drops the queued
+// messages. The caller holds p.mu.
 func (p *peer) unreachable(why error) {
 	limits := p.driver.config.Limits
 	p.retry = min(max(2*p.retry, limits.RetryMin), limits.RetryMax)
@@ -236,30 +240,30 @@ func (p *peer) unreachable(why error) {
 	p.lose()
 }
 
-// levelOf returns the log level for a failed connection attempt.
+// dialErrorLevel returns the log level for a failed attempt to connect. A refusal is a warning,
+// because
+// it lasts until an operator corrects a configuration.
 func levelOf(why error) slog.Level {
-	if refusal, refused := errors.AsType[*refusal](why); refused && refusal.Code != refuseOther {
-		return slog.LevelWarn // somebody has to see to it
+	if _, refused := errors.AsType[*refusal](why); refused {
+		return slog.LevelWarn
 	}
 	return slog.LevelInfo
 }
 
-// begin makes an agreed connection the current one with the peer. The dialer confirms it.
-func (p *peer) begin(conn net.Conn, now met, dialed bool) {
+// startStream makes conn, whose handshake has succeeded, the connection with the peer. dialed is
+// true
+// if this node dialed it. The caller holds p.mu.
+func (p *peer) begin(conn net.Conn, processID uint64, dialed bool) {
 	p.phase = connected
 	p.stats.Connects++
 	p.driver.log.Info("a peer has connected", "peer", p.id, "address", conn.RemoteAddr().String())
-	p.stream = newStream(p, conn, now.Life, dialed)
-	if p.heard.Disk == now.Disk {
-		now.Forced = p.heard.Forced
-	}
-	p.heard = now
+	p.stream = newStream(p, conn, processID, dialed)
 	p.driver.all.Go(p.stream.run)
 	ring(p.stream.wake)
 }
 
-// broken takes note that the connection is over: all that it brought is in the
-// mailbox, and nothing more will be.
+// onStreamEnded records that a connection has ended for the given reason. All messages that it
+// carried are already in the mailbox, so the node gets protocols.Disconnected after them.
 func (p *peer) broken(s *stream, why error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -270,7 +274,8 @@ func (p *peer) broken(s *stream, why error) {
 	close(s.done)
 }
 
-// shut ends all dealings with the peer. Dials end with the driver's context.
+// close breaks the connection with the peer and prevents new ones. A dial in flight ends with the
+// driver's context.
 func (p *peer) shut() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -280,25 +285,22 @@ func (p *peer) shut() {
 	}
 }
 
-// take answers a handshake of the peer: it accepts or refuses the connection.
+// accept answers the hello with which the peer has opened conn, and makes conn the connection with
+// the
+// peer once it is confirmed. If the error is a *refusal, the caller must send it.
 func (p *peer) take(conn net.Conn, h hello) error {
 	p.supersede(conn)
 	p.taken.Lock()
 	defer p.taken.Unlock()
-	if p.hasTwin(h.Life) {
-		return &refusal{Code: refuseTwin, Text: twinText(p.id)}
+	if p.hasTwin(h.ProcessID) {
+		return &refusal{Code: refuseTwin, Text: duplicateIDText(p.id)}
 	}
 	if err := p.admit(conn); err != nil {
 		return err
 	}
-	founding := p.told()
-	err := writeHandshake(conn, welcome{ProtocolVersion, p.driver.life, founding.Disk, founding.known}.encode())
+	err := writeHandshake(conn, welcome{ProtocolVersion, p.driver.processID}.encode())
 	if err == nil {
-		_, err = network.ReadFrame(conn, nil, 0) // the confirmation
-	}
-	now := met{Life: h.Life, Disk: h.Disk}
-	if err == nil {
-		p.driver.meets(p.id, now)
+		_, err = network.ReadFrame(conn, nil, 0) // The dialer confirms with an empty frame.
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -312,7 +314,7 @@ func (p *peer) take(conn net.Conn, h hello) error {
 		return err
 	}
 	for p.phase == connected {
-		// Its end is in the mailbox before the new one begins.
+		// The end of the old connection must be in the mailbox before any message of the new one.
 		old := p.stream
 		old.fail(errReplaced)
 		p.mu.Unlock()
@@ -324,17 +326,17 @@ func (p *peer) take(conn net.Conn, h hello) error {
 	}
 	p.reset()
 	p.retry = 0
-	p.begin(conn, now, false)
+	p.begin(conn, h.ProcessID, false)
 	return nil
 }
 
-// hasTwin reports whether a process other than the given life's is connected as this peer.
-// It waits a moment, so that a process that has ended is noticed.
-func (p *peer) hasTwin(life uint64) bool {
+// isConnectedToOtherProcess reports whether a live process other than the given one is connected as
+// this peer. It waits briefly, so that a process that has just ended is not taken to be alive.
+func (p *peer) hasTwin(processID uint64) bool {
 	p.mu.Lock()
 	s := p.stream
 	p.mu.Unlock()
-	if s == nil || life == 0 || s.life == 0 || s.life == life {
+	if s == nil || s.life == 0 || s.life == processID {
 		return false
 	}
 	select {
@@ -345,8 +347,8 @@ func (p *peer) hasTwin(life uint64) bool {
 	}
 }
 
-// supersede closes an earlier connection that the peer has not confirmed and now never
-// will.
+// replaceUnconfirmed records conn as the peer's latest dial, and closes an earlier one, which the
+// peer will never confirm.
 func (p *peer) supersede(conn net.Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -356,7 +358,8 @@ func (p *peer) supersede(conn net.Conn) {
 	p.tried = conn
 }
 
-// admit decides on a handshake.
+// beginAccepting decides whether a connection that the peer has dialed gets a welcome. It returns a
+// *refusal if this node's own dial takes precedence.
 func (p *peer) admit(conn net.Conn) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

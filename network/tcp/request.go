@@ -9,23 +9,25 @@ import (
 	"quorumlab/protocols"
 )
 
-// Answer is what became of a request.
+// Response is the outcome of a request.
 type Answer struct {
-	Result  protocols.Result
+	// Result is the result of the command, if it was executed.
+	Result protocols.Result
+	// Refusal is the protocols.Reply.Refusal of a node that did not execute the command, or "".
 	Refusal string
-	// Err is ErrBusy, ErrStopped or ErrUnknown if there was no answer.
+	// Err is ErrBusy, ErrStopped or ErrUnknown if the node gave no usable reply, and otherwise nil.
 	Err error
 }
 
-// call names a request.
+// requestID identifies a request by its client and its number.
 type call struct {
 	client  protocols.ClientID
 	request uint64
 }
 
-// Request asks the node to execute a client's command, and waits for the answer until the
-// context ends: then it is ErrUnknown. The same request may be asked several times, even
-// concurrently; each gets the answer.
+// Request asks the node to execute a client's command, and waits for the reply. If ctx ends first,
+// the response's error is ErrUnknown. The same request may be submitted several times, even
+// concurrently, and each call gets the reply.
 func (d *Driver) Request(ctx context.Context, client protocols.ClientID, request uint64, command protocols.Command) Answer {
 	bytes := 0
 	if sized, ok := command.(protocols.Sized); ok {
@@ -52,13 +54,13 @@ func (d *Driver) Request(ctx context.Context, client protocols.ClientID, request
 		}
 	}
 	d.burden.abandon(bytes)
-	if len(answer) > 0 { // it came at the same instant
+	if len(answer) > 0 { // The reply arrived at the same instant.
 		return <-answer
 	}
 	return Answer{Err: ErrUnknown}
 }
 
-// forget drops a client that no longer waits.
+// removeWaiter unregisters the channel of a caller that no longer waits for a request.
 func (d *Driver) forget(name call, answer chan Answer) {
 	left := slices.DeleteFunc(d.waiting[name], func(other chan Answer) bool { return other == answer })
 	if d.waiting[name] = left; len(left) == 0 {
@@ -66,8 +68,9 @@ func (d *Driver) forget(name call, answer chan Answer) {
 	}
 }
 
-// reply answers everyone waiting for a request. A refusal applies to only one asking and
-// does not say which: if several are waiting, none may trust it.
+// reply passes the node's reply to all callers that wait for the request. A refusal applies to only
+// one submission and does not say which. If several callers wait, they therefore get ErrUnknown
+// instead.
 func (d *Driver) reply(e protocols.Reply) {
 	name := call{e.Client, e.Request}
 	answer := Answer{Result: e.Result, Refusal: e.Refusal}
@@ -80,14 +83,14 @@ func (d *Driver) reply(e protocols.Reply) {
 	delete(d.waiting, name)
 }
 
-// burden counts the requests in progress, and the bytes of their commands.
+// requestLimiter counts the requests in flight and the bytes of their commands.
 type burden struct {
 	mu              sync.Mutex
 	requests, bytes int
 }
 
-// take reports whether there is room for one more request, which counts from now on. A
-// single command may be of any size.
+// acquire counts one more request with a command of the given size and reports true, unless that
+// would exceed the limits. A command of any size is admitted if no other bytes are counted.
 func (b *burden) take(bytes int, limits *Limits) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -98,15 +101,16 @@ func (b *burden) take(bytes int, limits *Limits) bool {
 	return true
 }
 
+// release stops counting the given numbers of requests and bytes.
 func (b *burden) give(requests, bytes int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.requests, b.bytes = b.requests-requests, b.bytes-bytes
 }
 
-// abandon ends a request whose client has stopped waiting. The node may keep the command for a
-// while, so its bytes count for another ten seconds: otherwise many clients that wait only an
-// instant could fill the memory.
+// abandon releases a request whose client has stopped waiting. The node may keep the command for a
+// while, so its bytes count for another ten seconds. Otherwise many impatient clients could fill
+// the memory.
 func (b *burden) abandon(bytes int) {
 	if b.give(1, 0); bytes > 0 {
 		time.AfterFunc(10*time.Second, func() { b.give(0, bytes) })

@@ -7,26 +7,28 @@ import (
 	"quorumlab/protocols"
 )
 
-// The messages of clients do not pass through the mailbox. Each client has a queue of its own, and
-// the clients that have something to do take turns, in one round-robin queue for each priority. In
-// each round of the loop, each priority gets one time slice. So the mailbox, the timers and a ping
-// wait for at most a few slices and one expensive request, however many requests are queued, and no
-// priority can starve another.
+// The messages of clients do not pass through the mailbox. Each client has its own queue, and
+// clients with pending messages take turns in one round-robin queue per priority. In each round of
+// the event loop, each priority gets one time slice. So the mailbox, the timers and a ping wait for
+// at most a few slices and one expensive request, however many requests are queued, and no priority
+// can starve another.
 
 const (
 	// timeSlice is how long the loop works on one kind of input before it turns to the others.
 	timeSlice = 2 * time.Millisecond
-	// turnMessagesMax is how many cheap messages of one client are handled in one turn.
+	// maxMessagesPerTurn is how many cheap messages of one client are handled before the next
+	// client's turn.
 	turnMessagesMax = 32
 )
 
-// scheduler holds the links that have something to do.
+// scheduler decides in which order the event loop serves the client links that have pending
+// messages.
 type scheduler struct {
-	// wakeLoop gets a token when a link is woken.
+	// wakeLoop is the channel that wakes the event loop when a link gets work.
 	wakeLoop chan<- struct{}
 
 	mu sync.Mutex
-	// woken holds the scheduled links that are in no queue yet.
+	// woken holds the links that have got work and are not in a priority queue yet. mu guards it.
 	woken []*Link
 
 	// Only the loop uses the remaining fields.
@@ -35,11 +37,11 @@ type scheduler struct {
 	spare []*Link
 	// queues holds the links that wait for a turn, by the priority of their next message.
 	queues [Bulk + 1]linkQueue
-	// charged is the sum of all calls of Link.Charge.
+	// charged is the work that Link.Charge has added to the current time slice.
 	charged time.Duration
 }
 
-// linkQueue is a first-in, first-out queue.
+// linkQueue is a first-in, first-out queue of client links.
 type linkQueue struct {
 	// links[head:] are the links in the queue.
 	links []*Link
@@ -50,6 +52,7 @@ func (q *linkQueue) isEmpty() bool { return q.head == len(q.links) }
 
 func (q *linkQueue) push(l *Link) { q.links = append(q.links, l) }
 
+// pop removes and returns the first link. The queue must not be empty.
 func (q *linkQueue) pop() *Link {
 	l := q.links[q.head]
 	if q.head++; 2*q.head >= len(q.links) {
@@ -60,7 +63,8 @@ func (q *linkQueue) pop() *Link {
 	return l
 }
 
-// wake adds messages to a link, or closes it, and makes sure that the loop looks at it again.
+// wake adds messages to a link, or marks it as closed, and makes sure that the event loop serves
+// the link again.
 func (s *scheduler) wake(l *Link, messages []protocols.Message, closed bool) {
 	s.mu.Lock()
 	l.inbox, l.closed, l.changed = append(l.inbox, messages...), l.closed || closed, true
@@ -74,8 +78,8 @@ func (s *scheduler) wake(l *Link, messages []protocols.Message, closed bool) {
 	}
 }
 
-// suspend sets aside a link that has no collected message, or whose next one is not admitted. A link
-// that has changed meanwhile is collected again in the next round.
+// suspend stops serving a link that has no collected message, or whose next message is not
+// admitted. If the link has changed meanwhile, it is collected again in the next round.
 func (s *scheduler) suspend(l *Link) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,7 +89,8 @@ func (s *scheduler) suspend(l *Link) {
 	}
 }
 
-// collect takes over the messages of the woken links, and queues those links.
+// collect moves the delivered messages of all woken links to the event loop's side, and puts those
+// links into their priority queues.
 func (s *scheduler) collect(node protocols.Node) {
 	s.mu.Lock()
 	woken := s.woken
@@ -111,8 +116,8 @@ func (s *scheduler) collect(node protocols.Node) {
 	s.spare = woken
 }
 
-// prioritize sets the priority of the link's next message, or of its disconnection. It reports false
-// if there is neither.
+// prioritize sets l.priority to that of the link's next message or of its pending disconnection. It
+// reports false if the link has neither.
 func (l *Link) prioritize(node protocols.Node) bool {
 	if l.next == len(l.messages) {
 		l.priority = Normal
@@ -122,14 +127,14 @@ func (l *Link) prioritize(node protocols.Node) bool {
 	return true
 }
 
-// serveClients gives each priority, down to the given one, a time slice. It reports whether any
-// client had a turn.
+// serveClients gives each priority from Urgent down to lowest one time slice. It reports whether
+// any client was served.
 func (d *Driver) serveClients(lowest Priority) (served bool) {
 	if d.err != nil {
 		return false
 	}
 	s := &d.scheduler
-	s.collect(d.config.Node)
+	s.collect(d.node)
 	for priority := Urgent; priority <= lowest; priority++ {
 		queue := &s.queues[priority]
 		if queue.isEmpty() {
@@ -152,7 +157,7 @@ func (d *Driver) serveClients(lowest Priority) (served bool) {
 	return served
 }
 
-// serveLink gives a client its turn: one expensive message, or a few cheap ones.
+// serveLink passes one expensive message, or a few cheap ones, from a client link to the node.
 func (d *Driver) serveLink(l *Link) {
 	s, priority := &d.scheduler, l.priority
 	for handled := 1; d.err == nil; handled++ {
@@ -167,7 +172,7 @@ func (d *Driver) serveLink(l *Link) {
 		message := l.messages[l.next]
 		l.messages[l.next], l.next = nil, l.next+1
 		d.step(protocols.Received{From: l.id, Message: message})
-		if !l.prioritize(d.config.Node) {
+		if !l.prioritize(d.node) {
 			s.suspend(l)
 			return
 		}

@@ -7,41 +7,57 @@ import (
 	"quorumlab/protocols"
 )
 
-// Stats is what a driver has done so far, and what is queued.
+// Stats holds the counters and queue sizes of a driver.
 type Stats struct {
-	// Steps counts the steps of the node. Accepted counts the connections that
-	// came in, Rejected those of them that were turned away.
-	Steps, Accepted, Rejected uint64
-	// Mailbox is how many events wait for the loop, Requests how many requests
-	// of clients are under way, RequestBytes how many bytes of their commands count.
-	Mailbox, Requests, RequestBytes int
-	// Peers are in increasing order.
+	// Steps counts the steps of the protocol's node.
+	Steps uint64
+	// Accepted counts the incoming connections at the peer port.
+	Accepted uint64
+	// Rejected counts the incoming connections whose handshake failed.
+	Rejected uint64
+	// Mailbox is the number of events that wait for the event loop.
+	Mailbox int
+	// Requests is the number of client requests in flight.
+	Requests int
+	// RequestBytes is the size of the commands that count against Limits.MaxRequestBytes.
+	RequestBytes int
+	// Peers holds the counters of each peer, in increasing order of ID.
 	Peers []PeerStats
 }
 
-// PeerStats are the figures of one peer.
+// PeerStats holds the counters of a driver's connection with one peer.
 type PeerStats struct {
+	// ID identifies the peer.
 	ID protocols.NodeID
-	// Connected reports whether there is a connection now; Connects and Breaks count how
-	// often one was established, and how often it broke.
-	Connected        bool
-	Connects, Breaks uint64
-	// Sent and Received count messages, Lost those that could not be sent for lack of a
-	// connection or of room.
-	Sent, Received, Lost uint64
-	BytesOut, BytesIn    uint64
-	// Queued is how many bytes wait for a connection, or for the peer.
+	// Connected is true if a connection is established now.
+	Connected bool
+	// Connects counts the connections that were established.
+	Connects uint64
+	// Breaks counts the established connections that have ended.
+	Breaks uint64
+	// Sent counts the messages that were queued for the peer.
+	Sent uint64
+	// Received counts the messages that arrived from the peer.
+	Received uint64
+	// Lost counts the messages that were dropped for lack of a connection or of room in the queue.
+	Lost uint64
+	// BytesOut counts the bytes of the frames that were written.
+	BytesOut uint64
+	// BytesIn counts the bytes of the frames that were read.
+	BytesIn uint64
+	// Queued is the number of bytes that wait to be written.
 	Queued int
 }
 
-// Stats may be called by anybody at any time.
+// Stats returns the driver's current counters. Any goroutine may call it.
 func (d *Driver) Stats() Stats {
 	s := Stats{Steps: d.steps.Load(), Accepted: d.reception.accepted.Load(), Rejected: d.reception.rejected.Load(), Mailbox: d.mailbox.depth()}
 	d.burden.mu.Lock()
 	s.Requests, s.RequestBytes = d.burden.requests, d.burden.bytes
 	d.burden.mu.Unlock()
-	for _, id := range slices.Sorted(maps.Keys(d.peers)) {
-		p := d.peers[id]
+	peers := d.currentPeers()
+	for _, id := range slices.Sorted(maps.Keys(peers)) {
+		p := peers[id]
 		p.mu.Lock()
 		p.stats.ID, p.stats.Connected, p.stats.Queued = id, p.phase == connected, p.out.bytes
 		s.Peers = append(s.Peers, p.stats)

@@ -17,49 +17,51 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// stream is a connection with a peer on which both have agreed: a goroutine reads,
-// another one writes.
+// stream is an established connection with a peer. One goroutine reads from it and another writes
+// to it.
 type stream struct {
 	peer *peer
 	conn net.Conn
-	// life is the life of the peer's process, began is when the connection was agreed upon,
-	// heard how long after that the last frame came.
-	life  uint64
+	// peerProcessID is the process ID from the peer's handshake.
+	life uint64
+	// startTime is when the handshake was completed.
 	began time.Time
+	// lastFrameAge is the time from startTime to the arrival of the last frame, in nanoseconds.
 	heard atomic.Int64
-	// dialed: this node dialed, and so has to confirm.
+	// dialed is true if this node dialed the connection, and so has to confirm it.
 	dialed bool
-	// said and learnt are how many writes this node's disk and the peer's hold durably, as
-	// each last told the other.
-	said, learnt uint64
 
+	// wake holds a token when the peer's outbox may have frames to write.
 	wake chan struct{}
-	done chan struct{} // closed when the peer knows
-	// ctx ends with the first failure, which is its cause.
+	// done is closed when the stream has ended and the peer has recorded that.
+	done chan struct{}
+	// ctx ends with the stream's first error, which is its cause.
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 }
 
+// newStream returns a stream for an established connection. It does nothing until run is called.
 func newStream(p *peer, conn net.Conn, life uint64, dialed bool) *stream {
 	s := &stream{peer: p, conn: conn, life: life, began: time.Now(), dialed: dialed, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	return s
 }
 
-// isAlive reports whether the peer still sends signs of life: an idle peer sends one at
-// least every other KeepAlive.
+// isAlive reports whether the peer has sent a frame recently. An idle peer sends one at least every
+// two keep-alive intervals.
 func (s *stream) isAlive() bool {
 	quiet := time.Since(s.began) - time.Duration(s.heard.Load())
 	return quiet < 3*s.peer.driver.config.Limits.KeepAlive
 }
 
-// fail ends the stream, if nothing has yet.
+// fail closes the connection. The first error that is passed to it becomes the reason for the
+// stream's end.
 func (s *stream) fail(why error) {
 	s.cancel(why)
 	s.conn.Close()
 }
 
-// run reads until the stream ends, and then notifies the peer, after the messages read.
+// run reads and writes until the connection ends, and then reports that to the peer.
 func (s *stream) run() {
 	var writer sync.WaitGroup
 	writer.Go(func() { s.fail(s.write()) })
@@ -68,7 +70,8 @@ func (s *stream) run() {
 	s.peer.broken(s, context.Cause(s.ctx))
 }
 
-// write sends what waits for the peer, and a sign of life when nothing does.
+// writeLoop writes the queued frames until the stream ends. While nothing is queued it writes an
+// empty frame as a keep-alive.
 func (s *stream) write() error {
 	limits := s.peer.driver.config.Limits
 	idle := time.NewTicker(limits.KeepAlive)
@@ -76,13 +79,12 @@ func (s *stream) write() error {
 	conn := progressConn{conn: s.conn, timeout: limits.Silence}
 	var frames [][]byte
 	if s.dialed {
-		if err := writeHandshake(conn, nil); err != nil { // the confirmation
+		if err := writeHandshake(conn, nil); err != nil { // This confirms the handshake.
 			return err
 		}
 	}
 	for wrote := true; ; {
 		for i := range frames {
-			frames[i] = s.count(frames[i])
 			network.SealFrame(frames[i])
 			if _, err := conn.Write(frames[i]); err != nil {
 				return err
@@ -103,18 +105,7 @@ func (s *stream) write() error {
 	}
 }
 
-// count adds to a frame how many writes the disk holds, if the peer does not know yet. The
-// frame's content may depend on them.
-func (s *stream) count(frame []byte) []byte {
-	forced := s.peer.driver.forced()
-	if forced == notCounted || forced == s.said {
-		return frame
-	}
-	s.said = forced
-	return binary.BigEndian.AppendUint64(append(frame, 0, 0, 0, 0), forced)
-}
-
-// next returns the frames queued for the peer, and recycles the ones it returned before.
+// takeFrames recycles the frames that have been written, and returns those that are queued now.
 func (s *stream) next(used [][]byte) [][]byte {
 	s.peer.mu.Lock()
 	defer s.peer.mu.Unlock()
@@ -125,7 +116,7 @@ func (s *stream) next(used [][]byte) [][]byte {
 	return s.peer.out.take(used)
 }
 
-// read brings what the peer sends to the mailbox.
+// readLoop puts the peer's messages into the mailbox until the stream ends, and returns the reason.
 func (s *stream) read() error {
 	config := &s.peer.driver.config
 	limits := config.Limits
@@ -134,7 +125,7 @@ func (s *stream) read() error {
 	var messages []protocols.Message
 	for {
 		s.heard.Store(int64(time.Since(s.began)))
-		frame, err := network.ReadFrame(reader, buffer, uint32(limits.Frame+forcedBytes))
+		frame, err := network.ReadFrame(reader, buffer, uint32(limits.Frame))
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return fmt.Errorf("the peer is silent: %w", err)
 		} else if err != nil {
@@ -146,16 +137,17 @@ func (s *stream) read() error {
 		if len(messages) > 0 && !s.peer.driver.mailbox.deliver(s.peer.id, messages, len(frame)) {
 			return errStopping
 		}
-		s.peer.arrived(len(messages), network.FrameHeader+len(frame), s.learnt)
+		s.peer.arrived(len(messages), network.FrameHeader+len(frame))
 		clear(messages)
 		buffer = frame
-		if cap(buffer) > 4*frameFull { // a large one is rare
+		if cap(buffer) > 4*frameFull { // Large frames are rare, so their memory is not kept.
 			buffer = nil
 		}
 	}
 }
 
-// decode takes the messages out of a frame.
+// decodeFrame appends the messages in a frame's payload to messages. It skips messages whose type
+// only a newer version knows.
 func (s *stream) decode(frame []byte, messages []protocols.Message) ([]protocols.Message, error) {
 	for len(frame) > 0 {
 		if len(frame) < lengthBytes {
@@ -163,10 +155,6 @@ func (s *stream) decode(frame []byte, messages []protocols.Message) ([]protocols
 		}
 		length := int(binary.BigEndian.Uint32(frame))
 		frame = frame[lengthBytes:]
-		if length == 0 && len(frame) == 8 {
-			s.learnt = binary.BigEndian.Uint64(frame)
-			return messages, nil
-		}
 		if length > len(frame) {
 			return nil, fmt.Errorf("the peer's frame ends within a message of %d bytes", length)
 		}
@@ -181,19 +169,20 @@ func (s *stream) decode(frame []byte, messages []protocols.Message) ([]protocols
 	return messages, nil
 }
 
-// undecoded deals with a message that cannot be decoded. It returns why the stream has to
-// end, or nil if the message is a new one of a newer version, and dropped.
+// onDecodeError handles a message that cannot be decoded. It returns nil if the message has an
+// unknown type and can be dropped, and otherwise the error that ends the stream. If a known message
+// has an unknown part, it also stops the driver.
 func (s *stream) undecoded(why error) error {
 	d, from := s.peer.driver, s.peer.id
 	unknown, ok := errors.AsType[*codec.UnknownTypeError](why)
 	switch {
 	case !ok:
-		return fmt.Errorf("the peer sent no message of this format: %w", why)
+		return fmt.Errorf("the peer sent bytes that are not a message: %w", why)
 	case !unknown.Inside:
 		d.dropped(from, unknown.Tag)
 		return nil
 	}
-	// Without that part, a command perhaps, this node would come to another state.
+	// The unknown part may be a command, without which this node's state would diverge.
 	why = fmt.Errorf("node %d sent a message with a part that this version of quorumlab does not know: %w\n"+
 		"  hint: node %d runs a newer version: run that here, too", from, why, from)
 	d.fail(why)

@@ -21,9 +21,10 @@ func (l Limits) WithTimeouts(failure, connect time.Duration) Limits {
 // redialInterval is how often a dial that has not been answered is joined by a fresh one.
 const redialInterval = 2 * time.Second
 
-// dialPeer connects to an address before the context ends. The kernel repeats a lost SYN at ever
-// longer intervals, so one long attempt would notice late that a partition has healed, and short
-// attempts alone would never get through a very slow link or resolver. So it makes both kinds.
+// dialPeer opens a TCP connection to address before ctx ends. The kernel repeats a lost SYN at ever
+// longer intervals, so one long attempt would be slow to notice that a partition has healed. Short
+// attempts alone would never succeed over a very slow link or resolver. So dialPeer makes both
+// kinds in parallel.
 func dialPeer(ctx context.Context, address string) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -51,13 +52,14 @@ func dialPeer(ctx context.Context, address string) (net.Conn, error) {
 	return conn, err
 }
 
-// progressConn fails a read or a write only if no bytes move for a while. A deadline for a whole
-// frame would break a slow link whenever a message is large.
+// progressConn wraps a connection so that a read or write fails only if no bytes move for the
+// timeout. A deadline for a complete frame would break a slow link whenever a message is large.
 type progressConn struct {
 	conn    net.Conn
 	timeout time.Duration
 }
 
+// Read implements io.Reader.
 func (c progressConn) Read(b []byte) (int, error) {
 	if err := c.conn.SetReadDeadline(time.Now().Add(c.timeout)); err != nil {
 		return 0, err
@@ -65,9 +67,11 @@ func (c progressConn) Read(b []byte) (int, error) {
 	return c.conn.Read(b)
 }
 
-// writeBytesMax is how many bytes are written under one deadline. It covers an ordinary full frame.
+// maxWriteBytes is how many bytes progressConn writes under one deadline. It covers an ordinary
+// full frame.
 const writeBytesMax = 2 * frameFull
 
+// Write implements io.Writer.
 func (c progressConn) Write(b []byte) (written int, err error) {
 	for written < len(b) && err == nil {
 		if err = c.conn.SetWriteDeadline(time.Now().Add(c.timeout)); err == nil {

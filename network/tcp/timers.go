@@ -10,23 +10,24 @@ import (
 	"quorumlab/protocols"
 )
 
-// armed is a timer that is set, and when it runs out on the node's clock.
+// pendingTimer is a timer that is set, with the reading of the node's clock at which it fires.
 type armed struct {
 	timer protocols.Timer
 	at    time.Duration
 }
 
-// timers are those of one node. They are few, so a slice is searched. Of two that
-// are due the one that ran out first fires first.
+// timerSet holds the pending timers of one node. There are few, so they are kept in an unsorted
+// slice.
 type timers struct{ armed []armed }
 
-// never is later than any instant.
+// never is later than any reading of the clock.
 const never = time.Duration(math.MaxInt64)
 
-// set arms a timer. The instant is drawn from its range, both ends included.
+// set starts or restarts a timer, with a random duration between effect.Min and effect.Max
+// inclusive.
 func (t *timers) set(now time.Duration, effect protocols.SetTimer) {
 	if effect.Min < 0 || effect.Max < effect.Min {
-		panic(fmt.Sprintf("tcp: timer %q is to run out after %v to %v", effect.Timer.Name, effect.Min, effect.Max))
+		panic(fmt.Sprintf("tcp: timer %q has the invalid range from %v to %v", effect.Timer.Name, effect.Min, effect.Max))
 	}
 	at := now + effect.Min + rand.N(effect.Max-effect.Min+1)
 	if i := t.index(effect.Timer); i >= 0 {
@@ -36,18 +37,20 @@ func (t *timers) set(now time.Duration, effect protocols.SetTimer) {
 	t.armed = append(t.armed, armed{effect.Timer, at})
 }
 
+// cancel removes a timer if it is pending.
 func (t *timers) cancel(timer protocols.Timer) {
 	if i := t.index(timer); i >= 0 {
 		t.armed = slices.Delete(t.armed, i, i+1)
 	}
 }
 
+// index returns the position of a timer among the pending ones, or -1.
 func (t *timers) index(timer protocols.Timer) int {
 	return slices.IndexFunc(t.armed, func(a armed) bool { return a.timer == timer })
 }
 
-// first returns the place of the timer that runs out first, and when; -1 and
-// never if none is set.
+// earliest returns the position and the deadline of the timer that fires first, or -1 and never if
+// no timer is pending.
 func (t *timers) first() (at int, when time.Duration) {
 	at, when = -1, never
 	for i := range t.armed {
@@ -58,7 +61,7 @@ func (t *timers) first() (at int, when time.Duration) {
 	return at, when
 }
 
-// due takes out a timer that has run out.
+// popDue removes and returns the earliest timer if it is due at now, and otherwise reports false.
 func (t *timers) due(now time.Duration) (protocols.Timer, bool) {
 	at, when := t.first()
 	if at < 0 || when > now {

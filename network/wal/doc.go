@@ -1,55 +1,49 @@
-// Package wal is the real disk of a node, the counterpart of sim.Disk in the
-// simulated world. It keeps a protocols.Disk (a log, one metadata record, one snapshot)
-// in a folder.
+// Package wal is the write-ahead log of a real node, the counterpart of sim.Disk. It keeps a
+// protocols.Disk, which consists of a log, a metadata record, a snapshot and a label, in a folder.
 //
-// # What holds
+// # Guarantees
 //
-//   - A crash at any instant keeps a prefix of the requested writes, in order over all
-//     Persists, including at least all those reported as Persisted. A write is kept as a
-//     whole or not at all. The last redundant snapshot may be missing
-//     (protocols.SaveSnapshot).
-//   - Persist never waits for the disk. One goroutine takes everything queued and writes
-//     it with one fsync (group commit), then reports the mark. Snapshots are written, and
-//     files removed, in parallel.
-//   - A Monitor knows how long the current fsync has been outstanding, and logs slow ones.
-//   - Unreadable data is reported as damaged, and stays so until the node replaces it or
-//     cuts it off: the protocol decides whether to refuse or to rejoin
-//     (protocols.Disk.Damaged, MetaDamaged, SnapshotDamaged).
-//   - After a disk error (EIO, no space left) nothing more is written, and only the
-//     reason is reported, once. A failed fsync is never retried: nobody knows what it
-//     left on the disk.
-//   - One process at a time: a lock file guards the folder.
+//   - A crash at any instant keeps a prefix of the requested writes, including at least all that
+//     were reported as durable. Each write is kept completely or not at all. The only exception is
+//     that the last redundant snapshot may be missing (see protocols.SaveSnapshot).
+//   - Persist never waits for the disk. One goroutine writes everything that is queued with a single
+//     fsync (group commit) and then reports the mark. Other goroutines write snapshots and remove
+//     obsolete files.
+//   - Unreadable data is reported as damaged at every start until the node replaces or truncates it.
+//     The protocol decides whether to halt or to repair it (see protocols.Disk.Damaged).
+//   - After a disk error, such as EIO or a full disk, the store reports the error once and writes
+//     nothing more. A failed fsync is never retried, because its effect on the disk is unknown.
+//   - A lock file keeps a second process out of the folder.
+//   - A [Monitor] knows how long the current fsync has been outstanding, and logs slow ones.
 //
-// # The folder
+// # Files
 //
-//	LOCK            locked by the process that has it open
-//	log-NUMBER      segments of the log, each a sequence of frames (frame.go); the
-//	                number is that of its first frame, in 16 hexadecimal digits
-//	snapshot-NUMBER the canonical CBOR of a snapshot, to which a frame points
-//	witness         how many frames were forced
-//	founding        how the cluster began, as the driver has it; founding-copy is the same
-//	location-of-log the folder of the segments, if they are not here (logfolder.go)
-//	*.damaged       what nothing could be made of, for whoever wants to look into it
+//	LOCK            is locked by the process that has the store open.
+//	log-NUMBER      is a segment of the log. NUMBER is the sequence number of its first frame,
+//	                in 16 hexadecimal digits.
+//	snapshot-NUMBER holds the canonical CBOR of a snapshot, to which a frame points.
+//	sync-marker     says up to which frame the log was synced.
+//	label           identifies the node and its cluster. label-copy has the same content.
+//	location-of-log names the folder of the segments, if that is a different one.
+//	*.damaged       are files that could not be interpreted. They are kept for inspection.
 //
-// A frame is one write: a record, metadata, a pointer to a snapshot, or new bounds of the
-// log. Frames are never overwritten; after the last one come zeros. A segment that grows too
-// large is followed by the next, and is removed when all its records have been cut off the log.
+// A segment is a sequence of frames followed by zeros. A frame holds one write: a record, the
+// metadata, a pointer to a snapshot, or new bounds of the log. Frames are never overwritten. A full
+// segment is followed by a new one, and is removed once all its records have been compacted away.
 //
-// The folder names the version of its format, and a program that does not know that version
-// refuses it. Within one version of the format, records may have more or fewer fields than
-// the program knows (package state, section Versions). A record of an unknown type is never
-// skipped: the folder is refused.
+// The folder states its [FormatVersion], and a program with another version refuses it. No part of
+// the format depends on a Go identifier: frames have a fixed binary layout, and records carry the
+// stable names from protocols.Types. Within one version, a record may have more or fewer fields than
+// the program knows (see package codec). A record of an unknown type is never skipped; the store
+// refuses the folder instead.
 //
-// A storage engine would sort, compact and cache what is only ever appended, and read
-// once at start.
+// The package does not use a general storage engine, which would sort, compact and cache data that
+// is only appended and read once, and which could not say which record is damaged.
 //
-// # What it cannot tell
+// # Limits
 //
-// If a machine loses power, and the bytes of the last forced batch are damaged before the
-// next start, that looks like a write torn by the crash: such damage is detected after a
-// kill, but not right after a power failure. A log that has lost whole frames at its end, and its
-// witness too, looks like an older copy of the disk, which only peers can notice.
-//
-// The package imports protocols and, for the bytes of records, protocols/codec. It knows
-// no protocol by name.
+// If the machine loses power and the last synced batch is damaged before the next start, the damage
+// looks like a write that the crash tore, and is not reported. After a mere kill of the process it
+// is reported. A log that has lost complete frames at its end, together with its sync marker, looks
+// like an older copy of the disk, which is left to package bootstrap.
 package wal

@@ -7,48 +7,64 @@ import (
 	"hash/crc32"
 )
 
-// FormatVersion is the version of all that this package writes, the nodes' records included.
-const FormatVersion = 5
+// FormatVersion is the version of all files that this package writes, including the records in
+// them.
+const FormatVersion = 6
 
-// kind says what a frame is of.
+// frameKind says what the payload of a frame is. The values are part of the format on disk.
 type kind byte
 
 const (
-	// begins is the first frame of a segment: format version and identity. The current
-	// metadata and snapshot follow it, so that older segments are needed only for their
+	// kindSegmentStart is the first frame of a segment, and holds the format version and the identity.
+	// The current metadata and snapshot pointer follow it, so older segments are needed only for their
 	// records.
-	begins kind = iota + 1
-	cut         // the log has other bounds now
-	record
-	meta
-	snapshot // a pointer
-	// What is known to be damaged, and has not been replaced since.
-	lostMeta
-	lostSnapshot
-	lostRecords // their indices, of 8 bytes each
-	// metaAgain is a copy that follows each meta: no peer has a node's promises, so one damaged
-	// frame must not lose them (Alagappan et al., Protocol-aware recovery, FAST 2018).
-	metaAgain
+	begins kind = 1
+	// kindTruncate has no payload. It only changes the bounds of the log.
+	cut kind = 2
+	// kindRecord holds one log record.
+	record kind = 3
+	// kindMeta holds the metadata.
+	meta kind = 4
+	// kindSnapshot holds a snapshotPointer.
+	snapshot kind = 5
+	// kindMetaDamaged records that the metadata was found damaged and has not been replaced.
+	lostMeta kind = 6
+	// kindSnapshotDamaged records that the snapshot was found damaged and has not been replaced.
+	lostSnapshot kind = 7
+	// kindRecordsDamaged holds the indices, of 8 bytes each, of log records that were found damaged.
+	lostRecords kind = 8
+	// kindMetaCopy repeats the kindMeta frame before it. No peer knows a node's promises, so one
+	// damaged
+	// frame must not lose them (Alagappan et al., Protocol-Aware Recovery, FAST 2018).
+	metaAgain kind = 9
 )
 
 // frame is one write in a segment. Its header has its own checksum, so that a damaged
 // payload can still be identified.
 type frame struct {
 	kind kind
-	// sequence numbers all frames of a store, from 1; all frames up to stable had been
-	// forced when this one was written.
-	sequence, stable uint64
-	bounds           // of the log, after it
-	payload          []byte
-	damaged          bool // the payload cannot be read
+	// sequence numbers all frames of a store, starting at 1.
+	sequence uint64
+	// syncedSequence is the number of the last frame that was durable when this frame was written.
+	stable uint64
+	// writes is the value of protocols.Disk.Writes after this frame.
+	writes uint64
+	// bounds are those of the log after this frame.
+	bounds
+	payload []byte
+	// damaged is true if the payload fails its checksum. The payload is then nil.
+	damaged bool
 }
 
-// bounds are the index of the first record of the log, and that of the next to come.
+// bounds describe the indices of a log: first is that of its first record, and next is the index
+// that the next appended record will get.
 type bounds struct{ first, next uint64 }
 
-// headerBytes: checksum of the header, kind, length and checksum of the payload, sequence,
-// stable, first, next; big-endian.
-const headerBytes = 4 + 1 + 4 + 4 + 4*8
+// headerBytes is the size of a frame's header. Its big-endian fields are the checksum of the
+// header,
+// the kind, the length and the checksum of the payload, sequence, syncedSequence, first, next and
+// writes.
+const headerBytes = 4 + 1 + 4 + 4 + 5*8
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -59,20 +75,22 @@ func (f *frame) append(dst []byte, segment uint64) []byte {
 	dst = append(dst, 0, 0, 0, 0, byte(f.kind))
 	dst = binary.BigEndian.AppendUint32(dst, uint32(len(f.payload)))
 	dst = binary.BigEndian.AppendUint32(dst, crc32.Checksum(f.payload, castagnoli))
-	for _, number := range []uint64{f.sequence, f.stable, f.first, f.next} {
+	for _, number := range []uint64{f.sequence, f.stable, f.first, f.next, f.writes} {
 		dst = binary.BigEndian.AppendUint64(dst, number)
 	}
 	binary.BigEndian.PutUint32(dst[at:], headerSum(dst[at:], segment))
 	return append(dst, f.payload...)
 }
 
+// headerChecksum returns the CRC-32C of a segment's number and of a frame header without its
+// checksum field.
 func headerSum(header []byte, segment uint64) uint32 {
 	seed := binary.BigEndian.AppendUint64(nil, segment)
 	return crc32.Update(crc32.Checksum(seed, castagnoli), castagnoli, header[4:headerBytes])
 }
 
-// parse returns the frame at the beginning of b and its length; 0 if there is no complete
-// frame.
+// parseFrame returns the frame at the beginning of b and its size in bytes. The size is 0 if b does
+// not begin with a complete frame of the given segment.
 func parse(b []byte, segment uint64) (f frame, size int) {
 	if len(b) < headerBytes || binary.BigEndian.Uint32(b) != headerSum(b, segment) {
 		return f, 0
@@ -83,24 +101,33 @@ func parse(b []byte, segment uint64) (f frame, size int) {
 	}
 	size = headerBytes + int(length)
 	number := func(i int) uint64 { return binary.BigEndian.Uint64(b[13+8*i:]) }
-	f = frame{kind: kind(b[4]), sequence: number(0), stable: number(1), bounds: bounds{number(2), number(3)}, payload: b[headerBytes:size:size]}
+	f = frame{
+		kind: kind(b[4]), sequence: number(0), stable: number(1), bounds: bounds{number(2), number(3)}, writes: number(4),
+		payload: b[headerBytes:size:size],
+	}
 	if crc32.Checksum(f.payload, castagnoli) != binary.BigEndian.Uint32(b[9:]) {
 		f.payload, f.damaged = nil, true
 	}
 	return f, size
 }
 
-// pointer says where a snapshot is and what it must match.
+// snapshotPointer identifies a snapshot file and lets recovery verify its content.
 type pointer struct {
-	file  uint64 // the sequence number of its frame, by which the file is named
+	// file is the number in the file's name: the next frame sequence number when the snapshot was
+	// requested.
+	file uint64
+	// bytes is the size of the file.
 	bytes uint64
-	sum   uint32
+	// sum is the CRC-32C of the file.
+	sum uint32
 }
 
+// encode returns the payload of the frame that points to the snapshot.
 func (p pointer) encode() []byte {
 	return binary.BigEndian.AppendUint32(numbers(p.file, p.bytes), p.sum)
 }
 
+// decodePointer is the inverse of snapshotPointer.encode.
 func decodePointer(b []byte) (pointer, error) {
 	if len(b) != 8+8+4 {
 		return pointer{}, fmt.Errorf("found %d bytes, expected 20", len(b))
@@ -108,6 +135,7 @@ func decodePointer(b []byte) (pointer, error) {
 	return pointer{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:]), binary.BigEndian.Uint32(b[16:])}, nil
 }
 
+// encodeUint64s returns the big-endian bytes of the numbers, one after the other.
 func numbers(all ...uint64) (b []byte) {
 	for _, n := range all {
 		b = binary.BigEndian.AppendUint64(b, n)
@@ -115,43 +143,48 @@ func numbers(all ...uint64) (b []byte) {
 	return b
 }
 
-// identify returns the payload that a segment begins with.
+// encodeIdentity returns the payload of the first frame of a segment.
 func identify(identity string) []byte { return append(numbers(FormatVersion), identity...) }
 
-// judgeIdentity refuses what another program or node wrote.
+// checkIdentity returns an error unless payload, as made by encodeIdentity, has this program's
+// format version and the wanted identity.
 func judgeIdentity(payload []byte, want string) error {
 	if len(payload) < 8 {
-		return errors.New("it was written by another program")
+		return errors.New("the folder was written by another program")
 	}
 	if version := binary.BigEndian.Uint64(payload); version != FormatVersion {
-		return fmt.Errorf("it has format %d, and this program knows %d\n  hint: run the version of quorumlab that wrote it; to change to this one, take a backup there and restore it into a new cluster", version, FormatVersion)
+		return fmt.Errorf("the folder has format %d, but this program reads format %d\n  hint: run the version of quorumlab that wrote it; to change to this version, take a backup with that one and restore it into a new cluster", version, FormatVersion)
 	}
 	if identity := string(payload[8:]); identity != want {
-		return fmt.Errorf("it belongs to %q, and not to %q\n  hint: move each folder to the node that it belongs to, or correct what the configuration says: cluster, id, protocol or data."+
-			"\n        Settings named here are fixed when a cluster begins; to change one, restore a backup into a new cluster", identity, want)
+		return fmt.Errorf("the folder belongs to %q, and not to %q\n  hint: move each folder to the node that it belongs to, or correct the cluster, id, protocol or data in the configuration."+
+			"\n        The settings named here are fixed when a cluster first starts; to change one, restore a backup into a new cluster", identity, want)
 	}
 	return nil
 }
 
-// witness is a file beside the segments that says how far they were forced. Their end alone
-// cannot distinguish rot from a write torn by a crash. It is written after each force and
-// is not forced itself: after a power loss it may understate, but never overstates.
+// syncMarker is the content of the file that says how far the log was synced. Without it, recovery
+// could not tell a damaged last frame from one that a crash tore. The marker is written after each
+// fsync but is not synced itself, so after a power failure it may be too low, but never too high.
 type witness struct {
-	sequence uint64
+	// sequence, writes and bounds are those of the last durable frame.
+	sequence, writes uint64
 	bounds
 }
 
-const witnessBytes = 3*8 + 4
+// syncMarkerBytes is the size of an encoded syncMarker: four numbers and their checksum.
+const witnessBytes = 4*8 + 4
 
+// encode returns the content of the sync marker's file.
 func (w witness) encode() []byte {
-	b := numbers(w.sequence, w.first, w.next)
+	b := numbers(w.sequence, w.writes, w.first, w.next)
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
-// decodeWitness returns what a witness says, and whether it can be read.
-func decodeWitness(b []byte) (said witness, whole bool) {
-	if len(b) != witnessBytes || binary.BigEndian.Uint32(b[24:]) != crc32.Checksum(b[:24], castagnoli) {
+// decodeSyncMarker is the inverse of syncMarker.encode. ok is false if b is damaged.
+func decodeWitness(b []byte) (marker witness, ok bool) {
+	if len(b) != witnessBytes || binary.BigEndian.Uint32(b[32:]) != crc32.Checksum(b[:32], castagnoli) {
 		return witness{}, false
 	}
-	return witness{binary.BigEndian.Uint64(b), bounds{binary.BigEndian.Uint64(b[8:]), binary.BigEndian.Uint64(b[16:])}}, true
+	number := func(i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
+	return witness{number(0), number(1), bounds{number(2), number(3)}}, true
 }

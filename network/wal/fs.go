@@ -10,27 +10,31 @@ import (
 	"time"
 )
 
-// FS is what a store needs from a file system. OS is the real one; tests have one that
-// simulates power loss.
+// FS is the part of a file system that a Store uses. OS implements it, and tests substitute a file
+// system that simulates a power failure.
 type FS interface {
 	// Create makes an empty file, replacing any file of that name.
 	Create(name string) (File, error)
-	// Open opens a file to be read and written.
+	// Open opens an existing file for reading and writing.
 	Open(name string) (File, error)
+	// Rename gives the file old the new name, atomically replacing any file of that name.
 	Rename(old, name string) error
+	// Remove deletes a file.
 	Remove(name string) error
-	// Free is Remove for a large file: it takes its time, and holds up nobody else.
+	// RemoveGradually deletes a large file in small steps, so that fsyncs of other files are not
+	// delayed.
 	Free(name string) error
+	// List returns the names of the entries of a folder.
 	List(folder string) ([]string, error)
-	// MakeFolder makes a folder whose parent exists, unless it is there.
+	// MakeFolder creates a folder whose parent exists. An existing folder is not an error.
 	MakeFolder(name string) error
-	// SyncFolder makes the names in a folder durable.
+	// SyncFolder makes the creation, renaming and removal of files in a folder durable.
 	SyncFolder(name string) error
-	// Lock makes a file and locks it against other processes until it is closed.
+	// Lock creates a file and locks it against other processes until the result is closed.
 	Lock(name string) (io.Closer, error)
 }
 
-// File is an open file.
+// File is a file that an FS has opened.
 type File interface {
 	io.WriterAt
 	io.ReaderAt
@@ -39,7 +43,8 @@ type File interface {
 	Sync() error
 }
 
-// OS is the machine's file system. Only the owner can access what it creates.
+// OS is the FS of the operating system. The files and folders that it creates are accessible only
+// to their owner.
 type OS struct{}
 
 // Create implements FS.
@@ -50,9 +55,11 @@ func (OS) Create(name string) (File, error) {
 // Open implements FS.
 func (OS) Open(name string) (File, error) { return open(name, os.O_RDWR) }
 
-// osFile is a File of the machine.
+// osFile is a File of the operating system.
 type osFile struct{ *os.File }
 
+// openOSFile opens a file with the given flags of os.OpenFile, and creates it with mode 0600 if
+// they say so.
 func open(name string, flags int) (File, error) {
 	f, err := os.OpenFile(name, flags, 0o600)
 	if err != nil {
@@ -67,7 +74,8 @@ func (OS) Rename(old, name string) error { return os.Rename(old, name) }
 // Remove implements FS.
 func (OS) Remove(name string) error { return os.Remove(name) }
 
-// freeBytes of a file are freed at once: ext4 takes 70 ms for 128 MB, and no fsync ends meanwhile.
+// OS.RemoveGradually shortens a file by removeStepBytes at a time, and pauses for removeStepPause
+// in between. Removing 128 MB at once takes ext4 70 ms, during which no fsync completes.
 const (
 	freeBytes = 1 << 20
 	freePause = 5 * time.Millisecond
@@ -124,7 +132,7 @@ func (OS) Lock(name string) (io.Closer, error) {
 	return file, nil
 }
 
-// makeFolders makes a folder and those above it, each of them durable.
+// makeFolders creates a folder and its missing parents, and makes each of them durable.
 func makeFolders(files FS, folder string) error {
 	parent := filepath.Dir(folder)
 	if _, err := files.List(folder); err == nil || parent == folder {

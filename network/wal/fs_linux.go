@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// Sync implements File. It leaves out the file's times, which nobody needs.
+// Sync implements File with fdatasync, which does not write the file's timestamps.
 func (f osFile) Sync() error {
 	for {
 		switch err := syscall.Fdatasync(int(f.Fd())); err {

@@ -11,10 +11,10 @@ import (
 	"strings"
 )
 
-// The segments of the log may be in a folder of their own (Options.LogDir). Everything else stays in
-// the store's folder, so that the count of synced frames there exposes a log that is incomplete or
-// outdated. Once the log has begun elsewhere, a file in the store's folder says where. A store
-// therefore never mistakes a changed setting or an unmounted disk for an empty log.
+// The segments of the log may be in a folder of their own (Options.LogDir). All other files stay in
+// the store's folder, so the sync marker there exposes a log that is incomplete or outdated. A file
+// in the store's folder also names the folder of the log. A store therefore never mistakes a
+// changed setting or an unmounted disk for an empty log.
 
 // logLocationName is the file that names the folder of the log.
 const logLocationName = "location-of-log"
@@ -25,6 +25,8 @@ var ErrLogMisplaced = errors.New("the log is not where the configuration says")
 // logDir returns the folder of the segments.
 func (s *Store) logDir() string { return cmp.Or(s.options.LogDir, s.dir) }
 
+// isSegmentName reports whether name is that of a segment, including one that was renamed to
+// *.damaged.
 func isSegmentName(name string) bool { return strings.HasPrefix(name, "log-") }
 
 // hasSegments reports whether a folder, which need not exist, holds a part of a log.
@@ -53,7 +55,8 @@ func (s *Store) readLogLocation() (folder string, separate bool, err error) {
 	return strings.TrimSpace(string(text)), true, errors.Join(err, file.Close())
 }
 
-// checkLogLocation returns ErrLogMisplaced unless the log is in logDir, or has never begun.
+// checkLogLocation returns an error that wraps ErrLogMisplaced if a log exists, or has existed, in
+// another folder than logDir, or has vanished from logDir.
 func (s *Store) checkLogLocation() error {
 	last, separate, err := s.readLogLocation()
 	if err != nil || !separate && s.options.LogDir == "" {
@@ -79,6 +82,8 @@ func (s *Store) checkLogLocation() error {
 		ErrLogMisplaced, last, s.logDir(), move(last))
 }
 
+// absolutePath returns the absolute form of a path, or the path itself if that cannot be
+// determined.
 func absolute(folder string) string {
 	if path, err := filepath.Abs(folder); err == nil {
 		return path
@@ -104,8 +109,9 @@ func (s *Store) recordLogLocation() error {
 	return s.fs.SyncFolder(s.dir)
 }
 
-// Check reports whether the store has a log, and returns the error for which Label would refuse the
-// folders. It creates, locks and changes nothing, so it may run beside the node that owns them.
+// Check reports whether the store has a log, and returns an error if Recover would refuse the
+// folders because of their label or location. It creates, locks and changes nothing, so it may run
+// beside the node that owns them.
 func (s *Store) Check() (hasLog bool, err error) {
 	for _, folder := range []string{s.dir, s.logDir()} {
 		if hasLog, err = s.hasSegments(folder); err != nil {
@@ -115,6 +121,6 @@ func (s *Store) Check() (hasLog bool, err error) {
 	if err := s.checkLogLocation(); err != nil {
 		return hasLog, s.named(err)
 	}
-	_, err = s.findLabel()
-	return hasLog, err
+	_, _, err = s.findLabel()
+	return hasLog, s.named(err)
 }

@@ -51,7 +51,7 @@ func TestMissingFolderIsNotAnEmptyDisk(t *testing.T) {
 		if _, err := wal.New(filepath.Join(root, "other"), options).Recover(nil); err == nil {
 			t.Error("two stores share the folder of the log")
 		}
-		if err := errors.Join(store.SetLabel([]byte("label")), store.Close(), os.RemoveAll(filepath.Join(root, missing))); err != nil {
+		if err := errors.Join(store.Close(), os.RemoveAll(filepath.Join(root, missing))); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := wal.New(dir, options).Check(); err == nil || !strings.Contains(err.Error(), "mount the disk") {
@@ -61,7 +61,7 @@ func TestMissingFolderIsNotAnEmptyDisk(t *testing.T) {
 			t.Errorf("Check has created the folder %s", missing)
 		}
 		store = wal.New(dir, options)
-		if _, err := store.Label(); err == nil {
+		if _, err := store.Recover(nil); err == nil {
 			t.Errorf("without the folder %s, the store is taken for a new one", missing)
 		}
 		store.Close()

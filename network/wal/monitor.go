@@ -32,19 +32,20 @@ type Monitor struct {
 
 // fileCall is a call to the file system that has not returned.
 type fileCall struct {
+	// file is the path of the file or folder that the call concerns.
 	file  string
 	start time.Time
 	// counted is true if slowCalls includes this call.
 	counted bool
-	// logged is true if the log has called this one stalled, and so must report its end.
+	// logged is true if a warning has reported this call as stalled, so its end must be logged too.
 	logged bool
 }
 
-// DiskStats is what a Monitor knows at one instant.
+// DiskStats describes, at one instant, how long a store has been waiting for the file system.
 type DiskStats struct {
 	// Outstanding is the age of the oldest call that has not returned, or 0 if there is none.
 	Outstanding time.Duration
-	// File is the file or folder of that call.
+	// File is the path of the file or folder that the oldest outstanding call concerns.
 	File string
 	// Stalled is true if Outstanding has reached the warning threshold.
 	Stalled bool
@@ -120,6 +121,8 @@ func (m *Monitor) takeWarning() bool {
 	return true
 }
 
+// warnIfStalled logs a warning if the oldest outstanding call has reached the threshold, at most
+// once in warningInterval.
 func (m *Monitor) warnIfStalled() {
 	m.mu.Lock()
 	call, stats := m.oldestCall()
@@ -135,7 +138,8 @@ func (m *Monitor) warnIfStalled() {
 	}
 }
 
-// measure times a call that concerns a file. A nil Monitor only makes the call.
+// measure runs do, a file system call that concerns the given file, and tracks how long it takes. A
+// nil Monitor only runs do.
 func (m *Monitor) measure(file string, do func() error) error {
 	if m == nil {
 		return do()
@@ -165,10 +169,13 @@ type monitoredFS struct {
 	monitor *Monitor
 }
 
+// Create implements FS.
 func (f monitoredFS) Create(name string) (File, error) { return f.openWith(f.FS.Create, name) }
 
+// Open implements FS.
 func (f monitoredFS) Open(name string) (File, error) { return f.openWith(f.FS.Open, name) }
 
+// openWith measures a call of open, and returns a file whose writes are measured too.
 func (f monitoredFS) openWith(open func(string) (File, error), name string) (File, error) {
 	var file File
 	err := f.monitor.measure(name, func() (err error) {
@@ -181,10 +188,12 @@ func (f monitoredFS) openWith(open func(string) (File, error), name string) (Fil
 	return monitoredFile{File: file, name: name, monitor: f.monitor}, nil
 }
 
+// Rename implements FS.
 func (f monitoredFS) Rename(old, name string) error {
 	return f.monitor.measure(name, func() error { return f.FS.Rename(old, name) })
 }
 
+// SyncFolder implements FS.
 func (f monitoredFS) SyncFolder(name string) error {
 	return f.monitor.measure(name, func() error { return f.FS.SyncFolder(name) })
 }
@@ -196,6 +205,7 @@ type monitoredFile struct {
 	monitor *Monitor
 }
 
+// WriteAt implements File.
 func (f monitoredFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	err = f.monitor.measure(f.name, func() (err error) {
 		n, err = f.File.WriteAt(b, offset)
@@ -204,4 +214,5 @@ func (f monitoredFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	return n, err
 }
 
+// Sync implements File.
 func (f monitoredFile) Sync() error { return f.monitor.measure(f.name, f.File.Sync) }

@@ -15,31 +15,42 @@ import (
 	"quorumlab/protocols"
 )
 
-// Recovery must give the node exactly what was written, and must say so where that is no
-// longer readable: it never silently returns less, and never guesses. Bytes with a valid
-// checksum are not damage. Another version of the program may have written them: unknown
-// fields are ignored, and anything else that this version does not know is refused.
+// Recovery gives the node exactly what was written, and reports which parts are no longer readable.
+// It never silently returns less, and it never guesses. Bytes with a valid checksum do not count as
+// damage, because another version of the program may have written them: unknown fields are ignored,
+// and anything else that this version does not understand makes Recover fail.
 
-// image is what frames come to.
+// replayState is the content of a store after some of its frames have been replayed.
 type image struct {
-	sequence uint64 // of the last
+	// sequence and writes are those of the last replayed frame.
+	sequence, writes uint64
 	bounds
-	log [][]byte // canonical bytes of the records from first on; nil: damaged
-	// meta and snapshot are the payloads of the latest frames of that kind, nil: none.
-	meta, snapshot         []byte
+	// log holds the canonical bytes of the records from index first on. A damaged record is nil.
+	log [][]byte
+	// meta and snapshot are the payloads of the latest frames of these kinds, or nil.
+	meta, snapshot []byte
+	// metaDamaged and snapshotDamaged are true if the latest metadata or snapshot is unreadable.
 	metaLost, snapshotLost bool
-	// identified: a segment or the label said whose disk it is.
+	// ownerKnown is true if a segment or the label file has confirmed whose log this is.
 	identified bool
-	last       kind // of frame
-	// torn: the last segment holds something besides whole frames. rotten: something not
-	// known to be damaged is unreadable. Such a segment is no longer written to.
-	torn, rotten bool
-	// damaged holds the numbers of the segments that lack forced frames.
+	// lastKind is the kind of the last replayed frame.
+	last kind
+	// torn is true if the last segment is empty or holds bytes that are not complete frames.
+	torn bool
+	// hasNewDamage is true if something is unreadable that no frame lists as damaged yet. After this or
+	// torn, the store continues in a new segment.
+	rotten bool
+	// damagedSegments holds the numbers of the segments that lack synced frames.
 	damaged []uint64
 }
 
-// load reads the folder, and begins a new segment unless the last can be written on.
+// load reads the folder and prepares it for writing. It starts a new segment unless the last one
+// ends cleanly.
 func (s *Store) load() (protocols.Disk, error) {
+	label, err := s.loadLabel()
+	if err != nil {
+		return protocols.Disk{}, err
+	}
 	if err := s.list(); err != nil {
 		return protocols.Disk{}, err
 	}
@@ -55,8 +66,9 @@ func (s *Store) load() (protocols.Disk, error) {
 	if err != nil {
 		return disk, err
 	}
-	// A damaged segment stays until its log is cut. Once it is closed and the node has everything
-	// again, it is not worth a warning at every start.
+	disk.Label, disk.Writes = label, found.writes
+	// A damaged segment stays until the log is compacted. Once the segment is closed and the node
+	// has repaired its data, the damage is not worth a warning at every start.
 	for _, first := range found.damaged {
 		if disk.DescribeDamage() != "" || len(s.segments) == 0 || first >= s.segments[len(s.segments)-1].first {
 			s.damaged(fmt.Sprintf(segmentName, first), "is damaged")
@@ -71,7 +83,7 @@ func (s *Store) load() (protocols.Disk, error) {
 		s.snapshots = nil
 	}
 	s.sequence, s.stable, s.bounds = found.sequence, found.sequence, found.bounds
-	s.forced.Store(found.sequence)
+	s.writes = found.writes
 	s.meta, s.snapshot, s.metaLost, s.snapshotLost = found.meta, found.snapshot, disk.MetaDamaged, disk.SnapshotDamaged
 	if found.torn || found.rotten || found.last == meta || len(s.segments) == 0 {
 		err = s.begin(disk.Damaged...)
@@ -81,12 +93,12 @@ func (s *Store) load() (protocols.Disk, error) {
 	if err == nil {
 		err = s.force()
 	}
-	s.removing.Lock() // what is left of a snapshot may have the name of the next
+	s.removing.Lock() // Wait for the removal: a leftover snapshot file may have the name of the next one.
 	defer s.removing.Unlock()
 	return disk, errors.Join(err, s.failed())
 }
 
-// list finds the segments and snapshots in the folder.
+// listFiles fills s.segments and s.snapshots with the files that are in the folders.
 func (s *Store) list() error {
 	names, err := s.fs.List(s.dir)
 	if err == nil && s.options.LogDir != "" {
@@ -110,8 +122,9 @@ func (s *Store) list() error {
 	return nil
 }
 
-// openWitness opens the file, and returns what it says and whether it can be read. It is on stable
-// storage before the first segment is, so no crash explains a folder with segments and without it.
+// openSyncMarker opens or creates the sync marker's file, and returns its content and whether that
+// is valid. The file is durable before the first segment is created, so segments without a marker
+// are reported as damage.
 func (s *Store) openWitness() (said witness, whole bool, err error) {
 	what := "is damaged"
 	if s.witness, err = s.fs.Open(s.path(witnessName)); errors.Is(err, fs.ErrNotExist) {
@@ -136,22 +149,23 @@ func (s *Store) openWitness() (said witness, whole bool, err error) {
 	return said, whole, err
 }
 
-// damaged reports a file that differs from what was written.
+// reportDamage passes a file that differs from what was written to Options.OnDamage.
 func (s *Store) damaged(name, what string) {
 	if s.options.Damaged != nil {
 		s.options.Damaged(s.path(name), what)
 	}
 }
 
-// frames returns all frames in a segment, whatever lies between them, and whether it is
-// torn: it holds anything else before the zeros at its end, or is empty.
+// readFrames returns all frames of a segment, skipping any other bytes between them. torn is true
+// if there are such bytes before the final zeros, or if there is no frame.
 func (s *Store) frames(segment uint64) (all []frame, torn bool, err error) {
 	file, err := s.fs.Open(s.path(fmt.Sprintf(segmentName, segment)))
 	if err != nil {
 		return nil, false, err
 	}
 	b, err := io.ReadAll(io.NewSectionReader(file, 0, math.MaxInt64))
-	// A killed process's writes may be only in the machine's memory, yet are reported as stored.
+	// The writes of a killed process may be only in the page cache. They must be durable before the
+	// node is told that it has them.
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return nil, false, err
 	}
@@ -169,9 +183,10 @@ func (s *Store) frames(segment uint64) (all []frame, torn bool, err error) {
 	return all, torn || len(all) == 0, nil
 }
 
-// read returns the state that the segments add up to. All forced frames must be present. Of
-// the later ones, the disk keeps those before the first frame torn by a crash. Without a
-// witness, a torn end cannot be told from damage, so the whole disk counts as lost.
+// replaySegments returns the state that all segments add up to. A synced frame that is missing
+// counts as damage. Of the unsynced frames, those before the first torn one are kept. Without a
+// valid sync marker a torn end cannot be told from damage, so the whole disk then counts as
+// damaged.
 func (s *Store) read(said witness, witnessed bool) (*image, error) {
 	found, stable, last := &image{}, said.sequence, uint64(0)
 	all := make([][]frame, len(s.segments))
@@ -181,7 +196,7 @@ func (s *Store) read(said witness, witnessed bool) (*image, error) {
 		if all[i], torn, err = s.frames(segment.first); err != nil {
 			return nil, err
 		}
-		found.torn = torn // only the last is written on
+		found.torn = torn // Only the last segment matters, because only it is appended to.
 		for _, f := range all[i] {
 			stable, last = max(stable, f.stable), f.sequence
 		}
@@ -191,23 +206,28 @@ func (s *Store) read(said witness, witnessed bool) (*image, error) {
 			return nil, err
 		}
 	}
-	// The label names the disk, too: a log is not lost with the one frame that begins it.
-	found.identified = found.identified || s.labeled && found.first != 0
+	// The label file names the owner too, so a damaged first frame does not cost the whole log.
+	found.identified = found.identified || found.first != 0
 	switch {
 	case !witnessed && (found.torn || found.sequence < last):
 		return s.lost(max(stable, found.sequence))
 	case found.sequence < stable && found.identified && said.sequence == stable:
 		found.skip(&frame{sequence: stable + 1, bounds: said.bounds})
-		found.sequence = stable
+		found.sequence, found.writes = stable, said.writes
 	case found.sequence < stable || !found.identified && stable > 0:
 		return s.lost(stable)
-	case !found.identified: // nothing was ever forced
+	case !found.identified: // The log is new.
 		found = &image{bounds: bounds{1, 1}}
+		if !s.hasLabel {
+			// Counting starts at 1, so that a label that has lost its log is ahead of the new log.
+			found.writes = 1
+		}
 	}
 	return found, s.drop(found.sequence)
 }
 
-// drop removes segments that had just been started, and were still empty, at a crash.
+// removeEmptySegments removes the segments that begin after the given frame. A crash leaves such a
+// segment if it happens right after the segment was created.
 func (s *Store) drop(after uint64) error {
 	for len(s.segments) > 0 && s.segments[len(s.segments)-1].first > after {
 		last := s.segments[len(s.segments)-1].first
@@ -219,7 +239,8 @@ func (s *Store) drop(after uint64) error {
 	return nil
 }
 
-// fold applies the frames of a segment.
+// replaySegment applies the frames of the segment s.segments[index] to state. syncedSequence is the
+// number of the last frame that is known to have been durable.
 func (s *Store) fold(found *image, number int, frames []frame, stable uint64) error {
 	current, end, whole := &s.segments[number], uint64(math.MaxUint64), true
 	defer func() {
@@ -228,13 +249,13 @@ func (s *Store) fold(found *image, number int, frames []frame, stable uint64) er
 		}
 	}()
 	if number+1 < len(s.segments) {
-		end = s.segments[number+1].first // what is behind that is left of a crash
+		end = s.segments[number+1].first // Frames from this number on are leftovers of a crash.
 	}
 	if number == 0 {
 		found.sequence = current.first - 1
 	}
 	if found.sequence+1 == current.first && current.first <= stable && (len(frames) == 0 || frames[0].sequence != current.first) {
-		found.sequence, found.rotten, whole = current.first, true, false // how it began changed nothing
+		found.sequence, found.rotten, whole = current.first, true, false // Only the segment's first frame is lost, which holds no data.
 	}
 	for i := range frames {
 		f := &frames[i]
@@ -247,7 +268,7 @@ func (s *Store) fold(found *image, number int, frames []frame, stable uint64) er
 			return nil
 		}
 		if missing && f.sequence == current.first {
-			s.damaged(fmt.Sprintf(segmentName, s.segments[number-1].first), "is damaged at its end, or the next one is missing")
+			s.damaged(fmt.Sprintf(segmentName, s.segments[number-1].first), "is damaged at its end, or the next segment is missing")
 		}
 		if whole = whole && (!missing || f.sequence == current.first) && !f.damaged; missing {
 			found.skip(f)
@@ -269,9 +290,9 @@ func (s *Store) fold(found *image, number int, frames []frame, stable uint64) er
 	return nil
 }
 
-// take takes up one frame.
+// applyFrame replays one frame.
 func (im *image) take(f *frame) {
-	im.sequence, im.rotten, im.last = f.sequence, im.rotten || f.damaged, f.kind
+	im.sequence, im.writes, im.rotten, im.last = f.sequence, f.writes, im.rotten || f.damaged, f.kind
 	im.reach(f.bounds)
 	switch f.kind {
 	case record:
@@ -295,8 +316,8 @@ func (im *image) take(f *frame) {
 	}
 }
 
-// reach changes the log's bounds. Any added records were written elsewhere: they are
-// damaged unless a frame supplies them or they are cut.
+// resizeLog gives the log new bounds. Records that it adds are nil, and so count as damaged unless
+// a frame supplies them.
 func (im *image) reach(b bounds) {
 	if im.first == 0 || b.first < im.first || b.first > im.next {
 		im.log, im.bounds = nil, bounds{b.first, b.first}
@@ -307,14 +328,15 @@ func (im *image) reach(b bounds) {
 	im.bounds = b
 }
 
-// skip handles frames missing before f. If the log has grown by as many records, the frames
-// were just those records. Otherwise metadata and snapshot may have changed, and as many
-// records may have been cut off the log's tail and rewritten.
+// skipMissingFrames accounts for the frames that are missing before f. If the log has grown by one
+// record for each of them, they were just those records. Otherwise they may have changed the
+// metadata and the snapshot, or truncated and rewritten the end of the log, so all of these count
+// as damaged.
 func (im *image) skip(f *frame) {
 	im.rotten = true
 	missing, next := f.sequence-im.sequence-1, f.next
 	if missing == 1 && (im.last == meta || f.kind == metaAgain) {
-		return // one of two that are the same
+		return // Only one of the two copies of the metadata is missing.
 	}
 	if f.kind == record {
 		next--
@@ -329,8 +351,9 @@ func (im *image) skip(f *frame) {
 	im.reach(bounds{im.first, max(im.first, next)})
 }
 
-// lost returns the image of a disk about which only the number of forced frames is known:
-// any part of it may be missing.
+// discardLog renames all segments to *.damaged, and returns the state of a disk whose metadata and
+// snapshot are damaged and whose log is empty. It is used when any part of the log could be
+// missing.
 func (s *Store) lost(stable uint64) (*image, error) {
 	if len(s.segments) == 0 {
 		s.damaged("log-*", "is missing")
@@ -345,16 +368,19 @@ func (s *Store) lost(stable uint64) (*image, error) {
 	return &image{sequence: stable, bounds: bounds{1, 1}, metaLost: true, snapshotLost: true}, nil
 }
 
-// putAside keeps a file that the node cannot interpret, for later inspection.
+// markFileDamaged renames a file that cannot be interpreted to NAME.damaged, which keeps it for
+// inspection.
 func (s *Store) putAside(name string) error {
 	return s.fs.Rename(s.path(name), s.path(name+".damaged"))
 }
 
-func foreign(what string, err error) error {
-	return fmt.Errorf("%s cannot be understood: %w\n  hint: another version of quorumlab wrote it: run that one, or a newer one", what, err)
+// newDecodeError returns the error for data that has a valid checksum but cannot be decoded. part
+// names the data, such as "the metadata".
+func foreign(part string, err error) error {
+	return fmt.Errorf("%s cannot be decoded: %w\n  hint: another version of quorumlab wrote it; run that version or a newer one", part, err)
 }
 
-// decode converts an image to the form given to the node.
+// decodeDisk decodes the replayed records, and reads the snapshot that state points to.
 func (s *Store) decode(found *image) (disk protocols.Disk, err error) {
 	disk = protocols.Disk{First: found.first, MetaDamaged: found.metaLost, SnapshotDamaged: found.snapshotLost}
 	if found.meta != nil {
@@ -386,10 +412,11 @@ func (s *Store) decode(found *image) (disk protocols.Disk, err error) {
 	return disk, err
 }
 
-var errDamaged = errors.New("the checksum does not fit")
+// errSnapshotDamaged means that a snapshot file is missing or does not match its pointer.
+var errDamaged = errors.New("the snapshot does not match its checksum")
 
-// readSnapshot reads a snapshot twice, since it may be large: first its checksum, then its
-// value, with one piece in memory at a time.
+// readSnapshot reads and decodes a snapshot file. The file may be large, so it is read twice, piece
+// by piece: first to verify its checksum, and then to decode it.
 func (s *Store) readSnapshot(p pointer) (protocols.Record, error) {
 	file, err := s.fs.Open(s.path(fmt.Sprintf(snapshotName, p.file)))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -408,7 +435,7 @@ func (s *Store) readSnapshot(p pointer) (protocols.Record, error) {
 	value, err := s.options.Codec.DecodePieces(p.bytes, func() ([]byte, error) {
 		n, err := io.ReadFull(all, piece)
 		if errors.Is(err, io.ErrUnexpectedEOF) {
-			err = nil // the last is shorter
+			err = nil // The last piece is shorter.
 		}
 		return piece[:n], err
 	})

@@ -182,17 +182,17 @@ func TestDamageInTwoFiles(t *testing.T) {
 		"first record, no witness":    {func(b []byte) []byte { return rot(b, bytes.Index(b, []byte("first"))) }, gone, true},
 		"cut short, no witness":       {func(b []byte) []byte { return b[:bytes.Index(b, []byte("last"))] }, gone, true},
 		"header of the first frame":   {func(b []byte) []byte { return rot(b, 4) }, whole, false},
-		"identity in the first frame": {func(b []byte) []byte { return rot(b, 50) }, whole, false},
+		"identity in the first frame": {func(b []byte) []byte { return rot(b, 58) }, whole, false},
 	} {
 		dir, options := t.TempDir(), wal.Options{Codec: recordCodec(t), Identity: "1"}
 		store, l, _ := recoverStore(t, dir, options)
 		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{
 			protocols.Append{Record: Entry{Text: "first"}}, protocols.Append{Record: Entry{Text: "last"}},
 		}})
-		if err := errors.Join(l.await(1), store.SetLabel([]byte("label")), store.Close()); err != nil {
+		if err := errors.Join(l.await(1), store.Close()); err != nil {
 			t.Fatal(err)
 		}
-		for file, damage := range map[string]func([]byte) []byte{segment: c.log, "witness": c.witness} {
+		for file, damage := range map[string]func([]byte) []byte{segment: c.log, "sync-marker": c.witness} {
 			b, err := os.ReadFile(filepath.Join(dir, file))
 			if err = errors.Join(err, os.WriteFile(filepath.Join(dir, file), damage(b), 0o600)); err != nil {
 				t.Fatal(err)
@@ -200,9 +200,8 @@ func TestDamageInTwoFiles(t *testing.T) {
 		}
 		for start := range 2 {
 			store = wal.New(dir, options)
-			_, unlabeled := store.Label()
 			disk, err := store.Recover(func(uint64, error) {})
-			if err = errors.Join(unlabeled, err, store.Close()); err != nil || (disk.DescribeDamage() != "") != c.damaged || !c.damaged && len(disk.Log) != 2 {
+			if err = errors.Join(err, store.Close()); err != nil || (disk.DescribeDamage() != "") != c.damaged || !c.damaged && len(disk.Log) != 2 {
 				t.Errorf("%s, start %d: %+v, %v", name, start+1, disk, err)
 			}
 		}

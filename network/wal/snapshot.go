@@ -9,29 +9,34 @@ import (
 	"quorumlab/protocols"
 )
 
-// Snapshots may be a thousand times as large as all other writes. So a separate goroutine
-// writes each into its own file, one at a time, while the log goes on: the frame that
-// points to the file follows once the file is complete. The log waits only for a snapshot
-// that is not redundant, or when the next one comes.
+// A snapshot can be a thousand times as large as all other writes. A separate goroutine therefore
+// writes it to a file of its own while the log continues, and a frame that points to the file is
+// appended once the file is complete. The log waits for a snapshot only if the snapshot is not
+// redundant, or if the next snapshot is requested.
 
 const (
-	// pieceBytes is how much of a snapshot is in memory at a time, forceBytes how much of it the
-	// file system has to force at once: other writers to that disk wait for at most that much.
+	// snapshotPieceBytes is how much of an encoded snapshot is in memory at a time.
 	pieceBytes = 256 << 10
+	// snapshotSyncBytes is how much of a snapshot is written between two fsyncs. The fsyncs of the log
+	// wait behind at most that much data.
 	forceBytes = 1 << 20
 )
 
-// saving is a snapshot that is being written.
+// snapshotJob is a snapshot that is being written to its file.
 type saving struct {
 	protocols.SaveSnapshot
+	// pointer describes the part of the file that has been written so far.
 	pointer pointer
-	hurry   chan struct{} // closed when the log waits for it
-	err     error
+	// logIsWaiting is closed when the writer goroutine waits for this snapshot.
+	hurry chan struct{}
+	err   error
 }
 
+// errStopping aborts a snapshot because the store was closed or has failed.
 var errEnds = errors.New("the store is closed")
 
-// save starts writing a snapshot, and finishes it unless it is redundant.
+// saveSnapshot starts to write a snapshot. Unless the snapshot is redundant, it also waits for the
+// file and installs it.
 func (s *Store) save(write protocols.SaveSnapshot) error {
 	if err := s.settle(); err != nil {
 		return err
@@ -50,7 +55,7 @@ func (s *Store) save(write protocols.SaveSnapshot) error {
 	return s.settle()
 }
 
-// await waits until the snapshot is written, or cannot be.
+// awaitSnapshot waits until the snapshot in flight is written or has failed, and returns it.
 func (s *Store) await() *saving {
 	v := s.saving
 	close(v.hurry)
@@ -63,8 +68,8 @@ func (s *Store) await() *saving {
 	return v
 }
 
-// settle makes the snapshot being written, if any, replace the previous one and the log's
-// head.
+// installSnapshot waits for the snapshot in flight, if there is one, and appends the frame that
+// makes it the current snapshot and compacts the log.
 func (s *Store) settle() error {
 	if s.saving == nil {
 		return nil
@@ -73,13 +78,16 @@ func (s *Store) settle() error {
 	if v.err != nil {
 		return v.err
 	}
+	if !v.Redundant {
+		s.countWrite()
+	}
 	s.bounds.take(v.SaveSnapshot)
 	s.snapshots = append(s.snapshots, v.pointer.file)
 	s.snapshot, s.snapshotLost = v.pointer.encode(), false
 	return s.put(snapshot, s.snapshot)
 }
 
-// writeSnapshot writes a snapshot into its file.
+// writeSnapshot encodes a snapshot into its file and makes the file durable.
 func (s *Store) writeSnapshot(v *saving) error {
 	p := &v.pointer
 	file, err := s.fs.Create(s.path(fmt.Sprintf(snapshotName, p.file)))
@@ -101,7 +109,9 @@ func (s *Store) writeSnapshot(v *saving) error {
 	return errors.Join(err, file.Sync(), file.Close(), s.fs.SyncFolder(s.dir))
 }
 
-// rest yields the disk and the processor to the log for a while, unless the log is waiting.
+// throttleSnapshot pauses a snapshot for the given time, which leaves the disk and the CPU to the
+// log. The pause ends early if the log is waiting for the snapshot. It returns errStopping if the
+// snapshot should be abandoned.
 func (s *Store) rest(v *saving, long time.Duration) error {
 	select {
 	case <-time.After(long):

@@ -1,17 +1,13 @@
 package wal
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"io/fs"
-	"math"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -19,89 +15,109 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// Options is what a Store needs to know.
+// Options configures a Store.
 type Options struct {
-	// Codec knows the types of all records.
+	// Codec encodes and decodes records. It must know the types of all records that the node
+	// writes.
 	Codec *codec.Codec
-	// Identity says whose disk it is: cluster, node, protocol. A folder that
-	// was written under another identity is refused.
+	// Identity names the owner of the disk: its cluster, node and protocol. The store refuses a
+	// folder that was written with another identity.
 	Identity string
 	// LogDir is the folder of the log's segments, for example on a disk of its own. If it is "",
 	// they are in the store's folder.
 	LogDir string
-	// FS is the file system; nil stands for the machine's.
+	// FS is the file system. If it is nil, the store uses OS.
 	FS FS
-	// BeforeForce, if not nil, is called before each batch is written, while the batch is
-	// still in process memory: it may take its time, as a slow disk does, or fail. A plain
-	// kill -9 loses nothing that was given to the operating system.
+	// BeforeSync, if not nil, is called before each batch is handed to the file system. It lets
+	// tests inject faults: it may block like a slow disk, or return an error. A process that is
+	// killed meanwhile loses the batch, which it would not once the kernel had the data.
 	BeforeForce func() error
-	// SegmentBytes is how large a file of the log grows; 0 stands for 4 MiB.
+	// SegmentBytes is the size at which the log continues in a new segment. The default is 4 MiB.
 	SegmentBytes int
-	// Forced, if not nil, is told how long each batch took from its first byte
-	// to the end of its fsync. It must not block.
+	// OnSync, if not nil, is called with the time that each batch took from its first byte to the
+	// end of its fsync. It must not block.
 	Forced func(took time.Duration)
-	// Damaged, if not nil, is called by Recover for each file that differs from what was
-	// written. The Disk shows what the node lacks as a result.
-	Damaged func(file, what string)
+	// OnDamage, if not nil, is called by Recover for each file that differs from what was written.
+	// problem completes a sentence about the file, such as "is damaged". The recovered
+	// protocols.Disk shows which data is affected.
+	Damaged func(file, problem string)
 	// Monitor, if not nil, measures how long the store waits for the file system.
 	Monitor *Monitor
 }
 
-// Store is one node's disk. Persist, Close and the calls to tell follow the contract of a
-// driver's disk.
+// Store keeps the stable storage of one node in a folder. It implements tcp.Disk.
 type Store struct {
 	dir     string
 	options Options
 	fs      FS
-	tell    func(mark uint64, err error)
-	lock    io.Closer
-	// logLock guards Options.LogDir, if there is one.
+	// report is the callback that was passed to Recover.
+	tell func(mark uint64, err error)
+	// lock is the lock on dir, or nil while the store is not open.
+	lock io.Closer
+	// logLock is the lock on Options.LogDir, if that is set.
 	logLock io.Closer
-	labeled bool // a label with this store's identity was read
 
-	// What follows belongs to the goroutine that writes, and to Recover before it.
+	// The next fields are used by Recover, and afterwards only by the writer goroutine.
 
-	// segments and snapshots are the existing files, in order. The last segment is open: it
-	// has size bytes of frames and then zeros up to length, and buffer goes into it next.
-	segments  []segment
+	// segments lists the existing segments in order. The last one is open as segmentFile.
+	segments []segment
+	// snapshots lists the numbers of the existing snapshot files.
 	snapshots []uint64
 	segment   File
 	witness   File
-	size      int
-	length    int
-	buffer    []byte
-	// sequence is the number of the last frame, stable that of the last that is forced.
-	sequence, stable uint64
-	// forced is the number of the last frame that holds what the node wrote.
-	forced atomic.Uint64
+	// frameBytes is the number of bytes of segmentFile that hold frames.
+	size int
+	// fileBytes is the size of segmentFile, including the zeros after the frames.
+	length int
+	// buffer holds the frames that have not been written to segmentFile yet.
+	buffer []byte
+	// sequence is the number of the last frame.
+	sequence uint64
+	// syncedSequence is the number of the last frame that is durable.
+	stable uint64
+	// bounds are those of the log after the last frame.
 	bounds bounds
-	// What each segment begins with: see begin.
-	meta, snapshot         []byte
+	// writes is the value of protocols.Disk.Writes after the last frame.
+	writes uint64
+	// hasLabel is true if the node has written a label.
+	hasLabel bool
+	// meta and snapshot are the payloads of the latest frames of these kinds. Every new segment
+	// repeats them.
+	meta, snapshot []byte
+	// metaDamaged and snapshotDamaged are true if the metadata or the snapshot was found damaged and
+	// has not been replaced since.
 	metaLost, snapshotLost bool
-	payload                []byte // used again and again
-	saving                 *saving
-	removing               sync.Mutex // held while files are removed
+	// payload is a scratch buffer for encoding records.
+	payload []byte
+	// snapshotJob is the snapshot that is being written, or nil.
+	saving *saving
+	// removeMu is held while obsolete files are being removed.
+	removing sync.Mutex
 
+	// mu guards the remaining fields.
 	mu sync.Mutex
-	// wake signals the writer that there is work.
+	// wake signals the writer goroutine that there is work.
 	wake sync.Cond
-	// stopped is closed when the writer has ended.
+	// stopped is closed when the writer goroutine has ended.
 	stopped chan struct{}
 	queue   []protocols.Persist
-	next    bounds // as it will be when all that is queued is written
-	saved   bool   // what is saving is whole
+	// queuedBounds are the bounds that the log will have when the whole queue is written.
+	next bounds
+	// snapshotDone is true when snapshotJob has ended, with or without an error.
+	saved bool
 	// failure is the error after which nothing is written or reported.
 	failure   error
 	recovered bool
 	closing   bool
 }
 
-// queueMax is how many Persists may wait for the disk before the store fails. A node that notices
-// its stalled disk stops writing long before that; the limit bounds the memory of one that does not.
+// maxQueuedPersists is how many Persist effects may wait for the disk before the store fails. A
+// node that notices its stalled disk stops writing long before that. The limit bounds the memory of
+// a node that does not.
 const queueMax = 1 << 20
 
-// New returns the store in a folder, which need not exist. Nothing is touched
-// before Recover.
+// New returns a store for the folder dir, which need not exist. The store touches no file before
+// Recover is called.
 func New(dir string, options Options) *Store {
 	if options.LogDir != "" && absolute(options.LogDir) == absolute(dir) {
 		options.LogDir = ""
@@ -114,13 +130,13 @@ func New(dir string, options Options) *Store {
 	return s
 }
 
-// Recover opens the folder and returns what it holds. Damage is reported in the Disk. An
-// error says why the folder cannot be used. From then on tell is called, from any
-// goroutine, with the mark up to which everything is on stable storage, or once with the
-// error that ends all writing.
+// Recover opens the folder and returns its content. Damaged data is reported in the returned Disk;
+// an error means that the folder cannot be used at all. From then on the store calls report, from
+// any goroutine, with each mark up to which all writes are durable, or once with the error that
+// ends all writing.
 func (s *Store) Recover(tell func(mark uint64, err error)) (protocols.Disk, error) {
 	if s.recovered || s.closing {
-		return protocols.Disk{}, errors.New("durable: a store is recovered once")
+		return protocols.Disk{}, errors.New("wal: Recover was called twice, or after Close")
 	}
 	if err := s.acquire(); err != nil {
 		return protocols.Disk{}, s.named(err)
@@ -139,82 +155,9 @@ func (s *Store) Recover(tell func(mark uint64, err error)) (protocols.Disk, erro
 	return disk, nil
 }
 
-// Advice says what to do with a folder that its node cannot use.
-const Advice = "if most of the other nodes serve, move the folder away, and this one gets everything from them; if not, keep the folders of all, for what is in them may be nowhere else: quorumlab cluster backup --help tells how to go on"
-
-// Label returns what SetLabel was given last, nil if the folder is new. It may be called before
-// Recover.
-func (s *Store) Label() ([]byte, error) {
-	if err := s.acquire(); err != nil {
-		return nil, s.named(err)
-	}
-	return s.findLabel()
-}
-
-// findLabel reads the label or its copy. It returns nil if the store is new.
-func (s *Store) findLabel() ([]byte, error) {
-	label, err := s.readLabel(labelName)
-	if err == nil {
-		return label, nil
-	}
-	if copied, without := s.readLabel(labelCopyName); without == nil {
-		s.damaged(labelName, "is damaged or missing, and its copy is taken")
-		return copied, nil
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
-		return nil, s.named(err)
-	}
-	hasLog, err := s.hasSegments(s.logDir())
-	if hasLog && s.options.LogDir != "" {
-		err = fmt.Errorf("there is a log in %s, but no file %q here, which says of what cluster\n  hint: mount the disk of this folder, or correct the configuration. "+
-			"If it is lost for good, treat the folder of the log as follows: %s", s.logDir(), labelName, Advice)
-	} else if hasLog {
-		err = fmt.Errorf("there are data and no file %q, which says of what cluster\n  hint: %s", labelName, Advice)
-	}
-	return nil, s.named(err)
-}
-
-// readLabel reads a file that SetLabel wrote.
-func (s *Store) readLabel(name string) ([]byte, error) {
-	file, err := s.fs.Open(s.path(name))
-	if err != nil {
-		return nil, err
-	}
-	b, err := io.ReadAll(io.NewSectionReader(file, 0, math.MaxInt64))
-	if err = errors.Join(err, file.Close()); err != nil {
-		return nil, err
-	}
-	var version uint64
-	n, _ := fmt.Sscanf(string(b), "%d", &version)
-	whose, label, _ := bytes.Cut(b, []byte("\n"))
-	_, whose, _ = bytes.Cut(whose, []byte(" "))
-	label, sum, _ := bytes.Cut(label, []byte("\n"))
-	if n == 0 || version == FormatVersion && string(sum) != labelSum(label) {
-		return nil, fmt.Errorf("%q is damaged, which says of what cluster the data are\n  hint: %s", name, Advice)
-	}
-	err = judgeIdentity(append(numbers(version), whose...), s.options.Identity)
-	s.labeled = s.labeled || err == nil
-	return label, err
-}
-
-// labelSum is the last line of the label's file.
-func labelSum(label []byte) string { return fmt.Sprintf("%08x\n", crc32.Checksum(label, castagnoli)) }
-
-// Forced returns a number that grows with each write of the node that is on stable storage,
-// over all its lives. Before Recover it is 0.
-func (s *Store) Forced() uint64 { return s.forced.Load() }
-
-// SetLabel replaces the label and its copy, without which even intact data would be
-// useless. It returns when both are on stable storage.
-func (s *Store) SetLabel(label []byte) error {
-	text := fmt.Appendf(nil, "%d %s\n%s\n%s", FormatVersion, s.options.Identity, label, labelSum(label))
-	for _, name := range []string{labelName, labelCopyName} {
-		if err := s.replaceFile(name, text); err != nil {
-			return s.named(err)
-		}
-	}
-	return s.named(s.fs.SyncFolder(s.dir))
-}
+// Advice tells an operator what to do with a folder that its node cannot use. It is meant as the
+// hint of an error.
+const Advice = "if most of the other nodes are serving, move the folder away, and this node gets all data from them; otherwise keep the folders of all nodes, which may hold the only copy of some data, and see quorumlab cluster backup --help"
 
 // replaceFile replaces a small file atomically. The caller syncs the folder.
 func (s *Store) replaceFile(name string, text []byte) error {
@@ -229,11 +172,8 @@ func (s *Store) replaceFile(name string, text []byte) error {
 	return s.fs.Rename(s.path(name+".new"), s.path(name))
 }
 
-// acquire creates and locks the folders, unless already done.
+// lockFolders creates and locks the store's folder and the folder of the log.
 func (s *Store) acquire() (err error) {
-	if s.lock != nil {
-		return nil
-	}
 	if s.lock, err = s.lockFolder(s.dir); err != nil {
 		return err
 	}
@@ -255,30 +195,30 @@ func (s *Store) lockFolder(folder string) (io.Closer, error) {
 	path := filepath.Join(folder, lockName)
 	lock, err := s.fs.Lock(path)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return nil, fmt.Errorf("it is in use: %s cannot be locked (%w)\n  hint: another process has it open; fuser '%s' tells which", path, err, path)
+		return nil, fmt.Errorf("the folder is in use: %s cannot be locked (%w)\n  hint: another process has it open; fuser '%s' tells which", path, err, path)
 	}
 	return lock, err
 }
 
-// describeFolderError explains the error that a file causes in the place of a folder.
+// describeFolderError replaces err by a clearer error if the cause is that folder names a file.
 func describeFolderError(folder string, err error) error {
 	if errors.Is(err, fs.ErrExist) || errors.Is(err, syscall.ENOTDIR) {
-		return fmt.Errorf("%s is no folder, so it cannot hold a node's data\n  hint: name a folder, which need not exist", folder)
+		return fmt.Errorf("%s is not a folder, so it cannot hold a node's data\n  hint: name a folder, which need not exist", folder)
 	}
 	return err
 }
 
-// Names in the folder.
+// The names of the files in a store's folder. The package comment describes each file.
 const (
 	lockName      = "LOCK"
-	witnessName   = "witness"
-	labelName     = "founding"
-	labelCopyName = "founding-copy"
+	witnessName   = "sync-marker"
+	labelName     = "label"
+	labelCopyName = "label-copy"
 	segmentName   = "log-%016x"
 	snapshotName  = "snapshot-%016x"
 )
 
-// path returns where a file of the store is.
+// path returns the path of the store's file with the given name.
 func (s *Store) path(name string) string {
 	if isSegmentName(name) {
 		return filepath.Join(s.logDir(), name)
@@ -286,7 +226,7 @@ func (s *Store) path(name string) string {
 	return filepath.Join(s.dir, name)
 }
 
-// release lets go of all files.
+// closeFiles closes all open files and releases the locks on the folders.
 func (s *Store) release() error {
 	var all error
 	for _, file := range []File{s.segment, s.witness} {
@@ -302,8 +242,9 @@ func (s *Store) release() error {
 	return all
 }
 
-// Persist queues writes behind all earlier ones. It never waits for the disk, so that
-// the node can still step down and answer while an fsync hangs. Indices outside the log are a bug in the node, and panic.
+// Persist queues writes behind all earlier ones. It never waits for the disk, so the node can still
+// step down and answer while an fsync hangs. It panics if a write refers to an index outside the
+// log, which is a bug in the node.
 func (s *Store) Persist(persist protocols.Persist) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -320,35 +261,36 @@ func (s *Store) Persist(persist protocols.Persist) {
 	s.wake.Signal()
 }
 
-// take changes the bounds as a write does.
+// apply changes the bounds as write changes the log. It panics if write refers to an index outside
+// the log.
 func (b *bounds) take(write protocols.Write) {
 	switch w := write.(type) {
 	case protocols.Append:
 		b.next++
 	case protocols.Truncate:
 		if w.From < b.first || w.From > b.next {
-			panic(fmt.Sprintf("durable: CutTail from %d of a log from %d to before %d", w.From, b.first, b.next))
+			panic(fmt.Sprintf("wal: Truncate from index %d, but the log is [%d, %d)", w.From, b.first, b.next))
 		}
 		b.next = w.From
 	case protocols.SaveSnapshot:
 		if w.Before > b.next {
-			panic(fmt.Sprintf("durable: SaveSnapshot cuts before %d of a log from %d to before %d", w.Before, b.first, b.next))
+			panic(fmt.Sprintf("wal: SaveSnapshot compacts before index %d, but the log is [%d, %d)", w.Before, b.first, b.next))
 		}
 		b.first = max(b.first, w.Before)
-	case protocols.SetMeta:
+	case protocols.SetMeta, protocols.SetLabel:
 	default:
-		panic(fmt.Sprintf("durable: unknown write %T", write))
+		panic(fmt.Sprintf("wal: unknown write %T", write))
 	}
 }
 
-// fail ends all writing. The first error is reported.
+// fail ends all writing because of err. Only the first error is reported to the node.
 func (s *Store) fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.failLocked(err)
 }
 
-// failLocked is fail for a caller that holds the lock.
+// failLocked is like fail, for a caller that holds s.mu.
 func (s *Store) failLocked(err error) {
 	if s.failure != nil {
 		return
@@ -361,14 +303,15 @@ func (s *Store) failLocked(err error) {
 	}
 }
 
+// currentFailure returns the error that ended all writing, or nil.
 func (s *Store) failed() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.failure
 }
 
-// Close waits for the batch that is being written, and lets go of the folder,
-// unless the store has failed. What is queued is dropped, as in a crash.
+// Close waits for the batch that is being written and releases the folder. Queued writes are
+// dropped, as in a crash. Close returns nil if the store has already reported a failure.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	again, recovered := s.closing, s.recovered
@@ -381,22 +324,23 @@ func (s *Store) Close() error {
 	if recovered {
 		<-s.stopped
 	}
-	if err := s.release(); s.failed() == nil { // a failure was told already
+	if err := s.release(); s.failed() == nil {
 		return s.named(err)
 	}
 	return nil
 }
 
-// named prefixes an error with the folder, and appends advice if it is a system error.
+// wrapError prefixes err with the store's folder, and appends a hint for a full disk or missing
+// permissions. It returns nil if err is nil.
 func (s *Store) named(err error) error {
 	advice := ""
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		advice = "\n  hint: make room there and start the node again: it has all that it promised"
+		advice = "\n  hint: make room on that disk and start the node again; no acknowledged write is lost"
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
-		advice = "\n  hint: the user that runs the node must be able to write to the folder and to all that is in it"
+		advice = "\n  hint: the user that runs the node must be able to write to the folder and to all files in it"
 	}
-	return fmt.Errorf("durable: %s: %w%s", s.dir, err, advice)
+	return fmt.Errorf("data folder %s: %w%s", s.dir, err, advice)
 }

@@ -20,10 +20,7 @@ import (
 	"quorumlab/sim"
 )
 
-var (
-	_ tcp.Disk  = (*wal.Store)(nil)
-	_ tcp.Label = (*wal.Store)(nil)
-)
+var _ tcp.Disk = (*wal.Store)(nil)
 
 // device is what the conformance cases ask of a disk. Both the simulator's and
 // the real one are asked the same.
@@ -178,7 +175,7 @@ func TestAFolderHasOneOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = wal.New(notes, options).Recover(nil)
-	checkError(t, err, notes, "is no folder", "hint")
+	checkError(t, err, notes, "is not a folder", "hint")
 	if err := errors.Join(first.Close(), first.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -344,11 +341,11 @@ func TestWitnessIsMissed(t *testing.T) {
 	if len(told) > 0 {
 		t.Fatalf("without damage %q is told", told)
 	}
-	if err := os.Remove(filepath.Join(dir, "witness")); err != nil {
+	if err := os.Remove(filepath.Join(dir, "sync-marker")); err != nil {
 		t.Fatal(err)
 	}
 	store, _, _ := recoverStore(t, dir, options)
-	if !slices.Equal(told, []string{"witness is missing"}) {
+	if !slices.Equal(told, []string{"sync-marker is missing"}) {
 		t.Errorf("told is %q", told)
 	}
 	if err := store.Close(); err != nil {

@@ -11,29 +11,32 @@ import (
 	"quorumlab/protocols"
 )
 
-// This file is the one goroutine that writes. It must guarantee that the disk gets every write in
-// the order requested, and that a mark is reported only after the fsync that covers it.
+// This file holds the writer goroutine. It hands the writes to the disk in the order in which they
+// were requested, and reports a mark only after the fsync that covers it.
 
 const (
-	// segmentBytes is how large a segment grows: what is cut off the log's head is freed by
+	// defaultSegmentBytes is the default of Options.SegmentBytes. Compaction frees space only in
 	// whole segments.
 	segmentBytes = 4 << 20
-	// bufferBytes is how much is gathered before it is given to the file system.
+	// maxBufferBytes is how many bytes of frames are collected before they are written to the file.
 	bufferBytes = 512 << 10
-	// aheadBytes is the most zeros that are written ahead of the frames. To force a write that
-	// makes a file longer, the file system must force its own records, too: that takes half as
-	// long again, and waits for whoever else writes, such as a snapshot.
+	// maxPreallocateBytes is the most zeros that are written ahead of the frames. An fsync after a
+	// write that extends the file must also sync the file system's own metadata, which takes about
+	// 50% longer and waits for other writers, such as a snapshot.
 	aheadBytes = 256 << 10
 )
 
-// segment is a file of frames, named by the sequence number of the first.
+// segment describes one file of the log.
 type segment struct {
+	// first is the sequence number of the segment's first frame, which is also part of the file's
+	// name.
 	first uint64
-	// end is the index after the last record for which the segment is still needed.
+	// end is the index after the last log record that is stored in this segment and still valid.
 	end uint64
 }
 
-// write takes what is queued, batch by batch, until the store is closed or has failed.
+// runWriter writes the queued Persist effects batch by batch, until the store is closed or has
+// failed.
 func (s *Store) write() {
 	defer close(s.stopped)
 	for batch, saved := s.take(); batch != nil || saved; batch, saved = s.take() {
@@ -46,11 +49,11 @@ func (s *Store) write() {
 	if s.saving != nil {
 		s.await()
 	}
-	s.removing.Lock()
+	s.removing.Lock() // This waits for a removal in flight, and prevents further ones.
 }
 
-// take waits for work and returns everything queued, and whether a snapshot being written
-// is now complete; nothing if writing has ended.
+// nextBatch waits for work. It returns all queued Persist effects, and whether the snapshot in
+// flight has ended. It returns nil and false when the store is closed or has failed.
 func (s *Store) take() (batch []protocols.Persist, saved bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -65,10 +68,11 @@ func (s *Store) take() (batch []protocols.Persist, saved bool) {
 	return batch, s.saved
 }
 
-// ends reports, with the lock held, whether writing has ended.
+// isStopping reports whether the store is closed or has failed. The caller holds s.mu.
 func (s *Store) ends() bool { return s.closing || s.failure != nil }
 
-// told reports that everything up to a mark is stable, unless the store has since failed.
+// reportDurable tells the node that all writes up to mark are durable, unless the store has been
+// closed or has failed meanwhile.
 func (s *Store) told(mark uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,7 +81,8 @@ func (s *Store) told(mark uint64) {
 	}
 }
 
-// persist writes a batch and waits until it is stable.
+// writeBatch writes a batch and waits until it is durable. If saved is true, it first installs the
+// snapshot that has just been completed.
 func (s *Store) persist(batch []protocols.Persist, saved bool) error {
 	if s.options.BeforeForce != nil {
 		if err := s.options.Monitor.measure(s.dir, s.options.BeforeForce); err != nil {
@@ -105,18 +110,21 @@ func (s *Store) persist(batch []protocols.Persist, saved bool) error {
 	if err := s.force(); err != nil {
 		return err
 	}
-	s.forced.Store(s.stable)
 	if s.options.Forced != nil {
 		s.options.Forced(time.Since(started))
 	}
 	return nil
 }
 
-// add puts a write into the segment.
+// applyWrite carries out one write of the node. Its frames become durable with the next sync.
 func (s *Store) add(write protocols.Write) (err error) {
-	if save, saves := write.(protocols.SaveSnapshot); saves {
-		return s.save(save)
+	switch w := write.(type) {
+	case protocols.SaveSnapshot:
+		return s.save(w)
+	case protocols.SetLabel:
+		return s.setLabel(w.Label)
 	}
+	s.countWrite()
 	s.bounds.take(write)
 	switch w := write.(type) {
 	case protocols.Append:
@@ -137,20 +145,20 @@ func (s *Store) add(write protocols.Write) (err error) {
 	return s.put(cut, nil)
 }
 
-// rewritten notes that the log's records from an index on are gone.
+// truncateSegments records that no segment holds a valid log record at index from or later.
 func (s *Store) rewritten(from uint64) {
 	for i := range s.segments {
 		s.segments[i].end = min(s.segments[i].end, from)
 	}
 }
 
-// putMeta gathers the frames of the metadata.
+// appendMetaFrames appends the current metadata twice, so that one damaged frame cannot lose it.
 func (s *Store) putMeta() error { return errors.Join(s.put(meta, s.meta), s.put(metaAgain, s.meta)) }
 
-// put gathers a frame.
+// appendFrame adds a frame to the buffer, and writes the buffer to the file if it is full.
 func (s *Store) put(k kind, payload []byte) error {
 	s.sequence++
-	f := frame{kind: k, sequence: s.sequence, stable: s.stable, bounds: s.bounds, payload: payload}
+	f := frame{kind: k, sequence: s.sequence, stable: s.stable, writes: s.writes, bounds: s.bounds, payload: payload}
 	s.buffer = f.append(s.buffer, s.segments[len(s.segments)-1].first)
 	if len(s.buffer) < bufferBytes {
 		return nil
@@ -158,7 +166,7 @@ func (s *Store) put(k kind, payload []byte) error {
 	return s.flush()
 }
 
-// flush gives what was gathered to the file system.
+// flush writes the buffered frames to the open segment, without syncing it.
 func (s *Store) flush() error {
 	at := s.size
 	if s.size += len(s.buffer); s.size > s.length {
@@ -170,8 +178,8 @@ func (s *Store) flush() error {
 	return err
 }
 
-// begin starts a segment with all known state except the records; it only notes which of
-// those are damaged.
+// startSegment closes the open segment and starts a new one. The new segment repeats the identity,
+// the metadata and the snapshot pointer, and lists the indices of the damaged records.
 func (s *Store) begin(damaged ...uint64) error {
 	if s.segment != nil {
 		if err := s.segment.Close(); err != nil {
@@ -207,24 +215,24 @@ func (s *Store) begin(damaged ...uint64) error {
 	return err
 }
 
-// force returns when everything is stable. Obsolete files can then be removed.
+// sync makes all frames durable, updates the sync marker, and starts to remove obsolete files.
 func (s *Store) force() error {
 	if err := errors.Join(s.flush(), s.segment.Sync()); err != nil {
 		return err
 	}
 	s.stable = s.sequence
-	if _, err := s.witness.WriteAt(witness{s.stable, s.bounds}.encode(), 0); err != nil {
+	if _, err := s.witness.WriteAt(witness{s.stable, s.writes, s.bounds}.encode(), 0); err != nil {
 		return err
 	}
 	s.sweep()
 	return nil
 }
 
-// sweep removes the segments that hold nothing of the log any more, and all snapshots but the one
-// that counts. The log goes on meanwhile.
+// removeObsoleteFiles starts a goroutine that removes the segments without valid records and all
+// snapshots except the current one.
 func (s *Store) sweep() {
 	if !s.removing.TryLock() {
-		return // the next force has the rest go
+		return // A removal is in flight. The next sync removes the rest.
 	}
 	needed := 0
 	for needed < len(s.segments)-1 && s.segments[needed].end <= s.bounds.first {
@@ -253,7 +261,8 @@ func (s *Store) sweep() {
 	}()
 }
 
-// remove removes segments in order, each durably: a gap between them counts as damage.
+// removeFiles removes the given segments and snapshots. It syncs the folder after each segment,
+// because recovery would take a gap between segments for damage.
 func (s *Store) remove(segments []segment, snapshots []uint64) error {
 	for _, segment := range segments {
 		if err := errors.Join(s.fs.Remove(s.path(fmt.Sprintf(segmentName, segment.first))), s.fs.SyncFolder(s.logDir())); err != nil {

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/commit/paxoscommit"
 	"quorumlab/protocols/commit/threepc"
@@ -45,6 +46,7 @@ func All() Catalog {
 		zookeeper.Protocol("zookeeper", zab.Protocol()),
 		zookeeper.Protocol("zookeeper-paxos", paxos.Protocol()),
 		zookeeper.Protocol("zookeeper-primarybackup", primarybackup.Protocol()),
+		bootstrap.Protocol(raft.Protocol()),
 	}
 }
 
@@ -138,7 +140,7 @@ func (c Catalog) Mutant(name string) (protocols.Mutant, error) {
 // Types returns every type that the protocols, their mutants and watchers, the applications and
 // the key-value state machine put into an interface. It is the argument for codec.NewCodec.
 func (c Catalog) Types() protocols.Types {
-	types := kv.Types().With(recipes.Types())
+	types := kv.Types().With(recipes.Types(), bootstrap.Types())
 	var inMemory []any
 	for _, protocol := range c {
 		types = types.With(protocol.Types)

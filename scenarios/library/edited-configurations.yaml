@@ -25,7 +25,7 @@ timeline:
   - at: 4s
     ask: "n2 now times out sooner than the others. Can that make an answer wrong?"
     answer: "No. Safety does not depend on timeouts, so n2 takes part as before."
-  - {at: 4s, say: "Only the settings on which safety depends are fixed when a cluster begins."}
+  - {at: 4s, say: "Only the settings on which safety depends are fixed when a cluster first starts."}
 swarm: {faults: [edit, crash, partition, disk], from: 1s, until: 10s}
 until: 20s
 liveness: {within: 8s}

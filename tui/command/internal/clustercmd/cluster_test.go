@@ -390,7 +390,7 @@ func TestServeWithOtherData(t *testing.T) {
 				c.withoutNode1(value)
 				c.must("cluster", "stop", "2")
 			}
-			if log, err := os.ReadFile(filepath.Join(c.dir, "n2", "log")); err != nil || !bytes.Contains(log, []byte("the data are an older copy")) {
+			if log, err := os.ReadFile(filepath.Join(c.dir, "n2", "log")); err != nil || !bytes.Contains(log, []byte("the data folder is an older copy")) {
 				t.Errorf("it takes an older copy of its data for what it had: %s, %v", log, err)
 			}
 		})

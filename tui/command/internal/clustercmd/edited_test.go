@@ -50,7 +50,7 @@ func TestEditedTerms(t *testing.T) {
 	}
 	serve("parameters: {electionTimeout: 9}", "msg=serving")
 	serve("members: [2]", "the members in the configuration are ignored")
-	serve("parameters: {q1: 3, q2: 1}", "fixed when a cluster begins")
+	serve("parameters: {q1: 3, q2: 1}", "fixed when a cluster first starts")
 	if code, out, said := c.run("cluster", "restart", "2"); code != cli.ExitViolated || !strings.Contains(said, "q1=3 q2=1") {
 		t.Errorf("restart does not tell why the node refuses: code %d, %s%s", code, out, said)
 	}

@@ -1,0 +1,123 @@
+package tcp
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
+)
+
+// ErrRolledBack means that the node's disk is an older copy: a peer has seen a start or a write that
+// the disk lacks. A driver that stops with this error can be started again, and its disk then counts
+// as a new one.
+var ErrOlderCopy = errors.New("the data folder is an older copy: the node has forgotten later promises, and has no vote until the others readmit it")
+
+// NodeFactory creates the protocol's node once the cluster is known. members are the initial voters,
+// and nodes are all nodes that the cluster has ever had, both in increasing order.
+type NodeFactory func(members, nodes []protocols.NodeID) (protocols.Node, error)
+
+// Bootstrap starts a driver that runs a protocol's node inside a bootstrap.Node, and returns once
+// the protocol's node has started. For a new cluster, that is when all its initial members are up.
+//
+// members are the initial voters according to the configuration; they are ignored if the cluster
+// already exists. The node is created by newNode, and config.Node is ignored. config.Codec must know
+// bootstrap.Types. ctx limits only the wait, not the life of the returned driver.
+func Bootstrap(ctx context.Context, config Config, members []protocols.NodeID, newNode NodeFactory) (*Driver, error) {
+	d, content, err := newDriver(config)
+	if err != nil {
+		return nil, err
+	}
+	nodes := slices.Sorted(slices.Values(append(slices.Collect(maps.Keys(config.Peers)), config.Self)))
+	d.bootstrap = bootstrap.New(protocols.Config{Self: config.Self, Nodes: nodes, Members: members}, d.root)
+	d.root, d.node, d.newNode = d.bootstrap, nil, newNode
+	content.Serial = randomID() // This is the bootstrap node's only source of randomness.
+	go d.run(content)
+	select {
+	case <-d.started:
+	case <-d.done:
+	case <-ctx.Done():
+	}
+	if d.hasStarted() {
+		return d, nil
+	}
+	return nil, cmp.Or(d.Close(), ctx.Err())
+}
+
+// randomID returns a random number from 1 to math.MaxInt64.
+func randomID() uint64 { return 1 + rand.Uint64N(math.MaxInt64) }
+
+// createNode creates the protocol's node when the bootstrap node starts it. Former nodes of the
+// cluster that are no longer configured become peers without an address, because the log may still
+// make the node send to them.
+func (d *Driver) createNode() (err error) {
+	label := &d.bootstrap.Label
+	peers := maps.Clone(d.currentPeers())
+	for _, id := range label.Nodes {
+		if id != d.config.Self && peers[id] == nil {
+			peers[id] = d.newPeer(id, "")
+		}
+	}
+	d.peers.Store(&peers)
+	d.node, err = d.newNode(label.Members(), label.Nodes)
+	return err
+}
+
+// logBootstrapNote logs a note of the bootstrap node if an operator needs to know about it.
+func (d *Driver) logBootstrapNote(note protocols.Note) {
+	switch note.Kind {
+	case bootstrap.Waiting:
+		d.log.Info("a new cluster starts when all its members are up", "missing", note.Value)
+	case bootstrap.OtherMembers:
+		d.log.Warn("the cluster cannot start, because a peer is configured with other members", "peer", note.Value, "members", d.bootstrap.Members)
+	case bootstrap.OtherCluster:
+		d.log.Warn("a peer belongs to another cluster with the same name, and is ignored", "peer", note.Value,
+			"hint", "one of the two nodes has a data folder from elsewhere")
+	case bootstrap.RolledBack:
+		if d.bootstrap.Phase == bootstrap.Starting {
+			d.log.Warn(ErrOlderCopy.Error())
+			return
+		}
+		d.log.Error("this node has voted with an older copy of its disk: acknowledged writes may be lost, and a peer may have the only copy of them",
+			"hint", "keep a copy of every node's data folder, and run quorumlab cluster compare")
+	}
+}
+
+// maxLabelWait is how long a stopping driver waits for the bootstrap node's label to become durable.
+const maxLabelWait = time.Second
+
+// saveLabelBeforeStop tells the bootstrap node that all connections have ended, which makes it save
+// its observations of the peers, and waits for that write. The protocol's node gets no more events.
+func (d *Driver) saveLabelBeforeStop() {
+	if d.bootstrap == nil || d.err != nil || !d.hasStarted() {
+		return
+	}
+	d.stopping = true
+	for id := range d.currentPeers() {
+		d.step(protocols.Disconnected{Peer: id})
+	}
+	timeout := time.NewTimer(maxLabelWait)
+	defer timeout.Stop()
+	for d.bootstrap.IsSavingLabel() {
+		d.batch = d.mailbox.take(d.batch)
+		for _, entry := range d.batch {
+			if _, ok := entry.event.(protocols.Persisted); ok {
+				d.step(entry.event)
+			}
+		}
+		if len(d.batch) > 0 {
+			continue
+		}
+		select {
+		case <-d.mailbox.wake:
+		case <-timeout.C:
+			return
+		}
+	}
+}

@@ -1,0 +1,152 @@
+package tcp
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"quorumlab/protocols"
+)
+
+// A probe is a handshake that asks a peer about its connections and its configuration, and then
+// ends. It never reaches the peer's node, so it leaves no trace there.
+
+const (
+	// probeTimeout is how long a round of probes lasts if no peer answers. It allows for several round
+	// trips on a very slow link.
+	probeTimeout = 4 * time.Second
+	// minStragglerWait is the least time that the other peers get once one has answered a probe. On
+	// slow links they get twice as long as that answer took.
+	minStragglerWait = 500 * time.Millisecond
+	// probeRetryInterval is how often a peer that is down is tried again during one round of probes.
+	probeRetryInterval = 50 * time.Millisecond
+)
+
+// awaitUniqueID waits until no peer is connected to another process with this node's ID, or until the
+// driver stops. A peer that has no connection to the other process could not tell the two apart: it
+// would count the votes of both, and take the other's disk for an older copy. The node waits rather
+// than fails, because the other process may be its own predecessor on a machine that has just crashed.
+func (d *Driver) awaitUniqueID() {
+	for warned := false; ; warned = true {
+		replies := d.config.probePeers(d.ctx, probeTimeout)
+		var reporters []protocols.NodeID
+		for _, id := range slices.Sorted(maps.Keys(replies)) {
+			if replies[id].DuplicateID {
+				reporters = append(reporters, id)
+			}
+		}
+		if len(reporters) == 0 {
+			if nodes := d.config.unconfiguredNodes(replies); len(nodes) > 0 {
+				d.log.Warn("the peers have addresses for nodes that this node's configuration lacks, so it may not reach the leader", "nodes", nodes,
+					"hint", "add them to the peers of this node (server.N in a zoo.cfg), or remove them from the other configurations")
+			}
+			return
+		}
+		if !warned {
+			d.log.Warn(duplicateIDText(d.config.Self), "peers", reporters, "hint", "this process waits until the other one has ended")
+		}
+		if !Rest(d.ctx, minStragglerWait) {
+			return
+		}
+	}
+}
+
+// duplicateIDText returns the log message for two processes that use the same node ID.
+func duplicateIDText(id protocols.NodeID) string {
+	return fmt.Sprintf("another process is connected as node %d, and no two may have one id", id)
+}
+
+// unconfiguredNodes returns, in increasing order, the nodes for which a peer has an address and this
+// configuration has none.
+func (c *Config) unconfiguredNodes(replies map[protocols.NodeID]probeReply) []protocols.NodeID {
+	var nodes []protocols.NodeID
+	for _, reply := range replies {
+		for _, id := range reply.Nodes {
+			if _, configured := c.Peers[id]; !configured && id != c.Self {
+				nodes = append(nodes, id)
+			}
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// FindMissingAddress asks the peers for their configurations, and returns one of the given nodes
+// together with another one whose address it lacks. Such a node would have to stop if all the given
+// nodes became members. Both results are 0 if every node that answers knows all addresses.
+func (d *Driver) Unaware(ctx context.Context, nodes []protocols.NodeID) (node, missing protocols.NodeID) {
+	replies := d.config.probePeers(ctx, probeTimeout)
+	for _, id := range nodes {
+		for _, other := range nodes {
+			if reply, answered := replies[id]; answered && !slices.Contains(reply.Nodes, other) {
+				return id, other
+			}
+		}
+	}
+	return 0, 0
+}
+
+// probePeers probes all configured peers in parallel, and returns the replies that arrive within the
+// timeout. After the first reply it waits only briefly for the rest, so that an unreachable peer does
+// not delay a start.
+func (c *Config) probePeers(ctx context.Context, timeout time.Duration) map[protocols.NodeID]probeReply {
+	ctx, cancel := context.WithTimeout(ctx, min(timeout, c.Limits.Handshake))
+	defer cancel()
+	var (
+		all, firstAttempts sync.WaitGroup
+		mu                 sync.Mutex
+		replies            = map[protocols.NodeID]probeReply{}
+		start              = time.Now()
+	)
+	firstAttempts.Add(len(c.Peers))
+	retryCtx, stopRetries := context.WithCancel(ctx)
+	all.Go(func() {
+		firstAttempts.Wait()
+		stopRetries()
+	})
+	for id, address := range c.Peers {
+		all.Go(func() {
+			reply, err := c.probe(ctx, id, address)
+			firstAttempts.Done()
+			// While a silent peer holds up the round, a peer that was down may come up and end the wait.
+			for err != nil && !errors.As(err, new(*refusal)) && Rest(retryCtx, probeRetryInterval) {
+				reply, err = c.probe(retryCtx, id, address)
+			}
+			if err != nil {
+				return
+			}
+			time.AfterFunc(max(minStragglerWait, 2*time.Since(start)), cancel)
+			mu.Lock()
+			defer mu.Unlock()
+			replies[id] = reply
+		})
+	}
+	all.Wait()
+	return replies
+}
+
+// probe sends one probe to a peer and returns its reply.
+func (c *Config) probe(ctx context.Context, id protocols.NodeID, address string) (probeReply, error) {
+	conn, answer, err := c.call(ctx, id, address, hello{IsProbe: true})
+	if err != nil {
+		return probeReply{}, err
+	}
+	defer conn.Close()
+	reply, ok := answer.(probeReply)
+	if !ok {
+		return probeReply{}, errNoHandshake
+	}
+	return reply, nil
+}
+
+// answerProbe returns the reply to a probe from the given peer.
+func (d *Driver) answerProbe(h hello) probeReply {
+	return probeReply{
+		DuplicateID: d.currentPeers()[h.From].hasTwin(h.ProcessID),
+		Nodes:       append(slices.Sorted(maps.Keys(d.config.Peers)), d.config.Self),
+	}
+}

@@ -1,0 +1,67 @@
+// Package bootstrap provides a node that wraps the node of any other protocol and decides which
+// disk that node may vote with. Every real server runs it, and the catalog's protocol "bootstrap"
+// lets the simulator and the model checker run the same code.
+//
+// A consensus protocol assumes that a disk keeps every promise written to it. An empty disk may
+// belong to a new cluster, or it may replace a disk that held promises. A disk with data may be an
+// older copy, such as a restored backup or the snapshot of a virtual machine. A node cannot tell
+// these cases apart by itself, so it asks its peers. The wrapped node learns the answer from
+// [protocols.Disk.Serial], which is 0 only for an intact disk with which the cluster was
+// bootstrapped. Zab, Paxos and Raft treat any other disk as a new server without a vote.
+//
+// # Bootstrap
+//
+// Every disk gets a random serial, which is stored in its [Label]. The founders of a cluster are
+// its initial members with the serials of their disks. A node that does not know the founders
+// exchanges a [Hello] with every peer, and applies the first of these rules that fits:
+//
+//  1. If a peer has completed the bootstrap, the node adopts that peer's founders.
+//  2. If all members have answered, the node proposes their current disks as the founders.
+//  3. If all members have answered its latest proposal with the same proposal, the bootstrap is
+//     complete.
+//
+// Proposals and decisions are on disk before a peer hears of them. Two members cannot decide
+// differently: each would have seen the other hold its own final proposal after making that
+// proposal, which is impossible in both directions at once. A new cluster therefore starts only
+// when all its initial members are up. The invariant "bootstrap-once" states the guarantee.
+//
+// # Rollback detection
+//
+// Every start of a node is an incarnation with a random ID. The label lists the incarnations, each
+// with the number of writes that the disk held at its start. Before a message of the wrapped node
+// leaves, the receiver is told the sender's incarnation and its number of durable writes
+// ([Progress]), and keeps them as an [Observation]. Whenever two nodes connect, each shows the
+// other these observations, and no message of the wrapped nodes passes until both have checked
+// them. A disk that lacks an observed incarnation or write has been rolled back, and gets a new
+// serial. If the wrapped node is already running, it halts and has to be restarted. The invariant
+// "rollback-detected" states the guarantee.
+//
+// A starting node gives its peers time to answer before it starts the wrapped node, so a rollback
+// is normally found before the disk has voted.
+//
+// # What cannot be detected
+//
+//   - A rollback goes unnoticed as long as the node reaches no peer that has observed the lost
+//     writes. Until then it can form a quorum with nodes that missed those writes, and
+//     acknowledged data can be lost. Waiting for all peers would prevent that, but then no node
+//     could restart while another one is down.
+//   - A node saves an observed number of writes when the connection breaks, and otherwise within
+//     ten seconds. If all nodes lose power at once, a rollback of one disk by less than ten seconds,
+//     within one incarnation, can go unnoticed for good.
+//   - A peer remembers the last eight disks of a node. An older copy of an earlier disk is unknown
+//     to it.
+//   - If all disks are rolled back to the same instant, no evidence is left. If all members' disks
+//     that knew of the bootstrap are lost, the members bootstrap a new, empty cluster. Nodes with
+//     different founders never exchange messages of the wrapped protocol.
+//
+// # Requirements
+//
+// The node needs stream links. It also needs numbers that a rollback cannot repeat, and a
+// [protocols.Node] has no source of randomness. So it derives them from the Serial of the disk that
+// it is given, and uses that field for nothing else. A real driver passes a random number at every
+// start. The simulator changes the field whenever it replaces a disk, which is just as
+// unrepeatable.
+//
+// The idea that a voter is a server together with its disk is from Apache Kafka (KIP-853).
+// ZOOKEEPER-261 describes the loss of data that it prevents.
+package bootstrap

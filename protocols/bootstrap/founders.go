@@ -1,0 +1,69 @@
+package bootstrap
+
+import (
+	"slices"
+
+	"quorumlab/protocols"
+)
+
+// advanceBootstrap applies the three rules of the package comment to the peers' latest Hellos. It
+// reports whether the label has changed, in which case the caller must save it.
+func (n *Node) advanceBootstrap(out *protocols.Effects) bool {
+	for i := range n.Peers {
+		if hello := &n.Peers[i].Hello; hello.Complete {
+			n.completeBootstrap(hello.Founders, out)
+			return true
+		}
+	}
+	if !slices.Contains(n.Members, n.Self) {
+		return false // A node without a vote only learns the outcome.
+	}
+	var proposal []Founder
+	unanimous := true
+	for _, id := range n.Members {
+		if id == n.Self {
+			proposal = append(proposal, Founder{id, n.Label.Serial})
+			continue
+		}
+		hello := &n.peer(id).Hello
+		if hello.Echo != n.Round { // Only an answer to the current round shows the member's current state.
+			return false
+		}
+		proposal = append(proposal, Founder{id, hello.Serial})
+		unanimous = unanimous && slices.Equal(hello.Founders, n.Label.Founders)
+	}
+	if !slices.Equal(proposal, n.Label.Founders) {
+		n.Label.Founders = proposal
+		return true
+	}
+	if unanimous {
+		n.completeBootstrap(proposal, out)
+	}
+	return unanimous
+}
+
+// completeBootstrap records in the label that the cluster was bootstrapped with the given founders.
+func (n *Node) completeBootstrap(founders []Founder, out *protocols.Effects) {
+	n.Label.Founders, n.Label.Complete = founders, true
+	out.Note(protocols.Note{Kind: Bootstrapped, Value: founders})
+}
+
+// retryBootstrap makes a node that still waits for the bootstrap contact all its peers again. It
+// reports the members that have not answered whenever their list changes.
+func (n *Node) retryBootstrap(out *protocols.Effects) {
+	if n.Label.Complete {
+		return
+	}
+	var missing []protocols.NodeID
+	for i := range n.Peers {
+		p := &n.Peers[i]
+		p.NeedsContact = true
+		if p.Hello.Round == 0 && slices.Contains(n.Members, p.ID) {
+			missing = append(missing, p.ID)
+		}
+	}
+	if len(missing) > 0 && !slices.Equal(missing, n.MissingMembers) {
+		out.Note(protocols.Note{Kind: Waiting, Value: missing})
+	}
+	n.MissingMembers = missing
+}

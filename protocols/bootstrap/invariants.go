@@ -1,0 +1,157 @@
+package bootstrap
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+)
+
+// invariants returns the properties that the bootstrap node adds to those of the wrapped protocol.
+func invariants() []protocols.Invariant {
+	return []protocols.Invariant{
+		{
+			Name: "bootstrap-once",
+			Statement: "All nodes agree on the disks with which the cluster was bootstrapped, " +
+				"unless every member that knew them has had its disk wiped or rolled back.",
+			Source: "ZOOKEEPER-261; Apache Kafka, KIP-853",
+			Notes:  []protocols.NoteKind{Booted, Bootstrapped},
+			NewWatcher: func() protocols.Watcher {
+				return &FoundersWatcher{Holders: map[protocols.NodeID]uint64{}, Entropy: map[protocols.NodeID]uint64{}}
+			},
+		},
+		{
+			Name: "rollback-detected",
+			Statement: "A node never talks to a peer under the identity of a disk that has lost an incarnation or a write " +
+				"which the peer has recorded, and it reports a rollback only if its disk was replaced.",
+			Source:     "Apache Kafka, KIP-853; Matetic et al.: ROTE: Rollback Protection for Trusted Execution (USENIX Security 2017)",
+			Notes:      []protocols.NoteKind{Booted, Observed, Linked, RolledBack},
+			NewWatcher: func() protocols.Watcher { return &RollbackWatcher{Nodes: map[protocols.NodeID]NodeHistory{}} },
+		},
+	}
+}
+
+// FoundersWatcher checks the invariant "bootstrap-once".
+type FoundersWatcher struct {
+	// Founders are those of the first completed bootstrap, or nil.
+	Founders []Founder
+	// Holders maps each member whose disk records Founders to the Boot.Entropy of that disk.
+	Holders map[protocols.NodeID]uint64
+	// Entropy holds the Boot.Entropy of each node's latest start.
+	Entropy map[protocols.NodeID]uint64
+	// Forgotten is true once the last holder has lost its disk. Nothing is guaranteed after that.
+	Forgotten bool
+}
+
+// Observe implements protocols.Watcher.
+func (w *FoundersWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	switch value := event.Value.(type) {
+	case Boot:
+		w.Entropy[event.Node] = value.Entropy
+		entropy, wasHolder := w.Holders[event.Node]
+		if !wasHolder || value.Complete {
+			break
+		}
+		delete(w.Holders, event.Node)
+		if len(w.Holders) == 0 {
+			// If the disk is the same, the node crashed before its decision was durable or revealed.
+			w.Founders, w.Forgotten = nil, value.Entropy != entropy
+		}
+	case []Founder:
+		if w.Forgotten {
+			break
+		}
+		exercised = w.Founders != nil
+		if exercised && !slices.Equal(w.Founders, value) {
+			return true, i18n.New("bootstrap.twice", "Node", event.Name)
+		}
+		w.Founders = value
+		if slices.Contains(nodesOf(value), event.Node) {
+			w.Holders[event.Node] = w.Entropy[event.Node]
+		}
+	}
+	return exercised, violation
+}
+
+// RollbackWatcher checks the invariant "rollback-detected". It reconstructs the true history of
+// every disk from the Booted notes, including the branches that rollbacks have cut off.
+type RollbackWatcher struct {
+	// Nodes holds the history of each node that has booted.
+	Nodes map[protocols.NodeID]NodeHistory
+}
+
+// NodeHistory is what a RollbackWatcher knows about one node.
+type NodeHistory struct {
+	// Boots lists all starts of the node in order.
+	Boots []Boot
+	// Evidence holds the observations that the node has saved on its current disk, one for each
+	// observed incarnation of a disk.
+	Evidence []Observation
+}
+
+// Observe implements protocols.Watcher.
+func (w *RollbackWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	history := w.Nodes[event.Node]
+	switch value := event.Value.(type) {
+	case Boot:
+		if len(history.Boots) > 0 && history.Boots[len(history.Boots)-1].Entropy != value.Entropy {
+			history.Evidence = nil
+		}
+		history.Boots = append(history.Boots, value)
+		w.Nodes[event.Node] = history
+	case []Observation:
+		for _, o := range value {
+			history.addEvidence(o)
+		}
+		w.Nodes[event.Node] = history
+	case Link:
+		for _, o := range w.Nodes[value.Peer].Evidence {
+			if o.Node != event.Node {
+				continue
+			}
+			exercised = exercised || history.wasReplaced()
+			if o.Serial == value.Serial && history.hasLost(o) {
+				return true, i18n.New("bootstrap.rollback-missed", "Node", event.Name, "Peer", int(value.Peer), "Writes", o.Writes)
+			}
+		}
+	}
+	if event.Kind == RolledBack && !history.wasReplaced() {
+		return true, i18n.New("bootstrap.false-alarm", "Node", event.Name)
+	}
+	return exercised || event.Kind == RolledBack, violation
+}
+
+// addEvidence adds an observation to Evidence, in an order that does not depend on when it was made.
+func (h *NodeHistory) addEvidence(o Observation) {
+	i, found := slices.BinarySearchFunc(h.Evidence, o, func(a, b Observation) int {
+		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Serial, b.Serial), cmp.Compare(a.Incarnation, b.Incarnation))
+	})
+	if found {
+		h.Evidence[i].Writes = max(h.Evidence[i].Writes, o.Writes)
+	} else {
+		h.Evidence = slices.Insert(h.Evidence, i, o)
+	}
+}
+
+// wasReplaced reports whether the node's disk has ever been wiped or rolled back.
+func (h *NodeHistory) wasReplaced() bool {
+	return slices.ContainsFunc(h.Boots, func(b Boot) bool { return b.Entropy != h.Boots[0].Entropy })
+}
+
+// hasLost reports whether the node's current disk lacks the incarnation or the writes of an
+// observation. It follows the chain of incarnations back from the latest boot.
+func (h *NodeHistory) hasLost(o Observation) bool {
+	ancestor, writesAtEnd := h.Boots[len(h.Boots)-1].Incarnation, uint64(math.MaxUint64)
+	for _, boot := range slices.Backward(h.Boots) {
+		if boot.Incarnation != ancestor {
+			continue
+		}
+		if ancestor == o.Incarnation {
+			return o.Writes > writesAtEnd
+		}
+		ancestor, writesAtEnd = boot.Previous, boot.Writes
+	}
+	return true
+}

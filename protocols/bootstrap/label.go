@@ -1,0 +1,165 @@
+package bootstrap
+
+import (
+	"slices"
+
+	"quorumlab/protocols"
+)
+
+const (
+	// maxIncarnations is how many incarnations a label lists. If a peer last saw an even earlier
+	// one, the disk counts as rolled back, which is safe.
+	maxIncarnations = 1000
+	// maxDisksPerPeer is how many disks of one peer a label keeps an observation of. More than one
+	// is needed because an operator may put back a disk that had been replaced.
+	maxDisksPerPeer = 8
+)
+
+// Label is the durable state of a bootstrap node. It identifies the disk and the cluster, and
+// holds the evidence with which peers detect a rollback of their own disks.
+type Label struct {
+	// Serial identifies this disk. It is never 0, and it changes when the disk turns out to have
+	// forgotten something.
+	Serial uint64
+	// Founders are the initial members with their disks, ordered by node. Until Complete is true
+	// they are only this node's proposal, or nil.
+	Founders []Founder
+	// Complete is true once the node knows that the cluster was bootstrapped with Founders.
+	Complete bool
+	// Incarnations lists the latest starts of the node with this Serial. The current one is last.
+	Incarnations []Incarnation
+	// Writes is the value that protocols.Disk.Writes had when the label was saved.
+	Writes uint64
+	// Observations holds what the node has seen of its peers' disks, ordered by node. Among the
+	// disks of one peer, the most recently seen is first.
+	Observations []Observation
+	// Nodes lists, in increasing order, every node that this node or one of its peers has ever had
+	// in its configuration. The replicated log may still name them as former members.
+	Nodes []protocols.NodeID
+	// Draws counts the serials and incarnation IDs that were drawn for this disk.
+	Draws uint64
+}
+
+// Founder is an initial member of a cluster together with the disk that it had at the bootstrap.
+type Founder struct {
+	// Node is the member.
+	Node protocols.NodeID
+	// Serial is the Label.Serial of the member's disk.
+	Serial uint64
+}
+
+// Incarnation is a disk's record of one start of its node.
+type Incarnation struct {
+	// ID is a random number that no other start of the node has.
+	ID uint64
+	// Writes is the number of writes that the disk held at the start.
+	Writes uint64
+}
+
+// Observation is the latest state in which one node has seen a disk of another node.
+type Observation struct {
+	// Node is the owner of the disk.
+	Node protocols.NodeID
+	// Serial is the Label.Serial of the disk.
+	Serial uint64
+	// Incarnation is the ID of the owner's latest known incarnation with this disk.
+	Incarnation uint64
+	// Writes is the highest number of durable writes that this incarnation has reported.
+	Writes uint64
+}
+
+// Members returns the initial members of the cluster in increasing order.
+func (l *Label) Members() []protocols.NodeID { return nodesOf(l.Founders) }
+
+// nodesOf returns the nodes of the given founders, without their disks.
+func nodesOf(founders []Founder) []protocols.NodeID {
+	var nodes []protocols.NodeID
+	for _, founder := range founders {
+		nodes = append(nodes, founder.Node)
+	}
+	return nodes
+}
+
+// clone returns a copy of the label that can be changed independently. Founders and Nodes are
+// shared, because they are only ever replaced as a whole.
+func (l Label) clone() Label {
+	l.Incarnations, l.Observations = slices.Clone(l.Incarnations), slices.Clone(l.Observations)
+	return l
+}
+
+// currentIncarnation returns the last of the label's incarnations, or the zero value if the disk
+// is new.
+func (l *Label) currentIncarnation() Incarnation {
+	if len(l.Incarnations) == 0 {
+		return Incarnation{}
+	}
+	return l.Incarnations[len(l.Incarnations)-1]
+}
+
+// isBehind reports whether a peer's observation proves that this disk was rolled back: the peer
+// saw an incarnation that the disk does not list, or more writes than the disk held when that
+// incarnation ended. writes is the number of writes that the disk holds now.
+func (l *Label) isBehind(o Observation, writes uint64) bool {
+	if o.Serial != l.Serial {
+		return false
+	}
+	i := slices.IndexFunc(l.Incarnations, func(i Incarnation) bool { return i.ID == o.Incarnation })
+	if i < 0 {
+		return true
+	}
+	if i+1 < len(l.Incarnations) {
+		writes = l.Incarnations[i+1].Writes
+	}
+	return o.Writes > writes
+}
+
+// observationsOf returns the index range of the observations of one peer. If there are none, both
+// results are the index at which they would be inserted.
+func (l *Label) observationsOf(peer protocols.NodeID) (start, end int) {
+	for start < len(l.Observations) && l.Observations[start].Node < peer {
+		start++
+	}
+	end = start
+	for end < len(l.Observations) && l.Observations[end].Node == peer {
+		end++
+	}
+	return start, end
+}
+
+// observeIncarnation makes o the latest observation of its node, unless that node is already known
+// to run the same incarnation with the same disk. It reports whether the label changed.
+func (l *Label) observeIncarnation(o Observation) bool {
+	start, end := l.observationsOf(o.Node)
+	if start < end && l.Observations[start].Serial == o.Serial && l.Observations[start].Incarnation == o.Incarnation {
+		return false
+	}
+	kept := []Observation{o}
+	for _, earlier := range l.Observations[start:end] {
+		if earlier.Serial != o.Serial && len(kept) < maxDisksPerPeer {
+			kept = append(kept, earlier)
+		}
+	}
+	l.Observations = slices.Replace(l.Observations, start, end, kept...)
+	return true
+}
+
+// observeWrites raises the number of writes in the latest observation of a peer, and reports
+// whether the label changed.
+func (l *Label) observeWrites(peer protocols.NodeID, writes uint64) bool {
+	start, end := l.observationsOf(peer)
+	if start == end || l.Observations[start].Writes >= writes {
+		return false
+	}
+	l.Observations[start].Writes = writes
+	return true
+}
+
+// addNodes adds nodes to Label.Nodes, and reports whether any of them was new.
+func (l *Label) addNodes(nodes []protocols.NodeID) bool {
+	union := slices.Concat(l.Nodes, nodes)
+	slices.Sort(union)
+	union = slices.Compact(union)
+	grew := len(union) > len(l.Nodes)
+	l.Nodes = union
+	return grew
+}

@@ -1,0 +1,349 @@
+package bootstrap
+
+import (
+	"math"
+	"math/bits"
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+)
+
+const (
+	// maxStartDelay is how long a starting node waits if no peer answers or refuses. It allows for
+	// several round trips on a very slow link.
+	maxStartDelay = 4 * time.Second
+	// minStragglerDelay is the least time that the other peers get once the first has answered. On
+	// slow links they get twice as long as that answer took.
+	minStragglerDelay = 500 * time.Millisecond
+	// retryInterval is the shortest pause before a node that waits for the bootstrap contacts an
+	// unreachable peer again. The longest pause is twice as long.
+	retryInterval = 200 * time.Millisecond
+	// saveDelay is the longest time for which a peer's number of writes is known only in memory.
+	saveDelay = 10 * time.Second
+)
+
+// The timers of a bootstrap node. All other timers belong to the wrapped node.
+var (
+	startTimer = protocols.Timer{Name: "bootstrap-start"}
+	retryTimer = protocols.Timer{Name: "bootstrap-retry"}
+	saveTimer  = protocols.Timer{Name: "bootstrap-save"}
+)
+
+// Phase says whether a bootstrap node runs its wrapped node.
+type Phase string
+
+// The phases of a bootstrap node, in the order in which they occur.
+const (
+	// Starting means that the wrapped node has not been given its disk yet.
+	Starting Phase = "starting"
+	// Running means that the wrapped node receives events.
+	Running Phase = "running"
+	// Halted means that the disk turned out to be rolled back while the wrapped node was running.
+	// The wrapped node receives no more events.
+	Halted Phase = "halted"
+)
+
+// Node wraps the node of another protocol. It starts that node once the cluster is bootstrapped,
+// and lets it talk only to peers that have no evidence of a rollback of its disk.
+type Node struct {
+	// Inner is the wrapped node.
+	Inner protocols.Node
+	// Self is the ID of this node.
+	Self protocols.NodeID
+	// Members are the initial voters according to the configuration, in increasing order. They
+	// matter only until the bootstrap is complete.
+	Members []protocols.NodeID
+	// Phase says whether Inner is running.
+	Phase Phase
+	// Label is the latest label, which may not be on disk yet.
+	Label Label
+	// Peers holds the state of the connection with each other node.
+	Peers []Peer
+	// Round is the Hello.Round of the current label.
+	Round uint64
+	// Entropy is the number from which this incarnation derives serials and IDs.
+	Entropy uint64
+
+	// Recovered is the content of the disk, which is kept until Inner is started with it.
+	Recovered protocols.Disk
+	// BootTime is the clock reading at which the node booted.
+	BootTime time.Duration
+	// StartDelayOver is true if the node no longer waits for peers that could reveal a rollback.
+	StartDelayOver bool
+	// MissingMembers is the value of the latest Waiting note.
+	MissingMembers []protocols.NodeID
+
+	// Writes is the number of durable writes on the disk, counted as in protocols.Disk.Writes.
+	Writes uint64
+	// Pending holds the Persist effects that are not durable yet, oldest first.
+	Pending []PendingPersist
+	// LastMark is the mark of the latest Persist effect.
+	LastMark uint64
+	// BarrierMark is the mark of a label that must be durable before the node sends another Hello
+	// or takes another decision. It is 0 if there is no such label.
+	BarrierMark uint64
+	// LabelDirty is true if Label holds observations that have not been handed to the disk.
+	LabelDirty bool
+}
+
+// PendingPersist describes a Persist effect of a bootstrap node that is not durable yet.
+type PendingPersist struct {
+	// IsLabel is true if the effect saves the label, and false if it comes from the wrapped node.
+	IsLabel bool
+	// InnerMark is the mark that the wrapped node gave the effect.
+	InnerMark uint64
+	// Writes is the amount by which the effect raises Node.Writes.
+	Writes uint64
+	// Observations are those in the label that the effect saves.
+	Observations []Observation
+}
+
+// New returns a node that wraps inner, which must not have received any event. It reads only Self,
+// Nodes and Members of the configuration.
+func New(config protocols.Config, inner protocols.Node) *Node {
+	n := &Node{Inner: inner, Self: config.Self, Members: slices.Clone(config.Voters()), Phase: Starting}
+	for _, id := range config.Nodes {
+		if id != config.Self {
+			n.Peers = append(n.Peers, Peer{ID: id})
+		}
+	}
+	return n
+}
+
+// Unwrap returns the wrapped node, or nil if that node has not been started.
+func (n *Node) Unwrap() protocols.Node {
+	if n.Phase == Starting {
+		return nil
+	}
+	return n.Inner
+}
+
+// IsSavingLabel reports whether a write of the label is in flight.
+func (n *Node) IsSavingLabel() bool {
+	return slices.ContainsFunc(n.Pending, func(p PendingPersist) bool { return p.IsLabel })
+}
+
+// Step implements protocols.Node.
+func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if e, ok := event.(protocols.Persisted); ok {
+		n.onPersisted(now, e.Mark, out)
+		return
+	}
+	if n.Phase == Halted {
+		return
+	}
+	switch e := event.(type) {
+	case protocols.Recovered:
+		n.onRecovered(now, e.Disk, out)
+	case protocols.Received:
+		n.onReceived(now, event, out)
+	case protocols.Disconnected:
+		n.onDisconnected(now, e, out)
+	case protocols.TimerFired:
+		if !n.onTimer(now, e.Timer, out) {
+			n.stepInner(now, event, out)
+		}
+	case protocols.Requested:
+		if n.Phase == Running {
+			n.stepInner(now, event, out)
+		} else if e.Client != 0 {
+			out.Refuse(e.Client, e.Request, protocols.NoQuorum)
+		}
+	}
+}
+
+// onRecovered begins an incarnation. The node contacts its peers once the incarnation is on disk,
+// because a peer must never observe an incarnation that a crash could erase.
+func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocols.Effects) {
+	label, _ := disk.Label.(Label)
+	n.Label, n.Entropy, n.Writes, n.BootTime = label.clone(), disk.Serial, disk.Writes, now
+	disk.Label, disk.Serial, disk.Writes = nil, 0, 0
+	n.Recovered = disk
+
+	current := Incarnation{ID: n.drawID(), Writes: n.Writes}
+	out.Note(protocols.Note{Kind: Booted, Value: Boot{
+		Entropy: n.Entropy, Incarnation: current.ID, Previous: label.currentIncarnation().ID, Writes: n.Writes, Complete: label.Complete,
+	}})
+	earlier := n.Label.Incarnations
+	n.Label.Incarnations = append(earlier[max(0, len(earlier)-maxIncarnations+1):], current)
+	nodes := []protocols.NodeID{n.Self}
+	for i := range n.Peers {
+		nodes = append(nodes, n.Peers[i].ID)
+		n.Peers[i].NeedsContact = true
+	}
+	n.Label.addNodes(nodes)
+
+	switch {
+	case n.Writes < label.Writes: // The log is older than the label beside it.
+		out.Note(protocols.Note{Kind: RolledBack, Text: BeforeStart})
+		n.changeSerial()
+	case label.Serial == 0 || disk.MetaDamaged: // Without its metadata a node does not know its promises.
+		n.changeSerial()
+	default:
+		out.SetTimer(startTimer, maxStartDelay, maxStartDelay)
+	}
+	n.saveLabelAndWait(out)
+}
+
+// drawID returns a number from 1 to math.MaxInt64 that the node has never revealed before, even if
+// its disk was rolled back.
+func (n *Node) drawID() uint64 {
+	n.Label.Draws++
+	return max(1, (bits.RotateLeft64(n.Entropy, 20)+n.Label.Draws)&math.MaxInt64)
+}
+
+// changeSerial makes the disk count as a new one. No peer can have evidence against the new
+// serial, so the node need not delay its start any longer.
+func (n *Node) changeSerial() {
+	n.Label.Serial = n.drawID()
+	n.Label.Incarnations = []Incarnation{n.Label.currentIncarnation()}
+	n.StartDelayOver = true
+}
+
+// onTimer handles the bootstrap node's own timers. It reports false for a timer of the wrapped node.
+func (n *Node) onTimer(now time.Duration, timer protocols.Timer, out *protocols.Effects) bool {
+	switch timer {
+	case startTimer:
+		n.StartDelayOver = true
+	case retryTimer:
+		n.retryBootstrap(out)
+	case saveTimer:
+		n.saveLabel(out)
+	default:
+		return false
+	}
+	n.advance(now, out)
+	return true
+}
+
+// advance does everything that the node's state allows after an event: it takes the next step of
+// the bootstrap, starts the wrapped node, and brings its peers up to date.
+func (n *Node) advance(now time.Duration, out *protocols.Effects) {
+	if n.BarrierMark != 0 || n.Phase == Halted {
+		return
+	}
+	if !n.Label.Complete && n.advanceBootstrap(out) {
+		n.saveLabelAndWait(out)
+		return
+	}
+	if n.Phase == Starting && n.Label.Complete && n.mayStart() {
+		n.startInner(now, out)
+	}
+	for i := range n.Peers {
+		n.updatePeer(&n.Peers[i], out)
+	}
+}
+
+// mayStart reports whether the node has waited long enough for evidence of a rollback: every peer
+// has answered or was unreachable, or the start delay is over.
+func (n *Node) mayStart() bool {
+	return n.StartDelayOver || !slices.ContainsFunc(n.Peers, func(p Peer) bool { return !p.HasAnswered && !p.WasUnreachable })
+}
+
+// startInner gives the wrapped node its disk. The disk's serial is 0 if it belongs to a founder.
+func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
+	disk := n.Recovered
+	if !slices.Contains(n.Label.Founders, Founder{n.Self, n.Label.Serial}) {
+		disk.Serial = n.Label.Serial
+	}
+	n.Phase, n.Recovered, n.StartDelayOver, n.MissingMembers = Running, protocols.Disk{}, true, nil
+	for i := range n.Peers {
+		n.Peers[i].HasAnswered, n.Peers[i].WasUnreachable = false, false
+	}
+	out.CancelTimer(startTimer)
+	out.CancelTimer(retryTimer)
+	n.stepInner(now, protocols.Recovered{Disk: disk}, out)
+}
+
+// stepInner passes an event to the wrapped node, if it is running, and adapts that node's effects
+// in place: Persist effects get the bootstrap node's marks, and messages to other servers are
+// preceded by a Progress or held back until the link is open.
+func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if n.Phase != Running {
+		return
+	}
+	first, heldAny := len(*out), false
+	n.Inner.Step(now, event, out)
+	for i := first; i < len(*out); i++ {
+		switch e := (*out)[i].(type) {
+		case protocols.Persist:
+			n.LastMark++
+			n.Pending = append(n.Pending, PendingPersist{InnerMark: e.Mark, Writes: countWrites(e.Writes)})
+			(*out)[i] = protocols.Persist{Mark: n.LastMark, Writes: e.Writes}
+		case protocols.Send:
+			if e.To > protocols.MaxNodeID { // The receiver is a client.
+				continue
+			}
+			if p := n.peer(e.To); !p.IsOpen {
+				p.Held, p.NeedsContact, heldAny = append(p.Held, e.Message), true, true
+				*out = slices.Delete(*out, i, i+1)
+				i--
+			} else if p.ReportedWrites != n.Writes {
+				*out = slices.Insert(*out, i, n.reportProgress(p))
+				i++
+			}
+		}
+	}
+	if heldAny {
+		n.connectForHeldMessages(now, out)
+	}
+}
+
+// countWrites returns the amount by which writes raise protocols.Disk.Writes.
+func countWrites(writes []protocols.Write) (count uint64) {
+	for _, write := range writes {
+		if snapshot, ok := write.(protocols.SaveSnapshot); !ok || !snapshot.Redundant {
+			count++
+		}
+	}
+	return count
+}
+
+// saveLabel hands the label to the disk. Writes reach the disk in order, so whatever the wrapped
+// node makes durable later implies that this label is durable.
+func (n *Node) saveLabel(out *protocols.Effects) {
+	if n.LabelDirty {
+		out.CancelTimer(saveTimer)
+	}
+	n.Label.Writes, n.LabelDirty = n.Writes, false
+	label := n.Label.clone()
+	n.LastMark++
+	n.Pending = append(n.Pending, PendingPersist{IsLabel: true, Observations: label.Observations})
+	out.Persist(n.LastMark, protocols.SetLabel{Label: label})
+}
+
+// saveLabelAndWait saves a label with a new incarnation, serial or founders, and begins a new
+// round. Peers hear of the change only when it is durable.
+func (n *Node) saveLabelAndWait(out *protocols.Effects) {
+	n.saveLabel(out)
+	n.BarrierMark = n.LastMark
+	n.Round++
+}
+
+// onPersisted completes the pending Persist effects up to mark.
+func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
+	completed := len(n.Pending) - int(n.LastMark-mark)
+	var innerMark uint64
+	hasInner := false
+	for _, p := range n.Pending[:completed] {
+		n.Writes += p.Writes
+		if !p.IsLabel {
+			innerMark, hasInner = p.InnerMark, true
+		} else if len(p.Observations) > 0 {
+			out.Note(protocols.Note{Kind: Observed, Value: p.Observations})
+		}
+	}
+	n.Pending = slices.Delete(n.Pending, 0, completed)
+	if hasInner {
+		n.stepInner(now, protocols.Persisted{Mark: innerMark}, out)
+	}
+	if n.BarrierMark == 0 || mark < n.BarrierMark {
+		return
+	}
+	n.BarrierMark = 0
+	if n.Phase == Halted {
+		out.Note(protocols.Note{Kind: protocols.Halted, Text: "the disk is an older copy"})
+	}
+	n.advance(now, out)
+}

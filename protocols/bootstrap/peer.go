@@ -1,0 +1,210 @@
+package bootstrap
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+)
+
+// maxHeldMessages is how many messages of the wrapped node may wait for the link to one peer. If
+// there are more, all of them are dropped, and the wrapped node is told that the link broke.
+const maxHeldMessages = 256
+
+// Peer is the state of a bootstrap node's connection with another node. A broken connection resets
+// everything except ID, HasAnswered and WasUnreachable.
+type Peer struct {
+	// ID identifies the other node.
+	ID protocols.NodeID
+	// HasAnswered is true if a Hello of the peer arrived while this node was starting.
+	HasAnswered bool
+	// WasUnreachable is true if a connection to the peer failed while this node was starting.
+	WasUnreachable bool
+	// NeedsContact is true if this node keeps the peer informed of changes to its Hello.
+	NeedsContact bool
+	// Hello is the last Hello from the peer. Its Round is 0 if none has arrived.
+	Hello Hello
+	// SentRound is the Round of the last Hello that was sent to the peer, or 0.
+	SentRound uint64
+	// SentEcho is the Echo of the last Hello that was sent to the peer.
+	SentEcho uint64
+	// SentRunning is true if the peer was told that the wrapped node is running.
+	SentRunning bool
+	// ReportedWrites is the number of this node's durable writes that the peer was last told.
+	ReportedWrites uint64
+	// IsOpen is true if messages of the wrapped nodes may pass in both directions.
+	IsOpen bool
+	// Held holds the messages of the wrapped node that wait for the link to open.
+	Held []protocols.Message
+}
+
+// peer returns the state of the connection with a node. It adds an entry for a node that is not in
+// the configuration, such as a former member that the log still names.
+func (n *Node) peer(id protocols.NodeID) *Peer {
+	for i := range n.Peers {
+		if n.Peers[i].ID == id {
+			return &n.Peers[i]
+		}
+	}
+	n.Peers = append(n.Peers, Peer{ID: id})
+	return &n.Peers[len(n.Peers)-1]
+}
+
+// onReceived handles a protocols.Received event. It takes the event as an interface value so that
+// passing it on to the wrapped node allocates nothing.
+func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	received := event.(protocols.Received)
+	if received.From > protocols.MaxNodeID { // The sender is a client.
+		n.stepInner(now, event, out)
+		return
+	}
+	p := n.peer(received.From)
+	switch m := received.Message.(type) {
+	case Hello:
+		n.onHello(now, p, m, out)
+		n.advance(now, out)
+	case Progress:
+		if p.IsOpen {
+			n.observeWrites(p.ID, m.Writes, out)
+		}
+	default:
+		if p.IsOpen {
+			n.stepInner(now, event, out)
+		}
+	}
+}
+
+// onHello checks this node's disk against the peer's observations, and records the peer's disk.
+func (n *Node) onHello(now time.Duration, p *Peer, m Hello, out *protocols.Effects) {
+	p.Hello, p.NeedsContact = m, true
+	if !n.StartDelayOver && !slices.ContainsFunc(n.Peers, func(p Peer) bool { return p.HasAnswered }) {
+		delay := min(max(minStragglerDelay, 2*(now-n.BootTime)), maxStartDelay)
+		out.SetTimer(startTimer, delay, delay)
+	}
+	p.HasAnswered = n.Phase == Starting
+	if n.isOtherCluster(m) {
+		out.Note(protocols.Note{Kind: OtherCluster, Value: []protocols.NodeID{p.ID}})
+		return
+	}
+	if !n.Label.Complete && !m.Complete && len(m.Founders) > 0 && !slices.Equal(nodesOf(m.Founders), n.Members) {
+		out.Note(protocols.Note{Kind: OtherMembers, Value: []protocols.NodeID{p.ID}})
+	}
+	if slices.ContainsFunc(m.Observations, func(o Observation) bool { return n.Label.isBehind(o, n.Writes) }) {
+		n.onRollback(out)
+	}
+	mustSave := n.Label.addNodes(m.Nodes)
+	// The peer's new incarnation replaces the previous one only after the peer has checked its disk
+	// against that one. Otherwise a lost Hello would destroy the evidence of a rollback.
+	if m.Echo != 0 {
+		mustSave = n.Label.observeIncarnation(Observation{p.ID, m.Serial, m.Incarnation, m.Writes}) || mustSave
+		n.observeWrites(p.ID, m.Writes, out)
+	}
+	if mustSave {
+		n.saveLabel(out)
+	}
+}
+
+// isOtherCluster reports whether this node and the sender of m were bootstrapped with different
+// founders.
+func (n *Node) isOtherCluster(m Hello) bool {
+	return n.Label.Complete && m.Complete && !slices.Equal(m.Founders, n.Label.Founders)
+}
+
+// onRollback gives a disk that has turned out to be an older copy a new serial. A running wrapped
+// node cannot change its identity, so it is stopped.
+func (n *Node) onRollback(out *protocols.Effects) {
+	when := BeforeStart
+	if n.Phase == Running {
+		when, n.Phase = WhileRunning, Halted
+	}
+	out.Note(protocols.Note{Kind: RolledBack, Text: when})
+	n.changeSerial()
+	n.saveLabelAndWait(out)
+}
+
+// observeWrites records how many writes a peer's disk holds. The number changes with every fsync
+// of the peer, so it is saved only after saveDelay.
+func (n *Node) observeWrites(peer protocols.NodeID, writes uint64, out *protocols.Effects) {
+	if n.Label.observeWrites(peer, writes) && !n.LabelDirty {
+		n.LabelDirty = true
+		out.SetTimer(saveTimer, saveDelay, saveDelay)
+	}
+}
+
+// onDisconnected forgets a broken connection. It saves the observations at once, because the peer
+// may have stopped in order to have its disk replaced.
+func (n *Node) onDisconnected(now time.Duration, e protocols.Disconnected, out *protocols.Effects) {
+	if e.Peer > protocols.MaxNodeID { // The peer is a client.
+		n.stepInner(now, e, out)
+		return
+	}
+	p := n.peer(e.Peer)
+	innerUsedLink := p.IsOpen || len(p.Held) > 0
+	*p = Peer{ID: p.ID, HasAnswered: p.HasAnswered, WasUnreachable: n.Phase == Starting}
+	if innerUsedLink {
+		n.stepInner(now, e, out)
+	}
+	if n.LabelDirty {
+		n.saveLabel(out)
+	}
+	if !n.Label.Complete {
+		out.SetTimer(retryTimer, retryInterval, 2*retryInterval)
+	}
+	n.advance(now, out)
+}
+
+// updatePeer sends the peer a Hello if it needs one, and opens the link once both nodes are running
+// and each has checked its disk against the other's observations.
+func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
+	if !p.NeedsContact {
+		return
+	}
+	running := n.Phase == Running
+	// The first Hello of a connection is always answered. Later ones need an answer only to confirm
+	// a proposal.
+	needsEcho := p.SentEcho != p.Hello.Round && (p.SentEcho == 0 || !p.Hello.Complete && !n.Label.Complete)
+	if needsEcho || p.SentRound != n.Round || p.SentRunning != running {
+		p.SentRound, p.SentEcho, p.SentRunning, p.ReportedWrites = n.Round, p.Hello.Round, running, n.Writes
+		start, end := n.Label.observationsOf(p.ID)
+		out.Send(p.ID, Hello{
+			Round: n.Round, Echo: p.Hello.Round,
+			Serial: n.Label.Serial, Incarnation: n.Label.currentIncarnation().ID, Writes: n.Writes,
+			Founders: n.Label.Founders, Complete: n.Label.Complete, Running: running,
+			Observations: slices.Clone(n.Label.Observations[start:end]), Nodes: n.Label.Nodes,
+		})
+	}
+	if p.IsOpen || !running || !p.Hello.Running || p.Hello.Echo == 0 || n.isOtherCluster(p.Hello) {
+		return
+	}
+	p.IsOpen = true
+	out.Note(protocols.Note{Kind: Linked, Value: Link{Peer: p.ID, Serial: n.Label.Serial}})
+	if len(p.Held) > 0 && p.ReportedWrites != n.Writes {
+		*out = append(*out, n.reportProgress(p))
+	}
+	for _, message := range p.Held {
+		out.Send(p.ID, message)
+	}
+	p.Held = nil
+}
+
+// reportProgress returns the effect that tells a peer the current number of durable writes, and
+// records that the peer has been told.
+func (n *Node) reportProgress(p *Peer) protocols.Effect {
+	p.ReportedWrites = n.Writes
+	return protocols.Send{To: p.ID, Message: Progress{Writes: n.Writes}}
+}
+
+// connectForHeldMessages greets the peers for which messages are held, and enforces
+// maxHeldMessages. To the wrapped node, dropped messages look like a failed attempt to connect.
+func (n *Node) connectForHeldMessages(now time.Duration, out *protocols.Effects) {
+	for i := range n.Peers {
+		p := &n.Peers[i]
+		if len(p.Held) > 0 {
+			n.updatePeer(p, out)
+		}
+		if len(p.Held) > maxHeldMessages {
+			p.Held = nil
+			n.stepInner(now, protocols.Disconnected{Peer: p.ID}, out)
+		}
+	}
+}

@@ -1,0 +1,44 @@
+package bootstrap
+
+import (
+	"slices"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/mutant"
+)
+
+// Protocol returns the protocol "bootstrap", in which every node of inner runs inside a bootstrap
+// Node, as it does on a real server. In scenarios of this protocol the simulator does not tell the
+// wrapped nodes that their disks were replaced: the bootstrap nodes have to find out. The default
+// bounds of the model checker assume that inner is Raft.
+func Protocol(inner protocols.Protocol) protocols.Protocol {
+	p := inner
+	p.Name = "bootstrap"
+	p.Summary = "the first start of a cluster and the detection of rolled-back disks, around " + inner.Name
+	p.Links = protocols.Stream
+	p.LabOnly = "every real server runs the bootstrap node already; serve " + inner.Name + " instead"
+	p.Types = inner.Types.With(Types())
+	p.New = func(config protocols.Config) (protocols.Node, error) {
+		node, err := inner.New(config)
+		if err != nil {
+			return nil, err
+		}
+		return New(config, node), nil
+	}
+	p.Lab.Invariants = slices.Concat(invariants(), inner.Lab.Invariants)
+	p.Lab.Milestones = slices.Concat(
+		protocols.Milestones(Booted, Waiting, Bootstrapped, Linked, Observed, protocols.Leading, protocols.Delivered),
+		RolledBack.Milestones(BeforeStart, WhileRunning),
+	)
+	p.Lab.OtherNotes = append(inner.Notes(), OtherMembers, OtherCluster)
+	p.Lab.Mutants, p.Lab.Variants, p.Lab.Scenarios = mutant.Of[mutantList](), nil, nil
+	// A member that stays down from the beginning prevents the bootstrap, so a majority is not enough.
+	p.Lab.CanProgress = func(_ map[string]string, members, healthy []protocols.NodeID) bool {
+		return len(healthy) == len(members)
+	}
+	p.Lab.CanRepair = inner.GuaranteesRepair
+	// Two nodes start for the first time, elect a leader and replicate one write. At any moment one of
+	// them crashes, and may come back with an empty disk or an older copy.
+	p.Lab.CheckBounds = protocols.ParseSettings("nodes=2 start=boot clients=1 operations=1 timers=1 fires=election prevote=off crashes=1 losses=1")
+	return p
+}
