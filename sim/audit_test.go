@@ -86,7 +86,7 @@ func TestPanicOverADiskNamesTheNode(t *testing.T) {
 	s.do(0, 2, protocols.Persist{Writes: []protocols.Write{protocols.Truncate{From: 7}}})
 	s.boot()
 	_, err := s.RunUntil(time.Second, nil)
-	if f := failure(t, err); f.Node != "n2" || f.What != "protocols: CutTail outside the log" {
+	if f := failure(t, err); f.Node != "n2" || f.What != "protocols: Truncate outside the log" {
 		t.Errorf("got %+v", f)
 	}
 }

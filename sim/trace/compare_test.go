@@ -216,8 +216,8 @@ func TestWhatIsNoTrace(t *testing.T) {
 		"garbage":       {"\x00\xff\x17\n\n", "line 1: found \"\\x00\\xff\\x17\", expected a trace's header"},
 		"other JSON":    {"[1,2]\n", "line 1: found \"[1,2]\", expected a trace's header"},
 		"null":          {"null\n", "line 1: found \"null\", expected a trace's header"},
-		"other version": {strings.Replace(sound, `{"trace":1`, `{"trace":2`, 1), "line 1: found a trace of version 2, expected 1"},
-		"more fields":   {strings.Replace(sound, `{"trace":1`, `{"trace":1,"seeed":3`, 1), "line 1: the header is damaged: "},
+		"other version": {strings.Replace(sound, `{"trace":2`, `{"trace":3`, 1), "line 1: found a trace of version 3, expected 2"},
+		"more fields":   {strings.Replace(sound, `{"trace":2`, `{"trace":2,"seeed":3`, 1), "line 1: the header is damaged: "},
 		"wrong type":    {strings.Replace(sound, `"seed":7`, `"seed":"7"`, 1), "line 1: the header is damaged: "},
 		"no end":        {strings.TrimSuffix(sound[:strings.IndexByte(sound, '\n')], "}"), "line 1, column "},
 		"steps first":   {sound[strings.IndexByte(sound, '\n')+1:], "line 1: found "},
@@ -320,7 +320,7 @@ func FuzzReader(f *testing.F) {
 	rewriter := newRewriter(file)
 	f.Add(file)
 	f.Add(file[:len(file)/2])
-	f.Add([]byte(`{"trace":1}` + "\n" + `{"n":1,"hash":"` + "\n" + `{"end":{"hash":"` + "\n"))
+	f.Add([]byte(`{"trace":2}` + "\n" + `{"n":1,"hash":"` + "\n" + `{"end":{"hash":"` + "\n"))
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		reader := trace.NewReader(bytes.NewReader(data))

@@ -129,10 +129,10 @@ func TestRecordsInFull(t *testing.T) {
 	r.Observe(nil, everything("x", 1))
 	want := `{"n":12,"t":34,"do":{"deliver":5,"node":1,"peer":2,"keep":3,"client":4},"node":1,"clock":-56,` +
 		`"event":{"timer":"x","key":3},"effects":[{"send":2,"message":"x"},{"set":"x","key":3,"min":1,"max":2},{"cancel":"x","key":3},` +
-		`{"persist":7,"writes":[{"append":"x"},{"meta":"x"},{"snapshot":"x","before":2,"redundant":true},{"cutTail":3}]},{"persist":8,"writes":[]},` +
+		`{"persist":7,"writes":[{"append":"x"},{"meta":"x"},{"snapshot":"x","before":2,"redundant":true},{"truncate":3}]},{"persist":8,"writes":[]},` +
 		`{"reply":1,"request":2,"result":"x"},{"reply":1,"request":2,"refusal":"x"},` +
 		`{"note":"x","term":1,"slot":2,"value":"x","text":"x"},{"note":""}],"lost":1,` +
-		`"client":{"id":1,"operation":2,"asks":3,"does":"return","outcome":"fail","reason":"x"},"hash":"`
+		`"client":{"id":1,"operation":2,"node":3,"does":"return","outcome":"fail","reason":"x"},"hash":"`
 	line := strings.Split(file.String(), "\n")[1]
 	if !strings.HasPrefix(line, want) || len(line) != len(want)+len(r.Hash())+2 {
 		t.Errorf("the record is\n%s\nwant\n%s", line, want)

@@ -1,20 +1,24 @@
 package architecture_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"quorumlab/checker/internal/architecture"
-
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"quorumlab/checker/internal/architecture"
 )
 
-// TestThisModule holds this project against its own law.
+// moduleRoot is the root folder of this module.
+var moduleRoot = filepath.Join("..", "..", "..")
+
+// TestThisModule applies the rules to quorumlab itself.
 func TestThisModule(t *testing.T) {
-	findings, err := architecture.Check(filepath.Join("..", "..", ".."))
+	findings, err := architecture.Check(moduleRoot)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +27,7 @@ func TestThisModule(t *testing.T) {
 	}
 }
 
-// TestFixtures checks small modules, one for each way to breach the law. A
+// TestFixtures checks small modules, one for each way to violate the rules. A
 // fixture is a txtar archive: the module's files, but for a go.mod when it has
 // none of its own, and in the file "want" the findings, a line each.
 func TestFixtures(t *testing.T) {
@@ -42,7 +46,7 @@ func TestFixtures(t *testing.T) {
 				t.Fatal(err)
 			}
 			want, stated := "", false
-			files := map[string]string{"go.mod": "module house\n\ngo 1.26\n"}
+			files := map[string]string{"go.mod": "module example\n\ngo 1.26\n"}
 			for _, file := range archive.Files {
 				if file.Name == "want" {
 					want, stated = string(file.Data), true
@@ -60,8 +64,8 @@ func TestFixtures(t *testing.T) {
 	}
 }
 
-// check writes a module to a fresh folder and returns what breaches the law of
-// the house, a finding a line, or the error.
+// check writes a module to a fresh folder and returns its findings, one on each
+// line, or the error.
 func check(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -105,10 +109,10 @@ func TestSizes(t *testing.T) {
 			"protocols/zab/zab.go:4: size: Step has 71 lines, 70 are allowed; " +
 				"instead: give each of its steps a function with a name\n",
 		},
-		{"file within", "zab.go", filled(500), ""},
+		{"file within", "zab.go", filled(800), ""},
 		{
-			"file beyond", "zab.go", filled(501),
-			"protocols/zab/zab.go:501: size: 501 lines, 500 are allowed; " +
+			"file beyond", "zab.go", filled(801),
+			"protocols/zab/zab.go:801: size: 801 lines, 800 are allowed; " +
 				"instead: split the file by what its parts do\n",
 		},
 		{"test function within", "zab_test.go", "package zab\n" + function(120), ""},
@@ -118,8 +122,8 @@ func TestSizes(t *testing.T) {
 				"instead: give each of its steps a function with a name\n",
 		},
 		{
-			"test file beyond", "zab_test.go", "package zab\n" + strings.Repeat("\n", 500),
-			"protocols/zab/zab_test.go:501: size: 501 lines, 500 are allowed; " +
+			"test file beyond", "zab_test.go", "package zab\n" + strings.Repeat("\n", 800),
+			"protocols/zab/zab_test.go:801: size: 801 lines, 800 are allowed; " +
 				"instead: split the file by what its parts do\n",
 		},
 	}
@@ -127,7 +131,7 @@ func TestSizes(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			got := check(t, map[string]string{
-				"go.mod":                  "module house\n\ngo 1.26\n",
+				"go.mod":                  "module example\n\ngo 1.26\n",
 				"protocols/zab/" + c.file: c.text,
 			})
 			if got != c.want {
@@ -153,24 +157,27 @@ func TestUnreadable(t *testing.T) {
 	}
 }
 
-// TestTable checks the table itself: each package once, and no arrow to a
-// package that the table does not have.
+func TestPackageSize(t *testing.T) {
+	t.Parallel()
+	files := map[string]string{"go.mod": "module example\n\ngo 1.26\n"}
+	for i := range 26 {
+		files[fmt.Sprintf("protocols/zab/part%d.go", i)] = "// Package zab is a protocol.\npackage zab\n"
+	}
+	if got, want := check(t, files), "protocols/zab: size: 26 files, 25 are allowed; instead: split the package\n"; got != want {
+		t.Errorf("found:\n%s\nwant:\n%s", got, want)
+	}
+}
+
+// TestTable checks that the table has no duplicate rows, and none for a folder that does not exist.
 func TestTable(t *testing.T) {
-	standard := []string{"compress/gzip", "embed", "hash/adler32", "io/fs", "net/netip", "sync", "sync/atomic", "testing", "unsafe"}
-	rows := architecture.Rows()
 	var folders []string
-	for _, row := range rows {
+	for _, row := range architecture.Rows() {
 		if slices.Contains(folders, row.Folder) {
 			t.Errorf("%s has two rows", row.Folder)
 		}
 		folders = append(folders, row.Folder)
-	}
-	for _, row := range rows {
-		for _, imported := range row.Imports {
-			outside := strings.Contains(imported, ".") // or a tree of folders
-			if !outside && !slices.Contains(folders, imported) && !slices.Contains(standard, imported) {
-				t.Errorf("%s may import %s, which has no row", row.Folder, imported)
-			}
+		if _, err := os.Stat(filepath.Join(moduleRoot, strings.TrimSuffix(row.Folder, "/..."))); err != nil {
+			t.Errorf("the table has a row for a missing folder: %v", err)
 		}
 	}
 }

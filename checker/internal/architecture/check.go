@@ -7,34 +7,35 @@ import (
 	"slices"
 )
 
-// Finding is one breach of the law.
+// Finding is one violation of the rules.
 type Finding struct {
-	// File is relative to the module's root, with slashes.
+	// File is the path of the file or folder, relative to the module's root and with slashes.
 	File string
-	Line int // 0 if the breach is the file or folder itself
+	// Line is the line in the file, or 0 if the finding is about the whole file or folder.
+	Line int
+	// Rule is the rule that is violated.
 	Rule Rule
-	// Text says what is there.
+	// Text describes the violation.
 	Text string
-	// Instead says what to do.
+	// Instead says how to correct it.
 	Instead string
 }
 
-// Rule names what a finding breaches.
+// Rule names a group of rules.
 type Rule string
 
-// The rules.
 const (
-	// Layout: what the root folder holds, and what main.go is.
+	// Layout limits what the root folder and main.go may hold.
 	Layout Rule = "layout"
-	// Imports: who may import whom.
+	// Imports limits which packages may import which.
 	Imports Rule = "imports"
-	// Pure: equal output for equal input on every machine.
+	// Pure requires the same output for the same input on every machine.
 	Pure Rule = "pure"
-	// Size: how long files and functions may be.
+	// Size limits the size of packages, files and functions.
 	Size Rule = "size"
-	// Documentation: every package says what it is for.
+	// Documentation requires comments on packages and on the fields of exported structs.
 	Documentation Rule = "documentation"
-	// Style: no init, no dot import, no sleep in a test.
+	// Style forbids init functions, dot imports, and sleeping in tests.
 	Style Rule = "style"
 )
 
@@ -71,8 +72,10 @@ func Check(dir string) ([]Finding, error) {
 	}
 	for folder, documented := range m.documented {
 		if !documented {
-			m.found(folder, 0, Documentation, "no comment documents this package",
-				"write its doc.go: purpose, invariants, what it may not import")
+			m.found(folder, 0, Documentation, "no comment documents this package", "write a doc.go that says what it is for")
+		}
+		if files := m.files[folder]; files > maxPackageFiles {
+			m.found(folder, 0, Size, fmt.Sprintf("%d files, %d are allowed", files, maxPackageFiles), "split the package")
 		}
 	}
 	slices.SortFunc(m.findings, func(a, b Finding) int {

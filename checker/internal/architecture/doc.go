@@ -1,29 +1,16 @@
-// Package architecture checks that a module keeps to its own house rules:
-// who may import whom, which packages are pure, and how large things may grow.
+// Package architecture checks the structure of this module: which packages may import which, which
+// must be deterministic, and how large files and functions may be. The rules are in rules.go, and
+// the package's own test applies them to the module.
 //
-// The rules are data: the table of the house ([Rows]) and the rest of house.go. [Check]
-// applies them to a module and returns a [Finding] for each breach, with its place and
-// what to do instead. The package's own test checks this very module, so the rules hold
-// from commit to commit without further effort.
-//
-// The purpose of the rules: the code that was checked is the code that runs. That is true
-// only if a pure package (a protocol, a link, the world, a judge) gives equal output for
-// equal input on every machine. So anything that depends on the machine is forbidden
-// there: clocks, random sources, files, sockets, goroutines, map order, writes to package
-// variables, files that only some machines compile, and floating-point arithmetic whose
+// The lab's results are valid only if the protocols, the simulator and the checkers give the same
+// output for the same input on every machine. Such packages are called pure. They may not use
+// clocks, random sources, files, sockets or goroutines, depend on the order of a map, write to
+// package variables, have files for only some platforms, or use floating-point arithmetic whose
 // last bit depends on the processor.
 //
-// Invariants:
-//   - The import tables fail closed: a package, an import or a module that is not listed
-//     is a breach. A pure package that does not compile is an error, because it cannot be
-//     checked.
-//   - Findings are sorted by place, hence equal from run to run.
-//   - Packages called testdata, and those whose name begins with a dot or an underscore,
-//     are not part of the module, as for the go command.
+// A package, an import or a module that the table does not list is a violation. Like the go
+// command, the check ignores folders called testdata and names that begin with "." or "_".
 //
-// It cannot detect map order that leaks through an interface (a method, defined
-// elsewhere, that walks a map), nor impurity inside the outside modules that the table
-// admits. The determinism tests of sim and scenarios look for those.
-//
-// It imports nothing of this module.
+// The check cannot see a map's order leaking through an interface, nor impurity inside a
+// third-party module. The determinism tests of sim and scenarios look for those.
 package architecture

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// checkImport says what is wrong with one import and what to do about it; both
-// are "" if nothing is.
+// checkImport describes what is wrong with one import of a package, and how to correct it. Both
+// results are "" if the import is allowed.
 func checkImport(m *module, row Row, path string) (text, instead string) {
 	inside, within := strings.CutPrefix(path, m.path+"/")
 	if path == m.path {
@@ -19,26 +19,26 @@ func checkImport(m *module, row Row, path string) (text, instead string) {
 			return inside + " is for tests only", "use it in a file _test.go"
 		}
 		if row.Pure && listed && !target.Pure {
-			return called(row) + " is pure and may not import " + inside + ", which is not",
+			return packageName(row) + " is pure and may not import " + inside + ", which is not",
 				"let the caller pass in what is needed"
 		}
 		if !row.mayImport(inside) {
-			return called(row) + " may not import " + inside,
-				"let the caller pass in what is needed; allowed here: " + row.admitted(false)
+			return packageName(row) + " may not import " + inside,
+				"let the caller pass in what is needed; allowed here: " + row.allowed(false)
 		}
-	case isOutside(path):
+	case isThirdParty(path):
 		if !row.mayImport(path) {
-			return called(row) + " may not use the module of " + path,
-				"use it where the table admits it; admitted here: " + row.admitted(true)
+			return packageName(row) + " may not use the module of " + path,
+				"use it where the table allows it; allowed here: " + row.allowed(true)
 		}
-	case row.Pure && !slices.Contains(standard, path) && !row.mayImport(path):
-		return called(row) + " is pure and may not import " + path,
+	case row.Pure && !slices.Contains(pureStandard, path) && !row.mayImport(path):
+		return packageName(row) + " is pure and may not import " + path,
 			"take what it would give as an input, or do this in a package that is not pure"
 	}
 	return "", ""
 }
 
-func called(row Row) string {
+func packageName(row Row) string {
 	if row.Folder == "." {
 		return "the root"
 	}

@@ -28,22 +28,21 @@ func (m *module) checkRoot() error {
 	for _, entry := range entries {
 		name := entry.Name()
 		_, err := os.Stat(filepath.Join(m.root, name, "go.mod"))
-		ownModule := err == nil // such as one that `new protocol` wrote
-		free := strings.HasPrefix(name, ".") || ownModule || slices.Contains(inRoot, name) ||
+		ownModule := err == nil // A user may have run `new protocol` here.
+		free := strings.HasPrefix(name, ".") || ownModule || slices.Contains(rootEntries, name) ||
 			slices.ContainsFunc(ignored, func(pattern string) bool {
 				hit, err := path.Match(pattern, name)
 				return err == nil && hit
 			})
 		if !free {
 			m.found(name, 0, Layout, "the root does not hold this",
-				"put it into the folder whose duty it is, or ignore it if it is an output")
+				"move it into one of the seven folders, or add it to .gitignore if it is an output")
 		}
 	}
 	return nil
 }
 
-// ignoredInRoot returns the patterns of .gitignore that are anchored to the
-// root folder: the outputs that people make there.
+// ignoredInRoot returns the patterns of .gitignore that are anchored to the root folder.
 func ignoredInRoot(root string) ([]string, error) {
 	text, err := os.ReadFile(filepath.Join(root, ".gitignore"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -58,7 +57,7 @@ func ignoredInRoot(root string) ([]string, error) {
 	return patterns, err
 }
 
-// checkFile reports what is wrong with a file, test or not, and with its folder.
+// checkFile applies the rules that need no type information to one Go file, which may be a test.
 func (m *module) checkFile(full string) error {
 	text, err := os.ReadFile(full)
 	if err != nil {
@@ -77,6 +76,8 @@ func (m *module) checkFile(full string) error {
 	}
 	if !test {
 		m.documented[folder] = m.documented[folder] || syntax.Doc != nil
+		m.files[folder]++
+		m.checkFieldComments(name, syntax)
 	}
 	m.checkLength(name, string(text))
 	for _, spec := range syntax.Imports {
@@ -98,9 +99,31 @@ func (m *module) checkFile(full string) error {
 	return nil
 }
 
+// checkFieldComments reports the exported fields of exported structs that have no comment of their
+// own.
+func (m *module) checkFieldComments(name string, syntax *ast.File) {
+	for node := range ast.Preorder(syntax) {
+		spec, ok := node.(*ast.TypeSpec)
+		if !ok || !spec.Name.IsExported() {
+			continue
+		}
+		structure, ok := spec.Type.(*ast.StructType)
+		if !ok {
+			continue
+		}
+		for _, field := range structure.Fields.List {
+			exported := len(field.Names) > 0 && field.Names[0].IsExported()
+			if exported && (len(field.Names) > 1 || field.Doc == nil && field.Comment == nil) {
+				m.found(name, m.line(field.Pos()), Documentation, spec.Name.Name+"."+field.Names[0].Name+" has no comment of its own",
+					"give each field a line and a comment")
+			}
+		}
+	}
+}
+
 func (m *module) checkLength(name, text string) {
-	if lines := strings.Count(text, "\n"); lines > fileLines {
-		m.found(name, fileLines+1, Size, fmt.Sprintf("%d lines, %d are allowed", lines, fileLines),
+	if lines := strings.Count(text, "\n"); lines > maxFileLines {
+		m.found(name, maxFileLines+1, Size, fmt.Sprintf("%d lines, %d are allowed", lines, maxFileLines),
 			"split the file by what its parts do")
 	}
 	code := 0
@@ -109,17 +132,17 @@ func (m *module) checkLength(name, text string) {
 			code++
 		}
 	}
-	if name == "main.go" && code > mainLines {
-		m.found(name, mainLines+1, Layout, fmt.Sprintf("%d lines of code, %d are allowed", code, mainLines),
+	if name == "main.go" && code > maxMainLines {
+		m.found(name, maxMainLines+1, Layout, fmt.Sprintf("%d lines of code, %d are allowed", code, maxMainLines),
 			"move the work to tui/command")
 	}
 }
 
 func (m *module) checkFunction(name string, test bool, function *ast.FuncDecl) {
 	first, last := m.line(function.Pos()), m.line(function.End())
-	limit := functionLines
+	limit := maxFunctionLines
 	if test {
-		limit = testFunctionLines
+		limit = maxTestFunctionLines
 	}
 	if long := last - first + 1; long > limit {
 		m.found(name, first, Size, fmt.Sprintf("%s has %d lines, %d are allowed", function.Name.Name, long, limit),
@@ -130,8 +153,8 @@ func (m *module) checkFunction(name string, test bool, function *ast.FuncDecl) {
 	}
 }
 
-// checkSleeps reports the uses of time.Sleep. It goes by the import's name and needs no
-// types, so that it can look into tests that are not compiled on this machine.
+// checkSleeps reports the uses of time.Sleep, where clock is the name under which the file imports
+// package time. It needs no types, so it also covers tests that are not compiled on this machine.
 func (m *module) checkSleeps(name string, syntax *ast.File, clock string) {
 	for n := range ast.Preorder(syntax) {
 		if selector, ok := n.(*ast.SelectorExpr); ok && selector.Sel.Name == "Sleep" && types.ExprString(selector.X) == clock {

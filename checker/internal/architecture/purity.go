@@ -39,7 +39,7 @@ func (m *module) checkPurity() error {
 	return nil
 }
 
-// checkLoaded reports on one pure package.
+// checkLoaded applies the rules of purity to one type-checked package.
 func (m *module) checkLoaded(p *packages.Package) {
 	row, _ := m.rowOf(strings.TrimPrefix(p.PkgPath, m.path+"/"))
 	for _, ignored := range p.IgnoredFiles {

@@ -151,7 +151,7 @@ func TestReplayOfDamage(t *testing.T) {
 		"a line is missing":  strings.Join(slices.Delete(slices.Clone(lines), 9, 10), ""),
 		"a line twice":       strings.Join(slices.Insert(slices.Clone(lines), 9, lines[9]), ""),
 		"more behind":        sound + "more\n",
-		"another version":    swap(`{"trace":1`, `{"trace":2`),
+		"another version":    swap(`{"trace":2`, `{"trace":3`),
 		"another seed":       swap(`"seed":1`, `"seed":2`),
 		"no such run":        swap(`"run":"main"`, `"run":"other"`),
 		"no such mutant":     swap(`"seed":1`, `"seed":1,"mutant":"none-such"`),

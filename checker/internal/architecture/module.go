@@ -11,31 +11,32 @@ import (
 	"strings"
 )
 
-// module is a module that is being checked.
+// module holds the state of one check of a module.
 type module struct {
-	root string // absolute, symbolic links resolved
-	path string // as in go.mod
+	root string // root is the absolute path of the module, with symbolic links resolved.
+	path string // path is the module path in go.mod.
 	fset *token.FileSet
-	// documented has the folders with Go files other than tests, and whether a comment
-	// documents the package.
+	// documented has an entry for each folder with production files, which is true if one of them
+	// has a package comment.
 	documented map[string]bool
-	rows       []Row
-	findings   []Finding
+	// files counts the production files of each folder.
+	files    map[string]int
+	rows     []Row
+	findings []Finding
 }
 
 func (m *module) found(file string, line int, rule Rule, text, instead string) {
 	m.findings = append(m.findings, Finding{File: file, Line: line, Rule: rule, Text: text, Instead: instead})
 }
 
-// readModule reads go.mod and checks every Go file of the module by its syntax. Unlike a
-// load by the go command, that includes the files for every operating system and
-// processor, and the tests.
+// readModule reads go.mod, and applies the rules that need no type information to every Go file.
+// Unlike the go command, it includes the files of all platforms.
 func readModule(root string) (*module, error) {
 	text, err := os.ReadFile(filepath.Join(root, "go.mod"))
 	if err != nil {
 		return nil, err
 	}
-	m := &module{root: root, rows: Rows(), fset: token.NewFileSet(), documented: map[string]bool{}}
+	m := &module{root: root, rows: Rows(), fset: token.NewFileSet(), documented: map[string]bool{}, files: map[string]int{}}
 	for line := range strings.Lines(string(text)) {
 		if fields := strings.Fields(line); len(fields) == 2 && fields[0] == "module" {
 			m.path = fields[1]

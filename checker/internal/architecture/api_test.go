@@ -1,0 +1,81 @@
+package architecture_test
+
+import (
+	"go/ast"
+	"go/doc"
+	"go/parser"
+	"go/token"
+	"path/filepath"
+	"testing"
+
+	"quorumlab/checker/internal/architecture"
+)
+
+// readDocumentation returns what `go doc` shows for the package in a folder of this module.
+func readDocumentation(t *testing.T, folder string) *doc.Package {
+	t.Helper()
+	names, err := filepath.Glob(filepath.Join(moduleRoot, folder, "*.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	positions := token.NewFileSet()
+	var files []*ast.File
+	for _, name := range names {
+		file, err := parser.ParseFile(positions, name, nil, parser.ParseComments)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, file)
+	}
+	documentation, err := doc.NewFromFiles(positions, files, folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return documentation
+}
+
+// TestPublicAPI checks that the promised API is small, and that each package documents all its
+// names and has an example.
+func TestPublicAPI(t *testing.T) {
+	total := 0
+	for _, folder := range architecture.PublicPackages {
+		p := readDocumentation(t, folder)
+		values, functions, examples := append(p.Consts, p.Vars...), p.Funcs, len(p.Examples)
+		count := func(name, comment string) {
+			total++
+			if comment == "" {
+				t.Errorf("%s: %s has no comment", folder, name)
+			}
+		}
+		for _, typ := range p.Types {
+			count(typ.Name, typ.Doc)
+			values = append(append(values, typ.Consts...), typ.Vars...)
+			functions = append(functions, typ.Funcs...)
+			examples += len(typ.Examples)
+			for _, method := range typ.Methods {
+				examples += len(method.Examples)
+			}
+		}
+		for _, function := range functions {
+			count(function.Name, function.Doc)
+			examples += len(function.Examples)
+		}
+		for _, group := range values {
+			for _, spec := range group.Decl.Specs {
+				spec := spec.(*ast.ValueSpec)
+				for _, name := range spec.Names {
+					if name.IsExported() {
+						count(name.Name, group.Doc+spec.Doc.Text()+spec.Comment.Text())
+					}
+				}
+			}
+		}
+		if examples == 0 {
+			t.Errorf("%s has no example", folder)
+		}
+	}
+	t.Logf("the public packages export %d names", total)
+	if total > architecture.MaxPublicNames {
+		t.Errorf("the public packages export %d names, and %d are allowed", total, architecture.MaxPublicNames)
+	}
+}

@@ -1,0 +1,103 @@
+package architecture
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// Row is one row of the table of imports.
+type Row struct {
+	// Folder is the package's folder relative to the module's root, or a pattern such as "sim/...".
+	Folder string
+	// Imports lists the folders, patterns and modules that the package may import.
+	Imports []string
+	// Pure is true if the package must give the same output for the same input on every machine.
+	Pure bool
+	// TestOnly is true if only tests may import the package.
+	TestOnly bool
+	// Reflection is true if a pure package may iterate over maps by reflection.
+	Reflection bool
+}
+
+// Rows parses the table of imports.
+func Rows() []Row {
+	var rows []Row
+	for line := range strings.Lines(table) {
+		switch {
+		case strings.TrimSpace(line) == "" || line[0] == '#':
+		case line[0] == '\t':
+			last := &rows[len(rows)-1]
+			last.Imports = append(last.Imports, strings.Fields(line)...)
+		default:
+			head, imports, _ := strings.Cut(line, ":")
+			words := strings.Fields(head)
+			rows = append(rows, Row{
+				Folder:     words[0],
+				Imports:    strings.Fields(imports),
+				Pure:       slices.Contains(words, "pure"),
+				TestOnly:   slices.Contains(words, "tests"),
+				Reflection: slices.Contains(words, "reflection"),
+			})
+		}
+	}
+	return rows
+}
+
+// rowOf returns the first row that matches a package, with Folder set to the package's own folder.
+func (m *module) rowOf(folder string) (Row, bool) {
+	for _, row := range m.rows {
+		if matches(row.Folder, folder) {
+			row.Folder = folder
+			return row, true
+		}
+	}
+	return Row{}, false
+}
+
+// matches reports whether a folder is the given one or, for a pattern "a/...", is a or below it.
+func matches(pattern, folder string) bool {
+	prefix, isTree := strings.CutSuffix(pattern, "...")
+	return folder == pattern || isTree && strings.HasPrefix(folder+"/", prefix)
+}
+
+// mayImport reports whether the row allows an import. A package of this module is given by its
+// folder, and any other by its import path.
+func (r Row) mayImport(path string) bool {
+	return slices.Contains(commonImports, path) || slices.ContainsFunc(r.Imports, func(allowed string) bool {
+		if isThirdParty(path) || isThirdParty(allowed) {
+			return isThirdParty(allowed) && strings.HasPrefix(path+"/", allowed+"/")
+		}
+		return matches(allowed, path)
+	})
+}
+
+// isThirdParty reports whether an import path begins with a domain name.
+func isThirdParty(path string) bool {
+	first, _, _ := strings.Cut(path, "/")
+	return strings.Contains(strings.Trim(first, "."), ".")
+}
+
+// allowed lists the row's third-party imports, or its other imports, for an error message.
+func (r Row) allowed(thirdParty bool) string {
+	names := slices.DeleteFunc(slices.Clone(r.Imports), func(name string) bool { return isThirdParty(name) != thirdParty })
+	return cmp.Or(strings.Join(names, ", "), "nothing")
+}
+
+// ban forbids pure packages to use some functions and variables of a standard package.
+type ban struct {
+	// in is the import path of the standard package.
+	in string
+	// names lists the banned names, separated by spaces. If it is empty, all functions and
+	// variables are banned except those in allowed.
+	names, allowed string
+	// instead tells the author what to do.
+	instead string
+}
+
+func (b ban) bans(name string) bool {
+	if b.names == "" {
+		return !slices.Contains(strings.Fields(b.allowed), name)
+	}
+	return slices.Contains(strings.Fields(b.names), name)
+}
