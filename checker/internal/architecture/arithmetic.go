@@ -14,7 +14,7 @@ import (
 
 const roundProduct = "round it: float64(x * y)"
 
-// visitOperator looks at a product within an expression.
+// visitOperator checks a floating-point product within an expression.
 func (s *scan) visitOperator(n *ast.BinaryExpr) {
 	if n.Op != token.ADD && n.Op != token.SUB {
 		s.settled[ast.Unparen(n.X)], s.settled[ast.Unparen(n.Y)] = true, true
@@ -24,14 +24,14 @@ func (s *scan) visitOperator(n *ast.BinaryExpr) {
 	}
 }
 
-// visitProductAssigned looks at x *= y.
+// visitProductAssigned checks an assignment x *= y.
 func (s *scan) visitProductAssigned(n *ast.AssignStmt) {
 	if n.Tok == token.MUL_ASSIGN && s.isFloat(n.Lhs[0]) {
 		s.found(n, "floating-point product that may be fused with a sum", roundProduct)
 	}
 }
 
-// isFloat tells whether an expression is computed in floating point at run
+// isFloat reports whether an expression is computed in floating point at run
 // time; constants are exact.
 func (s *scan) isFloat(e ast.Expr) bool {
 	known := s.info.Types[e]

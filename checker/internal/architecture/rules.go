@@ -71,7 +71,7 @@ protocols/external/... pure: protocols/codec protocols/external/...
 protocols/zookeeper/datadir pure: protocols/zookeeper/... compress/gzip hash/adler32 io/fs github.com/golang/snappy
 protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/grayfailure protocols/internal/pages
 	protocols/zookeeper/... net/netip
-protocols/recipes pure: protocols/kv protocols/mutant protocols/zookeeper protocols/zookeeper/tree
+protocols/recipes pure: protocols/commit protocols/kv protocols/mutant protocols/zookeeper protocols/zookeeper/tree
 protocols/catalog pure: protocols/...
 
 # The virtual links, and the real node. A real node knows nothing of the simulator or the checkers.
@@ -85,13 +85,12 @@ network/server/...: protocols/... network network/tcp network/wal network/server
 # The simulator. Only packages that show text to people may import the renderer.
 sim pure: protocols/codec network runtime runtime/debug
 sim/trace pure: protocols/codec network sim github.com/cespare/xxhash/v2
-sim/narrate pure reflection: protocols/kv network sim
+sim/narrate pure reflection: protocols/grayfailure protocols/kv network sim
 sim/render: github.com/nicksnyder/go-i18n/v2 github.com/goccy/go-yaml golang.org/x/text
 sim/simtest tests: protocols/codec protocols/kv network sim sim/narrate sim/render github.com/rogpeppe/go-internal
 
 # The checkers.
 checker/verdict pure:
-checker/property pure:
 checker/shrink pure:
 checker/internal/cycles pure:
 checker/internal/architecture: golang.org/x/tools/go/packages
@@ -100,6 +99,8 @@ checker/history pure: checker/internal/cycles checker/shrink checker/verdict git
 checker/history/... pure: protocols/external/... network checker/history/... checker/verdict
 checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...
 checker/explore/...: checker/explore/... checker/internal/cycles checker/verdict
+checker: protocols/... network sim sim/narrate checker/...
+checker/record: protocols/... network sim sim/narrate checker/...
 checker/recorded: protocols/... network sim sim/trace checker/... github.com/cespare/xxhash/v2
 checker/... pure: protocols/... network sim sim/narrate sim/trace checker/...
 
@@ -123,7 +124,7 @@ tui/command/...: ... github.com/go-zookeeper/zk github.com/robfig/cron/v3 github
 var pureStandard = strings.Fields(`
 	bufio bytes cmp container/heap container/list context crypto/sha256 encoding encoding/base64
 	encoding/binary encoding/hex encoding/json errors fmt hash hash/crc32 hash/fnv io iter maps math
-	math/big math/bits reflect regexp slices sort strconv strings time unicode unicode/utf16 unicode/utf8
+	math/big math/bits path reflect regexp slices sort strconv strings time unicode unicode/utf16 unicode/utf8
 `)
 
 // banned lists the functions and variables of the pureStandard packages whose results depend on

@@ -7,13 +7,14 @@ import (
 	"strings"
 )
 
-// scan walks one file of a pure package.
+// scan applies the rules of purity to one file.
 type scan struct {
 	module *module
 	row    Row
 	fset   *token.FileSet
 	info   *types.Info
-	// settled holds the names and products that their context has shown to be harmless.
+	// settled holds the identifiers and products that an enclosing expression has shown to be
+	// harmless.
 	settled map[ast.Node]bool
 }
 
@@ -22,7 +23,7 @@ func (s *scan) found(n ast.Node, text, instead string) {
 	s.module.found(s.module.relative(place.Filename), place.Line, Pure, text, instead)
 }
 
-// visit inspects one node, after its ancestors.
+// visit checks one syntax node. It is called for a node's ancestors first.
 func (s *scan) visit(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.GoStmt:
@@ -62,10 +63,10 @@ func (s *scan) visit(n ast.Node) bool {
 	return true
 }
 
-// visitUse looks at a name that stands for a function, method or variable.
+// visitUse checks an identifier that refers to a function, a method or a variable.
 func (s *scan) visitUse(name *ast.Ident) {
 	object := s.info.Uses[name]
-	var full string // with its package, a method as package.Type.Method
+	var full string // full is qualified, as in package.Type.Method.
 	switch object := object.(type) {
 	case *types.Func:
 		full = strings.NewReplacer("(", "", ")", "", "*", "").Replace(object.FullName())
@@ -140,7 +141,7 @@ func calledName(call *ast.CallExpr) *ast.Ident {
 	return nil
 }
 
-// visitWrite inspects a target that is written, or could be once its address is taken.
+// visitWrite checks an expression that is assigned to, or whose address is taken.
 func (s *scan) visitWrite(target ast.Expr) {
 	for {
 		switch e := target.(type) {
@@ -178,8 +179,8 @@ func (s *scan) foundWrite(name *ast.Ident) {
 	s.found(name, "write to the package variable "+name.Name, "hold it in a value that the caller owns")
 }
 
-// isMap tells whether ranging over a value of this type walks a map. For a
-// type parameter one map among its terms is enough.
+// isMap reports whether a range over a value of this type iterates over a map. For a type
+// parameter, it is enough that one of its terms is a map.
 func isMap(t types.Type) bool {
 	if t == nil {
 		return false
@@ -193,7 +194,7 @@ func isMap(t types.Type) bool {
 				return true
 			}
 		}
-	case *types.Interface: // of a type parameter, or of a constraint in it
+	case *types.Interface: // This is the constraint of a type parameter.
 		for i := range t.NumEmbeddeds() {
 			if isMap(t.EmbeddedType(i)) {
 				return true
