@@ -138,7 +138,7 @@ func someRuns(t testing.TB, lab *scenarios.Lab) iter.Seq2[*spec.Scenario, *spec.
 		for _, scenario := range library(t, lab) {
 			for i := range scenario.Runs {
 				run := &scenario.Runs[i]
-				kind := fmt.Sprint(run.Protocol, slices.Sorted(maps.Keys(run.Applications)), run.Swarms())
+				kind := fmt.Sprint(run.Protocol, slices.Sorted(maps.Keys(run.Applications)), run.HasSwarm())
 				if (effort.Long() || !seen[kind]) && !yield(scenario, run) {
 					return
 				}

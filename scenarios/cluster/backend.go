@@ -167,7 +167,7 @@ func (b *backend) startNodes(ctx context.Context) error {
 func (b *backend) initialize(ctx context.Context, addresses []string) error {
 	run := b.play.Run
 	for _, pair := range network.All(len(run.Cluster.Nodes)) {
-		fault := sim.Fault{Kind: sim.SetLinks, Pairs: []network.Pair{pair}, Conditions: run.Links.Of(pair.From, pair.To)}
+		fault := sim.Fault{Kind: sim.SetLinks, Pairs: []network.Pair{pair}, Conditions: run.Links.ConditionsOf(pair.From, pair.To)}
 		if err := b.injectIntoProcesses(fault); err != nil {
 			return err
 		}

@@ -15,7 +15,7 @@ import (
 // Row links a well-known system or claim to a run of the library that demonstrates it.
 // `quorumlab list rows` prints these rows.
 type Row struct {
-	// Row is the name of the system or claim, one of spec.Rows.
+	// Row is the name of the system or claim, one of spec.TopicNames.
 	Row string `json:"row"`
 	// Scenario is the name of the scenario.
 	Scenario string `json:"scenario"`
@@ -31,7 +31,7 @@ type Row struct {
 	Words map[string]i18n.Message `json:"-"`
 }
 
-// Rows returns the rows of all scenarios in the library, in the order of spec.Rows.
+// Rows returns the rows of all scenarios in the library, in the order of spec.TopicNames.
 func Rows(lab *scenarios.Lab) ([]Row, error) {
 	var rows []Row
 	for _, name := range lab.BuiltinNames() {
@@ -40,14 +40,14 @@ func Rows(lab *scenarios.Lab) ([]Row, error) {
 			return nil, err
 		}
 		for i := range scenario.Runs {
-			for topic, lesson := range scenario.Runs[i].Lessons {
+			for topic, lesson := range scenario.Runs[i].Topics {
 				row := rowOf(&scenario.Runs[i])
 				row.Row, row.Scenario, row.Lesson = topic, name, lesson
 				rows = append(rows, row)
 			}
 		}
 	}
-	order := spec.Rows()
+	order := spec.TopicNames()
 	slices.SortStableFunc(rows, func(a, b Row) int { return slices.Index(order, a.Row) - slices.Index(order, b.Row) })
 	return rows, nil
 }

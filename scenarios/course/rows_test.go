@@ -31,8 +31,8 @@ func TestRows(t *testing.T) {
 			t.Errorf("%s, run %s, teaches %q of %s and expects %v", r.Scenario, r.Run, r.Lesson, r.Row, r.Expected)
 		}
 	}
-	if shown = slices.Compact(shown); !slices.Equal(shown, spec.Rows()) {
-		t.Errorf("the library shows\n%q of\n%q", shown, spec.Rows())
+	if shown = slices.Compact(shown); !slices.Equal(shown, spec.TopicNames()) {
+		t.Errorf("the library shows\n%q of\n%q", shown, spec.TopicNames())
 	}
 }
 

@@ -41,5 +41,5 @@ func Translate(s *spec.Scenario, to string) (*spec.Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	return t.Tell(s), nil
+	return t.Translate(s), nil
 }

@@ -96,5 +96,5 @@ func bank(t *rapid.T) string {
 		look = 50 * rapid.IntRange(0, 2).Draw(t, "look")
 	}
 	mix := rapid.SampledFrom([]string{"{transfer: 2, read: 1}", "{read: 2, write: 2, cas: 1, delete: 1}", "{transfer: 1}"})
-	return fmt.Sprintf("rate: %d/s, keys: %d, mix: %s, look: %d%%", rapid.IntRange(1, 4).Draw(t, "rate"), keys, mix.Draw(t, "mix"), look)
+	return fmt.Sprintf("rate: %d/s, keys: %d, mix: %s, also-read: %d%%", rapid.IntRange(1, 4).Draw(t, "rate"), keys, mix.Draw(t, "mix"), look)
 }

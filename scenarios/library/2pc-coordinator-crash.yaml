@@ -52,7 +52,7 @@ timeline:
 runs:
   no-crash:
     title: Head does not crash, and nobody waits
-    lessons:
+    topics:
       XA: "XA, today Seata's XA mode: as long as nothing fails, a transfer that spans databases costs milliseconds."
     timeline:
       - {at: 0s, say: "Anna's account is at North, John's at South; each holds 100. Head moves money between them."}
@@ -65,7 +65,7 @@ runs:
 
   undecided:
     title: Head crashes before it has decided, and is back ten seconds later
-    lessons:
+    topics:
       XA: "XA, today Seata's XA mode: without the transaction manager, databases stay in doubt and keep their locks."
       2PC: "Nobody decides differently, but a participant that has voted YES cannot decide at all while the coordinator is down."
     check: {clients: 3}
@@ -98,7 +98,7 @@ runs:
 
   heuristic:
     title: the branches give up waiting and abort, but Head had committed
-    lessons:
+    topics:
       2PC: "A participant that decides on its own is free at once, and may be wrong."
     parameters: {heuristic: abort, heuristic_after: 15}
     check: {clients: 3, idle: 2}

@@ -31,7 +31,7 @@ swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 1s, u
 
 workload:
   random:
-    - {from: 1s, until: 25s, rate: 90/m, clients: [a, b, c], keys: [anna, bert, john, kate, rosa, saul], mix: {transfer: 2, read: 1}, look: 60%}
+    - {from: 1s, until: 25s, rate: 90/m, clients: [a, b, c], keys: [anna, bert, john, kate, rosa, saul], mix: {transfer: 2, read: 1}, also-read: 60%}
     - {from: 1s, until: 25s, rate: 30/m, clients: [teller], keys: [anna, bert], mix: {transfer: 1}}
 timeline:
   - {at: 0s, say: "Six accounts, two at each branch. Most transfers also read a third account, often at a third branch."}
@@ -60,8 +60,8 @@ runs:
       random: []
       script:
         - {at: 2s, client: teller, transfer: {from: anna, to: bert, amount: 5}}
-        - {at: 3s, client: clerk, transfer: {from: anna, to: john, amount: 10, look: rosa}}
-        - {at: 6s, client: clerk, transfer: {from: anna, to: john, amount: 20, look: rosa}}
+        - {at: 3s, client: clerk, transfer: {from: anna, to: john, amount: 10, also-read: rosa}}
+        - {at: 6s, client: clerk, transfer: {from: anna, to: john, amount: 20, also-read: rosa}}
         - {at: 7s, client: ann, read: anna}
         - {at: 7s, client: walt, read: rosa}
         - {at: 20s, client: ann, read: anna}

@@ -58,7 +58,7 @@ timeline:
 runs:
   simple:
     title: a silent node is treated as dead
-    lessons:
+    topics:
       3PC: "A partition looks like a crash: one side commits, and the other aborts."
     parameters: {termination: simple}
     check: {from: 4900ms, clients: 1, timeout: 2} # a longer timeout takes more steps and shows nothing more
@@ -76,7 +76,7 @@ runs:
       - {at: 21s, say: "Try in `step`: compare the runs (R); or cut n3 off (P) before anybody has precommitted. How does it end?"}
   quorum:
     title: quorums, and no node ever changes sides
-    lessons:
+    topics:
       3PC: "With quorums nobody is wrong, but the smaller side waits, as in 2PC."
     parameters: {termination: quorum}
     check: {from: 4999ms, clients: 1}

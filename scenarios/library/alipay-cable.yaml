@@ -26,7 +26,7 @@ deadline: 1s
 runs:
   two-centres:
     title: two data centres with two servers each
-    lessons:
+    topics:
       CP without A: "Two data centres and a severed cable: nobody can pay, and no payment is lost."
     timeline:
       - {at: 1s, say: "Two data centres, east and west, have two servers each. A payment counts once three of the four servers have it."}
@@ -38,7 +38,7 @@ runs:
       - {at: 16s, say: "Why: an even split leaves no majority. Nobody could pay for eight seconds, and no payment was lost or made twice."}
   witness:
     title: the same two data centres, and a witness at a third site
-    lessons:
+    topics:
       CP without A: "With a witness at a third site, as in OceanBase today, one side goes on after an election."
     cluster: {nodes: [witness, east1, east2, west1, west2]}
     timeline:

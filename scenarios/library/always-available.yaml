@@ -30,7 +30,7 @@ deadline: 500ms
 runs:
   too-late:
     title: every node answers, one of them too late
-    lessons:
+    topics:
       availability: "Every request is answered, as the CAP proof demands, but too late for those who asked."
     timeline:
       - {at: 1s, say: "Three users each ask the node next to them. An answer counts if it comes within half a second."}
@@ -42,7 +42,7 @@ runs:
       - {at: 15s, say: "Why: the proof has no clock, so a late answer is as good as an early one. Users have a deadline."}
   cut-off:
     title: almost everybody is answered, but not everybody
-    lessons:
+    topics:
       availability: "Two thirds of the requests are answered, which is how an operator counts. The CAP proof asks for every node."
     timeline:
       - {at: 1s, say: "The same three nodes and users. Two of three nodes are a majority."}
@@ -54,7 +54,7 @@ runs:
       - {at: 15s, say: "Why: the proof demands an answer from every live node. Most services need less: a majority that serves, and users who can reach it."}
   every-node:
     title: every node answers in time, but not always correctly
-    lessons:
+    topics:
       availability: "Every node answers at once, but not always correctly."
       AP without C: "Each side answers from its own copy, as Cassandra does at consistency level ONE: always available, not linearizable."
     protocol: quorumstore

@@ -9,7 +9,7 @@ about: |
   for 43 seconds in 2018, the repair took more than 24 hours.
 source: GitHub, October 21 post-incident analysis (2018); Pat Helland, Dave Campbell, Building on quicksand (CIDR 2009)
 
-lessons:
+topics:
   compensation: "A nightly comparison of the books finds every difference and repairs it, hours later. After 43 seconds without a link GitHub needed a day for it."
 protocol: none
 applications: {teller: shop, bank: [stock, shipping], auditor: job}

@@ -32,7 +32,7 @@ deadline: 1s
 runs:
   no-cut:
     title: the link works, and there is nothing to choose
-    lessons:
+    topics:
       CA without P: "CA is what every system offers as long as its network works."
     parameters: {wait: all}
     timeline:
@@ -43,7 +43,7 @@ runs:
       - {at: 16s, say: "Why: A and B could talk to each other. CA is what every system offers as long as nothing fails."}
   stalls:
     title: the link is cut, and both sides stop
-    lessons:
+    topics:
       CA without P: "The link is cut, and a pair that insists on both copies stops."
     parameters: {wait: all}
     timeline:
@@ -55,7 +55,7 @@ runs:
       - {at: 16s, say: "Why: the pair prefers no answer to a wrong one. Once the link is healed, both sides agree on who has the seat."}
   diverges:
     title: the link is cut, and both sides go on alone
-    lessons:
+    topics:
       CA without P: "Or each side assumes that the other is dead, and the seat is sold twice. The choice cannot be avoided."
     parameters: {wait: alive, takeover: timeout}
     check: {idle: 3}

@@ -46,7 +46,7 @@ deadline: 1s
 runs:
   redis:
     title: the master acknowledges first and replicates afterwards
-    lessons:
+    topics:
       Redis, HBase and ZooKeeper are CP: "Redis acknowledges before its replicas know, and loses the write with the master: that is not C."
     protocol: primarybackup
     parameters: {replication: async, reads: confirmed, takeover: timeout, takeover_after: 5}
@@ -63,7 +63,7 @@ runs:
       - {at: 14s, say: "Why: n1 answered before any replica had the write, so the only copy died with n1."}
   sentinel:
     title: the network splits, and Redis Sentinel promotes another master
-    lessons:
+    topics:
       Redis, HBase and ZooKeeper are CP: "In Kingsbury's test of Redis Sentinel a partition cost 56% of the acknowledged writes. The same partition costs as many here."
     protocol: primarybackup
     parameters: {replication: async, reads: confirmed, takeover: timeout, takeover_after: 25}
@@ -96,7 +96,7 @@ runs:
     until: 26s
   zookeeper:
     title: no write is lost, but an observer answers from its own copy
-    lessons:
+    topics:
       zookeeper: "An observer answers from its own copy: each client sees everything in order, but what it reads may be old."
       Redis, HBase and ZooKeeper are CP: "ZooKeeper's writes are consistent. Its local reads may be stale; etcd's are not."
     parameters: {reads: local}
@@ -113,7 +113,7 @@ runs:
       - {at: 14s, say: "Why: n4 lags behind, but applies all writes in order. So a client that stays with one server sees its own writes and never goes back in time."}
   zookeeper-sync:
     title: the observer asks the leader before it answers
-    lessons:
+    topics:
       zookeeper: "After a sync, a read of ZooKeeper is up to date. It costs a round trip to the leader."
       Redis, HBase and ZooKeeper are CP: "With a sync before each read, ZooKeeper really is CP."
     parameters: {reads: sync}

@@ -50,8 +50,8 @@ timeline:
 runs:
   figure-1-2:
     title: "no fault: M arrives and both nodes agree"
-    lessons:
-      CAP proof, figures 1 and 2: "As long as the message M arrives, both nodes agree, and nothing has to be given up."
+    topics:
+      CAP proof, no partition: "As long as the message M arrives, both nodes agree, and nothing has to be given up."
     parameters: {reads: confirmed}
     workload:
       script:
@@ -71,8 +71,8 @@ runs:
 
   figure-3-answer:
     title: the link is cut, and N2 answers from its own copy
-    lessons:
-      CAP proof, figure 3, answer: "N2 answers with the old value from its own copy: available, not consistent."
+    topics:
+      CAP proof, stale answer: "N2 answers with the old value from its own copy: available, not consistent."
       at most two of three: "A node that answers without M may be wrong. `quorumlab check cap-strategies` tries every way to answer."
     parameters: {reads: local}
     timeline:
@@ -91,8 +91,8 @@ runs:
 
   figure-3-block:
     title: the link is cut, and N2 waits until it is healed
-    lessons:
-      CAP proof, figure 3, wait: "N2 waits until the cut is healed: consistent, not available."
+    topics:
+      CAP proof, no answer: "N2 waits until the cut is healed: consistent, not available."
       at most two of three: "A node that waits for M is not available. There is no third way."
     parameters: {reads: confirmed}
 

@@ -28,7 +28,7 @@ swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 1s, u
 
 workload:
   random:
-    - {from: 1s, until: 25s, rate: 90/m, clients: [a, b, c], keys: [anna, bert, john, kate, rosa, saul], mix: {transfer: 2, read: 1}, look: 60%}
+    - {from: 1s, until: 25s, rate: 90/m, clients: [a, b, c], keys: [anna, bert, john, kate, rosa, saul], mix: {transfer: 2, read: 1}, also-read: 60%}
     - {from: 1s, until: 25s, rate: 30/m, clients: [teller], keys: [anna, bert], mix: {transfer: 1}}
 timeline:
   - {at: 0s, say: "Six accounts, two at each branch. Most transfers also read a third account, often at a third branch."}

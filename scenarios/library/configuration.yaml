@@ -17,7 +17,7 @@ until: 25s
 runs:
   need:
     title: forty machines, some of which fail
-    lessons:
+    topics:
       configuration centre: "All machines use the same configuration, and follow its changes without being restarted. A machine that was away reads the current version when it is back."
     applications: {publisher: admin, subscriber: 40}
     timeline:
@@ -33,7 +33,7 @@ runs:
     swarm: {faults: [crash, pause, partition], from: 2s, until: 12s, down: 1}
   disconf:
     title: a watch reports only one change
-    lessons:
+    topics:
       disconf: "disconf, today Apollo: a watch says that something has changed, but does not report every change. The latest version always arrives."
     parameters: {publish: 1, changes: 50}
     applications: {publisher: 2, subscriber: 1}
@@ -53,7 +53,7 @@ runs:
     check: {idle: 3, timers: 1, hints: all}
   diamond:
     title: servers dump a database, and machines ask them
-    lessons:
+    topics:
       diamond: "diamond, today Nacos: a version is never older than the dump and polling intervals together, but a machine that asks two servers may go back to an older one."
     protocol: primarybackup
     parameters: {dump: 10, poll: 2, publish: 10, changes: 16}
@@ -67,7 +67,7 @@ runs:
       - {at: 6s, say: "The servers read at different times. So a machine that asks the other one next may go back to an older version."}
   long-poll:
     title: the servers hold each request until there is a change
-    lessons:
+    topics:
       diamond: "Nacos, diamond's successor, holds a request for up to 30 s and answers when there is a change: nearly as fast as a watch, with few requests."
     protocol: primarybackup
     parameters: {dump: 2, long_poll: 300, publish: 400, changes: 2}
@@ -83,7 +83,7 @@ runs:
     until: 95s
   cut:
     title: a server that dumps the database is cut off from it
-    lessons:
+    topics:
       diamond: "diamond, today Nacos: a server that has lost its database keeps answering, and nobody knows how old its answers are."
     protocol: primarybackup
     applications: {publisher: admin, dump: 1, subscriber: 3}
@@ -97,7 +97,7 @@ runs:
   watch:
     title: every version has a number, and machines read them all in order
     protocol: zab
-    lessons:
+    topics:
       etcd: "etcd keeps every revision for a while: a watch resumes after the last revision seen, and misses none."
     parameters: {versions: each, publish: 1, changes: 50, reads: sync}
     applications: {publisher: 2, subscriber: 3}
@@ -117,7 +117,7 @@ runs:
     until: 16s
   etcd:
     title: a lease expires although its owner is alive
-    lessons:
+    topics:
       etcd: "In etcd, the lease of an owner that is cut off expires although the owner is alive. The owner has to stop by its own clock."
     protocol: zab
     cluster: {clocks: {ann: {drift: 5%}, bob: {drift: -5%}}}

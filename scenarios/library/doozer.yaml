@@ -28,7 +28,7 @@ deadline: 1s
 runs:
   one-restarts:
     title: one server loses its memory, but the others still know
-    lessons:
+    topics:
       doozer: "doozer, today etcd or Consul: memory is enough as long as the other servers remember."
     timeline:
       - {at: 1s, say: "Three servers agree on every write, but keep it only in memory."}
@@ -41,7 +41,7 @@ runs:
       - {at: 13s, say: "Why: only one server failed at a time. As long as the others remember, memory is enough."}
   all-restart:
     title: the power fails, and nobody remembers
-    lessons:
+    topics:
       doozer: "doozer kept everything in memory: when the power fails, acknowledged writes are gone."
     # A server that finds nothing assumes that the cluster is new.
     parameters: {empty_disk: new}
@@ -57,7 +57,7 @@ runs:
       - {at: 13s, say: "Why: replication protects against failures that hit one server at a time. A power failure hits them all."}
   on-disk:
     title: the power fails, but every write is on disk
-    lessons:
+    topics:
       doozer: "Its successors etcd and Consul write to disk before they answer, and survive the same power failure."
     timeline:
       - {at: 1s, say: "Now a server writes to its disk before it confirms a write, as etcd and Consul do."}

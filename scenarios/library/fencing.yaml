@@ -29,13 +29,13 @@ check: {from: 5900ms, idle: 6}
 runs:
   unfenced:
     title: the account accepts every write
-    lessons:
+    topics:
       etcd: "Jepsen on etcd 3.4.3: etcd's locks alone do not guarantee mutual exclusion, since a lease can expire while its owner is paused."
       ZooKeeper solves data consistency: "A lock kept by a consensus protocol has one owner. A paused owner writes all the same, because the resource never asks the service."
     parameters: {fence: off}
   fenced:
     title: the account checks the fencing tokens
-    lessons:
+    topics:
       ZooKeeper solves data consistency: "It does if the resource cooperates, and refuses tokens older than the newest it has seen."
     parameters: {fence: on}
 

@@ -13,7 +13,7 @@ parameters: {ttl: 30, hold: 0}
 applications: {lock: [ann, bob, kim], resource: database}
 cluster: {nodes: [z1, z2, z3], tick: 100ms}
 links: {delay: {uniform: [1ms, 5ms]}}
-lessons:
+topics:
   ZooKeeper solves data consistency: "Curator's LeaderLatch, today often a Kubernetes Lease: through crashes and partitions there is at most one leader, and a new one after a session timeout."
 timeline:
   - {at: 0s, crash: [bob, kim]}

@@ -12,7 +12,7 @@ parameters: {ttl: 30, hold: 5, rest: 1000}
 applications: {lock: 10}
 cluster: {nodes: [z1, z2, z3], tick: 100ms}
 links: {delay: {uniform: [1ms, 5ms]}}
-lessons:
+topics:
   lock by ZooKeeper: "With Curator's lock, a release wakes a single waiting client, however many there are."
 timeline:
   - {at: 1s, say: "Ten clients want the lock. Each holds it for half a second, and does not want it again."}

@@ -18,7 +18,7 @@ until: 20s
 runs:
   mutex:
     title: a lock in the memory of each process
-    lessons:
+    topics:
       local mutex: "Each process has its own mutex, and both are free. Nothing has to fail for that."
     parameters: {lock: mutex, rest: 8}
     cluster: {nodes: [db1], clocks: {bob: {drift: 10%}}}
@@ -31,7 +31,7 @@ runs:
       - {at: 4s, say: "Each works half of the time, at its own pace. So for about a quarter of the time both write to the account, and neither ever notices."}
   row:
     title: a row in a database, whose owner crashes
-    lessons:
+    topics:
       lock by MySQL: "The row of a crashed owner stays for ever. XXL-JOB and ShedLock let it expire, or hold a transaction open."
     parameters: {ttl: 0, rest: 3}
     timeline:
@@ -44,7 +44,7 @@ runs:
         answer: "Nobody, ever. The row is still there, and its owner no longer knows that it was its own. Somebody has to delete it by hand."
   lease:
     title: a key that expires after two seconds
-    lessons:
+    topics:
       lock by Redis or memcached: "A key with an expiry time (SET NX PX, today Redisson's lock) is released when its owner crashes."
     parameters: {rest: 3} # after a shorter rest the owner takes the lock again before the other one polls
     timeline:
@@ -58,7 +58,7 @@ runs:
     swarm: {faults: [crash, partition, slow], from: 1s, until: 14s, down: 1}
   late-release:
     title: a release that arrives after the key has expired
-    lessons:
+    topics:
       lock by Redis or memcached: "Redisson releases a key only if it still has the owner's name, in one script, so a late release does no harm."
     parameters: {lock: once}
     until: 8s
@@ -74,7 +74,7 @@ runs:
       - {at: 7s, say: "To see that happen, run this with --mutant delete-without-owner-check."}
   fail-over:
     title: the database fails over
-    lessons:
+    topics:
       lock by MySQL: "A replica that takes over has never heard of the latest lock, and grants it again."
       lock by Redis or memcached: "Redis fails over to a replica that has never heard of the latest lock. Its tokens do not help, because both sides continue from the same number."
     parameters: {takeover: timeout}

@@ -39,7 +39,7 @@ workload:
 runs:
   strong:
     title: A answers when B has the write, and B asks A before it answers
-    lessons:
+    topics:
       strong, weak and eventual consistency: "Strong: a client that reads from MySQL B waits until it can get what was written to A."
     parameters: {replication: sync, reads: confirmed}
     timeline:
@@ -54,7 +54,7 @@ runs:
 
   fast:
     title: A waits until B has it on disk, and B answers from its own state
-    lessons:
+    topics:
       strong, weak and eventual consistency: "Fast synchronous replication is not strong consistency: B has the write, but does not show it yet."
     parameters: {replication: sync, reads: local}
     links: {delay: 20ms}
@@ -78,7 +78,7 @@ runs:
 
   weak:
     title: nothing is shipped, and B never hears of the write
-    lessons:
+    topics:
       strong, weak and eventual consistency: "Weak: nothing is promised, and B may never learn of the write."
     parameters: {replication: none, reads: local}
     timeline:
@@ -93,7 +93,7 @@ runs:
 
   eventual:
     title: A answers at once and ships afterwards
-    lessons:
+    topics:
       strong, weak and eventual consistency: "Eventual: B answers with the old value while it lags behind, and with the new one from then on."
       BASE, eventual consistency: "The window of inconsistency is as long as MySQL's replication lag."
     parameters: {replication: async, reads: local}

@@ -22,7 +22,7 @@ deadline: 1s
 runs:
   one-server:
     title: one server runs the application and keeps its data
-    lessons:
+    topics:
       from one application to distributed services: "One server: the service is down for as long as its machine is. The same is true of a microservice on one machine."
     cluster: {nodes: 1}
     timeline:
@@ -35,7 +35,7 @@ runs:
       - {at: 16s, say: "Why: with one server, the service is down for as long as the server is. Nothing is lost, because the data is on n1's disk."}
   three-servers:
     title: three servers run it, and each keeps the data
-    lessons:
+    topics:
       from one application to distributed services: "What helps is not many services but several servers for each: the others take over in half a second."
     cluster: {nodes: 3}
     timeline:

@@ -18,7 +18,7 @@ until: 30s
 runs:
   crontab:
     title: a job fails, and nobody hears of it
-    lessons:
+    topics:
       crontab: "A job fails, and crontab neither tells anybody nor tries again."
     parameters: {schedule: alone, fails: 5}
     applications: {job: ann}
@@ -31,7 +31,7 @@ runs:
       - {at: 12s, say: "To pause the job, somebody has to log in to the right machine, and must remember to change the file back."}
   scheduler:
     title: a job fails, and its operator runs it again
-    lessons:
+    topics:
       distributed scheduler: "XXL-JOB and ElasticJob 3 keep a history, raise alerts, and let an operator pause a job or trigger it again."
     parameters: {fails: 20}
     clients: [{name: olga, at: bob}]

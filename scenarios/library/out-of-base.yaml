@@ -37,23 +37,23 @@ timeline:
 runs:
   two-phase:
     title: two-phase commit
-    lessons:
+    topics:
       2PC, 3PC, Paxos and Zab come out of BASE: "2PC (1978) waits rather than give a wrong answer: it is older than BASE, and its opposite."
     parameters: {ranges: "h,p"}
   three-phase:
     title: three-phase commit, where a quorum decides for silent nodes
-    lessons:
+    topics:
       2PC, 3PC, Paxos and Zab come out of BASE: "3PC (1981) never waits because of a crash, but with quorums it does wait in a partition."
     protocol: threepc
     parameters: {termination: quorum, ranges: "h,p"}
   paxos:
     title: every transfer in a slot of Multi-Paxos
-    lessons:
+    topics:
       2PC, 3PC, Paxos and Zab come out of BASE: "Paxos (1998) serves only the majority. Dynamo and Cassandra are the eventually consistent ones."
     protocol: paxos
   zab:
     title: every transfer broadcast by Zab
-    lessons:
+    topics:
       2PC, 3PC, Paxos and Zab come out of BASE: "Zab (2011) serves only the majority."
     protocol: zab
     parameters: {reads: sync}

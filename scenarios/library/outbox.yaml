@@ -35,7 +35,7 @@ swarm: {faults: [crash], from: 1s, until: 8s, down: 1, every: [50ms, 500ms], las
 runs:
   lost:
     title: the database first, and then the message
-    lessons:
+    topics:
       messages: "A database and a queue (RocketMQ, Kafka) are two writes: a crash between them loses the message."
     parameters: {transfers: steps}
     timeline:
@@ -48,7 +48,7 @@ runs:
       - {at: 16s, say: "Ten seconds after the restart the points are still missing."}
   invented:
     title: the message first, and then the database
-    lessons:
+    topics:
       messages: "With the message first, a crash between them announces something that never happened."
     parameters: {transfers: credit-first}
     timeline:
@@ -61,7 +61,7 @@ runs:
       - {at: 16s, say: "Ten points too many, and nobody knows."}
   repeated:
     title: an outbox, and a service that accepts every message
-    lessons:
+    topics:
       messages: "An outbox, today read by Debezium, sends every message at least once, and some twice."
     parameters: {transfers: outbox, guards: off}
     timeline:
@@ -74,12 +74,12 @@ runs:
         answer: "It sends the message again, because it cannot know that it arrived. The loyalty service credits the points twice."
   once:
     title: an outbox, and a service that recognizes duplicates
-    lessons:
+    topics:
       messages: "With an outbox and a receiver that recognizes duplicates, both sides agree in the end."
     parameters: {transfers: outbox, guards: on}
   redelivered:
     title: the same, and the receiver is down for a while
-    lessons:
+    topics:
       messages: "A broker (RocketMQ, Kafka) keeps a message until its consumer has acknowledged it, so neither side has to wait for the other."
     parameters: {transfers: outbox, guards: on}
     check: {from: 0s}

@@ -21,7 +21,7 @@ until: 15s
 runs:
   wait:
     title: everybody waits in one queue
-    lessons:
+    topics:
       BASE, basically available: "Ten times the load, and everybody in one queue: nobody is served in time."
     timeline:
       - {at: 1s, say: "Two hundred requests a second come to a shop that can serve twenty."}
@@ -31,7 +31,7 @@ runs:
       - {at: 8s, say: "Everybody tries again, so the queue never gets shorter."}
   plain:
     title: users who only browse get a plain page
-    lessons:
+    topics:
       BASE, basically available: "Hystrix, today Sentinel or Resilience4j: orders go through, and users who only browse get a plain page."
     parameters: {overload: plain}
     check: {clients: 4}

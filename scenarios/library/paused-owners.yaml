@@ -19,7 +19,7 @@ until: 20s
 runs:
   curator:
     title: a ZooKeeper lock with a session timeout of 3 s, and a pause of 10 s
-    lessons:
+    topics:
       lock by ZooKeeper: "Curator's lock with a session timeout of 3 s, and a pause of 10 s: there are two owners, and both write."
     check: {from: 8500ms, fires: "sessions,work", hints: all, idle: 3, cuts: 1}
     timeline:
@@ -34,7 +34,7 @@ runs:
       - {at: 18s, say: "So two owners have written. The service did nothing wrong: it cannot stop Ann's process."}
   curator-fenced:
     title: the same, and the account checks the tokens
-    lessons:
+    topics:
       lock by ZooKeeper: "Each grant has a higher number (a zxid). The resource refuses lower ones, and the same pause does no harm."
     parameters: {fence: on}
     check: {from: 8500ms, fires: "sessions,work", hints: all, idle: 3, cuts: 1}
@@ -50,7 +50,7 @@ runs:
       - {at: 18s, say: "There still were two owners, but only one at a time could write."}
   hbase:
     title: an HBase region server sleeps for 79 s
-    lessons:
+    topics:
       Redis, HBase and ZooKeeper are CP: "HBase reassigns the regions of a silent server. If that server was only asleep, it writes to them when it wakes up."
     applications: {lock: [server1, server2], resource: region}
     parameters: {ttl: 40}
@@ -69,7 +69,7 @@ runs:
     until: 2m
   hbase-fenced:
     title: the same, and the file system fences off the sleeping server
-    lessons:
+    topics:
       Redis, HBase and ZooKeeper are CP: "HBase is CP because HDFS closes the log of a server that is presumed dead: when it wakes up, it can no longer write."
     applications: {lock: [server1, server2], resource: region}
     parameters: {ttl: 40, fence: on}
@@ -88,7 +88,7 @@ runs:
     until: 2m
   redis:
     title: a Redis key that expires after 3 s, and a pause of 10 s
-    lessons:
+    topics:
       lock by Redis or memcached: "SET NX PX, today in Redisson: the key expires while its owner is paused, and two owners write."
     protocol: primarybackup
     check: {from: 4900ms, idle: 6}
@@ -103,7 +103,7 @@ runs:
       - {at: 18s, say: "They differ in the failover (see locks), and Redis has no growing number to send along."}
   redis-fenced:
     title: the same, with a counter next to the key
-    lessons:
+    topics:
       lock by Redis or memcached: "With a counter next to the key, the resource can refuse the old owner, as long as Redis does not fail over."
     protocol: primarybackup
     check: {from: 4900ms, idle: 6}
@@ -119,7 +119,7 @@ runs:
       - {at: 18s, say: "Ann's late write is refused."}
   redis-deleted:
     title: an owner deletes a key that is no longer its own
-    lessons:
+    topics:
       lock by Redis or memcached: "DEL without checking whose key it is releases somebody else's lock. Redisson compares the owner first, in a script."
     protocol: primarybackup
     check: {from: 4900ms, idle: 6}

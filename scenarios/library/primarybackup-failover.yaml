@@ -33,7 +33,7 @@ swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 500ms
 runs:
   async:
     title: acknowledge first, ship afterwards
-    lessons:
+    topics:
       BASE, soft state: "MySQL's replica lags behind: writes acknowledged within the lag are lost with the source."
     parameters: {replication: async}
     timeline:
@@ -49,7 +49,7 @@ runs:
 
   sync:
     title: ship first, acknowledge when all have the write
-    lessons:
+    topics:
       BASE, soft state: "When the source waits for its replica, nothing is soft: what was acknowledged is on both."
     parameters: {replication: sync, wait: all}
     timeline:

@@ -39,7 +39,7 @@ swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 3s, u
 runs:
   sloppy:
     title: stand-ins count, and both sides go on separately
-    lessons:
+    topics:
       AP without C: "Dynamo, today Cassandra: both sides accept writes, and once healed a reader is shown both."
       BASE, eventual consistency: "When the partition is healed, the replicas compare their data and converge."
     parameters: {sloppy: on, conflicts: siblings, writeback: off}

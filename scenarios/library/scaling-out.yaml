@@ -36,17 +36,17 @@ timeline:
 runs:
   three:
     title: one of three nodes may fail
-    lessons:
+    topics:
       partition tolerance and scaling: "One of three nodes may fail."
     cluster: {nodes: 3}
   five:
     title: two of five nodes may fail
-    lessons:
+    topics:
       partition tolerance and scaling: "Two of five may fail."
     cluster: {nodes: 5}
   seven:
     title: three of seven nodes may fail
-    lessons:
+    topics:
       partition tolerance and scaling: "Three of seven may fail. Writes do not get faster; for that the data is divided, as in TiKV."
     cluster: {nodes: 7}
 

@@ -19,7 +19,7 @@ until: 32s
 runs:
   crontab:
     title: one machine, which is down for a while
-    lessons:
+    topics:
       crontab: "A machine that is down runs none of its jobs, nobody is told, and somebody has to run them by hand. Kubernetes' CronJob at least starts them on any machine that is up."
     parameters: {schedule: alone}
     applications: {job: ann}
@@ -34,7 +34,7 @@ runs:
       - {at: 12s, say: "Somebody who needs those five has to notice, and run them by hand."}
   fifty-jobs:
     title: fifty jobs on one machine, which is down for two minutes
-    lessons:
+    topics:
       crontab: "All jobs of a crontab depend on one machine: fifty jobs a minute and two minutes of downtime make a hundred missed runs."
     parameters: {schedule: alone, shards: 50, every: 240, takes: 1}
     applications: {job: ann}
@@ -50,7 +50,7 @@ runs:
       - {at: 230s, say: "The machine is back, and starts with the next minute."}
   two-crontabs:
     title: the same crontab on two machines
-    lessons:
+    topics:
       crontab: "The same crontab on two machines runs everything twice."
     parameters: {schedule: alone}
     check: {every: 1, ticks: 1, idle: 4, endings: 0}
@@ -63,7 +63,7 @@ runs:
       - {at: 7s, say: "If the job sends invoices, everybody gets two."}
   scheduler:
     title: a row in the database decides who runs the job
-    lessons:
+    topics:
       distributed scheduler: "The machines share a row in a database: when one crashes, another runs its jobs, and none is missed."
     check: {crashes: 1} # if both are down before the job has a row, nobody knows what was due
     timeline:
@@ -78,7 +78,7 @@ runs:
       - {at: 20s, say: "No run is missed, and nobody had to do anything by hand."}
   pause:
     title: a worker pauses in the middle of a job
-    lessons:
+    topics:
       distributed scheduler: "A paused worker finishes a job that another one has already run. A scheduler that never misses a job sometimes repeats one."
     parameters: {takes: 6}
     check: {every: 1, ticks: 1, fires: "poll,run,stale", hints: all, idle: 6, endings: 0} # no worker keeps up with a job that is due every tick
@@ -103,7 +103,7 @@ runs:
       - {at: 20s, say: "A scheduler can miss jobs or repeat them. It cannot avoid both."}
   repeatable:
     title: the same, with an idempotent job
-    lessons:
+    topics:
       distributed scheduler: "With idempotent jobs this does no harm: each takes effect once."
     parameters: {once: on}
     until: 50s # after a swarm the workers may be 13 runs behind, and gain only a few in ten seconds
@@ -120,7 +120,7 @@ runs:
     swarm: {faults: [partition, pause, slow], from: 1s, until: 14s, down: 2}
   clocks:
     title: a clock that is set forward
-    lessons:
+    topics:
       Quartz: "Quartz, today often XXL-JOB: schedulers compare clocks, and if one is ahead a job runs twice."
     parameters: {timeout_clock: worker}
     check: {every: 1, job_timeout: 1, ticks: 2, fires: "poll,run", hints: all, idle: 5, endings: 0} # time passes while one works, as if the other's clock were ahead

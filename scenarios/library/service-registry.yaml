@@ -21,7 +21,7 @@ until: 20s
 runs:
   discovery:
     title: instances come and go, and nobody edits a list
-    lessons:
+    topics:
       from one application to distributed services: "Dubbo's registry in ZooKeeper, today Nacos, Consul or Kubernetes: clients find all instances of a service, including new ones."
     timeline:
       - {at: 0s, crash: [web3, web4]}
@@ -34,7 +34,7 @@ runs:
       - {at: 15s, say: "Three instances are on the list."}
   emptied:
     title: the registry hears from no instance, and the balancer believes it
-    lessons:
+    topics:
       from one application to distributed services: "A registry that hears from nobody makes a healthy service unavailable, if its clients believe it."
     parameters: {registry: on}
     timeline:
@@ -46,7 +46,7 @@ runs:
       - {at: 16s, say: "Nothing was wrong with the service."}
   kept:
     title: the same, but the balancer keeps the last list
-    lessons:
+    topics:
       from one application to distributed services: "Eureka and Nacos keep the list when too many instances vanish at once: an old list is better than none."
     timeline:
       - {at: 2s, say: "The same four instances. But now the balancer does not believe that all of them disappeared at once."}
@@ -57,7 +57,7 @@ runs:
       - {at: 16s, say: "All users were served. To find a service, an old list is good enough."}
   no-quorum:
     title: the registry itself is down
-    lessons:
+    topics:
       from one application to distributed services: "Even without its registry a service keeps working, as long as nothing new has to be found."
     timeline:
       - {at: 2s, say: "Four instances are known."}

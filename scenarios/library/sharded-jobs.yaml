@@ -28,11 +28,11 @@ check: {every: 1, shards: 1, ticks: 1, cuts: 0, fires: "poll,run,stale", hints: 
 runs:
   repeated:
     title: the database accepts every write
-    lessons:
+    topics:
       Elastic-Job: "Elastic-Job, today ElasticJob 3: a worker that is cut off from ZooKeeper goes on, and its shard is processed twice."
   fenced:
     title: the database accepts each shard of a run only once
-    lessons:
+    topics:
       Elastic-Job: "It is enough if the database accepts each shard of a run only once."
       ZooKeeper solves data consistency: "ZooKeeper knows who has which shard, but the database must still make sure that it takes effect only once."
     parameters: {once: on}

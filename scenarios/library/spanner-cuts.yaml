@@ -28,7 +28,7 @@ deadline: 200ms
 runs:
   one-cut:
     title: one partition in a minute
-    lessons:
+    topics:
       Spanner: "A partition costs its length plus the failover."
     timeline:
       # A link that is a little slower all the time: so availability counts the whole minute.
@@ -41,7 +41,7 @@ runs:
       - {at: 50s, say: "Why: a partition costs its length plus the failover. That was about 5% of this minute."}
   two-cuts:
     title: twice as many partitions
-    lessons:
+    topics:
       Spanner: "Twice as many partitions cost twice as much."
     timeline:
       # A link that is a little slower all the time: so availability counts the whole minute.
@@ -55,7 +55,7 @@ runs:
       - {at: 50s, say: "Why: the protocol decides what happens during a partition, and the network decides how many there are."}
   four-cuts:
     title: four times as many partitions
-    lessons:
+    topics:
       Spanner: "Spanner is CP, and highly available because Google owns the cables."
     timeline:
       # A link that is a little slower all the time: so availability counts the whole minute.

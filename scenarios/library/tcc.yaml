@@ -37,7 +37,7 @@ swarm: {faults: [crash, links], from: 1s, until: 10s, down: 2, every: [50ms, 500
 runs:
   unguarded:
     title: the databases accept every request
-    lessons:
+    topics:
       TCC and Saga: "TCC, today in Seata: late and repeated requests break it if the databases accept every request."
     parameters: {guards: off}
     timeline:
@@ -51,7 +51,7 @@ runs:
       - {at: 9s, say: "Now the try arrives, after the cancel. The stock reserves the boxes, and nobody will ever confirm or cancel that."}
   guarded:
     title: the databases check each request against what they know
-    lessons:
+    topics:
       TCC and Saga: "TCC works with three guards: repeated requests count once, a cancel may come without its try, and no try after its cancel."
     parameters: {guards: on}
 

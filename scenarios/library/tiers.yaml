@@ -31,7 +31,7 @@ timeline:
 runs:
   chain:
     title: one node of each
-    lessons:
+    topics:
       an unstable tier: "nginx, Tomcat and a database in a row are up only when all three are: their availabilities multiply."
     applications: {balancer: [lb1], web: [web1]}
     clients:
@@ -40,7 +40,7 @@ runs:
       - {name: admin, at: db1, timeout: 100ms, count: 4, side: admins}
   redundant:
     title: two or more nodes of each
-    lessons:
+    topics:
       an unstable tier: "With a second node in each tier, the same failures cost next to nothing."
     applications: {balancer: [lb1, lb2], web: [web1, web2]}
     cluster: {nodes: [db1, db2, db3]}
@@ -49,7 +49,7 @@ runs:
       - {name: user, at: lb1, retry: all, timeout: 500ms, count: 4, side: users}
   ninety-nine:
     title: one node of each, each up 99% of the time
-    lessons:
+    topics:
       an unstable tier: "Three tiers that are each up 99% of the time give 97.0%: the product, whatever they are made of."
     applications: {balancer: [lb1], web: [web1]}
     cluster: {tick: 1s}

@@ -25,7 +25,7 @@ swarm: {faults: [crash], from: 1s, until: 8s, down: 1, every: [50ms, 500ms], las
 runs:
   steps:
     title: two steps, and nothing is recorded
-    lessons:
+    topics:
       transfer from A to B: "Stock and shipping are two databases. A crash between the two steps loses exactly what was being moved."
     parameters: {transfers: steps}
     timeline:
@@ -39,7 +39,7 @@ runs:
       - {at: 6s, say: "The shop is back and remembers nothing. Nobody will ever look for the ten boxes."}
   saga:
     title: two steps, each of which can be undone
-    lessons:
+    topics:
       TCC and Saga: "A saga, today in Temporal or Seata: what cannot be finished is undone. Until then everybody can see half of it."
     parameters: {transfers: saga}
     timeline:

@@ -17,7 +17,7 @@ parameters: {publish: 10}
 runs:
   told:
     title: the service notifies every machine
-    lessons:
+    topics:
       configuration centre: "Apollo's clients wait for a message, and 99% of them know within about a second, even if a server crashes just then."
     parameters: {changes: 2}
     timeline:
@@ -32,7 +32,7 @@ runs:
     until: 24s
   asks:
     title: every machine polls every five minutes
-    lessons:
+    topics:
       configuration centre: "Without the message it takes almost five minutes, the polling interval."
     protocol: primarybackup
     parameters: {changes: 1, poll: 300}

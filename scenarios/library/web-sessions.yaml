@@ -45,7 +45,7 @@ until: 12s
 runs:
   sticky:
     title: in the memory of one web server
-    lessons:
+    topics:
       sticky sessions: "nginx's ip_hash, today a cookie of the load balancer: a server that crashes takes its users' sessions with it."
     parameters: {sessions: sticky}
     timeline:
@@ -57,7 +57,7 @@ runs:
       - {at: 8500ms, say: "The other six have noticed nothing."}
   thousand:
     title: the same with a thousand sessions
-    lessons:
+    topics:
       sticky sessions: "With four servers, one crash costs a quarter of all sessions."
     parameters: {sessions: sticky}
     check: {from: 999ms}
@@ -73,7 +73,7 @@ runs:
       - {at: 8500ms, say: "Those users have to log in again."}
   rehashed:
     title: in the memory of one web server, and a balancer that redistributes the users
-    lessons:
+    topics:
       sticky sessions: "If a server is removed from nginx's list, users of other servers move, too. Consistent hashing, or a server that stays listed as down, prevents it."
     parameters: {sessions: sticky, list: removed}
     applications: {balancer: lb}
@@ -95,7 +95,7 @@ runs:
       - {at: 8500ms, say: "So nginx wants a failed server to stay on the list, marked as down. Consistent hashing has the same effect."}
   replicated:
     title: each web server copies its sessions to all others
-    lessons:
+    topics:
       session replication: "Tomcat's DeltaManager copies sessions to all other servers: only changes made within the lag are lost, at a cost of n - 1 messages per change."
     parameters: {sessions: replicated}
     timeline:
@@ -108,7 +108,7 @@ runs:
         answer: "That she is logged in, but not that she has paid. What was acknowledged within the lag is lost, but nothing else."
   asynchronous:
     title: in a central cache that answers before its replica knows
-    lessons:
+    topics:
       central session cache: "tomcat-redis-session-manager, today Spring Session or Redisson: the web servers may crash, but the cache may not, if its replica lags behind."
     protocol: primarybackup
     cluster: {nodes: [cache1, cache2]}
@@ -125,7 +125,7 @@ runs:
       - {at: 8500ms, say: "The sessions have moved, and so has the question of what a crash costs."}
   synchronous:
     title: in a central cache that answers only once its replica knows
-    lessons:
+    topics:
       central session cache: "Spring Session on a cache that waits for its replica: no session is lost, but without the cache nobody is served."
     protocol: primarybackup
     cluster: {nodes: [cache1, cache2]}

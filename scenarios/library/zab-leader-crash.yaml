@@ -7,7 +7,7 @@ about: |
   becomes a follower, and its log is made equal to the new leader's.
 source: Junqueira, Reed and Serafini, Zab (DSN 2011), section IV; lecture notes, the Zab recovery cases
 
-lessons:
+topics:
   Zab: "ZooKeeper's leader crashes, and nothing acknowledged is lost: the newest history wins the election."
 protocol: zab
 parameters: {reads: sync}

@@ -26,8 +26,8 @@ clients:
 workload:
   random: {from: 8s, until: 24s, rate: 4/s, keys: 2, mix: {read: 50, write: 50}}
 timeline:
-  - {at: 6.3s, reconfigure: {members: [n1, n2, n3], least: 1}}
-  - {at: 7.074s, reconfigure: {members: [n1, n2, n3, n4], least: 1}}
+  - {at: 6.3s, reconfigure: {members: [n1, n2, n3], min-members: 1}}
+  - {at: 7.074s, reconfigure: {members: [n1, n2, n3, n4], min-members: 1}}
   - {at: 13s, pause: n1, for: 1ms}
 until: 26s
 liveness: {within: 3s}

@@ -136,7 +136,7 @@ func planOf(run *spec.Run) record.Plan {
 // firstFaultTime returns the time of the first entry of the timeline that is not narration, or
 // sim.Forever if there is none.
 func firstFaultTime(run *spec.Run) time.Duration {
-	i := slices.IndexFunc(run.Timeline, func(entry spec.Entry) bool { return !entry.Narrates() })
+	i := slices.IndexFunc(run.Timeline, func(entry spec.Entry) bool { return !entry.IsNarration() })
 	if i < 0 {
 		return sim.Forever
 	}

@@ -85,7 +85,7 @@ type inDoubtField struct {
 }
 
 // inDoubtFields returns the fields of an `in-doubt` section, in the order of their verdicts.
-func inDoubtFields(d *spec.Doubts) []inDoubtField {
+func inDoubtFields(d *spec.InDoubtExpectation) []inDoubtField {
 	return []inDoubtField{
 		{expect.LongestInDoubt, expect.Nanoseconds, &d.Longest},
 		{expect.LockTime, expect.Nanoseconds, &d.LockTime},

@@ -97,7 +97,7 @@ func (l *Runner) Parse(file string, r io.Reader, sets ...string) (*spec.Scenario
 }
 
 func vocabulary(known catalog.Catalog) spec.Vocabulary {
-	v := spec.Vocabulary{Protocols: known, Applications: recipes.Names(), Around: recipes.WithApplications}
+	v := spec.Vocabulary{Protocols: known, Applications: recipes.Names(), WithApplications: recipes.WithApplications}
 	for _, d := range property.All() {
 		v.Properties = append(v.Properties, d.Name)
 	}

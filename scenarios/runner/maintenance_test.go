@@ -41,11 +41,11 @@ func TestLongSwarmsMaintain(t *testing.T) {
 				if a.Exchanged.Node != 0 {
 					jobs["exchanged disks"]++
 				}
-				if !a.Replaces() {
+				if !a.ReplacesDisk() {
 					break
 				}
 				jobs[map[bool]string{true: "older disk", false: "empty disk"}[a.Older > 0]]++
-				if a.Spared {
+				if a.IfRecoverable {
 					break // it waits until the nodes can do without
 				}
 				if a.Node.Node != lost && lost != 0 && entry.At-lostAt < 5*time.Second {

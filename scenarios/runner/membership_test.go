@@ -136,7 +136,7 @@ func TestReconfigureIsCarriedOut(t *testing.T) {
 	result := playCouncil(t, `workload: {script: [{at: 5s, client: c1, read: x}]}, clients: [{at: n1}], timeline: [
 		{at: 1s, reconfigure: {members: [n4, n1, n2]}},
 		{at: 2s, reconfigure: {remove: leader, add: a-spare}},
-		{at: 3s, reconfigure: {remove: [n2, n4], least: 2}},
+		{at: 3s, reconfigure: {remove: [n2, n4], min-members: 2}},
 		{at: 4s, reconfigure: {add: [n1, n2]}}],
 		expect: {all: {happens: [
 			{note: configured, node: n5, count: 3}, {fault: membership, count: 3}, {operation: any, count: 1}]}}`)
@@ -244,7 +244,7 @@ func TestSwarmsChangeMembers(t *testing.T) {
 		}
 		for _, entry := range run.Timeline {
 			if r, is := entry.Action.(spec.Reconfigure); is {
-				seen[fmt.Sprintf("remove %d add %d least %d", len(r.Remove), len(r.Add), r.Least)]++
+				seen[fmt.Sprintf("remove %d add %d least %d", len(r.Remove), len(r.Add), r.MinMembers)]++
 			}
 		}
 		if seed >= 20 {

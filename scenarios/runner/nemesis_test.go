@@ -333,11 +333,11 @@ func TestChangedLinksComeBack(t *testing.T) {
 		"{at: 3s, links: {delay: 1ms, corrupt: 1%}, between: [n1 <-> n2, n2 -> n3], for: 2s}]}", Options{Seed: 1})
 	s.play()
 	for _, p := range network.All(len(s.run.Cluster.IDs())) {
-		if got, want := s.sim.Conditions(p.From, p.To), s.run.Links.Of(p.From, p.To); got != want {
+		if got, want := s.sim.Conditions(p.From, p.To), s.run.Links.ConditionsOf(p.From, p.To); got != want {
 			t.Errorf("%v: %+v, want %+v", p, got, want)
 		}
 	}
-	if s.run.Links.Of(1, 2).Delay != network.ConstantDelay(3*time.Millisecond) {
+	if s.run.Links.ConditionsOf(1, 2).Delay != network.ConstantDelay(3*time.Millisecond) {
 		t.Error("the links are all alike: this shows little")
 	}
 	if from, to := s.recording().FaultInterval(); from != time.Second || to != 7*time.Second || s.recording().CountFaults("links") != 1 {

@@ -73,7 +73,7 @@ func conditions(run *spec.Run) func(from, to protocols.NodeID) network.Condition
 		if int(max(from, to)) > len(run.Cluster.Nodes) {
 			return network.Conditions{Delay: run.Links.Default.Delay}
 		}
-		return run.Links.Of(from, to)
+		return run.Links.ConditionsOf(from, to)
 	}
 }
 

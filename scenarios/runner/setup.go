@@ -70,8 +70,8 @@ func command(o *spec.Operation) protocols.Command {
 	case spec.Delete:
 		return kv.Command{Op: kv.Delete, Key: o.Key}
 	case spec.Transfer:
-		if o.Look != "" {
-			return kv.Transfer(o.Key, o.To, o.Amount).WithRead(o.Look)
+		if o.AlsoRead != "" {
+			return kv.Transfer(o.Key, o.To, o.Amount).WithRead(o.AlsoRead)
 		}
 		return kv.Transfer(o.Key, o.To, o.Amount)
 	case spec.Transaction:

@@ -35,7 +35,7 @@ func TestSwarmsStrikeEveryProtocol(t *testing.T) {
 		}
 		for i := range scenario.Runs {
 			run := scenario.Runs[i]
-			if !run.Swarms() {
+			if !run.HasSwarm() {
 				continue
 			}
 			run.Script, run.Random = nil, nil // drawing them takes most of the time
@@ -74,7 +74,7 @@ func kindOfShape(action spec.Action) string {
 	case spec.Reconfigure:
 		return "membership"
 	case spec.Partition:
-		if a.Form == spec.FormGroups && a.Every == 0 {
+		if a.Shape == spec.ShapeGroups && a.Every == 0 {
 			return "groups"
 		}
 	}

@@ -106,7 +106,7 @@ func keepsItsLimits(t *rapid.T, limits, run spec.Run) {
 	s := limits.Swarm
 	nodes := len(run.Cluster.Nodes)
 	if nodes > len(limits.Cluster.Nodes) && run.Cluster.Members == nil {
-		s.Down = max(s.Down, (nodes-1)/2)
+		s.MaxDown = max(s.MaxDown, (nodes-1)/2)
 	}
 	down := make([]time.Duration, nodes+1) // until when; 0: it runs
 	rotten := map[protocols.NodeID]bool{}
@@ -141,10 +141,10 @@ func keepsItsLimits(t *rapid.T, limits, run spec.Run) {
 			down[a.Node.Node] = 1 << 62
 		case spec.DiskFault:
 			node, other := a.Node.Node, a.Exchanged.Node
-			if lasts = a.For; a.Slow == nil && !a.Rots() {
+			if lasts = a.For; a.Slow == nil && !a.CorruptsData() {
 				down[node] = 1 << 62
 			}
-			if (a.Rots() || a.Replaces()) && !a.Spared {
+			if (a.CorruptsData() || a.ReplacesDisk()) && !a.IfRecoverable {
 				rotten[node] = true
 			}
 			if other != 0 {
@@ -174,11 +174,11 @@ func keepsItsLimits(t *rapid.T, limits, run spec.Run) {
 				}
 			}
 		}
-		if until := entry.At + lasts; lasts > 0 && (lasts < time.Millisecond-time.Microsecond || lasts > 2*s.Last.Max || until >= s.Until) {
+		if until := entry.At + lasts; lasts > 0 && (lasts < time.Millisecond-time.Microsecond || lasts > 2*s.Length.Max || until >= s.Until) {
 			t.Fatalf("%+v lasts too long or too short", entry)
 		}
-		if n := countDown(down, entry.At); n > s.Down {
-			t.Fatalf("at %v %d nodes are down, want at most %d:\n%+v", entry.At, n, s.Down, run.Timeline)
+		if n := countDown(down, entry.At); n > s.MaxDown {
+			t.Fatalf("at %v %d nodes are down, want at most %d:\n%+v", entry.At, n, s.MaxDown, run.Timeline)
 		}
 	}
 	if len(rotten) > 1 || nodes < 3 && len(rotten) > 0 && run.Liveness > 0 {
@@ -308,14 +308,14 @@ func shape(action spec.Action) string {
 			return "cut after a message"
 		case a.Every > 0:
 			return "flap"
-		case a.Form == spec.FormGroups:
+		case a.Shape == spec.ShapeGroups:
 			return fmt.Sprint("groups ", len(a.Groups[0]))
-		case a.Form == spec.FormCut && a.Pairs[0].From.Role == spec.Leader:
+		case a.Shape == spec.ShapePairs && a.Pairs[0].From.Role == spec.Leader:
 			return "muted leader"
-		case a.Form == spec.FormCut:
+		case a.Shape == spec.ShapePairs:
 			return []string{"cut one way", "cut both ways"}[len(a.Pairs)-1]
 		}
-		return string(a.Form)
+		return string(a.Shape)
 	case spec.Edit:
 		switch {
 		case a.Peers != nil:
@@ -346,7 +346,7 @@ func shape(action spec.Action) string {
 			return "disk full"
 		case a.FailFsync:
 			return "disk fsync fails"
-		case a.Rots():
+		case a.CorruptsData():
 			return strings.TrimSpace("disk rot " + a.Rot.Part)
 		case a.Older > 0:
 			return "disk older"

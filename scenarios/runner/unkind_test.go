@@ -82,12 +82,12 @@ func TestALostDiskIsEmpty(t *testing.T) {
 // others may lose theirs or progress is demanded; and it must get it back.
 func TestRepairedNodesCount(t *testing.T) {
 	for protocol, also := range map[string]string{
-		"zab": "{at: 2s, disk: n2, lost: true, spared: true}, ", "paxos": "{at: 2s, disk: n2, lost: true, spared: true}, ",
+		"zab": "{at: 2s, disk: n2, lost: true, if-recoverable: true}, ", "paxos": "{at: 2s, disk: n2, lost: true, if-recoverable: true}, ",
 		"quorumstore": "", // where all others have to be up
 	} {
 		s := newScene(t, head(protocol, 3)+"liveness: {within: 3s}, workload: {random: {from: 1s, rate: 20/s}}, timeline: ["+
-			"{at: 2s, disk: n1, lost: true, spared: true}, "+also+"{at: 3s, restart: n1}, "+
-			"{at: 6s, disk: n2, lost: true, spared: true}, {at: 6s, disk: n3, rot: 1, spared: true}]}", Options{})
+			"{at: 2s, disk: n1, lost: true, if-recoverable: true}, "+also+"{at: 3s, restart: n1}, "+
+			"{at: 6s, disk: n2, lost: true, if-recoverable: true}, {at: 6s, disk: n3, rot: 1, if-recoverable: true}]}", Options{})
 		s.play()
 		if s.recorder.Faults.NeedsRepair(1, 6*time.Second) || !s.recorder.Faults.NeedsRepair(2, s.run.Until) || s.recording().CountFaults(record.Disk) != 2 {
 			t.Errorf("%s: %+v", protocol, s.recording().Health)

@@ -44,8 +44,8 @@ func (a Applications) names() (all []string) {
 	return all
 }
 
-// Alone stands for a protocol where there are only applications.
-const Alone = "none"
+// NoProtocol stands for a protocol where there are only applications.
+const NoProtocol = "none"
 
 // Protocol returns what the nodes of a run do: its protocol and, around that, the applications.
 func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool) {
@@ -55,10 +55,10 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 		return external.Description(), true
 	case at >= 0:
 		protocol = v.Protocols[at]
-	case run.Protocol != Alone || len(run.Applications) == 0:
+	case run.Protocol != NoProtocol || len(run.Applications) == 0:
 		return protocol, false
 	default:
-		protocol = protocols.Protocol{Name: Alone, Links: protocols.Datagram, Sharded: len(run.Applications["bank"]) > 0} // each account is at one bank
+		protocol = protocols.Protocol{Name: NoProtocol, Links: protocols.Datagram, Sharded: len(run.Applications["bank"]) > 0} // each account is at one bank
 	}
 	if len(run.Applications) == 0 {
 		return protocol, true
@@ -67,7 +67,7 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 	for recipe, names := range run.Applications {
 		counts[recipe] = len(names)
 	}
-	return v.Around(protocol, counts), true
+	return v.WithApplications(protocol, counts), true
 }
 
 // alike returns the number of nodes before the group that does the same as a node, and the group's size.

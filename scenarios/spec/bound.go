@@ -24,8 +24,8 @@ type Bound struct {
 	Tolerance int64
 }
 
-// Met reports whether a measured value meets the bound.
-func (b Bound) Met(measured int64) bool {
+// IsMetBy reports whether a measured value meets the bound.
+func (b Bound) IsMetBy(measured int64) bool {
 	switch b.Relation {
 	case Equal:
 		return max(measured-b.Value, b.Value-measured) <= b.Tolerance

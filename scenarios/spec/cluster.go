@@ -56,13 +56,13 @@ func (c *Cluster) decode(d *decoder, t *tree) {
 		Nodes: nodesNamed(numbered("n", 3)), Tick: 200 * time.Millisecond,
 		Disk: Disk{Latency: network.UniformDelay(200*time.Microsecond, 2*time.Millisecond)},
 	}
-	if d.run.Protocol == Alone {
+	if d.run.Protocol == NoProtocol {
 		c.Nodes = nil
 	}
 	if !d.structure(t, c) {
 		return
 	}
-	if d.run.Protocol == Alone && c.Nodes != nil {
+	if d.run.Protocol == NoProtocol && c.Nodes != nil {
 		d.fail(t.at("nodes"), "nodes without a task", "no `nodes`: without a protocol there are only the applications", "")
 	}
 	if len(d.run.Applications) > 0 {

@@ -23,7 +23,7 @@ var entryForms = []form{
 	{"disk", DiskFault{}},
 	{"slow", Slow{}},
 	{"links", LinksChange{}},
-	{"reconfigure", reconfigureForm{Reconfigure{Least: 1}}},
+	{"reconfigure", reconfigureForm{Reconfigure{MinMembers: 1}}},
 	{"lead", Handover{}},
 	{"edit", Edit{}},
 	{"core", Core{Size: 1, Keep: KeepRandom}},
@@ -147,7 +147,7 @@ func (f *ClockFault) check(d *decoder, t *tree) {
 
 func (f *DiskFault) check(d *decoder, t *tree) {
 	faults := 0
-	for _, given := range []bool{f.Slow != nil, f.Hung, f.Full, f.FailFsync, f.Lost, f.Older > 0, f.Exchanged != Target{}, f.Rots()} {
+	for _, given := range []bool{f.Slow != nil, f.Hung, f.Full, f.FailFsync, f.Lost, f.Older > 0, f.Exchanged != Target{}, f.CorruptsData()} {
 		if given {
 			faults++
 		}
@@ -156,8 +156,8 @@ func (f *DiskFault) check(d *decoder, t *tree) {
 		d.fail(t.place, plural(faults, "fault")+" of the disk", "exactly one of slow, hung: true, full: true, fail-fsync: true, rot, lost: true, older, exchanged", "")
 	} else if f.For > 0 && f.Slow == nil && !f.Hung && !f.Full {
 		d.fail(t.at("for"), "`for`", "it only together with slow, hung or full", "after the other faults of a disk, `restart` starts the node again")
-	} else if f.Spared && !f.Replaces() && !f.Rots() {
-		d.fail(t.at("spared"), "`spared`", "it only together with rot, lost or older", "")
+	} else if f.IfRecoverable && !f.ReplacesDisk() && !f.CorruptsData() {
+		d.fail(t.at("if-recoverable"), "`if-recoverable`", "it only together with rot, lost or older", "")
 	} else if other := child(t, "exchanged"); f.Exchanged.Node != 0 && slices.ContainsFunc(d.items(child(t, "disk"), true), func(node *tree) bool { return node.text == other.text }) {
 		d.fail(other.place, "the node itself", "another node", "")
 	}

@@ -33,14 +33,14 @@ type Expectation struct {
 	// long something took to spread.
 	Waits []WaitExpectation `yaml:"waits"`
 	// Bounds on the cost of being in doubt, for atomic commitment protocols.
-	InDoubt Doubts `yaml:"in-doubt,omitempty"`
+	InDoubt InDoubtExpectation `yaml:"in-doubt,omitempty"`
 	// What must happen, so that the run does not pass vacuously.
 	Happens []Condition `yaml:"happens"`
 }
 
-// Figures reports whether it bounds anything that is measured or counted.
-func (e *Expectation) Figures() bool {
-	return len(e.Availability)+len(e.Waits)+len(e.Happens) > 0 || e.InDoubt != Doubts{}
+// HasMeasurements reports whether it bounds anything that is measured or counted.
+func (e *Expectation) HasMeasurements() bool {
+	return len(e.Availability)+len(e.Waits)+len(e.Happens) > 0 || e.InDoubt != InDoubtExpectation{}
 }
 
 // AvailabilityExpectation bounds the share of operations answered ok within Run.Deadline,
@@ -70,9 +70,9 @@ type WaitExpectation struct {
 	Bound Bound `yaml:"longest" jsonschema:"required" as:"duration"`
 }
 
-// Doubts bounds what being in doubt cost, that is the time between a participant's YES and the
+// InDoubtExpectation bounds what being in doubt cost, that is the time between a participant's YES and the
 // decision.
-type Doubts struct {
+type InDoubtExpectation struct {
 	// The longest time that a participant was in doubt about a transaction, such as ">= 5s".
 	Longest *Bound `yaml:"longest,omitempty" as:"duration"`
 	// The sum of all those times, each as often as locks were held.
@@ -216,7 +216,7 @@ func (e *Expectation) lay(over Expectation) {
 	e.Availability = append(e.Availability, over.Availability...)
 	e.Waits = append(e.Waits, over.Waits...)
 	old, new := e.InDoubt, over.InDoubt
-	e.InDoubt = Doubts{cmp.Or(new.Longest, old.Longest), cmp.Or(new.LockTime, old.LockTime), cmp.Or(new.Bystanders, old.Bystanders)}
+	e.InDoubt = InDoubtExpectation{cmp.Or(new.Longest, old.Longest), cmp.Or(new.LockTime, old.LockTime), cmp.Or(new.Bystanders, old.Bystanders)}
 	e.Happens = append(e.Happens, over.Happens...)
 }
 
@@ -282,7 +282,7 @@ func (d *decoder) note(t *tree, key string, kind protocols.NoteKind) {
 }
 
 // All yields the bounds that are set, by their keys.
-func (d *Doubts) All() iter.Seq2[string, Bound] {
+func (d *InDoubtExpectation) All() iter.Seq2[string, Bound] {
 	return func(yield func(string, Bound) bool) {
 		for i, bound := range []*Bound{d.Longest, d.LockTime, d.Bystanders} {
 			if bound != nil && !yield([]string{"longest", "lock-time", "bystanders"}[i], *bound) {

@@ -41,8 +41,8 @@ type pairForm struct {
 	To protocols.NodeID `yaml:"to" jsonschema:"required"`
 }
 
-// Of returns the conditions of an ordered pair at the start.
-func (l Links) Of(from, to protocols.NodeID) network.Conditions {
+// ConditionsOf returns the conditions of an ordered pair at the start.
+func (l Links) ConditionsOf(from, to protocols.NodeID) network.Conditions {
 	for _, b := range l.Between {
 		if b.Pair == (network.Pair{From: from, To: to}) {
 			return b.Conditions
@@ -167,8 +167,8 @@ func (c *ConditionsChange) check(d *decoder, t *tree) {
 	}
 }
 
-// On returns conditions after the change.
-func (c ConditionsChange) On(conditions network.Conditions) network.Conditions {
+// Apply returns conditions after the change.
+func (c ConditionsChange) Apply(conditions network.Conditions) network.Conditions {
 	set(&conditions.Delay, c.Delay)
 	set(&conditions.Loss, c.Loss)
 	set(&conditions.Duplicate, c.Duplicate)

@@ -17,7 +17,7 @@ type Reconfigure struct {
 	// Who leaves: a node, a list, or a role.
 	Remove []Target `yaml:"remove,omitempty" as:"several"`
 	// Do nothing if fewer members would be left. Default 1.
-	Least int `yaml:"least"`
+	MinMembers int `yaml:"min-members"`
 }
 
 // Handover has the operator ask the leader, once, to hand over to another node.
@@ -75,8 +75,8 @@ func (r *Reconfigure) decode(d *decoder, t *tree) {
 	switch {
 	case changes == (r.Members != nil):
 		d.fail(t.place, "both or neither of `members` and a change", "either members, or add and remove", "")
-	case r.Least < 1 || r.Least > nodes:
-		d.fail(t.at("least"), plural(r.Least, "member")+" at least", "1 to "+strconv.Itoa(nodes), "")
+	case r.MinMembers < 1 || r.MinMembers > nodes:
+		d.fail(t.at("min-members"), plural(r.MinMembers, "member")+" at least", "1 to "+strconv.Itoa(nodes), "")
 	case !changes && len(r.Members) == 0:
 		d.fail(t.place, "no members", "at least one", "")
 	}

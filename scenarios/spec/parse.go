@@ -21,8 +21,8 @@ type Vocabulary struct {
 	Protocols []protocols.Protocol
 	// Applications names what other nodes can do. Around returns the protocol in which a
 	// given number of each use the nodes that run a protocol.
-	Applications []string
-	Around       func(service protocols.Protocol, applications map[string]int) protocols.Protocol
+	Applications     []string
+	WithApplications func(service protocols.Protocol, applications map[string]int) protocols.Protocol
 	// Properties are the names allowed in `expect`, besides those of the protocol's
 	// invariants.
 	Properties []string

@@ -37,7 +37,7 @@ func words() Vocabulary {
 			},
 		},
 		Properties: []string{"linearizable"}, Applications: []string{"lock", "resource"},
-		Around: func(service protocols.Protocol, _ map[string]int) protocols.Protocol {
+		WithApplications: func(service protocols.Protocol, _ map[string]int) protocols.Protocol {
 			service.SupportsLearners = true
 			service.Parameters = append(slices.Clone(service.Parameters), protocols.Parameter{Name: "ttl"})
 			return service
@@ -89,11 +89,11 @@ func TestDefaults(t *testing.T) {
 			{ID: 3, Name: "c3", Nodes: []protocols.NodeID{3}, Side: "n3", Timeout: 2 * time.Second},
 		},
 		Workload: Workload{Random: []Generator{{
-			Until: 30 * time.Second, Gap: 50 * time.Millisecond, Keys: []string{"k1", "k2", "k3"},
+			Until: 30 * time.Second, Interval: 50 * time.Millisecond, Keys: []string{"k1", "k2", "k3"},
 			Mix: []Weight{{Read, 1}, {Write, 1}}, Clients: []protocols.ClientID{1, 2, 3},
 		}}},
 		Timeline: []Entry{
-			{5 * time.Second, Partition{Cut: Cut{Form: FormGroups, Groups: [][]Target{{{Role: Leader}}, {{Role: Rest}}}}}},
+			{5 * time.Second, Partition{Cut: Cut{Shape: ShapeGroups, Groups: [][]Target{{{Role: Leader}}, {{Role: Rest}}}}}},
 			{10 * time.Second, Heal{All: true}},
 		},
 		Until: 30 * time.Second, Deadline: time.Second,
@@ -149,12 +149,12 @@ workload:
     - {at: 3s, client: x, delete: W}
     - {at: 4s, client: x, transfer: {from: a, to: b, amount: 10}}
     - {at: 4s, client: x, transaction: [{append: l, element: one}, {read: l}, {append: m, element: one}]}
-    - {at: 4s, client: x, transfer: {from: a, to: b, amount: 10, look: c}}
+    - {at: 4s, client: x, transfer: {from: a, to: b, amount: 10, also-read: c}}
   random:
     - {from: 1s, until: 20s, rate: 5/m, keys: [V, W], mix: {read: 5, delete: 0, cas: 1}, clients: [x, y1]}
     - {rate: 1/50ms, keys: 1}
     - {rate: 1/50ms, keys: 2, mix: {transfer: 1}}
-    - {rate: 1/50ms, keys: 3, mix: {transfer: 1}, look: 25%}
+    - {rate: 1/50ms, keys: 3, mix: {transfer: 1}, also-read: 25%}
 timeline:
   - {at: 10s, heal: all}
   - {at: 1s, say: "…"}
@@ -189,7 +189,7 @@ timeline:
   - {at: 7s, links: {loss: 30%, delay: {constant: 1s}}, between: [a -> b], for: 2s}
   - {at: 7s, links: {bandwidth: 1KiB/s, corrupt: 1%, duplicate: 1%, reorder: 2%}}
   - {at: 8s, reconfigure: {members: [a, b, d]}}
-  - {at: 8s, reconfigure: {remove: leader, add: [a-spare, e], least: 3}}
+  - {at: 8s, reconfigure: {remove: leader, add: [a-spare, e], min-members: 3}}
   - {at: 9s, core: [e, d, c, b, a], size: 3}
   - {at: 9s, core: [a, b, c, d, e], outside: crash, keep: all}
 until: 1m
@@ -233,13 +233,13 @@ func TestEverything(t *testing.T) {
 	if wild.Expect.Properties["linearizable"] != Violated || len(wild.Expect.Happens) != 5 || wild.Links.Default.Loss != 10_000 {
 		t.Errorf("wild: %+v", wild)
 	}
-	if of := wild.Links.Of(2, 1); of.Delay.Min != 50*time.Millisecond || of.Loss != 10_000 || of.Bandwidth != 10_000_000 {
+	if of := wild.Links.ConditionsOf(2, 1); of.Delay.Min != 50*time.Millisecond || of.Loss != 10_000 || of.Bandwidth != 10_000_000 {
 		t.Errorf("b to a: %+v", of)
 	}
-	if of := wild.Links.Of(1, 2); of.Loss != 0 || of.Bandwidth != 0 || of.Delay.Min != 5*time.Millisecond {
+	if of := wild.Links.ConditionsOf(1, 2); of.Loss != 0 || of.Bandwidth != 0 || of.Delay.Min != 5*time.Millisecond {
 		t.Errorf("a to b: %+v", of)
 	}
-	if wild.Links.Of(1, 3) != wild.Links.Default {
+	if wild.Links.ConditionsOf(1, 3) != wild.Links.Default {
 		t.Error("a to c is no default link")
 	}
 	names := ""
@@ -259,7 +259,7 @@ func TestEverything(t *testing.T) {
 	if at := slices.IndexFunc(wild.Script, func(o Operation) bool { return o.Kind == Transaction }); at < 0 || !reflect.DeepEqual(wild.Script[at].Lists, lists) {
 		t.Errorf("script %+v", wild.Script)
 	}
-	if wild.Script[0].Kind != Write || !wild.Script[3].Absent || wild.Random[0].Gap != 12*time.Second {
+	if wild.Script[0].Kind != Write || !wild.Script[3].Absent || wild.Random[0].Interval != 12*time.Second {
 		t.Errorf("workload %+v %+v", wild.Script, wild.Random)
 	}
 }
@@ -306,7 +306,7 @@ func TestBound(t *testing.T) {
 		Above: {false, false, true}, Below: {true, false, false},
 	} {
 		for i, want := range met {
-			if got := (Bound{relation, 2, 0}).Met(int64(i + 1)); got != want {
+			if got := (Bound{relation, 2, 0}).IsMetBy(int64(i + 1)); got != want {
 				t.Errorf("%d %s 2 is %v", i+1, relation, got)
 			}
 		}
@@ -324,7 +324,7 @@ func TestTolerance(t *testing.T) {
 			continue
 		}
 		b, edge := s.Runs[0].Expect.Availability[0].Bound, want.Tolerance
-		if b != want || !b.Met(b.Value-edge) || !b.Met(b.Value+edge) || b.Met(b.Value-edge-1) || b.Met(b.Value+edge+1) {
+		if b != want || !b.IsMetBy(b.Value-edge) || !b.IsMetBy(b.Value+edge) || b.IsMetBy(b.Value-edge-1) || b.IsMetBy(b.Value+edge+1) {
 			t.Errorf("%s is read as %+v", text, b)
 		}
 	}

@@ -57,26 +57,26 @@ type flap struct {
 
 // Cut is which links a partition cuts.
 type Cut struct {
-	Form Form
-	// Groups are those of FormGroups, at least two. Each node of the cluster
+	Shape CutShape
+	// Groups are those of ShapeGroups, at least two. Each node of the cluster
 	// is in one of them, by its id, its role or Rest.
 	Groups [][]Target
-	// Node is the node of FormMinority, FormMajority and FormBridge.
+	// Node is the node of ShapeMinority, ShapeMajority and ShapeBridge.
 	Node  Target
-	Pairs []TargetPair // FormCut
+	Pairs []TargetPair // ShapePairs
 }
 
-// Form tells the kinds of Partition apart.
-type Form string
+// CutShape tells the kinds of Partition apart.
+type CutShape string
 
 // The forms of a partition; see the presets of package network.
 const (
-	FormGroups   Form = "groups"   // nodes of different groups do not reach each other
-	FormMinority Form = "minority" // Node and what fills a minority are cut off
-	FormMajority Form = "majority" // likewise, but Node is in the majority
-	FormBridge   Form = "bridge"   // two halves, which meet only in Node
-	FormRing     Form = "ring"     // every node reaches only its two neighbours
-	FormCut      Form = "cut"      // the ordered pairs of Pairs
+	ShapeGroups   CutShape = "groups"   // nodes of different groups do not reach each other
+	ShapeMinority CutShape = "minority" // Node and what fills a minority are cut off
+	ShapeMajority CutShape = "majority" // likewise, but Node is in the majority
+	ShapeBridge   CutShape = "bridge"   // two halves, which meet only in Node
+	ShapeRing     CutShape = "ring"     // every node reaches only its two neighbours
+	ShapePairs    CutShape = "cut"      // the ordered pairs of Pairs
 )
 
 // Heal ends partitions.
@@ -121,7 +121,7 @@ func (p *Cut) decode(d *decoder, t *tree) {
 	case t.kind == kindMapping && len(t.entries) == 1:
 		d.structure(t, &form)
 	case t.kind == kindText && t.text == "ring":
-		p.Form = FormRing
+		p.Shape = ShapeRing
 		return
 	case t.kind == kindMapping && len(t.entries) > 1:
 		d.fail(t.entries[1].place, "a second form of partition", "one form", "write a second timeline entry")
@@ -130,40 +130,40 @@ func (p *Cut) decode(d *decoder, t *tree) {
 	}
 	switch {
 	case form.Isolate != nil:
-		p.Form, p.Groups = FormGroups, [][]Target{{*form.Isolate}, {{Role: Rest}}}
+		p.Shape, p.Groups = ShapeGroups, [][]Target{{*form.Isolate}, {{Role: Rest}}}
 	case form.Minority != nil:
-		p.Form, p.Node = FormMinority, *form.Minority
+		p.Shape, p.Node = ShapeMinority, *form.Minority
 	case form.Majority != nil:
-		p.Form, p.Node = FormMajority, *form.Majority
+		p.Shape, p.Node = ShapeMajority, *form.Majority
 	case form.Bridge != nil:
-		p.Form, p.Node = FormBridge, *form.Bridge
+		p.Shape, p.Node = ShapeBridge, *form.Bridge
 	case form.OneWay != nil:
-		p.Form, p.Pairs = FormCut, form.OneWay.pairs()
+		p.Shape, p.Pairs = ShapePairs, form.OneWay.pairs()
 		if len(p.Pairs) == 0 {
 			d.refuse(t.place, "a partition that cuts nothing", "two different nodes", "")
 		}
 	case form.Cut != nil:
-		p.Form, p.Pairs = FormCut, form.Cut
+		p.Shape, p.Pairs = ShapePairs, form.Cut
 	default:
-		p.Form, p.Groups = FormGroups, form.Groups
+		p.Shape, p.Groups = ShapeGroups, form.Groups
 	}
 }
 
 func (p *Cut) encode(e encoder) *tree {
 	var form cutForm
-	switch p.Form {
-	case FormRing:
+	switch p.Shape {
+	case ShapeRing:
 		return textual("ring")
-	case FormGroups:
+	case ShapeGroups:
 		groups := groups(p.Groups)
 		return e.value(reflect.ValueOf(&groups).Elem(), "")
-	case FormCut:
+	case ShapePairs:
 		form.Cut = p.Pairs
-	case FormMinority:
+	case ShapeMinority:
 		form.Minority = &p.Node
-	case FormMajority:
+	case ShapeMajority:
 		form.Majority = &p.Node
-	case FormBridge:
+	case ShapeBridge:
 		form.Bridge = &p.Node
 	}
 	return e.structure(&form)
@@ -252,26 +252,26 @@ func (h *Heal) encode(e encoder) *tree {
 // given size. resolve finds the node of a target whose role is not Rest, or returns 0,
 // which leaves that target out. It is called once per mention, in the order of the fields.
 func (p Cut) Cuts(nodes int, resolve func(Target) protocols.NodeID) []network.Pair {
-	switch p.Form {
-	case FormRing:
+	switch p.Shape {
+	case ShapeRing:
 		return network.Ring(nodes)
-	case FormCut:
+	case ShapePairs:
 		return ResolvePairs(p.Pairs, resolve)
-	case FormGroups:
+	case ShapeGroups:
 		return network.Split(p.members(nodes, resolve)...)
 	}
 	node := resolve(p.Node)
 	switch {
 	case node == 0:
 		return nil
-	case p.Form == FormBridge:
+	case p.Shape == ShapeBridge:
 		return network.Bridge(nodes, node)
-	case p.Form == FormMinority:
+	case p.Shape == ShapeMinority:
 		return network.Minority(nodes, node)
-	case p.Form == FormMajority:
+	case p.Shape == ShapeMajority:
 		return network.Majority(nodes, node)
 	}
-	panic("language: no partition of form " + string(p.Form))
+	panic("language: no partition of form " + string(p.Shape))
 }
 
 // members returns the groups as nodes, each node in the first group that it

@@ -27,8 +27,8 @@ type Program struct {
 	Log bool `yaml:"log"`
 }
 
-// FinalFor is how long before the end of a run clients make their final requests to a program.
-const FinalFor = time.Second
+// FinalRequestLead is how long before the end of a run clients make their final requests to a program.
+const FinalRequestLead = time.Second
 
 // asProtocol is the syntax of a protocol's name, or a Program.
 const asProtocol = "protocol"
@@ -61,8 +61,8 @@ func (d *decoder) findProgram(t *tree) {
 // or early enough for a program's nodes to agree before the final requests.
 func (d *decoder) busyUntil() time.Duration {
 	p := d.run.Program
-	if p != nil && workloads.ByName(p.Workload).FinalRequests != nil && d.run.Until > p.Settle+2*FinalFor {
-		return d.run.Until - p.Settle - 2*FinalFor
+	if p != nil && workloads.ByName(p.Workload).FinalRequests != nil && d.run.Until > p.Settle+2*FinalRequestLead {
+		return d.run.Until - p.Settle - 2*FinalRequestLead
 	}
 	return d.run.Until
 }

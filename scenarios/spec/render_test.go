@@ -129,7 +129,7 @@ func drawScenario(t *rapid.T) string {
 	fmt.Fprintf(&b, "name: drawn\nprotocol: gossip\nuntil: %s\n", time.Minute)
 	fmt.Fprintf(&b, "title: %s\nabout: %s\n", drawText(t, "title"), drawText(t, "about"))
 	fmt.Fprintf(&b, "links: {delay: %s, loss: %dppm, bandwidth: %dB/s}\n", drawDistribution(t),
-		rapid.IntRange(0, Whole).Draw(t, "loss"), rapid.Int64Range(1, 1<<40).Draw(t, "bandwidth"))
+		rapid.IntRange(0, OneMillion).Draw(t, "loss"), rapid.Int64Range(1, 1<<40).Draw(t, "bandwidth"))
 	fmt.Fprintf(&b, "initial: {%s: %s}\n", drawText(t, "key"), drawText(t, "value"))
 	fmt.Fprintf(&b, "clients: [{at: n2, side: %s, retry: all}, {count: 2, timeout: %s}]\n", drawText(t, "side"), drawLength(t, "timeout"))
 	fmt.Fprintf(&b, "workload: {script: [{at: %s, client: c1, cas: %s, to: %s}], random: {rate: %d/s}}\n",

@@ -33,8 +33,8 @@ var numbers = map[string]syntax{
 	"duration": {durationExpected, parseDuration, 0, durationMax, timed, withUnit("ms", "s")},
 	asInstant:  {durationExpected, parseDuration, 0, durationMax, timed, withUnit("ms", "s")},
 	"jump":     {"a duration such as 3s or -200ms, up to 24h", parseDuration, -durationMax, durationMax, timed, withUnit("ms", "s")},
-	"share":    {"a share from 0% to 100%", parseMillionths, 0, Whole, perMillion, withUnit("%")},
-	"drift":    {"a drift such as 100ppm, -0.5% or 0, up to 50%", parseMillionths, -Whole / 2, Whole / 2, perMillion, withUnit("%")},
+	"share":    {"a share from 0% to 100%", parseMillionths, 0, OneMillion, perMillion, withUnit("%")},
+	"drift":    {"a drift such as 100ppm, -0.5% or 0, up to 50%", parseMillionths, -OneMillion / 2, OneMillion / 2, perMillion, withUnit("%")},
 	"decimal":  {"a number from 0 to 10 with at most 3 decimals", parseThousandths, 0, network.MaxSigma, thousandths, nil},
 	"rate":     {"a rate such as 20/s or 5/m, at most 1000/ms", parseRate, int64(time.Microsecond), durationMax, rate, nil},
 	"speed":    {"a bandwidth such as 10MB/s or 512KiB/s, or 0 for no limit", parseSpeed, 0, math.MaxInt64, speed, nil},
@@ -113,7 +113,7 @@ func ParseShare(text string) (int64, bool) { return numbers["share"].read(textua
 // parseMillionths reads a percentage, parts per million, or 0.
 func parseMillionths(t *tree) (int64, bool) {
 	if percent, ok := strings.CutSuffix(t.text, "%"); ok {
-		return parseDecimal(percent, Whole/100)
+		return parseDecimal(percent, OneMillion/100)
 	}
 	if millionths, ok := strings.CutSuffix(t.text, "ppm"); ok {
 		return parseDecimal(millionths, 1)

@@ -20,9 +20,9 @@ type Scenario struct {
 	Canonical string
 }
 
-// Swarms reports whether a sweep may add faults to some run.
-func (s *Scenario) Swarms() bool {
-	return slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Swarms() })
+// HasSwarm reports whether a sweep may add faults to some run.
+func (s *Scenario) HasSwarm() bool {
+	return slices.ContainsFunc(s.Runs, func(r Run) bool { return r.HasSwarm() })
 }
 
 // Heading is a scenario's description of itself.
@@ -98,7 +98,7 @@ type Run struct {
 	Check map[string]string `yaml:"check"`
 	// What it teaches about the systems and claims in the project's original lecture notes,
 	// keyed by name; `quorumlab list rows` lists them.
-	Lessons Lessons `yaml:"lessons,omitempty"`
+	Topics Topics `yaml:"topics,omitempty"`
 
 	Expect Expectation
 	// Sometimes holds conditions that are counted but not required of this run: a sweep
@@ -125,10 +125,10 @@ type Unchecked struct {
 }
 
 // has leaves out a swarm that draws nothing.
-func (r *Run) has(key string) bool { return key != "swarm" || r.Swarms() }
+func (r *Run) has(key string) bool { return key != "swarm" || r.HasSwarm() }
 
-// Swarms reports whether faults may be drawn for the run.
-func (r *Run) Swarms() bool { return len(r.Swarm.Faults) > 0 }
+// HasSwarm reports whether faults may be drawn for the run.
+func (r *Run) HasSwarm() bool { return len(r.Swarm.Faults) > 0 }
 
 // Recovery is what is demanded once all faults are over.
 type Recovery struct {
@@ -136,5 +136,5 @@ type Recovery struct {
 	Liveness time.Duration `yaml:"within" jsonschema:"required" above0:"the bound of liveness"`
 }
 
-// Whole is 100% in parts per million.
-const Whole = 1_000_000
+// OneMillion is 100% in parts per million.
+const OneMillion = 1_000_000

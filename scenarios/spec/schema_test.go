@@ -156,9 +156,9 @@ func (m *schemaMaker) special(value any, syntax string) *jsonschema.Schema {
 		return anyOf(integer, arrayOf(name))
 	case Applications:
 		return &jsonschema.Schema{Type: "object", AdditionalProperties: anyOf(integer, name, arrayOf(name))}
-	case Lessons:
+	case Topics:
 		s := &jsonschema.Schema{Type: "object", Properties: jsonschema.NewProperties(), AdditionalProperties: jsonschema.FalseSchema}
-		for _, row := range Rows() {
+		for _, row := range TopicNames() {
 			s.Properties.Set(row, m.scalar("text"))
 		}
 		m.defs["Lessons"] = s

@@ -20,12 +20,12 @@ type Swarm struct {
 	// Time between two faults: a duration or [shortest, longest]; for some seeds it is up to 8 times shorter, and some faults follow at once. Default [200ms, 3s].
 	Every Span `yaml:"every"`
 	// How long one lasts: a duration or [shortest, longest]; some are much shorter, or twice as long. Default [200ms, 3s].
-	Last Span `yaml:"last"`
+	Length Span `yaml:"last"`
 	// How many nodes may be down at a time. Default: a minority.
-	Down int `yaml:"down"`
+	MaxDown int `yaml:"down"`
 	// Maximum number of nodes that the seed may give the cluster. Default: as many as it
 	// has.
-	Nodes int `yaml:"nodes"`
+	MaxNodes int `yaml:"nodes"`
 }
 
 // GrayFailure names a fault that leaves a node running and reachable.
@@ -42,7 +42,7 @@ func (GrayFailure) choices() []string { return texts(GrayHungDisk, GrayMTU) }
 func (s *Swarm) decode(d *decoder, t *tree) {
 	nodes := len(d.run.Cluster.Nodes)
 	span := Span{200 * time.Millisecond, 3 * time.Second}
-	*s = Swarm{From: time.Second, Until: min(d.run.Until*2/3, d.busyUntil()), Every: span, Last: span, Down: (nodes - 1) / 2, Nodes: nodes}
+	*s = Swarm{From: time.Second, Until: min(d.run.Until*2/3, d.busyUntil()), Every: span, Length: span, MaxDown: (nodes - 1) / 2, MaxNodes: nodes}
 	if !d.structure(t, s) {
 		return
 	}
@@ -65,12 +65,12 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 		d.fail(t.place, "faults from "+s.From.String()+" until "+s.Until.String(), "`from` before `until`", "")
 	}
 	s.Every.check(d, t.at("every"))
-	s.Last.check(d, t.at("last"))
-	if s.Nodes < nodes || s.Nodes > nodesMax {
-		d.fail(t.at("nodes"), "up to "+plural(s.Nodes, "node"), strconv.Itoa(nodes)+" to "+strconv.Itoa(nodesMax)+", at least as many as the cluster has", "")
+	s.Length.check(d, t.at("last"))
+	if s.MaxNodes < nodes || s.MaxNodes > nodesMax {
+		d.fail(t.at("nodes"), "up to "+plural(s.MaxNodes, "node"), strconv.Itoa(nodes)+" to "+strconv.Itoa(nodesMax)+", at least as many as the cluster has", "")
 	}
-	if s.Down > nodes {
-		d.fail(t.at("down"), plural(s.Down, "node")+" down", "at most "+strconv.Itoa(nodes), "")
+	if s.MaxDown > nodes {
+		d.fail(t.at("down"), plural(s.MaxDown, "node")+" down", "at most "+strconv.Itoa(nodes), "")
 	}
 }
 

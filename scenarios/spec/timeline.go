@@ -38,8 +38,8 @@ func (e *Entry) Narration() (text, answer string, ok bool) {
 	return say.Text + ask.Question, ask.Answer, says || asks
 }
 
-// Narrates reports whether an entry only says or asks something.
-func (e *Entry) Narrates() bool {
+// IsNarration reports whether an entry only says or asks something.
+func (e *Entry) IsNarration() bool {
 	_, _, ok := e.Narration()
 	return ok
 }
@@ -134,16 +134,16 @@ type DiskFault struct {
 	Exchanged Target `yaml:"exchanged,omitempty"`
 	// The disk is damaged or lost only if the other nodes can do without it: enough of
 	// them have recovered what their disks lost earlier.
-	Spared bool `yaml:"spared,omitempty"`
+	IfRecoverable bool `yaml:"if-recoverable,omitempty"`
 	// How long it stays slow, hung or full. Default: to the end.
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
-// Replaces reports whether the disk is replaced, by an empty one or an older copy.
-func (f DiskFault) Replaces() bool { return f.Lost || f.Older > 0 }
+// ReplacesDisk reports whether the disk is replaced, by an empty one or an older copy.
+func (f DiskFault) ReplacesDisk() bool { return f.Lost || f.Older > 0 }
 
-// Rots reports whether something on the disk becomes unreadable.
-func (f DiskFault) Rots() bool { return f.Rot != Rot{} }
+// CorruptsData reports whether something on the disk becomes unreadable.
+func (f DiskFault) CorruptsData() bool { return f.Rot != Rot{} }
 
 // Edit changes a node's configuration, as an operator does by hand. The node reads it at its next
 // boot, and refuses to boot if it disagrees with its cluster about a fixed setting. An edit

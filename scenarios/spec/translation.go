@@ -12,9 +12,9 @@ type Translation map[string]string
 // Line returns a line in the other language, or unchanged if there is no translation.
 func (t Translation) Line(text string) string { return cmp.Or(t[text], text) }
 
-// Tell returns a scenario that tells its story in the other language. What happens in
+// Translate returns a scenario that tells its story in the other language. What happens in
 // it, and what its traces say of it, stays the same.
-func (t Translation) Tell(s *Scenario) *Scenario {
+func (t Translation) Translate(s *Scenario) *Scenario {
 	told := *s
 	told.Title, told.About = cmp.Or(t["title"], s.Title), cmp.Or(t["about"], s.About)
 	told.Runs = slices.Clone(s.Runs)

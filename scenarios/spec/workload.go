@@ -76,8 +76,8 @@ type Operation struct {
 	Amount int64
 	// Lists is what a Transaction does, in order.
 	Lists []ListStep
-	// Look is a third key that a Transfer reads, "" if none.
-	Look string
+	// AlsoRead is a third key that a Transfer reads, "" if none.
+	AlsoRead string
 	// Body is the JSON of a Request.
 	Body Body
 }
@@ -137,7 +137,7 @@ type movement struct {
 	// A whole number above 0.
 	Amount int64 `yaml:"amount" jsonschema:"required"`
 	// A third key that it reads at the same time. Default: none.
-	Look string `yaml:"look,omitempty"`
+	AlsoRead string `yaml:"also-read,omitempty"`
 }
 
 type transactionForm struct {
@@ -169,8 +169,8 @@ func (o *Operation) decode(d *decoder, t *tree) {
 }
 
 func (o *Operation) checkTransfer(d *decoder, t *tree) {
-	if t.entry("look") != nil && (o.Look == o.Key || o.Look == o.To || o.Look == "") {
-		d.fail(t.at("look"), "a transfer that looks at "+quote(o.Look), "a third key", "a transfer sees the keys that it changes anyway")
+	if t.entry("also-read") != nil && (o.AlsoRead == o.Key || o.AlsoRead == o.To || o.AlsoRead == "") {
+		d.fail(t.at("also-read"), "a transfer that looks at "+quote(o.AlsoRead), "a third key", "a transfer sees the keys that it changes anyway")
 	}
 	if o.Key == o.To {
 		d.fail(t.at("to"), "a transfer from "+quote(o.Key)+" to itself", "another key", "")
@@ -230,13 +230,13 @@ type Generator struct {
 	// When it ends. Default: when the run ends.
 	Until time.Duration `yaml:"until" as:"instant"`
 	// Operations of each client, such as 20/s. They start whether or not earlier ones were answered.
-	Gap time.Duration `yaml:"rate" jsonschema:"required" as:"rate"`
+	Interval time.Duration `yaml:"rate" jsonschema:"required" as:"rate"`
 	// How many keys (named k1, k2, …), or a list of their names. Default 3.
 	Keys keys `yaml:"keys"`
 	// Weights of the kinds of operation, such as {read: 50, write: 40, cas: 10}. Default {read: 1, write: 1}. A transfer moves 1 to 9 between two of the keys, which should hold numbers (`initial`) and not be written otherwise. A transaction appends to the keys, which are then lists, and reads them, 1 to 4 times in all. With a program, write stands for whatever its workload does besides reading.
 	Mix mix `yaml:"mix"`
 	// How many of the transfers also read a third key. Default 0%.
-	Look network.Probability `yaml:"look,omitempty"`
+	AlsoRead network.Probability `yaml:"also-read,omitempty"`
 	// Size in bytes to which the values of writes are padded, up to 1048576. Default: a few bytes.
 	Size int `yaml:"size,omitempty"`
 	// The clients that start them, by name. Default: all.
@@ -261,8 +261,8 @@ func (g *Generator) decode(d *decoder, t *tree) {
 	if !d.structure(t, g) {
 		return
 	}
-	if g.Look > 0 && len(g.Keys) < 3 {
-		d.fail(t.at("look"), "transfers that look at a third of "+plural(len(g.Keys), "key"), "at least three keys", "")
+	if g.AlsoRead > 0 && len(g.Keys) < 3 {
+		d.fail(t.at("also-read"), "transfers that look at a third of "+plural(len(g.Keys), "key"), "at least three keys", "")
 	}
 	if g.Size > sizeMax {
 		d.fail(t.at("size"), "values of "+plural(g.Size, "byte"), "at most "+strconv.Itoa(sizeMax), "")
@@ -343,7 +343,7 @@ func (m *mix) encode(encoder) *tree {
 func (d *decoder) checkWorkload() {
 	operations, bytes := 0, int64(0)
 	for i, g := range d.run.Random {
-		count := int(min((g.Until-g.From)/max(1, g.Gap), operationsMax)) * len(g.Clients)
+		count := int(min((g.Until-g.From)/max(1, g.Interval), operationsMax)) * len(g.Clients)
 		operations += count
 		if bytes += int64(count+len(g.Clients)) * int64(g.Size); bytes > bytesMax {
 			where := d.items(d.workload("random"), true)[i].at("size")

@@ -266,7 +266,7 @@ func (t *Tree) plan() []InboxItem {
 	l := t.at.Branch
 	var items []InboxItem
 	for i, entry := range l.Run.Timeline {
-		if entry.Narrates() || entry.At < l.Time(t.at.Step) || l.cancelled(i+1) || l.StepAt(entry.At) < t.at.Step {
+		if entry.IsNarration() || entry.At < l.Time(t.at.Step) || l.cancelled(i+1) || l.StepAt(entry.At) < t.at.Step {
 			continue
 		}
 		items = append(items, InboxItem{
@@ -286,7 +286,7 @@ func (l *Branch) cancelled(entry int) bool {
 func (l *Branch) PreventLastFault(from int) (p Position, intervention trace.Intervention, fault int) {
 	for _, band := range slices.Backward(l.faultStates) {
 		for i, entry := range l.Run.Timeline {
-			if band.Step > from || entry.At != l.Time(band.Step) || entry.Narrates() || mends(entry.Action) || l.cancelled(i+1) {
+			if band.Step > from || entry.At != l.Time(band.Step) || entry.IsNarration() || mends(entry.Action) || l.cancelled(i+1) {
 				continue
 			}
 			if before := l.StepAt(entry.At); before < band.Step {

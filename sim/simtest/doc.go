@@ -6,7 +6,7 @@
 //
 //	-- setup --    what there is, a "key: value" a line; may be left out
 //	-- script --   what happens, a command a line
-//	-- story --    what it led to; go test -update rewrites it
+//	-- output --    what it led to; go test -update rewrites it
 //
 // A protocol's external test package runs all of them with [Run]. Each is run twice, and
 // both runs must be equal to the last byte of the last node.

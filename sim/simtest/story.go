@@ -60,7 +60,7 @@ func check(protocol protocols.Protocol, file string, content []byte, renew bool)
 }
 
 // The lines that begin the parts of a story file.
-const setupMarker, scriptMarker, storyMarker = "-- setup --", "-- script --", "-- story --"
+const setupMarker, scriptMarker, storyMarker = "-- setup --", "-- script --", "-- output --"
 
 // play plays a story file and returns what it led to, the bytes of the final world, and any
 // problems.

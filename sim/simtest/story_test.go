@@ -102,7 +102,7 @@ func tell(t *testing.T, s protocols.Protocol, setup, script string) string {
 	for _, problem := range problems {
 		t.Error(problem)
 	}
-	_, text, _ := strings.Cut(string(told), "-- story --\n")
+	_, text, _ := strings.Cut(string(told), "-- output --\n")
 	return text
 }
 
@@ -301,7 +301,7 @@ func TestWhatIsWrongIsSaid(t *testing.T) {
 
 func TestAGoldenTextMustBeEqual(t *testing.T) {
 	s := scribes(protocols.Stream)
-	script := "Prose.\n-- script --\nboot n1\n-- story --\n"
+	script := "Prose.\n-- script --\nboot n1\n-- output --\n"
 	told, problems := check(s, "test", []byte(script), true)
 	if len(problems) > 0 {
 		t.Fatal(problems)

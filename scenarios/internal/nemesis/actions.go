@@ -161,7 +161,7 @@ func (n *Nemesis) injectDiskFault(f spec.DiskFault) error {
 		return n.injectTemporary(f.Node, f.For, sim.Fault{Kind: sim.FillDisk, On: true}, sim.Fault{Kind: sim.FillDisk})
 	case f.FailFsync:
 		return n.injectAt(f.Node, sim.Fault{Kind: sim.FailFsync})
-	case f.Rots():
+	case f.CorruptsData():
 		return n.corruptDisk(f)
 	}
 	return n.swapDisks(f)
@@ -171,7 +171,7 @@ func (n *Nemesis) injectDiskFault(f spec.DiskFault) error {
 func (n *Nemesis) corruptDisk(f spec.DiskFault) error {
 	node := spec.Target{Node: n.resolve(f.Node)}
 	switch {
-	case f.Spared && !n.canLoseDisk(node.Node):
+	case f.IfRecoverable && !n.canLoseDisk(node.Node):
 		return nil
 	case f.Rot.Part == spec.RotMeta:
 		return n.injectAt(node, sim.Fault{Kind: sim.CorruptMeta})
@@ -201,7 +201,7 @@ func (n *Nemesis) scheduleDiskReplacement(at time.Duration, f spec.DiskFault, en
 	}
 	n.schedule(task{at: at, needsLeader: needsLeader(f), entry: entry, do: func() error {
 		node := n.resolve(f.Node)
-		if node == 0 || f.Spared && !n.canLoseDisk(node) {
+		if node == 0 || f.IfRecoverable && !n.canLoseDisk(node) {
 			return nil
 		}
 		return n.injectAll(

@@ -167,10 +167,10 @@ func (n *Nemesis) updateLinks(pairs []network.Pair) error {
 
 // wantedConditions returns the initial conditions of a link with all active changes applied.
 func (n *Nemesis) wantedConditions(pair network.Pair) network.Conditions {
-	conditions := n.run.Links.Of(pair.From, pair.To)
+	conditions := n.run.Links.ConditionsOf(pair.From, pair.To)
 	for _, c := range n.linkChanges {
 		if slices.Contains(c.pairs, pair) {
-			conditions = c.change.On(conditions)
+			conditions = c.change.Apply(conditions)
 		}
 	}
 	return conditions

@@ -114,7 +114,7 @@ func (n *Nemesis) reconfigure(r spec.Reconfigure) {
 		}
 	}
 	slices.Sort(members)
-	if len(members) < max(1, r.Least) || slices.Equal(members, current) {
+	if len(members) < max(1, r.MinMembers) || slices.Equal(members, current) {
 		return
 	}
 	n.config.Faults.RecordAdminRequest(spec.FaultMembership, n.world.Now)
@@ -144,7 +144,7 @@ func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 		return nil
 	case !c.Crash:
 		groups := [][]spec.Target{known(order[:size]), known(outside)}
-		return n.partition(spec.Partition{Cut: spec.Cut{Form: spec.FormGroups, Groups: groups}})
+		return n.partition(spec.Partition{Cut: spec.Cut{Shape: spec.ShapeGroups, Groups: groups}})
 	}
 	for _, id := range outside {
 		if err := n.crash(spec.Crash{Node: spec.Target{Node: id}, Keep: c.Keep}); err != nil {

@@ -140,10 +140,10 @@ func New(config Config) (*Nemesis, error) {
 	for i, entry := range n.run.Timeline {
 		disk, _ := entry.Action.(spec.DiskFault)
 		switch {
-		case entry.Narrates():
+		case entry.IsNarration():
 		case config.Simulator == nil && needsSimulator(entry):
 			n.unsupported = append(n.unsupported, i18n.New("nemesis.skipped.needs-simulator", "Entry", entry.Notation(n.run), "Time", entry.At))
-		case disk.Replaces():
+		case disk.ReplacesDisk():
 			n.scheduleDiskReplacement(entry.At, disk, i+1)
 		default:
 			n.schedule(task{at: entry.At, do: func() error { return n.perform(entry.Action) }, needsLeader: needsLeader(entry.Action), entry: i + 1})

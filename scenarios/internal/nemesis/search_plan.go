@@ -95,13 +95,13 @@ func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated
 		isOmitted = !isolatesOneNode(a, len(run.Cluster.Nodes))
 		isSimulated = isOmitted
 	case spec.DiskFault:
-		if a.Full || a.FailFsync || a.Replaces() { // Each of these stops the node.
+		if a.Full || a.FailFsync || a.ReplacesDisk() { // Each of these stops the node.
 			p.Budgets["crashes"]++
 		}
-		if a.Replaces() {
+		if a.ReplacesDisk() {
 			p.Budgets["losses"]++
 		}
-		isOmitted, isSimulated = a.Rots() || a.Hung || a.Exchanged != spec.Target{}, a.Slow != nil || a.Hung
+		isOmitted, isSimulated = a.CorruptsData() || a.Hung || a.Exchanged != spec.Target{}, a.Slow != nil || a.Hung
 	case spec.LinksChange:
 		p.countLinkFaults(a.Change.Loss, a.Change.Duplicate, a.Change.Corrupt)
 		isSimulated = true

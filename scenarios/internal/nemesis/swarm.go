@@ -32,13 +32,13 @@ func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	if s.wide = s.below(2) == 0; s.wide {
 		s.parameters()
 	}
-	if run.Swarms() && !run.Episodic {
+	if run.HasSwarm() && !run.Episodic {
 		s.surroundings()
 	}
 	s.draw()
 	if run.Timeline = s.entries; run.Episodic {
- run.Timeline = slices.DeleteFunc(run.Timeline, isSimulatorOnly)
-}
+		run.Timeline = slices.DeleteFunc(run.Timeline, isSimulatorOnly)
+	}
 	run.Swarm = spec.Swarm{}
 	return run
 }
@@ -122,9 +122,9 @@ func (s *swarm) part(at time.Duration, long bool) {
 		if long && s.below(int(4*pace)) == 0 {
 			at += s.between(0, s.rest()) // clients are served: only what they were told can be lost
 		}
-		lasts := s.between(w.Last.Min, w.Last.Max)
+		lasts := s.between(w.Length.Min, w.Length.Max)
 		if s.wide && s.below(2) == 0 {
-			lasts = s.span(time.Millisecond, 2*w.Last.Max)
+			lasts = s.span(time.Millisecond, 2*w.Length.Max)
 		}
 		switch {
 		case at+lasts >= s.until:
@@ -175,7 +175,7 @@ func (s *swarm) settle(at time.Duration) {
 	}
 	outside := order[len(core):]
 	cut := s.allows(spec.FaultPartition)
-	crash := s.allows(spec.FaultCrash) && len(outside) <= s.run.Swarm.Down
+	crash := s.allows(spec.FaultCrash) && len(outside) <= s.run.Swarm.MaxDown
 	if cut && crash {
 		cut = s.below(2) == 0
 	}
@@ -300,7 +300,7 @@ func (s *swarm) take(id protocols.NodeID, at, lasts time.Duration) bool {
 			down++
 		}
 	}
-	if down >= s.run.Swarm.Down || s.busy[id-1] >= at {
+	if down >= s.run.Swarm.MaxDown || s.busy[id-1] >= at {
 		return false
 	}
 	s.busy[id-1] = at + lasts
@@ -340,7 +340,7 @@ func (s *swarm) disk(node spec.Target, at, lasts time.Duration) {
 
 // rot draws what a disk loses, and stops its node.
 func (s *swarm) rot(node spec.Target, spared bool, at time.Duration) {
-	f := spec.DiskFault{Node: node, Spared: spared}
+	f := spec.DiskFault{Node: node, IfRecoverable: spared}
 	switch s.below(8) {
 	case 0:
 		f.Rot.Part = spec.RotMeta
@@ -370,20 +370,20 @@ func (s *swarm) partition(at, lasts time.Duration) {
 	half := 1 + s.below(s.nodes-1)
 	switch shape := s.below(7); {
 	case shape == 0 && s.nodes > 3:
-		p.Form = spec.FormRing
+		p.Shape = spec.ShapeRing
 	case shape == 1 && s.nodes > 2:
-		p.Form, p.Node = spec.FormBridge, order[0]
+		p.Shape, p.Node = spec.ShapeBridge, order[0]
 	case shape == 2:
-		p.Form, p.Pairs = spec.FormCut, []spec.TargetPair{{From: order[0], To: order[1]}}
+		p.Shape, p.Pairs = spec.ShapePairs, []spec.TargetPair{{From: order[0], To: order[1]}}
 	case shape == 3:
-		p.Form, p.Pairs = spec.FormCut, []spec.TargetPair{
+		p.Shape, p.Pairs = spec.ShapePairs, []spec.TargetPair{
 			{From: order[0], To: order[1]}, {From: order[1], To: order[0]},
 		}
 	case shape == 4:
-		p.Form, p.Groups = spec.FormGroups, [][]spec.Target{order[:half], order[half:]}
+		p.Shape, p.Groups = spec.ShapeGroups, [][]spec.Target{order[:half], order[half:]}
 		p.Every = s.between(50*time.Millisecond, time.Second)
 	default:
-		p.Form, p.Groups = spec.FormGroups, [][]spec.Target{order[:half], order[half:]}
+		p.Shape, p.Groups = spec.ShapeGroups, [][]spec.Target{order[:half], order[half:]}
 	}
 	s.add(at, p)
 }

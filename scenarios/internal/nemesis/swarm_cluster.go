@@ -23,7 +23,7 @@ func (s *swarm) workload() {
 	if run.Program != nil {
 		return // its workload is Maelstrom's
 	}
-	if len(run.Random) == 0 && run.Swarms() {
+	if len(run.Random) == 0 && run.HasSwarm() {
 		run.Random = alike(run)
 	}
 	if s.below(2) == 0 {
@@ -53,7 +53,7 @@ func alike(run *spec.Run) []spec.Generator {
 		if at < 0 {
 			at = len(generators)
 			generators = append(generators, spec.Generator{
-				From: w.From, Until: w.Until, Gap: (w.Until - w.From) / alikeMost,
+				From: w.From, Until: w.Until, Interval: (w.Until - w.From) / alikeMost,
 				Mix: []spec.Weight{{Kind: o.Kind, Weight: 1}}, Clients: []protocols.ClientID{o.Client},
 			})
 		}
@@ -87,14 +87,14 @@ func touched(o *spec.Operation) []string {
 // if the protocol has learners.
 func (s *swarm) size() {
 	cluster, few := &s.run.Cluster, s.nodes
-	if s.run.Swarm.Nodes <= few || len(s.run.Applications) > 0 {
+	if s.run.Swarm.MaxNodes <= few || len(s.run.Applications) > 0 {
 		return
 	}
 	if s.protocol.SupportsLearners && cluster.Members == nil && s.below(2) == 0 {
 		cluster.Members = s.shuffled()
 		slices.Sort(cluster.Members)
 	}
-	s.nodes += s.below(s.run.Swarm.Nodes - few + 1)
+	s.nodes += s.below(s.run.Swarm.MaxNodes - few + 1)
 	cluster.Nodes = slices.Clone(cluster.Nodes)
 	for id := few + 1; id <= s.nodes; id++ {
 		name := fmt.Sprintf("n%d", id)
@@ -103,8 +103,8 @@ func (s *swarm) size() {
 		}
 		cluster.Nodes = append(cluster.Nodes, spec.Node{ID: protocols.NodeID(id), Name: name})
 	}
-	if s.run.Swarm.Down == (few-1)/2 && cluster.Members == nil {
-		s.run.Swarm.Down = (s.nodes - 1) / 2 // a minority still
+	if s.run.Swarm.MaxDown == (few-1)/2 && cluster.Members == nil {
+		s.run.Swarm.MaxDown = (s.nodes - 1) / 2 // a minority still
 	}
 }
 

@@ -23,7 +23,7 @@ func (s *swarm) mute(at, lasts time.Duration) {
 	if !s.allows(spec.FaultPartition) || !s.sometimes(2) {
 		return
 	}
-	cut, all := spec.Cut{Form: spec.FormCut}, s.sometimes(3)
+	cut, all := spec.Cut{Shape: spec.ShapePairs}, s.sometimes(3)
 	for id := range protocols.NodeID(s.nodes) {
 		if all || s.sometimes(2) {
 			cut.Pairs = append(cut.Pairs, spec.TargetPair{From: spec.Target{Role: spec.Leader}, To: spec.Target{Node: id + 1}})
@@ -37,13 +37,13 @@ func (s *swarm) mute(at, lasts time.Duration) {
 // delayPastRestart delays the messages to a node that is about to crash for longer than it stays down: its
 // next life gets the answers to what this one has asked.
 func (s *swarm) delayPastRestart(node protocols.NodeID, at, lasts time.Duration) {
-	delay := lasts + min(lasts+100*time.Millisecond, s.run.Swarm.Last.Max)
+	delay := lasts + min(lasts+100*time.Millisecond, s.run.Swarm.Length.Max)
 	from := at - (delay - lasts)
 	if !s.allows(spec.FaultLinks) || from < s.run.Swarm.From || from+2*delay >= s.until || !s.sometimes(4) {
 		return
 	}
 	slow := network.UniformDelay(delay, delay)
-	change := spec.LinksChange{Change: spec.ConditionsChange{Delay: &slow}, For: min(delay, 2*s.run.Swarm.Last.Max)}
+	change := spec.LinksChange{Change: spec.ConditionsChange{Delay: &slow}, For: min(delay, 2*s.run.Swarm.Length.Max)}
 	for id := range protocols.NodeID(s.nodes) {
 		if id+1 != node {
 			change.Pairs = append(change.Pairs, spec.TargetPair{From: spec.Target{Node: id + 1}, To: spec.Target{Node: node}})
@@ -64,7 +64,7 @@ func (s *swarm) interrupt(at, lasts time.Duration) {
 		at += lasts
 	}
 	if at+lasts < s.until {
-		alone := spec.Cut{Form: spec.FormGroups, Groups: [][]spec.Target{{{Node: protocols.NodeID(1 + below(s.nodes))}}, {{Role: spec.Rest}}}}
+		alone := spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{{{Node: protocols.NodeID(1 + below(s.nodes))}}, {{Role: spec.Rest}}}}
 		s.add(at, spec.Partition{Cut: alone, For: lasts, After: names[below(len(names))]})
 	}
 }

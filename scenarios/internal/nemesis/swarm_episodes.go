@@ -13,7 +13,7 @@ import (
 // drawEpisodes draws the faults of a run, and one job of an operator at the start of each episode.
 func (s *swarm) drawEpisodes() {
 	w, rest := &s.run.Swarm, s.rest()
-	period, total := max(rest, w.Last.Max)+rest, w.Until-w.From+rest // The last episode needs no rest of its own.
+	period, total := max(rest, w.Length.Max)+rest, w.Until-w.From+rest // The last episode needs no rest of its own.
 	count := max(1, (total+period/2)/period)
 	length := (total/count - rest).Truncate(time.Microsecond)
 	firstJob := s.below(8)
@@ -33,7 +33,7 @@ func (s *swarm) drawEpisode(from time.Duration, number int) {
 	s.rotten, s.kinds = s.server(s.node()), s.subset(w.Faults)
 	if jobs := s.jobs(); len(jobs) > 0 {
 		// A rolling restart takes one such turn for each node.
-		turn := min(s.between(w.Last.Min, w.Last.Max), (s.until-from)/time.Duration(s.nodes+1))
+		turn := min(s.between(w.Length.Min, w.Length.Max), (s.until-from)/time.Duration(s.nodes+1))
 		jobs[number%len(jobs)](from, turn.Truncate(time.Microsecond))
 	}
 	if len(w.Gray) > 0 && number%2 == 0 { // It lasts for most of the episode, since nodes need time to notice it.
@@ -44,8 +44,8 @@ func (s *swarm) drawEpisode(from time.Duration, number int) {
 		s.grayFailure(sick, at.Truncate(time.Microsecond), ((s.until - at) * 7 / 8).Truncate(time.Microsecond))
 	}
 	calm := time.Duration(1 << s.below(3)) // With few faults at a time, clients are served during them too.
-	for at := from + s.gap(1); at+w.Last.Min < s.until; at += calm * s.gap(1) {
-		if lasts := s.between(w.Last.Min, min(w.Last.Max, s.until-at)); at+lasts < s.until {
+	for at := from + s.gap(1); at+w.Length.Min < s.until; at += calm * s.gap(1) {
+		if lasts := s.between(w.Length.Min, min(w.Length.Max, s.until-at)); at+lasts < s.until {
 			s.fault(s.kinds[s.below(len(s.kinds))], at, lasts)
 		}
 	}

@@ -53,7 +53,7 @@ func (s *swarm) lastingGrayFailure(order []protocols.NodeID, until time.Duration
 		sick[0] = spec.Target{Role: spec.Leader}
 	}
 	for _, node := range sick {
-		earliest := max(s.grayUntil, w.From, until-w.Last.Max)
+		earliest := max(s.grayUntil, w.From, until-w.Length.Max)
 		s.grayFailure(node, network.Between(&s.grays, earliest, until).Truncate(time.Microsecond), 0)
 	}
 	return true

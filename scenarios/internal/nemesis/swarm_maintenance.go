@@ -63,7 +63,7 @@ func (s *swarm) rest() time.Duration {
 func (s *swarm) repair(at time.Duration) {
 	s.add(at, spec.Heal{All: true})
 	for _, id := range s.halted {
-		s.add(at, spec.DiskFault{Node: spec.Target{Node: id}, Lost: true, Spared: true})
+		s.add(at, spec.DiskFault{Node: spec.Target{Node: id}, Lost: true, IfRecoverable: true})
 	}
 	for id := range protocols.NodeID(s.nodes) {
 		s.add(at, spec.Restart{Node: spec.Target{Node: id + 1}})
@@ -104,7 +104,7 @@ func (s *swarm) jobs() (all []job) {
 	if s.allows(spec.FaultDisk) && s.spares(s.rotten) {
 		all = append(all, func(at, lasts time.Duration) bool { return s.replace(at, lasts, 0) })
 	}
-	if s.allows(spec.FaultDisk) && s.run.Swarm.Down > 1 {
+	if s.allows(spec.FaultDisk) && s.run.Swarm.MaxDown > 1 {
 		all = append(all, func(at, lasts time.Duration) bool {
 			a, b := s.server(s.node()), s.server(s.node())
 			free := a != b && s.take(a, at, lasts) && s.take(b, at, lasts)
@@ -133,7 +133,7 @@ func (s *swarm) replace(at, lasts, older time.Duration) bool {
 func (s *swarm) restartAll(at, lasts time.Duration) bool {
 	begin, turn := max(at, slices.Max(s.busy)+time.Millisecond), min(lasts, time.Second)
 	end := begin + time.Duration(s.nodes)*turn
-	if s.run.Swarm.Down == 0 || end >= s.until {
+	if s.run.Swarm.MaxDown == 0 || end >= s.until {
 		return false
 	}
 	for i, id := range s.shuffled() {
@@ -160,7 +160,7 @@ func (s *swarm) exchange(a, b protocols.NodeID, at, lasts time.Duration) {
 // never asks for fewer than three, unless there are fewer to begin with: losses in the smallest
 // cluster are by design.
 func (s *swarm) membership() spec.Reconfigure {
-	change := spec.Reconfigure{Least: min(3, len(s.run.Cluster.Voters()))}
+	change := spec.Reconfigure{MinMembers: min(3, len(s.run.Cluster.Voters()))}
 	out := []spec.Role{spec.Leader, spec.Follower, spec.AnyNode}[s.below(3)]
 	kind := s.below(4) // a replacement is drawn twice as often
 	if kind != 0 {

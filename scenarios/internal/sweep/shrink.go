@@ -140,7 +140,7 @@ const shrinkBudget = 4000
 func plan(run spec.Run) []planned {
 	var items []planned
 	for i := range run.Timeline {
-		if !run.Timeline[i].Narrates() {
+		if !run.Timeline[i].IsNarration() {
 			items = append(items, planned{at: run.Timeline[i].At, entry: &run.Timeline[i]})
 		}
 	}

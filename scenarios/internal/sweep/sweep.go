@@ -200,7 +200,7 @@ func sweepSeed(ctx context.Context, l *runner.Runner, sweep *Options, seed uint6
 			return nil, err
 		}
 		for _, run := range scenario.Runs {
-			if sweep.Mode == Swarm && !run.Swarms() {
+			if sweep.Mode == Swarm && !run.HasSwarm() {
 				found.addUnchecked(scenario.Name+"/", runner.AllUnchecked(run, "the run has no `swarm`, so this mode leaves it out"))
 			}
 		}
@@ -250,7 +250,7 @@ func variants(l *runner.Runner, run spec.Run, wanted Mode, seed uint64) []varian
 	if wanted != Swarm {
 		all = append(all, variant{run, Scripted})
 	}
-	if wanted != Scripted && run.Swarms() {
+	if wanted != Scripted && run.HasSwarm() {
 		all = append(all, variant{l.Swarm(run, seed), Swarm})
 		if slow, drawn := l.SlowSwarm(run, seed); drawn {
 			all = append(all, variant{slow, Swarm})

@@ -44,7 +44,7 @@ func EstimateOperations(random []spec.Generator) int {
 	operations := 0
 	for i := range random {
 		g := &random[i]
-		each := int(min(max(g.Until-g.From, 0)/max(g.Gap, 1), expectedMax))
+		each := int(min(max(g.Until-g.From, 0)/max(g.Interval, 1), expectedMax))
 		operations += len(g.Clients) * (each + each/8 + 1)
 	}
 	return min(operations, expectedMax)
@@ -79,9 +79,9 @@ func generate(script []spec.Operation, g *spec.Generator, client protocols.Clien
 	for _, w := range g.Mix {
 		weights += w.Weight
 	}
-	at := g.From + network.Between(random, 0, g.Gap)
+	at := g.From + network.Between(random, 0, g.Interval)
 	// Time goes on even if the gap is drawn as 0.
-	for ; at < g.Until; at += time.Nanosecond + network.Between(random, g.Gap/2, g.Gap+g.Gap/2) {
+	for ; at < g.Until; at += time.Nanosecond + network.Between(random, g.Interval/2, g.Interval+g.Interval/2) {
 		o := spec.Operation{At: at, Client: client}
 		o.Key = g.Keys[network.Below(random, uint64(len(g.Keys)))]
 		o.Kind = kindAt(g.Mix, int(network.Below(random, uint64(weights))))
@@ -98,8 +98,8 @@ func generate(script []spec.Operation, g *spec.Generator, client protocols.Clien
 				o.To = g.Keys[other+1]
 			}
 			o.Amount = 1 + int64(network.Below(random, transferMax))
-			if g.Look > 0 && network.Below(random, uint64(network.Certain)) < uint64(g.Look) {
-				o.Look = third(g.Keys, o.Key, o.To, random)
+			if g.AlsoRead > 0 && network.Below(random, uint64(network.Certain)) < uint64(g.AlsoRead) {
+				o.AlsoRead = third(g.Keys, o.Key, o.To, random)
 			}
 		case spec.Transaction:
 			o.Lists = drawLists(g.Keys, o.Key, unique(client, number, len(script)-before), random)
@@ -193,7 +193,7 @@ func requested(run *spec.Run, drawn []spec.Operation, seed uint64) (script []spe
 		script = append(script, op)
 	}
 	for i := 0; w.FinalRequests != nil && i < len(run.Clients); i++ {
-		ask(max(0, run.Until-spec.FinalFor), run.Clients[i].ID, w.FinalRequests(turn.Keys))
+		ask(max(0, run.Until-spec.FinalRequestLead), run.Clients[i].ID, w.FinalRequests(turn.Keys))
 	}
 	return script
 }

@@ -104,14 +104,14 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		if err != nil {
 			return err
 		}
-		played := slices.DeleteFunc(slices.Clone(scenario.Runs), func(r spec.Run) bool { return sweep.Mode == scenarios.Swarm && !r.Swarms() })
+		played := slices.DeleteFunc(slices.Clone(scenario.Runs), func(r spec.Run) bool { return sweep.Mode == scenarios.Swarm && !r.HasSwarm() })
 		if err := refuseUnplayedExpectations(scenario.Runs, played); err != nil {
 			return err
 		}
 		sweep.Scenarios = append(sweep.Scenarios, scenario)
 		arguments[scenario.Name] = argument
 	}
-	if sweep.Mode == scenarios.BothModes && !slices.ContainsFunc(sweep.Scenarios, (*spec.Scenario).Swarms) {
+	if sweep.Mode == scenarios.BothModes && !slices.ContainsFunc(sweep.Scenarios, (*spec.Scenario).HasSwarm) {
 		sweep.Mode = scenarios.Scripted // no other has anything to draw
 	}
 	if flags.foreign.node != "" && !l.Command.Flags().Changed("mode") && sweep.Mode == scenarios.BothModes {

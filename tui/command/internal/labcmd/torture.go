@@ -173,10 +173,10 @@ func (l *lab) playable(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, er
 			run = runner.Lasting(run, f.duration)
 		}
 		switch drawn := f.mode == string(scenarios.Swarm); {
-		case drawn && !run.Swarms():
+		case drawn && !run.HasSwarm():
 			swarmless = true
 			continue
-		case drawn || f.mode == "" && run.Swarms() && !runner.HasFaults(&run):
+		case drawn || f.mode == "" && run.HasSwarm() && !runner.HasFaults(&run):
 			written := run.Parameters
 			run = l.SwarmInEpisodes(run, f.seed)
 			for _, name := range slices.Sorted(maps.Keys(run.Parameters)) {
@@ -208,7 +208,7 @@ func (l *lab) uncheckedByTorture(written, played []spec.Run, f *tortureFlags) (u
 		reason := "the run was not played: the mutant belongs to another protocol"
 		if !slices.Contains(l.ServableProtocols(), run.Protocol) {
 			reason = "the run was not played: its protocol cannot run on real processes"
-		} else if f.mode == string(scenarios.Swarm) && !run.Swarms() {
+		} else if f.mode == string(scenarios.Swarm) && !run.HasSwarm() {
 			reason = "the run was not played: it has no `swarm`"
 		}
 		unchecked = append(unchecked, runner.AllUnchecked(run, reason)...)

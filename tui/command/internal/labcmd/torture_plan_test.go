@@ -20,7 +20,7 @@ func TestTortureWithoutSwarm(t *testing.T) {
 		t.Fatal(err)
 	}
 	runs, err := (&lab{Env: &cli.Env{Lab: made}}).playable(scenario, &tortureFlags{})
-	if err != nil || len(runs) != 1 || !runs[0].Expect.Figures() {
+	if err != nil || len(runs) != 1 || !runs[0].Expect.HasMeasurements() {
 		t.Errorf("%v: %+v", err, runs)
 	}
 }
