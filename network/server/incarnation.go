@@ -35,19 +35,19 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	}
 	disk := wal.Options{
 		Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: c.DataLog,
-		Forced:  s.admin.ObserveFsync,
-		Monitor: s.diskMonitor,
-		Damaged: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
+		OnSync:   s.admin.ObserveFsync,
+		Monitor:  s.diskMonitor,
+		OnDamage: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
 	}
 	driver := tcp.Config{
 		Cluster: c.Cluster, Format: s.protocolIdentity(parameters), Self: c.ID, Peers: c.Peers, Links: s.protocol.Links,
-		Codec: typeCodec, Observe: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log,
+		Codec: typeCodec, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log,
 		Limits: c.DriverLimits().WithTimeouts(s.protocol.Timeouts.Durations(parameters, c.Tick)),
 	}
-	driver.Limits.Strangers = s.connectionLimits.Unauthenticated
+	driver.Limits.MaxUnauthenticated = s.connectionLimits.Unauthenticated
 	if nodeconfig.Znodes(c.Protocol) {
-		driver.Observe = append(driver.Observe, s.port.Observe)
-		driver.Wall = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
+		driver.Observers = append(driver.Observers, s.port.Observe)
+		driver.WallClockCommand = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
 	}
 	if s.injector != nil {
 		installInjector(s.injector, &driver, &disk)
@@ -149,7 +149,7 @@ func (s *server) logConfigDifferences(members, nodes []protocols.NodeID) {
 func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation Incarnation) error {
 	var record func(tcp.Step)
 	if s.startRecorder != nil {
-		config.Observe = slices.Insert(config.Observe, 0, func(step tcp.Step) { record(step) })
+		config.Observers = slices.Insert(config.Observers, 0, func(step tcp.Step) { record(step) })
 	}
 	var nodeErr error
 	newNode := func(members, nodes []protocols.NodeID) (node protocols.Node, err error) {

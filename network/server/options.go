@@ -71,10 +71,10 @@ type FaultInjector interface {
 // installInjector connects a fault injector to the driver and the disk of an incarnation.
 func installInjector(injector FaultInjector, driver *tcp.Config, disk *wal.Options) {
 	driver.Clock = injector.Clock
-	driver.Observe = append(driver.Observe, func(tcp.Step) { injector.AfterStep() })
-	disk.BeforeForce, disk.FS = injector.BeforeSync, injector.FS()
-	observeSync := disk.Forced
-	disk.Forced = func(duration time.Duration) {
+	driver.Observers = append(driver.Observers, func(tcp.Step) { injector.AfterStep() })
+	disk.BeforeSync, disk.FS = injector.BeforeSync, injector.FS()
+	observeSync := disk.OnSync
+	disk.OnSync = func(duration time.Duration) {
 		injector.AfterSync()
 		observeSync(duration)
 	}

@@ -51,7 +51,7 @@ func (s *server) preflight() (p startPlan, err error) {
 	if _, err := s.loadTLSIdentity("$.zookeeper.tls", c.ZooKeeper.TLS); err != nil {
 		return p, err
 	}
-	if s.connectionLimits, err = tcp.DivideDescriptors(tcp.OpenFilesMax(), len(c.Peers), c.DriverLimits()); err != nil {
+	if s.connectionLimits, err = tcp.DivideDescriptors(tcp.MaxOpenFiles(), len(c.Peers), c.DriverLimits()); err != nil {
 		return p, fmt.Errorf("%w\n  hint: raise the limit with ulimit -n, or with LimitNOFILE in a systemd unit", err)
 	}
 	if err := checkListeners(c); err != nil {
@@ -76,11 +76,11 @@ func (s *server) preflight() (p startPlan, err error) {
 
 // loadTLSIdentity reads a certificate, its key and the authority. The path locates their setting in the
 // configuration, for the error. It returns nil if files is nil.
-func (s *server) loadTLSIdentity(path string, files *nodeconfig.TLS) (*tcp.Identity, error) {
+func (s *server) loadTLSIdentity(path string, files *nodeconfig.TLS) (*tcp.TLSIdentity, error) {
 	if files == nil {
 		return nil, nil
 	}
-	identity, err := tcp.NewIdentity(files.Certificate, files.Key, files.Authority, s.log)
+	identity, err := tcp.NewTLSIdentity(files.Certificate, files.Key, files.Authority, s.log)
 	if err != nil {
 		return nil, s.config.Wrong(path, "files in PEM; relative names start from the folder in which the program was started", "%v", err)
 	}

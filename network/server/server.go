@@ -128,7 +128,7 @@ func (s *server) runUnlessDiskHangs(ctx context.Context) error {
 	result := make(chan error, 2)
 	go func() { result <- s.run(ctx) }()
 	defer context.AfterFunc(ctx, func() {
-		for tcp.Rest(monitorCtx, maxShutdownStall/10) {
+		for tcp.Sleep(monitorCtx, maxShutdownStall/10) {
 			if stats := s.diskMonitor.Stats(); stats.Outstanding >= maxShutdownStall {
 				s.log.Error("the node exits without waiting for its fsync", "file", stats.File)
 				result <- failure(errors.New(stats.Describe() + "\n  hint: no acknowledged write is lost; repair the disk, then start the node again"))
@@ -173,7 +173,7 @@ func (s *server) run(ctx context.Context) error {
 			return failure(err)
 		case <-s.driver.Done():
 			err := s.driver.Close()
-			if errors.Is(err, tcp.ErrOlderCopy) || errors.Is(err, tcp.ErrTwin) {
+			if errors.Is(err, tcp.ErrRolledBack) || errors.Is(err, tcp.ErrDuplicateID) {
 				log.Warn("the node restarts", "reason", err)
 				closeAll(s.incarnationClosers)
 				if err := s.startIncarnation(ctx); ctx.Err() != nil {
@@ -201,7 +201,7 @@ func (s *server) start(ctx context.Context) error {
 		return err
 	}
 	s.logIgnoredSettings()
-	s.log.Info("the limit on open files bounds the connections", "open_files", tcp.OpenFilesMax(), "clients", s.connectionLimits.Clients, "admin", s.connectionLimits.Admin)
+	s.log.Info("the limit on open files bounds the connections", "open_files", tcp.MaxOpenFiles(), "clients", s.connectionLimits.Clients, "admin", s.connectionLimits.Admin)
 	if plan.awaitsRestore {
 		if err := s.beginAwaitingRestore(); err != nil {
 			return err

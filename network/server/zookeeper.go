@@ -21,7 +21,7 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 		Words: z.Words, SuperDigest: z.SuperDigest, Data: c.Data, DataLog: c.DataLog, Log: s.log,
 		RequireAuth: z.RequireAuth, AcceptsClients: func() bool { return !s.awaitsRestore.Load() },
 		Limits: zkport.Limits{
-			Packet: int32(z.Packet), Connections: s.maxSessionConnections(), Address: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().RequestBytes,
+			Packet: int32(z.Packet), Connections: s.maxSessionConnections(), Address: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().MaxRequestBytes,
 		},
 	}
 	if config.Words == nil {
@@ -62,7 +62,7 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 		return nil, err
 	}
 	config.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		tlsConfig := identity.Server()
+		tlsConfig := identity.ServerConfig()
 		tlsConfig.MinVersion = tls.VersionTLS12 // ZooKeeper also accepts TLS 1.2, for older clients.
 		switch z.ClientAuth {
 		case "want":

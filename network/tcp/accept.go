@@ -16,36 +16,36 @@ import (
 )
 
 // acceptor accepts the connections of peers at a driver's listener.
-type reception struct {
+type acceptor struct {
 	driver *Driver
 	// unauthenticated holds the connections that have not completed their handshake.
-	strangers crowd
+	unauthenticated connectionList
 	// accepted counts all incoming connections, and rejected those whose handshake failed.
 	accepted, rejected atomic.Uint64
 
 	// mu guards the remaining fields.
 	mu sync.Mutex
 	// lastRefusal is the text of the last refusal that was logged as a warning, at lastRefusalTime.
-	refused   string
-	refusedAt time.Time
+	lastRefusal     string
+	lastRefusalTime time.Time
 }
 
 // run accepts connections until ctx ends or the listener is closed, and returns when all its
 // handshakes have ended. A new connection has a short time to complete its handshake. If too many
 // are doing so, the oldest is closed. So neither a flood of connections nor a silent one locks out
 // a peer whose handshake is quick.
-func (r *reception) run(ctx context.Context) {
+func (r *acceptor) run(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
 	config := &r.driver.config
 	acceptErrors := NewLimitedLog(config.Log, slog.LevelWarn, "no connection can be accepted", 1)
 	defer acceptErrors.Flush()
-	for pause := time.Duration(0); config.Listener != nil && Rest(ctx, pause); {
+	for pause := time.Duration(0); config.Listener != nil && Sleep(ctx, pause); {
 		switch conn, err := config.Listener.Accept(); {
 		case err == nil:
 			pause = 0
-			element := r.strangers.add(conn, config.Limits.Strangers)
-			all.Go(func() { r.meet(ctx, conn, element) })
+			element := r.unauthenticated.add(conn, config.Limits.MaxUnauthenticated)
+			all.Go(func() { r.handleConnection(ctx, conn, element) })
 		case ctx.Err() != nil || errors.Is(err, net.ErrClosed):
 			return
 		default: // The process may be out of descriptors. Open connections are not affected.
@@ -58,11 +58,11 @@ func (r *reception) run(ctx context.Context) {
 // handleConnection performs the acceptor's side of a handshake, and closes conn unless it becomes
 // the
 // connection with a peer. element is the place of conn among the unauthenticated connections.
-func (r *reception) meet(ctx context.Context, conn net.Conn, element *list.Element) {
+func (r *acceptor) handleConnection(ctx context.Context, conn net.Conn, element *list.Element) {
 	d := r.driver
 	r.accepted.Add(1)
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	conn.SetDeadline(time.Now().Add(d.config.Limits.Handshake))
+	conn.SetDeadline(time.Now().Add(d.config.Limits.HandshakeTimeout))
 	secured, h, err := d.readHello(conn)
 	switch {
 	case err != nil:
@@ -70,15 +70,15 @@ func (r *reception) meet(ctx context.Context, conn net.Conn, element *list.Eleme
 		writeHandshake(secured, d.answerProbe(h).encode()) // If this fails, the prober times out.
 		conn.Close()
 	default:
-		err = d.take(secured, h)
+		err = d.acceptPeer(secured, h)
 	}
-	if r.strangers.remove(element); err == nil {
+	if r.unauthenticated.remove(element); err == nil {
 		return
 	}
 	level := slog.LevelDebug
 	if refused, ok := errors.AsType[*refusal](err); ok {
 		writeHandshake(secured, refused.encode()) // If this fails, the dialer sees the connection close.
-		if refused.Code != refuseDialing && r.isNews(refused.Text) {
+		if refused.Code != refuseDialing && r.shouldWarn(refused.Text) {
 			level = slog.LevelWarn
 		}
 	}
@@ -89,30 +89,30 @@ func (r *reception) meet(ctx context.Context, conn net.Conn, element *list.Eleme
 
 // shouldWarn reports whether a refusal with the given text is logged as a warning. That is the case
 // one second after a warning with another text, or one minute after one with the same text.
-func (r *reception) isNews(text string) bool {
+func (r *acceptor) shouldWarn(text string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	since := time.Since(r.refusedAt)
-	if since < time.Second || since < time.Minute && text == r.refused {
+	since := time.Since(r.lastRefusalTime)
+	if since < time.Second || since < time.Minute && text == r.lastRefusal {
 		return false
 	}
-	r.refused, r.refusedAt = text, time.Now()
+	r.lastRefusal, r.lastRefusalTime = text, time.Now()
 	return true
 }
 
 // acceptPeer hands a connection to the peer that sent h. While the driver is still making sure that
 // its own ID is unique, the peer is kept waiting rather than refused, because a starting peer would
 // take a refusal to mean that this node is down, and start without its evidence of a rollback.
-func (d *Driver) take(conn net.Conn, h hello) error {
+func (d *Driver) acceptPeer(conn net.Conn, h hello) error {
 	select {
 	case <-d.idIsUnique:
 	case <-d.ctx.Done():
 		return errStopping
-	case <-time.After(d.config.Limits.Handshake):
+	case <-time.After(d.config.Limits.HandshakeTimeout):
 		return errors.New("this node has not started yet")
 	}
-	conn.SetDeadline(time.Now().Add(d.config.Limits.Handshake))
-	return d.currentPeers()[h.From].take(conn, h)
+	conn.SetDeadline(time.Now().Add(d.config.Limits.HandshakeTimeout))
+	return d.currentPeers()[h.From].accept(conn, h)
 }
 
 // readHello reads and checks the hello of an incoming connection. It returns the connection,
@@ -120,7 +120,7 @@ func (d *Driver) take(conn net.Conn, h hello) error {
 // in TLS if that is configured. If the error is a *refusal, the caller must send it to the dialer.
 func (d *Driver) readHello(conn net.Conn) (net.Conn, hello, error) {
 	if d.config.TLS != nil {
-		conn = tls.Server(conn, d.config.TLS.Server()) // The TLS handshake happens with the first read.
+		conn = tls.Server(conn, d.config.TLS.ServerConfig()) // The TLS handshake happens with the first read.
 	}
 	frame, err := readHandshake(conn)
 	if err != nil {

@@ -24,7 +24,7 @@ type Authority struct {
 
 // certificateLifetime is how long the certificate of an Authority, and those that it issues, are
 // valid.
-const authorityLife = 10 * 365 * 24 * time.Hour
+const certificateLifetime = 10 * 365 * 24 * time.Hour
 
 // NewAuthority creates a certificate authority with a new key for the named cluster.
 func NewAuthority(cluster string) (*Authority, error) {
@@ -57,7 +57,7 @@ func (a *Authority) Issue(id protocols.NodeID) (certificatePEM, keyPEM []byte, e
 // sign fills in the name and the validity of the template c, signs it for the given key, and
 // returns the certificate in PEM format.
 func (a *Authority) sign(name string, c *x509.Certificate, key *ecdsa.PrivateKey) ([]byte, error) {
-	c.Subject.CommonName, c.NotBefore, c.NotAfter = name, time.Now().Add(-time.Hour), time.Now().Add(authorityLife)
+	c.Subject.CommonName, c.NotBefore, c.NotAfter = name, time.Now().Add(-time.Hour), time.Now().Add(certificateLifetime)
 	der, err := x509.CreateCertificate(rand.Reader, c, a.certificate, &key.PublicKey, a.key)
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), err
 }

@@ -17,7 +17,7 @@ import (
 // ErrRolledBack means that the node's disk is an older copy: a peer has seen a start or a write that
 // the disk lacks. A driver that stops with this error can be started again, and its disk then counts
 // as a new one.
-var ErrOlderCopy = errors.New("the data folder is an older copy: the node has forgotten later promises, and has no vote until the others readmit it")
+var ErrRolledBack = errors.New("the data folder is an older copy: the node has forgotten later promises, and has no vote until the others readmit it")
 
 // NodeFactory creates the protocol's node once the cluster is known. members are the initial voters,
 // and nodes are all nodes that the cluster has ever had, both in increasing order.
@@ -28,7 +28,7 @@ type NodeFactory func(members, nodes []protocols.NodeID) (protocols.Node, error)
 //
 // members are the initial voters according to the configuration; they are ignored if the cluster
 // already exists. The node is created by newNode, and config.Node is ignored. config.Codec must know
-// bootstrap.Types. ctx limits only the wait, not the life of the returned driver.
+// bootstrap.Types. ctx limits only the wait, not the lifetime of the returned driver.
 func Bootstrap(ctx context.Context, config Config, members []protocols.NodeID, newNode NodeFactory) (*Driver, error) {
 	d, content, err := newDriver(config)
 	if err != nil {
@@ -81,7 +81,7 @@ func (d *Driver) logBootstrapNote(note protocols.Note) {
 			"hint", "one of the two nodes has a data folder from elsewhere")
 	case bootstrap.RolledBack:
 		if d.bootstrap.Phase == bootstrap.Starting {
-			d.log.Warn(ErrOlderCopy.Error())
+			d.log.Warn(ErrRolledBack.Error())
 			return
 		}
 		d.log.Error("this node has voted with an older copy of its disk: acknowledged writes may be lost, and a peer may have the only copy of them",

@@ -70,7 +70,7 @@ func (c *bootstrapCluster) startNode(ctx context.Context, id protocols.NodeID) e
 	var serial uint64
 	config := tcp.Config{
 		Cluster: "test", Self: id, Peers: peers, Links: protocols.Stream, Codec: typeCodec, Disk: c.disks[id], Listener: listener, Limits: quick(),
-		Observe: []func(tcp.Step){func(step tcp.Step) {
+		Observers: []func(tcp.Step){func(step tcp.Step) {
 			if e, ok := step.Event.(protocols.Recovered); ok {
 				serial = e.Disk.Serial
 			}
@@ -97,7 +97,7 @@ func (c *bootstrapCluster) mustStart(ids ...protocols.NodeID) {
 	}
 }
 
-// A cluster starts only when all its members are up, and a wiped disk is not one of its founders.
+// A cluster starts only when all its members are up, and a wiped disk is not one of its initial disks.
 func TestBootstrapNeedsAllMembers(t *testing.T) {
 	c := newBootstrapCluster(t, 3)
 	short, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
@@ -107,7 +107,7 @@ func TestBootstrapNeedsAllMembers(t *testing.T) {
 	}
 	c.mustStart(1, 2, 3)
 	if want := map[protocols.NodeID]uint64{1: 0, 2: 0, 3: 0}; !maps.Equal(c.serials, want) {
-		t.Errorf("the founders have the serials %v", c.serials)
+		t.Errorf("the initial disks have the serials %v", c.serials)
 	}
 	c.drivers[2].Close()
 	c.drivers[3].Close()
@@ -126,7 +126,7 @@ func TestRollbackStopsARunningNode(t *testing.T) {
 	ask(c.drivers[1], 1, protocols.Send{To: 2, Message: "a"})
 	c.puppets[2].until(t, "a", func(got []string) bool { return slices.Contains(got, "1:a") })
 	var older protocols.Disk
-	c.drivers[1].Look(t.Context(), func(protocols.Node, time.Duration) { older = c.disks[1].content })
+	c.drivers[1].Inspect(t.Context(), func(protocols.Node, time.Duration) { older = c.disks[1].content })
 	ask(c.drivers[1], 2, persist(1, "promise"))
 	c.puppets[1].until(t, "the fsync", func(got []string) bool { return slices.Contains(got, "mark 1") })
 	ask(c.drivers[1], 3, protocols.Send{To: 2, Message: "b"})
@@ -140,7 +140,7 @@ func TestRollbackStopsARunningNode(t *testing.T) {
 	}
 	c.mustStart(2)
 	<-c.drivers[1].Done()
-	if err := c.drivers[1].Close(); !errors.Is(err, tcp.ErrOlderCopy) {
+	if err := c.drivers[1].Close(); !errors.Is(err, tcp.ErrRolledBack) {
 		t.Fatalf("node 1 stopped because of %v", err)
 	}
 	if c.mustStart(1); c.serials[1] == 0 {

@@ -19,7 +19,7 @@ type Client interface {
 	// steps.
 	Send(message protocols.Message) bool
 	// Flush tells the client that the queued messages can now be written together.
-	Ring()
+	Flush()
 }
 
 // Priority is the queue in which a client's message waits for the loop.
@@ -77,13 +77,13 @@ type Link struct {
 }
 
 // clientTable holds the connected clients by the peer IDs that were assigned to them.
-type clients struct {
+type clientTable struct {
 	mu  sync.Mutex
 	all map[protocols.NodeID]Client
 	// lastID is the ID that was assigned last. IDs count down from 65535, and start there again when
 	// they
 	// reach protocols.MaxNodeID.
-	last protocols.NodeID
+	lastID protocols.NodeID
 }
 
 // Connect makes a client a peer of the node until the returned Link is closed. It returns ErrBusy
@@ -96,11 +96,11 @@ func (d *Driver) Connect(client Client, admission Admission) (*Link, error) {
 	if len(c.all) >= int(math.MaxUint16-protocols.MaxNodeID) {
 		return nil, ErrBusy
 	}
-	for c.last--; c.last <= protocols.MaxNodeID || c.all[c.last] != nil; {
-		c.last--
+	for c.lastID--; c.lastID <= protocols.MaxNodeID || c.all[c.lastID] != nil; {
+		c.lastID--
 	}
-	c.all[c.last] = client
-	return &Link{driver: d, id: c.last, admission: admission}, nil
+	c.all[c.lastID] = client
+	return &Link{driver: d, id: c.lastID, admission: admission}, nil
 }
 
 // Deliver queues messages of the client for the node. It never blocks, so the caller must bound the
@@ -117,7 +117,7 @@ func (l *Link) Resume() { l.driver.scheduler.wake(l, nil, false) }
 // The message must be cheap and need no answer. It is dropped if the client has disconnected by
 // then.
 func (l *Link) DeliverAhead(message protocols.Message) {
-	l.driver.mailbox.post(letter{do: func() {
+	l.driver.mailbox.post(mailboxEntry{do: func() {
 		if !l.disconnected {
 			l.driver.step(protocols.Received{From: l.id, Message: message})
 		}
@@ -137,7 +137,7 @@ func (l *Link) Close() { l.driver.scheduler.wake(l, nil, true) }
 
 // disconnectClient passes protocols.Disconnected for a closed link to the node, and frees the
 // link's ID.
-func (d *Driver) disconnect(l *Link) {
+func (d *Driver) disconnectClient(l *Link) {
 	l.messages, l.disconnected = nil, true
 	d.step(protocols.Disconnected{Peer: l.id})
 	d.clients.mu.Lock()
@@ -146,7 +146,7 @@ func (d *Driver) disconnect(l *Link) {
 }
 
 // get returns the connected client with the given ID, or nil.
-func (c *clients) get(id protocols.NodeID) Client {
+func (c *clientTable) get(id protocols.NodeID) Client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.all[id]

@@ -23,7 +23,7 @@ func (l *listener) Send(message protocols.Message) bool {
 	return len(l.waiting) == 1
 }
 
-func (l *listener) Ring() {
+func (l *listener) Flush() {
 	l.heard <- l.waiting
 	l.waiting = nil
 }
@@ -74,7 +74,7 @@ func TestClientIDs(t *testing.T) {
 	}
 	release()
 	l.gets(2, fmt.Sprintf("%d:-", 65435))
-	d.Look(context.Background(), func(protocols.Node, time.Duration) {})
+	d.Inspect(context.Background(), func(protocols.Node, time.Duration) {})
 	link, err := d.Connect(&listener{}, &admission{})
 	if err != nil {
 		t.Fatal(err)

@@ -40,7 +40,7 @@ type Config struct {
 	// TLS, if not nil, makes both ends of every peer connection present a certificate. Without it,
 	// anybody
 	// who can reach Listener can speak as a peer.
-	TLS *Identity
+	TLS *TLSIdentity
 	// Clock reads the node's monotonic clock, whose rate must be as exact as the protocol's leases
 	// require.
 	// Its origin does not matter. The default is BootTime.
@@ -49,11 +49,11 @@ type Config struct {
 	// counted from 1970, is ahead of Clock. The node gets the command at its start and whenever the
 	// offset
 	// changes.
-	Wall func(offset time.Duration) protocols.Command
+	WallClockCommand func(offset time.Duration) protocols.Command
 	// Observers are called by the event loop after every step of the protocol's node, in order, before
 	// any
 	// effect is carried out. They may keep the event and the effects, but not the slice of effects.
-	Observe []func(Step)
+	Observers []func(Step)
 	// Limits bounds the memory and the time that peers and clients can use.
 	Limits Limits
 	// Log receives the driver's log lines. If it is nil, they are discarded.
@@ -80,60 +80,60 @@ type Step struct {
 type Limits struct {
 	// MaxFrameBytes is the largest frame between nodes, and so the largest message. The default is
 	// DefaultMaxFrameBytes.
-	Frame int
+	MaxFrameBytes int
 	// MaxQueueBytes is how many bytes may be queued for one peer. A further message breaks a stream
 	// link,
 	// and is dropped on a datagram link. The default is 64 MiB.
-	Queue int
+	MaxQueueBytes int
 	// MaxMailboxBytes is how many bytes of the peers' messages may wait for the event loop. The default
 	// is
 	// 16 MiB.
-	Mailbox int
+	MaxMailboxBytes int
 	// MaxRequests is how many client requests may be in flight. The default is 4096.
-	Requests int
+	MaxRequests int
 	// MaxRequestBytes limits the total size of the commands in flight, including abandoned ones that
 	// the
 	// node may still hold. A single command may be larger. The default is DefaultMaxRequestBytes.
-	RequestBytes int
+	MaxRequestBytes int
 	// MaxUnauthenticated is how many incoming connections may be in their handshake. A further one
 	// closes
 	// the oldest. The default is 64.
-	Strangers int
+	MaxUnauthenticated int
 	// HandshakeTimeout is how long dialing a peer and completing the handshake may take. The default is
 	// 2 s.
-	Handshake time.Duration
+	HandshakeTimeout time.Duration
 	// KeepAlive is the interval of the empty frames on an idle connection. The default is 1 s.
 	KeepAlive time.Duration
 	// SilenceTimeout is how long a peer may send nothing, or accept nothing, before its connection is
 	// broken. The default is 5 s.
-	Silence time.Duration
+	SilenceTimeout time.Duration
 	// MinBackoff is the pause after the first failed dial. It doubles with every further failure. The
 	// default is 10 ms.
-	RetryMin time.Duration
+	MinBackoff time.Duration
 	// MaxBackoff is the longest pause between two dials. The default is 1 s.
-	RetryMax time.Duration
+	MaxBackoff time.Duration
 }
 
 // withDefaults returns the limits with the default in every field that is 0.
-func (l Limits) defaults() Limits {
+func (l Limits) withDefaults() Limits {
 	return Limits{
-		Frame: cmp.Or(l.Frame, FrameBytes), Queue: cmp.Or(l.Queue, 64<<20), Mailbox: cmp.Or(l.Mailbox, 16<<20),
-		Requests: cmp.Or(l.Requests, 4096), RequestBytes: cmp.Or(l.RequestBytes, RequestBytes),
-		Strangers: cmp.Or(l.Strangers, 64), Handshake: cmp.Or(l.Handshake, 2*time.Second),
-		KeepAlive: cmp.Or(l.KeepAlive, time.Second), Silence: cmp.Or(l.Silence, 5*time.Second),
-		RetryMin: cmp.Or(l.RetryMin, 10*time.Millisecond), RetryMax: cmp.Or(l.RetryMax, time.Second),
+		MaxFrameBytes: cmp.Or(l.MaxFrameBytes, DefaultMaxFrameBytes), MaxQueueBytes: cmp.Or(l.MaxQueueBytes, 64<<20), MaxMailboxBytes: cmp.Or(l.MaxMailboxBytes, 16<<20),
+		MaxRequests: cmp.Or(l.MaxRequests, 4096), MaxRequestBytes: cmp.Or(l.MaxRequestBytes, DefaultMaxRequestBytes),
+		MaxUnauthenticated: cmp.Or(l.MaxUnauthenticated, 64), HandshakeTimeout: cmp.Or(l.HandshakeTimeout, 2*time.Second),
+		KeepAlive: cmp.Or(l.KeepAlive, time.Second), SilenceTimeout: cmp.Or(l.SilenceTimeout, 5*time.Second),
+		MinBackoff: cmp.Or(l.MinBackoff, 10*time.Millisecond), MaxBackoff: cmp.Or(l.MaxBackoff, time.Second),
 	}
 }
 
-// RequestBytes is the default of Limits.RequestBytes.
-const RequestBytes = 64 << 20
+// DefaultMaxRequestBytes is the default of Limits.MaxRequestBytes.
+const DefaultMaxRequestBytes = 64 << 20
 
-// FrameBytes is the default of Limits.Frame.
-const FrameBytes = 16 << 20
+// DefaultMaxFrameBytes is the default of Limits.MaxFrameBytes.
+const DefaultMaxFrameBytes = 16 << 20
 
 // withDefaults returns the configuration with defaults for its limits, its clock and its log.
-func (c Config) defaults() Config {
-	c.Limits = c.Limits.defaults()
+func (c Config) withDefaults() Config {
+	c.Limits = c.Limits.withDefaults()
 	if c.Clock == nil {
 		c.Clock = BootTime
 	}
@@ -146,14 +146,14 @@ func (c Config) defaults() Config {
 // validate returns an error if a field that the program supplies is invalid. The fields that an
 // operator writes are checked where they are read, so that the error can name their place in the
 // file.
-func (c *Config) check() error {
+func (c *Config) validate() error {
 	switch {
 	case c.Self == 0:
 		return errors.New("tcp: the node has no id")
 	case c.Codec == nil || c.Disk == nil:
 		return errors.New("tcp: a codec and a disk are needed")
-	case c.Cluster == "" || max(len(c.Cluster), len(c.Format)) > textMost:
-		return fmt.Errorf("tcp: the name of the cluster must have 1 to %d bytes, and the format at most %[1]d", textMost)
+	case c.Cluster == "" || max(len(c.Cluster), len(c.Format)) > maxTextBytes:
+		return fmt.Errorf("tcp: the name of the cluster must have 1 to %d bytes, and the format at most %[1]d", maxTextBytes)
 	case c.Links != protocols.Stream && c.Links != protocols.Datagram:
 		return fmt.Errorf("tcp: links of kind %q are unknown", c.Links)
 	}
@@ -162,7 +162,7 @@ func (c *Config) check() error {
 
 // ReadConfigFile reads a file that configures a node. It refuses files of more than 1 MiB, and
 // devices and pipes, which may never end and cannot be read again at a reload.
-func ReadSettings(name string) ([]byte, error) {
+func ReadConfigFile(name string) ([]byte, error) {
 	if info, err := os.Stat(name); err == nil && (!info.Mode().IsRegular() || info.Size() > 1<<20) {
 		return nil, &fs.PathError{Op: "read", Path: name, Err: errors.New("not a regular file of at most 1 MiB")}
 	}

@@ -322,7 +322,7 @@ func (s *sockets) hold(node protocols.NodeID) {
 	h := &held{begin: make(chan struct{}), done: make(chan struct{})}
 	s.held[node] = h
 	// The first look makes sure that the loop has begun the second.
-	go s.drivers[node].Look(context.Background(), func(protocols.Node, time.Duration) {
+	go s.drivers[node].Inspect(context.Background(), func(protocols.Node, time.Duration) {
 		close(h.begin)
 		<-h.done
 	})

@@ -9,17 +9,17 @@ import "fmt"
 const (
 	// reservedDescriptors are kept for the disk, the listeners, logs, certificates and the Go
 	// runtime.
-	descriptorsReserved = 40
+	reservedDescriptors = 40
 	// descriptorsPerPeer are kept for a peer's connection, its replacement, a probe and a name
 	// lookup.
 	descriptorsPerPeer = 4
 	// minReservedPeers is the least number of peers for which descriptors are kept, because peers
 	// can be added while the node runs.
-	reservedPeersMin = 8
+	minReservedPeers = 8
 	// minListenerDescriptors is the least number of descriptors that the listeners need together.
-	sharedDescriptorsMin = 56
+	minListenerDescriptors = 56
 	// maxAdminConnections is enough for all operators and monitors of a node.
-	adminConnectionsMax = 128
+	maxAdminConnections = 128
 )
 
 // ConnectionLimits are the maximum numbers of open connections at a node's listeners.
@@ -36,13 +36,13 @@ type ConnectionLimits struct {
 // DivideDescriptors returns connection limits under which a node with the given number of peers
 // never needs more than maxOpenFiles descriptors (see MaxOpenFiles). It returns an error if that
 // number is too small for any node.
-func DivideDescriptors(openFilesMax, peers int, limits Limits) (ConnectionLimits, error) {
-	reserved := descriptorsReserved + descriptorsPerPeer*max(peers, reservedPeersMin)
-	shared := openFilesMax - reserved
-	if shared < sharedDescriptorsMin {
-		return ConnectionLimits{}, fmt.Errorf("the process may open %d files, and a node needs at least %d", openFilesMax, reserved+sharedDescriptorsMin)
+func DivideDescriptors(maxOpenFiles, peers int, limits Limits) (ConnectionLimits, error) {
+	reserved := reservedDescriptors + descriptorsPerPeer*max(peers, minReservedPeers)
+	shared := maxOpenFiles - reserved
+	if shared < minListenerDescriptors {
+		return ConnectionLimits{}, fmt.Errorf("the process may open %d files, and a node needs at least %d", maxOpenFiles, reserved+minListenerDescriptors)
 	}
-	c := ConnectionLimits{Unauthenticated: min(limits.defaults().Strangers, shared/8), Admin: min(adminConnectionsMax, shared/16)}
+	c := ConnectionLimits{Unauthenticated: min(limits.withDefaults().MaxUnauthenticated, shared/8), Admin: min(maxAdminConnections, shared/16)}
 	c.Clients = shared - c.Unauthenticated - 2*c.Admin // An admin request may have a file open.
 	return c, nil
 }

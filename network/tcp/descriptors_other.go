@@ -4,5 +4,5 @@ package tcp
 
 import "math"
 
-// OpenFilesMax returns how many files and sockets the process may have open. This system sets no limit.
-func OpenFilesMax() int { return math.MaxInt32 }
+// MaxOpenFiles returns how many files and sockets the process may have open. This system sets no limit.
+func MaxOpenFiles() int { return math.MaxInt32 }

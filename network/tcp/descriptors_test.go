@@ -12,7 +12,7 @@ import (
 func TestDivideDescriptors(t *testing.T) {
 	for _, openFiles := range []int{256, 1024, 4096, 1 << 20} {
 		for _, peers := range []int{0, 2, 20} {
-			c, err := tcp.DivideDescriptors(openFiles, peers, tcp.Limits{Strangers: 1 << 20})
+			c, err := tcp.DivideDescriptors(openFiles, peers, tcp.Limits{MaxUnauthenticated: 1 << 20})
 			left := openFiles - c.Clients - c.Admin - c.Unauthenticated
 			if err != nil || left < 32+2*peers || c.Admin < 1 || c.Unauthenticated < 1 || c.Clients < openFiles/3 {
 				t.Errorf("%d descriptors and %d peers: %+v, %v", openFiles, peers, c, err)

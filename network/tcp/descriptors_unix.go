@@ -7,9 +7,9 @@ import (
 	"syscall"
 )
 
-// OpenFilesMax returns how many files and sockets the process may have open (RLIMIT_NOFILE). The Go
+// MaxOpenFiles returns how many files and sockets the process may have open (RLIMIT_NOFILE). The Go
 // runtime has already raised the soft limit to the hard one.
-func OpenFilesMax() int {
+func MaxOpenFiles() int {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return 1024 // This is the traditional default.

@@ -31,11 +31,11 @@ var (
 // HaltedError is the error of a driver whose node emitted a protocols.Halted note.
 type HaltedError struct {
 	// Reason is the text of the note.
-	Why string
+	Reason string
 }
 
 // Error implements error.
-func (e *HaltedError) Error() string { return "the node halted: " + e.Why }
+func (e *HaltedError) Error() string { return "the node halted: " + e.Reason }
 
 // Driver runs one incarnation of a node. One goroutine, the event loop, calls the node's Step, and
 // all other goroutines pass their work to it through the mailbox.
@@ -47,18 +47,18 @@ type Driver struct {
 	// uses the same node ID.
 	processID uint64
 	// peers points to a map that is never modified. Bootstrap replaces it once.
-	peers     atomic.Pointer[map[protocols.NodeID]*peer]
-	clients   clients
-	scheduler scheduler
-	reception reception
-	burden    burden
+	peers          atomic.Pointer[map[protocols.NodeID]*peer]
+	clients        clientTable
+	scheduler      scheduler
+	acceptor       acceptor
+	requestLimiter requestLimiter
 	// steps counts the steps of the protocol's node.
 	steps atomic.Uint64
 
 	// unknownTypesMu guards unknownTypes.
-	novelMu sync.Mutex
+	unknownTypesMu sync.Mutex
 	// unknownTypes holds the tags of the unknown message types that have been logged.
-	novel []uint64
+	unknownTypes []uint64
 
 	// The next fields are used only by the event loop.
 
@@ -73,26 +73,26 @@ type Driver struct {
 	stopping bool
 	// now is the reading of Config.Clock that the next steps get. It was taken after their events had
 	// arrived, and not before the wall-clock time wallTime.
-	now time.Duration
-	at  time.Time
+	now      time.Duration
+	wallTime time.Time
 	// wallOffset is the value that was last passed to Config.WallClockCommand.
-	ahead  time.Duration
-	timers timers
+	wallOffset time.Duration
+	timers     timerSet
 	// effects and nodeEffects are reused buffers for the effects of root and of node.
 	effects, nodeEffects protocols.Effects
 	// waiters holds the channels of the callers of Request, by the request that they wait for.
-	waiting map[call][]chan Answer
+	waiters map[requestID][]chan Response
 	// unflushed holds the peers and clients that were sent messages since their writers were last
 	// woken.
-	dirty []Client
+	unflushed []Client
 	// batch holds the mailbox entries that are being handled.
-	batch []letter
+	batch []mailboxEntry
 
 	// ctx ends when the driver stops.
 	ctx    context.Context
 	cancel context.CancelFunc
 	// goroutines counts all goroutines of the driver except the event loop.
-	all sync.WaitGroup
+	goroutines sync.WaitGroup
 	// idIsUnique is closed once the driver may connect to its peers under its node ID.
 	idIsUnique chan struct{}
 	// started is closed once the protocol's node has handled protocols.Recovered.
@@ -123,25 +123,25 @@ func Start(config Config) (*Driver, error) {
 // yet,
 // and the content of the disk.
 func newDriver(config Config) (*Driver, protocols.Disk, error) {
-	config = config.defaults()
-	if err := config.check(); err != nil {
+	config = config.withDefaults()
+	if err := config.validate(); err != nil {
 		return nil, protocols.Disk{}, err
 	}
 	d := &Driver{
-		config: config, log: config.Log, processID: randomID(), mailbox: newMailbox(config.Limits.Mailbox),
-		node: config.Node, waiting: map[call][]chan Answer{},
+		config: config, log: config.Log, processID: randomID(), mailbox: newMailbox(config.Limits.MaxMailboxBytes),
+		node: config.Node, waiters: map[requestID][]chan Response{},
 		idIsUnique: make(chan struct{}), started: make(chan struct{}), done: make(chan struct{}),
 	}
 	d.root = observedNode{d}
 	d.clients.all = map[protocols.NodeID]Client{}
 	d.scheduler.wakeLoop = d.mailbox.wake
-	d.reception.driver = d
+	d.acceptor.driver = d
 	peers := map[protocols.NodeID]*peer{}
 	for id, address := range config.Peers {
 		peers[id] = d.newPeer(id, address)
 	}
 	d.peers.Store(&peers)
-	content, err := config.Disk.Recover(d.told)
+	content, err := config.Disk.Recover(d.onSynced)
 	if err != nil {
 		return nil, content, fmt.Errorf("the disk cannot be used: %w", err)
 	}
@@ -168,12 +168,12 @@ func (d *Driver) hasStarted() bool {
 
 // onSynced posts protocols.Persisted for a completed fsync, or stops the driver if the disk has
 // failed.
-func (d *Driver) told(mark uint64, err error) {
+func (d *Driver) onSynced(mark uint64, err error) {
 	if err != nil {
 		d.fail(fmt.Errorf("the disk failed: %w", err))
 		return
 	}
-	d.mailbox.post(letter{event: protocols.Persisted{Mark: mark}})
+	d.mailbox.post(mailboxEntry{event: protocols.Persisted{Mark: mark}})
 }
 
 // Done returns a channel that is closed when the driver has stopped.
@@ -193,10 +193,10 @@ func (d *Driver) Close() error {
 // reading of its clock. inspect must not change the node or keep references into it. Inspect
 // reports
 // whether inspect was called; it is not if the driver stops or ctx ends first.
-func (d *Driver) Look(ctx context.Context, inspect func(node protocols.Node, now time.Duration)) (called bool) {
+func (d *Driver) Inspect(ctx context.Context, inspect func(node protocols.Node, now time.Duration)) (called bool) {
 	var once sync.Once
 	finished := make(chan struct{})
-	d.mailbox.post(letter{do: func() {
+	d.mailbox.post(mailboxEntry{do: func() {
 		once.Do(func() {
 			inspect(d.node, d.config.Clock())
 			called = true
@@ -215,8 +215,8 @@ func (d *Driver) Look(ctx context.Context, inspect func(node protocols.Node, now
 // run is the goroutine of the event loop. It boots the node from the disk's content, handles events
 // until the driver stops, and then shuts the driver down.
 func (d *Driver) run(content protocols.Disk) {
-	defer d.end()
-	d.all.Go(func() { d.reception.run(d.ctx) })
+	defer d.shutDown()
+	d.goroutines.Go(func() { d.acceptor.run(d.ctx) })
 	if d.bootstrap != nil {
 		if d.awaitUniqueID(); d.ctx.Err() != nil {
 			return
@@ -232,16 +232,16 @@ func (d *Driver) run(content protocols.Disk) {
 
 // shutDown closes the listener, all connections and the disk, and waits for the driver's
 // goroutines.
-func (d *Driver) end() {
+func (d *Driver) shutDown() {
 	d.cancel()
 	d.mailbox.close()
 	if d.config.Listener != nil {
 		d.config.Listener.Close()
 	}
 	for _, p := range d.currentPeers() {
-		p.shut()
+		p.close()
 	}
-	d.all.Wait()
+	d.goroutines.Wait()
 	if err := d.config.Disk.Close(); err != nil && d.err == nil {
 		d.err = fmt.Errorf("the disk could not be closed: %w", err)
 	}
@@ -253,13 +253,13 @@ func (d *Driver) loop() {
 	alarm := time.NewTimer(time.Hour)
 	defer alarm.Stop()
 	for d.err == nil && d.ctx.Err() == nil {
-		d.fire()
+		d.fireTimers()
 		// Yielding lets other goroutines post more work first. A few large batches are cheaper, for
 		// this node and its peers, than many small ones.
 		runtime.Gosched()
-		handled := d.empty()
+		handled := d.drainMailbox()
 		if served := d.serveClients(Bulk); !handled && !served && d.err == nil {
-			d.wait(alarm)
+			d.waitForWork(alarm)
 		}
 	}
 }
@@ -267,25 +267,25 @@ func (d *Driver) loop() {
 // drainMailbox handles all entries of the mailbox, and reports whether there were any. After each
 // time slice it also serves the timers, the writers and the clients' urgent messages. It reads the
 // clock once per slice, because a system call for each entry would cost more than most steps.
-func (d *Driver) empty() bool {
-	letters := d.mailbox.take(d.batch)
-	d.batch = letters
-	if len(letters) == 0 {
+func (d *Driver) drainMailbox() bool {
+	entries := d.mailbox.take(d.batch)
+	d.batch = entries
+	if len(entries) == 0 {
 		return false
 	}
 	d.readClock()
-	d.tellWall()
-	for i := 0; i < len(letters) && d.err == nil; i++ {
-		if i > 0 && time.Since(d.at) >= timeSlice {
-			d.fire()
+	d.reportWallClock()
+	for i := 0; i < len(entries) && d.err == nil; i++ {
+		if i > 0 && time.Since(d.wallTime) >= timeSlice {
+			d.fireTimers()
 			d.serveClients(Urgent)
 			if d.err != nil {
 				break
 			}
 			d.readClock()
-			d.tellWall()
+			d.reportWallClock()
 		}
-		if l := &letters[i]; l.do != nil {
+		if l := &entries[i]; l.do != nil {
 			l.do()
 		} else {
 			d.step(l.event)
@@ -296,25 +296,25 @@ func (d *Driver) empty() bool {
 
 // wallClockTolerance is how far the wall clock may move against the node's clock before the node is
 // told. It must exceed the time between the readings of the two clocks.
-const wallSlack = 5 * time.Millisecond
+const wallClockTolerance = 5 * time.Millisecond
 
 // reportWallClock passes the offset of the wall clock to the node, if the node wants it and the
 // offset
 // has changed.
-func (d *Driver) tellWall() {
-	if ahead := time.Duration(d.at.UnixNano()) - d.now; d.config.Wall != nil && d.node != nil && (ahead-d.ahead).Abs() > wallSlack {
-		d.ahead = ahead
-		d.step(protocols.Requested{Command: d.config.Wall(ahead)})
+func (d *Driver) reportWallClock() {
+	if ahead := time.Duration(d.wallTime.UnixNano()) - d.now; d.config.WallClockCommand != nil && d.node != nil && (ahead-d.wallOffset).Abs() > wallClockTolerance {
+		d.wallOffset = ahead
+		d.step(protocols.Requested{Command: d.config.WallClockCommand(ahead)})
 	}
 }
 
 // readClock updates the time that the following steps get.
-func (d *Driver) readClock() { d.at, d.now = time.Now(), d.config.Clock() }
+func (d *Driver) readClock() { d.wallTime, d.now = time.Now(), d.config.Clock() }
 
 // waitForWork blocks until work is posted, the next timer is due, or the driver stops. alarm is a
 // reusable timer.
-func (d *Driver) wait(alarm *time.Timer) {
-	if _, first := d.timers.first(); first != never {
+func (d *Driver) waitForWork(alarm *time.Timer) {
+	if _, first := d.timers.earliest(); first != never {
 		alarm.Reset(first - d.config.Clock())
 	} else {
 		alarm.Stop()
@@ -327,13 +327,13 @@ func (d *Driver) wait(alarm *time.Timer) {
 }
 
 // fireTimers passes all timers that are due to the node.
-func (d *Driver) fire() {
-	if _, first := d.timers.first(); first == never {
+func (d *Driver) fireTimers() {
+	if _, first := d.timers.earliest(); first == never {
 		return
 	}
 	d.readClock()
 	for d.err == nil {
-		timer, due := d.timers.due(d.now)
+		timer, due := d.timers.popDue(d.now)
 		if !due {
 			return
 		}
@@ -342,7 +342,7 @@ func (d *Driver) fire() {
 }
 
 // fail makes the event loop stop with the given error. Any goroutine may call it.
-func (d *Driver) fail(why error) { d.mailbox.post(letter{do: func() { d.err = why }}) }
+func (d *Driver) fail(reason error) { d.mailbox.post(mailboxEntry{do: func() { d.err = reason }}) }
 
 // observedNode passes events to the protocol's node, and reports each step to Config.Observers. It
 // sits inside the bootstrap node, so observers and traces see only the protocol's own steps.
@@ -364,8 +364,8 @@ func (o observedNode) Step(now time.Duration, event protocols.Event, out *protoc
 	d.nodeEffects = d.nodeEffects[:0]
 	d.node.Step(now, event, &d.nodeEffects)
 	d.steps.Add(1)
-	for _, observe := range d.config.Observe {
-		observe(Step{Now: now, At: d.at, Event: event, Effects: d.nodeEffects, Node: d.node})
+	for _, observe := range d.config.Observers {
+		observe(Step{Now: now, At: d.wallTime, Event: event, Effects: d.nodeEffects, Node: d.node})
 	}
 	*out = append(*out, d.nodeEffects...)
 	clear(d.nodeEffects)
@@ -397,7 +397,7 @@ func (d *Driver) step(event protocols.Event) {
 	}
 	clear(d.effects) // This lets the garbage collector free what the effects refer to.
 	if isFirst && d.steps.Load() > 0 {
-		d.tellWall()
+		d.reportWallClock()
 		close(d.started)
 	}
 }
@@ -406,9 +406,9 @@ func (d *Driver) step(event protocols.Event) {
 func (d *Driver) onNote(note protocols.Note) {
 	switch {
 	case note.Kind == protocols.Halted && d.bootstrap != nil && d.bootstrap.Phase == bootstrap.Halted:
-		d.err = ErrOlderCopy
+		d.err = ErrRolledBack
 	case note.Kind == protocols.Halted:
-		d.err = &HaltedError{Why: note.Text}
+		d.err = &HaltedError{Reason: note.Text}
 	case d.bootstrap != nil:
 		d.logBootstrapNote(note)
 	}
@@ -429,21 +429,21 @@ func (d *Driver) send(e protocols.Send) {
 		panic(fmt.Sprintf("tcp: node %d sends to node %d, which is not one of its peers", d.config.Self, e.To))
 	}
 	if to.Send(e.Message) {
-		d.dirty = append(d.dirty, to)
+		d.unflushed = append(d.unflushed, to)
 	}
 }
 
 // maxLoggedUnknownTypes limits how many unknown message types are logged, because a hostile peer
 // can invent any number of them.
-const novelMost = 100
+const maxLoggedUnknownTypes = 100
 
 // logUnknownMessage logs that a message was dropped because only a newer version knows its type. It
 // logs each type once.
-func (d *Driver) dropped(from protocols.NodeID, tag uint64) {
-	d.novelMu.Lock()
-	defer d.novelMu.Unlock()
-	if len(d.novel) < novelMost && !slices.Contains(d.novel, tag) {
-		d.novel = append(d.novel, tag)
+func (d *Driver) logUnknownMessage(from protocols.NodeID, tag uint64) {
+	d.unknownTypesMu.Lock()
+	defer d.unknownTypesMu.Unlock()
+	if len(d.unknownTypes) < maxLoggedUnknownTypes && !slices.Contains(d.unknownTypes, tag) {
+		d.unknownTypes = append(d.unknownTypes, tag)
 		d.log.Warn("messages of a newer version of quorumlab are dropped", "peer", from, "type", tag)
 	}
 }
@@ -451,9 +451,9 @@ func (d *Driver) dropped(from protocols.NodeID, tag uint64) {
 // wakeWriters wakes the writers of all peers and clients that were sent messages since the last
 // call.
 func (d *Driver) wakeWriters() {
-	for _, p := range d.dirty {
-		p.Ring()
+	for _, p := range d.unflushed {
+		p.Flush()
 	}
-	clear(d.dirty)
-	d.dirty = d.dirty[:0]
+	clear(d.unflushed)
+	d.unflushed = d.unflushed[:0]
 }

@@ -57,7 +57,7 @@ func TestSimultaneousDials(t *testing.T) {
 
 // On datagram links nobody hears of a break, and what cannot be sent is dropped.
 func TestDatagramsAreLostSilently(t *testing.T) {
-	l := newLab(t, 2, protocols.Datagram, func(c *tcp.Config) { c.Limits.Frame = 1 << 12 })
+	l := newLab(t, 2, protocols.Datagram, func(c *tcp.Config) { c.Limits.MaxFrameBytes = 1 << 12 })
 	l.crash(2)
 	l.send(1, 2, "lost")
 	l.restart(2)
@@ -77,7 +77,7 @@ func TestDatagramsAreLostSilently(t *testing.T) {
 
 // A peer that takes nothing costs a bounded queue, and then the stream.
 func TestQueueIsBounded(t *testing.T) {
-	l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.Queue, c.Limits.Mailbox = 1<<16, 1<<16 })
+	l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxQueueBytes, c.Limits.MaxMailboxBytes = 1<<16, 1<<16 })
 	l.send(1, 2, "a")
 	l.gets(2, "1:a")
 	release := l.nodes[2].hold()
@@ -103,7 +103,7 @@ func TestQueueIsBounded(t *testing.T) {
 }
 
 func TestAMessageThatNoFrameHoldsBreaksTheStream(t *testing.T) {
-	l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.Frame = 1 << 12 })
+	l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxFrameBytes = 1 << 12 })
 	l.send(1, 2, "a")
 	l.gets(2, "1:a")
 	l.send(1, 2, big{strings.Repeat("x", 1<<13)})
@@ -128,7 +128,7 @@ func alone(t *testing.T, node protocols.Node, disk tcp.Disk, clock func() time.D
 	return d
 }
 
-func ask(d *tcp.Driver, request uint64, effects ...protocols.Effect) tcp.Answer {
+func ask(d *tcp.Driver, request uint64, effects ...protocols.Effect) tcp.Response {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	return d.Request(ctx, 1, request, order{effects})
@@ -178,22 +178,22 @@ func TestDiskTellsTheNodeAndStopsIt(t *testing.T) {
 	ask(d, 1, persist(7, "a"))
 	node.until(t, "the mark", func(got []string) bool { return len(got) == 1 && got[0] == "mark 7" })
 	release := node.hold()
-	answer := make(chan tcp.Answer, 1)
+	answer := make(chan tcp.Response, 1)
 	go func() { answer <- ask(d, 2, persist(8, "b")) }()
 	release()
 	if a := <-answer; a.Err != nil || a.Result != "done" {
 		t.Errorf("%+v", a)
 	}
-	why := errors.New("no space left on device")
-	disk.tell(0, why)
+	reason := errors.New("no space left on device")
+	disk.tell(0, reason)
 	<-d.Done()
-	if err := d.Close(); !errors.Is(err, why) {
+	if err := d.Close(); !errors.Is(err, reason) {
 		t.Errorf("stopped because of %v", err)
 	}
 	if a := ask(d, 3); !errors.Is(a.Err, tcp.ErrStopped) {
 		t.Errorf("asked after the end: %+v", a)
 	}
-	if d.Look(context.Background(), func(protocols.Node, time.Duration) {}) {
+	if d.Inspect(context.Background(), func(protocols.Node, time.Duration) {}) {
 		t.Error("the node was looked at after the end")
 	}
 }
@@ -202,7 +202,7 @@ func TestHaltedNodeStopsTheDriver(t *testing.T) {
 	d := alone(t, newPuppet(), &disk{}, nil)
 	ask(d, 1, protocols.Note{Kind: protocols.Halted, Text: "the metadata is damaged"})
 	<-d.Done()
-	if halted, ok := errors.AsType[*tcp.HaltedError](d.Close()); !ok || halted.Why != "the metadata is damaged" {
+	if halted, ok := errors.AsType[*tcp.HaltedError](d.Close()); !ok || halted.Reason != "the metadata is damaged" {
 		t.Errorf("stopped because of %v", d.Close())
 	}
 }
@@ -219,7 +219,7 @@ func (*silent) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 func TestWhatIsKnownOfARequest(t *testing.T) {
 	d := alone(t, &silent{}, &disk{}, nil)
 	ctx, cancel := context.WithCancel(context.Background())
-	first := make(chan tcp.Answer, 2)
+	first := make(chan tcp.Response, 2)
 	go func() { first <- d.Request(ctx, 1, 1, "wait") }()
 	if a := d.Request(context.Background(), 1, 2, "refuse"); a.Refusal != protocols.NoQuorum {
 		t.Errorf("%+v", a)
@@ -231,7 +231,7 @@ func TestWhatIsKnownOfARequest(t *testing.T) {
 	// Two wait for one request, and one refusal comes: it is that of one of them.
 	go func() { first <- d.Request(context.Background(), 1, 3, "wait") }()
 	for d.Stats().Requests == 0 || d.Stats().Mailbox > 0 {
-		d.Look(context.Background(), func(protocols.Node, time.Duration) {})
+		d.Inspect(context.Background(), func(protocols.Node, time.Duration) {})
 	}
 	go func() { first <- d.Request(context.Background(), 1, 3, "refuse") }()
 	for range 2 {
@@ -241,7 +241,7 @@ func TestWhatIsKnownOfARequest(t *testing.T) {
 	}
 	go func() { first <- d.Request(context.Background(), 1, 4, "wait") }()
 	for d.Stats().Steps < 6 {
-		d.Look(context.Background(), func(protocols.Node, time.Duration) {})
+		d.Inspect(context.Background(), func(protocols.Node, time.Duration) {})
 	}
 	d.Close()
 	if a := <-first; !errors.Is(a.Err, tcp.ErrUnknown) {
@@ -257,14 +257,14 @@ func TestRequestsAreBounded(t *testing.T) {
 	}
 	d, err := tcp.Start(tcp.Config{
 		Cluster: "test", Self: 1, Links: protocols.Stream, Node: node, Codec: codec,
-		Disk: &disk{}, Limits: tcp.Limits{Requests: 1},
+		Disk: &disk{}, Limits: tcp.Limits{MaxRequests: 1},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer d.Close()
 	release := node.hold()
-	done := make(chan tcp.Answer, 1)
+	done := make(chan tcp.Response, 1)
 	go func() { done <- ask(d, 1) }()
 	for d.Stats().Requests == 0 {
 		if len(done) > 0 {
@@ -286,7 +286,7 @@ func TestWallClockIsTold(t *testing.T) {
 	told := make(chan time.Duration, 1000)
 	l := newLab(t, 1, protocols.Stream, func(c *tcp.Config) {
 		c.Clock = func() time.Duration { return time.Duration(time.Now().UnixNano() - set.Load() - int64(time.Hour)) }
-		c.Wall = func(ahead time.Duration) protocols.Command {
+		c.WallClockCommand = func(ahead time.Duration) protocols.Command {
 			told <- ahead.Round(time.Minute)
 			return order{}
 		}
@@ -295,7 +295,7 @@ func TestWallClockIsTold(t *testing.T) {
 		t.Errorf("at the start it is %v ahead", got)
 	}
 	set.Store(int64(time.Hour))
-	l.drivers[1].Look(t.Context(), func(protocols.Node, time.Duration) {})
+	l.drivers[1].Inspect(t.Context(), func(protocols.Node, time.Duration) {})
 	var last time.Duration
 	for len(told) > 0 {
 		last = <-told

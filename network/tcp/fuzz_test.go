@@ -24,7 +24,7 @@ func FuzzHandshake(f *testing.F) {
 		reader := bytes.NewReader(said)
 		parsed, err := readHandshake(reader)
 		read := len(said) - reader.Len()
-		if read > network.FrameHeader+handshakeMost {
+		if read > network.FrameHeader+maxHandshakeBytes {
 			t.Fatalf("%d bytes were read", read)
 		}
 		if err != nil {
@@ -58,7 +58,7 @@ func FuzzFrames(f *testing.F) {
 	}
 	d := &Driver{config: Config{Codec: c}, log: slog.New(slog.DiscardHandler), mailbox: newMailbox(0)}
 	s := &stream{peer: &peer{driver: d}}
-	out := outbox{frame: 1 << 10, most: 1 << 20}
+	out := outbox{maxFrameBytes: 1 << 10, maxQueuedBytes: 1 << 20}
 	for _, message := range []protocols.Message{"a", 7, nil, []byte("bytes")} {
 		if err := out.add(c, message); err != nil {
 			f.Fatal(err)
@@ -72,22 +72,22 @@ func FuzzFrames(f *testing.F) {
 		f.Fatal(err)
 	}
 	for _, message := range []protocols.Message{novelty{}, protocols.Requested{Command: novelty{}}, protocols.Requested{Command: "a"}} {
-		out := outbox{frame: 1 << 10, most: 1 << 20}
+		out := outbox{maxFrameBytes: 1 << 10, maxQueuedBytes: 1 << 20}
 		if err := out.add(newer, message); err != nil {
 			f.Fatal(err)
 		}
 		f.Add(out.frames[0][network.FrameHeader:])
 	}
 	f.Fuzz(func(t *testing.T, frame []byte) {
-		d.novel = nil
-		messages, err := s.decode(frame, nil)
+		d.unknownTypes = nil
+		messages, err := s.decodeFrame(frame, nil)
 		if len(d.mailbox.take(nil)) > 0 && err == nil {
 			t.Fatalf("%q stops the node, and yet became %v", frame, messages)
 		}
 		if err != nil {
 			return
 		}
-		again := outbox{frame: 1 << 20, most: 1 << 30}
+		again := outbox{maxFrameBytes: 1 << 20, maxQueuedBytes: 1 << 30}
 		var payload []byte
 		for _, message := range messages {
 			if err := again.add(c, message); err != nil {
@@ -98,7 +98,7 @@ func FuzzFrames(f *testing.F) {
 			payload = append(payload, part[network.FrameHeader:]...)
 		}
 		// What is of another version comes out as this one would have written it.
-		if same, err := s.decode(payload, nil); err != nil || !reflect.DeepEqual(same, messages) {
+		if same, err := s.decodeFrame(payload, nil); err != nil || !reflect.DeepEqual(same, messages) {
 			t.Fatalf("%q became %v, and that %v, %v", frame, messages, same, err)
 		}
 	})
@@ -113,14 +113,14 @@ func TestOutbox(t *testing.T) {
 	}
 	s := &stream{peer: &peer{driver: &Driver{config: Config{Codec: codec}}}}
 	const frameLeast = 1 << 10
-	o := outbox{frame: frameLeast}
+	o := outbox{maxFrameBytes: frameLeast}
 	var used [][]byte
 	for round := range 20 {
 		var want, got []protocols.Message
 		for i := range 50 {
 			message := string(bytes.Repeat([]byte{'x'}, (i*37+round)%1500))
-			if o.most = 1 << 20; i%5 == 0 {
-				if o.most = o.bytes; o.add(codec, message) == nil {
+			if o.maxQueuedBytes = 1 << 20; i%5 == 0 {
+				if o.maxQueuedBytes = o.bytes; o.add(codec, message) == nil {
 					t.Fatal("a full queue takes a message")
 				}
 				continue
@@ -139,7 +139,7 @@ func TestOutbox(t *testing.T) {
 				t.Fatalf("a frame of %d bytes", len(frame))
 			}
 			bytesWaiting -= len(frame) - network.FrameHeader
-			messages, err := s.decode(frame[network.FrameHeader:], nil)
+			messages, err := s.decodeFrame(frame[network.FrameHeader:], nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -164,7 +164,7 @@ func BenchmarkDecodeFrame(b *testing.B) {
 		b.Fatal(err)
 	}
 	s := &stream{peer: &peer{driver: &Driver{config: Config{Codec: codec}}}}
-	out := outbox{frame: 1 << 20, most: 1 << 30}
+	out := outbox{maxFrameBytes: 1 << 20, maxQueuedBytes: 1 << 30}
 	for request := range uint64(100) {
 		if err := out.add(codec, protocols.Requested{Client: 7, Request: request, Command: "a command"}); err != nil {
 			b.Fatal(err)
@@ -173,7 +173,7 @@ func BenchmarkDecodeFrame(b *testing.B) {
 	var messages []protocols.Message
 	b.ReportAllocs()
 	for b.Loop() {
-		if messages, err = s.decode(out.frames[0][network.FrameHeader:], messages[:0]); err != nil || len(messages) != 100 {
+		if messages, err = s.decodeFrame(out.frames[0][network.FrameHeader:], messages[:0]); err != nil || len(messages) != 100 {
 			b.Fatal(len(messages), err)
 		}
 	}

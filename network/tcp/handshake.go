@@ -38,12 +38,12 @@ import (
 const (
 	magic = "QLAB"
 	// maxHandshakeBytes is the largest handshake frame that is accepted.
-	handshakeMost       = 4096
-	kindHello      byte = 1
-	kindWelcome    byte = 2
-	kindRefusal    byte = 3
-	kindProbe      byte = 4
-	kindProbeReply byte = 5
+	maxHandshakeBytes      = 4096
+	kindHello         byte = 1
+	kindWelcome       byte = 2
+	kindRefusal       byte = 3
+	kindProbe         byte = 4
+	kindProbeReply    byte = 5
 )
 
 // ProtocolVersion is the version of the bytes that nodes send each other. It must be raised when
@@ -100,7 +100,7 @@ const (
 	// refuseDialing means that both nodes are dialing, and the acceptor's own connection wins.
 	refuseDialing byte = 4
 	// refuseDuplicateID means that another process is connected under the dialer's ID.
-	refuseTwin byte = 5
+	refuseDuplicateID byte = 5
 )
 
 // Error implements error.
@@ -110,7 +110,7 @@ func (r *refusal) Error() string { return "the peer refuses the connection: " + 
 var errNoHandshake = errors.New("the other end is not a quorumlab node")
 
 // errNoAddress is the result of dialing a former node of the cluster that is no longer configured.
-var errNotNamed = errors.New("the configuration does not list it among the peers")
+var errNoAddress = errors.New("the configuration does not list it among the peers")
 
 // fields returns pointers to the fields of a hello in their order on the wire.
 func (h *hello) fields() []any {
@@ -129,25 +129,25 @@ func (r *probeReply) fields() []any { return []any{&r.DuplicateID, &r.Nodes} }
 // encode returns the payload of the frame that carries the hello or probe.
 func (h hello) encode() []byte {
 	if h.IsProbe {
-		return encode(kindProbe, h.fields())
+		return encodeHandshake(kindProbe, h.fields())
 	}
-	return encode(kindHello, h.fields())
+	return encodeHandshake(kindHello, h.fields())
 }
 
 // encode returns the payload of the frame that carries the welcome.
-func (w welcome) encode() []byte { return encode(kindWelcome, w.fields()) }
+func (w welcome) encode() []byte { return encodeHandshake(kindWelcome, w.fields()) }
 
 // encode returns the payload of the frame that carries the refusal.
-func (r *refusal) encode() []byte { return encode(kindRefusal, r.fields()) }
+func (r *refusal) encode() []byte { return encodeHandshake(kindRefusal, r.fields()) }
 
 // encode returns the payload of the frame that carries the probe reply.
-func (r probeReply) encode() []byte { return encode(kindProbeReply, r.fields()) }
+func (r probeReply) encode() []byte { return encodeHandshake(kindProbeReply, r.fields()) }
 
 // maxTextBytes is the length at which a text in a handshake is cut off.
-const textMost = 255
+const maxTextBytes = 255
 
 // encodeHandshake returns the payload of a handshake frame with the given kind and fields.
-func encode(kind byte, fields []any) []byte {
+func encodeHandshake(kind byte, fields []any) []byte {
 	b := append([]byte(magic), kind)
 	put := func(values ...any) {
 		for _, value := range values {
@@ -157,7 +157,7 @@ func encode(kind byte, fields []any) []byte {
 	for _, field := range fields {
 		switch f := field.(type) {
 		case *string:
-			length := min(len(*f), textMost)
+			length := min(len(*f), maxTextBytes)
 			put(uint8(length), []byte(*f)[:length])
 		case *[]protocols.NodeID:
 			put(uint16(len(*f)), *f)
@@ -170,7 +170,7 @@ func encode(kind byte, fields []any) []byte {
 
 // decodeFields fills in the fields from b, and reports whether b held a valid value for each. It
 // ignores further bytes, which a later version may have appended.
-func decode(b []byte, fields []any) bool {
+func decodeFields(b []byte, fields []any) bool {
 	r, ok := bytes.NewReader(b), true
 	get := func(into any) { ok = ok && binary.Read(r, binary.BigEndian, into) == nil }
 	for _, field := range fields {
@@ -198,7 +198,7 @@ func decode(b []byte, fields []any) bool {
 }
 
 // parseHandshake returns the hello, welcome, *refusal or probeReply that a frame holds.
-func parse(frame []byte) (parsed any, err error) {
+func parseHandshake(frame []byte) (parsed any, err error) {
 	rest, hasMagic := bytes.CutPrefix(frame, []byte(magic))
 	if !hasMagic || len(rest) == 0 {
 		return nil, errNoHandshake
@@ -207,18 +207,18 @@ func parse(frame []byte) (parsed any, err error) {
 	switch kind, rest := rest[0], rest[1:]; kind {
 	case kindHello, kindProbe:
 		h := hello{IsProbe: kind == kindProbe}
-		ok = decode(rest, h.fields())
+		ok = decodeFields(rest, h.fields())
 		parsed = h
 	case kindWelcome:
 		var w welcome
-		ok = decode(rest, w.fields())
+		ok = decodeFields(rest, w.fields())
 		parsed = w
 	case kindRefusal:
 		r := new(refusal)
-		parsed, ok = r, decode(rest, r.fields())
+		parsed, ok = r, decodeFields(rest, r.fields())
 	case kindProbeReply:
 		var r probeReply
-		ok = decode(rest, r.fields())
+		ok = decodeFields(rest, r.fields())
 		parsed = r
 	default:
 		return nil, fmt.Errorf("%w: its handshake has the unknown kind %d", errNoHandshake, kind)
@@ -231,14 +231,14 @@ func parse(frame []byte) (parsed any, err error) {
 
 // readHandshake reads and parses one handshake frame. It reads no byte beyond that frame.
 func readHandshake(r io.Reader) (any, error) {
-	frame, err := network.ReadFrame(r, nil, handshakeMost)
+	frame, err := network.ReadFrame(r, nil, maxHandshakeBytes)
 	switch {
 	case errors.Is(err, network.ErrFrameCorrupt), errors.Is(err, network.ErrFrameLimit):
 		return nil, fmt.Errorf("%w: %w", errNoHandshake, err)
 	case err != nil:
 		return nil, err
 	}
-	return parse(frame)
+	return parseHandshake(frame)
 }
 
 // writeHandshake writes payload as one frame.
@@ -251,7 +251,7 @@ func writeHandshake(w io.Writer, payload []byte) error {
 func jitter(d time.Duration) time.Duration { return d/2 + rand.N(d/2+1) }
 
 // Sleep waits for d or until ctx ends, and reports whether ctx is still active.
-func Rest(ctx context.Context, d time.Duration) bool {
+func Sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
 	case <-ctx.Done():
@@ -263,9 +263,9 @@ func Rest(ctx context.Context, d time.Duration) bool {
 // the peer's process ID.
 func (p *peer) connect(ctx context.Context) (net.Conn, uint64, error) {
 	d := p.driver
-	ctx, cancel := context.WithTimeout(ctx, d.config.Limits.Handshake)
+	ctx, cancel := context.WithTimeout(ctx, d.config.Limits.HandshakeTimeout)
 	defer cancel()
-	conn, answer, err := d.config.call(ctx, p.id, p.address, hello{ProcessID: d.processID})
+	conn, answer, err := d.config.dialAndGreet(ctx, p.id, p.address, hello{ProcessID: d.processID})
 	if err != nil {
 		return nil, 0, err
 	}
@@ -283,9 +283,9 @@ func (p *peer) connect(ctx context.Context) (net.Conn, uint64, error) {
 
 // dialAndGreet dials a peer and sends it h. It returns the connection, wrapped in TLS if that is
 // configured, and the peer's answer. A refusal is returned as the error.
-func (c *Config) call(ctx context.Context, id protocols.NodeID, address string, h hello) (net.Conn, any, error) {
+func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, address string, h hello) (net.Conn, any, error) {
 	if address == "" {
-		return nil, nil, errNotNamed
+		return nil, nil, errNoAddress
 	}
 	conn, err := dialPeer(ctx, address)
 	if err != nil {
@@ -293,7 +293,7 @@ func (c *Config) call(ctx context.Context, id protocols.NodeID, address string, 
 	}
 	// Closing the connection when ctx ends interrupts a read or write in flight.
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	agreed, answer, err := c.greet(conn, id, h)
+	agreed, answer, err := c.exchangeHello(conn, id, h)
 	if !stop() {
 		return nil, nil, fmt.Errorf("the handshake timed out: %w", cmp.Or(err, ctx.Err()))
 	} else if err != nil {
@@ -303,9 +303,9 @@ func (c *Config) call(ctx context.Context, id protocols.NodeID, address string, 
 }
 
 // exchangeHello fills in h, sends it to the node id over conn, and reads the answer.
-func (c *Config) greet(conn net.Conn, id protocols.NodeID, h hello) (net.Conn, any, error) {
+func (c *Config) exchangeHello(conn net.Conn, id protocols.NodeID, h hello) (net.Conn, any, error) {
 	if c.TLS != nil {
-		conn = tls.Client(conn, c.TLS.client(id, c.Cluster)) // The TLS handshake happens with the first write.
+		conn = tls.Client(conn, c.TLS.clientConfig(id, c.Cluster)) // The TLS handshake happens with the first write.
 	}
 	h.VersionLow, h.VersionHigh, h.From, h.To = ProtocolVersion, ProtocolVersion, c.Self, id
 	h.Cluster, h.Format = c.Cluster, c.Format

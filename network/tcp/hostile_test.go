@@ -134,7 +134,7 @@ func TestOlderHelloIsUnderstood(t *testing.T) {
 // Who says nothing, or a byte now and then, is not waited for for ever, and keeps
 // nobody out meanwhile; nor does a flood.
 func TestSlowLorisAndFlood(t *testing.T) {
-	l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.Strangers = 8 })
+	l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxUnauthenticated = 8 })
 	slow := l.dial(2)
 	slow.Write(hello(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words")[:5])
 	l.serves("beside the slow")
@@ -161,7 +161,7 @@ func TestRubbishBreaksTheStream(t *testing.T) {
 		"a frame cut in half": network.AppendFrame(nil, []byte{0, 0, 0, 2, 0x61, 'a'})[:15],
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.Frame = 1 << 12 })
+			l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxFrameBytes = 1 << 12 })
 			conn := l.dial(2)
 			conn.Write(hello(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words"))
 			if answer, err := network.ReadFrame(conn, nil, 1000); err != nil || !strings.HasPrefix(string(answer), welcomed) {
@@ -217,7 +217,7 @@ func TestNoTwoProcessesAreOneNode(t *testing.T) {
 	case <-d.Done():
 	case <-ctx.Done():
 	}
-	if err := d.Close(); !errors.Is(err, tcp.ErrTwin) {
+	if err := d.Close(); !errors.Is(err, tcp.ErrDuplicateID) {
 		t.Errorf("the second process ends with %v", err)
 	}
 	l.send(1, 2, "c")

@@ -8,7 +8,7 @@ import (
 
 // mailboxEntry is one piece of work for the event loop: an event for the node, or a function to
 // call.
-type letter struct {
+type mailboxEntry struct {
 	event protocols.Event
 	// do, if not nil, is called instead of passing event to the node.
 	do func()
@@ -21,20 +21,20 @@ type letter struct {
 type mailbox struct {
 	mu sync.Mutex
 	// hasRoom is signaled when the mailbox has been emptied or closed.
-	room    sync.Cond
-	letters []letter
+	hasRoom sync.Cond
+	entries []mailboxEntry
 	// bytes is the encoded size of the queued messages of peers, and maxBytes is its limit.
-	bytes, limit int
-	closed       bool
+	bytes, maxBytes int
+	closed          bool
 	// wake holds a token when the event loop may have work.
 	wake chan struct{}
 }
 
 // newMailbox returns a mailbox in which the messages of peers may take up the given number of
 // bytes.
-func newMailbox(limit int) *mailbox {
-	m := &mailbox{limit: limit, wake: make(chan struct{}, 1)}
-	m.room.L = &m.mu
+func newMailbox(maxBytes int) *mailbox {
+	m := &mailbox{maxBytes: maxBytes, wake: make(chan struct{}, 1)}
+	m.hasRoom.L = &m.mu
 	return m
 }
 
@@ -42,8 +42,8 @@ func newMailbox(limit int) *mailbox {
 // reports false if the mailbox is closed.
 func (m *mailbox) deliver(from protocols.NodeID, messages []protocols.Message, bytes int) bool {
 	m.mu.Lock()
-	for !m.closed && m.bytes > 0 && m.bytes+bytes > m.limit {
-		m.room.Wait()
+	for !m.closed && m.bytes > 0 && m.bytes+bytes > m.maxBytes {
+		m.hasRoom.Wait()
 	}
 	if m.closed {
 		m.mu.Unlock()
@@ -51,29 +51,29 @@ func (m *mailbox) deliver(from protocols.NodeID, messages []protocols.Message, b
 	}
 	m.bytes += bytes
 	for _, message := range messages {
-		m.letters = append(m.letters, letter{event: protocols.Received{From: from, Message: message}})
+		m.entries = append(m.entries, mailboxEntry{event: protocols.Received{From: from, Message: message}})
 	}
 	m.mu.Unlock()
-	ring(m.wake)
+	notify(m.wake)
 	return true
 }
 
 // post adds an entry without waiting for room. It reports false if the mailbox is closed.
-func (m *mailbox) post(l letter) bool {
+func (m *mailbox) post(l mailboxEntry) bool {
 	m.mu.Lock()
 	if m.closed {
 		m.mu.Unlock()
 		return false
 	}
-	m.letters = append(m.letters, l)
+	m.entries = append(m.entries, l)
 	m.mu.Unlock()
-	ring(m.wake)
+	notify(m.wake)
 	return true
 }
 
 // notify puts a token into a channel with a buffer of one, unless the channel already holds a
 // token.
-func ring(wake chan<- struct{}) {
+func notify(wake chan<- struct{}) {
 	select {
 	case wake <- struct{}{}:
 	default:
@@ -82,28 +82,28 @@ func ring(wake chan<- struct{}) {
 
 // take empties the mailbox and returns its entries. The memory of the slice used holds the next
 // entries.
-func (m *mailbox) take(used []letter) []letter {
+func (m *mailbox) take(used []mailboxEntry) []mailboxEntry {
 	clear(used) // This lets the garbage collector free the old events.
 	m.mu.Lock()
-	taken := m.letters
-	m.letters = used[:0]
+	taken := m.entries
+	m.entries = used[:0]
 	m.bytes = 0
 	m.mu.Unlock()
-	m.room.Broadcast()
+	m.hasRoom.Broadcast()
 	return taken
 }
 
 // size returns the number of entries in the mailbox.
-func (m *mailbox) depth() int {
+func (m *mailbox) size() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return len(m.letters)
+	return len(m.entries)
 }
 
 // close drops all entries and makes the mailbox reject new ones.
 func (m *mailbox) close() {
 	m.mu.Lock()
-	m.closed, m.letters = true, nil
+	m.closed, m.entries = true, nil
 	m.mu.Unlock()
-	m.room.Broadcast()
+	m.hasRoom.Broadcast()
 }

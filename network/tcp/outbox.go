@@ -14,17 +14,17 @@ import (
 const lengthBytes = 4
 
 // fullFrameBytes is the size at which a frame takes no more messages.
-const frameFull = 64 << 10
+const fullFrameBytes = 64 << 10
 
 // outbox holds the messages that are queued for a peer, as frames whose headers are not filled in
 // yet.
 // Messages are encoded when they are added, so the size of the queue is always known.
 type outbox struct {
 	// maxFrameBytes is the largest payload of a frame.
-	frame int
+	maxFrameBytes int
 	// maxQueuedBytes is the limit for bytes.
-	most   int
-	frames [][]byte
+	maxQueuedBytes int
+	frames         [][]byte
 	// bytes and messages are the total size and the number of the queued messages.
 	bytes    int
 	messages int
@@ -34,9 +34,9 @@ type outbox struct {
 
 // add encodes a message and queues it. If it returns an error, the outbox is unchanged.
 func (o *outbox) add(codec *codec.Codec, message protocols.Message) error {
-	began := len(o.frames) == 0 || len(o.frames[len(o.frames)-1]) >= frameFull
-	if began {
-		o.frames = append(o.frames, o.fresh())
+	isNewFrame := len(o.frames) == 0 || len(o.frames[len(o.frames)-1]) >= fullFrameBytes
+	if isNewFrame {
+		o.frames = append(o.frames, o.newFrame())
 	}
 	at := len(o.frames) - 1
 	frame := o.frames[at]
@@ -44,22 +44,22 @@ func (o *outbox) add(codec *codec.Codec, message protocols.Message) error {
 	frame = append(frame, 0, 0, 0, 0)
 	frame, err := codec.AppendCanonical(frame, message)
 	length := len(frame) - start - lengthBytes
-	if err == nil && length+lengthBytes > o.frame {
-		err = fmt.Errorf("the message has %d bytes, a frame holds %d", length, o.frame)
-	} else if err == nil && o.bytes+length+lengthBytes > o.most {
+	if err == nil && length+lengthBytes > o.maxFrameBytes {
+		err = fmt.Errorf("the message has %d bytes, a frame holds %d", length, o.maxFrameBytes)
+	} else if err == nil && o.bytes+length+lengthBytes > o.maxQueuedBytes {
 		err = errOverflow
 	}
 	if err != nil {
 		o.frames[at] = frame[:start]
-		if began {
+		if isNewFrame {
 			o.frames = o.frames[:at]
 		}
 		return err
 	}
 	binary.BigEndian.PutUint32(frame[start:], uint32(length))
-	if len(frame)-network.FrameHeader > o.frame { // The message fits only into a frame of its own.
+	if len(frame)-network.FrameHeader > o.maxFrameBytes { // The message fits only into a frame of its own.
 		o.frames[at] = frame[:start]
-		o.frames = append(o.frames, append(o.fresh(), frame[start:]...))
+		o.frames = append(o.frames, append(o.newFrame(), frame[start:]...))
 	} else {
 		o.frames[at] = frame
 	}
@@ -69,7 +69,7 @@ func (o *outbox) add(codec *codec.Codec, message protocols.Message) error {
 }
 
 // newFrame returns an empty frame with room for the header.
-func (o *outbox) fresh() []byte {
+func (o *outbox) newFrame() []byte {
 	if n := len(o.spare); n > 0 {
 		frame := o.spare[n-1]
 		o.spare = o.spare[:n-1]
@@ -89,7 +89,7 @@ func (o *outbox) take(used [][]byte) [][]byte {
 // recycle keeps a few of the given frames, which have been written or dropped, for reuse.
 func (o *outbox) recycle(frames [][]byte) {
 	for _, frame := range frames {
-		if len(o.spare) < 4 && cap(frame) <= 2*frameFull {
+		if len(o.spare) < 4 && cap(frame) <= 2*fullFrameBytes {
 			o.spare = append(o.spare, frame[:network.FrameHeader])
 		}
 	}

@@ -21,21 +21,21 @@ import (
 // because two processes with one ID could each complete a quorum.
 
 // connectionState is the state of the connection with a peer.
-type phase uint8
+type connectionState uint8
 
 const (
 	// stateIdle means that there is no connection and no attempt to make one.
-	idle phase = iota
+	stateIdle connectionState = iota
 	// stateBackoff means that this node will dial after a pause.
-	resting
+	stateBackoff
 	// stateDialing means that this node is dialing the peer.
-	dialing
+	stateDialing
 	// stateAwaitingDial means that the peer has refused this node's dial because it is dialing too.
-	waiting
+	stateAwaitingDial
 	// stateAccepting means that this node is answering a handshake of the peer.
-	taking
+	stateAccepting
 	// stateConnected means that messages can be exchanged.
-	connected
+	stateConnected
 )
 
 // The reasons for which a connection ends or an attempt to connect fails.
@@ -53,43 +53,43 @@ type peer struct {
 	// address is the peer's host:port, or "" for a former node that is no longer configured.
 	address string
 	// acceptMu is held while a handshake of the peer is answered.
-	taken sync.Mutex
+	acceptMu sync.Mutex
 
 	// mu guards the remaining fields.
 	mu    sync.Mutex
-	phase phase
+	state connectionState
 	// stream is the established connection, or nil.
 	stream *stream
 	out    outbox
 	// pendingDisconnects counts the protocols.Disconnected events for this peer that wait in the
 	// mailbox.
 	// Until the node has got them, its messages to the peer are dropped, so the peer never sees a gap.
-	markers int
+	pendingDisconnects int
 	// receivedSinceDisconnect is true if messages have arrived since the last Disconnected was posted.
-	fresh bool
+	receivedSinceDisconnect bool
 	// cancelDial cancels this node's latest dial.
-	callOff context.CancelFunc
+	cancelDial context.CancelFunc
 	// unconfirmed is a connection that the peer has dialed but not confirmed yet, or nil.
-	tried net.Conn
+	unconfirmed net.Conn
 	// backoff is the longest pause before the next dial. It is 0 if the last connection worked.
-	retry time.Duration
+	backoff time.Duration
 	// lastLoggedError is the text of the last dial error that was logged, so that it is logged only
 	// once.
-	refused string
-	closed  bool
-	stats   PeerStats
+	lastLoggedError string
+	closed          bool
+	stats           PeerStats
 }
 
 // newPeer returns an unconnected peer of the driver.
 func (d *Driver) newPeer(id protocols.NodeID, address string) *peer {
-	return &peer{driver: d, id: id, address: address, out: outbox{frame: d.config.Limits.Frame, most: d.config.Limits.Queue}}
+	return &peer{driver: d, id: id, address: address, out: outbox{maxFrameBytes: d.config.Limits.MaxFrameBytes, maxQueuedBytes: d.config.Limits.MaxQueueBytes}}
 }
 
 // Send implements Client. It queues a message for the peer, and dials if there is no connection.
 func (p *peer) Send(message protocols.Message) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.closed || p.markers > 0 {
+	if p.closed || p.pendingDisconnects > 0 {
 		p.stats.Lost++
 		return false
 	}
@@ -97,14 +97,14 @@ func (p *peer) Send(message protocols.Message) bool {
 		if err != errOverflow { // The codec does not know the type, or the message exceeds a frame.
 			p.driver.log.Error("a message cannot be sent", "peer", p.id, "error", err)
 		}
-		p.overflow(err)
+		p.onUnqueuedMessage(err)
 		return false
 	}
 	p.stats.Sent++
-	switch p.phase {
-	case idle:
+	switch p.state {
+	case stateIdle:
 		p.dial()
-	case connected:
+	case stateConnected:
 		return true
 	}
 	return false
@@ -113,57 +113,57 @@ func (p *peer) Send(message protocols.Message) bool {
 // onUnqueuedMessage handles a message that could not be queued for the given reason. A datagram is
 // simply lost. A stream must not skip a message, so its connection is broken. The caller holds
 // p.mu.
-func (p *peer) overflow(why error) {
+func (p *peer) onUnqueuedMessage(reason error) {
 	p.stats.Lost++
 	switch {
 	case p.driver.config.Links == protocols.Datagram:
-	case p.phase == connected:
-		p.stream.fail(why)
-	case p.phase == taking:
-		p.lose()
+	case p.state == stateConnected:
+		p.stream.fail(reason)
+	case p.state == stateAccepting:
+		p.dropQueueAndDisconnect()
 	default:
-		p.reset()
-		p.lose()
+		p.abortConnecting()
+		p.dropQueueAndDisconnect()
 	}
 }
 
 // Flush implements Client by waking the goroutine that writes to the peer.
-func (p *peer) Ring() {
+func (p *peer) Flush() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stream != nil {
-		ring(p.stream.wake)
+		notify(p.stream.wake)
 	}
 }
 
 // abortConnecting cancels any dial in flight and makes the peer idle. The caller holds p.mu.
-func (p *peer) reset() {
-	if p.callOff != nil {
-		p.callOff()
+func (p *peer) abortConnecting() {
+	if p.cancelDial != nil {
+		p.cancelDial()
 	}
-	p.phase = idle
+	p.state = stateIdle
 }
 
 // dropQueueAndDisconnect discards the queued messages and posts protocols.Disconnected for the
 // node. It posts nothing if such an event is already pending and no message has arrived since. The
 // caller holds p.mu.
-func (p *peer) lose() {
+func (p *peer) dropQueueAndDisconnect() {
 	p.stats.Lost += uint64(p.out.messages)
 	p.out.recycle(p.out.take(nil))
-	if p.closed || p.markers > 0 && !p.fresh {
+	if p.closed || p.pendingDisconnects > 0 && !p.receivedSinceDisconnect {
 		return
 	}
-	if p.driver.mailbox.post(letter{do: p.tellBreak}) {
-		p.markers++
-		p.fresh = false
+	if p.driver.mailbox.post(mailboxEntry{do: p.deliverDisconnect}) {
+		p.pendingDisconnects++
+		p.receivedSinceDisconnect = false
 	}
 }
 
 // deliverDisconnect passes protocols.Disconnected to the node, which may then send to the peer
 // again. It runs in the event loop.
-func (p *peer) tellBreak() {
+func (p *peer) deliverDisconnect() {
 	p.mu.Lock()
-	p.markers--
+	p.pendingDisconnects--
 	p.mu.Unlock()
 	p.driver.step(protocols.Disconnected{Peer: p.id})
 }
@@ -171,12 +171,12 @@ func (p *peer) tellBreak() {
 // onFrameReceived records that a frame of the peer, with the given numbers of messages and bytes,
 // has
 // been put into the mailbox.
-func (p *peer) arrived(messages, bytes int) {
+func (p *peer) onFrameReceived(messages, bytes int) {
 	p.mu.Lock()
 	p.stats.Received += uint64(messages)
 	p.stats.BytesIn += uint64(bytes)
-	p.fresh = p.fresh || messages > 0
-	p.retry, p.refused = 0, ""
+	p.receivedSinceDisconnect = p.receivedSinceDisconnect || messages > 0
+	p.backoff, p.lastLoggedError = 0, ""
 	p.mu.Unlock()
 }
 
@@ -185,31 +185,31 @@ func (p *peer) arrived(messages, bytes int) {
 // both processes continued, each could complete a quorum of its own. When the node is started
 // again,
 // Bootstrap waits until the other process has ended.
-var ErrTwin = errors.New("another process has this node's id")
+var ErrDuplicateID = errors.New("another process has this node's id")
 
 // dial starts a goroutine that connects to the peer after the current backoff. The caller holds
 // p.mu.
 func (p *peer) dial() {
-	ctx, callOff := context.WithCancel(p.driver.ctx)
-	p.phase, p.callOff = resting, callOff
-	delay := jitter(p.retry)
-	p.driver.all.Go(func() {
-		defer callOff()
-		if !Rest(ctx, delay) || !p.proceed(ctx, func() { p.phase = dialing }) {
+	ctx, cancel := context.WithCancel(p.driver.ctx)
+	p.state, p.cancelDial = stateBackoff, cancel
+	delay := jitter(p.backoff)
+	p.driver.goroutines.Go(func() {
+		defer cancel()
+		if !Sleep(ctx, delay) || !p.unlessCanceled(ctx, func() { p.state = stateDialing }) {
 			return
 		}
 		conn, processID, err := p.connect(ctx)
 		refused, _ := errors.AsType[*refusal](err)
-		if refused != nil && refused.Code == refuseTwin && p.driver.hasStarted() {
-			p.driver.fail(fmt.Errorf("%w, as node %d reports", ErrTwin, p.id))
+		if refused != nil && refused.Code == refuseDuplicateID && p.driver.hasStarted() {
+			p.driver.fail(fmt.Errorf("%w, as node %d reports", ErrDuplicateID, p.id))
 		} else if refused != nil && refused.Code == refuseDialing {
-			p.proceed(ctx, func() { p.phase = waiting })
-			Rest(ctx, p.driver.config.Limits.Handshake) // The peer's dial cancels ctx.
+			p.unlessCanceled(ctx, func() { p.state = stateAwaitingDial })
+			Sleep(ctx, p.driver.config.Limits.HandshakeTimeout) // The peer's dial cancels ctx.
 			err = errNoDial
 		}
 		if err != nil {
-			p.proceed(ctx, func() { p.unreachable(err) })
-		} else if !p.proceed(ctx, func() { p.begin(conn, processID, true) }) {
+			p.unlessCanceled(ctx, func() { p.onDialFailed(err) })
+		} else if !p.unlessCanceled(ctx, func() { p.startStream(conn, processID, true) }) {
 			conn.Close()
 		}
 	})
@@ -217,7 +217,7 @@ func (p *peer) dial() {
 
 // unlessCanceled runs step with p.mu held and reports true, unless the dial with the given context
 // has been canceled. Everything else that changes the peer's state cancels the dial first.
-func (p *peer) proceed(ctx context.Context, step func()) bool {
+func (p *peer) unlessCanceled(ctx context.Context, step func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if ctx.Err() != nil {
@@ -229,22 +229,22 @@ func (p *peer) proceed(ctx context.Context, step func()) bool {
 
 // onDialFailed logs a failed attempt to connect, doubles the backoff, and drops the queued
 // messages. The caller holds p.mu.
-func (p *peer) unreachable(why error) {
+func (p *peer) onDialFailed(reason error) {
 	limits := p.driver.config.Limits
-	p.retry = min(max(2*p.retry, limits.RetryMin), limits.RetryMax)
-	if text := why.Error(); text != p.refused {
-		p.refused = text
-		p.driver.log.Log(context.Background(), levelOf(why), "the peer cannot be reached", "peer", p.id, "address", p.address, "error", why)
+	p.backoff = min(max(2*p.backoff, limits.MinBackoff), limits.MaxBackoff)
+	if text := reason.Error(); text != p.lastLoggedError {
+		p.lastLoggedError = text
+		p.driver.log.Log(context.Background(), dialErrorLevel(reason), "the peer cannot be reached", "peer", p.id, "address", p.address, "error", reason)
 	}
-	p.reset()
-	p.lose()
+	p.abortConnecting()
+	p.dropQueueAndDisconnect()
 }
 
 // dialErrorLevel returns the log level for a failed attempt to connect. A refusal is a warning,
 // because
 // it lasts until an operator corrects a configuration.
-func levelOf(why error) slog.Level {
-	if _, refused := errors.AsType[*refusal](why); refused {
+func dialErrorLevel(reason error) slog.Level {
+	if _, refused := errors.AsType[*refusal](reason); refused {
 		return slog.LevelWarn
 	}
 	return slog.LevelInfo
@@ -253,30 +253,30 @@ func levelOf(why error) slog.Level {
 // startStream makes conn, whose handshake has succeeded, the connection with the peer. dialed is
 // true
 // if this node dialed it. The caller holds p.mu.
-func (p *peer) begin(conn net.Conn, processID uint64, dialed bool) {
-	p.phase = connected
+func (p *peer) startStream(conn net.Conn, processID uint64, dialed bool) {
+	p.state = stateConnected
 	p.stats.Connects++
 	p.driver.log.Info("a peer has connected", "peer", p.id, "address", conn.RemoteAddr().String())
 	p.stream = newStream(p, conn, processID, dialed)
-	p.driver.all.Go(p.stream.run)
-	ring(p.stream.wake)
+	p.driver.goroutines.Go(p.stream.run)
+	notify(p.stream.wake)
 }
 
 // onStreamEnded records that a connection has ended for the given reason. All messages that it
 // carried are already in the mailbox, so the node gets protocols.Disconnected after them.
-func (p *peer) broken(s *stream, why error) {
+func (p *peer) onStreamEnded(s *stream, reason error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.stream, p.phase = nil, idle
+	p.stream, p.state = nil, stateIdle
 	p.stats.Breaks++
-	p.driver.log.Info("the connection broke", "peer", p.id, "error", why)
-	p.lose()
+	p.driver.log.Info("the connection broke", "peer", p.id, "error", reason)
+	p.dropQueueAndDisconnect()
 	close(s.done)
 }
 
 // close breaks the connection with the peer and prevents new ones. A dial in flight ends with the
 // driver's context.
-func (p *peer) shut() {
+func (p *peer) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closed = true
@@ -288,14 +288,14 @@ func (p *peer) shut() {
 // accept answers the hello with which the peer has opened conn, and makes conn the connection with
 // the
 // peer once it is confirmed. If the error is a *refusal, the caller must send it.
-func (p *peer) take(conn net.Conn, h hello) error {
-	p.supersede(conn)
-	p.taken.Lock()
-	defer p.taken.Unlock()
-	if p.hasTwin(h.ProcessID) {
-		return &refusal{Code: refuseTwin, Text: duplicateIDText(p.id)}
+func (p *peer) accept(conn net.Conn, h hello) error {
+	p.replaceUnconfirmed(conn)
+	p.acceptMu.Lock()
+	defer p.acceptMu.Unlock()
+	if p.isConnectedToOtherProcess(h.ProcessID) {
+		return &refusal{Code: refuseDuplicateID, Text: duplicateIDText(p.id)}
 	}
-	if err := p.admit(conn); err != nil {
+	if err := p.beginAccepting(conn); err != nil {
 		return err
 	}
 	err := writeHandshake(conn, welcome{ProtocolVersion, p.driver.processID}.encode())
@@ -304,16 +304,16 @@ func (p *peer) take(conn net.Conn, h hello) error {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.tried = nil
+	p.unconfirmed = nil
 	if err != nil {
-		if p.phase == taking {
-			if p.phase = idle; p.out.messages > 0 {
+		if p.state == stateAccepting {
+			if p.state = stateIdle; p.out.messages > 0 {
 				p.dial()
 			}
 		}
 		return err
 	}
-	for p.phase == connected {
+	for p.state == stateConnected {
 		// The end of the old connection must be in the mailbox before any message of the new one.
 		old := p.stream
 		old.fail(errReplaced)
@@ -324,19 +324,19 @@ func (p *peer) take(conn net.Conn, h hello) error {
 	if p.closed {
 		return errStopping
 	}
-	p.reset()
-	p.retry = 0
-	p.begin(conn, h.ProcessID, false)
+	p.abortConnecting()
+	p.backoff = 0
+	p.startStream(conn, h.ProcessID, false)
 	return nil
 }
 
 // isConnectedToOtherProcess reports whether a live process other than the given one is connected as
 // this peer. It waits briefly, so that a process that has just ended is not taken to be alive.
-func (p *peer) hasTwin(processID uint64) bool {
+func (p *peer) isConnectedToOtherProcess(processID uint64) bool {
 	p.mu.Lock()
 	s := p.stream
 	p.mu.Unlock()
-	if s == nil || s.life == 0 || s.life == processID {
+	if s == nil || s.peerProcessID == 0 || s.peerProcessID == processID {
 		return false
 	}
 	select {
@@ -349,29 +349,29 @@ func (p *peer) hasTwin(processID uint64) bool {
 
 // replaceUnconfirmed records conn as the peer's latest dial, and closes an earlier one, which the
 // peer will never confirm.
-func (p *peer) supersede(conn net.Conn) {
+func (p *peer) replaceUnconfirmed(conn net.Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.tried != nil {
-		p.tried.Close()
+	if p.unconfirmed != nil {
+		p.unconfirmed.Close()
 	}
-	p.tried = conn
+	p.unconfirmed = conn
 }
 
 // beginAccepting decides whether a connection that the peer has dialed gets a welcome. It returns a
 // *refusal if this node's own dial takes precedence.
-func (p *peer) admit(conn net.Conn) error {
+func (p *peer) beginAccepting(conn net.Conn) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
 	case p.closed:
 		return errStopping
-	case p.phase == dialing && p.id < p.driver.config.Self:
+	case p.state == stateDialing && p.id < p.driver.config.Self:
 		return &refusal{Code: refuseDialing, Text: "this node is dialing"}
-	case p.phase != connected:
-		p.reset()
-		p.phase = taking
+	case p.state != stateConnected:
+		p.abortConnecting()
+		p.state = stateAccepting
 	}
-	p.tried = conn
+	p.unconfirmed = conn
 	return nil
 }

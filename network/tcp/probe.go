@@ -49,7 +49,7 @@ func (d *Driver) awaitUniqueID() {
 		if !warned {
 			d.log.Warn(duplicateIDText(d.config.Self), "peers", reporters, "hint", "this process waits until the other one has ended")
 		}
-		if !Rest(d.ctx, minStragglerWait) {
+		if !Sleep(d.ctx, minStragglerWait) {
 			return
 		}
 	}
@@ -78,7 +78,7 @@ func (c *Config) unconfiguredNodes(replies map[protocols.NodeID]probeReply) []pr
 // FindMissingAddress asks the peers for their configurations, and returns one of the given nodes
 // together with another one whose address it lacks. Such a node would have to stop if all the given
 // nodes became members. Both results are 0 if every node that answers knows all addresses.
-func (d *Driver) Unaware(ctx context.Context, nodes []protocols.NodeID) (node, missing protocols.NodeID) {
+func (d *Driver) FindMissingAddress(ctx context.Context, nodes []protocols.NodeID) (node, missing protocols.NodeID) {
 	replies := d.config.probePeers(ctx, probeTimeout)
 	for _, id := range nodes {
 		for _, other := range nodes {
@@ -94,7 +94,7 @@ func (d *Driver) Unaware(ctx context.Context, nodes []protocols.NodeID) (node, m
 // timeout. After the first reply it waits only briefly for the rest, so that an unreachable peer does
 // not delay a start.
 func (c *Config) probePeers(ctx context.Context, timeout time.Duration) map[protocols.NodeID]probeReply {
-	ctx, cancel := context.WithTimeout(ctx, min(timeout, c.Limits.Handshake))
+	ctx, cancel := context.WithTimeout(ctx, min(timeout, c.Limits.HandshakeTimeout))
 	defer cancel()
 	var (
 		all, firstAttempts sync.WaitGroup
@@ -113,7 +113,7 @@ func (c *Config) probePeers(ctx context.Context, timeout time.Duration) map[prot
 			reply, err := c.probe(ctx, id, address)
 			firstAttempts.Done()
 			// While a silent peer holds up the round, a peer that was down may come up and end the wait.
-			for err != nil && !errors.As(err, new(*refusal)) && Rest(retryCtx, probeRetryInterval) {
+			for err != nil && !errors.As(err, new(*refusal)) && Sleep(retryCtx, probeRetryInterval) {
 				reply, err = c.probe(retryCtx, id, address)
 			}
 			if err != nil {
@@ -131,7 +131,7 @@ func (c *Config) probePeers(ctx context.Context, timeout time.Duration) map[prot
 
 // probe sends one probe to a peer and returns its reply.
 func (c *Config) probe(ctx context.Context, id protocols.NodeID, address string) (probeReply, error) {
-	conn, answer, err := c.call(ctx, id, address, hello{IsProbe: true})
+	conn, answer, err := c.dialAndGreet(ctx, id, address, hello{IsProbe: true})
 	if err != nil {
 		return probeReply{}, err
 	}
@@ -146,7 +146,7 @@ func (c *Config) probe(ctx context.Context, id protocols.NodeID, address string)
 // answerProbe returns the reply to a probe from the given peer.
 func (d *Driver) answerProbe(h hello) probeReply {
 	return probeReply{
-		DuplicateID: d.currentPeers()[h.From].hasTwin(h.ProcessID),
+		DuplicateID: d.currentPeers()[h.From].isConnectedToOtherProcess(h.ProcessID),
 		Nodes:       append(slices.Sorted(maps.Keys(d.config.Peers)), d.config.Self),
 	}
 }

@@ -148,8 +148,8 @@ type lab struct {
 // quick are limits under which a test does not wait long for a time-out.
 func quick() tcp.Limits {
 	return tcp.Limits{
-		Handshake: 2 * time.Second, KeepAlive: 50 * time.Millisecond, Silence: patience,
-		RetryMin: time.Millisecond, RetryMax: 20 * time.Millisecond,
+		HandshakeTimeout: 2 * time.Second, KeepAlive: 50 * time.Millisecond, SilenceTimeout: patience,
+		MinBackoff: time.Millisecond, MaxBackoff: 20 * time.Millisecond,
 	}
 }
 

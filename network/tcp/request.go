@@ -10,7 +10,7 @@ import (
 )
 
 // Response is the outcome of a request.
-type Answer struct {
+type Response struct {
 	// Result is the result of the command, if it was executed.
 	Result protocols.Result
 	// Refusal is the protocols.Reply.Refusal of a node that did not execute the command, or "".
@@ -20,7 +20,7 @@ type Answer struct {
 }
 
 // requestID identifies a request by its client and its number.
-type call struct {
+type requestID struct {
 	client  protocols.ClientID
 	request uint64
 }
@@ -28,43 +28,43 @@ type call struct {
 // Request asks the node to execute a client's command, and waits for the reply. If ctx ends first,
 // the response's error is ErrUnknown. The same request may be submitted several times, even
 // concurrently, and each call gets the reply.
-func (d *Driver) Request(ctx context.Context, client protocols.ClientID, request uint64, command protocols.Command) Answer {
+func (d *Driver) Request(ctx context.Context, client protocols.ClientID, request uint64, command protocols.Command) Response {
 	bytes := 0
 	if sized, ok := command.(protocols.Sized); ok {
 		bytes = sized.Size()
 	}
-	if !d.burden.take(bytes, &d.config.Limits) {
-		return Answer{Err: ErrBusy}
+	if !d.requestLimiter.acquire(bytes, &d.config.Limits) {
+		return Response{Err: ErrBusy}
 	}
-	name, answer, asked := call{client, request}, make(chan Answer, 1), false
-	d.mailbox.post(letter{do: func() {
-		asked, d.waiting[name] = true, append(d.waiting[name], answer)
+	name, answer, submitted := requestID{client, request}, make(chan Response, 1), false
+	d.mailbox.post(mailboxEntry{do: func() {
+		submitted, d.waiters[name] = true, append(d.waiters[name], answer)
 		d.step(protocols.Requested{Client: client, Request: request, Command: command})
 	}})
 	select {
-	case told := <-answer:
-		d.burden.give(1, bytes)
-		return told
+	case response := <-answer:
+		d.requestLimiter.release(1, bytes)
+		return response
 	case <-ctx.Done():
-		d.mailbox.post(letter{do: func() { d.forget(name, answer) }})
+		d.mailbox.post(mailboxEntry{do: func() { d.removeWaiter(name, answer) }})
 	case <-d.done:
-		if !asked {
-			d.burden.give(1, bytes)
-			return Answer{Err: ErrStopped}
+		if !submitted {
+			d.requestLimiter.release(1, bytes)
+			return Response{Err: ErrStopped}
 		}
 	}
-	d.burden.abandon(bytes)
+	d.requestLimiter.abandon(bytes)
 	if len(answer) > 0 { // The reply arrived at the same instant.
 		return <-answer
 	}
-	return Answer{Err: ErrUnknown}
+	return Response{Err: ErrUnknown}
 }
 
 // removeWaiter unregisters the channel of a caller that no longer waits for a request.
-func (d *Driver) forget(name call, answer chan Answer) {
-	left := slices.DeleteFunc(d.waiting[name], func(other chan Answer) bool { return other == answer })
-	if d.waiting[name] = left; len(left) == 0 {
-		delete(d.waiting, name)
+func (d *Driver) removeWaiter(name requestID, answer chan Response) {
+	left := slices.DeleteFunc(d.waiters[name], func(other chan Response) bool { return other == answer })
+	if d.waiters[name] = left; len(left) == 0 {
+		delete(d.waiters, name)
 	}
 }
 
@@ -72,29 +72,29 @@ func (d *Driver) forget(name call, answer chan Answer) {
 // one submission and does not say which. If several callers wait, they therefore get ErrUnknown
 // instead.
 func (d *Driver) reply(e protocols.Reply) {
-	name := call{e.Client, e.Request}
-	answer := Answer{Result: e.Result, Refusal: e.Refusal}
-	if e.Refusal != "" && len(d.waiting[name]) > 1 {
-		answer = Answer{Err: ErrUnknown}
+	name := requestID{e.Client, e.Request}
+	answer := Response{Result: e.Result, Refusal: e.Refusal}
+	if e.Refusal != "" && len(d.waiters[name]) > 1 {
+		answer = Response{Err: ErrUnknown}
 	}
-	for _, waiting := range d.waiting[name] {
+	for _, waiting := range d.waiters[name] {
 		waiting <- answer
 	}
-	delete(d.waiting, name)
+	delete(d.waiters, name)
 }
 
 // requestLimiter counts the requests in flight and the bytes of their commands.
-type burden struct {
+type requestLimiter struct {
 	mu              sync.Mutex
 	requests, bytes int
 }
 
 // acquire counts one more request with a command of the given size and reports true, unless that
 // would exceed the limits. A command of any size is admitted if no other bytes are counted.
-func (b *burden) take(bytes int, limits *Limits) bool {
+func (b *requestLimiter) acquire(bytes int, limits *Limits) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.requests >= limits.Requests || b.bytes > 0 && b.bytes+bytes > limits.RequestBytes {
+	if b.requests >= limits.MaxRequests || b.bytes > 0 && b.bytes+bytes > limits.MaxRequestBytes {
 		return false
 	}
 	b.requests, b.bytes = b.requests+1, b.bytes+bytes
@@ -102,7 +102,7 @@ func (b *burden) take(bytes int, limits *Limits) bool {
 }
 
 // release stops counting the given numbers of requests and bytes.
-func (b *burden) give(requests, bytes int) {
+func (b *requestLimiter) release(requests, bytes int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.requests, b.bytes = b.requests-requests, b.bytes-bytes
@@ -111,8 +111,8 @@ func (b *burden) give(requests, bytes int) {
 // abandon releases a request whose client has stopped waiting. The node may keep the command for a
 // while, so its bytes count for another ten seconds. Otherwise many impatient clients could fill
 // the memory.
-func (b *burden) abandon(bytes int) {
-	if b.give(1, 0); bytes > 0 {
-		time.AfterFunc(10*time.Second, func() { b.give(0, bytes) })
+func (b *requestLimiter) abandon(bytes int) {
+	if b.release(1, 0); bytes > 0 {
+		time.AfterFunc(10*time.Second, func() { b.release(0, bytes) })
 	}
 }

@@ -13,7 +13,7 @@ import (
 // any number. Who gives up at once makes no room by that, for the node still has what he
 // asked; an answer does.
 func TestBytesOfRequests(t *testing.T) {
-	l := newLab(t, 1, protocols.Stream, func(c *tcp.Config) { c.Limits.RequestBytes = 1000 })
+	l := newLab(t, 1, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxRequestBytes = 1000 })
 	driver := l.drivers[1]
 	release := l.nodes[1].hold()
 	impatient, cancel := context.WithCancel(t.Context())

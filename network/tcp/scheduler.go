@@ -18,7 +18,7 @@ const (
 	timeSlice = 2 * time.Millisecond
 	// maxMessagesPerTurn is how many cheap messages of one client are handled before the next
 	// client's turn.
-	turnMessagesMax = 32
+	maxMessagesPerTurn = 32
 )
 
 // scheduler decides in which order the event loop serves the client links that have pending
@@ -74,7 +74,7 @@ func (s *scheduler) wake(l *Link, messages []protocols.Message, closed bool) {
 	}
 	s.mu.Unlock()
 	if idle {
-		ring(s.wakeLoop)
+		notify(s.wakeLoop)
 	}
 }
 
@@ -85,7 +85,7 @@ func (s *scheduler) suspend(l *Link) {
 	defer s.mu.Unlock()
 	if l.scheduled = l.changed; l.scheduled {
 		s.woken = append(s.woken, l)
-		ring(s.wakeLoop)
+		notify(s.wakeLoop)
 	}
 }
 
@@ -145,10 +145,10 @@ func (d *Driver) serveClients(lowest Priority) (served bool) {
 		}
 		served, s.charged = true, 0
 		d.readClock()
-		d.tellWall()
+		d.reportWallClock()
 		for d.err == nil {
 			d.serveLink(queue.pop())
-			if queue.isEmpty() || time.Since(d.at)+s.charged >= timeSlice {
+			if queue.isEmpty() || time.Since(d.wallTime)+s.charged >= timeSlice {
 				break
 			}
 		}
@@ -163,7 +163,7 @@ func (d *Driver) serveLink(l *Link) {
 	for handled := 1; d.err == nil; handled++ {
 		if l.next == len(l.messages) || !l.admission.Admit(l.priority) {
 			if l.closing {
-				d.disconnect(l) // The link stays scheduled, so nothing can wake it again.
+				d.disconnectClient(l) // The link stays scheduled, so nothing can wake it again.
 			} else {
 				s.suspend(l)
 			}
@@ -176,7 +176,7 @@ func (d *Driver) serveLink(l *Link) {
 			s.suspend(l)
 			return
 		}
-		if priority == Bulk || l.priority > priority || handled == turnMessagesMax {
+		if priority == Bulk || l.priority > priority || handled == maxMessagesPerTurn {
 			s.queues[l.priority].push(l)
 			return
 		}

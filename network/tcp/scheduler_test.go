@@ -63,7 +63,7 @@ func TestExpensiveRequestsGoLast(t *testing.T) {
 		idle.link.Deliver([]protocols.Message{"ping"})
 		idle.link.DeliverAhead("mailbox")
 	}
-	l.drivers[1].Look(t.Context(), func(protocols.Node, time.Duration) { // so that both arrive in one round
+	l.drivers[1].Inspect(t.Context(), func(protocols.Node, time.Duration) { // so that both arrive in one round
 		first.link.Deliver([]protocols.Message{"bulk1", "bulk2", "ping"})
 		second.link.Deliver([]protocols.Message{"bulk1", "bulk2"})
 	})
@@ -74,7 +74,7 @@ func TestExpensiveRequestsGoLast(t *testing.T) {
 func TestClientsTakeTurns(t *testing.T) {
 	l := newLab(t, 1, protocols.Stream, nil)
 	busy, other := l.connectClient(), l.connectClient()
-	l.drivers[1].Look(t.Context(), func(protocols.Node, time.Duration) {
+	l.drivers[1].Inspect(t.Context(), func(protocols.Node, time.Duration) {
 		busy.link.Deliver(slices.Repeat([]protocols.Message{"read"}, 1000))
 		other.link.Deliver([]protocols.Message{"read"})
 	})

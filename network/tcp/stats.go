@@ -19,7 +19,7 @@ type Stats struct {
 	Mailbox int
 	// Requests is the number of client requests in flight.
 	Requests int
-	// RequestBytes is the size of the commands that count against Limits.MaxRequestBytes.
+	// MaxRequestBytes is the size of the commands that count against Limits.MaxRequestBytes.
 	RequestBytes int
 	// Peers holds the counters of each peer, in increasing order of ID.
 	Peers []PeerStats
@@ -51,15 +51,15 @@ type PeerStats struct {
 
 // Stats returns the driver's current counters. Any goroutine may call it.
 func (d *Driver) Stats() Stats {
-	s := Stats{Steps: d.steps.Load(), Accepted: d.reception.accepted.Load(), Rejected: d.reception.rejected.Load(), Mailbox: d.mailbox.depth()}
-	d.burden.mu.Lock()
-	s.Requests, s.RequestBytes = d.burden.requests, d.burden.bytes
-	d.burden.mu.Unlock()
+	s := Stats{Steps: d.steps.Load(), Accepted: d.acceptor.accepted.Load(), Rejected: d.acceptor.rejected.Load(), Mailbox: d.mailbox.size()}
+	d.requestLimiter.mu.Lock()
+	s.Requests, s.RequestBytes = d.requestLimiter.requests, d.requestLimiter.bytes
+	d.requestLimiter.mu.Unlock()
 	peers := d.currentPeers()
 	for _, id := range slices.Sorted(maps.Keys(peers)) {
 		p := peers[id]
 		p.mu.Lock()
-		p.stats.ID, p.stats.Connected, p.stats.Queued = id, p.phase == connected, p.out.bytes
+		p.stats.ID, p.stats.Connected, p.stats.Queued = id, p.state == stateConnected, p.out.bytes
 		s.Peers = append(s.Peers, p.stats)
 		p.mu.Unlock()
 	}

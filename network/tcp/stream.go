@@ -23,11 +23,11 @@ type stream struct {
 	peer *peer
 	conn net.Conn
 	// peerProcessID is the process ID from the peer's handshake.
-	life uint64
+	peerProcessID uint64
 	// startTime is when the handshake was completed.
-	began time.Time
+	startTime time.Time
 	// lastFrameAge is the time from startTime to the arrival of the last frame, in nanoseconds.
-	heard atomic.Int64
+	lastFrameAge atomic.Int64
 	// dialed is true if this node dialed the connection, and so has to confirm it.
 	dialed bool
 
@@ -41,8 +41,8 @@ type stream struct {
 }
 
 // newStream returns a stream for an established connection. It does nothing until run is called.
-func newStream(p *peer, conn net.Conn, life uint64, dialed bool) *stream {
-	s := &stream{peer: p, conn: conn, life: life, began: time.Now(), dialed: dialed, wake: make(chan struct{}, 1), done: make(chan struct{})}
+func newStream(p *peer, conn net.Conn, peerProcessID uint64, dialed bool) *stream {
+	s := &stream{peer: p, conn: conn, peerProcessID: peerProcessID, startTime: time.Now(), dialed: dialed, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	return s
 }
@@ -50,33 +50,33 @@ func newStream(p *peer, conn net.Conn, life uint64, dialed bool) *stream {
 // isAlive reports whether the peer has sent a frame recently. An idle peer sends one at least every
 // two keep-alive intervals.
 func (s *stream) isAlive() bool {
-	quiet := time.Since(s.began) - time.Duration(s.heard.Load())
+	quiet := time.Since(s.startTime) - time.Duration(s.lastFrameAge.Load())
 	return quiet < 3*s.peer.driver.config.Limits.KeepAlive
 }
 
 // fail closes the connection. The first error that is passed to it becomes the reason for the
 // stream's end.
-func (s *stream) fail(why error) {
-	s.cancel(why)
+func (s *stream) fail(reason error) {
+	s.cancel(reason)
 	s.conn.Close()
 }
 
 // run reads and writes until the connection ends, and then reports that to the peer.
 func (s *stream) run() {
 	var writer sync.WaitGroup
-	writer.Go(func() { s.fail(s.write()) })
-	s.fail(s.read())
+	writer.Go(func() { s.fail(s.writeLoop()) })
+	s.fail(s.readLoop())
 	writer.Wait()
-	s.peer.broken(s, context.Cause(s.ctx))
+	s.peer.onStreamEnded(s, context.Cause(s.ctx))
 }
 
 // writeLoop writes the queued frames until the stream ends. While nothing is queued it writes an
 // empty frame as a keep-alive.
-func (s *stream) write() error {
+func (s *stream) writeLoop() error {
 	limits := s.peer.driver.config.Limits
 	idle := time.NewTicker(limits.KeepAlive)
 	defer idle.Stop()
-	conn := progressConn{conn: s.conn, timeout: limits.Silence}
+	conn := progressConn{conn: s.conn, timeout: limits.SilenceTimeout}
 	var frames [][]byte
 	if s.dialed {
 		if err := writeHandshake(conn, nil); err != nil { // This confirms the handshake.
@@ -95,9 +95,9 @@ func (s *stream) write() error {
 		case <-s.ctx.Done():
 			return nil
 		case <-s.wake:
-			frames = s.next(frames)
+			frames = s.takeFrames(frames)
 		case <-idle.C:
-			if frames = s.next(frames); len(frames) == 0 && !wrote {
+			if frames = s.takeFrames(frames); len(frames) == 0 && !wrote {
 				frames = append(frames, make([]byte, network.FrameHeader))
 			}
 			wrote = false
@@ -106,7 +106,7 @@ func (s *stream) write() error {
 }
 
 // takeFrames recycles the frames that have been written, and returns those that are queued now.
-func (s *stream) next(used [][]byte) [][]byte {
+func (s *stream) takeFrames(used [][]byte) [][]byte {
 	s.peer.mu.Lock()
 	defer s.peer.mu.Unlock()
 	for _, frame := range used {
@@ -117,30 +117,30 @@ func (s *stream) next(used [][]byte) [][]byte {
 }
 
 // readLoop puts the peer's messages into the mailbox until the stream ends, and returns the reason.
-func (s *stream) read() error {
+func (s *stream) readLoop() error {
 	config := &s.peer.driver.config
 	limits := config.Limits
-	reader := bufio.NewReaderSize(progressConn{conn: s.conn, timeout: limits.Silence}, frameFull)
+	reader := bufio.NewReaderSize(progressConn{conn: s.conn, timeout: limits.SilenceTimeout}, fullFrameBytes)
 	var buffer []byte
 	var messages []protocols.Message
 	for {
-		s.heard.Store(int64(time.Since(s.began)))
-		frame, err := network.ReadFrame(reader, buffer, uint32(limits.Frame))
+		s.lastFrameAge.Store(int64(time.Since(s.startTime)))
+		frame, err := network.ReadFrame(reader, buffer, uint32(limits.MaxFrameBytes))
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return fmt.Errorf("the peer is silent: %w", err)
 		} else if err != nil {
 			return err
 		}
-		if messages, err = s.decode(frame, messages[:0]); err != nil {
+		if messages, err = s.decodeFrame(frame, messages[:0]); err != nil {
 			return err
 		}
 		if len(messages) > 0 && !s.peer.driver.mailbox.deliver(s.peer.id, messages, len(frame)) {
 			return errStopping
 		}
-		s.peer.arrived(len(messages), network.FrameHeader+len(frame))
+		s.peer.onFrameReceived(len(messages), network.FrameHeader+len(frame))
 		clear(messages)
 		buffer = frame
-		if cap(buffer) > 4*frameFull { // Large frames are rare, so their memory is not kept.
+		if cap(buffer) > 4*fullFrameBytes { // Large frames are rare, so their memory is not kept.
 			buffer = nil
 		}
 	}
@@ -148,7 +148,7 @@ func (s *stream) read() error {
 
 // decodeFrame appends the messages in a frame's payload to messages. It skips messages whose type
 // only a newer version knows.
-func (s *stream) decode(frame []byte, messages []protocols.Message) ([]protocols.Message, error) {
+func (s *stream) decodeFrame(frame []byte, messages []protocols.Message) ([]protocols.Message, error) {
 	for len(frame) > 0 {
 		if len(frame) < lengthBytes {
 			return nil, fmt.Errorf("the peer's frame ends within a length")
@@ -162,7 +162,7 @@ func (s *stream) decode(frame []byte, messages []protocols.Message) ([]protocols
 		frame = frame[length:]
 		if err == nil {
 			messages = append(messages, message)
-		} else if err = s.undecoded(err); err != nil {
+		} else if err = s.onDecodeError(err); err != nil {
 			return nil, err
 		}
 	}
@@ -172,19 +172,19 @@ func (s *stream) decode(frame []byte, messages []protocols.Message) ([]protocols
 // onDecodeError handles a message that cannot be decoded. It returns nil if the message has an
 // unknown type and can be dropped, and otherwise the error that ends the stream. If a known message
 // has an unknown part, it also stops the driver.
-func (s *stream) undecoded(why error) error {
+func (s *stream) onDecodeError(reason error) error {
 	d, from := s.peer.driver, s.peer.id
-	unknown, ok := errors.AsType[*codec.UnknownTypeError](why)
+	unknown, ok := errors.AsType[*codec.UnknownTypeError](reason)
 	switch {
 	case !ok:
-		return fmt.Errorf("the peer sent bytes that are not a message: %w", why)
+		return fmt.Errorf("the peer sent bytes that are not a message: %w", reason)
 	case !unknown.Inside:
-		d.dropped(from, unknown.Tag)
+		d.logUnknownMessage(from, unknown.Tag)
 		return nil
 	}
 	// The unknown part may be a command, without which this node's state would diverge.
-	why = fmt.Errorf("node %d sent a message with a part that this version of quorumlab does not know: %w\n"+
-		"  hint: node %d runs a newer version: run that here, too", from, why, from)
-	d.fail(why)
-	return why
+	reason = fmt.Errorf("node %d sent a message with a part that this version of quorumlab does not know: %w\n"+
+		"  hint: node %d runs a newer version: run that here, too", from, reason, from)
+	d.fail(reason)
+	return reason
 }

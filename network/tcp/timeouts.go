@@ -11,10 +11,10 @@ import (
 // lets a peer take to join. Shorter timeouts leave the defaults in place: a protocol that gives up
 // early can use the same connection again.
 func (l Limits) WithTimeouts(failure, connect time.Duration) Limits {
-	l = l.defaults()
+	l = l.withDefaults()
 	// An idle peer may have been quiet for two keep-alive intervals before it was paused.
-	l.Silence = max(l.Silence, failure+3*l.KeepAlive)
-	l.Handshake = max(l.Handshake, connect)
+	l.SilenceTimeout = max(l.SilenceTimeout, failure+3*l.KeepAlive)
+	l.HandshakeTimeout = max(l.HandshakeTimeout, connect)
 	return l
 }
 
@@ -31,7 +31,7 @@ func dialPeer(ctx context.Context, address string) (net.Conn, error) {
 	redialed := make(chan net.Conn, 1)
 	go func() {
 		defer close(redialed)
-		for next := redialInterval; Rest(ctx, next); {
+		for next := redialInterval; Sleep(ctx, next); {
 			start, dialer := time.Now(), net.Dialer{Timeout: redialInterval}
 			if conn, err := dialer.DialContext(ctx, "tcp", address); err == nil {
 				redialed <- conn
@@ -69,14 +69,14 @@ func (c progressConn) Read(b []byte) (int, error) {
 
 // maxWriteBytes is how many bytes progressConn writes under one deadline. It covers an ordinary
 // full frame.
-const writeBytesMax = 2 * frameFull
+const maxWriteBytes = 2 * fullFrameBytes
 
 // Write implements io.Writer.
 func (c progressConn) Write(b []byte) (written int, err error) {
 	for written < len(b) && err == nil {
 		if err = c.conn.SetWriteDeadline(time.Now().Add(c.timeout)); err == nil {
 			var n int
-			n, err = c.conn.Write(b[written:min(len(b), written+writeBytesMax)])
+			n, err = c.conn.Write(b[written:min(len(b), written+maxWriteBytes)])
 			written += n
 		}
 	}

@@ -17,7 +17,7 @@ import (
 func TestTransportOutwaitsTheProtocol(t *testing.T) {
 	for _, timeout := range []time.Duration{0, time.Second, 5 * time.Second, time.Minute} {
 		l := Limits{}.WithTimeouts(timeout, 2*timeout)
-		if l.Silence < max(5*time.Second, timeout+2*l.KeepAlive) || l.Handshake < max(2*time.Second, 2*timeout) {
+		if l.SilenceTimeout < max(5*time.Second, timeout+2*l.KeepAlive) || l.HandshakeTimeout < max(2*time.Second, 2*timeout) {
 			t.Errorf("with a timeout of %v: %+v", timeout, l)
 		}
 	}
@@ -28,12 +28,12 @@ func TestTimeoutsCountTheTimeWithoutProgress(t *testing.T) {
 		const pieces = 10
 		near, far := net.Pipe()
 		defer near.Close()
-		conn, frame := progressConn{conn: near, timeout: 5 * time.Second}, make([]byte, pieces*writeBytesMax)
+		conn, frame := progressConn{conn: near, timeout: 5 * time.Second}, make([]byte, pieces*maxWriteBytes)
 		go func() {
 			for _, transfer := range []func([]byte) (int, error){far.Read, far.Write} {
 				for range pieces {
 					<-time.After(4 * time.Second)
-					transfer(make([]byte, writeBytesMax))
+					transfer(make([]byte, maxWriteBytes))
 				}
 			}
 		}()
@@ -78,7 +78,7 @@ func TestProbeNoticesAPeerThatComesUp(t *testing.T) {
 	}()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	config := Config{Cluster: "test", Self: 1, Peers: peers, Limits: Limits{Handshake: time.Hour}}
+	config := Config{Cluster: "test", Self: 1, Peers: peers, Limits: Limits{HandshakeTimeout: time.Hour}}
 	if replies := config.probePeers(ctx, time.Hour); len(replies) != 1 || ctx.Err() != nil {
 		t.Errorf("%d peers answered, %v", len(replies), ctx.Err())
 	}

@@ -149,7 +149,7 @@ func TestUnaware(t *testing.T) {
 		{[]protocols.NodeID{1, 3}, []protocols.NodeID{0, 0}},
 		{[]protocols.NodeID{1, 2, 3}, []protocols.NodeID{2, 3}},
 	} {
-		if who, of := l.drivers[1].Unaware(t.Context(), c.nodes); who != c.want[0] || of != c.want[1] {
+		if who, of := l.drivers[1].FindMissingAddress(t.Context(), c.nodes); who != c.want[0] || of != c.want[1] {
 			t.Errorf("of %v node %d does not know %d, want %v", c.nodes, who, of, c.want)
 		}
 	}

@@ -12,41 +12,41 @@ import (
 const FormatVersion = 6
 
 // frameKind says what the payload of a frame is. The values are part of the format on disk.
-type kind byte
+type frameKind byte
 
 const (
 	// kindSegmentStart is the first frame of a segment, and holds the format version and the identity.
 	// The current metadata and snapshot pointer follow it, so older segments are needed only for their
 	// records.
-	begins kind = 1
+	kindSegmentStart frameKind = 1
 	// kindTruncate has no payload. It only changes the bounds of the log.
-	cut kind = 2
+	kindTruncate frameKind = 2
 	// kindRecord holds one log record.
-	record kind = 3
+	kindRecord frameKind = 3
 	// kindMeta holds the metadata.
-	meta kind = 4
+	kindMeta frameKind = 4
 	// kindSnapshot holds a snapshotPointer.
-	snapshot kind = 5
+	kindSnapshot frameKind = 5
 	// kindMetaDamaged records that the metadata was found damaged and has not been replaced.
-	lostMeta kind = 6
+	kindMetaDamaged frameKind = 6
 	// kindSnapshotDamaged records that the snapshot was found damaged and has not been replaced.
-	lostSnapshot kind = 7
+	kindSnapshotDamaged frameKind = 7
 	// kindRecordsDamaged holds the indices, of 8 bytes each, of log records that were found damaged.
-	lostRecords kind = 8
+	kindRecordsDamaged frameKind = 8
 	// kindMetaCopy repeats the kindMeta frame before it. No peer knows a node's promises, so one
 	// damaged
 	// frame must not lose them (Alagappan et al., Protocol-Aware Recovery, FAST 2018).
-	metaAgain kind = 9
+	kindMetaCopy frameKind = 9
 )
 
 // frame is one write in a segment. Its header has its own checksum, so that a damaged
 // payload can still be identified.
 type frame struct {
-	kind kind
+	kind frameKind
 	// sequence numbers all frames of a store, starting at 1.
 	sequence uint64
 	// syncedSequence is the number of the last frame that was durable when this frame was written.
-	stable uint64
+	syncedSequence uint64
 	// writes is the value of protocols.Disk.Writes after this frame.
 	writes uint64
 	// bounds are those of the log after this frame.
@@ -75,24 +75,24 @@ func (f *frame) append(dst []byte, segment uint64) []byte {
 	dst = append(dst, 0, 0, 0, 0, byte(f.kind))
 	dst = binary.BigEndian.AppendUint32(dst, uint32(len(f.payload)))
 	dst = binary.BigEndian.AppendUint32(dst, crc32.Checksum(f.payload, castagnoli))
-	for _, number := range []uint64{f.sequence, f.stable, f.first, f.next, f.writes} {
+	for _, number := range []uint64{f.sequence, f.syncedSequence, f.first, f.next, f.writes} {
 		dst = binary.BigEndian.AppendUint64(dst, number)
 	}
-	binary.BigEndian.PutUint32(dst[at:], headerSum(dst[at:], segment))
+	binary.BigEndian.PutUint32(dst[at:], headerChecksum(dst[at:], segment))
 	return append(dst, f.payload...)
 }
 
 // headerChecksum returns the CRC-32C of a segment's number and of a frame header without its
 // checksum field.
-func headerSum(header []byte, segment uint64) uint32 {
+func headerChecksum(header []byte, segment uint64) uint32 {
 	seed := binary.BigEndian.AppendUint64(nil, segment)
 	return crc32.Update(crc32.Checksum(seed, castagnoli), castagnoli, header[4:headerBytes])
 }
 
 // parseFrame returns the frame at the beginning of b and its size in bytes. The size is 0 if b does
 // not begin with a complete frame of the given segment.
-func parse(b []byte, segment uint64) (f frame, size int) {
-	if len(b) < headerBytes || binary.BigEndian.Uint32(b) != headerSum(b, segment) {
+func parseFrame(b []byte, segment uint64) (f frame, size int) {
+	if len(b) < headerBytes || binary.BigEndian.Uint32(b) != headerChecksum(b, segment) {
 		return f, 0
 	}
 	length := uint64(binary.BigEndian.Uint32(b[5:]))
@@ -102,7 +102,7 @@ func parse(b []byte, segment uint64) (f frame, size int) {
 	size = headerBytes + int(length)
 	number := func(i int) uint64 { return binary.BigEndian.Uint64(b[13+8*i:]) }
 	f = frame{
-		kind: kind(b[4]), sequence: number(0), stable: number(1), bounds: bounds{number(2), number(3)}, writes: number(4),
+		kind: frameKind(b[4]), sequence: number(0), syncedSequence: number(1), bounds: bounds{number(2), number(3)}, writes: number(4),
 		payload: b[headerBytes:size:size],
 	}
 	if crc32.Checksum(f.payload, castagnoli) != binary.BigEndian.Uint32(b[9:]) {
@@ -112,7 +112,7 @@ func parse(b []byte, segment uint64) (f frame, size int) {
 }
 
 // snapshotPointer identifies a snapshot file and lets recovery verify its content.
-type pointer struct {
+type snapshotPointer struct {
 	// file is the number in the file's name: the next frame sequence number when the snapshot was
 	// requested.
 	file uint64
@@ -123,20 +123,20 @@ type pointer struct {
 }
 
 // encode returns the payload of the frame that points to the snapshot.
-func (p pointer) encode() []byte {
-	return binary.BigEndian.AppendUint32(numbers(p.file, p.bytes), p.sum)
+func (p snapshotPointer) encode() []byte {
+	return binary.BigEndian.AppendUint32(encodeUint64s(p.file, p.bytes), p.sum)
 }
 
 // decodePointer is the inverse of snapshotPointer.encode.
-func decodePointer(b []byte) (pointer, error) {
+func decodePointer(b []byte) (snapshotPointer, error) {
 	if len(b) != 8+8+4 {
-		return pointer{}, fmt.Errorf("found %d bytes, expected 20", len(b))
+		return snapshotPointer{}, fmt.Errorf("found %d bytes, expected 20", len(b))
 	}
-	return pointer{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:]), binary.BigEndian.Uint32(b[16:])}, nil
+	return snapshotPointer{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:]), binary.BigEndian.Uint32(b[16:])}, nil
 }
 
 // encodeUint64s returns the big-endian bytes of the numbers, one after the other.
-func numbers(all ...uint64) (b []byte) {
+func encodeUint64s(all ...uint64) (b []byte) {
 	for _, n := range all {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
@@ -144,11 +144,11 @@ func numbers(all ...uint64) (b []byte) {
 }
 
 // encodeIdentity returns the payload of the first frame of a segment.
-func identify(identity string) []byte { return append(numbers(FormatVersion), identity...) }
+func encodeIdentity(identity string) []byte { return append(encodeUint64s(FormatVersion), identity...) }
 
 // checkIdentity returns an error unless payload, as made by encodeIdentity, has this program's
 // format version and the wanted identity.
-func judgeIdentity(payload []byte, want string) error {
+func checkIdentity(payload []byte, want string) error {
 	if len(payload) < 8 {
 		return errors.New("the folder was written by another program")
 	}
@@ -165,26 +165,26 @@ func judgeIdentity(payload []byte, want string) error {
 // syncMarker is the content of the file that says how far the log was synced. Without it, recovery
 // could not tell a damaged last frame from one that a crash tore. The marker is written after each
 // fsync but is not synced itself, so after a power failure it may be too low, but never too high.
-type witness struct {
+type syncMarker struct {
 	// sequence, writes and bounds are those of the last durable frame.
 	sequence, writes uint64
 	bounds
 }
 
 // syncMarkerBytes is the size of an encoded syncMarker: four numbers and their checksum.
-const witnessBytes = 4*8 + 4
+const syncMarkerBytes = 4*8 + 4
 
 // encode returns the content of the sync marker's file.
-func (w witness) encode() []byte {
-	b := numbers(w.sequence, w.writes, w.first, w.next)
+func (w syncMarker) encode() []byte {
+	b := encodeUint64s(w.sequence, w.writes, w.first, w.next)
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
 // decodeSyncMarker is the inverse of syncMarker.encode. ok is false if b is damaged.
-func decodeWitness(b []byte) (marker witness, ok bool) {
-	if len(b) != witnessBytes || binary.BigEndian.Uint32(b[32:]) != crc32.Checksum(b[:32], castagnoli) {
-		return witness{}, false
+func decodeSyncMarker(b []byte) (marker syncMarker, ok bool) {
+	if len(b) != syncMarkerBytes || binary.BigEndian.Uint32(b[32:]) != crc32.Checksum(b[:32], castagnoli) {
+		return syncMarker{}, false
 	}
 	number := func(i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
-	return witness{number(0), number(1), bounds{number(2), number(3)}}, true
+	return syncMarker{number(0), number(1), bounds{number(2), number(3)}}, true
 }

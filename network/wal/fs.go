@@ -23,7 +23,7 @@ type FS interface {
 	Remove(name string) error
 	// RemoveGradually deletes a large file in small steps, so that fsyncs of other files are not
 	// delayed.
-	Free(name string) error
+	RemoveGradually(name string) error
 	// List returns the names of the entries of a folder.
 	List(folder string) ([]string, error)
 	// MakeFolder creates a folder whose parent exists. An existing folder is not an error.
@@ -49,18 +49,18 @@ type OS struct{}
 
 // Create implements FS.
 func (OS) Create(name string) (File, error) {
-	return open(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC)
+	return openOSFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC)
 }
 
 // Open implements FS.
-func (OS) Open(name string) (File, error) { return open(name, os.O_RDWR) }
+func (OS) Open(name string) (File, error) { return openOSFile(name, os.O_RDWR) }
 
 // osFile is a File of the operating system.
 type osFile struct{ *os.File }
 
 // openOSFile opens a file with the given flags of os.OpenFile, and creates it with mode 0600 if
 // they say so.
-func open(name string, flags int) (File, error) {
+func openOSFile(name string, flags int) (File, error) {
 	f, err := os.OpenFile(name, flags, 0o600)
 	if err != nil {
 		return nil, err
@@ -77,17 +77,17 @@ func (OS) Remove(name string) error { return os.Remove(name) }
 // OS.RemoveGradually shortens a file by removeStepBytes at a time, and pauses for removeStepPause
 // in between. Removing 128 MB at once takes ext4 70 ms, during which no fsync completes.
 const (
-	freeBytes = 1 << 20
-	freePause = 5 * time.Millisecond
+	removeStepBytes = 1 << 20
+	removeStepPause = 5 * time.Millisecond
 )
 
-// Free implements FS.
-func (OS) Free(name string) error {
+// RemoveGradually implements FS.
+func (OS) RemoveGradually(name string) error {
 	info, err := os.Stat(name)
-	for left := int64(0); err == nil && info.Size() > left+freeBytes; {
-		left += freeBytes
+	for left := int64(0); err == nil && info.Size() > left+removeStepBytes; {
+		left += removeStepBytes
 		err = os.Truncate(name, info.Size()-left)
-		time.Sleep(freePause)
+		time.Sleep(removeStepPause)
 	}
 	return errors.Join(err, os.Remove(name))
 }

@@ -31,7 +31,7 @@ func (s *Store) loadLabel() (protocols.Record, error) {
 	}
 	label, err := s.options.Codec.DecodeCompatible(payload)
 	if err != nil {
-		return nil, foreign("the label", err)
+		return nil, newDecodeError("the label", err)
 	}
 	s.hasLabel = true
 	return label, nil
@@ -45,7 +45,7 @@ func (s *Store) findLabel() (payload []byte, exists bool, err error) {
 		return payload, true, nil
 	}
 	if payload, copyErr := s.readLabelFile(labelCopyName); copyErr == nil {
-		s.damaged(labelName, "is damaged or missing, so its copy is used")
+		s.reportDamage(labelName, "is damaged or missing, so its copy is used")
 		return payload, true, nil
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -80,7 +80,7 @@ func (s *Store) readLabelFile(name string) ([]byte, error) {
 		return nil, fmt.Errorf("the file %q that identifies the cluster is damaged\n  hint: %s", name, Advice)
 	}
 	_, identity, _ := bytes.Cut(header, []byte(" "))
-	return payload, judgeIdentity(append(numbers(version), identity...), s.options.Identity)
+	return payload, checkIdentity(append(encodeUint64s(version), identity...), s.options.Identity)
 }
 
 // labelTrailer returns the end of a label file: the checksum of the label on a line of its own.
@@ -95,8 +95,8 @@ func (s *Store) setLabel(label protocols.Record) error {
 	if err != nil {
 		return err
 	}
-	if s.sequence > s.stable {
-		if err := s.force(); err != nil {
+	if s.sequence > s.syncedSequence {
+		if err := s.sync(); err != nil {
 			return err
 		}
 	}

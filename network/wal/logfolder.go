@@ -75,7 +75,7 @@ func (s *Store) checkLogLocation() error {
 			ErrLogMisplaced, s.dir, s.logDir(), move(s.dir))
 	case !separate || inPlace:
 		return nil
-	case last == absolute(s.logDir()):
+	case last == absolutePath(s.logDir()):
 		return fmt.Errorf("%w: %s is empty or missing\n  hint: mount the disk of dataLogDir (dataLog in YAML). If that is lost for good: %s", ErrLogMisplaced, last, Advice)
 	}
 	return fmt.Errorf("%w: it was in %s, and is not in %s\n  hint: undo the change of dataLogDir (dataLog in YAML), or move the log while the node is stopped: %s",
@@ -84,7 +84,7 @@ func (s *Store) checkLogLocation() error {
 
 // absolutePath returns the absolute form of a path, or the path itself if that cannot be
 // determined.
-func absolute(folder string) string {
+func absolutePath(folder string) string {
 	if path, err := filepath.Abs(folder); err == nil {
 		return path
 	}
@@ -100,10 +100,10 @@ func (s *Store) recordLogLocation() error {
 		return err
 	case s.options.LogDir == "" && separate:
 		return errors.Join(s.fs.Remove(s.path(logLocationName)), s.fs.SyncFolder(s.dir))
-	case s.options.LogDir == "", separate && last == absolute(s.logDir()):
+	case s.options.LogDir == "", separate && last == absolutePath(s.logDir()):
 		return nil
 	}
-	if err := s.replaceFile(logLocationName, []byte(absolute(s.logDir())+"\n")); err != nil {
+	if err := s.replaceFile(logLocationName, []byte(absolutePath(s.logDir())+"\n")); err != nil {
 		return err
 	}
 	return s.fs.SyncFolder(s.dir)
@@ -115,12 +115,12 @@ func (s *Store) recordLogLocation() error {
 func (s *Store) Check() (hasLog bool, err error) {
 	for _, folder := range []string{s.dir, s.logDir()} {
 		if hasLog, err = s.hasSegments(folder); err != nil {
-			return false, s.named(describeFolderError(folder, err))
+			return false, s.wrapError(describeFolderError(folder, err))
 		}
 	}
 	if err := s.checkLogLocation(); err != nil {
-		return hasLog, s.named(err)
+		return hasLog, s.wrapError(err)
 	}
 	_, _, err = s.findLabel()
-	return hasLog, s.named(err)
+	return hasLog, s.wrapError(err)
 }

@@ -24,7 +24,7 @@ func (m inMemory) Open(name string) (wal.File, error) {
 
 func (m inMemory) MakeFolder(name string) error { return m.FS.MkdirAll(name, 0o700) }
 
-func (m inMemory) Free(name string) error { return m.Remove(name) }
+func (m inMemory) RemoveGradually(name string) error { return m.Remove(name) }
 
 func (m inMemory) SyncFolder(name string) error {
 	folder, err := m.FS.OpenDir(name)

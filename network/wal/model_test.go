@@ -159,11 +159,11 @@ func text(length int, seed uint64) string {
 func (m *model) prefix(got protocols.Disk, least int) int {
 	d := sim.Disk{Durable: m.start}
 	d.Durable.Log = slices.Clone(m.start.Log)
-	found, last := sim.Disk{}, -1
+	state, last := sim.Disk{}, -1
 	for n := 0; ; n++ {
 		for _, saved := range []bool{false, true} {
 			if left := (sim.Disk{Durable: d.AfterCrash(saved)}); n >= least && same(left.Durable, got) {
-				found, last = sim.Disk{Durable: left.Image()}, n
+				state, last = sim.Disk{Durable: left.Image()}, n
 			}
 		}
 		if n == len(m.writes) {
@@ -173,7 +173,7 @@ func (m *model) prefix(got protocols.Disk, least int) int {
 		d.StartSync()
 		d.CompleteSync()
 	}
-	m.start, m.disk, m.writes, m.upTo = found.Image(), found, nil, nil
+	m.start, m.disk, m.writes, m.upTo = state.Image(), state, nil, nil
 	return last
 }
 

@@ -97,37 +97,37 @@ func TestRotIsNeverTakenForTruth(t *testing.T) {
 	outcomes := map[string]int{}
 	for range flips {
 		fs := killed.CrashClone(vfs.CrashCloneCfg{})
-		what := flip(t, fs, r)
+		problem := flip(t, fs, r)
 		options.FS = inMemory{fs}
 		told := ""
-		options.Damaged = func(file, _ string) { told += file + " " }
+		options.OnDamage = func(file, _ string) { told += file + " " }
 		store := wal.New("/node", options)
 		got, err := store.Recover(func(uint64, error) {})
 		switch {
 		case err != nil:
 			outcomes["refused"]++
 			continue
-		case told != "" && !strings.HasSuffix(what, " "+strings.TrimSpace(told)):
-			t.Fatalf("%s: told is %q", what, told)
+		case told != "" && !strings.HasSuffix(problem, " "+strings.TrimSpace(told)):
+			t.Fatalf("%s: told is %q", problem, told)
 		case same(disk, got):
 			outcomes["unharmed"]++
 		case got.DescribeDamage() == "":
-			t.Fatalf("%s: %s, and was taken for truth", what, difference(disk, got))
+			t.Fatalf("%s: %s, and was taken for truth", problem, difference(disk, got))
 		default:
 			outcomes["damaged"]++
-			checkDamage(t, what, disk, got)
+			checkDamage(t, problem, disk, got)
 			if told == "" {
-				t.Fatalf("%s: the file is not told", what)
+				t.Fatalf("%s: the file is not told", problem)
 			}
 		}
 		if err := store.Close(); err != nil {
-			t.Fatalf("%s: %v", what, err)
+			t.Fatalf("%s: %v", problem, err)
 		}
 		// The damage is still known, and does not spread.
 		store = wal.New("/node", options)
 		again, err := store.Recover(func(uint64, error) {})
 		if err != nil || !same(got, again) {
-			t.Fatalf("%s: at the next start: %v, %s", what, err, difference(got, again))
+			t.Fatalf("%s: at the next start: %v, %s", problem, err, difference(got, again))
 		}
 		if err := store.Close(); err != nil {
 			t.Fatal(err)
@@ -142,20 +142,20 @@ func TestRotIsNeverTakenForTruth(t *testing.T) {
 }
 
 // checkDamage checks that what is not damaged is what was written.
-func checkDamage(t *testing.T, what string, want, got protocols.Disk) {
+func checkDamage(t *testing.T, problem string, want, got protocols.Disk) {
 	if got.MetaDamaged && got.SnapshotDamaged && len(got.Log) == 0 {
 		return // all of it
 	}
 	if got.First != want.First || len(got.Log) != len(want.Log) {
-		t.Fatalf("%s: %s", what, difference(want, got))
+		t.Fatalf("%s: %s", problem, difference(want, got))
 	}
 	for i, record := range got.Log {
 		if record != nil && record != want.Log[i] {
-			t.Fatalf("%s: record %d is another", what, got.First+uint64(i))
+			t.Fatalf("%s: record %d is another", problem, got.First+uint64(i))
 		}
 	}
 	if !got.MetaDamaged && got.Meta != want.Meta || !got.SnapshotDamaged && got.Snapshot != want.Snapshot {
-		t.Fatalf("%s: %s", what, difference(want, got))
+		t.Fatalf("%s: %s", problem, difference(want, got))
 	}
 }
 
@@ -170,19 +170,19 @@ func difference(want, got protocols.Disk) string {
 func TestDamageInTwoFiles(t *testing.T) {
 	const segment = "log-0000000000000001"
 	rot := func(b []byte, at int) []byte { b[at] ^= 1; return b }
-	whole, gone := func(b []byte) []byte { return b }, func([]byte) []byte { return nil }
+	intact, gone := func(b []byte) []byte { return b }, func([]byte) []byte { return nil }
 	lastRecord := func(b []byte) []byte { return rot(b, bytes.Index(b, []byte("last"))) }
 	for name, c := range map[string]struct {
 		log, witness func([]byte) []byte
 		damaged      bool
 	}{
-		"no witness":                  {whole, gone, false},
+		"no witness":                  {intact, gone, false},
 		"last record, no witness":     {lastRecord, gone, true},
 		"last record, rotten witness": {lastRecord, func(b []byte) []byte { return rot(b, 3) }, true},
 		"first record, no witness":    {func(b []byte) []byte { return rot(b, bytes.Index(b, []byte("first"))) }, gone, true},
 		"cut short, no witness":       {func(b []byte) []byte { return b[:bytes.Index(b, []byte("last"))] }, gone, true},
-		"header of the first frame":   {func(b []byte) []byte { return rot(b, 4) }, whole, false},
-		"identity in the first frame": {func(b []byte) []byte { return rot(b, 58) }, whole, false},
+		"header of the first frame":   {func(b []byte) []byte { return rot(b, 4) }, intact, false},
+		"identity in the first frame": {func(b []byte) []byte { return rot(b, 58) }, intact, false},
 	} {
 		dir, options := t.TempDir(), wal.Options{Codec: recordCodec(t), Identity: "1"}
 		store, l, _ := recoverStore(t, dir, options)

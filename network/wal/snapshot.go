@@ -16,94 +16,94 @@ import (
 
 const (
 	// snapshotPieceBytes is how much of an encoded snapshot is in memory at a time.
-	pieceBytes = 256 << 10
+	snapshotPieceBytes = 256 << 10
 	// snapshotSyncBytes is how much of a snapshot is written between two fsyncs. The fsyncs of the log
 	// wait behind at most that much data.
-	forceBytes = 1 << 20
+	snapshotSyncBytes = 1 << 20
 )
 
 // snapshotJob is a snapshot that is being written to its file.
-type saving struct {
+type snapshotJob struct {
 	protocols.SaveSnapshot
 	// pointer describes the part of the file that has been written so far.
-	pointer pointer
+	pointer snapshotPointer
 	// logIsWaiting is closed when the writer goroutine waits for this snapshot.
-	hurry chan struct{}
-	err   error
+	logIsWaiting chan struct{}
+	err          error
 }
 
 // errStopping aborts a snapshot because the store was closed or has failed.
-var errEnds = errors.New("the store is closed")
+var errStopping = errors.New("the store is closed")
 
 // saveSnapshot starts to write a snapshot. Unless the snapshot is redundant, it also waits for the
 // file and installs it.
-func (s *Store) save(write protocols.SaveSnapshot) error {
-	if err := s.settle(); err != nil {
+func (s *Store) saveSnapshot(write protocols.SaveSnapshot) error {
+	if err := s.installSnapshot(); err != nil {
 		return err
 	}
-	s.saving = &saving{SaveSnapshot: write, pointer: pointer{file: s.sequence + 1}, hurry: make(chan struct{})}
-	go func(v *saving) {
+	s.snapshotJob = &snapshotJob{SaveSnapshot: write, pointer: snapshotPointer{file: s.sequence + 1}, logIsWaiting: make(chan struct{})}
+	go func(v *snapshotJob) {
 		v.err = s.writeSnapshot(v)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.saved = true
+		s.snapshotDone = true
 		s.wake.Signal()
-	}(s.saving)
+	}(s.snapshotJob)
 	if write.Redundant {
 		return nil
 	}
-	return s.settle()
+	return s.installSnapshot()
 }
 
 // awaitSnapshot waits until the snapshot in flight is written or has failed, and returns it.
-func (s *Store) await() *saving {
-	v := s.saving
-	close(v.hurry)
+func (s *Store) awaitSnapshot() *snapshotJob {
+	v := s.snapshotJob
+	close(v.logIsWaiting)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for !s.saved {
+	for !s.snapshotDone {
 		s.wake.Wait()
 	}
-	s.saving, s.saved = nil, false
+	s.snapshotJob, s.snapshotDone = nil, false
 	return v
 }
 
 // installSnapshot waits for the snapshot in flight, if there is one, and appends the frame that
 // makes it the current snapshot and compacts the log.
-func (s *Store) settle() error {
-	if s.saving == nil {
+func (s *Store) installSnapshot() error {
+	if s.snapshotJob == nil {
 		return nil
 	}
-	v := s.await()
+	v := s.awaitSnapshot()
 	if v.err != nil {
 		return v.err
 	}
 	if !v.Redundant {
 		s.countWrite()
 	}
-	s.bounds.take(v.SaveSnapshot)
+	s.bounds.apply(v.SaveSnapshot)
 	s.snapshots = append(s.snapshots, v.pointer.file)
-	s.snapshot, s.snapshotLost = v.pointer.encode(), false
-	return s.put(snapshot, s.snapshot)
+	s.snapshot, s.snapshotDamaged = v.pointer.encode(), false
+	return s.appendFrame(kindSnapshot, s.snapshot)
 }
 
 // writeSnapshot encodes a snapshot into its file and makes the file durable.
-func (s *Store) writeSnapshot(v *saving) error {
+func (s *Store) writeSnapshot(v *snapshotJob) error {
 	p := &v.pointer
 	file, err := s.fs.Create(s.path(fmt.Sprintf(snapshotName, p.file)))
 	if err != nil {
 		return err
 	}
-	begun := time.Now()
-	err = s.options.Codec.AppendPieces(v.Snapshot, pieceBytes, func(piece []byte) error {
+	start := time.Now()
+	err = s.options.Codec.AppendPieces(v.Snapshot, snapshotPieceBytes, func(piece []byte) error {
 		_, err := file.WriteAt(piece, int64(p.bytes))
 		p.bytes += uint64(len(piece))
 		p.sum = crc32.Update(p.sum, castagnoli, piece)
-		if err != nil || p.bytes%forceBytes != 0 {
+		if err != nil || p.bytes%snapshotSyncBytes != 0 {
 			return err
 		}
-		err = errors.Join(file.Sync(), s.rest(v, time.Since(begun)))
-		begun = time.Now()
+		err = errors.Join(file.Sync(), s.throttleSnapshot(v, time.Since(start)))
+		start = time.Now()
 		return err
 	})
 	return errors.Join(err, file.Sync(), file.Close(), s.fs.SyncFolder(s.dir))
@@ -112,15 +112,15 @@ func (s *Store) writeSnapshot(v *saving) error {
 // throttleSnapshot pauses a snapshot for the given time, which leaves the disk and the CPU to the
 // log. The pause ends early if the log is waiting for the snapshot. It returns errStopping if the
 // snapshot should be abandoned.
-func (s *Store) rest(v *saving, long time.Duration) error {
+func (s *Store) throttleSnapshot(v *snapshotJob, pause time.Duration) error {
 	select {
-	case <-time.After(long):
-	case <-v.hurry:
+	case <-time.After(pause):
+	case <-v.logIsWaiting:
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ends() {
-		return errEnds
+	if s.isStopping() {
+		return errStopping
 	}
 	return nil
 }

@@ -31,16 +31,16 @@ type Options struct {
 	// BeforeSync, if not nil, is called before each batch is handed to the file system. It lets
 	// tests inject faults: it may block like a slow disk, or return an error. A process that is
 	// killed meanwhile loses the batch, which it would not once the kernel had the data.
-	BeforeForce func() error
+	BeforeSync func() error
 	// SegmentBytes is the size at which the log continues in a new segment. The default is 4 MiB.
 	SegmentBytes int
 	// OnSync, if not nil, is called with the time that each batch took from its first byte to the
 	// end of its fsync. It must not block.
-	Forced func(took time.Duration)
+	OnSync func(took time.Duration)
 	// OnDamage, if not nil, is called by Recover for each file that differs from what was written.
 	// problem completes a sentence about the file, such as "is damaged". The recovered
 	// protocols.Disk shows which data is affected.
-	Damaged func(file, problem string)
+	OnDamage func(file, problem string)
 	// Monitor, if not nil, measures how long the store waits for the file system.
 	Monitor *Monitor
 }
@@ -51,7 +51,7 @@ type Store struct {
 	options Options
 	fs      FS
 	// report is the callback that was passed to Recover.
-	tell func(mark uint64, err error)
+	report func(mark uint64, err error)
 	// lock is the lock on dir, or nil while the store is not open.
 	lock io.Closer
 	// logLock is the lock on Options.LogDir, if that is set.
@@ -62,19 +62,19 @@ type Store struct {
 	// segments lists the existing segments in order. The last one is open as segmentFile.
 	segments []segment
 	// snapshots lists the numbers of the existing snapshot files.
-	snapshots []uint64
-	segment   File
-	witness   File
+	snapshots   []uint64
+	segmentFile File
+	markerFile  File
 	// frameBytes is the number of bytes of segmentFile that hold frames.
-	size int
+	frameBytes int
 	// fileBytes is the size of segmentFile, including the zeros after the frames.
-	length int
+	fileBytes int
 	// buffer holds the frames that have not been written to segmentFile yet.
 	buffer []byte
 	// sequence is the number of the last frame.
 	sequence uint64
 	// syncedSequence is the number of the last frame that is durable.
-	stable uint64
+	syncedSequence uint64
 	// bounds are those of the log after the last frame.
 	bounds bounds
 	// writes is the value of protocols.Disk.Writes after the last frame.
@@ -86,13 +86,13 @@ type Store struct {
 	meta, snapshot []byte
 	// metaDamaged and snapshotDamaged are true if the metadata or the snapshot was found damaged and
 	// has not been replaced since.
-	metaLost, snapshotLost bool
+	metaDamaged, snapshotDamaged bool
 	// payload is a scratch buffer for encoding records.
 	payload []byte
 	// snapshotJob is the snapshot that is being written, or nil.
-	saving *saving
+	snapshotJob *snapshotJob
 	// removeMu is held while obsolete files are being removed.
-	removing sync.Mutex
+	removeMu sync.Mutex
 
 	// mu guards the remaining fields.
 	mu sync.Mutex
@@ -102,9 +102,9 @@ type Store struct {
 	stopped chan struct{}
 	queue   []protocols.Persist
 	// queuedBounds are the bounds that the log will have when the whole queue is written.
-	next bounds
+	queuedBounds bounds
 	// snapshotDone is true when snapshotJob has ended, with or without an error.
-	saved bool
+	snapshotDone bool
 	// failure is the error after which nothing is written or reported.
 	failure   error
 	recovered bool
@@ -114,12 +114,12 @@ type Store struct {
 // maxQueuedPersists is how many Persist effects may wait for the disk before the store fails. A
 // node that notices its stalled disk stops writing long before that. The limit bounds the memory of
 // a node that does not.
-const queueMax = 1 << 20
+const maxQueuedPersists = 1 << 20
 
 // New returns a store for the folder dir, which need not exist. The store touches no file before
 // Recover is called.
 func New(dir string, options Options) *Store {
-	if options.LogDir != "" && absolute(options.LogDir) == absolute(dir) {
+	if options.LogDir != "" && absolutePath(options.LogDir) == absolutePath(dir) {
 		options.LogDir = ""
 	}
 	s := &Store{dir: dir, options: options, fs: cmp.Or[FS](options.FS, OS{}), stopped: make(chan struct{})}
@@ -134,24 +134,24 @@ func New(dir string, options Options) *Store {
 // an error means that the folder cannot be used at all. From then on the store calls report, from
 // any goroutine, with each mark up to which all writes are durable, or once with the error that
 // ends all writing.
-func (s *Store) Recover(tell func(mark uint64, err error)) (protocols.Disk, error) {
+func (s *Store) Recover(report func(mark uint64, err error)) (protocols.Disk, error) {
 	if s.recovered || s.closing {
 		return protocols.Disk{}, errors.New("wal: Recover was called twice, or after Close")
 	}
-	if err := s.acquire(); err != nil {
-		return protocols.Disk{}, s.named(err)
+	if err := s.lockFolders(); err != nil {
+		return protocols.Disk{}, s.wrapError(err)
 	}
 	disk, err := s.load()
 	if err == nil {
 		err = s.recordLogLocation()
 	}
 	if err != nil {
-		return protocols.Disk{}, errors.Join(s.named(err), s.release())
+		return protocols.Disk{}, errors.Join(s.wrapError(err), s.closeFiles())
 	}
 	s.mu.Lock()
-	s.tell, s.next, s.recovered = tell, s.bounds, true
+	s.report, s.queuedBounds, s.recovered = report, s.bounds, true
 	s.mu.Unlock()
-	go s.write()
+	go s.runWriter()
 	return disk, nil
 }
 
@@ -173,7 +173,7 @@ func (s *Store) replaceFile(name string, text []byte) error {
 }
 
 // lockFolders creates and locks the store's folder and the folder of the log.
-func (s *Store) acquire() (err error) {
+func (s *Store) lockFolders() (err error) {
 	if s.lock, err = s.lockFolder(s.dir); err != nil {
 		return err
 	}
@@ -182,7 +182,7 @@ func (s *Store) acquire() (err error) {
 		s.logLock, err = s.lockFolder(s.options.LogDir)
 	}
 	if err != nil {
-		return errors.Join(err, s.release())
+		return errors.Join(err, s.closeFiles())
 	}
 	return nil
 }
@@ -210,12 +210,12 @@ func describeFolderError(folder string, err error) error {
 
 // The names of the files in a store's folder. The package comment describes each file.
 const (
-	lockName      = "LOCK"
-	witnessName   = "sync-marker"
-	labelName     = "label"
-	labelCopyName = "label-copy"
-	segmentName   = "log-%016x"
-	snapshotName  = "snapshot-%016x"
+	lockName       = "LOCK"
+	syncMarkerName = "sync-marker"
+	labelName      = "label"
+	labelCopyName  = "label-copy"
+	segmentName    = "log-%016x"
+	snapshotName   = "snapshot-%016x"
 )
 
 // path returns the path of the store's file with the given name.
@@ -227,9 +227,9 @@ func (s *Store) path(name string) string {
 }
 
 // closeFiles closes all open files and releases the locks on the folders.
-func (s *Store) release() error {
+func (s *Store) closeFiles() error {
 	var all error
-	for _, file := range []File{s.segment, s.witness} {
+	for _, file := range []File{s.segmentFile, s.markerFile} {
 		if file != nil {
 			all = errors.Join(all, file.Close())
 		}
@@ -248,14 +248,14 @@ func (s *Store) release() error {
 func (s *Store) Persist(persist protocols.Persist) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.queue) >= queueMax {
-		s.failLocked(fmt.Errorf("an fsync has not returned, and %d writes are queued behind it", queueMax))
+	if len(s.queue) >= maxQueuedPersists {
+		s.failLocked(fmt.Errorf("an fsync has not returned, and %d writes are queued behind it", maxQueuedPersists))
 	}
 	if s.failure != nil || s.closing || !s.recovered {
 		return
 	}
 	for _, write := range persist.Writes {
-		s.next.take(write)
+		s.queuedBounds.apply(write)
 	}
 	s.queue = append(s.queue, persist)
 	s.wake.Signal()
@@ -263,7 +263,7 @@ func (s *Store) Persist(persist protocols.Persist) {
 
 // apply changes the bounds as write changes the log. It panics if write refers to an index outside
 // the log.
-func (b *bounds) take(write protocols.Write) {
+func (b *bounds) apply(write protocols.Write) {
 	switch w := write.(type) {
 	case protocols.Append:
 		b.next++
@@ -295,16 +295,16 @@ func (s *Store) failLocked(err error) {
 	if s.failure != nil {
 		return
 	}
-	s.failure = s.named(err)
+	s.failure = s.wrapError(err)
 	s.queue = nil
 	s.wake.Signal()
 	if s.recovered && !s.closing {
-		s.tell(0, s.failure)
+		s.report(0, s.failure)
 	}
 }
 
 // currentFailure returns the error that ended all writing, or nil.
-func (s *Store) failed() error {
+func (s *Store) currentFailure() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.failure
@@ -324,15 +324,15 @@ func (s *Store) Close() error {
 	if recovered {
 		<-s.stopped
 	}
-	if err := s.release(); s.failed() == nil {
-		return s.named(err)
+	if err := s.closeFiles(); s.currentFailure() == nil {
+		return s.wrapError(err)
 	}
 	return nil
 }
 
 // wrapError prefixes err with the store's folder, and appends a hint for a full disk or missing
 // permissions. It returns nil if err is nil.
-func (s *Store) named(err error) error {
+func (s *Store) wrapError(err error) error {
 	advice := ""
 	switch {
 	case err == nil:

@@ -204,8 +204,8 @@ func TestGroupCommit(t *testing.T) {
 	var forces atomic.Int64
 	hold, release := held()
 	options := wal.Options{
-		Codec: recordCodec(t), Identity: "1", FS: inMemory{vfs.NewMem()}, BeforeForce: hold,
-		Forced: func(time.Duration) { forces.Add(1) },
+		Codec: recordCodec(t), Identity: "1", FS: inMemory{vfs.NewMem()}, BeforeSync: hold,
+		OnSync: func(time.Duration) { forces.Add(1) },
 	}
 	store, l, _ := recoverStore(t, "/node", options)
 	for mark := uint64(1); mark <= 1000; mark++ {
@@ -312,10 +312,10 @@ func TestHeldWritesAreLostInAKill(t *testing.T) {
 		t.Fatal(err)
 	}
 	hold, release := held()
-	options.BeforeForce = hold
+	options.BeforeSync = hold
 	store, _, _ = recoverStore(t, "/node", options)
 	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{record(2)}})
-	options.FS, options.BeforeForce = inMemory{memory.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 0})}, nil
+	options.FS, options.BeforeSync = inMemory{memory.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 0})}, nil
 	killed, _, disk := recoverStore(t, "/node", options)
 	if len(disk.Log) != 1 {
 		t.Errorf("after a kill the log has %d records", len(disk.Log))
@@ -329,8 +329,8 @@ func TestHeldWritesAreLostInAKill(t *testing.T) {
 // TestWitnessIsMissed: somebody removed the file that says how far the log was forced.
 func TestWitnessIsMissed(t *testing.T) {
 	dir, told := t.TempDir(), []string{}
-	options := wal.Options{Codec: recordCodec(t), Identity: "1", Damaged: func(file, what string) {
-		told = append(told, filepath.Base(file)+" "+what)
+	options := wal.Options{Codec: recordCodec(t), Identity: "1", OnDamage: func(file, problem string) {
+		told = append(told, filepath.Base(file)+" "+problem)
 	}}
 	for range 3 {
 		store, _, _ := recoverStore(t, dir, options)
@@ -429,8 +429,8 @@ func TestDamageIsPutAside(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if found := disk.restart(); !found.SnapshotDamaged || found.Snapshot != nil || len(found.Log) != 1 {
-			t.Errorf("found %+v", found)
+		if state := disk.restart(); !state.SnapshotDamaged || state.Snapshot != nil || len(state.Log) != 1 {
+			t.Errorf("found %+v", state)
 		}
 	}
 	if kept, err := os.ReadFile(names[0] + ".damaged"); err != nil || string(kept) != "rot" {

@@ -68,9 +68,9 @@ func TestOtherVersions(t *testing.T) {
 			t.Fatal(err)
 		}
 		store, _, disk := recoverStore(t, folder, wal.Options{Codec: test.reads, Identity: "1"})
-		for _, found := range []protocols.Record{disk.Log[0], disk.Meta, disk.Snapshot} {
-			if !reflect.DeepEqual(found, test.found) {
-				t.Errorf("%s: found %#v, want %#v", test.name, found, test.found)
+		for _, state := range []protocols.Record{disk.Log[0], disk.Meta, disk.Snapshot} {
+			if !reflect.DeepEqual(state, test.found) {
+				t.Errorf("%s: found %#v, want %#v", test.name, state, test.found)
 			}
 		}
 		if err := store.Close(); err != nil {

@@ -213,10 +213,10 @@ func (c *testCluster) promise(from, to protocols.NodeID) {
 // inner returns the wrapped node of a node that is up.
 func (c *testCluster) inner(id protocols.NodeID) *recorder { return c.nodes[id].Inner.(*recorder) }
 
-// expect checks the phase of a node, and whether its wrapped node was started as a founder.
-func (c *testCluster) expect(id protocols.NodeID, phase Phase, isFounder bool) {
+// expect checks the phase of a node, and whether its wrapped node was started on an initial disk.
+func (c *testCluster) expect(id protocols.NodeID, phase Phase, isInitial bool) {
 	c.t.Helper()
-	if n := c.nodes[id]; n.Phase != phase || phase != Starting && (c.inner(id).serial == 0) != isFounder {
-		c.t.Fatalf("node %d is %s with serial %d, want %s and founder=%v", id, n.Phase, c.inner(id).serial, phase, isFounder)
+	if n := c.nodes[id]; n.Phase != phase || phase != Starting && (c.inner(id).serial == 0) != isInitial {
+		c.t.Fatalf("node %d is %s with serial %d, want %s and initial=%v", id, n.Phase, c.inner(id).serial, phase, isInitial)
 	}
 }

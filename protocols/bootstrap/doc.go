@@ -11,12 +11,12 @@
 //
 // # Bootstrap
 //
-// Every disk gets a random serial, which is stored in its [Label]. The founders of a cluster are
-// its initial members with the serials of their disks. A node that does not know the founders
+// Every disk gets a random serial, which is stored in its [Label]. The initial disks of a cluster
+// are the disks, named by their serials, that its initial members had at the start. A node that does not know the initial disks
 // exchanges a [Hello] with every peer, and applies the first of these rules that fits:
 //
-//  1. If a peer has completed the bootstrap, the node adopts that peer's founders.
-//  2. If all members have answered, the node proposes their current disks as the founders.
+//  1. If a peer has completed the bootstrap, the node adopts that peer's initial disks.
+//  2. If all members have answered, the node proposes their current disks as the initial disks.
 //  3. If all members have answered its latest proposal with the same proposal, the bootstrap is
 //     complete.
 //
@@ -52,7 +52,7 @@
 //     to it.
 //   - If all disks are rolled back to the same instant, no evidence is left. If all members' disks
 //     that knew of the bootstrap are lost, the members bootstrap a new, empty cluster. Nodes with
-//     different founders never exchange messages of the wrapped protocol.
+//     different initial disks never exchange messages of the wrapped protocol.
 //
 // # Requirements
 //

@@ -19,7 +19,7 @@ func invariants() []protocols.Invariant {
 			Source: "ZOOKEEPER-261; Apache Kafka, KIP-853",
 			Notes:  []protocols.NoteKind{Booted, Bootstrapped},
 			NewWatcher: func() protocols.Watcher {
-				return &FoundersWatcher{Holders: map[protocols.NodeID]uint64{}, Entropy: map[protocols.NodeID]uint64{}}
+				return &InitialDisksWatcher{Holders: map[protocols.NodeID]uint64{}, Entropy: map[protocols.NodeID]uint64{}}
 			},
 		},
 		{
@@ -33,11 +33,11 @@ func invariants() []protocols.Invariant {
 	}
 }
 
-// FoundersWatcher checks the invariant "bootstrap-once".
-type FoundersWatcher struct {
-	// Founders are those of the first completed bootstrap, or nil.
-	Founders []Founder
-	// Holders maps each member whose disk records Founders to the Boot.Entropy of that disk.
+// InitialDisksWatcher checks the invariant "bootstrap-once".
+type InitialDisksWatcher struct {
+	// InitialDisks are those of the first completed bootstrap, or nil.
+	InitialDisks []InitialDisk
+	// Holders maps each member whose disk records InitialDisks to the Boot.Entropy of that disk.
 	Holders map[protocols.NodeID]uint64
 	// Entropy holds the Boot.Entropy of each node's latest start.
 	Entropy map[protocols.NodeID]uint64
@@ -46,7 +46,7 @@ type FoundersWatcher struct {
 }
 
 // Observe implements protocols.Watcher.
-func (w *FoundersWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+func (w *InitialDisksWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	switch value := event.Value.(type) {
 	case Boot:
 		w.Entropy[event.Node] = value.Entropy
@@ -57,17 +57,17 @@ func (w *FoundersWatcher) Observe(event protocols.NoteEvent) (exercised bool, vi
 		delete(w.Holders, event.Node)
 		if len(w.Holders) == 0 {
 			// If the disk is the same, the node crashed before its decision was durable or revealed.
-			w.Founders, w.Forgotten = nil, value.Entropy != entropy
+			w.InitialDisks, w.Forgotten = nil, value.Entropy != entropy
 		}
-	case []Founder:
+	case []InitialDisk:
 		if w.Forgotten {
 			break
 		}
-		exercised = w.Founders != nil
-		if exercised && !slices.Equal(w.Founders, value) {
+		exercised = w.InitialDisks != nil
+		if exercised && !slices.Equal(w.InitialDisks, value) {
 			return true, i18n.New("bootstrap.twice", "Node", event.Name)
 		}
-		w.Founders = value
+		w.InitialDisks = value
 		if slices.Contains(nodesOf(value), event.Node) {
 			w.Holders[event.Node] = w.Entropy[event.Node]
 		}

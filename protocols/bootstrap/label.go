@@ -21,10 +21,10 @@ type Label struct {
 	// Serial identifies this disk. It is never 0, and it changes when the disk turns out to have
 	// forgotten something.
 	Serial uint64
-	// Founders are the initial members with their disks, ordered by node. Until Complete is true
+	// InitialDisks are the disks of the initial members, ordered by node. Until Complete is true
 	// they are only this node's proposal, or nil.
-	Founders []Founder
-	// Complete is true once the node knows that the cluster was bootstrapped with Founders.
+	InitialDisks []InitialDisk
+	// Complete is true once the node knows that the cluster was bootstrapped with InitialDisks.
 	Complete bool
 	// Incarnations lists the latest starts of the node with this Serial. The current one is last.
 	Incarnations []Incarnation
@@ -40,8 +40,8 @@ type Label struct {
 	Draws uint64
 }
 
-// Founder is an initial member of a cluster together with the disk that it had at the bootstrap.
-type Founder struct {
+// InitialDisk names the disk that an initial member of a cluster had at the bootstrap.
+type InitialDisk struct {
 	// Node is the member.
 	Node protocols.NodeID
 	// Serial is the Label.Serial of the member's disk.
@@ -69,18 +69,18 @@ type Observation struct {
 }
 
 // Members returns the initial members of the cluster in increasing order.
-func (l *Label) Members() []protocols.NodeID { return nodesOf(l.Founders) }
+func (l *Label) Members() []protocols.NodeID { return nodesOf(l.InitialDisks) }
 
-// nodesOf returns the nodes of the given founders, without their disks.
-func nodesOf(founders []Founder) []protocols.NodeID {
+// nodesOf returns the nodes to which the given disks belong.
+func nodesOf(disks []InitialDisk) []protocols.NodeID {
 	var nodes []protocols.NodeID
-	for _, founder := range founders {
-		nodes = append(nodes, founder.Node)
+	for _, disk := range disks {
+		nodes = append(nodes, disk.Node)
 	}
 	return nodes
 }
 
-// clone returns a copy of the label that can be changed independently. Founders and Nodes are
+// clone returns a copy of the label that can be changed independently. InitialDisks and Nodes are
 // shared, because they are only ever replaced as a whole.
 func (l Label) clone() Label {
 	l.Incarnations, l.Observations = slices.Clone(l.Incarnations), slices.Clone(l.Observations)

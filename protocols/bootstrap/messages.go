@@ -6,7 +6,7 @@ import "quorumlab/protocols"
 // the first message in each direction of every connection, and it is sent again when its content
 // has changed or the receiver needs a fresh answer.
 type Hello struct {
-	// Round numbers the versions of the sender's serial and founders within one incarnation,
+	// Round numbers the versions of the sender's serial and initial disks within one incarnation,
 	// starting at 1.
 	Round uint64
 	// Echo is the Round of the last Hello that the sender has received on this connection, or 0.
@@ -18,8 +18,8 @@ type Hello struct {
 	Incarnation uint64
 	// Writes is the number of durable writes on the sender's disk.
 	Writes uint64
-	// Founders is the sender's Label.Founders.
-	Founders []Founder
+	// InitialDisks is the sender's Label.InitialDisks.
+	InitialDisks []InitialDisk
 	// Complete is the sender's Label.Complete.
 	Complete bool
 	// Running is true if the sender has started its wrapped node.
@@ -44,7 +44,7 @@ const (
 	// Waiting reports that the cluster cannot be bootstrapped yet. The note's value lists the
 	// members that have not answered.
 	Waiting protocols.NoteKind = "awaiting-members"
-	// Bootstrapped reports that the node has decided or learned the founders of its cluster, which
+	// Bootstrapped reports that the node has decided or learned the initial disks of its cluster, which
 	// are the note's value.
 	Bootstrapped protocols.NoteKind = "bootstrapped"
 	// Linked reports that messages of the wrapped node can now pass to and from a peer. The note's
@@ -59,7 +59,7 @@ const (
 	// OtherMembers reports that a peer proposes a cluster with other initial members than this
 	// node is configured with. The note's value lists that one peer.
 	OtherMembers protocols.NoteKind = "other-members"
-	// OtherCluster reports that a peer belongs to a cluster with other founders. The note's value
+	// OtherCluster reports that a peer belongs to a cluster with other initial disks. The note's value
 	// lists that one peer.
 	OtherCluster protocols.NoteKind = "other-cluster"
 )
@@ -104,7 +104,7 @@ func Types() protocols.Types {
 		"bootstrap.Progress":     Progress{},
 		"bootstrap.Boot":         Boot{},
 		"bootstrap.Link":         Link{},
-		"bootstrap.Founders":     []Founder(nil),
+		"bootstrap.InitialDisks": []InitialDisk(nil),
 		"bootstrap.Observations": []Observation(nil),
 	}
 }

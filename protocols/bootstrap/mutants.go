@@ -15,7 +15,7 @@ func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
 var mutants = []protocols.Mutant{
 	{
-		Name: "bootstrap-empty-disk-founds-again", Property: "bootstrap-once",
+		Name: "bootstrap-empty-disk-starts-new-cluster", Property: "bootstrap-once",
 		Bug:      "a node with an empty disk takes its cluster for a new one, although a peer says that it was bootstrapped",
 		Source:   "ZOOKEEPER-261; etcd with --initial-cluster-state=new after the loss of a data directory",
 		Scenario: "bootstrap-first-start", Seeds: 20, Seed: 1,
@@ -45,12 +45,12 @@ func ignoreCompletedBootstrap(n *Node, event protocols.Event) protocols.Event {
 	}
 	for i := range n.Peers {
 		if hello := &n.Peers[i].Hello; hello.Running {
-			hello.Founders, hello.Echo = n.Label.Founders, n.Round
+			hello.InitialDisks, hello.Echo = n.Label.InitialDisks, n.Round
 		}
 	}
 	return mutant.ForgeReceived(event, func(m *Hello) {
 		if m.Running {
-			m.Complete, m.Founders, m.Echo = false, n.Label.Founders, n.Round
+			m.Complete, m.InitialDisks, m.Echo = false, n.Label.InitialDisks, n.Round
 		}
 	})
 }

@@ -241,10 +241,10 @@ func (n *Node) mayStart() bool {
 	return n.StartDelayOver || !slices.ContainsFunc(n.Peers, func(p Peer) bool { return !p.HasAnswered && !p.WasUnreachable })
 }
 
-// startInner gives the wrapped node its disk. The disk's serial is 0 if it belongs to a founder.
+// startInner gives the wrapped node its disk. The disk's serial is 0 if it is an initial disk.
 func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 	disk := n.Recovered
-	if !slices.Contains(n.Label.Founders, Founder{n.Self, n.Label.Serial}) {
+	if !slices.Contains(n.Label.InitialDisks, InitialDisk{n.Self, n.Label.Serial}) {
 		disk.Serial = n.Label.Serial
 	}
 	n.Phase, n.Recovered, n.StartDelayOver, n.MissingMembers = Running, protocols.Disk{}, true, nil
@@ -313,7 +313,7 @@ func (n *Node) saveLabel(out *protocols.Effects) {
 	out.Persist(n.LastMark, protocols.SetLabel{Label: label})
 }
 
-// saveLabelAndWait saves a label with a new incarnation, serial or founders, and begins a new
+// saveLabelAndWait saves a label with a new incarnation, serial or initial disks, and begins a new
 // round. Peers hear of the change only when it is durable.
 func (n *Node) saveLabelAndWait(out *protocols.Effects) {
 	n.saveLabel(out)

@@ -27,14 +27,14 @@ func TestClusterStartsWhenAllMembersAreUp(t *testing.T) {
 	}
 }
 
-func TestWipedDiskIsNoFounder(t *testing.T) {
+func TestWipedDiskIsNotInitial(t *testing.T) {
 	c := newRunningCluster(t, 3)
 	c.crash(1, 2, 3)
 	c.replaceDisk(1, protocols.Disk{})
 	c.replaceDisk(2, protocols.Disk{})
 	c.boot(1, 2)
 	c.settle()
-	c.expect(1, Starting, false) // Two empty disks are a majority, but they found no new cluster.
+	c.expect(1, Starting, false) // Two empty disks are a majority, but they start no new cluster.
 	c.boot(3)
 	c.settle()
 	c.expect(1, Running, false)

@@ -86,7 +86,7 @@ func (n *Node) onHello(now time.Duration, p *Peer, m Hello, out *protocols.Effec
 		out.Note(protocols.Note{Kind: OtherCluster, Value: []protocols.NodeID{p.ID}})
 		return
 	}
-	if !n.Label.Complete && !m.Complete && len(m.Founders) > 0 && !slices.Equal(nodesOf(m.Founders), n.Members) {
+	if !n.Label.Complete && !m.Complete && len(m.InitialDisks) > 0 && !slices.Equal(nodesOf(m.InitialDisks), n.Members) {
 		out.Note(protocols.Note{Kind: OtherMembers, Value: []protocols.NodeID{p.ID}})
 	}
 	if slices.ContainsFunc(m.Observations, func(o Observation) bool { return n.Label.isBehind(o, n.Writes) }) {
@@ -105,9 +105,9 @@ func (n *Node) onHello(now time.Duration, p *Peer, m Hello, out *protocols.Effec
 }
 
 // isOtherCluster reports whether this node and the sender of m were bootstrapped with different
-// founders.
+// initial disks.
 func (n *Node) isOtherCluster(m Hello) bool {
-	return n.Label.Complete && m.Complete && !slices.Equal(m.Founders, n.Label.Founders)
+	return n.Label.Complete && m.Complete && !slices.Equal(m.InitialDisks, n.Label.InitialDisks)
 }
 
 // onRollback gives a disk that has turned out to be an older copy a new serial. A running wrapped
@@ -169,7 +169,7 @@ func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 		out.Send(p.ID, Hello{
 			Round: n.Round, Echo: p.Hello.Round,
 			Serial: n.Label.Serial, Incarnation: n.Label.currentIncarnation().ID, Writes: n.Writes,
-			Founders: n.Label.Founders, Complete: n.Label.Complete, Running: running,
+			InitialDisks: n.Label.InitialDisks, Complete: n.Label.Complete, Running: running,
 			Observations: slices.Clone(n.Label.Observations[start:end]), Nodes: n.Label.Nodes,
 		})
 	}

@@ -162,7 +162,7 @@ func (b *backend) checkEphemeralsExpire(ctx context.Context) *verdict.Verdict {
 	defer cancel()
 	client := connectZooKeeper(ctx, b.supervisor.Layout().ClientAddresses(), false)
 	v := &verdict.Verdict{Property: "ephemeral", Status: verdict.Holds}
-	for since, epoch, limit := time.Now(), b.leader.epoch, sessionTimeout+ephemeralGrace; ctx.Err() == nil; tcp.Rest(ctx, 100*time.Millisecond) {
+	for since, epoch, limit := time.Now(), b.leader.epoch, sessionTimeout+ephemeralGrace; ctx.Err() == nil; tcp.Sleep(ctx, 100*time.Millisecond) {
 		late := time.Since(since) > limit
 		remaining, err := client.Children(ctx, lockPath)
 		if b.Leader(); b.leader.epoch != epoch {

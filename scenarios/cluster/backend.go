@@ -156,7 +156,7 @@ func (b *backend) startNodes(ctx context.Context) error {
 				return fmt.Errorf("node %d has ended. Its output: %s", status.ID, supervisor.LastLines(nodes.LogFile(status.ID), 2))
 			}
 		}
-		if err == nil || !tcp.Rest(ctx, 20*time.Millisecond) {
+		if err == nil || !tcp.Sleep(ctx, 20*time.Millisecond) {
 			return err
 		}
 	}
@@ -273,7 +273,7 @@ func (b *backend) awaitDiskRejection(id protocols.NodeID) error {
 		if time.Now().After(end) {
 			return fmt.Errorf("node %d continues with another node's disk", id)
 		}
-		if !tcp.Rest(b.ctx, 10*time.Millisecond) {
+		if !tcp.Sleep(b.ctx, 10*time.Millisecond) {
 			return b.ctx.Err()
 		}
 	}
@@ -365,7 +365,7 @@ func (b *backend) RunUntil(until time.Duration, stop func() bool) (stopped bool,
 		if stop() {
 			return true, nil
 		}
-		tcp.Rest(b.ctx, min(until-now, pollInterval))
+		tcp.Sleep(b.ctx, min(until-now, pollInterval))
 	}
 	return false, b.ctx.Err()
 }

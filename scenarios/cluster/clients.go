@@ -79,7 +79,7 @@ func (b *backend) recordClientStep(step sim.ClientStep) {
 func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client) {
 	for i := range c.Script {
 		operation := &c.Script[i]
-		if !tcp.Rest(ctx, operation.At-b.now()) {
+		if !tcp.Sleep(ctx, operation.At-b.now()) {
 			return
 		}
 		if b.isOverdue(operation) && !b.isScripted(c.ID, operation) {

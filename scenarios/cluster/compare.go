@@ -31,7 +31,7 @@ func (b *backend) compareReplicas(ctx context.Context) verdict.Verdict {
 	if v.Status == verdict.Unknown && !b.endsWithQuorum() {
 		return notCompared(verdict.Vacuous, i18n.New("cluster.copies.no-majority"))
 	}
-	for try := 1; try < maxCompareAttempts && v.Status == verdict.Unknown && tcp.Rest(ctx, time.Second); try++ {
+	for try := 1; try < maxCompareAttempts && v.Status == verdict.Unknown && tcp.Sleep(ctx, time.Second); try++ {
 		v = b.compareReplicasOnce(ctx)
 	}
 	return v

@@ -44,7 +44,7 @@ func (b *backend) restartAndAwaitPeers(id protocols.NodeID) error {
 	address := b.supervisor.Layout().AdminAddresses()[id-1]
 	for {
 		status, err := adminapi.GetStatus(ctx, address)
-		if err == nil && len(status.Connected) == b.serverCount()-1 || !tcp.Rest(ctx, pollInterval) {
+		if err == nil && len(status.Connected) == b.serverCount()-1 || !tcp.Sleep(ctx, pollInterval) {
 			return b.ctx.Err()
 		}
 	}

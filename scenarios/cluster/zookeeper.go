@@ -81,7 +81,7 @@ func RunLockApplication(ctx context.Context, servers []string, hold, rest time.D
 			holdCtx, stopWriting = context.WithCancel(ctx)
 			go func() {
 				for holdCtx.Err() == nil && a.writeFenced(note.Term) == nil {
-					tcp.Rest(holdCtx, rest)
+					tcp.Sleep(holdCtx, rest)
 				}
 			}()
 		}

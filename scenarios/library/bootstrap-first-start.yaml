@@ -43,7 +43,7 @@ runs:
       - {at: 6s, restart: n3}
       - at: 6s
         ask: "n3 starts with an empty disk, exactly as it did six seconds ago. How does it know that the cluster is not new?"
-        answer: "Its peers show it the list of the founding disks. Its new disk is not on it, so it has no vote until the leader admits it."
+        answer: "Its peers show it the list of the initial disks. Its new disk is not on it, so it has no vote until the leader admits it."
 
 expect:
   all:
@@ -58,4 +58,4 @@ expect:
       - {note: lost, count: 0, phrase: all three disks have a vote}
   wiped:
     happens:
-      - {note: lost, node: n3, phrase: n3 learns that its disk is not a founder}
+      - {note: lost, node: n3, phrase: n3 learns that its disk is not an initial one}

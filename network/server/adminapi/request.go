@@ -174,7 +174,7 @@ func (f *failover) try(ctx context.Context, unsafeToRepeat bool, attempt func(ad
 			return true, err
 		}
 		endsRound := attempts%len(f.addresses) == 0
-		if ctx.Err() != nil || endsRound && (f.singleRound || !tcp.Rest(ctx, backoff)) {
+		if ctx.Err() != nil || endsRound && (f.singleRound || !tcp.Sleep(ctx, backoff)) {
 			return outcomeUnknown, fmt.Errorf("no node serves: %w", cause)
 		}
 		if endsRound {

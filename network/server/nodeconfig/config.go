@@ -145,7 +145,7 @@ func (p *Problem) Error() string {
 
 // Read reads the configuration file of a node.
 func Read(name string) (*Config, error) {
-	source, err := tcp.ReadSettings(name)
+	source, err := tcp.ReadConfigFile(name)
 	if err != nil {
 		return nil, err
 	}

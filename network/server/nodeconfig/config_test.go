@@ -52,7 +52,7 @@ func TestLimitsAreRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := tcp.Limits{Frame: 12 << 20, Queue: 32 << 20, Mailbox: 2 << 20, Requests: 7, RequestBytes: 1 << 30, Strangers: 3}
+	want := tcp.Limits{MaxFrameBytes: 12 << 20, MaxQueueBytes: 32 << 20, MaxMailboxBytes: 2 << 20, MaxRequests: 7, MaxRequestBytes: 1 << 30, MaxUnauthenticated: 3}
 	if got := c.DriverLimits(); got != want {
 		t.Errorf("%+v", got)
 	}

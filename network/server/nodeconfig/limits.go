@@ -46,12 +46,12 @@ func (c *Config) limits() (tcp.Limits, error) {
 		into       *int
 		least      int // bytes; 0 for a count
 	}{
-		{"frame", c.Limits.Frame, &l.Frame, frameLeast},
-		{"queue", c.Limits.Queue, &l.Queue, bytesLeast},
-		{"mailbox", c.Limits.Mailbox, &l.Mailbox, bytesLeast},
-		{"requests", c.Limits.Requests, &l.Requests, 0},
-		{"requestBytes", c.Limits.RequestBytes, &l.RequestBytes, bytesLeast},
-		{"strangers", c.Limits.Strangers, &l.Strangers, 0},
+		{"frame", c.Limits.Frame, &l.MaxFrameBytes, frameLeast},
+		{"queue", c.Limits.Queue, &l.MaxQueueBytes, bytesLeast},
+		{"mailbox", c.Limits.Mailbox, &l.MaxMailboxBytes, bytesLeast},
+		{"requests", c.Limits.Requests, &l.MaxRequests, 0},
+		{"requestBytes", c.Limits.RequestBytes, &l.MaxRequestBytes, bytesLeast},
+		{"strangers", c.Limits.Strangers, &l.MaxUnauthenticated, 0},
 	} {
 		digits := strings.TrimRight(field.text, " KMGiB")
 		number, err := strconv.ParseUint(digits, 10, 31)
@@ -76,12 +76,12 @@ func (c *Config) fitLargestRequest(l tcp.Limits) (tcp.Limits, error) {
 	const hint = "remove this setting, and the limit follows jute.maxbuffer (zookeeper.packet in YAML)"
 	needed := min(c.ZooKeeper.Packet+frameOverhead, bytesMost)
 	switch {
-	case l.Frame != 0 && l.Frame < needed:
+	case l.MaxFrameBytes != 0 && l.MaxFrameBytes < needed:
 		return l, c.Wrong("$.limits.frame", hint, "limits.frame is %q, but the largest request needs %d bytes", c.Limits.Frame, needed)
-	case l.Queue != 0 && l.Queue < min(c.ZooKeeper.Packet, bytesMost):
+	case l.MaxQueueBytes != 0 && l.MaxQueueBytes < min(c.ZooKeeper.Packet, bytesMost):
 		return l, c.Wrong("$.limits.queue", hint, "limits.queue is %q, which is less than the largest request", c.Limits.Queue)
-	case needed > tcp.FrameBytes:
-		l.Frame, l.Queue = cmp.Or(l.Frame, needed), cmp.Or(l.Queue, min(4*needed, bytesMost))
+	case needed > tcp.DefaultMaxFrameBytes:
+		l.MaxFrameBytes, l.MaxQueueBytes = cmp.Or(l.MaxFrameBytes, needed), cmp.Or(l.MaxQueueBytes, min(4*needed, bytesMost))
 	}
 	return l, nil
 }

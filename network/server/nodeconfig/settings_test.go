@@ -211,7 +211,7 @@ func TestNoPortIsWiderThanAskedFor(t *testing.T) {
 
 func TestFramesHoldTheLargestRequest(t *testing.T) {
 	c, _, err := zoo(t, minimalZooCfg+"jute.maxbuffer=50000000", "")
-	if err != nil || c.DriverLimits().Frame <= 50_000_000 || c.DriverLimits().Queue <= 100_000_000 {
+	if err != nil || c.DriverLimits().MaxFrameBytes <= 50_000_000 || c.DriverLimits().MaxQueueBytes <= 100_000_000 {
 		t.Errorf("%+v, %v", c, err)
 	}
 	for _, limit := range []string{"frame", "queue"} {
@@ -277,8 +277,8 @@ func TestExamplesCanBeFollowed(t *testing.T) {
 		{"http.hosts", "NAME", func(c *nodeconfig.Config) any { return c.HTTP.Hosts }, []string{"NAME"}},
 		{"zookeeper.superDigest", "NAME:DIGEST", func(c *nodeconfig.Config) any { return c.ZooKeeper.SuperDigest }, "NAME:DIGEST"},
 		{"awaitRestore", "true", func(c *nodeconfig.Config) any { return c.AwaitRestore }, true},
-		{"limits.frame", "32MiB", func(c *nodeconfig.Config) any { return c.DriverLimits().Frame }, 32 << 20},
-		{"limits.strangers", "7", func(c *nodeconfig.Config) any { return c.DriverLimits().Strangers }, 7},
+		{"limits.frame", "32MiB", func(c *nodeconfig.Config) any { return c.DriverLimits().MaxFrameBytes }, 32 << 20},
+		{"limits.strangers", "7", func(c *nodeconfig.Config) any { return c.DriverLimits().MaxUnauthenticated }, 7},
 		{"log.level", "debug", func(c *nodeconfig.Config) any { return c.Log.Level }, "debug"},
 	} {
 		for _, text := range []string{minimalZooCfg, yaml} {

@@ -81,7 +81,7 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 	r.add(r.readFlags())
 	r.add(parseProperties(name, source))
 	if file := r.text("dynamicConfigFile"); file != "" {
-		dynamic, err := tcp.ReadSettings(file)
+		dynamic, err := tcp.ReadConfigFile(file)
 		if err != nil {
 			r.refuse("dynamicConfigFile", "name the file that has the server.N lines", "dynamicConfigFile cannot be read: %v", err)
 		}
@@ -128,7 +128,7 @@ func (r *zooReader) checkStartScripts() {
 	const notRun = "zkServer.sh runs this script, but this server does not. Export the JVM flags that it sets, or move them into the zoo.cfg."
 	for _, script := range []string{"java.env", "zookeeper-env.sh"} {
 		path := filepath.Join(filepath.Dir(r.config.name), script)
-		text, err := tcp.ReadSettings(path)
+		text, err := tcp.ReadConfigFile(path)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			r.problems = append(r.problems, property{source: path}.problem("make it readable, or move it away",
 				"the script may hold settings that concern security, and cannot be read: %v", err))

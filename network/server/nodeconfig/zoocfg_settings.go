@@ -131,7 +131,7 @@ func (r *zooReader) readMyID(lines map[protocols.NodeID]serverLine) protocols.No
 		return 0
 	}
 	file := filepath.Join(r.config.ZooCfg.DataDir, "myid")
-	content, err := tcp.ReadSettings(file)
+	content, err := tcp.ReadConfigFile(file)
 	if err != nil {
 		r.refuse("dataDir", "echo 1 > "+file, "the number of this server is missing: %v", err)
 		return 0

@@ -103,7 +103,7 @@ func Run(ctx context.Context, options Options) *Result {
 		all.Go(func() { r.runClient(ctx, client) })
 	}
 	var service, own time.Duration
-	if tcp.Rest(ctx, options.Warmup) {
+	if tcp.Sleep(ctx, options.Warmup) {
 		service, own = CPUTime(r.Processes...), CPUTime(os.Getpid())
 	}
 	all.Wait()
@@ -172,7 +172,7 @@ func (r *run) awaitDue(ctx context.Context, n uint64) (time.Time, bool) {
 		return now, now.Before(r.end) && ctx.Err() == nil
 	}
 	due := r.begin.Add(time.Duration(float64(n) / r.Rate * float64(time.Second)))
-	return due, due.Before(r.end) && (!due.After(now) || tcp.Rest(ctx, due.Sub(now))) && ctx.Err() == nil
+	return due, due.Before(r.end) && (!due.After(now) || tcp.Sleep(ctx, due.Sub(now))) && ctx.Err() == nil
 }
 
 // countLate returns how many requests were due, but not yet sent, when the run ended.

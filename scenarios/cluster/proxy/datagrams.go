@@ -55,7 +55,7 @@ func (m *Mesh) copyPackets(ctx context.Context, direction network.Pair, from, to
 			select {
 			case slots <- struct{}{}:
 				delayed.Go(func() {
-					if tcp.Rest(ctx, delay) && m.currentCut(direction) == nil {
+					if tcp.Sleep(ctx, delay) && m.currentCut(direction) == nil {
 						to.Write(frame)
 					}
 					<-slots

@@ -181,7 +181,7 @@ func (m *Mesh) acceptLoop(pair network.Pair, listener net.Listener, target strin
 	for {
 		if conn, err := listener.Accept(); err == nil {
 			m.goroutines.Go(func() { m.forward(pair, conn, target) })
-		} else if !tcp.Rest(m.ctx, 10*time.Millisecond) { // The process may be out of file descriptors.
+		} else if !tcp.Sleep(m.ctx, 10*time.Millisecond) { // The process may be out of file descriptors.
 			return
 		}
 	}
@@ -287,7 +287,7 @@ func (unseededSource) Uint64() uint64 { return rand.Uint64() }
 // false if ctx is canceled meanwhile.
 func (m *Mesh) awaitDelivery(ctx context.Context, direction network.Pair, due time.Time) bool {
 	if delay := time.Until(due); delay > 0 {
-		tcp.Rest(ctx, delay)
+		tcp.Sleep(ctx, delay)
 	}
 	for healed := m.currentCut(direction); healed != nil && ctx.Err() == nil; healed = m.currentCut(direction) {
 		select {

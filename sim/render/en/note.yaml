@@ -22,7 +22,7 @@ note.text.read-only: "read-only"
 # The bootstrap node
 note.kind.booted: "a start"
 note.kind.awaiting-members: "that the bootstrap waits for members"
-note.kind.bootstrapped: "the founding disks"
+note.kind.bootstrapped: "the initial disks"
 note.kind.linked: "a verified link"
 note.kind.observed: "the saved state of its peers' disks"
 note.kind.rolled-back: "that its disk is an older copy"

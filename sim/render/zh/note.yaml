@@ -22,7 +22,7 @@ note.text.read-only: "只读"
 # The bootstrap node
 note.kind.booted: "一次启动"
 note.kind.awaiting-members: "集群初始化正在等待成员"
-note.kind.bootstrapped: "创始磁盘"
+note.kind.bootstrapped: "初始磁盘"
 note.kind.linked: "一条已核对的连接"
 note.kind.observed: "已保存的对端磁盘状态"
 note.kind.rolled-back: "其磁盘是旧副本"

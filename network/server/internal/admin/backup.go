@@ -61,7 +61,7 @@ func (s *Service) CaptureLocalBackup(node protocols.Node) (write func(io.Writer)
 // meaning of local is that of captureState.
 func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeader, machine protocols.StateMachine, err error) {
 	var materialize func() (adminapi.BackupHeader, protocols.StateMachine)
-	if !r.driver.Look(r.Context(), func(node protocols.Node, _ time.Duration) { materialize = s.captureState(node, local) }) {
+	if !r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) { materialize = s.captureState(node, local) }) {
 		return header, nil, stoppedError()
 	}
 	header, machine = materialize()

@@ -39,7 +39,7 @@ func (s *Service) serveCommand(r *request) (any, error) {
 
 // A submitFunc passes a command to the node, and waits for the answer until ctx is canceled. The
 // implementations differ in when they submit the command again.
-type submitFunc func(ctx context.Context, command protocols.Command) tcp.Answer
+type submitFunc func(ctx context.Context, command protocols.Command) tcp.Response
 
 // execute submits a command within the request's timeout, and returns the result or the error for the
 // client. It records the latency in the metrics, with the label operation.
@@ -58,7 +58,7 @@ func (s *Service) execute(r *request, operation string, submit submitFunc, comma
 		return nil, adminapi.NewUnknownError(adminapi.TooLarge, result.Error, "read the keys that you need one by one")
 	}
 	if s.acquireLargeSlot(r, int64(kv.SizeOf(answer.Result))) != nil {
-		return nil, answerError(tcp.Answer{Err: tcp.ErrUnknown})
+		return nil, answerError(tcp.Response{Err: tcp.ErrUnknown})
 	}
 	s.metrics.requestLatency.histogram("operation", operation).Update(time.Since(start).Seconds())
 	return answer.Result, nil
@@ -66,7 +66,7 @@ func (s *Service) execute(r *request, operation string, submit submitFunc, comma
 
 // answerError returns the error that the client gets for an answer without a result, or nil if the
 // answer has a result.
-func answerError(answer tcp.Answer) error {
+func answerError(answer tcp.Response) error {
 	const checkOutcome = "check whether the request took effect before you send it again"
 	switch {
 	case errors.Is(answer.Err, tcp.ErrBusy):
@@ -94,7 +94,7 @@ var refusalMessages = map[string]string{
 
 // submitOnce submits a command a single time. A protocol with a log gets it from client 0, for which the
 // replicas keep no record, so the command must be harmless if the network duplicates it.
-func (s *Service) submitOnce(ctx context.Context, command protocols.Command) tcp.Answer {
+func (s *Service) submitOnce(ctx context.Context, command protocols.Command) tcp.Response {
 	if s.config.Store == OpaqueStore { // Such a protocol need not support client 0.
 		return s.submitWrite(ctx, command)
 	}
@@ -103,14 +103,14 @@ func (s *Service) submitOnce(ctx context.Context, command protocols.Command) tcp
 
 // submitIdempotent submits a command that is harmless to execute twice, and submits it again whenever
 // the leader changes.
-func (s *Service) submitIdempotent(ctx context.Context, command protocols.Command) tcp.Answer {
+func (s *Service) submitIdempotent(ctx context.Context, command protocols.Command) tcp.Response {
 	return s.submitAcrossEpochs(ctx, 0, s.lastRequest.Add(1), command)
 }
 
 // submitWrite submits a command so that it takes effect at most once, under one of this node's own
 // client IDs. Protocols with a log discard duplicates by client ID and request number, so for them it
 // also submits the command again whenever the leader changes.
-func (s *Service) submitWrite(ctx context.Context, command protocols.Command) tcp.Answer {
+func (s *Service) submitWrite(ctx context.Context, command protocols.Command) tcp.Response {
 	select {
 	case client := <-s.idleClients:
 		client.lastRequest++
@@ -120,7 +120,7 @@ func (s *Service) submitWrite(ctx context.Context, command protocols.Command) tc
 		}
 		return s.submitAcrossEpochs(ctx, client.id, client.lastRequest, command)
 	default:
-		return tcp.Answer{Err: tcp.ErrBusy}
+		return tcp.Response{Err: tcp.ErrBusy}
 	}
 }
 
@@ -132,7 +132,7 @@ const (
 
 // submitAcrossEpochs submits a request, and submits it again each time that the node sees a new epoch or
 // restarts, because a former leader may never answer. The request must be safe to repeat.
-func (s *Service) submitAcrossEpochs(ctx context.Context, client protocols.ClientID, request uint64, command protocols.Command) tcp.Answer {
+func (s *Service) submitAcrossEpochs(ctx context.Context, client protocols.ClientID, request uint64, command protocols.Command) tcp.Response {
 	for attempt, backoff := 1, minBackoff; ; attempt++ {
 		attemptCtx, cancel := context.WithCancel(ctx)
 		stop := context.AfterFunc(s.roles.get().epochCtx, cancel)
@@ -146,8 +146,8 @@ func (s *Service) submitAcrossEpochs(ctx context.Context, client protocols.Clien
 		case answer.Err == nil && answer.Refusal == "", !unanswered && attempt == 1:
 			return answer
 		case unanswered && ctx.Err() == nil:
-		case !isTransient || !tcp.Rest(ctx, backoff):
-			return tcp.Answer{Err: tcp.ErrUnknown} // An earlier attempt may have been executed.
+		case !isTransient || !tcp.Sleep(ctx, backoff):
+			return tcp.Response{Err: tcp.ErrUnknown} // An earlier attempt may have been executed.
 		default:
 			backoff = min(2*backoff, maxBackoff)
 		}

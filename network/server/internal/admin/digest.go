@@ -50,7 +50,7 @@ func (s *Service) markCommand(text string) protocols.Command {
 // carries the leader's digest at the previous mark, which every node compares with its own. Large
 // replicas are compared less often, so that hashing takes at most 1/500 of a processor.
 func (s *Service) CompareReplicas(ctx context.Context, interval time.Duration) {
-	for pause := interval; tcp.Rest(ctx, pause); {
+	for pause := interval; tcp.Sleep(ctx, pause); {
 		if s.driver.Load() == nil || !s.roles.get().isLeader || s.config.Store == OpaqueStore {
 			continue
 		}

@@ -19,7 +19,7 @@ func TestAlarm(t *testing.T) {
 	go leader.door.CompareReplicas(ctx, 5*time.Millisecond)
 	var earlier, later string // two marks, of which the second has the digest at the first
 	leader.until("a mark with a digest", func() bool {
-		leader.driver.Look(ctx, func(node protocols.Node, _ time.Duration) {
+		leader.driver.Inspect(ctx, func(node protocols.Node, _ time.Duration) {
 			later = node.(protocols.Replica).StateMachine().(*tree.Tree).Marked.Name
 		})
 		_, digest, found := strings.Cut(later, " ")

@@ -55,7 +55,7 @@ func FuzzCommandEndpoint(f *testing.F) {
 		return w
 	}
 	revision := func() (now uint64) { // when all that was asked before is done
-		driver.Look(context.Background(), func(node protocols.Node, _ time.Duration) { now = node.(*prompt).Journal.Revision })
+		driver.Inspect(context.Background(), func(node protocols.Node, _ time.Duration) { now = node.(*prompt).Journal.Revision })
 		return now
 	}
 	f.Fuzz(func(t *testing.T, method, path, body string) {

@@ -29,7 +29,7 @@ func (s *Service) serveMembers(r *request) (any, error) {
 	}
 	slices.Sort(body.Members)
 	body.Members = slices.Compact(body.Members)
-	if node, unknownPeer := r.driver.Unaware(r.Context(), slices.Concat(s.roles.get().members, body.Members)); node != 0 {
+	if node, unknownPeer := r.driver.FindMissingAddress(r.Context(), slices.Concat(s.roles.get().members, body.Members)); node != 0 {
 		return nil, adminapi.NewError(protocols.Aborted, fmt.Sprintf("node %d does not know the address of node %d", node, unknownPeer),
 			"add it to that node's peers (server.N in a zoo.cfg), and then POST /reload there")
 	}
@@ -37,7 +37,7 @@ func (s *Service) serveMembers(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	submit := func(ctx context.Context, command protocols.Command) tcp.Answer {
+	submit := func(ctx context.Context, command protocols.Command) tcp.Response {
 		return s.submitAcrossEpochs(ctx, client, 1, command)
 	}
 	if _, err := s.execute(r, "members", submit, protocols.Reconfigure{Members: body.Members}); err != nil {

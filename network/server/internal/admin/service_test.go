@@ -63,7 +63,7 @@ func newHouse(t *testing.T, protocol string, parameters map[string]string) *hous
 	}
 	h.driver, err = tcp.Start(tcp.Config{
 		Cluster: "test", Self: 1, Links: p.Links, Node: node, Codec: codec, Disk: wal.New(t.TempDir(), wal.Options{Codec: codec}),
-		Observe: []func(tcp.Step){h.door.Observe},
+		Observers: []func(tcp.Step){h.door.Observe},
 	})
 	if err != nil {
 		t.Fatal(err)

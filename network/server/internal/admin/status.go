@@ -15,7 +15,7 @@ import (
 // serveStatus serves GET /v1/status.
 func (s *Service) serveStatus(r *request) (any, error) {
 	status := adminapi.Status{Schema: 1, ID: s.config.ID, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Connected: []protocols.NodeID{}}
-	isRunning := r.driver.Look(r.Context(), func(node protocols.Node, _ time.Duration) {
+	isRunning := r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) {
 		status.Recovering = isRecovering(node)
 		switch m := stateMachineOf(node).(type) {
 		case *kv.KV:

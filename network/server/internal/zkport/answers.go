@@ -97,8 +97,8 @@ func (c *connection) answered() *asked {
 	return request
 }
 
-// Ring implements tcp.Client.
-func (c *connection) Ring() {
+// Flush implements tcp.Client.
+func (c *connection) Flush() {
 	select {
 	case c.wake <- struct{}{}:
 	default:

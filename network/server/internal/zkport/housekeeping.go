@@ -9,7 +9,7 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// outputHardLimitFactor is the multiple of Limits.Queue at which even clients that read are dropped.
+// outputHardLimitFactor is the multiple of Limits.MaxQueueBytes at which even clients that read are dropped.
 // Only watch events can take that much memory, because holding back requests does not stop them.
 const outputHardLimitFactor = 4
 
@@ -84,7 +84,7 @@ func (c *connection) answerQueuedHeartbeats(now time.Time) {
 		}
 		r.isAnswered = true
 		c.enqueue(reply{zookeeper.Response{Xid: r.xid, Zxid: c.figures.lastZxid, Result: tree.Result{Op: r.op}}, new(*r)})
-		c.Ring()
+		c.Flush()
 	}
 }
 

@@ -62,7 +62,7 @@ type Limits struct {
 	// Requests is how many the node may have before it gets no more from a connection that has one of
 	// them (globalOutstandingLimit).
 	Requests int
-	// RequestBytes bounds the large requests that are read ahead of the node.
+	// DefaultMaxRequestBytes bounds the large requests that are read ahead of the node.
 	RequestBytes int
 	// Unsent is the bytes of a client's queued answers above which its requests wait.
 	Unsent int
@@ -81,7 +81,7 @@ const SpareConnections = 32
 func (l Limits) defaults() Limits {
 	return Limits{
 		Packet: cmp.Or(l.Packet, jute.DefaultMaxPacketBytes), Connections: cmp.Or(l.Connections, math.MaxUint16), Address: cmp.Or(l.Address, 60),
-		Requests: cmp.Or(l.Requests, 1000), RequestBytes: cmp.Or(l.RequestBytes, tcp.RequestBytes),
+		Requests: cmp.Or(l.Requests, 1000), RequestBytes: cmp.Or(l.RequestBytes, tcp.DefaultMaxRequestBytes),
 		Unsent: cmp.Or(l.Unsent, 256<<10), Queue: cmp.Or(l.Queue, 128<<20),
 		Silence: cmp.Or(l.Silence, 2*time.Second),
 	}
@@ -324,7 +324,7 @@ func (p *Port) mayJoin(driver *tcp.Driver, change zookeeper.ReconfigRequest) boo
 	p.look(func(s server) { voters = s.Voters(change) })
 	ctx, cancel := context.WithTimeout(context.Background(), lookWithin)
 	defer cancel()
-	who, of := driver.Unaware(ctx, voters)
+	who, of := driver.FindMissingAddress(ctx, voters)
 	if who != 0 {
 		p.log.Warn("a client cannot change the members", "reason", fmt.Sprintf("node %d was not told where node %d is", who, of),
 			"hint", "name it among the peers there (server.N in a zoo.cfg), and have the configuration read again: SIGHUP")

@@ -139,7 +139,7 @@ func start(t testing.TB, config zkport.Config, node tcp.Config) *stage {
 	}
 	config.Log = slog.New(slog.NewTextHandler(testWriter{t}, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	s.port, s.address = zkport.New(config), listener.Addr().String()
-	node.Observe = append(node.Observe, s.port.Observe)
+	node.Observers = append(node.Observers, s.port.Observe)
 	if s.driver, err = tcp.Start(node); err != nil {
 		t.Fatal(err)
 	}

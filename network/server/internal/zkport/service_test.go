@@ -48,7 +48,7 @@ func newService(t *testing.T, config zkport.Config) *stage {
 	}
 	return start(t, config, tcp.Config{
 		Cluster: "test", Self: 1, Links: protocol.Links, Node: node, Codec: codec, Disk: &promptDisk{},
-		Wall: func(ahead time.Duration) protocols.Command { return service.WallClock(ahead) },
+		WallClockCommand: func(ahead time.Duration) protocols.Command { return service.WallClock(ahead) },
 	})
 }
 

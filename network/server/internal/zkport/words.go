@@ -130,7 +130,7 @@ func (p *Port) look(ask func(server)) bool {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), lookWithin)
 	defer cancel()
-	return driver.Look(ctx, func(node protocols.Node, _ time.Duration) {
+	return driver.Inspect(ctx, func(node protocols.Node, _ time.Duration) {
 		if server, ok := protocols.As[server](node); ok {
 			ask(server)
 		}

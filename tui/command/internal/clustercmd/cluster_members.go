@@ -250,7 +250,7 @@ func awaitReady(ctx context.Context, admin string) error {
 // until retries until there is no error or the context ends.
 func until(ctx context.Context, try func() error) error {
 	err := try()
-	for err != nil && tcp.Rest(ctx, 20*time.Millisecond) {
+	for err != nil && tcp.Sleep(ctx, 20*time.Millisecond) {
 		err = try()
 	}
 	return failure(err)

@@ -77,7 +77,7 @@ func TestCopyOfARunningDisk(t *testing.T) {
 			}
 			c.must("cluster", "compare")
 			log, err := os.ReadFile(filepath.Join(c.dir, "n1", "log"))
-			if err != nil || !strings.Contains(string(log), tcp.ErrOlderCopy.Error()) {
+			if err != nil || !strings.Contains(string(log), tcp.ErrRolledBack.Error()) {
 				t.Errorf("node 1 does not say that its disk is an older copy: %v\n%s", err, log)
 			}
 		})

@@ -55,7 +55,7 @@ func TestHungDiskIsVisibleAndDoesNotBlockShutdown(t *testing.T) {
 					return
 				}
 			}
-			if !tcp.Rest(ctx, 50*time.Millisecond) {
+			if !tcp.Sleep(ctx, 50*time.Millisecond) {
 				t.Fatalf("%s never answered %d with %q; last: %s", path, status, text, body)
 			}
 		}
@@ -63,7 +63,7 @@ func TestHungDiskIsVisibleAndDoesNotBlockShutdown(t *testing.T) {
 	await("/readyz", http.StatusOK, "ok")
 	json.NewEncoder(faults).Encode(sim.Fault{Kind: sim.HangDisk, On: true})
 	go func() {
-		for tcp.Rest(ctx, 100*time.Millisecond) { // A mark is a write.
+		for tcp.Sleep(ctx, 100*time.Millisecond) { // A mark is a write.
 			if response, err := http.Post(admin+"/mark", "", nil); err == nil {
 				response.Body.Close()
 			}

@@ -19,7 +19,7 @@ import (
 // The files are read again for every handshake, so a certificate is renewed by replacing them, and
 // existing connections continue. If the new files are unusable, that is logged and the previous
 // content stays in use.
-type Identity struct {
+type TLSIdentity struct {
 	certificateFile, keyFile, authorityFile string
 	log                                     *slog.Logger
 
@@ -30,20 +30,20 @@ type Identity struct {
 }
 
 // NewTLSIdentity reads a certificate, its key and the certificate authority from PEM files.
-func NewIdentity(certificateFile, keyFile, authorityFile string, log *slog.Logger) (*Identity, error) {
-	i := &Identity{certificateFile: certificateFile, keyFile: keyFile, authorityFile: authorityFile, log: log}
+func NewTLSIdentity(certificateFile, keyFile, authorityFile string, log *slog.Logger) (*TLSIdentity, error) {
+	i := &TLSIdentity{certificateFile: certificateFile, keyFile: keyFile, authorityFile: authorityFile, log: log}
 	return i, i.load()
 }
 
 // load reads the three files. If any of them is unusable, it returns an error and changes nothing.
-func (i *Identity) load() error {
-	public, noPublic := ReadSettings(i.certificateFile)
-	private, noPrivate := ReadSettings(i.keyFile)
+func (i *TLSIdentity) load() error {
+	public, noPublic := ReadConfigFile(i.certificateFile)
+	private, noPrivate := ReadConfigFile(i.keyFile)
 	certificate, err := tls.X509KeyPair(public, private)
 	if err = cmp.Or(noPublic, noPrivate, err); err != nil {
 		return fmt.Errorf("certificate %s with key %s: %w", i.certificateFile, i.keyFile, err)
 	}
-	text, err := ReadSettings(i.authorityFile)
+	text, err := ReadConfigFile(i.authorityFile)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (i *Identity) load() error {
 
 // reload reads the files again, and returns the certificate and authority from their last usable
 // content.
-func (i *Identity) current() (*tls.Certificate, *x509.CertPool) {
+func (i *TLSIdentity) reload() (*tls.Certificate, *x509.CertPool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	former := i.certificate.Certificate[0]
@@ -70,8 +70,8 @@ func (i *Identity) current() (*tls.Certificate, *x509.CertPool) {
 }
 
 // clientConfig returns the TLS configuration for dialing the given node of a cluster.
-func (i *Identity) client(id protocols.NodeID, cluster string) *tls.Config {
-	certificate, authority := i.current()
+func (i *TLSIdentity) clientConfig(id protocols.NodeID, cluster string) *tls.Config {
+	certificate, authority := i.reload()
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, ServerName: PeerName(id, cluster),
 		RootCAs: authority, Certificates: []tls.Certificate{*certificate},
@@ -81,8 +81,8 @@ func (i *Identity) client(id protocols.NodeID, cluster string) *tls.Config {
 // ServerConfig returns the TLS configuration for incoming connections. It requires a certificate
 // from the authority. The name in a peer's certificate is checked later, against the ID in its
 // hello.
-func (i *Identity) Server() *tls.Config {
-	certificate, authority := i.current()
+func (i *TLSIdentity) ServerConfig() *tls.Config {
+	certificate, authority := i.reload()
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, ClientAuth: tls.RequireAndVerifyClientCert,
 		ClientCAs: authority, Certificates: []tls.Certificate{*certificate},

@@ -53,7 +53,7 @@ func secured(t *testing.T, by *tcp.Authority) (*lab, map[protocols.NodeID]papers
 			all[c.Self].write(t, by, c.Self)
 		}
 		p := all[c.Self]
-		identity, err := tcp.NewIdentity(p.certificate, p.key, p.authority, slog.New(slog.DiscardHandler))
+		identity, err := tcp.NewTLSIdentity(p.certificate, p.key, p.authority, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +136,7 @@ func TestCertificatesAreReadAgain(t *testing.T) {
 func TestBadPapersAreToldAtOnce(t *testing.T) {
 	p := newPapers(t)
 	load := func() error {
-		_, err := tcp.NewIdentity(p.certificate, p.key, p.authority, slog.New(slog.DiscardHandler))
+		_, err := tcp.NewTLSIdentity(p.certificate, p.key, p.authority, slog.New(slog.DiscardHandler))
 		return err
 	}
 	if err := load(); err == nil {

@@ -11,29 +11,29 @@ import (
 func (n *Node) advanceBootstrap(out *protocols.Effects) bool {
 	for i := range n.Peers {
 		if hello := &n.Peers[i].Hello; hello.Complete {
-			n.completeBootstrap(hello.Founders, out)
+			n.completeBootstrap(hello.InitialDisks, out)
 			return true
 		}
 	}
 	if !slices.Contains(n.Members, n.Self) {
 		return false // A node without a vote only learns the outcome.
 	}
-	var proposal []Founder
+	var proposal []InitialDisk
 	unanimous := true
 	for _, id := range n.Members {
 		if id == n.Self {
-			proposal = append(proposal, Founder{id, n.Label.Serial})
+			proposal = append(proposal, InitialDisk{id, n.Label.Serial})
 			continue
 		}
 		hello := &n.peer(id).Hello
 		if hello.Echo != n.Round { // Only an answer to the current round shows the member's current state.
 			return false
 		}
-		proposal = append(proposal, Founder{id, hello.Serial})
-		unanimous = unanimous && slices.Equal(hello.Founders, n.Label.Founders)
+		proposal = append(proposal, InitialDisk{id, hello.Serial})
+		unanimous = unanimous && slices.Equal(hello.InitialDisks, n.Label.InitialDisks)
 	}
-	if !slices.Equal(proposal, n.Label.Founders) {
-		n.Label.Founders = proposal
+	if !slices.Equal(proposal, n.Label.InitialDisks) {
+		n.Label.InitialDisks = proposal
 		return true
 	}
 	if unanimous {
@@ -42,10 +42,10 @@ func (n *Node) advanceBootstrap(out *protocols.Effects) bool {
 	return unanimous
 }
 
-// completeBootstrap records in the label that the cluster was bootstrapped with the given founders.
-func (n *Node) completeBootstrap(founders []Founder, out *protocols.Effects) {
-	n.Label.Founders, n.Label.Complete = founders, true
-	out.Note(protocols.Note{Kind: Bootstrapped, Value: founders})
+// completeBootstrap records in the label that the cluster was bootstrapped with the given initial disks.
+func (n *Node) completeBootstrap(disks []InitialDisk, out *protocols.Effects) {
+	n.Label.InitialDisks, n.Label.Complete = disks, true
+	out.Note(protocols.Note{Kind: Bootstrapped, Value: disks})
 }
 
 // retryBootstrap makes a node that still waits for the bootstrap contact all its peers again. It

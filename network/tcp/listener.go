@@ -9,7 +9,7 @@ import (
 )
 
 // connectionList is a bounded set of connections, ordered from the first to be evicted to the last.
-type crowd struct {
+type connectionList struct {
 	mu sync.Mutex
 	// conns holds values of type net.Conn.
 	conns list.List
@@ -17,17 +17,17 @@ type crowd struct {
 
 // add appends a connection to the list. It first closes and removes connections from the front
 // until there is room within the given limit.
-func (c *crowd) add(conn net.Conn, most int) *list.Element {
+func (c *connectionList) add(conn net.Conn, maxConnections int) *list.Element {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for c.conns.Len() >= most {
+	for c.conns.Len() >= maxConnections {
 		c.conns.Remove(c.conns.Front()).(net.Conn).Close() // The goroutine that serves the connection gets an error.
 	}
 	return c.conns.PushBack(conn)
 }
 
 // remove takes a connection out of the list. It does nothing if the connection was already evicted.
-func (c *crowd) remove(place *list.Element) {
+func (c *connectionList) remove(place *list.Element) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.conns.Remove(place)
@@ -36,24 +36,24 @@ func (c *crowd) remove(place *list.Element) {
 // LimitListener returns a listener that keeps at most maxConnections connections open. A further
 // connection closes the one that has been silent longest, so neither a flood nor idle connections
 // lock out a client that sends its request right away.
-func LimitListener(listener net.Listener, most int) net.Listener {
-	return &limited{Listener: listener, most: most}
+func LimitListener(listener net.Listener, maxConnections int) net.Listener {
+	return &limitedListener{Listener: listener, maxConnections: maxConnections}
 }
 
 // limitedListener is the listener that LimitListener returns.
-type limited struct {
+type limitedListener struct {
 	net.Listener
-	most int
-	open crowd
+	maxConnections int
+	open           connectionList
 }
 
 // Accept implements net.Listener. It fails only when the listener is closed: after any other error,
 // such as a lack of descriptors or of memory, it pauses and tries again.
-func (l *limited) Accept() (net.Conn, error) {
+func (l *limitedListener) Accept() (net.Conn, error) {
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		conn, err := l.Listener.Accept()
 		if err == nil {
-			return &limitedConn{conn, &l.open, l.open.add(conn, l.most)}, nil
+			return &limitedConn{conn, &l.open, l.open.add(conn, l.maxConnections)}, nil
 		} else if errors.Is(err, net.ErrClosed) {
 			return nil, err
 		}
@@ -65,8 +65,8 @@ func (l *limited) Accept() (net.Conn, error) {
 // order up to date.
 type limitedConn struct {
 	net.Conn
-	open  *crowd
-	place *list.Element
+	open    *connectionList
+	element *list.Element
 }
 
 // Read implements net.Conn. Receiving data makes the connection the last to be evicted.
@@ -74,7 +74,7 @@ func (c *limitedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if n > 0 {
 		c.open.mu.Lock()
-		c.open.conns.MoveToBack(c.place)
+		c.open.conns.MoveToBack(c.element)
 		c.open.mu.Unlock()
 	}
 	return n, err
@@ -82,6 +82,6 @@ func (c *limitedConn) Read(b []byte) (int, error) {
 
 // Close implements net.Conn.
 func (c *limitedConn) Close() error {
-	c.open.remove(c.place)
+	c.open.remove(c.element)
 	return c.Conn.Close()
 }
