@@ -1,61 +1,34 @@
-// Package scenarios runs scenarios: it turns a scenario of the language
-// (scenarios/spec) into a simulated world, injects the faults of its timeline, and
-// judges what the clients and the nodes showed against what is expected.
+// Package scenarios runs, sweeps, model-checks and replays scenarios. A scenario is a YAML document
+// (package scenarios/spec) that describes a cluster, its clients, a timeline of faults, and what
+// each run is expected to show.
 //
-// The way of a run:
+// Everything starts from a [Lab]:
 //
-//	language.Run ─ Concrete: random operations are drawn, or Swarm: faults too
-//	     │
-//	  prepare: a sim.World of the catalog's protocol, a Stage (the simulator;
-//	     │     package real has processes), and what watches it: clients'
-//	     │     history, invariants, trace …
-//	     │
-//	  agenda: boots the nodes, does what the timeline says when it is due
-//	     │
-//	  judge: linearizability of the history, invariants, termination,
-//	         availability, what had to happen ─ a Verdict each; and the cost
-//	         of operations, if it is wanted
+//	lab, err := scenarios.NewLab(myProtocol)
+//	s, err := lab.Load("partition.yaml")
+//	report, err := lab.Run(ctx, s, scenarios.Seed(7))
+//	for _, v := range report.Verdicts { … }
 //
-// Lab is the entry point. Run executes all runs of a scenario with one seed; Sweep does
-// so with many seeds, on many goroutines, with the scenario's own timeline (scripted) and
-// with faults chosen by the seed (swarm) or on slow links and disks (swarm_slow.go); Shrink
-// minimizes a failure; Replay executes a trace again and compares. Around makes a world for the
-// explorer; what needs time is judged there by executions that begin with the explored steps
-// (ending.go).
+// [Lab.Run] executes a scenario with one seed. [Lab.Sweep] executes it with many seeds, both as
+// written and with random faults, and [Lab.Shrink] minimizes a failure that it found. [Lab.Check]
+// explores all interleavings within bounds. [Lab.Replay] executes a trace again. For use in
+// `go test`, package scenarios/labtest is more convenient.
 //
-// # What holds
+// # Guarantees
 //
-//   - A run is determined by the scenario, the seed and the mutant: equal ones give equal
-//     traces on every machine, however many goroutines there are.
-//   - Everything drawn before a run is written out as a scenario of its own
-//     (spec.Render), so a failure in a swarm is a scenario like any other.
-//   - Nothing passes vacuously: what must happen is counted (expect.happens), and so are
-//     the protocols' milestones; a sweep lists what no seed has reached, and the
-//     invariants that nothing in any run could have violated.
-//
-// The nodes may also be a foreign program (program.go), if the lab was given a way to open one:
-// see Lab.WithPrograms and package protocols/external.
+//   - The scenario, the seed and the mutant determine a run. They give the same trace on every
+//     machine and with any number of goroutines.
+//   - A run with random faults can be written out as an ordinary scenario ([Failure].Document).
+//   - Nothing passes because nothing ran. A scenario states which events must happen, and a sweep
+//     lists the milestones that no seed reached and the invariants that no run exercised.
 //
 // # Library and regressions
 //
-// library/ has the shipped scenarios: part of the program, one file each.
+// The folder library holds the built-in scenarios. The folder regressions holds past failures,
+// minimized with `sweep --keep` or `shrink`, which must now pass. TestRegressions runs them. Each
+// begins with these comments, followed by a description of the bug:
 //
-// regressions/ has past failures, minimized (sweep --keep, shrink) and described:
-// scenarios that must now meet their expectations. They are not part of the program. Such
-// a file begins with comments, first one `key: value` per line, then the story of the
-// failure:
-//
-//	# failed: linearizable              the property, if a mutant made it fail
-//	# mutant: zab-ack-before-durable    with which it must fail still
-//	# seed: 56                          with which it is run
-//
-// TestRegressions runs them all.
-//
-// # Imports
-//
-// The package may import protocols, protocols/hint, protocols/kv, protocols/codec,
-// protocols/external, protocols/recipes, protocols/zookeeper and its tree,
-// protocols/catalog, network, sim, sim/trace, checker/… and scenarios/spec. It has
-// goroutines (Sweep) and reads the clock to report how long a sweep took, never to decide
-// anything; it opens no file.
+//	# failed: linearizable              the property, if a mutant violated it
+//	# mutant: zab-ack-before-durable    the mutant with which it must still fail
+//	# seed: 56                          the seed to run it with
 package scenarios

@@ -1,16 +1,38 @@
 package scenarios
 
 import (
+	"context"
+	"io"
+	"os"
+	"path/filepath"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/external"
 	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
 )
+
+// Scenario is a parsed scenario with one or more runs.
+type Scenario = spec.Scenario
+
+// RunOptions says how to execute a scenario: the seed, a mutant, where to write the trace, and more.
+type RunOptions = runner.Options
+
+// Report holds the verdicts and measurements of all runs of a scenario with one seed.
+type Report = runner.Report
+
+// Result holds the recording, the verdicts and the event log of one run.
+type Result = runner.Result
+
+// Seed returns the options for a simulated run with the given seed.
+func Seed(seed uint64) RunOptions { return RunOptions{Seed: seed} }
 
 // Lab runs, sweeps and model-checks scenarios. It never changes after NewLab, and is safe for
 // concurrent use. The methods of the embedded Runner give finer control, such as executing one
 // run step by step.
 type Lab struct {
+	// Runner executes single runs.
 	*runner.Runner
 }
 
@@ -28,4 +50,32 @@ func NewLab(more ...protocols.Protocol) (*Lab, error) {
 // program. The function open loads the program at a path.
 func (l *Lab) WithPrograms(open func(path string) (external.Program, error)) *Lab {
 	return &Lab{l.Runner.WithPrograms(open)}
+}
+
+// Load returns the scenario in the given file if the name ends in ".yaml" or ".yml", and the
+// built-in scenario with that name otherwise. Each override has the form path=value, such as
+// "cluster.nodes=5". An error in the scenario is reported with its line and column.
+func (l *Lab) Load(name string, overrides ...string) (*Scenario, error) {
+	if ext := filepath.Ext(name); ext != ".yaml" && ext != ".yml" {
+		return l.LoadBuiltin(name, overrides...)
+	}
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return l.Parse(name, file, overrides...)
+}
+
+// Run executes and checks all runs of a scenario. A run that misses its expectations is not an
+// error; see Report.Passed. Run returns an error if the options do not fit the scenario, the trace
+// cannot be written, or ctx ends.
+func (l *Lab) Run(ctx context.Context, scenario *Scenario, options RunOptions) (*Report, error) {
+	return l.Runner.Run(ctx, scenario, options)
+}
+
+// Replay executes the runs of a trace again, and compares every step with the recorded one. The
+// error is a *trace.Problem if the input is not a valid trace or if a run diverges from it.
+func (l *Lab) Replay(ctx context.Context, trace io.Reader) (*Report, error) {
+	return l.Runner.Replay(ctx, trace)
 }

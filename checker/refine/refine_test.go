@@ -137,7 +137,7 @@ func TestMutantsDeviate(t *testing.T) {
 			var others []string // With some seeds, a consequence of the bug shows first.
 			for seed := uint64(1); seed <= 4; seed++ {
 				report := sweep(t, lab, scenarios.SweepOptions{Scenarios: shipped(t, lab, m.Scenario), From: seed, To: seed, Mutant: m.Name})
-				at := slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.Refines() })
+				at := slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.NeedsRefine() })
 				if at < 0 {
 					continue
 				}

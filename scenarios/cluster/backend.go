@@ -418,7 +418,7 @@ func (b *backend) Conclude(ctx context.Context) (runner.Conclusion, error) {
 	clientSteps, err := b.clients.stop()
 	c.Skipped = int(b.clients.skipped.Load())
 	if compared := b.compareReplicas(ctx); compared.Status == verdict.Vacuous {
-		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: b.play.Run.Name, Expectation: copiesEqual, Reason: render.English(compared.Detail)})
+		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: b.play.Run.Name, Expectation: copiesEqual, Reason: compared.Detail})
 	} else {
 		ownVerdicts = append(ownVerdicts, compared)
 	}

@@ -1,3 +1,5 @@
+// Package course arranges scenarios of the library as a course: lessons in chapters (course.yaml),
+// a glossary of the terms that they use, and the translations of their narration.
 package course
 
 import (
@@ -9,28 +11,35 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
+// syllabus lists the chapters, each with its titles by language and its lessons.
+//
 //go:embed course.yaml
 var syllabus []byte
 
-// Chapter is a part of the course.
+// Chapter is a group of lessons on one topic.
 type Chapter struct {
-	Title   string   `json:"title"`
+	// Title is the chapter's heading, in the language of the course.
+	Title string `json:"title"`
+	// Lessons lists the chapter's lessons in their recommended order.
 	Lessons []Lesson `json:"lessons"`
 }
 
-// Lesson is a library scenario that tells its story and asks questions.
+// Lesson is a built-in scenario with narration and questions.
 type Lesson struct {
+	// Name is the name of the scenario.
 	Name string `json:"name"`
-	// Sets are overrides for the scenario, as with --set.
-	Sets  []string `json:"sets,omitempty"`
-	Title string   `json:"title"`
-	// Minutes is how long reading and answering take.
+	// Sets lists overrides of the form path=value that are applied to the scenario, as with --set.
+	Sets []string `json:"sets,omitempty"`
+	// Title is the scenario's title, in the language of the course.
+	Title string `json:"title"`
+	// Minutes estimates how long it takes to read the lesson and answer its questions.
 	Minutes int `json:"minutes"`
-	// Scenario tells its story in the language of the course. A lesson begins with its first run.
+	// Scenario is the scenario with translated narration. The lesson begins with its first run.
 	Scenario *spec.Scenario `json:"-"`
 }
 
-// Chapters returns the lessons in the order in which they build on each other, told in a language.
+// Chapters returns the course in the language with the given code. Later lessons build on earlier
+// ones. It returns an error if the language is unknown.
 func Chapters(l *scenarios.Lab, lang string) ([]Chapter, error) {
 	read, err := spec.Decode[[]struct {
 		Title   map[string]string `yaml:"title" jsonschema:"required"` // by language
@@ -58,8 +67,8 @@ func Chapters(l *scenarios.Lab, lang string) ([]Chapter, error) {
 	return chapters, nil
 }
 
-// FindLesson returns the named lesson of a course and the one after it; nil if there is
-// none.
+// FindLesson returns the lesson with the given name and the lesson that follows it. Each is nil if
+// the course has no such lesson.
 func FindLesson(course []Chapter, name string) (lesson, next *Lesson) {
 	for _, chapter := range course {
 		for i := range chapter.Lessons {
@@ -74,10 +83,11 @@ func FindLesson(course []Chapter, name string) (lesson, next *Lesson) {
 	return lesson, nil
 }
 
-// wordsPerMinute is slow enough to look at the screen as well.
+// wordsPerMinute is a reading speed that leaves time to watch the cluster as well.
 const wordsPerMinute = 100
 
-// minutes estimates a lesson's length from its text; a line shared by several runs counts once.
+// readingMinutes estimates how long a lesson takes from the length of its text. Narration that
+// several runs share counts once.
 func minutes(s *spec.Scenario) int {
 	words := len(strings.Fields(s.About))
 	read := map[string]bool{}

@@ -15,14 +15,16 @@ import (
 //go:embed glossary.yaml glossary-zh.yaml
 var glossary embed.FS
 
-// Term is a word of the field, or the name of a property.
+// Term is an entry of the glossary: a technical term or the name of a property.
 type Term struct {
-	Names   []string `json:"names"` // all that mean the same
-	Meaning string   `json:"meaning"`
+	// Names lists the synonyms of the term.
+	Names []string `json:"names"`
+	// Meaning is the definition of the term.
+	Meaning string `json:"meaning"`
 }
 
-// Glossary returns the terms that the lessons use, and then the properties, explained in a language.
-// A term's first name is in that language, if it has one there.
+// Glossary returns the terms that the lessons use, followed by all invariants and properties,
+// defined in the given language. If a term has a name in that language, that name comes first.
 func Glossary(l *scenarios.Lab, lang string) ([]Term, error) {
 	file := "glossary.yaml"
 	if lang != English {
@@ -53,8 +55,8 @@ func Glossary(l *scenarios.Lab, lang string) ([]Term, error) {
 	return terms, nil
 }
 
-// In reports whether a text uses the term: one of its names appears, and not as part of a longer
-// English word. The text is in lower case.
+// OccursIn reports whether a lower-case text contains one of the term's names, other than as part
+// of a longer English word.
 func (t *Term) In(text string) bool {
 	const letters = "abcdefghijklmnopqrstuvwxyz-"
 	joined := func(a, b string) bool {

@@ -11,14 +11,14 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// English is the language of the scenarios themselves.
+// English is the code of the language in which the scenarios are written.
 const English = "en"
 
-// Languages lists the languages in which lessons are narrated.
+// Languages returns the codes of the languages in which lessons are available.
 func Languages() []string { return []string{English, "zh"} }
 
-// Translation returns the named scenario's narration in a language. It is empty for an
-// untranslated scenario.
+// loadTranslation returns the translation of the named scenario's narration, or nil if there is
+// none. It returns an error if the language is unknown.
 func Translation(scenario, to string) (spec.Translation, error) {
 	if !slices.Contains(Languages(), to) {
 		return nil, fmt.Errorf("no language %q; %s", to, hint.For(to, Languages()))
@@ -26,7 +26,7 @@ func Translation(scenario, to string) (spec.Translation, error) {
 	file := to + "/" + scenario + ".yaml"
 	data, err := library.Files.ReadFile(file)
 	switch {
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrInvalid): // a name that is no name of a file, too
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrInvalid): // A user's scenario may have a name that is not a valid path.
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("scenarios: %w", err)
@@ -34,8 +34,8 @@ func Translation(scenario, to string) (spec.Translation, error) {
 	return spec.Decode[spec.Translation](file, data)
 }
 
-// Translate returns a scenario that tells its story in a language; what nobody has
-// translated stays as it is.
+// Translate returns a copy of the scenario with its narration in the given language. Text without a
+// translation stays in English. It returns an error if the language is unknown.
 func Translate(s *spec.Scenario, to string) (*spec.Scenario, error) {
 	t, err := Translation(s.Name, to)
 	if err != nil {

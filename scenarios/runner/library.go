@@ -18,20 +18,23 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// LibraryEntry is one shipped scenario.
+// LibraryEntry describes one built-in scenario.
 type LibraryEntry struct {
-	Name  string `json:"name"`
+	// Name is the scenario's file name without ".yaml".
+	Name string `json:"name"`
+	// Title is the scenario's one-line summary.
 	Title string `json:"title"`
 }
 
-// BuiltinNames lists the names of the shipped scenarios, without reading them.
+// BuiltinNames returns the sorted names of the built-in scenarios, including those of added
+// protocols.
 func (l *Runner) BuiltinNames() []string { return slices.Sorted(maps.Keys(l.shelves)) }
 
-// titleLine is where a shipped scenario has its title.
+// titleLine matches the line of a built-in scenario that holds its title.
 var titleLine = regexp.MustCompile(`(?m)^title: .*`)
 
-// Library lists the shipped scenarios, by name. It decodes only their titles: checking all
-// scenarios takes seconds.
+// Library returns the names and titles of the built-in scenarios, sorted by name. It decodes only
+// the titles, because validating all scenarios takes seconds.
 func (l *Runner) Library() ([]LibraryEntry, error) {
 	var entries []LibraryEntry
 	for _, name := range l.BuiltinNames() {
@@ -52,8 +55,8 @@ func (l *Runner) Library() ([]LibraryEntry, error) {
 	return entries, nil
 }
 
-// shelve returns the folder of each scenario of the library, by its name: the lab's own
-// folder, or that of a protocol.
+// indexScenarios maps the name of each built-in scenario to its folder, which is either the library
+// or the Lab.Scenarios of a protocol. It returns an error if a name occurs twice.
 func shelve(known catalog.Catalog) (map[string]fs.FS, error) {
 	shelves := []fs.FS{library.Files}
 	for i := range known {
@@ -78,8 +81,9 @@ func shelve(known catalog.Catalog) (map[string]fs.FS, error) {
 	return byName, nil
 }
 
-// LoadBuiltin returns a scenario from the library. Each element of sets is a `path=value` that
-// overrides part of the document. If the name is unknown, the error suggests another.
+// LoadBuiltin returns the built-in scenario with the given name. Each override has the form
+// path=value and replaces a part of the document. If the name is unknown, the error suggests a
+// similar one.
 func (l *Runner) LoadBuiltin(name string, sets ...string) (*spec.Scenario, error) {
 	if l.shelves[name] == nil {
 		return nil, fmt.Errorf("no scenario %q; %s", name, hint.For(name, l.BuiltinNames()))
@@ -91,11 +95,13 @@ func (l *Runner) LoadBuiltin(name string, sets ...string) (*spec.Scenario, error
 	return spec.Parse(name+".yaml", data, l.vocabulary, sets...)
 }
 
-// Parse reads a scenario that somebody wrote. file is its name for messages.
+// Parse reads a scenario from YAML text and applies the overrides, as LoadBuiltin does. The file
+// name is used only in error messages.
 func (l *Runner) Parse(file string, r io.Reader, sets ...string) (*spec.Scenario, error) {
 	return spec.Load(file, r, l.vocabulary, sets...)
 }
 
+// vocabularyOf returns the names that a scenario may use with the given protocols.
 func vocabulary(known catalog.Catalog) spec.Vocabulary {
 	v := spec.Vocabulary{Protocols: known, Applications: recipes.Names(), WithApplications: recipes.WithApplications}
 	for _, d := range property.All() {
@@ -107,6 +113,7 @@ func vocabulary(known catalog.Catalog) spec.Vocabulary {
 	return v
 }
 
+// findRun returns the run of a scenario with the given name, or an error if there is none.
 func runNamed(scenario *spec.Scenario, name string) (*spec.Run, error) {
 	for i := range scenario.Runs {
 		if scenario.Runs[i].Name == name {
@@ -116,7 +123,8 @@ func runNamed(scenario *spec.Scenario, name string) (*spec.Run, error) {
 	return nil, fmt.Errorf("scenario %s has no run %q", scenario.Name, name)
 }
 
-// SingleRun returns a single-run scenario with all random choices written out.
+// SingleRun returns a copy of the scenario that contains only the given run and has no `swarm`
+// section. It turns a run with drawn faults into a document that can be saved and replayed.
 func SingleRun(scenario *spec.Scenario, run spec.Run) *spec.Scenario {
 	run.Swarm = spec.Swarm{}
 	s := &spec.Scenario{Heading: scenario.Heading, Runs: []spec.Run{run}}

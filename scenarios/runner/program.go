@@ -13,21 +13,23 @@ import (
 	"quorumlab/sim"
 )
 
-// This file handles runs whose nodes are an external program: see package
-// protocols/external. Their world has one extra node, for the services; the scenario does
-// not include it, so no timeline fault strikes it.
+// This file handles runs whose nodes are an external program (package protocols/external). Such a
+// cluster has one extra node for Maelstrom's services. Scenarios cannot name that node, so no fault
+// affects it.
 
-// WithPrograms returns a lab that can run programs; open opens them by path.
+// WithPrograms returns a copy of the runner that can execute external programs. The function open
+// loads the program at a path.
 func (l *Runner) WithPrograms(open func(path string) (external.Program, error)) *Runner {
 	with := *l
 	with.open = open
 	return &with
 }
 
-// errProgram is why a run with a program is neither explored nor played on real processes.
+// errProgram is the error for an attempt to model-check an external program, or to run it on the
+// real backend.
 var errProgram = errors.New("the nodes are a program, which only the simulator can run\n  hint: use run, sweep or step")
 
-// program opens the program of a run; nil if it has none.
+// openProgram loads the external program of a run. It returns nil if the run has none.
 func (l *Runner) program(run *spec.Run) (external.Program, error) {
 	switch {
 	case run.Program == nil:
@@ -38,8 +40,8 @@ func (l *Runner) program(run *spec.Run) (external.Program, error) {
 	return l.open(run.Program.Path)
 }
 
-// host makes the nodes of a setup execute the run's program, and adds the services. It
-// returns nil if the run has no program.
+// hostProgram changes a setup so that its nodes execute the run's external program, and adds the
+// node for the services. It returns nil if the run has no program.
 func (l *Runner) host(run *spec.Run, setup *sim.Setup, options Options) (*external.Cluster, error) {
 	program, err := l.program(run)
 	if program == nil {
@@ -59,7 +61,8 @@ func (l *Runner) host(run *spec.Run, setup *sim.Setup, options Options) (*extern
 	return c, nil
 }
 
-// NodeNames returns the names of the nodes in the world of a run.
+// NodeNames returns the names of all nodes of a run, including the services node of an external
+// program.
 func NodeNames(run *spec.Run) []string {
 	if run.Program != nil {
 		return append(run.Cluster.Names(), external.ServicesName)
@@ -67,7 +70,8 @@ func NodeNames(run *spec.Run) []string {
 	return run.Cluster.Names()
 }
 
-// conditions returns the initial conditions of a run's links. Links to the services only add delay.
+// initialLinks returns a function that gives the conditions of each link before any fault. Links to
+// the services node only delay messages.
 func conditions(run *spec.Run) func(from, to protocols.NodeID) network.Conditions {
 	return func(from, to protocols.NodeID) network.Conditions {
 		if int(max(from, to)) > len(run.Cluster.Nodes) {
@@ -77,7 +81,8 @@ func conditions(run *spec.Run) func(from, to protocols.NodeID) network.Condition
 	}
 }
 
-// request returns what a client asks of a program.
+// programRequest returns the Maelstrom request that a client sends to an external program for an
+// operation.
 func request(o *spec.Operation) protocols.Command {
 	if o.Kind == spec.Request {
 		return external.Request(o.Body)
@@ -85,8 +90,8 @@ func request(o *spec.Operation) protocols.Command {
 	return workloads.RegisterRequest(history.Kind(o.Kind), o.Key, o.Expect, o.Value)
 }
 
-// Drawn returns a scenario of one run with the faults that a seed draws for it: what a sweep
-// runs as a swarm.
+// SwarmScenario returns a scenario that contains the first run of the given one, with the faults
+// that the seed draws in a sweep.
 func (l *Runner) Drawn(scenario *spec.Scenario, seed uint64) *spec.Scenario {
 	return SingleRun(scenario, l.Swarm(scenario.Runs[0], seed))
 }

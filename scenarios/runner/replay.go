@@ -10,8 +10,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Replay re-executes a trace and compares the result with it, line by line. The error is a
-// *trace.Problem if the file is not a valid trace or the runs diverge.
+// Replay executes the runs of a trace again, and compares every step with the recorded one. The
+// error is a *trace.Problem if the input is not a valid trace or if a run diverges from it.
 func (l *Runner) Replay(ctx context.Context, r io.Reader) (*Report, error) {
 	var report *Report
 	reader := trace.NewReader(r)
@@ -31,7 +31,8 @@ func (l *Runner) Replay(ctx context.Context, r io.Reader) (*Report, error) {
 	return report, nil
 }
 
-// ReplaySection executes the section whose header was read last.
+// ReplaySection replays the run whose header has just been read from a trace. It returns the
+// scenario that the header contains, and the result of the run.
 func (l *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, read trace.Header) (*spec.Scenario, *Result, error) {
 	scenario, err := spec.Parse("the trace's scenario", read.Document, l.vocabulary)
 	if err != nil {
@@ -42,18 +43,18 @@ func (l *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, read t
 		return nil, nil, reader.BadHeader(err)
 	}
 	if _, err := l.program(run); err != nil {
-		return nil, nil, err // the trace is not to blame
+		return nil, nil, err // The trace itself is valid.
 	}
 	options := Options{Seed: read.Seed, Mutant: read.Mutant, Interventions: read.Interventions, Refine: read.Refine}
 	made := header(scenario, run, options)
-	made.Document, made.Code = read.Document, read.Code // another version may have written it
+	made.Document, made.Code = read.Document, read.Code // Another version may have written the trace.
 	if !reflect.DeepEqual(read, made) {
-		return nil, nil, reader.BadHeader(errors.New("its names are not those of the scenario that it holds"))
+		return nil, nil, reader.BadHeader(errors.New("the names in the header do not match the scenario that it contains"))
 	}
 	options.Trace = reader.Comparer()
 	result, err := l.Execute(ctx, scenario, run, options)
 	if _, parted := errors.AsType[*trace.Problem](err); err != nil && !parted && ctx.Err() == nil {
-		err = reader.BadHeader(err) // a mutant that there is not, say
+		err = reader.BadHeader(err) // For example, the header names an unknown mutant.
 	}
 	return scenario, result, err
 }

@@ -7,7 +7,10 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"runtime/debug"
+	"slices"
+	"strings"
 	"sync"
 
 	"quorumlab/checker/explore/nodes"
@@ -23,22 +26,25 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Runner runs scenarios. It never changes once made and may be used by many
-// goroutines at once.
+// Runner executes scenarios. It never changes after New, and is safe for concurrent use.
 type Runner struct {
-	// Catalog has the protocols that it knows.
+	// Catalog lists the protocols that scenarios can name.
 	Catalog catalog.Catalog
-	codec   *codec.Codec
-	shelves map[string]fs.FS // see shelve
+	// codec knows the types of all nodes, messages and records of those protocols.
+	codec *codec.Codec
+	// shelves maps the name of each built-in scenario to the folder that contains it.
+	shelves map[string]fs.FS
 	// modelCodec knows what is in the worlds of all protocols.
 	modelCodec func() (*codec.Codec, error)
-	vocabulary spec.Vocabulary // with all protocols
+	// vocabulary lists the names of protocols, properties and applications that scenarios may use.
+	vocabulary spec.Vocabulary
 	mutant     func(name string) (protocols.Mutant, error)
-	open       func(path string) (external.Program, error) // nil: see WithPrograms
+	// open loads an external program. It is nil unless the runner was made by WithPrograms.
+	open func(path string) (external.Program, error)
 }
 
-// New returns a lab that knows the protocols of a catalog. The error says what is wrong
-// with the description of one.
+// New returns a runner for the protocols of a catalog. It returns an error if the description of a
+// protocol is incomplete, or if two protocols or scenarios have the same name.
 func New(known catalog.Catalog) (*Runner, error) {
 	if err := known.Validate(); err != nil {
 		return nil, err
@@ -59,36 +65,39 @@ func New(known catalog.Catalog) (*Runner, error) {
 	return &Runner{Catalog: known, codec: c, modelCodec: worldCodec, shelves: shelves, vocabulary: vocabulary(known), mutant: known.Mutant}, err
 }
 
-// Options is how a scenario is run.
+// Options says how to execute a run. The zero value executes it in the simulator with seed 0.
 type Options struct {
+	// Seed determines all random choices: delays, losses, drawn operations and the targets of
+	// faults.
 	Seed uint64
-	// Mutant names the mutant that all nodes are wrapped in; "": none.
+	// Mutant is the name of a known bug to plant in all nodes, or "" for none.
 	Mutant string
-	// Trace, if not nil, gets the trace.
+	// Trace, if not nil, receives the trace of the run, which Replay can execute again.
 	Trace io.Writer
-	// SkipHash leaves the hash out, which makes runs faster; Trace is nil.
+	// SkipHash makes the run faster by neither hashing nor writing its trace. Trace is then
+	// ignored.
 	SkipHash bool
-	// Cost enables measuring what operations cost.
+	// Cost makes the runner count the messages and fsyncs of each operation; see Result.Cost.
 	Cost bool
-	// Interventions are the manual actions during the run, in order.
+	// Interventions lists the actions that a user took by hand in the stepper, in order.
 	Interventions []trace.Intervention
-	// Refine checks the run step by step against its protocol's specification, if there is
-	// one.
+	// Refine makes the runner compare each step with the protocol's specification, if it has one.
 	Refine bool
-	// GroundTruth enables gathering what an observer of all nodes knows.
+	// GroundTruth makes the runner record the state of the nodes too; see record.GroundTruth.
 	GroundTruth bool
 	// Stage, if not nil, makes the stage that replaces the simulator for the run. There is
 	// then no Trace and no hash.
 	Stage func(Play) (Stage, error)
-	// MaxSearchSteps bounds the search for an order of what clients saw; 0: LinearSteps.
+	// MaxSearchSteps bounds the search for a linearization. If it is 0,
+	// checker.DefaultMaxSearchSteps applies.
 	MaxSearchSteps int
 	// IgnoreExpectations makes every verdict acceptable, for a run that a user has changed by hand.
 	IgnoreExpectations bool
 }
 
-// Run executes all runs of a scenario. The error is a usage error, the Trace writer's or
-// the context's, and the report has the runs before it. A run that misses its expectations
-// is not an error.
+// Run executes and checks all runs of a scenario. It returns an error if the options do not fit the
+// scenario, the trace cannot be written, or ctx ends; the report then holds the runs completed so
+// far. A run that misses its expectations is not an error.
 func (l *Runner) Run(ctx context.Context, scenario *spec.Scenario, options Options) (*Report, error) {
 	report := &Report{Schema: ReportVersion, Scenario: scenario.Name, Seed: options.Seed, Mutant: options.Mutant}
 	for i := range scenario.Runs {
@@ -101,10 +110,9 @@ func (l *Runner) Run(ctx context.Context, scenario *spec.Scenario, options Optio
 	return report, nil
 }
 
-// Execute executes one run of a scenario, and judges it. The run need not be the scenario's
-// own (it may be a Swarm's, or a smaller one), but then its trace does not replay:
-// replaying takes the run from the scenario. The error is a usage error, the Trace writer's
-// or the context's.
+// Execute executes and checks one run, and returns the same errors as Run. The run may be derived
+// from the scenario, for example by Swarm, but its trace can be replayed only if the scenario
+// itself contains the run.
 func (l *Runner) Execute(ctx context.Context, scenario *spec.Scenario, run *spec.Run, options Options) (*Result, error) {
 	running, err := l.Prepare(scenario, run, options)
 	if err != nil {
@@ -116,7 +124,8 @@ func (l *Runner) Execute(ctx context.Context, scenario *spec.Scenario, run *spec
 	return running.Check(ctx)
 }
 
-// wrapper returns a function that turns nodes into mutants, or nil if none are wanted.
+// mutantWrapper returns the function that plants the named mutant's bug in a node, or nil if the
+// name is "". It returns an error if the mutant is unknown or belongs to another protocol.
 func (l *Runner) wrapper(mutant, protocol string) (func(protocols.Node) protocols.Node, error) {
 	if mutant == "" {
 		return nil, nil
@@ -126,13 +135,14 @@ func (l *Runner) wrapper(mutant, protocol string) (func(protocols.Node) protocol
 		return nil, err
 	}
 	if m.Protocol != "" && m.Protocol != protocol {
-		return nil, fmt.Errorf("mutant %s is one of %s, but the run is one of %s\n  hint: the scenario %s shows it",
+		return nil, fmt.Errorf("mutant %s is for the protocol %s, but this run uses %s\n  hint: try it with the scenario %s",
 			m.Name, m.Protocol, protocol, m.Scenario)
 	}
 	return m.Wrap, nil
 }
 
-// header tells what a run is one of.
+// traceHeader returns the first line of a run's trace, which holds all that is needed to repeat the
+// run.
 func header(scenario *spec.Scenario, run *spec.Run, options Options) trace.Header {
 	h := trace.Header{
 		Trace: trace.Version, Scenario: scenario.Name, Run: run.Name, Seed: options.Seed, Mutant: options.Mutant, Interventions: options.Interventions,
@@ -148,8 +158,8 @@ func header(scenario *spec.Scenario, run *spec.Run, options Options) trace.Heade
 	return h
 }
 
-// CodeVersion returns the revision that the program was built from or, if that
-// is not known, the module's version; "(devel)" if neither is.
+// CodeVersion returns the VCS revision that the program was built from. If that is unknown, it
+// returns the module's version, or else "(devel)".
 func CodeVersion() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -161,4 +171,18 @@ func CodeVersion() string {
 		}
 	}
 	return cmp.Or(info.Main.Version, "(devel)")
+}
+
+// RequireSpec returns an error unless some run of the scenario uses a protocol that has a
+// specification to compare it with (package checker/refine).
+func RequireSpec(s *spec.Scenario) error {
+	if slices.ContainsFunc(s.Runs, func(r spec.Run) bool { return refine.HasSpec(r.Protocol) && len(r.Applications) == 0 }) {
+		return nil
+	}
+	protocols := map[string]bool{}
+	for i := range s.Runs {
+		protocols[s.Runs[i].Protocol] = true
+	}
+	return fmt.Errorf("%s uses only %s, but only zab has a specification to check against (zab-spec)\n  hint: try the scenario zab-leader-crash",
+		s.Name, strings.Join(slices.Sorted(maps.Keys(protocols)), ", "))
 }

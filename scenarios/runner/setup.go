@@ -12,11 +12,12 @@ import (
 	"quorumlab/sim"
 )
 
-// auditEvery is the interval at which a step is executed twice, to detect nondeterministic
-// nodes.
+// auditEvery is the number of steps between two checks for nondeterminism, in which the simulator
+// executes a step twice and compares the results.
 const auditEvery = 4999
 
-// setup makes what a run's worlds share.
+// newSetup returns the immutable configuration of a run's cluster. If wrap is not nil, it is
+// applied to every node.
 func (l *Runner) setup(run *spec.Run, wrap func(protocols.Node) protocols.Node) (*sim.Setup, error) {
 	protocol, known := l.vocabulary.Protocol(run)
 	if !known {
@@ -33,8 +34,8 @@ func (l *Runner) setup(run *spec.Run, wrap func(protocols.Node) protocols.Node) 
 	}, nil
 }
 
-// clients creates the sessions with all their requests. The run must be concrete: its
-// random operations already drawn.
+// newClients returns the clients of a run with their scripts, followed by the operator's clients.
+// The run's random operations must already have been drawn.
 func clients(run *spec.Run) []sim.Client {
 	made := make([]sim.Client, 0, len(run.Clients))
 	for _, c := range run.Clients {
@@ -59,6 +60,7 @@ func clients(run *spec.Run) []sim.Client {
 	return made
 }
 
+// kvCommand returns the command that a client sends to a key-value store for an operation.
 func command(o *spec.Operation) protocols.Command {
 	switch o.Kind {
 	case spec.Read:
@@ -80,7 +82,7 @@ func command(o *spec.Operation) protocols.Command {
 	panic(fmt.Sprintf("scenarios: no operation %q", o.Kind))
 }
 
-// config makes what the simulator draws from.
+// simulatorConfig returns the seed of a run, and the distributions of its delays and losses.
 func config(run *spec.Run, seed uint64) sim.Config {
 	return sim.Config{
 		Seed:        seed,
@@ -91,7 +93,8 @@ func config(run *spec.Run, seed uint64) sim.Config {
 	}
 }
 
-// transaction is what a client asks of the nodes for a transaction on lists.
+// listTransaction returns the command for a list-append transaction with the given reads and
+// appends.
 func transaction(steps []spec.ListStep) kv.Transaction {
 	var t kv.Transaction
 	for _, step := range steps {

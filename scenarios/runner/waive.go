@@ -9,25 +9,29 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 )
 
-// Some ways of playing a run cannot check all that it expects: a swarm replaces the faults for which
-// its figures were written, and exploration has no time. This file is the one place that takes
-// expectations out of a run, and it records each with a reason, which every report then shows.
+// Some commands cannot check all that a run expects. A swarm replaces the faults for which the
+// bounds were written, and the model checker has no clock. This file is the only place that removes
+// expectations from a run. It records a reason for each, which the reports then show.
 
-// livenessKey is the key of the one expectation that stands outside of `expect`.
+// livenessKey is the top-level key of a scenario that states an expectation outside the `expect`
+// section.
 const livenessKey = "liveness"
 
-// expectationItem is one thing that a run expects.
+// expectationItem is one property, bound or condition that a run expects.
 type expectationItem struct {
-	// key is what the item is written under: the name of a property, a key such as happens, or livenessKey.
+	// key is the YAML key of the item: the name of a property, a key such as "happens", or
+	// livenessKey.
 	key string
-	// text describes the item with its bound.
+	// text identifies the item together with its bound, as in "availability of side A >= 99%".
 	text string
-	// verdict is what is expected of a property, and empty for all other items.
+	// verdict is the expected result if the item is a property, and "" otherwise.
 	verdict spec.Verdict
-	// figure is the name that exploration has for a bound on a figure, and empty for all other items.
+	// boundName is the item's expect.PropertyName if the item bounds a measurement, and ""
+	// otherwise.
 	figure string
 	// condition is not nil for an item of `happens`.
 	condition *expect.Condition
@@ -35,17 +39,18 @@ type expectationItem struct {
 	required bool
 }
 
-// waive takes the expectations for which reason returns a text out of a run, and adds them to
-// run.Unchecked. A waived property is still checked and shown, but either result is accepted. A waived
-// condition is still counted (run.Sometimes). The run's slices and maps are replaced, not modified.
-func waive(run *spec.Run, reason func(expectationItem) string) {
+// waive removes from a run each expectation for which reason returns a message, and lists it in
+// run.Unchecked. A waived property is still checked, but any result is accepted. A waived condition
+// moves to run.Sometimes, so that it is still counted. waive replaces the run's slices and maps
+// instead of modifying them.
+func waive(run *spec.Run, reason func(expectationItem) i18n.Message) {
 	keeps := func(item expectationItem) bool {
 		item.required = slices.Contains(run.Required, item.text)
 		why := reason(item)
-		if why != "" {
+		if !why.IsZero() {
 			run.Unchecked = append(slices.Clip(run.Unchecked), spec.Unchecked{Run: run.Name, Expectation: item.text, Reason: why})
 		}
-		return why == ""
+		return why.IsZero()
 	}
 	keepsBound := func(key, subject string, bound expect.Bound) bool {
 		name := expect.PropertyName(key, subject)
@@ -94,50 +99,51 @@ func filter[S ~[]E, E any](all S, keep func(E) bool) (kept S) {
 	return kept
 }
 
-// expectationItems lists all that a run expects.
+// expectationItems returns every property, bound and condition that a run expects.
 func expectationItems(run spec.Run) (items []expectationItem) {
-	waive(&run, func(item expectationItem) string {
+	waive(&run, func(item expectationItem) i18n.Message {
 		items = append(items, item)
-		return ""
+		return i18n.Message{}
 	})
 	return items
 }
 
-// AllUnchecked lists all that a run expects as not checked, for a caller that does not play the run
-// or does not compare it with its expectations.
-func AllUnchecked(run spec.Run, reason string) []spec.Unchecked {
-	waive(&run, func(expectationItem) string { return reason })
+// AllUnchecked lists every expectation of a run as unchecked for the given reason. It is for
+// callers
+// that skip the run, or execute it without comparing it with its expectations.
+func AllUnchecked(run spec.Run, reason i18n.Message) []spec.Unchecked {
+	waive(&run, func(expectationItem) i18n.Message { return reason })
 	return run.Unchecked
 }
 
-// waiveUnderDrawnFaults waives what was written for the faults of a run's own timeline, unless the
-// user has asked for it.
+// waiveUnderDrawnFaults waives the expectations that depend on the run's own timeline, before a
+// swarm replaces that timeline. It keeps liveness, the properties that must hold, and expectations
+// from the command line. hadFaults says whether the original timeline had any fault.
 func waiveUnderDrawnFaults(run *spec.Run, hadFaults bool) {
-	waive(run, func(item expectationItem) string {
-		switch {
-		case item.required, item.key == livenessKey, item.verdict == spec.Holds:
-			return ""
-		case run.Episodic && !hadFaults && item.condition != nil && item.condition.RequiresProgress():
-			return ""
+	waive(run, func(item expectationItem) i18n.Message {
+		isGeneral := item.key == livenessKey || item.verdict == spec.Holds
+		isMinimumWork := run.Episodic && !hadFaults && item.condition != nil && item.condition.RequiresProgress()
+		if item.required || isGeneral || isMinimumWork {
+			return i18n.Message{}
 		}
-		return "the seed draws other faults than those for which this was written; an expectation that is given with --set is checked all the same"
+		return i18n.New("run.unchecked.random-faults")
 	})
 }
 
-// UncheckedByExploration lists what a run expects and `check` does not demand.
+// UncheckedByExploration lists the expectations of a run that the model checker does not enforce.
 func UncheckedByExploration(run spec.Run) []spec.Unchecked {
 	exploration := Exploration(&run)
-	demanded := exploration.Expected()
-	waive(&run, func(item expectationItem) string {
+	expected := exploration.Expected()
+	waive(&run, func(item expectationItem) i18n.Message {
 		switch {
 		case item.condition != nil && !item.condition.DecidesLoss():
-			return "exploration does not count events; `quorumlab run` does"
-		case item.figure != "" && demanded[item.figure] == expect.Any:
-			return "exploration moves the scenario's faults to any node, so it shows this figure but does not demand it; `quorumlab run` does"
-		case item.key == livenessKey && cmp.Or(demanded[property.Termination], expect.Any) == expect.Any:
-			return "exploration checks it only if `expect` names termination; `quorumlab run` always does"
+			return i18n.New("run.unchecked.model-counts-nothing")
+		case item.figure != "" && expected[item.figure] == expect.Any:
+			return i18n.New("run.unchecked.model-moves-faults")
+		case item.key == livenessKey && cmp.Or(expected[property.Termination], expect.Any) == expect.Any:
+			return i18n.New("run.unchecked.model-needs-termination")
 		}
-		return ""
+		return i18n.Message{}
 	})
 	return run.Unchecked
 }
@@ -148,8 +154,9 @@ func OverridesExpectation(override string) bool {
 	return sets
 }
 
-// expectationPath returns the run and the key whose expectation an override sets. Each is empty if
-// the override concerns all.
+// expectationPath parses an override of the form path=value. If the override changes an
+// expectation, sets is true, and run and key name the affected run and YAML key. An empty run or
+// key stands for all.
 func expectationPath(override string) (run, key string, sets bool) {
 	text, _, _ := strings.Cut(override, "=")
 	path := append(strings.Split(text, "."), "", "")
@@ -164,8 +171,9 @@ func expectationPath(override string) (run, key string, sets bool) {
 	return path[1], path[2], path[0] == "expect"
 }
 
-// MarkRequired marks the expectations that overrides have put into a scenario, so that they are never
-// waived for drawn faults. original is the scenario without those overrides, or nil if there is none.
+// MarkRequired marks the expectations that command-line overrides have added to a scenario, so that
+// a swarm never waives them. original is the scenario without those overrides, or nil if it is not
+// valid without them.
 func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 	for i := range scenario.Runs {
 		run := &scenario.Runs[i]
@@ -179,7 +187,8 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 				continue
 			}
 			given := filter(expectationItems(*run), func(item expectationItem) bool { return item.key == key || key == "" && item.key != livenessKey })
-			// The file may have other items under the same key. An override that changes nothing means them all.
+			// The file may have other items under the same key, so only changed items are marked.
+			// If the override changed nothing, all are.
 			if changed := filter(given, func(item expectationItem) bool {
 				return !slices.ContainsFunc(before, func(old expectationItem) bool { return old.text == item.text })
 			}); changed != nil {
@@ -192,15 +201,15 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 	}
 }
 
-// Focus returns a run with only the expectations that concern a failure: a smaller run need
-// not show the rest.
-func Focus(run spec.Run, failed string) spec.Run {
-	figureFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failed)
-	waive(&run, func(item expectationItem) string {
-		if item.verdict != "" || item.key == livenessKey && failed == property.Termination || item.key != livenessKey && figureFailed {
-			return ""
+// ExpectOnly returns a copy of the run without the bounds and the liveness limit, unless they
+// concern the property that failed. A shrunk run only has to reproduce that failure.
+func ExpectOnly(run spec.Run, failed string) spec.Run {
+	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failed)
+	waive(&run, func(item expectationItem) i18n.Message {
+		if item.verdict != "" || item.key == livenessKey && failed == property.Termination || item.key != livenessKey && boundFailed {
+			return i18n.Message{}
 		}
-		return "a shrunk run only has to show the failure"
+		return i18n.New("run.unchecked.shrunk")
 	})
 	return run
 }

@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 )
 
@@ -70,7 +71,7 @@ func TestNoExpectationIsDroppedSilently(t *testing.T) {
 		run.Expect, run.Liveness = spec.Expectation{}, 0
 		reflect.ValueOf(&run.Expect).Elem().FieldByIndex(path).Set(value)
 
-		if listed := AllUnchecked(run, "a test"); len(listed) != 1 {
+		if listed := AllUnchecked(run, i18n.Plain("a test")); len(listed) != 1 {
 			t.Errorf("%s: waive lists %v", name, listed)
 		}
 		required := spec.Scenario{Runs: []spec.Run{run}}
@@ -79,7 +80,7 @@ func TestNoExpectationIsDroppedSilently(t *testing.T) {
 			t.Errorf("%s: it was given with --set, yet a swarm expects %+v", name, drawn.Expect)
 		}
 		for how, derived := range map[string]spec.Run{
-			"swarm": lab.Swarm(run, 1), "torture": lab.SwarmInEpisodes(run, 1), "shrink": Focus(run, ""),
+			"swarm": lab.Swarm(run, 1), "torture": lab.SwarmInEpisodes(run, 1), "shrink": ExpectOnly(run, ""),
 		} {
 			if kept := reflect.DeepEqual(derived.Expect, run.Expect); kept == (len(derived.Unchecked) > 0) {
 				t.Errorf("%s in %s: kept is %v, and %v is reported", name, how, kept, derived.Unchecked)

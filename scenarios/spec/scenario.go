@@ -3,6 +3,8 @@ package spec
 import (
 	"slices"
 	"time"
+
+	"quorumlab/protocols/i18n"
 )
 
 // Scenario is one scenario file, checked. Everything that the file leaves out has its
@@ -121,7 +123,7 @@ type Unchecked struct {
 	// Expectation describes what was expected, with its bound.
 	Expectation string `json:"expectation"`
 	// Reason says why it was not checked.
-	Reason string `json:"reason"`
+	Reason i18n.Message `json:"reason"`
 }
 
 // has leaves out a swarm that draws nothing.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"quorumlab/checker/property"
-	"quorumlab/checker/refine"
 	"quorumlab/checker/shrink"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/runner"
@@ -17,162 +16,170 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// ShrinkResult is the smallest run found that still violates the same property.
+// ShrinkResult holds the smallest run found that still violates the same property.
 type ShrinkResult struct {
-	Failure Failure `json:"-"` // its Document is the smaller scenario
-	// Faults and Operations count the remaining timeline lines (excluding narration) and
-	// operations. FaultsBefore and OperationsBefore are the original counts.
-	Faults           int `json:"faults"`
-	FaultsBefore     int `json:"faults_before"`
-	Operations       int `json:"operations"`
+	// Failure is the original failure, with the smaller run as its Document and that run's verdict.
+	Failure Failure `json:"-"`
+	// Faults is the number of timeline entries that remain.
+	Faults int `json:"faults"`
+	// FaultsBefore is the original number of timeline entries, not counting narration.
+	FaultsBefore int `json:"faults_before"`
+	// Operations is the number of client operations that remain.
+	Operations int `json:"operations"`
+	// OperationsBefore is the original number of client operations.
 	OperationsBefore int `json:"operations_before"`
-	// Minimal: removing any one of them makes the failure disappear.
+	// Minimal is true if removing any single fault or operation makes the failure disappear.
 	Minimal bool `json:"minimal"`
-	Tests   int  `json:"tests"` // runs that it took
+	// Tests is the number of runs that shrinking took.
+	Tests int `json:"tests"`
 }
 
-// planned is one fault or operation of a plan.
-type planned struct {
-	at        time.Duration
-	entry     *spec.Entry
-	operation *spec.Operation
-}
+// maxShrinkTests bounds the number of runs that one call of Shrink executes.
+const maxShrinkTests = 4000
 
-// Shrink minimizes a failure: it drops faults and operations as long as the same property
-// fails (ddmin: Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input",
-// 2002), and ends the run as early as possible. Each try uses the same seed for all random
-// choices along the way. The error is the context's, or says that the failure does not
-// reproduce.
-func Shrink(ctx context.Context, l *runner.Runner, failure Failure, progress func(string)) (*ShrinkResult, error) {
-	s := &shrinking{lab: l, ctx: ctx, failure: &failure, run: runner.Focus(failure.Document.Runs[0], failure.Property)}
+// Shrink minimizes a failure. It removes faults and operations as long as the same property still
+// fails with the same seed (ddmin: Zeller and Hildebrandt, "Simplifying and isolating
+// failure-inducing input", 2002), and ends the run as early as possible. If progress is not nil, it
+// is called with status lines. Shrink returns an error if the failure does not reproduce or ctx ends.
+func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress func(string)) (*ShrinkResult, error) {
+	s := &shrinker{runner: r, ctx: ctx, failure: &failure, run: runner.ExpectOnly(failure.Document.Runs[0], failure.Property)}
 	if progress != nil {
 		s.options.Progress = func(left, tests int) {
 			progress(fmt.Sprintf("shrinking: %d faults and operations left after %d runs", left, s.tests+tests))
 		}
 	}
-	shrunk := &ShrinkResult{Failure: failure}
-	items := plan(s.run)
-	shrunk.FaultsBefore, shrunk.OperationsBefore = len(items)-len(s.run.Script), len(s.run.Script)
-	if !s.fails(items) {
-		return nil, cmp.Or(ctx.Err(), fmt.Errorf("seed %d of %s/%s does not fail in %s",
-			failure.Seed, failure.Scenario, failure.Run, failure.Property))
+	result := &ShrinkResult{Failure: failure}
+	items := removableItems(s.run)
+	result.FaultsBefore, result.OperationsBefore = len(items)-len(s.run.Script), len(s.run.Script)
+	if !s.failsWith(items) {
+		return nil, cmp.Or(ctx.Err(), fmt.Errorf("seed %d of %s/%s does not fail in %s", failure.Seed, failure.Scenario, failure.Run, failure.Property))
 	}
 	first := s.minimize(items)
-	s.shorten(first.Items)
-	// What is needed in a long run may be of no use in a short one.
-	last := s.minimize(first.Items)
-	smallest := assemble(s.run, last.Items)
-	witness := s.witness(smallest)
+	s.shortenRun(first.Items)
+	last := s.minimize(first.Items) // A shorter run may need fewer items.
+	smallest := withItems(s.run, last.Items)
+	violation := s.reproduce(smallest)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	shrunk.Minimal, shrunk.Tests = last.Minimal, s.tests
-	shrunk.Faults, shrunk.Operations = len(smallest.Timeline), len(smallest.Script)
-	shrunk.Failure.Document, shrunk.Failure.Verdict = runner.SingleRun(failure.Document, smallest), *witness
-	return shrunk, nil
+	result.Minimal, result.Tests = last.Minimal, s.tests
+	result.Faults, result.Operations = len(smallest.Timeline), len(smallest.Script)
+	result.Failure.Document, result.Failure.Verdict = runner.SingleRun(failure.Document, smallest), *violation
+	return result, nil
 }
 
-// shrinking is the work of one Shrink.
-type shrinking struct {
-	lab     *runner.Runner
+// shrinker holds the state of one call of Shrink.
+type shrinker struct {
+	runner  *runner.Runner
 	ctx     context.Context
 	failure *Failure
-	run     spec.Run // all but what is left out
+	// run is the failing run. Each test replaces its timeline and script with a subset.
+	run     spec.Run
 	options shrink.Options
-	tests   int
-	// struck: whether faults took effect in the failing run; nil until it is executed.
-	struck *bool
+	// tests counts the runs executed so far.
+	tests int
+	// originalHadFaults says whether any fault took effect in the original run. It is nil until that
+	// run has been executed.
+	originalHadFaults *bool
 }
 
-func (s *shrinking) fails(items []planned) bool { return s.witness(assemble(s.run, items)) != nil }
+// failsWith reports whether the run still fails if it has only the given faults and operations.
+func (s *shrinker) failsWith(items []item) bool { return s.reproduce(withItems(s.run, items)) != nil }
 
-func (s *shrinking) minimize(items []planned) shrink.Result[planned] {
-	s.options.MaxTests = max(1, shrinkBudget-s.tests)
-	outcome := shrink.Minimize(items, s.fails, s.options)
-	s.tests += outcome.Tests
-	return outcome
+// minimize returns a subset of items with which the run still fails, using the remaining budget of tests.
+func (s *shrinker) minimize(items []item) shrink.Result[item] {
+	s.options.MaxTests = max(1, maxShrinkTests-s.tests)
+	result := shrink.Minimize(items, s.failsWith, s.options)
+	s.tests += result.Tests
+	return result
 }
 
-// shorten lets the run end as early as it can, in steps of a tenth.
-func (s *shrinking) shorten(items []planned) {
-	whole := s.run.Until
+// shortenRun sets the end of s.run to the earliest tenth of its length that comes after all the
+// items and at which the run still fails.
+func (s *shrinker) shortenRun(items []item) {
+	original := s.run.Until
 	for tenths := time.Duration(1); tenths < 10; tenths++ {
-		s.run.Until = (whole * tenths / 10).Truncate(time.Millisecond)
-		if !slices.ContainsFunc(items, func(item planned) bool { return item.at >= s.run.Until }) {
+		s.run.Until = (original * tenths / 10).Truncate(time.Millisecond)
+		if !slices.ContainsFunc(items, func(it item) bool { return it.at >= s.run.Until }) {
 			s.tests++
-			if s.fails(items) {
+			if s.failsWith(items) {
 				return
 			}
 		}
 	}
-	s.run.Until = whole
+	s.run.Until = original
 }
 
-// witness executes a run and returns the verdict that shows the failure, nil if
-// there is none.
-func (s *shrinking) witness(run spec.Run) *verdict.Verdict {
-	options := runner.Options{Seed: s.failure.Seed, Mutant: s.failure.Mutant, SkipHash: true, Refine: s.failure.Refines()}
-	result, err := s.lab.Execute(s.ctx, s.failure.Document, &run, options)
+// reproduce executes a run and returns its verdict on the failed property, or nil if that verdict
+// is not a failure.
+func (s *shrinker) reproduce(run spec.Run) *verdict.Verdict {
+	options := runner.Options{Seed: s.failure.Seed, Mutant: s.failure.Mutant, SkipHash: true, Refine: s.failure.NeedsRefine()}
+	result, err := s.runner.Execute(s.ctx, s.failure.Document, &run, options)
 	if err != nil {
 		return nil
 	}
-	struck := len(result.Faults) > 0
-	if s.struck == nil {
-		s.struck = &struck
+	hadFaults := len(result.Faults) > 0
+	if s.originalHadFaults == nil {
+		s.originalHadFaults = &hadFaults
 	}
-	// Availability during a fault and without one are different figures.
-	if s.failure.Property == property.Availability && struck != *s.struck {
+	// Availability during faults and availability without any are different measurements.
+	if s.failure.Property == property.Availability && hadFaults != *s.originalHadFaults {
 		return nil
 	}
-	at := slices.IndexFunc(result.Verdicts, func(v verdict.Verdict) bool {
+	i := slices.IndexFunc(result.Verdicts, func(v verdict.Verdict) bool {
 		return v.Property == s.failure.Property && v.Subject == s.failure.Subject && v.Fails()
 	})
-	if at < 0 {
+	if i < 0 {
 		return nil
 	}
-	return &result.Verdicts[at]
+	return &result.Verdicts[i]
 }
 
-// shrinkBudget bounds the runs of one shrinking.
-const shrinkBudget = 4000
+// item is a fault or an operation that shrinking may remove. Exactly one of its pointers is set.
+type item struct {
+	at        time.Duration
+	fault     *spec.Entry
+	operation *spec.Operation
+}
 
-// plan returns everything that can be left out of a run.
-func plan(run spec.Run) []planned {
-	var items []planned
+// removableItems returns the faults and the operations of a run.
+func removableItems(run spec.Run) []item {
+	var items []item
 	for i := range run.Timeline {
 		if !run.Timeline[i].IsNarration() {
-			items = append(items, planned{at: run.Timeline[i].At, entry: &run.Timeline[i]})
+			items = append(items, item{at: run.Timeline[i].At, fault: &run.Timeline[i]})
 		}
 	}
 	for i := range run.Script {
-		items = append(items, planned{at: run.Script[i].At, operation: &run.Script[i]})
+		items = append(items, item{at: run.Script[i].At, operation: &run.Script[i]})
 	}
 	return items
 }
 
-func assemble(run spec.Run, items []planned) spec.Run {
+// withItems returns a copy of the run whose timeline and script consist of the given items.
+func withItems(run spec.Run, items []item) spec.Run {
 	run.Timeline, run.Script = nil, nil
-	for _, item := range items {
-		if item.entry != nil {
-			run.Timeline = append(run.Timeline, *item.entry)
+	for _, it := range items {
+		if it.fault != nil {
+			run.Timeline = append(run.Timeline, *it.fault)
 		} else {
-			run.Script = append(run.Script, *item.operation)
+			run.Script = append(run.Script, *it.operation)
 		}
 	}
 	return run
 }
 
-// FailureInTrace reads a trace and returns the failure that it ends in, by rerunning its first
-// failing section.
-func FailureInTrace(ctx context.Context, l *runner.Runner, r io.Reader) (first Failure, err error) {
-	reader := trace.NewReader(r)
+// FailureInTrace replays a trace and returns the first failure of its first failing run. The error
+// is a *trace.Problem if the trace is invalid or nothing fails in it.
+func FailureInTrace(ctx context.Context, r *runner.Runner, in io.Reader) (first Failure, err error) {
+	reader := trace.NewReader(in)
 	err = reader.Sections(func(h trace.Header) error {
-		scenario, result, err := l.ReplaySection(ctx, reader, h)
+		scenario, result, err := r.ReplaySection(ctx, reader, h)
 		if err != nil || first.Document != nil {
 			return err
 		}
-		if at := slices.IndexFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Fails() }); at >= 0 {
-			first = failureOf(scenario, result, &result.Verdicts[at], Scripted, runner.Options{Seed: h.Seed, Mutant: h.Mutant})
+		if i := slices.IndexFunc(result.Verdicts, verdict.Verdict.Fails); i >= 0 {
+			first = newFailure(scenario, result, result.Verdicts[i], Scripted, runner.Options{Seed: h.Seed, Mutant: h.Mutant})
 		}
 		return nil
 	})
@@ -181,6 +188,3 @@ func FailureInTrace(ctx context.Context, l *runner.Runner, r io.Reader) (first F
 	}
 	return first, err
 }
-
-// Refines reports whether the failure is a violation of refinement, which is only checked on request.
-func (f *Failure) Refines() bool { return f.Property == refine.Property }

@@ -52,13 +52,13 @@ func TestShrinkIsMinimal(t *testing.T) {
 	if run.Until >= 20*time.Second {
 		t.Errorf("it still ends at %v", run.Until)
 	}
-	items := plan(run)
-	s := &shrinking{lab: lab, ctx: context.Background(), failure: &shrunk.Failure, run: run}
-	if !s.fails(items) {
+	items := removableItems(run)
+	s := &shrinker{runner: lab, ctx: context.Background(), failure: &shrunk.Failure, run: run}
+	if !s.failsWith(items) {
 		t.Fatal("what is left does not fail")
 	}
 	for i := range items {
-		if s.fails(slices.Delete(slices.Clone(items), i, i+1)) {
+		if s.failsWith(slices.Delete(slices.Clone(items), i, i+1)) {
 			t.Errorf("without item %d (%+v) it still fails", i, items[i])
 		}
 	}

@@ -306,9 +306,9 @@ func TestSwarmSeedMayTestNothing(t *testing.T) {
 	idleRun := runner.Result{Assessment: checker.Assessment{Verdicts: []verdict.Verdict{{Property: property.Happens, Subject: checker.NoOperations, Status: verdict.Unknown}}}}
 	for busy, want := range []int{1, 0} {
 		report := Report{Reached: map[string]uint64{}, Tested: map[string]uint64{}}
-		report.take(scenario, &idleRun, Swarm, runner.Options{})
+		report.addResult(scenario, &idleRun, Swarm, runner.Options{})
 		for range busy {
-			report.take(scenario, &runner.Result{}, Swarm, runner.Options{})
+			report.addResult(scenario, &runner.Result{}, Swarm, runner.Options{})
 		}
 		if report.finish(0); report.Unknown != want {
 			t.Errorf("with %d seeds that test something, %d verdicts are unknown", busy, report.Unknown)

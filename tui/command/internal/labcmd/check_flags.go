@@ -18,6 +18,7 @@ import (
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -133,7 +134,7 @@ func (c *checking) subject(name string, set map[string]string) (*explore.Entry, 
 	}
 	for _, unchecked := range runner.UncheckedByExploration(*c.run) {
 		if slices.Contains(c.run.Required, unchecked.Expectation) {
-			return nil, cli.UsageError(unchecked.Reason, "--set expects %q, which check cannot demand", unchecked.Expectation)
+			return nil, cli.UsageError(render.English(unchecked.Reason), "--set expects %q, which check cannot demand", unchecked.Expectation)
 		}
 	}
 	if from, given := set["from"]; given { // of the faults before it no bound is made

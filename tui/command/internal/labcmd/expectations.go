@@ -4,8 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -39,7 +41,7 @@ func (l *lab) printUnchecked(unchecked []spec.Unchecked, withRuns bool) {
 		first := unchecked[0]
 		var group []string
 		unchecked = slices.DeleteFunc(slices.Clone(unchecked), func(u spec.Unchecked) bool {
-			same := u.Run == first.Run && u.Reason == first.Reason
+			same := u.Run == first.Run && u.Reason.Equal(first.Reason)
 			if same {
 				group = append(group, u.Expectation)
 			}
@@ -49,7 +51,7 @@ func (l *lab) printUnchecked(unchecked []spec.Unchecked, withRuns bool) {
 		if withRuns {
 			lead = first.Run + ": "
 		}
-		cli.PrintParagraph(l.Out, "  ", "      ", l.Say(lead+"not checked: "+strings.Join(group, "; ")+" — "+first.Reason))
+		cli.PrintParagraph(l.Out, "  ", "      ", l.Say(lead+"not checked: "+strings.Join(group, "; ")+" — "+render.English(first.Reason)))
 	}
 }
 
@@ -63,7 +65,7 @@ func (l *lab) uncheckedByReport(flags reportFlags) (unchecked []spec.Unchecked, 
 		return nil, err
 	}
 	for _, run := range scenario.Runs {
-		unchecked = append(unchecked, runner.AllUnchecked(run, "a report only measures; `quorumlab sweep` checks expectations")...)
+		unchecked = append(unchecked, runner.AllUnchecked(run, i18n.Plain("a report only measures; `quorumlab sweep` checks expectations"))...)
 	}
 	return unchecked, nil
 }

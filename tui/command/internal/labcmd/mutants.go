@@ -14,6 +14,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
+	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -55,7 +56,7 @@ func (l *lab) printHunt(report *scenarios.MutationReport) {
 				size += fmt.Sprintf(" (more than %d)", scenarios.MaxShrunkSteps)
 			}
 		}
-		if c.ControlFailure != "" {
+		if !c.ControlFailure.IsZero() {
 			twin = "fails"
 		}
 		if c.Passed() {
@@ -66,10 +67,10 @@ func (l *lab) printHunt(report *scenarios.MutationReport) {
 	w.Flush()
 	for _, c := range report.Mutants {
 		if c.Found && c.ViolatedProperty != c.Property {
-			cli.PrintParagraph(l.Out, "  ", "    ", fmt.Sprintf("%s: no seed violates %s; instead %s is violated: %s", c.Mutant, c.Property, c.ViolatedProperty, c.Counterexample))
+			cli.PrintParagraph(l.Out, "  ", "    ", fmt.Sprintf("%s: no seed violates %s; instead %s is violated: %s", c.Mutant, c.Property, c.ViolatedProperty, render.English(c.Counterexample)))
 		}
-		if c.ControlFailure != "" {
-			cli.PrintParagraph(l.Out, "  ", "    ", fmt.Sprintf("%s: without it, too: %s", c.Mutant, c.ControlFailure))
+		if !c.ControlFailure.IsZero() {
+			cli.PrintParagraph(l.Out, "  ", "    ", fmt.Sprintf("%s: without it, too: %s", c.Mutant, render.English(c.ControlFailure)))
 		}
 	}
 	l.printFound(good, len(report.Mutants), cli.ExitCode(cli.ViolatedUnless(report.Passed())))

@@ -138,7 +138,7 @@ func chosen(failed []scenarios.Failure, most int) []int {
 // saveFailure reruns a failure's document, writes the trace to a file, and checks that it
 // still shows the same failure.
 func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *spec.Scenario, name string) (*runner.Report, error) {
-	report, err := l.record(ctx, document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.Refines()}, name)
+	report, err := l.record(ctx, document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.NeedsRefine()}, name)
 	if err != nil {
 		return nil, err
 	}

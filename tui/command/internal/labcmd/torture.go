@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/recorded"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/cluster"
 	"quorumlab/scenarios/cluster/supervisor"
@@ -211,7 +212,7 @@ func (l *lab) uncheckedByTorture(written, played []spec.Run, f *tortureFlags) (u
 		} else if f.mode == string(scenarios.Swarm) && !run.HasSwarm() {
 			reason = "the run was not played: it has no `swarm`"
 		}
-		unchecked = append(unchecked, runner.AllUnchecked(run, reason)...)
+		unchecked = append(unchecked, runner.AllUnchecked(run, i18n.Plain(reason))...)
 	}
 	return unchecked
 }

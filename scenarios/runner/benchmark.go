@@ -16,26 +16,27 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// This file measures the simulator alone: nobody watches, and nothing is judged.
+// This file measures the speed of the simulator alone, without observers or checks.
 
-// speedScenario is the world that is measured: three nodes, and clients that ask as fast as they
-// are answered.
+// benchmarkScenario is the cluster that Benchmark simulates: three nodes and twelve clients.
 const speedScenario = `name: bench
 cluster: {disk: {latency: {uniform: [1ms, 3ms]}}}
 links: {stream-timeout: 3s, dial-timeout: 100ms, client-delay: {uniform: [50us, 250us]}}
 clients: [{count: 12}]`
 
 const (
+	// benchmarkKeys is the number of keys that the clients use.
 	speedKeys = 16
-	// speedWarm is the share of the steps that are run before measuring.
+	// One step of warm-up is executed for every warmUpDivisor steps that are measured.
 	speedWarm = 10
-	// speedAnswered is the number of steps after measuring in which clients must get answers.
+	// verificationSteps is the number of steps after the measurement in which requests must
+	// succeed.
 	speedAnswered = 20_000
 )
 
-// Benchmark runs three nodes of a protocol under load for the given number of steps, on one
-// core, and returns the steps per second and the allocations per step. If traced is not
-// nil, it receives the trace.
+// Benchmark simulates three nodes of a protocol under full load for the given number of steps, on
+// one core. It returns the steps per second and the allocations per step. If traceOut is not nil,
+// the trace is written to it. Benchmark returns an error if the protocol does not serve the load.
 func (l *Runner) Benchmark(ctx context.Context, protocol string, steps uint64, traced io.Writer) (perSecond, allocations float64, err error) {
 	s, err := l.loaded(protocol, steps, traced)
 	if err != nil {
@@ -58,19 +59,19 @@ func (l *Runner) Benchmark(ctx context.Context, protocol string, steps uint64, t
 	return made / took, float64(after.Mallocs-before.Mallocs) / made, cmp.Or(ctx.Err(), checkAnswers(s))
 }
 
-// checkAnswers makes sure that a protocol under this load answers its clients: one that
-// refuses them is fast at doing nothing.
+// verifyServing runs the simulator further, and returns an error unless at least 90% of the
+// operations succeed. A protocol that refuses all requests would otherwise look fast.
 func checkAnswers(s *sim.Simulator) error {
 	var count answers
 	s.Watch(&count)
 	err := runSteps(s, s.Steps+speedAnswered)
 	if err == nil && (count.ok < count.all*9/10 || count.ok == 0) {
-		return fmt.Errorf("scenarios: of %d operations %s answers only %d", count.all, s.World.Setup().Protocol.Name, count.ok)
+		return fmt.Errorf("only %d of %d operations succeeded with %s", count.ok, count.all, s.World.Setup().Protocol.Name)
 	}
 	return err
 }
 
-// answers counts the operations that ended, and those that succeeded.
+// outcomeCounter is an observer that counts all operations that ended, and those that succeeded.
 type answers struct{ all, ok int }
 
 // Observe implements sim.Observer.
@@ -83,7 +84,8 @@ func (a *answers) Observe(_ *sim.World, step *sim.Step) {
 	}
 }
 
-// runSteps runs a simulator up to the given number of steps.
+// runSteps advances a simulator until it has executed at least the given total number of steps. It
+// returns an error if no step happens for 50 s of virtual time.
 func runSteps(s *sim.Simulator, steps uint64) error {
 	const slice, patience = 50 * time.Millisecond, 1000
 	for idle := 0; s.Steps < steps; {
@@ -95,17 +97,17 @@ func runSteps(s *sim.Simulator, steps uint64) error {
 			idle = 0
 		}
 		if idle == patience {
-			return fmt.Errorf("scenarios: the world stands still after %d steps", s.Steps)
+			return fmt.Errorf("the cluster is idle after %d steps", s.Steps)
 		}
 	}
 	return nil
 }
 
-// loaded makes a simulator whose clients alternate reads and writes, each sent once the last is
-// answered. An operation takes several steps, so the load suffices for the given number.
+// newLoadedSimulator returns a simulator of the named protocol whose clients alternate reads and
+// writes without pausing. Their scripts are long enough for the given number of steps.
 func (l *Runner) loaded(name string, steps uint64, traced io.Writer) (*sim.Simulator, error) {
 	sets := []string{"protocol=" + name}
-	if p, _ := l.Catalog.Lookup(name); p.NewMachine != nil { // clients ask applications, which use the service
+	if p, _ := l.Catalog.Lookup(name); p.NewMachine != nil { // Such a service is used through applications.
 		sets = append(sets, "applications.web=3")
 	}
 	scenario, err := l.Parse("bench", strings.NewReader(speedScenario), sets...)
@@ -135,8 +137,8 @@ func (l *Runner) loaded(name string, steps uint64, traced io.Writer) (*sim.Simul
 	return s, err
 }
 
-// NewSimulator returns the simulator of a run with seed 1, its nodes booted and nobody watching. The
-// timeline is left out, and script may change what each client asks.
+// NewSimulator returns a simulator for a run with seed 1, with its nodes booted, no observers and
+// no faults. It calls script for each client, which may change the client's operations.
 func (l *Runner) NewSimulator(run *spec.Run, script func(*sim.Client)) (*sim.Simulator, error) {
 	setup, err := l.setup(run, nil)
 	if err != nil {

@@ -3,7 +3,6 @@ package sweep
 import (
 	"context"
 	"slices"
-	"strings"
 	"testing"
 	"testing/fstest"
 
@@ -36,7 +35,7 @@ func TestMutantsAtTheirSeeds(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			found, err := failures(context.Background(), lab, scenario, runner.Options{Seed: m.Seed, Mutant: m.Name, SkipHash: true})
+			found, err := findFailures(context.Background(), lab, scenario, runner.Options{Seed: m.Seed, Mutant: m.Name, SkipHash: true})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -44,7 +43,7 @@ func TestMutantsAtTheirSeeds(t *testing.T) {
 				t.Errorf("seed %d of %s does not break %s any more (but %d others); quorumlab sweep --mutants %s finds another seed",
 					m.Seed, m.Scenario, m.Property, len(found), m.Name)
 			}
-			if twin, err := failures(context.Background(), lab, scenario, runner.Options{Seed: m.Seed, SkipHash: true}); err != nil || len(twin) > 0 {
+			if twin, err := findFailures(context.Background(), lab, scenario, runner.Options{Seed: m.Seed, SkipHash: true}); err != nil || len(twin) > 0 {
 				t.Errorf("without the mutant: %v, %+v", err, twin)
 			}
 		})
@@ -84,13 +83,13 @@ func TestHunt(t *testing.T) {
 				m.Name, m.Wrap = "none", func(n protocols.Node) protocols.Node { return n }
 			})
 		vow, another, none := caught[0], caught[1], caught[2]
-		if !vow.Passed() || vow.Seed != 1 || vow.ViolatedProperty != "force-order" || vow.Counterexample == "" || vow.Steps() > MaxShrunkSteps || !vow.Minimal {
+		if !vow.Passed() || vow.Seed != 1 || vow.ViolatedProperty != "force-order" || vow.Counterexample.IsZero() || vow.Steps() > MaxShrunkSteps || !vow.Minimal {
 			t.Errorf("a mutant that shows at once: %+v", vow)
 		}
 		if !another.Passed() || another.ViolatedProperty == "total-order" || another.ViolatedProperty == "" || another.Seed != 1 {
 			t.Errorf("a mutant that breaks something else: %+v", another)
 		}
-		if none.Passed() || none.Found || none.Seed != 4 || none.ControlFailure != "" {
+		if none.Passed() || none.Found || none.Seed != 4 || !none.ControlFailure.IsZero() {
 			t.Errorf("a mutant that errs in nothing: %+v", none)
 		}
 		if (&MutationReport{Mutants: caught}).Passed() || !(&MutationReport{Mutants: caught[:2]}).Passed() {
@@ -105,7 +104,7 @@ func TestHuntSeesAnUnsoundTwin(t *testing.T) {
 	lab := runnerWithZab(t, func(p *protocols.Protocol) { p.Lab.Scenarios = tiny })
 	m := protocols.Mutant{Name: "zab-ack-before-durable", Scenario: "tiny", Seeds: 3}
 	report, err := TestMutants(t.Context(), lab, MutationOptions{Mutants: []protocols.Mutant{m}})
-	if err != nil || !strings.Contains(report.Mutants[0].ControlFailure, "tiny/main, seed 1, scripted: ✗ note leading: once, but expected was > 9") {
+	if err != nil || !report.Mutants[0].ControlFailure.Has("check.happens.counted") {
 		t.Errorf("%+v, %v", report, err)
 	}
 }

@@ -9,7 +9,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// AsContractError returns the protocols.ContractError that a panic is about, nil if it is about something else.
+// AsContractError returns the protocols.ContractError in a value that recover returned, or nil if
+// there is none.
 func AsContractError(recovered any) error {
 	err, _ := recovered.(error)
 	if breach, is := errors.AsType[protocols.ContractError](err); is {
@@ -18,9 +19,10 @@ func AsContractError(recovered any) error {
 	return nil
 }
 
-// Parallel runs n tasks, numbered from 0, in jobs goroutines, at least one. The first error
-// stops everything: tasks not yet begun are skipped. Parallel returns that error, or the
-// context's if it ended first.
+// Parallel calls do for each i from 0 to n-1, on the given number of goroutines (at least one). The
+// first error cancels the context of the running calls and skips the remaining ones. Parallel
+// returns that error, or the context's cause if ctx ended first. A panic with a
+// protocols.ContractError counts as an error.
 func Parallel(ctx context.Context, jobs int, n uint64, do func(ctx context.Context, i uint64) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

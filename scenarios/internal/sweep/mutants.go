@@ -1,0 +1,185 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+)
+
+// MutationOptions says which mutants TestMutants looks for.
+type MutationOptions struct {
+	// Mutants lists the planted bugs. Each names a scenario and a budget of seeds.
+	Mutants []protocols.Mutant
+	// Jobs is the number of mutants that are tested at a time. 0 means 1.
+	Jobs int
+	// Progress, if not nil, is called with status lines, by one goroutine at a time. It must not block.
+	Progress func(string)
+}
+
+// MutantResult says whether and how a sweep detected one mutant.
+type MutantResult struct {
+	// Mutant is the name of the mutant.
+	Mutant string `json:"mutant"`
+	// Property is the property that the mutant is meant to violate.
+	Property string `json:"property"`
+	// Scenario is the name of the scenario that was swept.
+	Scenario string `json:"scenario"`
+	// Budget is the number of seeds, starting at 1, within which the mutant must be detected.
+	Budget int `json:"budget"`
+	// Found is true if some seed violated a property.
+	Found bool `json:"found"`
+	// ViolatedProperty is Property if some seed violated it, and otherwise the first property that
+	// was violated unexpectedly.
+	ViolatedProperty string `json:"by"`
+	// Run is the name of the failing run.
+	Run string `json:"run"`
+	// Mode says where the faults of the failing run came from.
+	Mode Mode `json:"mode"`
+	// Seed is the seed of the failing run, or the last seed of the budget if none failed.
+	Seed uint64 `json:"seed"`
+	// Counterexample explains the violation in the shrunk run.
+	Counterexample i18n.Message `json:"counterexample,omitzero"`
+	// Faults is the number of faults in the shrunk run.
+	Faults int `json:"faults"`
+	// Operations is the number of client operations in the shrunk run.
+	Operations int `json:"operations"`
+	// Minimal is true if no single fault or operation can be removed from the shrunk run.
+	Minimal bool `json:"minimal"`
+	// ControlFailure describes a failure that the seeds up to Seed have without the mutant. It is
+	// empty if they all pass.
+	ControlFailure i18n.Message `json:"control_failure,omitzero"`
+}
+
+// Steps returns the number of faults and operations in the shrunk run.
+func (m *MutantResult) Steps() int { return m.Faults + m.Operations }
+
+// MaxShrunkSteps is the most faults and operations that a readable counterexample for a mutant may have.
+const MaxShrunkSteps = 40
+
+// Passed reports whether the mutant was detected, and the same seeds pass without it.
+func (m *MutantResult) Passed() bool { return m.Found && m.ControlFailure.IsZero() }
+
+// MutationReport is the outcome of mutation testing. `sweep --mutants --json` prints it.
+type MutationReport struct {
+	// Schema is runner.ReportVersion.
+	Schema int `json:"schema"`
+	// Mutants has one result for each mutant, in the order of MutationOptions.Mutants.
+	Mutants []MutantResult `json:"mutants"`
+}
+
+// Passed reports whether every mutant was detected, and no control run failed.
+func (r *MutationReport) Passed() bool {
+	return !slices.ContainsFunc(r.Mutants, func(m MutantResult) bool { return !m.Passed() })
+}
+
+// TestMutants looks for a seed that detects each mutant, shrinks the failing run, and executes the
+// same seeds without the mutant as a control. It returns an error if a mutant or its scenario is
+// unknown, or if ctx ends.
+func TestMutants(ctx context.Context, r *runner.Runner, options MutationOptions) (*MutationReport, error) {
+	report := &MutationReport{Schema: runner.ReportVersion, Mutants: make([]MutantResult, len(options.Mutants))}
+	var mu sync.Mutex // mu serializes the calls of options.Progress.
+	progress := func(format string, args ...any) {
+		mu.Lock()
+		defer mu.Unlock()
+		if options.Progress != nil {
+			options.Progress(fmt.Sprintf(format, args...))
+		}
+	}
+	err := runner.Parallel(ctx, options.Jobs, uint64(len(options.Mutants)), func(ctx context.Context, i uint64) (err error) {
+		if report.Mutants[i], err = testMutant(ctx, r, options.Mutants[i], progress); err != nil {
+			return fmt.Errorf("mutant %s: %w", options.Mutants[i].Name, err)
+		}
+		return nil
+	})
+	lastSeeds := map[string]uint64{} // Mutants with the same scenario share one control sweep.
+	for _, m := range report.Mutants {
+		lastSeeds[m.Scenario] = max(lastSeeds[m.Scenario], m.Seed)
+	}
+	for _, name := range slices.Sorted(maps.Keys(lastSeeds)) {
+		if err == nil {
+			progress("%s: without mutants", name)
+			err = report.runControl(ctx, r, name, Options{From: 1, To: lastSeeds[name], Jobs: options.Jobs})
+		}
+	}
+	return report, err
+}
+
+// runControl sweeps the named scenario without a mutant. If a seed fails, it records that failure
+// for each mutant of the scenario that was detected with this seed or a later one.
+func (r *MutationReport) runControl(ctx context.Context, lab *runner.Runner, name string, options Options) error {
+	scenario, err := lab.LoadBuiltin(name)
+	if err != nil {
+		return err
+	}
+	options.Scenarios = []*spec.Scenario{scenario}
+	control, err := Run(ctx, lab, options)
+	if err != nil || len(control.Failed) == 0 {
+		return cmp.Or(err, ctx.Err())
+	}
+	for i := range r.Mutants {
+		if m, f := &r.Mutants[i], &control.Failed[0]; m.Scenario == name && f.Seed <= m.Seed {
+			m.ControlFailure = i18n.New("run.sweep.failure", "Scenario", f.Scenario, "Run", f.Run, "Seed", f.Seed, "Mode", f.Mode, "Verdict", f.Line())
+		}
+	}
+	return ctx.Err()
+}
+
+// testMutant tries the mutant's recorded seed and then the seeds of its budget in order, until its
+// property is violated, and shrinks that failure. If no seed violates that property, the first
+// failure of another property counts.
+func testMutant(ctx context.Context, r *runner.Runner, m protocols.Mutant, progress func(format string, args ...any)) (MutantResult, error) {
+	result := MutantResult{Mutant: m.Name, Property: m.Property, Scenario: m.Scenario, Budget: m.Seeds, Seed: uint64(m.Seeds)}
+	scenario, err := r.LoadBuiltin(m.Scenario)
+	if err != nil {
+		return result, err
+	}
+	var failure *Failure
+	for i := uint64(0); i <= uint64(m.Seeds) && (failure == nil || failure.Property != m.Property); i++ {
+		seed := cmp.Or(i, m.Seed)
+		if seed == 0 || seed > uint64(m.Seeds) {
+			continue
+		}
+		progress("%s: seed %d of %d", m.Name, seed, m.Seeds)
+		failures, err := findFailures(ctx, r, scenario, runner.Options{Seed: seed, Mutant: m.Name, SkipHash: true})
+		if err != nil {
+			return result, err
+		}
+		if at := slices.IndexFunc(failures, func(f Failure) bool { return f.Property == m.Property }); at >= 0 || failure == nil && failures != nil {
+			failure = &failures[max(at, 0)]
+		}
+	}
+	if failure == nil {
+		return result, nil
+	}
+	progress("%s: detected with seed %d, shrinking", m.Name, failure.Seed)
+	shrunk, err := Shrink(ctx, r, *failure, nil)
+	if err != nil {
+		return result, err
+	}
+	result.Found, result.ViolatedProperty, result.Counterexample = true, failure.Property, shrunk.Failure.Detail
+	result.Run, result.Mode, result.Seed = failure.Run, failure.Mode, failure.Seed
+	result.Faults, result.Operations, result.Minimal = shrunk.Faults, shrunk.Operations, shrunk.Minimal
+	return result, nil
+}
+
+// findFailures executes all runs of a scenario with one seed, in both modes, and returns every
+// unexpected violation.
+func findFailures(ctx context.Context, r *runner.Runner, scenario *spec.Scenario, options runner.Options) ([]Failure, error) {
+	var failures []Failure
+	err := executeVariants(ctx, r, scenario, BothModes, options, func(result *runner.Result, mode Mode) {
+		for _, v := range result.Verdicts {
+			if v.Fails() {
+				failures = append(failures, newFailure(scenario, result, v, mode, options))
+			}
+		}
+	})
+	return failures, err
+}

@@ -1,0 +1,285 @@
+package sweep
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/checker"
+	"quorumlab/checker/property"
+	"quorumlab/checker/refine"
+	"quorumlab/checker/verdict"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+)
+
+// Failure is an unexpected verdict, together with the scenario and the seed that reproduce it.
+type Failure struct {
+	// Scenario is the name of the scenario.
+	Scenario string `json:"scenario"`
+	verdict.Verdict
+	// Seed is the seed of the run.
+	Seed uint64 `json:"seed"`
+	// Mode is Scripted or Swarm, depending on where the run's faults came from.
+	Mode Mode `json:"mode"`
+	// Mutant is the name of the planted bug, or "" if there was none.
+	Mutant string `json:"mutant,omitempty"`
+	// Trace is the file in which the caller saved the run's trace, or "" if it did not.
+	Trace string `json:"trace"`
+	// Document is a scenario that contains only the failing run, with its random faults and
+	// operations written out.
+	Document *spec.Scenario `json:"-"`
+}
+
+// newFailure returns the failure for one verdict of a run's result.
+func newFailure(scenario *spec.Scenario, result *runner.Result, v verdict.Verdict, mode Mode, options runner.Options) Failure {
+	return Failure{
+		Scenario: scenario.Name, Verdict: v, Seed: options.Seed, Mode: mode, Mutant: options.Mutant, Document: runner.SingleRun(scenario, result.Run),
+	}
+}
+
+// NeedsRefine reports whether the failure is a deviation from the protocol's specification, which
+// reproduces only with the option Refine.
+func (f *Failure) NeedsRefine() bool { return f.Property == refine.Property }
+
+// key returns the name of the failed expectation in Report.Tested.
+func (f *Failure) key() string { return expectationKey(f.Scenario, f.Run, f.Property, f.Subject) }
+
+// expectationKey returns the name of an expectation in the form "scenario/run: property subject".
+func expectationKey(scenario, run, name, subject string) string {
+	return scenario + "/" + run + ": " + strings.TrimSpace(name+" "+subject)
+}
+
+// SeedRange is an interval of seeds.
+type SeedRange struct {
+	// From is the first seed.
+	From uint64 `json:"from"`
+	// To is the last seed, which is included.
+	To uint64 `json:"to"`
+}
+
+// Report is the outcome of a sweep. `sweep --json` prints it.
+type Report struct {
+	// Schema is runner.ReportVersion.
+	Schema int `json:"schema"`
+	// Scenarios lists the names of the scenarios.
+	Scenarios []string `json:"scenario"`
+	// Range holds the seeds of the sweep, including those of other shards.
+	Range SeedRange `json:"range"`
+	// Shard is the part of Range that this report covers.
+	Shard Shard `json:"shard"`
+	// Mode says which faults were injected.
+	Mode Mode `json:"mode"`
+	// Mutant is the name of the planted bug, or "" if there was none.
+	Mutant string `json:"mutant,omitempty"`
+	// Refine is true if steps were compared with the protocol's specification.
+	Refine bool `json:"refine,omitempty"`
+	// Done is the number of finished seeds.
+	Done uint64 `json:"seeds"`
+	// Complete is true if all seeds of the shard were finished.
+	Complete bool `json:"complete"`
+	// Failed holds the first unexpected verdict of each failing run, sorted by seed, scenario, run and mode.
+	Failed []Failure `json:"failed"`
+	// Undecided lists the required properties whose verdicts were unknown, sorted like Failed. A
+	// property that was unknown because nothing exercised it is listed once, and only if no other
+	// run exercised it.
+	Undecided []Failure `json:"undecided"`
+	// Unknown is the length of Undecided.
+	Unknown int `json:"unknown"`
+	// Steps is the total number of simulator steps.
+	Steps uint64 `json:"steps"`
+	// VirtualSeconds is the total simulated time.
+	VirtualSeconds float64 `json:"virtual_seconds"`
+	// Seconds is the wall-clock time of the sweep, or of its slowest shard.
+	Seconds float64 `json:"seconds"`
+	// SeedsPerHour is Done divided by the wall-clock time.
+	SeedsPerHour float64 `json:"seeds_per_hour"`
+	// NeverReached lists the keys of Reached whose count is 0.
+	NeverReached []string `json:"never_reached"`
+	// Reached counts the runs in which each event occurred. The events are the conditions of the
+	// scenarios, named "scenario/run: phrase", and the milestones of the protocols, named "protocol: note".
+	Reached map[string]uint64 `json:"reached"`
+	// NeverTested lists the keys of Tested whose count is 0.
+	NeverTested []string `json:"never_tested"`
+	// Tested counts the runs that could have violated each invariant, named "protocol: invariant",
+	// and each other expectation, named "scenario/run: property".
+	Tested map[string]uint64 `json:"tested"`
+	// Unchecked lists the expectations that were not checked under random faults, and why.
+	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
+}
+
+// newReport returns an empty report whose lists and maps are not nil, so that JSON shows them as empty.
+func newReport() *Report {
+	return &Report{Schema: runner.ReportVersion, Failed: []Failure{}, Undecided: []Failure{}, Reached: map[string]uint64{}, Tested: map[string]uint64{}}
+}
+
+// addResult adds the verdicts and the coverage of one run to the report.
+func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode Mode, options runner.Options) {
+	run := &result.Run
+	r.Steps += result.Steps
+	r.VirtualSeconds += result.Duration.Seconds()
+	r.addUnchecked(scenario.Name+"/", result.Unchecked)
+	// Random faults may keep one seed from exercising anything. The sweep is inconclusive only if all do.
+	isIdle := slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == property.Happens && v.Subject == checker.NoOperations })
+	if mode == Swarm && !isIdle {
+		r.Tested[expectationKey(scenario.Name, run.Name, property.Happens, checker.NoOperations)]++
+	}
+	for _, v := range result.Verdicts {
+		if !v.IsVacuous() && (v.Named || !v.Invariant) {
+			r.Tested[expectationKey(scenario.Name, run.Name, v.Property, v.Subject)]++
+		}
+		if !v.AsExpected && v.Status == verdict.Unknown {
+			r.Undecided = append(r.Undecided, newFailure(scenario, result, v, mode, options))
+		} else if !v.AsExpected {
+			r.Failed = append(r.Failed, newFailure(scenario, result, v, mode, options))
+			break // Later unexpected verdicts are probably consequences of this one.
+		}
+	}
+	for subject, occurrences := range result.ConditionCounts {
+		countIf(r.Reached, scenario.Name+"/"+run.Name+": "+subject, occurrences > 0)
+	}
+	for milestone, reached := range result.Milestones {
+		countIf(r.Reached, run.Protocol+": "+milestone, reached)
+	}
+	for _, v := range result.Verdicts {
+		if v.Invariant || v.Property == property.Linearizable {
+			countIf(r.Tested, run.Protocol+": "+v.Property, !v.IsVacuous())
+		}
+	}
+}
+
+// countIf increments counts[key] if occurred is true. It creates the entry in either case, so that
+// what never occurs is listed with the count 0.
+func countIf(counts map[string]uint64, key string, occurred bool) {
+	count := counts[key]
+	if occurred {
+		count++
+	}
+	counts[key] = count
+}
+
+// merge adds the results of a report on other seeds to r.
+func (r *Report) merge(other *Report) {
+	r.Done += other.Done
+	r.Failed = append(r.Failed, other.Failed...)
+	for _, f := range other.Undecided {
+		i := slices.IndexFunc(r.Undecided, func(g Failure) bool { return f.IsVacuous() && g.IsVacuous() && f.key() == g.key() })
+		if i < 0 {
+			r.Undecided = append(r.Undecided, f)
+		} else if f.Seed < r.Undecided[i].Seed {
+			r.Undecided[i] = f
+		}
+	}
+	r.addUnchecked("", other.Unchecked)
+	r.Steps += other.Steps
+	r.VirtualSeconds += other.VirtualSeconds
+	for key, count := range other.Reached {
+		r.Reached[key] += count
+	}
+	for key, count := range other.Tested {
+		r.Tested[key] += count
+	}
+}
+
+// addUnchecked adds the given expectations to r.Unchecked unless they are listed already. It puts
+// the prefix before the name of each one's run.
+func (r *Report) addUnchecked(prefix string, unchecked []spec.Unchecked) {
+	for _, u := range unchecked {
+		u.Run = prefix + u.Run
+		isSame := func(v spec.Unchecked) bool { return v.Run == u.Run && v.Expectation == u.Expectation && v.Reason.Equal(u.Reason) }
+		if !slices.ContainsFunc(r.Unchecked, isSame) {
+			r.Unchecked = append(r.Unchecked, u)
+		}
+	}
+}
+
+// finish sorts the failures and computes the derived fields, once all results have been merged.
+func (r *Report) finish(elapsed time.Duration) {
+	r.Seconds = elapsed.Seconds()
+	if r.Seconds > 0 {
+		r.SeedsPerHour = float64(r.Done) / r.Seconds * time.Hour.Seconds()
+	}
+	r.Undecided = slices.DeleteFunc(r.Undecided, func(f Failure) bool { return f.IsVacuous() && r.Tested[f.key()] > 0 })
+	r.Unknown = len(r.Undecided)
+	for _, list := range [][]Failure{r.Failed, r.Undecided} {
+		slices.SortStableFunc(list, func(a, b Failure) int {
+			return cmp.Or(cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Scenario, b.Scenario), cmp.Compare(a.Run, b.Run), cmp.Compare(a.Mode, b.Mode))
+		})
+	}
+	r.NeverReached, r.NeverTested = keysWithZeroCount(r.Reached), keysWithZeroCount(r.Tested)
+}
+
+// keysWithZeroCount returns the sorted keys whose count is 0. The result is never nil.
+func keysWithZeroCount(counts map[string]uint64) []string {
+	keys := []string{}
+	for _, key := range slices.Sorted(maps.Keys(counts)) {
+		if counts[key] == 0 {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// Inconclusive returns the reason why the absence of failures in the report proves little, such as
+// "no seed was run". It returns "" if the sweep is conclusive.
+func (r *Report) Inconclusive() string {
+	switch {
+	case r.Done == 0:
+		return "no seed was run"
+	case r.Steps == 0:
+		return "nothing ran"
+	case r.Unknown == 1:
+		return "1 verdict unknown"
+	case r.Unknown > 0:
+		return fmt.Sprintf("%d verdicts unknown", r.Unknown)
+	}
+	return ""
+}
+
+// Merge combines the reports of all shards of one sweep. It returns an error if they come from
+// different sweeps, or if a shard is duplicated, missing or incomplete.
+func Merge(shards []*Report) (*Report, error) {
+	if len(shards) == 0 {
+		return nil, errors.New("no reports to merge")
+	}
+	first, merged := shards[0], newReport()
+	merged.Schema, merged.Scenarios, merged.Range, merged.Shard = first.Schema, first.Scenarios, first.Range, Shard{Index: 1, Of: 1}
+	merged.Mode, merged.Mutant, merged.Refine, merged.Complete = first.Mode, first.Mutant, first.Refine, true
+	present := make([]bool, first.Shard.Of)
+	seconds := 0.0
+	for i, shard := range shards {
+		if err := first.checkSameSweep(shard); err != nil {
+			return nil, fmt.Errorf("report %d: %w", i+1, err)
+		}
+		if present[shard.Shard.Index-1] {
+			return nil, fmt.Errorf("report %d: shard %d/%d is there twice", i+1, shard.Shard.Index, shard.Shard.Of)
+		}
+		present[shard.Shard.Index-1] = true
+		merged.merge(shard)
+		seconds = max(seconds, shard.Seconds)
+	}
+	if missing := slices.Index(present, false); missing >= 0 {
+		return nil, fmt.Errorf("shard %d/%d is missing", missing+1, len(present))
+	}
+	merged.finish(time.Duration(seconds * float64(time.Second)))
+	return merged, nil
+}
+
+// checkSameSweep returns an error unless other is a complete shard of the same sweep as r.
+func (r *Report) checkSameSweep(other *Report) error {
+	switch {
+	case other.Schema != r.Schema:
+		return fmt.Errorf("schema %d, expected %d", other.Schema, r.Schema)
+	case !slices.Equal(other.Scenarios, r.Scenarios), other.Range != r.Range, other.Mode != r.Mode, other.Mutant != r.Mutant, other.Refine != r.Refine:
+		return errors.New("it belongs to another sweep: scenarios, seeds, mode, mutant or --refine differ")
+	case other.Shard.Of != r.Shard.Of || other.Shard.Index < 1 || other.Shard.Index > other.Shard.Of:
+		return fmt.Errorf("shard %d/%d, expected one of %d", other.Shard.Index, other.Shard.Of, r.Shard.Of)
+	case !other.Complete:
+		return fmt.Errorf("shard %d/%d is not complete: %d seeds done", other.Shard.Index, other.Shard.Of, other.Done)
+	}
+	return nil
+}
