@@ -15,6 +15,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -104,7 +105,7 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 		}
 		w.Replay = path.Join(row.ID, "not-"+strings.ReplaceAll(model, " ", "-")+".html")
 		replays[run+w.Words] = w.Replay
-		cut := site.ExportOptions{From: max(1, int(w.Step)-stepsBefore), To: int(w.Step) + stepsAfter, At: int(w.Step), Reason: verdict.SymbolViolated + " " + w.Words, Lang: lang}
+		cut := site.ExportOptions{From: max(1, int(w.Step)-stepsBefore), To: int(w.Step) + stepsAfter, At: int(w.Step), Reason: i18n.Plain(verdict.SymbolViolated + " " + w.Words), Lang: lang}
 		if err := create(w.Replay, func(out io.Writer) error { return site.Formats()[0].Write(done[run], cut, out) }); err != nil {
 			return err
 		}

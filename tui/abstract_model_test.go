@@ -14,7 +14,7 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// brokenRegister is a run of a register of which each server keeps its own copy.
+// brokenRegister is a counterexample for a register of which each server keeps its own copy.
 var brokenRegister = explore.Trace{
 	Check: explore.TraceVersion, Model: "register-single", Property: "linearizable", Steps: []string{
 		"client 3 → server 1: Put(3, B)", "server 1 → client 3: PutOk(3)",
@@ -22,7 +22,7 @@ var brokenRegister = explore.Trace{
 	},
 }
 
-// showModel opens that run on a screen of a size.
+// showModel opens brokenRegister on a screen of the given size.
 func showModel(t *testing.T, width, height int) *screen {
 	t.Helper()
 	var subject *stepper.Source
@@ -47,16 +47,16 @@ func showModel(t *testing.T, width, height int) *screen {
 		},
 	})}
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})
-	s.do(s.open())
+	s.run(s.open())
 	return s
 }
 
-// TestModelWithoutNodes walks through the run of one, forks, and comes back, by the keys of any
-// other run.
+// TestModelWithoutNodes checks that the usual keys step through, branch from and export the run of
+// an abstract model.
 func TestModelWithoutNodes(t *testing.T) {
 	s := showModel(t, 80, 24)
 	s.press("v")
-	s.shows("✗ linearizable: violated")
+	s.shows("violated: ✗ linearizable")
 	s.shows("4/4")
 	s.shows("[2] diagram") // and not the last page of a lesson
 	for key, want := range map[string]string{
@@ -69,17 +69,17 @@ func TestModelWithoutNodes(t *testing.T) {
 	s.shows("client 2 → server 0: Put(2, A)")
 	s.press("z").shows("2/4")
 	s.press("ctrl+r").shows("3/3")
-	s.press("b").shows("check  4 steps  ✗ linearizable")
-	s.press("esc", "/", "PutOk", "enter").shows("/PutOk: 1 steps")
+	s.press("b").shows("check  4 steps, ✗ linearizable")
+	s.press("esc", "/", "PutOk", "enter").shows("/PutOk: 1 step")
 	file := filepath.Join(t.TempDir(), "branch.json")
 	s.press("esc", "e", "1").overlay.(*prompt).input.SetValue(file)
-	s.press("enter").shows("written: ")
+	s.press("enter").shows("Wrote ")
 	data, err := os.ReadFile(file)
 	if err != nil || !explore.IsTrace(string(data)) {
 		t.Errorf("saved: %v", err)
 	}
-	if s.press("q"); s.ended != "again check 2" {
-		t.Errorf("it ends with %q", s.ended)
+	if s.press("q"); s.exitText != "again check 2" {
+		t.Errorf("it ends with %q", s.exitText)
 	}
 }
 

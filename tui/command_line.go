@@ -1,8 +1,6 @@
 package tui
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -13,31 +11,36 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
-	"quorumlab/sim"
-	"quorumlab/sim/trace"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/stepper"
 )
 
-// spoken is a command that is typed after a colon.
-type spoken struct {
-	name, args, help string
-	do               func(m *Model, args []string) (tea.Cmd, error)
+// typedCommand is a command that has no key of its own, and is typed after a colon.
+type typedCommand struct {
+	// name is the command's first word. "terminal.command." + name is its description in the catalogues.
+	name string
+	// usage names the arguments for the help, with one word for each argument.
+	usage string
+	// run executes the command. If an argument is invalid, problem says why.
+	run func(m *Model, args []string) (cmd tea.Cmd, problem i18n.Message)
 }
 
-// commands lists all commands: the actions that have no key.
-func commands() []spoken {
-	return []spoken{
-		{"go", "STEP", "go to a step", (*Model).sayGo},
-		{"time", "DURATION", "go to an instant, such as 5s", (*Model).sayTime},
-		{"pause", "NODE", "pause a node: what reaches it waits", sayPause(true)},
-		{"resume", "NODE", "resume a node", sayPause(false)},
-		{"break", "NODE NODE", "break the stream between two nodes", (*Model).sayBreak},
-		{"theme", "light | dark", "use colours for this background", (*Model).sayTheme},
-		{"help", "", "these commands", (*Model).sayHelp},
+// typedCommands returns all commands that can be typed after a colon.
+func typedCommands() []typedCommand {
+	return []typedCommand{
+		{"go", "STEP", (*Model).runGo},
+		{"time", "DURATION", (*Model).runTime},
+		{"pause", "NODE", nodeCommand(stepper.Pause)},
+		{"resume", "NODE", nodeCommand(stepper.Resume)},
+		{"break", "NODE NODE", nodeCommand(stepper.Disconnect)},
+		{"theme", "light|dark", (*Model).runTheme},
+		{"help", "", (*Model).runHelp},
 	}
 }
 
-// command executes what was typed after the colon. Names may be abbreviated.
-func (m *Model) command(text string) tea.Cmd {
+// runCommandLine executes the text that was typed after the colon. The name of a command may be
+// abbreviated, and a number alone goes to that step.
+func (m *Model) runCommandLine(text string) tea.Cmd {
 	words := strings.Fields(text)
 	if len(words) == 0 {
 		return nil
@@ -46,87 +49,82 @@ func (m *Model) command(text string) tea.Cmd {
 		words = []string{"go", words[0]}
 	}
 	var names []string
-	for _, c := range commands() {
+	for _, c := range typedCommands() {
 		names = append(names, c.name)
 		if !strings.HasPrefix(c.name, words[0]) {
 			continue
 		}
-		if c.args != "" && len(words) == 1 {
-			m.message = "usage: " + c.name + " " + c.args
+		if len(words)-1 != len(strings.Fields(c.usage)) {
+			m.controller.Notice = i18n.New("terminal.usage", "Usage", c.name+" "+c.usage)
 			return nil
 		}
-		cmd, err := c.do(m, words[1:])
-		if err != nil {
-			m.message = err.Error()
-		}
+		cmd, problem := c.run(m, words[1:])
+		m.controller.Notice = i18n.First(problem, m.controller.Notice)
 		return cmd
 	}
-	m.message = fmt.Sprintf("no command %q; %s", words[0], hint.For(words[0], names))
+	m.controller.Notice = i18n.New("terminal.unknown-command", "Name", words[0], "Hint", suggestName(words[0], names))
 	return nil
 }
 
-// pick returns the index of a name among those of a kind; case does not matter.
-func pick(kind, name string, names []string) (int, error) {
-	at := slices.IndexFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
-	if at < 0 {
-		return 0, fmt.Errorf("no %s %q; %s", kind, name, hint.For(name, names))
+// suggestName returns a hint for a misspelled name: the most similar known name, or else all of them.
+func suggestName(name string, known []string) i18n.Message {
+	if nearest := hint.Nearest(name, known); nearest != "" {
+		return i18n.New("terminal.did-you-mean", "Name", nearest)
 	}
-	return at, nil
+	return i18n.New("terminal.choices", "Names", i18n.List(known...))
 }
 
-func (m *Model) sayGo(args []string) (tea.Cmd, error) {
+// runGo executes ":go STEP".
+func (m *Model) runGo(args []string) (cmd tea.Cmd, problem i18n.Message) {
 	step, err := strconv.Atoi(args[0])
 	if err != nil {
-		return nil, fmt.Errorf("%q is not a step number", args[0])
+		return nil, i18n.New("terminal.not-a-step", "Text", args[0])
 	}
-	m.t.GoToStep(step)
-	return nil, nil
+	return m.do(stepper.Command{Name: stepper.GoToStep, Number: step}), problem
 }
 
-func (m *Model) sayTime(args []string) (tea.Cmd, error) {
+// runTime executes ":time DURATION".
+func (m *Model) runTime(args []string) (cmd tea.Cmd, problem i18n.Message) {
 	at, err := time.ParseDuration(args[0])
 	if err != nil {
-		return nil, fmt.Errorf("%q is not a time, such as 5s", args[0])
+		return nil, i18n.New("terminal.not-a-time", "Text", args[0])
 	}
-	m.t.GoToStep(m.t.Branch().StepAt(at))
-	return nil, nil
+	return m.do(stepper.Command{Name: stepper.GoToTime, Time: at}), problem
 }
 
-func sayPause(on bool) func(*Model, []string) (tea.Cmd, error) {
-	return func(m *Model, args []string) (tea.Cmd, error) {
-		at, err := pick("node", args[0], m.t.NodeNames())
-		if err != nil {
-			return nil, err
+// nodeCommand returns the function that runs a typed command whose arguments are the names of one
+// or two nodes, in any case. It sends the controller the named command with those nodes.
+func nodeCommand(name stepper.CommandName) func(*Model, []string) (tea.Cmd, i18n.Message) {
+	return func(m *Model, args []string) (cmd tea.Cmd, problem i18n.Message) {
+		var nodes [2]protocols.NodeID
+		names := m.tree().NodeNames()
+		for i, arg := range args {
+			index := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, arg) })
+			if index < 0 {
+				return nil, i18n.New("terminal.unknown-node", "Name", arg, "Hint", suggestName(arg, names))
+			}
+			nodes[i] = protocols.NodeID(index + 1)
 		}
-		return m.do(m.t.Pause(protocols.NodeID(at+1), on)), nil
+		return m.do(stepper.Command{Name: name, Node: nodes[0], Peer: nodes[1]}), problem
 	}
 }
 
-func (m *Model) sayBreak(args []string) (tea.Cmd, error) {
-	if len(args) != 2 {
-		return nil, errors.New("break takes two nodes")
+// runTheme executes ":theme light" or ":theme dark".
+func (m *Model) runTheme(args []string) (cmd tea.Cmd, problem i18n.Message) {
+	name, themes := strings.ToLower(args[0]), []string{"light", "dark"}
+	if !slices.Contains(themes, name) {
+		return nil, i18n.New("terminal.unknown-theme", "Name", args[0], "Hint", suggestName(name, themes))
 	}
-	a, errA := pick("node", args[0], m.t.NodeNames())
-	b, errB := pick("node", args[1], m.t.NodeNames())
-	if err := cmp.Or(errA, errB); err != nil {
-		return nil, err
-	}
-	return m.do(trace.Intervention{Choose: &sim.Choice{Kind: sim.Break, Node: protocols.NodeID(min(a, b) + 1), Peer: protocols.NodeID(max(a, b) + 1)}}, ""), nil
+	m.theme = newTheme(name == "dark")
+	return nil, problem
 }
 
-func (m *Model) sayTheme(args []string) (tea.Cmd, error) {
-	at, err := pick("theme", args[0], []string{"light", "dark"})
-	if err == nil {
-		m.theme = newTheme(at == 1)
-	}
-	return nil, err
-}
-
-func (m *Model) sayHelp([]string) (tea.Cmd, error) {
+// runHelp executes ":help", which lists the typed commands.
+func (m *Model) runHelp([]string) (cmd tea.Cmd, problem i18n.Message) {
 	var text strings.Builder
-	for _, c := range commands() {
-		fmt.Fprintf(&text, ":%-30s %s\n", c.name+" "+c.args, m.say(c.help))
+	for _, c := range typedCommands() {
+		fmt.Fprintf(&text, ":%-30s %s\n", c.name+" "+c.usage, m.render(i18n.New("terminal.command."+c.name)))
 	}
-	m.overlay = &reader{title: "commands (names may be abbreviated)", text: text.String()}
-	return nil, nil
+	m.overlay = &textViewer{title: i18n.New("terminal.commands"), text: text.String()}
+	return nil, problem
 }

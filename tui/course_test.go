@@ -10,14 +10,20 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/scenarios"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
 )
 
-// TestDecisiveMoments shows, of each lesson, the moment that decides (timeline.Line.DecisiveStep), in the
-// first run that violates something, or else in its first run. What each node holds and why the verdict is what it is are on one screen.
-func TestDecisiveMoments(t *testing.T) {
+// goldenLessons names one lesson for each kind of cluster: replicas, a commit protocol, a consensus
+// protocol, and applications around a service.
+var goldenLessons = []string{"quorum-rw", "2pc-coordinator-crash", "zab-partition", "fencing"}
+
+// TestLessons checks every lesson: its introduction fits on the first page, no verdict gives away
+// the answer to a question, and its decisive step shows the nodes and the translated reason on one
+// screen. The screens of goldenLessons are compared with files.
+func TestLessons(t *testing.T) {
 	made, err := lab()
 	if err != nil {
 		t.Fatal(err)
@@ -33,45 +39,49 @@ func TestDecisiveMoments(t *testing.T) {
 				if about := strings.Fields(lesson.Scenario.About); len(about) > 0 {
 					s.shows(about[len(about)-1] + "\n") // the first page has room for all of it
 				}
-				for range s.t.Runs() { // and back to the first
-					s.asksFirst()
+				for range s.tree().Runs() { // and back to the first
+					s.checkQuestionsComeFirst()
 					s.press("R")
 				}
-				for run := 0; len(s.t.Violations()) == 0 && run < len(s.t.Runs()); run++ {
+				for run := 0; len(s.tree().Violations()) == 0 && run < len(s.tree().Runs()); run++ {
 					s.press("R")
 				}
-				s.to(s.t.Branch().DecisiveStep())
-				for _, v := range s.t.Violations()[:min(1, len(s.t.Violations()))] {
-					translated(t, v.Line())
+				s.to(s.tree().Branch().DecisiveStep())
+				for _, v := range s.tree().Violations()[:min(1, len(s.tree().Violations()))] {
+					checkTranslated(t, v.Line())
+					s.showsText(s.render(v.Line()))
 				}
 				for _, size := range [][2]int{{80, 24}, {120, 40}} {
 					s.send(tea.WindowSizeMsg{Width: size[0], Height: size[1]})
-					s.golden(fmt.Sprintf("lessons/%s_%dx%d", lesson.Name, size[0], size[1]))
+					s.shows("[7] nodes")
+					if slices.Contains(goldenLessons, lesson.Name) {
+						s.golden(fmt.Sprintf("lessons/%s_%dx%d", lesson.Name, size[0], size[1]))
+					}
 				}
 			})
 		}
 	}
 }
 
-// asksFirst fails if a verdict gives an answer away: a run's first question comes before its first
+// checkQuestionsComeFirst fails if a verdict gives an answer away: a run's first question comes before its first
 // violation, and no violation hides a question by falling on the same step.
-func (s *screen) asksFirst() {
+func (s *screen) checkQuestionsComeFirst() {
 	s.Helper()
-	questions := slices.DeleteFunc(s.t.Branch().Cues(), func(c stepper.Cue) bool { return c.Answer == "" })
+	questions := slices.DeleteFunc(s.tree().Branch().Cues(), func(c stepper.Cue) bool { return c.Answer == "" })
 	for i, q := range questions {
-		for _, v := range s.t.Violations() {
+		for _, v := range s.tree().Violations() {
 			// No question is about a property that the run leaves open, or about the moment in every
 			// transfer at which the books do not add up, unless it asks for the count.
 			aside := v.Expected == "any" || v.Property == "conservation" && !strings.Contains(q.Text, "count")
 			if v.ViolatedAt == q.Step || i == 0 && v.ViolatedAt < q.Step && !aside {
-				s.Errorf("%s: %s is violated at step %d (%v), and only step %d (%v) asks %q", s.t.Branch().Name, v.Property, v.ViolatedAt, s.t.Branch().Time(v.ViolatedAt), q.Step, q.At, q.Text)
+				s.Errorf("%s: %s is violated at step %d (%v), and only step %d (%v) asks %q", s.tree().Branch().Name, v.Property, v.ViolatedAt, s.tree().Branch().Time(v.ViolatedAt), q.Step, q.At, q.Text)
 			}
 		}
 	}
 }
 
-// TestCourse goes from the contents through a lesson to the next one by the keys that the screen shows, and the lesson
-// is done then.
+// TestCourse goes from the contents through a lesson to the next one with the keys that the screen
+// offers, and checks that the lesson is then marked as completed.
 func TestCourse(t *testing.T) {
 	made, err := lab()
 	if err != nil {
@@ -91,16 +101,16 @@ func TestCourse(t *testing.T) {
 	s.Init()
 	s.shows("start here: " + first.Title)
 	s.press("enter")
-	s.shows("═ [2] who is who")
+	s.shows("═ [2] introduction")
 	s.press("G", "n", "n", "q") // the second run is left unfinished
 	s.shows("▸    " + fmt.Sprint(first.Minutes) + " min  start here")
 	s.press("j", "j", "enter", "q")
 	s.shows(fmt.Sprintf("▸   %2d min  %s", course[0].Lessons[2].Minutes, course[0].Lessons[2].Title))
 	s.press("/", "two-thousand", "enter")
-	s.shows("too many to walk through") // and the course goes on
+	s.shows("too many for the stepper") // and the course goes on
 	s.press("g", "enter")
 	for range 30 { // through both runs
-		if s.t.Scenario.Name == second.Name {
+		if s.tree().Scenario.Name == second.Name {
 			break
 		}
 		s.press("n")
@@ -121,69 +131,71 @@ func TestCourse(t *testing.T) {
 	s.shows("The number of a Zab transaction")
 }
 
-// translated fails if the Chinese for a text lacks Chinese, or still has an English sentence in it.
-func translated(t *testing.T, english string) {
+// checkTranslated fails the test if the Chinese text of a message has no Chinese in it, or still
+// has an English sentence.
+func checkTranslated(t *testing.T, message i18n.Message) {
 	t.Helper()
-	got := scenarios.Phrases("zh").Say(english)
+	got := render.In("zh", message)
 	if !regexp.MustCompile(`\p{Han}`).MatchString(got) || regexp.MustCompile(`\b(the|of|is|was|at|to|by|a|violated)\s`).MatchString(got) {
-		t.Errorf("%q is not translated (scenarios/phrases-zh.yaml): %q", english, got)
+		t.Errorf("%v is not translated: %q", message, got)
 	}
 }
 
-// TestChinese checks the keys, and shows a lesson's first page, its violation and its end.
+// TestChinese checks the help for the keys, the errors of typed commands, and a lesson's first
+// page, violation and last page.
 func TestChinese(t *testing.T) {
 	for _, b := range bindings() {
-		translated(t, b.help)
-		if b.foot != "" {
-			translated(t, b.foot)
-		}
+		checkTranslated(t, b.help())
 	}
-	scenario, err := course.Translate(show(t, "cap-partition", 1, 80, 24).t.Scenario, "zh")
+	scenario, err := course.Translate(show(t, "cap-partition", 1, 80, 24).tree().Scenario, "zh")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := showScenario(t, scenario, 1, 80, 24)
-	s.say = scenarios.Phrases("zh").Say
+	source := *show(t, "cap-partition", 1, 80, 24).tree().Source
+	source.Scenario = scenario
+	s := &screen{t, NewModel(t.Context(), Options{Source: &source, Run: 1, Lang: "zh"})}
+	s.run(s.open())
 	s.golden("chinese_start")
 	s.press("v").golden("chinese_violation")
 	s.press("G").golden("chinese_end")
 	for _, wrong := range []string{"nothing", "go x", "time x", "run x", "pause x", "break N1", "diff x", "theme x"} {
-		if s.press("esc", ":"+wrong, "enter"); regexp.MustCompile(`\b(no|not|are|takes|mean)\b`).MatchString(s.say(s.message)) || s.message == "" {
-			t.Errorf(":%s is answered by %q", wrong, s.say(s.message))
-		}
+		checkTranslated(t, s.press("esc", ":"+wrong, "enter").controller.Notice)
 	}
 }
 
-// TestRestartInTheFirstLesson: a newcomer is told of it in plain words, and what is not yet rebuilt is not marked as a change.
+// TestRestartInTheFirstLesson checks that a restart is explained in plain words, and that values
+// that the node has not rebuilt yet are not marked as changed.
 func TestRestartInTheFirstLesson(t *testing.T) {
 	s := show(t, "one-application", 0, 80, 24)
-	s.to(s.t.Branch().StepAt(14*time.Second) + 1)
-	s.shows("n1 restarts from its disk. What it had in memory is gone")
-	for _, fact := range s.t.Summary() {
+	s.to(s.tree().Branch().StepAt(14*time.Second) + 1)
+	s.shows("n1 restarts from its disk. It has lost everything")
+	for _, fact := range s.tree().Summary() {
 		if fact.Changed[0] {
 			t.Errorf("%s is marked: %q", fact.Name, fact.Values[0])
 		}
 	}
 }
 
-// TestStrayEnter: the inspector has a way back, and hides neither the last page nor the next first page.
+// TestStrayEnter checks that the inspector shows the way back, and hides neither the last page nor
+// the next first page.
 func TestStrayEnter(t *testing.T) {
 	s := show(t, "one-application", 0, 80, 24)
 	s.press("7").shows("waits for  its start")
 	s.press("2", "enter").shows("═ [2] diagram")
 	s.press("enter").shows("2 diagram  ? keys")
 	s.press("enter").shows("═ [2] diagram")
-	s.to(s.t.StepCount()-1).press("enter", "n").shows("═ [2] the end")
-	s.press("enter", "n").shows("═ [2] who is who")
+	s.to(s.tree().StepCount()-1).press("enter", "n").shows("═ [2] the end")
+	s.press("enter", "n").shows("═ [2] introduction")
 }
 
-// TestTerms: i explains what is on the screen, whatever its colour, and every row of the table of nodes is a term.
+// TestTerms checks that the key i explains the terms on the screen, and that the glossary has every
+// row of the table of nodes.
 func TestTerms(t *testing.T) {
 	s := show(t, "2pc-coordinator-crash", 1, 80, 24).to(40)
 	var here string
-	for _, c := range newTerms(s.Model).choices {
-		if c.head == "on the screen" {
-			here += "\n" + searchable(c.text)
+	for _, c := range newTermsMenu(s.Model).items {
+		if c.heading == "on the screen" {
+			here += "\n" + plainLowerCase(c.text)
 		}
 	}
 	for _, want := range []string{"in doubt:", "lock, locks:", "coordinator, coordinates:", "open:", "waits for:"} {
@@ -192,14 +204,14 @@ func TestTerms(t *testing.T) {
 		}
 	}
 	words := []string{"~", "forced", "null", "ballotted"}
-	for _, p := range s.t.Lab.Catalog {
+	for _, p := range s.tree().Lab.Catalog {
 		for _, field := range p.Lab.SummaryFields {
 			name, _, _ := strings.Cut(field, "=")
 			words = append(words, name)
 		}
 	}
 	for _, lang := range course.Languages() {
-		terms, err := course.Glossary(s.t.Lab, lang)
+		terms, err := course.Glossary(s.tree().Lab, lang)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,83 +7,90 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
 )
 
-// lanes is the layout of a diagram line: one lane per node and one for the clients,
-// followed by what happened.
-type lanes struct {
-	number, time, lane int // widths
-	nodes              int
+// laneLayout gives the widths of the parts of a line in the space-time diagram: the number of the
+// step, its time, a lane for each node and one for the clients.
+type laneLayout struct {
+	numberWidth, timeWidth, laneWidth int
+	// nodeLanes is the number of nodes that have a lane. On a narrow screen the other nodes share
+	// the clients' lane.
+	nodeLanes int
 }
 
-func newLanes(width int, names []string, steps int) lanes {
-	nodes, widest := len(names), len("client")
+// newLaneLayout returns the layout of a diagram of the given width, for the named nodes and a run
+// with the given number of steps.
+func newLaneLayout(width int, names []string, steps int) laneLayout {
+	const minLabelWidth = 16
+	widest := len("client")
 	for _, name := range names {
 		widest = max(widest, Columns(name))
 	}
-	l := lanes{number: len(fmt.Sprint(steps)), time: 8, nodes: nodes}
-	room := width - l.number - l.time - 16
-	l.lane = max(3, min(10, widest+1, room/(nodes+1)))
-	l.nodes = max(1, min(nodes, room/l.lane-1)) // the others have no lane: what they do is told
+	l := laneLayout{numberWidth: len(fmt.Sprint(steps)), timeWidth: 8}
+	room := width - l.numberWidth - l.timeWidth - minLabelWidth
+	l.laneWidth = max(3, min(10, widest+1, room/(len(names)+1)))
+	l.nodeLanes = max(1, min(len(names), room/l.laneWidth-1))
 	return l
 }
 
-// at is the column of a node's line; node 0 stands for the clients, whose lane is also used
-// for nodes without their own.
-func (l *lanes) at(node protocols.NodeID) int {
-	if node == 0 || int(node) > l.nodes {
-		return l.nodes*l.lane + l.lane/2
+// columnOf returns the column of a node's vertical line, counted from the first lane. For node 0,
+// and for a node without a lane, it returns the column of the clients' lane.
+func (l *laneLayout) columnOf(node protocols.NodeID) int {
+	if node == 0 || int(node) > l.nodeLanes {
+		return l.nodeLanes*l.laneWidth + l.laneWidth/2
 	}
-	return (int(node)-1)*l.lane + l.lane/2
+	return (int(node)-1)*l.laneWidth + l.laneWidth/2
 }
 
-// diagramLines draws the space-time diagram: one line per step, time running downward. The
-// current step has a pointer; those in its causal past are bold, with a dot before them;
-// future steps are faint.
+// diagramLines draws the space-time diagram, with one line for each step and time running
+// downward. The current step has a pointer, the steps in its causal past are bold and have a dot,
+// and future steps are faint.
 func (m *Model) diagramLines(b box) []string {
-	names := m.t.NodeNames()
-	l := newLanes(b.width, names, m.t.StepCount())
-	if m.t.Branch().EndTime() == 0 {
-		l.time = 1
+	t := m.tree()
+	l := newLaneLayout(b.width, t.NodeNames(), t.StepCount())
+	if t.Branch().EndTime() == 0 { // No time passes in the run of a model.
+		l.timeWidth = 1
 	}
-	head := strings.Repeat(" ", l.number+l.time+3)
-	for _, name := range names[:l.nodes] {
-		head += center(initials(name, l.lane-1), l.lane)
+	header := strings.Repeat(" ", l.numberWidth+l.timeWidth+3)
+	for _, name := range t.NodeNames()[:l.nodeLanes] {
+		header += center(shortenName(name, l.laneWidth-1), l.laneWidth)
 	}
-	head += center(m.say("client"), l.lane)
-	lines := []string{m.theme.strong.Render(head)}
-	steps := m.stepsShown(b.height - 1)
+	header += center(m.render(i18n.New("terminal.diagram.client")), l.laneWidth)
+	lines := []string{m.theme.strong.Render(header)}
+	steps := m.visibleSteps(b.height - 1)
 	if len(steps) == 0 {
 		return lines
 	}
-	past := m.t.Branch().CausalPast(m.t.Step(), steps[0], steps[len(steps)-1])
+	past := t.Branch().CausalPast(t.Step(), steps[0], steps[len(steps)-1])
 	for _, step := range steps {
 		lines = append(lines, m.diagramLine(&l, step, past[step], b.width))
 	}
 	return lines
 }
 
-// initials shortens a name that is too wide, and keeps its number: subscriber12 becomes sub12.
-func initials(name string, width int) string {
+// shortenName shortens a name that is wider than width, but keeps its trailing number:
+// subscriber12 becomes sub12.
+func shortenName(name string, width int) string {
 	stem := strings.TrimRight(name, "0123456789")
 	number := name[len(stem):]
 	if Columns(name) <= width || number == "" || len(number) >= width {
 		return name
 	}
-	return cut(strings.TrimSpace(stem), width-len(number)) + number
+	return truncate(strings.TrimSpace(stem), width-len(number)) + number
 }
 
-// stepsShown returns the steps on the screen, in ascending order: those around the current
-// step, two thirds of them before it.
-func (m *Model) stepsShown(height int) []int {
-	at, last := m.t.Step(), m.t.StepCount()
-	if m.filter != "" {
-		i, _ := slices.BinarySearch(m.found, at)
-		first := max(0, min(i-height*2/3, len(m.found)-height))
-		return m.found[first:min(len(m.found), first+height)]
+// visibleSteps returns the steps that a diagram of the given height shows, in ascending order.
+// Two thirds of them lie before the current step. Steps that do not pass the filter are left out.
+func (m *Model) visibleSteps(height int) []int {
+	current, last := m.tree().Step(), m.tree().StepCount()
+	if query, matches := m.controller.Filter(); query != "" {
+		i, _ := slices.BinarySearch(matches, current)
+		first := max(0, min(i-height*2/3, len(matches)-height))
+		return matches[first:min(len(matches), first+height)]
 	}
-	first := max(1, min(at-height*2/3, last-height+1))
+	first := max(1, min(current-height*2/3, last-height+1))
 	steps := make([]int, 0, height)
 	for step := first; step <= last && len(steps) < height; step++ {
 		steps = append(steps, step)
@@ -91,78 +98,80 @@ func (m *Model) stepsShown(height int) []int {
 	return steps
 }
 
-func (m *Model) diagramLine(l *lanes, step int, past bool, width int) string {
-	pointer := " "
+// diagramLine draws one step of the diagram. inCausalPast says whether it happened before the current step.
+func (m *Model) diagramLine(l *laneLayout, step int, inCausalPast bool, width int) string {
+	t := m.tree()
+	b, row := t.Branch(), t.Row(step)
+	pointer, clock, margin := " ", "", " "
 	switch {
-	case step == m.t.Step():
+	case step == t.Step():
 		pointer = "▸"
-	case past:
+	case inCausalPast:
 		pointer = "•"
 	}
-	clock, margin := "", " "
-	if l.time > 1 {
-		clock = strings.TrimSuffix(stepper.FormatTime(m.t.Branch().Time(step)), "s")
+	if l.timeWidth > 1 {
+		clock = strings.TrimSuffix(stepper.FormatTime(b.Time(step)), "s")
 	}
-	band := m.t.Branch().FaultsAt(step)
-	if len(band.Cut) > 0 {
+	faults := b.FaultsAt(step)
+	if len(faults.Cut) > 0 {
 		margin = "╳"
-	} else if band.HasFaults() && m.t.Branch().Time(step) > 0 {
+	} else if faults.HasFaults() && b.Time(step) > 0 {
 		margin = "▒"
 	}
-	row := m.t.Row(step)
-	text := fmt.Sprintf("%s%*d %*s%s %s", pointer, l.number, step, l.time-1, clock, margin, string(m.laneCells(l, &row, &band)))
-	name := m.say(row.Label)
-	if int(max(row.Node, row.From)) > l.nodes { // the lanes do not show who takes part
-		name = m.say(row.Text)
+	prefix := fmt.Sprintf("%s%*d %*s%s %s", pointer, l.numberWidth, step, l.timeWidth-1, clock, margin, string(l.drawLanes(&row, &faults)))
+	label := m.render(row.Label)
+	if int(max(row.Node, row.From)) > l.nodeLanes { // The lanes do not show which nodes take part.
+		label = m.render(row.Text)
 	}
-	label := fit(name, width-Columns(text))
+	line := prefix + fit(label, width-Columns(prefix))
 	switch {
-	case step == m.t.Step():
-		return m.theme.selected.Render(text + label)
-	case slices.ContainsFunc(m.t.Violations(), func(p stepper.PropertyProgress) bool { return p.ViolatedAt == step }):
-		return m.theme.violated.Render(text + fit(glyphViolated+" "+name, width-Columns(text)))
-	case step > m.t.Step():
-		return m.theme.faint.Render(text + label)
-	case past:
-		return m.theme.strong.Render(text + label)
+	case step == t.Step():
+		return m.theme.selected.Render(line)
+	case slices.ContainsFunc(t.Violations(), func(p stepper.PropertyProgress) bool { return p.ViolatedAt == step }):
+		return m.theme.violated.Render(prefix + fit(glyphViolated+" "+label, width-Columns(prefix)))
+	case step > t.Step():
+		return m.theme.faint.Render(line)
+	case inCausalPast:
+		return m.theme.strong.Render(line)
 	case row.Kind == stepper.StepFault || row.Kind == stepper.StepCrash:
-		return m.theme.fault.Render(text + label)
+		return m.theme.fault.Render(line)
 	}
-	return text + label
+	return line
 }
 
-// laneCells draws the lanes of one step.
-func (m *Model) laneCells(l *lanes, row *stepper.Row, band *stepper.FaultState) []rune {
-	cells := []rune(strings.Repeat(" ", (l.nodes+1)*l.lane))
-	for i := range l.nodes {
+// drawLanes draws the lanes for one step: the vertical line of each node, the cuts between
+// neighbouring lanes, and the step's arrow and glyph.
+func (l *laneLayout) drawLanes(row *stepper.Row, faults *stepper.FaultState) []rune {
+	cells := []rune(strings.Repeat(" ", (l.nodeLanes+1)*l.laneWidth))
+	for i := range l.nodeLanes {
 		id := protocols.NodeID(i + 1)
-		cells[l.at(id)] = '│'
+		cells[l.columnOf(id)] = '│'
 		switch {
-		case slices.Contains(band.Down, id):
-			cells[l.at(id)] = '┊'
-		case slices.Contains(band.Paused, id):
-			cells[l.at(id)] = '‖'
+		case slices.Contains(faults.Down, id):
+			cells[l.columnOf(id)] = '┊'
+		case slices.Contains(faults.Paused, id):
+			cells[l.columnOf(id)] = '‖'
 		}
-		if i > 0 && l.lane > 3 && slices.Contains(band.Cut, network.Pair{From: id - 1, To: id}) {
-			cells[(l.at(id)+l.at(id-1))/2] = '╳'
+		if i > 0 && l.laneWidth > 3 && slices.Contains(faults.Cut, network.Pair{From: id - 1, To: id}) {
+			cells[(l.columnOf(id)+l.columnOf(id-1))/2] = '╳'
 		}
 	}
-	switch from, to := l.at(row.From), l.at(row.Node); {
-	case row.Kind == stepper.StepRequest: // clients stand beside their nodes: no link is between them
+	switch from, to := l.columnOf(row.From), l.columnOf(row.Node); {
+	case row.Kind == stepper.StepRequest: // A client is beside its node, so its requests cross no link.
 		cells[to+1] = '◀'
 	case row.From != 0 && row.Node == 0:
 		cells[from+1] = '▶'
 	case row.From != 0 && from != to:
-		draw(cells, from, to)
+		drawArrow(cells, from, to)
 	}
 	if row.Kind != stepper.StepFault || row.Node != 0 {
-		cells[l.at(row.Node)] = row.Kind.Glyph()
+		cells[l.columnOf(row.Node)] = row.Kind.Glyph()
 	}
 	return cells
 }
 
-// draw draws an arrow between two columns.
-func draw(cells []rune, from, to int) {
+// drawArrow draws a horizontal arrow from one column of cells to another.
+func drawArrow(cells []rune, from, to int) {
 	for x := min(from, to) + 1; x < max(from, to); x++ {
 		if cells[x] == ' ' {
 			cells[x] = '─'
@@ -177,7 +186,7 @@ func draw(cells []rune, from, to int) {
 	}
 }
 
-// center puts a text into the middle of a column.
+// center returns text in the middle of a field of the given width.
 func center(text string, width int) string {
 	text = strings.TrimRight(fit(text, min(width-1, Columns(text))), " ")
 	left := max(0, (width-Columns(text))/2)

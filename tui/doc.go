@@ -1,15 +1,14 @@
-// Package tui is the stepper's screen: it shows a timeline (scenarios/stepper), and has
-// the keys with which people walk through it and intervene.
+// Package tui is the stepper's front end for terminals. It draws the view model of a
+// stepper.Controller, and maps keys to that controller's commands. Its own state is only what
+// concerns the screen: the size, the focus, scroll positions, menus and automatic playback.
 //
-// The Model is a Bubble Tea model: Update turns keys into calls of the timeline, and View
-// draws the result. Slow operations (executing, judging or searching a branch) are
-// commands, with a context that ends them; the results of those that were ended
-// are discarded. A screen is a frame of panels; the frame draws the borders and gives
-// each panel its size, and a panel only fills it with lines.
+// [Model] is a Bubble Tea model. Update passes commands to the controller and runs the
+// controller's tasks as Bubble Tea commands, so slow work never delays a frame. View divides the
+// screen into panels and lets each panel fill its box with lines.
 //
-// One list (keys.go) defines the keys, the footer, the help and the table of keys in the manual.
-// One theme (theme.go) has all glyphs and colours: every meaning has a glyph and a word,
-// and colour is added on top.
+// The list in keys.go defines the keys, the footer, the help screen and the table of keys in the
+// command's help. All colours are in theme.go, and no colour carries a meaning without a glyph or
+// a word. All text comes from the message catalogues, in the language of [Options].
 //
-// Without a terminal, Text writes the same, one event per line.
+// Without a terminal, [WriteText] prints a run with one line for each step.
 package tui

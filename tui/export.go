@@ -3,50 +3,71 @@ package tui
 import (
 	"bytes"
 	"context"
+	"io"
 	"os"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/reports/site"
+	"quorumlab/scenarios/stepper"
 )
 
-// newExportChooser offers the forms in which a line can be written: a trace, and those of `export`.
-func newExportChooser(m *Model) *chooser {
-	c, name := &chooser{title: "export this branch as"}, m.t.Scenario.Name+"-"+m.t.Branch().Run.Name
-	if m.t.Branch().Parent != nil {
-		name += "-" + m.t.Branch().Name
+// newExportMenu returns the menu of the formats in which the current branch can be saved: a
+// trace, and the formats of the export command.
+func newExportMenu(m *Model) *menu {
+	b := m.tree().Branch()
+	name := m.tree().Scenario.Name + "-" + b.Run.Name
+	if b.Parent != nil {
+		name += "-" + b.Name
 	}
-	for _, format := range append([]site.Format{{Title: "trace, which replay and step accept", Extension: ".trace.jsonl"}}, site.Formats()...) {
-		c.choices = append(c.choices, choice{text: format.Title, then: func() tea.Cmd {
-			return m.ask("file: ", strings.ReplaceAll(name, " ", "-")+format.Extension, func(file string) tea.Cmd { return m.export(format, file) })
+	formats, lang := &menu{title: i18n.New("terminal.export.title")}, m.options.Lang
+	add := func(title i18n.Message, extension string, write branchWriter) {
+		formats.items = append(formats.items, menuItem{text: m.render(title), choose: func() tea.Cmd {
+			label, suggestion := m.render(i18n.New("terminal.prompt.file")), strings.ReplaceAll(name, " ", "-")+extension
+			m.overlay = newPrompt(label, suggestion, func(file string) tea.Cmd { return m.export(file, write) })
+			return nil
 		}})
 	}
-	return c
+	add(i18n.New("terminal.export.trace"), ".trace.jsonl", func(ctx context.Context, t *stepper.Tree, w io.Writer) error {
+		return t.Save(ctx, t.Branch(), w)
+	})
+	for _, format := range site.Formats() {
+		add(format.Title(), format.Extension, func(_ context.Context, t *stepper.Tree, w io.Writer) error {
+			return format.Write(t, site.ExportOptions{At: t.Step(), Lang: lang}, w)
+		})
+	}
+	return formats
 }
 
-// export writes the current line to a file, in the background. The format without a name is the trace.
-func (m *Model) export(format site.Format, file string) tea.Cmd {
-	if file == "" || m.t.Branch().Result() == nil {
-		m.message = map[bool]string{true: "a file needs a name", false: "the run is still being judged"}[file == ""]
+// branchWriter writes the current branch of a tree in some format.
+type branchWriter func(context.Context, *stepper.Tree, io.Writer) error
+
+// export writes the current branch to a file in the background. If that fails, no file is left.
+func (m *Model) export(file string, write branchWriter) tea.Cmd {
+	c := m.controller
+	switch {
+	case file == "":
+		c.Notice = i18n.New("terminal.export.no-name")
+		return nil
+	case m.tree().Branch().Result() == nil:
+		c.Notice = i18n.New("stepper.notice.still-checking")
 		return nil
 	}
-	t, cut := m.t.CloneCurrent(), site.ExportOptions{At: m.t.Step(), Lang: m.options.Lang}
-	return background(m, "writing "+file, func(ctx context.Context) (_ string, err error) {
-		var out bytes.Buffer
-		if format.Name == "" {
-			err = t.Save(ctx, t.Branch(), &out)
-		} else {
-			err = format.Write(t, cut, &out)
+	clone := m.tree().CloneCurrent()
+	save := func(ctx context.Context) (string, error) {
+		var content bytes.Buffer
+		if err := write(ctx, clone, &content); err != nil {
+			return file, err
 		}
-		if err == nil { // a failure leaves no file
-			err = os.WriteFile(file, out.Bytes(), 0o666)
-		}
-		return file, err
-	}, func(file string, err error) tea.Cmd {
-		if m.message = "written: " + file; err != nil {
-			m.message = "not written: " + err.Error()
+		return file, os.WriteFile(file, content.Bytes(), 0o666)
+	}
+	return runTasks(stepper.StartTask(c, i18n.New("terminal.export.writing", "File", file), save, func(file string, err error) []stepper.Task {
+		c.Notice = i18n.New("terminal.export.written", "File", file)
+		if err != nil {
+			c.Notice = i18n.New("terminal.export.failed", "Error", err)
 		}
 		return nil
-	})
+	}))
 }

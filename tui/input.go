@@ -1,207 +1,181 @@
 package tui
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
 
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
-	"quorumlab/sim/trace"
 )
 
-// press handles a key.
-func (m *Model) press(msg tea.KeyPressMsg) tea.Cmd {
-	m.message = "" // what was said has been read
+// handleKey passes a key to the overlay if there is one, and otherwise to the key's binding.
+func (m *Model) handleKey(msg tea.KeyPressMsg) tea.Cmd {
+	m.controller.Notice = i18n.Message{} // The user has had a chance to read it.
 	switch key := msg.String(); {
 	case key == "ctrl+c":
 		return m.quit()
 	case m.overlay != nil:
-		return m.overlay.press(m, msg)
-	case m.t != nil:
-		return m.act(key)
-	case key == "q" || key == "esc": // a lesson is being executed
+		return m.overlay.handleKey(m, msg)
+	case m.tree() != nil:
+		return m.runBinding(key)
+	case key == "q" || key == "esc": // A scenario is still being executed.
 		return m.leave()
 	}
 	return nil
 }
 
-// act carries out a key. Playing goes on only if the key sets its speed or chooses a panel.
-func (m *Model) act(key string) tea.Cmd {
+// runBinding calls the handler of a key. Any key stops playback, except those that set its
+// speed or choose a panel.
+func (m *Model) runBinding(key string) tea.Cmd {
 	b := bindingOf(key)
 	if b == nil {
 		return nil
 	}
-	m.playing = m.playing && (key == "space" || strings.ContainsAny(key, "[]1234567"))
-	return b.do(m, key)
+	m.playing = m.playing && slices.Contains([]string{"play", "slower", "faster", "panels"}, b.name)
+	return b.handle(m, key)
 }
 
+// quit ends the program.
 func (m *Model) quit() tea.Cmd {
-	m.remember()
+	m.closeTree()
 	return tea.Quit
 }
 
-// down moves within the panel that has the focus.
-func (m *Model) down(by int) {
-	switch m.focus {
-	case panelDiagram:
-		m.move(by)
-	case panelInbox:
-		m.selected = max(0, min(m.selected+by, len(m.inbox())-1))
-	default:
-		m.scroll[m.focus] = max(0, m.scroll[m.focus]+by)
+// leave returns from a lesson to the contents of the course, or quits if there is no course.
+func (m *Model) leave() tea.Cmd {
+	if len(m.options.Course) == 0 {
+		return m.quit()
 	}
+	m.closeTree()
+	m.overlay = newContentsMenu(m)
+	return nil
 }
 
-// violation goes to the next violation (v) or the previous one.
-func (m *Model) violation(key string) tea.Cmd {
-	var steps []int
-	for _, v := range m.t.Violations() {
-		steps = append(steps, v.ViolatedAt)
+// closeTree closes the open scenario, and keeps the command line that would reopen it.
+func (m *Model) closeTree() {
+	if m.options.ReopenCommand != nil && m.tree() != nil {
+		m.exitText = m.options.ReopenCommand(m.tree())
 	}
-	to := lastOf(steps, m.t.Step())
-	if key == "v" {
-		to = nextOf(steps, m.t.Step(), 0)
-	}
-	switch {
-	case m.t.Branch().Result() == nil:
-		m.message = "the run is still being judged"
-	case to > 0:
-		m.t.GoToStep(to)
-	case steps == nil:
-		m.message = "nothing is violated in this run"
+	m.controller.Close()
+}
+
+// move moves forward by n steps, or backward if n is negative.
+func (m *Model) move(n int) tea.Cmd { return m.do(stepper.Command{Name: stepper.Move, Number: n}) }
+
+// moveInPanel moves down by n lines in the panel that has the focus. In the diagram, a line is a step.
+func (m *Model) moveInPanel(n int) tea.Cmd {
+	switch m.focus {
+	case panelDiagram:
+		return m.move(n)
+	case panelInbox:
+		m.selectedItem = max(0, min(m.selectedItem+n, len(m.visibleInbox())-1))
 	default:
-		m.message = "no violation in that direction; v goes forward, V back"
+		m.scroll[m.focus] = max(0, m.scroll[m.focus]+n)
 	}
 	return nil
 }
 
-// play begins to play, or stops.
-func (m *Model) play() tea.Cmd {
-	m.playing = !m.playing
-	m.plays++
-	if m.playing && m.t.Step() == m.t.StepCount() {
-		m.t.GoToStep(0)
+// next sends the command Next. If that leads to the last page of a run or beyond, it focuses the
+// diagram panel, which is where the last and first pages appear.
+func (m *Model) next() tea.Cmd {
+	wasAtEnd := m.tree().Step() == m.tree().StepCount()
+	cmd := m.do(stepper.Command{Name: stepper.Next})
+	if wasAtEnd || m.showsLastPage() {
+		m.focusPanel(panelDiagram)
 	}
-	return m.tickLater()
+	return cmd
 }
 
-func (m *Model) tickLater() tea.Cmd {
-	if !m.playing {
-		return nil
+// handleEnter delivers the selected item if the inbox has the focus, and otherwise opens or
+// closes the inspector. On the first page, where there is no step to inspect, it acts like n.
+func (m *Model) handleEnter() tea.Cmd {
+	switch {
+	case m.showsFirstPage():
+		return m.next()
+	case m.focus == panelInbox:
+		return m.applyToSelection(stepper.Deliver)
+	case m.focus == panelInspector:
+		m.focusPanel(panelDiagram)
+	default:
+		m.focusPanel(panelInspector)
 	}
-	plays := m.plays
-	return after(time.Second/time.Duration(speeds[m.speed]), func() tea.Cmd { return m.tick(plays) })
+	return nil
 }
 
-// tick plays a step. It stops at the end, at a violation, and at a question that
-// is not answered yet.
-func (m *Model) tick(plays int) tea.Cmd {
-	if !m.playing || plays != m.plays {
-		return nil
+// applyToSelection sends one of the stepper.ItemCommands for the selected item of the inbox.
+func (m *Model) applyToSelection(name stepper.CommandName) tea.Cmd {
+	switch item := m.selection(); {
+	case item != nil:
+		return m.do(stepper.Command{Name: name, Number: item.Index})
+	case m.focus != panelInbox:
+		m.controller.Notice = i18n.New("terminal.inbox.select-first")
+	default:
+		m.controller.Notice = i18n.New("terminal.inbox.empty")
 	}
-	m.move(1)
-	m.playing = m.t.Step() < m.t.StepCount() && m.reasons() == nil && !m.asks()
-	return m.tickLater()
+	return nil
 }
 
-// question identifies the question on display, "" if there is none. Runs may ask the same.
-func (m *Model) question() string {
-	if cue, _ := m.t.Branch().CueAt(m.t.Step()); cue.Answer != "" {
-		return m.t.Branch().Run.Name + cue.Text
-	}
-	return ""
+// showNextInbox shows the inbox of the next node, or after the last node the inbox of all nodes.
+func (m *Model) showNextInbox() {
+	m.inboxNode, m.selectedItem = (m.inboxNode+1)%protocols.NodeID(len(m.tree().NodeNames())+1), 0
+	m.focusPanel(panelInbox)
 }
 
-// asks reports whether an unanswered question first appears here.
-func (m *Model) asks() bool {
-	cue, _ := m.t.Branch().CueAt(m.t.Step())
-	_, answered := m.predictions[m.question()]
-	return cue.Step == m.t.Step() && cue.Answer != "" && !answered
+// nextBaseline shows the panel of changes, compared with the next mark or branch.
+func (m *Model) nextBaseline() tea.Cmd {
+	m.focusPanel(panelChanges)
+	return m.do(stepper.Command{Name: stepper.NextBaseline})
 }
 
-// predict asks for a prediction, if a question is shown here.
-func (m *Model) predict() {
-	if m.question() == "" {
-		m.message = "there is no question here"
-		return
+// promptForPrediction lets the user type an answer to the current question.
+func (m *Model) promptForPrediction() tea.Cmd {
+	predict := func(text string) tea.Cmd { return m.do(stepper.Command{Name: stepper.Predict, Text: text}) }
+	if m.controller.Narration().Answer == "" {
+		return predict("") // The controller replies that there is no question.
 	}
-	m.ask("what do you think? ", "", func(text string) tea.Cmd {
-		m.predictions[m.question()] = text
-		return nil
+	m.overlay = newPrompt(m.render(i18n.New("terminal.prompt.prediction")), "", predict)
+	return nil
+}
+
+// newFilterPrompt returns the prompt in which the user edits the filter's query.
+func newFilterPrompt(m *Model) *prompt {
+	current, _ := m.controller.Filter()
+	return newPrompt("/", current, func(query string) tea.Cmd {
+		if query != "" {
+			m.focusPanel(panelDiagram)
+		}
+		return m.do(stepper.Command{Name: stepper.SetFilter, Text: query})
 	})
 }
 
-// verbKeys are the keys of timeline.Verbs.
-var verbKeys = []string{"enter", "x", "D", "w"}
-
-// withItem does something with the selected item of the inbox.
-func (m *Model) withItem(key string) tea.Cmd {
-	switch {
-	case key == "enter" && m.opens(): // there is no step to inspect yet
-		return m.next()
-	case key == "enter" && m.focus == panelInspector:
-		m.attend(panelDiagram)
-	case key == "enter" && m.focus != panelInbox:
-		m.attend(panelInspector)
-	case m.focus != panelInbox:
-		m.message = "choose an item in the inbox first (1)"
-	case len(m.inbox()) <= m.selected:
-		m.message = "no events are pending"
-	default:
-		return m.do(m.inbox()[m.selected].Intervention(stepper.Actions()[slices.Index(verbKeys, key)]))
+// togglePlayback starts or stops automatic playback. At the end of a run, playback starts over.
+func (m *Model) togglePlayback() tea.Cmd {
+	m.playing = !m.playing
+	m.playbackID++
+	if m.playing && m.tree().Step() == m.tree().StepCount() {
+		return tea.Batch(m.do(stepper.Command{Name: stepper.GoToStep}), m.scheduleTick())
 	}
-	return nil
+	return m.scheduleTick()
 }
 
-// prevent cancels the last planned fault before the current step.
-func (m *Model) prevent() tea.Cmd {
-	if p, intervention, fault := m.t.Branch().PreventLastFault(m.t.Step()); fault > 0 {
-		return m.execute(p, intervention)
-	}
-	m.message = "no planned fault has struck yet; to prevent one that is still to come, press x on it in the inbox"
-	return nil
-}
-
-// do does something at the current step or, if it cannot be done, says why.
-func (m *Model) do(intervention trace.Intervention, why string) tea.Cmd {
-	if why != "" {
-		m.message = "not possible: " + why
+// scheduleTick returns the command that plays the next step, or nil if playback has stopped.
+func (m *Model) scheduleTick() tea.Cmd {
+	if !m.playing {
 		return nil
 	}
-	return m.execute(m.t.Position(), intervention)
+	id := m.playbackID
+	return callAfter(time.Second/time.Duration(playbackSpeeds[m.speedIndex]), func() tea.Cmd { return m.playStep(id) })
 }
 
-// execute makes a branch in the background.
-func (m *Model) execute(p stepper.Position, intervention trace.Intervention) tea.Cmd {
-	return background(m, "executing the branch", m.t.NewBranch(p, intervention).Execute, m.adopt)
-}
-
-// showRun goes to a run of the scenario.
-func (m *Model) showRun(run int) tea.Cmd {
-	t := m.t
-	if l := t.Runs()[run]; l != nil {
-		t.Enter(l)
-		return m.search()
-	}
-	draft := func(ctx context.Context) (*stepper.Branch, error) { return t.ExecuteRun(ctx, run) }
-	return background(m, "executing "+t.Scenario.Runs[run].Name, draft, m.adopt)
-}
-
-// adopt goes to a line that was executed.
-func (m *Model) adopt(l *stepper.Branch, err error) tea.Cmd {
-	if err != nil {
-		if m.message = err.Error(); errors.Is(err, stepper.ErrImpossible) {
-			m.message = "nothing happens: " + m.message
-		}
+// playStep takes one step of automatic playback, unless the playback with the given ID has ended.
+func (m *Model) playStep(id int) tea.Cmd {
+	if !m.playing || id != m.playbackID || m.tree() == nil {
 		return nil
 	}
-	if m.t.Enter(l); l.Parent != nil {
-		m.message = fmt.Sprintf("%s leaves %s after step %d (n next, z undo)", l.Name, l.Parent.Name, l.Fork)
-	}
-	return tea.Batch(m.judge(l), m.search())
+	cmd := m.move(1)
+	m.playing = !m.controller.StopsPlayback()
+	return tea.Batch(cmd, m.scheduleTick())
 }

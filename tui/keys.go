@@ -2,108 +2,128 @@ package tui
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
 )
 
-// binding is one entry in the list of keys, which defines what they do, the footer, the help and
-// the table in the manual.
+// binding is an entry in the list of keys, from which the footer, the help screen and the table
+// of keys are generated.
 type binding struct {
-	keys string // as Bubble Tea names them, with spaces between; the footer shows the first
-	help string // what they do, for the table
-	foot string // a word or two for the footer
-	do   action
+	// keys holds Bubble Tea's names of the keys, separated by spaces. The footer shows the first.
+	keys string
+	// name identifies the binding in the catalogues: "keys.help." + name is its description, and
+	// "keys.footer." + name is the word for it in the footer, if it appears there.
+	name   string
+	handle keyHandler
 }
 
-// action is what a key does.
-type action func(m *Model, key string) tea.Cmd
+// keyHandler reacts to a key, which it receives under Bubble Tea's name.
+type keyHandler func(m *Model, key string) tea.Cmd
 
-// The action at goes to a step; by moves by a number of steps.
-func at(step func(*Model) int) action { return simply(func(m *Model) { m.t.GoToStep(step(m)) }) }
-func by(steps int) action             { return simply(func(m *Model) { m.move(steps) }) }
-
-// simply makes an action of a function that starts no command.
-func simply(do func(*Model)) action {
-	return func(m *Model, _ string) tea.Cmd { do(m); return nil }
+// sendCommand returns the handler that passes a command without arguments to the controller.
+func sendCommand(name stepper.CommandName) keyHandler {
+	return func(m *Model, _ string) tea.Cmd { return m.do(stepper.Command{Name: name}) }
 }
 
-// does makes an action of a function that may start one.
-func does(do func(*Model) tea.Cmd) action { return func(m *Model, _ string) tea.Cmd { return do(m) } }
-
-// opens is the action of showing an overlay.
-func opens[O overlay](open func(*Model) O) action {
-	return simply(func(m *Model) { m.overlay = open(m) })
+// runCmd returns the handler that calls f and runs the Bubble Tea command that f returns.
+func runCmd(f func(*Model) tea.Cmd) keyHandler {
+	return func(m *Model, _ string) tea.Cmd { return f(m) }
 }
 
-func moveKeys() []binding {
+// changeScreen returns the handler that calls f, which changes only the state of the screen.
+func changeScreen(f func(*Model)) keyHandler {
+	return func(m *Model, _ string) tea.Cmd { f(m); return nil }
+}
+
+// openOverlay returns the handler that shows the overlay that newOverlay creates.
+func openOverlay[O overlay](newOverlay func(*Model) O) keyHandler {
+	return changeScreen(func(m *Model) { m.overlay = newOverlay(m) })
+}
+
+// movementKeys returns the keys that change the position.
+func movementKeys() []binding {
+	goTo := func(step int) keyHandler {
+		return runCmd(func(m *Model) tea.Cmd { return m.do(stepper.Command{Name: stepper.GoToStep, Number: step}) })
+	}
 	return []binding{
-		{"n", "the next narration, question, fault or violation; at the end, the next run or lesson", "next", does((*Model).next)},
-		{"N", "the previous narration, question, fault or violation", "back", at(func(m *Model) int { return lastOf(m.t.Branch().KeySteps(), m.t.Step()) })},
-		{"l right", "one step forward", "step", by(1)},
-		{"h left", "one step back", "", by(-1)},
-		{"j down", "down in the panel; one step forward in the diagram", "", simply(func(m *Model) { m.down(1) })},
-		{"k up", "up in the panel; one step back in the diagram", "", simply(func(m *Model) { m.down(-1) })},
-		{"g home", "to the start", "", at(func(*Model) int { return 0 })},
-		{"G end", "to the end (:40 goes to step 40)", "", at(func(m *Model) int { return m.t.StepCount() })},
-		{"ctrl+d pgdown", "half a screen forward", "", simply(func(m *Model) { m.move(m.layout.body / 2) })},
-		{"ctrl+u pgup", "half a screen back", "", simply(func(m *Model) { m.move(-m.layout.body / 2) })},
-		{"space", "play or pause; playing stops at questions and violations", "", does((*Model).play)},
-		{"[", "play slower", "", simply(func(m *Model) { m.speed = max(m.speed-1, 0) })},
-		{"]", "play faster", "", simply(func(m *Model) { m.speed = min(m.speed+1, len(speeds)-1) })},
-		{"v", "to the next violation, with its reason", "violation", (*Model).violation},
-		{"V", "to the previous violation", "", (*Model).violation},
+		{"n", "next", runCmd((*Model).next)},
+		{"N", "previous", sendCommand(stepper.Previous)},
+		{"l right", "forward", runCmd(func(m *Model) tea.Cmd { return m.move(1) })},
+		{"h left", "back", runCmd(func(m *Model) tea.Cmd { return m.move(-1) })},
+		{"j down", "down", runCmd(func(m *Model) tea.Cmd { return m.moveInPanel(1) })},
+		{"k up", "up", runCmd(func(m *Model) tea.Cmd { return m.moveInPanel(-1) })},
+		{"g home", "start", goTo(0)},
+		{"G end", "end", goTo(math.MaxInt)},
+		{"ctrl+d pgdown", "page-forward", runCmd(func(m *Model) tea.Cmd { return m.move(m.layout.bodyHeight / 2) })},
+		{"ctrl+u pgup", "page-back", runCmd(func(m *Model) tea.Cmd { return m.move(-m.layout.bodyHeight / 2) })},
+		{"space", "play", runCmd((*Model).togglePlayback)},
+		{"[", "slower", changeScreen(func(m *Model) { m.speedIndex = max(m.speedIndex-1, 0) })},
+		{"]", "faster", changeScreen(func(m *Model) { m.speedIndex = min(m.speedIndex+1, len(playbackSpeeds)-1) })},
+		{"v", "next-violation", sendCommand(stepper.NextViolation)},
+		{"V", "previous-violation", sendCommand(stepper.PreviousViolation)},
 	}
 }
 
-func interveneKeys() []binding {
+// interventionKeys returns the keys that change the run.
+func interventionKeys() []binding {
 	return []binding{
-		{"enter", "inbox: let the event happen now; elsewhere: inspect the step, or stop inspecting", "now", (*Model).withItem},
-		{"x", "inbox: drop the message, or prevent a planned fault", "drop", (*Model).withItem},
-		{"D", "inbox: deliver the message twice", "", (*Model).withItem},
-		{"w", "inbox: delay the event by 0.5 s", "delay", (*Model).withItem},
-		{"X", "prevent the last planned fault before this step", "prevent it", does((*Model).prevent)},
-		{"c", "crash a node", "crash", opens(func(m *Model) *chooser { return newNodeChooser(m, "crash", m.t.Crash) })},
-		{"r", "restart a node", "", opens(func(m *Model) *chooser { return newNodeChooser(m, "restart", m.t.Restart) })},
-		{"P", "partition the nodes into groups, or in a common shape", "cut", opens(newPartitionChooser)},
-		{"H", "heal all partitions", "", does(func(m *Model) tea.Cmd { return m.do(m.t.Heal()) })},
-		{"z", "undo your last intervention (the branch stays)", "undo", does(func(m *Model) tea.Cmd { return m.moved(m.t.Undo(), nothingToUndo) })},
-		{"ctrl+r", "redo", "", does(func(m *Model) tea.Cmd { return m.moved(m.t.Redo(), nothingToUndo) })},
+		{"enter", "deliver", runCmd((*Model).handleEnter)},
+		{"x", "drop", runCmd(func(m *Model) tea.Cmd { return m.applyToSelection(stepper.Drop) })},
+		{"D", "duplicate", runCmd(func(m *Model) tea.Cmd { return m.applyToSelection(stepper.Duplicate) })},
+		{"w", "delay", runCmd(func(m *Model) tea.Cmd { return m.applyToSelection(stepper.Delay) })},
+		{"X", "prevent", sendCommand(stepper.PreventFault)},
+		{"c", "crash", openOverlay(func(m *Model) *menu { return newNodeMenu(m, i18n.New("terminal.menu.crash"), stepper.Crash) })},
+		{"r", "restart", openOverlay(func(m *Model) *menu { return newNodeMenu(m, i18n.New("terminal.menu.restart"), stepper.Restart) })},
+		{"P", "partition", openOverlay(newPartitionMenu)},
+		{"H", "heal", sendCommand(stepper.HealLinks)},
+		{"z", "undo", sendCommand(stepper.Undo)},
+		{"ctrl+r", "redo", sendCommand(stepper.Redo)},
 	}
 }
 
-const nothingToUndo = "there is nothing to undo or redo"
+// keyOfCommand gives the key for each command that the screen mentions beside a key.
+var keyOfCommand = map[stepper.CommandName]string{
+	stepper.Deliver: "enter", stepper.Drop: "x", stepper.Duplicate: "D", stepper.Delay: "w",
+	stepper.PreventFault: "X", stepper.Crash: "c", stepper.CutLinks: "P", stepper.Next: "n",
+}
 
+// viewKeys returns the keys that change what is shown.
 func viewKeys() []binding {
 	return []binding{
-		{"tab", "the next panel", "panel", simply(func(m *Model) { m.attend(m.focus%panelNodes + 1) })},
-		{"1 2 3 4 5 6 7", "panels: inbox, diagram, inspector, difference, history, verdicts, nodes", "", (*Model).choosePanel},
-		{"+", "maximize the panel, or restore it", "", simply(func(m *Model) { m.zoomed = !m.zoomed })},
-		{"o", "show the inbox of one node at a time, or of all", "", simply((*Model).nextInbox)},
-		{"d", "compare with the previous step, a mark or another branch", "", simply((*Model).nextBase)},
-		{"b", "the list of branches", "branches", opens(newBranchChooser)},
-		{"R", "the next run of the scenario", "", does(func(m *Model) tea.Cmd { return m.showRun((m.run() + 1) % len(m.t.Runs())) })},
-		{"a", "answer the question: predict, then see what happens", "predict", simply((*Model).predict)},
-		{"t", "read the full narration or reason", "", opens(func(m *Model) *reader { return &reader{title: "narration", text: m.told()} })},
-		{"s", "the whole state of every node", "whole state", opens(func(m *Model) *reader { return &reader{title: "the whole state", text: m.wholeState()} })},
-		{"i", "explain the terms and signs on the screen; type to find others", "terms", opens(newTerms)},
-		{"m", "mark this place with a letter", "", opens(func(m *Model) *reader { return m.askMark("mark this place with a letter", m.mark) })},
-		{"'", "jump to a mark", "", opens(func(m *Model) *reader { return m.askMark("jump to a mark", m.jump) })},
-		{"/", "show only steps with node:N type:T key:K words", "", simply(func(m *Model) { m.ask("/", m.filter, m.setFilter) })},
-		{":", "a command; :help lists them", "", simply(func(m *Model) { m.ask(":", "", m.command) })},
-		{"e", "export a trace, a page or a diagram", "", opens(newExportChooser)},
-		{"esc", "cancel the work in progress, or clear the filter", "", does((*Model).cancel)},
-		{"?", "all keys; type to filter them, enter presses one", "keys", opens(newHelp)},
-		{"q", "leave the lesson; from the contents, quit", "leave", does((*Model).leave)},
-		{"ctrl+c", "quit from anywhere", "", does((*Model).quit)},
+		{"tab", "next-panel", changeScreen(func(m *Model) { m.focusPanel(m.focus%panelNodes + 1) })},
+		{"1 2 3 4 5 6 7", "panels", func(m *Model, digit string) tea.Cmd { m.focusPanel(panel(digit[0] - '0')); return nil }},
+		{"+", "maximize", changeScreen(func(m *Model) { m.maximized = !m.maximized })},
+		{"o", "inbox-node", changeScreen((*Model).showNextInbox)},
+		{"d", "baseline", runCmd((*Model).nextBaseline)},
+		{"b", "branches", openOverlay(newBranchMenu)},
+		{"R", "next-run", sendCommand(stepper.NextRun)},
+		{"a", "predict", runCmd((*Model).promptForPrediction)},
+		{"t", "narration", openOverlay(newNarrationViewer)},
+		{"s", "state", openOverlay(newStateViewer)},
+		{"i", "terms", openOverlay(newTermsMenu)},
+		{"m", "mark", openOverlay(func(m *Model) *textViewer { return newMarkViewer(m, i18n.New("keys.help.mark"), stepper.SetMark) })},
+		{"'", "jump", openOverlay(func(m *Model) *textViewer { return newMarkViewer(m, i18n.New("keys.help.jump"), stepper.JumpToMark) })},
+		{"/", "filter", openOverlay(newFilterPrompt)},
+		{":", "command", openOverlay(func(m *Model) *prompt { return newPrompt(":", "", m.runCommandLine) })},
+		{"e", "export", openOverlay(newExportMenu)},
+		{"esc", "cancel", sendCommand(stepper.Cancel)},
+		{"?", "keys", openOverlay(newHelpMenu)},
+		{"q", "leave", runCmd((*Model).leave)},
+		{"ctrl+c", "quit", runCmd((*Model).quit)},
 	}
 }
 
 // bindings returns the list of all keys.
-func bindings() []binding { return slices.Concat(moveKeys(), interveneKeys(), viewKeys()) }
+func bindings() []binding { return slices.Concat(movementKeys(), interventionKeys(), viewKeys()) }
 
-// bindingOf returns the binding of a key, nil if it has none.
+// bindingOf returns the binding of a key, or nil if the key does nothing.
 func bindingOf(key string) *binding {
 	for _, b := range bindings() {
 		if slices.Contains(strings.Fields(b.keys), key) {
@@ -113,23 +133,27 @@ func bindingOf(key string) *binding {
 	return nil
 }
 
-// shown writes the keys for people.
-func (b *binding) shown() string { return shortKeys.Replace(b.keys) }
+// help returns the description of what the binding's keys do.
+func (b *binding) help() i18n.Message { return i18n.New("keys.help." + b.name) }
 
-var shortKeys = strings.NewReplacer(" pgdown", "", " pgup", "", " home", "", " end", "", "right", "→", "left", "←", "down", "↓", "up", "↑", " 2 3 4 5 6 ", "–")
+// formatKeys returns the binding's keys in the short form that the help shows, such as "l →".
+func (b *binding) formatKeys() string { return keyAbbreviations.Replace(b.keys) }
 
-// Keys returns all keys, as Bubble Tea names them.
-func Keys() (all []string) {
+var keyAbbreviations = strings.NewReplacer(" pgdown", "", " pgup", "", " home", "", " end", "", "right", "→", "left", "←", "down", "↓", "up", "↑", " 2 3 4 5 6 ", "–")
+
+// Keys returns Bubble Tea's names of all keys that the stepper uses.
+func Keys() (keys []string) {
 	for _, b := range bindings() {
-		all = append(all, strings.Fields(b.keys)...)
+		keys = append(keys, strings.Fields(b.keys)...)
 	}
-	return all
+	return keys
 }
 
-// KeyTable returns the table of all keys, a line each, with a margin.
-func KeyTable(margin string) (table string) {
+// KeyTable returns an English table of all keys, in which each line begins with indent.
+func KeyTable(indent string) string {
+	var table strings.Builder
 	for _, b := range bindings() {
-		table += fmt.Sprintf("%s%-8s %s\n", margin, b.shown(), b.help)
+		fmt.Fprintf(&table, "%s%-8s %s\n", indent, b.formatKeys(), render.English(b.help()))
 	}
-	return table
+	return table.String()
 }

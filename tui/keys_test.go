@@ -8,21 +8,22 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/protocols"
+	"quorumlab/scenarios/stepper"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
-// at fails unless one stands after a step.
+// at fails the test unless the position is after the given step.
 func (s *screen) at(step int) {
 	s.Helper()
-	if s.t.Step() != step {
-		s.Errorf("one stands after step %d, want %d", s.t.Step(), step)
+	if s.tree().Step() != step {
+		s.Errorf("the position is after step %d, want %d", s.tree().Step(), step)
 	}
 }
 
 func TestKeysWalk(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24)
-	last := s.t.Branch().Len()
+	last := s.tree().Branch().Len()
 	for _, test := range []struct {
 		keys string
 		want int
@@ -47,16 +48,17 @@ func TestKeysWalk(t *testing.T) {
 		{"N", 17},
 	} {
 		s.press(test.keys)
-		if s.t.Step() != test.want {
-			t.Errorf("%s leads to step %d, want %d", test.keys, s.t.Step(), test.want)
+		if s.tree().Step() != test.want {
+			t.Errorf("%s leads to step %d, want %d", test.keys, s.tree().Step(), test.want)
 		}
 	}
 }
 
-// TestDigitChoosesAPanel, and is no count.
+// TestDigitChoosesAPanel checks that a digit gives a panel the focus, and is not a repeat count for
+// the next key.
 func TestDigitChoosesAPanel(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).press("l")
-	for i, name := range []string{"[1] inbox", "[2] diagram", "[3] inspector", "[4] difference", "[5] history", "[6] verdicts", "[7] nodes"} {
+	for i, name := range []string{"[1] inbox", "[2] diagram", "[3] inspector", "[4] changes", "[5] history", "[6] verdicts", "[7] nodes"} {
 		s.press(string(rune('1' + i)))
 		s.shows("═ " + name)
 	}
@@ -67,51 +69,52 @@ func TestDigitChoosesAPanel(t *testing.T) {
 	s.press("tab", "tab")
 	s.shows("═ [1] inbox")
 	s.press("+")
-	if len(s.layout.wide) != 1 {
-		t.Errorf("zoomed, there are panels %v", s.layout.wide)
+	if len(s.layout.fullWidth) != 1 {
+		t.Errorf("zoomed, there are panels %v", s.layout.fullWidth)
 	}
 	s.press("+")
-	if len(s.layout.wide) != 2 {
-		t.Errorf("not zoomed any more, there are panels %v", s.layout.wide)
+	if len(s.layout.fullWidth) != 2 {
+		t.Errorf("not zoomed any more, there are panels %v", s.layout.fullWidth)
 	}
 }
 
-// TestLesson is what a newcomer does: to the violation, why it is one, the cut kept
-// from happening, and there is none any more.
+// TestLesson goes to a violation, reads its reason, prevents the partition, and moves between the
+// resulting branches.
 func TestLesson(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).press("v")
-	s.shows(`returned "V0", but write V=V1 by A`)
+	reason := s.render(s.tree().Violations()[0].Line())
+	s.showsText(reason)
 	s.shows("violated: ✗ linearizable")
 	s.press("t")
-	s.shows("linearizable: violated, as this run is meant to show")
+	s.showsText(reason)
 	s.press("esc", "X")
-	s.shows("✓ nothing is violated any more; before, linearizable was")
-	s.shows("You prevented what was planned for 5.000s: partition: N1 | N2")
+	s.shows("✓ Nothing is violated any more; before, linearizable was")
+	s.shows("You prevented the fault that was planned for 5.0 s (partition: N1 | N2)")
 	s.press("G")
-	if v := s.t.Violations(); len(v) > 0 {
+	if v := s.tree().Violations(); len(v) > 0 {
 		t.Errorf("found %+v", v)
 	}
 	s.press("z")
 	s.shows("cap-partition/figure-3-answer  ")
 	s.press("v", "V", "v")
 	s.press("v")
-	s.shows("no violation in that direction")
+	s.at(23) // v wraps around to the first violation.
 	s.press("ctrl+r")
 	s.shows("↳ branch 1")
 	s.press("b")
 	s.shows("from figure-3-answer after step 12")
-	s.press("k", "enter")
+	s.press("k", "k", "enter")
 	s.shows("cap-partition/figure-3-answer  ")
 }
 
-// TestPlan keeps a planned fault from happening by the inbox.
+// TestPlan prevents a planned fault from the inbox.
 func TestPlan(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).press("1", "j", "j")
 	s.shows("▸ ! partition: N1 | N2")
 	s.press("enter")
-	s.shows("not possible: it happens when it is due")
+	s.shows("Not possible: a planned fault happens at its time")
 	s.press("x")
-	s.shows("nothing is violated any more")
+	s.shows("Nothing is violated any more")
 	s.press("R")
 	s.shows("cap-partition/figure-3-block  ")
 	s.press("R")
@@ -124,71 +127,71 @@ func TestKeysAct(t *testing.T) {
 	s.shows("crash which node?")
 	s.press("j", "enter")
 	s.at(5)
-	if s.t.World().Nodes[1].Up {
+	if s.tree().World().Nodes[1].Up {
 		t.Error("N2 is up")
 	}
 	s.press("c", "2")
-	s.shows("N2 is already down")
+	s.shows("N2 is down")
 	s.press("esc", "r", "2")
 	s.at(6)
-	if !s.t.World().Nodes[1].Up {
+	if !s.tree().World().Nodes[1].Up {
 		t.Error("N2 is down")
 	}
 	s.press("c", "1")
 	s.at(7)
-	if s.t.World().Nodes[0].Up {
+	if s.tree().World().Nodes[0].Up {
 		t.Error("N1 is up")
 	}
 	s.press("z")
 	s.at(6)
 	s.press("H")
-	s.shows("not possible: nothing is cut")
+	s.shows("Not possible: no link is cut")
 	s.press("P")
-	s.shows("N1 (leads) is in group A")
+	s.shows("N1 (leader) is in group A")
 	s.press("j", "enter")
 	s.shows("N2 is in group B")
 	s.press("j", "enter")
 	s.shows("╳")
-	if s.t.World().Network.Reachable(1, 2) {
+	if s.tree().World().Network.Reachable(1, 2) {
 		t.Error("N1 reaches N2")
 	}
 	s.press("H")
-	if !s.t.World().Network.Reachable(1, 2) {
+	if !s.tree().World().Network.Reachable(1, 2) {
 		t.Error("healed, N1 does not reach N2")
 	}
 }
 
-// TestInboxOfDatagrams does to messages whatever a network may do.
+// TestInboxOfDatagrams delivers, drops, duplicates and delays a datagram.
 func TestInboxOfDatagrams(t *testing.T) {
 	s := show(t, "quorum-rw", 0, 80, 24)
-	for !hasMessage(s) && s.t.Step() < s.t.Branch().Len() {
+	for !hasMessage(s) && s.tree().Step() < s.tree().Branch().Len() {
 		s.press("2", "l")
 	}
-	at := s.t.Position()
+	at := s.tree().Position()
 	for key, kind := range map[string]sim.Kind{"enter": sim.Deliver, "x": sim.Drop, "D": sim.Duplicate} {
-		s.t.GoTo(at)
+		s.tree().GoTo(at)
 		s.press("1")
 		selectMessage(s)
 		s.press(key)
-		if made := s.t.LastStep(); s.t.Branch() == at.Branch || made == nil || made.Choice.Kind != kind {
-			t.Errorf("%s: made was %+v on %s", key, made, s.t.Branch().Name)
+		if made := s.tree().LastStep(); s.tree().Branch() == at.Branch || made == nil || made.Choice.Kind != kind {
+			t.Errorf("%s: made was %+v on %s", key, made, s.tree().Branch().Name)
 		}
 	}
-	s.t.GoTo(at)
+	s.tree().GoTo(at)
 	s.press("1")
 	selectMessage(s)
 	s.press("w")
-	interventions := s.t.Branch().Interventions
-	if s.t.Branch() == at.Branch || interventions[len(interventions)-1].Delay == nil {
+	interventions := s.tree().Branch().Interventions
+	if s.tree().Branch() == at.Branch || interventions[len(interventions)-1].Delay == nil {
 		t.Errorf("delayed is %+v", interventions)
 	}
-	if s.press("2", "x"); !strings.Contains(s.message, "choose an item in the inbox first") {
-		t.Errorf("elsewhere x says %q", s.message)
+	if s.press("2", "x"); !strings.Contains(s.notice(), "Choose an item in the inbox first") {
+		t.Errorf("elsewhere x says %q", s.notice())
 	}
 }
 
 func hasMessage(s *screen) bool {
-	for _, i := range s.inbox() {
+	for _, i := range s.visibleInbox() {
 		if i.Kind == "message" {
 			return true
 		}
@@ -197,9 +200,9 @@ func hasMessage(s *screen) bool {
 }
 
 func selectMessage(s *screen) {
-	for k, i := range s.inbox() {
+	for k, i := range s.visibleInbox() {
 		if i.Kind == "message" {
-			s.selected = k
+			s.selectedItem = k
 			return
 		}
 	}
@@ -210,26 +213,26 @@ func TestKeysLook(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24)
 	s.to(5).press("m", "a", "G", "'", "a")
 	s.at(5)
-	s.to(s.t.Step() + 12).press("d")
-	s.shows("[4] difference with mark a")
+	s.to(s.tree().Step() + 12).press("d")
+	s.shows("[4] changes since mark a")
 	s.press("/", "node:n2 type:receive", "enter")
 	s.shows("[2] diagram /node:n2 type:receive: ")
-	found := len(s.found)
-	if found == 0 || found == s.t.Branch().Len() {
+	found := len(s.matches())
+	if found == 0 || found == s.tree().Branch().Len() {
 		t.Errorf("found %d steps", found)
 	}
 	s.press("g", "l")
-	s.at(s.found[0])
+	s.at(s.matches()[0])
 	s.press("l")
-	s.at(s.found[1])
+	s.at(s.matches()[1])
 	s.press("h")
-	s.at(s.found[0])
-	if s.press("'", "a"); len(s.found) != found {
-		t.Errorf("after a jump %d steps are found, and were %d", len(s.found), found)
+	s.at(s.matches()[0])
+	if s.press("'", "a"); len(s.matches()) != found {
+		t.Errorf("after a jump %d steps are found, and were %d", len(s.matches()), found)
 	}
 	s.press("esc")
-	if s.filter != "" {
-		t.Errorf("the filter is %q still", s.filter)
+	if s.isFiltered() {
+		t.Error("esc did not clear the filter")
 	}
 	s.press("o")
 	s.shows("[1] inbox of N1")
@@ -238,26 +241,27 @@ func TestKeysLook(t *testing.T) {
 	s.press("?", "partition")
 	s.shows("heal all partitions")
 	s.press("esc", "]", "]", "[")
-	if speeds[s.speed] != 10 {
-		t.Errorf("the speed is %d", speeds[s.speed])
+	if playbackSpeeds[s.speedIndex] != 10 {
+		t.Errorf("the speed is %d", playbackSpeeds[s.speedIndex])
 	}
 }
 
-// TestPlay plays on by itself, stops at a question, and takes an answer.
+// TestPlay checks that playback stops at a question, accepts a prediction, and stops at a
+// violation.
 func TestPlay(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).to(15).press("space")
 	for range 50 {
-		s.tick(s.plays)
+		s.playStep(s.playbackID)
 	}
-	if s.playing || s.t.Step() != 17 {
-		t.Errorf("it stopped at step %d", s.t.Step())
+	if s.playing || s.tree().Step() != 17 {
+		t.Errorf("it stopped at step %d", s.tree().Step())
 	}
 	s.shows("What can N2 do? (a: predict")
 	s.press("a", "it waits", "enter")
 	s.shows("You said: it waits. In fact: Either answer")
 	s.press("space")
 	for range 50 {
-		s.tick(s.plays)
+		s.playStep(s.playbackID)
 	}
 	if s.at(23); s.playing {
 		t.Error("it plays on behind the violation")
@@ -277,9 +281,9 @@ func TestCommandLine(t *testing.T) {
 		{"break n1 n2", "leaves"},
 		{"pause n9", `no node "n9"`},
 		{"pause n2", "branch 1"},
-		{"pause n2", "not possible: n2 is already paused"},
+		{"pause n2", "Not possible: n2 is already paused"},
 		{"resume n2", "branch 1"},
-		{"go", "usage: go STEP"},
+		{"go", "Usage: go STEP"},
 		{"nonsense", `no command "nonsense"`},
 		{"theme light", "branch"},
 		{"help", ":pause NODE"},
@@ -300,7 +304,7 @@ func TestSave(t *testing.T) {
 	s.press("enter")
 	s.overlay.(*prompt).input.SetValue("")
 	s.press(file, "enter")
-	s.shows("written: ")
+	s.shows("Wrote ")
 	made, err := lab()
 	if err != nil {
 		t.Fatal(err)
@@ -315,44 +319,46 @@ func TestSave(t *testing.T) {
 	}
 }
 
-// TestLateWorkIsThrownAway: what was stopped changes nothing any more.
-func TestLateWorkIsThrownAway(t *testing.T) {
+// TestCancelledTaskIsDiscarded checks that a task that finishes after it was cancelled changes
+// nothing.
+func TestCancelledTaskIsDiscarded(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).to(5)
-	intervention, _ := s.t.Crash(protocols.NodeID(1))
-	late := s.execute(s.t.Position(), intervention)
+	late := s.do(stepper.Command{Name: stepper.Crash, Node: 1})
 	s.press("esc")
-	s.shows("stopped")
-	s.do(late)
-	if s.t.Branch().Parent != nil {
+	s.shows("Cancelled")
+	s.run(late)
+	if s.tree().Branch().Parent != nil {
 		t.Error("what was stopped made a branch")
 	}
 	s.send(tea.BackgroundColorMsg{})
 	s.text()
 }
 
-// TestEveryKeyIsUsedOnce: no two bindings have one key.
+// TestEveryKeyIsUsedOnce checks that no two bindings share a key, and that the table lists every
+// binding.
 func TestEveryKeyIsUsedOnce(t *testing.T) {
 	seen := map[string]string{}
 	for _, b := range bindings() {
 		for _, key := range strings.Fields(b.keys) {
 			if other, twice := seen[key]; twice {
-				t.Errorf("%q does %q and %q", key, other, b.help)
+				t.Errorf("%q does %q and %q", key, other, b.name)
 			}
-			seen[key] = b.help
-			if bindingOf(key).help != b.help {
+			seen[key] = b.name
+			if bindingOf(key).name != b.name {
 				t.Errorf("%q does something else", key)
 			}
 		}
-		if !strings.Contains(KeyTable(""), b.help) {
-			t.Errorf("the table has no %q", b.help)
+		if !strings.Contains(KeyTable(""), render.English(b.help())) {
+			t.Errorf("the table has no %q", b.name)
 		}
 	}
 }
 
-// TestNextLessonStartsAfresh: nothing that the user chose in one lesson refers to the next.
+// TestNextLessonStartsAfresh checks that the marks and the inbox filter of one lesson do not carry
+// over to the next.
 func TestNextLessonStartsAfresh(t *testing.T) {
 	s := show(t, "zab-partition", 0, 80, 24).press("l", "m", "a", "d", "o", "o", "o")
-	s.do(s.openLesson(show(t, "cap-partition", 0, 80, 24).t.Scenario))
+	s.run(runTasks(s.controller.OpenScenario(show(t, "cap-partition", 0, 80, 24).tree().Scenario)))
 	s.press("l", "1").shows("[1] inbox ═")
-	s.press("4").shows("[4] difference with the step before")
+	s.press("4").shows("[4] changes since the previous step")
 }

@@ -1,71 +1,79 @@
 package tui
 
-// panel is one of the seven parts of the screen.
+import "quorumlab/protocols/i18n"
+
+// panel is one of the seven parts of the screen. Its value is the digit that gives it the focus.
 type panel int
 
 const (
 	panelInbox panel = iota + 1
 	panelDiagram
 	panelInspector
-	panelDifference
+	panelChanges
 	panelHistory
 	panelVerdicts
 	panelNodes
 )
 
 var panelNames = map[panel]string{
-	panelInbox: "inbox", panelDiagram: "diagram", panelInspector: "inspector", panelDifference: "difference",
+	panelInbox: "inbox", panelDiagram: "diagram", panelInspector: "inspector", panelChanges: "changes",
 	panelHistory: "history", panelVerdicts: "verdicts", panelNodes: "nodes",
 }
 
-// The minimum sizes for two panels, and for five.
+// title returns the name of the panel for people.
+func (p panel) title() i18n.Message { return i18n.New("terminal.panel." + panelNames[p]) }
+
+// Sizes in characters.
 const (
-	twoWidth, twoHeight   = 80, 24
-	fiveWidth, fiveHeight = 120, 36
-	besideBody            = 4 // status, scrubber, verdicts, hints
+	// A screen of at least this size shows two panels, and a smaller one only the focused panel.
+	minTwoPanelWidth, minTwoPanelHeight = 80, 24
+	// A screen of at least this size shows five panels.
+	minFivePanelWidth, minFivePanelHeight = 120, 36
+	// fixedLines counts the status line, the scrubber, the line of verdicts and the footer.
+	fixedLines = 4
 )
 
-// box is where a panel is: its lines lie below a title line.
+// box is the area of the screen that a panel fills. Its height does not include the title line above it.
 type box struct {
 	panel         panel
-	width, height int // of the lines, the title not counted
+	width, height int
 }
 
-// layout is how a screen is divided: boxes over the whole width, and below them two columns.
+// layout is the division of the screen: boxes of the full width, and below them two columns of boxes.
 type layout struct {
-	wide, left, right []box
-	// body is the height of all boxes, narration the narration's height.
-	body, narration int
-	scrubber        bool
+	fullWidth, left, right []box
+	bodyHeight             int // bodyHeight is the total height of the boxes with their titles.
+	narrationHeight        int
+	hasScrubber            bool
 }
 
-// divide lays out a screen. facts is the number of lines about the nodes, and shown is the
-// panel below them. A small or zoomed screen has only the panel with the focus.
-func divide(width, height, facts int, focus, shown panel, zoomed bool) layout {
-	l := layout{narration: 3, scrubber: true}
-	if height < twoHeight {
-		l.narration = 2
+// newLayout divides a screen. summaryHeight is the number of lines in the table of nodes, and
+// lower is the panel below that table. A small or maximized screen shows only the focused panel.
+func newLayout(width, height, summaryHeight int, focus, lower panel, maximized bool) layout {
+	l := layout{narrationHeight: 3, hasScrubber: true}
+	if height < minTwoPanelHeight {
+		l.narrationHeight = 2
 	}
-	l.body = height - besideBody - l.narration
-	if height < 12 { // what can be done without goes first
-		l.narration, l.scrubber, l.body = 0, false, height-3
+	l.bodyHeight = height - fixedLines - l.narrationHeight
+	if height < 12 { // A tiny screen does without narration and scrubber.
+		l.narrationHeight, l.hasScrubber, l.bodyHeight = 0, false, height-3
 	}
-	l.body = max(l.body, 2)
-	if zoomed || width < twoWidth || height < twoHeight {
-		l.wide = []box{{focus, width, l.body - 1}}
+	l.bodyHeight = max(l.bodyHeight, 2)
+	if maximized || width < minTwoPanelWidth || height < minTwoPanelHeight {
+		l.fullWidth = []box{{focus, width, l.bodyHeight - 1}}
 		return l
 	}
-	l.wide = []box{{panelNodes, width, min(facts, l.body-7)}}
-	rest := l.body - l.wide[0].height - 1
-	if width < fiveWidth || height < fiveHeight {
-		l.wide = append(l.wide, box{shown, width, rest - 1})
+	l.fullWidth = []box{{panelNodes, width, min(summaryHeight, l.bodyHeight-7)}}
+	rest := l.bodyHeight - l.fullWidth[0].height - 1
+	if width < minFivePanelWidth || height < minFivePanelHeight {
+		l.fullWidth = append(l.fullWidth, box{lower, width, rest - 1})
 		return l
 	}
-	if shown == panelDiagram || shown == panelHistory || shown == panelInbox {
-		shown = panelVerdicts
+	if lower == panelDiagram || lower == panelHistory || lower == panelInbox { // These three have boxes of their own.
+		lower = panelVerdicts
 	}
 	left, upper := width*3/5, rest*3/5
 	l.left = []box{{panelDiagram, left, upper - 1}, {panelHistory, left, rest - upper - 1}}
-	l.right = []box{{panelInbox, width - left - 1, rest/2 - 1}, {shown, width - left - 1, rest - rest/2 - 1}}
+	l.right = []box{{panelInbox, width - left - 1, rest/2 - 1}, {lower, width - left - 1, rest - rest/2 - 1}}
 	return l
 }

@@ -9,9 +9,10 @@ import (
 
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
-// student is who does in a lesson what its last line proposes, with the keys that it
+// student carries out the experiment that the last line of a lesson proposes, with the keys that it
 // names.
 type student struct{ *screen }
 
@@ -20,7 +21,7 @@ func (s student) press(keys ...string) student {
 	return s
 }
 
-// after goes to an instant.
+// after moves to a virtual time.
 func (s student) after(text string) student { return s.press(":time "+text, "enter") }
 
 // cut cuts nodes off from the others with P: each is put into another group.
@@ -28,19 +29,19 @@ func (s student) cut(nodes ...string) student {
 	s.press("P")
 	s.press(nodes...)
 	s.press("g")
-	for range s.t.World().Nodes {
+	for range s.tree().World().Nodes {
 		s.press("j")
 	}
 	return s.press("enter")
 }
 
-// crash crashes the leader.
-func (s student) crashLeader() student { return s.press("c", fmt.Sprint(s.t.Leader())) }
+// crashLeader crashes the current leader.
+func (s student) crashLeader() student { return s.press("c", fmt.Sprint(s.tree().Leader())) }
 
 // violated lists what the branch violates.
 func (s student) violated() string {
 	var names []string
-	for _, v := range s.t.Violations() {
+	for _, v := range s.tree().Violations() {
 		if !slices.Contains(names, v.Property) {
 			names = append(names, v.Property)
 		}
@@ -48,30 +49,29 @@ func (s student) violated() string {
 	return strings.Join(names, " ")
 }
 
-// saw tells what a client was told: all that it asked that has a text in it, one after
-// the other.
+// saw lists the responses to those of a client's requests that contain the given text.
 func (s student) saw(client, text string) string {
 	var all []string
-	line := s.t.Branch()
+	line := s.tree().Branch()
 	for _, o := range line.Operations(line.Len(), 1<<20) {
-		if o.Client != client || !strings.Contains(o.Text, text) {
+		if o.Client != client || !strings.Contains(render.English(o.Request), text) {
 			continue
 		}
-		told := o.Outcome
+		outcome := render.English(o.Response)
 		if o.Return == 0 {
-			told = "waits"
+			outcome = "waits"
 		} else if line.Time(o.Return)-line.Time(o.Invoke) > time.Second {
-			told += " late"
+			outcome += " late"
 		}
-		all = append(all, told)
+		all = append(all, outcome)
 	}
 	return strings.Join(all, ", ")
 }
 
-// served counts the operations that ended well within a time.
+// served counts the operations that succeeded within a period.
 func (s student) served(from, to time.Duration) int {
 	n := 0
-	line := s.t.Branch()
+	line := s.tree().Branch()
 	for _, o := range line.Operations(line.Len(), 1<<20) {
 		if line.Time(o.Invoke) >= from && o.Return > 0 && line.Time(o.Return) <= to && !o.Failed && !o.Unknown {
 			n++
@@ -80,13 +80,13 @@ func (s student) served(from, to time.Duration) int {
 	return n
 }
 
-// leads counts how often somebody begins to lead within a time.
+// leads counts how often a node became leader within a period.
 func (s student) leads(from, to time.Duration) int {
 	n := 0
-	line := s.t.Branch()
+	line := s.tree().Branch()
 	for step := line.StepAt(from) + 1; step <= line.StepAt(to); step += 512 {
-		for _, row := range s.t.Rows(step, min(step+511, line.StepAt(to))) {
-			if strings.Contains(row.Text, " leads, term ") {
+		for _, row := range s.tree().Rows(step, min(step+511, line.StepAt(to))) {
+			if row.Text.Has("narrate.note.leading") {
 				n++
 			}
 		}
@@ -94,15 +94,17 @@ func (s student) leads(from, to time.Duration) int {
 	return n
 }
 
-// fork is what the last line of a run proposes to do, and what comes of it.
+// fork is the experiment that a run of a lesson proposes, with a function that summarizes the
+// outcome and the expected summary.
 type fork struct {
 	lesson, run string
 	do          func(s student) student
-	told        func(s student) string
+	outcome     func(s student) string
 	want        string
 }
 
-// saw tells what clients were told, each "client what it asked", and what is violated.
+// saw returns a function that summarizes responses and violations. Each argument is the name of a
+// client, optionally followed by a text that selects its requests.
 func saw(clients ...string) func(student) string {
 	return func(s student) string {
 		text := ""
@@ -218,7 +220,8 @@ func commitForks() []fork {
 }
 
 func consensusForks() []fork {
-	// is tells how often somebody began to lead, and whether clients were served.
+	// is returns a function that reports how often a node became leader, and whether clients were
+	// served, in periods given in milliseconds.
 	is := func(leadsFrom, leadsTo, servedFrom, servedTo time.Duration) func(student) string {
 		return func(s student) string {
 			return fmt.Sprintf("led %d times, served %v; violated: %s",
@@ -243,7 +246,7 @@ func consensusForks() []fork {
 		{
 			"zab-leader-crash", "main", func(s student) student {
 				s.after("8s")
-				up := slices.IndexFunc(s.t.World().Nodes, func(c sim.Machine) bool { return c.Up })
+				up := slices.IndexFunc(s.tree().World().Nodes, func(c sim.Machine) bool { return c.Up })
 				return s.press("c", fmt.Sprint(up+1))
 			}, is(8000, 12_000, 8500, 12_000), "led 0 times, served false; violated: ",
 		},
@@ -254,7 +257,7 @@ func consensusForks() []fork {
 		{
 			"zab-partition", "five-nodes", func(s student) student {
 				s.after("13s")
-				return s.cut(fmt.Sprint(s.t.Leader()))
+				return s.cut(fmt.Sprint(s.tree().Leader()))
 			}, is(13_000, 18_000, 15_000, 18_000), "led 0 times, served false; violated: ",
 		},
 		{
@@ -272,24 +275,24 @@ func consensusForks() []fork {
 	}
 }
 
-// TestLessonForks does in each run of each lesson what its last line proposes, and sees
-// what comes of it: another end than that of the run as planned.
+// TestLessonForks carries out the experiment that each run of each lesson proposes, and checks its
+// outcome.
 func TestLessonForks(t *testing.T) {
 	forks := slices.Concat(capForks(), commitForks(), consensusForks())
 	for _, f := range forks {
 		t.Run(f.lesson+"/"+f.run, func(t *testing.T) {
 			s := student{show(t, f.lesson, 0, 80, 24)}
-			for i := 1; i < len(s.t.Runs()) && s.t.Branch().Name != f.run; i++ {
+			for i := 1; i < len(s.tree().Runs()) && s.tree().Branch().Name != f.run; i++ {
 				s.press("R")
 			}
-			if s.t.Branch().Name != f.run {
-				t.Fatalf("this is %s: %s", s.t.Branch().Name, s.message)
+			if s.tree().Branch().Name != f.run {
+				t.Fatalf("this is %s: %s", s.tree().Branch().Name, s.notice())
 			}
-			before := f.told(s)
-			if f.do(s); s.t.Branch().Parent == nil && f.run != "weak" {
-				t.Fatalf("nothing came of it: %s", s.message)
+			before := f.outcome(s)
+			if f.do(s); s.tree().Branch().Parent == nil && f.run != "weak" {
+				t.Fatalf("nothing came of it: %s", s.notice())
 			}
-			got := f.told(s)
+			got := f.outcome(s)
 			if got != f.want {
 				t.Errorf("as planned: %s\nthen: %s\nwant: %s", before, got, f.want)
 			}
@@ -297,8 +300,8 @@ func TestLessonForks(t *testing.T) {
 	}
 }
 
-// TestEveryLessonIsForked: no run of a lesson proposes what TestLessonForks does not do.
-// Where the runs of a lesson propose the same, the first stands for all.
+// TestEveryLessonIsForked checks that TestLessonForks covers every proposed experiment. If several
+// runs of a lesson propose the same one, the first suffices.
 func TestEveryLessonIsForked(t *testing.T) {
 	made, err := lab()
 	if err != nil {

@@ -1,149 +1,161 @@
 package tui
 
 import (
-	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
-	"quorumlab/sim/trace"
 )
 
-// newNodeChooser offers the nodes as targets for an action, starting at the node of the
-// selected item or of the current step.
-func newNodeChooser(m *Model, title string, intervention func(protocols.NodeID) (trace.Intervention, string)) *chooser {
-	c := &chooser{title: title + " which node?", at: -1}
-	for i := range m.t.World().Nodes {
-		id := protocols.NodeID(i + 1)
-		done, why := intervention(id)
-		c.choices = append(c.choices, choice{
-			text: m.nodeText(id), why: why, then: func() tea.Cmd { return m.do(done, "") },
-		})
-		if why == "" && (c.at < 0 || id == m.nodeHere()) {
-			c.at = i
-		}
+// newMenuItem converts an entry of the controller into an item that sends the entry's command.
+func (m *Model) newMenuItem(entry stepper.MenuEntry) menuItem {
+	return menuItem{
+		text:    strings.TrimSpace(m.render(entry.Label) + "  " + m.render(entry.Detail)),
+		refusal: entry.Refusal,
+		choose:  func() tea.Cmd { return m.do(entry.Command) },
 	}
-	c.at = max(c.at, 0)
-	return c
 }
 
-// nodeHere is the node that is meant if none is named.
-func (m *Model) nodeHere() protocols.NodeID {
-	if items := m.inbox(); m.focus == panelInbox && m.selected < len(items) {
-		return items[m.selected].Node
+// newNodeMenu returns the menu that applies a command to one of the nodes. The cursor starts on
+// the current node if the command is possible there, and otherwise on the first possible node.
+func newNodeMenu(m *Model, title i18n.Message, command stepper.CommandName) *menu {
+	nodes := &menu{title: title, cursor: -1}
+	for i, entry := range m.controller.NodeMenu(command) {
+		nodes.items = append(nodes.items, m.newMenuItem(entry))
+		if entry.Refusal.IsZero() && (nodes.cursor < 0 || entry.Command.Node == m.currentNode()) {
+			nodes.cursor = i
+		}
 	}
-	if made := m.t.LastStep(); made != nil {
-		return made.Node
+	nodes.cursor = max(nodes.cursor, 0)
+	return nodes
+}
+
+// currentNode returns the node of the selected inbox item, or else the node of the last step, or 0.
+func (m *Model) currentNode() protocols.NodeID {
+	if item := m.selection(); item != nil {
+		return item.Node
+	}
+	if step := m.tree().LastStep(); step != nil {
+		return step.Node
 	}
 	return 0
 }
 
-// nodeText names a node and gives its status.
-func (m *Model) nodeText(id protocols.NodeID) string {
-	cell := &m.t.World().Nodes[id-1]
-	text := m.t.World().Setup().Name(id)
-	switch {
-	case !cell.Up:
-		text += " (down)"
-	case cell.Paused:
-		text += " (paused)"
-	}
-	if id == m.t.Leader() {
-		text += " (leads)"
-	}
-	return text
-}
+// maxPartitionGroups is the number of groups into which the partition menu can sort the nodes.
+const maxPartitionGroups = 3
 
-// newPartitionChooser offers partitions of usual shapes around a node, and groups
-// into which each node can be put.
-func newPartitionChooser(m *Model) *chooser {
-	around := max(m.nodeHere(), 1)
-	groups := make([]int, len(m.t.World().Nodes))
-	c := &chooser{keys: "  o other node"}
-	fillIn := func() {
-		c.title = "partition: groups, or a shape around " + m.t.World().Setup().Name(around)
-		c.choices = c.choices[:0]
-		for i := range groups {
-			id := protocols.NodeID(i + 1)
-			c.choices = append(c.choices, choice{text: fmt.Sprintf("%s is in group %c", m.nodeText(id), 'A'+groups[i])})
+// newPartitionMenu returns the menu that partitions the nodes. The user can sort them into
+// groups, or choose a common shape around one node.
+func newPartitionMenu(m *Model) *menu {
+	t, nodes := m.tree(), m.controller.NodeMenu(stepper.Isolate)
+	centre, groups := max(m.currentNode(), 1), make([]int, len(nodes))
+	partitions := &menu{extraHint: i18n.New("terminal.hint.other-node")}
+	refresh := func() {
+		partitions.title, partitions.items = i18n.New("terminal.menu.partition", "Node", t.NodeNames()[centre-1]), nil
+		for i, node := range nodes {
+			text := m.render(i18n.New("terminal.menu.node-in-group", "Node", node.Label, "Group", string(rune('A'+groups[i]))))
+			partitions.items = append(partitions.items, menuItem{text: text})
 		}
-		intervention, why := m.t.Split(groups)
-		c.choices = append(c.choices, choice{text: "separate these groups", why: why, then: func() tea.Cmd { return m.do(intervention, "") }})
-		for _, p := range m.t.PartitionPresets(around) {
-			c.choices = append(c.choices, choice{text: p.Name, why: p.Refusal, then: func() tea.Cmd { return m.do(m.t.Cut(p.Pairs)) }})
+		separate := stepper.MenuEntry{Label: i18n.New("terminal.menu.separate-groups"), Command: stepper.PartitionCommand(groups)}
+		_, _, separate.Refusal = t.Intervention(separate.Command)
+		for _, entry := range append([]stepper.MenuEntry{separate}, t.PartitionPresets(centre)...) {
+			partitions.items = append(partitions.items, m.newMenuItem(entry))
 		}
 	}
-	c.other = func(key string) (tea.Cmd, bool) {
+	partitions.handleExtraKey = func(key string) (tea.Cmd, bool) {
 		switch {
 		case key == "o":
-			around = around%protocols.NodeID(len(groups)) + 1
+			centre = centre%protocols.NodeID(len(groups)) + 1
 		case len(key) == 1 && key[0] >= '1' && int(key[0]-'1') < min(len(groups), 9):
-			c.at = int(key[0] - '1')
+			partitions.cursor = int(key[0] - '1')
 			fallthrough
-		case c.at < len(groups) && (key == "enter" || key == "space"):
-			groups[c.at] = (groups[c.at] + 1) % min(len(groups), 3)
+		case partitions.cursor < len(groups) && (key == "enter" || key == "space"):
+			groups[partitions.cursor] = (groups[partitions.cursor] + 1) % min(len(groups), maxPartitionGroups)
 		default:
 			return nil, false
 		}
-		fillIn()
+		refresh()
 		return nil, true
 	}
-	fillIn()
-	return c
+	refresh()
+	return partitions
 }
 
-// newBranchChooser offers the runs of the scenario and all branches.
-func newBranchChooser(m *Model) *chooser {
-	c := &chooser{title: "branches", keys: "  r rename"}
-	for i, l := range m.t.Runs() {
-		if l == nil {
-			c.choices = append(c.choices, choice{
-				text: m.t.Scenario.Runs[i].Name + "  a run, not executed yet",
-				then: func() tea.Cmd { return m.showRun(i) },
-			})
+// newBranchMenu returns the menu of the scenario's runs and the user's branches.
+func newBranchMenu(m *Model) *menu {
+	branches := &menu{title: i18n.New("terminal.menu.branches"), extraHint: i18n.New("terminal.hint.rename")}
+	for i, entry := range m.controller.BranchMenu() {
+		branches.items = append(branches.items, m.newMenuItem(entry))
+		if entry.IsCurrent {
+			branches.cursor = i
 		}
 	}
-	for _, l := range m.t.Branches() {
-		if l == m.t.Branch() {
-			c.at = len(c.choices)
-		}
-		c.choices = append(c.choices, choice{text: branchText(l), then: func() tea.Cmd { return m.showBranch(l) }})
-	}
-	c.other = func(key string) (tea.Cmd, bool) {
+	branches.handleExtraKey = func(key string) (tea.Cmd, bool) {
 		if key != "r" {
 			return nil, false
 		}
-		name := m.t.Branch().Name
-		return m.ask("rename "+name+": ", name, func(text string) tea.Cmd {
-			if !m.t.Rename(text) {
-				m.message = "the name is taken"
-			}
-			return nil
-		}), true
+		b := m.tree().Branch()
+		m.overlay = newPrompt(m.render(i18n.New("terminal.prompt.rename", "Branch", b.Title())), b.Name, func(name string) tea.Cmd {
+			return m.do(stepper.Command{Name: stepper.RenameBranch, Text: name})
+		})
+		return nil, true
 	}
-	return c
+	return branches
 }
 
-// showBranch goes to a branch, at the same step number.
-func (m *Model) showBranch(l *stepper.Branch) tea.Cmd {
-	m.t.GoTo(stepper.Position{Branch: l, Step: m.t.Step()})
-	return m.search()
+// newHelpMenu returns the list of all keys. Choosing an item has the effect of pressing its key.
+func newHelpMenu(m *Model) *menu {
+	help := &menu{title: i18n.New("terminal.menu.keys"), searchable: true}
+	headings := []i18n.Message{i18n.New("keys.group.move"), i18n.New("keys.group.intervene"), i18n.New("keys.group.view")}
+	for i, group := range [][]binding{movementKeys(), interventionKeys(), viewKeys()} {
+		for _, b := range group {
+			help.items = append(help.items, menuItem{
+				text:    m.theme.key.Render(fit(b.formatKeys(), 7)) + " " + m.render(b.help()),
+				heading: m.render(headings[i]),
+				choose:  func() tea.Cmd { return m.runBinding(strings.Fields(b.keys)[0]) },
+			})
+		}
+	}
+	return help
 }
 
-// branchText is a line of the list of branches.
-func branchText(l *stepper.Branch) string {
-	from := ""
-	if l.Parent != nil {
-		from = fmt.Sprintf("from %s after step %d, ", l.Parent.Name, l.Fork)
+// newMarkViewer returns the overlay that lists the marks, and sends the command with the letter
+// that the user then types.
+func newMarkViewer(m *Model, title i18n.Message, command stepper.CommandName) *textViewer {
+	viewer := &textViewer{title: title, onLetter: func(letter string) tea.Cmd { return m.do(stepper.Command{Name: command, Text: letter}) }}
+	marks := m.tree().Marks
+	for _, name := range slices.Sorted(maps.Keys(marks)) {
+		position := i18n.New("terminal.mark-position", "Step", i18n.Step(marks[name].Step), "Branch", marks[name].Branch.Title())
+		viewer.text += "  " + name + "  " + m.render(position) + "\n"
 	}
-	text := fmt.Sprintf("%s  %s%d steps", l.Name, from, l.Len())
-	violations := l.Violations()
-	for _, v := range violations {
-		text += "  " + glyphViolated + " " + v.Property
+	return viewer
+}
+
+// newNarrationViewer returns the overlay with the full text for the current step, of which the
+// main screen has room for only three lines.
+func newNarrationViewer(m *Model) *textViewer {
+	var paragraphs []string
+	if m.tree().Step() == 0 {
+		paragraphs = append(paragraphs, m.tree().Scenario.About)
 	}
-	if len(violations) == 0 && l.Result() != nil {
-		text += "  " + glyphHolds + " all hold"
+	for _, violation := range m.controller.NewViolations() {
+		paragraphs = append(paragraphs, m.render(violation))
 	}
-	return text
+	return &textViewer{title: i18n.New("terminal.narration"), text: strings.Join(append(paragraphs, m.narrationText()), "\n\n")}
+}
+
+// newStateViewer returns the overlay that lists every field of every node.
+func newStateViewer(m *Model) *textViewer {
+	var lines []string
+	for i, name := range m.tree().NodeNames() {
+		for _, field := range m.tree().NodeState(protocols.NodeID(i + 1)) {
+			lines = append(lines, name+" "+field)
+		}
+	}
+	return &textViewer{title: i18n.New("terminal.full-state"), text: strings.Join(lines, "\n")}
 }

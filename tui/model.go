@@ -1,307 +1,265 @@
 package tui
 
 import (
+	"cmp"
 	"context"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/protocols"
-	"quorumlab/scenarios"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
 )
 
-// Model is the screen and what it shows.
+// Model is the stepper's screen. It implements tea.Model.
 type Model struct {
-	options Options
-	ctx     context.Context
-	theme   theme
-	say     func(string) string // translates the program's own words
-	t       *stepper.Tree       // nil while a lesson is being chosen, or executed
-	// glossary returns the terms, browsed says whether the user has been at the contents.
-	glossary func() ([]course.Term, error)
-	browsed  bool
-	// predictions are what the user answered, by question; "" if the answer was only revealed.
-	predictions map[string]string
+	ctx        context.Context
+	options    Options
+	controller *stepper.Controller
+	theme      theme
+	glossary   func() ([]course.Term, error)
 
 	width, height int
 	layout        layout
-	// focus is the panel that keys go to; shown the one below the nodes.
-	focus, shown panel
-	zoomed       bool
-	scroll       map[panel]int
+	focus         panel // focus is the panel that receives the keys for scrolling and selecting.
+	lowerPanel    panel // lowerPanel is the panel below the table of nodes.
+	maximized     bool
+	scroll        map[panel]int
+	overlay       overlay
 
-	items    []stepper.InboxItem // the inbox at the current step
-	itemsAt  stepper.Position
-	selected int
-	node     protocols.NodeID // whose inbox is shown; 0: of all nodes
+	// lastTree and lastPosition are the controller's at the previous update. When they change,
+	// the focus and the selection are reset.
+	lastTree     *stepper.Tree
+	lastPosition stepper.Position
 
-	playing bool
-	speed   int // place in speeds
-	plays   int // counts the times that playing was begun, to know a stale tick
-	// work is what goes on in the background, "" if nothing does; stopWork ends it.
-	work     string
-	stopWork context.CancelFunc
-	// found are the steps that the filter lets through, if there is one.
-	filter  string
-	found   []int
-	hashing bool   // a hash is on its way
-	base    string // what the world is compared with: a mark, a branch or, if "", the step before
-	diff    diffCache
-	overlay overlay
-	message string
-	ended   string // what is said when the screen is left
-	facts   []stepper.SummaryRow
-	factsAt stepper.Position
+	selectedItem int              // selectedItem is an index into visibleInbox.
+	inboxNode    protocols.NodeID // inboxNode is the node whose inbox is shown, or 0 for all nodes.
+
+	playing    bool
+	speedIndex int // speedIndex is an index into playbackSpeeds.
+	playbackID int // playbackID changes whenever playback starts or stops, which invalidates older ticks.
+
+	hashPending   bool   // hashPending is true while a timer for hashLater is running.
+	shownContents bool   // shownContents is true once the contents of the course have been shown.
+	exitText      string // exitText is printed after the screen has closed.
 }
 
-// speeds are the playback speeds, in steps per second.
-var speeds = []int{1, 2, 5, 10, 20, 50, 100, 500}
+// playbackSpeeds lists the speeds of automatic playback, in steps per second.
+var playbackSpeeds = []int{1, 2, 5, 10, 20, 50, 100, 500}
 
-// NewModel returns the screen at its start.
+// NewModel returns a screen of 80 by 24 characters on which nothing is open yet.
 func NewModel(ctx context.Context, options Options) *Model {
-	return &Model{
-		ctx: ctx, options: options, theme: newTheme(true), say: scenarios.Phrases(options.Lang).Say, width: 80, height: 24, speed: 2,
-		focus: panelDiagram, shown: panelDiagram, scroll: map[panel]int{}, stopWork: func() {},
+	options.Lang = cmp.Or(options.Lang, course.English)
+	m := &Model{
+		ctx: ctx, options: options, theme: newTheme(true), width: 80, height: 24, speedIndex: 2,
+		focus: panelDiagram, lowerPanel: panelDiagram, scroll: map[panel]int{},
 		glossary: sync.OnceValues(func() ([]course.Term, error) { return course.Glossary(options.Source.Lab, options.Lang) }),
 	}
+	m.controller = stepper.NewController(ctx, stepper.Config{
+		Source: options.Source, Course: options.Course, CompletedLessons: options.CompletedLessons, SaveProgress: options.SaveProgress,
+		Language: options.Lang, Render: func(message i18n.Message) string { return render.In(options.Lang, message) },
+	})
+	return m
 }
+
+// tree returns the controller's tree, which is nil while nothing is open.
+func (m *Model) tree() *stepper.Tree { return m.controller.Tree }
+
+// render returns the text of a message in the user's language.
+func (m *Model) render(message i18n.Message) string { return m.controller.Render(message) }
 
 // Init implements tea.Model.
 func (m *Model) Init() tea.Cmd {
-	go m.glossary() // translating it takes longer than a frame
+	go m.glossary() // Loading the glossary takes longer than a frame, so it is done in advance.
 	if m.options.Source.Scenario == nil {
-		m.overlay = newContents(m)
+		m.overlay = newContentsMenu(m)
 		return tea.RequestBackgroundColor
 	}
 	return tea.Batch(tea.RequestBackgroundColor, m.open())
 }
 
-// followUp is the message of every command: Update calls it, so it may change the model.
-type followUp func() tea.Cmd
+// open returns the command that opens the source and the position given in the options.
+func (m *Model) open() tea.Cmd { return runTasks(m.controller.Open(m.options.Run, m.options.Step)) }
 
-// after is the command that waits.
-func after(d time.Duration, then followUp) tea.Cmd {
-	return tea.Tick(d, func(time.Time) tea.Msg { return then })
-}
+// do passes a command to the controller, and returns the Bubble Tea command for its tasks.
+func (m *Model) do(command stepper.Command) tea.Cmd { return runTasks(m.controller.Do(command)) }
 
-// background is the command that does slow work, in place of any other. The result of work that
-// was stopped is discarded.
-func background[T any](m *Model, what string, work func(context.Context) (T, error), then func(T, error) tea.Cmd) tea.Cmd {
-	m.stop()
-	ctx, cancel := context.WithCancel(m.ctx)
-	m.work, m.stopWork = what, cancel
-	return func() tea.Msg {
-		result, err := work(ctx)
-		return followUp(func() tea.Cmd {
-			if ctx.Err() != nil {
-				return nil
-			}
-			m.stop()
-			return then(result, err)
-		})
-	}
-}
+// callback is the message that every Bubble Tea command of this package returns. Update calls
+// it, so unlike the command itself it may change the model.
+type callback func() tea.Cmd
 
-// stop ends the work in the background.
-func (m *Model) stop() {
-	m.stopWork()
-	m.work = ""
-}
-
-// open opens the subject.
-func (m *Model) open() tea.Cmd {
-	subject, run := m.options.Source, m.options.Run
-	open := func(ctx context.Context) (*stepper.Tree, error) { return stepper.NewTree(ctx, subject, run) }
-	return background(m, "executing "+subject.Scenario.Name, open, m.opened)
-}
-
-func (m *Model) opened(t *stepper.Tree, err error) tea.Cmd {
-	switch {
-	case err != nil && m.browsed:
-		m.overlay, m.message = newContents(m), err.Error()
-		return nil
-	case err != nil:
-		m.ended = "error: " + err.Error()
-		return tea.Quit
-	}
-	m.t, m.predictions, m.node, m.base, m.filter = t, map[string]string{}, 0, "", ""
-	m.attend(panelDiagram)
-	if step, err := strconv.Atoi(m.options.At); err == nil {
-		t.GoToStep(step)
-	}
-	verify := m.options.Verify
-	if m.options.Verify = nil; verify == nil { // it holds the whole file
-		return m.judge(t.Branch())
-	}
-	return tea.Batch(m.judge(t.Branch()), func() tea.Msg {
-		message := "the trace is reproduced, to the same hash"
-		if err := verify(m.ctx); err != nil {
-			message = "NOT reproduced: " + err.Error()
+// runTasks returns the Bubble Tea command that runs the controller's tasks in the background and
+// their completions in Update.
+func runTasks(tasks []stepper.Task) tea.Cmd {
+	cmds := make([]tea.Cmd, len(tasks))
+	for i, task := range tasks {
+		cmds[i] = func() tea.Msg {
+			complete := task()
+			return callback(func() tea.Cmd { return runTasks(complete()) })
 		}
-		return followUp(func() tea.Cmd { m.message = message; return nil })
-	})
+	}
+	return tea.Batch(cmds...)
+}
+
+// callAfter returns the Bubble Tea command that makes Update call f after a delay.
+func callAfter(delay time.Duration, f callback) tea.Cmd {
+	return tea.Tick(delay, func(time.Time) tea.Msg { return f })
 }
 
 // Update implements tea.Model.
 func (m *Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
-	cmd := m.update(msg)
-	m.finish()
-	m.divide()
-	return m, tea.Batch(cmd, m.hashLater())
+	cmd := m.handleMessage(msg)
+	return m, tea.Batch(cmd, m.followController(), m.hashLater())
 }
 
-// hashLater hashes the displayed world, if that is slow, as soon as the user stops moving.
-func (m *Model) hashLater() tea.Cmd {
-	if m.t == nil || m.hashing {
-		return nil
-	}
-	if _, known := m.t.CachedHash(); known {
-		return nil
-	}
-	m.hashing = true
-	at := m.t.Position()
-	return after(standsStill, func() tea.Cmd {
-		if m.hashing = false; m.t != nil && m.t.Position() == at {
-			m.t.Hash()
-		}
-		return nil
-	})
-}
-
-const standsStill = 60 * time.Millisecond
-
-func (m *Model) update(msg tea.Msg) tea.Cmd {
+func (m *Model) handleMessage(msg tea.Msg) tea.Cmd {
 	switch msg := msg.(type) {
 	case tea.WindowSizeMsg:
 		m.width, m.height = max(msg.Width, 1), max(msg.Height, 1)
 	case tea.BackgroundColorMsg:
 		m.theme = newTheme(msg.IsDark())
 	case tea.KeyPressMsg:
-		return m.press(msg)
+		return m.handleKey(msg)
 	case tea.MouseWheelMsg:
-		if m.t != nil && m.overlay == nil {
-			m.move(map[bool]int{true: -1, false: 1}[msg.Button == tea.MouseWheelUp])
+		switch {
+		case m.tree() == nil || m.overlay != nil:
+		case msg.Button == tea.MouseWheelUp:
+			return m.move(-1)
+		default:
+			return m.move(1)
 		}
 	case tea.PasteMsg:
-		if o, ok := m.overlay.(*prompt); ok {
-			o.typed(msg)
+		if p, ok := m.overlay.(*prompt); ok {
+			p.edit(msg)
 		}
-	case followUp:
+	case callback:
 		return msg()
 	}
 	return nil
 }
 
-// judge judges a line beside any other work: its verdicts come a little later.
-func (m *Model) judge(l *stepper.Branch) tea.Cmd {
-	if l.Result() != nil {
-		return m.judged(l)
-	}
-	judging := l.PrepareCheck()
-	return func() tea.Msg {
-		record, err := judging(m.ctx)
-		if err != nil {
-			return nil
-		}
-		return followUp(func() tea.Cmd { record(); return m.judged(l) })
-	}
-}
-
-// judged tells what a branch changed, and goes to the first violation if the user asked for that.
-func (m *Model) judged(l *stepper.Branch) tea.Cmd {
+// followController adapts the screen to a change in the controller: a scenario that has opened
+// or has failed to open, or a new position.
+func (m *Model) followController() (cmd tea.Cmd) {
+	defer m.updateLayout()
+	t, err := m.tree(), m.controller.Err
 	switch {
-	case m.t == nil || m.t.Branch() != l:
-	case m.options.At == AtViolation:
-		m.options.At = ""
-		m.t.GoToStep(0)
-		return m.violation("v")
-	case l.Consequence() != "":
-		m.message = l.Consequence() + " (n next, z undo)"
+	case t == nil && err != nil && m.shownContents:
+		m.overlay, m.controller.Err = newContentsMenu(m), nil
+	case t == nil && err != nil:
+		m.exitText = "error: " + err.Error()
+		return tea.Quit
+	case t != nil && t != m.lastTree:
+		m.inboxNode = 0
+		m.focusPanel(panelDiagram)
+		cmd = m.verifyTrace()
 	}
-	return nil
+	if m.lastTree = t; t != nil && t.Position() != m.lastPosition {
+		m.lastPosition, m.selectedItem = t.Position(), 0
+	}
+	return cmd
 }
 
-// move moves by a number of steps, counting only those that pass the filter, if any.
-func (m *Model) move(by int) {
-	m.message = ""
-	if m.filter == "" {
-		m.t.GoToStep(m.t.Step() + by)
-		return
+// verifyTrace returns the command that calls Options.Verify and shows the result. It returns nil
+// if there is nothing to verify or if that has been done.
+func (m *Model) verifyTrace() tea.Cmd {
+	verify := m.options.Verify
+	if verify == nil {
+		return nil
 	}
-	for ; by > 0; by-- {
-		m.t.GoToStep(nextOf(m.found, m.t.Step(), m.t.StepCount()))
-	}
-	for ; by < 0; by++ {
-		m.t.GoToStep(lastOf(m.found, m.t.Step()))
-	}
-}
-
-// nextOf returns the first number above than in an ascending list; lastOf the last below.
-func nextOf(all []int, than, otherwise int) int {
-	if at, _ := slices.BinarySearch(all, than+1); at < len(all) {
-		return all[at]
-	}
-	return otherwise
-}
-
-func lastOf(all []int, than int) int {
-	if at, _ := slices.BinarySearch(all, than); at > 0 {
-		return all[at-1]
-	}
-	return 0
-}
-
-// divide lays the screen out anew.
-func (m *Model) divide() {
-	facts := 0
-	if m.t != nil {
-		facts = len(m.glance()) + 1
-	}
-	m.layout = divide(m.width, m.height, facts, m.focus, m.shown, m.zoomed || m.opens())
-	if l := &m.layout; m.opens() && m.toldHere() == "" { // the first page can use the room
-		l.wide[0].height, l.body, l.narration = l.wide[0].height+l.narration, l.body+l.narration, 0
+	m.options.Verify = nil // The function keeps the whole trace in memory.
+	return func() tea.Msg {
+		notice := i18n.New("terminal.trace-reproduced")
+		if err := verify(m.ctx); err != nil {
+			notice = i18n.New("terminal.trace-not-reproduced", "Error", err)
+		}
+		return callback(func() tea.Cmd { m.controller.Notice = notice; return nil })
 	}
 }
 
-// opens reports whether the first page is shown: it is until the user moves on or views another panel.
-func (m *Model) opens() bool {
-	return m.t != nil && m.t.Step() == 0 && m.focus == panelDiagram && m.filter == ""
-}
+// hashDelay is how long the user must stay at a position before a large world is hashed.
+const hashDelay = 60 * time.Millisecond
 
-// closes reports whether the last page is shown. Runs of models and real nodes have none.
-func (m *Model) closes() bool {
-	return m.t.Step() == m.t.StepCount() && m.filter == "" && m.t.IsSimulated()
-}
-
-// glance returns the facts about the nodes, cached like the inbox.
-func (m *Model) glance() []stepper.SummaryRow {
-	if m.factsAt != m.t.Position() {
-		m.facts, m.factsAt = m.t.Summary(), m.t.Position()
+// hashLater returns the command that computes the hash for the status line once the user stops
+// moving. It returns nil if the hash is known or quick to compute.
+func (m *Model) hashLater() tea.Cmd {
+	t := m.tree()
+	if t == nil || m.hashPending {
+		return nil
 	}
-	return m.facts
+	if _, known := t.CachedHash(); known {
+		return nil
+	}
+	m.hashPending = true
+	position := t.Position()
+	return callAfter(hashDelay, func() tea.Cmd {
+		m.hashPending = false
+		if m.tree() == t && t.Position() == position {
+			t.Hash()
+		}
+		return nil
+	})
 }
 
-// attend gives a panel the focus, and a place on the screen.
-func (m *Model) attend(p panel) {
+// updateLayout divides the screen into panels for the current size, focus and position.
+func (m *Model) updateLayout() {
+	summaryHeight := 0
+	if m.tree() != nil {
+		summaryHeight = len(m.controller.Summary()) + 1
+	}
+	m.layout = newLayout(m.width, m.height, summaryHeight, m.focus, m.lowerPanel, m.maximized || m.showsFirstPage())
+	if l := &m.layout; m.showsFirstPage() && m.narrationText() == "" { // The first page gets the unused lines.
+		l.fullWidth[0].height += l.narrationHeight
+		l.bodyHeight, l.narrationHeight = l.bodyHeight+l.narrationHeight, 0
+	}
+}
+
+// isFiltered reports whether the diagram shows only the steps that match a query.
+func (m *Model) isFiltered() bool {
+	query, _ := m.controller.Filter()
+	return query != ""
+}
+
+// showsFirstPage reports whether the introduction to the run replaces the diagram. It does until
+// the user takes a step or chooses another panel.
+func (m *Model) showsFirstPage() bool {
+	return m.tree() != nil && m.tree().Step() == 0 && m.focus == panelDiagram && !m.isFiltered()
+}
+
+// showsLastPage reports whether the summary of the run replaces the diagram. Runs of models and
+// of real nodes have no summary.
+func (m *Model) showsLastPage() bool {
+	t := m.tree()
+	return t != nil && t.Step() == t.StepCount() && !m.isFiltered() && t.IsSimulated()
+}
+
+// focusPanel gives a panel the focus and a place on the screen.
+func (m *Model) focusPanel(p panel) {
 	m.focus = p
 	if p != panelNodes {
-		m.shown = p
+		m.lowerPanel = p
 	}
 }
 
-// inbox returns the items of the displayed inbox, cached while the position stays the same.
-func (m *Model) inbox() []stepper.InboxItem {
-	if m.itemsAt != m.t.Position() {
-		m.items, m.itemsAt = m.t.Inbox(), m.t.Position()
-		m.selected = 0
+// visibleInbox returns the items that the inbox panel lists: all of them, or those of inboxNode
+// and the planned faults.
+func (m *Model) visibleInbox() []stepper.InboxItem {
+	items := m.controller.Inbox()
+	if m.inboxNode == 0 {
+		return items
 	}
-	if m.node == 0 {
-		return m.items
+	return slices.DeleteFunc(slices.Clone(items), func(i stepper.InboxItem) bool { return i.Node != m.inboxNode && i.Kind != stepper.ItemPlanned })
+}
+
+// selection returns the selected item of the inbox, or nil if the inbox is empty or does not have the focus.
+func (m *Model) selection() *stepper.InboxItem {
+	if items := m.visibleInbox(); m.focus == panelInbox && m.selectedItem < len(items) {
+		return &items[m.selectedItem]
 	}
-	return slices.DeleteFunc(slices.Clone(m.items), func(i stepper.InboxItem) bool { return i.Node != m.node && i.Kind != stepper.ItemPlanned })
+	return nil
 }

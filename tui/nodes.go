@@ -6,57 +6,60 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
 )
 
-// column shows one node, or several with the same values.
-type column struct {
-	name   string
-	sign   string // that the node is down or paused
-	more   int
-	values []string // of each fact, with a sign before it that says whether it changed
+// nodeColumn is a column in the table of nodes. It shows one node, or several nodes whose values are equal.
+type nodeColumn struct {
+	name       string
+	suffix     string   // suffix follows the name with the glyph of a node that is down or paused.
+	duplicates int      // duplicates counts the further nodes that share the column.
+	values     []string // Each value begins with changedPrefix or with a space.
 }
 
-// columnLeast is how narrow a column may be before equal nodes share one.
-const columnLeast = 11
+// changedPrefix precedes a value that the last step has changed.
+const changedPrefix = "~"
 
-// nodeLines shows the nodes at a glance: a column for each node, a line for each fact.
-// What the last step changed is marked.
-func (m *Model) nodeLines(b box) []string {
-	facts := m.glance()
-	if len(facts) == 0 {
-		return []string{"nothing is known of the nodes"}
+// The limits on the width of a column in the table of nodes. If there is no room for a column of
+// minColumnWidth for every node, nodes with equal values share a column.
+const minColumnWidth, maxColumnWidth = 11, 26
+
+func isChanged(value string) bool { return strings.HasPrefix(value, changedPrefix) }
+
+// nodeTableLines draws the table of nodes, with a column for each node and a line for each
+// summary field or key.
+func (m *Model) nodeTableLines(b box) []string {
+	rows := m.controller.Summary()
+	if len(rows) == 0 {
+		return []string{m.render(i18n.New("terminal.nodes.empty"))}
 	}
-	// If there is no room for all facts, those on which the nodes agree are dropped first, from the bottom up.
-	for i := len(facts) - 1; i > 1 && len(facts) >= b.height && m.focus != panelNodes; i-- {
-		values := slices.DeleteFunc(slices.Clone(facts[i].Values), func(value string) bool { return value == "" })
-		if len(values) != 1 && len(slices.Compact(values)) <= 1 {
-			facts = slices.Delete(slices.Clone(facts), i, i+1)
+	if m.focus != panelNodes { // With the focus, the user can scroll instead.
+		rows = dropUniformRows(rows, b.height-1)
+	}
+	nameWidth := 0
+	for _, row := range rows {
+		nameWidth = min(max(nameWidth, Columns(m.render(row.Name))+1), b.width/3)
+	}
+	columns := m.nodeColumns(rows, (b.width-nameWidth)/len(rows[0].Values) < minColumnWidth)
+	width := min(max(minColumnWidth, (b.width-nameWidth)/len(columns)), maxColumnWidth)
+	if nameWidth+width*len(columns) > b.width { // Not all columns fit, so the one that changed goes first.
+		if i := slices.IndexFunc(columns, func(c nodeColumn) bool { return slices.ContainsFunc(c.values, isChanged) }); i > 0 {
+			columns[0], columns[i] = columns[i], columns[0]
 		}
 	}
-	lead := 0
-	for _, f := range facts {
-		lead = min(max(lead, Columns(m.say(f.Name))+1), b.width/3)
-	}
-	columns := m.columns(facts, (b.width-lead)/len(facts[0].Values) < columnLeast)
-	width := min(max(columnLeast, (b.width-lead)/len(columns)), 26)
-	if lead+width*len(columns) > b.width { // the node that has just changed must stay in sight
-		if at := slices.IndexFunc(columns, func(c column) bool { return slices.ContainsFunc(c.values, func(v string) bool { return v[0] == '~' }) }); at > 0 {
-			columns[0], columns[at] = columns[at], columns[0]
-		}
-	}
-	head := fit("", lead)
+	header := fit("", nameWidth)
 	for _, c := range columns {
-		if c.more > 0 {
-			c.sign += fmt.Sprintf(" +%d", c.more)
+		if c.duplicates > 0 {
+			c.suffix += fmt.Sprintf(" +%d", c.duplicates)
 		}
-		head += fit(" "+initials(c.name, width-1-Columns(c.sign))+c.sign, width)
+		header += fit(" "+shortenName(c.name, width-1-Columns(c.suffix))+c.suffix, width)
 	}
-	lines := []string{m.theme.strong.Render(head)}
-	for i, f := range facts {
-		line := m.theme.faint.Render(fit(m.say(f.Name), lead))
+	lines := []string{m.theme.strong.Render(header)}
+	for i, row := range rows {
+		line := m.theme.faint.Render(fit(m.render(row.Name), nameWidth))
 		for _, c := range columns {
-			if value := fit(c.values[i], width); value[0] == '~' {
+			if value := fit(c.values[i], width); isChanged(value) {
 				line += m.theme.changed.Render(value)
 			} else {
 				line += value
@@ -67,41 +70,48 @@ func (m *Model) nodeLines(b box) []string {
 	return lines
 }
 
-// columns returns a column for each node or, if share is set, for each group of equal nodes.
-func (m *Model) columns(facts []stepper.SummaryRow, share bool) []column {
-	var columns []column
-	for i := range facts[0].Values {
-		c, down := column{}, false
-		if names := m.t.NodeNames(); len(names) == len(facts[0].Values) {
-			if c.name, down = names[i], m.t.IsCrashed(protocols.NodeID(i+1)); down {
-				c.sign = " " + string(stepper.StepCrash.Glyph())
-			} else if m.t.World().Nodes[i].Paused {
-				c.sign = " " + string(stepper.StepPause.Glyph())
+// dropUniformRows removes rows in which all running nodes have the same value, from the bottom
+// up, until at most maxRows remain. It keeps the first two rows, and rows with a single value.
+func dropUniformRows(rows []stepper.SummaryRow, maxRows int) []stepper.SummaryRow {
+	rows = slices.Clone(rows)
+	for i := len(rows) - 1; i > 1 && len(rows) > maxRows; i-- {
+		values := slices.DeleteFunc(slices.Clone(rows[i].Values), i18n.Message.IsZero)
+		if len(values) != 1 && len(slices.CompactFunc(values, i18n.Message.Equal)) <= 1 {
+			rows = slices.Delete(rows, i, i+1)
+		}
+	}
+	return rows
+}
+
+// nodeColumns returns a column for each node. If mergeEqual is true, nodes with equal values share one.
+func (m *Model) nodeColumns(rows []stepper.SummaryRow, mergeEqual bool) (columns []nodeColumn) {
+	names := m.tree().NodeNames()
+	for i := range rows[0].Values {
+		var c nodeColumn
+		for _, row := range rows {
+			prefix := " "
+			if row.Changed[i] {
+				prefix = changedPrefix
+			}
+			c.values = append(c.values, prefix+m.render(row.Values[i]))
+		}
+		if len(names) == len(rows[0].Values) { // An abstract model has a single column without a name.
+			c.name = names[i]
+			switch m.tree().NodeStatus(protocols.NodeID(i + 1)) {
+			case stepper.NodeDown:
+				c.suffix = " " + string(stepper.StepCrash.Glyph())
+				if len(rows) > 1 { // Explain why the values are blank.
+					c.values[0] = " " + m.render(i18n.New("terminal.nodes.down"))
+				}
+			case stepper.NodePaused:
+				c.suffix = " " + string(stepper.StepPause.Glyph())
 			}
 		}
-		for _, f := range facts {
-			c.values = append(c.values, map[bool]string{true: "~", false: " "}[f.Changed[i]]+m.say(f.Values[i]))
-		}
-		if down && len(facts) > 1 { // the reason for the blanks below
-			c.values[0] = " " + m.say("(down)")
-		}
-		same := slices.IndexFunc(columns, func(other column) bool { return slices.Equal(other.values, c.values) })
-		if share && same >= 0 {
-			columns[same].more++
+		if equal := slices.IndexFunc(columns, func(other nodeColumn) bool { return slices.Equal(other.values, c.values) }); mergeEqual && equal >= 0 {
+			columns[equal].duplicates++
 		} else {
 			columns = append(columns, c)
 		}
 	}
 	return columns
-}
-
-// wholeState lists every field of every node.
-func (m *Model) wholeState() string {
-	var lines []string
-	for i, name := range m.t.NodeNames() {
-		for _, line := range m.t.NodeState(protocols.NodeID(i + 1)) {
-			lines = append(lines, name+" "+line)
-		}
-	}
-	return strings.Join(lines, "\n")
 }

@@ -1,248 +1,244 @@
 package tui
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"charm.land/bubbles/v2/textinput"
 	tea "charm.land/bubbletea/v2"
+
+	"quorumlab/protocols/i18n"
 )
 
-// overlay is what lies over the body of the screen and gets the keys: a list to
-// choose from, a text to read, a line to type.
+// overlay is a menu, a text or a prompt that temporarily receives all keys. Menus and texts cover
+// the panels; a prompt replaces only the footer.
 type overlay interface {
-	press(m *Model, key tea.KeyPressMsg) tea.Cmd
-	// lines fills a box of a size; the first of them is a heading.
+	// handleKey reacts to a key. The overlay closes itself by setting m.overlay to nil.
+	handleKey(m *Model, key tea.KeyPressMsg) tea.Cmd
+	// lines draws the overlay into a box of the given size, beginning with its title.
 	lines(m *Model, width, height int) []string
-	// hint is the footer while it is there.
-	hint() string
+	// footer returns the last line of the screen while the overlay is open.
+	footer(m *Model) string
 }
 
-// choice is one entry of a chooser; why, if not "", says why it cannot be chosen, and head
-// is the heading above it and those that follow.
-type choice struct {
-	text, why, head string
-	then            func() tea.Cmd
+// menuItem is one line of a menu.
+type menuItem struct {
+	text    string
+	heading string         // heading is shown above each run of items that share it.
+	refusal i18n.Message   // refusal, if not empty, says why the item cannot be chosen.
+	choose  func() tea.Cmd // choose is nil if choosing the item only closes the menu.
 }
 
-// chooser is a list of which one entry is chosen.
-type chooser struct {
-	title   string
-	choices []choice
-	at      int // of those that the filter leaves
-	// typing: letters go to the filter, and do not act as keys.
-	typing bool
-	filter string
-	// other takes keys that a list does not know; nil if none do anything.
-	other func(key string) (cmd tea.Cmd, done bool)
-	keys  string // what they do, for the footer
+// menu is an overlay with a list of items, of which the user chooses one.
+type menu struct {
+	title  i18n.Message
+	items  []menuItem
+	cursor int // cursor is an index into visibleItems.
+	// If searchable is true, letters are added to query instead of acting as keys.
+	searchable bool
+	query      string
+	// handleExtraKey, if not nil, sees each key first, and reports whether it has handled the key.
+	handleExtraKey func(key string) (cmd tea.Cmd, handled bool)
+	extraHint      i18n.Message // extraHint describes the extra keys in the footer.
 }
 
-// left returns the entries that contain the filter's words.
-func (c *chooser) left() []choice {
-	words := strings.Fields(strings.ToLower(c.filter))
-	return slices.DeleteFunc(slices.Clone(c.choices), func(one choice) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(searchable(one.text), word) })
+// visibleItems returns the items that contain all words of the query.
+func (u *menu) visibleItems() []menuItem {
+	words := strings.Fields(strings.ToLower(u.query))
+	return slices.DeleteFunc(slices.Clone(u.items), func(item menuItem) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(plainLowerCase(item.text), word) })
 	})
 }
 
-func (c *chooser) press(m *Model, msg tea.KeyPressMsg) tea.Cmd {
-	key, letters := msg.String(), []rune(c.filter)
-	if c.other != nil {
-		if cmd, done := c.other(key); done {
+func (u *menu) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
+	key, query := msg.String(), []rune(u.query)
+	if u.handleExtraKey != nil {
+		if cmd, handled := u.handleExtraKey(key); handled {
 			return cmd
 		}
 	}
-	left := c.left()
+	items := u.visibleItems()
 	switch {
-	case key == "down" || key == "j" && !c.typing:
-		c.at = min(c.at+1, len(left)-1)
-	case key == "up" || key == "k" && !c.typing:
-		c.at = max(c.at-1, 0)
-	case key == "home" || key == "g" && !c.typing:
-		c.at = 0
-	case key == "end" || key == "G" && !c.typing:
-		c.at = len(left) - 1
-	case key == "esc" || key == "q" && !c.typing:
+	case key == "down" || key == "j" && !u.searchable:
+		u.cursor = min(u.cursor+1, len(items)-1)
+	case key == "up" || key == "k" && !u.searchable:
+		u.cursor = max(u.cursor-1, 0)
+	case key == "home" || key == "g" && !u.searchable:
+		u.cursor = 0
+	case key == "end" || key == "G" && !u.searchable:
+		u.cursor = len(items) - 1
+	case key == "esc" || key == "q" && !u.searchable:
 		m.overlay = nil
-	case key == "enter" && len(left) > 0:
-		return c.choose(m, left[c.at])
-	case key == "backspace" && len(letters) > 0:
-		c.filter, c.at = string(letters[:len(letters)-1]), 0
-	case c.typing:
-		c.filter, c.at = c.filter+msg.Text, 0
-	case len(key) == 1 && key >= "1" && key <= "9" && int(key[0]-'0') <= len(left):
-		c.at = int(key[0] - '1')
-		return c.choose(m, left[c.at])
+	case key == "enter" && len(items) > 0:
+		return m.chooseItem(items[u.cursor])
+	case key == "backspace" && len(query) > 0:
+		u.query, u.cursor = string(query[:len(query)-1]), 0
+	case u.searchable:
+		u.query, u.cursor = u.query+msg.Text, 0
+	case len(key) == 1 && key >= "1" && key <= "9" && int(key[0]-'0') <= len(items):
+		u.cursor = int(key[0] - '1')
+		return m.chooseItem(items[u.cursor])
 	}
 	return nil
 }
 
-func (c *chooser) choose(m *Model, one choice) tea.Cmd {
-	if one.why != "" {
-		m.message = "not possible: " + one.why
+// chooseItem closes the menu and acts on an item. If the item is refused, the menu stays open.
+func (m *Model) chooseItem(item menuItem) tea.Cmd {
+	if !item.refusal.IsZero() {
+		m.controller.Refuse(item.refusal)
 		return nil
 	}
 	m.overlay = nil
-	if one.then == nil {
+	if item.choose == nil {
 		return nil
 	}
-	return one.then()
+	return item.choose()
 }
 
-func (c *chooser) lines(m *Model, width, height int) []string {
-	title := m.theme.strong.Render(m.say(c.title))
-	if c.typing {
-		title += m.say("  type to filter: ") + c.filter + "▏"
+func (u *menu) lines(m *Model, width, height int) []string {
+	title := m.theme.strong.Render(m.render(u.title))
+	if u.searchable {
+		title += "  " + m.render(i18n.New("terminal.menu.query", "Query", u.query+"▏"))
 	}
 	var lines []string
-	at, head := 0, ""
-	for i, one := range c.left() {
-		if i > c.at+height { // the rest is out of sight
+	cursorLine, heading := 0, ""
+	for i, item := range u.visibleItems() {
+		if i > u.cursor+height { // The remaining items are below the screen.
 			break
 		}
-		if one.head != head {
-			head = one.head
-			lines = append(lines, m.theme.strong.Render(m.say(head)))
+		if item.heading != heading {
+			heading = item.heading
+			lines = append(lines, m.theme.strong.Render(heading))
 		}
-		text := m.say(one.text)
-		if !c.typing && c.choices[0].head == "" { // a digit chooses it
-			text = fmt.Sprintf("%-2s%s", map[bool]string{true: strconv.Itoa(i + 1)}[i < 9], text)
+		if i == u.cursor {
+			cursorLine = len(lines)
 		}
-		if one.why != "" {
-			text += " – " + m.say(one.why)
-		}
-		if i == c.at {
-			at = len(lines)
-		}
-		if !c.typing {
-			text = fit(text, width-4)
-		}
-		for k, piece := range folded(text, width-4) {
+		wrapped := wrapStyled(u.itemText(m, item, i, width-4), width-4)
+		for k, text := range wrapped {
 			if k == 0 {
-				lines = append(lines, m.line(piece, i == c.at, one.why != "", width))
+				lines = append(lines, m.listLine(text, i == u.cursor, !item.refusal.IsZero(), width))
 			} else {
-				lines = append(lines, "    "+piece)
+				lines = append(lines, "    "+text)
 			}
 		}
 	}
-	first := max(0, min(at-(height-1)/2, len(lines)-(height-1)))
+	first := max(0, min(cursorLine-(height-1)/2, len(lines)-(height-1)))
 	return append([]string{title}, lines[first:]...)
 }
 
-func (c *chooser) hint() string {
-	if c.typing {
-		return "type to filter  ↓ ↑ move  enter choose  esc close" + c.keys
+// itemText returns the text of the i-th visible item, with its refusal and the digit that chooses
+// it. In a searchable menu the text may be wider than width, and is wrapped by the caller.
+func (u *menu) itemText(m *Model, item menuItem, i, width int) string {
+	text := item.text
+	if !item.refusal.IsZero() {
+		text += " – " + m.render(item.refusal)
 	}
-	return "↓ ↑ move  enter choose  esc close" + c.keys
+	switch {
+	case u.searchable:
+		return text
+	case item.heading != "":
+		return fit(text, width)
+	case i < 9:
+		return fit(strconv.Itoa(i+1)+" "+text, width)
+	}
+	return fit("  "+text, width)
 }
 
-// line is one entry of a list: a pointer and inverse colours show the one that is
-// selected, a cross the one that is not possible.
-func (m *Model) line(text string, selected, impossible bool, width int) string {
-	lead := "  "
+func (u *menu) footer(m *Model) string {
+	hint := m.render(i18n.New("terminal.hint.menu")) + "  " + m.render(u.extraHint)
+	if u.searchable {
+		hint = m.render(i18n.New("terminal.hint.search")) + "  " + hint
+	}
+	return m.theme.faint.Render(hint)
+}
+
+// listLine draws one line of a menu or of the inbox. The selected line has a pointer and inverted
+// colours; a line whose command is impossible has a cross.
+func (m *Model) listLine(text string, selected, impossible bool, width int) string {
 	switch {
 	case selected && impossible:
-		lead = "▸×"
+		return m.theme.selected.Render(fit("▸×"+text, width))
 	case selected:
-		lead = "▸ "
+		return m.theme.selected.Render(fit("▸ "+text, width))
 	case impossible:
-		lead = " ×"
+		return m.theme.faint.Render(fit(" ×"+text, width))
 	}
-	text = fit(lead+text, width)
-	switch {
-	case selected:
-		return m.theme.selected.Render(text)
-	case impossible:
-		return m.theme.faint.Render(text)
-	}
-	return text
+	return fit("  "+text, width)
 }
 
-// reader is a text to read. If it asks for a letter, that is given to then.
-type reader struct {
-	title, text string
-	top         int
-	then        func(letter string) tea.Cmd
+// textViewer is an overlay with a text that the user can scroll.
+type textViewer struct {
+	title i18n.Message
+	text  string
+	top   int // top is the index of the first visible line.
+	// onLetter, if not nil, is called with the next letter that the user types.
+	onLetter func(letter string) tea.Cmd
 }
 
-func (r *reader) press(m *Model, msg tea.KeyPressMsg) tea.Cmd {
+func (v *textViewer) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	switch key := msg.String(); {
-	case r.then != nil && len(key) == 1:
+	case v.onLetter != nil && len(key) == 1:
 		m.overlay = nil
-		return r.then(key)
+		return v.onLetter(key)
 	case key == "j" || key == "down":
-		r.top++
+		v.top++
 	case key == "k" || key == "up":
-		r.top = max(0, r.top-1)
+		v.top = max(0, v.top-1)
 	default:
 		m.overlay = nil
 	}
 	return nil
 }
 
-func (r *reader) lines(m *Model, width, height int) []string {
-	all := folded(r.text, width)
-	r.top = max(0, min(r.top, len(all)-height+1))
-	return append([]string{m.theme.strong.Render(m.say(r.title))}, all[r.top:]...)
+func (v *textViewer) lines(m *Model, width, height int) []string {
+	lines := wrapStyled(v.text, width)
+	v.top = max(0, min(v.top, len(lines)-height+1))
+	return append([]string{m.theme.strong.Render(m.render(v.title))}, lines[v.top:]...)
 }
 
-func (r *reader) hint() string {
-	if r.then != nil {
-		return "a letter  esc close"
+func (v *textViewer) footer(m *Model) string {
+	if v.onLetter != nil {
+		return m.theme.faint.Render(m.render(i18n.New("terminal.hint.letter")))
 	}
-	return "j k scroll  any other key: back"
+	return m.theme.faint.Render(m.render(i18n.New("terminal.hint.scroll")))
 }
 
-// prompt is a line to type. It takes the footer; the screen stays as it is.
+// prompt is an overlay in which the user types one line. It replaces only the footer.
 type prompt struct {
-	input textinput.Model
-	then  func(text string) tea.Cmd
+	input  textinput.Model
+	submit func(text string) tea.Cmd
 }
 
-// ask has a line typed.
-func (m *Model) ask(lead, text string, then func(string) tea.Cmd) tea.Cmd {
+// newPrompt returns a prompt with a label and an initial text. It calls submit when the user presses enter.
+func newPrompt(label, text string, submit func(text string) tea.Cmd) *prompt {
 	input := textinput.New()
-	input.Prompt = m.say(lead)
+	input.Prompt = label
 	input.SetValue(text)
 	input.SetVirtualCursor(true)
-	input.Focus() // its command would have the cursor blink
-	m.overlay = &prompt{input: input, then: then}
-	return nil
+	input.Focus() // The command that Focus returns is dropped, so that the cursor does not blink.
+	return &prompt{input: input, submit: submit}
 }
 
-func (p *prompt) press(m *Model, msg tea.KeyPressMsg) tea.Cmd {
+func (p *prompt) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	switch msg.String() {
 	case "esc":
 		m.overlay = nil
-		return nil
 	case "enter":
 		m.overlay = nil
-		return p.then(strings.TrimSpace(p.input.Value()))
+		return p.submit(strings.TrimSpace(p.input.Value()))
+	default:
+		p.edit(msg)
 	}
-	p.typed(msg)
 	return nil
 }
 
-// typed handles a key, or what was pasted.
-func (p *prompt) typed(msg tea.Msg) { p.input, _ = p.input.Update(msg) }
+// edit passes a key or pasted text to the input field.
+func (p *prompt) edit(msg tea.Msg) { p.input, _ = p.input.Update(msg) }
 
 func (p *prompt) lines(*Model, int, int) []string { return nil }
 
-func (p *prompt) hint() string { return "" }
-
-// newHelp is the list of all keys. Choosing one presses it.
-func newHelp(m *Model) *chooser {
-	c := &chooser{title: "keys", typing: true}
-	for i, area := range [][]binding{moveKeys(), interveneKeys(), viewKeys()} {
-		for _, b := range area {
-			c.choices = append(c.choices, choice{
-				text: m.theme.key.Render(fit(b.shown(), 7)) + " " + m.say(b.help), head: []string{"move", "intervene", "view"}[i],
-				then: func() tea.Cmd { return m.act(strings.Fields(b.keys)[0]) },
-			})
-		}
-	}
-	return c
+func (p *prompt) footer(m *Model) string {
+	p.input.SetWidth(max(1, m.width-Columns(p.input.Prompt)-1))
+	return p.input.View()
 }

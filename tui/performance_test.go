@@ -31,22 +31,22 @@ func showLong(t rapid.TB, width, height int) *screen {
 		t.Fatal(err)
 	}
 	s := &screen{t, NewModel(context.Background(), Options{Source: &stepper.Source{Lab: made, Scenario: scenario, Seed: 1}})}
-	s.hashing = true // no test waits for a large world's hash
+	s.hashPending = true // No test waits for the hash of a large world.
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})
-	s.do(s.open())
+	s.run(s.open())
 	return s
 }
 
-// worst returns how long the key that takes longest takes until its frame is drawn.
-// Each has some tries, of which the quickest counts: what else the machine does is
-// no matter of ours, and no more is the garbage collector, which works beside it.
+// worst returns the processor time from a key press to its frame, for the slowest of the keys. Each
+// key is tried from each of the places and its best time counts, which removes the noise of other
+// load.
 func (s *screen) worst(keys []string, places []int) (worst time.Duration, slowest string) {
 	for _, key := range keys {
 		best := time.Hour
 		for _, place := range places {
-			s.t.GoToStep(place)
-			s.t.World()
-			s.inbox()
+			s.tree().GoToStep(place)
+			s.tree().World()
+			s.visibleInbox()
 			s.Screen()
 			start := processorTime()
 			s.press(key)
@@ -60,24 +60,24 @@ func (s *screen) worst(keys []string, places []int) (worst time.Duration, slowes
 	return worst, slowest
 }
 
-// patience is how much longer than it should something may take: machines differ by a
-// factor of two, and where others hold the processors, and their caches, it takes longer
-// even by the time that it has them.
-func patience(elapsed, used time.Duration) time.Duration {
+// slowdownAllowance returns the factor by which a measurement may exceed its target. Machines
+// differ by a factor of two, and by more if other processes compete for the processors and their
+// caches.
+func slowdownAllowance(elapsed, used time.Duration) time.Duration {
 	if elapsed > used*5/4 {
 		return 3
 	}
 	return 2
 }
 
-// TestFrames: on a trace of 100,000 steps no key takes longer until its frame is
-// drawn than a frame of 60 a second lasts, and going anywhere no longer than 50 ms.
+// TestFrames checks that in a run of 100,000 steps every key is drawn within a frame at 60 Hz, and
+// a jump to any step within 50 ms.
 func TestFrames(t *testing.T) {
 	started, used := time.Now(), processorTime()
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1 << 30))
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	s := showLong(t, 80, 24)
-	n := s.t.Branch().Len()
+	n := s.tree().Branch().Len()
 	if n < 100_000 {
 		t.Fatalf("it has only %d steps", n)
 	}
@@ -89,25 +89,24 @@ func TestFrames(t *testing.T) {
 		for i := range 10 {
 			best := time.Hour
 			for range 3 {
-				s.t.GoToStep(1)
+				s.tree().GoToStep(1)
 				s.Screen()
 				start := processorTime()
-				s.t.GoToStep(n * (i + 1) / 10)
+				s.tree().GoToStep(n * (i + 1) / 10)
 				s.Screen()
 				best = min(best, processorTime()-start)
 			}
 			goes = max(goes, best)
 		}
 		t.Logf("%dx%d: the slowest frame takes %v (%s), going anywhere %v", size[0], size[1], worst, slowest, goes)
-		wide := patience(time.Since(started), processorTime()-used)
+		wide := slowdownAllowance(time.Since(started), processorTime()-used)
 		if worst > wide*16*time.Millisecond || goes > wide*50*time.Millisecond {
 			t.Errorf("%dx%d: the slowest frame takes %v (%s), going anywhere %v", size[0], size[1], worst, slowest, goes)
 		}
 	}
 }
 
-// TestMemory: a trace of 100,000 steps, gone through from end to end, takes no more
-// than it is said to.
+// TestMemory checks that viewing a run of 100,000 steps from start to end takes at most 100 MiB.
 func TestMemory(t *testing.T) {
 	const most = 100 << 20
 	runtime.GC()
@@ -115,23 +114,23 @@ func TestMemory(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	s := showLong(t, 80, 24)
 	for i := range 50 {
-		s.t.GoToStep(s.t.Branch().Len() * i / 49)
+		s.tree().GoToStep(s.tree().Branch().Len() * i / 49)
 		s.Screen()
 	}
 	runtime.GC()
 	runtime.ReadMemStats(&after)
 	runtime.KeepAlive(s)
 	used := int64(after.HeapAlloc) - int64(before.HeapAlloc)
-	t.Logf("%d steps take %d MiB", s.t.Branch().Len(), used>>20)
+	t.Logf("%d steps take %d MiB", s.tree().Branch().Len(), used>>20)
 	if used > most {
-		t.Errorf("%d steps take %d MiB", s.t.Branch().Len(), used>>20)
+		t.Errorf("%d steps take %d MiB", s.tree().Branch().Len(), used>>20)
 	}
 }
 
-// TestFramesOfLists: the library and the terms open within a frame, too.
+// TestFramesOfLists checks that the library and the glossary open within a frame.
 func TestFramesOfLists(t *testing.T) {
 	s := show(t, "2pc-coordinator-crash", 1, 80, 24).to(40)
-	for name, open := range map[string]func(*Model) *chooser{"library": newLibrary, "terms": newTerms} {
+	for name, open := range map[string]func(*Model) *menu{"library": newLibraryMenu, "terms": newTermsMenu} {
 		best := time.Hour
 		for range 5 {
 			start := processorTime()
@@ -139,7 +138,7 @@ func TestFramesOfLists(t *testing.T) {
 			s.Screen()
 			best, s.overlay = min(best, processorTime()-start), nil
 		}
-		if t.Logf("%s: %v", name, best); best > 3*16*time.Millisecond { // see patience
+		if t.Logf("%s: %v", name, best); best > 3*16*time.Millisecond { // see slowdownAllowance
 			t.Errorf("%s takes %v", name, best)
 		}
 	}

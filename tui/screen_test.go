@@ -3,6 +3,7 @@ package tui
 import (
 	"context"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -23,13 +24,13 @@ var update = flag.Bool("update", false, "rewrite the golden screens")
 
 var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return scenarios.NewLab() })
 
-// screen is a stepper without a terminal: commands are carried out at once.
+// screen drives a Model without a terminal. It runs Bubble Tea commands at once.
 type screen struct {
 	rapid.TB
 	*Model
 }
 
-// show opens a run of a shipped scenario on a screen of a size.
+// show opens a run of a built-in scenario on a screen of the given size.
 func show(t rapid.TB, scenario string, run, width, height int) *screen {
 	t.Helper()
 	made, err := lab()
@@ -52,21 +53,21 @@ func showScenario(t rapid.TB, scenario *spec.Scenario, run, width, height int) *
 	s := &screen{t, NewModel(context.Background(), Options{
 		Source: &stepper.Source{Lab: made, Scenario: scenario, Seed: 1}, Run: run, Lang: course.English,
 	})}
-	s.hashing = true // no test waits for a large world's hash
+	s.hashPending = true // No test waits for the hash of a large world.
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})
-	s.do(s.open())
+	s.run(s.open())
 	return s
 }
 
-// send has the model take up a message, and all that comes of it.
+// send passes a message to the model, and runs all commands that result from it.
 func (s *screen) send(msg tea.Msg) {
 	s.Helper()
 	_, cmd := s.Update(msg)
-	s.do(cmd)
+	s.run(cmd)
 }
 
-// do carries a command out, but for those that wait for time to pass.
-func (s *screen) do(cmd tea.Cmd) {
+// run runs a Bubble Tea command, except during playback, whose commands wait for time to pass.
+func (s *screen) run(cmd tea.Cmd) {
 	s.Helper()
 	if cmd == nil || s.playing {
 		return
@@ -75,7 +76,7 @@ func (s *screen) do(cmd tea.Cmd) {
 	case nil, tea.QuitMsg:
 	case tea.BatchMsg:
 		for _, c := range msg {
-			s.do(c)
+			s.run(c)
 		}
 	default:
 		s.send(msg)
@@ -88,7 +89,8 @@ var codes = map[string]rune{
 	"home": tea.KeyHome, "end": tea.KeyEnd, "pgup": tea.KeyPgUp, "pgdown": tea.KeyPgDown,
 }
 
-// press presses keys: words are named ones, all else is typed letter by letter.
+// press sends keys to the model. The name of a special key sends that key; any other text is typed
+// letter by letter.
 func (s *screen) press(keys ...string) *screen {
 	s.Helper()
 	for _, key := range keys {
@@ -108,14 +110,32 @@ func (s *screen) press(keys ...string) *screen {
 	return s
 }
 
+// notice returns the controller's notice in the language of the screen.
+func (s *screen) notice() string { return s.render(s.controller.Notice) }
+
+// matches returns the steps that pass the filter.
+func (s *screen) matches() []int {
+	_, steps := s.controller.Filter()
+	return steps
+}
+
+// showsText is like shows for a text that may be wrapped over several lines or cut off after its first 40 characters.
+func (s *screen) showsText(want string) {
+	s.Helper()
+	withoutSpaces := func(text string) string { return strings.Join(strings.Fields(text), "") }
+	if got := s.text(); !strings.Contains(withoutSpaces(got), fmt.Sprintf("%.40s", withoutSpaces(want))) {
+		s.Errorf("%q is not on the screen:\n%s", want, got)
+	}
+}
+
 // to goes to a step.
 func (s *screen) to(step int) *screen {
-	s.t.GoToStep(step)
+	s.tree().GoToStep(step)
 	return s
 }
 
-// text returns the screen without colour, as lines without blanks at their ends,
-// and makes sure of its size.
+// text returns the screen without colours and trailing spaces, and checks that it has the right
+// size.
 func (s *screen) text() string {
 	s.Helper()
 	lines := s.Screen()
@@ -124,14 +144,14 @@ func (s *screen) text() string {
 	}
 	for i, line := range lines {
 		if w := Columns(line); w != s.width {
-			s.Errorf("line %d is %d wide, and the screen %d: %q", i+1, w, s.width, escapes.ReplaceAllString(line, ""))
+			s.Errorf("line %d is %d wide, and the screen %d: %q", i+1, w, s.width, colourCodes.ReplaceAllString(line, ""))
 		}
-		lines[i] = strings.TrimRight(escapes.ReplaceAllString(line, ""), " ")
+		lines[i] = strings.TrimRight(colourCodes.ReplaceAllString(line, ""), " ")
 	}
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// shows fails unless the screen has a text on it.
+// shows fails the test unless the screen contains the given text.
 func (s *screen) shows(want string) {
 	s.Helper()
 	if got := s.text(); !strings.Contains(got, want) {
@@ -139,8 +159,8 @@ func (s *screen) shows(want string) {
 	}
 }
 
-// hashes stand in the status line: any change of what nodes hold changes them, so
-// that golden screens have none.
+// hashes matches the hash in the status line. Golden screens omit it, because any change to the
+// state of a node would change it.
 var hashes = regexp.MustCompile(`#[0-9a-f]{8}`)
 
 // golden compares the screen with a file.
@@ -158,7 +178,7 @@ func (s *screen) golden(name string) {
 		s.Fatal(err)
 	}
 	if got != string(want) {
-		s.Errorf("%s is otherwise (go test ./tui -update rewrites it):\n%s", file, got)
+		s.Errorf("%s differs (go test ./tui -update rewrites it):\n%s", file, got)
 	}
 }
 
@@ -171,14 +191,15 @@ func TestGoldenScreens(t *testing.T) {
 			open("cap-partition", 1).press("v").golden("violation_" + name)
 			open("cap-partition", 1).press("v", "X").golden("prevented_" + name)
 			open("zab-leader-crash", 0).press(":go 300", "enter", "1").golden("inbox_" + name)
-			open("zab-leader-crash", 0).press(":go 300", "enter", "4").golden("difference_" + name)
+			open("zab-leader-crash", 0).press(":go 300", "enter", "4").golden("changes_" + name)
 			open("cap-partition", 1).press("G", "5").golden("history_" + name)
 			open("cap-partition", 1).press("?").golden("help_" + name)
 		})
 	}
 }
 
-// TestEverySizeFits: whatever the size, the screen has it, in every panel.
+// TestEverySizeFits checks that the screen has exactly the size of the terminal, in every panel and
+// at every size.
 func TestEverySizeFits(t *testing.T) {
 	s := show(t, "zab-leader-crash", 0, 200, 60).press(":go 250", "enter")
 	for _, size := range [][2]int{{200, 60}, {120, 40}, {119, 35}, {80, 24}, {79, 24}, {80, 23}, {60, 20}, {40, 11}, {20, 8}, {10, 5}, {1, 1}} {

@@ -12,43 +12,45 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// Options is what the stepper is to show, and where.
+// Options says what the stepper shows, and on which terminal.
 type Options struct {
-	// Source has no scenario if the contents are shown first.
+	// Source is what to open. If its Scenario is nil, the contents of the course are shown first.
 	Source *stepper.Source
-	Run    int // the run shown first
-	// At is the initial step, or AtViolation; "": the start.
-	At string
-	// Course is shown, in Lang, when the user leaves a lesson; without one, leaving quits.
-	// Done are the lessons that the user has finished, and Keep saves them.
-	Course           []course.Chapter
-	Lang             string
+	// Run is the index of the run to show first.
+	Run int
+	// Step is the step to start at, or stepper.AtViolation.
+	Step int
+	// Lang is the code of the user's language; "" means English.
+	Lang string
+	// Course is shown when the user leaves a lesson. If it is empty, leaving quits the program.
+	Course []course.Chapter
+	// CompletedLessons names the lessons that the user finished earlier.
 	CompletedLessons []string
-	SaveProgress     func(done []string) error
-	// Verify checks a trace, in the background; nil if there is none.
+	// SaveProgress, if not nil, stores the names of all completed lessons.
+	SaveProgress func(completed []string) error
+	// Verify, if not nil, replays the trace that Source was read from and compares its hash. It
+	// runs in the background.
 	Verify func(context.Context) error
-	// ReopenCommand returns the command line that opens the current position.
+	// ReopenCommand, if not nil, returns the command line that opens the current position of a tree.
 	ReopenCommand func(*stepper.Tree) string
-	// In and Out are the terminal.
-	In  io.Reader
+	// In is the terminal's input.
+	In io.Reader
+	// Out is the terminal's output.
 	Out io.Writer
 }
 
-// AtViolation stands for the step of the first violation.
-const AtViolation = "violation"
-
-// Show runs the stepper on a terminal until the user quits, and then prints how to come
-// back.
+// Show runs the stepper on a terminal until the user quits, and then prints the command line
+// that returns to the last position.
 func Show(ctx context.Context, options Options) error {
 	m := NewModel(ctx, options)
 	program := tea.NewProgram(m, tea.WithContext(ctx), tea.WithInput(options.In), tea.WithOutput(options.Out))
 	_, err := program.Run()
-	m.stop()
+	m.controller.CancelTask()
 	if err != nil && !errors.Is(err, tea.ErrInterrupted) {
 		return err
 	}
-	if m.ended != "" {
-		fmt.Fprintln(options.Out, m.ended)
+	if m.exitText != "" {
+		fmt.Fprintln(options.Out, m.exitText)
 	}
 	return nil
 }

@@ -7,47 +7,42 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
 
-// textMax is where a line of Text is cut, in characters.
-const textMax = 800
+// maxTextLength is the number of characters at which WriteText cuts off the text of a step.
+const maxTextLength = 800
 
-// WriteText writes a line of a timeline as plain text, one line per event, with narration and
-// violations in their places. The line must be judged.
-func WriteText(w io.Writer, t *stepper.Tree, l *stepper.Branch) error {
-	out, title := bufio.NewWriter(w), l.Name // the writer keeps the first error
-	if l.Run.Title != "" {
-		title += ": " + l.Run.Title
+// WriteText prints the current branch of a tree as plain text in the given language, with one
+// line for each step, and with narration and violations at their steps. The branch must have been checked.
+func WriteText(w io.Writer, t *stepper.Tree, lang string) error {
+	out, b := bufio.NewWriter(w), t.Branch() // A bufio.Writer returns its first error from Flush.
+	fmt.Fprintln(out, render.In(lang, i18n.New("terminal.text.title", "Run", b.Title(), "Title", b.Run.Title, "Source", t.Describe(), "Mutant", t.Mutant)))
+	printLine := func(number string, at time.Duration, text i18n.Message, glyph string) {
+		line := strings.ReplaceAll(Clip(render.In(lang, text), maxTextLength), "\n", " ")
+		fmt.Fprintf(out, "%7s %10s  %s\n", number, stepper.FormatTime(at), strings.TrimPrefix(glyph+" "+line, " "))
 	}
-	if title += ", " + render.English(t.Describe()); t.Mutant != "" {
-		title += ", mutant " + t.Mutant
-	}
-	fmt.Fprintln(out, title)
-	event := func(number string, at time.Duration, sign, text string) {
-		fmt.Fprintf(out, "%7s %10s  %s %s\n", number, stepper.FormatTime(at), sign, strings.ReplaceAll(Clip(text, textMax), "\n", " "))
-	}
-	cues, violations := l.Cues(), l.Violations()
-	tell := func(step int) {
+	cues, violations := b.Cues(), b.Violations()
+	printCommentsUpTo := func(step int) {
 		for ; len(violations) > 0 && violations[0].ViolatedAt <= step; violations = violations[1:] {
-			glyph, text, _ := strings.Cut(violations[0].Line(), " ")
-			event("", l.Time(step), glyph, text)
+			printLine("", b.Time(step), violations[0].Line(), "")
 		}
 		for ; len(cues) > 0 && cues[0].Step <= step; cues = cues[1:] {
 			if c := cues[0]; c.Answer == "" {
-				event("", c.At, "say", c.Text)
+				printLine("", c.At, i18n.New("terminal.text.narration", "Text", c.Text), "")
 			} else {
-				event("", c.At, "ask", c.Text)
-				event("", c.At, "answer", c.Answer)
+				printLine("", c.At, i18n.New("terminal.text.question", "Text", c.Text), "")
+				printLine("", c.At, i18n.New("terminal.text.answer", "Text", c.Answer), "")
 			}
 		}
 	}
-	tell(0)
-	for row := range l.AllRows() {
-		event(fmt.Sprint(row.Step), l.Time(row.Step), string(row.Kind.Glyph()), row.Text)
-		tell(row.Step)
+	printCommentsUpTo(0)
+	for row := range b.AllRows() {
+		printLine(fmt.Sprint(row.Step), b.Time(row.Step), row.Text, string(row.Kind.Glyph()))
+		printCommentsUpTo(row.Step)
 	}
-	fmt.Fprintf(out, "%d steps, %s of virtual time\n", l.Len(), stepper.FormatTime(l.EndTime()))
+	fmt.Fprintln(out, render.In(lang, i18n.New("terminal.text.totals", "Count", b.Len(), "Time", stepper.FormatTime(b.EndTime()))))
 	return out.Flush()
 }

@@ -8,37 +8,38 @@ import (
 	"charm.land/lipgloss/v2"
 )
 
-// Columns returns how wide a text is on the screen.
+// Columns returns the number of terminal columns that a text takes. Colour codes take none, and
+// Chinese characters take two.
 func Columns(text string) int { return lipgloss.Width(text) }
 
-// escapes are what colours a screen.
-var escapes = regexp.MustCompile(`\x1b\[[0-9;]*m`)
+// colourCodes matches the ANSI escape sequences that set colours and styles.
+var colourCodes = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 
-// searchable returns a text without colours, in lower case.
-func searchable(text string) string { return strings.ToLower(escapes.ReplaceAllString(text, "")) }
+// plainLowerCase returns a text in lower case and without colour codes, for searching.
+func plainLowerCase(text string) string { return strings.ToLower(colourCodes.ReplaceAllString(text, "")) }
 
-// fit makes a text exactly the given number of columns wide: cut with an ellipsis, or padded.
+// fit returns text at exactly the given width, cut off with an ellipsis or padded with spaces.
 func fit(text string, width int) string {
 	if width <= 0 {
 		return ""
 	}
 	w := Columns(text)
 	if w > width {
-		text = cut(text, width-1) + "…"
+		text = truncate(text, width-1) + "…"
 		w = Columns(text)
 	}
 	return text + strings.Repeat(" ", width-w)
 }
 
-// cut cuts a text that is wider than the given number of columns.
-func cut(text string, width int) string {
+// truncate returns as much of the beginning of text as fits into the given width.
+func truncate(text string, width int) string {
 	if width <= 0 {
 		return ""
 	}
 	return lipgloss.NewStyle().MaxWidth(width).Render(text)
 }
 
-// fill makes a block with exactly the given numbers of lines and columns.
+// fill cuts or pads lines to a block of exactly the given width and height.
 func fill(lines []string, width, height int) []string {
 	block := make([]string, height)
 	copy(block, lines)
@@ -48,13 +49,13 @@ func fill(lines []string, width, height int) []string {
 	return block
 }
 
-// folded breaks a text into lines of at most the given number of columns. A text with Chinese in it
-// has no escapes.
-func folded(text string, width int) []string {
+// wrapStyled breaks a text, which may contain colour codes and newlines, into lines of at most the
+// given width. Chinese text without colour codes is broken by the rules of Wrap.
+func wrapStyled(text string, width int) []string {
 	if width < 1 {
 		return nil
 	}
-	if strings.ContainsFunc(text, wide) && !strings.Contains(text, "\x1b") {
+	if strings.ContainsFunc(text, isChinese) && !strings.Contains(text, "\x1b") {
 		var lines []string
 		for line := range strings.SplitSeq(text, "\n") {
 			lines = append(lines, Wrap(line, width, 0)...)
@@ -64,31 +65,31 @@ func folded(text string, width int) []string {
 	return strings.Split(lipgloss.Wrap(text, width, ""), "\n")
 }
 
-// hanging is folded, with all lines but the first indented.
-func hanging(text string, width, indent int) []string {
-	lines := folded(text, max(4, width-indent))
+// wrapIndented is like wrapStyled, but indents every line except the first.
+func wrapIndented(text string, width, indent int) []string {
+	lines := wrapStyled(text, max(4, width-indent))
 	for i := 1; i < len(lines); i++ {
 		lines[i] = strings.Repeat(" ", indent) + lines[i]
 	}
 	return lines
 }
 
-// painted gives each line a style.
-func painted(style lipgloss.Style, lines []string) []string {
+// applyStyle renders each of the lines in a style, in place, and returns them.
+func applyStyle(style lipgloss.Style, lines []string) []string {
 	for i := range lines {
 		lines[i] = style.Render(lines[i])
 	}
 	return lines
 }
 
-// Wrap breaks a text into one or more lines, at spaces and between Chinese characters,
-// which take two columns each. Some columns of the first line are already used. A word that
-// is wider than a line stays whole.
+// Wrap breaks a text into one or more lines of at most the given width, at spaces and between
+// Chinese characters. used is the number of columns that are already taken on the first line. A
+// word that is wider than a line is not split.
 func Wrap(text string, width, used int) []string {
 	var lines []string
 	line, length := "", used
 	for word := range strings.FieldsSeq(text) {
-		for i, piece := range pieces(word) {
+		for i, piece := range splitAtBreaks(word) {
 			size, space := Columns(piece), ""
 			if i == 0 && line != "" {
 				space = " "
@@ -103,19 +104,20 @@ func Wrap(text string, width, used int) []string {
 	return append(lines, line)
 }
 
-// Punctuation that no line may begin or end with.
+// The punctuation marks before which and after which a line must not break.
 const (
-	notFirst = "，。；：？！、）》」』”’%…)]},.;:?!"
-	notLast  = "（《「『“‘([{"
+	noBreakBefore = "，。；：？！、）》」』”’%…)]},.;:?!"
+	noBreakAfter  = "（《「『“‘([{"
 )
 
-// pieces splits a word where a line may break: next to a Chinese character.
-func pieces(word string) []string {
+// splitAtBreaks splits a word at every point where a line may break, which is next to a Chinese
+// character unless punctuation forbids it.
+func splitAtBreaks(word string) []string {
 	var all []string
 	last := rune(0)
 	for _, r := range word {
-		joined := last != 0 && !wide(last) && !wide(r) ||
-			strings.ContainsRune(notFirst, r) || strings.ContainsRune(notLast, last)
+		joined := last != 0 && !isChinese(last) && !isChinese(r) ||
+			strings.ContainsRune(noBreakBefore, r) || strings.ContainsRune(noBreakAfter, last)
 		if joined && len(all) > 0 {
 			all[len(all)-1] += string(r)
 		} else {
@@ -126,15 +128,15 @@ func pieces(word string) []string {
 	return all
 }
 
-// wide reports whether a character is Chinese or Chinese punctuation.
-func wide(r rune) bool {
+// isChinese reports whether r is a Chinese character or Chinese punctuation.
+func isChinese(r rune) bool {
 	return unicode.Is(unicode.Han, r) || r >= '\u3000' && r <= '\u303f' || r >= '\uff00' && r <= '\uffef'
 }
 
-// Clip shortens a text that has more than a number of characters.
-func Clip(text string, most int) string {
-	if runes := []rune(text); len(runes) > most {
-		return string(runes[:most]) + "…"
+// Clip returns the first limit characters of a text, followed by an ellipsis if it had more.
+func Clip(text string, limit int) string {
+	if runes := []rune(text); len(runes) > limit {
+		return string(runes[:limit]) + "…"
 	}
 	return text
 }

@@ -45,12 +45,12 @@ func TestWrapChinese(t *testing.T) {
 			if i > 0 && strings.HasPrefix(line, "，") || strings.HasSuffix(line, "（") {
 				t.Fatalf("a line of %q begins or ends with the wrong sign", lines)
 			}
-			if strings.ContainsFunc(line, wide) && len(pieces(without(line))) > 1 && Columns(line) > width {
+			if strings.ContainsFunc(line, isChinese) && len(splitAtBreaks(without(line))) > 1 && Columns(line) > width {
 				t.Fatalf("line %d of %q is wider than %d", i, lines, width)
 			}
 		}
 	})
-	if got, want := folded("» N1 和 N2 各存一份 V。", 12), []string{"» N1 和 N2", "各存一份 V。"}; !slices.Equal(got, want) {
+	if got, want := wrapStyled("» N1 和 N2 各存一份 V。", 12), []string{"» N1 和 N2", "各存一份 V。"}; !slices.Equal(got, want) {
 		t.Errorf("found %q, want %q", got, want)
 	}
 }

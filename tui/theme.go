@@ -6,22 +6,21 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// The glyphs of verdicts.
+// The symbols for the states of a property.
 const (
 	glyphHolds    = verdict.SymbolHolds
 	glyphViolated = verdict.SymbolViolated
 	glyphOpen     = "·"
 )
 
-// theme has every colour of the screen. The hues are from Okabe and Ito's palette, which
-// people with red-green colour blindness can tell apart; none of them carries a meaning
-// without a glyph or a word.
+// theme holds every style of the screen. The hues are from Okabe and Ito's palette, which people
+// with red-green colour blindness can tell apart. No colour carries a meaning without a glyph or a word.
 type theme struct {
 	faint, strong, selected, key    lipgloss.Style
 	holds, violated, fault, changed lipgloss.Style
 }
 
-// newTheme makes the theme for a dark or a light background.
+// newTheme returns the theme for a dark or a light terminal background.
 func newTheme(dark bool) theme {
 	pick := lipgloss.LightDark(dark)
 	ink := func(light, dark string) lipgloss.Style {

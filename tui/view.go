@@ -8,6 +8,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -20,261 +22,258 @@ func (m *Model) View() tea.View {
 	return v
 }
 
-// Screen returns the lines of the screen, filling exactly its height and width.
+// Screen returns the lines of the screen, which fill exactly its height and width.
 func (m *Model) Screen() []string {
-	if m.t == nil {
-		return m.blank()
+	switch {
+	case m.tree() == nil && m.overlay != nil:
+		return append(fill(m.overlay.lines(m, m.width, m.height-1), m.width, m.height-1), fit(m.footer(), m.width))
+	case m.tree() == nil:
+		return fill([]string{m.render(m.controller.Activity()) + " …"}, m.width, m.height)
 	}
-	m.divide()
-	lines := []string{m.status()}
-	if m.layout.scrubber {
-		lines = append(lines, m.scrubber())
+	m.updateLayout()
+	lines := []string{m.statusLine()}
+	if m.layout.hasScrubber {
+		lines = append(lines, m.scrubberLine())
 	}
-	lines = append(lines, m.body()...)
-	if m.layout.narration > 0 {
-		lines = append(lines, fill(m.narration(), m.width, m.layout.narration)...)
+	lines = append(lines, m.bodyLines()...)
+	if m.layout.narrationHeight > 0 {
+		lines = append(lines, fill(m.narrationLines(), m.width, m.layout.narrationHeight)...)
 	}
-	lines = append(lines, m.verdictLine(), m.footer())
+	lines = append(lines, m.verdictSummaryLine(), m.footer())
 	return fill(lines, m.width, m.height)
 }
 
-// blank is the screen while there is no timeline yet.
-func (m *Model) blank() []string {
-	if m.overlay != nil {
-		lines := fill(m.overlay.lines(m, m.width, m.height-1), m.width, m.height-1)
-		return append(lines, fit(m.footer(), m.width))
+// statusLine returns the first line of the screen: scenario, run and branch on the left, and
+// step, time and hash on the right.
+func (m *Model) statusLine() string {
+	t := m.tree()
+	b := t.Branch()
+	left := m.theme.strong.Render(t.Scenario.Name)
+	if len(t.Runs()) > 1 {
+		left += "/" + b.Run.Name
 	}
-	return fill([]string{m.say(m.work) + " …"}, m.width, m.height)
-}
-
-// status is the first line: what is shown, and the current position.
-func (m *Model) status() string {
-	l, step := m.t.Branch(), m.t.Step()
-	name := m.theme.strong.Render(m.t.Scenario.Name)
-	if len(m.t.Scenario.Runs) > 1 {
-		name += "/" + l.Run.Name
+	if b.Parent != nil {
+		left += " ↳ " + m.theme.strong.Render(m.render(b.Title()))
 	}
-	if l.Parent != nil {
-		name += " ↳ " + m.theme.strong.Render(m.say(l.Name))
-	}
-	hash := "········" // in a moment: see hashLater
-	if sum, known := m.t.CachedHash(); known {
+	hash := "········" // hashLater will compute it shortly.
+	if sum, known := t.CachedHash(); known {
 		hash = fmt.Sprintf("%08x", uint32(sum>>32))
 	}
-	right := fmt.Sprintf(" %d/%d  %s  #%s", step, l.Len(), stepper.FormatTime(l.Time(step)), hash)
-	switch {
+	right := fmt.Sprintf(" %d/%d  %s  #%s", t.Step(), b.Len(), stepper.FormatTime(b.Time(t.Step())), hash)
+	switch activity := m.controller.Activity(); {
 	case m.playing:
-		right = fmt.Sprintf(" ▶ %d/s", speeds[m.speed]) + right
-	case m.work != "":
-		right = " … " + m.say(m.work) + right
+		right = fmt.Sprintf(" ▶ %d/s", playbackSpeeds[m.speedIndex]) + right
+	case !activity.IsZero():
+		right = " … " + m.render(activity) + right
 	}
-	return fit(name, m.width-Columns(right)) + right
+	return fit(left, m.width-Columns(right)) + right
 }
 
-// scrubber shows the whole line in one row: faults, violations, questions, marks, and the
-// current step.
-func (m *Model) scrubber() string {
-	cells := []rune(strings.Repeat("─", m.width))
-	place := func(step int) int {
-		return min(m.width-1, step*(m.width-1)/max(1, m.t.StepCount()))
-	}
-	at := place(m.t.Step())
-	for i := range at {
+// scrubberLine draws the whole branch as one bar, with its landmarks and the current position.
+func (m *Model) scrubberLine() string {
+	t, cells := m.tree(), []rune(strings.Repeat("─", m.width))
+	columnOf := func(step int) int { return min(m.width-1, step*(m.width-1)/max(1, t.StepCount())) }
+	current := columnOf(t.Step())
+	for i := range current {
 		cells[i] = '━'
 	}
-	for _, l := range m.t.Landmarks() {
-		cells[place(l.Step)] = l.Glyph
+	for _, landmark := range t.Landmarks() {
+		cells[columnOf(landmark.Step)] = landmark.Glyph
 	}
-	return m.theme.faint.Render(string(cells[:at])) + m.theme.selected.Render("┃") + m.theme.faint.Render(string(cells[at+1:]))
+	return m.theme.faint.Render(string(cells[:current])) + m.theme.selected.Render("┃") + m.theme.faint.Render(string(cells[current+1:]))
 }
 
-// body draws the panels, or what lies over them.
-func (m *Model) body() []string {
-	if _, typing := m.overlay.(*prompt); m.overlay != nil && !typing {
-		return fill(m.overlay.lines(m, m.width, m.layout.body), m.width, m.layout.body)
+// bodyLines draws the panels, or the overlay that covers them.
+func (m *Model) bodyLines() []string {
+	if _, isPrompt := m.overlay.(*prompt); m.overlay != nil && !isPrompt {
+		return fill(m.overlay.lines(m, m.width, m.layout.bodyHeight), m.width, m.layout.bodyHeight)
 	}
 	draw := func(boxes []box) (lines []string) {
 		for _, b := range boxes {
-			lines = append(append(lines, m.heading(b)), fill(m.panel(b), b.width, b.height)...)
+			lines = append(append(lines, m.panelBorder(b)), fill(m.panelLines(b), b.width, b.height)...)
 		}
 		return lines
 	}
-	lines, right := draw(m.layout.wide), draw(m.layout.right)
+	lines, right := draw(m.layout.fullWidth), draw(m.layout.right)
 	for i, left := range draw(m.layout.left) {
 		lines = append(lines, left+m.theme.faint.Render("│")+right[i])
 	}
 	return lines
 }
 
-// heading is the upper border of a panel: its key, its name, and what it is about.
-func (m *Model) heading(b box) string {
-	title := panelNames[b.panel]
-	switch {
-	case b.panel == panelDiagram && m.opens():
-		title = "who is who"
-	case b.panel == panelDiagram && m.closes():
-		title = "the end"
-	case b.panel == panelInbox && m.node > 0:
-		title += " of " + m.t.World().Setup().Name(m.node)
-	case b.panel == panelDiagram && m.filter != "":
-		title = m.say(title) + fmt.Sprintf(" /%s: %d steps", m.filter, len(m.found))
-	case b.panel == panelDifference:
-		_, base := m.compared()
-		title += " with " + base
+// panelTitle returns the title of a panel for what the panel currently shows.
+func (m *Model) panelTitle(p panel) i18n.Message {
+	switch query, steps := m.controller.Filter(); {
+	case p == panelDiagram && m.showsFirstPage():
+		return i18n.New("terminal.panel.first-page")
+	case p == panelDiagram && m.showsLastPage():
+		return i18n.New("terminal.panel.last-page")
+	case p == panelDiagram && query != "":
+		return i18n.New("terminal.panel.filtered-diagram", "Query", query, "Count", len(steps))
+	case p == panelInbox && m.inboxNode > 0:
+		return i18n.New("terminal.panel.node-inbox", "Node", m.tree().NodeNames()[m.inboxNode-1])
+	case p == panelChanges:
+		_, title := m.controller.Baseline()
+		return title
 	}
-	name := fmt.Sprintf(" [%d] %s", b.panel, m.say(title))
-	name = strings.TrimRight(fit(name, min(b.width-2, Columns(name))), " ") + " "
-	rest := max(0, b.width-1-Columns(name))
-	if b.panel == m.focus {
-		return m.theme.holds.Render("═") + m.theme.strong.Render(name) + m.theme.holds.Render(strings.Repeat("═", rest))
-	}
-	return m.theme.faint.Render("─" + name + strings.Repeat("─", rest))
+	return p.title()
 }
 
-// panel fills a box.
-func (m *Model) panel(b box) []string {
+// panelBorder draws the line above a panel, with the panel's digit and title. The line is doubled
+// if the panel has the focus.
+func (m *Model) panelBorder(b box) string {
+	title := fmt.Sprintf(" [%d] %s", b.panel, m.render(m.panelTitle(b.panel)))
+	title = strings.TrimRight(fit(title, min(b.width-2, Columns(title))), " ") + " "
+	rest := max(0, b.width-1-Columns(title))
+	if b.panel == m.focus {
+		return m.theme.holds.Render("═") + m.theme.strong.Render(title) + m.theme.holds.Render(strings.Repeat("═", rest))
+	}
+	return m.theme.faint.Render("─" + title + strings.Repeat("─", rest))
+}
+
+// panelLines draws the content of a panel. The caller cuts or pads the lines to the size of the box.
+func (m *Model) panelLines(b box) []string {
 	switch b.panel {
 	case panelInbox:
 		return m.inboxLines(b)
 	case panelDiagram:
 		switch {
-		case m.opens():
-			return m.opening(b)
-		case m.closes():
-			return m.closing(b.width)
+		case m.showsFirstPage():
+			return m.firstPageLines(b)
+		case m.showsLastPage():
+			return m.lastPageLines(b.width)
 		}
 		return m.diagramLines(b)
 	case panelInspector:
-		return m.scrolled(b, m.inspectorLines(b))
-	case panelDifference:
-		return m.scrolled(b, m.differenceLines(b))
+		return m.applyScroll(b, m.inspectorLines(b))
+	case panelChanges:
+		return m.applyScroll(b, m.changeLines(b))
 	case panelHistory:
 		return m.historyLines(b)
 	case panelNodes:
-		return m.scrolled(b, m.nodeLines(b))
+		return m.applyScroll(b, m.nodeTableLines(b))
 	default:
-		return m.scrolled(b, m.verdictLines(b))
+		return m.applyScroll(b, m.verdictLines(b))
 	}
 }
 
-// scrolled returns the lines of a panel from its scroll position on.
-func (m *Model) scrolled(b box, lines []string) []string {
+// applyScroll returns a panel's lines from its scroll position on, after limiting that position
+// to the number of lines.
+func (m *Model) applyScroll(b box, lines []string) []string {
 	top := max(0, min(m.scroll[b.panel], len(lines)-b.height))
 	m.scroll[b.panel] = top
 	return lines[top:]
 }
 
-// narration is the text shown at the current step: first a violation and its reason, then
-// the scenario's words or, if it has none, what happened. If it is too long, t shows the rest.
-func (m *Model) narration() []string {
-	style, text := m.theme.strong, m.toldHere()
-	if reasons := m.reasons(); reasons != nil {
-		style, text = m.theme.violated, reasons[0]
+// narrationLines draws the text below the panels: the first violation at the current step, or
+// else the narration. A text that does not fit ends with a hint that the key t shows all of it.
+func (m *Model) narrationLines() []string {
+	style, text := m.theme.strong, m.narrationText()
+	if violations := m.controller.NewViolations(); violations != nil {
+		style, text = m.theme.violated, m.render(violations[0])
 	}
-	lines := folded(text, m.width)
-	if n := m.layout.narration; len(lines) > n {
+	lines := wrapStyled(text, m.width)
+	if n := m.layout.narrationHeight; len(lines) > n {
 		const more = " … (t)"
-		lines[n-1] = strings.TrimRight(cut(lines[n-1], m.width-Columns(more)), " ") + more
+		lines[n-1] = strings.TrimRight(truncate(lines[n-1], m.width-Columns(more)), " ") + more
 	}
-	return painted(style, lines)
+	return applyStyle(style, lines)
 }
 
-// toldHere is the text for the current step: the scenario's words or, if it has none or the user
-// intervened, what happened. A question's answer appears once the user predicts or moves on.
-func (m *Model) toldHere() string {
-	switch cue, ok := m.t.Branch().CueAt(m.t.Step()); {
-	case !ok:
-		return m.say(m.t.DescribeLastStep())
-	case cue.Answer == "":
-		return "» " + cue.Text
-	case m.asks():
-		return "? " + cue.Text + m.say(" (a: predict, n: reveal)")
-	case m.predictions[m.question()] != "":
-		return "» " + m.say("You said: ") + m.predictions[m.question()] + ". " + m.say("In fact: ") + cue.Answer
+// narrationText returns the scenario's narration, question or answer for the current step. If the
+// scenario has none, it returns the description of the last step.
+func (m *Model) narrationText() string {
+	switch n := m.controller.Narration(); {
+	case n.Text == "":
+		return m.render(m.tree().DescribeLastStep())
+	case n.Answer == "":
+		return "» " + n.Text
+	case n.AwaitsPrediction:
+		return "? " + m.render(i18n.New("terminal.question", "Question", n.Text))
+	case n.Prediction != "":
+		return "» " + m.render(i18n.New("terminal.prediction-and-answer", "Prediction", n.Prediction, "Answer", n.Answer))
 	default:
-		return "» " + m.say("In fact: ") + cue.Answer
+		return "» " + m.render(i18n.New("terminal.answer", "Answer", n.Answer))
 	}
 }
 
-const beingJudged = "the run is being judged …"
+// checkingText returns the text that stands in for the verdicts until the run has been checked.
+func (m *Model) checkingText() string { return m.render(i18n.New("terminal.verdicts.checking")) }
 
-// verdictLine shows the status of the properties: violated ones by name, the rest as
-// counts.
-func (m *Model) verdictLine() string {
-	all := m.t.Properties()
-	if all == nil {
-		return m.theme.faint.Render(glyphOpen + " " + m.say(beingJudged))
+// verdictSummaryLine returns the line that names the violated properties and counts the others.
+func (m *Model) verdictSummaryLine() string {
+	properties := m.tree().Properties()
+	if properties == nil {
+		return m.theme.faint.Render(glyphOpen + " " + m.checkingText())
 	}
-	holds, open := 0, 0
-	var violated []string
-	linear := ""
-	for _, p := range all {
-		switch p.State {
-		case stepper.Holds:
-			holds++
-			if p.Property == property.Linearizable {
-				linear = m.say("  linearizable so far")
-			}
-		case stepper.Violated:
-			if name := glyphViolated + " " + m.say(p.Property); !slices.Contains(violated, name) {
-				violated = append(violated, name)
-			}
-		default:
-			open++
+	counts := map[stepper.PropertyState]int{}
+	var violated, parts []string
+	linearizable := ""
+	for _, p := range properties {
+		counts[p.State]++
+		if p.State == stepper.Holds && p.Property == property.Linearizable {
+			linearizable = "  " + m.render(i18n.New("terminal.verdicts.linearizable"))
+		}
+		if p.State != stepper.Violated {
+			continue
+		}
+		if name := glyphViolated + " " + m.render(verdict.PropertyName(p.Property)); !slices.Contains(violated, name) {
+			violated = append(violated, name)
 		}
 	}
-	var parts []string
-	if holds == 1 {
-		parts = append(parts, m.theme.holds.Render(m.say(glyphHolds+" 1 property holds")))
-	} else if holds > 1 {
-		parts = append(parts, m.theme.holds.Render(m.say(fmt.Sprintf("%s %d properties hold", glyphHolds, holds))))
+	if n := counts[stepper.Holds]; n > 0 {
+		parts = append(parts, m.theme.holds.Render(m.render(i18n.New("terminal.verdicts.hold", "Count", n))))
 	}
-	if len(violated) > 0 {
-		parts = append(parts, m.theme.violated.Render(m.say("violated: ")+strings.Join(violated, "  ")))
+	if violated != nil {
+		parts = append(parts, m.theme.violated.Render(m.render(i18n.New("terminal.verdicts.violated", "Properties", strings.Join(violated, "  ")))))
 	}
-	if open > 0 {
-		parts = append(parts, m.theme.faint.Render(m.say(fmt.Sprintf("%s %d open", glyphOpen, open))))
+	if n := counts[stepper.Open]; n > 0 {
+		parts = append(parts, m.theme.faint.Render(m.render(i18n.New("terminal.verdicts.open", "Count", n))))
 	}
 	text := strings.Join(parts, "  ")
-	if Columns(text+linear) > m.width {
+	if Columns(text+linearizable) > m.width {
 		return text
 	}
-	return text + linear
+	return text + linearizable
 }
 
-// footer is the last line: the latest message, or the keys that matter here.
+// footer returns the last line of the screen: a prompt, the controller's notice, or the most useful keys.
 func (m *Model) footer() string {
-	switch typed, typing := m.overlay.(*prompt); {
-	case typing:
-		typed.input.SetWidth(max(1, m.width-Columns(typed.input.Prompt)-1))
-		return typed.input.View()
-	case m.message != "":
-		return m.theme.strong.Render(m.say(m.message))
+	switch _, isPrompt := m.overlay.(*prompt); {
+	case !isPrompt && !m.controller.Notice.IsZero():
+		return m.theme.strong.Render(m.render(m.controller.Notice))
 	case m.overlay != nil:
-		return m.theme.faint.Render(m.say(m.overlay.hint()))
+		return m.overlay.footer(m)
 	}
+	return m.keyHints()
+}
+
+// keyHints lists as many of the keys that are useful in the current situation as fit on one line.
+func (m *Model) keyHints() string {
 	keys := "n N l i X P c v b tab"
 	switch {
 	case m.focus == panelInbox:
 		keys = "enter x w l c P z tab"
-	case m.asks():
+	case m.controller.Narration().AwaitsPrediction:
 		keys = "a " + keys
 	case m.focus == panelNodes:
 		keys = "s " + keys
 	}
-	if _, _, fault := m.t.Branch().PreventLastFault(m.t.Step()); fault == 0 {
+	if !m.controller.CanPreventFault() {
 		keys = strings.Replace(keys, "X", "", 1)
 	}
-	hint := func(key string) string { return m.theme.key.Render(key) + " " + m.say(bindingOf(key).foot) }
-	text, last := "", hint("?")+"  "+hint("q")
-	if m.focus != panelDiagram { // the way back
-		last = m.theme.key.Render("2") + " " + m.say(panelNames[panelDiagram]) + "  " + last
+	hint := func(key string) string {
+		return m.theme.key.Render(key) + " " + m.render(i18n.New("keys.footer."+bindingOf(key).name))
+	}
+	text, always := "", hint("?")+"  "+hint("q")
+	if m.focus != panelDiagram { // Show the way back to the diagram.
+		always = m.theme.key.Render("2") + " " + m.render(panelDiagram.title()) + "  " + always
 	}
 	for key := range strings.FieldsSeq(keys) {
-		if Columns(text+hint(key)+"  "+last) > m.width {
+		if Columns(text+hint(key)+"  "+always) > m.width {
 			break
 		}
 		text += hint(key) + "  "
 	}
-	return text + last
+	return text + always
 }

@@ -1,14 +1,15 @@
-// Package site makes the lab's web pages, and the other portable forms of a run.
+// Package site produces the lab's web pages and the other portable formats of a run.
 //
-// There is one stepper for browsers (stepper.html, .css and .js). Its script only draws a
-// View, which it gets from one of two sources:
+// There is one stepper for browsers (stepper.html, stepper.css and stepper.js). Its script only
+// draws a [View], which comes from one of two places:
 //
-//   - In the folder that `site` writes, a Session runs in the browser itself, compiled to
-//     WebAssembly (reports/site/wasm). It answers each Command with a View, so the reader can
-//     intervene.
-//   - A page that `export` or `report` writes contains the views of a stretch of one run. It is
-//     a single file, needs no Go to make, and works for traces of models and real nodes too.
+//   - In the folder that the site command writes, a [Session] runs inside the browser, compiled to
+//     WebAssembly (reports/site/wasm). It passes each command to a stepper.Controller, as the
+//     terminal does, and answers with a View.
+//   - A page that the export or report command writes contains the precomputed views of part of
+//     one run. It is a single file, and also works for traces of models and of real nodes, but the
+//     reader cannot intervene.
 //
-// Every page, reports included, is written by Page.Write and shares base.css: colours for light,
-// dark and paper. Pages load nothing from the network. The same run gives the same bytes.
+// Every page, including reports, is written by [Page.Write] and shares the colours in base.css.
+// Pages load nothing from the network, and the same run always gives the same bytes.
 package site

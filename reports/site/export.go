@@ -3,147 +3,171 @@ package site
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"reflect"
+	"slices"
 	"strconv"
 
-	"quorumlab/scenarios"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
 
-// Format is a portable form of a run.
+// Format is a file format to which a run can be exported.
 type Format struct {
-	Name      string // for --format
-	Title     string // for people
-	Extension string // of its files, with the dot
-	write     func(e *excerpt, w io.Writer) error
+	// Name is the value of the flag --format.
+	Name string
+	// Extension is the file name extension, with its dot.
+	Extension string
+
+	write func(e *excerpt, w io.Writer) error
 }
 
-// Formats returns all formats, the page first.
+// Formats returns all formats. The first is the web page.
 func Formats() []Format {
 	return []Format{
-		{"html", "page that replays it in a browser", ".html", (*excerpt).page},
-		{"svg", "space-time diagram", ".svg", (*excerpt).diagram},
-		{"shiviz", "log for ShiViz", ".shiviz.log", (*excerpt).shiViz},
-		{"asciicast", "recording for asciinema", ".cast", (*excerpt).asciicast},
+		{"html", ".html", (*excerpt).writePage},
+		{"svg", ".svg", (*excerpt).writeDiagram},
+		{"shiviz", ".shiviz.log", (*excerpt).writeShiViz},
+		{"asciicast", ".cast", (*excerpt).writeAsciicast},
 	}
 }
 
-// MaxExportedSteps is how many steps of a long run are exported unless others are asked for.
+// Title returns a short description of the format for people.
+func (f Format) Title() i18n.Message { return i18n.New("page.format." + f.Name) }
+
+// MaxExportedSteps is the number of steps that are exported of a long run, unless the options
+// give both the first and the last step.
 const MaxExportedSteps = 1500
 
-// ExportOptions selects what is exported of a run.
+// ExportOptions selects the part of a run that is exported.
 type ExportOptions struct {
-	// From and To are the first and the last step. If both are 0, MaxExportedSteps steps around At are taken.
-	From, To int
-	// At is the step at which a page opens; 0: the decisive one (timeline.Line.DecisiveStep).
+	// From is the first step. If it is 0, the excerpt is placed around At or ends at To.
+	From int
+	// To is the last step. If it is 0, the excerpt has MaxExportedSteps steps.
+	To int
+	// At is the step at which a page opens. If it is 0, the branch's DecisiveStep is used.
 	At int
-	// Reason, if not "", is shown as a violation at step At.
-	Reason string
-	Lang   string
+	// Reason, if not empty, is shown as the violation at step At.
+	Reason i18n.Message
+	// Lang is the code of the reader's language, or "" for English.
+	Lang string
 }
 
-// excerpt is a stretch of a judged run.
+// excerpt is the range of steps that is being exported, with its options filled in.
 type excerpt struct {
 	ExportOptions
-	t    *stepper.Tree
+	tree *stepper.Tree
 	rows []stepper.Row
-	say  func(string) string
 }
 
-// Write exports a stretch of a timeline's current line, which must be judged. It moves the
-// timeline. If it fails it writes nothing.
-func (f Format) Write(t *stepper.Tree, cut ExportOptions, w io.Writer) error {
-	if cut.To != 0 && cut.From > cut.To {
-		return fmt.Errorf("step %d is after step %d", cut.From, cut.To)
+// Write exports part of the tree's current branch, which must have been checked. It may change
+// the tree's position. If it returns an error other than one from w, it has written nothing.
+func (f Format) Write(t *stepper.Tree, options ExportOptions, w io.Writer) error {
+	if options.To != 0 && options.From > options.To {
+		return fmt.Errorf("step %d is after step %d", options.From, options.To)
 	}
-	cut.At = min(cmp.Or(cut.At, t.Branch().DecisiveStep()), t.StepCount())
-	if cut.From == 0 {
-		cut.From = max(1, min(cmp.Or(cut.To, cut.At+MaxExportedSteps/4), t.StepCount())-MaxExportedSteps+1)
+	e := &excerpt{ExportOptions: options, tree: t}
+	e.At = min(cmp.Or(e.At, t.Branch().DecisiveStep()), t.StepCount())
+	if e.From == 0 {
+		e.From = max(1, min(cmp.Or(e.To, e.At+MaxExportedSteps/4), t.StepCount())-MaxExportedSteps+1)
 	}
-	cut.To = cmp.Or(cut.To, cut.From+MaxExportedSteps-1)
-	e := &excerpt{cut, t, t.Rows(cut.From, cut.To), scenarios.Phrases(cut.Lang).Say}
-	if len(e.rows) == 0 {
-		return fmt.Errorf("the run has %d steps, none from %d to %d", t.StepCount(), cut.From, cut.To)
+	e.To = cmp.Or(e.To, e.From+MaxExportedSteps-1)
+	if e.rows = t.Rows(e.From, e.To); len(e.rows) == 0 {
+		return fmt.Errorf("the run has %d steps, none from %d to %d", t.StepCount(), e.From, e.To)
 	}
 	e.To = e.From + len(e.rows) - 1
-	var whole bytes.Buffer
-	if err := f.write(e, &whole); err != nil {
+	var content bytes.Buffer
+	if err := f.write(e, &content); err != nil {
 		return err
 	}
-	_, err := whole.WriteTo(w)
+	_, err := content.WriteTo(w)
 	return err
 }
 
-// title names the run.
+// render returns the text of a message in the reader's language.
+func (e *excerpt) render(message i18n.Message) string { return render.In(e.Lang, message) }
+
+// title returns the names of the scenario and the branch, and the seed.
 func (e *excerpt) title() string {
-	return fmt.Sprintf("%s, %s, %s", e.t.Scenario.Name, e.t.Branch().Name, render.English(e.t.Describe()))
+	return e.render(i18n.List(i18n.Plain(e.tree.Scenario.Name), e.tree.Branch().Title(), e.tree.Describe()))
 }
 
-// page writes the stepper with a view of every step, each as a patch to the one before.
-func (e *excerpt) page(w io.Writer) error {
-	s := &Session{lab: e.t.Lab, t: e.t, lang: e.Lang, say: e.say, whole: true}
+// writePage writes the stepper's page with the view of every step of the excerpt. Each view is
+// stored as a patch to the previous one.
+func (e *excerpt) writePage(w io.Writer) error {
+	c := stepper.NewController(context.Background(), stepper.Config{Source: e.tree.Source, Render: e.render})
+	c.OpenTree(e.tree)
+	views := viewBuilder{controller: c, lang: e.Lang, withFullState: true, isExport: true}
 	recording := struct {
-		Words   Words `json:"words"`
-		First   int   `json:"first"`
-		At      int   `json:"at"`
-		Rows    []Row `json:"rows"`
-		Patches []any `json:"patches"`
-	}{Words: s.words(), First: e.From, At: e.At, Rows: s.rows(e.From, e.To)}
+		Labels  Labels `json:"labels"`
+		First   int    `json:"first"`
+		At      int    `json:"at"`
+		Rows    []Row  `json:"rows"`
+		Patches []any  `json:"patches"`
+	}{Labels: newLabels(e.tree.Lab, e.Lang), First: e.From, At: e.At, Rows: views.rows(e.From, e.To)}
 	if e.From == 1 {
-		recording.First = 0 // the introduction
+		recording.First = 0 // Step 0 shows the introduction.
 	}
-	var before any
+	var previousJSON any
 	for step := recording.First; step <= e.To; step++ {
-		e.t.GoToStep(step)
-		view := s.view()
-		s.before = view
-		if reason := e.say(e.Reason); step == e.At && reason != "" {
-			view.Reasons = []string{reason}
+		stepper.RunTasks(c.Do(stepper.Command{Name: stepper.GoToStep, Number: step}))
+		view := views.view()
+		views.previous = view
+		if step == e.At && !e.Reason.IsZero() {
+			view.Violations = []string{e.render(e.Reason)}
 		}
-		var now any
+		var viewJSON any
 		data, err := json.Marshal(view)
 		if err == nil {
-			err = json.Unmarshal(data, &now)
+			err = json.Unmarshal(data, &viewJSON)
 		}
 		if err != nil {
 			return err
 		}
-		recording.Patches, before = append(recording.Patches, patch(before, now)), now
+		recording.Patches, previousJSON = append(recording.Patches, makePatch(previousJSON, viewJSON)), viewJSON
 	}
 	page := StepperPage()
 	page.Title, page.Lang, page.Data = e.title(), e.Lang, recording
 	return page.Write(w)
 }
 
-// patch returns what turns one JSON value into another: a list that holds the new value, or an
-// object with patches for the members that differ. Arrays count as objects with a length, as in
-// JavaScript. Views omit no members, so none ever has to be removed.
-func patch(before, after any) any {
-	was, is := members(before), members(after)
-	if len(was) == 0 || len(is) == 0 {
+// makePatch returns a patch that turns one decoded JSON value into another. A patch is either an
+// array that holds the new value, or an object with a patch for each member that differs. As in
+// JavaScript, an array is treated as an object with a member "length".
+func makePatch(before, after any) any {
+	oldMembers, newMembers := jsonMembers(before), jsonMembers(after)
+	_, isArray := after.([]any)
+	needsRemoval := !isArray && slices.ContainsFunc(slices.Collect(maps.Keys(oldMembers)), func(name string) bool {
+		_, kept := newMembers[name]
+		return !kept
+	})
+	if len(oldMembers) == 0 || len(newMembers) == 0 || needsRemoval {
 		return []any{after}
 	}
-	changes := map[string]any{}
-	for name, value := range is {
-		if old, had := was[name]; !had || !reflect.DeepEqual(old, value) {
-			changes[name] = patch(old, value)
+	patches := map[string]any{}
+	for name, value := range newMembers {
+		if old, existed := oldMembers[name]; !existed || !reflect.DeepEqual(old, value) {
+			patches[name] = makePatch(old, value)
 		}
 	}
-	return changes
+	return patches
 }
 
-func members(value any) map[string]any {
-	list, is := value.([]any)
-	if !is {
+// jsonMembers returns the members of a decoded JSON object, or the elements of an array by their
+// indices together with "length". For any other value it returns nil.
+func jsonMembers(value any) map[string]any {
+	array, ok := value.([]any)
+	if !ok {
 		object, _ := value.(map[string]any)
 		return object
 	}
-	object := map[string]any{"length": len(list)}
-	for i, element := range list {
+	object := map[string]any{"length": len(array)}
+	for i, element := range array {
 		object[strconv.Itoa(i)] = element
 	}
 	return object

@@ -19,8 +19,8 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// judged executes a run of a shipped scenario.
-func judged(t *testing.T, name string, run int) *stepper.Tree {
+// openChecked executes and checks a run of a built-in scenario.
+func openChecked(t *testing.T, name string, run int) *stepper.Tree {
 	t.Helper()
 	lab, err := scenarios.NewLab()
 	if err != nil {
@@ -42,7 +42,7 @@ func judged(t *testing.T, name string, run int) *stepper.Tree {
 
 func TestFormats(t *testing.T) {
 	cut := site.ExportOptions{From: 10, To: 120}
-	run, again := judged(t, "3pc-crash", 0), judged(t, "3pc-crash", 0)
+	run, again := openChecked(t, "3pc-crash", 0), openChecked(t, "3pc-crash", 0)
 	for _, format := range site.Formats() {
 		var one, two bytes.Buffer
 		if err := errors.Join(format.Write(run, cut, &one), format.Write(again, cut, &two)); err != nil {
@@ -82,8 +82,8 @@ func checkPage(t *testing.T, page []byte) {
 		t.Fatalf("the patches make no view: %v", last)
 	}
 	s := newSession(t)
-	say(t, s, site.Command{Do: "open", Link: site.Link{Scenario: "3pc-crash", Seed: 1, Step: 120}})
-	want := say(t, s, site.Command{Do: "whole", Number: 1})
+	mustSend(t, s, openRequest(site.Link{Scenario: "3pc-crash", Seed: 1, Step: 120}))
+	want := mustSend(t, s, request(stepper.Command{Name: "full-state", Number: 1}))
 	if want.Rows = nil; !reflect.DeepEqual(&got, want) {
 		t.Errorf("the page shows\n%+v\nand the simulator\n%+v", got, want)
 	}
@@ -131,9 +131,8 @@ func checkSVG(t *testing.T, svg []byte) {
 	}
 }
 
-// checkShiViz reads the log as ShiViz does, and tells whether its clocks are those
-// of a run: each host counts its own events, and knows no event of another that
-// is not in the log before.
+// checkShiViz parses the log as ShiViz does, and checks its vector clocks: each host counts its own
+// events, and knows only events of other hosts that appear earlier in the log.
 func checkShiViz(t *testing.T, log []byte) {
 	pattern := regexp.MustCompile(strings.ReplaceAll(shivizPattern, "(?<", "(?P<"))
 	counts := map[string]int{}
@@ -187,6 +186,5 @@ func checkCast(t *testing.T, cast []byte) {
 	}
 }
 
-// shivizPattern is the regular expression with which ShiViz reads what ShiViz
-// writes: it is the one that ShiViz proposes.
+// shivizPattern is ShiViz's default regular expression for parsing a log.
 const shivizPattern = `(?<host>\S*) (?<clock>{.*})\n(?<event>.*)`

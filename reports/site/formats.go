@@ -12,22 +12,24 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// The functions of this file write to memory (see Format.Write), so they ignore write errors.
+// The functions in this file write to a buffer (see Format.Write), so they ignore write errors.
 
-// host names where a step happened: a node or a client; "" for a fault of the network.
-func (e *excerpt) host(row *stepper.Row) string {
+// hostOf returns the name of the node or client at which a step happened, or "" for a fault of the
+// network.
+func (e *excerpt) hostOf(row *stepper.Row) string {
 	if row.Node == 0 {
 		return row.Client
 	}
-	return e.t.World().Setup().Name(row.Node)
+	return e.tree.World().Setup().Name(row.Node)
 }
 
-// The measures of a diagram, in pixels.
+// The dimensions of the SVG diagram, in pixels.
 const laneWidth, rowHeight, timeWidth, labelWidth = 88, 22, 72, 480
 
-// diagram writes a space-time diagram as SVG: a lane for each node and client, time downward.
-func (e *excerpt) diagram(w io.Writer) error {
-	lanes := slices.Clone(e.t.NodeNames())
+// writeDiagram writes a space-time diagram as SVG, with a lane for each node and client, and time
+// running downward.
+func (e *excerpt) writeDiagram(w io.Writer) error {
+	lanes := slices.Clone(e.tree.NodeNames())
 	for _, row := range e.rows {
 		if row.Client != "" && !slices.Contains(lanes, row.Client) {
 			lanes = append(lanes, row.Client)
@@ -43,17 +45,17 @@ func (e *excerpt) diagram(w io.Writer) error {
 		fmt.Fprintf(w, `<text x="%d" y="12" text-anchor="middle" font-weight="bold">%s</text><path d="M%[1]d %[3]dV%d" stroke="#bbb"/>`, x(host), html.EscapeString(host), rowHeight, height)
 	}
 	for _, row := range e.rows {
-		host, level := e.host(&row), y(row.Step)
-		fmt.Fprintf(w, "\n"+`<g class="step"><text x="4" y="%d" fill="#555">%s</text>`, level, stepper.FormatTime(e.t.Branch().Time(row.Step)))
+		host, level := e.hostOf(&row), y(row.Step)
+		fmt.Fprintf(w, "\n"+`<g class="step"><text x="4" y="%d" fill="#555">%s</text>`, level, stepper.FormatTime(e.tree.Branch().Time(row.Step)))
 		if row.Kind == stepper.StepFault || row.Kind == stepper.StepCrash {
 			fmt.Fprintf(w, `<rect y="%d" width="100%%" height="%d" fill="#D55E0030"/>`, level-rowHeight/2, rowHeight)
 		}
 		from, sent := "", level
 		if row.Cause > 0 {
-			cause := e.t.Row(row.Cause)
-			from, sent = e.host(&cause), y(row.Cause)
-		} else if row.From != 0 { // real nodes do not record which step sent a message
-			from = e.t.World().Setup().Name(row.From)
+			cause := e.tree.Row(row.Cause)
+			from, sent = e.hostOf(&cause), y(row.Cause)
+		} else if row.From != 0 { // Real nodes do not record which step sent a message.
+			from = e.tree.World().Setup().Name(row.From)
 		}
 		if from != host && slices.Contains(lanes, from) && slices.Contains(lanes, host) {
 			fmt.Fprintf(w, `<path d="M%d %dL%d %d" stroke="#0072B2" marker-end="url(#head)"/>`, x(from), sent, x(host), level)
@@ -61,18 +63,18 @@ func (e *excerpt) diagram(w io.Writer) error {
 		if slices.Contains(lanes, host) {
 			fmt.Fprintf(w, `<text x="%d" y="%d" text-anchor="middle" font-size="14">%c</text>`, x(host), level, row.Kind.Glyph())
 		}
-		fmt.Fprintf(w, `<text x="%d" y="%d">%s</text></g>`, labels, level, html.EscapeString(e.say(row.Label)))
+		fmt.Fprintf(w, `<text x="%d" y="%d">%s</text></g>`, labels, level, html.EscapeString(e.render(row.Label)))
 	}
 	fmt.Fprintln(w, "</svg>")
 	return nil
 }
 
-// shiViz writes a log for ShiViz (Beschastnikh et al., "Debugging Distributed Systems", CACM
-// 2016): for each event a line with the host and its vector clock, and a line of text.
-func (e *excerpt) shiViz(w io.Writer) error {
-	latest, after := map[string]map[string]int{}, map[int]map[string]int{} // clocks, by host and by step
+// writeShiViz writes a log for ShiViz (Beschastnikh et al., "Debugging Distributed Systems", CACM
+// 2016). Each event has a line with its host and vector clock, and a line of text.
+func (e *excerpt) writeShiViz(w io.Writer) error {
+	latest, after := map[string]map[string]int{}, map[int]map[string]int{} // These hold vector clocks, by host and by step.
 	for _, row := range e.rows {
-		host := strings.ReplaceAll(e.host(&row), " ", "_")
+		host := strings.ReplaceAll(e.hostOf(&row), " ", "_")
 		if host == "" {
 			continue
 		}
@@ -85,23 +87,23 @@ func (e *excerpt) shiViz(w io.Writer) error {
 		}
 		clock[host]++
 		latest[host], after[row.Step] = clock, clock
-		vector, _ := json.Marshal(clock) // a map of numbers always marshals, its keys in order
-		fmt.Fprintf(w, "%s %s\n%s [%s]\n", host, vector, strings.ReplaceAll(e.say(row.Text), "\n", " "), stepper.FormatTime(e.t.Branch().Time(row.Step)))
+		vector, _ := json.Marshal(clock) // This cannot fail, and sorts the keys.
+		fmt.Fprintf(w, "%s %s\n%s [%s]\n", host, vector, strings.ReplaceAll(e.render(row.Text), "\n", " "), stepper.FormatTime(e.tree.Branch().Time(row.Step)))
 	}
 	return nil
 }
 
-// The shortest and the longest pause between two lines of a recording, in seconds.
-const pauseLeast, pauseMost = 0.05, 1.5
+// The shortest and the longest pause between two lines of an asciicast, in seconds.
+const minPause, maxPause = 0.05, 1.5
 
-// asciicast writes a recording for asciinema (asciicast v2): a line for each step, with the
-// pauses of virtual time, long ones shortened.
-func (e *excerpt) asciicast(w io.Writer) error {
+// writeAsciicast writes a recording for asciinema (asciicast v2) with a line for each step. The
+// pauses between lines follow virtual time, limited to the range from minPause to maxPause.
+func (e *excerpt) writeAsciicast(w io.Writer) error {
 	encoder := json.NewEncoder(w)
 	err := encoder.Encode(map[string]any{"version": 2, "width": 100, "height": 30, "title": e.title()})
-	line, now := e.t.Branch(), 0.0
+	branch, now := e.tree.Branch(), 0.0
 	show := func(pause float64, style int, text string) {
-		if now += min(max(pause, pauseLeast), pauseMost); err == nil {
+		if now += min(max(pause, minPause), maxPause); err == nil {
 			err = encoder.Encode([]any{json.Number(fmt.Sprintf("%.3f", now)), "o", fmt.Sprintf("\x1b[%dm%s\x1b[0m\r\n", style, text)})
 		}
 	}
@@ -109,14 +111,14 @@ func (e *excerpt) asciicast(w io.Writer) error {
 	colours := map[stepper.StepKind]int{stepper.StepFault: 33, stepper.StepCrash: 33, stepper.StepInvoke: 35, stepper.StepResponse: 35, stepper.StepReceive: 36}
 	show(0, bold, e.title())
 	for _, row := range e.rows {
-		if cue, told := line.CueAt(row.Step - 1); told && cue.Step == row.Step-1 {
+		if cue, ok := branch.CueAt(row.Step - 1); ok && cue.Step == row.Step-1 {
 			show(0, italic, "    "+cue.Text+" "+cue.Answer)
 		}
-		at := line.Time(row.Step)
-		show((at - line.Time(row.Step-1)).Seconds(), colours[row.Kind], fmt.Sprintf("%10s %5d  %.81s", stepper.FormatTime(at), row.Step, e.say(row.Text)))
+		at := branch.Time(row.Step)
+		show((at - branch.Time(row.Step-1)).Seconds(), colours[row.Kind], fmt.Sprintf("%10s %5d  %.81s", stepper.FormatTime(at), row.Step, e.render(row.Text)))
 	}
-	for _, violated := range line.Violations() {
-		show(0, bold, e.say(violated.Line()))
+	for _, violated := range branch.Violations() {
+		show(0, bold, e.render(violated.Line()))
 	}
 	return err
 }

@@ -20,16 +20,22 @@ var (
 	stepperScript string
 )
 
-// Page is a web page of the lab.
+// Page is a web page of the lab: the stepper, an exported run or a report.
 type Page struct {
-	Title, Lang string
-	Style       template.CSS // after the style that all pages share
-	Body        template.HTML
-	// Data becomes the script's constant `recording`. Loads names scripts beside the page,
-	// which run before Script.
-	Data        any
+	// Title is the title of the document.
+	Title string
+	// Lang is the code of the page's language, or "" for English.
+	Lang string
+	// Style follows the style sheet that all pages share.
+	Style template.CSS
+	// Body is the content of the body element.
+	Body template.HTML
+	// Data is encoded as JSON and becomes the constant `recording` in Script.
+	Data any
+	// ScriptFiles names files beside the page that are loaded before Script.
 	ScriptFiles []string
-	Script      template.JS
+	// Script is the page's own script, or "".
+	Script template.JS
 }
 
 const pageTemplate = `<!DOCTYPE html>
@@ -37,13 +43,13 @@ const pageTemplate = `<!DOCTYPE html>
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-{{if not .Loads}}<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'">
+{{if not .ScriptFiles}}<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'">
 {{else}}<link rel="icon" href="data:,">
 {{end}}<title>{{.Title}}</title>
 <style>{{.Style}}</style>
 </head>
 <body>
-{{.Body}}{{range .Loads}}<script src="{{.}}"></script>
+{{.Body}}{{range .ScriptFiles}}<script src="{{.}}"></script>
 {{end}}{{if .Script}}<script>const recording = {{.Data}};</script>
 <script>{{.Script}}</script>
 {{end}}</body>
@@ -56,7 +62,8 @@ func (p Page) Write(w io.Writer) error {
 	return template.Must(template.New("page").Parse(pageTemplate)).Execute(w, p)
 }
 
-// StepperPage returns the stepper's page; it loads the scripts named, which provide the simulator.
-func StepperPage(loads ...string) Page {
-	return Page{Title: "quorumlab", Style: template.CSS(stepperStyle), Body: template.HTML(stepperBody), ScriptFiles: loads, Script: template.JS(stepperScript)}
+// StepperPage returns the stepper's page. scriptFiles names the scripts that provide the simulator;
+// an exported page needs none.
+func StepperPage(scriptFiles ...string) Page {
+	return Page{Title: "quorumlab", Style: template.CSS(stepperStyle), Body: template.HTML(stepperBody), ScriptFiles: scriptFiles, Script: template.JS(stepperScript)}
 }

@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"slices"
 
-	"quorumlab/network"
-	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
@@ -18,237 +16,158 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Link identifies a moment in a run. The address of the page carries it.
+// Link identifies a position in a run. The page keeps it in its address, so that the address can be shared.
 type Link struct {
+	// Scenario is the name of a built-in scenario.
 	Scenario string `json:"scenario"`
-	Run      string `json:"run"` // "": the first
-	Seed     uint64 `json:"seed,string"`
-	Step     int    `json:"step,string"`
-	// Branch holds the interventions of the line, as base64 of their JSON.
+	// Run is the name of one of the scenario's runs, or "" for the first.
+	Run string `json:"run"`
+	// Seed is the simulator's seed.
+	Seed uint64 `json:"seed,string"`
+	// Step is the number of steps before the position.
+	Step int `json:"step,string"`
+	// Branch holds the user's interventions, as JSON in URL-safe base64. It is "" if there are none.
 	Branch string `json:"branch"`
-	Lang   string `json:"lang"` // "": English
+	// Lang is the code of the reader's language, or "" for English.
+	Lang string `json:"lang"`
 }
 
-// Command is a request from the page. Do names it; the other fields are its arguments.
-type Command struct {
-	Do     string           `json:"do"`
-	Link   Link             `json:"link"`   // open, words
-	Number int              `json:"number"` // of a step, a line, or an item of the inbox
-	Node   protocols.NodeID `json:"node"`
-	Peer   protocols.NodeID `json:"peer"`
+// The requests that a Session answers itself. It passes all others to its stepper.Controller.
+const (
+	// GetLabels selects the language Link.Lang, and is answered with the Labels in that language.
+	GetLabels stepper.CommandName = "labels"
+	// GetContents is answered with the chapters of the course.
+	GetContents stepper.CommandName = "contents"
+	// GetLibrary is answered with the list of built-in scenarios.
+	GetLibrary stepper.CommandName = "library"
+	// OpenLink opens the position that Link identifies.
+	OpenLink stepper.CommandName = "open"
+	// ShowFullState adds the full state of the nodes to all later views, or removes it if Number is 0.
+	ShowFullState stepper.CommandName = "full-state"
+)
+
+// Request is a message from the page's script.
+type Request struct {
+	// Command is a command of the stepper, or names one of the requests that a Session answers itself.
+	stepper.Command
+	// Link is the argument of OpenLink and GetLabels.
+	Link Link `json:"link"`
 }
 
-// Session is one person's walk through the runs of a scenario.
+// Session connects the page in one browser tab to a stepper.Controller. It decodes the page's
+// requests, runs the controller's tasks at once, and encodes the resulting view.
 type Session struct {
-	lab     *scenarios.Lab
-	lang    string
-	say     func(string) string
-	course  []course.Chapter    // in lang
-	whole   bool                // views have the whole state of the nodes
-	t       *stepper.Tree       // nil until something is open
-	before  *View               // of the previous step, while a page is recorded
-	items   []stepper.InboxItem // the inbox that was shown last
-	message string
+	lab    *scenarios.Lab
+	course []course.Chapter // course is nil until the first request.
+	views  viewBuilder
 }
 
 // NewSession returns a session in which nothing is open.
-func NewSession(lab *scenarios.Lab) *Session {
-	return &Session{lab: lab, say: scenarios.Phrases(course.English).Say}
-}
+func NewSession(lab *scenarios.Lab) *Session { return &Session{lab: lab} }
 
-// Handle executes a command, and returns JSON: Words for "words", which also selects the language;
-// the chapters for "contents"; all scenarios for "library"; otherwise a View. A command that makes
-// no sense is answered by an object with an error.
-func (s *Session) Handle(command []byte) []byte {
-	var c Command
-	var answer any
-	err := json.Unmarshal(command, &c)
+// Handle executes a Request and returns the response, both as JSON. The response is a View, unless
+// the documentation of the request says otherwise. If the request fails, the response is an
+// object whose member "error" gives the reason.
+func (s *Session) Handle(requestJSON []byte) []byte {
+	var request Request
+	var response any
+	err := json.Unmarshal(requestJSON, &request)
 	if err == nil {
-		answer, err = s.answer(&c)
+		response, err = s.respond(&request)
 	}
 	if err != nil {
-		answer = map[string]string{"error": err.Error()}
+		response = map[string]string{"error": err.Error()}
 	}
-	data, _ := json.Marshal(answer) // all of it is plain data
+	data, _ := json.Marshal(response) // All responses are plain data, so this cannot fail.
 	return data
 }
 
-func (s *Session) answer(c *Command) (_ any, err error) {
-	if c.Do == "words" || s.course == nil {
-		if s.course, err = course.Chapters(s.lab, cmp.Or(c.Link.Lang, course.English)); err != nil {
+// respond executes a decoded request, and returns the value to encode as the response.
+func (s *Session) respond(request *Request) (response any, err error) {
+	if request.Name == GetLabels || s.course == nil {
+		if s.course, err = course.Chapters(s.lab, cmp.Or(request.Link.Lang, course.English)); err != nil {
 			return nil, err
 		}
-		s.lang, s.say = c.Link.Lang, scenarios.Phrases(c.Link.Lang).Say
+		s.views.lang = request.Link.Lang
 	}
-	switch c.Do {
-	case "words":
-		return s.words(), nil
-	case "contents":
+	switch c := s.views.controller; {
+	case request.Name == GetLabels:
+		return newLabels(s.lab, s.views.lang), nil
+	case request.Name == GetContents:
 		return s.course, nil
-	case "library":
+	case request.Name == GetLibrary:
 		return s.lab.Library()
+	case request.Name == OpenLink:
+		if c, err = s.openLink(&request.Link); err != nil {
+			return nil, err
+		}
+		s.views.controller = c
+	case c == nil || c.Tree == nil:
+		return nil, errors.New("no scenario is open")
+	case request.Name == ShowFullState:
+		s.views.withFullState = request.Number != 0
+	default:
+		if stepper.RunTasks(c.Do(request.Command)); c.Tree == nil { // The next lesson failed to open.
+			return nil, c.Err
+		}
 	}
-	s.message = ""
-	if err := s.do(c); err != nil {
-		return nil, err
-	}
-	v := s.view()
-	v.Rows = s.rows(s.t.Step()-rowsBefore, s.t.Step()+rowsAfter)
-	return v, nil
+	view, step := s.views.view(), s.views.controller.Tree.Step()
+	view.Rows = s.views.rows(step-rowsBefore, step+rowsAfter)
+	return view, nil
 }
 
-func (s *Session) do(c *Command) error {
-	if c.Do == "open" {
-		return s.open(&c.Link)
-	}
-	if s.t == nil {
-		return errors.New("nothing is open yet")
-	}
-	if s.walk(c) {
-		return nil
-	}
-	if c.Do == "line" {
-		return s.line(c.Number)
-	}
-	if n := protocols.NodeID(len(s.t.World().Nodes)); c.Node > n || c.Peer > n {
-		return fmt.Errorf("there is no node %d", max(c.Node, c.Peer))
-	}
-	p, intervention, why := s.intervention(c)
-	if why != "" {
-		s.message = "not possible: " + why
-		return nil
-	}
-	return s.act(p, intervention)
-}
-
-// open follows a link: it executes the run as planned and then each intervention in turn, so
-// that the reader can undo them just as the author of the link could.
-func (s *Session) open(link *Link) error {
+// openLink returns a new controller at the position that a link identifies. It executes the run
+// as planned and then each intervention in turn, so that the reader can undo them one by one.
+func (s *Session) openLink(link *Link) (*stepper.Controller, error) {
 	scenario, err := s.lab.LoadBuiltin(link.Scenario)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if lesson, _ := course.FindLesson(s.course, link.Scenario); lesson != nil {
-		scenario = lesson.Scenario // which may have fewer machines
+		scenario = lesson.Scenario // A lesson is translated, and may use fewer nodes.
 	}
 	run := slices.IndexFunc(scenario.Runs, func(r spec.Run) bool { return r.Name == link.Run })
 	if run < 0 && link.Run != "" {
-		return fmt.Errorf("%s has no run %q", scenario.Name, link.Run)
+		return nil, fmt.Errorf("%s has no run %q", scenario.Name, link.Run)
 	}
-	var interventions []trace.Intervention
-	if link.Branch != "" {
-		data, err := base64.RawURLEncoding.DecodeString(link.Branch)
-		if err == nil {
-			err = json.Unmarshal(data, &interventions)
-		}
-		if err != nil {
-			return fmt.Errorf("the branch of the link cannot be read: %w", err)
-		}
-	}
-	t, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: s.lab, Scenario: scenario, Seed: link.Seed}, max(run, 0))
+	interventions, err := decodeInterventions(link.Branch)
 	if err != nil {
-		return err
+		return nil, fmt.Errorf("the branch in the link cannot be read: %w", err)
 	}
-	before := *s
-	s.t = t
+	c := stepper.NewController(context.Background(), stepper.Config{
+		Source: &stepper.Source{Lab: s.lab, Scenario: scenario, Seed: link.Seed},
+		Course: s.course, Language: cmp.Or(s.views.lang, course.English), Render: s.views.render,
+	})
+	if stepper.RunTasks(c.Open(max(run, 0), 0)); c.Err != nil {
+		return nil, c.Err
+	}
 	for _, intervention := range interventions {
-		p := stepper.Position{Branch: s.t.Branch(), Step: min(int(intervention.After), s.t.StepCount())}
-		if err := s.act(p, intervention); err != nil || s.t.Branch() == p.Branch {
-			*s = before
-			return errors.Join(errors.New("the branch of the link does not fit this run"), err)
+		at := stepper.Position{Branch: c.Tree.Branch(), Step: min(int(intervention.After), c.Tree.StepCount())}
+		if stepper.RunTasks(c.Intervene(at, intervention)); c.Err != nil {
+			return nil, fmt.Errorf("the branch in the link does not fit this run: %w", c.Err)
 		}
 	}
-	s.t.GoToStep(link.Step)
-	s.message = ""
-	return s.judge()
+	stepper.RunTasks(c.Do(stepper.Command{Name: stepper.GoToStep, Number: link.Step}))
+	return c, nil
 }
 
-// line goes to one of View.Lines: a run from its start, a branch at the current step.
-func (s *Session) line(number int) error {
-	runs := len(s.t.Runs())
-	if number >= 0 && number < runs {
-		line, err := s.t.ExecuteRun(context.Background(), number)
-		return s.adopt(line, err)
+// encodeInterventions returns the value of Link.Branch for a branch with the given interventions.
+func encodeInterventions(interventions []trace.Intervention) string {
+	if len(interventions) == 0 {
+		return ""
 	}
-	all := branches(s.t)
-	if number -= runs; number < 0 || number >= len(all) {
-		return errors.New("there is no such branch")
-	}
-	s.t.GoTo(stepper.Position{Branch: all[number], Step: s.t.Step()})
-	return nil
+	data, _ := json.Marshal(interventions) // Interventions are plain data, so this cannot fail.
+	return base64.RawURLEncoding.EncodeToString(data)
 }
 
-func (s *Session) judge() error { return s.t.Branch().Check(context.Background()) }
-
-// adopt goes to a line that was executed.
-func (s *Session) adopt(line *stepper.Branch, err error) error {
-	if err != nil {
-		return err
+// decodeInterventions is the inverse of encodeInterventions.
+func decodeInterventions(encoded string) (interventions []trace.Intervention, err error) {
+	if encoded == "" {
+		return nil, nil
 	}
-	s.t.Enter(line)
-	return s.judge()
-}
-
-// act applies an intervention, and reports what it changed.
-func (s *Session) act(p stepper.Position, intervention trace.Intervention) error {
-	line, err := s.t.NewBranch(p, intervention).Execute(context.Background())
-	if errors.Is(err, stepper.ErrImpossible) {
-		s.message = "nothing happens: " + err.Error()
-		return nil
+	data, err := base64.RawURLEncoding.DecodeString(encoded)
+	if err == nil {
+		err = json.Unmarshal(data, &interventions)
 	}
-	if err := s.adopt(line, err); err != nil {
-		return err
-	}
-	s.message = cmp.Or(line.Consequence(), fmt.Sprintf("%s leaves %s after step %d", line.Name, line.Parent.Name, line.Fork))
-	return nil
-}
-
-// walk handles the commands that do not intervene.
-func (s *Session) walk(c *Command) bool {
-	t := s.t
-	switch c.Do {
-	case "go":
-		t.GoToStep(c.Number)
-	case "whole":
-		s.whole = c.Number != 0
-	case "undo", "redo":
-		move := map[string]func() bool{"undo": t.Undo, "redo": t.Redo}[c.Do]
-		if !move() {
-			s.message = "there is nothing to undo or redo"
-		}
-	default:
-		return false
-	}
-	return true
-}
-
-// intervention returns what a command does to the run, and where, or why it cannot.
-func (s *Session) intervention(c *Command) (p stepper.Position, intervention trace.Intervention, why string) {
-	t := s.t
-	p = t.Position()
-	pairs := []network.Pair{{From: c.Node, To: c.Peer}, {From: c.Peer, To: c.Node}}
-	switch {
-	case slices.Contains(stepper.Actions(), stepper.Action(c.Do)) && c.Number >= 0 && c.Number < len(s.items):
-		intervention, why = s.items[c.Number].Intervention(stepper.Action(c.Do))
-	case c.Do == "crash" && c.Node > 0:
-		intervention, why = t.Crash(c.Node)
-	case c.Do == "restart" && c.Node > 0:
-		intervention, why = t.Restart(c.Node)
-	case c.Do == "cut" && c.Node > 0 && c.Peer > 0:
-		intervention, why = t.Cut(pairs)
-	case c.Do == "isolate" && c.Node > 0:
-		intervention, why = t.Cut(network.Isolate(len(t.NodeNames()), c.Node))
-	case c.Do == "mend" && c.Node > 0 && c.Peer > 0:
-		intervention, why = t.Heal(pairs...)
-	case c.Do == "heal":
-		intervention, why = t.Heal()
-	case c.Do == "prevent":
-		fault := 0
-		if p, intervention, fault = t.Branch().PreventLastFault(t.Step()); fault == 0 {
-			why = "no planned fault has struck yet"
-		}
-	default:
-		why = "there is no such command"
-	}
-	return p, intervention, why
+	return interventions, err
 }

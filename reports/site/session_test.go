@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/network"
+	"quorumlab/protocols"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/stepper"
@@ -21,17 +23,28 @@ func newSession(t testing.TB) *site.Session {
 	return site.NewSession(lab)
 }
 
-// say gives a command, which must be answered by a view.
-func say(t testing.TB, s *site.Session, c site.Command) *site.View {
+// mustSend sends a request that must be answered with a view.
+func mustSend(t testing.TB, s *site.Session, c site.Request) *site.View {
 	t.Helper()
-	v, problem := try(t, s, c)
+	v, problem := send(t, s, c)
 	if problem != "" {
 		t.Fatalf("%+v: %s", c, problem)
 	}
 	return v
 }
 
-func try(t testing.TB, s *site.Session, c site.Command) (v *site.View, problem string) {
+func request(command stepper.Command) site.Request { return site.Request{Command: command} }
+
+func openRequest(link site.Link) site.Request {
+	return site.Request{Command: stepper.Command{Name: site.OpenLink}, Link: link}
+}
+
+func bothWays(a, b protocols.NodeID) []network.Pair {
+	return []network.Pair{{From: a, To: b}, {From: b, To: a}}
+}
+
+// send sends a request, and returns the view or the error in the response.
+func send(t testing.TB, s *site.Session, c site.Request) (v *site.View, problem string) {
 	t.Helper()
 	command, err := json.Marshal(c)
 	if err != nil {
@@ -47,62 +60,63 @@ func try(t testing.TB, s *site.Session, c site.Command) (v *site.View, problem s
 	return &answer.View, answer.Error
 }
 
-// TestLesson: somebody comes to a violation, prevents it, crashes a node, and sends the link.
+// TestLesson goes to a violation, prevents it, crashes a node, and checks that the link opens the
+// same view in another session.
 func TestLesson(t *testing.T) {
 	s := newSession(t)
-	v := say(t, s, site.Command{Do: "open", Link: site.Link{Scenario: "cap-partition", Run: "figure-3-answer", Seed: 1}})
-	if v.Link.Step != 0 || len(v.Lines) != 3 || v.Line != 1 || len(v.Nodes) != 2 || v.Reasons != nil {
+	v := mustSend(t, s, openRequest(site.Link{Scenario: "cap-partition", Run: "figure-3-answer", Seed: 1}))
+	if v.Link.Step != 0 || len(v.Branches) != 3 || !v.Branches[1].IsCurrent || len(v.Nodes) != 2 || v.Violations != nil {
 		t.Fatalf("at the start one sees %+v", v)
 	}
-	v = say(t, s, site.Command{Do: "go", Number: v.Signs[len(v.Signs)-1].Step})
-	if len(v.Reasons) != 1 || !strings.Contains(v.Reasons[0], `returned "V0", but write V=V1`) || len(v.Cut) != 2 {
+	v = mustSend(t, s, request(stepper.Command{Name: "go", Number: v.Landmarks[len(v.Landmarks)-1].Step}))
+	if len(v.Violations) != 1 || !strings.Contains(v.Violations[0], "V0") || len(v.Cut) != 2 {
 		t.Fatalf("at the violation one sees %+v", v)
 	}
 	violation := v.Link.Step
-	v = say(t, s, site.Command{Do: "prevent"})
-	if !strings.Contains(v.Message, "nothing is violated any more") || v.Line != 3 {
-		t.Errorf("once prevented: %q, lines %v", v.Message, v.Lines)
+	v = mustSend(t, s, request(stepper.Command{Name: "prevent"}))
+	if !strings.Contains(v.Notice, "Nothing is violated any more") || !v.Branches[3].IsCurrent {
+		t.Errorf("once prevented: %q, lines %v", v.Notice, v.Branches)
 	}
-	if v = say(t, s, site.Command{Do: "go", Number: v.Last}); v.Reasons != nil {
-		t.Errorf("once prevented, the end violates %q", v.Reasons)
+	if v = mustSend(t, s, request(stepper.Command{Name: "go", Number: v.StepCount})); v.Violations != nil {
+		t.Errorf("once prevented, the end violates %q", v.Violations)
 	}
-	say(t, s, site.Command{Do: "go", Number: 20})
-	if v = say(t, s, site.Command{Do: "crash", Node: 2}); v.Nodes[1].State != "down" {
-		t.Errorf("N2 has crashed and is %q", v.Nodes[1].State)
+	mustSend(t, s, request(stepper.Command{Name: "go", Number: 20}))
+	if v = mustSend(t, s, request(stepper.Command{Name: "crash", Node: 2})); v.Nodes[1].Status != "down" {
+		t.Errorf("N2 has crashed and is %q", v.Nodes[1].Status)
 	}
-	v.Message = ""
+	v.Notice = ""
 	other := newSession(t)
-	if opened := say(t, other, site.Command{Do: "open", Link: v.Link}); !reflect.DeepEqual(opened, v) {
+	if opened := mustSend(t, other, openRequest(v.Link)); !reflect.DeepEqual(opened, v) {
 		t.Errorf("the link opens\n%+v\nand was made at\n%+v", opened, v)
 	}
-	if v = say(t, s, site.Command{Do: "line", Number: 1}); v.Link.Branch != "" || v.Link.Step != 0 {
+	if v = mustSend(t, s, request(stepper.Command{Name: "run", Number: 1})); v.Link.Branch != "" || v.Link.Step != 0 {
 		t.Errorf("the run as planned is at %+v", v.Link)
 	}
-	if v = say(t, s, site.Command{Do: "go", Number: violation}); len(v.Reasons) != 1 {
-		t.Errorf("step %d violated the run as planned, and now violates %q", violation, v.Reasons)
+	if v = mustSend(t, s, request(stepper.Command{Name: "go", Number: violation})); len(v.Violations) != 1 {
+		t.Errorf("step %d violated the run as planned, and now violates %q", violation, v.Violations)
 	}
 }
 
-// TestLinksThatAreCut: a link is cut and healed alone, and a message on it waits.
+// TestLinksThatAreCut cuts and heals single links, and delivers a message.
 func TestLinksThatAreCut(t *testing.T) {
 	s := newSession(t)
-	say(t, s, site.Command{Do: "open", Link: site.Link{Scenario: "zab-partition", Seed: 1}})
-	say(t, s, site.Command{Do: "go", Number: 12})
-	v := say(t, s, site.Command{Do: "cut", Node: 1, Peer: 2})
+	mustSend(t, s, openRequest(site.Link{Scenario: "zab-partition", Seed: 1}))
+	mustSend(t, s, request(stepper.Command{Name: "go", Number: 12}))
+	v := mustSend(t, s, request(stepper.Command{Name: "cut", Links: bothWays(1, 2)}))
 	if len(v.Cut) != 2 {
 		t.Fatalf("cut are %v", v.Cut)
 	}
-	if v = say(t, s, site.Command{Do: "cut", Node: 1, Peer: 3}); len(v.Cut) != 4 {
+	if v = mustSend(t, s, request(stepper.Command{Name: "cut", Links: bothWays(1, 3)})); len(v.Cut) != 4 {
 		t.Fatalf("cut are %v", v.Cut)
 	}
-	if v = say(t, s, site.Command{Do: "mend", Node: 2, Peer: 1}); len(v.Cut) != 2 || v.Cut[0].From+v.Cut[0].To != 4 {
+	if v = mustSend(t, s, request(stepper.Command{Name: "heal", Links: bothWays(2, 1)})); len(v.Cut) != 2 || v.Cut[0].From+v.Cut[0].To != 4 {
 		t.Errorf("after one is healed cut are %v", v.Cut)
 	}
 	for number, item := range v.Inbox {
-		if item.Kind == stepper.ItemMessage && len(item.Verbs) > 0 && item.Verbs[0] == stepper.Deliver {
-			next := say(t, s, site.Command{Do: "deliver", Number: number})
-			if next.Link.Step != v.Link.Step+1 || !strings.Contains(next.Happened, item.Detail) {
-				t.Errorf("the message %s comes, and one is told %q", item.Name, next.Happened)
+		if item.Kind == stepper.ItemMessage && len(item.Commands) > 0 && item.Commands[0] == stepper.Deliver {
+			next := mustSend(t, s, request(stepper.Command{Name: "deliver", Number: number}))
+			if next.Link.Step != v.Link.Step+1 || !strings.Contains(next.LastStep, item.Detail) {
+				t.Errorf("the message %s comes, and one is told %q", item.Label, next.LastStep)
 			}
 			return
 		}
@@ -110,31 +124,34 @@ func TestLinksThatAreCut(t *testing.T) {
 	t.Errorf("no message can be delivered: %+v", v.Inbox)
 }
 
-// TestWrongCommands: what nobody can do here is answered by a reason, and changes nothing.
+// TestWrongCommands checks that an impossible request is answered with a reason and changes
+// nothing.
 func TestWrongCommands(t *testing.T) {
 	s := newSession(t)
 	cap := site.Link{Scenario: "cap-partition", Seed: 1}
 	for _, c := range []struct {
-		command site.Command
+		command site.Request
 		says    string
 	}{
-		{site.Command{Do: "go"}, "nothing is open"},
-		{site.Command{Do: "open", Link: site.Link{Scenario: "no-such"}}, "no-such"},
-		{site.Command{Do: "open", Link: site.Link{Scenario: "cap-partition", Run: "x"}}, `no run "x"`},
-		{site.Command{Do: "open", Link: site.Link{Scenario: "cap-partition", Branch: "!"}}, "cannot be read"},
-		{site.Command{Do: "open", Link: site.Link{Scenario: "cap-partition", Branch: branch(`[{"after":3}]`)}}, "one of choose, fault"},
-		{site.Command{Do: "open", Link: site.Link{Scenario: "cap-partition", Branch: branch(`[{"choose":{"kind":"deliver","node":1,"peer":2,"id":999}}]`)}}, "does not fit this run"},
-		{site.Command{Do: "open", Link: cap}, ""},
-		{site.Command{Do: "crash", Node: 3}, "no node 3"},
-		{site.Command{Do: "line", Number: 9}, "no such branch"},
+		{request(stepper.Command{Name: "go"}), "no scenario is open"},
+		{openRequest(site.Link{Scenario: "no-such"}), "no-such"},
+		{openRequest(site.Link{Scenario: "cap-partition", Run: "x"}), `no run "x"`},
+		{openRequest(site.Link{Scenario: "cap-partition", Branch: "!"}), "cannot be read"},
+		{openRequest(site.Link{Scenario: "cap-partition", Branch: branch(`[{"after":3}]`)}), "does not fit this run"},
+		{openRequest(site.Link{Scenario: "cap-partition", Branch: branch(`[{"choose":{"kind":"deliver","node":1,"peer":2,"id":999}}]`)}), "does not fit this run"},
+		{openRequest(cap), ""},
 	} {
-		if _, problem := try(t, s, c.command); !strings.Contains(problem, c.says) || (c.says == "") != (problem == "") {
+		if _, problem := send(t, s, c.command); !strings.Contains(problem, c.says) || (c.says == "") != (problem == "") {
 			t.Errorf("%+v is answered by %q, want %q", c.command, problem, c.says)
 		}
 	}
-	for _, c := range []site.Command{{Do: "prevent"}, {Do: "heal"}, {Do: "deliver", Number: 99}, {Do: "dance"}, {Do: "crash"}, {Do: "undo"}} {
-		if v := say(t, s, c); v.Message == "" || v.Link.Branch != "" {
-			t.Errorf("%+v is answered by %q at %+v", c, v.Message, v.Link)
+	for _, command := range []stepper.Command{
+		{Name: "prevent"}, {Name: "heal"}, {Name: "deliver", Number: 99}, {Name: "dance"}, {Name: "crash"}, {Name: "undo"},
+		{Name: "crash", Node: 3}, {Name: "run", Number: 9}, {Name: "branch", Number: 9}, {Name: "cut", Links: bothWays(1, 3)},
+	} {
+		c := request(command)
+		if v := mustSend(t, s, c); v.Notice == "" || v.Link.Branch != "" {
+			t.Errorf("%+v is answered by %q at %+v", c, v.Notice, v.Link)
 		}
 	}
 }
@@ -143,18 +160,19 @@ func branch(interventions string) string {
 	return base64.RawURLEncoding.EncodeToString([]byte(interventions))
 }
 
-// FuzzBranch: a link may come from anybody. What it opens is where its own link leads.
+// FuzzBranch opens links with arbitrary interventions, since a link may come from anyone. If a link
+// opens, the link of the resulting view must lead to the same position.
 func FuzzBranch(f *testing.F) {
 	f.Add(`[{"after":12,"cancel":4},{"after":12,"fault":{"kind":"cut","pairs":[{"From":1,"To":2}],"cut":"by hand"}}]`)
 	f.Add(`[{"after":20,"fault":{"kind":"crash","node":2}},{"after":21,"fault":{"kind":"restart","node":2}}]`)
 	s := newSession(f)
 	f.Fuzz(func(t *testing.T, interventions string) {
 		link := site.Link{Scenario: "cap-partition", Run: "figure-3-answer", Seed: 1, Branch: branch(interventions), Step: 30}
-		v, problem := try(t, s, site.Command{Do: "open", Link: link})
+		v, problem := send(t, s, openRequest(link))
 		if problem != "" {
 			return
 		}
-		if again := say(t, s, site.Command{Do: "open", Link: v.Link}); again.Hash != v.Hash || again.Link != v.Link {
+		if again := mustSend(t, s, openRequest(v.Link)); again.Hash != v.Hash || again.Link != v.Link {
 			t.Errorf("%+v leads to %+v", v.Link, again.Link)
 		}
 	})

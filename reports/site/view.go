@@ -2,247 +2,312 @@ package site
 
 import (
 	"cmp"
-	"encoding/base64"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
-	"time"
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios"
-	"quorumlab/scenarios/course"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
 
-// View is everything that the page shows at one step, in the reader's language.
+// View is the stepper's view model for one position, in the form in which the page's script
+// receives it. All messages are already in the reader's language.
 type View struct {
+	// Link identifies the position.
 	Link Link
-	// Title and About introduce the scenario, Run the run; Source is its seed or its model.
-	Title, About, Run, Source string
-	// Lines are the runs of the scenario, then the branches; Line is the index of the current one.
-	Lines   []string
-	Line    int
-	Message string // the outcome of the last command
+	// Title is the title of the scenario.
+	Title string
+	// About is the scenario's introduction.
+	About string
+	// RunTitle is the title of the current run, or "".
+	RunTitle string
+	// Source gives the seed, or the parameters of the model.
+	Source string
+	// Branches lists the scenario's runs, followed by the user's branches.
+	Branches []MenuEntry
+	// Notice is the status message of the last command, or "".
+	Notice string
 
-	Last       int
-	Time, Hash string
-	Signs      []Sign // on the scrubber
-	Moments    []int  // see timeline.Line.KeySteps
+	// StepCount is the number of steps in the current branch.
+	StepCount int
+	// Time is the virtual time at the position.
+	Time string
+	// Hash is a short hash of the world. An exported page omits it for large worlds.
+	Hash string
+	// Landmarks lists the symbols on the scrubber.
+	Landmarks []Symbol
+	// Targets gives the step to which each of the commands Next, Previous, NextViolation and
+	// PreviousViolation leads. An exported page, which has no controller, moves by these.
+	Targets map[stepper.CommandName]int
+	// StopsPlayback is true if automatic playback pauses here.
+	StopsPlayback bool
+	// CanPreventFault is true if a planned fault has happened that the user can cancel.
+	CanPreventFault bool
 
-	// Happened describes the last step, and Reasons what it violates. Cue is the narration on
-	// display; its Text is "" if there is none.
-	Happened string
-	Reasons  []string
-	Cue      stepper.Cue
-	// GivenUp and Try are set at the end of a run, Finished and Next at the end of a lesson.
-	Finished bool
-	GivenUp  string
-	Try      []stepper.Suggestion
-	Next     *course.Lesson
+	// LastStep describes the step that led to the position.
+	LastStep string
+	// Violations describes the properties that the last step violated.
+	Violations []string
+	// Narration is the scenario's text for the position.
+	Narration stepper.Narration
+	// GivenUp says, at the end of a run, which guarantees the run gave up.
+	GivenUp string
+	// Suggestions lists, at the end of a run, what the user could do next.
+	Suggestions []MenuEntry
+	// IsFinished is true at the end of the scenario's last run.
+	IsFinished bool
 
-	Nodes      []Node
-	Facts      []stepper.SummaryRow
-	Cut        []network.Pair
-	Inbox      []Item
-	Verdicts   []Verdict
-	Operations []stepper.Operation
-	Changes    []string // by the last step
-	// Rows are the steps around this one, and Past those in its causal past.
+	// Nodes lists the nodes in the order of their IDs.
+	Nodes []Node
+	// Summary is the table of nodes.
+	Summary []SummaryRow
+	// Cut lists the directed links that are cut.
+	Cut []network.Pair
+	// Inbox lists the first pending events.
+	Inbox []InboxItem
+	// Properties gives the state of every property.
+	Properties []Property
+	// Operations lists the clients' latest operations.
+	Operations []Operation
+	// Changes lists the first fields that the last step changed.
+	Changes []string
+	// Rows holds the rows of the diagram around the position. An exported page stores all rows once instead.
 	Rows []Row
-	Past []int
+	// CausalPast lists the steps among Rows that happened before the last step.
+	CausalPast []int
 }
 
-// Sign marks a step on the scrubber, or explains a glyph in the legend.
-type Sign struct {
-	Step        int
-	Glyph, Text string
+// MenuEntry is a command that the page offers as a button or an option.
+type MenuEntry struct {
+	// Label is the text of the button or option.
+	Label string
+	// Command is what the page sends when the user chooses the entry.
+	Command stepper.Command
+	// IsCurrent is true for the entry of the current branch.
+	IsCurrent bool
 }
 
-// Node is a node in the picture. Fields is its whole state, if that was asked for.
+// Symbol is a glyph with its meaning, on the scrubber or in the legend.
+type Symbol struct {
+	// Step is the position on the scrubber, or 0 in the legend.
+	Step int
+	// Glyph is the symbol itself.
+	Glyph string
+	// Text says what the glyph means.
+	Text string
+}
+
+// Node is a node in the picture of the cluster.
 type Node struct {
-	Name   string
-	State  string // down, paused, leader or ""
-	Label  string // State in the reader's language
+	// Name is the name of the node.
+	Name string
+	// Status says whether the node is down, paused or the leader.
+	Status stepper.NodeStatus
+	// StatusText is Status in the reader's language.
+	StatusText string
+	// Fields has a line for each field of the node, if the full state was requested.
 	Fields []string
 }
 
-// Item is an event that may happen next. Verbs are what can be done with it.
-type Item struct {
-	Kind                      stepper.ItemKind
-	Node, From                protocols.NodeID
-	Glyph, Name, Detail, When string
-	Verbs                     []stepper.Action
+// SummaryRow is a row in the table of nodes.
+type SummaryRow struct {
+	// Name is the name of the field or key.
+	Name string
+	// Values holds the value on each node.
+	Values []string
+	// Changed[i] is true if the last step changed Values[i].
+	Changed []bool
 }
 
-// Row is a step in the space-time diagram. Cut says whether any link is cut; Down are the nodes that are down.
-type Row struct {
-	Step int
-	stepper.Outline
-	Time, Glyph, Name string
-	Cut               bool
-	Down              []protocols.NodeID
+// InboxItem is a pending event. Commands refer to it by its index in View.Inbox.
+type InboxItem struct {
+	// Kind says what kind of event is pending.
+	Kind stepper.ItemKind
+	// Node is the node at which the event would happen, or 0.
+	Node protocols.NodeID
+	// From is the sender of a message, or 0.
+	From protocols.NodeID
+	// Glyph is the symbol for Kind.
+	Glyph string
+	// Label names the event in a few words.
+	Label string
+	// Detail gives the full content of the event, or is "".
+	Detail string
+	// Wait says how soon the event happens by itself, or is "".
+	Wait string
+	// Commands lists the commands that are possible with the event.
+	Commands []stepper.CommandName
 }
 
-// Verdict is the state of a property. First is the step that violates it, if any does.
-type Verdict struct {
+// Property is the state of one property at the position.
+type Property struct {
+	// State says whether the property holds so far, is violated or is open.
 	State stepper.PropertyState
-	Text  string
-	First int
+	// Text describes the state.
+	Text string
+	// ViolatedAt is the step at which the branch violates the property, or 0.
+	ViolatedAt int
 }
 
-// Words is what the page needs once: translations of its own labels, the glossary, and the legend.
-type Words struct {
-	Labels map[string]string
-	Terms  []course.Term
-	Legend []Sign
+// Operation is a client's operation, which the page draws as a bar.
+type Operation struct {
+	// Text names the client and its request, and gives the response if there is one yet.
+	Text string
+	// Invoke is the step at which the operation was invoked.
+	Invoke int
+	// Return is the step at which the operation returned, or 0 while it is pending.
+	Return int
+	// IsViolation is true if the operation violates a property.
+	IsViolation bool
 }
 
-// How much a view shows: rows before and after the current step, operations, changes, events.
-const rowsBefore, rowsAfter, operationsMost, changesMost, itemsMost = 40, 30, 8, 30, 40
+// Row is one step in the space-time diagram.
+type Row struct {
+	// Step is the number of the step.
+	Step int
+	// Outline gives the kind of the step and the nodes that take part.
+	stepper.Outline
+	// Time is the virtual time of the step.
+	Time string
+	// Glyph is the symbol for the kind of the step.
+	Glyph string
+	// Label is the short text beside the step.
+	Label string
+	// IsPartitioned is true if any link is cut after the step.
+	IsPartitioned bool
+	// Down lists the nodes that are down after the step.
+	Down []protocols.NodeID
+}
 
-func (s *Session) words() Words {
-	var w Words
-	w.Terms, _ = course.Glossary(s.lab, cmp.Or(s.lang, course.English)) // it is embedded for each language
-	if book := scenarios.Phrases(s.lang); book != nil {
-		w.Labels = maps.Clone(book.Exact)
-		maps.DeleteFunc(w.Labels, func(english, _ string) bool {
-			return !strings.Contains(stepperScript, english) && !strings.Contains(stepperBody, english)
-		})
+// Limits on the length of the lists in a View.
+const (
+	rowsBefore, rowsAfter = 40, 30 // The diagram shows this many steps before and after the position.
+	maxOperations         = 8
+	maxChanges            = 30
+	maxInboxItems         = 40
+)
+
+// viewBuilder converts the view model of a controller into a View.
+type viewBuilder struct {
+	controller    *stepper.Controller
+	lang          string
+	withFullState bool
+	// isExport is true if the views are built for an exported page, one step after the other.
+	isExport bool
+	// previous is the view of the previous step during an export. Its fields of unchanged nodes are reused.
+	previous *View
+}
+
+// render returns the text of a message in the reader's language.
+func (b *viewBuilder) render(message i18n.Message) string { return render.In(b.lang, message) }
+
+// renderAll applies render to each of the messages.
+func (b *viewBuilder) renderAll(messages []i18n.Message) (texts []string) {
+	for _, message := range messages {
+		texts = append(texts, b.render(message))
 	}
-	for _, sign := range stepper.Legend() {
-		w.Legend = append(w.Legend, Sign{Glyph: string(sign.Glyph), Text: s.say(sign.Meaning)})
-	}
-	return w
+	return texts
 }
 
-// view returns the view of the current step, except for Rows.
-func (s *Session) view() *View {
-	t := s.t
-	line, step := t.Branch(), t.Step()
+// view returns the view of the controller's current position, without Rows.
+func (b *viewBuilder) view() *View {
+	c, t := b.controller, b.controller.Tree
+	branch, step := t.Branch(), t.Step()
+	givenUp, suggestions := c.Ending()
 	v := &View{
-		Title: cmp.Or(t.Scenario.Title, t.Scenario.Name), About: t.Scenario.About, Run: line.Run.Title, Source: render.In(s.lang, t.Describe()), Message: s.say(s.message),
-		Last: t.StepCount(), Time: stepper.FormatTime(line.Time(step)),
-		Signs: s.signs(), Moments: line.KeySteps(), Cut: line.FaultsAt(step).Cut, Operations: line.Operations(step, operationsMost),
-		Link: Link{Scenario: t.Scenario.Name, Run: line.Run.Name, Seed: t.Seed, Step: step, Branch: branch(line), Lang: s.lang},
-		Past: slices.Sorted(maps.Keys(line.CausalPast(step, step-rowsBefore, step))),
+		Link:  Link{Scenario: t.Scenario.Name, Run: branch.Run.Name, Seed: t.Seed, Step: step, Branch: encodeInterventions(branch.Interventions), Lang: b.lang},
+		Title: b.render(t.Title()), About: t.Scenario.About, RunTitle: branch.Run.Title, Source: b.render(t.Describe()),
+		Branches: b.menu(c.BranchMenu()), Notice: b.render(c.Notice),
+		StepCount: t.StepCount(), Time: stepper.FormatTime(branch.Time(step)), Targets: map[stepper.CommandName]int{},
+		StopsPlayback: c.StopsPlayback(), CanPreventFault: c.CanPreventFault(),
+		LastStep: b.render(t.DescribeLastStep()), Violations: b.renderAll(c.NewViolations()), Narration: c.Narration(),
+		GivenUp: b.render(givenUp), Suggestions: b.menu(suggestions), IsFinished: t.IsFinished(),
+		Nodes: b.nodes(), Cut: branch.FaultsAt(step).Cut, Inbox: b.inbox(),
+		CausalPast: slices.Sorted(maps.Keys(branch.CausalPast(step, step-rowsBefore, step))),
 	}
-	if _, cheap := t.CachedHash(); cheap || s.course != nil { // a recording does without the hashes of large worlds
+	if _, isQuick := t.CachedHash(); isQuick || !b.isExport {
 		v.Hash = fmt.Sprintf("#%08x", uint32(t.Hash()>>32))
 	}
-	for i, o := range v.Operations {
-		v.Operations[i].Text, v.Operations[i].Outcome = s.say(o.Text), s.say(o.Outcome)
+	for i := len(t.Runs()); i < len(v.Branches); i++ {
+		v.Branches[i].Label = "↳ " + v.Branches[i].Label
 	}
-	for _, run := range t.Scenario.Runs {
-		v.Lines = append(v.Lines, run.Name)
+	for _, command := range []stepper.CommandName{stepper.Next, stepper.Previous, stepper.NextViolation, stepper.PreviousViolation} {
+		v.Targets[command] = c.Target(command)
 	}
-	v.Line = slices.Index(v.Lines, line.Run.Name)
-	for _, l := range branches(t) {
-		if v.Lines = append(v.Lines, "↳ "+s.say(l.Name)); l == line {
-			v.Line = len(v.Lines) - 1
-		}
+	for _, landmark := range t.Landmarks() {
+		v.Landmarks = append(v.Landmarks, Symbol{landmark.Step, string(landmark.Glyph), b.render(landmark.Meaning)})
 	}
-	v.Cue, _ = line.CueAt(step)
-	if v.Happened = s.say(t.DescribeLastStep()); step > 0 {
-		changes := t.Difference(stepper.Position{Branch: line, Step: step - 1})
-		for _, c := range changes[:min(len(changes), changesMost)] {
-			v.Changes = append(v.Changes, fmt.Sprintf("%.200s", stepper.FormatChange(c)))
-		}
+	for _, row := range c.Summary() {
+		v.Summary = append(v.Summary, SummaryRow{b.render(row.Name), b.renderAll(row.Values), row.Changed})
 	}
 	for _, p := range t.Properties() {
-		v.Verdicts = append(v.Verdicts, Verdict{p.State, s.say(p.Line()), p.ViolatedAt})
-		if p.ViolatedAt == step && p.State == stepper.Violated {
-			v.Reasons = append(v.Reasons, s.say(p.Line()))
-		}
+		v.Properties = append(v.Properties, Property{p.State, b.render(p.Line()), p.ViolatedAt})
 	}
-	if step == t.StepCount() {
-		v.GivenUp, v.Try = t.Ending()
-		v.GivenUp = s.say(v.GivenUp)
-		for i := range v.Try {
-			v.Try[i].Text = s.say(v.Try[i].Text)
-		}
-		if v.Finished = t.IsFinished(); v.Finished {
-			_, v.Next = course.FindLesson(s.course, t.Scenario.Name)
-		}
+	for _, o := range branch.Operations(step, maxOperations) {
+		text := fmt.Sprintf("%s %s → %s", o.Client, b.render(o.Request), cmp.Or(b.render(o.Response), "…"))
+		v.Operations = append(v.Operations, Operation{text, o.Invoke, o.Return, o.Violates != ""})
 	}
-	s.showNodes(v)
-	s.items = t.Inbox()
-	for i := range s.items[:min(len(s.items), itemsMost)] {
-		v.Inbox = append(v.Inbox, s.item(&s.items[i], line.Time(step)))
+	changes := c.Changes()
+	for _, change := range changes[:min(len(changes), maxChanges)] {
+		v.Changes = append(v.Changes, fmt.Sprintf("%.200s", stepper.FormatChange(change)))
 	}
 	return v
 }
 
-func (s *Session) showNodes(v *View) {
-	for i, name := range s.t.NodeNames() {
-		cell, node := &s.t.World().Nodes[i], Node{Name: name}
-		switch {
-		case s.t.IsCrashed(cell.ID):
-			node.State = "down"
-		case cell.Paused:
-			node.State = "paused"
-		case s.t.Leader() == cell.ID:
-			node.State = "leader"
-		}
-		node.Label = s.say(node.State)
-		if s.before != nil && s.t.IsSimulated() && !s.t.MayHaveChanged(cell.ID) {
-			node.Fields = s.before.Nodes[i].Fields
-		} else if s.whole {
-			node.Fields = s.t.NodeState(cell.ID)
-		}
-		v.Nodes = append(v.Nodes, node)
+// menu converts the controller's menu entries.
+func (b *viewBuilder) menu(entries []stepper.MenuEntry) (menu []MenuEntry) {
+	for _, entry := range entries {
+		menu = append(menu, MenuEntry{b.render(entry.Label), entry.Command, entry.IsCurrent})
 	}
-	for _, f := range s.t.Summary() {
-		for i := range f.Values {
-			f.Values[i] = s.say(f.Values[i])
-		}
-		f.Name = s.say(f.Name)
-		v.Facts = append(v.Facts, f)
-	}
+	return menu
 }
 
-// branches returns the lines that have interventions.
-func branches(t *stepper.Tree) []*stepper.Branch {
-	return slices.DeleteFunc(t.Branches(), func(l *stepper.Branch) bool { return l.Parent == nil })
-}
-
-// branch encodes the interventions of a line for a link.
-func branch(line *stepper.Branch) string {
-	if len(line.Interventions) == 0 {
-		return ""
-	}
-	data, _ := json.Marshal(line.Interventions) // plain data, which traces contain too
-	return base64.RawURLEncoding.EncodeToString(data)
-}
-
-func (s *Session) signs() (all []Sign) {
-	for _, l := range s.t.Landmarks() {
-		all = append(all, Sign{l.Step, string(l.Glyph), render.In(s.lang, l.Meaning)})
-	}
-	return all
-}
-
-func (s *Session) item(i *stepper.InboxItem, now time.Duration) Item {
-	item := Item{Kind: i.Kind, Glyph: i.Kind.Glyph(), Node: i.Node, From: i.From, Name: s.say(i.Label), Detail: s.say(i.Detail), When: s.say(i.In(now))}
-	for _, verb := range stepper.Actions() {
-		if _, why := i.Intervention(verb); why == "" {
-			item.Verbs = append(item.Verbs, verb)
+// nodes returns the value of View.Nodes.
+func (b *viewBuilder) nodes() (nodes []Node) {
+	t := b.controller.Tree
+	for i, name := range t.NodeNames() {
+		id := protocols.NodeID(i + 1)
+		node := Node{Name: name, Status: t.NodeStatus(id), StatusText: b.render(t.NodeStatus(id).Describe())}
+		if b.previous != nil && t.IsSimulated() && !t.MayHaveChanged(id) {
+			node.Fields = b.previous.Nodes[i].Fields
+		} else if b.withFullState {
+			node.Fields = t.NodeState(id)
 		}
+		nodes = append(nodes, node)
 	}
-	return item
+	return nodes
 }
 
-func (s *Session) rows(first, last int) (all []Row) {
-	line := s.t.Branch()
-	for _, r := range s.t.Rows(first, last) {
-		band := line.FaultsAt(r.Step)
-		if r.Step < len(s.t.NodeNames()) { // the others are about to start
-			band.Down = nil
+// inbox returns the value of View.Inbox.
+func (b *viewBuilder) inbox() (inbox []InboxItem) {
+	t, items := b.controller.Tree, b.controller.Inbox()
+	for _, item := range items[:min(len(items), maxInboxItems)] {
+		converted := InboxItem{
+			Kind: item.Kind, Glyph: item.Kind.Glyph(), Node: item.Node, From: item.From,
+			Label: b.render(item.Label), Detail: b.render(item.Detail), Wait: b.render(item.DescribeWait(t.Branch().Time(t.Step()))),
 		}
-		all = append(all, Row{r.Step, r.Outline, stepper.FormatTime(line.Time(r.Step)), string(r.Kind.Glyph()), s.say(r.Label), len(band.Cut) > 0, band.Down})
+		for _, command := range stepper.ItemCommands() {
+			if _, refusal := item.Intervention(command); refusal.IsZero() {
+				converted.Commands = append(converted.Commands, command)
+			}
+		}
+		inbox = append(inbox, converted)
 	}
-	return all
+	return inbox
+}
+
+// rows returns the rows of the diagram from step first to step last, as far as they exist.
+func (b *viewBuilder) rows(first, last int) (rows []Row) {
+	t := b.controller.Tree
+	for _, r := range t.Rows(first, last) {
+		faults := t.Branch().FaultsAt(r.Step)
+		if r.Step < len(t.NodeNames()) { // The nodes that are down are only waiting for their first start.
+			faults.Down = nil
+		}
+		rows = append(rows, Row{r.Step, r.Outline, stepper.FormatTime(t.Branch().Time(r.Step)), string(r.Kind.Glyph()), b.render(r.Label), len(faults.Cut) > 0, faults.Down})
+	}
+	return rows
 }

@@ -8,6 +8,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
 
@@ -75,12 +76,12 @@ func abstractChoice(i int) sim.Choice { return sim.Choice{Kind: sim.Deliver, ID:
 
 // abstractInbox returns an inbox item for each step that the model enables after the given step of
 // b.
-func (c *ModelRun) abstractInbox(l *Branch, at int) (items []InboxItem) {
-	states, labels := explore.NewStepper(c.model).Next(l.path.States[at])
-	no := "a model has only its own steps"
+func (c *ModelRun) abstractInbox(b *Branch, at int) (items []InboxItem) {
+	states, labels := explore.NewStepper(c.model).Next(b.path.States[at])
 	for i, label := range labels {
-		item := InboxItem{Kind: ItemModelStep, Label: c.model.Explain(label), choice: abstractChoice(i), why: refusals{Drop: no, Duplicate: no, Delay: no}}
-		if at < l.Len() && label == l.path.Steps[at] && slices.Equal(states[i], l.path.States[at+1]) {
+		item := InboxItem{Kind: ItemModelStep, Label: i18n.Plain(c.model.Explain(label)), choice: abstractChoice(i)}
+		item.refuse(i18n.New("stepper.refusal.model-step"), Drop, Duplicate, Delay)
+		if at < b.Len() && label == b.path.Steps[at] && slices.Equal(states[i], b.path.States[at+1]) {
 			item.NextStep = at + 1
 		}
 		items = append(items, item)

@@ -10,10 +10,11 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/reference"
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
 )
 
-// found returns the run that breaks or reaches a property of a reference model.
-func found(t *testing.T, name string, set map[string]string, property string) (explore.Model, *explore.Trace) {
+// findTrace returns a reference model and the trace that violates or reaches one of its properties.
+func findTrace(t *testing.T, name string, set map[string]string, property string) (explore.Model, *explore.Trace) {
 	t.Helper()
 	all := reference.All()
 	entry := &all[slices.IndexFunc(all, func(e explore.Entry) bool { return e.Name == name })]
@@ -38,15 +39,15 @@ func openModel(t *testing.T, model explore.Model, trace *explore.Trace) *stepper
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := stepper.NewTree(context.Background(), source, 0)
+	tree, err := stepper.NewTree(context.Background(), source, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return result
+	return tree
 }
 
-// TestModels goes through a run of every reference model that has steps, takes every other step
-// that there is, and saves and opens what came of it.
+// TestModels steps through a run of each reference model, takes every alternative step, and saves
+// and reopens the result.
 func TestModels(t *testing.T) {
 	for _, c := range []struct {
 		name, property string
@@ -63,47 +64,47 @@ func TestModels(t *testing.T) {
 		{"register-paxos", "value chosen", map[string]string{"clients": "1"}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			model, read := found(t, c.name, c.set, c.property)
-			result := openModel(t, model, read)
-			line := result.Branch()
-			if len(read.Steps) == 0 || line.Len() != len(read.Steps) {
-				t.Fatalf("%d steps of %d", line.Len(), len(read.Steps))
+			model, read := findTrace(t, c.name, c.set, c.property)
+			tree := openModel(t, model, read)
+			branch := tree.Branch()
+			if len(read.Steps) == 0 || branch.Len() != len(read.Steps) {
+				t.Fatalf("%d steps of %d", branch.Len(), len(read.Steps))
 			}
-			v := line.Violations()
-			if ok := len(v) > 0; ok != c.violated || ok && (v[0].Property != c.property || v[0].ViolatedAt != line.Len()) {
+			v := branch.Violations()
+			if ok := len(v) > 0; ok != c.violated || ok && (v[0].Property != c.property || v[0].ViolatedAt != branch.Len()) {
 				t.Errorf("violated %v: %+v", ok, v)
 			}
-			for step := range line.Len() {
-				result.GoToStep(step)
-				if !slices.ContainsFunc(result.Inbox(), func(i stepper.InboxItem) bool { return i.NextStep == step+1 }) {
+			for step := range branch.Len() {
+				tree.GoToStep(step)
+				if !slices.ContainsFunc(tree.Inbox(), func(i stepper.InboxItem) bool { return i.NextStep == step+1 }) {
 					t.Errorf("step %d is none of those that are possible", step+1)
 				}
-				if row := result.Row(step + 1); row.Text != read.Steps[step] || result.World().Setup().Name(row.Node) == "" {
+				if row := tree.Row(step + 1); render.English(row.Text) != read.Steps[step] || tree.World().Setup().Name(row.Node) == "" {
 					t.Errorf("step %d: %+v", step+1, row)
 				}
-				tryNext(t, result, model)
+				tryNext(t, tree, model)
 			}
 		})
 	}
 }
 
-// tryNext takes each of the steps that are possible where one stands, and goes back.
-func tryNext(t *testing.T, result *stepper.Tree, model explore.Model) {
+// tryNext takes each step that is enabled at the current position, and undoes it again.
+func tryNext(t *testing.T, tree *stepper.Tree, model explore.Model) {
 	t.Helper()
-	at := result.Position()
-	for _, item := range result.Inbox() {
-		intervention, why := item.Intervention(stepper.Deliver)
-		if why != "" {
-			t.Fatal(why)
+	at := tree.Position()
+	for _, item := range tree.Inbox() {
+		intervention, refusal := item.Intervention(stepper.Deliver)
+		if !refusal.IsZero() {
+			t.Fatal(refusal)
 		}
-		if err := try(result, intervention); err != nil {
+		if err := intervene(tree, intervention); err != nil {
 			t.Fatal(err)
 		}
-		if result.Step() != at.Step+1 || result.Row(result.Step()).Text != item.Label {
-			t.Fatalf("step %d, %s: now at step %d", at.Step, item.Label, result.Step())
+		if tree.Step() != at.Step+1 || !tree.Row(tree.Step()).Text.Equal(item.Label) {
+			t.Fatalf("step %d, %s: now at step %d", at.Step, item.Label, tree.Step())
 		}
 		var file bytes.Buffer
-		if err := result.Save(context.Background(), result.Branch(), &file); err != nil {
+		if err := tree.Save(context.Background(), tree.Branch(), &file); err != nil {
 			t.Fatal(err)
 		}
 		read, err := explore.ReadTrace(&file)
@@ -111,18 +112,19 @@ func tryNext(t *testing.T, result *stepper.Tree, model explore.Model) {
 			t.Fatal(err)
 		}
 		again := openModel(t, model, read)
-		if again.GoToStep(at.Step + 1); again.Hash() != result.Hash() {
+		if again.GoToStep(at.Step + 1); again.Hash() != tree.Hash() {
 			t.Errorf("step %d, %s: saved and opened it is another", at.Step, item.Label)
 		}
-		if !result.Undo() || result.Position() != at {
+		if !tree.Undo() || tree.Position() != at {
 			t.Fatal("undo leads elsewhere")
 		}
 	}
 }
 
-// TestDamaged: a trace that is none of the model is refused with its step.
-func TestDamaged(t *testing.T) {
-	model, read := found(t, "twophase", nil, "commit")
+// TestInvalidTraceIsRejected checks that a trace that is not a run of the model gives an error that
+// names the step.
+func TestInvalidTraceIsRejected(t *testing.T) {
+	model, read := findTrace(t, "twophase", nil, "commit")
 	for _, change := range []func(*explore.Trace){
 		func(t *explore.Trace) { t.Steps[1] = "TMCommit" },
 		func(t *explore.Trace) { t.Loop = 1 },

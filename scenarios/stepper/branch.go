@@ -59,50 +59,50 @@ type Branch struct {
 }
 
 // Title returns the name of the branch for people, which is translated if it is a default name.
-func (l *Branch) Title() i18n.Message {
-	if l.number > 0 {
-		return i18n.New("stepper.branch.default-name", "Number", l.number)
+func (b *Branch) Title() i18n.Message {
+	if b.number > 0 {
+		return i18n.New("stepper.branch.default-name", "Number", b.number)
 	}
-	return i18n.Plain(l.Name)
+	return i18n.Plain(b.Name)
 }
 
 // Len returns the number of steps in the branch.
-func (l *Branch) Len() int { return len(l.steps) }
+func (b *Branch) Len() int { return len(b.steps) }
 
 // Time returns the virtual time of a step. Steps are numbered from 1; the time of step 0 is 0.
-func (l *Branch) Time(step int) time.Duration {
+func (b *Branch) Time(step int) time.Duration {
 	if step < 1 {
 		return 0
 	}
-	return l.steps.at(step).at
+	return b.steps.at(step).at
 }
 
 // EndTime returns the virtual time at which the run ended.
-func (l *Branch) EndTime() time.Duration { return l.endTime }
+func (b *Branch) EndTime() time.Duration { return b.endTime }
 
 // StepAt returns the number of steps that happen strictly before the given virtual time.
-func (l *Branch) StepAt(at time.Duration) int {
-	return l.steps.search(func(e *stepRecord) bool { return e.at >= at }) - 1
+func (b *Branch) StepAt(at time.Duration) int {
+	return b.steps.search(func(e *stepRecord) bool { return e.at >= at }) - 1
 }
 
 // Check computes the verdicts of the branch, unless that has been done. It returns an error only if
 // ctx is cancelled.
-func (l *Branch) Check(ctx context.Context) error {
-	if l.result != nil {
+func (b *Branch) Check(ctx context.Context) error {
+	if b.result != nil {
 		return nil
 	}
-	record, err := l.PrepareCheck()(ctx)
+	record, err := b.prepareCheck()(ctx)
 	if err == nil {
 		record()
 	}
 	return err
 }
 
-// PrepareCheck returns a function that checks the branch and may run on another goroutine. That
+// prepareCheck returns a function that checks the branch and may run on another goroutine. That
 // function returns record, which stores the verdicts and must be called by the goroutine that owns
 // the branch.
-func (l *Branch) PrepareCheck() func(context.Context) (record func(), err error) {
-	running, initial := l.execution, record.InitialWrites(l.Run.Initial)
+func (b *Branch) prepareCheck() func(context.Context) (record func(), err error) {
+	running, initial := b.execution, record.InitialWrites(b.Run.Initial)
 	return func(ctx context.Context) (func(), error) {
 		var points map[int]int64
 		result, err := running.Check(ctx)
@@ -110,7 +110,7 @@ func (l *Branch) PrepareCheck() func(context.Context) (record func(), err error)
 			single, _ := result.History.SplitTransactions()
 			points, err = history.LinearizationPoints(ctx, append(initial, single...), history.KV(), history.Options{MaxSteps: maxLinearizationSteps})
 		}
-		return func() { l.result, l.linearizationPoints, l.execution = result, points, nil }, err
+		return func() { b.result, b.linearizationPoints, b.execution = result, points, nil }, err
 	}
 }
 
@@ -123,7 +123,7 @@ const (
 
 // Result returns the verdicts and the history of the run, or nil if the branch has not been
 // checked.
-func (l *Branch) Result() *runner.Result { return l.result }
+func (b *Branch) Result() *runner.Result { return b.result }
 
 // branchRecorder is a sim.Observer that appends each step of a run to a Branch.
 type branchRecorder struct {
@@ -160,36 +160,36 @@ func (r *branchRecorder) Observe(w *sim.World, step *sim.Step) {
 }
 
 // worldAt returns a new copy of the world as it is after the given number of steps.
-func (l *Branch) worldAt(step int) *sim.World {
-	w, from := l.snapshots.latestUpTo(step)
-	return l.advance(w, from, step)
+func (b *Branch) worldAt(step int) *sim.World {
+	w, from := b.snapshots.latestUpTo(step)
+	return b.advance(w, from, step)
 }
 
 // advance takes the world w after step from, and returns a copy of it advanced to step to. On the
 // way it restores any snapshots that were discarded.
-func (l *Branch) advance(w *sim.World, from, to int) *sim.World {
+func (b *Branch) advance(w *sim.World, from, to int) *sim.World {
 	w = w.Clone()
 	var result sim.Step
 	for n := from + 1; n <= to; n++ {
-		l.replayStep(w, n, &result)
-		l.snapshots.keepIfDue(n, w)
+		b.replayStep(w, n, &result)
+		b.snapshots.keepIfDue(n, w)
 	}
 	return w
 }
 
 // replayStep executes the given step in w, which must be the world just before that step, and
 // describes the step in result.
-func (l *Branch) replayStep(w *sim.World, step int, result *sim.Step) {
-	if l.customReplay != nil {
-		l.customReplay(w, step, result)
+func (b *Branch) replayStep(w *sim.World, step int, result *sim.Step) {
+	if b.customReplay != nil {
+		b.customReplay(w, step, result)
 		return
 	}
-	for i := range l.unseen {
-		if int(l.unseen[i].After) == step-1 {
-			w.RedoExternal(l.unseen[i])
+	for i := range b.unseen {
+		if int(b.unseen[i].After) == step-1 {
+			w.RedoExternal(b.unseen[i])
 		}
 	}
-	e := l.steps.at(step)
+	e := b.steps.at(step)
 	result.Number = uint64(step)
 	w.Redo(e.at, e.choice, e.fault, result)
 }

@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// processorTime returns how long this process has had a processor: how long it
-// takes by the clock where nothing else runs, or longer, for it has several.
+// processorTime returns the CPU time that this process has used so far, summed over all processors.
 func processorTime() time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {

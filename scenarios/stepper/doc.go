@@ -1,39 +1,29 @@
-// Package stepper lets users walk through runs, intervene, and compare the consequences:
-// it is the stepper's engine, and provides the steps for pages and diagrams. It knows no
-// screen.
+// Package stepper lets a user walk through a run step by step, intervene in it, and compare the
+// consequences. It holds everything that the terminal (package tui) and the browser (package
+// reports/site) have in common; those two only draw and pass on commands.
 //
-// A Line is one run, step by step, from start to end: a run of the scenario as planned
-// and drawn by the seed, or one in which somebody intervened. A Timeline is the tree of
-// all lines: a branch (Tree.NewBranch) leaves a line at some step, and then
-// continues with the same seed and the rest of the plan. No line is ever lost. An
-// Intervention (sim/trace) records what was done; the interventions of a line, with
-// scenario and seed, are enough to execute it again, so every line can be saved as a
-// trace that `replay` accepts.
+// A [Branch] is one complete run. A [Tree] holds the runs of a scenario as planned, every branch
+// that an intervention has created, and the current position. A branch continues with the same
+// seed and the rest of the scenario's timeline, so scenario, seed and interventions are enough to
+// execute it again, and it can be saved as a trace. The runs come from a [Source]: the simulator,
+// the model checker, or the traces of real nodes.
 //
-// The run may come from a scenario, from the model checker (Checked), also in a model
-// without nodes, or from real nodes (Lived): all are Lines, and their users need not know
-// which.
+// A [Controller] owns a Tree. It executes each [Command] of the user, returns slow work as
+// [Task] values, and provides the view model. All text in the view model consists of messages
+// (package protocols/i18n), which the front ends put into the user's language.
 //
-// # How it stays fast, in bounded memory
+// # Speed and memory
 //
-// A step is stored as the choice or fault that it was (entry, 64 bytes), and worlds
-// are kept only at intervals (snapshots).
-// The world after any step is a copy of the last snapshot before it, in which the steps
-// since are repeated (sim.World.Redo): no node can tell the difference. A line keeps at
-// most maxSnapshots worlds, minSnapshotSpacing steps apart; if it has more steps, the spacing
-// doubles as often as necessary. Only the three lines viewed last keep theirs; the others
-// keep their start, and get new ones when they are viewed again. So the memory needed is that
-// of three times maxSnapshots worlds, and for each line one world and 64 bytes per
-// step: a line of 112,538 steps of Zab, viewed to the end, takes 42 MiB.
+// A branch stores each step as the choice or fault that caused it, in 64 bytes, and keeps copies
+// of the world only at intervals. The world after any step is computed by copying the last
+// snapshot before that step and replaying the steps in between. A branch keeps at most 64
+// snapshots, at least 256 steps apart, and only the three branches viewed last keep theirs. A run
+// of Zab with 112,538 steps, viewed to its end, takes 42 MiB.
 //
-// # What holds
+// # Guarantees
 //
-//   - The world after a step depends only on the line and the step, however one got
-//     there: equal hashes (Hash), in any order of visits.
-//   - Impossible interventions create no line.
-//   - Drafting and judging a line changes nothing else: both may run on another
-//     goroutine, as long as nobody else uses the line.
-//
-// It may import scenarios and what they are made of; it has no clock, and opens
-// no file.
+//   - The world at a position is the same however the user got there.
+//   - An impossible intervention creates no branch.
+//   - Executing or checking a branch changes nothing else, so both may run on another goroutine.
+//   - The package reads no clock and opens no file.
 package stepper

@@ -48,10 +48,10 @@ func (r *branchRecorder) recordFaults(w *sim.World, step *sim.Step) {
 }
 
 // FaultsAt returns the faults that are in effect after a step.
-func (l *Branch) FaultsAt(step int) FaultState {
-	at := sort.Search(len(l.faultStates), func(i int) bool { return l.faultStates[i].Step > step })
+func (b *Branch) FaultsAt(step int) FaultState {
+	at := sort.Search(len(b.faultStates), func(i int) bool { return b.faultStates[i].Step > step })
 	if at == 0 {
 		return FaultState{}
 	}
-	return l.faultStates[at-1]
+	return b.faultStates[at-1]
 }

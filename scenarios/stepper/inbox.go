@@ -4,304 +4,309 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
-	"quorumlab/sim/render"
 	"quorumlab/sim/trace"
 )
 
-// Action is something the user may do with an inbox item.
-type Action string
-
-// The verbs.
-const (
-	Deliver   Action = "deliver" // let it come now
-	Drop      Action = "drop"    // keep it from ever coming
-	Duplicate Action = "duplicate"
-	Delay     Action = "delay"
-)
-
-// Actions lists the verbs.
-func Actions() []Action { return []Action{Deliver, Drop, Duplicate, Delay} }
-
-// ItemKind tells the items of the inbox apart.
+// ItemKind classifies the items of the inbox.
 type ItemKind string
 
-// The kinds of items.
+// The kinds of inbox item. The catalogues name each under "stepper.item." and its value.
 const (
-	ItemMessage    ItemKind = "message"
-	ItemDisconnect ItemKind = "broken stream" // the news of one
-	ItemTimer      ItemKind = "timer"
-	ItemFsync      ItemKind = "fsync"
-	ItemRequest    ItemKind = "request"
-	ItemResponse   ItemKind = "answer"
-	ItemOperation  ItemKind = "operation" // the next one of a client
-	ItemTimeout    ItemKind = "timeout"   // of a client
-	ItemPlanned    ItemKind = "planned"   // by the scenario
-	ItemModelStep  ItemKind = "step"      // of one without nodes
+	ItemMessage    ItemKind = "message"    // A message is in flight between two nodes.
+	ItemDisconnect ItemKind = "disconnect" // A node is about to learn that a connection broke.
+	ItemTimer      ItemKind = "timer"      // A node has set a timer.
+	ItemFsync      ItemKind = "fsync"      // A node waits for an fsync.
+	ItemRequest    ItemKind = "request"    // A client's request is in flight, or waits at a node.
+	ItemResponse   ItemKind = "response"   // A response is in flight to a client.
+	ItemOperation  ItemKind = "operation"  // A client is about to begin its next operation.
+	ItemTimeout    ItemKind = "timeout"    // A waiting client may time out.
+	ItemPlanned    ItemKind = "planned"    // The scenario's timeline has a future entry.
+	ItemModelStep  ItemKind = "model-step" // A step of an abstract model is enabled.
 )
 
-// Glyph is the sign of such an item on every screen.
+var itemGlyphs = map[ItemKind]string{
+	ItemMessage: "✉", ItemDisconnect: "╫", ItemTimer: "◷", ItemFsync: "■", ItemRequest: "◆",
+	ItemResponse: "◇", ItemModelStep: "▸", ItemOperation: "?", ItemTimeout: "…", ItemPlanned: "!",
+}
+
+// Glyph returns the symbol for this kind of item.
 func (k ItemKind) Glyph() string { return itemGlyphs[k] }
 
-var itemGlyphs = map[ItemKind]string{
-	ItemMessage: "✉", ItemDisconnect: "╫", ItemTimer: "◷", ItemFsync: "■", ItemRequest: "◆", ItemResponse: "◇", ItemModelStep: "▸", ItemOperation: "?", ItemTimeout: "…", ItemPlanned: "!",
-}
+// Describe returns the name of this kind of item for people.
+func (k ItemKind) Describe() i18n.Message { return i18n.New("stepper.item." + string(k)) }
 
-// InboxItem is one thing that may happen next.
+// InboxItem is an event that is pending at the current position. The user can make it happen
+// now, drop it, duplicate it or delay it.
 type InboxItem struct {
+	// Index is the item's index in the result of Tree.Inbox, by which a Command refers to it.
+	Index int
+	// Kind says what kind of event is pending.
 	Kind ItemKind
-	// Node is where it would happen, From is its sender; 0 if there is none.
-	Node, From protocols.NodeID
-	// Label is a word or two; Detail is the full content.
-	Label, Detail string
-	// NextStep is the step of the line at which it happens, 0 if that is not within the
-	// lookahead; At is its time.
+	// Node is the node at which the event would happen, or 0.
+	Node protocols.NodeID
+	// From is the sender of a message, or 0.
+	From protocols.NodeID
+	// Label names the event in a few words.
+	Label i18n.Message
+	// Detail gives the full content of the event, or explains it. It may be empty.
+	Detail i18n.Message
+	// NextStep is the step at which the event happens if the user does not intervene, or 0 if it
+	// does not happen within the next maxLookahead steps.
 	NextStep int
-	At       time.Duration
+	// At is the virtual time of NextStep, or 0.
+	At time.Duration
 
-	choice sim.Choice // that makes it happen
-	entry  int        // of the scenario's timeline, from 1, if it is planned
-	why    refusals
+	choice sim.Choice // choice makes the event happen.
+	entry  int        // entry numbers a planned item's entry in the scenario's timeline, from 1.
+	// refusals gives the reason for each command that is impossible with this item.
+	refusals map[CommandName]i18n.Message
 }
 
-// refusals say why verbs can do nothing with an item.
-type refusals map[Action]string
+// ItemCommands returns the commands that act on an inbox item.
+func ItemCommands() []CommandName { return []CommandName{Deliver, Drop, Duplicate, Delay} }
 
-// losses are the choices that keep others from happening.
-var losses = map[sim.Kind]sim.Kind{sim.Deliver: sim.Drop, sim.Sync: sim.FailSync, sim.Arrive: sim.Lose}
+// itemDelay is the time by which the command Delay postpones an event.
+const itemDelay = 500 * time.Millisecond
 
-// Intervention returns what a verb does with the item or, if it can do nothing, why.
-func (i *InboxItem) Intervention(v Action) (intervention trace.Intervention, why string) {
+// lossOf maps the choice that makes an event happen to the choice that drops the event.
+var lossOf = map[sim.Kind]sim.Kind{sim.Deliver: sim.Drop, sim.Sync: sim.FailSync, sim.Arrive: sim.Lose}
+
+// Intervention returns the intervention that applies one of the ItemCommands to the item. If the
+// command is impossible, refusal gives the reason.
+func (i *InboxItem) Intervention(command CommandName) (intervention trace.Intervention, refusal i18n.Message) {
 	c := i.choice
 	switch {
-	case i.why[v] != "":
-		return intervention, i.why[v]
-	case v == Duplicate && i.From == 0:
-		return intervention, "it happens once"
+	case !i.refusals[command].IsZero():
+		return intervention, i.refusals[command]
+	case command == Duplicate && i.From == 0:
+		return intervention, i18n.New("stepper.refusal.not-a-message")
 	case i.Kind == ItemPlanned:
-		return trace.Intervention{Cancel: i.entry}, ""
-	case v == Delay:
-		return trace.Intervention{Delay: &trace.Delay{Choice: c, By: DelayBy}}, ""
-	case v == Drop:
-		c.Kind = losses[c.Kind]
-	case v == Duplicate:
+		return trace.Intervention{Cancel: i.entry}, refusal
+	case command == Delay:
+		return trace.Intervention{Delay: &trace.Delay{Choice: c, By: itemDelay}}, refusal
+	case command == Drop:
+		c.Kind = lossOf[c.Kind]
+	case command == Duplicate:
 		c.Kind = sim.Duplicate
 	}
-	return trace.Intervention{Choose: &c}, ""
+	return trace.Intervention{Choose: &c}, refusal
 }
 
-// In says in a few characters how long after now the item happens; "" if that is not known.
-func (i *InboxItem) In(now time.Duration) string {
-	switch d := i.At - now; {
+// refuse records why the given commands are impossible with the item.
+func (i *InboxItem) refuse(reason i18n.Message, commands ...CommandName) {
+	if i.refusals == nil {
+		i.refusals = map[CommandName]i18n.Message{}
+	}
+	for _, command := range commands {
+		i.refusals[command] = reason
+	}
+}
+
+// DescribeWait returns how long after now the event happens, as in "+12ms". It returns the zero
+// Message if that is not known.
+func (i *InboxItem) DescribeWait(now time.Duration) i18n.Message {
+	switch wait := i.At - now; {
 	case i.At == 0:
-		return ""
-	case d < time.Millisecond:
-		return "now"
-	case d < time.Second:
-		return fmt.Sprintf("+%dms", d.Milliseconds())
+		return i18n.Message{}
+	case wait < time.Millisecond:
+		return i18n.New("stepper.inbox.now")
+	case wait < time.Second:
+		return i18n.Plain(fmt.Sprintf("+%dms", wait.Milliseconds()))
 	default:
-		return fmt.Sprintf("+%.1fs", d.Seconds())
+		return i18n.Plain(fmt.Sprintf("+%.1fs", wait.Seconds()))
 	}
 }
 
-// DelayBy is how long Delay postpones an item.
-const DelayBy = 500 * time.Millisecond
+// maxLookahead is the number of future steps that are searched for the step of an inbox item.
+const maxLookahead = 5000
 
-// lookAhead is how many steps are searched to find when an item happens.
-const lookAhead = 5000
-
-// Inbox returns everything that may happen next at the current step: earliest first, then
-// the items that do not happen within the lookahead.
-func (t *Tree) Inbox() []InboxItem {
-	w, l := t.World(), t.at.Branch
+// Inbox returns the events that are pending at the current position, in the order in which they
+// will happen. Events that do not happen within the next maxLookahead steps come last.
+func (t *Tree) Inbox() (items []InboxItem) {
 	if t.Model != nil && t.Model.nodes == nil {
-		return t.Model.abstractInbox(l, t.at.Step)
+		items = t.Model.abstractInbox(t.at.Branch, t.at.Step)
+	} else {
+		items = pendingEvents(t.World())
+		t.findNextSteps(items)
+		items = append(items, t.plannedItems()...)
+		slices.SortStableFunc(items, func(a, b InboxItem) int {
+			return cmp.Or(cmp.Compare(a.sortGroup(), b.sortGroup()), cmp.Compare(a.At, b.At), cmp.Compare(a.NextStep, b.NextStep))
+		})
 	}
-	b := inbox{w: w, tell: narrate.Of(w.Setup())}
-	for i := range w.Network.Links {
-		for at := range w.Network.Links[i].Queue {
-			b.packet(&w.Network.Links[i], at)
-		}
+	for i := range items {
+		items[i].Index = i
 	}
-	b.nodes()
-	b.clients()
-	waits := make(map[sim.Choice]*InboxItem, len(b.items))
-	for i := range b.items {
-		waits[awaited(b.items[i].choice)] = &b.items[i]
-	}
-	for step := t.at.Step + 1; step <= min(l.Len(), t.at.Step+lookAhead) && len(waits) > 0; step++ {
-		e := l.steps.at(step)
-		if item := waits[awaited(e.choice)]; item != nil && e.fault == nil {
-			item.NextStep, item.At = step, e.at
-			delete(waits, awaited(e.choice))
-		}
-	}
-	b.items = append(b.items, t.plan()...)
-	slices.SortStableFunc(b.items, func(a, b InboxItem) int {
-		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.At, b.At), cmp.Compare(a.NextStep, b.NextStep))
-	})
-	return b.items
+	return items
 }
 
-func (i *InboxItem) rank() int {
+// sortGroup returns 0 for an item whose step is known, and 1 for an item that is listed after those.
+func (i *InboxItem) sortGroup() int {
 	if i.At == 0 && i.NextStep == 0 {
 		return 1
 	}
 	return 0
 }
 
-// awaited returns a choice without the fields that are not known in advance.
-func awaited(c sim.Choice) sim.Choice {
+// findNextSteps sets NextStep and At of each item by searching the future of the current branch.
+func (t *Tree) findNextSteps(items []InboxItem) {
+	b := t.at.Branch
+	pending := make(map[sim.Choice]*InboxItem, len(items))
+	for i := range items {
+		pending[eventKey(items[i].choice)] = &items[i]
+	}
+	for step := t.at.Step + 1; step <= min(b.Len(), t.at.Step+maxLookahead) && len(pending) > 0; step++ {
+		record := b.steps.at(step)
+		if item := pending[eventKey(record.choice)]; item != nil && record.fault == nil {
+			item.NextStep, item.At = step, record.at
+			delete(pending, eventKey(record.choice))
+		}
+	}
+}
+
+// eventKey normalizes a choice, so that all choices that consume the same pending event are
+// equal: the loss of a packet equals its delivery, and an fsync has no ID in advance.
+func eventKey(c sim.Choice) sim.Choice {
 	switch c.Kind {
 	case sim.Sync:
 		c.ID = 0
-	case sim.Drop, sim.Lose: // a packet comes, or is lost when it would
-		c.Kind = map[sim.Kind]sim.Kind{sim.Drop: sim.Deliver, sim.Lose: sim.Arrive}[c.Kind]
+	case sim.Drop:
+		c.Kind = sim.Deliver
+	case sim.Lose:
+		c.Kind = sim.Arrive
 	}
 	return c
 }
 
-// inbox collects items.
-type inbox struct {
-	w     *sim.World
-	tell  *narrate.Narrator
-	items []InboxItem
-}
-
-// add adds an item. Nothing reaches a node while it is paused.
-func (b *inbox) add(i InboxItem) {
-	if i.Node != 0 && i.Kind != ItemOperation && i.Kind != ItemResponse && b.w.Nodes[i.Node-1].Paused {
-		i.why[Deliver] = b.tell.NodeName(i.Node) + " is paused"
-	}
-	b.items = append(b.items, i)
-}
-
-// packet adds what is under way between two nodes.
-func (b *inbox) packet(link *network.Link, at int) {
-	p := &link.Queue[at]
-	item := InboxItem{Kind: ItemDisconnect, Label: "broken stream", Node: link.To, From: link.From, why: refusals{}}
-	item.choice = sim.Choice{Kind: sim.Deliver, Node: link.From, Peer: link.To, ID: p.ID}
-	if !p.Break {
-		item.Kind, item.Label, item.Detail = ItemMessage, b.tell.MessageLabel(p.Message), b.tell.Value(p.Message)
-	}
-	if link.Kind == protocols.Stream {
-		item.why[Drop], item.why[Duplicate] = "a stream loses nothing: cut the link (P)", "a stream delivers nothing twice"
-		if at > 0 {
-			item.why[Deliver] = "a stream keeps its order: other messages come first"
-		} else if !b.w.Network.Reachable(link.From, link.To) && link.Breaks == 0 {
-			item.why[Deliver] = "the link is cut: the stream holds the message until the link is healed or the stream breaks"
+// pendingEvents returns an item for each packet, timer, fsync, client and call in a world.
+func pendingEvents(w *sim.World) (items []InboxItem) {
+	narrator := narrate.Of(w.Setup())
+	for i := range w.Network.Links {
+		for index := range w.Network.Links[i].Queue {
+			items = append(items, packetItem(w, narrator, &w.Network.Links[i], index))
 		}
 	}
-	b.add(item)
-}
-
-// nodes adds timers and forces.
-func (b *inbox) nodes() {
-	for i := range b.w.Nodes {
-		cell := &b.w.Nodes[i]
-		for _, armed := range cell.Timers {
-			b.add(InboxItem{
-				Kind: ItemTimer, Node: cell.ID, Label: armed.Timer.Name, Detail: fmt.Sprintf("runs out %v to %v after it was set", armed.Min, armed.Max),
-				choice: sim.Choice{Kind: sim.Fire, Node: cell.ID, ID: armed.ID}, why: refusals{Drop: "a timer cannot be lost: delay it (w), or pause the node"},
-			})
-		}
-		if !cell.Up || cell.Disk.Syncing == 0 {
-			continue
-		}
-		item := InboxItem{Kind: ItemFsync, Node: cell.ID, Label: "fsync", choice: sim.Choice{Kind: sim.Sync, Node: cell.ID}, why: refusals{}}
-		item.Detail = fmt.Sprintf("%d writes are not on the disk yet; x: it fails, and stops the node", cell.Disk.Unsynced())
-		if cell.Disk.Full || cell.Disk.Failing {
-			item.why[Deliver] = "the disk is full or failing, so this fsync will fail"
-		}
-		if cell.Disk.Hung {
-			item.why[Deliver] = "the disk hangs, so this fsync does not return"
-		}
-		b.add(item)
+	for i := range w.Nodes {
+		items = append(items, nodeItems(&w.Nodes[i])...)
 	}
-}
-
-// clients adds what clients do, and what is under way between them and nodes.
-func (b *inbox) clients() {
-	for i := range b.w.Clients {
-		switch c := &b.w.Clients[i]; {
-		case c.Open:
-			b.add(InboxItem{
-				Kind: ItemTimeout, Label: c.Name + " waits", Detail: "enter: the client times out",
-				choice: sim.Choice{Kind: sim.Expire, Client: c.ID, ID: c.Call}, why: refusals{Drop: "a timeout cannot be lost: delay it (w)"},
-			})
-		case c.Next < len(c.Script):
-			b.add(InboxItem{
-				Kind: ItemOperation, Node: c.Contacts[0], Label: c.Name + " " + b.tell.Value(c.Script[c.Next].Command), Detail: "what the client asks next",
-				choice: sim.Choice{Kind: sim.Invoke, Client: c.ID}, why: refusals{Drop: "the scenario decides what clients ask: delay it (w)"},
-			})
+	items = append(items, clientItems(w, narrator)...)
+	for i := range w.Calls {
+		items = append(items, callItem(narrator, &w.Calls[i]))
+	}
+	for i := range items {
+		item := &items[i]
+		if item.Node != 0 && item.Kind != ItemOperation && item.Kind != ItemResponse && w.Nodes[item.Node-1].Paused {
+			item.refuse(i18n.New("stepper.refusal.node-paused", "Node", narrator.NodeName(item.Node)), Deliver)
 		}
-	}
-	for i := range b.w.Calls {
-		b.call(&b.w.Calls[i])
-	}
-}
-
-func (b *inbox) call(call *sim.Call) {
-	name := b.tell.ClientName(call.Client)
-	item := InboxItem{Kind: ItemRequest, Node: call.Node, Label: name + " " + b.tell.Value(call.Command), choice: sim.Choice{Kind: sim.Arrive, ID: call.ID}, why: refusals{}}
-	switch {
-	case call.Answered:
-		item.Kind, item.Label = ItemResponse, "to "+name
-		item.Detail = cmp.Or(call.Refusal, render.English(b.tell.Outcome(&sim.ClientStep{Outcome: sim.OK, Command: call.Command, Result: call.Result})))
-	case call.Waiting:
-		item.Detail = b.tell.NodeName(call.Node) + " has it, and has not answered yet"
-		item.why = refusals{Deliver: item.Detail, Drop: item.Detail, Delay: item.Detail}
-	}
-	b.add(item)
-}
-
-// plan returns what the scenario's timeline will do, except for prevented entries.
-func (t *Tree) plan() []InboxItem {
-	l := t.at.Branch
-	var items []InboxItem
-	for i, entry := range l.Run.Timeline {
-		if entry.IsNarration() || entry.At < l.Time(t.at.Step) || l.cancelled(i+1) || l.StepAt(entry.At) < t.at.Step {
-			continue
-		}
-		items = append(items, InboxItem{
-			Kind: ItemPlanned, Label: entry.Notation(l.Run), At: entry.At, NextStep: l.StepAt(entry.At) + 1, entry: i + 1,
-			why: refusals{Deliver: "it happens when it is due: x prevents it; P, c and H act at once", Delay: "it happens when it is due: x prevents it"},
-		})
 	}
 	return items
 }
 
-func (l *Branch) cancelled(entry int) bool {
-	return slices.ContainsFunc(l.Interventions, func(d trace.Intervention) bool { return d.Cancel == entry })
-}
-
-// PreventLastFault returns the position and the intervention that prevent the last planned fault up
-// to a step, and the step at which that fault strikes, 0 if there is none.
-func (l *Branch) PreventLastFault(from int) (p Position, intervention trace.Intervention, fault int) {
-	for _, band := range slices.Backward(l.faultStates) {
-		for i, entry := range l.Run.Timeline {
-			if band.Step > from || entry.At != l.Time(band.Step) || entry.IsNarration() || mends(entry.Action) || l.cancelled(i+1) {
-				continue
-			}
-			if before := l.StepAt(entry.At); before < band.Step {
-				return Position{l, before}, trace.Intervention{Cancel: i + 1}, band.Step
-			}
+// packetItem returns the inbox item for the packet with the given index in a link's queue.
+func packetItem(w *sim.World, narrator *narrate.Narrator, link *network.Link, index int) InboxItem {
+	p := &link.Queue[index]
+	item := InboxItem{Kind: ItemDisconnect, Label: ItemDisconnect.Describe(), Node: link.To, From: link.From}
+	item.choice = sim.Choice{Kind: sim.Deliver, Node: link.From, Peer: link.To, ID: p.ID}
+	if !p.Break {
+		item.Kind, item.Label, item.Detail = ItemMessage, i18n.Plain(narrator.MessageLabel(p.Message)), i18n.Plain(narrator.Value(p.Message))
+	}
+	if link.Kind == protocols.Stream {
+		item.refuse(i18n.New("stepper.refusal.stream-no-loss"), Drop)
+		item.refuse(i18n.New("stepper.refusal.stream-no-duplicate"), Duplicate)
+		if index > 0 {
+			item.refuse(i18n.New("stepper.refusal.stream-order"), Deliver)
+		} else if !w.Network.Reachable(link.From, link.To) && link.Breaks == 0 {
+			item.refuse(i18n.New("stepper.refusal.stream-cut"), Deliver)
 		}
 	}
-	return p, intervention, 0
+	return item
 }
 
-// mends reports whether an entry of a timeline ends a fault.
-func mends(action spec.Action) bool {
-	switch action.(type) {
-	case spec.Heal, spec.Restart:
-		return true
+// nodeItems returns the inbox items for a node's timers and for the fsync that it waits for.
+func nodeItems(cell *sim.Machine) (items []InboxItem) {
+	for _, armed := range cell.Timers {
+		item := InboxItem{Kind: ItemTimer, Node: cell.ID, Label: timerName(armed.Timer), choice: sim.Choice{Kind: sim.Fire, Node: cell.ID, ID: armed.ID}}
+		item.Detail = i18n.New("stepper.inbox.timer", "Min", armed.Min, "Max", armed.Max)
+		item.refuse(i18n.New("stepper.refusal.timer-no-loss"), Drop)
+		items = append(items, item)
 	}
-	return false
+	if !cell.Up || cell.Disk.Syncing == 0 {
+		return items
+	}
+	item := InboxItem{Kind: ItemFsync, Node: cell.ID, Label: ItemFsync.Describe(), choice: sim.Choice{Kind: sim.Sync, Node: cell.ID}}
+	item.Detail = i18n.New("stepper.inbox.fsync", "Count", cell.Disk.Unsynced())
+	if cell.Disk.Hung {
+		item.refuse(i18n.New("stepper.refusal.disk-hangs"), Deliver)
+	} else if cell.Disk.Full || cell.Disk.Failing {
+		item.refuse(i18n.New("stepper.refusal.disk-fails"), Deliver)
+	}
+	return append(items, item)
+}
+
+// clientItems returns an inbox item for the timeout of each waiting client, and for the next
+// operation of each idle client.
+func clientItems(w *sim.World, narrator *narrate.Narrator) (items []InboxItem) {
+	for i := range w.Clients {
+		var item InboxItem
+		switch c := &w.Clients[i]; {
+		case c.Open:
+			item = InboxItem{Kind: ItemTimeout, choice: sim.Choice{Kind: sim.Expire, Client: c.ID, ID: c.Call}}
+			item.Label, item.Detail = i18n.New("stepper.inbox.client-waits", "Client", c.Name), i18n.New("stepper.inbox.timeout")
+			item.refuse(i18n.New("stepper.refusal.timeout-no-loss"), Drop)
+		case c.Next < len(c.Script):
+			item = InboxItem{Kind: ItemOperation, Node: c.Contacts[0], choice: sim.Choice{Kind: sim.Invoke, Client: c.ID}}
+			item.Label, item.Detail = i18n.Plain(c.Name+" "+narrator.Value(c.Script[c.Next].Command)), i18n.New("stepper.inbox.operation")
+			item.refuse(i18n.New("stepper.refusal.operation-no-loss"), Drop)
+		default:
+			continue
+		}
+		items = append(items, item)
+	}
+	return items
+}
+
+// callItem returns the inbox item for a client's request, or for the response to it.
+func callItem(narrator *narrate.Narrator, call *sim.Call) InboxItem {
+	client := narrator.ClientName(call.Client)
+	item := InboxItem{Kind: ItemRequest, Node: call.Node, choice: sim.Choice{Kind: sim.Arrive, ID: call.ID}}
+	item.Label = i18n.Plain(client + " " + narrator.Value(call.Command))
+	switch {
+	case call.Answered:
+		item.Kind, item.Label = ItemResponse, i18n.New("stepper.inbox.response-to", "Client", client)
+		item.Detail = i18n.First(narrate.Phrase(call.Refusal), narrator.Outcome(&sim.ClientStep{Outcome: sim.OK, Command: call.Command, Result: call.Result}))
+	case call.Waiting:
+		item.Detail = i18n.New("stepper.inbox.unanswered", "Node", narrator.NodeName(call.Node))
+		item.refuse(item.Detail, Deliver, Drop, Delay)
+	}
+	return item
+}
+
+// plannedItems returns an inbox item for each future entry of the scenario's timeline, except
+// for narration and for entries that the user has cancelled.
+func (t *Tree) plannedItems() (items []InboxItem) {
+	b := t.at.Branch
+	for i, entry := range b.Run.Timeline {
+		if entry.IsNarration() || entry.At < b.Time(t.at.Step) || b.isCancelled(i+1) || b.StepAt(entry.At) < t.at.Step {
+			continue
+		}
+		item := InboxItem{Kind: ItemPlanned, Label: b.describeEntry(&entry), At: entry.At, NextStep: b.StepAt(entry.At) + 1, entry: i + 1}
+		item.refuse(i18n.New("stepper.refusal.planned"), Deliver, Delay)
+		items = append(items, item)
+	}
+	return items
+}
+
+// describeEntry describes an entry of the timeline in the notation of scenario files, as in
+// "partition: N1 | N2". Only the leading YAML key is translated.
+func (b *Branch) describeEntry(entry *spec.Entry) i18n.Message {
+	key, value, _ := strings.Cut(entry.Notation(b.Run), ":")
+	return i18n.New("stepper.inbox.planned", "Action", i18n.Lookup("stepper.action."+key, key), "Target", strings.TrimSpace(value))
 }

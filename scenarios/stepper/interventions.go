@@ -6,114 +6,167 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
 
+// Intervention returns the intervention that a command asks for, and the position at which it
+// applies. If the command is impossible here, or is not an intervention, refusal gives the reason.
+func (t *Tree) Intervention(command Command) (at Position, intervention trace.Intervention, refusal i18n.Message) {
+	switch command.Name {
+	case Deliver, Drop, Duplicate, Delay:
+		if items := t.Inbox(); command.Number >= 0 && command.Number < len(items) {
+			intervention, refusal = items[command.Number].Intervention(command.Name)
+		} else {
+			refusal = i18n.New("stepper.refusal.no-such-item")
+		}
+	case PreventFault:
+		at, intervention, faultStep := t.at.Branch.PreventLastFault(t.at.Step)
+		if faultStep == 0 {
+			refusal = i18n.New("stepper.refusal.no-fault-yet")
+		}
+		return at, intervention, refusal
+	case Crash, Restart, Pause, Resume, Isolate:
+		intervention, refusal = t.nodeIntervention(command.Name, command.Node)
+	case Disconnect:
+		refusal = t.validateNodes(command.Node, command.Peer)
+		intervention.Choose = &sim.Choice{Kind: sim.Break, Node: min(command.Node, command.Peer), Peer: max(command.Node, command.Peer)}
+	case CutLinks:
+		intervention, refusal = t.cutLinks(command.Links)
+	case HealLinks:
+		intervention, refusal = injectFault(sim.Fault{Kind: sim.HealLinks, Pairs: command.Links}), t.validateLinks(command.Links)
+		if len(t.World().Network.Partitions) == 0 {
+			refusal = i18n.New("stepper.refusal.nothing-cut")
+		}
+	default:
+		refusal = i18n.New("stepper.refusal.no-such-command", "Command", string(command.Name))
+	}
+	return t.at, intervention, refusal
+}
+
 func injectFault(f sim.Fault) trace.Intervention { return trace.Intervention{InjectFault: &f} }
 
-// Crash returns the intervention that crashes a node or, if it cannot, why. The writes of
-// the node that are not on its disk yet are lost.
-func (t *Tree) Crash(node protocols.NodeID) (intervention trace.Intervention, why string) {
-	if !t.World().Nodes[node-1].Up {
-		return intervention, t.nodeName(node) + " is already down: r restarts it"
-	}
-	return injectFault(sim.Fault{Kind: sim.CrashNode, Node: node}), ""
-}
-
-// Restart returns the intervention that restarts a node or, if it cannot, why.
-func (t *Tree) Restart(node protocols.NodeID) (intervention trace.Intervention, why string) {
-	if t.World().Nodes[node-1].Up {
-		return intervention, t.nodeName(node) + " is running: c crashes it"
-	}
-	return injectFault(sim.Fault{Kind: sim.RestartNode, Node: node}), ""
-}
-
-// Pause returns the intervention that pauses a node, or lets it go on, or why it cannot.
-func (t *Tree) Pause(node protocols.NodeID, on bool) (intervention trace.Intervention, why string) {
-	switch cell := &t.World().Nodes[node-1]; {
-	case !cell.Up:
-		return intervention, t.nodeName(node) + " is down"
-	case cell.Paused == on && on:
-		return intervention, t.nodeName(node) + " is already paused"
-	case cell.Paused == on:
-		return intervention, t.nodeName(node) + " is not paused"
-	case on:
-		return injectFault(sim.Fault{Kind: sim.PauseNode, Node: node}), ""
-	}
-	return injectFault(sim.Fault{Kind: sim.ResumeNode, Node: node}), ""
-}
-
-func (t *Tree) nodeName(node protocols.NodeID) string { return t.World().Setup().Name(node) }
-
-// Heal returns the intervention that heals pairs, or all if none are named; or says that
-// nothing is cut.
-func (t *Tree) Heal(pairs ...network.Pair) (intervention trace.Intervention, why string) {
-	if len(t.World().Network.Partitions) == 0 {
-		return intervention, "nothing is cut"
-	}
-	return injectFault(sim.Fault{Kind: sim.HealLinks, Pairs: pairs}), ""
-}
-
-// Cut returns the intervention that cuts ordered pairs.
-func (t *Tree) Cut(pairs []network.Pair) (intervention trace.Intervention, why string) {
-	if len(pairs) == 0 {
-		return intervention, "there is no link to cut"
-	}
-	name := fmt.Sprintf("by hand %d", t.at.Step)
-	return injectFault(sim.Fault{Kind: sim.CutLinks, Cut: name, Pairs: pairs}), ""
-}
-
-// Split returns the intervention that cuts groups of nodes from each other: groups holds
-// the number of each node's group.
-func (t *Tree) Split(groups []int) (intervention trace.Intervention, why string) {
-	sides := make([][]protocols.NodeID, slices.Max(groups)+1)
-	for i, g := range groups {
-		sides[g] = append(sides[g], protocols.NodeID(i+1))
-	}
-	pairs := network.Split(sides...)
-	if len(pairs) == 0 {
-		return intervention, "put nodes into different groups first"
-	}
-	return t.Cut(pairs)
-}
-
-// PartitionPreset is a partition of a usual shape.
-type PartitionPreset struct {
-	Name    string
-	Pairs   []network.Pair // none if Why says why it is not possible
-	Refusal string
-}
-
-// PartitionPresets returns the partitions of usual shapes around a node.
-func (t *Tree) PartitionPresets(node protocols.NodeID) (all []PartitionPreset) {
-	n, leader, name := len(t.NodeNames()), t.Leader(), t.nodeName
-	add := func(title string, least int, pairs func(int, protocols.NodeID) []network.Pair) {
-		if n < least {
-			all = append(all, PartitionPreset{Name: title, Refusal: fmt.Sprintf("it takes %d nodes", least)})
-		} else {
-			all = append(all, PartitionPreset{Name: title, Pairs: pairs(n, node)})
+// validateNodes returns a refusal if one of the IDs is not a node of the run, and otherwise the
+// zero Message. Commands from a web page can contain any number.
+func (t *Tree) validateNodes(nodes ...protocols.NodeID) i18n.Message {
+	for _, node := range nodes {
+		if node == 0 || int(node) > len(t.NodeNames()) {
+			return i18n.New("stepper.refusal.no-such-node", "Node", int(node))
 		}
 	}
-	next := protocols.NodeID(int(node)%n + 1)
-	add("majority with "+name(node), 3, network.Majority)
-	add("minority with "+name(node), 2, network.Minority)
-	if leader == 0 {
-		all = append(all, PartitionPreset{Name: "isolate the leader", Refusal: "nobody leads"})
-	} else {
-		all = append(all, PartitionPreset{Name: "isolate the leader " + name(leader), Pairs: network.Isolate(n, leader)})
-	}
-	add("isolate "+name(node), 2, network.Isolate)
-	add(fmt.Sprintf("one way %s to %s", name(node), name(next)), 2, func(int, protocols.NodeID) []network.Pair { return network.OneWay(node, next) })
-	add("ring", 4, func(n int, _ protocols.NodeID) []network.Pair { return network.Ring(n) })
-	add("bridge over "+name(node), 3, network.Bridge)
-	return all
+	return i18n.Message{}
 }
 
-// Leader returns the node that leads at the current step, 0 if none does.
-func (t *Tree) Leader() protocols.NodeID {
-	if t.at.Step == 0 {
-		return 0
+// validateLinks applies validateNodes to both ends of each link.
+func (t *Tree) validateLinks(links []network.Pair) (refusal i18n.Message) {
+	for _, link := range links {
+		refusal = i18n.First(refusal, t.validateNodes(link.From, link.To))
 	}
-	return t.at.Branch.steps.at(t.at.Step).leader
+	return refusal
+}
+
+// nodeIntervention returns the intervention that crashes, restarts, pauses, resumes or isolates
+// a node, or the reason why that is impossible. A crash loses the node's unsynced writes.
+func (t *Tree) nodeIntervention(command CommandName, node protocols.NodeID) (intervention trace.Intervention, refusal i18n.Message) {
+	if refusal = t.validateNodes(node); !refusal.IsZero() {
+		return intervention, refusal
+	}
+	cell, name := &t.World().Nodes[node-1], t.World().Setup().Name(node)
+	switch {
+	case command == Isolate:
+		return t.cutLinks(network.Isolate(len(t.NodeNames()), node))
+	case command == Restart && cell.Up:
+		refusal = i18n.New("stepper.refusal.node-up", "Node", name)
+	case command != Restart && !cell.Up:
+		refusal = i18n.New("stepper.refusal.node-down", "Node", name)
+	case command == Pause && cell.Paused:
+		refusal = i18n.New("stepper.refusal.already-paused", "Node", name)
+	case command == Resume && !cell.Paused:
+		refusal = i18n.New("stepper.refusal.not-paused", "Node", name)
+	}
+	return injectFault(sim.Fault{Kind: nodeFaults[command], Node: node}), refusal
+}
+
+// nodeFaults maps the commands that act on one node to the faults that they inject.
+var nodeFaults = map[CommandName]sim.FaultKind{Crash: sim.CrashNode, Restart: sim.RestartNode, Pause: sim.PauseNode, Resume: sim.ResumeNode}
+
+// cutLinks returns the intervention that cuts the given directed links, or why that is impossible.
+func (t *Tree) cutLinks(links []network.Pair) (intervention trace.Intervention, refusal i18n.Message) {
+	if len(links) == 0 {
+		return intervention, i18n.New("stepper.refusal.no-links")
+	}
+	name := fmt.Sprintf("by hand %d", t.at.Step)
+	return injectFault(sim.Fault{Kind: sim.CutLinks, Cut: name, Pairs: links}), t.validateLinks(links)
+}
+
+// PartitionCommand returns the command that cuts all links between groups of nodes. groups[i] is
+// the number of the group of node i+1, counted from 0.
+func PartitionCommand(groups []int) Command {
+	sides := make([][]protocols.NodeID, slices.Max(groups)+1)
+	for i, group := range groups {
+		sides[group] = append(sides[group], protocols.NodeID(i+1))
+	}
+	return Command{Name: CutLinks, Links: network.Split(sides...)}
+}
+
+// PartitionPresets returns partitions of common shapes, such as "majority" and "bridge", that
+// are centred on the given node.
+func (t *Tree) PartitionPresets(node protocols.NodeID) (presets []MenuEntry) {
+	n, name := len(t.NodeNames()), t.World().Setup().Name
+	add := func(label i18n.Message, minNodes int, links func(int, protocols.NodeID) []network.Pair) {
+		entry := MenuEntry{Label: label, Command: Command{Name: CutLinks}}
+		if n < minNodes {
+			entry.Refusal = i18n.New("stepper.refusal.too-few-nodes", "Count", minNodes)
+		} else {
+			entry.Command.Links = links(n, node)
+		}
+		presets = append(presets, entry)
+	}
+	add(i18n.New("stepper.partition.majority", "Node", name(node)), 3, network.Majority)
+	add(i18n.New("stepper.partition.minority", "Node", name(node)), 2, network.Minority)
+	leader := MenuEntry{Label: i18n.New("stepper.partition.leader", "Node", name(t.Leader())), Command: Command{Name: Isolate, Node: t.Leader()}}
+	if t.Leader() == 0 {
+		leader.Refusal = i18n.New("stepper.refusal.no-leader")
+	}
+	presets = append(presets, leader)
+	add(i18n.New("stepper.partition.isolate", "Node", name(node)), 2, network.Isolate)
+	next := protocols.NodeID(int(node)%n + 1)
+	add(i18n.New("stepper.partition.one-way", "From", name(node), "To", name(next)), 2, func(int, protocols.NodeID) []network.Pair { return network.OneWay(node, next) })
+	add(i18n.New("stepper.partition.ring"), 4, func(int, protocols.NodeID) []network.Pair { return network.Ring(n) })
+	add(i18n.New("stepper.partition.bridge", "Node", name(node)), 3, network.Bridge)
+	return presets
+}
+
+// PreventLastFault finds the last fault of the scenario's timeline that happened at or before
+// the given step. It returns the position just before that fault, the intervention that cancels
+// it, and the step of the fault, which is 0 if there is no such fault.
+func (b *Branch) PreventLastFault(upTo int) (at Position, intervention trace.Intervention, faultStep int) {
+	for _, state := range slices.Backward(b.faultStates) {
+		for i, entry := range b.Run.Timeline {
+			if state.Step > upTo || entry.At != b.Time(state.Step) || entry.IsNarration() || isRepair(entry.Action) || b.isCancelled(i+1) {
+				continue
+			}
+			if before := b.StepAt(entry.At); before < state.Step {
+				return Position{b, before}, trace.Intervention{Cancel: i + 1}, state.Step
+			}
+		}
+	}
+	return at, intervention, 0
+}
+
+// isCancelled reports whether the user has cancelled an entry of the scenario's timeline.
+// Entries are numbered from 1.
+func (b *Branch) isCancelled(entry int) bool {
+	return slices.ContainsFunc(b.Interventions, func(i trace.Intervention) bool { return i.Cancel == entry })
+}
+
+// isRepair reports whether an action of a scenario's timeline ends a fault.
+func isRepair(action spec.Action) bool {
+	switch action.(type) {
+	case spec.Heal, spec.Restart:
+		return true
+	}
+	return false
 }

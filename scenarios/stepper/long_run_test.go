@@ -36,15 +36,15 @@ func openLong(t testing.TB) *stepper.Tree {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: lab, Scenario: parsed(t, longScenario), Seed: 1}, 0)
+	tree, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: lab, Scenario: parsed(t, longScenario), Seed: 1}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return result
+	return tree
 }
 
-// fastest runs something some times and returns how long the fastest took of the
-// processors' time: what else the machine does is no matter of ours.
+// fastest calls a function several times and returns the least processor time that a call took, so
+// that other load on the machine does not matter.
 func fastest(times int, what func(i int)) time.Duration {
 	best := time.Duration(1<<63 - 1)
 	for i := range times {
@@ -55,32 +55,32 @@ func fastest(times int, what func(i int)) time.Duration {
 	return best
 }
 
-// TestLongTrace: a trace of 100,000 steps opens in a second, from a file too; any step
-// of it is there in 50 ms, and so are the rows of a screen around it.
+// TestLongTrace checks that a run of 100,000 steps opens within a second, also from a file, and
+// that any step and the rows around it are available within 50 ms.
 func TestLongTrace(t *testing.T) {
 	started, used := time.Now(), processorTime()
-	var result *stepper.Tree
-	opens := fastest(3, func(int) { result = openLong(t) })
-	n := result.Branch().Len()
+	var tree *stepper.Tree
+	opens := fastest(3, func(int) { tree = openLong(t) })
+	n := tree.Branch().Len()
 	if n < 100_000 {
 		t.Fatalf("it has only %d steps", n)
 	}
 	file := longTrace(t)
-	opens = max(opens, fastest(3, func(int) { result = openFile(t, file) }))
+	opens = max(opens, fastest(3, func(int) { tree = openFile(t, file) }))
 	goes := time.Duration(0)
 	for i := range 20 {
 		step := n * (i + 1) / 20
 		goes = max(goes, fastest(3, func(int) {
-			result.GoToStep(1)
-			result.World()
-			result.GoToStep(step)
-			result.World()
-			result.Rows(step-20, step+20)
+			tree.GoToStep(1)
+			tree.World()
+			tree.GoToStep(step)
+			tree.World()
+			tree.Rows(step-20, step+20)
 		}))
 	}
 	t.Logf("%d steps: opened in %v, going anywhere takes up to %v", n, opens, goes)
 	wide := time.Duration(1)
-	if time.Since(started) > (processorTime()-used)*5/4 { // others hold the processors, and their caches
+	if time.Since(started) > (processorTime()-used)*5/4 { // Other processes compete for the processors and their caches.
 		wide = 5
 	}
 	if opens > wide*time.Second || goes > wide*50*time.Millisecond {
@@ -90,45 +90,45 @@ func TestLongTrace(t *testing.T) {
 
 func BenchmarkOpen(b *testing.B) {
 	for b.Loop() {
-		result := openLong(b)
-		b.ReportMetric(float64(result.Branch().Len()), "steps")
+		tree := openLong(b)
+		b.ReportMetric(float64(tree.Branch().Len()), "steps")
 	}
 }
 
 func BenchmarkGo(b *testing.B) {
-	result := openLong(b)
-	n := result.Branch().Len()
+	tree := openLong(b)
+	n := tree.Branch().Len()
 	at := 0
 	for b.Loop() {
 		at = (at + 70_001) % n
-		result.GoToStep(at)
-		result.World()
+		tree.GoToStep(at)
+		tree.World()
 	}
 }
 
 func BenchmarkMove(b *testing.B) {
-	result := openLong(b)
-	result.GoToStep(result.Branch().Len() / 2)
+	tree := openLong(b)
+	tree.GoToStep(tree.Branch().Len() / 2)
 	for b.Loop() {
-		if result.GoToStep(result.Step() + 1); result.Step() == result.Branch().Len() {
-			result.GoToStep(1)
+		if tree.GoToStep(tree.Step() + 1); tree.Step() == tree.Branch().Len() {
+			tree.GoToStep(1)
 		}
-		result.World()
+		tree.World()
 	}
 }
 
-// longTrace is the trace of that run, as a file has it.
+// longTrace returns the trace file of longScenario.
 func longTrace(t testing.TB) []byte {
 	t.Helper()
-	result := openLong(t)
+	tree := openLong(t)
 	var file bytes.Buffer
-	if err := result.Save(context.Background(), result.Branch(), &file); err != nil {
+	if err := tree.Save(context.Background(), tree.Branch(), &file); err != nil {
 		t.Fatal(err)
 	}
 	return file.Bytes()
 }
 
-// openFile opens a trace as it stands in a file.
+// openFile opens the content of a trace file.
 func openFile(t testing.TB, file []byte) *stepper.Tree {
 	t.Helper()
 	lab, err := lab()
@@ -139,11 +139,11 @@ func openFile(t testing.TB, file []byte) *stepper.Tree {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := stepper.NewTree(context.Background(), source, 0)
+	tree, err := stepper.NewTree(context.Background(), source, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return result
+	return tree
 }
 
 func BenchmarkOpenFile(b *testing.B) {

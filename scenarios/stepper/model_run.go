@@ -62,60 +62,60 @@ func NewModelSource(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (
 // execute fills in the steps and verdicts of branch b. A branch without a parent gets the whole
 // trace. Any other branch gets its parent's steps up to the fork, and then the model's step that
 // matches the last intervention.
-func (c *ModelRun) execute(l *Branch) (*Branch, error) {
+func (c *ModelRun) execute(b *Branch) (*Branch, error) {
 	w, err := c.initialWorld()
 	if err != nil {
 		return nil, err
 	}
-	l.Run, l.path, l.simSteps, l.snapshots = &l.source.Scenario.Runs[0], c.path, []int{0}, newSnapshots(w.Clone())
-	if p := l.Parent; p != nil {
+	b.Run, b.path, b.simSteps, b.snapshots = &b.source.Scenario.Runs[0], c.path, []int{0}, newSnapshots(w.Clone())
+	if p := b.Parent; p != nil {
 		// One model step may consist of several simulator steps. Only the first of them is a
 		// choice.
-		upTo, _ := slices.BinarySearch(p.simSteps, l.Fork)
+		upTo, _ := slices.BinarySearch(p.simSteps, b.Fork)
 		from := Branch{steps: p.steps, unseen: p.unseen, customReplay: p.customReplay, snapshots: newSnapshots(w)} // A copy is needed because another goroutine may change the parent's snapshots.
-		if l.path, err = c.extendPath(from.worldAt(p.simSteps[upTo]), p.path, upTo, &l.Interventions[len(l.Interventions)-1]); err != nil {
+		if b.path, err = c.extendPath(from.worldAt(p.simSteps[upTo]), p.path, upTo, &b.Interventions[len(b.Interventions)-1]); err != nil {
 			return nil, err
 		}
 	}
 	if c.nodes == nil {
-		l.customReplay = c.abstractReplayer(l.path)
+		b.customReplay = c.abstractReplayer(b.path)
 	}
-	recorder := branchRecorder{branch: l}
-	for i := range l.path.Steps {
-		number, err := c.executeStep(l, w, i, &recorder)
+	recorder := branchRecorder{branch: b}
+	for i := range b.path.Steps {
+		number, err := c.executeStep(b, w, i, &recorder)
 		if err != nil {
 			return nil, err
 		}
-		l.simSteps = append(l.simSteps, number)
+		b.simSteps = append(b.simSteps, number)
 	}
-	if l.Parent != nil {
-		l.resumeStep = l.simSteps[len(l.path.Steps)]
+	if b.Parent != nil {
+		b.resumeStep = b.simSteps[len(b.path.Steps)]
 	}
-	if l.result = c.judge(l); c.nodes != nil {
-		c.recordHistory(l)
+	if b.result = c.judge(b); c.nodes != nil {
+		c.recordHistory(b)
 	}
-	return l, nil
+	return b, nil
 }
 
 // recordHistory adds the clients' operations and their linearization points to the result of b, in
 // the same form as for a simulated run.
-func (c *ModelRun) recordHistory(l *Branch) {
-	initial, ops := c.nodes.History(l.path)
+func (c *ModelRun) recordHistory(b *Branch) {
+	initial, ops := c.nodes.History(b.path)
 	for _, op := range ops {
 		// A model step may consist of several simulator steps. An operation is invoked in the first
 		// of them and returns in the last.
 		step := int(op.Invoke / history.TicksPerStep)
-		moment := record.StepRange{Invoke: uint64(l.simSteps[max(step, 1)-1] + min(step, 1))}
+		moment := record.StepRange{Invoke: uint64(b.simSteps[max(step, 1)-1] + min(step, 1))}
 		if op.Return != history.Never {
-			moment.Return = uint64(max(1, l.simSteps[op.Return/history.TicksPerStep]))
+			moment.Return = uint64(max(1, b.simSteps[op.Return/history.TicksPerStep]))
 		}
-		l.result.History, l.result.OperationSteps = append(l.result.History, op), append(l.result.OperationSteps, moment)
+		b.result.History, b.result.OperationSteps = append(b.result.History, op), append(b.result.OperationSteps, moment)
 	}
 	all, options := append(initial, ops...), history.Options{MaxSteps: maxLinearizationSteps}
-	l.linearizationPoints, _ = history.LinearizationPoints(context.Background(), all, history.KV(), options) // Transactions have no points.
+	b.linearizationPoints, _ = history.LinearizationPoints(context.Background(), all, history.KV(), options) // Transactions have no points.
 	if found, err := history.Check(context.Background(), all, history.KV(), options); err == nil {
-		for i := range l.result.Verdicts {
-			if v := &l.result.Verdicts[i]; v.Property == property.Linearizable {
+		for i := range b.result.Verdicts {
+			if v := &b.result.Verdicts[i]; v.Property == property.Linearizable {
 				v.Operation = found.OffendingID
 			}
 		}
@@ -124,18 +124,18 @@ func (c *ModelRun) recordHistory(l *Branch) {
 
 // executeStep executes step i of the branch's path in world w, which may take several simulator
 // steps. It returns the number of the last simulator step.
-func (c *ModelRun) executeStep(l *Branch, w *sim.World, i int, recorder *branchRecorder) (number int, err error) {
+func (c *ModelRun) executeStep(b *Branch, w *sim.World, i int, recorder *branchRecorder) (number int, err error) {
 	var step sim.Step
-	label, number := l.path.Steps[i], l.simSteps[i]
+	label, number := b.path.Steps[i], b.simSteps[i]
 	if c.nodes == nil {
-		l.customReplay(w, number+1, &step)
+		b.customReplay(w, number+1, &step)
 		recorder.Observe(w, &step)
 		return number + 1, nil
 	}
 	if asked := c.nodes.OperatorRequest(label); asked != nil {
-		l.unseen = append(l.unseen, sim.ExternalChange{After: uint64(number), Submitted: asked})
+		b.unseen = append(b.unseen, sim.ExternalChange{After: uint64(number), Submitted: asked})
 	}
-	err = c.nodes.ReplayStep(w, label, l.path.States[i], l.path.States[i+1], func(choice sim.Choice, fault *sim.Fault) {
+	err = c.nodes.ReplayStep(w, label, b.path.States[i], b.path.States[i+1], func(choice sim.Choice, fault *sim.Fault) {
 		number++
 		step.Number = uint64(number)
 		w.Redo(w.Now, choice, fault, &step)
@@ -189,14 +189,14 @@ func samePairs(a, b []network.Pair) bool {
 }
 
 // judge reports which of the model's properties a run violates, and at which step.
-func (c *ModelRun) judge(l *Branch) *runner.Result {
-	result := &runner.Result{Recording: checker.Recording{Steps: uint64(l.simSteps[len(l.path.Steps)])}}
+func (c *ModelRun) judge(b *Branch) *runner.Result {
+	result := &runner.Result{Recording: checker.Recording{Steps: uint64(b.simSteps[len(b.path.Steps)])}}
 	expander, expected := c.model.Expander(), string(spec.Holds)
 	if c.trace.Parameters["scenario"] != "" {
 		expected = "" // that is for the scenario to say
 	}
 	for i, p := range c.model.Properties() {
-		never := p.Expectation == explore.Again && explore.Breaks(c.model, l.path, i)
+		never := p.Expectation == explore.Again && explore.Breaks(c.model, b.path, i)
 		if p.Expectation != explore.Never && !never {
 			continue
 		}
@@ -204,15 +204,15 @@ func (c *ModelRun) judge(l *Branch) *runner.Result {
 		if never {
 			v.Status, v.AsExpected, v.Step = verdict.Violated, false, result.Steps
 			v.Detail = i18n.Plain("nothing else can happen, against the rule: " + p.Sentence)
-			if l.path.Loop > 0 {
-				v.Detail = i18n.Plain(fmt.Sprintf("the steps from %d on repeat forever, against the rule: %s", l.simSteps[l.path.Loop-1]+1, p.Sentence))
+			if b.path.Loop > 0 {
+				v.Detail = i18n.Plain(fmt.Sprintf("the steps from %d on repeat forever, against the rule: %s", b.simSteps[b.path.Loop-1]+1, p.Sentence))
 			}
 			result.Verdicts = append(result.Verdicts, v)
 			continue
 		}
-		for step, state := range l.path.States {
+		for step, state := range b.path.States {
 			if expander.Hits(state)>>i&1 != 0 {
-				v.Status, v.AsExpected, v.Step = verdict.Violated, false, uint64(l.simSteps[step])
+				v.Status, v.AsExpected, v.Step = verdict.Violated, false, uint64(b.simSteps[step])
 				v.Detail = i18n.Plain("the rule is: " + p.Sentence)
 				break
 			}
@@ -223,9 +223,9 @@ func (c *ModelRun) judge(l *Branch) *runner.Result {
 }
 
 // save writes branch b as a trace of the model checker.
-func (c *ModelRun) save(l *Branch, w io.Writer) error {
+func (c *ModelRun) save(b *Branch, w io.Writer) error {
 	t := &c.trace
-	return explore.NewTrace(t.Model, c.model, t.Parameters, t.Mutant, t.Property, l.path).Write(w)
+	return explore.NewTrace(t.Model, c.model, t.Parameters, t.Mutant, t.Property, b.path).Write(w)
 }
 
 // describeParameters lists the model's parameters as name=value.

@@ -13,8 +13,9 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// checked returns a run of a check: a backup answers a stale read.
-func checked(t *testing.T, prompt string) (*nodes.Model, *stepper.Tree) {
+// openCounterexample returns a run that the model checker found, in which a backup serves a stale
+// read.
+func openCounterexample(t *testing.T, prompt string) (*nodes.Model, *stepper.Tree) {
 	t.Helper()
 	lab, err := lab()
 	if err != nil {
@@ -45,11 +46,11 @@ func checked(t *testing.T, prompt string) (*nodes.Model, *stepper.Tree) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				result, err := stepper.NewTree(context.Background(), source, 0)
+				tree, err := stepper.NewTree(context.Background(), source, 0)
 				if err != nil {
 					t.Fatal(err)
 				}
-				return model.(*nodes.Model), result
+				return model.(*nodes.Model), tree
 			}
 		}
 	}
@@ -57,38 +58,38 @@ func checked(t *testing.T, prompt string) (*nodes.Model, *stepper.Tree) {
 	return nil, nil
 }
 
-// TestChecked goes through the run of a check, does something else in it, and saves
-// that as a run of the model.
-func TestChecked(t *testing.T) {
+// TestModelRun steps through a counterexample, intervenes in it, and saves the branch as a run of
+// the model.
+func TestModelRun(t *testing.T) {
 	for _, prompt := range []string{"any", "prompt"} {
-		t.Run(prompt, func(t *testing.T) { testChecked(t, prompt) })
+		t.Run(prompt, func(t *testing.T) { testModelRun(t, prompt) })
 	}
 }
 
-func testChecked(t *testing.T, prompt string) {
-	model, result := checked(t, prompt)
-	line := result.Branch()
-	v := line.Violations()[0]
-	if v.ViolatedAt != line.Len() {
-		t.Fatalf("of %d steps %+v is violated at %d", line.Len(), v.Verdict, v.ViolatedAt)
+func testModelRun(t *testing.T, prompt string) {
+	model, tree := openCounterexample(t, prompt)
+	branch := tree.Branch()
+	v := branch.Violations()[0]
+	if v.ViolatedAt != branch.Len() {
+		t.Fatalf("of %d steps %+v is violated at %d", branch.Len(), v.Verdict, v.ViolatedAt)
 	}
-	checkCalls(t, line, prompt)
+	checkOperations(t, branch, prompt)
 	var hashes []uint64
-	for step := range line.Len() + 1 {
-		result.GoToStep(step)
-		hashes = append(hashes, result.Hash())
+	for step := range branch.Len() + 1 {
+		tree.GoToStep(step)
+		hashes = append(hashes, tree.Hash())
 	}
-	if result.GoToStep(2); result.Hash() != hashes[2] {
+	if tree.GoToStep(2); tree.Hash() != hashes[2] {
 		t.Error("step 2 has another hash")
 	}
 	acts := 0
-	for _, item := range result.Inbox() {
-		intervention, why := item.Intervention(stepper.Deliver)
-		if why != "" {
+	for _, item := range tree.Inbox() {
+		intervention, refusal := item.Intervention(stepper.Deliver)
+		if !refusal.IsZero() {
 			continue
 		}
-		at := result.Position()
-		err := try(result, intervention)
+		at := tree.Position()
+		err := intervene(tree, intervention)
 		if errors.Is(err, stepper.ErrImpossible) {
 			continue
 		}
@@ -96,26 +97,26 @@ func testChecked(t *testing.T, prompt string) {
 			t.Fatal(err)
 		}
 		acts++
-		// What is prompt happens in steps of its own.
-		if step := result.Step(); step != result.Branch().Len() || step <= at.Step || prompt == "any" && step > at.Step+1 {
-			t.Errorf("%s leads to step %d of %d", item.Label, result.Step(), result.Branch().Len())
+		// Prompt calls and disks take additional simulator steps.
+		if step := tree.Step(); step != tree.Branch().Len() || step <= at.Step || prompt == "any" && step > at.Step+1 {
+			t.Errorf("%s leads to step %d of %d", item.Label, tree.Step(), tree.Branch().Len())
 		}
-		result.GoTo(at)
+		tree.GoTo(at)
 	}
-	result.GoToStep(0)
-	crash, _ := result.Crash(1)
-	if err := try(result, crash); err != nil {
+	tree.GoToStep(0)
+	crash, _ := interventionFor(tree, stepper.Command{Name: stepper.Crash, Node: 1})
+	if err := intervene(tree, crash); err != nil {
 		t.Fatal(err)
 	}
-	cut, _ := result.Split([]int{0, 1})
-	if err := try(result, cut); err != nil {
+	cut, _ := interventionFor(tree, stepper.PartitionCommand([]int{0, 1}))
+	if err := intervene(tree, cut); err != nil {
 		t.Fatal(err)
 	}
-	if err := try(result, cut); !errors.Is(err, stepper.ErrImpossible) {
+	if err := intervene(tree, cut); !errors.Is(err, stepper.ErrImpossible) {
 		t.Errorf("beyond the model's bounds: %v", err)
 	}
 	var file bytes.Buffer
-	if err := result.Save(context.Background(), result.Branch(), &file); err != nil {
+	if err := tree.Save(context.Background(), tree.Branch(), &file); err != nil {
 		t.Fatal(err)
 	}
 	again, err := explore.ReadTrace(&file)
@@ -123,27 +124,28 @@ func testChecked(t *testing.T, prompt string) {
 		t.Fatal(err)
 	}
 	path, err := explore.Retrace(model, again)
-	if err != nil || len(path.Steps) > result.Branch().Len() || prompt == "any" && len(path.Steps) < result.Branch().Len() || acts == 0 {
+	if err != nil || len(path.Steps) > tree.Branch().Len() || prompt == "any" && len(path.Steps) < tree.Branch().Len() || acts == 0 {
 		t.Errorf("saved and read again: %v, %d acts", err, acts)
 	}
-	if p := result.Branch().Properties(result.Step()); len(p) == 0 || p[0].State == stepper.Violated && p[0].Property != property.Linearizable {
+	if p := tree.Branch().Properties(tree.Step()); len(p) == 0 || p[0].State == stepper.Violated && p[0].Property != property.Linearizable {
 		t.Errorf("found %+v", p)
 	}
 }
 
-// checkCalls: what the clients asked is told as of any run, and which answer does not fit.
-func checkCalls(t *testing.T, line *stepper.Branch, prompt string) {
+// checkOperations checks the steps and linearization points of the operations, and that exactly one
+// violates linearizability.
+func checkOperations(t *testing.T, branch *stepper.Branch, prompt string) {
 	t.Helper()
-	calls := line.Operations(line.Len(), 10)
+	calls := branch.Operations(branch.Len(), 10)
 	offending := 0
 	for _, c := range calls {
-		if c.Invoke < 1 || c.Return > line.Len() || c.Return > 0 && (c.Return < c.Invoke || c.Outcome == "") {
+		if c.Invoke < 1 || c.Return > branch.Len() || c.Return > 0 && (c.Return < c.Invoke || c.Response.IsZero()) {
 			t.Errorf("%s: %+v", prompt, c)
 		}
 		if c.Violates != "" {
 			offending++
-			if c.Violates != property.Linearizable || c.Return != line.Len() || c.Point != 0 {
-				t.Errorf("%s: the answer that does not fit: %+v, of %d steps", prompt, c, line.Len())
+			if c.Violates != property.Linearizable || c.Return != branch.Len() || c.Point != 0 {
+				t.Errorf("%s: the answer that does not fit: %+v, of %d steps", prompt, c, branch.Len())
 			}
 		} else if c.Return > 0 && (c.Point < c.Invoke || c.Point > c.Return) {
 			t.Errorf("%s: takes effect beyond its ends: %+v", prompt, c)
@@ -152,7 +154,7 @@ func checkCalls(t *testing.T, line *stepper.Branch, prompt string) {
 	if len(calls) < 2 || offending != 1 {
 		t.Errorf("%s: %d calls, %d offend", prompt, len(calls), offending)
 	}
-	if early := line.Operations(calls[0].Invoke, 10); len(early) != 1 || early[0].Outcome != "" && early[0].Return > calls[0].Invoke {
+	if early := branch.Operations(calls[0].Invoke, 10); len(early) != 1 || !early[0].Response.IsZero() && early[0].Return > calls[0].Invoke {
 		t.Errorf("%s: at first %+v", prompt, early)
 	}
 }

@@ -47,7 +47,7 @@ func (t *Tree) GoToStep(step int) {
 // snapshots.
 func (t *Tree) GoTo(p Position) {
 	t.at.Branch = p.Branch
-	t.recentBranches = append(slices.DeleteFunc(t.recentBranches, func(l *Branch) bool { return l == p.Branch }), p.Branch)
+	t.recentBranches = append(slices.DeleteFunc(t.recentBranches, func(b *Branch) bool { return b == p.Branch }), p.Branch)
 	if len(t.recentBranches) > maxBranchesWithSnapshots {
 		clear(t.recentBranches[0].snapshots.worlds[1:])
 		t.recentBranches = t.recentBranches[1:]
@@ -74,14 +74,14 @@ func (t *Tree) Origin() Position {
 // Branches returns the branches that the user can choose from, in the order of their creation. It
 // omits a branch that was replaced by a further intervention, unless that is the current branch.
 func (t *Tree) Branches() []*Branch {
-	return slices.DeleteFunc(slices.Clone(t.branches), func(l *Branch) bool { return l.replaced && l != t.at.Branch })
+	return slices.DeleteFunc(slices.Clone(t.branches), func(b *Branch) bool { return b.replaced && b != t.at.Branch })
 }
 
 // BranchByName returns the branch with the given name, or nil if there is none.
 func (t *Tree) BranchByName(name string) *Branch {
-	for _, l := range t.branches {
-		if l.Name == name && !l.replaced {
-			return l
+	for _, b := range t.branches {
+		if b.Name == name && !b.replaced {
+			return b
 		}
 	}
 	return nil
@@ -130,26 +130,26 @@ type Landmark struct {
 // Landmarks returns the faults, questions, marks, fork and violations of the current branch, in
 // that order. Where two fall on the same spot of a screen, the later one should be shown.
 func (t *Tree) Landmarks() (landmarks []Landmark) {
-	l := t.at.Branch
-	for _, faults := range l.faultStates {
+	b := t.at.Branch
+	for _, faults := range b.faultStates {
 		if faults.Step > len(t.NodeNames()) { // The earlier steps are the first starts of the nodes.
 			landmarks = append(landmarks, Landmark{faults.Step, StepFault.Glyph(), i18n.New("stepper.landmark.fault")})
 		}
 	}
-	for _, cue := range l.Cues() {
+	for _, cue := range b.Cues() {
 		if cue.Answer != "" {
 			landmarks = append(landmarks, Landmark{cue.Step, '?', i18n.New("stepper.landmark.question")})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Marks)) {
-		if p := t.Marks[name]; p.Branch == l {
+		if p := t.Marks[name]; p.Branch == b {
 			landmarks = append(landmarks, Landmark{p.Step, []rune(name)[0], i18n.New("stepper.landmark.mark")})
 		}
 	}
-	if l.Parent != nil {
-		landmarks = append(landmarks, Landmark{l.Fork, '↳', i18n.New("stepper.landmark.fork")})
+	if b.Parent != nil {
+		landmarks = append(landmarks, Landmark{b.Fork, '↳', i18n.New("stepper.landmark.fork")})
 	}
-	for _, v := range l.Violations() {
+	for _, v := range b.Violations() {
 		landmarks = append(landmarks, Landmark{v.ViolatedAt, '✗', i18n.New("stepper.landmark.violation")})
 	}
 	return landmarks

@@ -5,46 +5,53 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
-	"quorumlab/sim/render"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 )
 
-// Operation is a client's request, as a bar from its beginning to its end.
+// Operation is a client's operation as the history panel shows it: a bar from its invocation to
+// its return.
 type Operation struct {
+	// Client is the name of the client.
 	Client string
-	Text   string // what it wants
-	// Outcome says how it ended, "" while it has not.
-	Outcome string
-	// Invoke and Return are steps; Return is 0 while it is open.
-	Invoke, Return int
-	// Point is its linearization point: the step after which it may have taken effect; 0 if
-	// none is known.
+	// Request describes what the client requested.
+	Request i18n.Message
+	// Response describes the outcome. It is empty while the operation is pending.
+	Response i18n.Message
+	// Invoke is the step at which the operation was invoked.
+	Invoke int
+	// Return is the step at which the operation returned, or 0 while it is pending.
+	Return int
+	// Point is the step of the operation's linearization point, or 0 if none is known.
 	Point int
-	// Its outcome, if it is not ok.
-	Failed, Unknown bool
-	// Violates names the property that it breaks, "" if none.
+	// Failed is true if the operation certainly had no effect.
+	Failed bool
+	// Unknown is true if the client gave up without learning whether the operation had an effect.
+	Unknown bool
+	// Violates is the name of the property that the operation violates, or "".
 	Violates string
 }
 
-// Operations returns the clients' requests on a line up to a step, in the order in which
-// they began; most limits them to the latest. It returns none until the line is judged.
-func (l *Branch) Operations(step, most int) []Operation {
-	if l.result == nil {
+// Operations returns the last limit operations that were invoked at or before a step, oldest
+// first, in the state that they have at that step. It returns nil until the branch is checked.
+func (b *Branch) Operations(step, limit int) []Operation {
+	if b.result == nil {
 		return nil
 	}
-	n := sort.Search(len(l.result.OperationSteps), func(i int) bool { return int(l.result.OperationSteps[i].Invoke) > step })
+	n := sort.Search(len(b.result.OperationSteps), func(i int) bool { return int(b.result.OperationSteps[i].Invoke) > step })
 	var all []Operation
-	for i := max(0, n-most); i < n; i++ {
-		op, m := &l.result.History[i], l.result.OperationSteps[i]
-		o := Operation{Client: op.Client, Text: render.English(op.DescribeRequest()), Invoke: int(m.Invoke)}
+	for i := max(0, n-limit); i < n; i++ {
+		op, m := &b.result.History[i], b.result.OperationSteps[i]
+		o := Operation{Client: op.Client, Request: op.DescribeRequest(), Invoke: int(m.Invoke)}
 		if m.Return != 0 && int(m.Return) <= step {
 			o.Return = int(m.Return)
-			o.Outcome, o.Failed, o.Unknown = render.English(op.DescribeResponse()), op.Outcome == history.Fail, op.Outcome == history.Info
-			o.Violates = l.offends(op.ID)
+			o.Response, o.Failed, o.Unknown = op.DescribeResponse(), op.Outcome == history.Fail, op.Outcome == history.Info
+			o.Violates = b.propertyViolatedBy(op.ID)
 		}
-		if at, known := l.linearizationPoints[op.ID]; known {
-			point := l.StepAt(time.Duration(at) + 1)
-			if l.path != nil {
-				point = l.simSteps[at/history.TicksPerStep]
+		if at, known := b.linearizationPoints[op.ID]; known {
+			point := b.StepAt(time.Duration(at) + 1)
+			if b.path != nil {
+				point = b.simSteps[at/history.TicksPerStep]
 			}
 			if point = max(o.Invoke, point); o.Return > 0 {
 				point = min(point, o.Return)
@@ -58,9 +65,10 @@ func (l *Branch) Operations(step, most int) []Operation {
 	return all
 }
 
-func (l *Branch) offends(id int) string {
-	for _, v := range l.result.Verdicts {
-		if v.Operation == id && v.Status == "violated" {
+// propertyViolatedBy returns the property that the operation with the given ID violates, or "".
+func (b *Branch) propertyViolatedBy(id int) string {
+	for _, v := range b.result.Verdicts {
+		if v.Operation == id && v.Status == verdict.Violated {
 			return v.Property
 		}
 	}

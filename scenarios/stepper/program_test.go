@@ -16,14 +16,14 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// teller is a foreign program. It answers each request with how much it has heard so far, and
-// tells n1 of it.
-type teller struct{ heard int }
+// countingProgram is an external program that answers each request with the number of inputs it has
+// had, and sends n1 a copy.
+type countingProgram struct{ heard int }
 
-func (*teller) Start(uint64) external.Process { return &teller{} }
-func (*teller) Stop()                         {}
+func (*countingProgram) Start(uint64) external.Process { return &countingProgram{} }
+func (*countingProgram) Stop()                         {}
 
-func (p *teller) Step(in external.Input) (out external.Output) {
+func (p *countingProgram) Step(in external.Input) (out external.Output) {
 	var m struct {
 		Src, Dest string
 		Body      map[string]any
@@ -38,58 +38,59 @@ func (p *teller) Step(in external.Input) (out external.Output) {
 	return out
 }
 
-func withTeller(t *testing.T, workload string) (*scenarios.Lab, *spec.Scenario) {
+func withCountingProgram(t *testing.T, workload string) (*scenarios.Lab, *spec.Scenario) {
 	plain, err := lab()
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := plain.WithPrograms(func(string) (external.Program, error) { return &teller{}, nil })
-	scenario, err := l.Parse("teller", strings.NewReader("{name: teller, protocol: {program: teller, workload: "+workload+
+	b := plain.WithPrograms(func(string) (external.Program, error) { return &countingProgram{}, nil })
+	scenario, err := b.Parse("teller", strings.NewReader("{name: teller, protocol: {program: teller, workload: "+workload+
 		", settle: 1s}, until: 8s, swarm: {faults: [partition, crash, pause, links, clock]}}"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return l, scenario
+	return b, scenario
 }
 
-// A branch goes on from copies of nodes that have moved on since, so their programs run again.
+// A branch starts from copies of nodes whose processes have moved on, so the programs must be run
+// again.
 func TestForeignNodesStepBackAndBranch(t *testing.T) {
-	l, scenario := withTeller(t, "unique-ids")
-	result, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: l, Scenario: scenario, Seed: 1}, 0)
+	b, scenario := withCountingProgram(t, "unique-ids")
+	tree, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: b, Scenario: scenario, Seed: 1}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	planned := result.Branch()
-	result.GoToStep(result.StepCount())
-	end := result.Hash()
-	result.GoToStep(300)
-	crash, _ := result.Crash(2)
-	branch, err := result.NewBranch(result.Position(), crash).Execute(context.Background())
+	planned := tree.Branch()
+	tree.GoToStep(tree.StepCount())
+	end := tree.Hash()
+	tree.GoToStep(300)
+	crash, _ := interventionFor(tree, stepper.Command{Name: stepper.Crash, Node: 2})
+	branch, err := tree.NewBranch(tree.Position(), crash).Execute(context.Background())
 	if err != nil {
 		t.Fatal(err)
 	}
-	result.Enter(branch)
-	judge(t, branch)
+	tree.Enter(branch)
+	mustCheck(t, branch)
 	history := branch.Result().History
 	for i := len(history) - 1; i >= 0; i -= 7 {
-		result.GoTo(stepper.Position{Branch: branch, Step: int(branch.Result().OperationSteps[i].Return)})
-		if history[i].Out.Present && fmt.Sprint(result.LastStep().Client.Result) != fmt.Sprint(external.Answer{Asked: history[i].In.Text, Body: history[i].Out.Text}) {
-			t.Fatalf("step %d shows %v, but the run had %v", result.Step(), result.LastStep().Client.Result, history[i].Out)
+		tree.GoTo(stepper.Position{Branch: branch, Step: int(branch.Result().OperationSteps[i].Return)})
+		if history[i].Out.Present && fmt.Sprint(tree.LastStep().Client.Result) != fmt.Sprint(external.Answer{Asked: history[i].In.Text, Body: history[i].Out.Text}) {
+			t.Fatalf("step %d shows %v, but the run had %v", tree.Step(), tree.LastStep().Client.Result, history[i].Out)
 		}
 	}
-	if result.GoTo(stepper.Position{Branch: planned, Step: planned.Len()}); result.Hash() != end {
+	if tree.GoTo(stepper.Position{Branch: planned, Step: planned.Len()}); tree.Hash() != end {
 		t.Error("the run as planned ends differently after a branch")
 	}
 }
 
-// What a seed draws is written into the trace, and must read back to the same run.
+// The workload that a seed draws is written into the trace, and must replay as the same run.
 func TestDrawnWorkloadsReplay(t *testing.T) {
 	for seed, workload := range workloads.Names() {
-		l, scenario := withTeller(t, workload)
+		b, scenario := withCountingProgram(t, workload)
 		var trace bytes.Buffer
-		report, err := l.Run(context.Background(), l.Drawn(scenario, uint64(seed)), runner.Options{Seed: uint64(seed), Trace: &trace})
+		report, err := b.Run(context.Background(), b.Drawn(scenario, uint64(seed)), runner.Options{Seed: uint64(seed), Trace: &trace})
 		if err == nil {
-			_, err = l.Replay(context.Background(), &trace)
+			_, err = b.Replay(context.Background(), &trace)
 		}
 		if err != nil {
 			t.Fatalf("%s: %v", workload, err)

@@ -2,61 +2,60 @@ package stepper
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
-	"quorumlab/sim/render"
+	"quorumlab/protocols/i18n"
 )
 
-// PropertyState is the status of a property at a step.
+// PropertyState is what is known about a property at one step of a run.
 type PropertyState string
 
-// The states.
+// The states of a property.
 const (
-	Holds    PropertyState = "holds"    // so far
-	Violated PropertyState = "violated" // at this step, or before
-	Open     PropertyState = "open"     // nobody can tell yet, or at all
+	Holds    PropertyState = "holds"    // The property has not been violated so far.
+	Violated PropertyState = "violated" // The property was violated at this step or earlier.
+	Open     PropertyState = "open"     // The property cannot be decided yet, or not at all.
 )
 
-// PropertyProgress is the status of a property at the current step and at the end.
+// PropertyProgress is the verdict on a property at the end of a run, together with what is known
+// about the property at one step.
 type PropertyProgress struct {
+	// Verdict is the checker's verdict on the whole run.
 	verdict.Verdict
+	// State is the state of the property at the step.
 	State PropertyState
-	// ViolatedAt is the step at which it is violated, 0 if it is not.
+	// ViolatedAt is the step at which the run violates the property, or 0 if it does not.
 	ViolatedAt int
-	// IsFinal: the verdict is reached at the current step, and nothing changes it.
+	// IsFinal is true if the verdict is already certain at the step.
 	IsFinal bool
 }
 
-// Line describes the property's status, in the verdict's words once that is known.
-func (p PropertyProgress) Line() string {
-	name := p.Property
-	if p.Subject != "" {
-		name += " (" + p.Subject + ")"
+// Line describes the state of the property at the step, or the verdict if that is already certain.
+func (p PropertyProgress) Line() i18n.Message {
+	if p.IsFinal {
+		return p.Verdict.Line()
 	}
+	name := i18n.New("stepper.property.name", "Property", verdict.PropertyName(p.Property), "Subject", p.Subject)
 	switch {
-	case p.IsFinal:
-		return render.English(p.Verdict.Line())
 	case p.State == Open:
-		return "· " + name + ": open until the run is over"
+		return i18n.New("stepper.property.open", "Property", name)
 	case p.ViolatedAt > 0:
-		return fmt.Sprintf("%s %s: holds so far; step %d violates it", verdict.SymbolHolds, name, p.ViolatedAt)
+		return i18n.New("stepper.property.holds-until", "Property", name, "Step", i18n.Step(p.ViolatedAt))
 	}
-	return verdict.SymbolHolds + " " + name + ": holds"
+	return i18n.New("stepper.property.holds", "Property", name)
 }
 
-// Properties returns the status of all properties after a step, in the order in which they
-// were judged; none until the line is judged. The scenario's expectations are given only
-// for the run as planned.
-func (l *Branch) Properties(step int) []PropertyProgress {
-	if l.result == nil {
+// Properties returns the state of every property after a step, in the checker's order. It returns
+// nil until the branch has been checked.
+func (b *Branch) Properties(step int) []PropertyProgress {
+	if b.result == nil {
 		return nil
 	}
-	all := make([]PropertyProgress, 0, len(l.result.Verdicts))
-	for _, v := range l.result.Verdicts {
-		if len(l.Interventions) > 0 {
+	all := make([]PropertyProgress, 0, len(b.result.Verdicts))
+	for _, v := range b.result.Verdicts {
+		if len(b.Interventions) > 0 {
 			if v.Property == property.Happens { // it was expected only of the run as planned
 				continue
 			}
@@ -65,28 +64,30 @@ func (l *Branch) Properties(step int) []PropertyProgress {
 			}
 			v.Expected, v.AsExpected = "", true
 		}
-		first := l.first(&v)
-		state := stateOf(&v, first, step, l.Len())
-		all = append(all, PropertyProgress{Verdict: v, ViolatedAt: first, State: state, IsFinal: state == Violated || step >= l.Len()})
+		first := b.violationStep(&v)
+		state := stateOf(&v, first, step, b.Len())
+		all = append(all, PropertyProgress{Verdict: v, ViolatedAt: first, State: state, IsFinal: state == Violated || step >= b.Len()})
 	}
 	return all
 }
 
-// first returns the step at which a property is violated. Unanswered requests, long waits and
-// locks in doubt are shown while the outage that causes them still lasts; other properties of
-// the whole run are violated at its end.
-func (l *Branch) first(v *verdict.Verdict) int {
+// violationStep returns the step at which a verdict's violation is shown, or 0 if the property is
+// not violated. Unanswered requests, long waits and locks in doubt are shown at the end of the
+// outage that caused them. Other properties of the whole run are shown at its last step.
+func (b *Branch) violationStep(v *verdict.Verdict) int {
 	switch {
 	case v.Status != verdict.Violated:
 		return 0
-	case v.Step > 0 && int(v.Step) <= l.Len():
+	case v.Step > 0 && int(v.Step) <= b.Len():
 		return int(v.Step)
 	case v.Property == property.Availability || v.Property == property.Waits || v.Property == property.InDoubt:
-		return l.lastBroken()
+		return b.lastStepOfOutage()
 	}
-	return l.Len()
+	return b.Len()
 }
 
+// stateOf returns the state of a property at a step, in a run with the given last step that
+// violates the property at step first if it violates it at all.
 func stateOf(v *verdict.Verdict, first, step, last int) PropertyState {
 	switch {
 	case v.Status == verdict.Violated && step >= first:
@@ -96,12 +97,12 @@ func stateOf(v *verdict.Verdict, first, step, last int) PropertyState {
 	case v.Invariant || v.Property == property.Linearizable || v.Property == property.NoFailure || step >= last:
 		return Holds
 	}
-	return Open // it depends on the whole run
+	return Open // The property depends on the whole run.
 }
 
-// Violations returns what is violated on the line, the earliest first.
-func (l *Branch) Violations() []PropertyProgress {
-	all := slices.DeleteFunc(l.Properties(l.Len()), func(p PropertyProgress) bool { return p.State != Violated })
+// Violations returns the properties that the branch violates, the earliest first.
+func (b *Branch) Violations() []PropertyProgress {
+	all := slices.DeleteFunc(b.Properties(b.Len()), func(p PropertyProgress) bool { return p.State != Violated })
 	slices.SortStableFunc(all, func(a, b PropertyProgress) int { return cmp.Compare(a.ViolatedAt, b.ViolatedAt) })
 	return all
 }

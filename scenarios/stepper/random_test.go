@@ -8,27 +8,27 @@ import (
 
 	"pgregory.net/rapid"
 
-	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/trace"
 )
 
-// walker does anything that a person may do, and remembers what every place
-// looked like.
+// walker performs random user actions on a tree, and remembers the hash of every position that it
+// visits.
 type walker struct {
 	*stepper.Tree
 	seen map[stepper.Position]uint64
 	acts int
 }
 
-// act does what can be done; the rest must say why it cannot.
-func (w *walker) act(t *rapid.T, intervention trace.Intervention, why string) {
-	if why != "" {
+// act makes an intervention unless it was refused, and checks where the new branch forks.
+func (w *walker) act(t *rapid.T, intervention trace.Intervention, refusal i18n.Message) {
+	if !refusal.IsZero() {
 		return
 	}
 	from := w.Position()
-	err := try(w.Tree, intervention)
+	err := intervene(w.Tree, intervention)
 	if err != nil && !errors.Is(err, stepper.ErrImpossible) {
 		t.Fatal(err)
 	}
@@ -60,41 +60,41 @@ func (w *walker) actions() map[string]func(*rapid.T) {
 				t.Skip("nothing is to come")
 			}
 			item := rapid.SampledFrom(items).Draw(t, "item")
-			intervention, why := item.Intervention(rapid.SampledFrom(stepper.Actions()).Draw(t, "verb"))
-			w.act(t, intervention, why)
+			intervention, refusal := item.Intervention(rapid.SampledFrom(stepper.ItemCommands()).Draw(t, "verb"))
+			w.act(t, intervention, refusal)
 		},
 		"crash": func(t *rapid.T) {
-			intervention, why := w.Crash(node(t))
-			w.act(t, intervention, why)
+			intervention, refusal := interventionFor(w.Tree, stepper.Command{Name: stepper.Crash, Node: node(t)})
+			w.act(t, intervention, refusal)
 		},
 		"restart": func(t *rapid.T) {
-			intervention, why := w.Restart(node(t))
-			w.act(t, intervention, why)
+			intervention, refusal := interventionFor(w.Tree, stepper.Command{Name: stepper.Restart, Node: node(t)})
+			w.act(t, intervention, refusal)
 		},
 		"cut": func(t *rapid.T) {
-			intervention, why := w.Cut(network.Isolate(len(w.World().Nodes), node(t)))
-			w.act(t, intervention, why)
+			intervention, refusal := interventionFor(w.Tree, stepper.Command{Name: stepper.Isolate, Node: node(t)})
+			w.act(t, intervention, refusal)
 		},
 		"heal": func(t *rapid.T) {
-			intervention, why := w.Heal()
-			w.act(t, intervention, why)
+			intervention, refusal := interventionFor(w.Tree, stepper.Command{Name: stepper.HealLinks})
+			w.act(t, intervention, refusal)
 		},
 		"undo": func(t *rapid.T) { w.Undo() },
 		"redo": func(t *rapid.T) { w.Redo() },
 		"branch": func(t *rapid.T) {
-			l := rapid.SampledFrom(w.Branches()).Draw(t, "branch")
-			w.GoTo(stepper.Position{Branch: l, Step: w.Step()})
+			b := rapid.SampledFrom(w.Branches()).Draw(t, "branch")
+			w.GoTo(stepper.Position{Branch: b, Step: w.Step()})
 		},
 	}
 }
 
-// TestRandomWalks: however one comes to a place, it looks the same; and the
-// branches that come of it, saved as traces, replay.
+// TestRandomWalks checks that a position has the same hash however it is reached, and that the
+// resulting branches replay when saved as traces.
 func TestRandomWalks(t *testing.T) {
 	acts := 0
 	rapid.Check(t, func(t *rapid.T) {
 		scenario := rapid.SampledFrom([]string{"cap-partition", "quorum-rw", "3pc-partition", "zab-leader-crash"}).Draw(t, "scenario")
-		w := &walker{Tree: began(t, scenario, 0), seen: map[stepper.Position]uint64{}}
+		w := &walker{Tree: openUnchecked(t, scenario, 0), seen: map[stepper.Position]uint64{}}
 		t.Repeat(w.actions())
 		acts += w.acts
 		branches := w.Branches()

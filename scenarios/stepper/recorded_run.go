@@ -61,19 +61,19 @@ func NewRecordedSource(lab *scenarios.Lab, files []TraceFile) (*Source, error) {
 
 // execute replays and checks the nodes' traces, and fills in the steps and verdicts of branch b. It
 // returns errRecorded if b has an intervention.
-func (v *RecordedRun) execute(ctx context.Context, l *Branch) (*Branch, error) {
-	if l.Parent != nil {
+func (v *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
+	if b.Parent != nil {
 		return nil, errRecorded
 	}
 	sources := make([]recorded.Source, len(v.files))
 	for i, file := range v.files {
 		sources[i] = recorded.Source{Name: file.Name, Reader: bytes.NewReader(file.Data)}
 	}
-	l.Run, l.customReplay = &l.source.Scenario.Runs[0], v.replayStep
-	recorder := branchRecorder{branch: l}
+	b.Run, b.customReplay = &b.source.Scenario.Runs[0], v.replayStep
+	recorder := branchRecorder{branch: b}
 	var w *sim.World
 	var worldErr error
-	report, err := recorded.Check(ctx, l.source.Lab.Catalog, sources, func(run *recorded.Run, step *sim.Step) {
+	report, err := recorded.Check(ctx, b.source.Lab.Catalog, sources, func(run *recorded.Run, step *sim.Step) {
 		if w == nil {
 			if w, worldErr = sim.NewWorld(run.Setup()); worldErr != nil {
 				return
@@ -81,7 +81,7 @@ func (v *RecordedRun) execute(ctx context.Context, l *Branch) (*Branch, error) {
 			for i := range w.Nodes { // A node without a trace is shown as up, since nothing is known about it.
 				w.Nodes[i].Up = !run.HasSource(w.Nodes[i].ID)
 			}
-			l.snapshots = newSnapshots(w.Clone())
+			b.snapshots = newSnapshots(w.Clone())
 		}
 		if worldErr != nil {
 			return
@@ -90,13 +90,13 @@ func (v *RecordedRun) execute(ctx context.Context, l *Branch) (*Branch, error) {
 		var result sim.Step
 		v.replayStep(w, len(v.steps), &result)
 		recorder.Observe(w, &result)
-		l.endTime = result.Time
+		b.endTime = result.Time
 	})
 	if err = errors.Join(err, worldErr); err != nil {
 		return nil, err
 	}
-	l.result = &runner.Result{Assessment: checker.Assessment{Verdicts: report.Verdicts}, Recording: checker.Recording{Steps: uint64(l.Len())}}
-	return l, nil
+	b.result = &runner.Result{Assessment: checker.Assessment{Verdicts: report.Verdicts}, Recording: checker.Recording{Steps: uint64(b.Len())}}
+	return b, nil
 }
 
 // newRecordedStep converts a step of the merged traces. A step of a client of the service is

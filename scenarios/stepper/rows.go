@@ -2,23 +2,47 @@ package stepper
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
+	"quorumlab/sim/narrate"
 )
 
-// rowsMax is how many rows a Timeline remembers, rowsBlock how many it makes at a
-// time.
+// Row describes one step for people. It is a row of the space-time diagram.
+type Row struct {
+	// Step is the number of the step, from 1.
+	Step int
+	// Outline gives the kind of the step and the nodes that take part.
+	Outline
+	// Label is the short text beside the step in a diagram.
+	Label i18n.Message
+	// Text is a sentence that describes the event and its effects.
+	Text i18n.Message
+	// Client is the name of the client that acted or got a response, or "".
+	Client string
+}
+
+// FormatTime formats a virtual time to the millisecond, as in "7.000s". Unlike a rounded
+// duration, it always has three decimals, so that times line up in a column.
+func FormatTime(d time.Duration) string {
+	return fmt.Sprintf("%d.%03ds", d/time.Second, d%time.Second/time.Millisecond)
+}
+
 const (
-	rowsMax   = 4096
-	rowsBlock = 64
+	// maxCachedRows is the number of rows at which a Tree clears its cache of rows.
+	maxCachedRows = 4096
+	// rowsPerBlock is the number of consecutive rows that a Tree computes in one replay.
+	rowsPerBlock = 64
 )
 
-// Rows returns the current line's steps from first to last, as far as they exist.
+// Rows returns the rows of the current branch from step first to step last, as far as they exist.
 func (t *Tree) Rows(first, last int) (rows []Row) {
 	for step := max(first, 1); step <= min(last, t.StepCount()); step++ {
 		rows = append(rows, t.Row(step))
@@ -26,109 +50,124 @@ func (t *Tree) Rows(first, last int) (rows []Row) {
 	return rows
 }
 
-// Row returns a step of the current line.
+// Row returns the row of a step of the current branch.
 func (t *Tree) Row(step int) Row {
-	if _, known := t.rowCache[Position{t.at.Branch, step}]; !known {
-		if t.rowCache == nil || len(t.rowCache) > rowsMax {
+	b := t.at.Branch
+	if _, cached := t.rowCache[Position{b, step}]; !cached {
+		if t.rowCache == nil || len(t.rowCache) > maxCachedRows {
 			t.rowCache = map[Position]Row{}
 		}
-		first := step - (step-1)%rowsBlock
-		for row := range t.at.Branch.replay(t.worlds.worldAt(t.at.Branch, first-1), first, first+rowsBlock-1) {
-			t.rowCache[Position{t.at.Branch, row.Step}] = row
+		first := step - (step-1)%rowsPerBlock
+		for row := range b.replayRows(t.worlds.worldAt(b, first-1), first, first+rowsPerBlock-1) {
+			t.rowCache[Position{b, row.Step}] = row
 		}
 	}
-	return t.rowCache[Position{t.at.Branch, step}]
+	return t.rowCache[Position{b, step}]
 }
 
-// AllRows yields the rows of the whole line.
-func (l *Branch) AllRows() iter.Seq[Row] { return l.replay(l.worldAt(0), 1, l.Len()) }
+// AllRows replays the branch and yields the row of every step.
+func (b *Branch) AllRows() iter.Seq[Row] { return b.replayRows(b.worldAt(0), 1, b.Len()) }
 
-// replay advances the world before a step up to another step, and yields their rows.
-func (l *Branch) replay(w *sim.World, first, last int) iter.Seq[Row] {
+// replayRows executes the steps from first to last in w, which must be the world just before
+// step first, and yields their rows.
+func (b *Branch) replayRows(w *sim.World, first, last int) iter.Seq[Row] {
 	return func(yield func(Row) bool) {
-		for step := first; step <= min(last, l.Len()); step++ {
-			var result sim.Step
-			if l.replayStep(w, step, &result); !yield(l.row(w, &result, step)) {
+		narrator := narrate.Of(w.Setup())
+		for number := first; number <= min(last, b.Len()); number++ {
+			var step sim.Step
+			b.replayStep(w, number, &step)
+			if !yield(b.newRow(narrator, &step, number)) {
 				return
 			}
 		}
 	}
 }
 
-// CausalPast returns which of the steps from first to last are in the causal past of a
-// step: what its node did before, what was sent to it, and so on.
-func (l *Branch) CausalPast(of, first, last int) map[int]bool {
+// newRow describes a step that has just been replayed.
+func (b *Branch) newRow(narrator *narrate.Narrator, step *sim.Step, number int) Row {
+	if f := step.Fault; f != nil && f.Kind == sim.HealLinks && f.Cut != "" {
+		// The name of a partition means nothing to readers, so list its links instead.
+		step.Fault = &sim.Fault{Kind: sim.HealLinks, Pairs: b.FaultsAt(number - 1).cutByPartition[f.Cut]}
+	}
+	row := Row{Step: number, Outline: b.outline(number), Label: narrator.Label(step), Text: narrator.Step(step)}
+	if step.Client.Client != 0 {
+		row.Client = narrator.ClientName(step.Client.Client)
+	}
+	return row
+}
+
+// CausalPast returns the set of steps between first and last that happened before the given step
+// in Lamport's sense, together with that step itself.
+func (b *Branch) CausalPast(of, first, last int) map[int]bool {
 	past := map[int]bool{}
-	if of < 1 || of > l.Len() {
+	if of < 1 || of > b.Len() {
 		return past
 	}
-	// caused are steps included for what they caused; upTo is each node's last step in the causal past.
-	upTo := map[protocols.NodeID]int{}
-	caused := map[int]bool{of: true}
+	latest := map[protocols.NodeID]int{} // latest holds each node's last step in the causal past.
+	causes := map[int]bool{of: true}     // causes holds the steps that sent something to the causal past.
 	for step := of; step >= max(first, 1); step-- {
-		o := l.outline(step)
-		if !caused[step] && (o.Node == 0 || upTo[o.Node] < step) {
+		o := b.outline(step)
+		if !causes[step] && (o.Node == 0 || latest[o.Node] < step) {
 			continue
 		}
 		if step <= last {
 			past[step] = true
 		}
 		if o.Node != 0 && o.Kind != StepLoss {
-			upTo[o.Node] = max(upTo[o.Node], step)
+			latest[o.Node] = max(latest[o.Node], step)
 		}
 		if o.Cause > 0 {
-			caused[o.Cause] = true
+			causes[o.Cause] = true
 		}
 	}
 	return past
 }
 
-// matches reports whether a step has all the lower-case search words: node:NAME, type:NAME
-// (of a message, a timer, a kind of step), key:NAME, and other words that occur in the
-// step's sentence. name names nodes.
-func (r *Row) matches(name func(protocols.NodeID) string, words []string) bool {
-	text := strings.ToLower(r.Text)
-	return !slices.ContainsFunc(words, func(word string) bool {
-		if node, is := strings.CutPrefix(word, "node:"); is {
-			return strings.ToLower(name(r.Node)) != node && strings.ToLower(name(r.From)) != node
-		}
-		if kind, is := strings.CutPrefix(word, "type:"); is {
-			return !strings.Contains(strings.ToLower(r.Label), kind) && !strings.Contains(string(r.Kind), kind)
-		}
-		if key, is := strings.CutPrefix(word, "key:"); is {
-			return !slices.Contains(strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '/' }), key)
-		}
-		return !strings.Contains(text, word)
-	})
+// clone returns a copy of the branch that another goroutine can replay without a data race.
+func (b *Branch) clone() *Branch {
+	clone := *b
+	clone.snapshots.worlds = slices.Clone(b.snapshots.worlds)
+	return &clone
 }
 
-// apart returns a copy of the line that another goroutine may read.
-func (l *Branch) apart() *Branch {
-	apart := *l
-	apart.snapshots.worlds = slices.Clone(l.snapshots.worlds)
-	return &apart
-}
-
-// CloneCurrent returns a timeline that has only the current line, for use by another goroutine.
+// CloneCurrent returns a tree with only the current branch and position, for use by another goroutine.
 func (t *Tree) CloneCurrent() *Tree {
-	l := t.at.Branch.apart()
-	if l.Parent != nil {
-		l.Parent = l.Parent.apart()
+	b := t.at.Branch.clone()
+	if b.Parent != nil {
+		b.Parent = b.Parent.clone()
 	}
-	return &Tree{Source: t.Source, at: Position{l, t.at.Step}}
+	return &Tree{Source: t.Source, at: Position{b, t.at.Step}}
 }
 
-// Search returns the steps of the current line that have all words of a text (see matches), in
-// ascending order. Case does not matter. The error is the context's.
-func (t *Tree) Search(ctx context.Context, text string) (found []int, err error) {
-	words, name := strings.Fields(strings.ToLower(text)), t.World().Setup().Name
+// Search returns the steps of the current branch that match every word of a query, in ascending
+// order and ignoring case. The word node:NAME matches the steps of a node, type:NAME a type of
+// message, a timer or a kind of step, and key:NAME a key. Any other word must occur in the text
+// that the user sees, which render produces. Search returns an error only if ctx is cancelled.
+func (t *Tree) Search(ctx context.Context, query string, render func(i18n.Message) string) (steps []int, err error) {
+	words, setup := strings.Fields(strings.ToLower(query)), t.World().Setup()
 	for row := range t.at.Branch.AllRows() {
 		if ctx.Err() != nil {
 			break
 		}
-		if row.matches(name, words) {
-			found = append(found, row.Step)
+		if !slices.ContainsFunc(words, func(word string) bool { return !row.matches(word, setup, render) }) {
+			steps = append(steps, row.Step)
 		}
 	}
-	return found, ctx.Err()
+	return steps, ctx.Err()
+}
+
+// matches reports whether the row matches one lower-case word of a query for Tree.Search.
+func (r *Row) matches(word string, setup *sim.Setup, render func(i18n.Message) string) bool {
+	if node, ok := strings.CutPrefix(word, "node:"); ok {
+		return strings.EqualFold(setup.Name(r.Node), node) || strings.EqualFold(setup.Name(r.From), node)
+	}
+	if kind, ok := strings.CutPrefix(word, "type:"); ok {
+		return strings.Contains(string(r.Kind), kind) || strings.Contains(strings.ToLower(render(r.Label)), kind)
+	}
+	text := strings.ToLower(render(r.Text))
+	if key, ok := strings.CutPrefix(word, "key:"); ok {
+		isSeparator := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '/' }
+		return slices.Contains(strings.FieldsFunc(text, isSeparator), key)
+	}
+	return strings.Contains(text, word)
 }

@@ -79,28 +79,28 @@ const maxNodes = 500
 // Execute runs a branch from Tree.NewBranch from its first step, and returns it. It may be called
 // on another goroutine than the Tree's. The error is ErrImpossible if the last intervention had no
 // effect; other errors come from the scenario or from ctx.
-func (l *Branch) Execute(ctx context.Context) (*Branch, error) {
-	s := l.source
+func (b *Branch) Execute(ctx context.Context) (*Branch, error) {
+	s := b.source
 	switch {
 	case s.Model != nil:
-		return s.Model.execute(l)
+		return s.Model.execute(b)
 	case s.Recorded != nil:
-		return s.Recorded.execute(ctx, l)
+		return s.Recorded.execute(ctx, b)
 	}
-	if n := len(s.Scenario.Runs[l.runIndex].Cluster.Nodes); n > maxNodes {
+	if n := len(s.Scenario.Runs[b.runIndex].Cluster.Nodes); n > maxNodes {
 		return nil, fmt.Errorf("%d nodes are too many for the stepper (at most %d); use `run` or `sweep`, or reduce them with --set, such as applications.subscriber=100", n, maxNodes)
 	}
-	running, err := s.Lab.Prepare(s.Scenario, &s.Scenario.Runs[l.runIndex], s.runOptions(l.Interventions))
+	running, err := s.Lab.Prepare(s.Scenario, &s.Scenario.Runs[b.runIndex], s.runOptions(b.Interventions))
 	if err != nil {
 		return nil, err
 	}
-	l.Run, l.execution, l.snapshots = running.Run(), running, newSnapshots(running.World().Clone())
-	running.Watch(&branchRecorder{branch: l})
+	b.Run, b.execution, b.snapshots = running.Run(), running, newSnapshots(running.World().Clone())
+	running.Watch(&branchRecorder{branch: b})
 	if err := running.Execute(ctx); err != nil {
 		return nil, err
 	}
-	l.unseen, l.endTime = running.Unseen(), running.World().Now
-	return l, l.locateFork(running.Interventions())
+	b.unseen, b.endTime = running.Unseen(), running.World().Now
+	return b, b.locateFork(running.Interventions())
 }
 
 // runOptions returns the options for executing one of the source's runs with the given
@@ -111,17 +111,17 @@ func (s *Source) runOptions(interventions []trace.Intervention) runner.Options {
 
 // locateFork sets the fork of a new branch to the step at which its last intervention was actually
 // applied. It returns ErrImpossible if that intervention was not applied.
-func (l *Branch) locateFork(done []nemesis.InterventionResult) error {
+func (b *Branch) locateFork(done []nemesis.InterventionResult) error {
 	switch {
-	case l.Parent == nil: // A trace may contain interventions that had no effect.
+	case b.Parent == nil: // A trace may contain interventions that had no effect.
 		return nil
-	case len(done) < len(l.Interventions) || !done[len(done)-1].TookEffect:
+	case len(done) < len(b.Interventions) || !done[len(done)-1].TookEffect:
 		return ErrImpossible
 	}
-	last := &l.Interventions[len(l.Interventions)-1]
+	last := &b.Interventions[len(b.Interventions)-1]
 	last.After = done[len(done)-1].After
-	l.Fork = int(last.After)
-	l.resumeStep = int(last.After) + minStepsOf(last)
+	b.Fork = int(last.After)
+	b.resumeStep = int(last.After) + minStepsOf(last)
 	return nil
 }
 
@@ -136,22 +136,22 @@ func minStepsOf(d *trace.Intervention) int {
 
 // interventionsUpTo returns those of the branch's interventions that have taken effect after the
 // given step.
-func (l *Branch) interventionsUpTo(step int) []trace.Intervention {
-	return slices.DeleteFunc(slices.Clone(l.Interventions), func(d trace.Intervention) bool { return int(d.After)+minStepsOf(&d) > step })
+func (b *Branch) interventionsUpTo(step int) []trace.Intervention {
+	return slices.DeleteFunc(slices.Clone(b.Interventions), func(d trace.Intervention) bool { return int(d.After)+minStepsOf(&d) > step })
 }
 
 // Save writes branch b as a trace that the replay command accepts. It may be called on another
 // goroutine than the Tree's.
-func (s *Source) Save(ctx context.Context, l *Branch, w io.Writer) error {
+func (s *Source) Save(ctx context.Context, b *Branch, w io.Writer) error {
 	switch {
 	case s.Model != nil:
-		return s.Model.save(l, w)
+		return s.Model.save(b, w)
 	case s.Recorded != nil:
 		return s.Recorded.save(w)
 	}
-	options := s.runOptions(slices.Clone(l.Interventions))
+	options := s.runOptions(slices.Clone(b.Interventions))
 	options.SkipHash, options.Trace = false, w
-	_, err := s.Lab.Execute(ctx, s.Scenario, &s.Scenario.Runs[l.runIndex], options)
+	_, err := s.Lab.Execute(ctx, s.Scenario, &s.Scenario.Runs[b.runIndex], options)
 	return err
 }
 

@@ -2,156 +2,114 @@ package stepper
 
 import (
 	"cmp"
-	"fmt"
-	"slices"
-	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
-	"quorumlab/sim/narrate"
-	"quorumlab/sim/render"
 )
 
-// StepKind tells kinds of steps apart; each has a glyph of its own on a screen.
+// StepKind classifies steps for diagrams, in which each kind has its own glyph.
 type StepKind string
 
-// The kinds of steps.
+// The kinds of step. The catalogues explain each under "stepper.legend." and its value.
 const (
-	StepReceive    StepKind = "receive" // a message, or the news that a stream broke
-	StepTimer      StepKind = "timer"
-	StepFsync      StepKind = "force" // an fsync is complete
-	StepStart      StepKind = "boot"
-	StepCrash      StepKind = "stop" // a crash
-	StepPause      StepKind = "pause"
-	StepResume     StepKind = "resume"
-	StepInvoke     StepKind = "ask" // a client begins an operation, or asks another node
-	StepRequest    StepKind = "request"
-	StepResponse   StepKind = "answer" // an answer reaches its client
-	StepLoss       StepKind = "lose"
-	StepDuplicate  StepKind = "duplicate"
-	StepCorrupt    StepKind = "corrupt"
-	StepDisconnect StepKind = "break"
-	StepFault      StepKind = "fault" // a partition and other changes of the environment
+	StepReceive    StepKind = "receive"    // A node receives a message, or learns of a broken connection.
+	StepTimer      StepKind = "timer"      // A timer fires.
+	StepFsync      StepKind = "fsync"      // An fsync completes.
+	StepStart      StepKind = "start"      // A node starts or restarts.
+	StepCrash      StepKind = "crash"      // A node crashes.
+	StepPause      StepKind = "pause"      // A node is paused.
+	StepResume     StepKind = "resume"     // A paused node resumes.
+	StepInvoke     StepKind = "invoke"     // A client begins an operation, or retries at another node.
+	StepRequest    StepKind = "request"    // A client's request reaches a node.
+	StepResponse   StepKind = "response"   // A node's response reaches the client.
+	StepLoss       StepKind = "loss"       // A message, request or response is lost.
+	StepDuplicate  StepKind = "duplicate"  // A message is duplicated.
+	StepCorrupt    StepKind = "corrupt"    // A message is corrupted.
+	StepDisconnect StepKind = "disconnect" // A connection breaks.
+	StepFault      StepKind = "fault"      // A partition or another fault begins or ends.
 )
 
-// Glyph returns the symbol for such a step on every screen: one column wide, with a distinct shape.
-func (m StepKind) Glyph() rune {
-	return signs[slices.IndexFunc(signs, func(s Sign) bool { return s.Mark == m })].Glyph
-}
-
-// Sign is an entry in the legend of diagrams.
-type Sign struct {
-	Mark    StepKind
-	Glyph   rune
-	Meaning string
-}
-
-// Legend returns the signs of all kinds of steps.
-func Legend() []Sign { return signs }
-
-var signs = []Sign{
-	{StepReceive, '●', "a message arrives"},
-	{StepLoss, '○', "a message is lost"},
-	{StepDuplicate, '⧉', "a message is duplicated"},
-	{StepCorrupt, '≁', "a message is corrupted"},
-	{StepDisconnect, '╫', "a connection breaks"},
-	{StepInvoke, '?', "a client starts an operation"},
-	{StepRequest, '◆', "a request reaches a node"},
-	{StepResponse, '◇', "an answer reaches its client"},
-	{StepTimer, '◷', "a timer fires"},
-	{StepFsync, '■', "a write reaches the disk"},
-	{StepCrash, '✖', "a node crashes"},
-	{StepStart, '▲', "a node starts"},
-	{StepPause, '‖', "a node is paused"},
-	{StepResume, '▶', "a node resumes"},
-	{StepFault, '!', "a fault, or its end"},
-}
-
-// Row is one step as people see it.
-type Row struct {
-	Step    int
-	Outline // what kind of step
-	// Label labels the step in a diagram; Text is a sentence that also has its effects.
-	Label, Text string
-	// Client is the client that acted or got an answer, "" if none did.
-	Client string
-}
-
-// Outline is the outline of a step.
-type Outline struct {
-	Kind StepKind
-	// Node is where it happened, 0 if at no node; From is the sender of the message that
-	// arrived at Node or was lost on the way, 0 if none.
-	Node, From protocols.NodeID
-	// Cause is the step that caused it, 0 if it is not known.
-	Cause int
-}
-
-// outline determines the kind of a step from its record.
-func (l *Branch) outline(step int) Outline {
-	e := l.steps.at(step)
-	c := e.choice
-	o := Outline{Kind: StepFault, Node: e.node}
-	if e.fault != nil {
-		o.Node = e.fault.Node
-		return o
+// StepKinds returns all kinds of step, in the order of a diagram's legend.
+func StepKinds() []StepKind {
+	return []StepKind{
+		StepReceive, StepLoss, StepDuplicate, StepCorrupt, StepDisconnect, StepInvoke, StepRequest, StepResponse,
+		StepTimer, StepFsync, StepCrash, StepStart, StepPause, StepResume, StepFault,
 	}
-	o.Kind = cmp.Or(marks[c.Kind], StepResponse) // no choice leads to what a real server's client sees
-	switch c.Kind {
-	case sim.Deliver, sim.Drop, sim.Duplicate, sim.Corrupt:
-		o.From, o.Node, o.Cause = c.Node, c.Peer, l.steps.stepThatSent(c.ID)
-		if c.Kind == sim.Deliver && !e.handledEvent {
-			o.Kind = StepLoss
-		}
-	case sim.Break:
-		if o.From, o.Node = c.Node, c.Peer; e.handledEvent { // a real node learned of it
-			o.From, o.Node = c.Peer, c.Node
-		}
-	case sim.Invoke, sim.Expire:
-		o.Node = 0
-	case sim.Arrive, sim.Lose:
-		o.Cause = l.steps.stepThatCalled(c.ID)
-		if c.Kind == sim.Arrive && !e.handledEvent {
-			o.Kind, o.From = StepResponse, e.responder
-			o.Cause = l.repliedBefore(step, e.responder, o.Cause)
-		}
-	default:
-		o.Node = max(c.Node, e.node)
-	}
-	return o
 }
 
-// repliedBefore returns the last earlier step at which a node answered a client, searching
-// back to the request step; if there is none, it returns the request step.
-func (l *Branch) repliedBefore(step int, node protocols.NodeID, asked int) int {
-	for n := step - 1; n > asked; n-- {
-		if e := l.steps.at(n); e.node == node && e.replied {
-			return n
-		}
-	}
-	return asked
+var stepGlyphs = map[StepKind]rune{
+	StepReceive: '●', StepLoss: '○', StepDuplicate: '⧉', StepCorrupt: '≁', StepDisconnect: '╫',
+	StepInvoke: '?', StepRequest: '◆', StepResponse: '◇', StepTimer: '◷', StepFsync: '■',
+	StepCrash: '✖', StepStart: '▲', StepPause: '‖', StepResume: '▶', StepFault: '!',
 }
 
-var marks = map[sim.Kind]StepKind{
+// Glyph returns the symbol for this kind of step, which is one column wide.
+func (k StepKind) Glyph() rune { return stepGlyphs[k] }
+
+// Describe returns the legend's explanation of this kind of step.
+func (k StepKind) Describe() i18n.Message { return i18n.New("stepper.legend." + string(k)) }
+
+// stepKindOfChoice maps the simulator's choices to kinds of step. Branch.outline refines the result.
+var stepKindOfChoice = map[sim.Kind]StepKind{
 	sim.Deliver: StepReceive, sim.Drop: StepLoss, sim.Duplicate: StepDuplicate, sim.Corrupt: StepCorrupt, sim.Break: StepDisconnect,
 	sim.Fire: StepTimer, sim.Sync: StepFsync, sim.FailSync: StepCrash, sim.Crash: StepCrash, sim.Restart: StepStart,
 	sim.Pause: StepPause, sim.Resume: StepResume, sim.Invoke: StepInvoke, sim.Arrive: StepRequest, sim.Expire: StepInvoke, sim.Lose: StepLoss,
 }
 
-// row describes the step that a world has just taken.
-func (l *Branch) row(w *sim.World, s *sim.Step, number int) Row {
-	n := narrate.Of(w.Setup())
-	if f := s.Fault; f != nil && f.Kind == sim.HealLinks && f.Cut != "" { // readers do not know a cut by its name
-		s.Fault = &sim.Fault{Kind: sim.HealLinks, Pairs: l.FaultsAt(number - 1).cutByPartition[f.Cut]}
-	}
-	row := Row{Step: number, Outline: l.outline(number), Label: render.English(n.Label(s)), Text: render.English(n.Step(s))}
-	if s.Client.Client != 0 {
-		row.Client = n.ClientName(s.Client.Client)
-	}
-	return row
+// Outline is the part of a step's description that is known without replaying the step.
+type Outline struct {
+	// Kind is the kind of the step.
+	Kind StepKind
+	// Node is the node at which the step happened, or 0 if it happened at a client or in the network.
+	Node protocols.NodeID
+	// From is the sender of the message or response that arrived or was lost, or 0.
+	From protocols.NodeID
+	// Cause is the number of the step that sent the message, request or response, or 0 if that is unknown.
+	Cause int
 }
 
-// FormatTime shows virtual time to the millisecond.
-func FormatTime(d time.Duration) string {
-	return fmt.Sprintf("%d.%03ds", d/time.Second, d%time.Second/time.Millisecond)
+// outline computes the Outline of a step from its record.
+func (b *Branch) outline(step int) Outline {
+	record := b.steps.at(step)
+	if record.fault != nil {
+		return Outline{Kind: StepFault, Node: record.fault.Node}
+	}
+	c := record.choice
+	// The only steps without a choice are those in which a client of a real server gets a response.
+	o := Outline{Kind: cmp.Or(stepKindOfChoice[c.Kind], StepResponse), Node: record.node}
+	switch c.Kind {
+	case sim.Deliver, sim.Drop, sim.Duplicate, sim.Corrupt:
+		o.From, o.Node, o.Cause = c.Node, c.Peer, b.steps.stepThatSent(c.ID)
+		if c.Kind == sim.Deliver && !record.handledEvent {
+			o.Kind = StepLoss
+		}
+	case sim.Break:
+		o.From, o.Node = c.Node, c.Peer
+		if record.handledEvent { // A real node has noticed the broken connection.
+			o.From, o.Node = c.Peer, c.Node
+		}
+	case sim.Invoke, sim.Expire:
+		o.Node = 0
+	case sim.Arrive, sim.Lose:
+		o.Cause = b.steps.stepThatCalled(c.ID)
+		if c.Kind == sim.Arrive && !record.handledEvent {
+			o.Kind, o.From = StepResponse, record.responder
+			o.Cause = b.lastReplyBetween(o.Cause, step, record.responder)
+		}
+	default:
+		o.Node = max(c.Node, record.node)
+	}
+	return o
+}
+
+// lastReplyBetween returns the last step between the steps request and response in which the
+// node replied to a client. If there is none, it returns request.
+func (b *Branch) lastReplyBetween(request, response int, node protocols.NodeID) int {
+	for step := response - 1; step > request; step-- {
+		if record := b.steps.at(step); record.node == node && record.replied {
+			return step
+		}
+	}
+	return request
 }

@@ -7,126 +7,198 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
-	"quorumlab/sim/render"
 )
 
-// SummaryRow is a row in the table of nodes: one field, on every node.
+// SummaryRow is one row of the table of nodes: one field or key, with its value on every node.
 type SummaryRow struct {
-	Name string
-	// Values has one entry for each node, "" if the node is down; a model without nodes has a
-	// single entry. Changed marks those that the last step changed.
-	Values  []string
+	// Name is the name of the field or key.
+	Name i18n.Message
+	// Values holds the value on each node, which is empty if the node is down. For an abstract
+	// model it has a single element.
+	Values []i18n.Message
+	// Changed[i] is true if the last step changed Values[i].
 	Changed []bool
 }
 
-// keysMost is how many keys get a row (twice as many if there are no other rows), beforeKeys how many
-// of the protocol's fields come first: a small screen has room for no more.
 const (
-	keysMost   = 4
-	beforeKeys = 3
+	// maxSummaryKeys is the number of keys that get a row in the table of nodes. It is doubled
+	// if the protocol has no summary fields.
+	maxSummaryKeys = 4
+	// fieldsBeforeKeys is the number of the protocol's summary fields that precede the keys, so
+	// that the keys are still visible on a small screen.
+	fieldsBeforeKeys = 3
 )
 
-// Summary returns the facts at the current step: what the protocol names, and the value of each key.
+// Summary returns the table of nodes at the current position: the protocol's summary fields, the
+// values of the first keys that clients use, and what each node is waiting for.
 func (t *Tree) Summary() []SummaryRow {
-	w, before := t.World(), t.PreviousWorld()
-	tell := narrate.Of(w.Setup())
-	var facts []SummaryRow
-	if model, is := w.Nodes[0].Node.(*abstractState); is {
-		for _, place := range slices.Sorted(maps.Keys(model.State)) {
-			value := model.State[place]
-			changed := before != nil && before.Nodes[0].Node.(*abstractState).State[place] != value
-			facts = append(facts, SummaryRow{place, []string{value}, []bool{changed}})
-		}
-		return facts
+	w := t.World()
+	if state, ok := w.Nodes[0].Node.(*abstractState); ok {
+		return t.abstractSummary(state)
 	}
-	add := func(name string, of func(protocols.Node) string) {
-		f := SummaryRow{Name: name}
-		for i := range w.Nodes {
-			value := atNode(w, i, of)
-			f.Values = append(f.Values, value)
-			f.Changed = append(f.Changed, before != nil && w.Nodes[i].Up && atNode(before, i, of) != value && (value != narrate.None || before.Nodes[i].Up))
-		}
-		facts = append(facts, f)
-	}
-	fields := w.Setup().Protocol.Lab.SummaryFields
-	if len(w.Nodes) == 1 && len(keysOf(w)) > 0 { // a single node has nobody to agree with: only its data matters
+	narrator, keys, fields := narrate.Of(w.Setup()), summaryKeys(w), w.Setup().Protocol.Lab.SummaryFields
+	if len(w.Nodes) == 1 && len(keys) > 0 { // A single node has no role or term worth showing.
 		fields = nil
 	}
-	named := func(fields []string) {
-		for _, field := range fields {
-			name, path, _ := strings.Cut(field, "=")
-			add(name, func(node protocols.Node) string { return tell.SummarizeField(node, path) })
+	var fieldRows, keyRows []SummaryRow
+	for _, field := range fields {
+		name, path, _ := strings.Cut(field, "=")
+		fieldRows = append(fieldRows, t.summaryRow(summaryTerm(name), func(node protocols.Node) i18n.Message {
+			return summaryTerm(narrator.SummarizeField(node, path))
+		}))
+	}
+	for _, key := range keys {
+		keyRows = append(keyRows, t.summaryRow(i18n.Plain(key), func(node protocols.Node) i18n.Message { return narrator.StoredValue(node, key) }))
+	}
+	return append(slices.Insert(fieldRows, min(len(fieldRows), fieldsBeforeKeys), keyRows...), t.waitingRow())
+}
+
+// summaryTerm returns the message for the name or value of a summary field, such as "role" or
+// "follower". A term that the catalogues lack is shown as it is.
+func summaryTerm(english string) i18n.Message {
+	if english == "" || english == narrate.None {
+		return i18n.Plain(english)
+	}
+	return i18n.Lookup("stepper.term."+strings.ReplaceAll(english, " ", "-"), english)
+}
+
+// timerName returns the message for the name of a timer.
+func timerName(timer protocols.Timer) i18n.Message {
+	return i18n.Lookup("stepper.timer."+strings.ReplaceAll(timer.Name, " ", "-"), timer.Name)
+}
+
+// abstractSummary returns a row for each variable or process of an abstract model.
+func (t *Tree) abstractSummary(state *abstractState) (rows []SummaryRow) {
+	previous := t.PreviousWorld()
+	for _, name := range slices.Sorted(maps.Keys(state.State)) {
+		value := state.State[name]
+		changed := previous != nil && previous.Nodes[0].Node.(*abstractState).State[name] != value
+		rows = append(rows, SummaryRow{i18n.Plain(name), []i18n.Message{i18n.Plain(value)}, []bool{changed}})
+	}
+	return rows
+}
+
+// summaryRow returns the row that shows valueOf for every node that is up.
+func (t *Tree) summaryRow(name i18n.Message, valueOf func(protocols.Node) i18n.Message) SummaryRow {
+	valueIn := func(w *sim.World, i int) i18n.Message {
+		if i >= len(w.Nodes) || w.Nodes[i].Node == nil {
+			return i18n.Message{}
 		}
+		return valueOf(w.Nodes[i].Node)
 	}
-	first := min(len(fields), beforeKeys)
-	named(fields[:first])
-	for _, key := range keysOf(w) {
-		add(key, func(node protocols.Node) string {
-			return render.English(tell.StoredValue(node, key))
-		})
-	}
-	named(fields[first:])
-	waits := SummaryRow{Name: "waits for", Changed: make([]bool, len(w.Nodes))}
+	w, previous, row := t.World(), t.PreviousWorld(), SummaryRow{Name: name}
 	for i := range w.Nodes {
-		waits.Values = append(waits.Values, t.waitsFor(&w.Nodes[i]))
-		waits.Changed[i] = before != nil && i < len(before.Nodes) && before.Nodes[i].Up && !w.Nodes[i].Up
+		value := valueIn(w, i)
+		changed := previous != nil && w.Nodes[i].Up && !valueIn(previous, i).Equal(value)
+		if changed && !previous.Nodes[i].Up && value.Equal(i18n.Plain(narrate.None)) {
+			changed = false // A node that has just restarted has not rebuilt this value yet.
+		}
+		row.Values, row.Changed = append(row.Values, value), append(row.Changed, changed)
 	}
-	return append(facts, waits)
+	return row
 }
 
-// IsCrashed reports whether a node is down, other than before its first start: a run begins by
-// starting the nodes in order, one in each step.
-func (t *Tree) IsCrashed(node protocols.NodeID) bool {
-	first := int(node)
-	starts := t.Step() < first && first <= t.StepCount() && t.Branch().outline(first) == Outline{Kind: StepStart, Node: node}
-	return !t.World().Nodes[node-1].Up && !starts
+// waitingRow returns the row that shows what each node is waiting for. Only a crash counts as a
+// change of this row.
+func (t *Tree) waitingRow() SummaryRow {
+	w, previous := t.World(), t.PreviousWorld()
+	row := SummaryRow{Name: i18n.New("stepper.waiting.title"), Changed: make([]bool, len(w.Nodes))}
+	for i := range w.Nodes {
+		row.Values = append(row.Values, t.describeWaiting(&w.Nodes[i]))
+		row.Changed[i] = previous != nil && i < len(previous.Nodes) && previous.Nodes[i].Up && !w.Nodes[i].Up
+	}
+	return row
 }
 
-// waitsFor names what a node waits for besides messages: its disk, or else its next timer.
-func (t *Tree) waitsFor(cell *sim.Machine) string {
+// describeWaiting returns what a node is waiting for: a start, its disk, its next timer or messages.
+func (t *Tree) describeWaiting(cell *sim.Machine) i18n.Message {
 	switch {
 	case t.IsCrashed(cell.ID):
-		return "a restart"
+		return i18n.New("stepper.waiting.restart")
 	case !cell.Up:
-		return "its start"
+		return i18n.New("stepper.waiting.start")
 	case cell.Disk.Syncing > 0:
-		return "its disk"
+		return i18n.New("stepper.waiting.disk")
 	case len(cell.Timers) == 0:
-		return "messages"
+		return i18n.New("stepper.waiting.messages")
 	}
-	return string(StepTimer.Glyph()) + " " + slices.MinFunc(cell.Timers, func(a, b sim.PendingTimer) int { return cmp.Compare(a.Set+a.Min, b.Set+b.Min) }).Timer.Name
+	next := slices.MinFunc(cell.Timers, func(a, b sim.PendingTimer) int { return cmp.Compare(a.Set+a.Min, b.Set+b.Min) })
+	return i18n.New("stepper.waiting.timer", "Timer", timerName(next.Timer))
 }
 
-// stateMost is how many characters State shows of one field.
-const stateMost = 1000
-
-// NodeState lists the whole state of a node at the current step; nothing if the node is down.
-func (t *Tree) NodeState(node protocols.NodeID) []string {
-	tell := narrate.Of(t.World().Setup())
-	tell.MaxValueLength = stateMost
-	return tell.State(t.World().Nodes[node-1].Node)
-}
-
-// keysOf returns the first keys that clients ask for.
-func keysOf(w *sim.World) []string {
+// summaryKeys returns the keys that get a row: the first, in sorted order, that the clients use.
+func summaryKeys(w *sim.World) []string {
 	var commands []protocols.Command
 	for i := range w.Clients {
 		for _, operation := range w.Clients[i].Script {
 			commands = append(commands, operation.Command)
 		}
 	}
-	keys, most := narrate.Keys(commands), keysMost
+	keys, limit := narrate.Keys(commands), maxSummaryKeys
 	if len(w.Setup().Protocol.Lab.SummaryFields) == 0 {
-		most *= 2
+		limit *= 2
 	}
-	return keys[:min(len(keys), most)]
+	return keys[:min(len(keys), limit)]
 }
 
-func atNode(w *sim.World, i int, of func(protocols.Node) string) string {
-	if i >= len(w.Nodes) || w.Nodes[i].Node == nil {
-		return ""
+// IsCrashed reports whether a node is down at the current position. A node that is only waiting
+// for its first start does not count: a run begins by starting node i in step i.
+func (t *Tree) IsCrashed(node protocols.NodeID) bool {
+	start := int(node)
+	awaitsStart := t.Step() < start && start <= t.StepCount() && t.Branch().outline(start) == Outline{Kind: StepStart, Node: node}
+	return !t.World().Nodes[node-1].Up && !awaitsStart
+}
+
+// Leader returns the node that leads at the current position, or 0 if there is none.
+func (t *Tree) Leader() protocols.NodeID {
+	if t.at.Step == 0 {
+		return 0
 	}
-	return of(w.Nodes[i].Node)
+	return t.at.Branch.steps.at(t.at.Step).leader
+}
+
+// NodeStatus is the condition of a node that a screen shows beside its name. It is "" for a
+// node that is running and does not lead.
+type NodeStatus string
+
+// The statuses of a node.
+const (
+	NodeDown   NodeStatus = "down"
+	NodePaused NodeStatus = "paused"
+	NodeLeader NodeStatus = "leader"
+)
+
+// Describe returns the status as a word, or the zero Message for the empty status.
+func (s NodeStatus) Describe() i18n.Message {
+	if s == "" {
+		return i18n.Message{}
+	}
+	return i18n.New("stepper.status." + string(s))
+}
+
+// NodeStatus returns the status of a node at the current position.
+func (t *Tree) NodeStatus(node protocols.NodeID) NodeStatus {
+	switch {
+	case t.IsCrashed(node):
+		return NodeDown
+	case t.World().Nodes[node-1].Paused:
+		return NodePaused
+	case t.Leader() == node:
+		return NodeLeader
+	}
+	return ""
+}
+
+// maxFieldLength is the number of characters that NodeState shows of one field.
+const maxFieldLength = 1000
+
+// NodeState returns a line "path: value" for each non-zero field of a node at the current
+// position. It returns nil if the node is down.
+func (t *Tree) NodeState(node protocols.NodeID) []string {
+	narrator := narrate.Of(t.World().Setup())
+	narrator.MaxValueLength = maxFieldLength
+	return narrator.State(t.World().Nodes[node-1].Node)
 }

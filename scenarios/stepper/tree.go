@@ -69,32 +69,32 @@ func (t *Tree) NewBranch(p Position, intervention trace.Intervention) *Branch {
 
 // Enter adds an executed branch to the tree if it is new, and moves to it: to the start of a run as
 // planned, or to just after the last intervention.
-func (t *Tree) Enter(l *Branch) {
+func (t *Tree) Enter(b *Branch) {
 	if t.at.Branch != nil {
 		t.undoStack, t.redoStack = append(t.undoStack, t.at), nil
 	}
-	if !slices.Contains(t.branches, l) {
-		t.addBranch(l)
+	if !slices.Contains(t.branches, b) {
+		t.addBranch(b)
 	}
-	t.GoTo(Position{l, l.resumeStep})
+	t.GoTo(Position{b, b.resumeStep})
 }
 
 // addBranch names a new branch and adds it to the tree. If the user intervenes again without having
 // looked beyond the previous intervention, the new branch replaces its parent and keeps the name.
 // Otherwise it gets the first free name "branch N".
-func (t *Tree) addBranch(l *Branch) {
-	switch p := l.Parent; {
+func (t *Tree) addBranch(b *Branch) {
+	switch p := b.Parent; {
 	case p == nil:
-		t.plannedRuns[l.runIndex] = l
-	case p.Parent != nil && !p.replaced && l.Fork == p.resumeStep && p.maxVisitedStep <= p.resumeStep:
-		p.replaced, l.Name, l.number = true, p.Name, p.number
+		t.plannedRuns[b.runIndex] = b
+	case p.Parent != nil && !p.replaced && b.Fork == p.resumeStep && p.maxVisitedStep <= p.resumeStep:
+		p.replaced, b.Name, b.number = true, p.Name, p.number
 	}
-	for n := 1; l.Name == ""; n++ {
+	for n := 1; b.Name == ""; n++ {
 		if name := fmt.Sprintf("branch %d", n); t.BranchByName(name) == nil {
-			l.Name, l.number = name, n
+			b.Name, b.number = name, n
 		}
 	}
-	t.branches = append(t.branches, l)
+	t.branches = append(t.branches, b)
 }
 
 // Runs returns the branch of each of the scenario's runs as planned, or nil for a run that has not

@@ -48,13 +48,13 @@ func (v *worldCache) moveTo(p Position) *worldCache {
 const checkpointDistance = 128
 
 // worldAt returns the same world as Branch.worldAt, but is faster near recently visited positions.
-func (v *worldCache) worldAt(l *Branch, step int) *sim.World {
-	if v.checkpointAt.Branch != l || step < v.checkpointAt.Step || step > v.checkpointAt.Step+2*checkpointDistance {
-		_, kept := l.snapshots.latestUpTo(step)
-		v.checkpointAt = Position{l, max(step-checkpointDistance, kept)}
-		v.checkpoint = l.worldAt(v.checkpointAt.Step)
+func (v *worldCache) worldAt(b *Branch, step int) *sim.World {
+	if v.checkpointAt.Branch != b || step < v.checkpointAt.Step || step > v.checkpointAt.Step+2*checkpointDistance {
+		_, kept := b.snapshots.latestUpTo(step)
+		v.checkpointAt = Position{b, max(step-checkpointDistance, kept)}
+		v.checkpoint = b.worldAt(v.checkpointAt.Step)
 	}
-	return l.advance(v.checkpoint, v.checkpointAt.Step, step)
+	return b.advance(v.checkpoint, v.checkpointAt.Step, step)
 }
 
 // maxQuickHashBytes is the size of the largest encoded world that can be hashed without delaying a

@@ -105,16 +105,16 @@ func TestExportedPagesInABrowser(t *testing.T) {
 	}
 	b.screen(1280, 800, false, "screen")
 	export("cap", cli.ExitOK, "run", "cap-partition")
-	b.shows("#where", "23/")
-	b.shows("#told", "✗ linearizable: violated")
-	b.shows("#facts", "V1\tV0")
+	b.shows("#position", "23/")
+	b.shows("#narration", "✗ linearizable: violated")
+	b.shows("#summary", "V1\tV0")
 	b.shows("#inbox", "N1→N2 Append")
 	suitsAllMedia(t, b, "export")
 	b.press("g", keyRight, "l", "l", "h")
-	b.shows("#where", "2/")
+	b.shows("#position", "2/")
 	b.shows("#verdicts", "step 23 violates it")
 	b.click("#verdicts button")
-	b.shows("#told", "B receives from N2: V0")
+	b.shows("#narration", "B receives from N2: V0")
 	b.press("s")
 	b.shows("#state", "N1 Role: primary")
 
@@ -123,14 +123,14 @@ func TestExportedPagesInABrowser(t *testing.T) {
 
 	// Runs of reference models, of explored worlds and of real nodes are pages like any other.
 	export("model", cli.ExitViolated, "check", "register-single", "--set", "servers=2")
-	b.shows("#told", "GetOk(4, nothing)")
+	b.shows("#narration", "GetOk(4, nothing)")
 	sound(t, b, "model")
 	export("world", cli.ExitViolated, "check", "primarybackup", "--set", "nodes=2", "--set", "reads=local", "--set", "replication=async")
-	b.shows("#told", "linearizable: violated")
+	b.shows("#narration", "linearizable: violated")
 	recordLife(t, filepath.Join(folder, "life.jsonl"), "", &sim.Disk{}, 1)
 	export("life", 0)
 	b.press("g", "G")
-	b.shows("#told", "n1 crashes")
+	b.shows("#narration", "n1 crashes")
 	sound(t, b, "life")
 }
 
@@ -147,7 +147,7 @@ func TestReportPageInABrowser(t *testing.T) {
 	suitsAllMedia(t, b, "report")
 	reason := strings.TrimSuffix(b.text(".violation p"), ".")
 	b.click(".violation .button")
-	b.shows("#told", reason)
+	b.shows("#narration", reason)
 	b.keep("report-witness")
 	sound(t, b, "witness")
 }

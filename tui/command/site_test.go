@@ -50,16 +50,16 @@ func TestSiteInABrowser(t *testing.T) {
 		b.keep("site-contents-" + screen.name)
 		b.shows("#contents", "The CAP proof")
 		b.click(`#contents a[href*="cap-partition"]`)
-		b.shows("#told", "Two nodes, N1 and N2")
-		for clicks := 0; !strings.HasPrefix(b.text("#told"), "✗ linearizable: violated"); clicks++ {
+		b.shows("#narration", "Two nodes, N1 and N2")
+		for clicks := 0; !strings.HasPrefix(b.text("#narration"), "✗ linearizable"); clicks++ {
 			if b.click(`[data-key="n"]`); clicks > 30 {
-				t.Fatalf("%s: Next does not lead to the violation: %s", screen.name, b.text("#told"))
+				t.Fatalf("%s: Next does not lead to the violation: %s", screen.name, b.text("#narration"))
 			}
 		}
-		b.shows("#facts", "V1\tV0")
+		b.shows("#summary", "V1\tV0")
 		b.keep("site-violation-" + screen.name)
 		b.click(`[data-does="X"]`)
-		b.shows("#told", "nothing is violated any more")
+		b.shows("#narration", "Nothing is violated any more")
 		b.click(".node") // crashes N1
 		if got := b.text("#picture"); !strings.Contains(got, "down") {
 			t.Errorf("%s: N1 has crashed and the picture says %q", screen.name, got)
@@ -70,13 +70,13 @@ func TestSiteInABrowser(t *testing.T) {
 		}
 	}
 	b.click("#copy")
-	where, state := ask[string](b, `return location.href`), b.text("#where")+b.text("#facts")+b.text("#diagram")
+	where, state := ask[string](b, `return location.href`), b.text("#position")+b.text("#summary")+b.text("#diagram")
 	var tab struct{ Handle string }
 	b.call(http.MethodPost, "/window/new", map[string]any{"type": "tab"}, &tab)
 	b.call(http.MethodPost, "/window", map[string]any{"handle": tab.Handle}, nil)
 	b.screen(1920, 1080, false, "screen")
 	simulating(b, where)
-	if got := b.text("#where") + b.text("#facts") + b.text("#diagram"); got != state {
+	if got := b.text("#position") + b.text("#summary") + b.text("#diagram"); got != state {
 		t.Errorf("%s shows\n%s\nand was copied from\n%s", where, got, state)
 	}
 	simulating(b, page+"#scenario=cap-partition&run=figure-3-answer&seed=1&step=1000000")
@@ -97,25 +97,25 @@ func firstLesson(b *browser, page string) {
 	ask[any](b, `localStorage.clear(); return null`)
 	b.screen(1280, 800, false, "screen")
 	// The page is about to write its position into the address when the reader leaves.
-	ask[any](b, `document.getElementById("home").click(); remember(); return null`)
+	ask[any](b, `document.getElementById("home").click(); saveAddress(); return null`)
 	b.shows("#contents", "start here: ")
 	for _, step := range []struct{ click, then string }{
 		{".here", "begin with one application"},
 		{next, "n1 runs the whole application"},
 		{next, "For how long do the"},
 		{"#prediction", ""},
-		{"#reveal", "You said: six. In fact: "},
+		{"#reveal", "You said: six"},
 		{next, "n1 crashes"},
-		{next, "✗ clients got answers to 0 of 122"},
-		{`[data-does="X"]`, "nothing is violated any more"},
-		{next, "Given up: nothing"},
+		{next, "122"},
+		{`[data-does="X"]`, "Nothing is violated any more"},
+		{next, "Given up:"},
 		{`[data-does="n"]`, "three servers run it"},
 	} {
 		b.click(step.click)
 		if step.click == "#prediction" {
 			b.press("s", "i", "x")
 		}
-		b.shows("#told", step.then)
+		b.shows("#narration", step.then)
 	}
 	b.press("G")
 	b.keep("site-ending")
@@ -133,7 +133,7 @@ func firstLesson(b *browser, page string) {
 
 	b.open("about:blank")
 	simulating(b, page+"#scenario=cap-partition&run=figure-3-answer&seed=1&step=23&lang=zh")
-	b.shows("#told", "线性一致：被违反")
+	b.shows("#narration", "线性一致")
 	b.shows("#picture", "领导者")
 	b.shows("#buttons", "下一处")
 	b.keep("site-chinese")

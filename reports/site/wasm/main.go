@@ -1,7 +1,7 @@
 //go:build js
 
-// Command wasm is the simulator in a browser: it gives the page a function quorumlab, which
-// takes a command of reports/site and returns the answer, both JSON.
+// Command wasm is the simulator for browsers. It defines the JavaScript function quorumlab, which
+// takes a site.Request as JSON and returns the response as JSON.
 package main
 
 import (
@@ -20,5 +20,5 @@ func main() {
 	js.Global().Set("quorumlab", js.FuncOf(func(_ js.Value, args []js.Value) any {
 		return string(session.Handle([]byte(args[0].String())))
 	}))
-	select {} // the page calls from now on
+	select {} // The program must stay alive for the page to call it.
 }

@@ -14,7 +14,6 @@ import (
 
 	"quorumlab/reports/site"
 	"quorumlab/scenarios/stepper"
-	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -63,7 +62,7 @@ func (l *lab) export(ctx context.Context, name string, flags exportFlags) error 
 	if err != nil {
 		return err
 	}
-	first, all, err := opened.chosenRuns(flags.run, tui.AtViolation)
+	first, all, err := opened.chosenRuns(flags.run, stepper.AtViolation)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
 	"quorumlab/sim/trace"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
@@ -64,22 +65,36 @@ func newStep(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
+// parseStartStep converts the value of --at into a step number or stepper.AtViolation.
+func parseStartStep(at string) (int, error) {
+	if at == "violation" {
+		return stepper.AtViolation, nil
+	}
+	step, err := strconv.ParseUint(cmp.Or(at, "0"), 10, 31)
+	if err != nil {
+		return 0, cli.UsageError("", "--at %q: expected a step number, or violation", at)
+	}
+	return int(step), nil
+}
+
+// step executes the step command. argument is "" if the user has named nothing to open.
 func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error {
-	if _, err := strconv.ParseUint(flags.at, 10, 31); err != nil && flags.at != "" && flags.at != tui.AtViolation {
-		return cli.UsageError("", "--at %q: expected a step number, or %s", flags.at, tui.AtViolation)
+	start, err := parseStartStep(flags.at)
+	if err != nil {
+		return err
 	}
 	onScreen := l.Interactive && !l.JSON
 	if argument == "" && flags.foreign.node == "" {
 		if !onScreen {
 			return l.printCourse()
 		}
-		return l.showScreen(ctx, "", flags, tui.Options{Source: &stepper.Source{Lab: l.Lab, Seed: flags.seed, Mutant: flags.mutant}})
+		return l.showScreen(ctx, "", flags, tui.Options{Source: &stepper.Source{Lab: l.Lab, Seed: flags.seed, Mutant: flags.mutant}, Step: start})
 	}
 	opened, err := l.stepOpen(argument, &flags.played)
 	if err != nil {
 		return err
 	}
-	first, all, err := opened.chosenRuns(flags.run, flags.at)
+	first, all, err := opened.chosenRuns(flags.run, start)
 	if err == nil && flags.branch != "" {
 		all, err = []int{first}, branched(opened.Source, first, flags.branch)
 	}
@@ -87,9 +102,9 @@ func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error
 	case err != nil:
 		return err
 	case flags.svg:
-		return tui.WriteSVG(ctx, l.Out, tui.Options{Source: opened.Source, Run: first, At: flags.at, Lang: l.Lang})
+		return tui.WriteSVG(ctx, l.Out, tui.Options{Source: opened.Source, Run: first, Step: start, Lang: l.Lang})
 	case onScreen:
-		return l.showScreen(ctx, argument, flags, tui.Options{Source: opened.Source, Run: first, Verify: opened.verify})
+		return l.showScreen(ctx, argument, flags, tui.Options{Source: opened.Source, Run: first, Step: start, Verify: opened.verify})
 	}
 	return l.stepPrint(ctx, opened.Source, all)
 }
@@ -100,7 +115,7 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags *stepFlags,
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(100) // a screen makes little garbage, and stays for long
 	}
-	options.In, options.Out, options.At, options.Lang = l.In, os.Stdout, flags.at, l.Lang
+	options.In, options.Out, options.Lang = l.In, os.Stdout, l.Lang
 	if options.Source.Scenario == nil || slices.Contains(l.BuiltinNames(), argument) {
 		if options.Course, err = course.Chapters(l.Lab, l.Lang); err != nil {
 			return err
@@ -188,7 +203,7 @@ func (l *lab) stepPrint(ctx context.Context, subject *stepper.Source, runs []int
 		report.Runs, report.Verdicts = append(report.Runs, *result), append(report.Verdicts, result.Verdicts...)
 		if l.JSON {
 			printed.Runs = append(printed.Runs, cli.JSONObject{"run": t.Branch().Run.Name, "steps": eventsOf(t), "verdicts": result.Verdicts})
-		} else if err := tui.WriteText(l.Out, t, t.Branch()); err != nil {
+		} else if err := tui.WriteText(l.Out, t, l.Lang); err != nil {
 			return cli.InternalError(err)
 		}
 	}
@@ -219,7 +234,7 @@ type eventJSON struct {
 func eventsOf(t *stepper.Tree) (events []eventJSON) {
 	line, name := t.Branch(), t.World().Setup().Name
 	for row := range line.AllRows() {
-		events = append(events, eventJSON{row.Step, int64(line.Time(row.Step)), string(row.Kind), name(row.Node), name(row.From), row.Cause, row.Text})
+		events = append(events, eventJSON{row.Step, int64(line.Time(row.Step)), string(row.Kind), name(row.Node), name(row.From), row.Cause, render.English(row.Text)})
 	}
 	return events
 }

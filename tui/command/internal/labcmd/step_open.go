@@ -15,7 +15,6 @@ import (
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
-	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -132,7 +131,7 @@ func (l *lab) modelOf(name string, t *explore.Trace) (model explore.Model, err e
 
 // chosenRuns finds the named run or, without a name, all runs, and picks the one to show
 // first: the first or, if it is to open at a violation, one that has it.
-func (s *stepped) chosenRuns(name, at string) (first int, all []int, err error) {
+func (s *stepped) chosenRuns(name string, start int) (first int, all []int, err error) {
 	var names []string
 	for i, run := range s.Scenario.Runs {
 		if s.runs != nil && !slices.Contains(s.runs, run.Name) {
@@ -147,7 +146,7 @@ func (s *stepped) chosenRuns(name, at string) (first int, all []int, err error) 
 		return 0, nil, cli.UsageError("", "%s has no run %q; %s", s.Scenario.Name, name, hint.For(name, names))
 	}
 	violated := slices.IndexFunc(all, func(i int) bool {
-		return at == tui.AtViolation && slices.Contains(slices.Collect(maps.Values(s.Scenario.Runs[i].Expect.Properties)), spec.Violated)
+		return start == stepper.AtViolation && slices.Contains(slices.Collect(maps.Values(s.Scenario.Runs[i].Expect.Properties)), spec.Violated)
 	})
 	return all[max(violated, 0)], all, nil
 }

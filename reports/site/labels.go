@@ -1,0 +1,51 @@
+package site
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
+)
+
+// Labels is the text that the page needs only once, in the reader's language.
+type Labels struct {
+	// Text maps the ID of each message that the page's script and HTML use to its text.
+	Text map[string]string
+	// Terms is the glossary.
+	Terms []course.Term
+	// Legend explains the glyphs of the space-time diagram.
+	Legend []Symbol
+}
+
+// labelPrefixes lists the beginnings of the message IDs that stepper.js and stepper.html may use.
+var labelPrefixes = []string{"page.", "keys.help."}
+
+// labelIDs returns the IDs of the messages that stepper.js and stepper.html use. It finds them as
+// the string literals and attribute values that begin with one of the labelPrefixes.
+func labelIDs() (ids []string) {
+	for _, prefix := range labelPrefixes {
+		quotedID := regexp.MustCompile(`"` + regexp.QuoteMeta(prefix) + `[a-z.-]+"`)
+		for _, match := range quotedID.FindAllString(stepperScript+stepperBody, -1) {
+			ids = append(ids, strings.Trim(match, `"`))
+		}
+	}
+	return ids
+}
+
+// newLabels returns the page's labels in a language; "" means English.
+func newLabels(lab *scenarios.Lab, lang string) Labels {
+	labels := Labels{Text: map[string]string{}}
+	labels.Terms, _ = course.Glossary(lab, cmp.Or(lang, course.English)) // Every language has an embedded glossary.
+	for _, id := range labelIDs() {
+		labels.Text[id] = render.In(lang, i18n.New(id))
+	}
+	for _, kind := range stepper.StepKinds() {
+		labels.Legend = append(labels.Legend, Symbol{Glyph: string(kind.Glyph()), Text: render.In(lang, kind.Describe())})
+	}
+	return labels
+}

@@ -1,0 +1,323 @@
+package stepper
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/course"
+)
+
+// CommandName says what a Command does.
+type CommandName string
+
+// The commands that move through the runs.
+const (
+	GoToStep          CommandName = "go"                 // GoToStep moves to step Number.
+	GoToTime          CommandName = "time"               // GoToTime moves to the last step before Time.
+	Move              CommandName = "move"               // Move moves by Number steps that pass the filter.
+	Next              CommandName = "next"               // Next reveals an answer, or moves to the next key step, run or lesson.
+	Previous          CommandName = "previous"           // Previous moves to the previous key step.
+	NextViolation     CommandName = "next-violation"     // NextViolation moves to the next violation, or else to the first.
+	PreviousViolation CommandName = "previous-violation" // PreviousViolation moves to the previous violation, or else to the first.
+	ShowRun           CommandName = "run"                // ShowRun moves to the start of the scenario's run with index Number.
+	NextRun           CommandName = "next-run"           // NextRun moves to the start of the next run, or else of the first.
+	ShowBranch        CommandName = "branch"             // ShowBranch moves to the same step of Tree.Branches()[Number].
+	JumpToMark        CommandName = "jump"               // JumpToMark moves to the mark named Text.
+	Undo              CommandName = "undo"               // Undo returns to the position before the last intervention.
+	Redo              CommandName = "redo"               // Redo reverses Undo.
+)
+
+// The commands that change what is shown.
+const (
+	Predict      CommandName = "predict"       // Predict answers the current question with Text.
+	SetMark      CommandName = "mark"          // SetMark bookmarks the current position under the name Text.
+	RenameBranch CommandName = "rename"        // RenameBranch gives the current branch the name Text.
+	SetFilter    CommandName = "filter"        // SetFilter shows only the steps that match the query Text.
+	NextBaseline CommandName = "next-baseline" // NextBaseline compares with the next mark or branch.
+	Cancel       CommandName = "cancel"        // Cancel stops the task in progress, or else clears the filter.
+)
+
+// The commands that intervene in the run, and thereby create a branch.
+const (
+	Deliver      CommandName = "deliver"    // Deliver makes inbox item Number happen now.
+	Drop         CommandName = "drop"       // Drop keeps inbox item Number from ever happening.
+	Duplicate    CommandName = "duplicate"  // Duplicate duplicates the message that is inbox item Number.
+	Delay        CommandName = "delay"      // Delay postpones inbox item Number by half a second.
+	PreventFault CommandName = "prevent"    // PreventFault cancels the last planned fault that has happened.
+	Crash        CommandName = "crash"      // Crash crashes Node.
+	Restart      CommandName = "restart"    // Restart restarts Node.
+	Pause        CommandName = "pause"      // Pause pauses Node.
+	Resume       CommandName = "resume"     // Resume resumes Node.
+	Isolate      CommandName = "isolate"    // Isolate cuts all links of Node.
+	Disconnect   CommandName = "disconnect" // Disconnect breaks the connection between Node and Peer.
+	CutLinks     CommandName = "cut"        // CutLinks cuts Links.
+	HealLinks    CommandName = "heal"       // HealLinks heals Links, or all links if Links is empty.
+)
+
+// Command is a request from the user. The documentation of each CommandName says which of the
+// other fields it uses. The web page sends commands as JSON.
+type Command struct {
+	// Name says what to do.
+	Name CommandName `json:"do"`
+	// Number is a step, a number of steps, or the index of a run, a branch or an inbox item.
+	Number int `json:"number,omitempty"`
+	// Time is a virtual time.
+	Time time.Duration `json:"time,omitempty"`
+	// Text is a name, a query or a prediction.
+	Text string `json:"text,omitempty"`
+	// Node is the node to act on.
+	Node protocols.NodeID `json:"node,omitempty"`
+	// Peer is the other end of a connection of Node.
+	Peer protocols.NodeID `json:"peer,omitempty"`
+	// Links lists directed links.
+	Links []network.Pair `json:"links,omitempty"`
+}
+
+// Do executes a command, and returns the tasks that finish it. If the command is impossible, Do
+// changes nothing and gives the reason in c.Notice. c.Tree must not be nil.
+func (c *Controller) Do(command Command) []Task {
+	c.Notice, c.Err = i18n.Message{}, nil
+	defer c.recordProgress()
+	t := c.Tree
+	switch command.Name {
+	case GoToStep:
+		t.GoToStep(command.Number)
+	case GoToTime:
+		t.GoToStep(t.Branch().StepAt(command.Time))
+	case Move:
+		c.move(command.Number)
+	case Next:
+		return c.next()
+	case Previous:
+		t.GoToStep(c.Target(Previous))
+	case NextViolation, PreviousViolation:
+		c.goToViolation(command.Name)
+	case ShowRun:
+		return c.showRun(command.Number)
+	case NextRun:
+		return c.showRun((t.RunIndex() + 1) % len(t.Runs()))
+	case ShowBranch, JumpToMark, Undo, Redo:
+		c.Notice = c.switchBranch(command)
+		return c.applyFilter()
+	case Predict:
+		c.predict(command.Text)
+	case SetMark:
+		if command.Text != "" {
+			t.Marks[command.Text], c.Notice = t.Position(), i18n.New("stepper.notice.marked", "Mark", command.Text)
+		}
+	case RenameBranch:
+		if !t.Rename(command.Text) {
+			c.Notice = i18n.New("stepper.notice.name-taken", "Name", command.Text)
+		}
+	case SetFilter:
+		c.filter = command.Text
+		return c.applyFilter()
+	case NextBaseline:
+		c.nextBaseline()
+	case Cancel:
+		if c.activity.IsZero() {
+			c.filter, c.filteredSteps = "", nil
+		} else {
+			c.CancelTask()
+			c.Notice = i18n.New("stepper.notice.cancelled")
+		}
+	default:
+		at, intervention, refusal := t.Intervention(command)
+		if refusal.IsZero() {
+			return c.Intervene(at, intervention)
+		}
+		c.Refuse(refusal)
+	}
+	return nil
+}
+
+// Refuse sets the notice that says why something is not possible.
+func (c *Controller) Refuse(reason i18n.Message) {
+	c.Notice = i18n.New("stepper.notice.refused", "Reason", reason)
+}
+
+// Target returns the step of the current branch to which Next, Previous, NextViolation or
+// PreviousViolation leads. For the last two it returns 0 if the branch has no violation. An
+// exported page, which has no controller, stores these targets with every step.
+func (c *Controller) Target(command CommandName) int {
+	t := c.Tree
+	switch command {
+	case Next:
+		return firstAbove(t.Branch().KeySteps(), t.Step(), t.StepCount())
+	case Previous:
+		return lastBelow(t.Branch().KeySteps(), t.Step(), 0)
+	}
+	var steps []int
+	for _, v := range t.Violations() {
+		steps = append(steps, v.ViolatedAt)
+	}
+	switch {
+	case len(steps) == 0:
+		return 0
+	case command == NextViolation:
+		return firstAbove(steps, t.Step(), steps[0])
+	}
+	return lastBelow(steps, t.Step(), steps[0])
+}
+
+// firstAbove returns the smallest element of a sorted slice that is greater than n, or else fallback.
+func firstAbove(sorted []int, n, fallback int) int {
+	if i, _ := slices.BinarySearch(sorted, n+1); i < len(sorted) {
+		return sorted[i]
+	}
+	return fallback
+}
+
+// lastBelow returns the largest element of a sorted slice that is less than n, or else fallback.
+func lastBelow(sorted []int, n, fallback int) int {
+	if i, _ := slices.BinarySearch(sorted, n); i > 0 {
+		return sorted[i-1]
+	}
+	return fallback
+}
+
+// move moves forward by n steps, or backward if n is negative. If there is a filter, only the
+// steps that pass it count.
+func (c *Controller) move(n int) {
+	t := c.Tree
+	if c.filter == "" {
+		t.GoToStep(t.Step() + n)
+		return
+	}
+	for ; n > 0 && t.Step() < t.StepCount(); n-- {
+		t.GoToStep(firstAbove(c.filteredSteps, t.Step(), t.StepCount()))
+	}
+	for ; n < 0 && t.Step() > 0; n++ {
+		t.GoToStep(lastBelow(c.filteredSteps, t.Step(), 0))
+	}
+}
+
+// next executes the command Next. It reveals the answer to an open question; otherwise it moves
+// to the next key step, at the end of a run to the next run, and after the last run to the next lesson.
+func (c *Controller) next() []Task {
+	t := c.Tree
+	switch lesson := c.nextLesson(); {
+	case c.Narration().AwaitsPrediction:
+		c.predict("")
+	case t.Step() < t.StepCount():
+		t.GoToStep(c.Target(Next))
+	case t.RunIndex()+1 < len(t.Runs()):
+		return c.showRun(t.RunIndex() + 1)
+	case lesson != nil:
+		return c.OpenScenario(lesson.Scenario)
+	default:
+		c.Notice = i18n.New("stepper.notice.end")
+	}
+	return nil
+}
+
+// nextLesson returns the lesson of the course that follows the open scenario, or nil.
+func (c *Controller) nextLesson() *course.Lesson {
+	_, next := course.FindLesson(c.Course, c.Tree.Scenario.Name)
+	return next
+}
+
+// goToViolation executes the command NextViolation or PreviousViolation.
+func (c *Controller) goToViolation(command CommandName) {
+	switch {
+	case c.Tree.Branch().Result() == nil:
+		c.Notice = i18n.New("stepper.notice.still-checking")
+	case len(c.Tree.Violations()) == 0:
+		c.Notice = i18n.New("stepper.notice.no-violation")
+	default:
+		c.Tree.GoToStep(c.Target(command))
+	}
+}
+
+// showRun moves to the start of the scenario's run with the given index, and executes that run
+// first if necessary.
+func (c *Controller) showRun(run int) []Task {
+	t := c.Tree
+	if run < 0 || run >= len(t.Runs()) {
+		c.Notice = i18n.New("stepper.notice.no-such-branch")
+		return nil
+	}
+	if b := t.Runs()[run]; b != nil {
+		t.Enter(b)
+		return c.applyFilter()
+	}
+	execute := func(ctx context.Context) (*Branch, error) { return t.ExecuteRun(ctx, run) }
+	return StartTask(c, i18n.New("stepper.activity.executing", "Name", t.Scenario.Runs[run].Name), execute, c.enterBranch)
+}
+
+// switchBranch executes a command that may move to another existing branch. It returns the
+// reason if there is nowhere to go, and otherwise the zero Message.
+func (c *Controller) switchBranch(command Command) (failure i18n.Message) {
+	t := c.Tree
+	switch command.Name {
+	case ShowBranch:
+		branches := t.Branches()
+		if command.Number < 0 || command.Number >= len(branches) {
+			return i18n.New("stepper.notice.no-such-branch")
+		}
+		t.GoTo(Position{branches[command.Number], t.Step()})
+	case JumpToMark:
+		mark, ok := t.Marks[command.Text]
+		if !ok {
+			return i18n.New("stepper.notice.no-such-mark", "Mark", command.Text)
+		}
+		t.GoTo(mark)
+	case Undo:
+		if !t.Undo() {
+			return i18n.New("stepper.notice.nothing-to-undo")
+		}
+	case Redo:
+		if !t.Redo() {
+			return i18n.New("stepper.notice.nothing-to-redo")
+		}
+	}
+	return failure
+}
+
+// predict stores the user's answer to the current question, which reveals the correct answer.
+// An empty prediction only reveals it.
+func (c *Controller) predict(prediction string) {
+	if cue, _ := c.Tree.Branch().CueAt(c.Tree.Step()); cue.Answer != "" {
+		c.predictions[c.questionKey(cue)] = prediction
+	} else {
+		c.Notice = i18n.New("stepper.notice.no-question")
+	}
+}
+
+// questionKey identifies a question. It includes the run, because several runs may ask the same.
+func (c *Controller) questionKey(cue Cue) string { return c.Tree.Branch().Run.Name + cue.Text }
+
+// applyFilter returns the task that searches the current branch for the steps that pass the
+// filter, and moves to the next of them. It returns nil if there is no filter.
+func (c *Controller) applyFilter() []Task {
+	c.filteredSteps = nil // They may belong to another branch.
+	if c.filter == "" {
+		return nil
+	}
+	clone, query, render := c.Tree.CloneCurrent(), c.filter, c.Render
+	search := func(ctx context.Context) ([]int, error) { return clone.Search(ctx, query, render) }
+	return StartTask(c, i18n.New("stepper.activity.searching", "Query", query), search, func(steps []int, _ error) []Task {
+		if c.filteredSteps = steps; steps == nil {
+			c.Notice = i18n.New("stepper.notice.no-match")
+		} else {
+			c.Tree.GoToStep(firstAbove(steps, c.Tree.Step()-1, steps[len(steps)-1]))
+		}
+		return nil
+	})
+}
+
+// nextBaseline cycles the baseline of Changes through the previous step, the marks and the other branches.
+func (c *Controller) nextBaseline() {
+	names := append([]string{""}, slices.Sorted(maps.Keys(c.Tree.Marks))...)
+	for _, b := range c.Tree.Branches() {
+		if b != c.Tree.Branch() {
+			names = append(names, b.Name)
+		}
+	}
+	c.baseline = names[(slices.Index(names, c.baseline)+1)%len(names)]
+}

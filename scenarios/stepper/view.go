@@ -1,0 +1,228 @@
+package stepper
+
+import (
+	"cmp"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim/narrate"
+)
+
+// This file has the parts of the view model that depend on the controller's state or are cached
+// by it. The rest are methods of Tree and Branch. The view model is a set of methods and not one
+// struct, so that a terminal computes only the panels that are visible.
+
+// cached remembers the value that was computed for the most recent key.
+type cached[K comparable, V any] struct {
+	key   K
+	value V
+}
+
+// get returns the value for a key, and calls compute if the key differs from the previous one.
+func (c *cached[K, V]) get(key K, compute func() V) V {
+	if c.key != key {
+		c.key, c.value = key, compute()
+	}
+	return c.value
+}
+
+// Inbox returns the result of Tree.Inbox, which is cached until the position changes. The caller
+// must not modify it.
+func (c *Controller) Inbox() []InboxItem { return c.inbox.get(c.Tree.Position(), c.Tree.Inbox) }
+
+// Summary returns the result of Tree.Summary, which is cached until the position changes. The
+// caller must not modify it.
+func (c *Controller) Summary() []SummaryRow { return c.summary.get(c.Tree.Position(), c.Tree.Summary) }
+
+// Filter returns the current query, which is "" if all steps are shown, and the steps that match it.
+func (c *Controller) Filter() (query string, steps []int) { return c.filter, c.filteredSteps }
+
+// Baseline returns the position that Changes compares with, and a heading that names it. It is
+// the previous step, which is -1 at the start, unless the user chose a mark or another branch.
+// A branch is compared at the same virtual time.
+func (c *Controller) Baseline() (Position, i18n.Message) {
+	here := c.Tree.Position()
+	if mark, ok := c.Tree.Marks[c.baseline]; ok {
+		return mark, i18n.New("stepper.baseline.mark", "Mark", c.baseline)
+	}
+	if b := c.Tree.BranchByName(c.baseline); b != nil {
+		return Position{b, b.StepAt(here.Branch.Time(here.Step) + 1)}, i18n.New("stepper.baseline.branch", "Branch", b.Title())
+	}
+	return Position{here.Branch, here.Step - 1}, i18n.New("stepper.baseline.previous-step")
+}
+
+// Changes returns the fields in which the current world differs from the one at the Baseline.
+func (c *Controller) Changes() []codec.Change {
+	baseline, _ := c.Baseline()
+	if baseline.Step < 0 {
+		return nil
+	}
+	return c.changes.get([2]Position{baseline, c.Tree.Position()}, func() []codec.Change { return c.Tree.Difference(baseline) })
+}
+
+// Narration is the scenario's text for the current position.
+type Narration struct {
+	// Text is the narration or question that is shown, or "" if there is none.
+	Text string
+	// Answer is the correct answer if Text is a question, and otherwise "".
+	Answer string
+	// AwaitsPrediction is true if the question is asked at this step and the user has neither
+	// answered it nor asked to see the answer. Answer must then stay hidden.
+	AwaitsPrediction bool
+	// Prediction is the user's own answer, or "".
+	Prediction string
+}
+
+// Narration returns the scenario's text for the current position.
+func (c *Controller) Narration() Narration {
+	cue, _ := c.Tree.Branch().CueAt(c.Tree.Step())
+	prediction, answered := c.predictions[c.questionKey(cue)]
+	return Narration{
+		Text: cue.Text, Answer: cue.Answer, Prediction: prediction,
+		AwaitsPrediction: cue.Answer != "" && cue.Step == c.Tree.Step() && !answered,
+	}
+}
+
+// NewViolations describes the properties that the last step has violated.
+func (c *Controller) NewViolations() (descriptions []i18n.Message) {
+	for _, v := range c.Tree.Violations() {
+		if v.ViolatedAt == c.Tree.Step() {
+			descriptions = append(descriptions, v.Line())
+		}
+	}
+	return descriptions
+}
+
+// StopsPlayback reports whether automatic playback should pause at the current position, because
+// it is the end, a violation or an open question.
+func (c *Controller) StopsPlayback() bool {
+	return c.Tree.Step() == c.Tree.StepCount() || c.NewViolations() != nil || c.Narration().AwaitsPrediction
+}
+
+// CanPreventFault reports whether the command PreventFault is possible at the current position.
+func (c *Controller) CanPreventFault() bool {
+	_, _, faultStep := c.Tree.Branch().PreventLastFault(c.Tree.Step())
+	return faultStep > 0
+}
+
+// MenuEntry is a command that a front end offers to the user.
+type MenuEntry struct {
+	// Label is the text of the entry.
+	Label i18n.Message
+	// Detail is further information about the entry. It may be empty.
+	Detail i18n.Message
+	// Command is the command that the entry stands for.
+	Command Command
+	// Refusal is the reason why the command is impossible, or empty if it is possible.
+	Refusal i18n.Message
+	// IsCurrent is true for the entry that stands for the current branch.
+	IsCurrent bool
+}
+
+// NodeMenu returns an entry for each node, whose command applies Crash, Restart, Pause, Resume or
+// Isolate to that node.
+func (c *Controller) NodeMenu(command CommandName) (menu []MenuEntry) {
+	for i, name := range c.Tree.NodeNames() {
+		node := protocols.NodeID(i + 1)
+		entry := MenuEntry{Command: Command{Name: command, Node: node}}
+		entry.Label = i18n.New("stepper.node.with-status", "Node", name, "Status", c.Tree.NodeStatus(node).Describe())
+		_, entry.Refusal = c.Tree.nodeIntervention(command, node)
+		menu = append(menu, entry)
+	}
+	return menu
+}
+
+// BranchMenu returns an entry for each run of the scenario, followed by one for each branch that
+// the user has created. The command of a run that has been executed, like that of a branch, keeps
+// the current step number, so that the user can compare the two.
+func (c *Controller) BranchMenu() []MenuEntry {
+	t := c.Tree
+	menu := make([]MenuEntry, len(t.Runs()))
+	for i, run := range t.Scenario.Runs {
+		menu[i] = MenuEntry{Label: i18n.Plain(run.Name), Detail: i18n.New("stepper.branch.not-executed"), Command: Command{Name: ShowRun, Number: i}}
+	}
+	for i, b := range t.Branches() {
+		entry := MenuEntry{Label: b.Title(), Detail: b.describeOutcome(), Command: Command{Name: ShowBranch, Number: i}, IsCurrent: b == t.Branch()}
+		if b.Parent == nil {
+			menu[b.runIndex] = entry
+		} else {
+			menu = append(menu, entry)
+		}
+	}
+	return menu
+}
+
+// describeOutcome returns where the branch forks, how many steps it has and what it violates.
+func (b *Branch) describeOutcome() i18n.Message {
+	var parts, violated []i18n.Message
+	if b.Parent != nil {
+		parts = append(parts, i18n.New("stepper.branch.fork", "Parent", b.Parent.Title(), "Step", i18n.Step(b.Fork)))
+	}
+	parts = append(parts, i18n.New("stepper.branch.steps", "Count", b.Len()))
+	for _, v := range b.Violations() {
+		violated = append(violated, verdict.PropertyName(v.Property))
+	}
+	if violated != nil {
+		parts = append(parts, i18n.New("stepper.branch.violates", "Properties", i18n.List(violated...)))
+	} else if b.Result() != nil {
+		parts = append(parts, i18n.New("stepper.branch.all-hold"))
+	}
+	return i18n.List(parts...)
+}
+
+// maxExperiments is the number of interventions that the last page of a run suggests.
+const maxExperiments = 2
+
+// Ending returns the last page of a simulated run: a sentence that says which guarantees the run
+// gave up, and suggestions for what to do next. A suggestion to crash a node or to cut links has
+// no arguments, which the user has to choose. Both results are empty unless the current position
+// is the end of a simulated run that has been checked.
+func (c *Controller) Ending() (givenUp i18n.Message, suggestions []MenuEntry) {
+	t := c.Tree
+	if !t.IsSimulated() || t.Step() < t.StepCount() || t.Branch().Result() == nil {
+		return givenUp, nil
+	}
+	suggest := func(command CommandName, label i18n.Message) {
+		suggestions = append(suggestions, MenuEntry{Label: label, Command: Command{Name: command}})
+	}
+	if _, _, faultStep := t.Branch().PreventLastFault(t.Step()); faultStep > 0 {
+		suggest(PreventFault, i18n.New("stepper.ending.prevent", "Fault", t.Row(faultStep).Text))
+	}
+	suggest(Crash, i18n.New("stepper.ending.crash"))
+	if len(t.NodeNames()) > 1 && len(suggestions) < maxExperiments {
+		suggest(CutLinks, i18n.New("stepper.ending.partition"))
+	}
+	if next := t.RunIndex() + 1; next < len(t.Runs()) {
+		run := &t.Scenario.Runs[next]
+		suggest(Next, i18n.New("stepper.ending.next-run", "Title", cmp.Or(run.Title, run.Name)))
+	} else if lesson := c.nextLesson(); lesson != nil {
+		suggest(Next, i18n.New("stepper.ending.next-lesson", "Title", lesson.Title))
+	}
+	return i18n.New("stepper.ending.given-up", "Guarantees", i18n.Clauses(t.Branch().Result().Tradeoffs(1)...)), suggestions
+}
+
+// InspectLastStep describes the last step in full: its time, cause and clock, followed by its
+// event and each of its effects with complete values. It returns nothing at the start.
+func (t *Tree) InspectLastStep() (facts, content []i18n.Message) {
+	step := t.LastStep()
+	if step == nil {
+		return nil, nil
+	}
+	b, row, narrator := t.Branch(), t.Row(t.Step()), narrate.Of(t.World().Setup())
+	now := b.Time(row.Step)
+	facts = append(facts, i18n.New("stepper.inspect.step", "Step", i18n.Step(row.Step), "Time", FormatTime(now), "Label", row.Label))
+	if row.From != 0 && row.Node != 0 {
+		facts = append(facts, i18n.New("stepper.inspect.link", "From", narrator.NodeName(row.From), "To", narrator.NodeName(row.Node)))
+	}
+	if row.Cause > 0 {
+		sent := b.Time(row.Cause)
+		facts = append(facts, i18n.New("stepper.inspect.cause", "Step", i18n.Step(row.Cause), "Time", FormatTime(sent), "Delay", now-sent))
+	}
+	if step.Node != 0 {
+		facts = append(facts, i18n.New("stepper.inspect.clock", "Node", narrator.NodeName(step.Node), "Clock", FormatTime(step.Clock), "Offset", step.Clock-step.Time))
+	}
+	narrator.MaxValueLength = 0
+	return facts, append([]i18n.Message{narrator.Event(step)}, narrator.Effects(step.Effects)...)
+}
