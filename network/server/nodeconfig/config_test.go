@@ -48,7 +48,7 @@ func TestConfigIsReadAndWritten(t *testing.T) {
 }
 
 func TestLimitsAreRead(t *testing.T) {
-	c, err := nodeconfig.Parse("node.yaml", []byte(good+"limits: {frame: 12MiB, queue: 33554432, mailbox: 2048KiB, requests: 7, requestBytes: 1GiB, strangers: 3}\n"))
+	c, err := nodeconfig.Parse("node.yaml", []byte(good+"limits: {frame: 12MiB, queue: 33554432, mailbox: 2048KiB, requests: 7, requestBytes: 1GiB, unauthenticated: 3}\n"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ type Limits struct {
 	Mailbox      string `yaml:"mailbox,omitempty"`
 	Requests     string `yaml:"requests,omitempty"`
 	RequestBytes string `yaml:"requestBytes,omitempty"`
-	Strangers    string `yaml:"strangers,omitempty"`
+	Strangers    string `yaml:"unauthenticated,omitempty"`
 }
 
 // The minimum limits: a frame has to hold what a client may send at once plus overhead, and
@@ -51,7 +51,7 @@ func (c *Config) limits() (tcp.Limits, error) {
 		{"mailbox", c.Limits.Mailbox, &l.MaxMailboxBytes, bytesLeast},
 		{"requests", c.Limits.Requests, &l.MaxRequests, 0},
 		{"requestBytes", c.Limits.RequestBytes, &l.MaxRequestBytes, bytesLeast},
-		{"strangers", c.Limits.Strangers, &l.MaxUnauthenticated, 0},
+		{"unauthenticated", c.Limits.Strangers, &l.MaxUnauthenticated, 0},
 	} {
 		digits := strings.TrimRight(field.text, " KMGiB")
 		number, err := strconv.ParseUint(digits, 10, 31)

@@ -278,7 +278,7 @@ func TestExamplesCanBeFollowed(t *testing.T) {
 		{"zookeeper.superDigest", "NAME:DIGEST", func(c *nodeconfig.Config) any { return c.ZooKeeper.SuperDigest }, "NAME:DIGEST"},
 		{"awaitRestore", "true", func(c *nodeconfig.Config) any { return c.AwaitRestore }, true},
 		{"limits.frame", "32MiB", func(c *nodeconfig.Config) any { return c.DriverLimits().MaxFrameBytes }, 32 << 20},
-		{"limits.strangers", "7", func(c *nodeconfig.Config) any { return c.DriverLimits().MaxUnauthenticated }, 7},
+		{"limits.unauthenticated", "7", func(c *nodeconfig.Config) any { return c.DriverLimits().MaxUnauthenticated }, 7},
 		{"log.level", "debug", func(c *nodeconfig.Config) any { return c.Log.Level }, "debug"},
 	} {
 		for _, text := range []string{minimalZooCfg, yaml} {

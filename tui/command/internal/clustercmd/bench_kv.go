@@ -21,21 +21,24 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// kvBench is a run of `bench kv`. Its flags fill in the cluster, the load, and the head of the report.
+// kvBench is the state of one run of `bench kv`. The flags are parsed directly into cluster, load
+// and report.
 type kvBench struct {
 	cluster kvFlags
 	load    load.Options
 	report  kvReport
-	value   string
-	made    []atomic.Bool // the keys that are there
+	// value is the data that each write stores.
+	value string
+	// exists records, for each key, whether its znode is known to exist.
+	exists []atomic.Bool
 }
 
-// kvReport is the JSON form of `bench kv --json`.
+// kvReport is the JSON that `bench kv --json` prints.
 type kvReport struct {
 	cli.Machine
 	Servers int `json:"servers"`
 	Clients int `json:"clients"`
-	// Ahead is how many requests of each client are under way at once.
+	// Ahead is how many requests of each client are in flight at once.
 	Ahead int     `json:"ahead"`
 	Keys  int     `json:"keys"`
 	Bytes int     `json:"value_bytes"`
@@ -43,43 +46,47 @@ type kvReport struct {
 	Runs  []kvRun `json:"runs"`
 }
 
-// kvRun is the result of one way of applying the load. Times are in milliseconds.
+// kvRun holds the measurements of one run of `bench kv`. Latencies are in milliseconds.
 type kvRun struct {
-	Loop string `json:"loop"` // closed or open
+	// Loop is "open" if requests were due at a fixed rate, and "closed" otherwise.
+	Loop string `json:"loop"`
 	// Rate is how many requests a second were due in an open loop.
 	Rate    float64 `json:"rate,omitempty"`
 	Seconds float64 `json:"seconds"`
 	Done    uint64  `json:"done"`
 	Failed  uint64  `json:"failed"`
-	// Late is how many were due and not sent when the time was up.
+	// Late is how many requests were due, but not yet sent, when the time was up.
 	Late      uint64  `json:"late"`
 	PerSecond float64 `json:"per_second"`
-	// WritesPerSecond is the part of it that is writes.
+	// WritesPerSecond is PerSecond times the share of requests that are writes.
 	WritesPerSecond float64 `json:"writes_per_second"`
 	P50             float64 `json:"p50_ms"`
 	P90             float64 `json:"p90_ms"`
 	P99             float64 `json:"p99_ms"`
 	P999            float64 `json:"p999_ms"`
 	Max             float64 `json:"max_ms"`
-	// ProcessorNodes and ProcessorLoad are the processor time per request, in microseconds,
-	// used by all nodes on this machine and by this program; 0 if unknown.
-	ProcessorNodes float64 `json:"nodes_processor_us"`
-	ProcessorLoad  float64 `json:"load_processor_us"`
+	// NodesCPU is the processor time per request of all nodes on this machine, in microseconds, or
+	// 0 if that is unknown.
+	NodesCPU float64 `json:"nodes_processor_us"`
+	// GeneratorCPU is the processor time per request of this process, in microseconds, or 0 if that
+	// is unknown.
+	GeneratorCPU float64 `json:"load_processor_us"`
 	// Resident is the largest resident memory of a node afterwards, in bytes; 0 if
 	// it is not known.
-	Resident int64 `json:"resident_bytes_most"`
+	Resident int64 `json:"max_resident_bytes"`
 }
 
-// newBenchKV makes `bench kv`: the speed of a real cluster.
+// NewBenchKV returns the command `bench kv`, which measures the throughput and latency of a real
+// cluster.
 func NewBenchKV(e *cli.Env) *cobra.Command {
 	l := &app{e}
-	var b kvBench
+	b := kvBench{cluster: kvFlags{app: l}}
 	cmd := &cobra.Command{
 		Use:   "kv",
 		Short: "Measure a real cluster: durable writes per second, and latency",
 		Long: "Bench kv puts load on a running cluster, or on any servers that speak ZooKeeper's protocol. Each\n" +
-			"client has its own session. Without --rate it is a closed loop: each client asks, waits and asks\n" +
-			"again, which finds the maximum throughput. With --rate it is an open loop: requests are due at that\n" +
+			"client has its own session. Without --rate it is a closed loop: each client sends a request when\n" +
+			"its last one was answered, which finds the maximum throughput. With --rate it is an open loop: requests are due at that\n" +
 			"rate whether or not earlier ones have been answered, and latency counts from the time a request was\n" +
 			"due. So if the cluster stalls for a second, the percentiles show it. A request whose connection\n" +
 			"breaks is repeated at the next server, so the longest latency shows a fail-over. A write is answered\n" +
@@ -97,24 +104,24 @@ func NewBenchKV(e *cli.Env) *cobra.Command {
 			if err := b.measure(cmd.Context()); err != nil {
 				return err
 			}
-			l.PrintResult(b.report, func() { l.printKV(&b.report) })
+			l.PrintResult(b.report, func() { l.printBenchReport(&b.report) })
 			return cmd.Context().Err()
 		},
 	}
-	f := b.cluster.locating(cmd)
+	f := b.cluster.register(cmd)
 	cli.CountFlag(cmd, &b.report.Clients, "clients", 64, 1, 10_000, "number of sessions")
 	cli.CountFlag(cmd, &b.report.Ahead, "ahead", 1, 1, 1000, "requests that each session may have in progress at once")
 	f.Float64Var(&b.load.Rate, "rate", 0, "open loop: requests due per second")
 	cli.CountFlag(cmd, &b.report.Keys, "keys", 640, 1, math.MaxInt, "how many `keys` are used")
-	cli.CountFlag(cmd, &b.report.Bytes, "bytes", 100, 0, valueMost-4096, "size of a value in `bytes`")
+	cli.CountFlag(cmd, &b.report.Bytes, "bytes", 100, 0, maxValueBytes-4096, "size of a value in `bytes`")
 	cli.CountFlag(cmd, &b.report.Reads, "reads", 0, 0, 100, "`percent` of requests that are reads")
-	f.Uint64Var(&b.load.Requests, "requests", 0, "end after so many requests; 0: when the time is up")
+	f.Uint64Var(&b.load.Requests, "requests", 0, "stop after this number of requests (default: when the time is up)")
 	f.DurationVar(&b.load.Warmup, "warmup", 3*time.Second, "how long to run before measuring")
 	f.DurationVar(&b.load.Duration, "duration", 10*time.Second, "how long to measure")
 	return l.WithJSONFlag(cmd)
 }
 
-// measure puts the load on, and completes the report.
+// measure connects the clients, generates the load, and fills in b.report.
 func (b *kvBench) measure(ctx context.Context) error {
 	servers, err := b.cluster.addresses(ctx)
 	if err == nil {
@@ -124,14 +131,14 @@ func (b *kvBench) measure(ctx context.Context) error {
 		return err
 	}
 	current := func() []string { return servers }
-	if c, err := locate(b.cluster.dir); len(b.cluster.servers) == 0 && err == nil {
-		current = func() []string { // nodes may be added and removed meanwhile
-			if layout, err := supervisor.ReadLayout(c.dir); err == nil {
+	if c, err := b.cluster.app.openCluster(b.cluster.dir); len(b.cluster.servers) == 0 && err == nil {
+		current = func() []string { // Nodes may be added and removed during the measurement.
+			if layout, err := supervisor.ReadLayout(c.Dir); err == nil {
 				return layout.ClientAddresses()
 			}
 			return servers
 		}
-		supervised, _ := supervisor.Send(ctx, c.dir, supervisor.Request{}) // without an answer, their use of the machine is unknown
+		supervised, _ := supervisor.Send(ctx, c.Dir, supervisor.Request{}) // Without a response, processor time is not measured.
 		for _, node := range supervised.Nodes {
 			b.load.Processes = append(b.load.Processes, node.PID)
 		}
@@ -145,7 +152,7 @@ func (b *kvBench) measure(ctx context.Context) error {
 		clients[i] = zkclient.Connect(sessionCtx, zkclient.Options{Servers: current, FirstServer: i, SessionTimeout: sessionTimeout, ReconnectDelay: 10 * time.Millisecond})
 		defer clients[i].Close()
 		wg.Go(func() {
-			_, errs[i] = clients[i].Call(setupCtx, tree.Operation{Op: tree.Create, Path: benchBelow, ACL: tree.OpenACL()})
+			_, errs[i] = clients[i].Call(setupCtx, tree.Operation{Op: tree.Create, Path: benchRoot, ACL: tree.OpenACL()})
 		})
 	}
 	defer closeSessions() // This runs before the deferred calls of Close, so that the sessions close in parallel.
@@ -153,29 +160,30 @@ func (b *kvBench) measure(ctx context.Context) error {
 	if err := cmp.Or(errs...); err != nil {
 		return noServerError(servers, err)
 	}
-	b.value, b.made = strings.Repeat("x", b.report.Bytes), make([]atomic.Bool, b.report.Keys)
+	b.value, b.exists = strings.Repeat("x", b.report.Bytes), make([]atomic.Bool, b.report.Keys)
 	b.load.Clients = len(clients) * b.report.Ahead
 	b.load.Do = func(ctx context.Context, client int, n uint64) error {
-		return b.ask(ctx, clients[client%len(clients)], int(n%uint64(len(b.made))), n*61%100 < uint64(b.report.Reads))
+		return b.sendRequest(ctx, clients[client%len(clients)], int(n%uint64(len(b.exists))), n*61%100 < uint64(b.report.Reads))
 	}
 	result := load.Run(ctx, b.load)
 	if result.Done == 0 {
-		if why := errors.Join(result.FirstError, ctx.Err()); why != nil {
-			return failure(fmt.Errorf("nothing was answered: %w", why))
+		if cause := errors.Join(result.FirstError, ctx.Err()); cause != nil {
+			return failure(fmt.Errorf("no request was answered: %w", cause))
 		}
-		return failure(fmt.Errorf("nothing was answered in %v\n  hint: measure for longer; quorumlab cluster status shows whether there is a leader", b.load.Duration))
+		return failure(fmt.Errorf("no request was answered in %v\n  hint: measure for longer; quorumlab cluster status shows whether there is a leader", b.load.Duration))
 	}
-	b.report.Machine, b.report.Servers, b.report.Runs = cli.ThisMachine(), len(servers), []kvRun{b.run(result)}
+	b.report.Machine, b.report.Servers, b.report.Runs = cli.ThisMachine(), len(servers), []kvRun{b.summarize(result)}
 	return nil
 }
 
-// benchBelow is the parent key of all the keys.
-const benchBelow = "/bench"
+// benchRoot is the parent znode of all keys that `bench kv` writes.
+const benchRoot = "/bench"
 
-// ask reads or writes a key. The first write creates it.
-func (b *kvBench) ask(ctx context.Context, client *zkclient.Client, number int, reads bool) error {
-	o := tree.Operation{Op: tree.SetData, Path: benchBelow + "/" + strconv.Itoa(number), Data: b.value, Version: -1}
-	if !b.made[number].Load() {
+// sendRequest reads or writes the key with the given number. If the key is not known to exist, it
+// creates the key instead.
+func (b *kvBench) sendRequest(ctx context.Context, client *zkclient.Client, number int, reads bool) error {
+	o := tree.Operation{Op: tree.SetData, Path: benchRoot + "/" + strconv.Itoa(number), Data: b.value, Version: -1}
+	if !b.exists[number].Load() {
 		o.Op, o.ACL = tree.Create, tree.OpenACL()
 	} else if reads {
 		o.Op = tree.GetData
@@ -185,24 +193,24 @@ func (b *kvBench) ask(ctx context.Context, client *zkclient.Client, number int, 
 	case err != nil:
 		return err
 	case result.Code == tree.NodeExists:
-		b.made[number].Store(true)
-		return b.ask(ctx, client, number, reads)
+		b.exists[number].Store(true)
+		return b.sendRequest(ctx, client, number, reads)
 	case result.Code != tree.OK:
 		return fmt.Errorf("%s: ZooKeeper's error %d", o.Path, result.Code)
 	case o.Op == tree.Create:
-		b.made[number].Store(true)
+		b.exists[number].Store(true)
 	}
 	return nil
 }
 
-// run returns the figures of a result.
-func (b *kvBench) run(r *load.Result) kvRun {
+// summarize converts the result of the load into its JSON form.
+func (b *kvBench) summarize(r *load.Result) kvRun {
 	milliseconds := func(percent float64) float64 { return float64(r.Percentile(percent)) / float64(time.Millisecond) }
 	microseconds := func(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
 	run := kvRun{
 		Loop: "closed", Rate: b.load.Rate, Seconds: r.Elapsed.Seconds(), Done: r.Done, Failed: r.Failed, Late: r.Late,
 		PerSecond: r.PerSecond(), P50: milliseconds(50), P90: milliseconds(90), P99: milliseconds(99), P999: milliseconds(99.9), Max: milliseconds(100),
-		ProcessorNodes: microseconds(r.PerRequest(r.ServiceCPU)), ProcessorLoad: microseconds(r.PerRequest(r.GeneratorCPU)), Resident: r.Resident,
+		NodesCPU: microseconds(r.PerRequest(r.ServiceCPU)), GeneratorCPU: microseconds(r.PerRequest(r.GeneratorCPU)), Resident: r.Resident,
 	}
 	if b.load.Rate > 0 {
 		run.Loop = "open"
@@ -211,7 +219,8 @@ func (b *kvBench) run(r *load.Result) kvRun {
 	return run
 }
 
-func (l *app) printKV(report *kvReport) {
+// printBenchReport prints the result of `bench kv` as text.
+func (l *app) printBenchReport(report *kvReport) {
 	fmt.Fprintf(l.Out, "%d servers, %d clients with %d requests in progress each, %d keys, values of %d bytes, %d%% reads\n", report.Servers, report.Clients,
 		report.Ahead, report.Keys, report.Bytes, report.Reads)
 	run := &report.Runs[0]
@@ -222,8 +231,8 @@ func (l *app) printKV(report *kvReport) {
 	fmt.Fprintf(l.Out, "%s: %.0f requests/s, %.0f durable writes/s, for %.1f s; %d failed, %d late\n", loop, run.PerSecond,
 		run.WritesPerSecond, run.Seconds, run.Failed, run.Late)
 	fmt.Fprintf(l.Out, "latency in ms: p50 %.2f, p90 %.2f, p99 %.2f, p99.9 %.2f, max %.2f\n", run.P50, run.P90, run.P99, run.P999, run.Max)
-	if run.ProcessorNodes > 0 {
-		fmt.Fprintf(l.Out, "processor time per request in µs: %.0f in all nodes, %.0f here\n", run.ProcessorNodes, run.ProcessorLoad)
+	if run.NodesCPU > 0 {
+		fmt.Fprintf(l.Out, "processor time per request in µs: %.0f in all nodes, %.0f here\n", run.NodesCPU, run.GeneratorCPU)
 	}
 	if run.Resident > 0 {
 		fmt.Fprintf(l.Out, "resident memory of the largest node: %.1f MB\n", float64(run.Resident)/1e6)

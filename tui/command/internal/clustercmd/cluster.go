@@ -18,44 +18,49 @@ import (
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/cluster/control"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/sim"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newCluster makes `cluster` with its verbs: a real cluster on this machine.
+// newCluster returns the command `cluster` with its subcommands.
 func newCluster(l *app) *cobra.Command {
 	return cli.Group(&cobra.Command{
 		Use:   "cluster",
 		Short: "Run a real cluster on this machine, and inject faults",
 		Long: "Cluster runs each node as a process of its own, and keeps everything in one folder.\n" +
-			"Traffic between nodes goes through a proxy that can hold it up, so partitions need no\n" +
+			"Traffic between nodes goes through a proxy that can block it, so partitions need no\n" +
 			"special privileges. The nodes stop with `cluster down`, or when their supervisor ends.",
 	}, " of cluster",
 		newClusterUp(l), newClusterSupervise(l), newClusterStatus(l), newClusterDown(l),
-		l.faultVerb(sim.CrashNode, "Kill a node, as kill -9 does", "kill"),
-		l.nodeVerb("stop", "Shut a node down cleanly", "", func(ctx context.Context, c located, id protocols.NodeID) error {
-			return c.send(ctx, supervisor.Request{Stop: id})
+		l.newFaultCommand(sim.CrashNode, "Kill a node, as kill -9 does", "kill"),
+		l.newNodeCommand("stop", "Shut a node down cleanly", "", func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
+			return c.Send(ctx, supervisor.Request{Stop: id})
 		}),
-		l.nodeVerb("restart", "Start a node that was killed or stopped, also with a new disk", restartHelp, restartNode),
-		l.faultVerb(sim.PauseNode, "Pause a node, as SIGSTOP does"),
-		l.faultVerb(sim.ResumeNode, "Resume a paused node"),
+		l.newNodeCommand("restart", "Start a node that was killed or stopped, also with a new disk", restartHelp, func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
+			return c.RestartNode(ctx, id)
+		}),
+		l.newFaultCommand(sim.PauseNode, "Pause a node, as SIGSTOP does"),
+		l.newFaultCommand(sim.ResumeNode, "Resume a paused node"),
 		newClusterPartition(l), newClusterCut(l), newClusterHeal(l),
 		withAdminFlag(newClusterMembers(l)), newClusterAdd(l), newClusterRemove(l), withAdminFlag(newClusterLead(l)),
 		withAdminFlag(newClusterBackup(l)), withAdminFlag(newClusterRestore(l)), newClusterImport(l), newClusterCompare(l),
 	)
 }
 
-// clusterFlags are the flags for starting a cluster.
+// clusterFlags are the flags of `cluster up`, which it passes on to `cluster supervise`.
 type clusterFlags struct {
 	supervisor.Options
+	// parameters holds the values of --set, as name=value.
 	parameters []string
 }
 
-func (f *clusterFlags) add(cmd *cobra.Command) {
-	dirFlag(cmd, &f.Dir)
+// register adds the flags to a command.
+func (f *clusterFlags) register(cmd *cobra.Command) {
+	addDirFlag(cmd, &f.Dir)
 	cmd.Flags().IntVar(&f.Nodes, "nodes", 3, "`number` of nodes")
-	cmd.Flags().StringVar(&f.Protocol, "protocol", "zookeeper", "the `protocol`: zookeeper serves ZooKeeper's clients, the others of \"list protocols\" HTTP")
+	cmd.Flags().StringVar(&f.Protocol, "protocol", "zookeeper", "the `protocol`: zookeeper serves ZooKeeper's clients, the others of \"list protocols\" raw commands")
 	cmd.Flags().StringArrayVar(&f.parameters, "set", nil, "a `parameter=value` of the protocol; may be repeated")
 	cmd.Flags().DurationVar(&f.Tick, "tick", nodeconfig.DefaultTick, "the unit of the protocol's timeouts")
 	cmd.Flags().BoolVar(&f.Trace, "trace", false, "have each node write its trace to DIR/nN/"+supervisor.TraceFileName)
@@ -63,11 +68,12 @@ func (f *clusterFlags) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.TLS, "tls", false, "use TLS between the nodes")
 }
 
-func dirFlag(cmd *cobra.Command, dir *string) {
+// addDirFlag adds the flag --dir, which selects a local cluster, to a command.
+func addDirFlag(cmd *cobra.Command, dir *string) {
 	cmd.Flags().StringVar(dir, "dir", "", "the cluster's `folder` (default: that of the last `cluster up`)")
 }
 
-// arguments returns the flags as they were given, for the supervisor.
+// arguments returns the command-line arguments that give `cluster supervise` the same flags.
 func (f *clusterFlags) arguments() []string {
 	arguments := []string{
 		"--dir", f.Dir, "--nodes", strconv.Itoa(f.Nodes), "--protocol", f.Protocol, "--tick", f.Tick.String(),
@@ -80,8 +86,9 @@ func (f *clusterFlags) arguments() []string {
 	return arguments
 }
 
-// options returns what the supervisor is to run, or what is wrong with the flags.
-func (f *clusterFlags) options(l *app) (supervisor.Options, error) {
+// supervisorOptions validates the flags, and returns the options of the supervisor that they
+// describe.
+func (f *clusterFlags) supervisorOptions(l *app) (supervisor.Options, error) {
 	o := f.Options
 	o.Program, o.Parameters = filepath.Join(o.Dir, cli.ProgramName), map[string]string{}
 	for _, parameter := range f.parameters {
@@ -110,13 +117,14 @@ func (f *clusterFlags) options(l *app) (supervisor.Options, error) {
 	return o, err
 }
 
-// newClusterSupervise makes the verb that `cluster up` starts.
+// newClusterSupervise returns the hidden command `cluster supervise`, which `cluster up` starts in
+// the background.
 func newClusterSupervise(l *app) *cobra.Command {
 	var flags clusterFlags
 	cmd := &cobra.Command{
 		Use: "supervise", Short: "Supervise the nodes of a cluster", Hidden: true, Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			options, err := flags.options(l)
+			options, err := flags.supervisorOptions(l)
 			if err != nil {
 				return err
 			}
@@ -129,117 +137,33 @@ func newClusterSupervise(l *app) *cobra.Command {
 			return failure(s.Serve(cmd.Context()))
 		},
 	}
-	flags.add(cmd)
+	flags.register(cmd)
 	return cmd
 }
 
-// located is the cluster that a verb is about.
-type located struct {
-	dir string
-	supervisor.Layout
-}
-
-// locate finds the intended cluster: the one in the given folder, or the last one started.
-func locate(given string) (located, error) {
-	last, _ := os.ReadFile(rememberedFile())
-	dir := cmp.Or(given, string(last))
-	if dir == "" {
-		return located{}, cli.UsageError("quorumlab cluster up --dir /tmp/q starts one", "which cluster? use --dir DIR")
-	}
-	dir, err := filepath.Abs(dir)
-	if err != nil {
-		return located{}, err
-	}
-	layout, err := supervisor.ReadLayout(dir)
-	if errors.Is(err, fs.ErrNotExist) && given == "" {
-		err = cli.UsageError("quorumlab cluster up --dir /tmp/q starts one", "which cluster? the one last started, in %s, is gone; use --dir DIR", dir)
-	} else if errors.Is(err, fs.ErrNotExist) {
-		err = cli.UsageError("quorumlab cluster up --dir "+cli.QuoteArgument(dir), "there is no cluster in %s", dir)
-	}
-	return located{dir, layout}, err
-}
-
-// clusterVerb completes a verb about a cluster, which may be down.
-func clusterVerb(cmd *cobra.Command, do func(ctx context.Context, c located, args []string) error) *cobra.Command {
-	var dir string
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		ctx := adminapi.WithLogin(cmd.Context(), os.Getenv(adminapi.LoginVariable))
-		if admins, _ := cmd.Flags().GetStringSlice("admin"); len(admins) > 0 {
-			if dir != "" {
-				return cli.UsageError(cli.HelpHint(cmd), "use either --admin or --dir")
-			}
-			return do(ctx, remoteCluster(admins), args)
-		}
-		c, err := locate(dir)
-		if err != nil {
-			return err
-		}
-		return do(ctx, c, args)
-	}
-	dirFlag(cmd, &dir)
-	return cmd
-}
-
-// withAdminFlag lets a command work on a cluster that `cluster up` did not start.
+// withAdminFlag adds the flag --admin to cmd, with which it works on a cluster that `cluster up`
+// did not start, and returns cmd.
 func withAdminFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringSlice("admin", nil, "the admin `addresses` (host:port,…) of a cluster that \"cluster up\" did not start; the login, NAME:PASSWORD, is taken from "+adminapi.LoginVariable)
 	return cmd
 }
 
-// remoteCluster returns a cluster of which only some admin addresses are known.
-func remoteCluster(admins []string) (c located) {
-	for _, admin := range admins {
-		c.Nodes = append(c.Nodes, supervisor.NodeLayout{Admin: admin})
-	}
-	return c
-}
-
-// isRemote reports whether the cluster has no folder and no supervisor.
-func (c located) isRemote() bool { return c.dir == "" }
-
-// runningVerb completes a verb about a cluster that is up.
-func runningVerb(cmd *cobra.Command, do func(ctx context.Context, c located, args []string) error) *cobra.Command {
-	return clusterVerb(cmd, func(ctx context.Context, c located, args []string) error {
-		if err := c.runs(ctx); err != nil {
-			return err
-		}
-		return do(ctx, c, args)
-	})
-}
-
-// send gives an order to the cluster's supervisor.
-func (c located) send(ctx context.Context, order supervisor.Request) error {
-	_, err := supervisor.Send(ctx, c.dir, order)
-	return err
-}
-
-// runs returns an error if the cluster is down: another one may then have its addresses,
-// and must not be mistaken for it.
-func (c located) runs(ctx context.Context) error {
-	if c.isRemote() {
-		return nil
-	}
-	err := c.send(ctx, supervisor.Request{})
-	if errors.Is(err, supervisor.ErrDown) {
-		err = &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%w\n  hint: quorumlab cluster up --dir %s", err, cli.QuoteArgument(c.dir))}
-	}
-	return err
-}
-
-// changingVerb completes a verb that changes a cluster, and then shows the status.
-func (l *app) changingVerb(cmd *cobra.Command, do func(ctx context.Context, c located, args []string) error) *cobra.Command {
-	return runningVerb(cmd, func(ctx context.Context, c located, args []string) error {
-		changing, cancel := context.WithTimeout(ctx, upWithin)
+// thenPrintStatus is like onRunningCluster, but gives the action a time limit, and prints the
+// status of a local cluster after the action has succeeded.
+func (l *app) thenPrintStatus(cmd *cobra.Command, action clusterAction) *cobra.Command {
+	return l.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
+		actionCtx, cancel := context.WithTimeout(ctx, control.StartTimeout)
 		defer cancel()
-		if err := do(changing, c, args); err != nil || c.isRemote() {
+		if err := action(actionCtx, c, args); err != nil || c.IsRemote() {
 			return err
 		}
-		return l.tellStatus(ctx, c.dir)
+		return l.printStatus(ctx, c)
 	})
 }
 
-// rememberedFile is where the folder of the last cluster is noted, "" if nowhere.
-func rememberedFile() string {
+// lastClusterFile returns the name of the file that holds the folder of the cluster that was
+// started last, or "" if the user has no cache folder.
+func lastClusterFile() string {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return ""
@@ -247,25 +171,109 @@ func rememberedFile() string {
 	return filepath.Join(cache, cli.ProgramName, "cluster")
 }
 
+// rememberCluster makes dir the default cluster of later commands.
 func rememberCluster(dir string) {
-	if name := rememberedFile(); name != "" && os.MkdirAll(filepath.Dir(name), 0o755) == nil {
-		os.WriteFile(name, []byte(dir), 0o600) // a convenience: without it --dir is needed
+	if name := lastClusterFile(); name != "" && os.MkdirAll(filepath.Dir(name), 0o755) == nil {
+		os.WriteFile(name, []byte(dir), 0o600) // If this fails, later commands need --dir.
 	}
 }
 
-// newClusterDown makes `cluster down`.
+// newClusterDown returns the command `cluster down`.
 func newClusterDown(l *app) *cobra.Command {
-	return clusterVerb(&cobra.Command{
+	return l.onCluster(&cobra.Command{
 		Use: "down", Short: "Shut a cluster down cleanly; its data stays", Args: cli.NoArgs,
-	}, func(ctx context.Context, c located, _ []string) error {
-		err := c.send(ctx, supervisor.Request{Down: true})
+	}, func(ctx context.Context, c control.Cluster, _ []string) error {
+		err := c.Send(ctx, supervisor.Request{Down: true})
 		switch {
 		case errors.Is(err, supervisor.ErrDown):
-			l.Hint("the cluster in %s is already down", c.dir)
+			l.Hint("the cluster in %s is already down", c.Dir)
 			return nil
 		case err == nil:
-			l.Hint("the cluster in %s is down; its data is kept", c.dir)
+			l.Hint("the cluster in %s is down; its data is kept", c.Dir)
 		}
 		return err
 	})
 }
+
+// openCluster returns the cluster in the folder of --dir, or the one that was started last if addDirFlag is "".
+func (l *app) openCluster(dirFlag string) (control.Cluster, error) {
+	const startHint = "quorumlab cluster up --dir /tmp/q starts one"
+	last, _ := os.ReadFile(lastClusterFile())
+	dir := cmp.Or(dirFlag, string(last))
+	if dir == "" {
+		return control.Cluster{}, cli.UsageError(startHint, "which cluster? use --dir DIR")
+	}
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return control.Cluster{}, err
+	}
+	c, err := control.Open(dir, l.Catalog)
+	if errors.Is(err, fs.ErrNotExist) && dirFlag == "" {
+		err = cli.UsageError(startHint, "which cluster? the one last started, in %s, is gone; use --dir DIR", dir)
+	} else if errors.Is(err, fs.ErrNotExist) {
+		err = cli.UsageError("quorumlab cluster up --dir "+cli.QuoteArgument(dir), "there is no cluster in %s", dir)
+	}
+	return c, err
+}
+
+// checkUp returns an error if a local cluster is down. Another cluster may then have its addresses, and
+// must not be mistaken for it.
+func checkUp(ctx context.Context, c control.Cluster) error {
+	if c.IsRemote() {
+		return nil
+	}
+	err := c.Send(ctx, supervisor.Request{})
+	if errors.Is(err, supervisor.ErrDown) {
+		err = &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%w\n  hint: quorumlab cluster up --dir %s", err, cli.QuoteArgument(c.Dir))}
+	}
+	return err
+}
+
+// A clusterAction is the work of a command on the cluster that its flags select.
+type clusterAction func(ctx context.Context, c control.Cluster, args []string) error
+
+// onCluster gives cmd the flag --dir, and makes it run action on the selected cluster, which may be down.
+func (l *app) onCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
+	var dir string
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		adminAddresses, _ := cmd.Flags().GetStringSlice("admin")
+		c := control.Remote(adminAddresses)
+		if len(adminAddresses) == 0 {
+			c, err = l.openCluster(dir)
+		} else if dir != "" {
+			err = cli.UsageError(cli.HelpHint(cmd), "use either --admin or --dir")
+		}
+		if err != nil {
+			return err
+		}
+		return withExitCode(action(adminapi.WithLogin(cmd.Context(), os.Getenv(adminapi.LoginVariable)), c, args))
+	}
+	addDirFlag(cmd, &dir)
+	return cmd
+}
+
+// onRunningCluster is like onCluster, but the command fails if the cluster is down.
+func (l *app) onRunningCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
+	return l.onCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
+		if err := checkUp(ctx, c); err != nil {
+			return err
+		}
+		return action(ctx, c, args)
+	})
+}
+
+// withExitCode gives a control.OperationError the exit code 1, or 3 if it is inconclusive. It returns any
+// other error unchanged.
+func withExitCode(err error) error {
+	operationErr, ok := errors.AsType[*control.OperationError](err)
+	switch {
+	case !ok:
+		return err
+	case operationErr.Inconclusive:
+		return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
+	}
+	return failure(err)
+}
+
+// warn prints an error that does not end the command.
+func (l *app) warn(err error) { l.Hint("%v", err) }

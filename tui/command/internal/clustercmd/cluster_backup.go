@@ -15,10 +15,11 @@ import (
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
+	"quorumlab/scenarios/cluster/control"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newClusterBackup makes `cluster backup`.
+// newClusterBackup returns the command `cluster backup`.
 func newClusterBackup(l *app) *cobra.Command {
 	var local int
 	var force bool
@@ -41,95 +42,97 @@ func newClusterBackup(l *app) *cobra.Command {
 	}
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
-	return runningVerb(cmd, func(ctx context.Context, c located, args []string) error {
+	return l.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		if old, err := os.Stat(args[0]); err == nil && old.Mode().IsRegular() && old.Size() > 0 && !force {
 			return cli.UsageError("name another file, or replace this one with --force", "%s exists", args[0])
 		}
 		admins := c.AdminAddresses()
-		asked := admins
+		sources := admins
 		if cmd.Flags().Changed("local") {
 			if local < 1 || local > len(admins) {
 				return cli.UsageError("", "no node %d: there are 1 to %d", local, len(admins))
 			}
-			asked = admins[local-1 : local]
+			sources = admins[local-1 : local]
 		}
-		body, err := adminapi.OpenBackup(ctx, asked, local != 0)
-		if fault, told := errors.AsType[*adminapi.Error](err); told && slices.Contains([]string{protocols.Unsupported, "unauthorized", "forbidden"}, fault.Kind) {
-			return cli.UsageError(fault.Hint, "%s", fault.Message)
+		body, err := adminapi.OpenBackup(ctx, sources, local != 0)
+		if apiError, ok := errors.AsType[*adminapi.Error](err); ok && slices.Contains([]string{protocols.Unsupported, adminapi.Unauthorized, adminapi.Forbidden}, apiError.Kind) {
+			return cli.UsageError(apiError.Hint, "%s", apiError.Message)
 		}
 		if err != nil || local != 0 {
-			l.tellCopies(ctx, admins)
+			l.printReplicaPositions(ctx, admins)
 		}
 		if err != nil {
 			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("there is no backup: %w", err)}
 		}
 		defer body.Close()
-		return l.keepBackup(body, args[0])
+		return l.saveBackup(body, args[0])
 	})
 }
 
-// keepBackup writes a backup to a file.
-func (l *app) keepBackup(from io.Reader, name string) error {
-	var first adminapi.BackupHeader
+// saveBackup verifies a backup while it copies it to the named file, and prints a summary. The
+// error has the exit code 3 if the backup was saved but may be incomplete.
+func (l *app) saveBackup(from io.Reader, name string) error {
+	var header adminapi.BackupHeader
 	var count int
 	if err := cli.ReplaceFile(name, func(w io.Writer) (err error) {
-		first, count, err = adminapi.ReadBackup(io.TeeReader(from, w), nil)
+		header, count, err = adminapi.ReadBackup(io.TeeReader(from, w), nil)
 		return err
 	}); err != nil {
 		return err
 	}
-	if nodeconfig.Znodes(first.Protocol) {
-		l.Hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, first.Revision, first.Node)
+	if nodeconfig.Znodes(header.Protocol) {
+		l.Hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, header.Revision, header.Node)
 	} else {
-		l.Hint("%s: %d keys at revision %d, from node %d", name, count, first.Revision, first.Node)
+		l.Hint("%s: %d keys at revision %d, from node %d", name, count, header.Revision, header.Node)
 	}
-	if why := incomplete(first); why != "" {
-		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(why + "\n  hint: take it from a node with an intact disk, if there is one")}
+	if warning := incompleteWarning(header); warning != "" {
+		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(warning + "\n  hint: take it from a node with an intact disk, if there is one")}
 	}
 	return nil
 }
 
-// incomplete says why a backup may lack what its node once had; "" if it has all of that.
-func incomplete(b adminapi.BackupHeader) string {
+// incompleteWarning returns a warning if the node that wrote a backup had lost data, and ""
+// otherwise.
+func incompleteWarning(b adminapi.BackupHeader) string {
 	if !b.Damaged && b.Missing == 0 {
 		return ""
 	}
-	why := fmt.Sprintf("the backup may lack much of the data: the disk of node %d was replaced or damaged", b.Node)
+	warning := fmt.Sprintf("the backup may lack much of the data: the disk of node %d was replaced or damaged", b.Node)
 	if b.Missing > 0 {
-		why += fmt.Sprintf(", and at least %s cannot be read", cli.Plural(b.Missing, "record"))
+		warning += fmt.Sprintf(", and at least %s cannot be read", cli.Plural(b.Missing, "record"))
 	}
-	return why
+	return warning
 }
 
-// copyWithin is how long nodes may take to report their copies' progress.
-const copyWithin = 2 * time.Second
+// headerTimeout is how long the nodes may take to send the headers of their local backups.
+const headerTimeout = 2 * time.Second
 
-// tellCopies prints the progress of each node's copy.
-func (l *app) tellCopies(ctx context.Context, admins []string) {
-	ctx, cancel := context.WithTimeout(ctx, copyWithin)
+// printReplicaPositions prints the epoch and the revision of each node's data, from which an
+// operator chooses the node for a local backup.
+func (l *app) printReplicaPositions(ctx context.Context, admins []string) {
+	ctx, cancel := context.WithTimeout(ctx, headerTimeout)
 	defer cancel()
-	copies, errs := adminapi.GetLocalBackupHeaders(ctx, admins)
-	for i, own := range copies {
+	headers, errs := adminapi.GetLocalBackupHeaders(ctx, admins)
+	for i, header := range headers {
 		switch {
 		case errs[i] != nil:
 			l.Hint("n%d  does not answer", i+1)
-		case incomplete(own) != "":
-			l.Hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", i+1, display.Term(own.Epoch), own.Revision)
+		case incompleteWarning(header) != "":
+			l.Hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", i+1, display.Term(header.Epoch), header.Revision)
 		default:
-			l.Hint("n%d  epoch %s  revision %d", i+1, display.Term(own.Epoch), own.Revision)
+			l.Hint("n%d  epoch %s  revision %d", i+1, display.Term(header.Epoch), header.Revision)
 		}
 	}
 	l.Hint("`quorumlab cluster backup --help` explains what --local saves, and what may be lost")
 }
 
-// newClusterRestore makes `cluster restore`.
+// newClusterRestore returns the command `cluster restore`.
 func newClusterRestore(l *app) *cobra.Command {
-	return runningVerb(&cobra.Command{
+	return l.onRunningCluster(&cobra.Command{
 		Use: "restore FILE", Short: "Write a backup into a new cluster", Args: cli.OneArg("a file"),
 		Long: "Restore writes a backup into a running cluster that has no keys, through its log, some keys at a\n" +
 			"time. If it is interrupted, run it again with the same file: it continues after the keys that are\n" +
-			"already there. Let clients in only when it is done, and with new sessions: the new cluster does not\n" +
-			"know how the old one answered them, and revisions start again.\n\n" +
+			"already there. Let clients in only when it is done. Revisions start again from 0.\n\n" +
 			"Znodes are restored into a cluster with --protocol zookeeper that has none. It accepts no clients\n" +
 			"until all are there. Then the clients of the old cluster can continue with it: they are told that\n" +
 			"their sessions have expired, and see the znodes with the same versions and zxids. New zxids start\n" +
@@ -137,7 +140,7 @@ func newClusterRestore(l *app) *cobra.Command {
 			"For a cluster that `cluster up` did not start, use --admin, or PUT /backup at an admin address.",
 		Example: "  quorumlab cluster up --dir /tmp/new\n  quorumlab cluster restore monday.jsonl --dir /tmp/new\n" +
 			"  curl -f --user ops:secret -T monday.jsonl http://10.0.1.1:4301/backup",
-	}, func(ctx context.Context, c located, args []string) error {
+	}, func(ctx context.Context, c control.Cluster, args []string) error {
 		file, err := os.Open(args[0])
 		if err != nil {
 			return cli.FileError(args[0], err)
@@ -146,19 +149,19 @@ func newClusterRestore(l *app) *cobra.Command {
 		if _, err := file.Seek(0, io.SeekCurrent); err != nil {
 			return cli.UsageError("save the backup to a file first", "%s is a pipe, and restore reads a backup twice: it checks all of it before it writes", args[0])
 		}
-		first, _, err := adminapi.ReadBackup(file, nil) // before anything is written
+		header, _, err := adminapi.ReadBackup(file, nil) // The whole file is verified before anything is written.
 		if err != nil {
 			return cli.FileError(args[0], err)
 		}
-		if why := incomplete(first); why != "" {
-			l.Hint("%s", why)
+		if warning := incompleteWarning(header); warning != "" {
+			l.Hint("%s", warning)
 		}
 		restored, err := adminapi.Restore(ctx, c.AdminAddresses(), file)
 		if err != nil {
 			return failure(err)
 		}
 		l.Hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)
-		if nodeconfig.Znodes(first.Protocol) {
+		if nodeconfig.Znodes(header.Protocol) {
 			l.Hint("revisions (zxids) jump ahead, above all that the old cluster can have assigned, so that its clients are accepted")
 		}
 		return nil

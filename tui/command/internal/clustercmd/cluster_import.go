@@ -17,7 +17,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newClusterImport makes `cluster import`.
+// newClusterImport returns the command `cluster import`.
 func newClusterImport(l *app) *cobra.Command {
 	var logs string
 	cmd := &cobra.Command{
@@ -46,15 +46,16 @@ func newClusterImport(l *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return l.keepImport(data, args[1])
+			return l.saveImport(data, args[1])
 		},
 	}
 	cmd.Flags().StringVar(&logs, "logs", "", "the server's dataLogDir, if it has one")
 	return cmd
 }
 
-// dataFolder returns the folder in which a server keeps its files.
-func dataFolder(dir string) (fs.FS, error) {
+// openDataFolder returns the folder that holds a ZooKeeper server's files: dir/version-2 if that
+// exists, and otherwise dir itself.
+func openDataFolder(dir string) (fs.FS, error) {
 	where := filepath.Join(dir, "version-2")
 	if _, err := os.Stat(where); errors.Is(err, os.ErrNotExist) {
 		where = dir
@@ -65,17 +66,18 @@ func dataFolder(dir string) (fs.FS, error) {
 	return os.DirFS(where), nil
 }
 
-// readDataDir reads what a server held.
+// readDataDir reads the state of a ZooKeeper server from its folder of snapshots and its folder of
+// logs, and adds a hint to any error.
 func readDataDir(snapshots, logs string) (*datadir.Data, error) {
-	here, err := dataFolder(snapshots)
+	snapshotFiles, err := openDataFolder(snapshots)
 	if err != nil {
 		return nil, err
 	}
-	there, err := dataFolder(logs)
+	logFiles, err := openDataFolder(logs)
 	if err != nil {
 		return nil, err
 	}
-	data, err := datadir.Read(here, there)
+	data, err := datadir.Read(snapshotFiles, logFiles)
 	_, damaged := errors.AsType[*datadir.CorruptionError](err)
 	switch {
 	case err == nil:
@@ -84,31 +86,33 @@ func readDataDir(snapshots, logs string) (*datadir.Data, error) {
 	case errors.Is(err, datadir.ErrNoLog):
 		err = cli.UsageError("name the server's dataLogDir with --logs", "%s: %w", logs, err)
 	default:
-		err = cli.UsageError(otherServer+"; or start this one and stop it again, and it will have a new snapshot", "%s: %w", snapshots, err)
+		err = cli.UsageError(otherServerHint+"; or start this one and stop it again, and it will have a new snapshot", "%s: %w", snapshots, err)
 	}
 	return data, err
 }
 
-const otherServer = "take the folder of another server of the ensemble"
+// otherServerHint is the hint for a ZooKeeper data folder that is damaged.
+const otherServerHint = "take the folder of another server of the ensemble"
 
-// keepImport writes a server's data as a backup, and reports what the backup omits.
-func (l *app) keepImport(data *datadir.Data, name string) error {
+// saveImport writes a ZooKeeper server's state to the named file as a backup, and reports what the
+// backup omits.
+func (l *app) saveImport(data *datadir.Data, name string) error {
 	load, ephemerals, err := data.Load()
 	if err != nil {
-		return cli.UsageError(otherServer, "%w", err)
+		return cli.UsageError(otherServerHint, "%w", err)
 	}
-	whole := tree.New()
-	if done := whole.Apply(load).(tree.LoadStatus); done.Error != "" {
-		return cli.UsageError(otherServer, "%s", done.Error)
+	znodes := tree.New()
+	if done := znodes.Apply(load).(tree.LoadStatus); done.Error != "" {
+		return cli.UsageError(otherServerHint, "%s", done.Error)
 	}
-	whole.CountQuotas()
-	first := adminapi.BackupHeader{
+	znodes.CountQuotas()
+	header := adminapi.BackupHeader{
 		Schema: 1, Cluster: "import", Protocol: "zookeeper", Epoch: uint64(load.Zxid) >> 32, Revision: uint64(load.Zxid), Time: time.Now().UTC(),
 	}
-	if err := cli.ReplaceFile(name, func(w io.Writer) error { return adminapi.WriteBackup(w, first, whole) }); err != nil {
+	if err := cli.ReplaceFile(name, func(w io.Writer) error { return adminapi.WriteBackup(w, header, znodes) }); err != nil {
 		return err
 	}
-	l.Hint("%s: %s, as of transaction 0x%x", name, cli.Plural(whole.Nodes.Count, "znode"), data.Zxid)
+	l.Hint("%s: %s, as of transaction 0x%x", name, cli.Plural(znodes.Nodes.Count, "znode"), data.Zxid)
 	for _, passed := range data.SkippedSnapshots {
 		l.Hint("%v; an older snapshot and the logs have everything", passed)
 	}

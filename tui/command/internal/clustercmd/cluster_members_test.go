@@ -21,13 +21,13 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// TestMembersChangeOnce: the answer to a change of the members is lost, and somebody makes another
-// change before the first operator asks again. He learns that his was made, and the later one stays.
+// TestMembersChangeOnce loses the response to a membership change, and makes a second change before
+// the first is retried. The retry succeeds without undoing the second change.
 func TestMembersChangeOnce(t *testing.T) {
 	t.Parallel()
-	for _, protocol := range tried("zookeeper", "zab", "paxos") {
+	for _, protocol := range protocolsToTest("zookeeper", "zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
-			c := newTown(t, "--protocol", protocol)
+			c := startCluster(t, "--protocol", protocol)
 			client := c.status().Nodes[0].Admin
 			node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: client})
 			var lost atomic.Int32
@@ -42,7 +42,7 @@ func TestMembersChangeOnce(t *testing.T) {
 					t.Errorf("the first change: %v, %v", answer, err)
 				}
 				lost.Add(1)
-				c.must("cluster", "members", "1,2,3", "--dir", c.dir)
+				c.mustRun("cluster", "members", "1,2,3", "--dir", c.dir)
 				panic(http.ErrAbortHandler)
 			}))
 			defer lossy.Close()
@@ -57,11 +57,11 @@ func TestMembersChangeOnce(t *testing.T) {
 			if lost.Load() != 1 {
 				t.Errorf("%d answers were lost", lost.Load())
 			}
-			if now := c.leader().Door.Members; !slices.Equal(now, []protocols.NodeID{1, 2, 3}) {
+			if now := c.leader().Report.Members; !slices.Equal(now, []protocols.NodeID{1, 2, 3}) {
 				t.Errorf("the change was made twice: the members are %v", now)
 			}
-			if code, _, said := c.run("cluster", "lead", "9"); code != cli.ExitUsage || !strings.Contains(said, "there is no node 9") {
-				t.Errorf("a node that is not there is to lead: code %d, %s", code, said)
+			if code, _, errText := c.run("cluster", "lead", "9"); code != cli.ExitUsage || !strings.Contains(errText, "there is no node 9") {
+				t.Errorf("a node that is not there is to lead: code %d, %s", code, errText)
 			}
 		})
 	}
@@ -71,21 +71,21 @@ func TestMembersChangeOnce(t *testing.T) {
 // the first. Neither undoes the other's change.
 func TestTwoNodesAddedAtOnce(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--protocol", "zab")
+	c := startCluster(t, "--protocol", "zab")
 	var operators sync.WaitGroup
 	var added atomic.Int32
 	for range 2 {
 		operators.Go(func() {
-			if code, _, said := c.run("cluster", "add"); code == cli.ExitOK {
+			if code, _, errText := c.run("cluster", "add"); code == cli.ExitOK {
 				added.Add(1)
-			} else if !strings.Contains(said, "another command is changing the members") {
-				t.Errorf("code %d, %s", code, said)
+			} else if !strings.Contains(errText, "another command is changing the members") {
+				t.Errorf("code %d, %s", code, errText)
 			}
 		})
 	}
 	operators.Wait()
 	want := 3 + int(added.Load())
-	if members, nodes := c.leader().Door.Members, c.status().Nodes; want == 3 || len(members) != want || len(nodes) != want {
+	if members, nodes := c.leader().Report.Members, c.status().Nodes; want == 3 || len(members) != want || len(nodes) != want {
 		t.Errorf("%d nodes were added to three; there are %d, and the members are %v", added.Load(), len(nodes), members)
 	}
 }
@@ -94,12 +94,12 @@ func TestTwoNodesAddedAtOnce(t *testing.T) {
 // peer holds its start against the real node, whose disk knows nothing about that start.
 func TestRefusedTwin(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--protocol", "paxos", "--direct")
-	c.serves()
-	c.must("cluster", "lead", "3")
-	c.must("cluster", "stop", "1")
-	c.must("cluster", "restart", "1") // as a follower it needs no connection to node 2
-	c.serves()
+	c := startCluster(t, "--protocol", "paxos", "--direct")
+	c.awaitReady()
+	c.mustRun("cluster", "lead", "3")
+	c.mustRun("cluster", "stop", "1")
+	c.mustRun("cluster", "restart", "1") // as a follower it needs no connection to node 2
+	c.awaitReady()
 	twin, data := t.TempDir(), filepath.Join(c.dir, "n2", "data")
 	text, err := os.ReadFile(filepath.Join(c.dir, "n2", "node.yaml"))
 	if err != nil {
@@ -113,9 +113,9 @@ func TestRefusedTwin(t *testing.T) {
 	}
 	serveUntil(t, config, "another process is connected as node 2")
 
-	c.must("cluster", "stop", "2")
-	c.must("cluster", "restart", "2")
-	c.serves()
+	c.mustRun("cluster", "stop", "2")
+	c.mustRun("cluster", "restart", "2")
+	c.awaitReady()
 	if log, err := os.ReadFile(filepath.Join(c.dir, "n2", "log")); err != nil || bytes.Contains(log, []byte("older copy")) {
 		t.Errorf("the real node takes its disk for an older copy: %s, %v", log, err)
 	}

@@ -3,7 +3,6 @@ package clustercmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -12,145 +11,57 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network"
-	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols/display"
+	"quorumlab/scenarios/cluster/control"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// clusterStatus is what `cluster status` reports.
-type clusterStatus struct {
-	Schema   int            `json:"schema"`
-	Dir      string         `json:"dir"`
-	Protocol string         `json:"protocol"`
-	Up       bool           `json:"up"`
-	Nodes    []nodeStatus   `json:"nodes"`
-	Cuts     []network.Pair `json:"cuts"`
-}
-
-// nodeStatus is what is known of one node.
-type nodeStatus struct {
-	supervisor.ProcessStatus
-	Clients string `json:"clients"`
-	Admin   string `json:"admin"`
-	// Door is the node's own status report, nil if it gives none.
-	Door *adminapi.Status `json:"door,omitempty"`
-}
-
-// newClusterStatus makes `cluster status`.
+// newClusterStatus returns the command `cluster status`.
 func newClusterStatus(l *app) *cobra.Command {
-	cmd := clusterVerb(&cobra.Command{
+	cmd := l.onCluster(&cobra.Command{
 		Use: "status", Short: "Show the nodes of a cluster, and which links are cut", Args: cli.NoArgs,
-	}, func(ctx context.Context, c located, _ []string) error {
-		l.Hint("the cluster in %s", c.dir)
-		return l.tellStatus(ctx, c.dir)
+	}, func(ctx context.Context, c control.Cluster, _ []string) error {
+		l.Hint("the cluster in %s", c.Dir)
+		return l.printStatus(ctx, c)
 	})
 	return l.WithJSONFlag(cmd)
 }
 
-// statusWithin is how long a node may take to report its status.
-const statusWithin = time.Second
-
-// statusOf asks the supervisor and all nodes.
-func statusOf(ctx context.Context, dir string) (clusterStatus, error) {
-	s := clusterStatus{Schema: 1, Dir: dir, Cuts: []network.Pair{}}
-	layout, err := supervisor.ReadLayout(dir)
-	if err != nil {
-		return s, err
-	}
-	s.Protocol = layout.Protocol
-	report, err := supervisor.Send(ctx, dir, supervisor.Request{})
-	if err != nil && !errors.Is(err, supervisor.ErrDown) {
-		return s, err
-	}
-	s.Up = err == nil
-	s.Cuts = append(s.Cuts, report.Cuts...)
-	for i, node := range layout.Nodes {
-		status := nodeStatus{ProcessStatus: supervisor.ProcessStatus{ID: node.ID, State: "down"}, Clients: node.Clients, Admin: node.Admin}
-		if node.Removed {
-			status.State = "removed"
-		} else if i < len(report.Nodes) {
-			status.ProcessStatus = report.Nodes[i]
-		}
-		if status.State == "running" {
-			asking, cancel := context.WithTimeout(ctx, statusWithin)
-			if said, err := adminapi.GetStatus(asking, node.Admin); err == nil {
-				status.Door = &said
-			}
-			cancel()
-		}
-		s.Nodes = append(s.Nodes, status)
-	}
-	return s, nil
-}
-
-// tellStatus shows the status of a cluster.
-func (l *app) tellStatus(ctx context.Context, dir string) error {
-	s, err := statusOf(ctx, dir)
-	if err != nil {
-		return err
-	}
-	p, err := l.Catalog.Lookup(s.Protocol)
-	l.PrintResult(s, func() { s.print(l.Out, err == nil && p.SupportsReconfigure) })
-	return nil
-}
-
-// noMajority says why the members cannot elect a leader even if the network is whole; "" if they can.
-func (s *clusterStatus) noMajority() string {
-	members, _ := s.voters()
-	reached, recovering := 0, 0
-	for _, node := range s.Nodes {
-		if node.Door != nil && slices.Contains(members, node.ID) {
-			if reached++; node.Door.Recovering {
-				recovering++
-			}
-		}
-	}
-	if 2*(reached-recovering) > len(members) {
-		return ""
-	}
-	why := fmt.Sprintf("no majority: %d of the %d members can be reached", reached, len(members))
-	if recovering > 0 {
-		why += fmt.Sprintf(", but %d of them with a replaced or damaged disk\n"+
-			"  hint: start the members with the disks that they had; if most are lost for good, see `quorumlab cluster backup --help`", recovering)
-	}
-	return why
-}
-
-// print lists the nodes. For a protocol whose members elect a leader it also says why none serves.
-func (s *clusterStatus) print(w io.Writer, elects bool) {
+// writeStatus writes a cluster's status as text, with one line for each node. If the protocol elects a
+// leader and there is none, it also says why.
+func writeStatus(w io.Writer, s *control.Status, electsLeader bool) {
 	for _, node := range s.Nodes {
 		fmt.Fprintf(w, "n%d  %-8s", node.ID, node.State)
 		switch {
-		case node.Door != nil:
-			role := node.Door.Role
-			if node.Door.Leading {
+		case node.Report != nil:
+			role := node.Report.Role
+			if node.Report.Leading {
 				role = cmp.Or(role, "leading") + ", established"
 			}
-			fmt.Fprintf(w, "  %-22s epoch %-4s revision %-8d %s  pid %d", role, display.Term(node.Door.Epoch), node.Door.Revision, node.Clients, node.PID)
-			if node.Door.Recovering {
+			fmt.Fprintf(w, "  %-22s epoch %-4s revision %-8d %s  pid %d", role, display.Term(node.Report.Epoch), node.Report.Revision, node.Clients, node.PID)
+			if node.Report.Recovering {
 				fmt.Fprint(w, "  recovering")
 			}
-		case node.State == "running":
-			fmt.Fprintf(w, "  says nothing  %s  pid %d", node.Clients, node.PID)
+		case node.State == supervisor.Running:
+			fmt.Fprintf(w, "  does not answer  %s  pid %d", node.Clients, node.PID)
 		case node.ExitStatus != "":
 			fmt.Fprintf(w, "  %s", node.ExitStatus)
 		}
 		fmt.Fprintln(w)
 	}
-	if members, leader := s.voters(); members != nil {
-		fmt.Fprintf(w, "members: %s\n", joinNodes(members))
-		if why := s.noMajority(); elects && why != "" {
-			fmt.Fprintln(w, why)
-		} else if elects && leader == nil {
-			fmt.Fprintln(w, "no leader: an election is under way, or no majority of the members is connected")
+	if members, leader := s.MembersAndLeader(); members != nil {
+		fmt.Fprintf(w, "members: %s\n", control.FormatNodes(members))
+		if err := s.CheckMajority(); electsLeader && err != nil {
+			fmt.Fprintln(w, err)
+		} else if electsLeader && leader == nil {
+			fmt.Fprintln(w, "no leader: an election is in progress, or no majority of the members is connected")
 		}
 	}
 	for _, node := range s.Nodes {
-		if node.Door != nil && node.Door.DiskStall != "" {
-			fmt.Fprintf(w, "n%d is not ready: %s\n", node.ID, node.Door.DiskStall)
+		if node.Report != nil && node.Report.DiskStall != "" {
+			fmt.Fprintf(w, "n%d is not ready: %s\n", node.ID, node.Report.DiskStall)
 		}
 	}
 	if len(s.Cuts) > 0 {
@@ -162,14 +73,15 @@ func (s *clusterStatus) print(w io.Writer, elects bool) {
 	}
 }
 
-// tellCluster says what there is, and what can be tried.
-func (l *app) tellCluster(dir string) error {
+// printClusterIntro prints the addresses of the cluster in dir, and suggests some commands to try
+// on it.
+func (l *app) printClusterIntro(dir string) error {
 	layout, err := supervisor.ReadLayout(dir)
 	if err != nil {
 		return err
 	}
 	if first := layout.Nodes[0].Clients; !supervisor.HasDefaultPort(first) {
-		l.Hint("the usual ports were taken: node 1 serves at %s, and the others follow", first)
+		l.Hint("the default ports were taken: node 1 serves at %s, and the others follow", first)
 	}
 	layout.Nodes = slices.DeleteFunc(layout.Nodes, func(n supervisor.NodeLayout) bool { return n.Removed })
 	fmt.Fprintf(l.Out, "%d nodes of %s in %s\n", len(layout.Nodes), layout.Protocol, dir)
@@ -179,10 +91,54 @@ func (l *app) tellCluster(dir string) error {
 		try = fmt.Sprintf("  curl http://%s/v1/command -d '{\"op\": \"put\", \"key\": \"a\", \"value\": \"1\"}'\n", layout.Nodes[0].Clients)
 	}
 	for _, node := range layout.Nodes {
-		fmt.Fprintf(l.Out, "n%d  clients %s%s  operators http://%s\n", node.ID, scheme, node.Clients, node.Admin)
+		fmt.Fprintf(l.Out, "n%d  clients %s%s  admin http://%s\n", node.ID, scheme, node.Clients, node.Admin)
 	}
 	l.Hint("try:\n" + try + "  quorumlab cluster status\n" +
 		"  quorumlab cluster crash 1\n  quorumlab cluster restart 1\n  quorumlab cluster partition '1|2,3'\n" +
 		"  quorumlab cluster heal\n  quorumlab cluster down")
 	return nil
+}
+
+// printStatus prints the status of a local cluster, as text or as JSON.
+func (l *app) printStatus(ctx context.Context, c control.Cluster) error {
+	status, err := c.Status(ctx)
+	if err == nil {
+		l.PrintResult(status, func() { writeStatus(l.Out, &status, c.SupportsReconfigure) })
+	}
+	return err
+}
+
+// newClusterCompare returns the command `cluster compare`.
+func newClusterCompare(l *app) *cobra.Command {
+	var timeout time.Duration
+	cmd := &cobra.Command{
+		Use: "compare", Short: "Check whether all nodes hold the same data, while they serve", Args: cli.NoArgs,
+		Long: "Compare has each node compute a digest of all its data at the same log position. The exit code\n" +
+			"is 1 if two digests differ, which no network fault explains, and 3 if they agree but a voting node\n" +
+			"did not answer.\n\n" +
+			"At the admin addresses, POST /mark at one node returns a {\"mark\": M}, and GET /digest?mark=M\n" +
+			"returns the digest of each. The nodes also compare their data by themselves, about once a\n" +
+			"minute: one that differs from the leader logs an error and counts it in the metric\n" +
+			"digest_mismatches_count.",
+		Example: "  quorumlab cluster compare || echo 'look at once' | mail operators",
+	}
+	cmd.Flags().DurationVar(&timeout, "timeout", 30*time.Second, "how long nodes may take to answer")
+	return l.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, _ []string) error {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		replicas, err := c.CompareReplicas(ctx)
+		for _, r := range replicas {
+			switch {
+			case r.Err != nil && !r.IsMember:
+				fmt.Fprintf(l.Out, "n%d  is not a member, and does not answer\n", r.ID)
+			case r.Err != nil:
+				fmt.Fprintf(l.Out, "n%d  does not answer: %v\n", r.ID, r.Err)
+			case r.Differs:
+				fmt.Fprintf(l.Out, "n%d  revision %d  sha256 %s  differs\n", r.ID, r.Digest.Revision, r.Digest.SHA256)
+			default:
+				fmt.Fprintf(l.Out, "n%d  revision %d  sha256 %s\n", r.ID, r.Digest.Revision, r.Digest.SHA256)
+			}
+		}
+		return err
+	})
 }

@@ -19,16 +19,17 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// keeper is a client of ZooKeeper's.
-type keeper struct {
+// rawSession is a ZooKeeper session that exchanges single packets with one server.
+type rawSession struct {
 	t    *testing.T
 	conn net.Conn
 	in   *bufio.Reader
-	zxid int64 // the last that it has seen
+	// zxid is the highest zxid that the session has seen.
+	zxid int64
 }
 
-// keeper connects to the first node, as a client that has seen a zxid elsewhere.
-func (c *town) keeper(seen int64) *keeper {
+// openSession opens a session at the first node, as a client that has already seen the given zxid.
+func (c *testCluster) openSession(seen int64) *rawSession {
 	c.t.Helper()
 	layout, err := supervisor.ReadLayout(c.dir)
 	if err != nil {
@@ -40,7 +41,7 @@ func (c *town) keeper(seen int64) *keeper {
 	}
 	c.t.Cleanup(func() { conn.Close() })
 	conn.SetDeadline(time.Now().Add(time.Minute))
-	k := &keeper{t: c.t, conn: conn, in: bufio.NewReader(conn)}
+	k := &rawSession{t: c.t, conn: conn, in: bufio.NewReader(conn)}
 	welcome, err := jute.DecodeConnectResponse(k.exchange(jute.AppendConnectRequest(nil, zookeeper.ConnectRequest{Timeout: 10_000, LastZxid: seen})))
 	if err != nil || welcome.Session == 0 {
 		c.t.Fatalf("%+v, %v", welcome, err)
@@ -48,7 +49,8 @@ func (c *town) keeper(seen int64) *keeper {
 	return k
 }
 
-func (k *keeper) exchange(packet []byte) []byte {
+// exchange sends a packet and returns the next packet from the server.
+func (k *rawSession) exchange(packet []byte) []byte {
 	k.t.Helper()
 	if _, err := k.conn.Write(packet); err != nil {
 		k.t.Fatal(err)
@@ -60,7 +62,8 @@ func (k *keeper) exchange(packet []byte) []byte {
 	return got
 }
 
-func (k *keeper) ask(o tree.Operation) tree.Result {
+// call executes an operation and returns its result.
+func (k *rawSession) call(o tree.Operation) tree.Result {
 	k.t.Helper()
 	answer, err := jute.DecodeResponse(k.exchange(jute.AppendRequest(nil, &zookeeper.Request{Xid: 1, Operation: o})), o.Op)
 	if err != nil {
@@ -71,61 +74,61 @@ func (k *keeper) ask(o tree.Operation) tree.Result {
 }
 
 // create creates a node that everybody may write.
-func (k *keeper) create(path string, flags tree.Flags) string {
+func (k *rawSession) create(path string, flags tree.Flags) string {
 	k.t.Helper()
-	done := k.ask(tree.Operation{Op: tree.Create, Path: path, Flags: flags, ACL: tree.OpenACL()})
+	done := k.call(tree.Operation{Op: tree.Create, Path: path, Flags: flags, ACL: tree.OpenACL()})
 	if done.Code != tree.OK {
 		k.t.Fatalf("%s: %d", path, done.Code)
 	}
 	return done.Path
 }
 
-// TestClusterBackupOfTree: a cluster that is restored while its old one had gone on is the same to
-// clients, who can go on with it; all its copies are equal.
+// TestClusterBackupOfTree checks that a restored cluster shows clients the znodes of the backup,
+// accepts clients that saw later zxids of the old cluster, and has equal replicas.
 func TestClusterBackupOfTree(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--protocol", "zookeeper")
-	ann := c.keeper(0)
+	c := startCluster(t, "--protocol", "zookeeper")
+	ann := c.openSession(0)
 	ann.create("/queue", tree.Persistent)
 	ann.create("/queue/job-", tree.PersistentSequential)
-	ann.ask(tree.Operation{Op: tree.Delete, Path: ann.create("/queue/job-", tree.PersistentSequential), Version: -1})
-	ann.ask(tree.Operation{Op: tree.SetData, Path: "/queue", Data: "\xff", Version: 0})
-	want := ann.ask(tree.Operation{Op: tree.GetData, Path: "/queue"})
+	ann.call(tree.Operation{Op: tree.Delete, Path: ann.create("/queue/job-", tree.PersistentSequential), Version: -1})
+	ann.call(tree.Operation{Op: tree.SetData, Path: "/queue", Data: "\xff", Version: 0})
+	want := ann.call(tree.Operation{Op: tree.GetData, Path: "/queue"})
 	ann.create("/mine", tree.Ephemeral)
 	file := filepath.Join(t.TempDir(), "backup")
-	if code, _, said := c.run("cluster", "backup", file); code != 0 || !strings.Contains(said, "6 znodes at zxid 0x") || !strings.Contains(said, "without sessions and their ephemeral nodes") {
-		t.Errorf("code %d, %s", code, said)
+	if code, _, errText := c.run("cluster", "backup", file); code != 0 || !strings.Contains(errText, "6 znodes at zxid 0x") || !strings.Contains(errText, "without sessions and their ephemeral nodes") {
+		t.Errorf("code %d, %s", code, errText)
 	}
-	c.must("cluster", "compare")
+	c.mustRun("cluster", "compare")
 	ann.create("/queue/late", tree.Persistent) // after the backup
-	if code, _, said := c.run("cluster", "restore", file); code != cli.ExitViolated || !strings.Contains(said, "not from this backup") {
-		t.Errorf("into a cluster with znodes: code %d, %s", code, said)
+	if code, _, errText := c.run("cluster", "restore", file); code != cli.ExitViolated || !strings.Contains(errText, "not from this backup") {
+		t.Errorf("into a cluster with znodes: code %d, %s", code, errText)
 	}
 
-	c.must("cluster", "down")
+	c.mustRun("cluster", "down")
 	c.dir = t.TempDir()
-	c.must("cluster", "up", "--dir", c.dir, "--protocol", "zookeeper")
-	early := c.keeper(0)
-	c.must("cluster", "restore", file)
+	c.mustRun("cluster", "up", "--dir", c.dir, "--protocol", "zookeeper")
+	early := c.openSession(0)
+	c.mustRun("cluster", "restore", file)
 	if _, err := early.in.ReadByte(); !errors.Is(err, io.EOF) {
 		t.Errorf("who was there before the znodes goes on: %v", err)
 	}
-	c.must("cluster", "compare")
-	bob := c.keeper(ann.zxid)
-	if got := bob.ask(tree.Operation{Op: tree.GetData, Path: "/queue"}); got.Data != want.Data || got.Stat != want.Stat {
+	c.mustRun("cluster", "compare")
+	bob := c.openSession(ann.zxid)
+	if got := bob.call(tree.Operation{Op: tree.GetData, Path: "/queue"}); got.Data != want.Data || got.Stat != want.Stat {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	if got := bob.ask(tree.Operation{Op: tree.GetChildren, Path: "/"}).Children; !slices.Equal(got, []string{"queue", "zookeeper"}) {
+	if got := bob.call(tree.Operation{Op: tree.GetChildren, Path: "/"}).Children; !slices.Equal(got, []string{"queue", "zookeeper"}) {
 		t.Errorf("the root has %v", got)
 	}
 	if got := bob.create("/queue/job-", tree.PersistentSequential); got != "/queue/job-0000000002" {
 		t.Errorf("the next job is %s", got)
 	}
-	if got := bob.ask(tree.Operation{Op: tree.Exists, Path: "/queue"}).Stat; got.Pzxid <= ann.zxid {
+	if got := bob.call(tree.Operation{Op: tree.Exists, Path: "/queue"}).Stat; got.Pzxid <= ann.zxid {
 		t.Errorf("a new zxid is %x, an old one %x", got.Pzxid, ann.zxid)
 	}
 	for limit := time.Now().Add(20 * time.Second); ; {
-		config := bob.ask(tree.Operation{Op: tree.GetData, Path: "/zookeeper/config"})
+		config := bob.call(tree.Operation{Op: tree.GetData, Path: "/zookeeper/config"})
 		if strings.HasPrefix(config.Data, "server.1=") && config.Stat.Mzxid > ann.zxid {
 			break
 		} else if time.Now().After(limit) {
@@ -134,35 +137,36 @@ func TestClusterBackupOfTree(t *testing.T) {
 	}
 
 	bob.create("/last", tree.Persistent)
-	c.must("cluster", "compare") // node 3 has it
+	c.mustRun("cluster", "compare") // node 3 has it
 	for _, node := range []string{"1", "2", "3"} {
-		c.must("cluster", "crash", node)
+		c.mustRun("cluster", "crash", node)
 	}
-	c.must("cluster", "restart", "3")
-	c.must("cluster", "backup", "--force", "--local", "3", file)
+	c.mustRun("cluster", "restart", "3")
+	c.mustRun("cluster", "backup", "--force", "--local", "3", file)
 	if saved, err := os.ReadFile(file); err != nil || !strings.Contains(string(saved), `{"path":"/last",`) {
 		t.Errorf("of a node alone is saved %.2000s, %v", saved, err)
 	}
 }
 
-// TestClusterImport: what a server of ZooKeeper held is in a new cluster, by way of a backup.
+// TestClusterImport checks that the data of a ZooKeeper server reaches a new cluster through
+// `cluster import` and `cluster restore`.
 func TestClusterImport(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--protocol", "zookeeper", "--nodes", "1")
+	c := startCluster(t, "--protocol", "zookeeper", "--nodes", "1")
 	file := filepath.Join(t.TempDir(), "old")
-	code, _, said := c.run("cluster", "import", "../../../../protocols/zookeeper/datadir/testdata/3.9.5", file)
-	if code != 0 || !strings.Contains(said, "22 znodes, as of transaction 0x21") || !strings.Contains(said, "not imported: 2 sessions with 1 ephemeral node") {
-		t.Fatalf("code %d, %s", code, said)
+	code, _, errText := c.run("cluster", "import", "../../../../protocols/zookeeper/datadir/testdata/3.9.5", file)
+	if code != 0 || !strings.Contains(errText, "22 znodes, as of transaction 0x21") || !strings.Contains(errText, "not imported: 2 sessions with 1 ephemeral node") {
+		t.Fatalf("code %d, %s", code, errText)
 	}
-	c.must("cluster", "restore", file)
-	ann := c.keeper(0x21)
-	if got := ann.ask(tree.Operation{Op: tree.GetData, Path: "/app"}); got.Data != "two" || got.Stat.Mzxid != 0x16 || got.Stat.Version != 1 {
+	c.mustRun("cluster", "restore", file)
+	ann := c.openSession(0x21)
+	if got := ann.call(tree.Operation{Op: tree.GetData, Path: "/app"}); got.Data != "two" || got.Stat.Mzxid != 0x16 || got.Stat.Version != 1 {
 		t.Errorf("%+v", got)
 	}
 	if got := ann.create("/queue/job-", tree.PersistentSequential); got != "/queue/job-0000000004" {
 		t.Errorf("the next job is %s", got)
 	}
-	if got := ann.ask(tree.Operation{Op: tree.GetData, Path: "/zookeeper/quota/queue/zookeeper_stats"}).Data; got != "count=5,bytes=11" {
+	if got := ann.call(tree.Operation{Op: tree.GetData, Path: "/zookeeper/quota/queue/zookeeper_stats"}).Data; got != "count=5,bytes=11" {
 		t.Errorf("of the quota is used %s", got)
 	}
 }

@@ -2,23 +2,16 @@ package clustercmd
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
-	"syscall"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/protocols"
+	"quorumlab/scenarios/cluster/control"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newClusterUp makes `cluster up`.
+// newClusterUp returns the command `cluster up`.
 func newClusterUp(l *app) *cobra.Command {
 	var flags clusterFlags
 	cmd := &cobra.Command{
@@ -40,21 +33,22 @@ func newClusterUp(l *app) *cobra.Command {
 				return err
 			}
 			rememberCluster(flags.Dir)
-			return l.tellCluster(flags.Dir)
+			return l.printClusterIntro(flags.Dir)
 		},
 	}
-	flags.add(cmd)
+	flags.register(cmd)
 	return cmd
 }
 
-// clusterUp returns when the cluster serves. The flags that were not given are as its folder says.
-func (l *app) clusterUp(ctx context.Context, flags *clusterFlags, given func(flag string) bool) error {
+// clusterUp starts the cluster in flags.Dir unless it is up already, and waits until it is ready.
+// For an existing cluster, --nodes and --protocol default to what its folder says.
+func (l *app) clusterUp(ctx context.Context, flags *clusterFlags, isFlagSet func(flag string) bool) error {
 	dir := flags.Dir
 	layout, err := supervisor.ReadLayout(dir)
-	if err == nil && !given("nodes") {
+	if err == nil && !isFlagSet("nodes") {
 		flags.Nodes = len(layout.Nodes)
 	}
-	if err == nil && !given("protocol") {
+	if err == nil && !isFlagSet("protocol") {
 		flags.Protocol = layout.Protocol
 	}
 	if _, err := supervisor.Send(ctx, dir, supervisor.Request{}); err == nil {
@@ -65,108 +59,12 @@ func (l *app) clusterUp(ctx context.Context, flags *clusterFlags, given func(fla
 		l.Hint("the cluster in %s is already up", dir)
 		return nil
 	}
-	if _, err := flags.options(l); err != nil { // before anything is there
+	if _, err := flags.supervisorOptions(l); err != nil { // This fails before any file is created.
 		return err
 	}
 	program, err := supervisor.InstallProgram(dir)
 	if err != nil {
 		return cli.UsageError("name a folder that can be written to; it need not exist", "%v", err)
 	}
-	ended, err := background(program, flags)
-	if err != nil {
-		return err
-	}
-	return l.awaitCluster(ctx, dir, ended)
-}
-
-// background starts the supervisor as a process that outlives this one.
-func background(program string, flags *clusterFlags) (<-chan error, error) {
-	log, err := os.Create(filepath.Join(flags.Dir, "log"))
-	if err != nil {
-		return nil, err
-	}
-	defer log.Close()
-	command := exec.Command(program, append([]string{"cluster", "supervise"}, flags.arguments()...)...)
-	command.Stdout, command.Stderr = log, log
-	command.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // it outlives the terminal, too
-	if err := command.Start(); err != nil {
-		return nil, err
-	}
-	ended := make(chan error, 1)
-	go func() {
-		err := command.Wait()
-		said, _ := os.ReadFile(log.Name())
-		ended <- fmt.Errorf("the supervisor has ended (%v). Its output:\n%s", err, said)
-	}()
-	return ended, nil
-}
-
-// upWithin is how long a cluster may take to serve; recoversWithin is how long it may
-// lack a majority of members that can vote.
-const upWithin, recoversWithin = 60 * time.Second, 10 * time.Second
-
-// nodeEnded reports how a node exited, with the end of its log.
-func nodeEnded(dir string, node supervisor.ProcessStatus) error {
-	return fmt.Errorf("node %d has ended (%s). Its output:\n%s",
-		node.ID, node.ExitStatus, supervisor.LastLines(filepath.Join(dir, fmt.Sprintf("n%d", node.ID), "log"), 10))
-}
-
-// awaitCluster waits until all nodes answer a read.
-func (l *app) awaitCluster(ctx context.Context, dir string, ended <-chan error) error {
-	ctx, cancel := context.WithTimeout(ctx, upWithin)
-	defer cancel()
-	var why error
-	for begun := time.Now(); ; {
-		report, err := supervisor.Send(ctx, dir, supervisor.Request{})
-		if err == nil {
-			report.Nodes = slices.DeleteFunc(report.Nodes, func(n supervisor.ProcessStatus) bool { return n.State == "removed" })
-			var gone []protocols.NodeID
-			var said error
-			for _, node := range report.Nodes {
-				if node.State == "exited" {
-					gone = append(gone, node.ID)
-					said = errors.Join(said, nodeEnded(dir, node))
-				}
-			}
-			switch {
-			case len(gone) == len(report.Nodes):
-				supervisor.Send(ctx, dir, supervisor.Request{Down: true})
-				return failure(said)
-			case 2*len(gone) >= len(report.Nodes): // those that run may have what the others lost
-				return failure(fmt.Errorf("%w\n  hint: the other nodes run, but cannot serve alone. Once the disks are repaired: quorumlab cluster restart N."+
-					"\n        If they cannot be repaired: quorumlab cluster backup --local N saves what node N knows", said))
-			}
-			var layout supervisor.Layout
-			if layout, err = supervisor.ReadLayout(dir); err == nil {
-				err = layout.CheckReady(ctx, gone...)
-			}
-			if err == nil {
-				if said != nil {
-					l.Hint("the others serve, but %v", said)
-				}
-				return nil
-			}
-		}
-		if time.Since(begun) > recoversWithin {
-			if s, _ := statusOf(ctx, dir); s.stuck() {
-				return failure(errors.New("the nodes run, but do not serve: " + s.noMajority()))
-			}
-		}
-		if ctx.Err() == nil {
-			why = err
-		}
-		select {
-		case err := <-ended:
-			return failure(err)
-		case <-ctx.Done():
-			return failure(fmt.Errorf("the cluster does not serve: %w; the last output of node 1:\n%s", why, supervisor.LastLines(filepath.Join(dir, "n1", "log"), 3)))
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
-}
-
-// stuck reports whether all nodes have started, and yet too few of them may vote.
-func (s *clusterStatus) stuck() bool {
-	starting := slices.ContainsFunc(s.Nodes, func(n nodeStatus) bool { return n.State == "running" && n.Door == nil })
-	return s.Up && !starting && s.noMajority() != ""
+	return withExitCode(control.Start(ctx, dir, append([]string{program, "cluster", "supervise"}, flags.arguments()...), l.warn))
 }

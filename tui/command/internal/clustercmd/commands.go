@@ -7,10 +7,10 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// app is the state of the commands that work on real clusters.
+// app holds the streams, protocols and common flags for the commands that work on real clusters.
 type app struct{ *cli.Env }
 
-// clusterCommands returns the commands that run and use real clusters.
+// Commands returns the commands that run and use real clusters: serve, cluster, kv and recipe.
 func Commands(e *cli.Env) []*cobra.Command {
 	l := &app{e}
 	return []*cobra.Command{newServe(l), newCluster(l), newKV(l), newRecipe(l)}

@@ -18,9 +18,9 @@ import (
 // with an empty one, and says why. Its timeouts may be edited, and its members are ignored.
 func TestEditedTerms(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--protocol", "paxos")
+	c := startCluster(t, "--protocol", "paxos")
 	c.put("k", "1")
-	c.must("cluster", "stop", "2")
+	c.mustRun("cluster", "stop", "2")
 	file := filepath.Join(c.dir, "n2", "node.yaml")
 	original, err := os.ReadFile(file)
 	if err != nil {
@@ -31,7 +31,7 @@ func TestEditedTerms(t *testing.T) {
 		if err := os.WriteFile(file, fmt.Appendln(original, edit), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 		defer cancel()
 		node := exec.CommandContext(ctx, cli.ProgramName, "serve", "--config", file)
 		log, err := node.StderrPipe()

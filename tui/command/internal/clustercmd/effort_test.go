@@ -2,6 +2,6 @@ package clustercmd
 
 import "quorumlab/checker/effort"
 
-// tried returns which of some protocols a test has real clusters of: all in the long run, the first
-// in the usual one.
-func tried(all ...string) []string { return all[:effort.Of(1, 1, len(all))] }
+// protocolsToTest returns all of the given protocols in a long test run, and only the first
+// otherwise.
+func protocolsToTest(all ...string) []string { return all[:effort.Of(1, 1, len(all))] }

@@ -15,12 +15,12 @@ import (
 // TestFailover measures how long a cluster with default timing does not answer after
 // its leader was killed: the median of 20, which must be under a second.
 func TestFailover(t *testing.T) {
-	for _, protocol := range tried("zab", "paxos") {
+	for _, protocol := range protocolsToTest("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
-			c := newTown(t, "--protocol", protocol)
+			c := startCluster(t, "--protocol", protocol)
 			client := c.gateway(door.ClientOptions{AttemptTimeout: 300 * time.Millisecond})
 			put := func(value string) {
-				if _, err := client.Do(t.Context(), kv.Command{Op: machine.Put, Key: "k", Value: value}); err != nil {
+				if _, err := client.Do(t.Context(), kv.Command{Op: kv.Put, Key: "k", Value: value}); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -28,12 +28,12 @@ func TestFailover(t *testing.T) {
 			for i := range 20 {
 				leader := c.leader()
 				put(fmt.Sprint(i))
-				c.must("cluster", "crash", fmt.Sprint(leader.ID))
+				c.mustRun("cluster", "crash", fmt.Sprint(leader.ID))
 				begin := time.Now()
 				put("after")
 				took = append(took, time.Since(begin))
-				c.must("cluster", "restart", fmt.Sprint(leader.ID))
-				c.serves()
+				c.mustRun("cluster", "restart", fmt.Sprint(leader.ID))
+				c.awaitReady()
 			}
 			slices.Sort(took)
 			median := took[len(took)/2]

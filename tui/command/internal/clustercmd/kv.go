@@ -27,16 +27,18 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// kvFlags say which cluster is asked, and for how long.
+// kvFlags are the flags that select the cluster which a client command talks to, and limit how long
+// it waits.
 type kvFlags struct {
+	app     *app
 	dir     string
 	servers []string
 	timeout time.Duration
 }
 
-// newKV makes `kv` with its verbs: a client of a real cluster.
+// newKV returns the command `kv` with its subcommands.
 func newKV(l *app) *cobra.Command {
-	flags := &kvFlags{}
+	flags := &kvFlags{app: l}
 	cmd := &cobra.Command{
 		Use:   "kv",
 		Short: "Read, write and watch the keys of a real cluster",
@@ -47,22 +49,24 @@ func newKV(l *app) *cobra.Command {
 			"up`. The exit code is 1 if a key has no value or a condition did not hold, and 3 if nobody answers\n" +
 			"in time; the message says whether a write may have taken effect.",
 	}
-	f := flags.locating(cmd)
+	f := flags.register(cmd)
 	f.DurationVar(&flags.timeout, "timeout", 15*time.Second, "how long to keep trying")
 	f.BoolVar(&l.JSON, "json", false, "print one JSON object")
 	return cli.Group(cmd, " of kv",
 		newKVPut(l, flags), newKVGet(l, flags), newKVDelete(l, flags), newKVCAS(l, flags), newKVWatch(l, flags), newKVTxn(l, flags), newKVLock(l, flags))
 }
 
-// locating gives a verb, and those below it, the flags that say where the cluster is.
-func (f *kvFlags) locating(cmd *cobra.Command) *pflag.FlagSet {
+// register adds the flags --dir and --servers to cmd and its subcommands, and returns the flag set
+// that holds them.
+func (f *kvFlags) register(cmd *cobra.Command) *pflag.FlagSet {
 	set := cmd.PersistentFlags()
 	set.StringVar(&f.dir, "dir", "", "the cluster's `folder` (default: that of the last `cluster up`)")
 	set.StringSliceVar(&f.servers, "servers", nil, "`addresses` of servers, host:port,…")
 	return set
 }
 
-// addresses returns the servers that are given, or those of a cluster that runs on this machine.
+// addresses returns the addresses of --servers, or else the client addresses of the selected local
+// cluster, which must be up and speak ZooKeeper's protocol.
 func (f *kvFlags) addresses(ctx context.Context) ([]string, error) {
 	for _, server := range f.servers {
 		if _, _, err := net.SplitHostPort(server); err != nil {
@@ -72,18 +76,18 @@ func (f *kvFlags) addresses(ctx context.Context) ([]string, error) {
 	if len(f.servers) > 0 {
 		return f.servers, nil
 	}
-	c, err := locate(f.dir)
+	c, err := f.app.openCluster(f.dir)
 	if err != nil {
 		return nil, err
 	}
 	if !nodeconfig.Znodes(c.Protocol) {
 		return nil, notZooKeeperError(c.Nodes[0].Clients, c.Protocol)
 	}
-	return c.ClientAddresses(), c.runs(ctx)
+	return c.ClientAddresses(), checkUp(ctx, c)
 }
 
-// keyOf returns the key for a name, which may begin with a slash like a path.
-func keyOf(key string) (string, error) {
+// parseKey validates a key that the user gave, and returns it without a leading slash.
+func parseKey(key string) (string, error) {
 	name := strings.TrimPrefix(key, "/")
 	for part := range strings.SplitSeq(name, "/") {
 		if key != "/" && (part == "" || part == "." || part == "..") || strings.ContainsFunc(part, unicode.IsControl) {
@@ -93,27 +97,28 @@ func keyOf(key string) (string, error) {
 	return name, nil
 }
 
-// kvAnswer is what a verb of kv prints as JSON.
-type kvAnswer struct {
+// kvOutput is the JSON that the subcommands of `kv` print for one key.
+type kvOutput struct {
 	Schema int    `json:"schema"`
 	Key    string `json:"key"`
 	Found  bool   `json:"found"`
 	// Done reports whether a write was made: its condition held.
 	Done *bool `json:"done,omitempty"`
-	// Version is how often the value was replaced since the key was made; only `watch` tells.
+	// Version is how often the value was replaced since the key was made. Only `kv watch` sets it.
 	Version *int32 `json:"version,omitempty"`
 	adminapi.Value
 }
 
-// answerOf tells what a result says about its key.
-func answerOf(key string, r kv.Result) kvAnswer {
-	answer := kvAnswer{Schema: 1, Key: "/" + key, Found: r.Found}
+// newKVOutput returns the JSON output for a key and the result of a command on it.
+func newKVOutput(key string, r kv.Result) kvOutput {
+	answer := kvOutput{Schema: 1, Key: "/" + key, Found: r.Found}
 	if r.Found {
 		answer.Value = adminapi.NewValue(r.Value)
 	}
 	return answer
 }
 
+// newKVPut returns the command `kv put`.
 func newKVPut(l *app, flags *kvFlags) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
@@ -122,7 +127,7 @@ func newKVPut(l *app, flags *kvFlags) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			value := args[len(args)-1]
 			if file != "" {
-				content, err := l.content(file)
+				content, err := l.readValueFile(file)
 				if err != nil {
 					return err
 				}
@@ -131,44 +136,47 @@ func newKVPut(l *app, flags *kvFlags) *cobra.Command {
 			if len(args) != 2 {
 				return cli.UsageError(cli.HelpHint(cmd), "put needs a key, and a value or --file")
 			}
-			return l.kv(cmd.Context(), flags, kv.Command{Op: kv.Put, Key: args[0], Value: value})
+			return l.runKVCommand(cmd.Context(), flags, kv.Command{Op: kv.Put, Key: args[0], Value: value})
 		},
 	}
 	cmd.Flags().StringVar(&file, "file", "", "write the contents of a `file`, of any kind; - is the standard input")
 	return cmd
 }
 
-// content returns the beginning of a file to be used as a value: enough to detect that it
-// is too large.
-func (l *app) content(name string) ([]byte, error) {
+// readValueFile reads a value from the named file, or from the standard input if the name is "-".
+// It reads one byte more than maxValueBytes at most, which is enough to detect a value that is too
+// large.
+func (l *app) readValueFile(name string) ([]byte, error) {
 	if name == "-" {
-		return io.ReadAll(io.LimitReader(l.In, valueMost+1))
+		return io.ReadAll(io.LimitReader(l.In, maxValueBytes+1))
 	}
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, cli.FileError(name, err)
 	}
 	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, valueMost+1))
+	content, err := io.ReadAll(io.LimitReader(file, maxValueBytes+1))
 	if err != nil {
 		return nil, cli.FileError(name, err)
 	}
 	return content, nil
 }
 
-// kv executes a command. It prints what the key holds if that was asked for, or if a condition did not hold.
-func (l *app) kv(ctx context.Context, flags *kvFlags, c kv.Command) (err error) {
-	if c.Key, err = keyOf(c.Key); err != nil {
+// runKVCommand executes a command, and prints the key's value if the command is a read or its
+// condition did not hold. The error has the exit code 1 if the key has no value or the condition
+// did not hold.
+func (l *app) runKVCommand(ctx context.Context, flags *kvFlags, c kv.Command) (err error) {
+	if c.Key, err = parseKey(c.Key); err != nil {
 		return err
 	}
-	if len(c.Value) > valueMost {
-		return cli.UsageError("", "a value may have at most %d bytes", valueMost)
+	if len(c.Value) > maxValueBytes {
+		return cli.UsageError("", "a value may have at most %d bytes", maxValueBytes)
 	}
-	result, err := do[kv.Result](ctx, flags, c)
+	result, err := execute[kv.Result](ctx, flags, c)
 	if err != nil {
 		return err
 	}
-	answer, reads := answerOf(c.Key, result), c.Op == kv.Get
+	answer, reads := newKVOutput(c.Key, result), c.Op == kv.Get
 	done := c.Op == kv.Put || result.Swapped || c.Op == kv.Delete && result.Found
 	if done {
 		answer.Found, answer.Value = c.Op != kv.Delete, adminapi.Value{}
@@ -188,26 +196,29 @@ func (l *app) kv(ctx context.Context, flags *kvFlags, c kv.Command) (err error) 
 	return cli.ViolatedUnless(done || reads && result.Found)
 }
 
+// newKVGet returns the command `kv get`.
 func newKVGet(l *app, flags *kvFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "get KEY", Short: "Read a value", Args: cli.OneArg("a key"),
 		Example: "  quorumlab kv get a",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.kv(cmd.Context(), flags, kv.Command{Op: kv.Get, Key: args[0]})
+			return l.runKVCommand(cmd.Context(), flags, kv.Command{Op: kv.Get, Key: args[0]})
 		},
 	}
 }
 
+// newKVDelete returns the command `kv delete`.
 func newKVDelete(l *app, flags *kvFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "delete KEY", Short: "Delete a key", Args: cli.OneArg("a key"),
 		Example: "  quorumlab kv delete a",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.kv(cmd.Context(), flags, kv.Command{Op: kv.Delete, Key: args[0]})
+			return l.runKVCommand(cmd.Context(), flags, kv.Command{Op: kv.Delete, Key: args[0]})
 		},
 	}
 }
 
+// newKVCAS returns the command `kv cas`.
 func newKVCAS(l *app, flags *kvFlags) *cobra.Command {
 	var absent bool
 	cmd := &cobra.Command{
@@ -226,13 +237,14 @@ func newKVCAS(l *app, flags *kvFlags) *cobra.Command {
 			default:
 				c.Expect = args[1]
 			}
-			return l.kv(cmd.Context(), flags, c)
+			return l.runKVCommand(cmd.Context(), flags, c)
 		},
 	}
 	cmd.Flags().BoolVar(&absent, "absent", false, "write only if there is no such key")
 	return cmd
 }
 
+// newKVWatch returns the command `kv watch`.
 func newKVWatch(l *app, flags *kvFlags) *cobra.Command {
 	var count int
 	cmd := &cobra.Command{
@@ -242,13 +254,13 @@ func newKVWatch(l *app, flags *kvFlags) *cobra.Command {
 			"ZooKeeper.",
 		Example: "  quorumlab kv watch a",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return flags.follow(cmd.Context(), args[0], func(key string, now zkclient.Znode) bool {
+			return flags.watch(cmd.Context(), args[0], func(key string, now zkclient.Znode) bool {
 				result := kv.Result{Found: now.Exists, Value: now.Data}
-				answer, text := answerOf(key, result), holding(key, result)
+				answer, text := newKVOutput(key, result), describeValue(key, result)
 				if now.Exists {
 					answer.Version, text = &now.Version, fmt.Sprint(text, ", version ", now.Version)
 				}
-				if l.JSON { // one line each
+				if l.JSON { // Each change is one line.
 					encoder := json.NewEncoder(l.Out)
 					encoder.SetEscapeHTML(false)
 					encoder.Encode(answer)
@@ -260,13 +272,14 @@ func newKVWatch(l *app, flags *kvFlags) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().IntVar(&count, "count", 0, "end after so many lines")
+	cmd.Flags().IntVar(&count, "count", 0, "stop after this number of lines")
 	return cmd
 }
 
-// follow reports a key's value, and then each change to it, until tell returns false or it is interrupted.
-func (f *kvFlags) follow(ctx context.Context, name string, tell func(key string, now zkclient.Znode) bool) error {
-	key, err := keyOf(name)
+// watch calls onChange with a key's current value, and then with each new value, until onChange
+// returns false or ctx is canceled.
+func (f *kvFlags) watch(ctx context.Context, name string, onChange func(key string, now zkclient.Znode) bool) error {
+	key, err := parseKey(name)
 	if err != nil {
 		return err
 	}
@@ -275,35 +288,36 @@ func (f *kvFlags) follow(ctx context.Context, name string, tell func(key string,
 		return err
 	}
 	defer z.Close()
-	err = z.Watch(ctx, "/"+key, func(now zkclient.Znode) bool { return tell(key, now) })
+	err = z.Watch(ctx, "/"+key, func(now zkclient.Znode) bool { return onChange(key, now) })
 	if ctx.Err() != nil {
-		return nil // as it has to be
+		return nil // An interrupt is the normal end of a watch.
 	}
 	return kvError(ctx, servers, err)
 }
 
-// holding says what a key holds.
-func holding(key string, r kv.Result) string {
+// describeValue returns a phrase that states the value of a key, or that it has none.
+func describeValue(key string, r kv.Result) string {
 	if !r.Found {
 		return "/" + key + " has no value"
 	}
 	return fmt.Sprintf("/%s = %q", key, r.Value)
 }
 
-// valueMost is the size in bytes of the largest value, which is about what servers accept by default.
-const valueMost = 1 << 20
+// maxValueBytes is the size of the largest value, which is about what servers accept by default.
+const maxValueBytes = 1 << 20
 
 // sessionTimeout is how long the servers keep the session of a command that was killed.
 const sessionTimeout = 10 * time.Second
 
-// do executes a kv.Command or a kv.Transaction within --timeout, and returns its result, which has the
-// type R. It uses ZooKeeper's protocol, unless the cluster is a local one with another protocol.
-func do[R any](ctx context.Context, f *kvFlags, command protocols.Command) (result R, err error) {
+// execute executes a kv.Command or a kv.Transaction within --timeout, and returns its result, which
+// has the type R. It uses ZooKeeper's protocol, unless the cluster is a local one with another
+// protocol.
+func execute[R any](ctx context.Context, f *kvFlags, command protocols.Command) (result R, err error) {
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
 	var untyped protocols.Result
-	if c, err := locate(f.dir); len(f.servers) == 0 && err == nil && !nodeconfig.Znodes(c.Protocol) {
-		if err := c.runs(ctx); err != nil {
+	if c, err := f.app.openCluster(f.dir); len(f.servers) == 0 && err == nil && !nodeconfig.Znodes(c.Protocol) {
+		if err := checkUp(ctx, c); err != nil {
 			return result, err
 		}
 		untyped, err = adminapi.NewCommandClient(c.ClientAddresses(), adminapi.RetryOptions{}).Do(ctx, command)

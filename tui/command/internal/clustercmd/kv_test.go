@@ -15,14 +15,15 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// TestKVWithoutZnodes: keys of a cluster that has no znodes are read and written like others.
+// TestKVWithoutZnodes checks that `kv` works with raw commands on a cluster whose protocol is not
+// ZooKeeper.
 func TestKVWithoutZnodes(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--nodes", "1", "--protocol", "paxos")
+	c := startCluster(t, "--nodes", "1", "--protocol", "paxos")
 	for _, test := range []struct {
 		arguments string
 		code      int
-		out, said string
+		out, errText string
 	}{
 		{"get a", cli.ExitViolated, "", "the key has no value"},
 		{"put a/b 1", 0, "", ""},
@@ -34,28 +35,28 @@ func TestKVWithoutZnodes(t *testing.T) {
 		{"delete a/b", 0, "", ""},
 		{"get a/b --json", cli.ExitViolated, `"found": false`, ""},
 	} {
-		code, out, said := c.run(append([]string{"kv"}, strings.Fields(test.arguments)...)...)
-		if code != test.code || !strings.Contains(out, test.out) || !strings.Contains(said, test.said) {
-			t.Errorf("%s: code %d, %q, %s", test.arguments, code, out, said)
+		code, out, errText := c.run(append([]string{"kv"}, strings.Fields(test.arguments)...)...)
+		if code != test.code || !strings.Contains(out, test.out) || !strings.Contains(errText, test.errText) {
+			t.Errorf("%s: code %d, %q, %s", test.arguments, code, out, errText)
 		}
 	}
 	c.put("a", "1")
 	if code, out, _ := c.run("kv", "txn", "put b 2", "check a 0"); code != cli.ExitViolated || !strings.Contains(out, "check a 0: the condition does not hold: /a = \"1\"") {
 		t.Errorf("a transaction whose condition does not hold: code %d, %s", code, out)
 	}
-	c.must("kv", "txn", "check a 1", "put b 2", "absent c 3")
+	c.mustRun("kv", "txn", "check a 1", "put b 2", "absent c 3")
 	if got := c.get("b") + c.get("c"); got != "23" {
 		t.Errorf("b and c are %q", got)
 	}
 	gateway := c.status().Nodes[0].Clients
-	if code, _, said := c.run("kv", "get", "a", "--servers", gateway); code != cli.ExitUsage || !strings.Contains(said, "curl http://"+gateway+"/v1/command") {
-		t.Errorf("a gateway among ZooKeeper's servers: code %d, %s", code, said)
+	if code, _, errText := c.run("kv", "get", "a", "--servers", gateway); code != cli.ExitUsage || !strings.Contains(errText, "curl http://"+gateway+"/v1/command") {
+		t.Errorf("a gateway among ZooKeeper's servers: code %d, %s", code, errText)
 	}
 }
 
-// TestNotZooKeeper: a node that serves ZooKeeper's clients, and has no leader just now, is not taken
-// for one that has no znodes.
-func TestNotZooKeeper(t *testing.T) {
+// TestCheckSpeaksZooKeeper checks that only a node with another protocol is reported as having no
+// znodes.
+func TestCheckSpeaksZooKeeper(t *testing.T) {
 	for protocol, other := range map[string]bool{"zookeeper": false, "paxos": true} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			fmt.Fprintf(w, `{"schema":1,"protocol":%q}`, protocol)
@@ -71,7 +72,7 @@ func TestNotZooKeeper(t *testing.T) {
 // The client port of a ZooKeeper server speaks no HTTP, and `kv` obeys the ACLs of znodes.
 func TestKVObeysACLs(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--nodes", "1")
+	c := startCluster(t, "--nodes", "1")
 	node := c.status().Nodes[0]
 	if response, err := http.Get("http://" + node.Clients + "/v1/status"); err == nil {
 		response.Body.Close()
@@ -85,10 +86,10 @@ func TestKVObeysACLs(t *testing.T) {
 	if _, err := conn.Create("/secret", []byte("42"), 0, zk.DigestACL(zk.PermAll, "ann", "pw")); err != nil {
 		t.Fatal(err)
 	}
-	c.must("kv", "put", "a/b", "1")
+	c.mustRun("kv", "put", "a/b", "1")
 	for command, want := range map[string]string{"get secret": "ACL forbids", "delete a": "other keys below", "put a//b 2": "is not a key"} {
-		if code, _, said := c.run(append([]string{"kv"}, strings.Fields(command)...)...); code != cli.ExitUsage || !strings.Contains(said, want) {
-			t.Errorf("%s: code %d, %s", command, code, said)
+		if code, _, errText := c.run(append([]string{"kv"}, strings.Fields(command)...)...); code != cli.ExitUsage || !strings.Contains(errText, want) {
+			t.Errorf("%s: code %d, %s", command, code, errText)
 		}
 	}
 }

@@ -12,17 +12,19 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// txnAnswer is what `kv txn` prints as JSON. Command is the one whose condition did not hold.
-type txnAnswer struct {
+// txnOutput is the JSON that `kv txn` prints. If the transaction was aborted, Command is the
+// command whose condition did not hold, and Now is the current value of its key.
+type txnOutput struct {
 	Schema  int      `json:"schema"`
 	Aborted bool     `json:"aborted"`
 	Command string   `json:"command,omitzero"`
-	Now     kvAnswer `json:"now,omitzero"`
+	Now     kvOutput `json:"now,omitzero"`
 }
 
+// newKVTxn returns the command `kv txn`.
 func newKVTxn(l *app, flags *kvFlags) *cobra.Command {
 	return &cobra.Command{
-		Use: "txn COMMAND...", Short: "Do several things at once, or none of them", Args: cli.MinArgs(1, "a command"),
+		Use: "txn COMMAND...", Short: "Execute several commands atomically", Args: cli.MinArgs(1, "a command"),
 		Long: "Txn executes all its commands as one, or none of them if a condition does not hold. Each command is\n" +
 			"one argument: put KEY VALUE, delete KEY, cas KEY EXPECT VALUE, absent KEY VALUE (write if there is\n" +
 			"no such key) or check KEY EXPECT (write nothing). Put words with spaces in double quotes.",
@@ -30,26 +32,26 @@ func newKVTxn(l *app, flags *kvFlags) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var t kv.Transaction
 			for _, arg := range args {
-				c, err := parseCommand(arg)
+				c, err := parseTxnCommand(arg)
 				if err != nil {
 					return err
 				}
 				t.Commands = append(t.Commands, c)
 			}
-			done, err := do[kv.TransactionResult](cmd.Context(), flags, t)
+			done, err := execute[kv.TransactionResult](cmd.Context(), flags, t)
 			switch {
 			case err != nil:
 				return err
 			case done.Error != "":
 				return cli.UsageError("", "%s", done.Error)
 			case !done.Aborted:
-				l.PrintResult(txnAnswer{Schema: 1}, func() {})
+				l.PrintResult(txnOutput{Schema: 1}, func() {})
 				return nil
 			}
-			refused := len(done.Results) - 1
-			key, now := t.Commands[refused].Key, done.Results[refused]
-			l.PrintResult(txnAnswer{1, true, args[refused], answerOf(key, now)}, func() {
-				fmt.Fprintf(l.Out, "%s: the condition does not hold: %s\n", args[refused], holding(key, now))
+			failedAt := len(done.Results) - 1
+			key, now := t.Commands[failedAt].Key, done.Results[failedAt]
+			l.PrintResult(txnOutput{1, true, args[failedAt], newKVOutput(key, now)}, func() {
+				fmt.Fprintf(l.Out, "%s: the condition does not hold: %s\n", args[failedAt], describeValue(key, now))
 			})
 			l.Hint("nothing was changed")
 			return cli.ViolatedUnless(false)
@@ -57,11 +59,12 @@ func newKVTxn(l *app, flags *kvFlags) *cobra.Command {
 	}
 }
 
-// txnWord is a word of a command. One in double quotes is read as in Go and JSON.
+// txnWord matches one word of a command in a transaction. A word in double quotes may contain
+// spaces and Go's escapes.
 var txnWord = regexp.MustCompile(`"(\\.|[^"\\])*"|\S+`)
 
-// parseCommand reads one command of a transaction.
-func parseCommand(text string) (c kv.Command, err error) {
+// parseTxnCommand parses one argument of `kv txn`, such as "cas a 1 2".
+func parseTxnCommand(text string) (c kv.Command, err error) {
 	words := txnWord.FindAllString(text, -1)
 	for i, word := range words {
 		if words[i], err = strconv.Unquote(word); word[0] != '"' {
@@ -89,9 +92,9 @@ func parseCommand(text string) (c kv.Command, err error) {
 		c.Op, c.Value = kv.Delete, ""
 	case "absent":
 		c.Absent = true
-	default: // to check a value is to replace it by itself
+	default: // A check is a cas that replaces the value by itself.
 		c.Expect = words[2]
 	}
-	c.Key, err = keyOf(words[1])
+	c.Key, err = parseKey(words[1])
 	return c, err
 }

@@ -16,23 +16,23 @@ import (
 // they saw is judged, though one of the servers was killed.
 func TestServiceReplays(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--trace")
-	k := c.keeper(0)
+	c := startCluster(t, "--trace")
+	k := c.openSession(0)
 	k.create("/jobs", tree.Persistent)
 	lock := k.create("/jobs/lock-", tree.EphemeralSequential)
 	k.exchange(jute.AppendRequest(nil, &zookeeper.Request{Xid: 2, Operation: tree.Operation{Op: tree.GetData, Path: lock}, Watch: true}))
-	c.must("cluster", "crash", "2")
-	c.must("kv", "put", lock, "mine") // another client
+	c.mustRun("cluster", "crash", "2")
+	c.mustRun("kv", "put", lock, "mine") // another client
 	if _, err := jute.ReadPacket(k.in, 1<<20); err != nil {
 		t.Fatal(err) // the event
 	}
-	c.must("cluster", "restart", "2")
-	for c.status().Nodes[1].Door == nil { // it has yet to boot
+	c.mustRun("cluster", "restart", "2")
+	for c.status().Nodes[1].Report == nil { // it has yet to boot
 	}
-	c.must("cluster", "down")
+	c.mustRun("cluster", "down")
 
 	var replayed struct{ Verdicts []verdict.Verdict }
-	if err := json.Unmarshal([]byte(c.must("replay", c.dir, "--json")), &replayed); err != nil {
+	if err := json.Unmarshal([]byte(c.mustRun("replay", c.dir, "--json")), &replayed); err != nil {
 		t.Fatal(err)
 	}
 	tested := map[string]bool{}
@@ -47,7 +47,7 @@ func TestServiceReplays(t *testing.T) {
 			t.Errorf("nothing put %s to the test", property)
 		}
 	}
-	told := c.must("step", c.dir)
+	told := c.mustRun("step", c.dir)
 	for _, words := range []string{
 		"n2 crashes",
 		"receives from client 1: create /jobs/lock-, ephemeral and numbered", "sends to client 1: created " + lock,

@@ -18,36 +18,36 @@ import (
 // third has the writes.
 func TestOlderDisk(t *testing.T) {
 	t.Parallel()
-	for _, protocol := range tried("zab", "paxos") {
+	for _, protocol := range protocolsToTest("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
-			c := newTown(t, "--protocol", protocol)
+			c := startCluster(t, "--protocol", protocol)
 			disk, older := filepath.Join(c.dir, "n1", "data"), t.TempDir()
-			c.must("cluster", "stop", "1")
+			c.mustRun("cluster", "stop", "1")
 			if err := os.CopyFS(older, os.DirFS(disk)); err != nil {
 				t.Fatal(err)
 			}
-			c.must("cluster", "restart", "1")
-			c.serves() // the others have heard of it
-			c.must("cluster", "stop", "2")
+			c.mustRun("cluster", "restart", "1")
+			c.awaitReady() // the others have heard of it
+			c.mustRun("cluster", "stop", "2")
 			c.put("x", "precious")
-			c.must("cluster", "stop", "1")
-			c.must("cluster", "stop", "3")
+			c.mustRun("cluster", "stop", "1")
+			c.mustRun("cluster", "stop", "3")
 			if err := os.RemoveAll(disk); err != nil {
 				t.Fatal(err)
 			}
 			if err := os.CopyFS(disk, os.DirFS(older)); err != nil {
 				t.Fatal(err)
 			}
-			c.must("cluster", "restart", "1")
-			c.must("cluster", "restart", "2")
+			c.mustRun("cluster", "restart", "1")
+			c.mustRun("cluster", "restart", "2")
 			if got, err := c.do(1500*time.Millisecond, kv.Command{Op: kv.Get, Key: "x"}); err == nil {
 				t.Errorf("without the node that has it x is %+v", got)
 			}
-			c.must("cluster", "restart", "3")
+			c.mustRun("cluster", "restart", "3")
 			if got := c.get("x"); got != "precious" {
 				t.Errorf("x is %q", got)
 			}
-			c.must("cluster", "compare")
+			c.mustRun("cluster", "compare")
 		})
 	}
 }
@@ -56,26 +56,26 @@ func TestOlderDisk(t *testing.T) {
 // machine does that is set back.
 func TestCopyOfARunningDisk(t *testing.T) {
 	t.Parallel()
-	for _, protocol := range tried("paxos", "zab") {
+	for _, protocol := range protocolsToTest("paxos", "zab") {
 		t.Run(protocol, func(t *testing.T) {
-			c := newTown(t, "--protocol", protocol)
+			c := startCluster(t, "--protocol", protocol)
 			c.put("y", "1")
-			c.must("cluster", "stop", "2")
+			c.mustRun("cluster", "stop", "2")
 			disk, older := filepath.Join(c.dir, "n1", "data"), t.TempDir()
 			if err := os.CopyFS(older, os.DirFS(disk)); err != nil {
 				t.Fatal(err)
 			}
 			c.put("x", "precious") // by nodes 1 and 3
-			c.must("cluster", "crash", "1")
+			c.mustRun("cluster", "crash", "1")
 			if err := errors.Join(os.RemoveAll(disk), os.CopyFS(disk, os.DirFS(older))); err != nil {
 				t.Fatal(err)
 			}
-			c.must("cluster", "restart", "1")
-			c.must("cluster", "restart", "2")
+			c.mustRun("cluster", "restart", "1")
+			c.mustRun("cluster", "restart", "2")
 			if got := c.get("x"); got != "precious" {
 				t.Errorf("x is %q", got)
 			}
-			c.must("cluster", "compare")
+			c.mustRun("cluster", "compare")
 			log, err := os.ReadFile(filepath.Join(c.dir, "n1", "log"))
 			if err != nil || !strings.Contains(string(log), tcp.ErrRolledBack.Error()) {
 				t.Errorf("node 1 does not say that its disk is an older copy: %v\n%s", err, log)
@@ -89,35 +89,35 @@ func TestCopyOfARunningDisk(t *testing.T) {
 // history gives way to the other, and what is given up is kept aside.
 func TestOlderDiskIsNoticedLate(t *testing.T) {
 	t.Parallel()
-	for _, protocol := range tried("paxos", "zookeeper") {
+	for _, protocol := range protocolsToTest("paxos", "zookeeper") {
 		t.Run(protocol, func(t *testing.T) {
-			c := newTown(t, "--protocol", protocol)
-			c.must("kv", "put", "x", "old")
-			c.must("cluster", "stop", "1")
-			c.must("cluster", "stop", "2")
+			c := startCluster(t, "--protocol", protocol)
+			c.mustRun("kv", "put", "x", "old")
+			c.mustRun("cluster", "stop", "1")
+			c.mustRun("cluster", "stop", "2")
 			disk, older := filepath.Join(c.dir, "n2", "data"), t.TempDir()
 			if err := os.CopyFS(older, os.DirFS(disk)); err != nil {
 				t.Fatal(err)
 			}
-			c.must("cluster", "restart", "2")
+			c.mustRun("cluster", "restart", "2")
 			for range 3 { // Nodes 2 and 3 accept these. The later writes record on disk that the first is committed.
-				c.must("kv", "put", "x", "precious")
+				c.mustRun("kv", "put", "x", "precious")
 			}
-			c.must("cluster", "crash", "2")
-			c.must("cluster", "crash", "3")
+			c.mustRun("cluster", "crash", "2")
+			c.mustRun("cluster", "crash", "3")
 			if err := errors.Join(os.RemoveAll(disk), os.CopyFS(disk, os.DirFS(older))); err != nil {
 				t.Fatal(err)
 			}
-			c.must("cluster", "restart", "2")
-			c.must("cluster", "restart", "1")
-			c.must("kv", "put", "y", "1")
-			c.must("cluster", "restart", "3")
+			c.mustRun("cluster", "restart", "2")
+			c.mustRun("cluster", "restart", "1")
+			c.mustRun("kv", "put", "y", "1")
+			c.mustRun("cluster", "restart", "3")
 			c.run("kv", "get", "x", "--servers", c.status().Nodes[2].Clients) // whatever has become of it: the node is back then
 			log, err := os.ReadFile(filepath.Join(c.dir, "n2", "log"))
 			if err != nil || !strings.Contains(string(log), "acknowledged writes may be lost") {
 				t.Errorf("node 2 does not say what its older disk may have cost: %v\n%s", err, log)
 			}
-			c.must("cluster", "compare")
+			c.mustRun("cluster", "compare")
 			kept, err := filepath.Glob(filepath.Join(c.dir, "n*", "data", "diverged-*.jsonl"))
 			if err != nil || len(kept) == 0 {
 				t.Errorf("nothing of the history that was given up is kept: %v", err)
@@ -130,40 +130,40 @@ func TestOlderDiskIsNoticedLate(t *testing.T) {
 // diverge. The leader must not wait for ever when the third node returns with more than it has.
 func TestOlderDiskOfTheSameLife(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--protocol", "paxos")
+	c := startCluster(t, "--protocol", "paxos")
 	c.put("x", "old")
-	c.must("cluster", "compare")
+	c.mustRun("cluster", "compare")
 	disk, older := filepath.Join(c.dir, "n2", "data"), t.TempDir()
-	c.must("cluster", "pause", "2")
+	c.mustRun("cluster", "pause", "2")
 	if err := os.CopyFS(older, os.DirFS(disk)); err != nil {
 		t.Fatal(err)
 	}
-	c.must("cluster", "resume", "2")
-	c.must("cluster", "crash", "3")
+	c.mustRun("cluster", "resume", "2")
+	c.mustRun("cluster", "crash", "3")
 	for range 3 { // the later ones tell node 1's disk that the first is chosen
 		c.put("x", "new")
 	}
-	c.must("cluster", "crash", "1")
-	c.must("cluster", "crash", "2")
+	c.mustRun("cluster", "crash", "1")
+	c.mustRun("cluster", "crash", "2")
 	if err := errors.Join(os.RemoveAll(disk), os.CopyFS(disk, os.DirFS(older))); err != nil {
 		t.Fatal(err)
 	}
-	c.must("cluster", "restart", "3")
-	c.must("cluster", "restart", "2")
+	c.mustRun("cluster", "restart", "3")
+	c.mustRun("cluster", "restart", "2")
 	c.leader()
-	c.must("cluster", "restart", "1")
-	c.serves()
+	c.mustRun("cluster", "restart", "1")
+	c.awaitReady()
 	c.put("y", "1")
-	c.must("cluster", "compare")
+	c.mustRun("cluster", "compare")
 }
 
 // TestDamagedMajority: where two of three nodes refuse their damaged disks the third runs on, so that
 // what it knows can be read.
 func TestDamagedMajority(t *testing.T) {
 	t.Parallel()
-	c := newTown(t)
-	c.must("kv", "put", "a", "1")
-	c.must("cluster", "down")
+	c := startCluster(t)
+	c.mustRun("kv", "put", "a", "1")
+	c.mustRun("cluster", "down")
 	for _, node := range []string{"n1", "n2"} {
 		logs, err := filepath.Glob(filepath.Join(c.dir, node, "data", "log*"))
 		if err != nil || len(logs) == 0 {
@@ -179,7 +179,7 @@ func TestDamagedMajority(t *testing.T) {
 		t.Errorf("code %d, %s", code, said)
 	}
 	saved := filepath.Join(t.TempDir(), "saved.jsonl")
-	c.must("cluster", "backup", "--local", "3", saved)
+	c.mustRun("cluster", "backup", "--local", "3", saved)
 	if text, err := os.ReadFile(saved); err != nil || !strings.Contains(string(text), `"path":"/a",`) {
 		t.Errorf("%v:\n%s", err, text)
 	}
@@ -188,23 +188,23 @@ func TestDamagedMajority(t *testing.T) {
 // TestMostDisksLost checks that the cluster waits when two of three disks are lost, and that an
 // operator can save the survivor's data with a local backup.
 func TestMostDisksLost(t *testing.T) {
-	c := newTown(t)
-	c.must("kv", "put", "a", "kept")
-	c.must("cluster", "compare") // all nodes have it
+	c := startCluster(t)
+	c.mustRun("kv", "put", "a", "kept")
+	c.mustRun("cluster", "compare") // all nodes have it
 	for _, node := range []string{"1", "2"} {
-		c.must("cluster", "crash", node)
+		c.mustRun("cluster", "crash", node)
 	}
 	for _, node := range []string{"1", "2"} {
 		if err := os.RemoveAll(filepath.Join(c.dir, "n"+node, "data")); err != nil {
 			t.Fatal(err)
 		}
-		c.must("cluster", "restart", node)
+		c.mustRun("cluster", "restart", node)
 	}
 	if code, value, _ := c.run("kv", "get", "a", "--timeout", "2s"); code == cli.ExitOK {
 		t.Fatalf("the cluster answered without a quorum of disks: a is %q", value)
 	}
 	saved := filepath.Join(t.TempDir(), "saved.jsonl")
-	c.must("cluster", "backup", "--local", "3", saved)
+	c.mustRun("cluster", "backup", "--local", "3", saved)
 	if text, err := os.ReadFile(saved); err != nil || !strings.Contains(string(text), `"path":"/a",`) {
 		t.Errorf("%v:\n%s", err, text)
 	}

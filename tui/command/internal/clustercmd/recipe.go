@@ -16,16 +16,17 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// recipeFlags say which cluster is asked, and what for.
+// recipeFlags are the flags of the `recipe` commands: the cluster, the name of the lock or job, and
+// the session timeout.
 type recipeFlags struct {
 	kvFlags
 	name    string
 	session time.Duration
 }
 
-// newRecipe makes `recipe` with its verbs: what the scenarios' applications do, applied to the user's commands.
+// newRecipe returns the command `recipe` with its subcommands.
 func newRecipe(l *app) *cobra.Command {
-	flags := &recipeFlags{kvFlags: kvFlags{timeout: 15 * time.Second}}
+	flags := &recipeFlags{kvFlags: kvFlags{app: l, timeout: 15 * time.Second}}
 	cmd := &cobra.Command{
 		Use:   "recipe",
 		Short: "Run commands under a lock, as the leader, on a schedule or at each change",
@@ -34,78 +35,83 @@ func newRecipe(l *app) *cobra.Command {
 			"simulate. The cluster is the one given by --servers or --dir, or the last one started with `cluster\n" +
 			"up`.",
 	}
-	flags.locating(cmd)
+	flags.register(cmd)
 	return cli.Group(cmd, " of recipe", newRecipeLock(l, flags), newRecipeWrite(l), newRecipeElect(l, flags), newRecipeWatch(l, flags),
 		newRecipeSchedule(l, flags), newRecipeHistory(l, flags),
-		newRecipeOrder(flags, "pause", "Pause a job on all machines"),
-		newRecipeOrder(flags, "resume", "Resume a paused job"),
-		newRecipeOrder(flags, "trigger", "Run a job again: for the last time at which it failed, or otherwise for the most recent one"))
+		newJobCommand(flags, "pause", "Pause a job on all machines"),
+		newJobCommand(flags, "resume", "Resume a paused job"),
+		newJobCommand(flags, "trigger", "Run a job again: for the last time at which it failed, or otherwise for the most recent one"))
 }
 
-const recipeEnds = "If the lock or the leadership is lost, for example because the cluster has been silent for two thirds of --session, the\n" +
+// lostLockHelp is the paragraph of help that says what happens to a command whose lock or
+// leadership is lost.
+const lostLockHelp = "If the lock or the leadership is lost, for example because the cluster has been silent for two thirds of --session, the\n" +
 	"command is told to end (SIGTERM), and is killed before another process can take over. That does not\n" +
 	"help if the process itself is paused for longer: it does not know. So QUORUMLAB_TOKEN has a number\n" +
-	"that grows from holder to holder, by which whatever the command writes to can refuse an earlier\n" +
+	"that grows from holder to holder, with which the resource that the command writes to can reject an earlier\n" +
 	"holder (see `recipe write`).\n"
 
+// newRecipeLock returns the command `recipe lock`.
 func newRecipeLock(l *app, flags *recipeFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "lock --name NAME -- COMMAND [ARGUMENT]...", Short: "Run a command while no other process holds the same lock",
 		Long: "Lock waits for a lock, runs a command, and releases the lock. The exit code is the command's, or 1 if the lock was lost.\n" +
-			recipeEnds + "The lock is the same as Apache Curator's InterProcessMutex at the path /NAME: the two exclude each other.\n" +
+			lostLockHelp + "The lock is the same as Apache Curator's InterProcessMutex at the path /NAME: the two exclude each other.\n" +
 			"kazoo's Lock waits for it only with extra_lock_patterns=[\"-lock-\"].",
 		Example: "  quorumlab recipe lock --name jobs -- make deploy",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.hold(cmd, flags, "lock", args, func() error {
+			return l.runUnderLock(cmd, flags, "lock", args, func() error {
 				return &cli.ExitError{Code: cli.ExitViolated, Err: fmt.Errorf("the lock %s was lost while %s ran", flags.name, args[0])}
 			})
 		},
 	}
-	return flags.held(cmd, "lock")
+	return flags.addNameFlags(cmd, "lock")
 }
 
+// newRecipeElect returns the command `recipe elect`.
 func newRecipeElect(l *app, flags *recipeFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "elect --name NAME -- COMMAND [ARGUMENT]...", Short: "Run a command whenever this process is the leader",
 		Long: "Elect makes one of many processes the leader, which runs the command. When the command ends the\n" +
 			"process resigns, and exits with the command's code. If it loses the leadership, it runs the command\n" +
 			"again once it is re-elected.\n" +
-			recipeEnds + "The leader is the same as that of Apache Curator's LeaderLatch at the path /NAME.",
+			lostLockHelp + "The leader is the same as that of Apache Curator's LeaderLatch at the path /NAME.",
 		Example: "  quorumlab recipe elect --name scheduler -- ./scheduler --port 80",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.hold(cmd, flags, "latch", args, func() error {
+			return l.runUnderLock(cmd, flags, "latch", args, func() error {
 				l.Hint("%s is no longer the leader, and stands for election again", args[0])
 				return nil
 			})
 		},
 	}
-	return flags.held(cmd, "leadership")
+	return flags.addNameFlags(cmd, "leadership")
 }
 
-// held completes a verb that holds something while its command runs.
-func (f *recipeFlags) held(cmd *cobra.Command, what string) *cobra.Command {
-	cmd.Args = f.command
+// addNameFlags adds the flags --name and --session to cmd, makes it validate them and its
+// arguments, and returns cmd. The noun what, such as "lock", appears in the help.
+func (f *recipeFlags) addNameFlags(cmd *cobra.Command, what string) *cobra.Command {
+	cmd.Args = f.checkArgs
 	cmd.Flags().StringVar(&f.name, "name", "", "the `name` of the "+what+", such as jobs or shop/jobs")
 	cmd.Flags().DurationVar(&f.session, "session", sessionTimeout, "how long the servers wait for a process that has gone silent; they may impose limits of their own")
 	return cmd
 }
 
-// command requires a name and an existing command.
-func (f *recipeFlags) command(cmd *cobra.Command, args []string) (err error) {
+// checkArgs validates --name and --session, and checks that args is a command that can be run.
+func (f *recipeFlags) checkArgs(cmd *cobra.Command, args []string) (err error) {
 	switch {
 	case f.name == "" || f.name == "/":
 		return cli.UsageError(cli.HelpHint(cmd), "%s needs a --name", cmd.CommandPath())
 	case f.session < time.Second || f.session > 24*time.Hour:
 		return cli.UsageError("", "--session %v: use 1s to 24h", f.session)
 	}
-	if f.name, err = keyOf(f.name); err != nil {
+	if f.name, err = parseKey(f.name); err != nil {
 		return err
 	}
-	return runnable(cmd, args)
+	return checkRunnable(cmd, args)
 }
 
-// runnable requires an existing command.
-func runnable(cmd *cobra.Command, args []string) error {
+// checkRunnable returns a usage error unless args begins with a program that can be run.
+func checkRunnable(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return cli.UsageError(cli.HelpHint(cmd), "%s needs a command after --", cmd.CommandPath())
 	}
@@ -115,9 +121,10 @@ func runnable(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// hold runs a command while holding a lock of some kind (recipes.ZnodeLock). If the lock is
-// lost, lost decides whether to exit or to wait for it again.
-func (l *app) hold(cmd *cobra.Command, flags *recipeFlags, kind string, args []string, lost func() error) error {
+// runUnderLock runs the command in args while it holds a recipes.ZnodeLock of the given kind. If
+// the lock is lost, it stops the command and calls onLost; unless that returns an error, it then
+// waits for the lock again.
+func (l *app) runUnderLock(cmd *cobra.Command, flags *recipeFlags, kind string, args []string, onLost func() error) error {
 	ctx, end := untilHangup(cmd.Context())
 	defer end()
 	servers, session, err := flags.newSession(ctx)
@@ -126,26 +133,27 @@ func (l *app) hold(cmd *cobra.Command, flags *recipeFlags, kind string, args []s
 	}
 	lock := &recipes.ZnodeLock{Session: session, Path: "/" + flags.name, Kind: kind, Wanted: true}
 	app := zkclient.NewApplication(lock, servers)
-	waits := func() string { return lock.Path + " is held by another process; waiting" }
-	var granted atomic.Int32 // milliseconds that the session lasts: servers may grant less than --session
-	for turn, token := range l.turns(ctx, app, &lock.Session, waits, func() uint64 {
+	waitMessage := func() string { return lock.Path + " is held by another process; waiting" }
+	var granted atomic.Int32 // This is the session timeout in milliseconds; servers may grant less than --session.
+	for turn, token := range l.turns(ctx, app, &lock.Session, waitMessage, func() uint64 {
 		if !lock.HasLock {
 			return 0
 		}
 		granted.Store(lock.Session.Timeout)
 		return lock.Token
 	}) {
-		err := l.command(turn, args, time.Duration(granted.Load())*time.Millisecond/3, l.In, fmt.Sprint("QUORUMLAB_TOKEN=", token))
+		err := l.runCommand(turn, args, time.Duration(granted.Load())*time.Millisecond/3, l.In, fmt.Sprint("QUORUMLAB_TOKEN=", token))
 		if turn.Err() == nil || ctx.Err() != nil {
 			return err
 		}
-		if err := lost(); err != nil {
+		if err := onLost(); err != nil {
 			return err
 		}
 	}
 	return ctx.Err()
 }
 
+// newRecipeWatch returns the command `recipe watch`.
 func newRecipeWatch(l *app, flags *recipeFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "watch KEY -- COMMAND [ARGUMENT]...", Short: "Run a command with each new value of a key",
@@ -158,17 +166,17 @@ func newRecipeWatch(l *app, flags *recipeFlags) *cobra.Command {
 			if len(args) == 0 {
 				return cli.UsageError(cli.HelpHint(cmd), "%s needs a key, and a command after --", cmd.CommandPath())
 			}
-			return runnable(cmd, args[1:])
+			return checkRunnable(cmd, args[1:])
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			var failed error
-			err := flags.follow(ctx, args[0], func(key string, now zkclient.Znode) bool {
+			err := flags.watch(ctx, args[0], func(key string, now zkclient.Znode) bool {
 				if !now.Exists {
 					l.Hint("/%s has no value; waiting for one", key)
 					return true
 				}
-				failed = l.command(ctx, args[1:], sessionTimeout, strings.NewReader(now.Data))
+				failed = l.runCommand(ctx, args[1:], sessionTimeout, strings.NewReader(now.Data))
 				return failed == nil
 			})
 			return cmp.Or(failed, err)

@@ -21,21 +21,23 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// calendar has the times of a crontab for a worker, whose clock shows the time since 1970.
-type calendar struct{ cron.Schedule }
+// cronSchedule adapts a crontab schedule to recipes.Schedule, whose times are durations since the
+// Unix epoch.
+type cronSchedule struct{ cron.Schedule }
 
 // Next implements recipes.Schedule.
-func (c calendar) Next(after time.Duration) time.Duration {
+func (c cronSchedule) Next(after time.Duration) time.Duration {
 	return time.Duration(c.Schedule.Next(time.Unix(0, int64(after))).UnixNano())
 }
 
-// parseTimes returns the times that a text specifies; there is at least one.
-func parseTimes(at string) (cron.Schedule, error) {
+// parseSchedule parses the value of --at as a crontab schedule, and rejects a schedule that is
+// never due.
+func parseSchedule(at string) (cron.Schedule, error) {
 	if at == "" {
 		return nil, errors.New("give the times at which the job is due")
 	}
 	if zone, _, found := strings.Cut(at, " "); !found && strings.Contains(zone, "=") {
-		return nil, errors.New("it has a time zone, but no times") // it panics there
+		return nil, errors.New("it has a time zone, but no times") // The cron library would panic.
 	}
 	times, err := cron.ParseStandard(at)
 	if err == nil && times.Next(time.Now()).IsZero() {
@@ -44,11 +46,13 @@ func parseTimes(at string) (cron.Schedule, error) {
 	return times, err
 }
 
+// wallClock returns the time since the Unix epoch.
 func wallClock() time.Duration { return time.Duration(time.Now().UnixNano()) }
 
-// instantWords formats a time on that clock.
-func instantWords(t time.Duration) string { return time.Unix(0, int64(t)).Format(time.DateTime) }
+// formatWallClock formats a duration since the Unix epoch as a local date and time.
+func formatWallClock(t time.Duration) string { return time.Unix(0, int64(t)).Format(time.DateTime) }
 
+// newRecipeSchedule returns the command `recipe schedule`.
 func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
 	var at, alert string
 	var late time.Duration
@@ -63,7 +67,7 @@ func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
 			"fields, in the machine's time zone, or @daily, @hourly, \"@every 90s\".",
 		Example: "  quorumlab recipe schedule --name backup --at '30 3 * * *' --late 1h --alert 'mail -s \"$QUORUMLAB_ALERT\" me' -- ./backup",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			times, err := parseTimes(at)
+			times, err := parseSchedule(at)
 			if err != nil {
 				return cli.UsageError("for example --at '30 3 * * *', or --at '@every 90s'", "--at %q: %v", at, err)
 			}
@@ -71,20 +75,22 @@ func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
 				return cli.UsageError("", "--late %v: it cannot be negative", late)
 			}
 			worker := &recipes.Worker{
-				Shards: []recipes.Shard{{Key: flags.name}}, Schedule: calendar{times}, SkipMissed: true, AlertAfter: late, Tick: min(time.Second, flags.session/10), TTL: flags.session,
+				Shards: []recipes.Shard{{Key: flags.name}}, Schedule: cronSchedule{times}, SkipMissed: true, AlertAfter: late, Tick: min(time.Second, flags.session/10), TTL: flags.session,
 			}
-			return l.work(cmd.Context(), flags, worker, alert, args)
+			return l.runWorker(cmd.Context(), flags, worker, alert, args)
 		},
 	}
-	flags.held(cmd, "job")
+	flags.addNameFlags(cmd, "job")
 	cmd.Flags().StringVar(&at, "at", "", "when to run it: `times` as in a crontab")
 	cmd.Flags().DurationVar(&late, "late", 0, "how long after its scheduled time a run that has not ended is late (default: never)")
 	cmd.Flags().StringVar(&alert, "alert", "", "a `command` for the shell, run when a run fails or is late")
 	return cmd
 }
 
-// work has a worker do its job by running a command.
-func (l *app) work(ctx context.Context, flags *recipeFlags, worker *recipes.Worker, alert string, args []string) error {
+// runWorker takes part in a scheduled job until ctx is canceled: it runs the command in args each
+// time that this worker claims a run. The shell command alert, if not "", is run when a run fails
+// or is late.
+func (l *app) runWorker(ctx context.Context, flags *recipeFlags, worker *recipes.Worker, alert string, args []string) error {
 	ctx, end := untilHangup(ctx)
 	defer end()
 	servers, session, err := flags.newSession(ctx)
@@ -92,7 +98,7 @@ func (l *app) work(ctx context.Context, flags *recipeFlags, worker *recipes.Work
 		return err
 	}
 	now := wallClock()
-	if _, err := flags.row(ctx, flags.name, func(row *recipes.Row) bool { // there is one from now on, to be paused or triggered
+	if _, err := flags.updateJobRow(ctx, flags.name, func(row *recipes.Row) bool { // This creates the job, so that it can be paused or triggered.
 		row.Instant = cmp.Or(row.Instant, now)
 		return true
 	}); err != nil {
@@ -110,19 +116,19 @@ func (l *app) work(ctx context.Context, flags *recipeFlags, worker *recipes.Work
 		if note.Kind != recipes.Alerted {
 			return
 		}
-		text := fmt.Sprintf("%s of %s: %s", flags.name, instantWords(time.Duration(note.Slot)*time.Millisecond), note.Text)
+		text := fmt.Sprintf("%s of %s: %s", flags.name, formatWallClock(time.Duration(note.Slot)*time.Millisecond), note.Text)
 		l.Hint("%s", text)
 		if alert != "" {
-			alerts.Go(func() { _ = l.command(ctx, []string{"sh", "-c", alert}, time.Second, nil, "QUORUMLAB_ALERT="+text) })
+			alerts.Go(func() { _ = l.runCommand(ctx, []string{"sh", "-c", alert}, time.Second, nil, "QUORUMLAB_ALERT="+text) })
 		}
 	}
-	waits := func() string {
-		return fmt.Sprintf("%s is due at %s", flags.name, instantWords(worker.Schedule.Next(wallClock())))
+	waitMessage := func() string {
+		return fmt.Sprintf("%s is due at %s", flags.name, formatWallClock(worker.Schedule.Next(wallClock())))
 	}
-	for turn, due := range l.turns(ctx, app, &client.Session, waits, func() uint64 { return uint64(worker.Running) }) {
+	for turn, due := range l.turns(ctx, app, &client.Session, waitMessage, func() uint64 { return uint64(worker.Running) }) {
 		instant := time.Duration(due)
-		err := l.command(turn, args, flags.session/4, nil, "QUORUMLAB_DUE="+time.Unix(0, int64(instant)).Format(time.RFC3339))
-		if turn.Err() != nil { // another machine does it again
+		err := l.runCommand(turn, args, flags.session/4, nil, "QUORUMLAB_DUE="+time.Unix(0, int64(instant)).Format(time.RFC3339))
+		if turn.Err() != nil { // Another machine repeats the run.
 			continue
 		}
 		done := recipes.RunResult{Request: recipes.RunRequest{Instant: instant}}
@@ -136,14 +142,16 @@ func (l *app) work(ctx context.Context, flags *recipeFlags, worker *recipes.Work
 	return ctx.Err()
 }
 
-// row returns a job's row, after applying the change, if any.
-func (f *recipeFlags) row(ctx context.Context, name string, change func(*recipes.Row) bool) (row recipes.Row, err error) {
-	key, err := keyOf(name)
+// updateJobRow reads the row of the named job, which is zero for a new job, and passes it to
+// change. If change returns true, the row is written back by compare-and-set, and everything is
+// retried after a conflict. It returns the resulting row.
+func (f *recipeFlags) updateJobRow(ctx context.Context, name string, change func(*recipes.Row) bool) (row recipes.Row, err error) {
+	key, err := parseKey(name)
 	if err != nil {
 		return row, err
 	}
 	for {
-		old, err := do[kv.Result](ctx, &f.kvFlags, kv.Command{Op: kv.Get, Key: key})
+		old, err := execute[kv.Result](ctx, &f.kvFlags, kv.Command{Op: kv.Get, Key: key})
 		if err != nil {
 			return row, err
 		}
@@ -154,41 +162,43 @@ func (f *recipeFlags) row(ctx context.Context, name string, change func(*recipes
 			return row, nil
 		}
 		cas := kv.Command{Op: kv.CAS, Key: key, Expect: old.Value, Absent: !old.Found, Value: row.Text()}
-		if done, err := do[kv.Result](ctx, &f.kvFlags, cas); err != nil || done.Swapped {
+		if done, err := execute[kv.Result](ctx, &f.kvFlags, cas); err != nil || done.Swapped {
 			return row, err
 		}
 	}
 }
 
-// job is like row, but the job must exist.
-func (f *recipeFlags) job(ctx context.Context, name string, change func(*recipes.Row) bool) (recipes.Row, error) {
-	row, err := f.row(ctx, name, func(row *recipes.Row) bool { return row.Instant != 0 && change(row) })
+// updateExistingJob is like updateJobRow, but returns a usage error if the job does not exist.
+func (f *recipeFlags) updateExistingJob(ctx context.Context, name string, change func(*recipes.Row) bool) (recipes.Row, error) {
+	row, err := f.updateJobRow(ctx, name, func(row *recipes.Row) bool { return row.Instant != 0 && change(row) })
 	if err == nil && row.Instant == 0 {
 		err = cli.UsageError("create it with `quorumlab recipe schedule`", "there is no job %s", name)
 	}
 	return row, err
 }
 
-// newRecipeOrder makes a verb by which an operator changes what becomes of a job.
-func newRecipeOrder(flags *recipeFlags, order, short string) *cobra.Command {
+// newJobCommand returns the command `recipe pause`, `recipe resume` or `recipe trigger`, each of
+// which changes a job's row.
+func newJobCommand(flags *recipeFlags, command, short string) *cobra.Command {
 	return &cobra.Command{
-		Use: order + " NAME", Short: short, Args: cli.OneArg("a job"),
+		Use: command + " NAME", Short: short, Args: cli.OneArg("a job"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			_, err := flags.job(cmd.Context(), args[0], func(row *recipes.Row) bool { return row.ApplyCommand(order) })
+			_, err := flags.updateExistingJob(cmd.Context(), args[0], func(row *recipes.Row) bool { return row.ApplyCommand(command) })
 			return err
 		},
 	}
 }
 
-// jobHistory is what `recipe history` prints as JSON.
+// jobHistory is the JSON that `recipe history` prints.
 type jobHistory struct {
 	Schema int  `json:"schema"`
 	Paused bool `json:"paused"`
-	// Worker is the worker running it, "" if none.
+	// Worker is the worker that is running the job now, or "".
 	Worker string   `json:"worker"`
 	Runs   []jobRun `json:"runs"`
 }
 
+// jobRun is one finished run of a job in a jobHistory.
 type jobRun struct {
 	Due     time.Time `json:"due"`
 	Ended   time.Time `json:"ended"`
@@ -196,6 +206,7 @@ type jobRun struct {
 	Failure string    `json:"failure,omitempty"`
 }
 
+// newRecipeHistory returns the command `recipe history`.
 func newRecipeHistory(l *app, flags *recipeFlags) *cobra.Command {
 	var within time.Duration
 	cmd := &cobra.Command{
@@ -205,7 +216,7 @@ func newRecipeHistory(l *app, flags *recipeFlags) *cobra.Command {
 			"monitoring notices even if all machines are gone.",
 		Example: "  quorumlab recipe history backup --within 25h",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			row, err := flags.job(cmd.Context(), args[0], func(*recipes.Row) bool { return false })
+			row, err := flags.updateExistingJob(cmd.Context(), args[0], func(*recipes.Row) bool { return false })
 			if err != nil {
 				return err
 			}
@@ -220,7 +231,7 @@ func newRecipeHistory(l *app, flags *recipeFlags) *cobra.Command {
 					fmt.Fprintf(l.Out, "%s  ended %s  %s  %s\n", run.Due.Format(time.DateTime), run.Ended.Format(time.DateTime), run.Worker, cmp.Or(run.Failure, "done"))
 				}
 				if h.Worker != "" {
-					fmt.Fprintf(l.Out, "%s  %s is running it\n", instantWords(row.Running), h.Worker)
+					fmt.Fprintf(l.Out, "%s  %s is running it\n", formatWallClock(row.Running), h.Worker)
 				}
 				if h.Paused {
 					fmt.Fprintln(l.Out, "paused")

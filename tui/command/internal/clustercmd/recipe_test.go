@@ -17,17 +17,19 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// worker is a verb of `recipe` as a process.
-type worker struct {
+// recipeProcess is a running `recipe` command.
+type recipeProcess struct {
 	*exec.Cmd
-	t     *testing.T
-	in    io.Writer
-	lines *bufio.Scanner // of its output and its errors
+	t  *testing.T
+	in io.Writer
+	// lines reads the standard output and the standard error of the process.
+	lines *bufio.Scanner
 }
 
-func startWorker(t *testing.T, c *town, arguments ...string) *worker {
+// startRecipe starts a `recipe` command on the cluster, and stops it when the test ends.
+func startRecipe(t *testing.T, c *testCluster, arguments ...string) *recipeProcess {
 	t.Helper()
-	w := &worker{t: t, Cmd: exec.Command(cli.ProgramName, append([]string{"recipe", arguments[0], "--dir", c.dir}, arguments[1:]...)...)}
+	w := &recipeProcess{t: t, Cmd: exec.Command(cli.ProgramName, append([]string{"recipe", arguments[0], "--dir", c.dir}, arguments[1:]...)...)}
 	w.Env = append(os.Environ(), "XDG_CACHE_HOME="+c.cache)
 	in, err := w.StdinPipe()
 	out, made, piping := os.Pipe()
@@ -48,8 +50,8 @@ func startWorker(t *testing.T, c *town, arguments ...string) *worker {
 	return w
 }
 
-// says waits until the worker says something.
-func (w *worker) says(what string) string {
+// awaitLine returns the next line of output that contains the given text.
+func (w *recipeProcess) awaitLine(what string) string {
 	w.t.Helper()
 	var all []string
 	for w.lines.Scan() {
@@ -61,8 +63,8 @@ func (w *worker) says(what string) string {
 	return ""
 }
 
-// ends waits until the worker has ended, and compares its code.
-func (w *worker) ends(code int) {
+// awaitExit waits until the process has ended, and checks its exit code.
+func (w *recipeProcess) awaitExit(code int) {
 	w.t.Helper()
 	for w.lines.Scan() { // until nobody has it open
 	}
@@ -71,53 +73,53 @@ func (w *worker) ends(code int) {
 	}
 }
 
-// TestHolderStandsStill: of two processes that want a lock, the one that has it is stopped for longer than
-// its session lasts. The other goes on, and what they write to refuses the first one's token.
-func TestHolderStandsStill(t *testing.T) {
+// TestPausedHolderIsFenced pauses the holder of a lock for longer than its session lasts. A second
+// process gets the lock, and the resource rejects the first one's token.
+func TestPausedHolderIsFenced(t *testing.T) {
 	t.Parallel()
-	c := newTown(t)
+	c := startCluster(t)
 	account := filepath.Join(t.TempDir(), "account")
-	first := startWorker(t, c, "lock", "--name", "jobs", "--session", "1s", "--", "sh", "-c",
+	first := startRecipe(t, c, "lock", "--name", "jobs", "--session", "1s", "--", "sh", "-c",
 		`echo has $QUORUMLAB_TOKEN; read x; date | quorumlab recipe write `+account+`; echo code $?; read x`)
-	first.says("has")
+	first.awaitLine("has")
 	if err := first.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	second := startWorker(t, c, "lock", "--name", "jobs", "--", "sh", "-c", `echo two | quorumlab recipe write `+account+`; exit 7`)
-	second.ends(7)
+	second := startRecipe(t, c, "lock", "--name", "jobs", "--", "sh", "-c", `echo two | quorumlab recipe write `+account+`; exit 7`)
+	second.awaitExit(7)
 	io.WriteString(first.in, "\n")
-	first.says("refuses token")
-	first.says("code 1")
+	first.awaitLine("refuses token")
+	first.awaitLine("code 1")
 	if got, err := os.ReadFile(account); string(got) != "two\n" {
 		t.Errorf("the account has %q, %v", got, err)
 	}
 	if err := first.Process.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
-	first.says("was lost")
-	first.ends(cli.ExitViolated)
+	first.awaitLine("was lost")
+	first.awaitExit(cli.ExitViolated)
 }
 
-// TestHangupEndsTheCommand: who has a lock lets go of it when the terminal is closed, and its command ends.
+// TestHangupEndsTheCommand checks that closing the terminal ends the command and releases the lock.
 func TestHangupEndsTheCommand(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--nodes", "1")
-	holder := startWorker(t, c, "lock", "--name", "jobs", "--", "sh", "-c", `trap "exit 9" TERM; echo has it; while :; do sleep 0.05; done`)
-	holder.says("has it")
+	c := startCluster(t, "--nodes", "1")
+	holder := startRecipe(t, c, "lock", "--name", "jobs", "--", "sh", "-c", `trap "exit 9" TERM; echo has it; while :; do sleep 0.05; done`)
+	holder.awaitLine("has it")
 	if err := holder.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	holder.ends(9)
-	startWorker(t, c, "lock", "--name", "jobs", "--", "true").ends(cli.ExitOK)
+	holder.awaitExit(9)
+	startRecipe(t, c, "lock", "--name", "jobs", "--", "true").awaitExit(cli.ExitOK)
 }
 
 // TestElectedAgain: a process whose leadership is taken away ends its command, and begins anew when it is
 // elected again. Another client's lock (that of github.com/go-zookeeper/zk) keeps it out meanwhile.
 func TestElectedAgain(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--nodes", "1")
-	w := startWorker(t, c, "elect", "--name", "shop/boss", "--", "sh", "-c", `echo leads with $QUORUMLAB_TOKEN; read x`)
-	before := w.says("leads with")
+	c := startCluster(t, "--nodes", "1")
+	w := startRecipe(t, c, "elect", "--name", "shop/boss", "--", "sh", "-c", `echo leads with $QUORUMLAB_TOKEN; read x`)
+	before := w.awaitLine("leads with")
 	z, _, err := zk.Connect([]string{c.status().Nodes[0].Clients}, 10*time.Second, zk.WithLogger(log.New(io.Discard, "", 0)))
 	if err != nil {
 		t.Fatal(err)
@@ -134,64 +136,67 @@ func TestElectedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.says("no longer the leader")
+	w.awaitLine("no longer the leader")
 	if err := z.Delete(other, -1); err != nil {
 		t.Fatal(err)
 	}
-	if after := w.says("leads with"); after == before {
+	if after := w.awaitLine("leads with"); after == before {
 		t.Errorf("it %s again, with the same token", after)
 	}
 	io.WriteString(w.in, "\n")
-	w.ends(0)
+	w.awaitExit(0)
 }
 
-// TestWatchMissesNotTheLatest: values that are written while the command runs are not all seen, but the last is.
-func TestWatchMissesNotTheLatest(t *testing.T) {
+// TestWatchSeesTheLatestValue checks that `recipe watch` runs its command with the last value,
+// although it may skip earlier ones.
+func TestWatchSeesTheLatestValue(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--nodes", "1")
-	w := startWorker(t, c, "watch", "setting", "--", "sh", "-c", `read value; echo got $value; test $value != 3 || exit 5; quorumlab kv put setting 2; quorumlab kv put setting 3`)
-	w.says("waiting for one")
-	c.must("kv", "put", "setting", "1")
-	w.says("got 1")
-	w.says("got 3")
-	w.ends(5)
+	c := startCluster(t, "--nodes", "1")
+	w := startRecipe(t, c, "watch", "setting", "--", "sh", "-c", `read value; echo got $value; test $value != 3 || exit 5; quorumlab kv put setting 2; quorumlab kv put setting 3`)
+	w.awaitLine("waiting for one")
+	c.mustRun("kv", "put", "setting", "1")
+	w.awaitLine("got 1")
+	w.awaitLine("got 3")
+	w.awaitExit(5)
 }
 
-// TestJobGoesOnElsewhere: the process that does a job is killed in the middle of it, and another one does it
-// again. That fails: an alarm, the history and an operator who has it done once more follow.
-func TestJobGoesOnElsewhere(t *testing.T) {
+// TestJobFailsOver kills the process that is running a job. Another process repeats the run, whose
+// failure then causes an alert and appears in the history.
+func TestJobFailsOver(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--nodes", "1")
-	c.must("recipe", "lock", "--name", "backup", "--", "true") // leaves an empty node of the same name
-	schedule := func(command string) *worker {
-		return startWorker(t, c, "schedule", "--name", "backup", "--at", "@every 1s", "--session", "1s", "--alert", "echo alert: $QUORUMLAB_ALERT", "--", "sh", "-c", command)
+	c := startCluster(t, "--nodes", "1")
+	c.mustRun("recipe", "lock", "--name", "backup", "--", "true") // leaves an empty node of the same name
+	schedule := func(command string) *recipeProcess {
+		return startRecipe(t, c, "schedule", "--name", "backup", "--at", "@every 1s", "--session", "1s", "--alert", "echo alert: $QUORUMLAB_ALERT", "--", "sh", "-c", command)
 	}
 	first := schedule(`echo begins $QUORUMLAB_DUE; tail -f /dev/null | cat`)
-	begins := strings.Fields(first.says("begins"))
+	begins := strings.Fields(first.awaitLine("begins"))
 	second := schedule(`echo begins $QUORUMLAB_DUE; exit 3`)
-	second.says("backup is due")
+	second.awaitLine("backup is due")
 	first.Process.Kill()
-	first.ends(-1) // and so has its job, which holds the same output open
-	if again := second.says("begins"); !strings.HasSuffix(again, begins[1]) {
+	first.awaitExit(-1) // and so has its job, which holds the same output open
+	if again := second.awaitLine("begins"); !strings.HasSuffix(again, begins[1]) {
 		t.Errorf("the first %s, the second %s", begins, again)
 	}
-	second.says("alert: backup of")
-	c.must("recipe", "pause", "backup")
+	second.awaitLine("alert: backup of")
+	c.mustRun("recipe", "pause", "backup")
 	code, history, _ := c.run("recipe", "history", "backup")
 	if code != cli.ExitViolated || !strings.Contains(history, "not heard of any more") || !strings.Contains(history, "it failed with code 3") || !strings.HasSuffix(history, "paused") {
 		t.Errorf("code %d, %s", code, history)
 	}
-	c.must("recipe", "trigger", "backup")
-	second.says("begins")
+	c.mustRun("recipe", "trigger", "backup")
+	second.awaitLine("begins")
 }
 
-func TestTimesThatNeverCome(t *testing.T) {
+// TestSchedulesThatAreNeverDue checks that parseSchedule rejects malformed schedules and those
+// without any due time.
+func TestSchedulesThatAreNeverDue(t *testing.T) {
 	for _, at := range []string{"", "TZ=UTC", "CRON_TZ=Asia/Shanghai", "0 0 30 2 *", "61 * * * *"} {
-		if _, err := parseTimes(at); err == nil {
+		if _, err := parseSchedule(at); err == nil {
 			t.Errorf("%q is taken for a time", at)
 		}
 	}
-	if _, err := parseTimes("CRON_TZ=UTC 0 3 29 2 *"); err != nil {
+	if _, err := parseSchedule("CRON_TZ=UTC 0 3 29 2 *"); err != nil {
 		t.Error(err)
 	}
 }

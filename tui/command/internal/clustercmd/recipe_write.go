@@ -13,7 +13,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newRecipeWrite makes `recipe write`: the simplest thing that a lock can protect.
+// newRecipeWrite returns the command `recipe write`.
 func newRecipeWrite(l *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "write FILE", Short: "Replace a file, unless a later holder of the lock has already done so", Args: cli.OneArg("a file"),
@@ -54,7 +54,7 @@ func replaceFenced(name string, token uint64, content []byte) error {
 	if highest > token {
 		return &cli.ExitError{Code: cli.ExitViolated, Err: fmt.Errorf("%s refuses token %d: token %d has already written", name, token, highest)}
 	}
-	_, err = file.WriteAt(fmt.Appendf(nil, "%20d\n", token), 0) // so few bytes are written as a whole or not at all
+	_, err = file.WriteAt(fmt.Appendf(nil, "%20d\n", token), 0) // A write of so few bytes is atomic.
 	if err = errors.Join(err, file.Sync()); err != nil {
 		return err
 	}

@@ -21,9 +21,9 @@ import (
 // under 500 writes a second. None fails, none is lost or done twice, and nobody waits long. Only a
 // write that reaches a node as it shuts down may have an unknown outcome.
 func TestRollingReplacement(t *testing.T) {
-	for _, protocol := range tried("zab", "paxos") {
+	for _, protocol := range protocolsToTest("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
-			c := newTown(t, "--protocol", protocol)
+			c := startCluster(t, "--protocol", protocol)
 			var doors atomic.Pointer[[]string] // that clients know of
 			known := func() {
 				layout, err := supervisor.ReadLayout(c.dir)
@@ -47,7 +47,7 @@ func TestRollingReplacement(t *testing.T) {
 				results <- load.Run(ctx, load.Options{Clients: clients, Rate: 500, Duration: time.Minute, Do: func(_ context.Context, client int, _ uint64) error {
 					s := &sessions[client]
 					if now := doors.Load(); s.doors != now {
-						*s = session{adminapi.NewCommandClient(from(client, *now), adminapi.RetryOptions{AttemptTimeout: time.Second}), now}
+						*s = session{adminapi.NewCommandClient(rotate(client, *now), adminapi.RetryOptions{AttemptTimeout: time.Second}), now}
 					}
 					_, err := s.client.Do(t.Context(), kv.Command{Op: kv.Add, Key: "sum", Value: "1"})
 					if err == nil {
@@ -60,9 +60,9 @@ func TestRollingReplacement(t *testing.T) {
 				}})
 			}()
 			for old := 1; old <= 3; old++ {
-				c.must("cluster", "add")
+				c.mustRun("cluster", "add")
 				known()
-				c.must("cluster", "remove", fmt.Sprint(old))
+				c.mustRun("cluster", "remove", fmt.Sprint(old))
 			}
 			stop()
 			result := <-results
@@ -79,14 +79,15 @@ func TestRollingReplacement(t *testing.T) {
 	}
 }
 
-// TestWritesGoToTheNextLeader: a write was handed to a leader that does not answer any more. Whoever leads next answers it, and it takes effect once.
+// TestWritesGoToTheNextLeader checks that a write which was forwarded to a paused leader is
+// answered by its successor, and takes effect once.
 func TestWritesGoToTheNextLeader(t *testing.T) {
-	for _, protocol := range tried("zab", "paxos") {
+	for _, protocol := range protocolsToTest("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
-			c := newTown(t, "--protocol", protocol)
+			c := startCluster(t, "--protocol", protocol)
 			c.put("sum", "1")
 			leader := c.leader()
-			c.must("cluster", "pause", fmt.Sprint(leader.ID))
+			c.mustRun("cluster", "pause", fmt.Sprint(leader.ID))
 			layout, err := supervisor.ReadLayout(c.dir)
 			if err != nil {
 				t.Fatal(err)
@@ -100,20 +101,20 @@ func TestWritesGoToTheNextLeader(t *testing.T) {
 	}
 }
 
-// TestReplayOfAGrownCluster: what the nodes recorded is executed again and judged, also if one
-// joined and a founder left.
+// TestReplayOfAGrownCluster checks that the traces of a cluster can be replayed after a node has
+// joined and an initial member has left.
 func TestReplayOfAGrownCluster(t *testing.T) {
 	t.Parallel()
-	for _, protocol := range tried("zab", "paxos") {
+	for _, protocol := range protocolsToTest("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
-			c := newTown(t, "--protocol", protocol, "--trace")
+			c := startCluster(t, "--protocol", protocol, "--trace")
 			c.put("a", "1")
-			c.must("cluster", "add")
-			c.must("cluster", "remove", "1")
+			c.mustRun("cluster", "add")
+			c.mustRun("cluster", "remove", "1")
 			c.put("a", "2")
-			c.must("cluster", "down")
-			if said := c.must("replay", c.dir); !strings.Contains(said, "node 4 of ") || !strings.Contains(said, "hold, as expected") {
-				t.Error(said)
+			c.mustRun("cluster", "down")
+			if errText := c.mustRun("replay", c.dir); !strings.Contains(errText, "node 4 of ") || !strings.Contains(errText, "hold, as expected") {
+				t.Error(errText)
 			}
 		})
 	}

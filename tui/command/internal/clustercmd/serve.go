@@ -174,6 +174,7 @@ const serveEventsHelp = `These events have a line in the log, and metrics at /me
   a restore is complete        quorumlab_restores_total, quorumlab_restore_in_progress
   the members have changed     quorumlab_member_changes_total, quorumlab_members`
 
+// serveZooCfgHelp is the paragraph of the help of `serve` on ZooKeeper's configuration file.
 const serveZooCfgHelp = `Each setting of a zoo.cfg is honoured, harmless or unsupported; --settings lists them all. If an
 unsupported or unknown one concerns security, quorums or where data lives, serve exits with code 2
 and names it. The -D flags in SERVER_JVMFLAGS, JVMFLAGS and KAFKA_OPTS count like lines of a
@@ -181,11 +182,13 @@ zoo.cfg. What ZooKeeper has no setting for is written with a prefix: quorumlab.h
 or quorumlab.parameters.reads=local. A dataDir with only ZooKeeper's data is refused; see
 "quorumlab help cluster import".`
 
+// serveAdminHelp is the paragraph of the help of `serve` on access to the admin address.
 const serveAdminHelp = `At the admin address, health and metrics are answered under any host name. Everything that reveals
 data or changes the cluster needs a login, unless the address is on loopback, and is logged and
 audited with the caller's address. The login is http.login or the superuser of superDigest. Send it
 with curl --user NAME:PASSWORD, or as the header "Authorization: digest NAME:PASSWORD".`
 
+// serveExample is the annotated configuration file in the help of `serve`.
 const serveExample = `  id: 1
   cluster: my-cluster          # the same at all nodes
   protocol: zookeeper          # or any other of quorumlab list protocols
@@ -200,8 +203,8 @@ const serveExample = `  id: 1
                                # again when they change; the DNS name is node-1.my-cluster
   zookeeper: {words: [srvr, ruok], perAddress: 60, packet: 1048575, requests: 1000,   # four-letter
                                # words that are answered; connections from one address; bytes of a
-                               # request; requests under way; also: connections, superDigest; audit, a
-                               # file that is told who changes what; clients, where they reach the peers
+                               # request; requests in flight; also: connections, superDigest; audit, a
+                               # file that records who changes what; clients, the peers' client addresses
               requireAuth: [digest],   # clients must log in by one of digest, x509 and ip
               tls: {certificate: node.pem, key: node.key, authority: ca.pem}}   # with clients;
                                # also: unified: true admits those without TLS, too; secure, a second
@@ -214,5 +217,5 @@ const serveExample = `  id: 1
                                # after syncLimit (or electionTimeout) the node is not ready
   limits: {frame: 16MiB, queue: 64MiB, mailbox: 16MiB,   # of bytes between nodes: in a
                                # message, waiting for a peer, waiting for the node
-           requests: 4096, requestBytes: 64MiB, strangers: 64}   # of clients under way, and
-                               # their bytes; connections that have yet to say who they are`
+           requests: 4096, requestBytes: 64MiB, unauthenticated: 64}   # client requests in flight,
+                               # their bytes; connections at the peer port before their handshake`

@@ -23,16 +23,16 @@ import (
 func TestServeKeepsDescriptors(t *testing.T) {
 	t.Parallel()
 	const openFiles = 160
-	c := newTown(t, "--nodes", "1")
+	c := startCluster(t, "--nodes", "1")
 	addresses := c.status().Nodes[0]
-	c.must("cluster", "down")
+	c.mustRun("cluster", "down")
 	config := filepath.Join(t.TempDir(), "node.yaml")
 	text := fmt.Sprintf("id: 1\ncluster: a\nprotocol: zookeeper\ndata: %s\nlisten: {clients: %q, admin: %q}\nzookeeper: {perAddress: -1, words: [ruok]}\n",
 		t.TempDir(), addresses.Clients, addresses.Admin)
 	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	node := exec.CommandContext(ctx, "sh", "-c", fmt.Sprintf(`ulimit -n %d && exec "$0" serve --config "$1"`, openFiles), cli.ProgramName, config)
 	stderr, err := node.StderrPipe()
 	if err == nil {

@@ -20,9 +20,9 @@ func TestLargeStateReachesANodeWithoutADisk(t *testing.T) {
 		"paxos": {"--set", "snapshot=200", "--set", "retain=5"},
 	} {
 		t.Run(protocol, func(t *testing.T) {
-			c := newTown(t, append(sets, "--protocol", protocol)...)
+			c := startCluster(t, append(sets, "--protocol", protocol)...)
 			const keys, bytes = 800, 100_000
-			c.must("cluster", "crash", "1")
+			c.mustRun("cluster", "crash", "1")
 			value := strings.Repeat("x", bytes)
 			for i := range keys + 40 {
 				c.put(fmt.Sprint("k", i%keys), value)
@@ -30,9 +30,9 @@ func TestLargeStateReachesANodeWithoutADisk(t *testing.T) {
 			if err := os.RemoveAll(filepath.Join(c.dir, "n1", "data")); err != nil {
 				t.Fatal(err)
 			}
-			c.must("cluster", "restart", "1")
+			c.mustRun("cluster", "restart", "1")
 			for limit := time.Now().Add(2 * time.Minute); ; {
-				if node := c.status().Nodes[0]; node.Door != nil && node.Door.Revision >= keys {
+				if node := c.status().Nodes[0]; node.Report != nil && node.Report.Revision >= keys {
 					return
 				}
 				if time.Now().After(limit) {

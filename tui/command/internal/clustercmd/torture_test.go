@@ -14,11 +14,11 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// TestTorture plays a scenario on real processes, with what can strike there. What comes of
-// it differs from time to time, but it must hold.
+// TestTorture plays a scenario with faults on real processes. The outcome varies from run to run,
+// but all properties must hold.
 func TestTorture(t *testing.T) {
 	t.Parallel()
-	for _, protocol := range tried("zookeeper", "zab") {
+	for _, protocol := range protocolsToTest("zookeeper", "zab") {
 		t.Run(protocol, func(t *testing.T) { testTorture(t, protocol) })
 	}
 }
@@ -26,12 +26,12 @@ func TestTorture(t *testing.T) {
 func testTorture(t *testing.T, protocol string) {
 	dir := filepath.Join(t.TempDir(), "torture")
 	command := exec.Command(cli.ProgramName, "torture", "testdata/torture.yaml", "--set", "protocol="+protocol, "--dir", dir, "--json")
-	var said strings.Builder
-	command.Stderr = &said
+	var errText strings.Builder
+	command.Stderr = &errText
 	out, err := command.Output()
 	var r runner.Report
 	if jsonErr := json.Unmarshal(out, &r); err != nil || jsonErr != nil {
-		t.Fatalf("%v, %v: %s%s", err, jsonErr, out, said.String())
+		t.Fatalf("%v, %v: %s%s", err, jsonErr, out, errText.String())
 	}
 	if len(r.Unplayed) != 1 || !strings.Contains(render.English(r.Unplayed[0]), "clock-jump was not injected") {
 		t.Errorf("not played: %q", r.Unplayed)
@@ -75,24 +75,24 @@ func TestTortureWithoutWorkIsInconclusive(t *testing.T) {
 // TestTracedClusterReplays: cluster up --trace, a kill between, and replay.
 func TestTracedClusterReplays(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--trace", "--protocol", "paxos")
+	c := startCluster(t, "--trace", "--protocol", "paxos")
 	c.put("a", "1")
 	leader := c.leader().ID
 	number := string(rune('0' + leader))
-	c.must("cluster", "crash", number)
+	c.mustRun("cluster", "crash", number)
 	c.put("a", "2")
-	c.must("cluster", "restart", number)
+	c.mustRun("cluster", "restart", number)
 	if got := c.get("a"); got != "2" {
 		t.Errorf("a is %s", got)
 	}
-	l := c.write(4)
+	l := c.startWriters(4)
 	l.await(300)
 	l.stop.Store(true)
 	l.clients.Wait()
-	c.must("cluster", "down")
+	c.mustRun("cluster", "down")
 	for _, node := range []string{"n1", "n2", "n3"} {
 		name := filepath.Join(c.dir, node, supervisor.TraceFileName)
-		out := c.must("replay", name)
+		out := c.mustRun("replay", name)
 		if !strings.Contains(out, "with the same effects") {
 			t.Errorf("%s: %s", node, out)
 		}
@@ -110,8 +110,8 @@ func TestTracedClusterReplays(t *testing.T) {
 		if err := os.WriteFile(name, content, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if code, out, said := c.run("replay", name); code != cli.ExitUsage && code != cli.ExitInternal || !strings.Contains(said, "line ") {
-			t.Errorf("damage: code %d, %s%s", code, out, said)
+		if code, out, errText := c.run("replay", name); code != cli.ExitUsage && code != cli.ExitInternal || !strings.Contains(errText, "line ") {
+			t.Errorf("damage: code %d, %s%s", code, out, errText)
 		}
 	}
 }

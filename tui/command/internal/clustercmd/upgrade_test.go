@@ -22,10 +22,10 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// changes make a later version of the program out of this one, as somebody would who follows the
-// rules of package state: a new message that leaders send, and new fields at the end of a message,
-// a record on disk and a part of snapshots. Each old text must be in its file once.
-var changes = []struct{ file, old, new string }{
+// upgradeEdits turn the source of this program into that of a later version, by the compatibility
+// rules of package codec: they add a message that leaders send, and fields at the end of a message,
+// a log record and a part of snapshots. Each old text must occur exactly once in its file.
+var upgradeEdits = []struct{ file, old, new string }{
 	{
 		"protocols/kv/sessions.go", "	Result  protocols.Result\n}\n\n// Ended is what",
 		"	Result  protocols.Result\n	Added   string\n}\n\n// Ended is what",
@@ -69,7 +69,7 @@ func buildLater(t *testing.T) string {
 		t.Fatal(err)
 	}
 	dir, overlay := t.TempDir(), map[string]string{}
-	for i, change := range changes {
+	for i, change := range upgradeEdits {
 		name := filepath.Join(root, change.file)
 		if overlay[name] == "" {
 			overlay[name] = filepath.Join(dir, fmt.Sprint(i, ".go"))
@@ -101,23 +101,25 @@ func buildLater(t *testing.T) string {
 	return program
 }
 
-// patience is how long a cluster may take for a single write, or a node to become ready.
-const patience = 30 * time.Second
+// testTimeout is how long a cluster may take for a single write, or a node to become ready.
+const testTimeout = 30 * time.Second
 
-// writers are clients who write without a pause, each to a key of its own, of which it knows what
-// the last write that was acknowledged has left there.
+// writers is a group of clients that write continuously, each to a key of its own, and check that
+// no acknowledged write is lost.
 type writers struct {
-	t       *testing.T
-	acked   chan struct{} // gets what is acknowledged while somebody receives
+	t *testing.T
+	// acked gets a value for each acknowledged write while a goroutine is receiving.
+	acked   chan struct{}
 	stop    atomic.Bool
 	clients sync.WaitGroup
 }
 
-func (c *town) write(clients int) *writers {
+// startWriters starts the given number of writers.
+func (c *testCluster) startWriters(clients int) *writers {
 	c.t.Helper()
 	l := &writers{t: c.t, acked: make(chan struct{})}
 	for i := range clients {
-		client := adminapi.NewCommandClient(from(i, c.doors()), adminapi.RetryOptions{AttemptTimeout: 500 * time.Millisecond})
+		client := adminapi.NewCommandClient(rotate(i, c.clientAddresses()), adminapi.RetryOptions{AttemptTimeout: 500 * time.Millisecond})
 		l.clients.Go(func() {
 			l.run(client, fmt.Sprint("k", i))
 		})
@@ -132,7 +134,7 @@ func (l *writers) run(client *adminapi.CommandClient, key string) {
 	for number := 1; !l.stop.Load(); number++ {
 		command.Value = fmt.Sprint(number)
 		begin := time.Now()
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 		result, err := client.Do(ctx, command)
 		for errors.Is(err, tcp.ErrUnknown) && ctx.Err() == nil { // A repeated compare-and-set finds its own value.
 			if result, err = client.Do(ctx, command); result == (kv.Result{Found: true, Value: command.Value}) {
@@ -157,7 +159,7 @@ func (l *writers) run(client *adminapi.CommandClient, key string) {
 // await waits for writes that are acknowledged from now on.
 func (l *writers) await(writes int) {
 	l.t.Helper()
-	limit := time.After(patience)
+	limit := time.After(testTimeout)
 	for range writes {
 		select {
 		case <-l.acked:
@@ -167,10 +169,11 @@ func (l *writers) await(writes int) {
 	}
 }
 
-// replace has a node run another program, as whoever upgrades a cluster does.
-func (c *town) replace(node int, program string, l *writers) {
+// replaceProgram restarts a node with another program, as in a rolling upgrade, while the writers
+// continue.
+func (c *testCluster) replaceProgram(node int, program string, l *writers) {
 	c.t.Helper()
-	c.must("cluster", "stop", fmt.Sprint(node))
+	c.mustRun("cluster", "stop", fmt.Sprint(node))
 	l.await(500) // more than the logs of the others keep: the node gets a snapshot
 	name := filepath.Join(c.dir, cli.ProgramName)
 	if err := copyProgram(program, name+".new"); err != nil {
@@ -179,15 +182,15 @@ func (c *town) replace(node int, program string, l *writers) {
 	if err := os.Rename(name+".new", name); err != nil {
 		c.t.Fatal(err)
 	}
-	c.must("cluster", "restart", fmt.Sprint(node))
-	c.serves()
+	c.mustRun("cluster", "restart", fmt.Sprint(node))
+	c.awaitReady()
 	l.await(100)
 }
 
-// serves waits until all nodes serve.
-func (c *town) serves() {
+// awaitReady waits until all nodes are ready.
+func (c *testCluster) awaitReady() {
 	c.t.Helper()
-	for limit := time.Now().Add(patience); ; {
+	for limit := time.Now().Add(testTimeout); ; {
 		layout, err := supervisor.ReadLayout(c.dir)
 		if err == nil {
 			err = layout.CheckReady(c.t.Context())
@@ -200,7 +203,8 @@ func (c *town) serves() {
 	}
 }
 
-func (c *town) log(node int) string {
+// log returns the log of a node.
+func (c *testCluster) log(node int) string {
 	text, err := os.ReadFile(filepath.Join(c.dir, fmt.Sprint("n", node), "log"))
 	if err != nil {
 		c.t.Fatal(err)
@@ -225,12 +229,12 @@ func TestRollingUpgrade(t *testing.T) {
 		"paxos": {"--set", "snapshot=100", "--set", "retain=5"},
 	} {
 		t.Run(protocol, func(t *testing.T) {
-			c := newTown(t, append(sets, "--protocol", protocol)...)
-			l := c.write(4)
+			c := startCluster(t, append(sets, "--protocol", protocol)...)
+			l := c.startWriters(4)
 			defer l.clients.Wait()
 			defer l.stop.Store(true)
 			for node := 1; node <= 3; node++ {
-				c.replace(node, later, l)
+				c.replaceProgram(node, later, l)
 			}
 			logs, err := filepath.Glob(filepath.Join(c.dir, "n1", "data", "log-*"))
 			if err != nil {
@@ -244,9 +248,9 @@ func TestRollingUpgrade(t *testing.T) {
 			if !bytes.Contains(disk, []byte("of a later version")) {
 				t.Error("the new field is not on the disk of node 1")
 			}
-			c.replace(1, this, l)
+			c.replaceProgram(1, this, l)
 			const dropped = "messages of a newer version of quorumlab are dropped"
-			for limit := time.Now().Add(patience); !strings.Contains(c.log(1), dropped); l.await(100) {
+			for limit := time.Now().Add(testTimeout); !strings.Contains(c.log(1), dropped); l.await(100) {
 				if time.Now().After(limit) {
 					t.Fatalf("node 1 gets no new message: %s", c.log(1))
 				}

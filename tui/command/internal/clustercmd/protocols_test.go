@@ -13,17 +13,17 @@ func TestEveryProtocolIsServed(t *testing.T) {
 	names := []string{"twopc", "quorumstore", "primarybackup", "threepc", "paxoscommit", "zookeeper-paxos", "zookeeper-primarybackup"}
 	for _, name := range names[:effort.Of(1, 1, len(names))] {
 		t.Run(name, func(t *testing.T) {
-			c := newTown(t, "--protocol", name)
+			c := startCluster(t, "--protocol", name)
 			for _, key := range []string{"a", "b", "c"} {
-				c.must("kv", "put", key, "of "+key)
+				c.mustRun("kv", "put", key, "of "+key)
 			}
-			c.must("cluster", "down")
-			c.must("cluster", "up", "--dir", c.dir)
-			if got := c.must("kv", "get", "b"); got != "of b" {
+			c.mustRun("cluster", "down")
+			c.mustRun("cluster", "up", "--dir", c.dir)
+			if got := c.mustRun("kv", "get", "b"); got != "of b" {
 				t.Errorf("b is %q", got)
 			}
-			if code, _, said := c.run("cluster", "remove", "3"); name == "twopc" && (code == 0 || !strings.Contains(said, "has no membership changes")) {
-				t.Errorf("cluster remove: code %d, %s", code, said)
+			if code, _, errText := c.run("cluster", "remove", "3"); name == "twopc" && (code == 0 || !strings.Contains(errText, "has no membership changes")) {
+				t.Errorf("cluster remove: code %d, %s", code, errText)
 			}
 		})
 	}

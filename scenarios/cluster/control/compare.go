@@ -1,0 +1,59 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/cluster/supervisor"
+)
+
+// A Replica is one node's part in the result of CompareReplicas.
+type Replica struct {
+	// ID is the node's ID.
+	ID protocols.NodeID
+	// IsMember is true if the node votes.
+	IsMember bool
+	// Digest is the digest of the node's data. It is valid only if Err is nil.
+	Digest adminapi.Digest
+	// Err says why the node returned no digest.
+	Err error
+	// Differs is true if the digests are not all equal, and no majority of the nodes shares this one.
+	Differs bool
+}
+
+// CompareReplicas has every node that was not removed compute a digest of its data at the same log position,
+// and returns the results. It also returns an OperationError if two digests differ, and an inconclusive
+// one if they are equal but a voting member returned none.
+func (c Cluster) CompareReplicas(ctx context.Context) ([]Replica, error) {
+	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(n supervisor.NodeLayout) bool { return n.Removed })
+	mark, err := adminapi.AppendMark(ctx, c.AdminAddresses(), 5*time.Second)
+	if err != nil {
+		return nil, inconclusive(err)
+	}
+	digests, errs := adminapi.GetDigests(ctx, c.AdminAddresses(), mark)
+	nodesByDigest := map[string]int{}
+	for i, digest := range digests {
+		if errs[i] == nil {
+			nodesByDigest[digest.SHA256]++
+		}
+	}
+	replicas := make([]Replica, len(digests))
+	for i, digest := range digests {
+		replicas[i] = Replica{
+			ID: c.Nodes[i].ID, IsMember: slices.Contains(mark.Members, c.Nodes[i].ID), Digest: digest, Err: errs[i],
+			Differs: errs[i] == nil && len(nodesByDigest) > 1 && 2*nodesByDigest[digest.SHA256] <= len(digests),
+		}
+	}
+	if len(nodesByDigest) > 1 {
+		return replicas, failed(errors.New("the replicas differ\n  hint: stop a node that differs from the majority, move its data away and start it again; " +
+			"it then gets everything from the others. Keep that data: if an old copy of a disk was put back, the node that differs may be the only one with the latest writes"))
+	}
+	if slices.ContainsFunc(replicas, func(r Replica) bool { return r.IsMember && r.Err != nil }) {
+		return replicas, inconclusive(errors.New("a voting node does not answer; the other replicas are equal"))
+	}
+	return replicas, nil
+}

@@ -1,0 +1,99 @@
+// Package control operates a real cluster from another process, as the `cluster` commands do: it starts
+// the cluster's supervisor, reports the status of the nodes, changes the members and compares the
+// replicas. It combines requests to the supervisor with requests to the nodes' admin addresses.
+package control
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/cluster/supervisor"
+)
+
+// A Cluster is a handle on a real cluster, which may be up or down.
+type Cluster struct {
+	// Dir is the absolute path of the cluster's folder. It is "" for a remote cluster.
+	Dir string
+	// Layout holds the cluster's addresses. For a remote cluster only the admin addresses are set.
+	supervisor.Layout
+	// SupportsReconfigure is true if the cluster's protocol elects a leader and can change its members.
+	SupportsReconfigure bool
+}
+
+// Open returns the cluster in a folder, whose protocol it looks up in known. The error matches
+// fs.ErrNotExist if the folder has no cluster.
+func Open(dir string, known catalog.Catalog) (Cluster, error) {
+	layout, err := supervisor.ReadLayout(dir)
+	protocol, _ := known.Lookup(layout.Protocol) // An unknown protocol counts as one without reconfiguration.
+	return Cluster{Dir: dir, Layout: layout, SupportsReconfigure: protocol.SupportsReconfigure}, err
+}
+
+// Remote returns a cluster without a folder or a supervisor, of which only some admin addresses are known.
+func Remote(adminAddresses []string) (c Cluster) {
+	for _, address := range adminAddresses {
+		c.Nodes = append(c.Nodes, supervisor.NodeLayout{Admin: address})
+	}
+	return c
+}
+
+// IsRemote reports whether the cluster has no folder and no supervisor.
+func (c Cluster) IsRemote() bool { return c.Dir == "" }
+
+// Send sends a request to the cluster's supervisor. The error matches supervisor.ErrDown if that is not
+// running.
+func (c Cluster) Send(ctx context.Context, request supervisor.Request) error {
+	_, err := supervisor.Send(ctx, c.Dir, request)
+	return err
+}
+
+// An OperationError reports that a valid operation on a cluster did not succeed. Any other error of this
+// package means that the operation was invalid, for example because it named a nonexistent node.
+type OperationError struct {
+	// Err says what went wrong.
+	Err error
+	// Inconclusive is true if the cluster could not decide the operation now, so that a retry may succeed.
+	Inconclusive bool
+}
+
+// Error returns the text of Err.
+func (e *OperationError) Error() string { return e.Err.Error() }
+
+// Unwrap returns Err.
+func (e *OperationError) Unwrap() error { return e.Err }
+
+// failed wraps err in an OperationError. It returns nil if err is nil.
+func failed(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &OperationError{Err: err}
+}
+
+// inconclusive wraps err in an OperationError that is marked as inconclusive.
+func inconclusive(err error) error { return &OperationError{Err: err, Inconclusive: true} }
+
+// pollInterval is the pause between two checks of a condition that is being waited for.
+const pollInterval = 20 * time.Millisecond
+
+// retry calls attempt until it returns nil. If ctx is canceled first, it returns the last error.
+func retry(ctx context.Context, attempt func() error) error {
+	err := attempt()
+	for err != nil && tcp.Sleep(ctx, pollInterval) {
+		err = attempt()
+	}
+	return failed(err)
+}
+
+// FormatNodes returns node IDs as users type them, separated by commas.
+func FormatNodes(nodes []protocols.NodeID) string {
+	texts := make([]string, len(nodes))
+	for i, id := range nodes {
+		texts[i] = fmt.Sprint(id)
+	}
+	return strings.Join(texts, ",")
+}

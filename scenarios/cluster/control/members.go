@@ -1,0 +1,171 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/cluster/supervisor"
+)
+
+// SetMembers makes the given nodes, and no others, the voting members of the cluster.
+func (c Cluster) SetMembers(ctx context.Context, members []protocols.NodeID) error {
+	if !c.IsRemote() {
+		lock, err := c.lockMembers()
+		if err != nil {
+			return err
+		}
+		defer lock.Close()
+	}
+	return c.reconfigure(ctx, members)
+}
+
+// reconfigureTimeout is how long a membership change may take.
+const reconfigureTimeout = 15 * time.Second
+
+// reconfigure implements SetMembers, without taking the lock.
+func (c Cluster) reconfigure(ctx context.Context, members []protocols.NodeID) error {
+	ctx, cancel := context.WithTimeout(ctx, reconfigureTimeout)
+	defer cancel()
+	err := adminapi.Reconfigure(ctx, c.AdminAddresses(), members, adminapi.RetryOptions{})
+	if errors.Is(err, tcp.ErrUnknown) {
+		return inconclusive(errors.New("no node confirms that the members have changed\n  hint: `quorumlab cluster status` shows who votes as soon as there is a leader"))
+	} else if apiError, ok := errors.AsType[*adminapi.Error](err); ok {
+		return inconclusive(fmt.Errorf("the members stay as they are: %w", apiError))
+	}
+	return failed(err)
+}
+
+// lockMembers takes a file lock that keeps other processes from changing the members. Adding or removing a
+// node reads the members and then writes them, which would undo a change made in between.
+func (c Cluster) lockMembers() (io.Closer, error) {
+	lock, err := wal.OS{}.Lock(filepath.Join(c.Dir, "members.lock"))
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		err = errors.New("another command is changing the members\n  hint: try again when it is done")
+	}
+	return lock, failed(err)
+}
+
+// statusWithLeader returns the status of the cluster, together with an error if it has no leader.
+func (c Cluster) statusWithLeader(ctx context.Context) (Status, error) {
+	status, err := c.Status(ctx)
+	if _, leader := status.MembersAndLeader(); err != nil || leader != nil {
+		return status, err
+	}
+	if !c.SupportsReconfigure {
+		return status, fmt.Errorf("the protocol %s has no membership changes, and no leadership transfer", c.Protocol)
+	}
+	return status, failed(errors.New("there is no leader"))
+}
+
+// AddNode starts one more node, makes the others reload their peers one by one, the leader last, and gives
+// the new node a vote once it is ready. It calls warn for each existing node that fails along the way.
+func (c Cluster) AddNode(ctx context.Context, warn func(error)) error {
+	lock, err := c.lockMembers()
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	before, err := c.statusWithLeader(ctx)
+	if err != nil {
+		return err
+	}
+	members, leader := before.MembersAndLeader()
+	if err := c.Send(ctx, supervisor.Request{Add: true}); err != nil {
+		return failed(err)
+	}
+	if c.Layout, err = supervisor.ReadLayout(c.Dir); err != nil {
+		return err
+	}
+	added := c.Nodes[len(c.Nodes)-1]
+	followers := slices.DeleteFunc(slices.Clone(before.Nodes), func(n NodeStatus) bool {
+		return n.ID == leader.ID || n.PID == 0 && !slices.Contains(members, n.ID)
+	})
+	for _, node := range append(followers, *leader) {
+		if err := adminapi.Reload(ctx, node.Admin); err != nil {
+			warn(fmt.Errorf("node %d does not know the new node: %w", node.ID, err))
+		} else if err := awaitNodeReady(ctx, node.Admin); err != nil {
+			warn(fmt.Errorf("node %d knows the new node, but does not serve: %w", node.ID, err))
+		}
+	}
+	if err := awaitNodeReady(ctx, added.Admin); err != nil {
+		return err
+	}
+	return c.reconfigure(ctx, append(members, added.ID))
+}
+
+// awaitNodeReady waits up to five seconds until the node at an admin address is ready.
+func awaitNodeReady(ctx context.Context, address string) error {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	return retry(ctx, func() error { return adminapi.CheckReady(ctx, address) })
+}
+
+// RemoveNode takes away a node's vote, and stops the node for good. Its data is kept.
+func (c Cluster) RemoveNode(ctx context.Context, id protocols.NodeID) error {
+	lock, err := c.lockMembers()
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	status, err := c.statusWithLeader(ctx)
+	members, _ := status.MembersAndLeader()
+	if members == nil { // Otherwise the error does not matter: a node without a vote can go without a leader.
+		return err
+	}
+	if slices.Contains(members, id) {
+		if err := c.reconfigure(ctx, slices.DeleteFunc(members, func(m protocols.NodeID) bool { return m == id })); err != nil {
+			return err
+		}
+	}
+	return failed(c.Send(ctx, supervisor.Request{Remove: id}))
+}
+
+// TransferLeadership makes the given node the leader. For a local cluster it also waits until the node
+// reports that it leads.
+func (c Cluster) TransferLeadership(ctx context.Context, to protocols.NodeID) error {
+	if c.IsRemote() {
+		return c.transferRemoteLeadership(ctx, to)
+	}
+	status, err := c.statusWithLeader(ctx)
+	if err != nil {
+		return err
+	}
+	members, leader := status.MembersAndLeader()
+	if int(to) > len(status.Nodes) {
+		return fmt.Errorf("there is no node %d; there are 1 to %d", to, len(status.Nodes))
+	} else if !slices.Contains(members, to) {
+		return fmt.Errorf("node %d has no vote, so it cannot lead; the voters are %s", to, FormatNodes(members))
+	}
+	err = adminapi.TransferLeadership(ctx, leader.Admin, to)
+	if apiError, ok := errors.AsType[*adminapi.Error](err); ok && !apiError.IsOutcomeUnknown() {
+		return failed(err)
+	}
+	return retry(ctx, func() error { // The transfer may have happened although its response was lost.
+		status, err := c.Status(ctx)
+		if _, leader := status.MembersAndLeader(); err == nil && (leader == nil || leader.ID != to) {
+			err = fmt.Errorf("node %d is not the leader yet", to)
+		}
+		return err
+	})
+}
+
+// transferRemoteLeadership sends the transfer to one node after another, until it reaches the leader.
+func (c Cluster) transferRemoteLeadership(ctx context.Context, to protocols.NodeID) (err error) {
+	for _, address := range c.AdminAddresses() {
+		err = adminapi.TransferLeadership(ctx, address, to)
+		if apiError, ok := errors.AsType[*adminapi.Error](err); err == nil || ok && apiError.Kind != protocols.NotLeader && apiError.Kind != adminapi.Stopped {
+			break
+		}
+	}
+	return failed(err)
+}
