@@ -38,7 +38,7 @@ var mutants = []protocols.Mutant{
 		Source:   "PostgreSQL before 11.2 (fsyncgate, 2018); Rebello et al.: Can Applications Recover from fsync Failures? (USENIX ATC 2020)",
 		Scenario: "paxos-rough-links", Seeds: 1000, Seed: 1,
 		// The next force at each node is one that fails.
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 2, Scenario: `
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3, Scenario: `
 workload:
   script:
     - {at: 2s, client: c1, write: x, value: a}
@@ -57,7 +57,7 @@ check: {from: 6s, crashes: 0}
 		Scenario: "paxos-lost-disk", Seeds: 1000, Seed: 1,
 		TortureScenario: "paxos-lost-disk",
 		// n1 and n3 have chosen a value of which n2 never heard, and n1 is down.
-		Check: protocols.MutantCheck{Violates: "durability", Steps: 4, Scenario: `
+		Check: protocols.MutantCheck{Violates: "durability", Steps: 7, Scenario: `
 parameters: {proposers: all}
 links: {kind: stream}
 workload: {script: [{at: 3s, client: c1, write: x, value: a}, {at: 9s, client: c2, write: x, value: b}]}
@@ -103,14 +103,16 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 		Source:   "Lamport: Paxos Made Simple (2001), section 2.2; a classic of student solutions",
 		Scenario: "paxos-duelling-proposers", Seeds: 1000, Seed: 50,
 		TortureScenario: "paxos-returning-leader",
-		Check: protocols.MutantCheck{Violates: "p2c", Steps: 9, Scenario: `
+		// With the long tick no timer fires, so only the requests of clients start new ballots.
+		Check: protocols.MutantCheck{Violates: "p2c", Steps: 10, Scenario: `
 parameters: {proposers: all}
+cluster: {tick: 1m}
 links: {kind: stream}
 workload:
   script: [{at: 1s, client: c1, write: x, value: a}, {at: 3s, client: c1, write: x, value: b}]
   random: {from: 6s, rate: 1/s, keys: [x], mix: {write: 1}, clients: [c2, c3]}
 timeline: [{at: 2s, partition: {isolate: n1}}, {at: 4s, crash: n1}, {at: 5s, heal: all}]
-check: {from: 6s, clients: 2, operations: 2}
+check: {from: 5500ms, clients: 2, operations: 2}
 `},
 		Rule: mutant.AlterReceived(preferTheLowest),
 	},
@@ -166,18 +168,14 @@ check: {from: 6s, clients: 2, operations: 2}
 		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 2: who grants a lease is bound by it",
 		Scenario: "paxos-granted-lease", Seeds: 1000, Seed: 1,
 		TortureScenario: "paxos-granted-lease",
-		// n3 has granted n1 a lease once more; what n2 granted is over.
+		// n3 leads. The lease that n2 granted expires during its pause, so only the grant of n1 protects n3.
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 9, Scenario: `
 parameters: {proposers: all, reads: lease}
 links: {kind: stream}
-clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
+clients: [{at: n1, retry: [n2, n3]}, {at: n3, retry: [n1, n2]}]
 workload: {script: [{at: 9s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
-timeline:
-  - {at: 5s, clock: all, jump: 200ms}
-  - {at: 5s, fire: n1, timer: tick}
-  - {at: 5s, deliver: [n1 -> n3, n3 -> n1]}
-  - {at: 5s, clock: all, jump: 200ms}
-check: {from: 5s, clients: 2, timers: 1}
+timeline: [{at: 4s, pause: n2}]
+check: {from: 5100ms, clients: 2, timers: 1}
 `},
 		Rule: mutant.Before(overrideGrant),
 	},

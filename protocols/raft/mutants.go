@@ -23,11 +23,14 @@ var mutants = []protocols.Mutant{
 		Bug:      "a leader commits an entry of an earlier term as soon as a majority has it",
 		Source:   "Ongaro, Ousterhout: In Search of an Understandable Consensus Algorithm (USENIX ATC 2014), figure 8",
 		Scenario: "raft-figure-8", Seeds: 10, Seed: 1,
-		// n1 and n3 each have an entry at index 2 that nobody else has, and n1 stands for term 3.
+		// n1 and n3 each have an entry at index 2 that no other node has, and n1 is a candidate for term 3.
+		// With the long tick, timers fire only when the timeline says so.
 		Check: protocols.MutantCheck{Violates: "leader-completeness", Steps: 12, Scenario: `
 parameters: {prevote: off, batch: 1, pipeline: 1}
+cluster: {tick: 1m}
 workload: {script: [{at: 2100ms, client: c1, write: x, value: a}]}
 timeline:
+  - {at: 1s, fire: n1, timer: election}
   - {at: 2s, partition: {isolate: n1}}
   - {at: 2200ms, fire: n3, timer: election}
   - {at: 2200ms, fsync: n3}

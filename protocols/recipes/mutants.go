@@ -25,7 +25,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "a resource accepts every fencing token, even that of a holder whose lock has expired",
 		Source:   "Kleppmann, How to do distributed locking (2016)",
 		Scenario: "fencing", Seeds: 100, Seed: 1,
-		Check: protocols.MutantCheck{Protocol: "primarybackup", Violates: "fencing", Steps: 15, Scenario: `
+		Check: protocols.MutantCheck{Protocol: "primarybackup", Violates: "fencing", Steps: 12, Scenario: `
 applications: {lock: [ann, bob], resource: account}
 cluster: {nodes: 1}
 check: {from: 1s, timers: 5, crashes: 0, fires: "poll,hold,work"}

@@ -32,8 +32,8 @@ var diskMutants = []protocols.Mutant{
 		Check: protocols.MutantCheck{Violates: "durability", Steps: 22, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}]}
-timeline: [{at: 5s, crash: n1}, {at: 7s, crash: n3}, {at: 8s, restart: n1}, {at: 9s, fire: [n1, n2], timer: finalize}]
-check: {from: 9s, crashes: 2, fires: finalize, timers: 2}
+timeline: [{at: 5s, crash: n1}, {at: 7s, crash: n3}, {at: 8050ms, restart: n1}, {at: 8100ms, fire: [n1, n2], timer: finalize}]
+check: {from: 8100ms, crashes: 2, fires: finalize, timers: 2}
 `},
 		Rule: mutant.After(epochBeforeHistory),
 	},
@@ -42,7 +42,7 @@ check: {from: 9s, crashes: 2, fires: finalize, timers: 2}
 		Bug:      "a TRUNC is applied in memory but not on disk",
 		Source:   "ZOOKEEPER-5094",
 		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 7,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 28, Scenario: orphan + "1}"},
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 29, Scenario: orphan + "1}"},
 		Rule:  mutant.After(truncateMemory),
 	},
 	{
@@ -50,7 +50,7 @@ check: {from: 9s, crashes: 2, fires: finalize, timers: 2}
 		Bug:      "the log writer keeps running in the next role, and writes after TRUNC",
 		Source:   "ZOOKEEPER-4712",
 		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 84,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 28, Scenario: orphan + "1}"},
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 29, Scenario: orphan + "1}"},
 		Rule:  mutant.Around(writeAfterTruncating),
 	},
 	{
@@ -261,7 +261,7 @@ check: {from: 7s}
 		Bug:      "a follower treats what is committed between NEWLEADER and UPTODATE as applied without applying it",
 		Source:   "ZOOKEEPER-4394",
 		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 4,
-		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 22, Scenario: `
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 24, Scenario: `
 workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
 timeline: [{at: 5s, crash: n2}, {at: 6s, deliver: n1 -> n3}]
 check: {from: 6s}
@@ -273,7 +273,7 @@ check: {from: 6s}
 		Bug:      "a node keeps its state across an election, and does not apply the end of its log",
 		Source:   "ZOOKEEPER-2845",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 16, Scenario: `
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 20, Scenario: `
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
 workload: {script: [{at: 5s, client: c1, write: x, value: a}, {at: 5s, client: c2, write: x, value: b}]}
 timeline: [{at: 5s, deliver: [n1 -> n3, n3 -> n2]}]

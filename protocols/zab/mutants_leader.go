@@ -15,7 +15,7 @@ var leaderMutants = []protocols.Mutant{
 		Bug:      "a leader sends DIFF to a follower whose log ends with a transaction that the leader does not have",
 		Source:   "ZOOKEEPER-1154, ZOOKEEPER-2832",
 		Scenario: "zab-sync-modes", Seeds: 1000, Seed: 1,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 13, Scenario: orphan + "0}"},
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 14, Scenario: orphan + "0}"},
 		Rule:  mutant.After(keepOrphan),
 	},
 	{
@@ -23,7 +23,7 @@ var leaderMutants = []protocols.Mutant{
 		Bug:      "a leader leaves out one of the committed transactions that a follower lacks",
 		Source:   "ZOOKEEPER-4925",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 8,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 25, Scenario: `
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 17, Scenario: `
 clients: [{at: n3, retry: [n2, n1]}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 13s, write: x, value: c}]}
 timeline: [{at: 5s, crash: n1}, {at: 8s, crash: n3}, {at: 9s, restart: n3}]
@@ -37,16 +37,17 @@ check: {from: 12s}
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: COMMIT-LD; two readings of the paper",
 		Scenario: "zab-leader-crash", Seeds: 2000, Seed: 53,
 		Check: protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: `
+links: {client-delay: 0s}
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
-workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 6s, client: c2, write: x, value: b}]}
+workload: {script: [{at: 6100ms, client: c1, write: x, value: a}, {at: 6100ms, client: c2, write: x, value: b}]}
 timeline:
   - {at: 5s, crash: n2}
-  - {at: 6s, deliver: [n1 -> n3, n3 -> n1, n3 -> n1]}
-  - {at: 6s, fsync: n1}
-  - {at: 6s, deliver: n1 -> n3}
-  - {at: 6s, fsync: n3}
-  - {at: 6s, deliver: n3 -> n1}
-check: {from: 6s, crashes: 2, fires: finalize, timers: 2}
+  - {at: 6100ms, deliver: [n1 -> n3, n3 -> n1, n3 -> n1]}
+  - {at: 6100ms, fsync: n1}
+  - {at: 6100ms, deliver: n1 -> n3}
+  - {at: 6100ms, fsync: n3}
+  - {at: 6100ms, deliver: n3 -> n1}
+check: {from: 6100ms, crashes: 2, fires: finalize, timers: 2}
 `},
 		Rule: mutant.After(commitTooFar),
 	},
@@ -101,25 +102,21 @@ check: {from: 9s}
 		Source:   "Ongaro, Consensus (2014), section 6.4: a new round of heartbeats for a read index",
 		Scenario: "zab-restarts", Seeds: 1000, Seed: 1,
 		TortureScenario: "zab-late-answers",
-		// n3 has asked whether it is still followed, and n1's answer is in flight when it
-		// is cut off. The other two have given up on it and follow n2.
+		// The reply of n1 to a ping of the leader n3 is in flight when n3 is cut off and paused. The other
+		// two nodes then elect n2.
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 8, Scenario: `
-parameters: {syncLimit: 1}
+parameters: {syncLimit: 2}
+links: {stream-timeout: 1m}
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
 workload:
   script: [{at: 5s, client: c1, write: x, value: a}, {at: 6s, client: c2, read: x},
     {at: 15s, client: c1, read: x}, {at: 15s, client: c2, write: x, value: b}]
 timeline:
-  - {at: 7s, fire: n3, timer: tick}
-  - {at: 7s, deliver: n3 -> n1}
-  - {at: 7s, partition: {isolate: n3}}
-  - {at: 8s, fire: n1, timer: tick}
-  - {at: 9s, fire: n1, timer: tick}
-  - {at: 10s, fire: n2, timer: tick}
-  - {at: 11s, fire: n2, timer: tick}
-  - {at: 12s, fire: n1, timer: finalize}
-  - {at: 13s, fire: n2, timer: finalize}
-check: {from: 14s, clients: 2}
+  - {at: 7100ms, fire: n3, timer: tick}
+  - {at: 7100ms, deliver: n3 -> n1}
+  - {at: 7100ms, partition: {isolate: n3}}
+  - {at: 7100ms, pause: n3}
+check: {from: 10150ms, clients: 2}
 `},
 		Rule: mutant.After(readByOldRound),
 	},

@@ -63,7 +63,7 @@ check: {from: 6s, clients: 2, operations: 2, timers: 0, crashes: 0}
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 15, Scenario: threeServers + `
 workload: {script: [{at: 9s, client: a, read: x}, {at: 9s, client: b, write: x, value: a}]}
-check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
+check: {from: 6100ms, clients: 2, operations: 1, timers: 0, crashes: 0}
 `},
 		Rule: mutant.AlterReceived(func(c *Request) {
 			if c.Operation.Op == tree.Sync {
@@ -76,7 +76,7 @@ check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
 		Bug:      "a replica stamps nodes with its own clock instead of the replicated time",
 		Source:   "Schneider, Implementing Fault-Tolerant Services Using the State Machine Approach (1990), section 2",
 		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
-		Check: protocols.MutantCheck{Violates: "snapshot", Steps: 3, Scenario: `
+		Check: protocols.MutantCheck{Violates: "snapshot", Steps: 2, Scenario: `
 parameters: {snapCount: 1}
 applications: {web: u1}
 cluster: {nodes: [s1]}
@@ -105,7 +105,7 @@ var sessionMutants = []protocols.Mutant{
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "single-system-image", Steps: 13, Scenario: threeServers + `
 workload: {script: [{at: 9s, client: b, write: x, value: a}]}
-check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
+check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 `},
 		Rule: resumeWithoutLog,
 	},
@@ -157,11 +157,12 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Bug:      "an ephemeral node outlives its session",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-1208, ZOOKEEPER-2355",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
-		Check: protocols.MutantCheck{Violates: "ephemeral", Steps: 13, Scenario: `
-parameters: {minSessionTimeout: 1, maxSessionTimeout: 1}
+		Check: protocols.MutantCheck{Violates: "ephemeral", Steps: 11, Scenario: `
+parameters: {minSessionTimeout: 2, maxSessionTimeout: 2}
 applications: {lock: u1}
 cluster: {nodes: [s1]}
-check: {from: 6s, timers: 3, crashes: 0, ticks: 2}
+timeline: [{at: 150ms, pause: u1}]
+check: {from: 550ms, timers: 2, idle: 0, crashes: 0, ticks: 2}
 `},
 		Rule: mutant.AlterReceived(func(c *Request) {
 			if c.Operation.Flags == tree.EphemeralSequential {
@@ -319,11 +320,10 @@ applications: {web: [u1, u2]}
 cluster: {nodes: [s1]}
 clients: [{name: a, at: u1}, {name: b, at: u2}]`
 
-// threeServers gives each client its own server; b's is the leader. At first the clients
-// found no server, because none had a leader.
+// threeServers is a cluster in which each client is connected to its own server. With seed 1, the
+// server of client b is the leader.
 const threeServers = `
 applications: {web: [u1, u2]}
 cluster: {nodes: [s1, s2, s3]}
-clients: [{name: a, at: u1}, {name: b, at: u2}]
-initial: {x: z}
-timeline: [{at: 5s, fire: [u1, u2], timer: session}]`
+clients: [{name: a, at: u2}, {name: b, at: u1}]
+initial: {x: z}`
