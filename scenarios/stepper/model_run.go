@@ -2,7 +2,6 @@ package stepper
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -12,9 +11,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/history"
-	"quorumlab/checker/property"
 	"quorumlab/checker/record"
-	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
@@ -72,7 +69,8 @@ func (c *ModelRun) execute(b *Branch) (*Branch, error) {
 		// One model step may consist of several simulator steps. Only the first of them is a
 		// choice.
 		upTo, _ := slices.BinarySearch(p.simSteps, b.Fork)
-		from := Branch{steps: p.steps, unseen: p.unseen, customReplay: p.customReplay, snapshots: newSnapshots(w)} // A copy is needed because another goroutine may change the parent's snapshots.
+		// Replay on a copy of the parent, because another goroutine may change its snapshots.
+		from := Branch{steps: p.steps, unseen: p.unseen, customReplay: p.customReplay, snapshots: newSnapshots(w)}
 		if b.path, err = c.extendPath(from.worldAt(p.simSteps[upTo]), p.path, upTo, &b.Interventions[len(b.Interventions)-1]); err != nil {
 			return nil, err
 		}
@@ -91,35 +89,43 @@ func (c *ModelRun) execute(b *Branch) (*Branch, error) {
 	if b.Parent != nil {
 		b.resumeStep = b.simSteps[len(b.path.Steps)]
 	}
-	if b.result = c.judge(b); c.nodes != nil {
-		c.recordHistory(b)
-	}
+	c.check(b)
 	return b, nil
 }
 
+// check gives branch b its result, with the verdicts of checker.CheckPath.
+func (c *ModelRun) check(b *Branch) {
+	b.result = &runner.Result{}
+	b.result.Steps = uint64(b.Len())
+	path := checker.Path{Model: c.model, Path: b.path, StepNumbers: b.simSteps}
+	if c.trace.Parameters["scenario"] == "" { // A scenario may expect violations, but a model alone does not.
+		path.Expected = string(spec.Holds)
+	}
+	if c.nodes != nil {
+		path.History = c.recordHistory(b)
+	}
+	b.result.Verdicts = checker.CheckPath(path)
+}
+
 // recordHistory adds the clients' operations and their linearization points to the result of b, in
-// the same form as for a simulated run.
-func (c *ModelRun) recordHistory(b *Branch) {
+// the same form as for a simulated run. It returns the history with the writes of the initial
+// values.
+func (c *ModelRun) recordHistory(b *Branch) history.History {
 	initial, ops := c.nodes.History(b.path)
 	for _, op := range ops {
 		// A model step may consist of several simulator steps. An operation is invoked in the first
 		// of them and returns in the last.
 		step := int(op.Invoke / history.TicksPerStep)
-		moment := record.StepRange{Invoke: uint64(b.simSteps[max(step, 1)-1] + min(step, 1))}
+		steps := record.StepRange{Invoke: uint64(b.simSteps[max(step, 1)-1] + min(step, 1))}
 		if op.Return != history.Never {
-			moment.Return = uint64(max(1, b.simSteps[op.Return/history.TicksPerStep]))
+			steps.Return = uint64(max(1, b.simSteps[op.Return/history.TicksPerStep]))
 		}
-		b.result.History, b.result.OperationSteps = append(b.result.History, op), append(b.result.OperationSteps, moment)
+		b.result.History, b.result.OperationSteps = append(b.result.History, op), append(b.result.OperationSteps, steps)
 	}
-	all, options := append(initial, ops...), history.Options{MaxSteps: maxLinearizationSteps}
-	b.linearizationPoints, _ = history.LinearizationPoints(context.Background(), all, history.KV(), options) // Transactions have no points.
-	if found, err := history.Check(context.Background(), all, history.KV(), options); err == nil {
-		for i := range b.result.Verdicts {
-			if v := &b.result.Verdicts[i]; v.Property == property.Linearizable {
-				v.Operation = found.OffendingID
-			}
-		}
-	}
+	all := append(initial, ops...)
+	// The search fails for a history of transactions, which is then shown without points.
+	b.linearizationPoints, _ = history.LinearizationPoints(context.Background(), all, history.KV(), history.Options{MaxSteps: maxLinearizationSteps})
+	return all
 }
 
 // executeStep executes step i of the branch's path in world w, which may take several simulator
@@ -186,40 +192,6 @@ func matchesIntervention(intervention *trace.Intervention, choice sim.Choice, fa
 // samePairs reports whether a and b contain the same directed links, in any order.
 func samePairs(a, b []network.Pair) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(p network.Pair) bool { return !slices.Contains(b, p) })
-}
-
-// judge reports which of the model's properties a run violates, and at which step.
-func (c *ModelRun) judge(b *Branch) *runner.Result {
-	result := &runner.Result{Recording: checker.Recording{Steps: uint64(b.simSteps[len(b.path.Steps)])}}
-	expander, expected := c.model.Expander(), string(spec.Holds)
-	if c.trace.Parameters["scenario"] != "" {
-		expected = "" // that is for the scenario to say
-	}
-	for i, p := range c.model.Properties() {
-		never := p.Expectation == explore.Again && explore.Breaks(c.model, b.path, i)
-		if p.Expectation != explore.Never && !never {
-			continue
-		}
-		v := verdict.Verdict{Run: "check", Property: p.Name, Status: verdict.Holds, Expected: expected, Invariant: true, AsExpected: true}
-		if never {
-			v.Status, v.AsExpected, v.Step = verdict.Violated, false, result.Steps
-			v.Detail = i18n.Plain("nothing else can happen, against the rule: " + p.Sentence)
-			if b.path.Loop > 0 {
-				v.Detail = i18n.Plain(fmt.Sprintf("the steps from %d on repeat forever, against the rule: %s", b.simSteps[b.path.Loop-1]+1, p.Sentence))
-			}
-			result.Verdicts = append(result.Verdicts, v)
-			continue
-		}
-		for step, state := range b.path.States {
-			if expander.Hits(state)>>i&1 != 0 {
-				v.Status, v.AsExpected, v.Step = verdict.Violated, false, uint64(b.simSteps[step])
-				v.Detail = i18n.Plain("the rule is: " + p.Sentence)
-				break
-			}
-		}
-		result.Verdicts = append(result.Verdicts, v)
-	}
-	return result
 }
 
 // save writes branch b as a trace of the model checker.

@@ -55,15 +55,6 @@ func (b *Branch) Properties(step int) []PropertyProgress {
 	}
 	all := make([]PropertyProgress, 0, len(b.result.Verdicts))
 	for _, v := range b.result.Verdicts {
-		if len(b.Interventions) > 0 {
-			if v.Property == property.Happens { // it was expected only of the run as planned
-				continue
-			}
-			if !v.Measured.IsZero() && !v.AsExpected && v.Property != property.Availability { // a time is judged by the bound that the scenario sets
-				v.Status = map[bool]verdict.Status{true: verdict.Holds, false: verdict.Violated}[v.Expected == string(verdict.Violated)]
-			}
-			v.Expected, v.AsExpected = "", true
-		}
 		first := b.violationStep(&v)
 		state := stateOf(&v, first, step, b.Len())
 		all = append(all, PropertyProgress{Verdict: v, ViolatedAt: first, State: state, IsFinal: state == Violated || step >= b.Len()})

@@ -90,17 +90,19 @@ func (b *Branch) Execute(ctx context.Context) (*Branch, error) {
 	if n := len(s.Scenario.Runs[b.runIndex].Cluster.Nodes); n > maxNodes {
 		return nil, fmt.Errorf("%d nodes are too many for the stepper (at most %d); use `run` or `sweep`, or reduce them with --set, such as applications.subscriber=100", n, maxNodes)
 	}
-	running, err := s.Lab.Prepare(s.Scenario, &s.Scenario.Runs[b.runIndex], s.runOptions(b.Interventions))
+	options := s.runOptions(b.Interventions)
+	options.IgnoreExpectations = len(b.Interventions) > 0 // They were stated for the run as planned.
+	execution, err := s.Lab.Prepare(s.Scenario, &s.Scenario.Runs[b.runIndex], options)
 	if err != nil {
 		return nil, err
 	}
-	b.Run, b.execution, b.snapshots = running.Run(), running, newSnapshots(running.World().Clone())
-	running.Watch(&branchRecorder{branch: b})
-	if err := running.Execute(ctx); err != nil {
+	b.Run, b.execution, b.snapshots = execution.Run(), execution, newSnapshots(execution.World().Clone())
+	execution.Watch(&branchRecorder{branch: b})
+	if err := execution.Execute(ctx); err != nil {
 		return nil, err
 	}
-	b.unseen, b.endTime = running.Unseen(), running.World().Now
-	return b, b.locateFork(running.Interventions())
+	b.unseen, b.endTime = execution.Unseen(), execution.World().Now
+	return b, b.locateFork(execution.Interventions())
 }
 
 // runOptions returns the options for executing one of the source's runs with the given

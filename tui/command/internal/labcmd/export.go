@@ -17,13 +17,13 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// exportFlags are the flags of `export`.
+// exportFlags holds the flags of the export command.
 type exportFlags struct {
 	site.ExportOptions
 	format, out, run string
 }
 
-// newExport makes `export`: a trace in a portable form.
+// newExport returns the export command, which converts a trace to another format.
 func newExport(l *lab) *cobra.Command {
 	var flags exportFlags
 	cmd := &cobra.Command{
@@ -52,40 +52,42 @@ func newExport(l *lab) *cobra.Command {
 	return cmd
 }
 
+// export executes the export command for the trace file with the given name.
 func (l *lab) export(ctx context.Context, name string, flags exportFlags) error {
 	file, err := l.openTrace(name)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	opened, err := l.stepTrace(file)
+	opened, err := l.openTraceSource(file)
 	if err != nil {
 		return err
 	}
-	first, all, err := opened.chosenRuns(flags.run, stepper.AtViolation)
+	first, all, err := opened.selectRuns(flags.run, stepper.AtViolation)
 	if err != nil {
 		return err
 	}
 	if len(all) > 1 {
 		l.Hint("this is %[2]s of the runs %[1]s; --run selects another", strings.Join(runNames(opened.Scenario), ", "), opened.Scenario.Runs[first].Name)
 	}
-	// It is made in memory first, so that a failure leaves no file.
-	var made bytes.Buffer
+	// The output is built in memory first, so that a failure leaves no file.
+	var content bytes.Buffer
 	flags.Lang = l.Lang
 	t, err := stepper.NewCheckedTree(ctx, opened.Source, first)
 	if err == nil {
-		err = site.Formats()[slices.Index(FormatNames(), flags.format)].Write(t, flags.ExportOptions, &made)
+		err = site.Formats()[slices.Index(FormatNames(), flags.format)].Write(t, flags.ExportOptions, &content)
 	}
 	if err != nil {
 		return cmp.Or(ctx.Err(), cli.WithFileName(name, err))
 	}
 	if flags.out == "-" {
-		_, err := l.Out.Write(made.Bytes())
+		_, err := l.Out.Write(content.Bytes())
 		return cli.InternalError(err)
 	}
-	return cli.FileError(flags.out, os.WriteFile(flags.out, made.Bytes(), 0o666))
+	return cli.FileError(flags.out, os.WriteFile(flags.out, content.Bytes(), 0o666))
 }
 
+// FormatNames returns the values that the flag --format of the export command accepts.
 func FormatNames() []string {
 	return cli.Map(site.Formats(), func(f site.Format) string { return f.Name })
 }

@@ -18,10 +18,10 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// simulatorPackage is the package built into the page's simulator.
+// simulatorPackage is the package that is compiled to WebAssembly for the page.
 const simulatorPackage = "quorumlab/reports/site/wasm"
 
-// newSite makes `site`: the lab as a folder that a browser opens.
+// newSite returns the site command, which writes the stepper for browsers into a folder.
 func newSite(l *lab) *cobra.Command {
 	return &cobra.Command{
 		Use:   "site FOLDER",
@@ -37,6 +37,7 @@ func newSite(l *lab) *cobra.Command {
 	}
 }
 
+// site executes the site command.
 func (l *lab) site(ctx context.Context, folder string) error {
 	l.Progress.Show("building the simulator for browsers")
 	simulator, runtime, err := buildSimulator(ctx)
@@ -54,8 +55,9 @@ func (l *lab) site(ctx context.Context, folder string) error {
 	return nil
 }
 
-// buildSimulator returns the simulator as a script that holds it compressed, in base64: pages
-// opened from disk may load nothing else. The other script is Go's runtime support for browsers.
+// buildSimulator compiles the simulator to WebAssembly and returns two scripts. The first contains
+// the program, compressed and in base64, because a page that is opened from disk may load nothing
+// but scripts. The second is Go's runtime support for browsers.
 func buildSimulator(ctx context.Context) (simulator, runtime []byte, err error) {
 	folder, err := os.MkdirTemp("", "quorumlab-site-")
 	if err != nil {
@@ -63,31 +65,31 @@ func buildSimulator(ctx context.Context) (simulator, runtime []byte, err error) 
 	}
 	defer os.RemoveAll(folder)
 	built := filepath.Join(folder, "lab.wasm")
-	if _, err = goTool(ctx, "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", built, simulatorPackage); err != nil {
+	if _, err = runGoForWasm(ctx, "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", built, simulatorPackage); err != nil {
 		return nil, nil, err
 	}
-	root, err := goTool(ctx, "env", "GOROOT")
+	root, err := runGoForWasm(ctx, "env", "GOROOT")
 	if err != nil {
 		return nil, nil, err
 	}
 	runtime, missing := os.ReadFile(filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "wasm_exec.js"))
 	program, err := os.ReadFile(built)
 	var packed bytes.Buffer
-	packer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // a valid level, and into memory: nothing fails
+	packer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // Compressing into memory at a valid level cannot fail.
 	packer.Write(program)
 	packer.Close()
 	return fmt.Appendf(nil, "const simulator = %q;\n", base64.StdEncoding.EncodeToString(packed.Bytes())), runtime, cmp.Or(err, missing)
 }
 
-// goTool runs the go command targeting a browser, and returns its output.
-func goTool(ctx context.Context, args ...string) ([]byte, error) {
+// runGoForWasm runs the go command with the browser as its target, and returns its output.
+func runGoForWasm(ctx context.Context, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm")
 	var problem strings.Builder
 	cmd.Stderr = &problem
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, cli.UsageError("it needs Go; run it in quorumlab's source folder", "go %s: %w\n%s", args[0], err, strings.TrimSpace(problem.String()))
+		return nil, cli.UsageError("site needs Go; run it in quorumlab's source folder", "go %s: %w\n%s", args[0], err, strings.TrimSpace(problem.String()))
 	}
 	return out, nil
 }

@@ -23,27 +23,27 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// stepFlags are the flags of `step`.
+// stepFlags holds the flags of the step command.
 type stepFlags struct {
 	played
 	at, branch string
 	svg        bool
 }
 
-// newStep makes `step`: the user walks through a run, intervenes, and sees the result;
-// without a terminal the run's events are printed.
+// newStep returns the step command, with which the user walks through a run and intervenes in it.
+// Without a terminal, the command prints the steps of the run.
 func newStep(l *lab) *cobra.Command {
 	var flags stepFlags
 	cmd := &cobra.Command{
 		Use:   "step [SCENARIO|FILE.yaml|TRACE|DIR|MODEL]",
 		Short: "Walk through a run step by step, intervene, and see the consequences",
-		Long: "Step opens a run on the screen: that of a scenario, a trace, a failure kept by a sweep,\n" +
-			"a run found by check, or one of real nodes (the trace of one, or their cluster's\n" +
-			"folder). Without an argument it opens the course, and remembers which lessons\n" +
-			"you have done. Every intervention creates a branch,\n" +
-			"which continues with the same seed, and which e saves as a trace for replay.\n" +
-			"The name of a model opens its initial states, and you choose its steps. If standard\n" +
-			"input or output is not a terminal, it prints the run, one event per line.\n\n" +
+		Long: "Step opens a run in the terminal. The argument may be a scenario, a trace from run, sweep or\n" +
+			"check, the trace of a real node, or the folder of a real cluster. The name of a model opens\n" +
+			"its initial state, and you choose the steps. Without an argument, step opens the course, and\n" +
+			"remembers which lessons you have completed.\n\n" +
+			"Every intervention creates a branch, which continues with the same seed. The key e saves a\n" +
+			"branch as a trace for replay. If standard input or output is not a terminal, step prints the\n" +
+			"run with one line for each step.\n\n" +
 			"Keys:\n" + tui.KeyTable("    ") + "\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab step\n" +
 			"  quorumlab step cap-partition\n" +
@@ -90,13 +90,13 @@ func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error
 		}
 		return l.showScreen(ctx, "", flags, tui.Options{Source: &stepper.Source{Lab: l.Lab, Seed: flags.seed, Mutant: flags.mutant}, Step: start})
 	}
-	opened, err := l.stepOpen(argument, &flags.played)
+	opened, err := l.openSource(argument, &flags.played)
 	if err != nil {
 		return err
 	}
-	first, all, err := opened.chosenRuns(flags.run, start)
+	first, all, err := opened.selectRuns(flags.run, start)
 	if err == nil && flags.branch != "" {
-		all, err = []int{first}, branched(opened.Source, first, flags.branch)
+		all, err = []int{first}, applyBranchFlag(opened.Source, first, flags.branch)
 	}
 	switch {
 	case err != nil:
@@ -106,53 +106,54 @@ func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error
 	case onScreen:
 		return l.showScreen(ctx, argument, flags, tui.Options{Source: opened.Source, Run: first, Step: start, Verify: opened.verify})
 	}
-	return l.stepPrint(ctx, opened.Source, all)
+	return l.printRunSteps(ctx, opened.Source, all)
 }
 
-// showScreen shows something on the terminal: what an argument of `step` means or, without
-// one, the course.
+// showScreen runs the stepper on the terminal. argument is what the user asked to open, or "" for
+// the course.
 func (l *lab) showScreen(ctx context.Context, argument string, flags *stepFlags, options tui.Options) (err error) {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(100) // a screen makes little garbage, and stays for long
+		debug.SetGCPercent(100) // The stepper makes little garbage and runs for a long time.
 	}
 	options.In, options.Out, options.Lang = l.In, os.Stdout, l.Lang
 	if options.Source.Scenario == nil || slices.Contains(l.BuiltinNames(), argument) {
 		if options.Course, err = course.Chapters(l.Lab, l.Lang); err != nil {
 			return err
 		}
-		options.CompletedLessons, options.SaveProgress = lessonsDone()
+		options.CompletedLessons, options.SaveProgress = loadProgress()
 	}
 	options.ReopenCommand = func(t *stepper.Tree) string {
-		name, line, step := argument, t.Branch(), t.Step()
-		if t.Scenario != options.Source.Scenario { // it was chosen on the screen
+		name, branch, step := argument, t.Branch(), t.Step()
+		if t.Scenario != options.Source.Scenario { // The user chose another scenario in the stepper.
 			name, flags.sets = t.Scenario.Name, nil
 			if lesson, _ := course.FindLesson(options.Course, name); lesson != nil {
 				flags.sets = lesson.Sets
 			}
 		}
-		args := []string{"--run", line.Run.Name}
-		if t.IsSimulated() && options.Verify == nil { // a trace has its own
+		args := []string{"--run", branch.Run.Name}
+		if t.IsSimulated() && options.Verify == nil { // A trace contains its seed.
 			args = append([]string{"--seed", fmt.Sprint(t.Seed)}, args...)
 		}
 		if !t.IsSimulated() {
 			step = t.Origin().Step
-		} else if line.Parent != nil || flags.branch != "" {
-			acts, _ := json.Marshal(line.Interventions) // plain data, as in a trace
-			args = append(args, "--branch", string(acts))
+		} else if branch.Parent != nil || flags.branch != "" {
+			interventions, _ := json.Marshal(branch.Interventions) // Interventions are plain data, so this cannot fail.
+			args = append(args, "--branch", string(interventions))
 		}
 		return l.again("step", name, append(args, "--at", strconv.Itoa(step))...)
 	}
 	return tui.Show(ctx, options)
 }
 
-// lessonsDone returns the lessons that the user has finished, and the function that saves them.
-func lessonsDone() (done []string, keep func([]string) error) {
+// loadProgress returns the lessons that the user has completed, and the function that saves them in
+// the user's configuration directory.
+func loadProgress() (completed []string, save func([]string) error) {
 	dir, err := os.UserConfigDir()
 	if err != nil {
 		return nil, func([]string) error { return err }
 	}
 	const name = cli.ProgramName + "/progress"
-	data, _ := os.ReadFile(filepath.Join(dir, name)) // there is none at first
+	data, _ := os.ReadFile(filepath.Join(dir, name)) // The file does not exist before the first lesson.
 	return strings.Fields(string(data)), func(done []string) error {
 		return cli.WriteFiles(dir, map[string][]byte{name: []byte(strings.Join(done, "\n") + "\n")})
 	}
@@ -176,26 +177,27 @@ func (l *lab) printCourse() error {
 	return nil
 }
 
-// branched intervenes in a run, as --branch specifies.
-func branched(s *stepper.Source, run int, branch string) error {
-	var acts []trace.Intervention
-	r, err := &s.Scenario.Runs[run], json.Unmarshal([]byte(branch), &acts)
-	for i := range acts {
-		err = cmp.Or(err, acts[i].Check(len(runner.NodeNames(r)), len(r.Clients), len(r.Timeline)))
+// applyBranchFlag makes the run with the given index start with the interventions in the value of
+// --branch.
+func applyBranchFlag(s *stepper.Source, run int, branch string) error {
+	var interventions []trace.Intervention
+	r, err := &s.Scenario.Runs[run], json.Unmarshal([]byte(branch), &interventions)
+	for i := range interventions {
+		err = cmp.Or(err, interventions[i].Check(len(runner.NodeNames(r)), len(r.Clients), len(r.Timeline)))
 	}
 	if err != nil {
-		return cli.UsageError("step prints it when a branch is left", "--branch: %w", err)
+		return cli.UsageError("use the value that step printed when you left the branch", "--branch: %w", err)
 	}
-	s.Interventions = map[string][]trace.Intervention{r.Name: acts}
+	s.Interventions = map[string][]trace.Intervention{r.Name: interventions}
 	return nil
 }
 
-// stepPrint prints runs, one line per event.
-func (l *lab) stepPrint(ctx context.Context, subject *stepper.Source, runs []int) error {
-	printed := stepJSON{Schema: 1, Scenario: subject.Scenario.Name, Seed: subject.Seed, Mutant: subject.Mutant}
+// printRunSteps executes the runs with the given indices, and prints their steps as text or JSON.
+func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []int) error {
+	printed := stepJSON{Schema: 1, Scenario: source.Scenario.Name, Seed: source.Seed, Mutant: source.Mutant}
 	report := &runner.Report{}
 	for _, run := range runs {
-		t, err := stepper.NewCheckedTree(ctx, subject, run)
+		t, err := stepper.NewCheckedTree(ctx, source, run)
 		if err != nil {
 			return err
 		}
@@ -207,11 +209,11 @@ func (l *lab) stepPrint(ctx context.Context, subject *stepper.Source, runs []int
 			return cli.InternalError(err)
 		}
 	}
-	l.PrintResult(printed, func() {}) // of the lines each was printed in its turn
+	l.PrintResult(printed, func() {}) // The text has been printed already.
 	return cli.ExitWith(reportCode(report))
 }
 
-// stepJSON is the JSON form of `step`.
+// stepJSON is the output of step --json.
 type stepJSON struct {
 	Schema   int              `json:"schema"`
 	Scenario string           `json:"scenario"`
@@ -220,9 +222,10 @@ type stepJSON struct {
 	Runs     []cli.JSONObject `json:"runs"`
 }
 
+// eventJSON is one step in the output of step --json.
 type eventJSON struct {
 	Step  int    `json:"step"`
-	Time  int64  `json:"time"` // virtual nanoseconds
+	Time  int64  `json:"time"` // Time is the virtual time in nanoseconds.
 	Kind  string `json:"kind"`
 	Node  string `json:"node,omitempty"`
 	From  string `json:"from,omitempty"`
@@ -230,11 +233,11 @@ type eventJSON struct {
 	Text  string `json:"text"`
 }
 
-// eventsOf returns the steps of the timeline's current line.
+// eventsOf returns the steps of the tree's current branch in their JSON form.
 func eventsOf(t *stepper.Tree) (events []eventJSON) {
-	line, name := t.Branch(), t.World().Setup().Name
-	for row := range line.AllRows() {
-		events = append(events, eventJSON{row.Step, int64(line.Time(row.Step)), string(row.Kind), name(row.Node), name(row.From), row.Cause, render.English(row.Text)})
+	branch, name := t.Branch(), t.World().Setup().Name
+	for row := range branch.AllRows() {
+		events = append(events, eventJSON{row.Step, int64(branch.Time(row.Step)), string(row.Kind), name(row.Node), name(row.From), row.Cause, render.English(row.Text)})
 	}
 	return events
 }

@@ -18,52 +18,53 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// stepped is what an argument of `step` or `export` means.
-type stepped struct {
+// openedSource is the stepper.Source that an argument of step or export refers to.
+type openedSource struct {
 	*stepper.Source
-	// runs are a trace's runs; nil means all the scenario's runs.
+	// runs names the runs in a trace. If it is nil, all of the scenario's runs are available.
 	runs []string
-	// verify re-executes a scenario's trace and compares; nil for anything else.
+	// verify replays a trace of the simulator and compares the hash. It is nil for other sources.
 	verify func(context.Context) error
 }
 
-// stepOpen opens a cluster's folder, a trace, a scenario or, if none has that name, a model.
-func (l *lab) stepOpen(argument string, p *played) (s stepped, err error) {
+// openSource opens the argument of step, which is a cluster's folder, a trace, a scenario or, if no
+// scenario has that name, a model.
+func (l *lab) openSource(argument string, p *played) (s openedSource, err error) {
 	file, err := l.openTrace(argument)
 	if err == nil {
 		defer file.Close()
 	}
-	traces, named := clusterTraces(argument), filepath.Ext(argument) == ".jsonl"
+	traces, hasTraceExtension := clusterTraces(argument), filepath.Ext(argument) == ".jsonl"
 	switch isTrace := err == nil && file.kind != ofNothing; {
 	case (isTrace || traces != nil) && slices.ContainsFunc([]string{"seed", "set", "mutant"}, l.Command.Flags().Changed):
-		return s, cli.UsageError("it opens without --seed, --set and --mutant", "%s is a trace: it has its own parameters, seed and mutant", argument)
+		return s, cli.UsageError("leave out --seed, --set and --mutant", "%s is a trace: it has its own parameters, seed and mutant", argument)
 	case traces != nil:
-		return l.stepLives(traces)
+		return l.openRecordedSource(traces)
 	case isTrace:
-		return l.stepTrace(file)
-	case named:
+		return l.openTraceSource(file)
+	case hasTraceExtension:
 		return s, cmp.Or(err, cli.UsageError("run … --trace FILE writes one", "%s is not the trace of a scenario", argument))
 	case !slices.Contains(l.BuiltinNames(), argument) && slices.Contains(l.checkedNames(), argument):
 		t := &explore.Trace{Check: explore.TraceVersion, Model: argument, Mutant: p.mutant, Steps: []string{}}
 		if t.Parameters, err = parameters(p.sets); err != nil {
 			return s, err
 		}
-		return l.stepModel(argument, t)
+		return l.openModelSource(argument, t)
 	}
 	scenario, err := l.scenario(argument, p)
-	return stepped{Source: &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant}}, err
+	return openedSource{Source: &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant}}, err
 }
 
-// stepTrace opens a trace of any kind.
-func (l *lab) stepTrace(file *traceFile) (s stepped, err error) {
+// openTraceSource opens a trace of the simulator, of the model checker or of a real node.
+func (l *lab) openTraceSource(file *traceFile) (s openedSource, err error) {
 	if file.kind == ofCheck {
 		t, err := explore.ReadTrace(file)
 		if err != nil {
 			return s, cli.WithFileName(file.name, err)
 		}
-		return l.stepModel(file.name, t)
+		return l.openModelSource(file.name, t)
 	}
-	data, err := keptWhole(file)
+	data, err := readTraceIntoMemory(file)
 	if err != nil {
 		return s, cli.FileError(file.name, err)
 	}
@@ -82,22 +83,22 @@ func (l *lab) stepTrace(file *traceFile) (s stepped, err error) {
 	return s, err
 }
 
-// keptWhole reads a trace into memory, unless it is too long for that.
-func keptWhole(r io.Reader) ([]byte, error) {
-	const bytesMax = 256 << 20
-	data, err := io.ReadAll(io.LimitReader(r, bytesMax+1))
-	if len(data) > bytesMax {
-		return nil, fmt.Errorf("it is longer than %d MiB", bytesMax>>20)
+// readTraceIntoMemory reads all of r. It returns an error if r has more than 256 MiB.
+func readTraceIntoMemory(r io.Reader) ([]byte, error) {
+	const maxBytes = 256 << 20
+	data, err := io.ReadAll(io.LimitReader(r, maxBytes+1))
+	if len(data) > maxBytes {
+		return nil, fmt.Errorf("the trace is longer than %d MiB", maxBytes>>20)
 	}
 	return data, err
 }
 
-// stepLives opens what the nodes of one cluster did.
-func (l *lab) stepLives(traces []string) (s stepped, err error) {
+// openRecordedSource opens the trace files of the nodes of one real cluster.
+func (l *lab) openRecordedSource(traces []string) (s openedSource, err error) {
 	files := make([]stepper.TraceFile, len(traces))
 	for i, name := range traces {
 		files[i].Name = name
-		if files[i].Data, err = cli.ReadFile(name, keptWhole); err != nil {
+		if files[i].Data, err = cli.ReadFile(name, readTraceIntoMemory); err != nil {
 			return s, err
 		}
 	}
@@ -105,8 +106,8 @@ func (l *lab) stepLives(traces []string) (s stepped, err error) {
 	return s, err
 }
 
-// stepModel opens a run of a model.
-func (l *lab) stepModel(name string, t *explore.Trace) (s stepped, err error) {
+// openModelSource opens a trace of the model checker. name identifies the trace in errors.
+func (l *lab) openModelSource(name string, t *explore.Trace) (s openedSource, err error) {
 	model, err := l.modelOf(name, t)
 	if err != nil {
 		return s, err
@@ -115,7 +116,7 @@ func (l *lab) stepModel(name string, t *explore.Trace) (s stepped, err error) {
 	return s, cli.InternalError(cli.WithFileName(name, err))
 }
 
-// modelOf builds a trace's model, and completes the trace's parameters.
+// modelOf builds the model that a trace belongs to, and adds the default parameters to the trace.
 func (l *lab) modelOf(name string, t *explore.Trace) (model explore.Model, err error) {
 	var entry *explore.Entry
 	if document := t.Parameters["scenario"]; document != "" {
@@ -129,9 +130,10 @@ func (l *lab) modelOf(name string, t *explore.Trace) (model explore.Model, err e
 	return model, cli.WithFileName(name, wrongModel("", err))
 }
 
-// chosenRuns finds the named run or, without a name, all runs, and picks the one to show
-// first: the first or, if it is to open at a violation, one that has it.
-func (s *stepped) chosenRuns(name string, start int) (first int, all []int, err error) {
+// selectRuns returns the indices of the selected runs: the named run, or all runs if name is "". It
+// also returns the run to show first. If start is stepper.AtViolation, that is the first run in
+// which the scenario expects a violation.
+func (s *openedSource) selectRuns(name string, start int) (first int, all []int, err error) {
 	var names []string
 	for i, run := range s.Scenario.Runs {
 		if s.runs != nil && !slices.Contains(s.runs, run.Name) {
