@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/history"
-	"quorumlab/scenarios"
 )
 
 // section is a part of a report. Markdown and HTML both render the same list of sections; each
@@ -62,9 +61,6 @@ func (r *Report) sections(plots []Plot) []section {
 		all = append(all, t)
 	}
 	all = append(all, again, section{Level: 2, Title: "Limits", Items: r.limits()})
-	for i := range all {
-		all[i].translate(scenarios.Phrases(r.Lang).Say)
-	}
 	return all
 }
 

@@ -10,7 +10,6 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/reports/internal/charts"
-	"quorumlab/scenarios"
 )
 
 // Plot is one plot of a report.
@@ -63,9 +62,7 @@ func (r *Report) draw(panels []charts.Panel) []byte {
 	} else if names := panels[0].Names; names != nil {
 		height = float64(lineHeight * (len(names) + 3))
 	}
-	return svgText.ReplaceAllFunc(charts.Draw(panels, smallColumns, width, height), func(text []byte) []byte {
-		return []byte(">" + scenarios.Phrases(r.Lang).Say(string(text[1:len(text)-len("</text>")])) + "</text>")
-	})
+	return charts.Draw(panels, smallColumns, width, height)
 }
 
 // shown is the phase that is plotted: the partition, or the first.

@@ -203,7 +203,7 @@ func TestTerms(t *testing.T) {
 			t.Errorf("%q is not among the terms on the screen:%s", want, here)
 		}
 	}
-	words := []string{"~", "forced", "null", "ballotted"}
+	words := []string{"~", "forced", "null"}
 	for _, p := range s.tree().Lab.Catalog {
 		for _, field := range p.Lab.SummaryFields {
 			name, _, _ := strings.Cut(field, "=")

@@ -16,7 +16,9 @@ func Columns(text string) int { return lipgloss.Width(text) }
 var colourCodes = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 
 // plainLowerCase returns a text in lower case and without colour codes, for searching.
-func plainLowerCase(text string) string { return strings.ToLower(colourCodes.ReplaceAllString(text, "")) }
+func plainLowerCase(text string) string {
+	return strings.ToLower(colourCodes.ReplaceAllString(text, ""))
+}
 
 // fit returns text at exactly the given width, cut off with an ellipsis or padded with spaces.
 func fit(text string, width int) string {

@@ -1,6 +1,7 @@
 package course
 
 import (
+	"cmp"
 	"embed"
 	"maps"
 	"slices"
@@ -12,7 +13,7 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-//go:embed glossary.yaml glossary-zh.yaml
+//go:embed glossary.yaml glossary-zh.yaml properties-zh.yaml
 var glossary embed.FS
 
 // Term is an entry of the glossary: a technical term or the name of a property.
@@ -30,11 +31,7 @@ func Glossary(l *scenarios.Lab, lang string) ([]Term, error) {
 	if lang != English {
 		file = "glossary-" + lang + ".yaml"
 	}
-	data, err := glossary.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	meanings, err := spec.Decode[spec.Translation](file, data)
+	meanings, err := readDefinitions(file)
 	if err != nil {
 		return nil, err
 	}
@@ -46,10 +43,15 @@ func Glossary(l *scenarios.Lab, lang string) ([]Term, error) {
 		}
 		terms = append(terms, term)
 	}
-	say := scenarios.Phrases(lang).Say
+	var statements spec.Translation // The English statements are part of the properties' definitions.
+	if lang != English {
+		if statements, err = readDefinitions("properties-" + lang + ".yaml"); err != nil {
+			return nil, err
+		}
+	}
 	for _, d := range append(invariant.All(l.Catalog...), property.All()...) {
 		if !slices.ContainsFunc(terms, func(t Term) bool { return slices.Contains(t.Names, d.Name) }) {
-			terms = append(terms, Term{slices.Compact([]string{say(d.Name), d.Name}), say(d.Statement)})
+			terms = append(terms, Term{[]string{d.Name}, cmp.Or(statements[d.Name], d.Statement)})
 		}
 	}
 	return terms, nil
@@ -72,4 +74,13 @@ func (t *Term) In(text string) bool {
 		}
 		return false
 	})
+}
+
+// readDefinitions reads one of the embedded files that map terms to their definitions.
+func readDefinitions(file string) (spec.Translation, error) {
+	data, err := glossary.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	return spec.Decode[spec.Translation](file, data)
 }

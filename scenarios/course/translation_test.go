@@ -3,7 +3,6 @@ package course
 import (
 	"errors"
 	"io/fs"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -56,6 +55,11 @@ func TestTranslations(t *testing.T) {
 		for _, run := range scenario.Runs {
 			if run.Title != "" {
 				lines = append(lines, "run "+run.Name)
+			}
+			for _, condition := range run.Expect.Happens {
+				if condition.Phrase != "" {
+					lines = append(lines, condition.Phrase)
+				}
 			}
 		}
 		for _, line := range lines {
@@ -159,60 +163,20 @@ func narration(s *spec.Scenario) []string {
 	return lines
 }
 
-func TestPhrasebook(t *testing.T) {
-	for english, want := range map[string]string{
-		"epoch":           "纪元",
-		"epoch-1 crashes": "epoch-1 崩溃", // a label is not translated inside a name
-		"✗ N2 answered 0 of 1 while it was cut off: given up":                 "✗ N2：1 个请求中 0 个得到应答（它被隔离期间）：已放弃",
-		`x, but "my lock" is the initial value of x, and thus older than "b"`: `x，但 "my lock" 是 x 的初始值，因此比 "b" 旧`,
-		"the longest wait of reads at B was 4.001s":                           "B 上读的最长等待为 4.001s",
-		"unknown $1 words": "unknown $1 words",
-	} {
-		if got := scenarios.Phrases("zh").Say(english); got != want || scenarios.Phrases(English).Say(english) != english {
-			t.Errorf("%q becomes %q, want %q", english, got, want)
-		}
-	}
-}
-
-// An empty entry would erase a sentence from the screen.
-func TestNoPhraseOrTermIsEmpty(t *testing.T) {
-	for english, other := range scenarios.Phrases("zh").Exact {
-		if other == "" {
-			t.Errorf("phrases-zh.yaml has nothing for %q", english)
-		}
-	}
+// TestEveryTermIsDefined checks that no definition is empty, and that the Chinese ones are in Chinese.
+func TestEveryTermIsDefined(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, lang := range Languages() {
 		terms, err := Glossary(lab, lang)
-		if at := slices.IndexFunc(terms, func(term Term) bool { return term.Meaning == "" }); at >= 0 {
-			t.Errorf("%s: %v means nothing", lang, terms[at].Names)
+		if at := slices.IndexFunc(terms, func(term Term) bool {
+			return term.Meaning == "" || lang == "zh" && !strings.ContainsFunc(term.Meaning, func(r rune) bool { return unicode.Is(unicode.Han, r) })
+		}); at >= 0 {
+			t.Errorf("%s: %v has no definition", lang, terms[at].Names)
 		} else if err != nil {
 			t.Error(err)
-		}
-	}
-}
-
-// A scenario that is told in Chinese has its verdicts in Chinese, too.
-func TestExpectationsAreTranslated(t *testing.T) {
-	lab, err := scenarios.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	files, _ := filepath.Glob("../library/zh/*.yaml")
-	for _, file := range files {
-		scenario, err := lab.LoadBuiltin(strings.TrimSuffix(filepath.Base(file), ".yaml"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i := range scenario.Runs {
-			for _, c := range scenario.Runs[i].Expect.Happens {
-				if _, known := scenarios.Phrases("zh").Exact[c.Phrase]; !known && c.Phrase != "" {
-					t.Errorf("%s: phrases-zh.yaml lacks %q", scenario.Name, c.Phrase)
-				}
-			}
 		}
 	}
 }

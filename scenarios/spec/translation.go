@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// Translation is a scenario's text in another language. Lines of narration are keyed by the English
-// line; the title and the introduction by "title" and "about"; the title of a run by "run NAME".
+// Translation is a scenario's text in another language. The key of a line of narration, or of the
+// phrase of an expectation, is its English text. The keys of the title and the introduction are
+// "title" and "about", and the key of the title of a run is "run NAME".
 type Translation map[string]string
 
 // Line returns a line in the other language, or unchanged if there is no translation.
@@ -21,6 +22,10 @@ func (t Translation) Translate(s *Scenario) *Scenario {
 	for i := range told.Runs {
 		run := &told.Runs[i]
 		run.Title, run.Timeline = cmp.Or(t["run "+run.Name], run.Title), slices.Clone(run.Timeline)
+		run.Expect.Happens = slices.Clone(run.Expect.Happens)
+		for k := range run.Expect.Happens {
+			run.Expect.Happens[k].Phrase = t.Line(run.Expect.Happens[k].Phrase)
+		}
 		for k := range run.Timeline {
 			entry := &run.Timeline[k]
 			switch a := entry.Action.(type) {

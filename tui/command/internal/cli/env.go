@@ -62,7 +62,7 @@ func (l *Env) AddLanguageFlag(cmd *cobra.Command) {
 }
 
 // say translates the program's own words into that language.
-func (l *Env) Say(text string) string { return scenarios.Phrases(l.Lang).Say(text) }
+func (l *Env) Say(text string) string { return text }
 
 // PrintResult writes a result: with --json as one JSON object, else for people using print. Callers
 // need not check for write errors: see sink.
