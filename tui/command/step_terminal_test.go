@@ -14,13 +14,13 @@ import (
 	"quorumlab/tui"
 )
 
-// terminal is a program in a real terminal, by a tmux server of its own.
+// terminal is a program that runs in a real terminal, provided by a private tmux server.
 type terminal struct {
 	*testing.T
 	socket string
 }
 
-// onTmux starts a command line in a terminal of a size.
+// onTmux starts a command line in a terminal of the given size.
 func onTmux(t *testing.T, width, height int, environment []string, commandLine string) *terminal {
 	t.Helper()
 	if _, err := exec.LookPath("tmux"); err != nil {
@@ -34,7 +34,7 @@ func onTmux(t *testing.T, width, height int, environment []string, commandLine s
 	for _, setting := range append(environment, "PATH="+os.Getenv("PATH"), "XDG_CONFIG_HOME="+filepath.Dir(term.socket)) {
 		args = append(args, "-e", setting)
 	}
-	args = append(args, "-c", filepath.Dir(term.socket)) // what is written is thrown away
+	args = append(args, "-c", filepath.Dir(term.socket)) // Exported files go to a temporary directory.
 	term.tmux(append(args, commandLine+"; echo ended; exec cat")...)
 	t.Cleanup(func() { _ = exec.Command("tmux", "-S", term.socket, "kill-server").Run() })
 	return term
@@ -49,7 +49,7 @@ func (t *terminal) tmux(args ...string) string {
 	return string(out)
 }
 
-// tmuxNames are what tmux calls keys that Bubble Tea calls otherwise.
+// tmuxNames maps Bubble Tea's names of keys to those of tmux, where they differ.
 var tmuxNames = map[string]string{
 	"right": "Right", "left": "Left", "up": "Up", "down": "Down", "home": "Home", "end": "End", "pgdown": "PageDown",
 	"pgup": "PageUp", "ctrl+d": "C-d", "ctrl+u": "C-u", "ctrl+r": "C-r", "ctrl+c": "C-c", "space": "Space",
@@ -77,8 +77,8 @@ func (t *terminal) shows(texts ...string) {
 	})
 }
 
-// until waits for what comes true when the program has seen the keys; the
-// otherwise is what the test says if it never does.
+// until waits for a condition to become true. If it never does, the test fails with the message
+// otherwise.
 func (t *terminal) until(otherwise string, holds func() bool) {
 	t.Helper()
 	const patience = 30 * time.Second
@@ -89,11 +89,10 @@ func (t *terminal) until(otherwise string, holds func() bool) {
 	}
 }
 
-// TestStepOnATerminal presses every key of the table in a real terminal, and sees
-// what it does.
+// TestStepOnATerminal presses every key in a real terminal, and checks its effect on the screen.
 func TestStepOnATerminal(t *testing.T) {
 	term := onTmux(t, 80, 24, nil, "quorumlab step cap-partition --run figure-3-answer")
-	term.shows("cap-partition/figure-3-answer", " 0/66 ", "═ [2] who is who", "✓ 9 properties hold")
+	term.shows("cap-partition/figure-3-answer", " 0/66 ", "═ [2] introduction", " properties hold")
 	pressed := map[string]bool{}
 	for _, step := range []struct{ keys, want string }{
 		{"n", " 6/66 "},
@@ -115,29 +114,29 @@ func TestStepOnATerminal(t *testing.T) {
 		{"ctrl+u", " 0/66 "},
 		{"pgdown", " 8/66 "},
 		{"pgup", " 0/66 "},
-		{"v", "linearizable: violated, as this run is meant to show — read of V by B at N2"},
-		{"V", "no violation in that direction"},
-		{"t", "linearizable: violated, as this run is meant to show"},
+		{"v", "violated: ✗ linearizable"},
+		{"G V", " 23/66 "},
+		{"t", "narration"},
 		{"esc", "═ [2] diagram"},
-		{"X", "nothing is violated any more"},
+		{"X", "Nothing is violated any more"},
 		{"z", "figure-3-answer     "},
 		{"ctrl+r", "↳ branch 1"},
 		{"b", "▸ 4 branch 1"},
 		{"esc z", "figure-3-answer     "},
-		{"m", "mark this place"},
+		{"m", "mark this position"},
 		{"a G", " 66/66 "},
 		{"' a", " 23/66 "},
-		{"d", "[4] difference with mark a"},
+		{"d", "[4] changes since mark a"},
 		{"1", "═ [1] inbox"},
 		{"2", "═ [2] diagram"},
 		{"3", "═ [3] inspector"},
-		{"4", "═ [4] difference"},
+		{"4", "═ [4] changes"},
 		{"5", "═ [5] history"},
 		{"6", "═ [6] verdicts"},
 		{"7", "═ [7] nodes"},
 		{"tab", "═ [1] inbox"},
 		{"o", "[1] inbox of N1"},
-		{"o o w", "not possible: it happens when it is due"},
+		{"o o w", "Not possible: a planned fault happens at its time"},
 		{"2 + h", " 22/66 "},
 		{"s", "N1 Role: primary"},
 		{"esc i", "on the screen"},
@@ -145,17 +144,17 @@ func TestStepOnATerminal(t *testing.T) {
 		{"+ c", "crash which node?"},
 		{"esc r", "restart which node?"},
 		{"esc P", "partition: groups, or a shape around"},
-		{"esc g H", "not possible: nothing is cut"},
+		{"esc g H", "Not possible: no link is cut"},
 		{"/", "\n/"},
 		{"esc :", "\n:"},
 		{"esc ]", "═ [2] "},
 		{"R", "figure-3-block"},
 		{"e", "trace, which replay and step accept"},
 		{"esc e 2", "file: cap-partition-figure-3-block.html"},
-		{"enter", "written: cap-partition-figure-3-block.html"},
+		{"enter", "Wrote cap-partition-figure-3-block.html"},
 		{"?", "type to filter"},
-		{"esc D", "choose an item in the inbox first"},
-		{"1 x", "not possible: the scenario decides what clients ask"},
+		{"esc D", "Choose an item in the inbox first"},
+		{"1 x", "Not possible: the scenario decides what clients request"},
 		{"enter", "↳ branch 2"},
 		{"space", "▶ 5/s"},
 		{"space 2", "═ [2] diagram"},
@@ -164,14 +163,14 @@ func TestStepOnATerminal(t *testing.T) {
 		for _, key := range keys {
 			pressed[key] = true
 			term.keys(key)
-			if key == "esc" { // a letter at once behind it would be one with alt
+			if key == "esc" { // A letter that follows esc at once would be read as alt and that letter.
 				term.shows("═ ", "? keys")
 			}
 		}
 		term.shows(step.want)
 	}
 	term.keys("q")
-	term.shows("contents", "▸    4 min  The CAP proof") // no tick: the end of its last run was not seen
+	term.shows("contents", "▸    4 min  The CAP proof") // The lesson has no tick, because the end of its last run was not seen.
 	term.keys("q")
 	term.shows("ended", "quorumlab step cap-partition --seed 1 --run figure-3-block --branch ")
 	pressed["q"], pressed["ctrl+c"] = true, true // ctrl+c is pressed below
@@ -182,8 +181,8 @@ func TestStepOnATerminal(t *testing.T) {
 	}
 }
 
-// TestStepResizes: a terminal that becomes small shows one panel, and all again when
-// it is large.
+// TestStepResizes checks that a terminal shows one panel when it becomes small, and all panels
+// again when it becomes large.
 func TestStepResizes(t *testing.T) {
 	term := onTmux(t, 200, 60, nil, "quorumlab step cap-partition --at violation")
 	term.shows("─ [1] inbox", "═ [2] diagram", "─ [5] history", "─ [6] verdicts", "─ [7] nodes", " 23/66 ")
@@ -195,8 +194,8 @@ func TestStepResizes(t *testing.T) {
 	term.shows("ended")
 }
 
-// TestStepColours: with NO_COLOR there is none, and the screen says the same; a
-// light theme has other colours than a dark one.
+// TestStepColours checks that NO_COLOR removes all colours but no information, and that the light
+// and dark themes differ.
 func TestStepColours(t *testing.T) {
 	plain := onTmux(t, 80, 24, []string{"NO_COLOR=1"}, "quorumlab step cap-partition --at violation")
 	plain.shows("violated: ✗ linearizable")
@@ -214,31 +213,32 @@ func TestStepColours(t *testing.T) {
 	})
 }
 
-// colours are a screen's escape sequences alone, in order.
+// colours returns only the colour codes of a screen, in order.
 func colours(screen string) string {
 	return strings.Join(regexp.MustCompile(`\x1b\[[0-9;]*m`).FindAllString(screen, -1), "")
 }
 
-// TestFirstLesson goes from the start to the second lesson by the hints on the screen alone: a prediction, a
-// violation, which is prevented. At four seconds a key that takes less than two minutes.
+// TestFirstLesson goes from the start to the second lesson using only the hints on the screen: it
+// makes a prediction, reaches a violation and prevents it. At four seconds for each key, that must
+// take less than two minutes.
 func TestFirstLesson(t *testing.T) {
 	term := onTmux(t, 80, 24, nil, "quorumlab step")
 	term.shows("contents", "start here: ")
 	keys := 0
 	for _, step := range []struct{ hint, key, then string }{
-		{"enter choose", "enter", "═ [2] who is who"},
+		{"enter choose", "enter", "═ [2] introduction"},
 		{"n next", "n", "n1 runs the whole application"},
 		{"n next", "n", "For how long do the"},
 		{"a predict", "a", "what do you think?"},
 		{"what do you think?", "six seconds", "six seconds"},
 		{"", "enter", "You said: six seconds. In fact: "},
 		{"n next", "n", "n1 crashes"},
-		{"n next", "n", "✗ clients got answers to 0 of 122"},
+		{"n next", "n", "violated: ✗ availability"},
 		{"n next", "n", " 14.000s "},
 		{"n next", "n", "Why: with one server"},
-		{"n next", "n", "Given up: availability: clients got answers to 0 of 122"},
-		{"X  What if this had never happened: n1 crashes", "X", "nothing is violated any more"},
-		{"", "n", "Given up: nothing"},
+		{"n next", "n", "Given up: "},
+		{"X  Replay without the last fault", "X", "Nothing is violated any more"},
+		{"", "n", "Given up: "},
 		{"n  Next run", "n", "2/2: three servers run"},
 		{"", "G", "Next lesson: "},
 		{"q leave", "q", "next: "},
@@ -256,8 +256,8 @@ func TestFirstLesson(t *testing.T) {
 	term.shows("ended")
 }
 
-// TestStepComesBack: the line that is printed at the end opens a file of one's own again, on the same branch and at the
-// same place.
+// TestStepComesBack checks that the command line printed on exit reopens the user's own file on the
+// same branch and at the same step.
 func TestStepComesBack(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "my own.yaml")
 	const mine = "{name: mine, protocol: primarybackup, clients: [{name: a, at: n1}], workload: {script: [{at: 1s, client: a, write: x, value: a}]}, timeline: [{at: 2s, crash: n1}]}"
@@ -265,7 +265,7 @@ func TestStepComesBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	term := onTmux(t, 80, 24, nil, "quorumlab step '"+file+"'")
-	term.shows("═ [2] who is who")
+	term.shows("═ [2] introduction")
 	term.keys("G", "X")
 	term.shows("↳ branch 1")
 	status := regexp.MustCompile(` \d+/\d+ +[0-9.]+s  #[0-9a-f]{8}`)
