@@ -46,4 +46,4 @@ expect:
     happens: [{note: admitted, count: ">= 20", phrase: the account is written to}]
   fenced:
     fencing: holds
-    happens: [{note: refused, phrase: the account refuses an old token}]
+    happens: [{note: token-rejected, phrase: the account refuses an old token}]

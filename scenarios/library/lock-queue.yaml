@@ -28,4 +28,4 @@ expect:
     lock: holds
     happens:
       - {note: acquired, count: 10, phrase: each client gets the lock once}
-      - {note: notified, count: 19, phrase: a release notifies only the next client and the one that released}
+      - {note: watch-triggered, count: 19, phrase: a release notifies only the next client and the one that released}
