@@ -20,7 +20,7 @@ func (*echo) Step(_ time.Duration, event protocols.Event, out *protocols.Effects
 	}
 }
 
-// BenchmarkRequest asks the loop, from many goroutines, as the door does.
+// BenchmarkRequest measures Driver.Request from many goroutines, as the admin API calls it.
 func BenchmarkRequest(b *testing.B) {
 	codec, err := codec.NewCodec()
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// bootstrapCluster runs puppets inside bootstrap nodes on real sockets. Its disks outlive the drivers.
+// bootstrapCluster runs scripted nodes inside bootstrap nodes on real sockets. Its disks outlive the drivers.
 type bootstrapCluster struct {
 	t         *testing.T
 	addresses map[protocols.NodeID]string
@@ -25,8 +25,8 @@ type bootstrapCluster struct {
 	// mu guards the remaining fields.
 	mu      sync.Mutex
 	drivers map[protocols.NodeID]*tcp.Driver
-	puppets map[protocols.NodeID]*puppet
-	// serials holds the protocols.Disk.Serial with which each puppet was last started.
+	nodes   map[protocols.NodeID]*scriptedNode
+	// serials holds the protocols.Disk.Serial with which each scripted node was last started.
 	serials map[protocols.NodeID]uint64
 }
 
@@ -34,7 +34,7 @@ type bootstrapCluster struct {
 func newBootstrapCluster(t *testing.T, size protocols.NodeID) *bootstrapCluster {
 	c := &bootstrapCluster{
 		t: t, addresses: map[protocols.NodeID]string{}, disks: map[protocols.NodeID]*disk{},
-		drivers: map[protocols.NodeID]*tcp.Driver{}, puppets: map[protocols.NodeID]*puppet{}, serials: map[protocols.NodeID]uint64{},
+		drivers: map[protocols.NodeID]*tcp.Driver{}, nodes: map[protocols.NodeID]*scriptedNode{}, serials: map[protocols.NodeID]uint64{},
 	}
 	for id := protocols.NodeID(1); id <= size; id++ {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -58,18 +58,18 @@ func (c *bootstrapCluster) start(ctx context.Context, ids ...protocols.NodeID) e
 	return errors.Join(errs...)
 }
 
-// startNode starts one node, and returns when its puppet is running or ctx has ended.
+// startNode starts one node, and returns when its scripted node is running or ctx has ended.
 func (c *bootstrapCluster) startNode(ctx context.Context, id protocols.NodeID) error {
 	typeCodec, codecErr := codec.NewCodec(bootstrap.Types())
 	listener, err := net.Listen("tcp", c.addresses[id])
 	if err = errors.Join(codecErr, err); err != nil {
 		return err
 	}
-	peers, node := maps.Clone(c.addresses), newPuppet()
+	peers, node := maps.Clone(c.addresses), newScriptedNode()
 	delete(peers, id)
 	var serial uint64
 	config := tcp.Config{
-		Cluster: "test", Self: id, Peers: peers, Links: protocols.Stream, Codec: typeCodec, Disk: c.disks[id], Listener: listener, Limits: quick(),
+		Cluster: "test", Self: id, Peers: peers, Links: protocols.Stream, Codec: typeCodec, Disk: c.disks[id], Listener: listener, Limits: fastLimits(),
 		Observers: []func(tcp.Step){func(step tcp.Step) {
 			if e, ok := step.Event.(protocols.Recovered); ok {
 				serial = e.Disk.Serial
@@ -83,14 +83,14 @@ func (c *bootstrapCluster) startNode(ctx context.Context, id protocols.NodeID) e
 	c.t.Cleanup(func() { driver.Close() })
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.drivers[id], c.puppets[id], c.serials[id] = driver, node, serial
+	c.drivers[id], c.nodes[id], c.serials[id] = driver, node, serial
 	return nil
 }
 
 // mustStart is like start, but fails the test if a node does not start.
 func (c *bootstrapCluster) mustStart(ids ...protocols.NodeID) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), testTimeout)
 	defer cancel()
 	if err := c.start(ctx, ids...); err != nil {
 		c.t.Fatal(err)
@@ -123,14 +123,14 @@ func TestBootstrapNeedsAllMembers(t *testing.T) {
 func TestRollbackStopsARunningNode(t *testing.T) {
 	c := newBootstrapCluster(t, 2)
 	c.mustStart(1, 2)
-	ask(c.drivers[1], 1, protocols.Send{To: 2, Message: "a"})
-	c.puppets[2].until(t, "a", func(got []string) bool { return slices.Contains(got, "1:a") })
+	requestEffects(c.drivers[1], 1, protocols.Send{To: 2, Message: "a"})
+	c.nodes[2].until(t, "a", func(got []string) bool { return slices.Contains(got, "1:a") })
 	var older protocols.Disk
 	c.drivers[1].Inspect(t.Context(), func(protocols.Node, time.Duration) { older = c.disks[1].content })
-	ask(c.drivers[1], 2, persist(1, "promise"))
-	c.puppets[1].until(t, "the fsync", func(got []string) bool { return slices.Contains(got, "mark 1") })
-	ask(c.drivers[1], 3, protocols.Send{To: 2, Message: "b"})
-	c.puppets[2].until(t, "b", func(got []string) bool { return slices.Contains(got, "1:b") })
+	requestEffects(c.drivers[1], 2, persist(1, "promise"))
+	c.nodes[1].until(t, "the fsync", func(got []string) bool { return slices.Contains(got, "mark 1") })
+	requestEffects(c.drivers[1], 3, protocols.Send{To: 2, Message: "b"})
+	c.nodes[2].until(t, "b", func(got []string) bool { return slices.Contains(got, "1:b") })
 	c.drivers[2].Close()
 	c.drivers[1].Close()
 

@@ -9,7 +9,7 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-func TestBadConfigurationsAreTold(t *testing.T) {
+func TestInvalidConfigurationsAreRejected(t *testing.T) {
 	codec, err := codec.NewCodec()
 	if err != nil {
 		t.Fatal(err)
@@ -22,7 +22,7 @@ func TestBadConfigurationsAreTold(t *testing.T) {
 		`kind "carrier"`:      func(c *tcp.Config) { c.Links = "carrier" },
 	} {
 		config := tcp.Config{
-			Cluster: "test", Self: 1, Links: protocols.Stream, Node: newPuppet(), Codec: codec,
+			Cluster: "test", Self: 1, Links: protocols.Stream, Node: newScriptedNode(), Codec: codec,
 			Disk: &disk{},
 		}
 		change(&config)

@@ -38,10 +38,10 @@ func persist(mark uint64, records ...string) protocols.Persist {
 	return p
 }
 
-// Whoever tends a node is told that its disk is damaged, also if it goes on.
+// A damaged disk is logged as a warning, even if the node continues.
 func TestDamageIsLogged(t *testing.T) {
 	var said lockedText
-	l := newLab(t, 1, protocols.Stream, func(c *tcp.Config) {
+	l := newTestCluster(t, 1, protocols.Stream, func(c *tcp.Config) {
 		c.Log = slog.New(slog.NewTextHandler(&said, nil))
 		c.Disk = &disk{content: protocols.Disk{First: 4, Log: []protocols.Record{nil, nil}, Damaged: []uint64{4, 5}}}
 	})
@@ -51,6 +51,7 @@ func TestDamageIsLogged(t *testing.T) {
 	}
 }
 
+// lockedText is a log destination that several goroutines may use.
 type lockedText struct {
 	mu   sync.Mutex
 	text strings.Builder

@@ -16,9 +16,9 @@ import (
 )
 
 func TestMessagesArriveInOrderBothWays(t *testing.T) {
-	l := newLab(t, 3, protocols.Stream, nil)
-	l.send(1, 2, "a", "b", big{strings.Repeat("x", 1<<20)}, "c")
-	l.gets(2, "1:a", "1:b", "1:1048576 bytes", "1:c")
+	l := newTestCluster(t, 3, protocols.Stream, nil)
+	l.send(1, 2, "a", "b", bigMessage{strings.Repeat("x", 1<<20)}, "c")
+	l.expectEvents(2, "1:a", "1:b", "1:1048576 bytes", "1:c")
 	l.send(2, 1, "d")
 	l.send(3, 1, "e")
 	l.nodes[1].until(t, "both", func(got []string) bool { return len(got) == 2 })
@@ -27,16 +27,16 @@ func TestMessagesArriveInOrderBothWays(t *testing.T) {
 	}
 }
 
-// Both dial at once, again and again: one connection stands, and nothing is lost.
+// If both nodes dial at once, exactly one connection remains, and no message is lost.
 func TestSimultaneousDials(t *testing.T) {
-	l := newLab(t, 2, protocols.Stream, nil)
+	l := newTestCluster(t, 2, protocols.Stream, nil)
 	for i := range uint64(30) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			ctx, cancel := context.WithTimeout(context.Background(), patience)
+			ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 			defer cancel()
-			l.drivers[2].Request(ctx, 2, i, order{protocols.Effects{protocols.Send{To: 1, Message: "x"}}})
+			l.drivers[2].Request(ctx, 2, i, effectsCommand{protocols.Effects{protocols.Send{To: 1, Message: "x"}}})
 		}()
 		l.send(1, 2, "a")
 		<-done
@@ -49,44 +49,45 @@ func TestSimultaneousDials(t *testing.T) {
 				t.Fatalf("node %d got %v", id, got)
 			}
 			node.mu.Lock()
-			node.got = nil
+			node.events = nil
 			node.mu.Unlock()
 		}
 	}
 }
 
-// On datagram links nobody hears of a break, and what cannot be sent is dropped.
+// On datagram links the node is not told of a broken connection, and messages that cannot be sent
+// are dropped.
 func TestDatagramsAreLostSilently(t *testing.T) {
-	l := newLab(t, 2, protocols.Datagram, func(c *tcp.Config) { c.Limits.MaxFrameBytes = 1 << 12 })
+	l := newTestCluster(t, 2, protocols.Datagram, func(c *tcp.Config) { c.Limits.MaxFrameBytes = 1 << 12 })
 	l.crash(2)
 	l.send(1, 2, "lost")
 	l.restart(2)
-	l.send(1, 2, big{strings.Repeat("x", 1<<13)})
-	for len(l.nodes[2].all()) == 0 {
+	l.send(1, 2, bigMessage{strings.Repeat("x", 1<<13)})
+	for len(l.nodes[2].recordedEvents()) == 0 {
 		l.send(1, 2, "a")
 	}
-	for _, got := range l.nodes[2].all() {
+	for _, got := range l.nodes[2].recordedEvents() {
 		if got != "1:a" && got != "1:lost" { // it may have waited for the restart
 			t.Fatalf("got %q", got)
 		}
 	}
-	if got := l.nodes[1].all(); len(got) > 0 {
+	if got := l.nodes[1].recordedEvents(); len(got) > 0 {
 		t.Errorf("the sender heard %v", got)
 	}
 }
 
-// A peer that takes nothing costs a bounded queue, and then the stream.
+// The queue for a peer that reads nothing stays within its limit, and then the connection breaks.
 func TestQueueIsBounded(t *testing.T) {
-	l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxQueueBytes, c.Limits.MaxMailboxBytes = 1<<16, 1<<16 })
+	l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxQueueBytes, c.Limits.MaxMailboxBytes = 1<<16, 1<<16 })
 	l.send(1, 2, "a")
-	l.gets(2, "1:a")
+	l.expectEvents(2, "1:a")
 	release := l.nodes[2].hold()
 	for range 10_000 {
-		l.send(1, 2, big{strings.Repeat("x", 1<<12)})
+		l.send(1, 2, bigMessage{strings.Repeat("x", 1<<12)})
 		if p := l.drivers[1].Stats().Peers[0]; p.Queued > 1<<16 {
 			t.Fatalf("%d bytes wait", p.Queued)
 		}
-		if len(l.nodes[1].all()) > 0 {
+		if len(l.nodes[1].recordedEvents()) > 0 {
 			break
 		}
 	}
@@ -103,16 +104,16 @@ func TestQueueIsBounded(t *testing.T) {
 }
 
 func TestAMessageThatNoFrameHoldsBreaksTheStream(t *testing.T) {
-	l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxFrameBytes = 1 << 12 })
+	l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxFrameBytes = 1 << 12 })
 	l.send(1, 2, "a")
-	l.gets(2, "1:a")
-	l.send(1, 2, big{strings.Repeat("x", 1<<13)})
-	l.gets(1, "2:-")
-	l.gets(2, "1:a", "1:-")
+	l.expectEvents(2, "1:a")
+	l.send(1, 2, bigMessage{strings.Repeat("x", 1<<13)})
+	l.expectEvents(1, "2:-")
+	l.expectEvents(2, "1:a", "1:-")
 }
 
-// alone starts the driver of a node without peers.
-func alone(t *testing.T, node protocols.Node, disk tcp.Disk, clock func() time.Duration) *tcp.Driver {
+// startSingleNode starts the driver of a node without peers.
+func startSingleNode(t *testing.T, node protocols.Node, disk tcp.Disk, clock func() time.Duration) *tcp.Driver {
 	t.Helper()
 	codec, err := codec.NewCodec()
 	if err != nil {
@@ -128,24 +129,26 @@ func alone(t *testing.T, node protocols.Node, disk tcp.Disk, clock func() time.D
 	return d
 }
 
-func ask(d *tcp.Driver, request uint64, effects ...protocols.Effect) tcp.Response {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+// requestEffects makes the scriptedNode of a driver emit the given effects, and returns its
+// response.
+func requestEffects(d *tcp.Driver, request uint64, effects ...protocols.Effect) tcp.Response {
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
-	return d.Request(ctx, 1, request, order{effects})
+	return d.Request(ctx, 1, request, effectsCommand{effects})
 }
 
 func TestTimersFireWithinTheirRange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		origin := time.Now()
-		node := newPuppet()
-		d := alone(t, node, &disk{}, func() time.Duration { return time.Since(origin) })
+		node := newScriptedNode()
+		d := startSingleNode(t, node, &disk{}, func() time.Duration { return time.Since(origin) })
 		timer := func(name string, from, to time.Duration) protocols.SetTimer {
 			return protocols.SetTimer{Timer: protocols.Timer{Name: name}, Min: from, Max: to}
 		}
 		seen := map[time.Duration]bool{}
 		for i := range uint64(20) {
 			begin := time.Now()
-			ask(
+			requestEffects(
 				d, i, timer("a", 20*time.Millisecond, 30*time.Millisecond), timer("b", 10*time.Second, 10*time.Second),
 				timer("c", 0, 0), timer("d", time.Millisecond, time.Millisecond),
 				timer("d", time.Minute, time.Minute), protocols.CancelTimer{Timer: protocols.Timer{Name: "d"}},
@@ -172,14 +175,14 @@ func TestTimersFireWithinTheirRange(t *testing.T) {
 	})
 }
 
-func TestDiskTellsTheNodeAndStopsIt(t *testing.T) {
-	node, disk := newPuppet(), &disk{}
-	d := alone(t, node, disk, nil)
-	ask(d, 1, persist(7, "a"))
+func TestDiskReportsSyncsAndFailure(t *testing.T) {
+	node, disk := newScriptedNode(), &disk{}
+	d := startSingleNode(t, node, disk, nil)
+	requestEffects(d, 1, persist(7, "a"))
 	node.until(t, "the mark", func(got []string) bool { return len(got) == 1 && got[0] == "mark 7" })
 	release := node.hold()
 	answer := make(chan tcp.Response, 1)
-	go func() { answer <- ask(d, 2, persist(8, "b")) }()
+	go func() { answer <- requestEffects(d, 2, persist(8, "b")) }()
 	release()
 	if a := <-answer; a.Err != nil || a.Result != "done" {
 		t.Errorf("%+v", a)
@@ -190,7 +193,7 @@ func TestDiskTellsTheNodeAndStopsIt(t *testing.T) {
 	if err := d.Close(); !errors.Is(err, reason) {
 		t.Errorf("stopped because of %v", err)
 	}
-	if a := ask(d, 3); !errors.Is(a.Err, tcp.ErrStopped) {
+	if a := requestEffects(d, 3); !errors.Is(a.Err, tcp.ErrStopped) {
 		t.Errorf("asked after the end: %+v", a)
 	}
 	if d.Inspect(context.Background(), func(protocols.Node, time.Duration) {}) {
@@ -199,25 +202,25 @@ func TestDiskTellsTheNodeAndStopsIt(t *testing.T) {
 }
 
 func TestHaltedNodeStopsTheDriver(t *testing.T) {
-	d := alone(t, newPuppet(), &disk{}, nil)
-	ask(d, 1, protocols.Note{Kind: protocols.Halted, Text: "the metadata is damaged"})
+	d := startSingleNode(t, newScriptedNode(), &disk{}, nil)
+	requestEffects(d, 1, protocols.Note{Kind: protocols.Halted, Text: "the metadata is damaged"})
 	<-d.Done()
 	if halted, ok := errors.AsType[*tcp.HaltedError](d.Close()); !ok || halted.Reason != "the metadata is damaged" {
 		t.Errorf("stopped because of %v", d.Close())
 	}
 }
 
-// silent is a node that answers nobody but when it is told to refuse.
-type silent struct{}
+// silentNode is a node that refuses the command "refuse" and never answers any other.
+type silentNode struct{}
 
-func (*silent) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+func (*silentNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	if e, ok := event.(protocols.Requested); ok && e.Command == "refuse" {
 		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
 	}
 }
 
-func TestWhatIsKnownOfARequest(t *testing.T) {
-	d := alone(t, &silent{}, &disk{}, nil)
+func TestRequestOutcomes(t *testing.T) {
+	d := startSingleNode(t, &silentNode{}, &disk{}, nil)
 	ctx, cancel := context.WithCancel(context.Background())
 	first := make(chan tcp.Response, 2)
 	go func() { first <- d.Request(ctx, 1, 1, "wait") }()
@@ -228,7 +231,7 @@ func TestWhatIsKnownOfARequest(t *testing.T) {
 	if a := <-first; !errors.Is(a.Err, tcp.ErrUnknown) {
 		t.Errorf("called off: %+v", a)
 	}
-	// Two wait for one request, and one refusal comes: it is that of one of them.
+	// Two callers wait for one request. A single refusal could be meant for either of them.
 	go func() { first <- d.Request(context.Background(), 1, 3, "wait") }()
 	for d.Stats().Requests == 0 || d.Stats().Mailbox > 0 {
 		d.Inspect(context.Background(), func(protocols.Node, time.Duration) {})
@@ -250,7 +253,7 @@ func TestWhatIsKnownOfARequest(t *testing.T) {
 }
 
 func TestRequestsAreBounded(t *testing.T) {
-	node := newPuppet()
+	node := newScriptedNode()
 	codec, err := codec.NewCodec()
 	if err != nil {
 		t.Fatal(err)
@@ -265,13 +268,13 @@ func TestRequestsAreBounded(t *testing.T) {
 	defer d.Close()
 	release := node.hold()
 	done := make(chan tcp.Response, 1)
-	go func() { done <- ask(d, 1) }()
+	go func() { done <- requestEffects(d, 1) }()
 	for d.Stats().Requests == 0 {
 		if len(done) > 0 {
 			t.Fatal(<-done)
 		}
 	}
-	if a := ask(d, 2); !errors.Is(a.Err, tcp.ErrBusy) {
+	if a := requestEffects(d, 2); !errors.Is(a.Err, tcp.ErrBusy) {
 		t.Errorf("the second is not refused: %+v", a)
 	}
 	release()
@@ -280,15 +283,16 @@ func TestRequestsAreBounded(t *testing.T) {
 	}
 }
 
-// The node is told of the wall clock before anything else happens, and again when it is set.
-func TestWallClockIsTold(t *testing.T) {
+// The node gets the offset of the wall clock before anything else, and again when that clock is
+// set.
+func TestWallClockIsReported(t *testing.T) {
 	var set atomic.Int64
 	told := make(chan time.Duration, 1000)
-	l := newLab(t, 1, protocols.Stream, func(c *tcp.Config) {
+	l := newTestCluster(t, 1, protocols.Stream, func(c *tcp.Config) {
 		c.Clock = func() time.Duration { return time.Duration(time.Now().UnixNano() - set.Load() - int64(time.Hour)) }
 		c.WallClockCommand = func(ahead time.Duration) protocols.Command {
 			told <- ahead.Round(time.Minute)
-			return order{}
+			return effectsCommand{}
 		}
 	})
 	if got := <-told; got != time.Hour {

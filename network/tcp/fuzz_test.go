@@ -50,7 +50,8 @@ func FuzzHandshake(f *testing.F) {
 	})
 }
 
-// FuzzFrames: a frame gives the messages that were put into it, or an error.
+// FuzzFrames checks that a frame is either rejected or decoded into messages that survive being
+// encoded and decoded again.
 func FuzzFrames(f *testing.F) {
 	c, err := codec.NewCodec()
 	if err != nil {
@@ -97,15 +98,14 @@ func FuzzFrames(f *testing.F) {
 		for _, part := range again.frames {
 			payload = append(payload, part[network.FrameHeader:]...)
 		}
-		// What is of another version comes out as this one would have written it.
+		// A message of another version is decoded as this version would have written it.
 		if same, err := s.decodeFrame(payload, nil); err != nil || !reflect.DeepEqual(same, messages) {
 			t.Fatalf("%q became %v, and that %v, %v", frame, messages, same, err)
 		}
 	})
 }
 
-// What is queued is what comes out, in frames within the limit; and what is
-// refused leaves no trace.
+// An outbox yields exactly the messages that it accepted, in frames within the size limit.
 func TestOutbox(t *testing.T) {
 	codec, err := codec.NewCodec()
 	if err != nil {
@@ -157,7 +157,7 @@ func TestOutbox(t *testing.T) {
 	}
 }
 
-// BenchmarkDecodeFrame takes a full frame apart, as a stream does.
+// BenchmarkDecodeFrame measures the decoding of a frame with 100 messages.
 func BenchmarkDecodeFrame(b *testing.B) {
 	codec, err := codec.NewCodec()
 	if err != nil {

@@ -10,8 +10,7 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// One connection more than there may be takes the place of that which was quiet for
-// longest, and no other.
+// A connection beyond the limit closes the one that has been silent longest, and no other.
 func TestLimitListener(t *testing.T) {
 	inner, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -30,8 +29,8 @@ func TestLimitListener(t *testing.T) {
 		return client, server
 	}
 	say := func(client, server net.Conn) {
-		client.SetDeadline(time.Now().Add(patience))
-		server.SetDeadline(time.Now().Add(patience))
+		client.SetDeadline(time.Now().Add(testTimeout))
+		server.SetDeadline(time.Now().Add(testTimeout))
 		if _, err := client.Write([]byte("x")); err != nil {
 			t.Fatal(err)
 		}
@@ -43,7 +42,7 @@ func TestLimitListener(t *testing.T) {
 	second, _ := connect()
 	say(first, firstServer) // so that the second is the quietest
 	third, thirdServer := connect()
-	second.SetDeadline(time.Now().Add(patience))
+	second.SetDeadline(time.Now().Add(testTimeout))
 	if _, err := second.Read(make([]byte, 1)); err == nil || errors.Is(err, net.ErrClosed) || isTimeout(err) {
 		t.Errorf("the quietest was not closed: %v", err)
 	}

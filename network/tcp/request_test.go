@@ -9,21 +9,21 @@ import (
 	"quorumlab/protocols"
 )
 
-// Commands are refused when those under way have too many bytes, but one alone may have
-// any number. Who gives up at once makes no room by that, for the node still has what he
-// asked; an answer does.
+// A command is refused if those in flight have too many bytes, but a single command may have any
+// size. An answer frees a command's bytes. A caller that gives up does not, because the node still
+// holds the command.
 func TestBytesOfRequests(t *testing.T) {
-	l := newLab(t, 1, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxRequestBytes = 1000 })
+	l := newTestCluster(t, 1, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxRequestBytes = 1000 })
 	driver := l.drivers[1]
 	release := l.nodes[1].hold()
 	impatient, cancel := context.WithCancel(t.Context())
 	cancel()
 	ask := func(ctx context.Context, bytes int) error {
-		return driver.Request(ctx, 1, uint64(bytes), heavy(bytes)).Err
+		return driver.Request(ctx, 1, uint64(bytes), sizedCommand(bytes)).Err
 	}
 	alone := make(chan error)
 	go func() { alone <- ask(t.Context(), 5000) }()
-	l.wait("one alone", func() bool { return driver.Stats().RequestBytes == 5000 })
+	l.waitUntil("one alone", func() bool { return driver.Stats().RequestBytes == 5000 })
 	if err := ask(impatient, 1); !errors.Is(err, tcp.ErrBusy) {
 		t.Errorf("one on top: %v", err)
 	}

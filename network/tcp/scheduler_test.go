@@ -42,11 +42,11 @@ func (a *admission) Admit(priority tcp.Priority) bool {
 	return admitted
 }
 
-func (l *lab) connectClient() *admission {
+func (l *testCluster) connectClient() *admission {
 	l.t.Helper()
 	a := &admission{}
 	var err error
-	if a.link, err = l.drivers[1].Connect(&listener{}, a); err != nil {
+	if a.link, err = l.drivers[1].Connect(&recordingClient{}, a); err != nil {
 		l.t.Fatal(err)
 	}
 	return a
@@ -55,7 +55,7 @@ func (l *lab) connectClient() *admission {
 // What arrives during an expensive request goes before the next one: first the mailbox, then pings,
 // then cheap requests. Clients with expensive requests take turns, and each client keeps its order.
 func TestExpensiveRequestsGoLast(t *testing.T) {
-	l := newLab(t, 1, protocols.Stream, nil)
+	l := newTestCluster(t, 1, protocols.Stream, nil)
 	first, second, reader, idle := l.connectClient(), l.connectClient(), l.connectClient(), l.connectClient()
 	first.onAdmit = func(bool) {
 		first.onAdmit = nil
@@ -67,12 +67,12 @@ func TestExpensiveRequestsGoLast(t *testing.T) {
 		first.link.Deliver([]protocols.Message{"bulk1", "bulk2", "ping"})
 		second.link.Deliver([]protocols.Message{"bulk1", "bulk2"})
 	})
-	l.gets(1, "65535:bulk1", "65532:mailbox", "65532:ping", "65533:read", "65534:bulk1", "65535:bulk2", "65535:ping", "65534:bulk2")
+	l.expectEvents(1, "65535:bulk1", "65532:mailbox", "65532:ping", "65533:read", "65534:bulk1", "65535:bulk2", "65535:ping", "65534:bulk2")
 }
 
 // A client that sends many cheap requests does not make another one wait for all of them.
 func TestClientsTakeTurns(t *testing.T) {
-	l := newLab(t, 1, protocols.Stream, nil)
+	l := newTestCluster(t, 1, protocols.Stream, nil)
 	busy, other := l.connectClient(), l.connectClient()
 	l.drivers[1].Inspect(t.Context(), func(protocols.Node, time.Duration) {
 		busy.link.Deliver(slices.Repeat([]protocols.Message{"read"}, 1000))
@@ -87,7 +87,7 @@ func TestClientsTakeTurns(t *testing.T) {
 // Messages that are not admitted wait for Resume and hold up nobody else. They are dropped if the
 // client leaves.
 func TestMessagesWaitForAdmission(t *testing.T) {
-	l := newLab(t, 1, protocols.Stream, nil)
+	l := newTestCluster(t, 1, protocols.Stream, nil)
 	held, other := l.connectClient(), l.connectClient()
 	refused := make(chan bool, 10)
 	held.onAdmit = func(admitted bool) {
@@ -99,15 +99,15 @@ func TestMessagesWaitForAdmission(t *testing.T) {
 	held.link.Deliver([]protocols.Message{"a", "b"})
 	<-refused
 	other.link.Deliver([]protocols.Message{"c"})
-	l.gets(1, "65534:c")
+	l.expectEvents(1, "65534:c")
 	held.isClosed.Store(false)
 	held.link.Resume()
-	l.gets(1, "65534:c", "65535:a", "65535:b")
+	l.expectEvents(1, "65534:c", "65535:a", "65535:b")
 	held.isClosed.Store(true)
 	held.link.Deliver([]protocols.Message{"d"})
 	held.link.Close()
-	l.gets(1, "65534:c", "65535:a", "65535:b", "65535:-")
+	l.expectEvents(1, "65534:c", "65535:a", "65535:b", "65535:-")
 	held.link.DeliverAhead("late")
 	other.link.Deliver([]protocols.Message{"e"})
-	l.gets(1, "65534:c", "65535:a", "65535:b", "65535:-", "65534:e")
+	l.expectEvents(1, "65534:c", "65535:a", "65535:b", "65535:-", "65534:e")
 }

@@ -19,7 +19,7 @@ type Stats struct {
 	Mailbox int
 	// Requests is the number of client requests in flight.
 	Requests int
-	// MaxRequestBytes is the size of the commands that count against Limits.MaxRequestBytes.
+	// RequestBytes is the size of the commands that count against Limits.MaxRequestBytes.
 	RequestBytes int
 	// Peers holds the counters of each peer, in increasing order of ID.
 	Peers []PeerStats

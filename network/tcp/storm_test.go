@@ -11,32 +11,32 @@ import (
 	"quorumlab/protocols"
 )
 
-// life is one life of a puppet.
-type life struct {
+// incarnation is one run of a scriptedNode, from its start to its crash.
+type incarnation struct {
 	id     protocols.NodeID
 	number int
-	puppet *puppet
+	node   *scriptedNode
 }
 
-// storm strikes real sockets with faults while all nodes send.
-type storm struct {
-	*lab
-	random *rand.Rand
-	lives  []life
-	sent   int
-	seen   map[string]int
-	// arrived counts the messages that were judged.
+// faultStorm injects random faults into real connections while all nodes send messages.
+type faultStorm struct {
+	*testCluster
+	random       *rand.Rand
+	incarnations []incarnation
+	sent         int
+	actions      map[string]int
+	// arrived counts the delivered messages that were checked.
 	arrived int
 }
 
-func (s *storm) pair() (from, to protocols.NodeID) {
+func (s *faultStorm) pair() (from, to protocols.NodeID) {
 	from = protocols.NodeID(1 + s.random.IntN(3))
 	to = protocols.NodeID(1 + (int(from)+s.random.IntN(2))%3)
 	return from, to
 }
 
-// strike does one thing, and tells which.
-func (s *storm) strike() string {
+// takeRandomAction sends messages or injects one fault, and returns the name of what it did.
+func (s *faultStorm) takeRandomAction() string {
 	from, to := s.pair()
 	switch n := s.random.IntN(20); {
 	case n < 13:
@@ -63,70 +63,71 @@ func (s *storm) strike() string {
 	default:
 		s.crash(from)
 		s.restart(from)
-		s.lives = append(s.lives, life{from, len(s.lives), s.nodes[from]})
+		s.incarnations = append(s.incarnations, incarnation{from, len(s.incarnations), s.nodes[from]})
 		return "restart"
 	}
 	return "nothing"
 }
 
-// TestStreamContractInAStorm: whatever breaks, what a node is told keeps to the
-// contract of protocols.Received and protocols.Disconnected. Faults come at instants
-// that no seed decides, so a failure may not come again.
+// TestStreamContractInAStorm checks that under random faults the events of every node obey the
+// contract of protocols.Received and protocols.Disconnected. The timing of the faults does not
+// depend on the seed alone, so a failure may not be reproducible.
 func TestStreamContractInAStorm(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
-	s := &storm{
-		lab: newLab(t, 3, protocols.Stream, nil), random: rand.New(rand.NewPCG(seed, 0)), seen: map[string]int{},
+	s := &faultStorm{
+		testCluster: newTestCluster(t, 3, protocols.Stream, nil), random: rand.New(rand.NewPCG(seed, 0)), actions: map[string]int{},
 	}
 	for id := protocols.NodeID(1); id <= 3; id++ {
-		s.lives = append(s.lives, life{id, int(id) - 1, s.nodes[id]})
+		s.incarnations = append(s.incarnations, incarnation{id, int(id) - 1, s.nodes[id]})
 	}
-	for n := 0; n < 3000 || len(s.seen) < 6; n++ {
-		if n%500 == 0 { // else hardly anybody may be connected: each time six messages arrive at least
+	for n := 0; n < 3000 || len(s.actions) < 6; n++ {
+		if n%500 == 0 { // This makes sure that some messages arrive.
 			s.mesh.Heal()
-			s.calm()
+			s.awaitAllConnected()
 		}
-		s.seen[s.strike()]++
+		s.actions[s.takeRandomAction()]++
 	}
 	s.mesh.Heal()
-	s.calm()
-	for _, from := range s.lives {
-		for _, to := range s.lives {
+	s.awaitAllConnected()
+	for _, from := range s.incarnations {
+		for _, to := range s.incarnations {
 			if from.id != to.id {
-				s.judge(from, to)
+				s.checkDelivery(from, to)
 			}
 		}
 	}
-	t.Logf("%d of %d messages arrived, %v", s.arrived, s.sent, s.seen)
+	t.Logf("%d of %d messages arrived, %v", s.arrived, s.sent, s.actions)
 	if s.arrived < 100 {
 		t.Error("too few to tell anything")
 	}
 }
 
-// calm waits until the last message that each node sends to each other arrives.
-func (s *storm) calm() {
+// awaitAllConnected waits until a message has got through from every node to every other.
+func (s *faultStorm) awaitAllConnected() {
 	s.t.Helper()
 	for from := range s.nodes {
 		for to := range s.nodes {
 			for arrived := from == to; !arrived; {
 				s.sent++
 				word := fmt.Sprintf("m%d", s.sent)
-				before := len(s.nodes[from].all())
+				before := len(s.nodes[from].recordedEvents())
 				s.send(from, to, word)
 				mark := fmt.Sprintf("%d:-", to)
-				s.wait("calm", func() bool {
-					arrived = slices.Contains(s.nodes[to].all(), fmt.Sprintf("%d:%s", from, word))
-					return arrived || slices.Contains(s.nodes[from].all()[before:], mark)
+				s.waitUntil("calm", func() bool {
+					arrived = slices.Contains(s.nodes[to].recordedEvents(), fmt.Sprintf("%d:%s", from, word))
+					return arrived || slices.Contains(s.nodes[from].recordedEvents()[before:], mark)
 				})
 			}
 		}
 	}
 }
 
-// judge compares what one life sent to another node with what a life of that got.
-func (s *storm) judge(from, to life) {
+// checkDelivery compares the messages that one incarnation sent with those that an incarnation of
+// another node received.
+func (s *faultStorm) checkDelivery(from, to incarnation) {
 	s.t.Helper()
-	sessions := from.sessions(to.id)
+	sessions := from.sentSessions(to.id)
 	var all []string
 	of, place := map[string]int{}, map[string]int{}
 	for i, session := range sessions {
@@ -136,12 +137,12 @@ func (s *storm) judge(from, to life) {
 		}
 	}
 	last := -1
-	got := make([]int, len(sessions)) // how many of a session arrived
-	for _, run := range to.runs(from.id) {
+	got := make([]int, len(sessions)) // It counts the arrived messages of each session.
+	for _, run := range to.receivedSessions(from.id) {
 		for i, message := range run {
 			at, ours := place[message]
 			switch {
-			case !ours: // of another life of the sender
+			case !ours: // Another incarnation of the sender has sent it.
 				continue
 			case at <= last:
 				s.t.Fatalf("%v to %v: %s arrives after %s", from, to, message, all[last])
@@ -157,28 +158,30 @@ func (s *storm) judge(from, to life) {
 			}
 		}
 	}
-	// If both still live, all that was sent since the last break has arrived.
+	// If both are still running, everything sent since the last disconnection must have arrived.
 	final := len(sessions) - 1
-	if s.nodes[from.id] == from.puppet && s.nodes[to.id] == to.puppet && got[final] != len(sessions[final]) {
+	if s.nodes[from.id] == from.node && s.nodes[to.id] == to.node && got[final] != len(sessions[final]) {
 		s.t.Fatalf("%v to %v: %d of the last %d arrived, without news of a break", from, to, got[final], len(sessions[final]))
 	}
 }
 
-// sessions returns what a life sent to a node, between the breaks that it was told of.
-func (l life) sessions(to protocols.NodeID) [][]string {
+// sentSessions returns the messages that the incarnation sent to a node, split at each
+// disconnection from it.
+func (l incarnation) sentSessions(to protocols.NodeID) [][]string {
 	return l.split(fmt.Sprintf(">%d:", to), fmt.Sprintf("%d:-", to))
 }
 
-// runs returns what a life got from a node, between those breaks.
-func (l life) runs(from protocols.NodeID) [][]string {
+// receivedSessions returns the messages that the incarnation received from a node, split at each
+// disconnection from it.
+func (l incarnation) receivedSessions(from protocols.NodeID) [][]string {
 	return l.split(fmt.Sprintf("%d:m", from), fmt.Sprintf("%d:-", from))
 }
 
-func (l life) split(prefix, mark string) [][]string {
-	l.puppet.mu.Lock()
-	defer l.puppet.mu.Unlock()
+func (l incarnation) split(prefix, mark string) [][]string {
+	l.node.mu.Lock()
+	defer l.node.mu.Unlock()
 	parts := [][]string{nil}
-	for _, word := range l.puppet.did {
+	for _, word := range l.node.history {
 		if word == mark {
 			parts = append(parts, nil)
 		} else if strings.HasPrefix(word, prefix) {
@@ -188,4 +191,4 @@ func (l life) split(prefix, mark string) [][]string {
 	return parts
 }
 
-func (l life) String() string { return fmt.Sprintf("node %d (life %d)", l.id, l.number) }
+func (l incarnation) String() string { return fmt.Sprintf("node %d (life %d)", l.id, l.number) }

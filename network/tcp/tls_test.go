@@ -12,11 +12,11 @@ import (
 	"quorumlab/protocols"
 )
 
-// papers are the files of one identity.
-type papers struct{ certificate, key, authority string }
+// tlsFiles holds the paths of the files of one tcp.TLSIdentity.
+type tlsFiles struct{ certificate, key, authority string }
 
-// write puts the papers of a node, issued by an authority, where they belong.
-func (p papers) write(t *testing.T, by *tcp.Authority, id protocols.NodeID) {
+// write fills the files with a certificate that the given authority issues for a node.
+func (p tlsFiles) write(t *testing.T, by *tcp.Authority, id protocols.NodeID) {
 	t.Helper()
 	certificate, key, err := by.Issue(id)
 	if err != nil {
@@ -29,9 +29,9 @@ func (p papers) write(t *testing.T, by *tcp.Authority, id protocols.NodeID) {
 	}
 }
 
-func newPapers(t *testing.T) papers {
+func newTLSFiles(t *testing.T) tlsFiles {
 	dir := t.TempDir()
-	return papers{filepath.Join(dir, "node.pem"), filepath.Join(dir, "node.key"), filepath.Join(dir, "ca.pem")}
+	return tlsFiles{filepath.Join(dir, "node.pem"), filepath.Join(dir, "node.key"), filepath.Join(dir, "ca.pem")}
 }
 
 func authority(t *testing.T, cluster string) *tcp.Authority {
@@ -43,13 +43,14 @@ func authority(t *testing.T, cluster string) *tcp.Authority {
 	return made
 }
 
-// secured is a lab whose nodes show papers.
-func secured(t *testing.T, by *tcp.Authority) (*lab, map[protocols.NodeID]papers) {
+// newTLSCluster starts two nodes with certificates from the given authority, and also returns their
+// files.
+func newTLSCluster(t *testing.T, by *tcp.Authority) (*testCluster, map[protocols.NodeID]tlsFiles) {
 	t.Helper()
-	all := map[protocols.NodeID]papers{}
-	l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) {
+	all := map[protocols.NodeID]tlsFiles{}
+	l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) {
 		if _, known := all[c.Self]; !known {
-			all[c.Self] = newPapers(t)
+			all[c.Self] = newTLSFiles(t)
 			all[c.Self].write(t, by, c.Self)
 		}
 		p := all[c.Self]
@@ -64,8 +65,8 @@ func secured(t *testing.T, by *tcp.Authority) (*lab, map[protocols.NodeID]papers
 
 func TestPeersShowCertificates(t *testing.T) {
 	ours := authority(t, "test")
-	l, _ := secured(t, ours)
-	l.serves("secured")
+	l, _ := newTLSCluster(t, ours)
+	l.expectReachable("secured")
 	for name, test := range map[string]struct {
 		by *tcp.Authority
 		id protocols.NodeID
@@ -91,7 +92,7 @@ func TestPeersShowCertificates(t *testing.T) {
 			}
 			secret := tls.Client(conn, config)
 			// It pretends to be node 1.
-			secret.Write(hello(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words"))
+			secret.Write(helloFrame(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words"))
 			answer, err := network.ReadFrame(secret, nil, 1000)
 			if err == nil && string(answer[:5]) != "QLAB\x03" {
 				t.Errorf("it is answered %q", answer)
@@ -99,25 +100,24 @@ func TestPeersShowCertificates(t *testing.T) {
 		})
 	}
 	plain := l.dial(2)
-	plain.Write(hello(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words"))
-	closed(t, plain)
-	l.serves("secured still")
+	plain.Write(helloFrame(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words"))
+	readUntilClosed(t, plain)
+	l.expectReachable("secured still")
 }
 
-// Certificates are renewed by replacing files, while the nodes run; files that are
-// broken change nothing.
+// Certificates are renewed by replacing their files while the nodes run. Broken files are ignored.
 func TestCertificatesAreReadAgain(t *testing.T) {
 	first, second := authority(t, "test"), authority(t, "test")
-	l, all := secured(t, first)
-	l.serves("with the first")
+	l, all := newTLSCluster(t, first)
+	l.expectReachable("with the first")
 	if err := os.WriteFile(all[1].certificate, []byte("half a file"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	l.serves("with a broken file")
+	l.expectReachable("with a broken file")
 	all[1].write(t, second, 1)
 	all[2].write(t, second, 2)
-	l.serves("with the second")
-	// Whoever has papers of the first authority only is a stranger now.
+	l.expectReachable("with the second")
+	// A certificate from the first authority is no longer accepted.
 	certificate, key, err := first.Issue(1)
 	if err != nil {
 		t.Fatal(err)
@@ -127,14 +127,14 @@ func TestCertificatesAreReadAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	secret := tls.Client(l.dial(2), &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{pair}})
-	secret.Write(hello(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words"))
+	secret.Write(helloFrame(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words"))
 	if _, err := network.ReadFrame(secret, nil, 1000); err == nil {
 		t.Error("the former authority is still believed")
 	}
 }
 
-func TestBadPapersAreToldAtOnce(t *testing.T) {
-	p := newPapers(t)
+func TestUnusableTLSFilesAreRejected(t *testing.T) {
+	p := newTLSFiles(t)
 	load := func() error {
 		_, err := tcp.NewTLSIdentity(p.certificate, p.key, p.authority, slog.New(slog.DiscardHandler))
 		return err
@@ -151,7 +151,7 @@ func TestBadPapersAreToldAtOnce(t *testing.T) {
 		t.Error("an authority without a certificate was read")
 	}
 	p.write(t, authority(t, "test"), 1)
-	other := newPapers(t)
+	other := newTLSFiles(t)
 	other.write(t, authority(t, "test"), 1)
 	p.key = other.key
 	if err := load(); err == nil {

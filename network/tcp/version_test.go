@@ -16,27 +16,28 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// letter is a message as this version knows it.
-type letter struct {
+// textMessage is a message as the older of two versions defines it.
+type textMessage struct {
 	Text    string
 	Content any
 }
 
-func (l letter) String() string { return l.Text }
+func (l textMessage) String() string { return l.Text }
 
-// versions are two nodes of which the first is of a later version: its letters have one more
-// field, and it has one more message. Said is what the second one logs.
-func versions(t *testing.T) (l *lab, newLetter func(text string, content any) protocols.Message, novelty protocols.Message, said *bytes.Buffer) {
-	known := letter{}
+// newMixedVersionCluster starts two nodes of which node 1 has a newer version: its textMessage has
+// one more field, and it has one more type of message. It returns a constructor for the newer
+// textMessage, a message of the new type, and the log of node 2.
+func newMixedVersionCluster(t *testing.T) (l *testCluster, newMessage func(text string, content any) protocols.Message, novelty protocols.Message, said *bytes.Buffer) {
+	known := textMessage{}
 	type note struct{ Text string }
-	type letter struct { // it has the full name of the other
+	type textMessage struct { // It has the same stable name as the outer type.
 		Text    string
 		Content any
 		Added   any
 	}
 	said = new(bytes.Buffer)
-	l = newLab(t, 2, protocols.Stream, func(c *tcp.Config) {
-		types := codec.ByGoName(letter{}, note{})
+	l = newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) {
+		types := codec.ByGoName(textMessage{}, note{})
 		if c.Self == 2 {
 			types = codec.ByGoName(known)
 			c.Log = slog.New(slog.NewTextHandler(said, nil))
@@ -47,51 +48,52 @@ func versions(t *testing.T) (l *lab, newLetter func(text string, content any) pr
 		}
 	})
 	return l, func(text string, content any) protocols.Message {
-		return letter{text, content, note{"for later versions"}}
+		return textMessage{text, content, note{"for later versions"}}
 	}, note{"new"}, said
 }
 
-// A message of a later version is read without its new fields, and dropped if it is itself new:
-// the log says so once, and the stream goes on.
+// A message of a newer version is read without its new fields. A message of a new type is dropped,
+// which is logged once, and the connection continues.
 func TestMessagesOfALaterVersion(t *testing.T) {
-	l, newLetter, novelty, said := versions(t)
-	l.send(1, 2, novelty, newLetter("a", 7), novelty, "b", novelty)
-	l.send(1, 2, novelty, newLetter("c", nil))
-	l.gets(2, "1:a", "1:b", "1:c")
+	l, newMessage, novelty, said := newMixedVersionCluster(t)
+	l.send(1, 2, novelty, newMessage("a", 7), novelty, "b", novelty)
+	l.send(1, 2, novelty, newMessage("c", nil))
+	l.expectEvents(2, "1:a", "1:b", "1:c")
 	l.crash(2)
 	if lines := strings.Count(said.String(), "messages of a newer version of quorumlab are dropped"); lines != 1 {
 		t.Errorf("it is told %d times: %s", lines, said)
 	}
-	if breaks := strings.Count(said.String(), "the connection broke"); breaks != 1 { // by the end
+	if breaks := strings.Count(said.String(), "the connection broke"); breaks != 1 { // Stopping the node breaks it once.
 		t.Errorf("the connection broke %d times: %s", breaks, said)
 	}
 }
 
-// What a known message carries must not be skipped: the node stops, and says why.
+// An unknown value inside a known message must not be skipped, so the node stops with an
+// explanation.
 func TestCommandOfALaterVersionStopsTheNode(t *testing.T) {
-	l, newLetter, novelty, _ := versions(t)
-	l.send(1, 2, newLetter("a", novelty))
+	l, newMessage, novelty, _ := newMixedVersionCluster(t)
+	l.send(1, 2, newMessage("a", novelty))
 	<-l.drivers[2].Done()
 	err := l.drivers[2].Close()
 	if err == nil || !strings.Contains(err.Error(), "node 1 runs a newer version: run that here, too") {
 		t.Errorf("it stopped because of %v", err)
 	}
-	if got := l.nodes[2].all(); len(got) > 0 {
+	if got := l.nodes[2].recordedEvents(); len(got) > 0 {
 		t.Errorf("the node got %v", got)
 	}
 }
 
 // Nodes without a version in common refuse each other, and the logs of both say why.
-func TestRefusedVersionIsLoudOnBothSides(t *testing.T) {
+func TestRefusedVersionIsLoggedOnBothSides(t *testing.T) {
 	var logs [2]bytes.Buffer
-	l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) {
+	l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) {
 		c.Log = slog.New(slog.NewTextHandler(&logs[c.Self-1], &slog.HandlerOptions{Level: slog.LevelWarn}))
 		if c.Self == 1 {
 			c.Peers = map[protocols.NodeID]string{2: withVersions(t, c.Peers[2], 7, 9)}
 		}
 	})
 	l.send(1, 2, "a")
-	l.gets(1, "2:-")
+	l.expectEvents(1, "2:-")
 	l.crash(1)
 	l.crash(2)
 	for i := range logs {
@@ -101,8 +103,8 @@ func TestRefusedVersionIsLoudOnBothSides(t *testing.T) {
 	}
 }
 
-// withVersions returns an address that leads to another one, and makes whoever dials it offer
-// other versions than it does.
+// withVersions returns the address of a proxy for the given address, which rewrites every hello to
+// offer the versions from low to high.
 func withVersions(t *testing.T, address string, low, high uint16) string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -136,9 +138,9 @@ func withVersions(t *testing.T, address string, low, high uint16) string {
 	return listener.Addr().String()
 }
 
-// TestUnaware: who is not told of a node is found before that one becomes a member.
-func TestUnaware(t *testing.T) {
-	l := newLab(t, 3, protocols.Stream, func(c *tcp.Config) {
+// A node that lacks the address of a future member is found before that member is added.
+func TestFindMissingAddress(t *testing.T) {
+	l := newTestCluster(t, 3, protocols.Stream, func(c *tcp.Config) {
 		c.Peers = maps.Clone(c.Peers)
 		if c.Self == 2 {
 			delete(c.Peers, 3)

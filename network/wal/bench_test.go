@@ -1,17 +1,17 @@
 package wal_test
 
 import (
+	"strconv"
 	"testing"
 
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
 
-// BenchmarkPersist measures what a force of so many records costs, on the
-// machine's own disk.
+// BenchmarkPersist measures one fsync of 1 and of 64 records on the machine's own disk.
 func BenchmarkPersist(b *testing.B) {
 	for _, batch := range []int{1, 64} {
-		b.Run(map[int]string{1: "1", 64: "64"}[batch], func(b *testing.B) {
+		b.Run(strconv.Itoa(batch), func(b *testing.B) {
 			store, l, _ := recoverStore(b, b.TempDir(), wal.Options{Codec: recordCodec(b), Identity: "1"})
 			mark := uint64(0)
 			for b.Loop() {

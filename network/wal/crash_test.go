@@ -12,55 +12,56 @@ import (
 	"quorumlab/network/wal"
 )
 
-// crasher is a file system that crashes before one of its operations: from then
-// on clone is what the crash left. What goes on after it is not of that world.
-type crasher struct {
-	memory *vfs.MemFS
-	before int64 // which operation
-	config vfs.CrashCloneCfg
-	told   func() uint64
+// powerFailure simulates a loss of power before one chosen file operation, by cloning the file
+// system as the crash would leave it. The store continues on the original, which the test then
+// discards.
+type powerFailure struct {
+	memory      *vfs.MemFS
+	before      int64 // This is the number of the operation.
+	config      vfs.CrashCloneCfg
+	durableMark func() uint64
 
-	operations atomic.Int64
-	clone      *vfs.MemFS
-	toldThen   uint64
+	operations  atomic.Int64
+	clone       *vfs.MemFS
+	markAtCrash uint64
 }
 
-func (c *crasher) String() string { return "crasher" }
+func (c *powerFailure) String() string { return "crasher" }
 
 // MaybeError implements errorfs.Injector.
-func (c *crasher) MaybeError(errorfs.Op) error {
+func (c *powerFailure) MaybeError(errorfs.Op) error {
 	if c.operations.Add(1) == c.before {
-		c.toldThen = c.told()
+		c.markAtCrash = c.durableMark()
 		c.clone = c.memory.CrashClone(c.config)
 	}
 	return nil
 }
 
-// TestCrashesKeepAPrefix is metamorphic: whatever is written, and wherever the
-// machine loses its power, with any part of what was not forced on its disk, the
-// store comes back with a prefix of the writes, and at least those that were told.
+// TestCrashesKeepAPrefix checks that after a power failure at any point, with any part of the
+// unsynced data lost, the store recovers a prefix of its writes that includes all that were
+// reported as durable.
 func TestCrashesKeepAPrefix(t *testing.T) {
 	c := recordCodec(t)
 	crashes, losses, recoveries := 0, 0, 0
 	rapid.Check(t, func(r *rapid.T) {
-		m := &model{}
+		m := &diskModel{}
 		memory := vfs.NewCrashableMem()
 		logDir := rapid.SampledFrom([]string{"", "/log/node"}).Draw(r, "folder of the log")
 		for range rapid.IntRange(10, 30).Draw(r, "lives") {
-			var l *listener
-			power := &crasher{
+			var l *syncListener
+			power := &powerFailure{
 				memory: memory,
 				before: rapid.Int64Range(1, 250).Draw(r, "operation"),
 				config: vfs.CrashCloneCfg{
 					UnsyncedDataPercent: rapid.SampledFrom([]int{0, 30, 70, 100}).Draw(r, "kept"),
 					RNG:                 rand.New(rand.NewPCG(rapid.Uint64().Draw(r, "random"), 0)),
 				},
-				told: func() uint64 { return l.reached() },
+				durableMark: func() uint64 { return l.reached() },
 			}
-			l = newListener()
+			l = newSyncListener()
 			options := wal.Options{Codec: c, Identity: "1", FS: inMemory{errorfs.Wrap(memory, power)}, SegmentBytes: 16 << 10, LogDir: logDir}
 			store := wal.New("/data/node", options)
-			disk, err := store.Recover(l.tell)
+			disk, err := store.Recover(l.report)
 			if err != nil {
 				r.Fatalf("after a crash: %v", err)
 			}
@@ -85,16 +86,16 @@ func TestCrashesKeepAPrefix(t *testing.T) {
 				r.Fatal(err)
 			}
 			if power.clone == nil {
-				continue // it came to its end before
+				continue // The store was closed before the chosen operation.
 			}
 			crashes++
 			memory = power.clone
 			probe := wal.New("/data/node", wal.Options{Codec: c, Identity: "1", FS: inMemory{memory}, LogDir: logDir})
-			if disk, err = probe.Recover(newListener().tell); err != nil {
+			if disk, err = probe.Recover(newSyncListener().report); err != nil {
 				r.Fatalf("after a crash: %v", err)
 			}
-			if n := m.prefix(disk, m.upTo[power.toldThen]); n < 0 {
-				r.Fatalf("a crash after mark %d of %d left no prefix of what was written", power.toldThen, m.mark)
+			if n := m.prefix(disk, m.upTo[power.markAtCrash]); n < 0 {
+				r.Fatalf("a crash after mark %d of %d left no prefix of what was written", power.markAtCrash, m.mark)
 			} else if n > 0 {
 				losses++
 			}

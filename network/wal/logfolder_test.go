@@ -33,7 +33,7 @@ func TestLogFolderChanges(t *testing.T) {
 		if len(disk.Log) != records || disk.DescribeDamage() != "" {
 			t.Fatalf("with the log in %q, the disk has %+v, want %d records", logDir, disk, records)
 		}
-		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{record(1)}})
+		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(1)}})
 		if err := errors.Join(listener.await(1), store.Close()); err != nil {
 			t.Fatal(err)
 		}

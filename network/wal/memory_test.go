@@ -8,7 +8,7 @@ import (
 	"quorumlab/network/wal"
 )
 
-// inMemory is a file system in memory, whose machine may lose its power: pebble's.
+// inMemory adapts Pebble's in-memory file system, which can simulate a power failure, to wal.FS.
 type inMemory struct{ vfs.FS }
 
 func (m inMemory) Create(name string) (wal.File, error) {

@@ -16,13 +16,13 @@ import (
 	"quorumlab/sim"
 )
 
-// Entry is the record of the tests.
+// Entry is the type of the records that the tests store.
 type Entry struct {
 	Number uint64
 	Text   string
 }
 
-// otherCodec does not know the record of the tests.
+// otherCodec returns a codec that does not know Entry.
 func otherCodec(t testing.TB) *codec.Codec {
 	t.Helper()
 	c, err := codec.NewCodec(sim.Types())
@@ -32,7 +32,7 @@ func otherCodec(t testing.TB) *codec.Codec {
 	return c
 }
 
-// recordCodec knows all that a disk of the tests holds.
+// recordCodec returns a codec that knows all types that the tests store.
 func recordCodec(t testing.TB) *codec.Codec {
 	t.Helper()
 	c, err := codec.NewCodec(sim.Types(), codec.ByGoName(Entry{}))
@@ -42,21 +42,21 @@ func recordCodec(t testing.TB) *codec.Codec {
 	return c
 }
 
-// listener hears what a store tells.
-type listener struct {
-	mu   sync.Mutex
-	told sync.Cond
-	mark uint64
-	err  error
+// syncListener records the marks and the error that a store reports.
+type syncListener struct {
+	mu      sync.Mutex
+	changed sync.Cond
+	mark    uint64
+	err     error
 }
 
-func newListener() *listener {
-	l := &listener{}
-	l.told.L = &l.mu
+func newSyncListener() *syncListener {
+	l := &syncListener{}
+	l.changed.L = &l.mu
 	return l
 }
 
-func (l *listener) tell(mark uint64, err error) {
+func (l *syncListener) report(mark uint64, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -69,47 +69,47 @@ func (l *listener) tell(mark uint64, err error) {
 	default:
 		l.err = err
 	}
-	l.told.Broadcast()
+	l.changed.Broadcast()
 }
 
-// await waits until a mark is told, or the failure.
-func (l *listener) await(mark uint64) error {
+// await waits until the store has reported the given mark or has failed, and returns its error.
+func (l *syncListener) await(mark uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for l.mark < mark && l.err == nil {
-		l.told.Wait()
+		l.changed.Wait()
 	}
 	return l.err
 }
 
-func (l *listener) reached() uint64 {
+func (l *syncListener) reached() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.mark
 }
 
-// failure waits for the failure.
-func (l *listener) failure(t testing.TB) error {
+// failure waits until the store has failed, and returns its error.
+func (l *syncListener) failure(t testing.TB) error {
 	t.Helper()
-	late := time.AfterFunc(time.Minute, func() { l.tell(0, errors.New("nothing failed for a minute")) })
+	late := time.AfterFunc(time.Minute, func() { l.report(0, errors.New("nothing failed for a minute")) })
 	defer late.Stop()
 	return l.await(^uint64(0))
 }
 
-// model is what a disk must come to: the writes asked for, in order, over all
-// Persists, on the simulator's disk.
-type model struct {
+// diskModel tracks the writes that a store was given, and uses the simulator's disk to compute the
+// contents that it may have.
+type diskModel struct {
 	start protocols.Disk
-	disk  sim.Disk // what all writes come to
-	// writes since the start, and how many of them each mark stands for.
+	disk  sim.Disk // It holds the result of all writes.
+	// writes lists the writes since start, and upTo says how many of them each mark covers.
 	writes []protocols.Write
 	upTo   map[uint64]int
 	mark   uint64
 	number uint64
 }
 
-// persist draws what is asked for next.
-func (m *model) persist(t *rapid.T) protocols.Persist {
+// persist draws the next Persist effect and adds it to the model.
+func (m *diskModel) persist(t *rapid.T) protocols.Persist {
 	m.mark++
 	p := protocols.Persist{Mark: m.mark}
 	for range rapid.IntRange(1, 6).Draw(t, "writes") {
@@ -126,15 +126,15 @@ func (m *model) persist(t *rapid.T) protocols.Persist {
 	return p
 }
 
-func (m *model) draw(t *rapid.T) protocols.Write {
+func (m *diskModel) draw(t *rapid.T) protocols.Write {
 	first, next := max(m.disk.Durable.First, 1), m.disk.Durable.NextIndex()
 	m.number++
-	entry := Entry{Number: m.number, Text: text(rapid.SampledFrom([]int{0, 3, 100, 3000}).Draw(t, "bytes"), m.number)}
+	entry := Entry{Number: m.number, Text: pseudorandomText(rapid.SampledFrom([]int{0, 3, 100, 3000}).Draw(t, "bytes"), m.number)}
 	switch rapid.IntRange(0, 9).Draw(t, "kind") {
 	case 0:
 		return protocols.Truncate{From: rapid.Uint64Range(first, next).Draw(t, "from")}
 	case 1, 2:
-		entry.Text = text(rapid.SampledFrom([]int{0, 10, 100, 1000, 1000, 1000, 1000, 1000, 3000, 3000, 3000, 3000, 300 << 10, 1200 << 10}).Draw(t, "snapshot bytes"), m.number)
+		entry.Text = pseudorandomText(rapid.SampledFrom([]int{0, 10, 100, 1000, 1000, 1000, 1000, 1000, 3000, 3000, 3000, 3000, 300 << 10, 1200 << 10}).Draw(t, "snapshot bytes"), m.number)
 		return protocols.SaveSnapshot{
 			Snapshot: entry, Before: rapid.Uint64Range(first, next).Draw(t, "before"), Redundant: rapid.Bool().Draw(t, "redundant"),
 		}
@@ -144,8 +144,8 @@ func (m *model) draw(t *rapid.T) protocols.Write {
 	return protocols.Append{Record: entry}
 }
 
-// text returns so many bytes that do not repeat soon.
-func text(length int, seed uint64) string {
+// pseudorandomText returns a text of the given length that depends only on seed.
+func pseudorandomText(length int, seed uint64) string {
 	b := make([]byte, length)
 	for i := range b {
 		seed = seed*6364136223846793005 + 1442695040888963407
@@ -154,15 +154,16 @@ func text(length int, seed uint64) string {
 	return string(b)
 }
 
-// prefix returns how many of the writes make a disk, at least least; -1 if it is
-// not made by any. The last snapshot may be missing if it is redundant. The model goes on from there.
-func (m *model) prefix(got protocols.Disk, least int) int {
+// prefix returns the length of the longest prefix of the writes that produces got and has at least
+// least writes, or -1 if there is none. The last snapshot may be missing if it is redundant. The
+// model then restarts from got.
+func (m *diskModel) prefix(got protocols.Disk, least int) int {
 	d := sim.Disk{Durable: m.start}
 	d.Durable.Log = slices.Clone(m.start.Log)
 	state, last := sim.Disk{}, -1
 	for n := 0; ; n++ {
 		for _, saved := range []bool{false, true} {
-			if left := (sim.Disk{Durable: d.AfterCrash(saved)}); n >= least && same(left.Durable, got) {
+			if left := (sim.Disk{Durable: d.AfterCrash(saved)}); n >= least && equalDisks(left.Durable, got) {
 				state, last = sim.Disk{Durable: left.Image()}, n
 			}
 		}
@@ -177,18 +178,18 @@ func (m *model) prefix(got protocols.Disk, least int) int {
 	return last
 }
 
-// same tells whether two disks hold the same; an empty log is nil or not.
-func same(a, b protocols.Disk) bool {
+// equalDisks reports whether two disks have the same log, metadata, snapshot and damage.
+func equalDisks(a, b protocols.Disk) bool {
 	a.First, b.First = max(a.First, 1), max(b.First, 1)
 	return a.First == b.First && a.Meta == b.Meta && a.Snapshot == b.Snapshot && slices.Equal(a.Log, b.Log) &&
 		slices.Equal(a.Damaged, b.Damaged) && a.MetaDamaged == b.MetaDamaged && a.SnapshotDamaged == b.SnapshotDamaged
 }
 
-// recoverStore opens a store that must be sound.
-func recoverStore(t testing.TB, dir string, options wal.Options) (*wal.Store, *listener, protocols.Disk) {
+// recoverStore opens a store, and fails the test if that is not possible.
+func recoverStore(t testing.TB, dir string, options wal.Options) (*wal.Store, *syncListener, protocols.Disk) {
 	t.Helper()
-	store, l := wal.New(dir, options), newListener()
-	disk, err := store.Recover(l.tell)
+	store, l := wal.New(dir, options), newSyncListener()
+	disk, err := store.Recover(l.report)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,116 +22,122 @@ import (
 
 var _ tcp.Disk = (*wal.Store)(nil)
 
-// device is what the conformance cases ask of a disk. Both the simulator's and
-// the real one are asked the same.
-type device interface {
-	// persist asks for writes and waits until they are stable.
+// diskUnderTest is the interface through which the conformance cases use the simulated and the real
+// disk.
+type diskUnderTest interface {
+	// persist performs writes and waits until they are durable.
 	persist(writes ...protocols.Write)
-	// restart ends the process and returns what the next finds.
+	// restart ends the process and returns the content that the next process recovers.
 	restart() protocols.Disk
 }
 
-type simulated struct{ disk sim.Disk }
+// simulatedDisk is the diskUnderTest of the simulator.
+type simulatedDisk struct{ disk sim.Disk }
 
-func (d *simulated) persist(writes ...protocols.Write) {
+func (d *simulatedDisk) persist(writes ...protocols.Write) {
 	d.disk.Pending = append(d.disk.Pending, protocols.Persist{Mark: 1, Writes: writes})
 	d.disk.StartSync()
 	d.disk.CompleteSync()
 }
 
-func (d *simulated) restart() protocols.Disk {
+func (d *simulatedDisk) restart() protocols.Disk {
 	d.disk.Crash(0, false)
 	return d.disk.Image()
 }
 
-type real struct {
-	t     *testing.T
-	dir   string
-	store *wal.Store
-	told  *listener
-	mark  uint64
+// storeDisk is the diskUnderTest that a wal.Store keeps in a folder.
+type storeDisk struct {
+	t        *testing.T
+	dir      string
+	store    *wal.Store
+	listener *syncListener
+	mark     uint64
 }
 
-func (d *real) persist(writes ...protocols.Write) {
+func (d *storeDisk) persist(writes ...protocols.Write) {
 	d.mark++
 	d.store.Persist(protocols.Persist{Mark: d.mark, Writes: writes})
-	if err := d.told.await(d.mark); err != nil {
+	if err := d.listener.await(d.mark); err != nil {
 		d.t.Fatal(err)
 	}
 }
 
-func (d *real) restart() protocols.Disk {
+func (d *storeDisk) restart() protocols.Disk {
 	if d.store != nil {
 		if err := d.store.Close(); err != nil {
 			d.t.Fatal(err)
 		}
 	}
 	var disk protocols.Disk
-	d.store, d.told, disk = recoverStore(d.t, d.dir, wal.Options{Codec: recordCodec(d.t), Identity: "1"})
+	d.store, d.listener, disk = recoverStore(d.t, d.dir, wal.Options{Codec: recordCodec(d.t), Identity: "1"})
 	d.mark = 0
 	return disk
 }
 
-func record(n uint64) protocols.Write { return protocols.Append{Record: Entry{Number: n}} }
+// appendRecord returns a write that appends the Entry with the given number.
+func appendRecord(n uint64) protocols.Write { return protocols.Append{Record: Entry{Number: n}} }
 
-func cutHead(before uint64) protocols.Write {
+// compactBefore returns a write that saves a snapshot and removes the records before the given
+// index.
+func compactBefore(before uint64) protocols.Write {
 	return protocols.SaveSnapshot{Snapshot: Entry{Number: before}, Before: before}
 }
 
-// conformance are writes, Persist by Persist; the disk is restarted after each.
+// conformance holds the cases that both disks must pass. Each is a list of Persist effects, and the
+// disk is restarted after each effect.
 var conformance = []struct {
 	name     string
 	persists [][]protocols.Write
 }{
 	{"nothing", nil},
-	{"records", [][]protocols.Write{{record(1), record(2)}, {record(3)}}},
+	{"records", [][]protocols.Write{{appendRecord(1), appendRecord(2)}, {appendRecord(3)}}},
 	{"a meta that is replaced", [][]protocols.Write{{protocols.SetMeta{Meta: Entry{Number: 1}}}, {protocols.SetMeta{Meta: Entry{Number: 2}}}}},
 	{"a meta that is nothing", [][]protocols.Write{{protocols.SetMeta{Meta: Entry{Number: 1}}}, {protocols.SetMeta{}}}},
 	{"a tail that is cut and grows anew", [][]protocols.Write{
-		{record(1), record(2), record(3)}, {protocols.Truncate{From: 2}, record(4)}, {protocols.Truncate{From: 1}}, {record(5)},
+		{appendRecord(1), appendRecord(2), appendRecord(3)}, {protocols.Truncate{From: 2}, appendRecord(4)}, {protocols.Truncate{From: 1}}, {appendRecord(5)},
 	}},
 	{"a head that is cut", [][]protocols.Write{
-		{record(1), record(2), record(3)}, {cutHead(3)}, {record(4)}, {cutHead(3)},
+		{appendRecord(1), appendRecord(2), appendRecord(3)}, {compactBefore(3)}, {appendRecord(4)}, {compactBefore(3)},
 	}},
 	{"all that is cut from either end", [][]protocols.Write{
-		{record(1), record(2)}, {cutHead(3)}, {record(3)}, {protocols.Truncate{From: 3}}, {record(4)},
+		{appendRecord(1), appendRecord(2)}, {compactBefore(3)}, {appendRecord(3)}, {protocols.Truncate{From: 3}}, {appendRecord(4)},
 	}},
 	{"cuts and records in one", [][]protocols.Write{{
-		record(1), record(2),
+		appendRecord(1), appendRecord(2),
 		protocols.Truncate{From: 2},
-		record(3),
-		cutHead(2),
-		record(4),
+		appendRecord(3),
+		compactBefore(2),
+		appendRecord(4),
 		protocols.Truncate{From: 3},
-		record(5), record(6),
-		cutHead(4),
+		appendRecord(5), appendRecord(6),
+		compactBefore(4),
 	}}},
 	{"snapshots of all lengths", [][]protocols.Write{
 		{protocols.SaveSnapshot{Snapshot: Entry{Text: ""}}},
-		{protocols.SaveSnapshot{Snapshot: Entry{Text: text(256<<10, 1)}}, record(1)},
-		{record(2), protocols.SaveSnapshot{Snapshot: Entry{Text: text(5<<20, 2)}, Before: 3}},
+		{protocols.SaveSnapshot{Snapshot: Entry{Text: pseudorandomText(256<<10, 1)}}, appendRecord(1)},
+		{appendRecord(2), protocols.SaveSnapshot{Snapshot: Entry{Text: pseudorandomText(5<<20, 2)}, Before: 3}},
 		{protocols.SaveSnapshot{Snapshot: Entry{Text: "short"}}, protocols.SaveSnapshot{Snapshot: Entry{Text: "shorter"}}},
 	}},
 	{"long records", [][]protocols.Write{{
-		protocols.Append{Record: Entry{Text: text(3<<20, 1)}}, protocols.Append{Record: Entry{Text: text(3<<20, 2)}},
+		protocols.Append{Record: Entry{Text: pseudorandomText(3<<20, 1)}}, protocols.Append{Record: Entry{Text: pseudorandomText(3<<20, 2)}},
 	}}},
 }
 
 func TestConformance(t *testing.T) {
 	for _, c := range conformance {
 		t.Run(c.name, func(t *testing.T) {
-			disk := &real{t: t, dir: filepath.Join(t.TempDir(), "deep", "node")}
-			var left, right device = &simulated{}, disk
+			disk := &storeDisk{t: t, dir: filepath.Join(t.TempDir(), "deep", "node")}
+			var left, right diskUnderTest = &simulatedDisk{}, disk
 			want, got := left.restart(), right.restart()
 			for i, writes := range c.persists {
 				left.persist(writes...)
 				right.persist(writes...)
 				want, got = left.restart(), right.restart()
-				if !same(want, got) {
+				if !equalDisks(want, got) {
 					t.Fatalf("after Persist %d: %s", i+1, difference(want, got))
 				}
 			}
-			if !same(want, got) {
+			if !equalDisks(want, got) {
 				t.Fatal(difference(want, got))
 			}
 			if err := disk.store.Close(); err != nil {
@@ -143,10 +149,10 @@ func TestConformance(t *testing.T) {
 
 func TestIndicesOutsideTheLogPanic(t *testing.T) {
 	for _, write := range []protocols.Write{
-		protocols.Truncate{From: 0}, protocols.Truncate{From: 3}, cutHead(3), nil,
+		protocols.Truncate{From: 0}, protocols.Truncate{From: 3}, compactBefore(3), nil,
 	} {
 		store, l, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), Identity: "1", FS: inMemory{vfs.NewMem()}})
-		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{record(1)}})
+		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(1)}})
 		if err := l.await(1); err != nil {
 			t.Fatal(err)
 		}
@@ -199,17 +205,17 @@ func checkError(t *testing.T, err error, words ...string) {
 	}
 }
 
-// TestGroupCommit: whatever gathers while a force is under way shares the next.
+// TestGroupCommit checks that all writes that are queued during one fsync share the next.
 func TestGroupCommit(t *testing.T) {
 	var forces atomic.Int64
-	hold, release := held()
+	hold, release := newSyncGate()
 	options := wal.Options{
 		Codec: recordCodec(t), Identity: "1", FS: inMemory{vfs.NewMem()}, BeforeSync: hold,
 		OnSync: func(time.Duration) { forces.Add(1) },
 	}
 	store, l, _ := recoverStore(t, "/node", options)
 	for mark := uint64(1); mark <= 1000; mark++ {
-		store.Persist(protocols.Persist{Mark: mark, Writes: []protocols.Write{record(mark)}})
+		store.Persist(protocols.Persist{Mark: mark, Writes: []protocols.Write{appendRecord(mark)}})
 	}
 	release()
 	if err := l.await(1000); err != nil {
@@ -223,24 +229,24 @@ func TestGroupCommit(t *testing.T) {
 	}
 }
 
-// failing is a disk that fails in one way from some operation on.
-type failing struct {
+// failingFS injects one kind of error into the selected file operations once it is switched on.
+type failingFS struct {
 	err   error
 	fails func(errorfs.Op) bool
 	on    atomic.Bool
 }
 
-func (f *failing) String() string { return "failing" }
+func (f *failingFS) String() string { return "failing" }
 
-func (f *failing) MaybeError(op errorfs.Op) error {
+func (f *failingFS) MaybeError(op errorfs.Op) error {
 	if f.on.Load() && f.fails(op) {
 		return f.err
 	}
 	return nil
 }
 
-// TestDiskErrorsStopTheNode: the reason is told once, nothing after it, and what
-// was told to be stable before is there at the next start.
+// TestDiskErrorsStopTheNode checks that a disk error is reported once, that nothing is reported
+// after it, and that all writes that were reported as durable survive.
 func TestDiskErrorsStopTheNode(t *testing.T) {
 	kinds := func(kinds ...errorfs.OpKind) func(errorfs.Op) bool {
 		return func(op errorfs.Op) bool { return slices.Contains(kinds, op.Kind) }
@@ -257,13 +263,13 @@ func TestDiskErrorsStopTheNode(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			memory := vfs.NewCrashableMem()
-			fault := &failing{err: c.err, fails: c.fails}
+			fault := &failingFS{err: c.err, fails: c.fails}
 			options := wal.Options{Codec: recordCodec(t), Identity: "1", FS: inMemory{errorfs.Wrap(memory, fault)}, SegmentBytes: 64 << 10}
 			store, l, _ := recoverStore(t, "/node", options)
-			m := &model{upTo: map[uint64]int{}}
+			m := &diskModel{upTo: map[uint64]int{}}
 			for m.mark < 1000 && l.await(m.mark) == nil {
 				m.mark++
-				write := protocols.Append{Record: Entry{Number: m.mark, Text: text(1000, m.mark)}}
+				write := protocols.Append{Record: Entry{Number: m.mark, Text: pseudorandomText(1000, m.mark)}}
 				m.writes = append(m.writes, write)
 				m.upTo[m.mark] = len(m.writes)
 				fault.on.Store(m.mark > 50)
@@ -293,28 +299,29 @@ func TestDiskErrorsStopTheNode(t *testing.T) {
 	}
 }
 
-// held is a disk that takes until it is released.
-func held() (hold func() error, release func()) {
+// newSyncGate returns a function for Options.BeforeSync that blocks until release is called.
+func newSyncGate() (hold func() error, release func()) {
 	gate := make(chan struct{})
 	return func() error { <-gate; return nil }, func() { close(gate) }
 }
 
-// TestHeldWritesAreLostInAKill: nothing reaches the file system before its time.
+// TestHeldWritesAreLostInAKill checks that a batch does not reach the file system before
+// Options.BeforeSync returns.
 func TestHeldWritesAreLostInAKill(t *testing.T) {
 	memory := vfs.NewCrashableMem()
 	options := wal.Options{Codec: recordCodec(t), Identity: "1", FS: inMemory{memory}}
 	store, l, _ := recoverStore(t, "/node", options)
-	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{record(1)}})
+	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(1)}})
 	if err := l.await(1); err != nil {
 		t.Fatal(err)
 	}
 	if err := store.Close(); err != nil {
 		t.Fatal(err)
 	}
-	hold, release := held()
+	hold, release := newSyncGate()
 	options.BeforeSync = hold
 	store, _, _ = recoverStore(t, "/node", options)
-	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{record(2)}})
+	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(2)}})
 	options.FS, options.BeforeSync = inMemory{memory.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 0})}, nil
 	killed, _, disk := recoverStore(t, "/node", options)
 	if len(disk.Log) != 1 {
@@ -326,8 +333,8 @@ func TestHeldWritesAreLostInAKill(t *testing.T) {
 	}
 }
 
-// TestWitnessIsMissed: somebody removed the file that says how far the log was forced.
-func TestWitnessIsMissed(t *testing.T) {
+// TestMissingSyncMarkerIsReported checks that Recover reports a removed sync marker as damage.
+func TestMissingSyncMarkerIsReported(t *testing.T) {
 	dir, told := t.TempDir(), []string{}
 	options := wal.Options{Codec: recordCodec(t), Identity: "1", OnDamage: func(file, problem string) {
 		told = append(told, filepath.Base(file)+" "+problem)
@@ -353,8 +360,9 @@ func TestWitnessIsMissed(t *testing.T) {
 	}
 }
 
-// TestCutsFreeSpace: a log that is cut at its head all the time does not grow.
-func TestCutsFreeSpace(t *testing.T) {
+// TestCompactionFreesSpace checks that the folder of a log that is compacted regularly does not
+// grow.
+func TestCompactionFreesSpace(t *testing.T) {
 	dir := t.TempDir()
 	store, l, _ := recoverStore(t, dir, wal.Options{Codec: recordCodec(t), Identity: "1"})
 	const rounds, records, bytesEach = 60, 1000, 1000 // 60 MB in all
@@ -363,10 +371,10 @@ func TestCutsFreeSpace(t *testing.T) {
 		mark++
 		p := protocols.Persist{Mark: mark}
 		for n := range uint64(records) {
-			p.Writes = append(p.Writes, protocols.Append{Record: Entry{Number: n, Text: text(bytesEach, n)}})
+			p.Writes = append(p.Writes, protocols.Append{Record: Entry{Number: n, Text: pseudorandomText(bytesEach, n)}})
 		}
 		if round > 0 {
-			p.Writes = append(p.Writes, protocols.SaveSnapshot{Snapshot: Entry{Text: text(1<<20, round)}, Before: round*records + 1, Redundant: round%2 == 0})
+			p.Writes = append(p.Writes, protocols.SaveSnapshot{Snapshot: Entry{Text: pseudorandomText(1<<20, round)}, Before: round*records + 1, Redundant: round%2 == 0})
 		}
 		store.Persist(p)
 		if err := l.await(mark); err != nil {
@@ -411,12 +419,12 @@ func ignoreGone(err error) error {
 	return err
 }
 
-// TestDamageIsPutAside: a snapshot that cannot be read is told as damaged, also at the next
-// start, and kept for whoever wants to look.
-func TestDamageIsPutAside(t *testing.T) {
-	disk := &real{t: t, dir: t.TempDir()}
+// TestDamagedSnapshotIsKept checks that an unreadable snapshot is reported as damaged at every
+// start, and that its file is kept for inspection.
+func TestDamagedSnapshotIsKept(t *testing.T) {
+	disk := &storeDisk{t: t, dir: t.TempDir()}
 	disk.restart()
-	disk.persist(record(1), protocols.SaveSnapshot{Snapshot: Entry{Text: "state"}})
+	disk.persist(appendRecord(1), protocols.SaveSnapshot{Snapshot: Entry{Text: "state"}})
 	if err := disk.store.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -14,12 +14,12 @@ import (
 	"quorumlab/sim"
 )
 
-// TestWhatDoesNotDecodeIsRefused: a sound checksum around bytes of another
-// program is no damage.
-func TestWhatDoesNotDecodeIsRefused(t *testing.T) {
+// TestUndecodableRecordIsRefused checks that a record of an unknown type with a valid checksum
+// makes Recover fail, and is not treated as damage.
+func TestUndecodableRecordIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	store, l, _ := recoverStore(t, dir, wal.Options{Codec: recordCodec(t), Identity: "1"})
-	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{protocols.Append{Record: []byte("plain")}, record(2)}})
+	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{protocols.Append{Record: []byte("plain")}, appendRecord(2)}})
 	if err := l.await(1); err != nil {
 		t.Fatal(err)
 	}
@@ -33,12 +33,12 @@ func TestWhatDoesNotDecodeIsRefused(t *testing.T) {
 	}
 }
 
-// TestOtherVersions: what a later version wrote, which added a field, an earlier one reads, and
-// the other way round.
+// TestOtherVersions checks that versions whose records differ by an added field can read each
+// other's folders.
 func TestOtherVersions(t *testing.T) {
 	dir, this := t.TempDir(), recordCodec(t)
 	known := Entry{Number: 1, Text: "known"}
-	type Entry struct { // it has the full name of the other
+	type Entry struct { // It has the same stable name as the outer type.
 		Number uint64
 		Text   string
 		Added  map[string]any

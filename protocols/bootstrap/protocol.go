@@ -39,6 +39,7 @@ func Protocol(inner protocols.Protocol) protocols.Protocol {
 	p.Lab.CanRepair = inner.GuaranteesRepair
 	// Two nodes start for the first time, elect a leader and replicate one write. At any moment one of
 	// them crashes, and may come back with an empty disk or an older copy.
-	p.Lab.CheckBounds = protocols.ParseSettings("nodes=2 start=boot clients=1 operations=1 timers=1 fires=election prevote=off crashes=1 losses=1")
+	// It may then start before its peer has answered.
+	p.Lab.CheckBounds = protocols.ParseSettings("nodes=2 start=boot clients=1 operations=1 timers=2 fires=election,bootstrap-start prevote=off crashes=1 losses=1")
 	return p
 }

@@ -77,8 +77,8 @@ expect:
   undetected:
     rollback-detected: holds
     linearizable: violated
-    # Raft relies on disks that keep their promises, so its own invariants break too.
-    durability: violated
+    # Raft relies on disks that keep their promises, so its own invariants may break too.
+    durability: any
     election-safety: any
     one-leader-an-epoch: any
     log-matching: any

@@ -111,6 +111,8 @@ func (c *coverageCounts) countWrite(write protocols.Write) {
 	switch w := write.(type) {
 	case protocols.Append:
 		c.types[typeName(w.Record)] = true
+	case protocols.SetLabel:
+		c.types[typeName(w.Label)] = true
 	case protocols.SetMeta:
 		c.types[typeName(w.Meta)] = true
 	case protocols.SaveSnapshot:

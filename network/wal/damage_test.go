@@ -17,23 +17,23 @@ import (
 	"quorumlab/protocols"
 )
 
-// rottable returns a file system on which a node wrote a good deal, in files of
-// every kind, and what its disk holds. It was killed, not closed.
-func rottable(t *testing.T) (*vfs.MemFS, *model, protocols.Disk) {
+// newKilledStore returns the file system of a store that was killed after it had written files of
+// every kind, together with the model of its writes and its content.
+func newKilledStore(t *testing.T) (*vfs.MemFS, *diskModel, protocols.Disk) {
 	memory := vfs.NewCrashableMem()
 	store, l, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), Identity: "1", FS: inMemory{memory}, SegmentBytes: 64 << 10})
-	m := &model{}
+	m := &diskModel{}
 	for n := range uint64(150) {
 		m.mark++
 		p := protocols.Persist{Mark: m.mark, Writes: []protocols.Write{
-			protocols.Append{Record: Entry{Number: n, Text: text(600, n)}},
+			protocols.Append{Record: Entry{Number: n, Text: pseudorandomText(600, n)}},
 			protocols.SetMeta{Meta: Entry{Number: n, Text: "meta"}},
 		}}
 		switch n {
 		case 30, 100:
-			p.Writes = append(p.Writes, protocols.SaveSnapshot{Snapshot: Entry{Number: n, Text: text(300<<10, n)}})
+			p.Writes = append(p.Writes, protocols.SaveSnapshot{Snapshot: Entry{Number: n, Text: pseudorandomText(300<<10, n)}})
 		case 60:
-			p.Writes = append(p.Writes, cutHead(20))
+			p.Writes = append(p.Writes, compactBefore(20))
 		case 120:
 			p.Writes = append(p.Writes, protocols.Truncate{From: 110})
 		}
@@ -57,8 +57,8 @@ func rottable(t *testing.T) (*vfs.MemFS, *model, protocols.Disk) {
 	return killed, m, disk
 }
 
-// flip changes one bit of one of the node's files, and says which.
-func flip(t *testing.T, fs *vfs.MemFS, r *rand.Rand) string {
+// flipRandomBit flips one random bit in the store's files, and describes which.
+func flipRandomBit(t *testing.T, fs *vfs.MemFS, r *rand.Rand) string {
 	names, err := fs.List("/node")
 	if err != nil {
 		t.Fatal(err)
@@ -87,17 +87,17 @@ func flip(t *testing.T, fs *vfs.MemFS, r *rand.Rand) string {
 	}
 }
 
-// TestRotIsNeverTakenForTruth flips one bit of a killed node's files, anywhere.
-// The store is refused, or tells what is damaged, or holds what was written.
-func TestRotIsNeverTakenForTruth(t *testing.T) {
-	killed, _, disk := rottable(t)
+// TestBitFlipsAreDetected flips one bit anywhere in the files of a killed store. The store must
+// then be refused, report the damage, or hold exactly what was written.
+func TestBitFlipsAreDetected(t *testing.T) {
+	killed, _, disk := newKilledStore(t)
 	options := wal.Options{Codec: recordCodec(t), Identity: "1"}
 	r := rand.New(rand.NewPCG(1, 2))
 	const flips = 300
 	outcomes := map[string]int{}
 	for range flips {
 		fs := killed.CrashClone(vfs.CrashCloneCfg{})
-		problem := flip(t, fs, r)
+		problem := flipRandomBit(t, fs, r)
 		options.FS = inMemory{fs}
 		told := ""
 		options.OnDamage = func(file, _ string) { told += file + " " }
@@ -109,7 +109,7 @@ func TestRotIsNeverTakenForTruth(t *testing.T) {
 			continue
 		case told != "" && !strings.HasSuffix(problem, " "+strings.TrimSpace(told)):
 			t.Fatalf("%s: told is %q", problem, told)
-		case same(disk, got):
+		case equalDisks(disk, got):
 			outcomes["unharmed"]++
 		case got.DescribeDamage() == "":
 			t.Fatalf("%s: %s, and was taken for truth", problem, difference(disk, got))
@@ -126,7 +126,7 @@ func TestRotIsNeverTakenForTruth(t *testing.T) {
 		// The damage is still known, and does not spread.
 		store = wal.New("/node", options)
 		again, err := store.Recover(func(uint64, error) {})
-		if err != nil || !same(got, again) {
+		if err != nil || !equalDisks(got, again) {
 			t.Fatalf("%s: at the next start: %v, %s", problem, err, difference(got, again))
 		}
 		if err := store.Close(); err != nil {
@@ -141,10 +141,10 @@ func TestRotIsNeverTakenForTruth(t *testing.T) {
 	}
 }
 
-// checkDamage checks that what is not damaged is what was written.
+// checkDamage checks that every part of got that is not reported as damaged equals that of want.
 func checkDamage(t *testing.T, problem string, want, got protocols.Disk) {
 	if got.MetaDamaged && got.SnapshotDamaged && len(got.Log) == 0 {
-		return // all of it
+		return // The whole disk is reported as damaged.
 	}
 	if got.First != want.First || len(got.Log) != len(want.Log) {
 		t.Fatalf("%s: %s", problem, difference(want, got))
@@ -165,8 +165,8 @@ func difference(want, got protocols.Disk) string {
 		got.Meta, got.MetaDamaged, got.Snapshot, got.SnapshotDamaged, want.First, want.NextIndex(), want.Meta, want.Snapshot)
 }
 
-// TestDamageInTwoFiles: a record that was forced is never taken for a torn write because the witness
-// is lost, too; and a log is not given up for the frame that begins it.
+// TestDamageInTwoFiles checks that a damaged synced record is not taken for a torn write when the
+// sync marker is lost too, and that damage to only the first frame does not cost the log.
 func TestDamageInTwoFiles(t *testing.T) {
 	const segment = "log-0000000000000001"
 	rot := func(b []byte, at int) []byte { b[at] ^= 1; return b }
