@@ -22,7 +22,7 @@ func TestLasting(t *testing.T) {
 		{15, 7, 5, 13},
 		{3, 2, 5, 5},
 	} {
-		got := runner.Lasting(run, test.until*time.Second)
+		got := runner.WithDuration(run, test.until*time.Second)
 		if got.Until != test.until*time.Second || got.Swarm.Until != test.swarm*time.Second ||
 			got.Random[0].Until != test.first*time.Second || got.Random[1].Until != test.last*time.Second {
 			t.Errorf("%d s: %+v", test.until, got)

@@ -144,14 +144,6 @@ func NewSimulator(world *World, config Config) *Simulator {
 // Watch adds an observer. Observers are called in the order in which they were added.
 func (s *Simulator) Watch(o Observer) { s.observers = append(s.observers, o) }
 
-// Relate shows the observers a step that was made elsewhere, and numbers it.
-func (s *Simulator) Relate(step *Step) {
-	s.Steps++
-	step.Number = s.Steps
-	for _, o := range s.observers {
-		o.Observe(s.World, step)
-	}
-}
 
 // Forever is a time that is later than any other.
 const Forever = time.Duration(math.MaxInt64)

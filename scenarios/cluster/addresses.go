@@ -23,7 +23,7 @@ type Client interface {
 
 // serverCount returns the number of nodes that are servers. The remaining nodes are applications.
 func (b *backend) serverCount() int {
-	return b.play.Ledger.World.Setup().Servers()
+	return b.play.Table.World.Setup().Servers()
 }
 
 // isApplication reports whether a node is an application rather than a server.
@@ -33,7 +33,7 @@ func (b *backend) isApplication(node protocols.NodeID) bool { return int(node) >
 func (b *backend) serverParameters() map[string]string {
 	parameters := map[string]string{}
 	for _, p := range b.play.Service.Parameters { // The parameters of the applications are left out.
-		parameters[p.Name] = b.play.Ledger.World.Setup().Parameters[p.Name]
+		parameters[p.Name] = b.play.Table.World.Setup().Parameters[p.Name]
 	}
 	return parameters
 }
@@ -85,6 +85,6 @@ func (b *backend) connect(ctx context.Context, addresses []string, options admin
 	if !nodeconfig.Znodes(b.play.Run.Protocol) {
 		return adminapi.NewCommandClient(addresses, options)
 	}
-	client := connectZooKeeper(ctx, addresses, b.play.Ledger.World.Setup().Parameters["reads"] == "local")
+	client := connectZooKeeper(ctx, addresses, b.play.Table.World.Setup().Parameters["reads"] == "local")
 	return timeoutClient{client, cmp.Or(options.AttemptTimeout, startTimeout)}
 }

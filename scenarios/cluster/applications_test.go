@@ -14,7 +14,7 @@ import (
 	"quorumlab/sim"
 )
 
-// idle is a node of a ledger.
+// idle is a node of a table.
 type idle struct{}
 
 func (idle) Step(time.Duration, protocols.Event, *protocols.Effects) {}

@@ -48,8 +48,8 @@ type Options struct {
 }
 
 // Stage returns a stage factory for runner.Options. The stages end with the context.
-func (o Options) Stage(ctx context.Context) func(runner.Play) (runner.Stage, error) {
-	return func(play runner.Play) (runner.Stage, error) {
+func (o Options) Stage(ctx context.Context) func(runner.BackendConfig) (runner.Backend, error) {
+	return func(play runner.BackendConfig) (runner.Backend, error) {
 		return &backend{
 			options: o, play: play, ctx: ctx, dir: filepath.Join(o.Dir, play.Run.Name), expectedExits: map[protocols.NodeID]sim.FaultKind{}, exitCanceledAt: map[protocols.NodeID]time.Time{},
 			adminResults: make(chan sim.ClientStep), diskReplacements: map[protocols.NodeID]int{},
@@ -60,7 +60,7 @@ func (o Options) Stage(ctx context.Context) func(runner.Play) (runner.Stage, err
 // A backend plays one run of a scenario on real processes.
 type backend struct {
 	options Options
-	play    runner.Play
+	play    runner.BackendConfig
 	ctx     context.Context
 	dir     string
 	// supervisor runs the node processes. It is nil until the first fault is injected.
@@ -73,7 +73,7 @@ type backend struct {
 	clients   clients
 	// applications holds the application processes, which use the servers on their own.
 	applications applications
-	// cutsPending is true if the ledger has cuts or heals that were not yet applied to the real
+	// cutsPending is true if the fault table has cuts or heals that were not yet applied to the real
 	// links.
 	cutsPending bool
 	// expectedExits holds, for each node that is expected to exit by itself, the kind of fault that
@@ -200,7 +200,7 @@ func (b *backend) initialize(ctx context.Context, addresses []string) error {
 // now returns the time since the run began.
 func (b *backend) now() time.Duration { return time.Since(b.startTime) }
 
-// InjectFault implements runner.Stage.
+// InjectFault implements runner.Backend.
 func (b *backend) InjectFault(f sim.Fault) error {
 	if b.supervisor == nil {
 		if err := b.start(); err != nil {
@@ -219,7 +219,7 @@ func (b *backend) InjectFault(f sim.Fault) error {
 		b.skip(i18n.New("cluster.skipped.impossible", "Fault", string(f.Kind), "Error", err.Error()))
 		return nil
 	}
-	if f.Kind == sim.CrashAtSync { // The ledger is updated once the process has died.
+	if f.Kind == sim.CrashAtSync { // The fault table is updated once the process has died.
 		b.expectedExits[f.Node] = f.Kind
 		return b.injectIntoProcesses(f)
 	}
@@ -228,18 +228,14 @@ func (b *backend) InjectFault(f sim.Fault) error {
 		b.skip(i18n.New("cluster.skipped.rollback"))
 		return nil
 	}
-	ledger := b.play.Ledger
-	before := ledger.Steps
-	if err := ledger.InjectFault(f); err != nil {
-		return err
-	}
-	if ledger.Steps == before && f.Kind != sim.RestartNode { // A restart also cancels pending faults.
+	tookEffect := b.play.Table.Record(f)
+	if !tookEffect && f.Kind != sim.RestartNode { // A restart also cancels pending faults.
 		return nil // The fault changes nothing.
 	}
 	if f.Kind == sim.LoseDisk {
 		b.diskReplacements[f.Node]++
 	}
-	b.maintenance.countFault(f, ledger.World, ledger.Steps > before)
+	b.maintenance.countFault(f, b.play.Table.World, tookEffect)
 	switch f.Kind {
 	case sim.CutLinks, sim.HealLinks:
 		b.cutsPending = true // All cuts of one instant are applied together, so that no message slips through.
@@ -266,10 +262,10 @@ func (b *backend) InjectFault(f sim.Fault) error {
 	return b.awaitDiskRejection(f.Node)
 }
 
-// awaitDiskRejection waits for the exit of a node that the ledger considers down after a restart,
+// awaitDiskRejection waits for the exit of a node that the fault table considers down after a restart,
 // which means that it was started with another node's disk. It returns at once for any other node.
 func (b *backend) awaitDiskRejection(id protocols.NodeID) error {
-	for end := time.Now().Add(faultReactionTimeout); !b.play.Ledger.World.Nodes[id-1].Up && b.supervisor.Status()[id-1].PID != 0; {
+	for end := time.Now().Add(faultReactionTimeout); !b.play.Table.World.Nodes[id-1].Up && b.supervisor.Status()[id-1].PID != 0; {
 		if time.Now().After(end) {
 			return fmt.Errorf("node %d continues with another node's disk", id)
 		}
@@ -314,12 +310,12 @@ func (b *backend) hasDatagramLinks() bool {
 	return b.play.Run.Links.Kind == protocols.Datagram && !b.options.Namespaces
 }
 
-// applyCuts cuts exactly those real links that are cut in the ledger, and heals all others.
+// applyCuts cuts exactly those real links that are cut in the fault table, and heals all others.
 func (b *backend) applyCuts() error {
 	b.cutsPending = false
 	var cut, connected []network.Pair
 	for _, pair := range network.All(len(b.play.Run.Cluster.Nodes)) {
-		if b.play.Ledger.World.Network.Reachable(pair.From, pair.To) {
+		if b.play.Table.World.Network.Reachable(pair.From, pair.To) {
 			connected = append(connected, pair)
 		} else {
 			cut = append(cut, pair)
@@ -338,14 +334,12 @@ func (b *backend) applyCuts() error {
 	return b.injectIntoProcesses(sim.Fault{Kind: sim.HealLinks, Pairs: connected})
 }
 
-// RunUntil implements runner.Stage.
+// RunUntil implements runner.Backend.
 func (b *backend) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
 	const pollInterval = 10 * time.Millisecond
 	for b.ctx.Err() == nil {
 		now := b.now()
-		if _, err := b.play.Ledger.RunUntil(min(now, until), nil); err != nil {
-			return false, err
-		}
+		b.play.Table.World.Now = max(b.play.Table.World.Now, min(now, until))
 		switch err := b.checkExits(); {
 		case err != nil:
 			return false, err
@@ -359,7 +353,7 @@ func (b *backend) RunUntil(until time.Duration, stop func() bool) (stopped bool,
 		select {
 		case answer := <-b.adminResults:
 			b.maintenance.countAdminResult(answer)
-			b.play.Ledger.Relate(&sim.Step{Time: now, Client: answer, Done: true})
+			b.play.Table.Publish(&sim.Step{Time: now, Client: answer, Done: true})
 		default:
 		}
 		if stop() {
@@ -374,7 +368,7 @@ func (b *backend) RunUntil(until time.Duration, stop func() bool) (stopped bool,
 // fault explains as a crash, and returns an error for any other.
 func (b *backend) checkExits() error {
 	for _, status := range b.supervisor.Status() {
-		if status.State != supervisor.Exited || !b.play.Ledger.World.Nodes[status.ID-1].Up {
+		if status.State != supervisor.Exited || !b.play.Table.World.Nodes[status.ID-1].Up {
 			continue
 		}
 		// A fault that was canceled too late explains a kill or a disk error, but never a panic.
@@ -383,15 +377,15 @@ func (b *backend) checkExits() error {
 		late := b.expectedExits[status.ID] == "" && diedOfFault && time.Since(b.exitCanceledAt[status.ID]) < faultReactionTimeout
 		if b.expectedExits[status.ID] == "" && !late {
 			return &sim.Failure{
-				Step: b.play.Ledger.Steps, Time: b.play.Ledger.World.Now, Node: b.play.Ledger.World.Setup().Name(status.ID),
+				Step: b.play.Table.Steps, Time: b.play.Table.World.Now, Node: b.play.Table.World.Setup().Name(status.ID),
 				Deterministic: true, What: fmt.Sprintf("the process has ended (%s). Its output: %s", status.ExitStatus, output),
 			}
 		}
-		err := b.play.Ledger.InjectFault(sim.Fault{Kind: sim.CrashNode, Node: status.ID})
-		if err == nil && late {
-			err = b.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: status.ID})
+		b.play.Table.Record(sim.Fault{Kind: sim.CrashNode, Node: status.ID})
+		if !late {
+			continue
 		}
-		if err != nil {
+		if err := b.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: status.ID}); err != nil {
 			return err
 		}
 	}
@@ -402,11 +396,11 @@ func (b *backend) checkExits() error {
 // cancellation.
 const faultReactionTimeout = 10 * time.Second
 
-// Conclude implements runner.Stage.
-func (b *backend) Conclude(ctx context.Context) (runner.Conclusion, error) {
-	c := runner.Conclusion{Maintenance: render.English(b.maintenance.describe())}
+// Finish implements runner.Backend.
+func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
+	c := runner.BackendReport{Maintenance: render.English(b.maintenance.describe())}
 	for _, reason := range b.skipped {
-		c.Unplayed = append(c.Unplayed, render.English(reason))
+		c.UnsupportedFaults = append(c.UnsupportedFaults, render.English(reason))
 	}
 	if b.supervisor == nil {
 		return c, nil
@@ -416,7 +410,7 @@ func (b *backend) Conclude(ctx context.Context) (runner.Conclusion, error) {
 		ownVerdicts = append(ownVerdicts, *v)
 	}
 	clientSteps, err := b.clients.stop()
-	c.Skipped = int(b.clients.skipped.Load())
+	c.SkippedOperations = int(b.clients.skipped.Load())
 	if compared := b.compareReplicas(ctx); compared.Status == verdict.Vacuous {
 		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: b.play.Run.Name, Expectation: copiesEqual, Reason: compared.Detail})
 	} else {
@@ -433,7 +427,7 @@ func (b *backend) Conclude(ctx context.Context) (runner.Conclusion, error) {
 		return c, err
 	}
 	for i := range clientSteps {
-		b.play.Ledger.Relate(&clientSteps[i])
+		b.play.Table.Publish(&clientSteps[i])
 	}
 	report, err := b.options.CheckTraces(ctx, b.dir, b.forwardStep)
 	if err != nil {
@@ -442,7 +436,7 @@ func (b *backend) Conclude(ctx context.Context) (runner.Conclusion, error) {
 	if locks := b.applications.invariants; locks != nil {
 		ownVerdicts = append(ownVerdicts, locks.Verdicts()...)
 	}
-	c.Findings = append(replaceVerdicts(report.Verdicts, ownVerdicts...), report.FsyncVerdict(b.diskReplacements))
+	c.Verdicts = append(replaceVerdicts(report.Verdicts, ownVerdicts...), report.FsyncVerdict(b.diskReplacements))
 	return c, nil
 }
 
@@ -453,13 +447,13 @@ func (b *backend) forwardStep(run *recorded.Run, step *sim.Step) {
 		return
 	}
 	shifted := sim.Step{Time: max(0, step.Time-b.startTime.Sub(run.StartTime())), Node: step.Node, Event: step.Event, Effects: step.Effects, Done: true}
-	b.play.Ledger.Relate(&shifted)
-	b.play.Ledger.World.Nodes[step.Node-1].Node = run.Node(step.Node)
+	b.play.Table.Publish(&shifted)
+	b.play.Table.World.Nodes[step.Node-1].Node = run.Node(step.Node)
 }
 
-// Conditions implements runner.Stage.
+// Conditions implements runner.Backend.
 func (b *backend) Conditions(from, to protocols.NodeID) network.Conditions {
-	return b.play.Ledger.Conditions(from, to)
+	return b.play.Table.Conditions(from, to)
 }
 
 // skip records why a part of the scenario cannot be played on real processes. Each reason is

@@ -49,18 +49,18 @@ func (b *backend) endsWithQuorum() bool {
 
 // canCooperate reports whether two nodes work, and messages of any size get through between them.
 func (b *backend) canCooperate(x, y protocols.NodeID) bool {
-	ledger := b.play.Ledger
+	table := b.play.Table
 	works := func(cell *sim.Machine) bool { return cell.Up && !cell.Paused && !cell.Disk.Hung }
 	reaches := func(from, to protocols.NodeID) bool {
-		return from == to || ledger.World.Network.Reachable(from, to) && ledger.Conditions(from, to).MTU == 0
+		return from == to || table.World.Network.Reachable(from, to) && table.Conditions(from, to).MTU == 0
 	}
-	return works(&ledger.World.Nodes[x-1]) && works(&ledger.World.Nodes[y-1]) && reaches(x, y) && reaches(y, x)
+	return works(&table.World.Nodes[x-1]) && works(&table.World.Nodes[y-1]) && reaches(x, y) && reaches(y, x)
 }
 
 // compareReplicasOnce appends a mark to the log, and compares the digests of the nodes that the
 // leader reaches. The verdict is unknown if there is no leader, or if the mark cannot be appended.
 func (b *backend) compareReplicasOnce(ctx context.Context) verdict.Verdict {
-	leader, w := b.Leader(), b.play.Ledger.World
+	leader, w := b.Leader(), b.play.Table.World
 	if leader == 0 || !b.canCooperate(leader, leader) {
 		return notCompared(verdict.Unknown, i18n.New("cluster.copies.no-leader"))
 	}

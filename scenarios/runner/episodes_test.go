@@ -17,7 +17,7 @@ func TestEpisodesLeaveTimeToRecover(t *testing.T) {
 			t.Fatal(err)
 		}
 		for seed := range uint64(50) {
-			run := lab.SwarmInEpisodes(Lasting(scenario.Runs[0], time.Minute), seed)
+			run := lab.SwarmInEpisodes(WithDuration(scenario.Runs[0], time.Minute), seed)
 			rests, gray := 0, 0
 			for i, entry := range run.Timeline[:len(run.Timeline)-1] {
 				_, repairs := entry.Action.(spec.Restart)

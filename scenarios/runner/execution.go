@@ -23,16 +23,17 @@ import (
 // Execution is one run of a scenario in progress. Runner.Prepare creates it; the caller may then add
 // observers with Watch, and must call Execute and Check in that order.
 type Execution struct {
-	run    *spec.Run
-	expect checker.Expectations
-	stage  Stage
-	// sim is the simulator. If the run is on another backend, sim only mirrors that backend's faults.
+	run     *spec.Run
+	expect  checker.Expectations
+	backend Backend
+	// sim is the simulator, and table the record of faults on real processes. Exactly one is nil.
 	sim     *sim.Simulator
+	table   *FaultTable
 	nemesis *nemesis.Nemesis
 	// programs is nil unless the nodes run an external program.
 	programs *external.Cluster
 
-	leaders  Leaders
+	leaders  LeaderTracker
 	members  *nemesis.Membership
 	recorder *checker.Recorder
 	log      eventLog
@@ -43,14 +44,14 @@ type Execution struct {
 
 	// failure is the panic or nondeterminism of a node that ended the run early, or nil.
 	failure *sim.Failure
-	// conclusion is what a backend other than the simulator reported when the run ended.
-	conclusion Conclusion
+	// backendReport is what a backend other than the simulator reported when the run ended.
+	backendReport BackendReport
 }
 
 // Prepare draws the random operations of a run and sets up its cluster, without executing a step.
 // It returns an error if the options do not fit the run, or if Options.Trace cannot be written.
 func (r *Runner) Prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Execution, error) {
-	return r.prepare(scenario, new(workload.Concrete(*run, options.Seed)), options)
+	return r.prepare(scenario, new(workload.Generate(*run, options.Seed)), options)
 }
 
 // prepare is Prepare for a run whose random operations have been drawn.
@@ -74,7 +75,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 	}
 	clients := setup.Clients[:len(run.Clients)]
 	service, _ := r.Catalog.Lookup(run.Protocol) // A run with only applications has no such protocol.
-	if err := x.takeStage(setup, service, options); err != nil {
+	if err := x.createBackend(setup, service, options); err != nil {
 		return nil, err
 	}
 	if err := x.addObservers(clients, options); err != nil {
@@ -84,7 +85,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		x.cost = cost.NewMeter(r.codec)
 		x.Watch(x.cost)
 	}
-	if !options.SkipHash && options.Stage == nil {
+	if !options.SkipHash && options.NewBackend == nil {
 		if x.trace, err = trace.NewRecorder(options.Trace, r.codec, header(scenario, run, options)); err != nil {
 			return nil, err
 		}
@@ -96,7 +97,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 // addObservers adds the recorder for the given clients, and the observers that write the event log.
 func (x *Execution) addObservers(clients []sim.Client, options Options) (err error) {
 	plan := planOf(x.run)
-	plan.Clients, plan.Real = clients, options.Stage != nil
+	plan.Clients, plan.Real = clients, options.NewBackend != nil
 	x.recorder, err = checker.NewRecorder(x.World(), checker.RecorderConfig{
 		Plan: plan, Expect: x.expect, Links: conditions(x.run), FirstFault: firstFaultTime(x.run),
 		Refine: options.Refine, GroundTruth: options.GroundTruth, OnNote: x.observeNote,
@@ -146,13 +147,6 @@ func firstFaultTime(run *spec.Run) time.Duration {
 // Run returns the run that is being executed, with its random operations drawn.
 func (x *Execution) Run() *spec.Run { return x.run }
 
-// World returns the current state of the cluster. The execution goes on modifying it, so the caller
-// must clone it to keep or change it.
-func (x *Execution) World() *sim.World { return x.sim.World }
-
-// Watch adds an observer that is called after every step.
-func (x *Execution) Watch(o sim.Observer) { x.sim.Watch(o) }
-
 // Unseen returns the changes to the world that no step records, in order.
 func (x *Execution) Unseen() []sim.ExternalChange { return x.sim.ExternalChanges() }
 
@@ -172,25 +166,25 @@ func (x *Execution) Execute(ctx context.Context) error {
 		x.programs.Stop()
 	}
 	var stopErr error
-	x.conclusion, stopErr = x.stage.Conclude(ctx)
+	x.backendReport, stopErr = x.backend.Finish(ctx)
 	return errors.Join(err, stopErr)
 }
 
 // Check passes the recording of the executed run to checker.Check, and completes the trace with the
 // verdicts. It returns an error if ctx has ended or the trace cannot be written.
 func (x *Execution) Check(ctx context.Context) (*Result, error) {
-	recording := x.recorder.Finish(x.sim.Steps, x.failure)
+	recording := x.recorder.Finish(x.stepCount(), x.failure)
 	recording.Membership = record.Membership{Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed()}
-	recording.Invariants = append(recording.Invariants, x.conclusion.Findings...)
-	recording.SkippedOperations = x.conclusion.Skipped
+	recording.Invariants = append(recording.Invariants, x.backendReport.Verdicts...)
+	recording.SkippedOperations = x.backendReport.SkippedOperations
 	result := &Result{
 		Recording: *recording, Assessment: checker.Check(ctx, recording, x.expect), Run: *x.run,
-		Unplayed: x.nemesis.Skipped(), Unchecked: slices.Concat(x.run.Unchecked, x.conclusion.Unchecked), Maintenance: x.conclusion.Maintenance,
+		Unplayed: x.nemesis.Skipped(), Unchecked: slices.Concat(x.run.Unchecked, x.backendReport.Unchecked), Maintenance: x.backendReport.Maintenance,
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, err // Some verdicts may be unknown only because their search was canceled.
 	}
-	for _, text := range x.conclusion.Unplayed {
+	for _, text := range x.backendReport.UnsupportedFaults {
 		result.Unplayed = append(result.Unplayed, i18n.Plain(text))
 	}
 	result.Events = x.events(result.CitedSteps())

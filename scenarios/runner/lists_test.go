@@ -69,7 +69,7 @@ func TestTransactionsOnLists(t *testing.T) {
 // What is drawn is a scenario like any other, and each element comes once.
 func TestTransactionsAreDrawn(t *testing.T) {
 	scenario := parsed(t, newTestLab(t), strings.ReplaceAll(listed, "REPLICATION", "sync"))[0]
-	run := workload.Concrete(scenario.Runs[0], 7)
+	run := workload.Generate(scenario.Runs[0], 7)
 	seen, reads, longest := map[spec.ListStep]bool{}, 0, 0
 	for _, o := range run.Script {
 		if o.Kind != spec.Transaction || o.Key != "" || len(o.Lists) == 0 {

@@ -31,7 +31,7 @@ func longTorture(t *testing.T) (*Runner, *spec.Scenario) {
 func TestLongSwarmsMaintain(t *testing.T) {
 	lab, torture := longTorture(t)
 	for seed := range uint64(effort.Of(2, 8, 40)) {
-		run := lab.Swarm(Lasting(torture.Runs[0], 10*time.Minute), seed)
+		run := lab.Swarm(WithDuration(torture.Runs[0], 10*time.Minute), seed)
 		jobs := map[string]int{}
 		var restarted, order []protocols.NodeID
 		lost, lostAt := protocols.NodeID(0), time.Duration(0)
@@ -82,7 +82,7 @@ func TestLongSwarmsMaintain(t *testing.T) {
 func TestLongSwarmsServe(t *testing.T) {
 	lab, torture := longTorture(t)
 	for seed := range uint64(effort.Of(1, 3, 10)) {
-		run := lab.Swarm(Lasting(torture.Runs[0], 2*time.Minute), seed)
+		run := lab.Swarm(WithDuration(torture.Runs[0], 2*time.Minute), seed)
 		result, err := lab.Execute(context.Background(), torture, &run, Options{Seed: seed, SkipHash: true})
 		if err != nil {
 			t.Fatal(err)

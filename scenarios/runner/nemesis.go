@@ -64,17 +64,14 @@ func (l *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
 // startNemesis creates the nemesis of the run and registers its observers.
 func (x *Execution) startNemesis(options Options) (err error) {
 	config := nemesis.Config{
-		Run: x.run, Seed: options.Seed, Backend: x.stage, World: x.sim.World, Membership: x.members,
+		Run: x.run, Seed: options.Seed, Backend: x.backend, World: x.World(), Simulator: x.sim, Membership: x.members,
 		Faults: faultLog{&x.recorder.Faults}, Interventions: options.Interventions, Log: x.logNemesisEvent,
-	}
-	if options.Stage == nil {
-		config.Simulator = x.sim
 	}
 	if x.nemesis, err = nemesis.New(config); err != nil {
 		return err
 	}
 	for _, observer := range x.nemesis.Observers() {
-		x.sim.Watch(observer)
+		x.Watch(observer)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func (l *Runner) host(run *spec.Run, setup *sim.Setup, options Options) (*extern
 	if program == nil {
 		return nil, err
 	}
-	if options.Stage != nil {
+	if options.NewBackend != nil {
 		return nil, errProgram
 	}
 	c := &external.Cluster{Program: program, Names: setup.Names, Logs: run.Program.Log, Seed: options.Seed}

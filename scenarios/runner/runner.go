@@ -85,9 +85,9 @@ type Options struct {
 	Refine bool
 	// GroundTruth makes the runner record the state of the nodes too; see record.GroundTruth.
 	GroundTruth bool
-	// Stage, if not nil, makes the stage that replaces the simulator for the run. There is
+	// NewBackend, if not nil, makes the stage that replaces the simulator for the run. There is
 	// then no Trace and no hash.
-	Stage func(Play) (Stage, error)
+	NewBackend func(BackendConfig) (Backend, error)
 	// MaxSearchSteps bounds the search for a linearization. If it is 0,
 	// checker.DefaultMaxSearchSteps applies.
 	MaxSearchSteps int

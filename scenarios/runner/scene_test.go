@@ -50,7 +50,7 @@ func newScene(t testing.TB, text string, options Options) *scene {
 	if s.scenario, err = lab.Parse("tiny.yaml", strings.NewReader(text)); err != nil {
 		t.Fatal(err)
 	}
-	run := workload.Concrete(s.scenario.Runs[0], options.Seed)
+	run := workload.Generate(s.scenario.Runs[0], options.Seed)
 	if s.Execution, err = lab.prepare(s.scenario, &run, options); err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ expect:
 func TestTransfers(t *testing.T) {
 	lab := newTestLab(t)
 	scenario := parsed(t, lab, bank)[0]
-	run := workload.Concrete(scenario.Runs[0], 3)
+	run := workload.Generate(scenario.Runs[0], 3)
 	for i := range run.Script {
 		o := &run.Script[i]
 		if o.Kind == spec.Transfer && (o.To == o.Key || o.To == "" || o.Amount < 1) {

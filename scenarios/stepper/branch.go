@@ -128,7 +128,7 @@ func (b *Branch) Result() *runner.Result { return b.result }
 // branchRecorder is a sim.Observer that appends each step of a run to a Branch.
 type branchRecorder struct {
 	branch  *Branch
-	leaders runner.Leaders
+	leaders runner.LeaderTracker
 }
 
 // Observe implements sim.Observer.

@@ -143,7 +143,7 @@ func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 	case len(outside) == 0:
 		return nil
 	case !c.Crash:
-		groups := [][]spec.Target{known(order[:size]), known(outside)}
+		groups := [][]spec.Target{toTargets(order[:size]), toTargets(outside)}
 		return n.partition(spec.Partition{Cut: spec.Cut{Shape: spec.ShapeGroups, Groups: groups}})
 	}
 	for _, id := range outside {

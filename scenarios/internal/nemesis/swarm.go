@@ -13,29 +13,30 @@ import (
 	"quorumlab/sim"
 )
 
-// Swarm returns a run whose timeline is replaced with faults drawn by the seed. First comes
-// a phase of faults from a random subset of the kinds that the scenario allows (Groce et
-// al., "Swarm testing", ISSTA 2012), in which only safety is required. Then a random
-// majority is healed for good, faults outside it remain, and progress is required. Of the
-// expectations, those that a property holds are kept, and those in run.Required; all others
-// are listed in run.Unchecked.
+// Swarm returns a copy of a run whose timeline consists of random faults, and whose cluster size,
+// parameters and timing may differ as well. The seed determines all of it.
+//
+// During the fault phase, faults are drawn from a random subset of the kinds that the scenario
+// allows (Groce et al., "Swarm testing", ISSTA 2012), and only safety is required. Then a random
+// majority is healed for good while the other nodes may stay faulty, and the cluster must make
+// progress.
 func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	s := &swarm{run: &run, protocol: protocol, random: sim.Stream(seed, "swarm", 0), nodes: len(run.Cluster.Nodes)}
-	s.mounts, s.extras = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
-	s.cuts = sim.Stream(seed, "cuts", 0)
-	s.grays = sim.Stream(seed, "gray failures", 0)
-	s.aims = network.Below(&s.cuts, 4) == 0
-	s.handsOver = network.Below(new(sim.Stream(seed, "handovers", 0)), 4) == 0
-	s.workload()
-	run = workload.Concrete(run, seed)
-	s.size()
-	if s.wide = s.below(2) == 0; s.wide {
-		s.parameters()
+	s.swapStream, s.extraStream = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
+	s.cutStream = sim.Stream(seed, "cuts", 0)
+	s.grayStream = sim.Stream(seed, "gray failures", 0)
+	s.cutsAfterMessages = network.Below(&s.cutStream, 4) == 0
+	s.transfersLeadership = network.Below(new(sim.Stream(seed, "handovers", 0)), 4) == 0
+	s.extendWorkload()
+	run = workload.Generate(run, seed)
+	s.drawClusterSize()
+	if s.exploresExtremes = s.below(2) == 0; s.exploresExtremes {
+		s.drawParameters()
 	}
 	if run.HasSwarm() && !run.Episodic {
-		s.surroundings()
+		s.drawTiming()
 	}
-	s.draw()
+	s.drawTimeline()
 	if run.Timeline = s.entries; run.Episodic {
 		run.Timeline = slices.DeleteFunc(run.Timeline, isSimulatorOnly)
 	}
@@ -43,103 +44,113 @@ func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	return run
 }
 
-// swarm draws a timeline.
+// swarm draws the timeline for one seed. Each optional feature has its own random stream, so that
+// the feature does not change the rest of a seed's timeline.
 type swarm struct {
-	run       *spec.Run
-	protocol  protocols.Protocol
-	random    sim.Random
-	mounts    sim.Random // draws which disks are exchanged
-	extras    sim.Random // see sometimes
-	cuts      sim.Random // see interrupt
-	grays     sim.Random // draws gray failures
-	aims      bool       // this seed cuts after messages
-	handsOver bool       // this seed adds handovers to crashes
-	nodes     int
-	kinds     []spec.FaultKind // that this seed enables
-	// wide: this seed explores unusual cases: other parameters, a node that never returns,
-	// and faults from the first instant, some much shorter or longer. The other half of the
-	// seeds look deeper.
-	wide    bool
-	entries []spec.Entry
-	// busy holds until when each node is down or paused. rotten is the one node whose
-	// records may rot, so that a quorum's disks stay readable; rotted is whether they did
-	// although the others restore nothing to it; gone is whether it is down for good.
-	busy   []time.Duration
-	rotten protocols.NodeID
-	rotted bool
-	gone   bool
-	halted []protocols.NodeID // those that need another disk: see repair
-	until  time.Duration      // the end of the part that is drawn: see parts
-	// grayUntil is when the latest passing gray failure ends.
+	run      *spec.Run
+	protocol protocols.Protocol
+	nodes    int
+	entries  []spec.Entry // the timeline so far
+
+	random      sim.Random // the stream for all draws that have no stream below
+	swapStream  sim.Random // decides whether crashed nodes swap their disks
+	extraStream sim.Random // the stream for oneIn, which adds correlated faults and edits
+	cutStream   sim.Random // draws the partitions that a message triggers
+	grayStream  sim.Random // draws gray failures
+
+	cutsAfterMessages   bool // this seed has partitions that a message triggers
+	transfersLeadership bool // this seed has leadership transfers if the scenario allows crashes
+	// exploresExtremes is true for half of the seeds. They may have other parameters, a node that
+	// never returns, faults from time 0, and faults that are much shorter or longer than usual.
+	exploresExtremes bool
+
+	until time.Duration    // the end of the phase that is being drawn
+	kinds []spec.FaultKind // the kinds of fault that this phase has
+	// downUntil[i] is the time until which node i+1 is down or paused.
+	downUntil []time.Duration
+	// victim is the only node that may lose data or stay down for good in this phase, so that a
+	// quorum keeps its disks.
+	victim protocols.NodeID
+	// victimLostData is true if the victim has lost data that the other nodes do not restore.
+	victimLostData bool
+	// victimStaysDown is true if the victim has crashed and is not restarted.
+	victimStaysDown bool
+	// needNewDisk lists the nodes whose metadata is corrupt, so that they halt until repairAll.
+	needNewDisk []protocols.NodeID
+	// grayUntil is the time at which the latest temporary gray failure ends.
 	grayUntil time.Duration
 }
 
-func (s *swarm) draw() {
-	w := s.run.Swarm
-	s.busy = make([]time.Duration, s.nodes)
+// drawTimeline fills s.entries with the faults of all phases and with the final repair, sorted by
+// time.
+func (s *swarm) drawTimeline() {
+	settings := s.run.Swarm
+	s.downUntil = make([]time.Duration, s.nodes)
 	if s.run.Episodic {
 		s.drawEpisodes()
 	} else {
-		s.drawParts()
+		s.drawPhases()
 	}
-	if len(w.Faults) > 0 {
-		s.settle(w.Until)
+	if len(settings.Faults) > 0 {
+		s.endFaults(settings.Until)
 	}
 	slices.SortStableFunc(s.entries, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 }
 
-// gap draws the time between two faults. Occasionally it has any order of magnitude: work
-// that the first fault interrupts is over after a round trip.
-func (s *swarm) gap(pace time.Duration) time.Duration {
+// drawGap draws the time between two faults, which is shorter by the factor pace. Some seeds
+// occasionally draw a very short gap, so that a second fault hits the recovery from the first.
+func (s *swarm) drawGap(pace time.Duration) time.Duration {
 	every := s.run.Swarm.Every
-	if s.wide && s.below(4) == 0 {
-		return s.span(100*time.Microsecond, every.Max/pace)
+	if s.exploresExtremes && s.below(4) == 0 {
+		return s.logUniform(100*time.Microsecond, every.Max/pace)
 	}
 	return s.between(every.Min/pace, every.Max/pace)
 }
 
-// part draws the faults from an instant until s.until and, in a long swarm, what operators do.
-func (s *swarm) part(at time.Duration, long bool) {
-	w := s.run.Swarm
-	s.rotten = s.server(s.node())
-	s.kinds = s.subset(w.Faults)
-	// Whoever may restart a node may also edit its configuration, or upgrade it.
-	if s.run.Program == nil && s.allows(spec.FaultCrash) && s.sometimes(4) {
+// drawPhase draws the faults from the time at until s.until. If the swarm is long, the phase also
+// includes each maintenance job once.
+func (s *swarm) drawPhase(at time.Duration, isLong bool) {
+	settings := s.run.Swarm
+	s.victim = s.toServer(s.drawNode())
+	s.kinds = s.drawKinds(settings.Faults)
+	// A scenario that allows restarts also allows an edit or an upgrade during a restart.
+	if s.run.Program == nil && s.allows(spec.FaultCrash) && s.oneIn(4) {
 		s.kinds = append(s.kinds, spec.FaultEdit)
 	}
-	// A leader that is shut down cleanly hands over first. In a long swarm that is one of the jobs.
-	if s.protocol.SupportsReconfigure && s.allows(spec.FaultCrash) && s.handsOver && !long {
+	// A leader that shuts down cleanly transfers leadership first. In a long swarm, a maintenance
+	// job does that.
+	if s.protocol.SupportsReconfigure && s.allows(spec.FaultCrash) && s.transfersLeadership && !isLong {
 		s.kinds = append(s.kinds, spec.FaultHandover)
 	}
-	pace := time.Duration(1 << s.below(4)) // rare errors need many faults in a row
-	var jobs []job
-	calm := time.Duration(1)
-	if long {
-		jobs = s.jobs()
-		calm <<= s.below(4) // else clients never catch up with what they missed
+	pace := time.Duration(1 << s.below(4)) // Rare bugs need many faults in quick succession.
+	var jobs []maintenanceJob
+	gapFactor := time.Duration(1)
+	if isLong {
+		jobs = s.maintenanceJobs()
+		gapFactor <<= s.below(4) // Longer gaps let the clients catch up.
 	}
-	for ; len(s.kinds) > 0 && at < s.until; at += calm * s.gap(pace) {
-		if long && s.below(int(4*pace)) == 0 {
-			at += s.between(0, s.rest()) // clients are served: only what they were told can be lost
+	for ; len(s.kinds) > 0 && at < s.until; at += gapFactor * s.drawGap(pace) {
+		if isLong && s.below(int(4*pace)) == 0 {
+			at += s.between(0, s.recoveryTime()) // Give clients time to get acknowledgements, which a later fault may break.
 		}
-		lasts := s.between(w.Length.Min, w.Length.Max)
-		if s.wide && s.below(2) == 0 {
-			lasts = s.span(time.Millisecond, 2*w.Length.Max)
+		duration := s.between(settings.Length.Min, settings.Length.Max)
+		if s.exploresExtremes && s.below(2) == 0 {
+			duration = s.logUniform(time.Millisecond, 2*settings.Length.Max)
 		}
 		switch {
-		case at+lasts >= s.until:
-		case len(jobs) > 0 && jobs[0](at, lasts):
+		case at+duration >= s.until:
+		case len(jobs) > 0 && jobs[0](at, duration):
 			jobs = jobs[1:]
 		default:
-			s.fault(s.kinds[s.below(len(s.kinds))], at, lasts)
-			s.interrupt(at, lasts)
-			s.passingGrayFailure(at, lasts)
+			s.drawFault(s.kinds[s.below(len(s.kinds))], at, duration)
+			s.cutAfterMessage(at, duration)
+			s.drawTemporaryGrayFailure(at, duration)
 		}
 	}
 }
 
-// subset draws which kinds of fault this seed enables: at least one.
-func (s *swarm) subset(all []spec.FaultKind) []spec.FaultKind {
+// drawKinds returns a random subset of the given kinds of fault, which is empty only if all is.
+func (s *swarm) drawKinds(all []spec.FaultKind) []spec.FaultKind {
 	var chosen []spec.FaultKind
 	for _, kind := range all {
 		if s.below(2) == 0 {
@@ -152,25 +163,26 @@ func (s *swarm) subset(all []spec.FaultKind) []spec.FaultKind {
 	return chosen
 }
 
-// settle ends the fault phase: from now on a random majority is healthy, plus as many more
-// nodes as the protocol needs; the rest may be cut off or down for good. (A Restart also
-// cancels the faults that still wait for an fsync.)
-func (s *swarm) settle(at time.Duration) {
-	order := s.shuffled()
-	if i := slices.Index(order, s.rotten); s.rotted || s.gone {
-		order = append(slices.Delete(order, i, i+1), s.rotten)
+// endFaults ends the fault phase at the given time. From then on a random majority is healthy, with
+// as many more nodes as the protocol needs. The other nodes may be cut off, down or suffering from
+// a gray failure for good. Restarting every node also cancels the faults that still wait for an
+// fsync.
+func (s *swarm) endFaults(at time.Duration) {
+	order := s.shuffleNodes()
+	if i := slices.Index(order, s.victim); s.victimLostData || s.victimStaysDown {
+		order = append(slices.Delete(order, i, i+1), s.victim)
 	}
 	core := order[:s.nodes/2+1+s.below(s.nodes-s.nodes/2)]
 	s.add(at, spec.Heal{All: true})
 	for id := range protocols.NodeID(s.nodes) {
-		if !s.gone || id+1 != s.rotten {
+		if !s.victimStaysDown || id+1 != s.victim {
 			s.add(at, spec.Restart{Node: spec.Target{Node: id + 1}})
 		}
 	}
 	if s.run.Program != nil {
-		return // as in Maelstrom, all is healed: the final reads are at every node
+		return // As in Maelstrom, everything is healed, because the final reads go to every node.
 	}
-	if s.lastingGrayFailure(order, at) {
+	if s.drawPermanentGrayFailure(order, at) {
 		return
 	}
 	outside := order[len(core):]
@@ -179,37 +191,39 @@ func (s *swarm) settle(at time.Duration) {
 	if cut && crash {
 		cut = s.below(2) == 0
 	}
-	if s.gone || len(outside) > 0 && (cut || crash) { // who is gone may be needed
-		end := spec.Core{Order: known(order), Size: len(core), Keep: spec.KeepRandom}
+	if s.victimStaysDown || len(outside) > 0 && (cut || crash) { // The core may have to include the victim, and then restarts it.
+		end := spec.Core{Order: toTargets(order), Size: len(core), Keep: spec.KeepRandom}
 		if !cut {
-			end.Crash, end.Keep = true, s.keep()
+			end.Crash, end.Keep = true, s.drawKeep()
 		}
 		s.add(at, end)
-		s.handOverTo(order[len(order)-1], at)
+		s.transferToLostNode(order[len(order)-1], at)
 	}
 }
 
-// allows reports whether the scenario lets a swarm draw faults of a kind.
+// allows reports whether the scenario lets the swarm draw faults of the given kind.
 func (s *swarm) allows(kind spec.FaultKind) bool {
 	return slices.Contains(s.run.Swarm.Faults, kind)
 }
 
-func (s *swarm) fault(kind spec.FaultKind, at, lasts time.Duration) {
-	node := spec.Target{Node: s.node()}
+// drawFault adds a random fault of the given kind, with the given start and duration. It may add
+// nothing if too many nodes are down at that time.
+func (s *swarm) drawFault(kind spec.FaultKind, at, duration time.Duration) {
+	node := spec.Target{Node: s.drawNode()}
 	if kind != spec.FaultPause {
-		node.Node = s.server(node.Node)
+		node.Node = s.toServer(node.Node)
 	}
 	switch kind {
 	case spec.FaultPartition:
-		s.partition(at, lasts)
+		s.drawPartition(at, duration)
 	case spec.FaultCrash:
-		s.crash(at, lasts)
+		s.drawCrash(at, duration)
 	case spec.FaultPause:
-		if s.take(node.Node, at, lasts) {
-			s.add(at, spec.Pause{Node: node, For: lasts})
+		if s.reserveDowntime(node.Node, at, duration) {
+			s.add(at, spec.Pause{Node: node, For: duration})
 		}
 	case spec.FaultSlow:
-		s.add(at, spec.Slow{Node: node, By: s.between(time.Millisecond, 50*time.Millisecond), For: lasts})
+		s.add(at, spec.Slow{Node: node, By: s.between(time.Millisecond, 50*time.Millisecond), For: duration})
 	case spec.FaultClock:
 		if s.below(2) == 0 {
 			s.add(at, spec.ClockFault{Node: node, Jump: new(s.between(0, 20*time.Second) - 10*time.Second)})
@@ -217,31 +231,32 @@ func (s *swarm) fault(kind spec.FaultKind, at, lasts time.Duration) {
 			s.add(at, spec.ClockFault{Node: node, Drift: new(int64(s.below(100_001) - 50_000))})
 		}
 	case spec.FaultDisk:
-		s.disk(node, at, lasts)
+		s.drawDiskFault(node, at, duration)
 	case spec.FaultLinks:
 		// Messages in flight must arrive before the phase ends.
-		longest := s.until - at - lasts
-		s.add(at, spec.LinksChange{Change: s.conditions(longest), Pairs: s.directions(), For: lasts})
+		longest := s.until - at - duration
+		s.add(at, spec.LinksChange{Change: s.drawConditions(longest), Pairs: s.drawLinks(), For: duration})
 	case spec.FaultMembership:
-		s.mute(at, lasts)
-		s.add(at, s.membership())
+		s.cutLeaderLinks(at, duration)
+		s.add(at, s.drawMembershipChange())
 	case spec.FaultHandover:
-		s.mute(at, lasts)
+		s.cutLeaderLinks(at, duration)
 		s.add(at, spec.Handover{To: node})
 	case spec.FaultEdit:
-		s.edit(node, at, lasts)
+		s.drawEdit(node, at, duration)
 	}
 }
 
-// crash draws a crash of one node, or of several at once.
-func (s *swarm) crash(at, lasts time.Duration) {
+// drawCrash adds a crash of one node or of several nodes at once, and their restarts after the
+// duration.
+func (s *swarm) drawCrash(at, duration time.Duration) {
 	if s.below(4) == 0 && slices.Contains(s.kinds, spec.FaultDisk) {
-		s.powerFailure(at, lasts)
+		s.drawPowerFailure(at, duration)
 		return
 	}
-	if s.wide && s.below(8) == 0 && s.nodes > 2 && s.spares(s.rotten) && s.take(s.rotten, at, s.until-at) {
-		s.gone = true
-		s.add(at, spec.Crash{Node: spec.Target{Node: s.rotten}, Keep: s.keep()})
+	if s.exploresExtremes && s.below(8) == 0 && s.nodes > 2 && s.progressesWithout(s.victim) && s.reserveDowntime(s.victim, at, s.until-at) {
+		s.victimStaysDown = true
+		s.add(at, spec.Crash{Node: spec.Target{Node: s.victim}, Keep: s.drawKeep()})
 		return
 	}
 	count := 1
@@ -249,107 +264,109 @@ func (s *swarm) crash(at, lasts time.Duration) {
 		count = 1 + s.below(s.nodes)
 	}
 	onFsync, before := 0, s.below(2) == 0
-	if s.below(2) == 0 && s.run.Program == nil { // which has no disk
+	if s.below(2) == 0 && s.run.Program == nil { // An external program has no disk.
 		onFsync = 1 + s.below(4)
 	}
 	power := s.below(3) == 0
 	var down []protocols.NodeID
-	for _, id := range s.shuffled()[:count] {
-		if !s.take(id, at, lasts) {
+	for _, id := range s.shuffleNodes()[:count] {
+		if !s.reserveDowntime(id, at, duration) {
 			continue
 		}
 		node := spec.Target{Node: id}
-		crash := spec.Crash{Node: node, Keep: s.keep(), Torn: s.below(2) == 0, Power: power}
-		if s.server(id) == id {
+		crash := spec.Crash{Node: node, Keep: s.drawKeep(), Torn: s.below(2) == 0, Power: power}
+		if s.toServer(id) == id {
 			down = append(down, id)
 			crash.OnFsync, crash.AfterFsync = onFsync, !before && onFsync > 0
 		}
 		s.add(at, crash)
-		s.add(at+lasts, spec.Restart{Node: node})
+		s.add(at+duration, spec.Restart{Node: node})
 	}
 	if len(down) == 1 && s.nodes > 1 {
-		s.delayPastRestart(down[0], at, lasts)
+		s.delayPastRestart(down[0], at, duration)
 	}
-	if len(down) > 1 && slices.Contains(s.kinds, spec.FaultDisk) && network.Below(&s.mounts, 2) == 0 {
-		s.exchange(down[0], down[1], at, lasts)
+	if len(down) > 1 && slices.Contains(s.kinds, spec.FaultDisk) && network.Below(&s.swapStream, 2) == 0 {
+		s.swapDisks(down[0], down[1], at, duration)
 	}
 }
 
-// powerFailure stops all nodes at once while their disks are slow, so that anything
-// acknowledged before it reached the disk is lost everywhere.
-func (s *swarm) powerFailure(at, lasts time.Duration) {
-	off := at + s.between(0, lasts)
-	keep := s.keep()
+// drawPowerFailure slows down all disks and then stops all nodes at once. A write that was
+// acknowledged before its fsync is then lost everywhere.
+func (s *swarm) drawPowerFailure(at, duration time.Duration) {
+	off := at + s.between(0, duration)
+	keep := s.drawKeep()
 	for id := range protocols.NodeID(s.nodes) {
-		if !s.take(id+1, at, lasts) {
+		if !s.reserveDowntime(id+1, at, duration) {
 			continue
 		}
 		node := spec.Target{Node: id + 1}
-		s.add(at, spec.DiskFault{Node: node, Slow: new(s.between(10*time.Millisecond, 300*time.Millisecond)), For: lasts})
+		s.add(at, spec.DiskFault{Node: node, Slow: new(s.between(10*time.Millisecond, 300*time.Millisecond)), For: duration})
 		s.add(off, spec.Crash{Node: node, Keep: keep, Power: true})
-		s.add(at+lasts, spec.Restart{Node: node})
+		s.add(at+duration, spec.Restart{Node: node})
 	}
 }
 
-// take reserves a node for a time in which it will not run, unless too many
-// others are reserved then.
-func (s *swarm) take(id protocols.NodeID, at, lasts time.Duration) bool {
+// reserveDowntime records that a node will be down or paused for the given interval. It records
+// nothing and reports false if that node, or the maximum number of nodes, is already down at the
+// start.
+func (s *swarm) reserveDowntime(id protocols.NodeID, at, duration time.Duration) bool {
 	down := 0
-	for _, until := range s.busy {
+	for _, until := range s.downUntil {
 		if until >= at {
 			down++
 		}
 	}
-	if down >= s.run.Swarm.MaxDown || s.busy[id-1] >= at {
+	if down >= s.run.Swarm.MaxDown || s.downUntil[id-1] >= at {
 		return false
 	}
-	s.busy[id-1] = at + lasts
+	s.downUntil[id-1] = at + duration
 	return true
 }
 
-// disk draws a fault of a disk. One that stops the node is followed by a
-// restart.
-func (s *swarm) disk(node spec.Target, at, lasts time.Duration) {
+// drawDiskFault adds a slow, full, failing or damaged disk. If the fault stops the node, a restart
+// follows after the duration.
+func (s *swarm) drawDiskFault(node spec.Target, at, duration time.Duration) {
 	switch kind := s.below(4); kind {
 	case 0:
-		s.add(at, spec.DiskFault{Node: node, Slow: new(s.between(time.Millisecond, 200*time.Millisecond)), For: lasts})
+		s.add(at, spec.DiskFault{Node: node, Slow: new(s.between(time.Millisecond, 200*time.Millisecond)), For: duration})
 	case 1, 2:
 		f := spec.DiskFault{Node: node, FailFsync: true}
 		if kind == 1 {
-			f = spec.DiskFault{Node: node, Full: true, For: lasts}
+			f = spec.DiskFault{Node: node, Full: true, For: duration}
 		}
-		if s.take(node.Node, at, lasts) {
+		if s.reserveDowntime(node.Node, at, duration) {
 			s.add(at, f)
-			s.add(at+lasts, spec.Restart{Node: node})
+			s.add(at+duration, spec.Restart{Node: node})
 		}
-	default: // rot is found when the node boots
-		spared := s.repairs(node.Node)
-		if !spared {
-			node.Node = s.rotten
+	default: // The node notices the damage when it boots.
+		ifRecoverable := s.othersCanRepair(node.Node)
+		if !ifRecoverable {
+			node.Node = s.victim
 		}
-		if !spared && s.run.Liveness > 0 && !s.spares(s.rotten) {
-			return // no quorum would be left without it
+		if !ifRecoverable && s.run.Liveness > 0 && !s.progressesWithout(s.victim) {
+			return // Without the victim there would be no quorum.
 		}
-		if s.take(node.Node, at, lasts) {
-			s.rotted = s.rotted || !spared
-			s.rot(node, spared, at)
-			s.add(at+lasts, spec.Restart{Node: node})
+		if s.reserveDowntime(node.Node, at, duration) {
+			s.victimLostData = s.victimLostData || !ifRecoverable
+			s.drawDataLoss(node, ifRecoverable, at)
+			s.add(at+duration, spec.Restart{Node: node})
 		}
 	}
 }
 
-// rot draws what a disk loses, and stops its node.
-func (s *swarm) rot(node spec.Target, spared bool, at time.Duration) {
-	f := spec.DiskFault{Node: node, IfRecoverable: spared}
+// drawDataLoss corrupts, empties or rolls back a node's disk, and stops the node. If ifRecoverable
+// is true, the nemesis injects the fault only if the other nodes can then restore the data.
+func (s *swarm) drawDataLoss(node spec.Target, ifRecoverable bool, at time.Duration) {
+	f := spec.DiskFault{Node: node, IfRecoverable: ifRecoverable}
 	switch s.below(8) {
 	case 0:
 		f.Rot.Part = spec.RotMeta
-		s.halted = append(s.halted, node.Node)
+		s.needNewDisk = append(s.needNewDisk, node.Node)
 	case 1:
 		f.Rot.Part = spec.RotSnapshot
 	case 2, 3, 4:
 		if s.below(2) == 0 {
-			f.Older = s.span(time.Millisecond, at)
+			f.Older = s.logUniform(time.Millisecond, at)
 		}
 		f.Lost = f.Older == 0
 		s.add(at, f)
@@ -361,12 +378,14 @@ func (s *swarm) rot(node spec.Target, spared bool, at time.Duration) {
 	s.add(at, spec.Crash{Node: node, Keep: spec.KeepAll})
 }
 
-func (s *swarm) partition(at, lasts time.Duration) {
+// drawPartition adds a partition of a random shape: a ring, a bridge, one link in one or both
+// directions, or two groups, which may be flapping.
+func (s *swarm) drawPartition(at, duration time.Duration) {
 	if s.nodes < 2 {
 		return
 	}
-	p := spec.Partition{For: lasts}
-	order := known(s.shuffled())
+	p := spec.Partition{For: duration}
+	order := toTargets(s.shuffleNodes())
 	half := 1 + s.below(s.nodes-1)
 	switch shape := s.below(7); {
 	case shape == 0 && s.nodes > 3:
@@ -388,19 +407,21 @@ func (s *swarm) partition(at, lasts time.Duration) {
 	s.add(at, p)
 }
 
-// keep draws how many unforced writes a crash keeps.
-func (s *swarm) keep() spec.Keep {
+// drawKeep draws how many unsynced writes survive a crash.
+func (s *swarm) drawKeep() spec.Keep {
 	return []spec.Keep{spec.KeepNone, spec.KeepNone, 1, 2, 3, spec.KeepAll}[s.below(6)]
 }
 
+// add appends an entry to the timeline.
 func (s *swarm) add(at time.Duration, action spec.Action) {
 	s.entries = append(s.entries, spec.Entry{At: at, Action: action})
 }
 
-func (s *swarm) node() protocols.NodeID { return protocols.NodeID(1 + s.below(s.nodes)) }
+// drawNode returns a random node.
+func (s *swarm) drawNode() protocols.NodeID { return protocols.NodeID(1 + s.below(s.nodes)) }
 
-// shuffled returns all nodes in a random order.
-func (s *swarm) shuffled() []protocols.NodeID {
+// shuffleNodes returns all nodes in a random order.
+func (s *swarm) shuffleNodes() []protocols.NodeID {
 	order := s.run.Cluster.IDs()
 	for i := len(order) - 1; i > 0; i-- {
 		j := s.below(i + 1)
@@ -409,7 +430,8 @@ func (s *swarm) shuffled() []protocols.NodeID {
 	return order
 }
 
-func known(nodes []protocols.NodeID) []spec.Target {
+// toTargets converts node IDs to timeline targets.
+func toTargets(nodes []protocols.NodeID) []spec.Target {
 	var all []spec.Target
 	for _, id := range nodes {
 		all = append(all, spec.Target{Node: id})
@@ -417,15 +439,17 @@ func known(nodes []protocols.NodeID) []spec.Target {
 	return all
 }
 
+// below returns a random number from 0 to n-1.
 func (s *swarm) below(n int) int { return int(network.Below(&s.random, uint64(n))) }
 
-// span draws a duration; all orders of magnitude are equally likely.
-func (s *swarm) span(least, most time.Duration) time.Duration {
-	least <<= s.below(max(1, bits.Len64(uint64(most/least))))
-	return s.between(least, min(2*least, most))
+// logUniform draws a duration from a range in which each order of magnitude is equally likely.
+func (s *swarm) logUniform(low, high time.Duration) time.Duration {
+	low <<= s.below(max(1, bits.Len64(uint64(high/low))))
+	return s.between(low, min(2*low, high))
 }
 
-func (s *swarm) between(least, most time.Duration) time.Duration {
-	// Whole microseconds, so that a timeline reads well.
-	return network.Between(&s.random, least, max(least, most)).Truncate(time.Microsecond)
+// between draws a duration uniformly from a range. It rounds down to microseconds, so that the
+// timeline is easy to read.
+func (s *swarm) between(low, high time.Duration) time.Duration {
+	return network.Between(&s.random, low, max(low, high)).Truncate(time.Microsecond)
 }

@@ -12,19 +12,19 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// This file holds what a swarm draws before any fault: the number of nodes, the protocol's
-// settings, and how links and disks behave.
+// Before any fault, a swarm draws the workload, the number of nodes, the protocol's parameters, and
+// the speed of links and disks.
 
-// workload draws client requests in addition to the script. Purely scripted clients ask only now
-// and then, and a fault with nothing in flight shows nothing, so each keeps issuing operations like
-// its own until the faults are over. For half of the seeds, writers also delete.
-func (s *swarm) workload() {
+// extendWorkload adds random operations to a run that has only a script, because a fault shows
+// little while no request is in flight. Each client keeps issuing operations like its scripted ones
+// until the faults end. For half of the seeds, clients that write also delete.
+func (s *swarm) extendWorkload() {
 	run := s.run
 	if run.Program != nil {
-		return // its workload is Maelstrom's
+		return // An external program uses one of Maelstrom's workloads.
 	}
 	if len(run.Random) == 0 && run.HasSwarm() {
-		run.Random = alike(run)
+		run.Random = imitateScript(run)
 	}
 	if s.below(2) == 0 {
 		return
@@ -32,33 +32,34 @@ func (s *swarm) workload() {
 	run.Random = slices.Clone(run.Random)
 	for i := range run.Random {
 		mix := run.Random[i].Mix
-		at := slices.IndexFunc(mix, func(w spec.Weight) bool { return w.Kind == spec.Write })
-		if at >= 0 && !slices.ContainsFunc(mix, func(w spec.Weight) bool { return w.Kind == spec.Delete }) {
+		at := slices.IndexFunc(mix, func(settings spec.Weight) bool { return settings.Kind == spec.Write })
+		if at >= 0 && !slices.ContainsFunc(mix, func(settings spec.Weight) bool { return settings.Kind == spec.Delete }) {
 			run.Random[i].Mix = append(slices.Clone(mix), spec.Weight{Kind: spec.Delete, Weight: max(1, mix[at].Weight/4)})
 		}
 	}
 }
 
-// alikeMost is roughly how many operations of a kind each client starts in the fault phase.
-const alikeMost = 16
+// operationsPerGenerator is roughly how many operations each generator of imitateScript starts
+// during the fault phase.
+const operationsPerGenerator = 16
 
-// alike returns generators of operations like the scripted ones: one per client and kind,
-// with the same keys.
-func alike(run *spec.Run) []spec.Generator {
+// imitateScript returns one generator for each client and kind of operation in a run's script. Each
+// uses the same keys as the scripted operations.
+func imitateScript(run *spec.Run) []spec.Generator {
 	var generators []spec.Generator
-	w := &run.Swarm
+	settings := &run.Swarm
 	for i := range run.Script {
 		o := &run.Script[i]
 		at := slices.IndexFunc(generators, func(g spec.Generator) bool { return g.Clients[0] == o.Client && g.Mix[0].Kind == o.Kind })
 		if at < 0 {
 			at = len(generators)
 			generators = append(generators, spec.Generator{
-				From: w.From, Until: w.Until, Interval: (w.Until - w.From) / alikeMost,
+				From: settings.From, Until: settings.Until, Interval: (settings.Until - settings.From) / operationsPerGenerator,
 				Mix: []spec.Weight{{Kind: o.Kind, Weight: 1}}, Clients: []protocols.ClientID{o.Client},
 			})
 		}
 		g := &generators[at]
-		for _, key := range touched(o) {
+		for _, key := range keysOf(o) {
 			if !slices.Contains(g.Keys, key) {
 				g.Keys = append(g.Keys, key)
 			}
@@ -67,8 +68,8 @@ func alike(run *spec.Run) []spec.Generator {
 	return generators
 }
 
-// touched returns the keys that an operation is about.
-func touched(o *spec.Operation) []string {
+// keysOf returns the keys that an operation reads or writes.
+func keysOf(o *spec.Operation) []string {
 	switch o.Kind {
 	case spec.Transfer:
 		return []string{o.Key, o.To}
@@ -82,41 +83,41 @@ func touched(o *spec.Operation) []string {
 	return []string{o.Key}
 }
 
-// size draws the number of nodes, if the scenario leaves it open. New nodes are like the
-// others; they start as non-members unless all nodes vote, and also for half of the seeds
-// if the protocol has learners.
-func (s *swarm) size() {
-	cluster, few := &s.run.Cluster, s.nodes
-	if s.run.Swarm.MaxNodes <= few || len(s.run.Applications) > 0 {
+// drawClusterSize draws the number of nodes, if the scenario allows more than it lists. The added
+// nodes vote if all nodes do, except that for half of the seeds they start as learners if the
+// protocol supports that.
+func (s *swarm) drawClusterSize() {
+	cluster, scenarioNodes := &s.run.Cluster, s.nodes
+	if s.run.Swarm.MaxNodes <= scenarioNodes || len(s.run.Applications) > 0 {
 		return
 	}
 	if s.protocol.SupportsLearners && cluster.Members == nil && s.below(2) == 0 {
-		cluster.Members = s.shuffled()
+		cluster.Members = s.shuffleNodes()
 		slices.Sort(cluster.Members)
 	}
-	s.nodes += s.below(s.run.Swarm.MaxNodes - few + 1)
+	s.nodes += s.below(s.run.Swarm.MaxNodes - scenarioNodes + 1)
 	cluster.Nodes = slices.Clone(cluster.Nodes)
-	for id := few + 1; id <= s.nodes; id++ {
+	for id := scenarioNodes + 1; id <= s.nodes; id++ {
 		name := fmt.Sprintf("n%d", id)
 		for slices.ContainsFunc(cluster.Nodes, func(n spec.Node) bool { return n.Name == name }) {
 			name += "x"
 		}
 		cluster.Nodes = append(cluster.Nodes, spec.Node{ID: protocols.NodeID(id), Name: name})
 	}
-	if s.run.Swarm.MaxDown == (few-1)/2 && cluster.Members == nil {
-		s.run.Swarm.MaxDown = (s.nodes - 1) / 2 // a minority still
+	if s.run.Swarm.MaxDown == (scenarioNodes-1)/2 && cluster.Members == nil {
+		s.run.Swarm.MaxDown = (s.nodes - 1) / 2 // At most a minority is down, as in the scenario.
 	}
 }
 
-// server maps any node to one of the servers: the disks and clocks of nodes that use the
-// servers do not matter.
-func (s *swarm) server(id protocols.NodeID) protocols.NodeID {
+// toServer maps a node to a server, and a server to itself. Faults of the disks and clocks of
+// applications are not interesting.
+func (s *swarm) toServer(id protocols.NodeID) protocols.NodeID {
 	return (id-1)%protocols.NodeID(s.nodes-s.protocol.Lab.Applications) + 1
 }
 
-// parameters draws the protocol parameters that the scenario leaves open and that do not
-// affect the guarantees.
-func (s *swarm) parameters() {
+// drawParameters draws values for the protocol's parameters that have SwarmValues and that the
+// scenario does not set.
+func (s *swarm) drawParameters() {
 	drawn := map[string]string{}
 	for _, p := range s.protocol.Parameters {
 		if len(p.SwarmValues) > 0 && s.below(2) == 0 {
@@ -127,43 +128,45 @@ func (s *swarm) parameters() {
 	s.run.Parameters = drawn
 }
 
-// surroundings draws, for half of the seeds, links and disks that differ from the
-// scenario's: constant timing hides timing-dependent behavior.
-func (s *swarm) surroundings() {
+// drawTiming gives half of the seeds other link delays and disk latencies than the scenario has,
+// because constant timing hides bugs that depend on timing.
+func (s *swarm) drawTiming() {
 	if s.below(2) == 0 {
 		return
 	}
-	least := s.between(100*time.Microsecond, 10*time.Millisecond)
-	delay := network.UniformDelay(least, least+s.between(0, 30*time.Millisecond))
+	low := s.between(100*time.Microsecond, 10*time.Millisecond)
+	delay := network.UniformDelay(low, low+s.between(0, 30*time.Millisecond))
 	if s.below(2) == 0 {
-		delay = network.LogNormalDelay(least, uint32(200+s.below(800)))
+		delay = network.LogNormalDelay(low, uint32(200+s.below(800)))
 	}
 	s.run.Links.Default.Delay = delay
-	if s.run.Links.Kind == protocols.Datagram && s.run.Program == nil && s.allows(spec.FaultLinks) && s.sometimes(2) {
+	if s.run.Links.Kind == protocols.Datagram && s.run.Program == nil && s.allows(spec.FaultLinks) && s.oneIn(2) {
 		s.run.Links.Default.Duplicate = 300_000
 	}
-	if s.below(2) == 0 && s.run.Program == nil { // its clients make their final requests only once
+	if s.below(2) == 0 && s.run.Program == nil { // A program's clients do not retry their final requests.
 		s.run.Links.ClientLoss = network.Probability(s.below(30_000))
 	}
-	force := s.between(50*time.Microsecond, 5*time.Millisecond)
-	s.run.Cluster.Disk.Latency = network.UniformDelay(force, 4*force)
+	fsync := s.between(50*time.Microsecond, 5*time.Millisecond)
+	s.run.Cluster.Disk.Latency = network.UniformDelay(fsync, 4*fsync)
 }
 
-// spares reports whether the protocol makes progress without a node.
-func (s *swarm) spares(node protocols.NodeID) bool {
-	return s.asks(node, protocols.Protocol.GuaranteesProgress)
+// progressesWithout reports whether the protocol guarantees progress while the given node is down.
+func (s *swarm) progressesWithout(node protocols.NodeID) bool {
+	return s.othersGuarantee(node, protocols.Protocol.GuaranteesProgress)
 }
 
-// repairs reports whether the other nodes restore what a node's disk loses.
-func (s *swarm) repairs(node protocols.NodeID) bool {
-	return s.asks(node, func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool {
+// othersCanRepair reports whether the protocol guarantees that the other nodes restore what the
+// given node's disk loses.
+func (s *swarm) othersCanRepair(node protocols.NodeID) bool {
+	return s.othersGuarantee(node, func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool {
 		return p.GuaranteesRepair(parameters, members, append(slices.Clone(others), node), others)
 	})
 }
 
-// asks asks the protocol about all nodes but one.
-func (s *swarm) asks(node protocols.NodeID, promises func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool) bool {
+// othersGuarantee reports whether one of the protocol's guarantees holds for the set of all nodes
+// except the given one.
+func (s *swarm) othersGuarantee(node protocols.NodeID, guarantee func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool) bool {
 	others := slices.DeleteFunc(s.run.Cluster.IDs(), func(id protocols.NodeID) bool { return id == node })
 	parameters, err := catalog.Parameters(s.protocol, s.run.Parameters)
-	return err == nil && promises(s.protocol, parameters, s.run.Cluster.Voters(), others)
+	return err == nil && guarantee(s.protocol, parameters, s.run.Cluster.Voters(), others)
 }

@@ -9,37 +9,37 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// Some errors need two faults at the same node within one round trip, which independent draws
-// almost never produce. So a swarm sometimes aims a second fault at the first. These draws have
-// a stream of their own, and leave the rest of a seed's timeline as it is.
+// Some bugs need two faults at the same node within one round trip, which independent draws almost
+// never produce. The functions in this file therefore add a second fault that is timed to match the
+// first.
 
-// sometimes reports true once in so many times.
-func (s *swarm) sometimes(times uint64) bool { return network.Below(&s.extras, times) == 0 }
+// oneIn returns true with a probability of 1 in times.
+func (s *swarm) oneIn(times uint64) bool { return network.Below(&s.extraStream, times) == 0 }
 
-// mute cuts some or all of the leader's outgoing links as it is asked to change the members, or to hand
-// over. Then only some nodes hear of it, such as the old members or the new ones, or the leader must
-// undo it later.
-func (s *swarm) mute(at, lasts time.Duration) {
-	if !s.allows(spec.FaultPartition) || !s.sometimes(2) {
+// cutLeaderLinks sometimes cuts some or all outgoing links of the leader, at the time of a
+// membership change or a leadership transfer. Then only some nodes learn of the change, or the
+// leader has to undo it.
+func (s *swarm) cutLeaderLinks(at, duration time.Duration) {
+	if !s.allows(spec.FaultPartition) || !s.oneIn(2) {
 		return
 	}
-	cut, all := spec.Cut{Shape: spec.ShapePairs}, s.sometimes(3)
+	cut, all := spec.Cut{Shape: spec.ShapePairs}, s.oneIn(3)
 	for id := range protocols.NodeID(s.nodes) {
-		if all || s.sometimes(2) {
+		if all || s.oneIn(2) {
 			cut.Pairs = append(cut.Pairs, spec.TargetPair{From: spec.Target{Role: spec.Leader}, To: spec.Target{Node: id + 1}})
 		}
 	}
 	if cut.Pairs != nil {
-		s.add(at, spec.Partition{Cut: cut, For: lasts})
+		s.add(at, spec.Partition{Cut: cut, For: duration})
 	}
 }
 
-// delayPastRestart delays the messages to a node that is about to crash for longer than it stays down: its
-// next life gets the answers to what this one has asked.
-func (s *swarm) delayPastRestart(node protocols.NodeID, at, lasts time.Duration) {
-	delay := lasts + min(lasts+100*time.Millisecond, s.run.Swarm.Length.Max)
-	from := at - (delay - lasts)
-	if !s.allows(spec.FaultLinks) || from < s.run.Swarm.From || from+2*delay >= s.until || !s.sometimes(4) {
+// delayPastRestart sometimes delays the messages to a crashing node for longer than the node stays
+// down. Its next incarnation then receives the replies to the requests of the previous one.
+func (s *swarm) delayPastRestart(node protocols.NodeID, at, duration time.Duration) {
+	delay := duration + min(duration+100*time.Millisecond, s.run.Swarm.Length.Max)
+	from := at - (delay - duration)
+	if !s.allows(spec.FaultLinks) || from < s.run.Swarm.From || from+2*delay >= s.until || !s.oneIn(4) {
 		return
 	}
 	slow := network.UniformDelay(delay, delay)
@@ -52,31 +52,34 @@ func (s *swarm) delayPastRestart(node protocols.NodeID, at, lasts time.Duration)
 	s.add(from, change)
 }
 
-// interrupt cuts a node off right after a message of a drawn type, during a fault or the recovery
-// from it. A cut at a drawn instant hardly ever falls between two phases of an election.
-func (s *swarm) interrupt(at, lasts time.Duration) {
+// cutAfterMessage adds a partition that isolates a random node right after a message of a random
+// type, during the given fault or the recovery from it. A partition at a random time would hardly
+// ever fall between two phases of an election.
+func (s *swarm) cutAfterMessage(at, duration time.Duration) {
 	names := spec.MessageNames(s.protocol)
-	if !s.aims || !s.allows(spec.FaultPartition) || s.run.Program != nil || len(names) == 0 || s.nodes < 2 {
+	if !s.cutsAfterMessages || !s.allows(spec.FaultPartition) || s.run.Program != nil || len(names) == 0 || s.nodes < 2 {
 		return
 	}
-	below := func(n int) int { return int(network.Below(&s.cuts, uint64(n))) }
+	below := func(n int) int { return int(network.Below(&s.cutStream, uint64(n))) }
 	if below(2) == 0 {
-		at += lasts
+		at += duration
 	}
-	if at+lasts < s.until {
+	if at+duration < s.until {
 		alone := spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{{{Node: protocols.NodeID(1 + below(s.nodes))}}, {{Role: spec.Rest}}}}
-		s.add(at, spec.Partition{Cut: alone, For: lasts, After: names[below(len(names))]})
+		s.add(at, spec.Partition{Cut: alone, For: duration, After: names[below(len(names))]})
 	}
 }
 
-// handOverTo names a node as the next leader just after it was lost for good, before the leader has
-// noticed. The handover can never finish, and no later fault frees a leader that keeps waiting for it.
-func (s *swarm) handOverTo(node protocols.NodeID, lost time.Duration) {
+// transferToLostNode requests a leadership transfer to a node just after that node was lost for
+// good, before the leader has noticed. The transfer can never finish, so this exposes a leader that
+// waits for it forever.
+func (s *swarm) transferToLostNode(node protocols.NodeID, lost time.Duration) {
 	if slices.Contains(s.kinds, spec.FaultHandover) {
-		later := network.Between(&s.extras, 0, handoverTicksMax*s.run.Cluster.Tick).Truncate(time.Microsecond)
+		later := network.Between(&s.extraStream, 0, maxTransferDelayTicks*s.run.Cluster.Tick).Truncate(time.Microsecond)
 		s.add(min(lost+later, s.run.Until), spec.Handover{To: spec.Target{Node: node}})
 	}
 }
 
-// handoverTicksMax is the longest delay, in ticks, between the loss of the node and that handover.
-const handoverTicksMax = 5
+// maxTransferDelayTicks is the longest time, in ticks, between the loss of a node and the transfer
+// in transferToLostNode.
+const maxTransferDelayTicks = 5

@@ -8,9 +8,10 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// directions draws which links change: all (nil), those from or to one node, or a single link.
-func (s *swarm) directions() []spec.TargetPair {
-	order, shape := known(s.shuffled()), s.below(4)
+// drawLinks draws the links that a change affects: those from one node, those to one node, a single
+// link, or all links (nil).
+func (s *swarm) drawLinks() []spec.TargetPair {
+	order, shape := toTargets(s.shuffleNodes()), s.below(4)
 	if shape == 0 || s.nodes < 2 {
 		return nil
 	}
@@ -28,16 +29,16 @@ func (s *swarm) directions() []spec.TargetPair {
 	return pairs
 }
 
-// conditions draws a temporary change to the links: message delay ranges from a fraction of
-// a round trip to the maximum allowed, which can span several leader terms.
-func (s *swarm) conditions(longest time.Duration) spec.ConditionsChange {
-	share := func(most int) *network.Probability { return new(network.Probability(s.below(most + 1))) }
+// drawConditions draws a change of the links' delay, corruption, bandwidth or loss. A delay ranges
+// from a fraction of a round trip up to longest, which can span several leader terms.
+func (s *swarm) drawConditions(longest time.Duration) spec.ConditionsChange {
+	share := func(high int) *network.Probability { return new(network.Probability(s.below(high + 1))) }
 	var c spec.ConditionsChange
 	datagram := s.run.Links.Kind == protocols.Datagram
 	switch s.below(4) {
 	case 0:
-		least := s.span(100*time.Microsecond, longest)
-		c.Delay = new(network.UniformDelay(least, max(least, min(2*least, longest))))
+		low := s.logUniform(100*time.Microsecond, longest)
+		c.Delay = new(network.UniformDelay(low, max(low, min(2*low, longest))))
 	case 1:
 		c.Corrupt = share(20_000)
 	case 2:

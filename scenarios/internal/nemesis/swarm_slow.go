@@ -13,17 +13,18 @@ import (
 	"quorumlab/sim"
 )
 
-// A cluster whose servers are far apart or have slow disks is healthy, and must behave so. Random
-// faults cannot show that it does, because they excuse every election and every lost connection.
-// So for some seeds a sweep adds a run that is slow and, for most of its time, free of faults.
+// A cluster whose servers are far apart or have slow disks is still healthy, and must keep its
+// leader and its sessions. Runs with random faults cannot show that, because a fault excuses every
+// election and every lost connection. For some seeds a sweep therefore adds a run that is slow and
+// mostly free of faults.
 
 const (
-	// slowSeeds says how often a seed has a slow run: one in so many.
+	// slowSeeds is the number of seeds of which one, on average, has a slow run.
 	slowSeeds = 4
-	// roundTripMax is the longest round trip between two nodes of a slow run.
-	roundTripMax = 300 * time.Millisecond
-	// fsyncMax is the longest fsync of a slow run.
-	fsyncMax = time.Second
+	// maxRoundTrip is the longest round trip between two nodes of a slow run.
+	maxRoundTrip = 300 * time.Millisecond
+	// maxFsync is the longest fsync of a slow run.
+	maxFsync = time.Second
 	// slowPhaseLatencies is the length of each half of a slow run, in commit latencies. With slow
 	// disks nearly half of Raft's elections end in a split vote, and this leaves time for twenty.
 	slowPhaseLatencies = 60
@@ -31,18 +32,20 @@ const (
 	slowOperations = 40
 )
 
-// SlowSwarm returns a run on slow links and disks, if the seed draws one and the protocol states its
-// timeouts (protocols.Timeouts.Latencies). Timeouts that are too short for these conditions are raised
-// to the stated minimum, but the tick stays: anything else that counts ticks is a hidden assumption
-// about speed. The first half of the run has no fault, and is checked for Stability. If the scenario
-// allows crashes, the second half begins with one, and the cluster must recover at its slow pace.
-func SlowSwarm(written spec.Run, protocol protocols.Protocol, seed uint64) (run spec.Run, drawn bool) {
-	s := &swarm{run: &written, protocol: protocol, random: sim.Stream(seed, "slow", 0)}
+// SlowSwarm returns a copy of a run with slow links and disks. It returns false for most seeds, and
+// if the protocol does not state its timeouts (protocols.Timeouts.Latencies).
+//
+// Timeouts that are too short for the drawn latencies are raised to the stated minimum. The tick
+// stays the same, which exposes any other code that counts ticks as a hidden assumption about
+// speed. The first half of the run has no faults. If the scenario allows crashes, the second half
+// begins with one.
+func SlowSwarm(original spec.Run, protocol protocols.Protocol, seed uint64) (run spec.Run, drawn bool) {
+	s := &swarm{run: &original, protocol: protocol, random: sim.Stream(seed, "slow", 0)}
 	if s.below(slowSeeds) != 0 || s.protocol.Timeouts.Latencies == nil {
 		return run, false
 	}
 	mayCrash := s.allows(spec.FaultCrash)
-	run = Swarm(written, protocol, seed)
+	run = Swarm(original, protocol, seed)
 	s.run = &run
 	parameters, err := catalog.Parameters(s.protocol, run.Parameters)
 	timeouts := s.protocol.Timeouts.Latencies(parameters)
@@ -51,7 +54,7 @@ func SlowSwarm(written spec.Run, protocol protocols.Protocol, seed uint64) (run 
 	}
 	latency := s.slowDown()
 	longest := s.raiseTimeouts(parameters, timeouts, latency)
-	half := max(slowPhaseLatencies*(latency+run.Cluster.Tick), written.Until)
+	half := max(slowPhaseLatencies*(latency+run.Cluster.Tick), original.Until)
 	s.stretchWorkload(2*half, longest)
 	run.Timeline, run.Liveness = nil, 0
 	if len(run.Script) > 0 {
@@ -66,7 +69,7 @@ func SlowSwarm(written spec.Run, protocol protocols.Protocol, seed uint64) (run 
 // slowDown draws the delays of links and disks, and returns the longest commit latency that they
 // allow: one round trip, and an fsync that has to wait for the one before it.
 func (s *swarm) slowDown() time.Duration {
-	delay, fsync := s.slowDelay(roundTripMax/2), s.slowDelay(fsyncMax)
+	delay, fsync := s.slowDelay(maxRoundTrip/2), s.slowDelay(maxFsync)
 	links := &s.run.Links
 	links.Default = network.Conditions{Delay: delay, ReorderDelay: links.Default.ReorderDelay}
 	links.Between, links.ClientLoss = nil, 0
@@ -79,7 +82,7 @@ func (s *swarm) slowDown() time.Duration {
 func (s *swarm) slowDelay(limit time.Duration) network.Distribution {
 	longest := limit
 	if s.below(4) != 0 {
-		longest = s.span(limit/32, limit)
+		longest = s.logUniform(limit/32, limit)
 	}
 	if s.below(2) == 0 {
 		return network.UniformDelay(s.between(longest*9/10, longest), longest)
@@ -87,8 +90,9 @@ func (s *swarm) slowDelay(limit time.Duration) network.Distribution {
 	return network.UniformDelay(s.between(longest/100, longest), longest)
 }
 
-// raiseTimeouts gives each timeout at least the length that the protocol needs at a commit latency.
-// It returns the longest of those lengths.
+// raiseTimeouts lengthens each timeout parameter that is shorter than the protocol needs at the
+// given commit latency. timeouts holds these needs as multiples of the latency. It returns the
+// longest needed timeout.
 func (s *swarm) raiseTimeouts(parameters map[string]string, timeouts map[string]int, latency time.Duration) (longest time.Duration) {
 	tick := s.run.Cluster.Tick
 	raised := map[string]string{}
@@ -104,8 +108,8 @@ func (s *swarm) raiseTimeouts(parameters map[string]string, timeouts map[string]
 	return longest
 }
 
-// stretchWorkload spreads the operations over a run of a new length, thins them out to what a slow
-// cluster can do, and has the clients wait long enough.
+// stretchWorkload makes the run end at until, and spreads a subset of its operations evenly over
+// that time. It makes the clients wait for at least twice the given timeout.
 func (s *swarm) stretchWorkload(until, timeout time.Duration) {
 	run := s.run
 	run.Until, run.Deadline = until, max(run.Deadline, timeout)
@@ -123,8 +127,9 @@ func (s *swarm) stretchWorkload(until, timeout time.Duration) {
 	run.Script = script
 }
 
-// crashOnce draws the only fault of a slow run: the leader crashes, if the protocol can do without
-// a node. For half of the seeds with applications all of those crash instead, and their sessions must expire.
+// crashOnce adds the only fault of a slow run, a crash of the leader, if the protocol tolerates
+// that. In a run with applications, half of the seeds crash all applications instead, whose
+// sessions must then expire.
 func (s *swarm) crashOnce(at time.Duration) {
 	run := s.run
 	if s.protocol.Lab.Applications > 0 && s.below(2) == 0 {
@@ -132,7 +137,7 @@ func (s *swarm) crashOnce(at time.Duration) {
 			s.add(at, spec.Crash{Node: spec.Target{Node: node.ID}, Power: s.below(2) == 0})
 		}
 		run.Liveness = 0
-	} else if s.protocol.HasLeader() && s.spares(run.Cluster.Voters()[0]) {
+	} else if s.protocol.HasLeader() && s.progressesWithout(run.Cluster.Voters()[0]) {
 		s.add(at, spec.Crash{Node: spec.Target{Role: spec.Leader}, Power: s.below(2) == 0})
 	}
 	run.Timeline = s.entries

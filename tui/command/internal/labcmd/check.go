@@ -159,7 +159,7 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	case err != nil:
 		return cli.UsageError("", "%s: %v", name, err)
 	}
-	if err := runner.Remake(c.model, result); err != nil {
+	if err := runner.ReplayFindings(c.model, result); err != nil {
 		return cli.InternalError(err)
 	}
 	c.warnUnset(l)

@@ -81,8 +81,8 @@ const zooAll = "all"
 
 // zooReport is the JSON form of `check --mutant all`.
 type zooReport struct {
-	Schema  int               `json:"schema"`
-	Mutants []*runner.Exhibit `json:"mutants"`
+	Schema  int                   `json:"schema"`
+	Mutants []*runner.MutantCheck `json:"mutants"`
 	// Found counts those that were found, and whose twins are sound.
 	Found int `json:"found"`
 }
@@ -103,12 +103,12 @@ func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
 	if err := flags.limitMemory(); err != nil {
 		return err
 	}
-	twins := map[string]*runner.Twin{}
-	report := zooReport{Schema: 1, Mutants: []*runner.Exhibit{}}
+	twins := map[string]*runner.ControlCheck{}
+	report := zooReport{Schema: 1, Mutants: []*runner.MutantCheck{}}
 	var judged []verdict.Status
 	for i := range wanted {
 		l.Progress.Show("%s, %d of %d", wanted[i].Name, i+1, len(wanted))
-		entry, err := l.Exhibit(ctx, &wanted[i], flags.Options, twins)
+		entry, err := l.CheckMutant(ctx, &wanted[i], flags.Options, twins)
 		if err != nil && ctx.Err() != nil && len(report.Mutants) > 0 {
 			break // what is known is printed
 		}
@@ -133,14 +133,14 @@ func (l *lab) printZoo(report *zooReport, code int) {
 	w := tabwriter.NewWriter(l.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "mutant\tbreaks\tsteps\tstates\ttime\ttwin")
 	for _, m := range report.Mutants {
-		breaks, length := m.Breaks, strconv.Itoa(m.Length)
+		breaks, length := m.Violates, strconv.Itoa(m.Length)
 		if breaks == "" {
 			breaks, length = "nothing", ""
 		}
 		if m.Bound != "" {
 			breaks += " yet (bound: " + m.Bound + ")"
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", m.Mutant, breaks, length, cli.GroupDigits(m.Distinct), brief(m.Seconds), twinInWords(m.Twin))
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", m.Mutant, breaks, length, cli.GroupDigits(m.Distinct), brief(m.Seconds), twinInWords(m.Control))
 	}
 	w.Flush()
 	l.printFound(report.Found, len(report.Mutants), code)
@@ -161,13 +161,13 @@ func brief(s float64) string {
 }
 
 // twinInWords describes a twin's outcome.
-func twinInWords(t *runner.Twin) string {
+func twinInWords(t *runner.ControlCheck) string {
 	how := "sound in all " + cli.GroupDigits(t.Distinct) + " states"
 	if !t.Complete {
 		how = fmt.Sprintf("sound in the first %s states (depth %d)", cli.GroupDigits(t.Distinct), t.Depth)
 	}
-	if len(t.Broken) > 0 {
-		how = "broken: " + strings.Join(t.Broken, ", ")
+	if len(t.Violated) > 0 {
+		how = "broken: " + strings.Join(t.Violated, ", ")
 	}
 	return how + ", " + brief(t.Seconds)
 }

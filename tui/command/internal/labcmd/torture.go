@@ -114,7 +114,7 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 		l.Hint("--netns is ignored: %v; a proxy is used", err)
 	}
 	play := l.realOptions(&flags, program, written).Stage(ctx)
-	report, ended := l.Run(ctx, scenario, runner.Options{Seed: flags.seed, Stage: func(p runner.Play) (runner.Stage, error) {
+	report, ended := l.Run(ctx, scenario, runner.Options{Seed: flags.seed, NewBackend: func(p runner.BackendConfig) (runner.Backend, error) {
 		l.Hint("%s is played for %v", p.Run.Name, p.Run.Until)
 		return play(p)
 	}})
@@ -171,7 +171,7 @@ func (l *lab) playable(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, er
 			continue
 		}
 		if f.duration > 0 {
-			run = runner.Lasting(run, f.duration)
+			run = runner.WithDuration(run, f.duration)
 		}
 		switch drawn := f.mode == string(scenarios.Swarm); {
 		case drawn && !run.HasSwarm():

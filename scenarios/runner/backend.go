@@ -1,0 +1,249 @@
+package runner
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/nemesis"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// Backend executes a run. The simulator is one backend, and package scenarios/cluster provides
+// another that uses real processes.
+type Backend interface {
+	nemesis.Backend
+	// Finish ends the run. Before it returns, the backend must have published all steps of the
+	// clients and nodes to the run's observers.
+	Finish(ctx context.Context) (BackendReport, error)
+}
+
+// BackendReport holds what a backend other than the simulator knows at the end of a run.
+type BackendReport struct {
+	// Verdicts holds the results of the protocol's invariants and of the backend's own checks.
+	Verdicts []verdict.Verdict
+	// Maintenance says in English how many maintenance jobs of each kind the run included.
+	Maintenance string
+	// UnsupportedFaults lists the faults that the backend could not inject, each with the reason.
+	UnsupportedFaults []string
+	// Unchecked lists the backend's own checks that it could not make, each with the reason.
+	Unchecked []spec.Unchecked
+	// SkippedOperations counts the operations that clients left out because they were overdue.
+	SkippedOperations int
+}
+
+// BackendConfig describes a run to a backend other than the simulator.
+type BackendConfig struct {
+	// Run is the run to execute. A backend does not read its timeline, which the nemesis plays.
+	Run *spec.Run
+	// Service is the protocol of the nodes that are not applications.
+	Service protocols.Protocol
+	// Clients holds the clients, each with all of its operations in its script.
+	Clients []sim.Client
+	// Table is where the backend must record each fault that it injects, and publish each step.
+	Table *FaultTable
+}
+
+// FaultTable records which real nodes are up or paused and which links are cut, for the nemesis and
+// the checker. It also passes the steps of a run to the observers. It executes no node and
+// schedules
+// nothing, and is not safe for concurrent use.
+type FaultTable struct {
+	// World holds the table in the form that observers expect. Its Now is the time since the start
+	// of the run, which the backend must keep up to date.
+	World *sim.World
+	// Steps counts the published steps.
+	Steps uint64
+
+	links *spec.Links
+	// changedLinks holds the conditions of the links that a fault has changed.
+	changedLinks map[network.Pair]network.Conditions
+	observers    []sim.Observer
+}
+
+// NewFaultTable returns a table for a world whose nodes are all down, with the given initial link
+// conditions.
+func NewFaultTable(world *sim.World, links *spec.Links) *FaultTable {
+	return &FaultTable{World: world, links: links, changedLinks: map[network.Pair]network.Conditions{}}
+}
+
+// Watch adds an observer, which sees each step that is published afterwards.
+func (t *FaultTable) Watch(o sim.Observer) { t.observers = append(t.observers, o) }
+
+// Publish numbers a step of a real node or client, and passes it to the observers.
+func (t *FaultTable) Publish(step *sim.Step) {
+	t.Steps++
+	step.Number = t.Steps
+	for _, o := range t.observers {
+		o.Observe(t.World, step)
+	}
+}
+
+// Conditions returns the current delay, loss and other conditions of a directed link.
+func (t *FaultTable) Conditions(from, to protocols.NodeID) network.Conditions {
+	if conditions, ok := t.changedLinks[network.Pair{From: from, To: to}]; ok {
+		return conditions
+	}
+	return t.links.ConditionsOf(from, to)
+}
+
+// Record enters a fault into the table and publishes it as a step. It does neither, and reports
+// false, if the fault has no effect, such as the crash of a node that is already down.
+func (t *FaultTable) Record(f sim.Fault) bool {
+	step := sim.Step{Time: t.World.Now}
+	switch f.Kind {
+	case sim.CrashNode, sim.RestartNode, sim.PauseNode, sim.ResumeNode:
+		recordProcessFault(&t.World.Nodes[f.Node-1], f.Kind, &step)
+	case sim.SetLinks:
+		for _, pair := range f.Pairs {
+			t.changedLinks[pair] = f.Conditions
+		}
+		fallthrough
+	default:
+		t.World.Redo(t.World.Now, sim.Choice{}, &f, &step)
+	}
+	if step.Done {
+		t.Publish(&step)
+	}
+	return step.Done
+}
+
+// recordProcessFault marks a node as down, up, paused or resumed, and fills in the step as the
+// simulator would. It leaves step.Done false if the node is already in that state.
+func recordProcessFault(node *sim.Machine, kind sim.FaultKind, step *sim.Step) {
+	step.Choice.Node, step.Done = node.ID, true
+	switch {
+	case kind == sim.CrashNode && node.Up:
+		step.Choice.Kind, step.Stopped, node.Up, node.Paused = sim.Crash, node.ID, false, false
+		node.Node = nil
+	case kind == sim.RestartNode && !node.Up && node.DiskOf != node.ID:
+		step.Choice.Kind, step.Stopped, step.Refusal = sim.Restart, node.ID, "its disk is another node's"
+	case kind == sim.RestartNode && !node.Up:
+		step.Choice.Kind, step.Node, step.Event, node.Up = sim.Restart, node.ID, protocols.Recovered{}, true
+		node.Node = remoteNode{}
+	case kind == sim.PauseNode && node.Up && !node.Paused:
+		step.Choice.Kind, node.Paused = sim.Pause, true
+	case kind == sim.ResumeNode && node.Paused:
+		step.Choice.Kind, node.Paused = sim.Resume, false
+	default:
+		step.Done = false
+	}
+}
+
+// remoteNode marks a node in a FaultTable as running. The node's real state is in another process.
+type remoteNode struct{}
+
+// Step does nothing, and is never called. It exists to satisfy protocols.Node.
+func (remoteNode) Step(time.Duration, protocols.Event, *protocols.Effects) {}
+
+// Repaired returns false, because a real node's repair is known only from its trace, after the run.
+func (remoteNode) Repaired() bool { return false }
+
+// simulatorBackend is the simulator as a Backend.
+type simulatorBackend struct {
+	*sim.Simulator
+	*LeaderTracker
+}
+
+// SendAdminRequest implements Backend.
+func (s simulatorBackend) SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
+	s.Submit(client, contacts, number, command)
+}
+
+// Finish implements Backend. The simulator has nothing to add to what its observers have seen.
+func (simulatorBackend) Finish(context.Context) (BackendReport, error) { return BackendReport{}, nil }
+
+// createBackend creates the world of the run, and either a simulator or the backend that the
+// options ask for.
+func (x *Execution) createBackend(setup *sim.Setup, service protocols.Protocol, options Options) error {
+	world, err := sim.NewWorld(setup)
+	if err != nil {
+		return err
+	}
+	for i, node := range x.run.Cluster.Nodes {
+		clock := x.run.Cluster.Clocks[node.Name]
+		world.Nodes[i].Clock = sim.Clock{Reading: clock.Skew, Drift: clock.Drift}
+	}
+	if options.NewBackend == nil {
+		x.sim = sim.NewSimulator(world, config(x.run, options.Seed))
+		x.backend = simulatorBackend{x.sim, &x.leaders}
+		return nil
+	}
+	for i := range world.Clients {
+		world.Clients[i].Script = nil // The real clients keep track of their own scripts.
+	}
+	x.table = NewFaultTable(world, &x.run.Links)
+	x.backend, err = options.NewBackend(BackendConfig{Run: x.run, Service: service, Clients: setup.Clients, Table: x.table})
+	return err
+}
+
+// World returns the current world. It belongs to the execution, so clone it to keep or change it.
+func (x *Execution) World() *sim.World {
+	if x.table != nil {
+		return x.table.World
+	}
+	return x.sim.World
+}
+
+// Watch adds an observer, which sees each later step of the run.
+func (x *Execution) Watch(o sim.Observer) {
+	if x.table != nil {
+		x.table.Watch(o)
+	} else {
+		x.sim.Watch(o)
+	}
+}
+
+// stepCount returns the number of steps that the run has taken so far.
+func (x *Execution) stepCount() uint64 {
+	if x.table != nil {
+		return x.table.Steps
+	}
+	return x.sim.Steps
+}
+
+// WithDuration returns a copy of a run that ends at the given time. The fault phase of its swarm
+// and its last random operations keep their distance from the end. Scripted events keep their
+// times.
+func WithDuration(run spec.Run, until time.Duration) spec.Run {
+	later, last := until-run.Until, time.Duration(0)
+	run.Until, run.Random = until, slices.Clone(run.Random)
+	run.Swarm.Until = max(run.Swarm.From, run.Swarm.Until+later)
+	for i := range run.Random {
+		last = max(last, run.Random[i].Until)
+	}
+	for i := range run.Random {
+		if g := &run.Random[i]; g.Until == last {
+			g.Until = max(g.From, g.Until+later)
+		}
+	}
+	return run
+}
+
+// LeaderTracker finds the current leader from the nodes' notes and crashes.
+type LeaderTracker struct {
+	node protocols.NodeID
+	term uint64
+}
+
+// Observe forgets the leader when it stops. It implements sim.Observer.
+func (l *LeaderTracker) Observe(_ *sim.World, step *sim.Step) {
+	if step.Stopped != 0 && step.Stopped == l.node {
+		l.node = 0
+	}
+}
+
+// Heard updates the leader from a note that a node emitted in the given step.
+func (l *LeaderTracker) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
+	if note.Kind == protocols.Leading && note.Term >= l.term {
+		l.node, l.term = step.Node, note.Term
+	}
+}
+
+// Leader returns the node that announced itself as leader in the highest term. It returns 0 if no
+// node has, or if that node has crashed since.
+func (l *LeaderTracker) Leader() protocols.NodeID { return l.node }

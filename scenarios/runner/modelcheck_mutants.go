@@ -1,0 +1,149 @@
+package runner
+
+import (
+	"context"
+	"fmt"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+)
+
+// MutantCheck is the result of model-checking a mutant within its recorded bounds.
+type MutantCheck struct {
+	// Mutant is the name of the mutant.
+	Mutant string `json:"mutant"`
+	// Protocol is the name of the protocol into which the mutant's bug was planted.
+	Protocol string `json:"protocol"`
+	// Parameters holds the settings of the check that differ from the protocol's defaults.
+	Parameters map[string]string `json:"parameters,omitempty"`
+	// Violates is the property that the search found violated, or "" if it found no violation.
+	Violates string `json:"violates,omitempty"`
+	// Bound names the limit that ended the search before it found a violation, or is "".
+	Bound string `json:"bound,omitempty"`
+	// Length is the number of steps in the counterexample.
+	Length int `json:"length,omitempty"`
+	// Distinct is the number of distinct states that the search reached.
+	Distinct uint64 `json:"distinct,omitempty"`
+	// Generated is the number of states that the search generated, including duplicates.
+	Generated uint64 `json:"generated,omitempty"`
+	// Seconds is the wall-clock duration of the search.
+	Seconds float64 `json:"seconds,omitempty"`
+	// Control is the result of the same search without the bug.
+	Control *ControlCheck `json:"control,omitempty"`
+}
+
+// ControlCheck is the result of searching a mutant's bounds without the mutant's bug. It shows that
+// the violation is due to the bug and not to the bounds.
+type ControlCheck struct {
+	// Distinct is the number of distinct states that the search reached.
+	Distinct uint64 `json:"distinct"`
+	// Generated is the number of states that the search generated, including duplicates.
+	Generated uint64 `json:"generated"`
+	// Depth is the number of levels that the search reached.
+	Depth int `json:"depth"`
+	// Seconds is the wall-clock duration of the search.
+	Seconds float64 `json:"seconds"`
+	// Complete is true if the search reached every state.
+	Complete bool `json:"complete"`
+	// Violated lists the violated properties. It should be empty.
+	Violated []string `json:"violated"`
+}
+
+// Verdict returns Holds if the search found the bug and the control run found no violation. It
+// returns Unknown if a limit ended the search before it found the bug, and Violated otherwise.
+func (e *MutantCheck) Verdict() verdict.Status {
+	switch {
+	case e.Violates != "" && len(e.Control.Violated) == 0:
+		return verdict.Holds
+	case e.Bound == "" || len(e.Control.Violated) > 0:
+		return verdict.Violated
+	}
+	return verdict.Unknown
+}
+
+// maxControlStates limits a control run unless the options set a limit.
+const maxControlStates = 5_000_000
+
+// CheckMutant searches a mutant's bounds until it finds a violation, and then searches them again
+// without the bug. Mutants with equal bounds share that control run through the cache controls,
+// which CheckMutant updates. It returns an error if the context ends, or if the simulator cannot
+// repeat a counterexample.
+func (l *Runner) CheckMutant(ctx context.Context, m *protocols.Mutant, options explore.Options, controls map[string]*ControlCheck) (*MutantCheck, error) {
+	e := &MutantCheck{Mutant: m.Name, Protocol: m.CheckedProtocol(), Parameters: m.Check.Bounds}
+	options.Stop = true
+	model, result, err := l.searchMutant(ctx, *m, options)
+	if err != nil {
+		return nil, err
+	}
+	e.Distinct, e.Generated, e.Seconds = result.Distinct, result.Generated, result.Elapsed.Seconds()
+	for _, f := range result.Findings {
+		if f.Verdict == verdict.Violated && (e.Violates == "" || f.Property.Name == m.Check.Violates) {
+			e.Violates, e.Length = f.Property.Name, len(f.Path.Steps)
+		}
+	}
+	if e.Violates == "" {
+		e.Bound = string(result.Bound)
+	}
+	if err := ReplayFindings(model, result); err != nil {
+		return nil, err
+	}
+	key := fmt.Sprint(m.CheckedProtocol(), m.Check.Bounds, m.Check.Scenario)
+	if e.Control = controls[key]; e.Control != nil {
+		return e, nil
+	}
+	if options.Stop = false; options.StatesMax == 0 {
+		options.StatesMax = maxControlStates
+	}
+	withoutBug := *m
+	withoutBug.Wrap = nil
+	if _, result, err = l.searchMutant(ctx, withoutBug, options); err != nil {
+		return nil, err
+	}
+	e.Control = &ControlCheck{
+		Distinct: result.Distinct, Generated: result.Generated, Depth: result.Depth, Seconds: result.Elapsed.Seconds(),
+		Complete: result.Complete(), Violated: result.BrokenNames(),
+	}
+	controls[key] = e.Control
+	return e, nil
+}
+
+// searchMutant explores the model with a mutant's bounds. The bug is planted unless m.Wrap is nil.
+func (l *Runner) searchMutant(ctx context.Context, m protocols.Mutant, options explore.Options) (explore.Model, *explore.Result, error) {
+	protocol, err := l.Catalog.Lookup(m.CheckedProtocol())
+	if err != nil {
+		return nil, nil, err
+	}
+	entry, err := l.protocolModel(protocol, m)
+	if err != nil {
+		return nil, nil, err
+	}
+	model, _, err := entry.Make(nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	result, err := explore.Run(ctx, model, options)
+	if err == nil && result.Bound == explore.Interrupted {
+		err = ctx.Err()
+	}
+	return model, result, err
+}
+
+// ReplayFindings repeats the path of each finding in the simulator, if the model consists of real
+// nodes. An error means that the model and the simulator disagree, which is a bug in quorumlab.
+func ReplayFindings(model explore.Model, r *explore.Result) error {
+	cluster, ok := model.(*nodes.Model)
+	if !ok {
+		return nil
+	}
+	for _, f := range r.Findings {
+		if f.Path == nil {
+			continue
+		}
+		if err := cluster.Replay(f.Path); err != nil {
+			return fmt.Errorf("replaying the path for %s: %w", f.Property.Name, err)
+		}
+	}
+	return nil
+}
