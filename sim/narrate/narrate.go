@@ -127,7 +127,7 @@ func (n *Narrator) describeDisk(d *protocols.Disk) i18n.Message {
 // timeoutMessageIDs maps the name of a timer to the message that explains why it fires. The ID
 // is empty for a timer that only drives routine work.
 var timeoutMessageIDs = map[string]string{
-	"look": "", "work": "", "done": "", "due": "", "turn": "",
+	"poll": "", "work": "", "run": "", "due": "", "hold": "",
 	"stale":     "narrate.timeout.stale",
 	"sessions":  "narrate.timeout.sessions",
 	"takeover":  "narrate.timeout.takeover",
