@@ -140,15 +140,15 @@ expect:
   curator: {fencing: violated}
   curator-fenced:
     fencing: holds
-    happens: [{note: refused, phrase: the account refuses Ann's token}]
+    happens: [{note: token-rejected, phrase: the account refuses Ann's token}]
   hbase: {fencing: violated}
   hbase-fenced:
     fencing: holds
-    happens: [{note: refused, phrase: the region refuses server1}]
+    happens: [{note: token-rejected, phrase: the region refuses server1}]
   redis: {fencing: violated}
   redis-fenced:
     fencing: holds
-    happens: [{note: refused, phrase: the account refuses Ann's token}]
+    happens: [{note: token-rejected, phrase: the account refuses Ann's token}]
   redis-deleted:
     fencing: any
     happens: [{note: acquired, count: ">= 6", phrase: the lock keeps changing hands}]
