@@ -89,9 +89,9 @@ func (s *server) describeListeners() (rows [][2]string) {
 		login = "clients must log in by " + strings.Join(z.RequireAuth, " or ")
 	}
 	switch {
-	case !nodeconfig.Znodes(c.Protocol) && c.HTTP.Login != "":
+	case !nodeconfig.IsZooKeeper(c.Protocol) && c.HTTP.Login != "":
 		add("client", httpAddress(c.Listen.Clients), "HTTP; a login is needed")
-	case !nodeconfig.Znodes(c.Protocol):
+	case !nodeconfig.IsZooKeeper(c.Protocol):
 		add("client", httpAddress(c.Listen.Clients), "HTTP; "+login)
 	case z.Unified:
 		add("client", c.Listen.Clients, "without or "+withTLS+login)

@@ -45,7 +45,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 		Limits: c.DriverLimits().WithTimeouts(s.protocol.Timeouts.Durations(parameters, c.Tick)),
 	}
 	driver.Limits.MaxUnauthenticated = s.connectionLimits.Unauthenticated
-	if nodeconfig.Znodes(c.Protocol) {
+	if nodeconfig.IsZooKeeper(c.Protocol) {
 		driver.Observers = append(driver.Observers, s.port.Observe)
 		driver.WallClockCommand = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
 	}
@@ -99,7 +99,7 @@ func (s *server) chooseMachine(parameters map[string]string) (string, error) {
 	incarnation.Machine = machineKV
 	node, err := s.newNode(incarnation)
 	_, exposesLog := protocols.As[protocols.UncommittedLog](node)
-	if nodeconfig.Znodes(s.protocol.Name) || exposesLog && s.protocol.NewMachine == nil {
+	if nodeconfig.IsZooKeeper(s.protocol.Name) || exposesLog && s.protocol.NewMachine == nil {
 		return machineJournal, err
 	}
 	return machineKV, err
@@ -121,7 +121,7 @@ func (s *server) newNode(incarnation Incarnation) (protocols.Node, error) {
 		Machine: machine, Tick: s.config.Tick, Parameters: incarnation.Parameters,
 	})
 	if err != nil {
-		return nil, s.config.Wrong(parameterPath(s.config, err), "", "%s: %v", s.protocol.Name, err)
+		return nil, s.config.ErrorAt(parameterPath(s.config, err), "", "%s: %v", s.protocol.Name, err)
 	}
 	if s.mutant.Wrap != nil {
 		node = s.mutant.Wrap(node)
@@ -179,7 +179,7 @@ func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation
 	s.incarnationClosers = append(s.incarnationClosers, s.driver)
 	s.admin.SetDriver(s.driver)
 	if s.port != nil {
-		s.port.Open(s.driver)
+		s.port.SetDriver(s.driver)
 	}
 	return nil
 }
@@ -198,11 +198,11 @@ func (s *server) requestReload(ctx context.Context) error {
 // reload reads the configuration file again, and restarts the node if its peers have changed. If any
 // other setting has changed, reload returns an error and leaves the node running.
 func (s *server) reload(ctx context.Context) error {
-	next, err := s.config.Again()
+	next, err := s.config.Reread()
 	switch {
 	case err != nil:
 		return err
-	case !s.config.SameButPeers(next):
+	case !s.config.EqualExceptPeers(next):
 		return errors.New("only the peers can change while a node runs; restart it for everything else")
 	case maps.Equal(s.config.Peers, next.Peers):
 		return nil

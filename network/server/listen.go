@@ -29,7 +29,7 @@ func (s *server) listen(path, address string, closers *[]io.Closer) (net.Listene
 		}
 		if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(deadline) {
 			_, port, _ := net.SplitHostPort(address)
-			return nil, s.config.Wrong(path, "ss -ltnp 'sport = :"+port+"' shows which process listens there", "%v", err)
+			return nil, s.config.ErrorAt(path, "ss -ltnp 'sport = :"+port+"' shows which process listens there", "%v", err)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func (s *server) listenForCommands() (err error) {
 	}
 	if !listensOnLoopback(s.clientListener) && c.HTTP.Login == "" {
 		s.log.Warn("anybody who reaches this address can read, change and delete everything", "address", s.clientListener.Addr().String(),
-			"hint", "set "+c.Example("http.login", "NAME:PASSWORD")+", or listen on 127.0.0.1")
+			"hint", "set "+c.SettingSyntax("http.login", "NAME:PASSWORD")+", or listen on 127.0.0.1")
 	}
 	s.serveHTTP(tcp.LimitListener(s.clientListener, min(s.connectionLimits.Clients, maxHTTPClients)), s.admin.GuardClients(s.admin.ClientHandler()))
 	return nil
@@ -97,12 +97,12 @@ func (s *server) listenForAdmins() error {
 	}
 	access := admin.Access{
 		NeedsLogin: s.adminNeedsLogin(listensOnLoopback(listener)), Disabled: s.disabledOperations(),
-		HostHint: "use the node's address, log in, or set " + c.Example("http.hosts", "NAME"),
+		HostHint: "use the node's address, log in, or set " + c.SettingSyntax("http.hosts", "NAME"),
 	}
 	if access.NeedsLogin && !s.hasAdminLogin() {
-		access.LoginHint = "this node has no login yet: set " + c.Example("http.login", "NAME:PASSWORD")
-		if nodeconfig.Znodes(c.Protocol) {
-			access.LoginHint += " or " + c.Example("zookeeper.superDigest", "NAME:DIGEST")
+		access.LoginHint = "this node has no login yet: set " + c.SettingSyntax("http.login", "NAME:PASSWORD")
+		if nodeconfig.IsZooKeeper(c.Protocol) {
+			access.LoginHint += " or " + c.SettingSyntax("zookeeper.superDigest", "NAME:DIGEST")
 		}
 		access.LoginHint += ", and restart the node"
 		s.log.Warn("the admin address serves only health and metrics", "address", listener.Addr().String(), "hint", access.LoginHint)
@@ -153,7 +153,7 @@ func (s *server) disabledOperations() map[string]string {
 // enablingSetting returns the configuration line that enables the operation which the setting at path,
 // such as http.disableBackup, disables. In a zoo.cfg the value is true, and in YAML it is false.
 func (s *server) enablingSetting(path string) string {
-	return s.config.Example(path, strconv.FormatBool(s.config.ZooCfg != nil))
+	return s.config.SettingSyntax(path, strconv.FormatBool(s.config.ZooCfg != nil))
 }
 
 // isLoopback reports whether only this machine can reach an address.

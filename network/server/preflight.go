@@ -58,7 +58,7 @@ func (s *server) preflight() (p startPlan, err error) {
 		return p, err
 	}
 	if err := checkWritable(c.ZooKeeper.Audit); err != nil {
-		return p, c.Wrong("$.zookeeper.audit", "the user that runs the node must be able to write there", "the audit log cannot be written: %v", err)
+		return p, c.ErrorAt("$.zookeeper.audit", "the user that runs the node must be able to write there", "the audit log cannot be written: %v", err)
 	}
 	p.hasLog, err = wal.New(c.Data, wal.Options{Identity: s.diskIdentity(p.parameters), LogDir: c.DataLog}).Check()
 	if errors.Is(err, wal.ErrLogMisplaced) {
@@ -82,7 +82,7 @@ func (s *server) loadTLSIdentity(path string, files *nodeconfig.TLS) (*tcp.TLSId
 	}
 	identity, err := tcp.NewTLSIdentity(files.Certificate, files.Key, files.Authority, s.log)
 	if err != nil {
-		return nil, s.config.Wrong(path, "files in PEM; relative names start from the folder in which the program was started", "%v", err)
+		return nil, s.config.ErrorAt(path, "files in PEM; relative names start from the folder in which the program was started", "%v", err)
 	}
 	return identity, nil
 }
@@ -107,7 +107,7 @@ func checkWritable(path string) error {
 // checkListeners returns an error if two listeners would need the same address.
 func checkListeners(c *nodeconfig.Config) error {
 	clients := c.Listen.Clients
-	if !nodeconfig.Znodes(c.Protocol) {
+	if !nodeconfig.IsZooKeeper(c.Protocol) {
 		clients = httpAddress(clients)
 	}
 	addresses := map[string]string{
@@ -120,7 +120,7 @@ func checkListeners(c *nodeconfig.Config) error {
 		for _, other := range paths[i+1:] {
 			otherHost, otherPort, _ := net.SplitHostPort(addresses[other])
 			if port != "" && port != "0" && port == otherPort && (host == otherHost || isWildcard(host) || isWildcard(otherHost)) {
-				return c.Wrong(path, "give each listener a port of its own", "the port %s is used twice", port)
+				return c.ErrorAt(path, "give each listener a port of its own", "the port %s is used twice", port)
 			}
 		}
 	}
@@ -134,19 +134,19 @@ func checkListeners(c *nodeconfig.Config) error {
 func Parameters(protocol protocols.Protocol, config *nodeconfig.Config) (map[string]string, error) {
 	switch {
 	case config.Protocol != protocol.Name:
-		return nil, config.Wrong("$.protocol", "protocol: "+protocol.Name, "this program does not run the protocol %q", config.Protocol)
+		return nil, config.ErrorAt("$.protocol", "protocol: "+protocol.Name, "this program does not run the protocol %q", config.Protocol)
 	case protocol.LabOnly != "":
-		return nil, config.Wrong("$.protocol", "", "the protocol %q cannot be served: %s", config.Protocol, protocol.LabOnly)
+		return nil, config.ErrorAt("$.protocol", "", "the protocol %q cannot be served: %s", config.Protocol, protocol.LabOnly)
 	}
 	values := map[string]string{}
 	maps.Copy(values, protocol.ServerDefaults)
-	if nodeconfig.Znodes(config.Protocol) {
+	if nodeconfig.IsZooKeeper(config.Protocol) {
 		values["servers"] = config.Servers()
 	}
 	for _, name := range slices.Sorted(maps.Keys(config.Parameters)) {
 		values[name] = config.Parameters[name]
 		if _, err := catalog.Parameters(protocol, values); err != nil {
-			return nil, config.Wrong("$.parameters."+name, "", "%v", err)
+			return nil, config.ErrorAt("$.parameters."+name, "", "%v", err)
 		}
 	}
 	return catalog.Parameters(protocol, values)

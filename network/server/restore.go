@@ -30,7 +30,7 @@ func (s *server) rejectZooKeeperData() error {
 	path, folder := "$.data", snapshots
 	switch err := cmp.Or(errData, errLogs); {
 	case err != nil:
-		return c.Wrong(path, "make it readable, or move it away if it is no longer needed", "a folder that may hold ZooKeeper's data cannot be read: %v", err)
+		return c.ErrorAt(path, "make it readable, or move it away if it is no longer needed", "a folder that may hold ZooKeeper's data cannot be read: %v", err)
 	case !inData && !inLogs:
 		return nil
 	case !inData:
@@ -38,7 +38,7 @@ func (s *server) rejectZooKeeperData() error {
 	case !inLogs: // The folder of the log is new, so ZooKeeper kept its log beside its snapshots.
 		logs = snapshots
 	}
-	return c.Wrong(path, s.importInstructions(snapshots, logs), "%s holds ZooKeeper's data, which has not been imported; the server would serve an empty tree",
+	return c.ErrorAt(path, s.importInstructions(snapshots, logs), "%s holds ZooKeeper's data, which has not been imported; the server would serve an empty tree",
 		filepath.Join(folder, "version-2"))
 }
 
@@ -62,9 +62,9 @@ func (s *server) importInstructions(snapshots, logs string) string {
 	if logs != snapshots {
 		arguments = append(arguments, "--logs", logs)
 	}
-	settings, address := []string{c.Example("awaitRestore", "true")}, httpAddress(c.Listen.Admin)
+	settings, address := []string{c.SettingSyntax("awaitRestore", "true")}, httpAddress(c.Listen.Admin)
 	if address == "" {
-		settings, address = append(settings, c.Example("listen.admin", "8080")), "127.0.0.1:8080"
+		settings, address = append(settings, c.SettingSyntax("listen.admin", "8080")), "127.0.0.1:8080"
 		if c.ZooCfg != nil {
 			settings = append(settings, "admin.enableServer=true")
 		}
@@ -72,7 +72,7 @@ func (s *server) importInstructions(snapshots, logs string) string {
 	login := ""
 	if s.adminNeedsLogin(isLoopback(address)) {
 		if login = " with the login (NAME:PASSWORD) in " + adminapi.LoginVariable; !s.hasAdminLogin() {
-			settings = append(settings, c.Example("http.login", "NAME:PASSWORD"))
+			settings = append(settings, c.SettingSyntax("http.login", "NAME:PASSWORD"))
 		}
 	}
 	if c.HTTP.DisableRestore {
@@ -100,7 +100,7 @@ func (s *server) beginAwaitingRestore() error {
 	s.awaitsRestore.Store(true)
 	s.log.Warn("the node accepts no clients until a backup has been restored", "hint", "if the cluster has its data already, wait for this node to catch up; "+
 		"otherwise run quorumlab cluster restore FILE --admin ADDRESS; to serve an empty tree instead, "+
-		"remove "+s.config.Example("awaitRestore", "true")+", delete "+s.awaitsRestoreFile()+" and restart the node")
+		"remove "+s.config.SettingSyntax("awaitRestore", "true")+", delete "+s.awaitsRestoreFile()+" and restart the node")
 	err := os.MkdirAll(s.config.Data, 0o700)
 	if err == nil {
 		err = writeFileAtomically(s.awaitsRestoreFile(), func(io.Writer) error { return nil })

@@ -217,11 +217,11 @@ func (s *server) start(ctx context.Context) error {
 		adminConfig.Store = admin.JournalStore
 	}
 	listenForClients := s.listenForCommands
-	if nodeconfig.Znodes(c.Protocol) {
+	if nodeconfig.IsZooKeeper(c.Protocol) {
 		if s.port, err = s.newPort(plan.parameters); err != nil {
 			return err
 		}
-		adminConfig.Store, adminConfig.Gauges, adminConfig.Counters = admin.TreeStore, s.port.Figures, s.port.Counters
+		adminConfig.Store, adminConfig.Gauges, adminConfig.Counters = admin.TreeStore, s.port.Gauges, s.port.Counters
 		listenForClients = s.listenForZooKeeperClients
 	}
 	s.admin = admin.New(adminConfig)

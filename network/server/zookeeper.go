@@ -21,7 +21,7 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 		Words: z.Words, SuperDigest: z.SuperDigest, Data: c.Data, DataLog: c.DataLog, Log: s.log,
 		RequireAuth: z.RequireAuth, AcceptsClients: func() bool { return !s.awaitsRestore.Load() },
 		Limits: zkport.Limits{
-			Packet: int32(z.Packet), Connections: s.maxSessionConnections(), Address: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().MaxRequestBytes,
+			Packet: int32(z.Packet), Connections: s.maxSessionConnections(), PerAddress: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().MaxRequestBytes,
 		},
 	}
 	if config.Words == nil {
@@ -37,7 +37,7 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	if z.Audit != "" {
 		file, err := openForAppend(z.Audit)
 		if err != nil {
-			return nil, c.Wrong("$.zookeeper.audit", "a file that can be written", "%v", err)
+			return nil, c.ErrorAt("$.zookeeper.audit", "a file that can be written", "%v", err)
 		}
 		s.closers = append(s.closers, file)
 		config.Audit = file
@@ -52,7 +52,7 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 		s.log.Warn("anybody on the way to the clients' port can read passwords, and anybody who reaches it can change all nodes without an ACL", "clients", c.Listen.Clients,
 			"hint", "let clients use TLS ("+tlsSettings+"), or listen at an address that only they reach")
 	case z.ClientAuth == "want" || z.ClientAuth == "none":
-		s.log.Warn("anybody who reaches the clients' port can change all nodes without an ACL", "hint", "let clients show certificates: "+c.Example("zookeeper.clientAuth", "need"))
+		s.log.Warn("anybody who reaches the clients' port can change all nodes without an ACL", "hint", "let clients show certificates: "+c.SettingSyntax("zookeeper.clientAuth", "need"))
 	}
 	if z.TLS == nil {
 		return zkport.New(config), nil

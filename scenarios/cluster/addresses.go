@@ -82,7 +82,7 @@ func (b *backend) addressesFor(c *sim.Client) []string {
 // connect returns a client of the nodes with the given client addresses, which closes when ctx is canceled.
 // It speaks ZooKeeper's protocol if the nodes do, and sends raw commands otherwise.
 func (b *backend) connect(ctx context.Context, addresses []string, options adminapi.RetryOptions) Client {
-	if !nodeconfig.Znodes(b.play.Run.Protocol) {
+	if !nodeconfig.IsZooKeeper(b.play.Run.Protocol) {
 		return adminapi.NewCommandClient(addresses, options)
 	}
 	client := connectZooKeeper(ctx, addresses, b.play.Table.World.Setup().Parameters["reads"] == "local")

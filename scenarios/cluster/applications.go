@@ -115,7 +115,7 @@ func (b *backend) readApplicationNotes(node protocols.NodeID, output io.Reader) 
 // other fault as skipped.
 func (b *backend) injectIntoApplication(f sim.Fault) error {
 	var arguments []string
-	if setup := b.play.Table.World.Setup(); nodeconfig.Znodes(b.play.Run.Protocol) && slices.Contains(b.play.Run.Applications["lock"], setup.Name(f.Node)) {
+	if setup := b.play.Table.World.Setup(); nodeconfig.IsZooKeeper(b.play.Run.Protocol) && slices.Contains(b.play.Run.Applications["lock"], setup.Name(f.Node)) {
 		arguments = lockApplicationArguments(setup, b.addressesFor(&sim.Client{Place: f.Node}))
 	}
 	signals := map[sim.FaultKind]syscall.Signal{sim.CrashNode: syscall.SIGKILL, sim.PauseNode: syscall.SIGSTOP, sim.ResumeNode: syscall.SIGCONT}

@@ -19,9 +19,9 @@ type idle struct{}
 
 func (idle) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 
-// TestLocksAreJudged: what applications note of a lock is held against the invariants, in the order in
-// which things happened.
-func TestLocksAreJudged(t *testing.T) {
+// TestLockInvariants checks the lock invariants on the notes of applications, in the order in which
+// the events really happened.
+func TestLockInvariants(t *testing.T) {
 	const ann, bob = 2, 3
 	note := func(at time.Duration, node protocols.NodeID, kind protocols.NoteKind, token, version uint64) sim.Step {
 		return sim.Step{Time: at, Node: node, Effects: protocols.Effects{protocols.Note{Kind: kind, Text: "x", Term: token, Slot: version}}, Done: true}

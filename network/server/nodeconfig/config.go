@@ -28,62 +28,77 @@ import (
 	"quorumlab/protocols/hint"
 )
 
-// Config is the configuration of one node, as its file has it.
+// Config is the configuration of one node.
 type Config struct {
-	// ID is the node's number, Cluster the name of its cluster.
-	ID      protocols.NodeID `yaml:"id"`
-	Cluster string           `yaml:"cluster"`
-	// Protocol is zookeeper, zab or paxos, Parameters are its own; Tick is the unit of its
-	// timeouts.
-	Protocol   string            `yaml:"protocol"`
+	// ID is the node's number, from 1.
+	ID protocols.NodeID `yaml:"id"`
+	// Cluster is the name of the cluster, which must be the same at all of its nodes.
+	Cluster string `yaml:"cluster"`
+	// Protocol is the name of the protocol, such as zookeeper or raft.
+	Protocol string `yaml:"protocol"`
+	// Parameters holds the protocol's parameters that differ from their defaults.
 	Parameters map[string]string `yaml:"parameters,omitempty"`
-	Tick       time.Duration     `yaml:"tick"`
-	// Data is the folder of the node's disk.
+	// Tick is the unit of the protocol's timeouts.
+	Tick time.Duration `yaml:"tick"`
+	// Data is the folder in which the node keeps its log, metadata and snapshots.
 	Data string `yaml:"data"`
 	// DataLog is the folder of the node's log, if that is not Data.
 	DataLog string `yaml:"dataLog,omitempty"`
 	// AwaitRestore keeps clients away from a node that starts without data, until a backup has been
 	// restored into its cluster.
 	AwaitRestore bool `yaml:"awaitRestore,omitempty"`
-	// Peers holds where all other nodes can be reached.
+	// Peers holds the peer address (host:port) of every other node.
 	Peers map[protocols.NodeID]string `yaml:"peers,omitempty"`
-	// Members are the nodes that vote when the cluster is new; none: all.
+	// Members holds the nodes that vote when the cluster is new. If it is empty, all nodes do.
 	Members []protocols.NodeID `yaml:"members,omitempty,flow"`
-	// Listen says where this node can be reached: by peers, clients, operators.
+	// Listen holds the addresses at which the node listens.
 	Listen Listen `yaml:"listen"`
-	TLS    *TLS   `yaml:"tls,omitempty"`
-	HTTP   HTTP   `yaml:"http,omitempty"`
-	Log    Log    `yaml:"log,omitempty"`
+	// TLS, if not nil, turns on mutual TLS between the nodes.
+	TLS *TLS `yaml:"tls,omitempty"`
+	// HTTP controls access to the node's HTTP listeners.
+	HTTP HTTP `yaml:"http,omitempty"`
+	// Log controls the node's log output.
+	Log Log `yaml:"log,omitempty"`
+	// Limits bounds the memory that peers and clients can make the node use.
 	Limits Limits `yaml:"limits,omitempty"`
-	// ZooKeeper is for the protocol of that name.
+	// ZooKeeper configures the client port of the protocols zookeeper and zookeeper-*.
 	ZooKeeper ZooKeeper `yaml:"zookeeper,omitempty"`
 	// ZooCfg is nil unless the configuration was read from a zoo.cfg.
 	ZooCfg *ZooCfg `yaml:"-"`
-	// servers are the nodes as a zoo.cfg has them.
+	// servers holds the value of each server.N line of a zoo.cfg.
 	servers map[protocols.NodeID]string
 
+	// name is the name of the configuration file, and source is its content.
 	name   string
 	source []byte
-	file   *ast.File
+	// file is the syntax tree of a YAML configuration, in which errors are located.
+	file *ast.File
 }
 
-// Listen holds addresses, as host:port. Without Admin there is no operator address.
+// Listen holds the addresses at which a node listens, as host:port.
 type Listen struct {
-	Peers   string `yaml:"peers"`
+	// Peers is the address for the other nodes. A node without peers needs none.
+	Peers string `yaml:"peers"`
+	// Clients is the address for clients.
 	Clients string `yaml:"clients"`
-	Admin   string `yaml:"admin,omitempty"`
+	// Admin is the address for operators. If it is "", the node has no admin API.
+	Admin string `yaml:"admin,omitempty"`
 }
 
-// TLS are files in PEM.
+// TLS names the PEM files of one TLS identity.
 type TLS struct {
+	// Certificate is the file with the node's certificate chain.
 	Certificate string `yaml:"certificate"`
-	Key         string `yaml:"key"`
-	Authority   string `yaml:"authority"`
+	// Key is the file with the certificate's private key.
+	Key string `yaml:"key"`
+	// Authority is the file with the certificates of the trusted authorities.
+	Authority string `yaml:"authority"`
 }
 
-// HTTP says who may use the admin address, and the client address if clients speak HTTP.
+// HTTP controls access to the admin address, and to the client address of a protocol that serves
+// raw commands.
 type HTTP struct {
-	// Login is needed if it is not "": NAME:PASSWORD.
+	// Login, if not "", is the NAME:PASSWORD that requests must carry.
 	Login string `yaml:"login,omitempty"`
 	// RootACL lets the digest users who have all permissions on the root znode log in.
 	RootACL bool `yaml:"rootACL,omitempty"`
@@ -97,7 +112,7 @@ type HTTP struct {
 	DisableRestore bool `yaml:"disableRestore,omitempty"`
 }
 
-// Log says what is logged, and how.
+// Log controls what a node logs, and in which format.
 type Log struct {
 	// Level is debug, info, warn or error.
 	Level string `yaml:"level,omitempty"`
@@ -107,24 +122,30 @@ type Log struct {
 	FsyncWarning time.Duration `yaml:"fsyncWarning,omitempty"`
 }
 
-// DefaultTick is the tick if none is configured; a configured one is from TickLeast to
-// TickMost.
+// The default and the bounds of Config.Tick.
 const (
 	DefaultTick = 100 * time.Millisecond
-	TickLeast   = time.Millisecond
-	TickMost    = time.Minute
+	MinTick     = time.Millisecond
+	MaxTick     = time.Minute
 )
 
-// seeHelp is the hint where there is no better one.
-const seeHelp = "`quorumlab serve --help` shows a configuration"
+// helpHint is the hint of a Problem for which there is no more specific advice.
+const helpHint = "`quorumlab serve --help` shows a configuration"
 
-// Problem is one thing that is wrong with a configuration file.
+// A Problem is an error in a configuration, with its position.
 type Problem struct {
-	File         string
-	Line, Column int // from 1; 0 if it is about the whole file
-	Message      string
-	Hint         string // "" if there is none
-	Excerpt      string
+	// File is the name of the file or the environment variable that has the error.
+	File string
+	// Line counts from 1. It is 0 if the problem concerns the whole file.
+	Line int
+	// Column counts from 1. It has no meaning if Line is 0.
+	Column int
+	// Message says what is wrong.
+	Message string
+	// Hint says how to correct it. It may be empty.
+	Hint string // "" if there is none
+	// Excerpt shows the line with a caret below the column. It may be empty.
+	Excerpt string
 }
 
 // Error describes the problem in a few lines at most.
@@ -143,7 +164,8 @@ func (p *Problem) Error() string {
 	return text
 }
 
-// Read reads the configuration file of a node.
+// Read reads and parses the named configuration file. Its errors are those of Parse, and those of
+// reading the file.
 func Read(name string) (*Config, error) {
 	source, err := tcp.ReadConfigFile(name)
 	if err != nil {
@@ -152,8 +174,9 @@ func Read(name string) (*Config, error) {
 	return Parse(name, source)
 }
 
-// Parse reads a configuration, ours or ZooKeeper's. An error is a Problem, with its position,
-// or joins several. ZooKeeper's configuration includes the -D flags in the environment.
+// Parse parses and validates a configuration in YAML or in the format of zoo.cfg, which it
+// recognizes by the content. For a zoo.cfg it also reads the -D flags in the environment, and files
+// such as myid. The error is a *Problem, or joins several.
 func Parse(name string, source []byte) (*Config, error) {
 	c := &Config{name: name, source: source}
 	if zooCfgLine.Match(source) {
@@ -164,39 +187,39 @@ func Parse(name string, source []byte) (*Config, error) {
 	}
 	file, err := parser.ParseBytes(source, 0)
 	if err != nil {
-		return nil, c.syntax(err)
+		return nil, c.decodeError(err)
 	}
 	c.file = file
 	decoder := yaml.NewDecoder(bytes.NewReader(source), yaml.DisallowUnknownField())
 	if err := decoder.Decode(c); errors.Is(err, io.EOF) {
-		return nil, &Problem{File: name, Message: "it says nothing", Hint: seeHelp}
+		return nil, &Problem{File: name, Message: "the file is empty", Hint: helpHint}
 	} else if err != nil {
-		return nil, c.syntax(err)
+		return nil, c.decodeError(err)
 	}
 	c.Tick = cmp.Or(c.Tick, DefaultTick)
-	return c, c.check()
+	return c, c.validate()
 }
 
-// Limits on a configuration's size in bytes, its nesting depth, and its consecutive empty
-// lines; one for a hundred nodes has a fifth of that size, and needs three levels.
+// The limits of a YAML configuration. One for a hundred nodes has a fifth of the maximum size, and needs
+// three levels of nesting.
 const (
-	sizeMost  = 32 << 10
-	depthMost = 16
-	emptyMost = 1000
+	maxFileBytes  = 32 << 10
+	maxNesting    = 16
+	maxEmptyLines = 1000
 )
 
-// manyEmpty matches too many empty lines in a row.
-var manyEmpty = regexp.MustCompile(fmt.Sprintf(`(\n[ \t\r]*){%d}`, emptyMost))
+// tooManyEmptyLines matches a run of maxEmptyLines empty lines.
+var tooManyEmptyLines = regexp.MustCompile(fmt.Sprintf(`(\n[ \t\r]*){%d}`, maxEmptyLines))
 
 // checkSize rejects input that would cost the YAML library much memory or time.
 func (c *Config) checkSize() error {
-	if len(c.source) > sizeMost {
-		return &Problem{File: c.name, Message: fmt.Sprintf("a configuration has at most %d bytes, this has more", sizeMost)}
+	if len(c.source) > maxFileBytes {
+		return &Problem{File: c.name, Message: fmt.Sprintf("a configuration has at most %d bytes, this has more", maxFileBytes)}
 	}
-	if at := manyEmpty.FindIndex(c.source); at != nil {
+	if at := tooManyEmptyLines.FindIndex(c.source); at != nil {
 		return &Problem{
-			File: c.name, Message: fmt.Sprintf("more than %d empty lines in a row", emptyMost), Line: 1 + bytes.Count(c.source[:at[1]], []byte("\n")), Column: 1,
-			Hint: seeHelp,
+			File: c.name, Message: fmt.Sprintf("more than %d empty lines in a row", maxEmptyLines), Line: 1 + bytes.Count(c.source[:at[1]], []byte("\n")), Column: 1,
+			Hint: helpHint,
 		}
 	}
 	depth, dashes := 0, 0
@@ -213,51 +236,53 @@ func (c *Config) checkSize() error {
 		case token.AnchorType, token.AliasType, token.MergeKeyType:
 			message = "a configuration has no anchors and aliases"
 		}
-		if depth+dashes > depthMost {
-			message = fmt.Sprintf("more than %d levels of nesting", depthMost)
+		if depth+dashes > maxNesting {
+			message = fmt.Sprintf("more than %d levels of nesting", maxNesting)
 		}
 		if message != "" {
 			p := t.Position
-			return &Problem{File: c.name, Message: message, Line: p.Line, Column: p.Column, Hint: seeHelp}
+			return &Problem{File: c.name, Message: message, Line: p.Line, Column: p.Column, Hint: helpHint}
 		}
 	}
 	return nil
 }
 
-// syntax turns an error from the YAML library into a Problem.
-func (c *Config) syntax(err error) error {
+// decodeError turns an error from the YAML library into a Problem.
+func (c *Config) decodeError(err error) error {
 	p := &Problem{File: c.name, Message: err.Error()}
-	if told, ok := errors.AsType[yaml.Error](err); ok {
-		p.Message = told.GetMessage()
-		if token := told.GetToken(); token != nil {
+	if yamlErr, ok := errors.AsType[yaml.Error](err); ok {
+		p.Message = yamlErr.GetMessage()
+		if token := yamlErr.GetToken(); token != nil {
 			p.Line, p.Column = token.Position.Line, token.Position.Column
 			p.Excerpt = c.excerpt(p.Line, p.Column)
 		}
 	}
-	if field, ok := strings.CutPrefix(p.Message, "unknown field "); ok {
-		p.Hint = hint.For(strings.Trim(field, `"`), keys(reflect.TypeFor[Config]()))
-	} else if strings.HasPrefix(p.Message, "cannot unmarshal ") {
-		p.Message, p.Hint = wrongType(p.Message)
+	if unknown, ok := errors.AsType[*yaml.UnknownFieldError](err); ok {
+		p.Hint = hint.For(unknown.Token.Value, yamlKeys(reflect.TypeFor[Config]()))
+	} else if mismatch, ok := errors.AsType[*yaml.TypeError](err); ok {
+		p.Message, p.Hint = describeExpectedType(mismatch.DstType)
+	} else if overflow, ok := errors.AsType[*yaml.OverflowError](err); ok {
+		p.Message, p.Hint = describeExpectedType(overflow.DstType)
 	}
 	return p
 }
 
-// wrongType says, without Go jargon, that a value has the wrong type.
-func wrongType(message string) (better, hint string) {
-	for _, kind := range []struct{ of, want, hint string }{
-		{"NodeID", "the number of a node, from 1 to 65535", "id: 1"},
-		{"time.Duration", "a time with its unit", "tick: 100ms"},
-		{"type string", "a text", ""},
-	} {
-		if strings.Contains(message, kind.of) {
-			return "this is to be " + kind.want, kind.hint
-		}
+// describeExpectedType returns a message and a hint for a value that cannot be decoded into the given
+// type. They avoid the names of Go types.
+func describeExpectedType(expected reflect.Type) (message, hint string) {
+	switch expected {
+	case reflect.TypeFor[protocols.NodeID]():
+		return "expected the number of a node, from 1 to 65535", "id: 1"
+	case reflect.TypeFor[time.Duration]():
+		return "expected a duration with its unit", "tick: 100ms"
+	case reflect.TypeFor[string]():
+		return "expected a string", ""
 	}
-	return "this is not what is to stand here", seeHelp
+	return "this value has the wrong type", helpHint
 }
 
-// keys returns the names that a configuration may hold, at any level.
-func keys(t reflect.Type) []string {
+// yamlKeys returns the YAML keys of a struct type and of all structs nested in it.
+func yamlKeys(t reflect.Type) []string {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -267,15 +292,16 @@ func keys(t reflect.Type) []string {
 	var names []string
 	for field := range t.Fields() {
 		if name, _, _ := strings.Cut(field.Tag.Get("yaml"), ","); name != "" {
-			names = append(append(names, name), keys(field.Type)...)
+			names = append(append(names, name), yamlKeys(field.Type)...)
 		}
 	}
 	return names
 }
 
-// Wrong returns a Problem with the value at a path, such as $.listen.peers, or with the
-// file if there is none.
-func (c *Config) Wrong(path, hint, format string, args ...any) error {
+// ErrorAt returns a *Problem that points to the setting at a YAML path, such as $.listen.peers, or
+// to the corresponding line of a zoo.cfg. If the setting does not appear, the Problem concerns the
+// whole file.
+func (c *Config) ErrorAt(path, hint, format string, args ...any) error {
 	p := &Problem{File: c.name, Message: fmt.Sprintf(format, args...), Hint: hint}
 	if origin, ok := c.ZooCfg.origin(path); ok {
 		return origin.problem(hint, "%s: %s", origin.name, p.Message)
@@ -290,11 +316,12 @@ func (c *Config) Wrong(path, hint, format string, args ...any) error {
 	return p
 }
 
-// Example returns how to give a value to the setting at a path, such as http.login, in the syntax of
-// this configuration's file. Hints use it, so that they can be followed in a zoo.cfg, too.
-func (c *Config) Example(path, value string) string {
+// SettingSyntax returns the line that gives a value to the setting at a path, such as http.login,
+// in the syntax of this configuration's file. Hints use it, so that they can be followed in a
+// zoo.cfg, too.
+func (c *Config) SettingSyntax(path, value string) string {
 	if c.ZooCfg != nil {
-		return zooKey(path) + "=" + value
+		return zooCfgKey(path) + "=" + value
 	}
 	switch {
 	case path == "http.hosts":
@@ -326,86 +353,92 @@ func (c *Config) excerpt(line, column int) string {
 	return fmt.Sprintf("  %s\n  %s^", text, strings.Repeat(" ", max(0, column-1)))
 }
 
+// clusterName matches a valid name of a cluster, which is a DNS label because it appears in
+// certificates.
 var clusterName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
-func (c *Config) check() error {
+// validate returns a Problem for the first invalid setting of the configuration, or nil.
+func (c *Config) validate() error {
 	switch {
 	case c.ID == 0:
-		return c.Wrong("$.id", "id: 1", "the node needs an id, a number from 1")
+		return c.ErrorAt("$.id", "id: 1", "the node needs an id, a number from 1")
 	case !clusterName.MatchString(c.Cluster):
-		return c.Wrong("$.cluster", c.Example("cluster", "my-cluster"), "cluster is %q: use lower-case letters, digits and hyphens, as in a host's name", c.Cluster)
+		return c.ErrorAt("$.cluster", c.SettingSyntax("cluster", "my-cluster"), "cluster is %q: use lower-case letters, digits and hyphens, as in a host's name", c.Cluster)
 	case c.Protocol == "":
-		return c.Wrong("$.protocol", "protocol: zab", "the node needs a protocol")
+		return c.ErrorAt("$.protocol", "protocol: zab", "the node needs a protocol")
 	case slices.ContainsFunc(c.Members, func(id protocols.NodeID) bool { return id != c.ID && c.Peers[id] == "" }):
-		return c.Wrong("$.members", "members: [1, 2, 3]", "members names a node that is neither this one nor a peer")
-	case c.Tick < TickLeast || c.Tick > TickMost:
-		return c.Wrong("$.tick", "tick: 100ms", "tick is %v: use 1ms to 1m", c.Tick)
+		return c.ErrorAt("$.members", "members: [1, 2, 3]", "members names a node that is neither this one nor a peer")
+	case c.Tick < MinTick || c.Tick > MaxTick:
+		return c.ErrorAt("$.tick", "tick: 100ms", "tick is %v: use 1ms to 1m", c.Tick)
 	case c.Data == "":
-		return c.Wrong("$.data", "data: /var/lib/quorumlab", "the node needs a folder for its data")
+		return c.ErrorAt("$.data", "data: /var/lib/quorumlab", "the node needs a folder for its data")
 	}
 	addresses := map[string]string{"$.listen.admin": c.Listen.Admin, "$.zookeeper.secure": c.ZooKeeper.Secure}
-	maps.DeleteFunc(addresses, func(_, address string) bool { return address == "" }) // these may be left out
+	maps.DeleteFunc(addresses, func(_, address string) bool { return address == "" }) // These addresses are optional.
 	if addresses["$.listen.clients"] = c.Listen.Clients; len(c.Peers) > 0 || c.Listen.Peers != "" {
 		addresses["$.listen.peers"] = c.Listen.Peers
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.Peers)) {
 		path := fmt.Sprintf("$.peers.%d", id)
 		if addresses[path] = c.Peers[id]; id == 0 || id == c.ID {
-			return c.Wrong(path, "name the others only", "node %d is no peer of node %d", id, c.ID)
+			return c.ErrorAt(path, "name the others only", "node %d is no peer of node %d", id, c.ID)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.ZooKeeper.Clients)) {
 		path := fmt.Sprintf("$.zookeeper.clients.%d", id)
 		if addresses[path] = c.ZooKeeper.Clients[id]; c.Peers[id] == "" {
-			return c.Wrong(path, "name the peers only", "node %d is no peer of node %d", id, c.ID)
+			return c.ErrorAt(path, "name the peers only", "node %d is no peer of node %d", id, c.ID)
 		}
 	}
 	for _, path := range slices.Sorted(maps.Keys(addresses)) {
 		_, port, err := net.SplitHostPort(addresses[path])
-		if number, wrong := strconv.ParseUint(port, 10, 16); err != nil || wrong != nil || number == 0 && strings.HasPrefix(path, "$.peers") {
+		if number, portErr := strconv.ParseUint(port, 10, 16); err != nil || portErr != nil || number == 0 && strings.HasPrefix(path, "$.peers") {
 			example := path[strings.LastIndex(path, ".")+1:] + ": 127.0.0.1:4100"
 			if c.ZooCfg != nil {
 				example = "server.1=host:2888:3888;2181"
 			}
-			return c.Wrong(path, "for example "+example, "%q is no address: use host:port", addresses[path])
+			return c.ErrorAt(path, "for example "+example, "%q is no address: use host:port", addresses[path])
 		}
 	}
-	return c.checkRest()
+	return c.validateOptional()
 }
 
-func (c *Config) checkRest() error {
+// validateOptional returns a Problem for the first invalid setting among those for TLS,
+// authentication, logging and limits, or nil.
+func (c *Config) validateOptional() error {
 	levels, formats := []string{"debug", "info", "warn", "error"}, []string{"text", "json"}
 	z, clientAuths := &c.ZooKeeper, []string{"need", "want", "none"}
 	switch {
 	case z.TLS == nil && (z.Unified || z.Secure != "" || z.ClientAuth != ""):
-		return c.Wrong("$.zookeeper", "tls: {certificate: node.pem, key: node.key, authority: ca.pem}", "unified, secure and clientAuth need tls")
+		return c.ErrorAt("$.zookeeper", "tls: {certificate: node.pem, key: node.key, authority: ca.pem}", "unified, secure and clientAuth need tls")
 	case z.ClientAuth != "" && !slices.Contains(clientAuths, z.ClientAuth):
-		return c.Wrong("$.zookeeper.clientAuth", hint.For(z.ClientAuth, clientAuths), "clientAuth cannot be %q", z.ClientAuth)
+		return c.ErrorAt("$.zookeeper.clientAuth", hint.For(z.ClientAuth, clientAuths), "clientAuth cannot be %q", z.ClientAuth)
 	case slices.ContainsFunc(z.RequireAuth, func(scheme string) bool { return !slices.Contains(AuthSchemes, scheme) }):
-		return c.Wrong("$.zookeeper.requireAuth", "the schemes are "+strings.Join(AuthSchemes, ", "), "requireAuth cannot be %v", z.RequireAuth)
-	case !Znodes(c.Protocol) && (c.AwaitRestore || c.HTTP.RootACL || len(z.RequireAuth) > 0 || z.TLS != nil || z.Audit != "" || z.SuperDigest != ""):
-		return c.Wrong("$.protocol", "remove these settings; http.login protects the clients' address of other protocols",
+		return c.ErrorAt("$.zookeeper.requireAuth", "the schemes are "+strings.Join(AuthSchemes, ", "), "requireAuth cannot be %v", z.RequireAuth)
+	case !IsZooKeeper(c.Protocol) && (c.AwaitRestore || c.HTTP.RootACL || len(z.RequireAuth) > 0 || z.TLS != nil || z.Audit != "" || z.SuperDigest != ""):
+		return c.ErrorAt("$.protocol", "remove these settings; http.login protects the clients' address of other protocols",
 			"awaitRestore, http.rootACL, and zookeeper's requireAuth, tls, audit and superDigest need the protocol zookeeper")
 	case c.Log.Level != "" && !slices.Contains(levels, c.Log.Level):
-		return c.Wrong("$.log.level", hint.For(c.Log.Level, levels), "no log level %q", c.Log.Level)
+		return c.ErrorAt("$.log.level", hint.For(c.Log.Level, levels), "no log level %q", c.Log.Level)
 	case c.Log.Format != "" && !slices.Contains(formats, c.Log.Format):
-		return c.Wrong("$.log.format", hint.For(c.Log.Format, formats), "no log format %q", c.Log.Format)
+		return c.ErrorAt("$.log.format", hint.For(c.Log.Format, formats), "no log format %q", c.Log.Format)
 	case c.Log.FsyncWarning < 0:
-		return c.Wrong("$.log.fsyncWarning", "fsyncWarning: 1s", "fsyncWarning is %v, and must be positive", c.Log.FsyncWarning)
+		return c.ErrorAt("$.log.fsyncWarning", "fsyncWarning: 1s", "fsyncWarning is %v, and must be positive", c.Log.FsyncWarning)
 	case c.HTTP.Login != "" && !strings.Contains(c.HTTP.Login, ":"):
-		return c.Wrong("$.http.login", c.Example("http.login", "NAME:PASSWORD"), "the login has no colon")
+		return c.ErrorAt("$.http.login", c.SettingSyntax("http.login", "NAME:PASSWORD"), "the login has no colon")
 	case c.TLS != nil && (c.TLS.Certificate == "" || c.TLS.Key == "" || c.TLS.Authority == ""):
-		return c.Wrong("$.tls", "tls: {certificate: node.pem, key: node.key, authority: ca.pem}", "a certificate, its key and an authority are needed")
+		return c.ErrorAt("$.tls", "tls: {certificate: node.pem, key: node.key, authority: ca.pem}", "a certificate, its key and an authority are needed")
 	}
-	_, err := c.limits()
+	_, err := c.parseLimits()
 	return err
 }
 
-// Again reads the file of the configuration again.
-func (c *Config) Again() (*Config, error) { return Read(c.name) }
+// Reread returns the configuration that the file of c holds now.
+func (c *Config) Reread() (*Config, error) { return Read(c.name) }
 
-// SameButPeers reports whether another configuration is the same, except perhaps for the peers.
-func (c *Config) SameButPeers(other *Config) bool {
+// EqualExceptPeers reports whether two configurations are equal in everything but the list of
+// peers.
+func (c *Config) EqualExceptPeers(other *Config) bool {
 	a, b := *c, *other
 	a.ZooKeeper.Clients = b.ZooKeeper.Clients
 	a.Peers, a.servers, a.source, a.file = b.Peers, b.servers, b.source, b.file
@@ -423,7 +456,8 @@ func (c *Config) Nodes() []protocols.NodeID {
 	return nodes
 }
 
-// Write writes a configuration file.
+// Write writes the configuration to the named file as YAML, with a comment that marks the file as
+// generated.
 func (c *Config) Write(name string) error {
 	text, err := yaml.Marshal(c)
 	if err != nil {

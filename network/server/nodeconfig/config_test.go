@@ -74,7 +74,7 @@ func TestBadConfigs(t *testing.T) {
 		"a time of no unit": {"200ms", "200", ":5:7", "a time with its unit", "tick: 100ms"},
 		"a list":            {"syncLimit: 7", "syncLimit: [7]", ":4:25", "to be a text", ""},
 		"a port too high":   {"127.0.0.1:4202", "127.0.0.1:70000", ":8:6", `"127.0.0.1:70000" is no address`, "2: 127.0.0.1:4100"},
-		"nothing":           {good, "", "", "it says nothing", "quorumlab serve --help"},
+		"nothing":           {good, "", "", "the file is empty", "quorumlab serve --help"},
 		"no YAML":           {"id: 1", "id: [1", "", "", ""},
 		"much nesting":      {"id: 1", "id: 1\ntls: " + strings.Repeat("[", 30_000), ":2:22", "more than 16 levels", "serve --help"},
 		"much of anything":  {"id: 1", strings.Repeat("#", 70_000) + "\nid: 1", "", "at most 32768 bytes", ""},

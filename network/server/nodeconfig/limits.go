@@ -9,60 +9,67 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// Limits bound what others can make the node do. Byte counts are written as 16777216,
-// 16384KiB or 16MiB; an omitted limit has the driver's default.
+// Limits bounds the memory that peers and clients can make a node use. A size is written as
+// 16777216, 16384KiB or 16MiB. An empty field stands for the default of package tcp.
 type Limits struct {
-	Frame        string `yaml:"frame,omitempty"`
-	Queue        string `yaml:"queue,omitempty"`
-	Mailbox      string `yaml:"mailbox,omitempty"`
-	Requests     string `yaml:"requests,omitempty"`
+	// Frame is the size of the largest message between nodes.
+	Frame string `yaml:"frame,omitempty"`
+	// Queue is the total size of the messages that may wait for one peer.
+	Queue string `yaml:"queue,omitempty"`
+	// Mailbox is the total size of the received messages that may wait for the node.
+	Mailbox string `yaml:"mailbox,omitempty"`
+	// Requests is the number of HTTP requests that may be in flight.
+	Requests string `yaml:"requests,omitempty"`
+	// RequestBytes is the total size of the client requests that may be in flight.
 	RequestBytes string `yaml:"requestBytes,omitempty"`
-	Strangers    string `yaml:"unauthenticated,omitempty"`
+	// Unauthenticated is the number of connections at the peer address that may be in their
+	// handshake at once.
+	Unauthenticated string `yaml:"unauthenticated,omitempty"`
 }
 
-// The minimum limits: a frame has to hold what a client may send at once plus overhead, and
-// a queue and a mailbox a few heartbeats.
+// The bounds of the configurable limits. A frame must hold the largest request of a client plus overhead,
+// and a queue or a mailbox must hold at least a few heartbeats.
 const (
-	frameLeast = 9 << 20
-	bytesLeast = 1 << 20
-	bytesMost  = 1 << 30
-	countMost  = 1 << 20
+	minFrameBytes = 9 << 20
+	minLimitBytes = 1 << 20
+	maxLimitBytes = 1 << 30
+	maxLimitCount = 1 << 20
 )
 
 // frameOverhead is the room in a frame for what is sent together with the largest request of a client.
 const frameOverhead = 4 << 20
 
-// DriverLimits returns the limits as the driver takes them. The configuration was checked.
+// DriverLimits returns the limits of a validated configuration in the form that package tcp takes.
 func (c *Config) DriverLimits() tcp.Limits {
-	limits, _ := c.limits()
+	limits, _ := c.parseLimits()
 	return limits
 }
 
-// limits reads the limits. An error is a Problem.
-func (c *Config) limits() (tcp.Limits, error) {
+// parseLimits converts c.Limits to numbers. The error is a *Problem.
+func (c *Config) parseLimits() (tcp.Limits, error) {
 	var l tcp.Limits
 	for _, field := range []struct {
 		name, text string
 		into       *int
-		least      int // bytes; 0 for a count
+		minBytes   int // This is 0 if the limit is a count.
 	}{
-		{"frame", c.Limits.Frame, &l.MaxFrameBytes, frameLeast},
-		{"queue", c.Limits.Queue, &l.MaxQueueBytes, bytesLeast},
-		{"mailbox", c.Limits.Mailbox, &l.MaxMailboxBytes, bytesLeast},
+		{"frame", c.Limits.Frame, &l.MaxFrameBytes, minFrameBytes},
+		{"queue", c.Limits.Queue, &l.MaxQueueBytes, minLimitBytes},
+		{"mailbox", c.Limits.Mailbox, &l.MaxMailboxBytes, minLimitBytes},
 		{"requests", c.Limits.Requests, &l.MaxRequests, 0},
-		{"requestBytes", c.Limits.RequestBytes, &l.MaxRequestBytes, bytesLeast},
-		{"unauthenticated", c.Limits.Strangers, &l.MaxUnauthenticated, 0},
+		{"requestBytes", c.Limits.RequestBytes, &l.MaxRequestBytes, minLimitBytes},
+		{"unauthenticated", c.Limits.Unauthenticated, &l.MaxUnauthenticated, 0},
 	} {
 		digits := strings.TrimRight(field.text, " KMGiB")
 		number, err := strconv.ParseUint(digits, 10, 31)
 		unit := map[string]int{"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}[strings.TrimSpace(field.text[len(digits):])]
 		value := int(number) * unit
-		fits, allowed := unit == 1 && value >= 1 && value <= countMost, fmt.Sprintf("1 to %d", countMost)
-		if field.least > 0 {
-			fits, allowed = value >= field.least && value <= bytesMost, fmt.Sprintf("%dMiB to %dMiB", field.least>>20, bytesMost>>20)
+		fits, allowed := unit == 1 && value >= 1 && value <= maxLimitCount, fmt.Sprintf("1 to %d", maxLimitCount)
+		if field.minBytes > 0 {
+			fits, allowed = value >= field.minBytes && value <= maxLimitBytes, fmt.Sprintf("%dMiB to %dMiB", field.minBytes>>20, maxLimitBytes>>20)
 		}
 		if field.text != "" && (err != nil || !fits) {
-			return l, c.Wrong("$.limits."+field.name, field.name+": use "+allowed, "limits.%s is %q", field.name, field.text)
+			return l, c.ErrorAt("$.limits."+field.name, field.name+": use "+allowed, "limits.%s is %q", field.name, field.text)
 		}
 		*field.into = value
 	}
@@ -74,14 +81,14 @@ func (c *Config) limits() (tcp.Limits, error) {
 // connections between the servers.
 func (c *Config) fitLargestRequest(l tcp.Limits) (tcp.Limits, error) {
 	const hint = "remove this setting, and the limit follows jute.maxbuffer (zookeeper.packet in YAML)"
-	needed := min(c.ZooKeeper.Packet+frameOverhead, bytesMost)
+	needed := min(c.ZooKeeper.Packet+frameOverhead, maxLimitBytes)
 	switch {
 	case l.MaxFrameBytes != 0 && l.MaxFrameBytes < needed:
-		return l, c.Wrong("$.limits.frame", hint, "limits.frame is %q, but the largest request needs %d bytes", c.Limits.Frame, needed)
-	case l.MaxQueueBytes != 0 && l.MaxQueueBytes < min(c.ZooKeeper.Packet, bytesMost):
-		return l, c.Wrong("$.limits.queue", hint, "limits.queue is %q, which is less than the largest request", c.Limits.Queue)
+		return l, c.ErrorAt("$.limits.frame", hint, "limits.frame is %q, but the largest request needs %d bytes", c.Limits.Frame, needed)
+	case l.MaxQueueBytes != 0 && l.MaxQueueBytes < min(c.ZooKeeper.Packet, maxLimitBytes):
+		return l, c.ErrorAt("$.limits.queue", hint, "limits.queue is %q, which is less than the largest request", c.Limits.Queue)
 	case needed > tcp.DefaultMaxFrameBytes:
-		l.MaxFrameBytes, l.MaxQueueBytes = cmp.Or(l.MaxFrameBytes, needed), cmp.Or(l.MaxQueueBytes, min(4*needed, bytesMost))
+		l.MaxFrameBytes, l.MaxQueueBytes = cmp.Or(l.MaxFrameBytes, needed), cmp.Or(l.MaxQueueBytes, min(4*needed, maxLimitBytes))
 	}
 	return l, nil
 }

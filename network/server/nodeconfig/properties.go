@@ -20,12 +20,13 @@ type property struct {
 	line int
 }
 
+// newProperty returns the property name=value that was found at a line of a source.
 func newProperty(name, value, source string, line int) property {
 	name = strings.TrimSpace(name)
 	return property{name: name, key: strings.TrimPrefix(name, "zookeeper."), value: strings.TrimSpace(value), source: source, line: line}
 }
 
-// place returns where the property was written.
+// place returns where the property was written: file:line, or the name of an environment variable.
 func (p property) place() string {
 	if p.line == 0 {
 		return p.source
@@ -33,6 +34,7 @@ func (p property) place() string {
 	return fmt.Sprintf("%s:%d", p.source, p.line)
 }
 
+// secretKey matches the keys whose values must not appear in a log.
 var secretKey = regexp.MustCompile(`(?i)passw|secret|credential|token$|superDigest|http\.login`)
 
 // String returns key=value, but hides a value that may be a secret.
@@ -82,6 +84,8 @@ func parseProperties(file string, text []byte) []property {
 // isContinued reports whether a line ends with a backslash that is not itself escaped.
 func isContinued(line string) bool { return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1 }
 
+// unescape replaces the backslash escapes of a Java properties file by the characters that they
+// stand for.
 func unescape(text string) string {
 	return escape.ReplaceAllStringFunc(text, func(match string) string {
 		if code, err := strconv.ParseUint(strings.TrimPrefix(match, `\u`), 16, 16); err == nil {

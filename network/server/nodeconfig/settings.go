@@ -24,7 +24,7 @@ const (
 	Unknown Support = "unknown"
 )
 
-// concern is what is at stake if a setting does not take effect. The server never starts with an
+// concern names what is at stake if a setting does not take effect. The server never starts with an
 // unsupported, misspelt or ambiguous setting that has a concern.
 type concern string
 
@@ -35,7 +35,7 @@ const (
 	dataLocation concern = "where data lives"
 )
 
-// settingGroup is a row of settingsTable.
+// settingGroup is a row of settingsTable: some keys of a zoo.cfg that the server treats alike.
 type settingGroup struct {
 	support Support
 	concern concern
@@ -52,13 +52,14 @@ type Setting struct {
 	// Text is key=value, without secrets.
 	Text string
 	// Place is file:line, or the name of an environment variable.
-	Place   string
+	Place string
+	// Support says whether the setting takes effect.
 	Support Support
 	// Note is advice on a setting that is Unsupported or Unknown. It may be empty.
 	Note string
 }
 
-// lookUpSetting returns the row of a key, or nil.
+// lookUpSetting returns the row of settingsTable that has a key, or nil if the key is unknown.
 func lookUpSetting(key string) *settingGroup {
 	for i := range settingsTable {
 		if slices.ContainsFunc(settingsTable[i].keys, func(pattern string) bool { return matchesKey(pattern, key) }) {
@@ -68,6 +69,7 @@ func lookUpSetting(key string) *settingGroup {
 	return nil
 }
 
+// matchesKey reports whether a key matches a pattern of settingGroup.keys.
 func matchesKey(pattern, key string) bool {
 	if prefix, ok := strings.CutSuffix(pattern, "*"); ok {
 		return strings.HasPrefix(key, prefix)
@@ -79,7 +81,8 @@ func matchesKey(pattern, key string) bool {
 	return key == pattern
 }
 
-// accepts reports whether a value of an unsupported setting asks for nothing.
+// accepts reports whether the server already behaves as the given value of an unsupported setting
+// demands.
 func (g *settingGroup) accepts(value string) bool {
 	value = strings.ReplaceAll(value, ", ", ",")
 	return slices.ContainsFunc(g.accepted, func(accepted string) bool { return strings.EqualFold(accepted, value) })
@@ -96,6 +99,7 @@ var (
 	quorumKey    = regexp.MustCompile(`(?i)^(server\.|group|weight)`)
 )
 
+// hasGuardedPrefix reports whether a key begins with one of guardedPrefixes, ignoring case.
 func hasGuardedPrefix(key string) bool {
 	return slices.ContainsFunc(guardedPrefixes, func(prefix string) bool { return strings.HasPrefix(strings.ToLower(key), strings.ToLower(prefix)) })
 }
@@ -128,7 +132,8 @@ func classify(p property) (Setting, *Problem) {
 	return setting, nil
 }
 
-// isUnsafeToIgnore reports whether a property asks for something that has a concern.
+// isUnsafeToIgnore reports whether ignoring a property could affect security, quorums or the
+// location of data.
 func isUnsafeToIgnore(p property) bool {
 	setting, problem := classify(p)
 	return problem != nil || setting.Support == Honoured && lookUpSetting(p.key).concern != noConcern
@@ -169,6 +174,7 @@ func isTypoOf(a, b string) bool {
 	return max(len(a), len(b)) <= 2
 }
 
+// referenceIntroduction is the format of the text with which SettingsReference begins.
 const referenceIntroduction = `# The settings of a zoo.cfg
 
 This page is generated from the table that the server uses; "quorumlab serve --settings" prints it.
@@ -217,6 +223,8 @@ func SettingsReference() string {
 	return page.String()
 }
 
+// documentation returns the group's note and accepted values, for a table cell of
+// SettingsReference.
 func (g *settingGroup) documentation() string {
 	values := slices.DeleteFunc(slices.Clone(g.accepted), func(value string) bool { return value == "" })
 	if len(values) == 0 {

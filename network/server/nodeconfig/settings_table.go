@@ -134,14 +134,20 @@ var settingsTable = []settingGroup{
 		"They tune the logging and monitoring of the JVM. The server logs to its standard error."),
 }
 
+// honoured returns a row of settingsTable for settings that take effect. The keys are separated by
+// spaces.
 func honoured(about concern, keys, note string) settingGroup {
 	return settingGroup{support: Honoured, concern: about, keys: strings.Fields(keys), note: note}
 }
 
+// harmless returns a row of settingsTable for settings that the server can ignore. The keys are
+// separated by spaces.
 func harmless(keys, note string) settingGroup {
 	return settingGroup{support: Harmless, keys: strings.Fields(keys), note: note}
 }
 
+// unsupported returns a row of settingsTable for settings that the server does not implement,
+// except with one of the accepted values. The keys are separated by spaces.
 func unsupported(about concern, keys, note string, accepted ...string) settingGroup {
 	return settingGroup{support: Unsupported, concern: about, keys: strings.Fields(keys), note: note, accepted: accepted}
 }

@@ -77,7 +77,7 @@ func TestProtectionsAreRefusedTogether(t *testing.T) {
 		"sslquorum=true", "SSL.keystore.location=x", "enforce.auth.enable=true", "enforceAuthEnabled=true", "quorum.auth.new=1", "datalogdir=/log",
 		"dataLogsDir=/log", "clientPortAdress=127.0.0.1", "reconfigEnable=false", "Server.4=a:1:2", "server.x=a:1:2", "metricsProvider.ssl.keyStore.location=x", "quorumlab.http.logins=a:b",
 	}
-	_, _, err := zoo(t, minimalZooCfg+strings.Join(lines, "\n"), "")
+	_, _, err := parseZooCfgText(t, minimalZooCfg+strings.Join(lines, "\n"), "")
 	got := refusals(t, err)
 	if len(got) != len(lines) || strings.Contains(err.Error(), "hunter2") {
 		t.Fatalf("%d lines give %d problems:\n%v", len(lines), len(got), err)
@@ -107,7 +107,7 @@ func TestSettingsThatAskForNothingAreAccepted(t *testing.T) {
 		"serverId=1":                      nodeconfig.Unknown,
 		"snapCounts=5":                    nodeconfig.Unknown,
 	} {
-		c, _, err := zoo(t, minimalZooCfg+line, "")
+		c, _, err := parseZooCfgText(t, minimalZooCfg+line, "")
 		if err != nil || len(c.ZooCfg.Settings) != 3 || c.ZooCfg.Settings[2].Support != want {
 			t.Errorf("%s: %+v, %v; want %s", line, c, err, want)
 		}
@@ -119,14 +119,14 @@ func TestPropertiesSyntaxHidesNothing(t *testing.T) {
 		"ssl\\\n   Quorum=tr\\\n\tue", `\u0073slQuorum=true`, `s\slQuorum true`, "# a comment is not continued \\\nsslQuorum=true",
 		"a=b\\\\\nsslQuorum=true", "a=b\rsslQuorum=true\r", "\f sslQuorum\t:\ttrue\\", "sslQuorum=false\nsslQuorum=true",
 	} {
-		if _, _, err := zoo(t, minimalZooCfg+text, ""); err == nil || !strings.Contains(err.Error(), "sslQuorum=true is not supported") {
+		if _, _, err := parseZooCfgText(t, minimalZooCfg+text, ""); err == nil || !strings.Contains(err.Error(), "sslQuorum=true is not supported") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
-	if _, _, err := zoo(t, "\ufeffsslQuorum=true\n"+minimalZooCfg, ""); err == nil {
+	if _, _, err := parseZooCfgText(t, "\ufeffsslQuorum=true\n"+minimalZooCfg, ""); err == nil {
 		t.Error("a byte order mark hides the first line")
 	}
-	if _, _, err := zoo(t, minimalZooCfg+"a=b\\\nsslQuorum=true", ""); err != nil {
+	if _, _, err := parseZooCfgText(t, minimalZooCfg+"a=b\\\nsslQuorum=true", ""); err != nil {
 		t.Errorf("a continuation line is taken for a setting: %v", err)
 	}
 }
@@ -136,7 +136,7 @@ func TestDynamicFileIsChecked(t *testing.T) {
 	if err := os.WriteFile(file, []byte("server.1=a:2888:3888\nserver.2=b:2888:3888:obsrever\ngroup.1=1:2\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, _, err := zoo(t, minimalZooCfg+"dynamicConfigFile="+file, "1")
+	_, _, err := parseZooCfgText(t, minimalZooCfg+"dynamicConfigFile="+file, "1")
 	if got := refusals(t, err); len(got) != 2 || !strings.HasPrefix(got[0], "zoo.cfg.dynamic:2:1: server.2") || !strings.HasPrefix(got[1], "zoo.cfg.dynamic:3:1: group.1") {
 		t.Errorf("%q", got)
 	}
@@ -151,7 +151,7 @@ func TestFlagsAreRefusedLikeLines(t *testing.T) {
 				"\"-Xmx1g\n-Dzookeeper.sslQuorum=true\"", `-D"zookeeper.sslQuorum"=true`, `-Da="x -Dzookeeper.sslQuorum=true -Db="y`, "-XX:VMOptionsFile=flags",
 			} {
 				t.Setenv(variable, flags)
-				_, _, err := zoo(t, minimalZooCfg, "")
+				_, _, err := parseZooCfgText(t, minimalZooCfg, "")
 				if got := refusals(t, err); len(got) != 1 || !strings.HasPrefix(got[0], variable+": ") {
 					t.Errorf("%s: %q", flags, got)
 				}
@@ -164,14 +164,14 @@ func TestFlagsTakeEffect(t *testing.T) {
 	t.Setenv("SERVER_JVMFLAGS", "-Xmx1g -Dlog4j.configuration=file:x -Dcom.sun.management.jmxremote.ssl=false -Djava.security.egd=file:/dev/urandom "+
 		"-Dzookeeper.log.dir=/log -Djute.maxbuffer=1 -Dzookeeper.maxCnxns=1 -Dzookeeper.enforce.auth.enabled=true -Dzookeeper.enforce.auth.schemes='digest, ip'")
 	t.Setenv("JVMFLAGS", "-Djute.maxbuffer=2")
-	c, _, err := zoo(t, minimalZooCfg+"maxCnxns=3", "")
+	c, _, err := parseZooCfgText(t, minimalZooCfg+"maxCnxns=3", "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if z := c.ZooKeeper; z.Packet != 2 || z.Connections != 3 || !slices.Equal(z.RequireAuth, []string{"digest", "ip"}) {
 		t.Errorf("%+v", z)
 	}
-	_, _, err = zoo(t, minimalZooCfg+"enforce.auth.enabled=false", "")
+	_, _, err = parseZooCfgText(t, minimalZooCfg+"enforce.auth.enabled=false", "")
 	if got := refusals(t, err); len(got) != 1 || !strings.Contains(got[0], "contradicts zookeeper.enforce.auth.enabled=true in SERVER_JVMFLAGS") {
 		t.Errorf("the file turns off what a flag turns on: %q", got)
 	}
@@ -179,14 +179,14 @@ func TestFlagsTakeEffect(t *testing.T) {
 
 func TestEnforcedSchemesMustBeUsable(t *testing.T) {
 	for _, schemes := range []string{"", "sasl", "digest,sasl", "x509", "Digest"} {
-		if _, _, err := zoo(t, minimalZooCfg+"enforce.auth.enabled=true\nenforce.auth.schemes="+schemes, ""); len(refusals(t, err)) != 1 {
+		if _, _, err := parseZooCfgText(t, minimalZooCfg+"enforce.auth.enabled=true\nenforce.auth.schemes="+schemes, ""); len(refusals(t, err)) != 1 {
 			t.Errorf("%q: %v", schemes, err)
 		}
 	}
 }
 
 func TestClientPortDoesNotWidenTheAddress(t *testing.T) {
-	c, _, err := zoo(t, minimalZooCfg+"server.1=a:2888:3888;127.0.0.1:2181", "")
+	c, _, err := parseZooCfgText(t, minimalZooCfg+"server.1=a:2888:3888;127.0.0.1:2181", "")
 	if err != nil || c.Listen.Clients != "127.0.0.1:2181" {
 		t.Errorf("%+v, %v", c, err)
 	}
@@ -194,7 +194,7 @@ func TestClientPortDoesNotWidenTheAddress(t *testing.T) {
 
 func TestNoPortIsWiderThanAskedFor(t *testing.T) {
 	const secure = "dataDir=DIR\nsecureClientPort=2281\nssl.keyStore.location=a.pem\nssl.trustStore.location=a.pem\n"
-	c, _, err := zoo(t, secure+"clientPort=0", "")
+	c, _, err := parseZooCfgText(t, secure+"clientPort=0", "")
 	if err != nil || c.Listen.Clients != ":2281" || c.ZooKeeper.Secure != "" || c.ZooKeeper.TLS == nil {
 		t.Errorf("clientPort=0 must leave only the port with TLS: %+v, %v", c, err)
 	}
@@ -203,33 +203,33 @@ func TestNoPortIsWiderThanAskedFor(t *testing.T) {
 		minimalZooCfg + "server.1=a:2888:3888;127.0.0.1:2181;127.0.0.1:2281", minimalZooCfg + "server.1=a:2888:3888;2181;2281",
 		minimalZooCfg + "server.1=a:2888:3888;::1:2181",
 	} {
-		if _, _, err := zoo(t, text, ""); len(refusals(t, err)) != 1 {
+		if _, _, err := parseZooCfgText(t, text, ""); len(refusals(t, err)) != 1 {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
 }
 
 func TestFramesHoldTheLargestRequest(t *testing.T) {
-	c, _, err := zoo(t, minimalZooCfg+"jute.maxbuffer=50000000", "")
+	c, _, err := parseZooCfgText(t, minimalZooCfg+"jute.maxbuffer=50000000", "")
 	if err != nil || c.DriverLimits().MaxFrameBytes <= 50_000_000 || c.DriverLimits().MaxQueueBytes <= 100_000_000 {
 		t.Errorf("%+v, %v", c, err)
 	}
 	for _, limit := range []string{"frame", "queue"} {
-		if _, _, err := zoo(t, minimalZooCfg+"jute.maxbuffer=50000000\nquorumlab.limits."+limit+"=32MiB", ""); len(refusals(t, err)) != 1 {
+		if _, _, err := parseZooCfgText(t, minimalZooCfg+"jute.maxbuffer=50000000\nquorumlab.limits."+limit+"=32MiB", ""); len(refusals(t, err)) != 1 {
 			t.Errorf("a %s that is too small: %v", limit, err)
 		}
 	}
 }
 
 func TestLongInitLimitIsCut(t *testing.T) {
-	c, _, err := zoo(t, minimalZooCfg+"tickTime=2000\ninitLimit=30000", "")
+	c, _, err := parseZooCfgText(t, minimalZooCfg+"tickTime=2000\ninitLimit=30000", "")
 	if err != nil || c.Parameters["initLimit"] != "65535" {
 		t.Errorf("%+v, %v", c, err)
 	}
 }
 
 func TestProtectionsInStartScriptsAreNotIgnored(t *testing.T) {
-	c, dir, err := zoo(t, minimalZooCfg, "")
+	c, dir, err := parseZooCfgText(t, minimalZooCfg, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -242,12 +242,12 @@ export SERVER_JVMFLAGS=-Dzookeeper.audit.enable=true
 		t.Fatal(err)
 	}
 	t.Setenv("JVMFLAGS", "-Dzookeeper.log.dir=/log")
-	_, err = c.Again()
+	_, err = c.Reread()
 	if got := refusals(t, err); len(got) != 1 || !strings.HasPrefix(got[0], "java.env:4:1: zookeeper.audit.enable=true") {
 		t.Errorf("%q", got)
 	}
 	t.Setenv("SERVER_JVMFLAGS", "-Dzookeeper.audit.enable=true")
-	c, err = c.Again()
+	c, err = c.Reread()
 	if err != nil || !slices.ContainsFunc(c.ZooCfg.Settings, func(s nodeconfig.Setting) bool {
 		return s.Text == "jute.maxbuffer=5" && s.Support == nodeconfig.Unsupported
 	}) {
@@ -286,7 +286,7 @@ func TestExamplesCanBeFollowed(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			example := c.Example(test.path, test.value)
+			example := c.SettingSyntax(test.path, test.value)
 			if c, err = nodeconfig.Parse("file", []byte(text+example)); err != nil || !reflect.DeepEqual(test.field(c), test.want) {
 				t.Errorf("%s: %+v, %v", example, c, err)
 			}
@@ -295,7 +295,7 @@ func TestExamplesCanBeFollowed(t *testing.T) {
 }
 
 func TestReloadOfZooCfg(t *testing.T) {
-	c, dir, err := zoo(t, zooCfg, "2")
+	c, dir, err := parseZooCfgText(t, zooCfg, "2")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -306,7 +306,7 @@ func TestReloadOfZooCfg(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "zoo.cfg"), []byte(strings.ReplaceAll(zooCfg, "DIR", dir)+line), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if next, err := c.Again(); (err == nil && c.SameButPeers(next)) != applies {
+		if next, err := c.Reread(); (err == nil && c.EqualExceptPeers(next)) != applies {
 			t.Errorf("a reload with %s: error %v, want it applied: %t", line, err, applies)
 		}
 	}

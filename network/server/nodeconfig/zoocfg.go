@@ -16,19 +16,20 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// ZooCfg is what a zoo.cfg says beyond the fields of a Config.
+// ZooCfg holds the information from a zoo.cfg that has no place in the other fields of a Config.
 type ZooCfg struct {
 	// DataDir is the folder in which ZooKeeper would keep its snapshots.
 	DataDir string
 	// DataLogDir is the folder in which ZooKeeper would keep its log. It equals DataDir unless it is set.
 	DataLogDir string
-	// Settings are the lines and flags that count, in the order of their sources.
+	// Settings holds the lines and flags that are not overridden, in the order of their sources.
 	Settings []Setting
 	// origins maps a path such as $.listen.clients to the property that gave it its value.
 	origins map[string]property
 }
 
-// origin returns the property behind a path. The receiver may be nil.
+// origin returns the property that gave its value to the setting at a YAML path. The receiver may
+// be nil.
 func (z *ZooCfg) origin(path string) (property, bool) {
 	if z == nil {
 		return property{}, false
@@ -37,8 +38,9 @@ func (z *ZooCfg) origin(path string) (property, bool) {
 	return p, ok
 }
 
-// zooKey returns the key that stands for a path of quorumlab's own configuration in a zoo.cfg.
-func zooKey(path string) string {
+// zooCfgKey returns the key in a zoo.cfg that corresponds to a path of the YAML configuration, such
+// as http.login.
+func zooCfgKey(path string) string {
 	switch path {
 	case "dataLog":
 		return "dataLogDir"
@@ -58,12 +60,12 @@ func zooKey(path string) string {
 	return "quorumlab." + path
 }
 
-// zooCfgLine matches a line that quorumlab's own configuration never has.
+// zooCfgLine matches a line that a zoo.cfg has and a YAML configuration never does.
 var zooCfgLine = regexp.MustCompile(`(?m)(^|\r|\x{feff})[ \t]*(zookeeper\.)?(dataDir[ \t=:]|(clientPort|tickTime)[ \t]*=)`)
 
-// zooReader turns a zoo.cfg into a Config. It collects problems instead of stopping at the first, so
+// zooCfgParser turns a zoo.cfg into a Config. It collects problems instead of stopping at the first, so
 // that an operator can correct them all at once.
-type zooReader struct {
+type zooCfgParser struct {
 	config *Config
 	// properties holds the property that counts for each key.
 	properties map[string]property
@@ -77,13 +79,13 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 		name: name, source: source, Cluster: "zookeeper", Protocol: "zookeeper", Tick: DefaultTick, Parameters: map[string]string{},
 		ZooCfg: &ZooCfg{origins: map[string]property{}},
 	}
-	r := &zooReader{config: c, properties: map[string]property{}}
+	r := &zooCfgParser{config: c, properties: map[string]property{}}
 	r.add(r.readFlags())
 	r.add(parseProperties(name, source))
 	if file := r.text("dynamicConfigFile"); file != "" {
 		dynamic, err := tcp.ReadConfigFile(file)
 		if err != nil {
-			r.refuse("dynamicConfigFile", "name the file that has the server.N lines", "dynamicConfigFile cannot be read: %v", err)
+			r.reject("dynamicConfigFile", "name the file that has the server.N lines", "dynamicConfigFile cannot be read: %v", err)
 		}
 		r.add(parseProperties(file, dynamic))
 	}
@@ -98,7 +100,7 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 	r.readAuthentication()
 	r.readOwnSettings()
 	if len(r.problems) == 0 {
-		return c, c.check()
+		return c, c.validate()
 	}
 	slices.SortStableFunc(r.problems, func(a, b *Problem) int { return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line)) })
 	var all []error
@@ -109,7 +111,7 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 }
 
 // readFlags returns the -D flags in the environment that are meant for ZooKeeper.
-func (r *zooReader) readFlags() []property {
+func (r *zooCfgParser) readFlags() []property {
 	var all []property
 	for _, variable := range flagVariables {
 		flags, argumentFiles := parseFlags(variable, os.Getenv(variable))
@@ -124,7 +126,7 @@ func (r *zooReader) readFlags() []property {
 
 // checkStartScripts looks at the scripts from which zkServer.sh takes JVM flags. This server does not
 // run them, so it refuses a protection that only they ask for.
-func (r *zooReader) checkStartScripts() {
+func (r *zooCfgParser) checkStartScripts() {
 	const notRun = "zkServer.sh runs this script, but this server does not. Export the JVM flags that it sets, or move them into the zoo.cfg."
 	for _, script := range []string{"java.env", "zookeeper-env.sh"} {
 		path := filepath.Join(filepath.Dir(r.config.name), script)
@@ -150,7 +152,7 @@ func (r *zooReader) checkStartScripts() {
 // CheckFlags returns a Problem for each -D flag in the environment that a ZooKeeper server with a YAML
 // configuration would ignore, although it concerns security, quorums or where data lives.
 func (c *Config) CheckFlags() error {
-	if c.ZooCfg != nil || !Znodes(c.Protocol) {
+	if c.ZooCfg != nil || !IsZooKeeper(c.Protocol) {
 		return nil
 	}
 	var problems []error
@@ -169,7 +171,7 @@ func (c *Config) CheckFlags() error {
 // add adds the properties of one source, which override those of earlier sources. A repeated name
 // overrides itself, as in Java. Any other disagreement about a setting with a concern is refused,
 // because one of the two values may be a protection that the operator believes to be in force.
-func (r *zooReader) add(properties []property) {
+func (r *zooCfgParser) add(properties []property) {
 	last := map[string]property{}
 	for _, p := range properties {
 		last[p.name] = p
@@ -187,7 +189,7 @@ func (r *zooReader) add(properties []property) {
 }
 
 // classifyAll looks every property up in the table.
-func (r *zooReader) classifyAll() {
+func (r *zooCfgParser) classifyAll() {
 	for _, p := range slices.SortedFunc(maps.Values(r.properties), func(a, b property) int {
 		return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.line, b.line), cmp.Compare(a.key, b.key))
 	}) {
@@ -199,16 +201,16 @@ func (r *zooReader) classifyAll() {
 	}
 }
 
-// refuse records a Problem at the place of a key, or with the whole file if the key is not set.
-func (r *zooReader) refuse(key, hint, format string, args ...any) {
+// reject records a Problem at the position of a key, or for the whole file if the key is not set.
+func (r *zooCfgParser) reject(key, hint, format string, args ...any) {
 	p := r.properties[key]
 	p.source = cmp.Or(p.source, r.config.name)
 	r.problems = append(r.problems, p.problem(hint, format, args...))
 }
 
-// text returns the value of a key, or "" if it is not set. Later errors about the given paths of the
-// Config will point to the key.
-func (r *zooReader) text(key string, paths ...string) string {
+// text returns the value of a key, or "" if it is not set. It also makes later errors about the
+// given YAML paths point to that key.
+func (r *zooCfgParser) text(key string, paths ...string) string {
 	p, set := r.properties[key]
 	for _, path := range paths {
 		if set {
@@ -220,43 +222,44 @@ func (r *zooReader) text(key string, paths ...string) string {
 
 // boolean returns the value of a key that is true or false. Java reads any other word as false, which
 // would silently turn a protection off, so other words are refused.
-func (r *zooReader) boolean(key string, byDefault bool) bool {
+func (r *zooCfgParser) boolean(key string, byDefault bool) bool {
 	p, set := r.properties[key]
 	if !set {
 		return byDefault
 	}
 	if !strings.EqualFold(p.value, "true") && !strings.EqualFold(p.value, "false") {
-		r.refuse(key, "write true or false, with nothing else on the line", "%s is %q, which is neither true nor false", p.name, p.value)
+		r.reject(key, "write true or false, with nothing else on the line", "%s is %q, which is neither true nor false", p.name, p.value)
 	}
 	return strings.EqualFold(p.value, "true")
 }
 
-// number returns the value of a key that is a whole number of at least the minimum.
-func (r *zooReader) number(key string, byDefault, minimum int) int {
+// number returns the integer value of a key, or byDefault if it is not set. It records a Problem if
+// the value is below minimum.
+func (r *zooCfgParser) number(key string, byDefault, minimum int) int {
 	text := r.text(key)
 	if text == "" {
 		return byDefault
 	}
 	number, err := strconv.ParseInt(text, 0, 32)
 	if err != nil || int(number) < minimum {
-		r.refuse(key, key+"="+strconv.Itoa(byDefault), "%s is %q, and must be a whole number from %d", key, text, minimum)
+		r.reject(key, key+"="+strconv.Itoa(byDefault), "%s is %q, and must be a whole number from %d", key, text, minimum)
 		return byDefault
 	}
 	return int(number)
 }
 
 // port returns the value of a key that is a TCP port, or "" if it is not set.
-func (r *zooReader) port(key, path string) string {
+func (r *zooCfgParser) port(key, path string) string {
 	text := r.text(key, path)
 	if _, err := strconv.ParseUint(text, 10, 16); text != "" && err != nil {
-		r.refuse(key, "use a number up to "+strconv.Itoa(math.MaxUint16), "%s is %q, which is not a port", key, text)
+		r.reject(key, "use a number up to "+strconv.Itoa(math.MaxUint16), "%s is %q, which is not a port", key, text)
 	}
 	return text
 }
 
 // clientPort returns the value of a key that is a port for clients, or "" if it is not set. As in
 // ZooKeeper, 0 means that the port is closed.
-func (r *zooReader) clientPort(key, path string) string {
+func (r *zooCfgParser) clientPort(key, path string) string {
 	if port := r.port(key, path); strings.Trim(port, "0") != "" {
 		return port
 	}
@@ -264,13 +267,13 @@ func (r *zooReader) clientPort(key, path string) string {
 }
 
 // list returns the value of a key that is a list with commas or blanks between its items.
-func (r *zooReader) list(key string) []string {
+func (r *zooCfgParser) list(key string) []string {
 	items := strings.FieldsFunc(r.text(key), func(c rune) bool { return c == ',' || c == ' ' || c == '\t' })
 	return append([]string(nil), items...)
 }
 
-// withPrefix returns the rest of each key that has a prefix, in order.
-func (r *zooReader) withPrefix(prefix string) []string {
+// withPrefix returns the sorted suffixes of all keys that begin with prefix.
+func (r *zooCfgParser) withPrefix(prefix string) []string {
 	var names []string
 	for key := range r.properties {
 		if name, ok := strings.CutPrefix(key, prefix); ok {

@@ -23,10 +23,11 @@ import (
 // ownFolder is the subfolder of dataDir and dataLogDir that the server uses, beside ZooKeeper's version-2.
 const ownFolder = "quorumlab"
 
-func (r *zooReader) readFolders() {
+// readFolders sets the node's data folders from dataDir and dataLogDir.
+func (r *zooCfgParser) readFolders() {
 	c, z := r.config, r.config.ZooCfg
 	if z.DataDir = r.text("dataDir", "data"); z.DataDir == "" {
-		r.refuse("dataDir", "dataDir=/var/lib/zookeeper", "dataDir is missing")
+		r.reject("dataDir", "dataDir=/var/lib/zookeeper", "dataDir is missing")
 	}
 	z.DataLogDir = cmp.Or(r.text("dataLogDir", "dataLog"), z.DataDir)
 	c.Data = filepath.Join(z.DataDir, ownFolder)
@@ -38,11 +39,12 @@ func (r *zooReader) readFolders() {
 	}
 	for _, key := range []string{"dataDir", "dataLogDir"} {
 		if _, err := os.Stat(r.text(key)); err != nil && r.text(key) != "" {
-			r.refuse(key, "create the folder, or mount its disk", "%s must exist, because datadir.autocreate is false: %v", key, err)
+			r.reject(key, "create the folder, or mount its disk", "%s must exist, because datadir.autocreate is false: %v", key, err)
 		}
 	}
 }
 
+// isSameFolder reports whether two paths name the same folder, which need not exist.
 func isSameFolder(a, b string) bool {
 	infoA, errA := os.Stat(a)
 	infoB, errB := os.Stat(b)
@@ -61,19 +63,20 @@ type serverLine struct {
 // serverAddress matches the host, the port and the role of a server.
 var serverAddress = regexp.MustCompile(`^(\[.+\]|[^:]+):([^:]*):[^:]*:?(.*)`)
 
-func (r *zooReader) readServerLine(key string) serverLine {
+// readServerLine parses the value of the key server.N, and records a Problem if it is malformed.
+func (r *zooCfgParser) readServerLine(key string) serverLine {
 	line := serverLine{key: key}
 	value, clients, hasClients := strings.Cut(r.text(key), ";")
 	if line.clients = strings.TrimSpace(clients); hasClients && !strings.Contains(clients, ":") {
 		line.clients = ":" + line.clients
 	}
 	if _, _, err := net.SplitHostPort(line.clients); hasClients && (err != nil || strings.Contains(clients, ";")) {
-		r.refuse(key, key+"=host:2888:3888;host:2181; a port with TLS is set by secureClientPort", "%q is no address for clients", clients)
+		r.reject(key, key+"=host:2888:3888;host:2181; a port with TLS is set by secureClientPort", "%q is no address for clients", clients)
 	}
 	for _, address := range strings.Split(value, "|") {
 		parts := serverAddress.FindStringSubmatch(strings.TrimSpace(address))
 		if parts == nil {
-			r.refuse(key, key+"=host:2888:3888", "%q is no address of a server", address)
+			r.reject(key, key+"=host:2888:3888", "%q is no address of a server", address)
 			break
 		}
 		line.address = cmp.Or(line.address, net.JoinHostPort(strings.Trim(parts[1], "[]"), parts[2]))
@@ -82,14 +85,15 @@ func (r *zooReader) readServerLine(key string) serverLine {
 			line.observer = true
 		case "participant", "":
 		default:
-			r.refuse(key, "write participant or observer", "%s has the unknown role %q", key, parts[3])
+			r.reject(key, "write participant or observer", "%s has the unknown role %q", key, parts[3])
 		}
 	}
 	return line
 }
 
-// readServers reads who belongs to the ensemble, and which of them this server is.
-func (r *zooReader) readServers() {
+// readServers reads the server.N lines, and finds out from myid which of them describes this
+// server.
+func (r *zooCfgParser) readServers() {
 	c := r.config
 	lines := map[protocols.NodeID]serverLine{}
 	for _, number := range r.withPrefix("server.") {
@@ -97,7 +101,7 @@ func (r *zooReader) readServers() {
 		if id, err := strconv.ParseUint(number, 10, 16); err == nil {
 			lines[protocols.NodeID(id)] = r.readServerLine(key)
 		} else if lookUpSetting(key) != nil { // Other keys have been refused as unknown.
-			r.refuse(key, "use a number up to 65535, here and in the server's myid", "%s is too large as the number of a server", number)
+			r.reject(key, "use a number up to 65535, here and in the server's myid", "%s is too large as the number of a server", number)
 		}
 	}
 	var own serverLine
@@ -118,34 +122,36 @@ func (r *zooReader) readServers() {
 	switch peerType := r.text("peerType"); {
 	case peerType == "", strings.EqualFold(peerType, "participant"):
 	case !strings.EqualFold(peerType, "observer"):
-		r.refuse("peerType", "write participant or observer", "peerType cannot be %q", peerType)
+		r.reject("peerType", "write participant or observer", "peerType cannot be %q", peerType)
 	case !own.observer && c.ID != 0:
-		r.refuse("peerType", "add :observer to this server's server.N line on every server, or remove peerType", "peerType is observer, but this server would vote")
+		r.reject("peerType", "add :observer to this server's server.N line on every server, or remove peerType", "peerType is observer, but this server would vote")
 	}
 }
 
 // readMyID returns the number of this server, or 0 after recording why it is not known.
-func (r *zooReader) readMyID(lines map[protocols.NodeID]serverLine) protocols.NodeID {
+func (r *zooCfgParser) readMyID(lines map[protocols.NodeID]serverLine) protocols.NodeID {
 	if zero, ok := lines[0]; ok {
-		r.refuse(zero.key, "give this server another number, here and in its myid", "servers are numbered from 1")
+		r.reject(zero.key, "give this server another number, here and in its myid", "servers are numbered from 1")
 		return 0
 	}
 	file := filepath.Join(r.config.ZooCfg.DataDir, "myid")
 	content, err := tcp.ReadConfigFile(file)
 	if err != nil {
-		r.refuse("dataDir", "echo 1 > "+file, "the number of this server is missing: %v", err)
+		r.reject("dataDir", "echo 1 > "+file, "the number of this server is missing: %v", err)
 		return 0
 	}
 	text := strings.TrimSpace(string(content))
 	id, err := strconv.ParseUint(text, 10, 16)
 	if _, listed := lines[protocols.NodeID(id)]; err != nil || !listed {
-		r.refuse("dataDir", "the number of this server belongs there: N of its line server.N", "%s has %q, and there is no such server.N", file, text)
+		r.reject("dataDir", "the number of this server belongs there: N of its line server.N", "%s has %q, and there is no such server.N", file, text)
 		return 0
 	}
 	return protocols.NodeID(id)
 }
 
-func (r *zooReader) setPeers(lines map[protocols.NodeID]serverLine) {
+// setPeers sets the peers, the initial members and the peer address of the configuration from the
+// server.N lines.
+func (r *zooCfgParser) setPeers(lines map[protocols.NodeID]serverLine) {
 	c := r.config
 	c.Peers, c.servers = map[protocols.NodeID]string{}, map[protocols.NodeID]string{}
 	for id, line := range lines {
@@ -163,7 +169,7 @@ func (r *zooReader) setPeers(lines map[protocols.NodeID]serverLine) {
 }
 
 // readClientAddresses reads where clients reach the server, and how they use TLS.
-func (r *zooReader) readClientAddresses() {
+func (r *zooCfgParser) readClientAddresses() {
 	c, z := r.config, &r.config.ZooKeeper
 	// The server's own line may restrict the address, and a plain clientPort must not widen it.
 	host, port, _ := net.SplitHostPort(c.Listen.Clients)
@@ -175,10 +181,10 @@ func (r *zooReader) readClientAddresses() {
 	}
 	// ZooKeeper refuses an address without its port, too. The operator may believe that it restricts the other port.
 	if c.Listen.Clients == "" && z.Secure != "" && c.ID != 0 && r.text("clientPortAddress") != "" && r.text("secureClientPortAddress") == "" {
-		r.refuse("clientPortAddress", "write secureClientPortAddress instead", "clientPortAddress does not restrict secureClientPort, and clientPort is not set")
+		r.reject("clientPortAddress", "write secureClientPortAddress instead", "clientPortAddress does not restrict secureClientPort, and clientPort is not set")
 	}
 	if z.Secure == "" && r.text("secureClientPortAddress") != "" {
-		r.refuse("secureClientPortAddress", "set secureClientPort, or remove this setting to start without TLS", "secureClientPortAddress is set, but secureClientPort is not")
+		r.reject("secureClientPortAddress", "set secureClientPort, or remove this setting to start without TLS", "secureClientPortAddress is set, but secureClientPort is not")
 	}
 	z.Unified = r.boolean("client.portUnification", false) && c.Listen.Clients != ""
 	r.readClientTLS()
@@ -187,19 +193,21 @@ func (r *zooReader) readClientAddresses() {
 		c.Listen.Clients, z.Secure = z.Secure, ""
 	}
 	if c.Listen.Clients == "" && c.ID != 0 {
-		r.refuse("dataDir", "clientPort=2181", "clientPort is missing")
+		r.reject("dataDir", "clientPort=2181", "clientPort is missing")
 	}
 }
 
 // host returns the value of a key that is a host name or an address, without the brackets of IPv6.
-func (r *zooReader) host(key string) string { return strings.Trim(r.text(key), "[]") }
+func (r *zooCfgParser) host(key string) string { return strings.Trim(r.text(key), "[]") }
 
-func (r *zooReader) readClientTLS() {
+// readClientTLS reads the key store, the trust store and ssl.clientAuth for the client ports that
+// use TLS.
+func (r *zooCfgParser) readClientTLS() {
 	z := &r.config.ZooKeeper
 	keys, trusted := r.readStore("ssl.keyStore"), r.readStore("ssl.trustStore")
 	clientAuth := strings.ToLower(r.text("ssl.clientAuth"))
 	if !slices.Contains([]string{"", "need", "want", "none"}, clientAuth) {
-		r.refuse("ssl.clientAuth", "write need, want or none", "ssl.clientAuth cannot be %q", clientAuth)
+		r.reject("ssl.clientAuth", "write need, want or none", "ssl.clientAuth cannot be %q", clientAuth)
 	}
 	if clientAuth == "none" { // No certificate is checked, so no trust store is needed.
 		trusted = keys
@@ -213,14 +221,14 @@ func (r *zooReader) readClientTLS() {
 	}
 	for _, key := range users {
 		if keys == "" || trusted == "" {
-			r.refuse(key, "Set both, or remove this setting to start without TLS.", "%s needs ssl.keyStore.location and ssl.trustStore.location in PEM", key)
+			r.reject(key, "Set both, or remove this setting to start without TLS.", "%s needs ssl.keyStore.location and ssl.trustStore.location in PEM", key)
 		}
 		z.TLS, z.ClientAuth = &TLS{Certificate: keys, Key: keys, Authority: trusted}, clientAuth
 	}
 }
 
 // readStore returns the file of a key store or trust store, or "" if there is none that can be read.
-func (r *zooReader) readStore(store string) string {
+func (r *zooCfgParser) readStore(store string) string {
 	file, format := r.text(store+".location"), r.text(store+".type")
 	if store == "ssl.keyStore" {
 		r.text(store+".location", "zookeeper.tls")
@@ -230,13 +238,14 @@ func (r *zooReader) readStore(store string) string {
 	}
 	for _, key := range []string{store + ".location", store + ".type"} {
 		if r.text(key) != "" {
-			r.refuse(key, usePEM+" If the file is PEM, set "+store+".type=PEM.", "%v is not supported, because the store is not PEM", r.properties[key])
+			r.reject(key, usePEM+" If the file is PEM, set "+store+".type=PEM.", "%v is not supported, because the store is not PEM", r.properties[key])
 		}
 	}
 	return ""
 }
 
-func (r *zooReader) readAdmin() {
+// readAdmin reads the admin address, and which of its operations are enabled.
+func (r *zooCfgParser) readAdmin() {
 	c := r.config
 	host, port := r.host("admin.serverAddress"), r.port("admin.serverPort", "listen.admin")
 	if r.boolean("admin.enableServer", host != "" || port != "") {
@@ -249,8 +258,9 @@ func (r *zooReader) readAdmin() {
 	}
 }
 
-// readTimes reads the settings in milliseconds or in ZooKeeper's ticks, which are longer than ours.
-func (r *zooReader) readTimes() {
+// readTimes converts ZooKeeper's timeouts, which are in milliseconds or in ticks of tickTime, to
+// ticks of DefaultTick.
+func (r *zooCfgParser) readTimes() {
 	r.config.Log.FsyncWarning = time.Duration(max(1, r.number("fsync.warningthresholdms", 1000, 0))) * time.Millisecond
 	tick := r.number("tickTime", 3000, 1)
 	for _, setting := range []struct {
@@ -276,7 +286,9 @@ func (r *zooReader) readTimes() {
 	}
 }
 
-func (r *zooReader) readClientLimits() {
+// readClientLimits reads the allowed four-letter words, read-only mode, quotas, and the limits on
+// connections and requests.
+func (r *zooCfgParser) readClientLimits() {
 	c, z := r.config, &r.config.ZooKeeper
 	z.Words = append(r.list("4lw.commands.whitelist"), "srvr") // zkServer.sh status needs srvr.
 	if r.boolean("readonlymode.enabled", false) {
@@ -293,7 +305,9 @@ func (r *zooReader) readClientLimits() {
 	z.Requests = r.number("globalOutstandingLimit", 0, 0)
 }
 
-func (r *zooReader) readAuthentication() {
+// readAuthentication reads the settings for the audit log, the superuser and enforced
+// authentication.
+func (r *zooCfgParser) readAuthentication() {
 	z := &r.config.ZooKeeper
 	if r.text("audit.enable", "zookeeper.audit"); r.boolean("audit.enable", false) {
 		z.Audit = filepath.Join(r.config.ZooCfg.DataDir, "zookeeper_audit.log")
@@ -304,50 +318,50 @@ func (r *zooReader) readAuthentication() {
 	}
 	schemes := "the schemes are " + strings.Join(AuthSchemes, ", ")
 	if z.RequireAuth = r.list("enforce.auth.schemes"); len(z.RequireAuth) == 0 {
-		r.refuse("enforce.auth.enabled", "for example enforce.auth.schemes=digest; "+schemes, "enforce.auth.enabled is true, but enforce.auth.schemes is missing")
+		r.reject("enforce.auth.enabled", "for example enforce.auth.schemes=digest; "+schemes, "enforce.auth.enabled is true, but enforce.auth.schemes is missing")
 	}
 	for _, scheme := range z.RequireAuth {
 		if !slices.Contains(AuthSchemes, scheme) {
-			r.refuse("enforce.auth.schemes", schemes, "enforce.auth.schemes names %q, which is not supported", scheme)
+			r.reject("enforce.auth.schemes", schemes, "enforce.auth.schemes names %q, which is not supported", scheme)
 		} else if scheme == "x509" && (z.TLS == nil || z.ClientAuth == "none") {
-			r.refuse("enforce.auth.schemes", "set secureClientPort, with ssl.clientAuth=need or want", "enforce.auth.schemes names x509, but no client can show a certificate")
+			r.reject("enforce.auth.schemes", "set secureClientPort, with ssl.clientAuth=need or want", "enforce.auth.schemes names x509, but no client can show a certificate")
 		}
 	}
 }
 
-// parametersWithZooKeys are the parameters of the protocol that ZooKeeper's own settings control.
-var parametersWithZooKeys = []string{
+// reservedParameters are the parameters of the protocol that ZooKeeper's own settings control.
+var reservedParameters = []string{
 	"initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout", "containerInterval", "enforceQuota", "readOnly", "reconfigure", "servers",
 }
 
 // readOwnSettings reads the keys that consist of "quorumlab." and a path of quorumlab's own configuration.
-func (r *zooReader) readOwnSettings() {
+func (r *zooCfgParser) readOwnSettings() {
 	c := r.config
-	own := func(path string) string { return r.text(zooKey(path), path) }
+	own := func(path string) string { return r.text(zooCfgKey(path), path) }
 	c.Cluster = cmp.Or(own("cluster"), c.Cluster)
-	c.AwaitRestore = r.boolean(zooKey("awaitRestore"), false)
-	c.HTTP.Login, c.HTTP.Hosts, c.HTTP.RootACL = own("http.login"), r.list(zooKey("http.hosts")), r.boolean(zooKey("http.rootACL"), false)
-	if _, set := r.properties[zooKey("http.login")]; set && c.HTTP.Login == "" {
-		r.refuse(zooKey("http.login"), c.Example("http.login", "NAME:PASSWORD"), "%s is empty", zooKey("http.login"))
+	c.AwaitRestore = r.boolean(zooCfgKey("awaitRestore"), false)
+	c.HTTP.Login, c.HTTP.Hosts, c.HTTP.RootACL = own("http.login"), r.list(zooCfgKey("http.hosts")), r.boolean(zooCfgKey("http.rootACL"), false)
+	if _, set := r.properties[zooCfgKey("http.login")]; set && c.HTTP.Login == "" {
+		r.reject(zooCfgKey("http.login"), c.SettingSyntax("http.login", "NAME:PASSWORD"), "%s is empty", zooCfgKey("http.login"))
 	}
 	c.Log.Level, c.Log.Format = own("log.level"), own("log.format")
-	if names := r.withPrefix(zooKey("tls.")); len(names) > 0 {
+	if names := r.withPrefix(zooCfgKey("tls.")); len(names) > 0 {
 		c.TLS = &TLS{Certificate: own("tls.certificate"), Key: own("tls.key"), Authority: own("tls.authority")}
-		if r.text(zooKey("tls."+names[0]), "tls"); c.TLS.Certificate == "" || c.TLS.Key == "" || c.TLS.Authority == "" {
-			r.refuse(zooKey("tls."+names[0]), "set all three", "TLS between servers needs quorumlab.tls.certificate, quorumlab.tls.key and quorumlab.tls.authority")
+		if r.text(zooCfgKey("tls."+names[0]), "tls"); c.TLS.Certificate == "" || c.TLS.Key == "" || c.TLS.Authority == "" {
+			r.reject(zooCfgKey("tls."+names[0]), "set all three", "TLS between servers needs quorumlab.tls.certificate, quorumlab.tls.key and quorumlab.tls.authority")
 		}
 	}
-	for _, name := range r.withPrefix(zooKey("parameters.")) {
-		if c.Parameters[name] = own("parameters." + name); slices.Contains(parametersWithZooKeys, name) {
-			r.refuse(zooKey("parameters."+name), "quorumlab serve --settings lists ZooKeeper's settings", "the parameter %s is set by a setting of ZooKeeper", name)
+	for _, name := range r.withPrefix(zooCfgKey("parameters.")) {
+		if c.Parameters[name] = own("parameters." + name); slices.Contains(reservedParameters, name) {
+			r.reject(zooCfgKey("parameters."+name), "quorumlab serve --settings lists ZooKeeper's settings", "the parameter %s is set by a setting of ZooKeeper", name)
 		}
 	}
-	limits := keys(reflect.TypeFor[Limits]())
-	for _, name := range r.withPrefix(zooKey("limits.")) {
+	limits := yamlKeys(reflect.TypeFor[Limits]())
+	for _, name := range r.withPrefix(zooCfgKey("limits.")) {
 		if i := slices.Index(limits, name); i >= 0 {
 			reflect.ValueOf(&c.Limits).Elem().Field(i).SetString(own("limits." + name))
 		} else {
-			r.refuse(zooKey("limits."+name), hint.For(name, limits), "%s is unknown", zooKey("limits."+name))
+			r.reject(zooCfgKey("limits."+name), hint.For(name, limits), "%s is unknown", zooCfgKey("limits."+name))
 		}
 	}
 }

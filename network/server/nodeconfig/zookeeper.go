@@ -9,32 +9,38 @@ import (
 	"quorumlab/protocols"
 )
 
-// ZooKeeper configures the port of protocol zookeeper. Omitted settings have ZooKeeper's
+// ZooKeeper configures the port for ZooKeeper's clients. Omitted settings have ZooKeeper's
 // defaults.
 type ZooKeeper struct {
-	// Words are the four-letter words that are answered, "*" stands for all.
+	// Words lists the four-letter words that are answered; "*" stands for all.
 	Words []string `yaml:"words,omitempty,flow"`
-	// SuperDigest is the user who may do everything, as user:digest.
+	// SuperDigest is the user:digest of the superuser, who passes all ACLs.
 	SuperDigest string `yaml:"superDigest,omitempty"`
 	// RequireAuth lists the schemes of AuthSchemes, with one of which a client must log in before
 	// any other request. If it is empty, clients need no login.
 	RequireAuth []string `yaml:"requireAuth,omitempty,flow"`
-	// Packet is the maximum request size in bytes. Connections is how many there may be,
-	// PerAddress how many from one address (-1: any number), Requests how many may be in
-	// progress before heavy users have to wait.
-	Packet      int `yaml:"packet,omitempty"`
+	// Packet is the size of the largest request, in bytes (jute.maxbuffer).
+	Packet int `yaml:"packet,omitempty"`
+	// Connections is the maximum number of client connections (maxCnxns).
 	Connections int `yaml:"connections,omitempty"`
-	PerAddress  int `yaml:"perAddress,omitempty"`
-	Requests    int `yaml:"requests,omitempty"`
-	// Clients holds the other nodes' client addresses: clients are told them if all are known.
+	// PerAddress is the maximum number of connections from one IP address, or -1 for no limit
+	// (maxClientCnxns).
+	PerAddress int `yaml:"perAddress,omitempty"`
+	// Requests is the number of requests in flight above which busy clients have to wait
+	// (globalOutstandingLimit).
+	Requests int `yaml:"requests,omitempty"`
+	// Clients holds the client address of each peer. If all are given, they are published in
+	// /zookeeper/config.
 	Clients map[protocols.NodeID]string `yaml:"clients,omitempty"`
-	// Audit is the file that logs who changes what; "": none.
+	// Audit is the file of the audit log, which records who changed what. If it is "", there is no
+	// audit log.
 	Audit string `yaml:"audit,omitempty"`
-	// TLS makes clients use TLS. They must do so at the client address, unless that is
-	// Unified and accepts both kinds, or Secure is a second address for TLS clients.
-	TLS     *TLS   `yaml:"tls,omitempty"`
-	Unified bool   `yaml:"unified,omitempty"`
-	Secure  string `yaml:"secure,omitempty"`
+	// TLS, if not nil, makes the client address require TLS, unless Unified or Secure is set.
+	TLS *TLS `yaml:"tls,omitempty"`
+	// Unified makes the client address accept connections both with and without TLS.
+	Unified bool `yaml:"unified,omitempty"`
+	// Secure, if not "", is a separate address for clients that use TLS.
+	Secure string `yaml:"secure,omitempty"`
 	// ClientAuth says whether clients present a certificate from the authority: need (the
 	// default), want or none.
 	ClientAuth string `yaml:"clientAuth,omitempty"`
@@ -43,8 +49,9 @@ type ZooKeeper struct {
 // AuthSchemes are the schemes by which a client can be authenticated.
 var AuthSchemes = []string{"digest", "x509", "ip"}
 
-// Servers returns all nodes' addresses as ZooKeeper clients are given them: server.N=host:port:0 and
-// perhaps ;host:port for clients, with commas between the nodes. It is "" if there is only one node.
+// Servers returns the list of servers for the znode /zookeeper/config. Each entry is
+// server.N=host:port:0, perhaps followed by ;host:port for clients, and entries are separated by
+// commas. It returns "" for a node without peers.
 func (c *Config) Servers() string {
 	if len(c.Peers) == 0 {
 		return ""
@@ -54,7 +61,7 @@ func (c *Config) Servers() string {
 		value := c.servers[id]
 		if value == "" {
 			host, port, _ := net.SplitHostPort(cmp.Or(c.Peers[id], c.Listen.Peers))
-			value = net.JoinHostPort(cmp.Or(host, "0.0.0.0"), port) + ":0" // it has no port for elections
+			value = net.JoinHostPort(cmp.Or(host, "0.0.0.0"), port) + ":0" // This server has no separate election port.
 			if len(c.ZooKeeper.Clients) == len(c.Peers) {
 				host, port, _ = net.SplitHostPort(cmp.Or(c.ZooKeeper.Clients[id], c.Listen.Clients))
 				value += ";" + net.JoinHostPort(cmp.Or(host, "0.0.0.0"), port)
@@ -65,8 +72,8 @@ func (c *Config) Servers() string {
 	return strings.Join(all, ",")
 }
 
-// Znodes reports whether a protocol is the coordination service, whose clients are ZooKeeper's, on
-// whichever protocol it replicates.
-func Znodes(protocol string) bool {
+// IsZooKeeper reports whether the named protocol serves ZooKeeper's clients, on top of any
+// replication protocol.
+func IsZooKeeper(protocol string) bool {
 	return protocol == "zookeeper" || strings.HasPrefix(protocol, "zookeeper-")
 }

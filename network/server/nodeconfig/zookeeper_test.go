@@ -28,7 +28,7 @@ server.2=[::1]:2888:3888:participant;0.0.0.0:2182
 server.5=zoo5:2889:3888:observer
 `
 
-func zoo(t *testing.T, config, myid string) (*nodeconfig.Config, string, error) {
+func parseZooCfgText(t *testing.T, config, myid string) (*nodeconfig.Config, string, error) {
 	t.Helper()
 	dir := t.TempDir()
 	if myid != "" {
@@ -45,7 +45,7 @@ func zoo(t *testing.T, config, myid string) (*nodeconfig.Config, string, error) 
 }
 
 func TestZooKeepersConfiguration(t *testing.T) {
-	c, dir, err := zoo(t, zooCfg, "2\n")
+	c, dir, err := parseZooCfgText(t, zooCfg, "2\n")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestZooKeepersConfiguration(t *testing.T) {
 	if !reflect.DeepEqual(c.ZooKeeper, want) {
 		t.Errorf("%+v", c.ZooKeeper)
 	}
-	if again, err := c.Again(); err != nil || !c.SameButPeers(again) {
+	if again, err := c.Reread(); err != nil || !c.EqualExceptPeers(again) {
 		t.Errorf("read again: %+v, %v", again, err)
 	}
 }
@@ -73,7 +73,7 @@ func TestZooKeeperAlone(t *testing.T) {
 		"dataDir=DIR\nserver.1=localhost:2888:3888;127.0.0.1:2181\n",
 		`dataDir=DIR` + "\n" + `server.0=localhost\:2888\:3888;127.0.0.1\:2181`, // as Java writes it
 	} {
-		c, _, err := zoo(t, config, "")
+		c, _, err := parseZooCfgText(t, config, "")
 		if err != nil || c.ID != 1 || c.Peers != nil || c.Listen.Clients != "127.0.0.1:2181" || !reflect.DeepEqual(c.ZooKeeper.Words, []string{"srvr"}) {
 			t.Errorf("%s\nis %+v, %v", config, c, err)
 		}
@@ -90,7 +90,7 @@ func TestZooKeepersConfigurationIsWrong(t *testing.T) {
 		{strings.Replace(zooCfg, "=2000", "=soon", 1), "1", `zoo.cfg:2:1: tickTime is "soon", and must be a whole number from 1`},
 		{strings.Replace(zooCfg, "zoo1:2888:3888", "zoo1", 1), "2", `zoo.cfg:12:1: "zoo1" is no address of a server`},
 	} {
-		if _, _, err := zoo(t, c.config, c.myid); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, _, err := parseZooCfgText(t, c.config, c.myid); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v, want %s", err, c.want)
 		}
 	}
@@ -103,7 +103,7 @@ func TestZooKeepersDynamicConfiguration(t *testing.T) {
 	if err := os.WriteFile(servers, []byte("server.1=a:2888:3888:participant;0.0.0.0:2181\nserver.2=b:2888:3888\nversion=100000000\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c, _, err := zoo(t, "dataDir=DIR\nreconfigEnabled=true\nreadonlymode.enabled=true\ndynamicConfigFile="+servers+"\n", "1")
+	c, _, err := parseZooCfgText(t, "dataDir=DIR\nreconfigEnabled=true\nreadonlymode.enabled=true\ndynamicConfigFile="+servers+"\n", "1")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,9 +116,9 @@ func TestZooKeepersDynamicConfiguration(t *testing.T) {
 	}
 }
 
-// TestServersAreTold: clients are told where they reach the servers if that is known of all; of some
+// TestServerList: clients are told where they reach the servers if that is known of all; of some
 // would have them forget the others.
-func TestServersAreTold(t *testing.T) {
+func TestServerList(t *testing.T) {
 	for _, c := range []struct{ config, want string }{
 		{good, "server.1=127.0.0.1:4201:0,server.2=127.0.0.1:4202:0,server.3=[::1]:4203:0"},
 		{
@@ -148,13 +148,13 @@ func TestZooKeepersTLS(t *testing.T) {
 		{stores + "secureClientPort=2281\nclientPort=2181\nssl.clientAuth=want", ":2181", nodeconfig.ZooKeeper{TLS: files, Secure: ":2281", ClientAuth: "want"}},
 		{stores + "clientPort=2181\nclient.portUnification=true", ":2181", nodeconfig.ZooKeeper{TLS: files, Unified: true}},
 	} {
-		got, _, err := zoo(t, "dataDir=DIR\n"+c.config, "")
+		got, _, err := parseZooCfgText(t, "dataDir=DIR\n"+c.config, "")
 		c.want.Words, c.want.PerAddress = []string{"srvr"}, 60
 		if err != nil || got.Listen.Clients != c.clients || !reflect.DeepEqual(got.ZooKeeper, c.want) {
 			t.Errorf("%s\nis %+v, %v", c.config, got, err)
 		}
 	}
-	if _, _, err := zoo(t, "dataDir=DIR\nssl.keyStore.location=node.jks\nsecureClientPort=2281", ""); err == nil || !strings.Contains(err.Error(), "zoo.cfg:3:1: secureClientPort needs") {
+	if _, _, err := parseZooCfgText(t, "dataDir=DIR\nssl.keyStore.location=node.jks\nsecureClientPort=2281", ""); err == nil || !strings.Contains(err.Error(), "zoo.cfg:3:1: secureClientPort needs") {
 		t.Errorf("with a key store of Java: %v", err)
 	}
 }

@@ -23,9 +23,9 @@ func (s *service) do(context.Context, int, uint64) error {
 	return nil
 }
 
-// TestAStandstillIsSeen: in an open loop the percentiles show a standstill, though
+// TestStallShowsInLatency: in an open loop the percentiles show a standstill, though
 // hardly anything was sent while it lasted.
-func TestAStandstillIsSeen(t *testing.T) {
+func TestStallShowsInLatency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := service{time.Now()}
 		r := load.Run(t.Context(), load.Options{Clients: 4, Rate: 1000, Duration: 4 * time.Second, Do: s.do})
@@ -39,7 +39,7 @@ func TestAStandstillIsSeen(t *testing.T) {
 	})
 }
 
-func TestWhatIsNotSentInTimeIsTold(t *testing.T) {
+func TestLateRequestsAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := load.Run(t.Context(), load.Options{
 			Clients: 1, Rate: 1000, Duration: time.Second,
@@ -105,7 +105,7 @@ func TestPercentiles(t *testing.T) {
 	}
 }
 
-func TestAStandstillUntilTheEndIsSeen(t *testing.T) {
+func TestStallUntilTheEndCountsAsFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := load.Run(t.Context(), load.Options{Clients: 1, Duration: 5 * time.Second, Do: func(ctx context.Context, _ int, n uint64) error {
 			if <-time.After(10 * time.Millisecond); n == 100 {

@@ -39,13 +39,13 @@ func (m *Mesh) copyPackets(ctx context.Context, direction network.Pair, from, to
 			to.Write(frame) // If the receiver is gone, the frame is discarded.
 			continue
 		}
-		fate := m.drawDelivery(direction, len(frame))
-		if fate.Lost || fate.Corrupted || m.currentCut(direction) != nil || m.exceedsMTU(direction, len(frame)) != nil {
+		transit := m.drawTransit(direction, len(frame))
+		if transit.Lost || transit.Corrupted || m.currentCut(direction) != nil || m.exceedsMTU(direction, len(frame)) != nil {
 			continue
 		}
-		delays := []time.Duration{fate.Delay}
-		if fate.Duplicated {
-			delays = append(delays, fate.DuplicateDelay)
+		delays := []time.Duration{transit.Delay}
+		if transit.Duplicated {
+			delays = append(delays, transit.DuplicateDelay)
 		}
 		for _, delay := range delays {
 			if delay == 0 {

@@ -251,29 +251,29 @@ func (m *Mesh) readChunks(direction network.Pair, from net.Conn, chunks chan<- c
 	buffer := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(buffer)
-		fate := m.drawDelivery(direction, n)
-		if fate.Corrupted {
+		transit := m.drawTransit(direction, n)
+		if transit.Corrupted {
 			buffer[n/2] ^= 0x10
 		}
-		if chunks <- (chunk{slices.Clone(buffer[:n]), time.Now().Add(fate.Delay)}); err != nil {
+		if chunks <- (chunk{slices.Clone(buffer[:n]), time.Now().Add(transit.Delay)}); err != nil {
 			return
 		}
 	}
 }
 
-// drawDelivery draws the loss, corruption, duplication and delay of a packet of the given size in
+// drawTransit draws the loss, corruption, duplication and delay of a packet of the given size in
 // one direction. The delays include the time for which the link is still busy with earlier packets.
-func (m *Mesh) drawDelivery(direction network.Pair, bytes int) network.Transit {
+func (m *Mesh) drawTransit(direction network.Pair, bytes int) network.Transit {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	w, now := m.links[direction], time.Now()
-	fate := w.conditions.DrawTransit(unseededSource{}, m.kind)
+	transit := w.conditions.DrawTransit(unseededSource{}, m.kind)
 	if w.corruptNext && bytes > 0 {
-		fate.Corrupted, w.corruptNext = true, false
+		transit.Corrupted, w.corruptNext = true, false
 	}
 	busy := max(0, w.busyUntil.Sub(now)) + w.conditions.Transmission(uint64(bytes))
-	w.busyUntil, fate.Delay, fate.DuplicateDelay = now.Add(busy), fate.Delay+busy, fate.DuplicateDelay+busy
-	return fate
+	w.busyUntil, transit.Delay, transit.DuplicateDelay = now.Add(busy), transit.Delay+busy, transit.DuplicateDelay+busy
+	return transit
 }
 
 // unseededSource is a source of random numbers without a seed. A seed would not make the timing of

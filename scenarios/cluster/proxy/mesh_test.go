@@ -132,9 +132,9 @@ func TestMeshBreaksSlowsAndCorrupts(t *testing.T) {
 	}
 }
 
-// TestMeshDeliversLastWords: what a node said before it crashed arrives, however busily the
+// TestMeshDeliversDataBeforeClose: what a node said before it crashed arrives, however busily the
 // other talks to it, and only then the news that it is gone. A cut holds both up.
-func TestMeshDeliversLastWords(t *testing.T) {
+func TestMeshDeliversDataBeforeClose(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -187,7 +187,7 @@ func TestMeshDeliversLastWords(t *testing.T) {
 	}
 }
 
-func TestMeshHoldsUpLargePackets(t *testing.T) {
+func TestMeshBlocksLargePackets(t *testing.T) {
 	m := echoes(t, 2)
 	m.Set(network.Conditions{MTU: 1500}, network.Pair{From: 1, To: 2})
 	conn := dial(t, m, 1, 2)

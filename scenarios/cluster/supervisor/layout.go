@@ -241,7 +241,7 @@ func (s *Supervisor) allocateAddresses(first protocols.NodeID, count int) ([]Nod
 			at := func(offset int) string { return net.JoinHostPort(host, strconv.Itoa(port+offset)) }
 			nodes[i] = NodeLayout{ID: id, Clients: at(0), Peers: at(100), Admin: at(200)}
 			if s.namespaces != nil {
-				nodes[i].requireLogin("supervisor:"+cryptorand.Text(), !nodeconfig.Znodes(s.options.Protocol))
+				nodes[i].requireLogin("supervisor:"+cryptorand.Text(), !nodeconfig.IsZooKeeper(s.options.Protocol))
 			}
 		}
 		if s.namespaces != nil || s.reservations.reserve(nodes) {

@@ -2,8 +2,8 @@ package supervisor
 
 import "testing"
 
-// TestClaims: a cluster keeps the addresses of its nodes, though none of them runs.
-func TestClaims(t *testing.T) {
+// TestPortReservations: a cluster keeps the addresses of its nodes, though none of them runs.
+func TestPortReservations(t *testing.T) {
 	var one, other Supervisor
 	defer one.reservations.close()
 	defer other.reservations.close()

@@ -8,7 +8,7 @@ import (
 )
 
 // ss does not say that the kernel cannot end a connection, so that is inferred from what it lists.
-func TestBreakUp(t *testing.T) {
+func TestResetConnections(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 	for _, c := range []struct {

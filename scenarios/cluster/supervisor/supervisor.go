@@ -237,7 +237,7 @@ func (s *Supervisor) writeConfig(node NodeLayout) error {
 			c.Peers[other.ID] = s.mesh.Address(node.ID, other.ID)
 		}
 	}
-	if nodeconfig.Znodes(c.Protocol) {
+	if nodeconfig.IsZooKeeper(c.Protocol) {
 		c.ZooKeeper.Clients, c.ZooKeeper.PerAddress = clients, -1 // All clients have the same address.
 	}
 	if s.options.TLS {

@@ -13,8 +13,9 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// operate asks something at the house's admin address, and returns the code and the answer.
-func (h *house) operate(method, path, body string) (int, string) {
+// adminRequest sends an HTTP request to the admin address, and returns the status code and the
+// body.
+func (h *testNode) adminRequest(method, path, body string) (int, string) {
 	h.t.Helper()
 	request, err := http.NewRequest(method, h.admin.URL+path, strings.NewReader(body))
 	if err != nil {
@@ -42,10 +43,10 @@ func keysOf(backup string) (keys []string) {
 	return keys
 }
 
-// TestBackup: what is restored is what was there, also when it takes several attempts, and
-// nothing else is taken.
+// TestBackup checks that a restore reproduces the keys of a backup, even over several attempts, and
+// rejects a damaged backup and a cluster with other keys.
 func TestBackup(t *testing.T) {
-	old, young := newHouse(t, "zab", nil), newHouse(t, "paxos", nil)
+	old, young := newTestNode(t, "zab", nil), newTestNode(t, "paxos", nil)
 	client := old.client()
 	values := []string{"", "1", "\xff\x00", "\r\n\u2028<>\"", strings.Repeat("v", 20_000)}
 	for i := range 60 {
@@ -57,7 +58,7 @@ func TestBackup(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	_, backup := old.operate("GET", "/backup", "")
+	_, backup := old.adminRequest("GET", "/backup", "")
 	if got := keysOf(backup); len(got) != 60 || got[2] != `{"key":"k02","base64":"/wA="}`+"\n" {
 		t.Fatalf("the backup has %d keys: %.1000s", len(got), backup)
 	}
@@ -70,31 +71,31 @@ func TestBackup(t *testing.T) {
 		{strings.Replace(backup, `"node":1`, `"node":2`, 1), "lines 1 to 20 do not match"},
 		{lines[0] + "rubbish", "line 2 is neither"},
 	} {
-		if status, said := young.operate("PUT", "/backup", test.backup); status != 400 || !strings.Contains(said, test.want) {
+		if status, said := young.adminRequest("PUT", "/backup", test.backup); status != 400 || !strings.Contains(said, test.want) {
 			t.Errorf("%d %s, want %s", status, said, test.want)
 		}
 	}
-	if _, said := young.ask("GET", "/v1/status", "", nil); !strings.Contains(said, `"keys":0`) {
+	if _, said := young.request("GET", "/v1/status", "", nil); !strings.Contains(said, `"keys":0`) {
 		t.Errorf("of a damaged part something was written: %s", said)
 	}
-	if status, said := young.operate("PUT", "/backup", half); status != 400 || !strings.Contains(said, fmt.Sprintf("cut off after line %d", len(lines)/2)) {
+	if status, said := young.adminRequest("PUT", "/backup", half); status != 400 || !strings.Contains(said, fmt.Sprintf("cut off after line %d", len(lines)/2)) {
 		t.Errorf("half of it: %d %s", status, said)
 	}
-	_, some := young.operate("GET", "/backup?local=yes", "")
+	_, some := young.adminRequest("GET", "/backup?local=yes", "")
 	if there := len(keysOf(some)); there == 0 || there == 60 {
 		t.Errorf("half of it has %d keys", there)
 	}
 	for _, want := range []string{fmt.Sprintf(`{"count":60,"written":%d}`, 60-len(keysOf(some))), `{"count":60,"written":0}`} {
-		if status, said := young.operate("PUT", "/backup", backup); status != 200 || said != want {
+		if status, said := young.adminRequest("PUT", "/backup", backup); status != 200 || said != want {
 			t.Errorf("%d %s, want %s", status, said, want)
 		}
 	}
-	_, again := young.operate("GET", "/backup", "")
+	_, again := young.adminRequest("GET", "/backup", "")
 	if strings.Join(keysOf(again), "") != strings.Join(keysOf(backup), "") {
 		t.Error("what was restored is not what there was")
 	}
-	young.ask("POST", "/v1/command", `{"op":"put","key":"k","value":"new"}`, nil)
-	if status, said := young.operate("PUT", "/backup", backup); status != 409 || !strings.Contains(said, "not from this backup") {
+	young.request("POST", "/v1/command", `{"op":"put","key":"k","value":"new"}`, nil)
+	if status, said := young.adminRequest("PUT", "/backup", backup); status != 409 || !strings.Contains(said, "not from this backup") {
 		t.Errorf("into a cluster with another key: %d %s", status, said)
 	}
 }
@@ -129,14 +130,15 @@ func znodesOf(backup string) string {
 	return strings.Join(slices.DeleteFunc(strings.SplitAfter(backup, "\n"), func(line string) bool { return !strings.HasPrefix(line, `{"path":`) }), "")
 }
 
-// TestBackupOfTree: a tree comes out of a cluster as it went in, also when it takes several attempts.
-// Half of one is no backup, and what is no new cluster takes none.
+// TestBackupOfTree checks that a restore reproduces the znodes of a backup, even over several
+// attempts. A half-restored tree cannot be backed up, and a cluster with other znodes rejects the
+// restore.
 func TestBackupOfTree(t *testing.T) {
 	backup, count := treeBackup(t)
-	h, keys := newHouse(t, "zookeeper", nil), newHouse(t, "zab", nil)
+	h, keys := newTestNode(t, "zookeeper", nil), newTestNode(t, "zab", nil)
 	lines := strings.SplitAfter(backup, "\n")
 	for _, test := range []struct {
-		of           *house
+		of           *testNode
 		method, body string
 		status       int
 		want         string
@@ -148,32 +150,32 @@ func TestBackupOfTree(t *testing.T) {
 		{h, "PUT", backup, 200, fmt.Sprintf(`{"count":%d,"written":0}`, count)},
 		{h, "PUT", strings.Replace(backup, `"d`, `"e`, 1), 400, "do not match"},
 	} {
-		if status, said := test.of.operate(test.method, "/backup", test.body); status != test.status || !strings.Contains(said, test.want) {
+		if status, said := test.of.adminRequest(test.method, "/backup", test.body); status != test.status || !strings.Contains(said, test.want) {
 			t.Errorf("%s of %d bytes: %d %s, want %s", test.method, len(test.body), status, said, test.want)
 		}
 	}
-	_, again := h.operate("GET", "/backup", "")
+	_, again := h.adminRequest("GET", "/backup", "")
 	if want := znodesOf(backup); strings.Count(want, "\n") != count || znodesOf(again+"\n") != want {
 		t.Errorf("what was restored is not what there was: %.3000s", again)
 	}
-	if status, said := h.operate("PUT", "/backup", again+"\n"); status != 409 || !strings.Contains(said, "not from this backup") {
+	if status, said := h.adminRequest("PUT", "/backup", again+"\n"); status != 409 || !strings.Contains(said, "not from this backup") {
 		t.Errorf("another backup into the same cluster: %d %s", status, said)
 	}
-	keys.ask("POST", "/v1/command", `{"op":"put","key":"k","value":"v"}`, nil)
-	_, ofKeys := keys.operate("GET", "/backup", "")
-	if status, said := newHouse(t, "zookeeper", nil).operate("PUT", "/backup", ofKeys+"\n"); status != 400 || !strings.Contains(said, "the backup has keys") {
+	keys.request("POST", "/v1/command", `{"op":"put","key":"k","value":"v"}`, nil)
+	_, ofKeys := keys.adminRequest("GET", "/backup", "")
+	if status, said := newTestNode(t, "zookeeper", nil).adminRequest("PUT", "/backup", ofKeys+"\n"); status != 400 || !strings.Contains(said, "the backup has keys") {
 		t.Errorf("keys as znodes: %d %s", status, said)
 	}
 }
 
-// TestDigest: equal copies have equal digests, others do not, and the last is a metric.
+// TestDigest checks that equal replicas have equal digests, and different replicas different ones.
 func TestDigest(t *testing.T) {
-	a, b := newHouse(t, "zab", nil), newHouse(t, "paxos", nil)
-	trees := []*house{newHouse(t, "zookeeper", nil), newHouse(t, "zookeeper", nil)}
-	digest := func(h *house) string {
-		_, marked := h.operate("POST", "/mark", "")
+	a, b := newTestNode(t, "zab", nil), newTestNode(t, "paxos", nil)
+	trees := []*testNode{newTestNode(t, "zookeeper", nil), newTestNode(t, "zookeeper", nil)}
+	digest := func(h *testNode) string {
+		_, marked := h.adminRequest("POST", "/mark", "")
 		name := strings.Split(marked, `"`)[3]
-		status, said := h.operate("GET", "/digest?mark="+name, "")
+		status, said := h.adminRequest("GET", "/digest?mark="+name, "")
 		_, sum, found := strings.Cut(said, `"sha256":`)
 		if status != 200 || !found {
 			t.Fatalf("%s, and then %d %s", marked, status, said)
@@ -183,20 +185,20 @@ func TestDigest(t *testing.T) {
 	if digest(a) != digest(b) {
 		t.Error("empty copies differ")
 	}
-	for i, h := range []*house{a, b} {
-		h.ask("POST", "/v1/command", `{"op":"put","key":"a","value":"1"}`, nil)
+	for i, h := range []*testNode{a, b} {
+		h.request("POST", "/v1/command", `{"op":"put","key":"a","value":"1"}`, nil)
 		if differ := digest(a) != digest(b); differ != (i == 0) {
 			t.Errorf("after %d of them has a key: do they differ? %v", i+1, differ)
 		}
 	}
 	backup, _ := treeBackup(t)
 	for i, h := range trees {
-		h.operate("PUT", "/backup", backup)
+		h.adminRequest("PUT", "/backup", backup)
 		if differ := digest(trees[0]) != digest(trees[1]); differ != (i == 0) {
 			t.Errorf("after %d of them has znodes: do they differ? %v", i+1, differ)
 		}
 	}
-	if status, said := a.operate("GET", "/digest?mark=other", ""); status != 410 {
+	if status, said := a.adminRequest("GET", "/digest?mark=other", ""); status != 410 {
 		t.Errorf("at a mark that is not known: %d %s", status, said)
 	}
 }

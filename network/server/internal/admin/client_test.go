@@ -20,7 +20,7 @@ import (
 
 // The client moves on from a node that is down, and does not call a write unknown that was never sent.
 func TestClientFailsOver(t *testing.T) {
-	h := newHouse(t, "zab", nil)
+	h := newTestNode(t, "zab", nil)
 	addresses := []string{"127.0.0.1:1", strings.TrimPrefix(h.server.URL, "http://")}
 	add := kv.Command{Op: kv.Add, Key: "counter", Value: "1"}
 	clients := []*adminapi.CommandClient{
@@ -31,7 +31,7 @@ func TestClientFailsOver(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if _, body := h.ask("POST", "/v1/command", `{"op":"get","key":"counter"}`, nil); body != `{"found":true,"value":"4"}` {
+	if _, body := h.request("POST", "/v1/command", `{"op":"get","key":"counter"}`, nil); body != `{"found":true,"value":"4"}` {
 		t.Errorf("after four increments the counter is %s", body)
 	}
 	h.driver.Close()

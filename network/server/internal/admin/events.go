@@ -58,7 +58,7 @@ func (s *Service) reportMembers(note protocols.Note) {
 // ordinary transactions, so other nodes could not recognize a restore without it.
 const restoreMarkPrefix = "restore-"
 
-// reportRestore logs the start, failure or completion of a restore, judging by the node's state machine
+// reportRestore logs the start, failure or completion of a restore, based on the node's state machine
 // after a step. fromSnapshot is true if a snapshot replaced the state machine in that step.
 func (s *Service) reportRestore(state protocols.StateMachine, fromSnapshot bool) {
 	switch m := state.(type) {

@@ -18,16 +18,16 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// prompt is a node that executes commands at once.
-type prompt struct{ Journal *kv.Journal }
+// instantNode is a node that executes each command immediately.
+type instantNode struct{ Journal *kv.Journal }
 
-func (n *prompt) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+func (n *instantNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	if asked, ok := event.(protocols.Requested); ok {
 		out.Reply(asked.Client, asked.Request, n.Journal.Apply(asked.Command))
 	}
 }
 
-func (n *prompt) StateMachine() protocols.StateMachine { return n.Journal }
+func (n *instantNode) StateMachine() protocols.StateMachine { return n.Journal }
 
 // Every request gets a JSON response, and a request whose error says that it had no effect has none.
 func FuzzCommandEndpoint(f *testing.F) {
@@ -41,7 +41,7 @@ func FuzzCommandEndpoint(f *testing.F) {
 	}
 	gateway := admin.New(admin.Config{ID: 1, Store: admin.JournalStore})
 	driver, err := tcp.Start(tcp.Config{
-		Cluster: "test", Self: 1, Links: protocols.Stream, Node: &prompt{kv.NewJournal()}, Codec: codec,
+		Cluster: "test", Self: 1, Links: protocols.Stream, Node: &instantNode{kv.NewJournal()}, Codec: codec,
 		Disk: wal.New(f.TempDir(), wal.Options{Codec: codec}),
 	})
 	if err != nil {
@@ -55,7 +55,7 @@ func FuzzCommandEndpoint(f *testing.F) {
 		return w
 	}
 	revision := func() (now uint64) { // when all that was asked before is done
-		driver.Inspect(context.Background(), func(node protocols.Node, _ time.Duration) { now = node.(*prompt).Journal.Revision })
+		driver.Inspect(context.Background(), func(node protocols.Node, _ time.Duration) { now = node.(*instantNode).Journal.Revision })
 		return now
 	}
 	f.Fuzz(func(t *testing.T, method, path, body string) {

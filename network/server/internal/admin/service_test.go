@@ -20,19 +20,19 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// patience is how long a test waits for what must happen.
-const patience = 20 * time.Second
+// testTimeout is how long a test waits for something that must happen.
+const testTimeout = 20 * time.Second
 
-// house is a door with a node of its own behind it, which is a cluster alone.
-type house struct {
-	t      *testing.T
-	door   *admin.Service
-	driver *tcp.Driver
-	server *httptest.Server
-	admin  *httptest.Server
+// testNode is a Service in front of a real node that forms a cluster of one.
+type testNode struct {
+	t       *testing.T
+	service *admin.Service
+	driver  *tcp.Driver
+	server  *httptest.Server
+	admin   *httptest.Server
 }
 
-func newHouse(t *testing.T, protocol string, parameters map[string]string) *house {
+func newTestNode(t *testing.T, protocol string, parameters map[string]string) *testNode {
 	t.Helper()
 	p, err := catalog.All().Lookup(protocol)
 	if err != nil {
@@ -55,22 +55,22 @@ func newHouse(t *testing.T, protocol string, parameters map[string]string) *hous
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &house{t: t, door: admin.New(config)}
-	h.server = httptest.NewServer(h.door.ClientHandler())
-	h.admin = httptest.NewServer(h.door.AdminHandler())
-	if status, _ := h.ask("GET", "/v1/status", "", nil); status != http.StatusServiceUnavailable {
+	h := &testNode{t: t, service: admin.New(config)}
+	h.server = httptest.NewServer(h.service.ClientHandler())
+	h.admin = httptest.NewServer(h.service.AdminHandler())
+	if status, _ := h.request("GET", "/v1/status", "", nil); status != http.StatusServiceUnavailable {
 		t.Errorf("before the node is there the door says %d", status)
 	}
 	h.driver, err = tcp.Start(tcp.Config{
 		Cluster: "test", Self: 1, Links: p.Links, Node: node, Codec: codec, Disk: wal.New(t.TempDir(), wal.Options{Codec: codec}),
-		Observers: []func(tcp.Step){h.door.Observe},
+		Observers: []func(tcp.Step){h.service.Observe},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.door.SetDriver(h.driver)
+	h.service.SetDriver(h.driver)
 	t.Cleanup(func() { h.server.CloseClientConnections(); h.server.Close(); h.admin.Close(); h.driver.Close() })
-	h.until("ready", func() bool {
+	h.await("ready", func() bool {
 		response, err := http.Get(h.admin.URL + "/readyz")
 		if err != nil {
 			t.Fatal(err)
@@ -81,20 +81,20 @@ func newHouse(t *testing.T, protocol string, parameters map[string]string) *hous
 	return h
 }
 
-// until looks again and again whether something is so.
-func (h *house) until(what string, is func() bool) {
+// await polls until the condition is true, and fails the test after testTimeout.
+func (h *testNode) await(what string, is func() bool) {
 	h.t.Helper()
 	ticker := time.NewTicker(2 * time.Millisecond)
 	defer ticker.Stop()
-	for limit := time.Now().Add(patience); !is(); <-ticker.C {
+	for limit := time.Now().Add(testTimeout); !is(); <-ticker.C {
 		if time.Now().After(limit) {
 			h.t.Fatalf("waited for: %s", what)
 		}
 	}
 }
 
-// ask makes a request by hand, and returns its code and its body.
-func (h *house) ask(method, path, body string, headers map[string]string) (int, string) {
+// request sends an HTTP request to the client address, and returns the status code and the body.
+func (h *testNode) request(method, path, body string, headers map[string]string) (int, string) {
 	h.t.Helper()
 	request, err := http.NewRequest(method, h.server.URL+path, strings.NewReader(body))
 	if err != nil {
@@ -115,14 +115,14 @@ func (h *house) ask(method, path, body string, headers map[string]string) (int, 
 	return response.StatusCode, strings.TrimSpace(string(said))
 }
 
-func (h *house) client() *adminapi.CommandClient {
+func (h *testNode) client() *adminapi.CommandClient {
 	return adminapi.NewCommandClient([]string{strings.TrimPrefix(h.server.URL, "http://")}, adminapi.RetryOptions{})
 }
 
 func TestAPI(t *testing.T) {
 	for _, protocol := range []string{"zab", "paxos"} {
 		t.Run(protocol, func(t *testing.T) {
-			h := newHouse(t, protocol, nil)
+			h := newTestNode(t, protocol, nil)
 			for i, test := range []struct{ path, body, want string }{
 				{"command", `{"op":"get","key":"a"}`, `{}`},
 				{"command", `{"op":"put","key":"a","value":"1"}`, `{}`},
@@ -140,11 +140,11 @@ func TestAPI(t *testing.T) {
 				{"command", `{"op":"delete","key":"c"}`, `{"found":true}`},
 				{"command", `{"op":"delete","key":"c"}`, `{}`},
 			} {
-				if status, body := h.ask("POST", "/v1/"+test.path, test.body, nil); status != 200 || body != test.want {
+				if status, body := h.request("POST", "/v1/"+test.path, test.body, nil); status != 200 || body != test.want {
 					t.Errorf("%d: %s %s says %d %s, want %s", i, test.path, test.body, status, body, test.want)
 				}
 			}
-			if status, body := h.ask("GET", "/v1/status", "", nil); status != 200 || !strings.Contains(body, `"protocol":"`+protocol+`"`) || !strings.Contains(body, `"keys":4,`) {
+			if status, body := h.request("GET", "/v1/status", "", nil); status != 200 || !strings.Contains(body, `"protocol":"`+protocol+`"`) || !strings.Contains(body, `"keys":4,`) {
 				t.Errorf("the status: %d %s", status, body)
 			}
 		})
@@ -153,7 +153,7 @@ func TestAPI(t *testing.T) {
 
 // A malformed request is rejected, and has no effect.
 func TestBadRequests(t *testing.T) {
-	h := newHouse(t, "zab", nil)
+	h := newTestNode(t, "zab", nil)
 	before := h.keys()
 	for i, test := range []struct {
 		method, path, body string
@@ -183,7 +183,7 @@ func TestBadRequests(t *testing.T) {
 		{"GET", "command", "", nil, 404, "POST /v1/command"},
 		{"POST", "nothing", "", nil, 404, "no POST /v1/nothing"},
 	} {
-		status, body := h.ask(test.method, "/v1/"+test.path, test.body, test.headers)
+		status, body := h.request(test.method, "/v1/"+test.path, test.body, test.headers)
 		var fault adminapi.Error
 		if err := json.Unmarshal([]byte(body), &fault); err != nil {
 			t.Errorf("%d: %s %s says %q", i, test.method, test.path, body)
@@ -197,8 +197,8 @@ func TestBadRequests(t *testing.T) {
 	}
 }
 
-// keys returns all that the house has.
-func (h *house) keys() string {
+// keys returns the lines of the node's backup that hold keys.
+func (h *testNode) keys() string {
 	h.t.Helper()
 	response, err := http.Get(h.admin.URL + "/backup")
 	if err != nil {
@@ -214,23 +214,24 @@ func (h *house) keys() string {
 
 // A transaction whose results would not fit into a message is aborted.
 func TestLargeResults(t *testing.T) {
-	h := newHouse(t, "zab", nil)
+	h := newTestNode(t, "zab", nil)
 	large := strings.Repeat("v", 1<<20)
-	if status, said := h.ask("POST", "/v1/command", `{"op":"put","key":"a","value":"`+large+`"}`, nil); status != 200 {
+	if status, said := h.request("POST", "/v1/command", `{"op":"put","key":"a","value":"`+large+`"}`, nil); status != 200 {
 		t.Fatal(said)
 	}
 	twice := `{"commands":[{"op":"put","key":"b","value":"1"},{"op":"get","key":"a"},{"op":"get","key":"a"}]}`
-	if status, said := h.ask("POST", "/v1/command", twice, nil); status != 200 || !strings.Contains(said, `"aborted":true`) || !strings.Contains(said, "ask for fewer keys") {
+	if status, said := h.request("POST", "/v1/command", twice, nil); status != 200 || !strings.Contains(said, `"aborted":true`) || !strings.Contains(said, "ask for fewer keys") {
 		t.Errorf("%d %.200s", status, said)
 	}
-	if _, said := h.ask("POST", "/v1/command", `{"op":"get","key":"b"}`, nil); said != "{}" {
+	if _, said := h.request("POST", "/v1/command", `{"op":"get","key":"b"}`, nil); said != "{}" {
 		t.Errorf("an aborted transaction wrote %s", said)
 	}
 }
 
-// A web page that somebody has open can do nothing, nor who does not know the login.
+// TestGuard checks that requests from foreign web pages, and requests without the configured login,
+// are rejected.
 func TestGuard(t *testing.T) {
-	h := newHouse(t, "zab", nil)
+	h := newTestNode(t, "zab", nil)
 	own := strings.TrimPrefix(h.server.URL, "http://")
 	closed := admin.New(admin.Config{ID: 1, Hosts: []string{"node1.example.com"}, Login: "ops:secret"})
 	closed.SetDriver(h.driver)
@@ -240,14 +241,14 @@ func TestGuard(t *testing.T) {
 		password           string
 		want               int
 	}{
-		{h.door, own, "", "", "", 200},
-		{h.door, own, "http://" + own, "", "", 200},
-		{h.door, "localhost:4101", "", "", "", 200},
-		{h.door, "[::1]:4101", "", "", "", 200},
-		{h.door, own, "https://evil.example", "", "", 403},
-		{h.door, own, "null", "", "", 403},
-		{h.door, "evil.example", "http://evil.example", "", "", 403},
-		{h.door, "node1.example.com", "", "", "", 403},
+		{h.service, own, "", "", "", 200},
+		{h.service, own, "http://" + own, "", "", 200},
+		{h.service, "localhost:4101", "", "", "", 200},
+		{h.service, "[::1]:4101", "", "", "", 200},
+		{h.service, own, "https://evil.example", "", "", 403},
+		{h.service, own, "null", "", "", 403},
+		{h.service, "evil.example", "http://evil.example", "", "", 403},
+		{h.service, "node1.example.com", "", "", "", 403},
 		{closed, "node1.example.com:4101", "", "ops", "secret", 200},
 		{closed, "node1.example.com", "", "", "", 401},
 		{closed, "node1.example.com", "", "ops", "secrets", 401},
@@ -277,9 +278,9 @@ func TestGuard(t *testing.T) {
 }
 
 func TestClient(t *testing.T) {
-	h := newHouse(t, "paxos", nil)
+	h := newTestNode(t, "paxos", nil)
 	c := h.client()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	for i, test := range []struct {
 		command protocols.Command
@@ -316,9 +317,11 @@ func TestClient(t *testing.T) {
 	}
 }
 
-func TestOperators(t *testing.T) {
-	h := newHouse(t, "zab", nil)
-	put := func() (int, string) { return h.ask("POST", "/v1/command", `{"op":"put","key":"a","value":"1"}`, nil) }
+func TestHealthAndMetrics(t *testing.T) {
+	h := newTestNode(t, "zab", nil)
+	put := func() (int, string) {
+		return h.request("POST", "/v1/command", `{"op":"put","key":"a","value":"1"}`, nil)
+	}
 	put()
 	look := func(path string) (int, string) {
 		response, err := http.Get(h.admin.URL + path)

@@ -17,17 +17,19 @@ import (
 // (awaitRoom). TCP then slows down the client.
 
 const (
-	// queuedRequestsMax is how many requests of a connection may wait for the node before its reader
-	// pauses, and how many the reader delivers together.
-	queuedRequestsMax = 128
-	// smallRequestBytesMax is the size of the largest request that is not large.
-	smallRequestBytesMax = 16 << 10
-	// largeInFlightBytesMax bounds the large requests that the node has got and not answered. Writes
-	// are replicated in order, so a small one waits for all of these. A few batches keep the disk busy.
-	largeInFlightBytesMax = 4 << 20
-	// readSlotsMin is the least number of large requests that may be read ahead of the node.
-	readSlotsMin = 4
-	// readSlotTimeout is how long a client may keep a read slot if the delay is its own.
+	// maxQueuedRequests is how many requests of a connection may wait for the node before its
+	// reader pauses, and how many the reader delivers together.
+	maxQueuedRequests = 128
+	// maxSmallRequestBytes is the size above which a request counts as large.
+	maxSmallRequestBytes = 16 << 10
+	// maxLargeInFlightBytes bounds the total size of the large requests in flight. Writes are
+	// replicated in order, so a small write waits for all of these. A few batches suffice to keep
+	// the disk busy.
+	maxLargeInFlightBytes = 4 << 20
+	// minReadSlots is the smallest number of large requests that may be read ahead of the node.
+	minReadSlots = 4
+	// readSlotTimeout is how long a connection may keep a read slot while its client is slow to
+	// send the request, or to read earlier responses.
 	readSlotTimeout = time.Second
 )
 
@@ -47,14 +49,16 @@ type budget struct {
 // waiter is a link that waits for room in a budget.
 type waiter struct {
 	link *tcp.Link
-	// deadline is when its client's session timeout has passed since the request. The earliest goes
-	// first, because that client is the first to give up.
+	// deadline is the time of the waiting request plus its session's timeout. The waiter with the
+	// earliest deadline is resumed first, because its client is the first to give up.
 	deadline time.Time
 }
 
+// isExhausted reports whether the counted bytes have reached the limit.
 func (b *budget) isExhausted() bool { return b.used.Load() >= b.limit }
 
-// add counts bytes, or releases them if the number is negative.
+// add adds bytes to the count, or releases them if the number is negative. When the count falls
+// below the limit, it resumes all waiters.
 func (b *budget) add(bytes int) {
 	if used := b.used.Add(int64(bytes)); used >= b.limit || used-int64(bytes) < b.limit {
 		return
@@ -68,8 +72,8 @@ func (b *budget) add(bytes int) {
 	b.waiters, b.isWaiting = nil, nil
 }
 
-// admit reports whether there is room. If not, the connection is resumed when there is. The caller
-// holds the connection's mu.
+// admit reports whether the budget has room. If not, it registers the connection to be resumed when
+// there is. The caller holds c.mu.
 func (b *budget) admit(c *connection) bool {
 	if !b.isExhausted() {
 		return true
@@ -83,7 +87,7 @@ func (b *budget) admit(c *connection) bool {
 		b.isWaiting = map[*tcp.Link]bool{}
 	}
 	if !b.isWaiting[c.link] {
-		deadline := c.under[c.admitted].at.Add(time.Duration(c.timeout) * time.Millisecond)
+		deadline := c.pending[c.admitted].receivedAt.Add(time.Duration(c.timeout) * time.Millisecond)
 		b.waiters, b.isWaiting[c.link] = append(b.waiters, waiter{c.link, deadline}), true
 	}
 	return false
@@ -105,15 +109,16 @@ func requestBytes(packet []byte, call *zookeeper.Request) int {
 	return len(packet) + partBytes*len(call.Operation.Parts)
 }
 
-func (r *asked) isLarge() bool { return r.bytes > smallRequestBytesMax }
+// isLarge reports whether the request exceeds maxSmallRequestBytes.
+func (r *pendingRequest) isLarge() bool { return r.bytes > maxSmallRequestBytes }
 
 // hasUnboundedAnswer reports whether the request's size does not bound the time and the memory that
 // it takes, or the number of messages that answer it.
-func (r *asked) hasUnboundedAnswer() bool {
+func (r *pendingRequest) hasUnboundedAnswer() bool {
 	return r.op.IsListing() || r.op == zookeeper.SetWatches || r.op == zookeeper.SetWatches2
 }
 
-// costEstimator is a node that knows which reads are expensive.
+// costEstimator is implemented by a node that can say in advance whether a read is expensive.
 type costEstimator interface {
 	protocols.Node
 	IsExpensive(op tree.Op, path string) bool
@@ -122,7 +127,7 @@ type costEstimator interface {
 // Priority implements tcp.Admission.
 func (c *connection) Priority(node protocols.Node, message protocols.Message) tcp.Priority {
 	c.mu.Lock()
-	op, isLarge := c.under[c.admitted].op, c.under[c.admitted].isLarge()
+	op, isLarge := c.pending[c.admitted].op, c.pending[c.admitted].isLarge()
 	c.mu.Unlock()
 	switch {
 	case isLarge:
@@ -143,15 +148,15 @@ func (c *connection) Priority(node protocols.Node, message protocols.Message) tc
 func (c *connection) Admit(priority tcp.Priority) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.givenUp {
+	if c.released {
 		// Nobody reads the answer any more, but a client may close its session and its socket at once.
 		if priority == tcp.Bulk {
 			return false
 		}
-		c.under = c.under[1:]
+		c.pending = c.pending[1:]
 		return true
 	}
-	r := &c.under[c.admitted]
+	r := &c.pending[c.admitted]
 	if c.isHeldBack = !c.mayExecute(r, priority); c.isHeldBack {
 		if !r.wasHeldBack {
 			r.wasHeldBack = true
@@ -164,17 +169,17 @@ func (c *connection) Admit(priority tcp.Priority) bool {
 	c.queuedBytes -= r.bytes
 	c.port.countInFlight(r, 1)
 	if !hadRoom && c.hasRoom() {
-		c.sent.Signal()
+		c.progress.Signal()
 	}
 	return true
 }
 
 // mayExecute reports whether there is room for the connection's next request. If not, the link is
 // resumed by a budget or by the connection's own progress. The caller holds mu.
-func (c *connection) mayExecute(r *asked, priority tcp.Priority) bool {
+func (c *connection) mayExecute(r *pendingRequest, priority tcp.Priority) bool {
 	p := c.port
 	switch {
-	case c.unsent > p.config.Limits.Unsent:
+	case c.unsentBytes > p.config.Limits.Unsent:
 		return false
 	case c.admitted > 0 && r.hasUnboundedAnswer():
 		// Behind a write, the node would execute it in the step that commits the write, together with
@@ -184,22 +189,24 @@ func (c *connection) mayExecute(r *asked, priority tcp.Priority) bool {
 		return false
 	case r.isLarge() && !p.largeInFlight.admit(c):
 		return false
-	case c.admitted == 0 && c.unsent == 0 && (priority != tcp.Bulk || !r.hasUnboundedAnswer()):
+	case c.admitted == 0 && c.unsentBytes == 0 && (priority != tcp.Bulk || !r.hasUnboundedAnswer()):
 		// Every client may have one small answer, whoever holds the memory for answers.
 		return true
 	}
 	return p.output.admit(c)
 }
 
-// countInFlight counts a request that the node has got (sign 1), or no longer has (sign -1).
-func (p *Port) countInFlight(r *asked, sign int) {
+// countInFlight adds a request to the counts of requests in flight if sign is 1, and removes it if
+// sign is -1.
+func (p *Port) countInFlight(r *pendingRequest, sign int) {
 	p.inFlight.Add(int64(sign))
 	if r.isLarge() {
 		p.largeInFlight.add(sign * r.bytes)
 	}
 }
 
-// resume has the loop try a request again that was held back. The caller holds mu.
+// resume makes the node's event loop retry the connection's next request, if that was held back.
+// The caller holds c.mu.
 func (c *connection) resume() {
 	if c.isHeldBack {
 		c.isHeldBack = false
@@ -209,16 +216,16 @@ func (c *connection) resume() {
 
 // hasRoom reports whether the reader may read more requests. The caller holds mu.
 func (c *connection) hasRoom() bool {
-	return len(c.under)-c.admitted < queuedRequestsMax && c.queuedBytes <= smallRequestBytesMax
+	return len(c.pending)-c.admitted < maxQueuedRequests && c.queuedBytes <= maxSmallRequestBytes
 }
 
-// awaitRoom waits until the reader may read more requests, or the connection is over. The node has
-// then got any large request, so its read slot is free.
+// awaitRoom waits until the reader may read more requests, or the connection is closed. By then any
+// large request has been passed to the node, so it also releases the read slot.
 func (c *connection) awaitRoom() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for !c.hasRoom() && !c.isOver() {
-		c.sent.Wait()
+	for !c.hasRoom() && !c.isClosed() {
+		c.progress.Wait()
 	}
 	c.releaseReadSlot()
 }
@@ -234,7 +241,7 @@ func (c *connection) acquireReadSlot() bool {
 		defer c.mu.Unlock()
 		c.readSlotSince = time.Now()
 		return true
-	case <-c.dead:
+	case <-c.closed:
 		return false
 	}
 }

@@ -14,43 +14,46 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// The audit log has a line for each change that a client asked for, in ZooKeeper's format: who it
-// was, what, on which node, and whether it was done. It is written before the client is answered.
-// If a client is gone before its answer comes, the result is "invoked": nobody waited to see it.
+// The audit log has a line for each change that a client asked for, in ZooKeeper's format: the user,
+// the operation, the znode and the result. It is written before the client is answered.
+// If a client is gone before its answer comes, the result is "invoked".
 // Unlike ZooKeeper's log, it does not record nodes that end with a session.
 
-// kindNames names the kinds of node, by the flags they are created with.
-var kindNames = map[tree.Flags]string{
+// znodeTypeNames maps the flags with which a znode is created to ZooKeeper's name for that type in
+// the audit log.
+var znodeTypeNames = map[tree.Flags]string{
 	tree.Persistent: "persistent", tree.Ephemeral: "ephemeral", tree.PersistentSequential: "persistent_sequential",
 	tree.EphemeralSequential: "ephemeral_sequential", tree.Container: "container", tree.WithTTL: "persistent_with_ttl",
 	tree.SequentialWithTTL: "persistent_sequential_with_ttl",
 }
 
-// auditedAs names the operations that are logged.
-var auditedAs = map[tree.Op]string{
+// auditNames maps each operation that is audited to its name in the audit log.
+var auditNames = map[tree.Op]string{
 	tree.Create: "create", tree.CreateStat: "create", tree.CreateContainer: "create", tree.CreateTTL: "create", tree.Delete: "delete",
 	tree.SetData: "setData", tree.SetACL: "setAcl", tree.Multi: "multiOperation", tree.Reconfigure: "reconfig",
 }
 
-// audited returns what the audit log needs of a call, nil if the call is not logged.
-func (p *Port) audited(o *tree.Operation) *tree.Operation {
-	if p.config.Audit == nil || auditedAs[o.Op] == "" {
+// copyForAudit returns a copy of an operation for the audit log, or nil if there is no audit log or
+// the operation is not audited.
+func (p *Port) copyForAudit(o *tree.Operation) *tree.Operation {
+	if p.config.Audit == nil || auditNames[o.Op] == "" {
 		return nil
 	}
 	return new(*o)
 }
 
-// field is a name and a value.
-type field struct{ name, value string }
+// auditField is one name=value pair in a line of the audit log.
+type auditField struct{ name, value string }
 
-// auditor collects the lines of one client, each beginning with the client's identity.
-type auditor struct {
+// auditBuffer collects lines for the audit log, each of which begins with the same fields that
+// identify the client.
+type auditBuffer struct {
 	bytes.Buffer
-	who []field
+	who []auditField
 }
 
-// line appends a line; fields without a value are left out.
-func (a *auditor) line(result string, fields ...field) {
+// addLine appends a line with the given result and fields. It leaves out fields without a value.
+func (a *auditBuffer) addLine(result string, fields ...auditField) {
 	level := "INFO"
 	if result == "failure" {
 		level = "ERROR"
@@ -64,7 +67,8 @@ func (a *auditor) line(result string, fields ...field) {
 	fmt.Fprintf(a, "result=%s\n", result)
 }
 
-// printable keeps what a client says from looking like another field or line.
+// printable replaces a control character by '?', so that a client's text cannot forge a field or a
+// line of the audit log.
 func printable(c rune) rune {
 	if unicode.IsControl(c) {
 		return '?'
@@ -72,8 +76,9 @@ func printable(c rune) rune {
 	return c
 }
 
-// operation appends the outcome of an operation. No result means nobody saw it.
-func (a *auditor) operation(o *tree.Operation, r *tree.Result) {
+// addOperation appends the lines for an operation with the result r, or with the result "invoked"
+// if r is nil. A successful multi gets one line for each of its parts.
+func (a *auditBuffer) addOperation(o *tree.Operation, r *tree.Result) {
 	result, path := "invoked", o.Path
 	if r != nil {
 		result, path = "success", cmp.Or(r.Path, path)
@@ -81,21 +86,21 @@ func (a *auditor) operation(o *tree.Operation, r *tree.Result) {
 			result, path = "failure", o.Path
 		}
 	}
-	var detail field
-	switch name := auditedAs[o.Op]; {
-	case name == "": // a Check
+	var detail auditField
+	switch name := auditNames[o.Op]; {
+	case name == "": // The operation is a Check.
 		return
 	case o.Op == tree.Multi && result == "success":
 		for i := range o.Parts {
-			a.operation(&o.Parts[i], &r.Parts[i])
+			a.addOperation(&o.Parts[i], &r.Parts[i])
 		}
 		return
 	case name == "create":
-		detail = field{"znode_type", kindNames[o.Flags]}
+		detail = auditField{"znode_type", znodeTypeNames[o.Flags]}
 	case o.Op == tree.SetACL:
-		detail = field{"acl", aclText(o.ACL)}
+		detail = auditField{"acl", aclText(o.ACL)}
 	}
-	a.line(result, field{"operation", auditedAs[o.Op]}, field{"znode", path}, detail)
+	a.addLine(result, auditField{"operation", auditNames[o.Op]}, auditField{"znode", path}, detail)
 }
 
 // aclText returns an ACL as ZooKeeper's tools write it.
@@ -104,7 +109,7 @@ func aclText(all []tree.ACL) string {
 	for i, acl := range all {
 		texts[i] = acl.Identity.Scheme + ":" + acl.Identity.ID + ":"
 		for _, letter := range "cdrwa" {
-			if acl.Permissions&(1<<strings.IndexRune("rwcda", letter)) != 0 { // the order of the bits
+			if acl.Permissions&(1<<strings.IndexRune("rwcda", letter)) != 0 { // This is the order of the permission bits.
 				texts[i] += string(letter)
 			}
 		}
@@ -112,8 +117,8 @@ func aclText(all []tree.ACL) string {
 	return strings.Join(texts, ",")
 }
 
-// record writes what an auditor has.
-func (p *Port) record(a *auditor) {
+// writeAudit appends the lines in a buffer to the audit log.
+func (p *Port) writeAudit(a *auditBuffer) {
 	if a.Len() == 0 {
 		return
 	}
@@ -131,34 +136,36 @@ func (p *Port) auditServer(operation, result string) {
 	if who, err := user.Current(); err == nil {
 		name = who.Username
 	}
-	a := &auditor{who: []field{{"user", name}}}
-	a.line(result, field{"operation", operation})
-	p.record(a)
+	a := &auditBuffer{who: []auditField{{"user", name}}}
+	a.addLine(result, auditField{"operation", operation})
+	p.writeAudit(a)
 }
 
-// audit records what became of requests: of those that are answered, and of those that never will be.
-func (c *connection) audit(out []reply, unanswered []asked) {
+// audit writes to the audit log the requests that the messages in out answer, and the requests that
+// will never be answered.
+func (c *connection) audit(out []outgoingMessage, unanswered []pendingRequest) {
 	if c.port.config.Audit == nil {
 		return
 	}
 	c.mu.Lock()
-	a := &auditor{who: []field{{"session", zookeeper.SessionID(c.session).String()}, {"user", strings.Join(c.users, ",")}, {"ip", c.address}}}
+	a := &auditBuffer{who: []auditField{{"session", zookeeper.SessionID(c.session).String()}, {"user", strings.Join(c.users, ",")}, {"ip", c.address}}}
 	c.mu.Unlock()
 	for _, r := range out {
-		if answer, ok := r.message.(zookeeper.Response); ok && r.asked.audited != nil {
-			a.operation(r.asked.audited, &answer.Result)
+		if answer, ok := r.message.(zookeeper.Response); ok && r.request.audited != nil {
+			a.addOperation(r.request.audited, &answer.Result)
 		}
 	}
 	for _, request := range unanswered {
 		if request.audited != nil {
-			a.operation(request.audited, nil)
+			a.addOperation(request.audited, nil)
 		}
 	}
-	c.port.record(a)
+	c.port.writeAudit(a)
 }
 
-// named adds identities to those by which the audit log names the client; mu is held.
-func (c *connection) named(who []tree.Identity) {
+// addAuditUsers adds the user names of some identities to those by which the audit log identifies
+// the client. The caller holds c.mu.
+func (c *connection) addAuditUsers(who []tree.Identity) {
 	for _, identity := range who {
 		if name := identity.User(); name != "" && !slices.Contains(c.users, name) {
 			c.users = append(c.users, name)

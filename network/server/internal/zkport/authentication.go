@@ -31,7 +31,7 @@ func (p *Port) IsSuperuser(login string) bool {
 // user:password. An entry for world:anyone does not count, because it proves nothing.
 func (p *Port) OwnsRoot(login string) bool {
 	var acl []tree.ACL
-	p.look(func(s server) {
+	p.inspect(func(s inspectableServer) {
 		if replica, ok := protocols.As[protocols.Replica](s); ok {
 			root := tree.Operation{Op: tree.GetACL, Path: "/", Identities: []tree.Identity{{Scheme: "super"}}}
 			acl = replica.StateMachine().(*tree.Tree).Read(0, root).ACL
@@ -42,8 +42,8 @@ func (p *Port) OwnsRoot(login string) bool {
 	})
 }
 
-// errAwaitsRestore ends a connection while Config.AcceptsClients says no.
-var errAwaitsRestore = dropFor(reasonAwaitsRestore, "the server accepts no clients until a backup has been restored")
+// errAwaitsRestore closes a connection because Config.AcceptsClients returned false.
+var errAwaitsRestore = newDropError(reasonAwaitsRestore, "the server accepts no clients until a backup has been restored")
 
 // recordLogin records identities that the client has proved on this connection. Only the reader calls it.
 func (c *connection) recordLogin(proved []tree.Identity) {
@@ -60,11 +60,11 @@ func (c *connection) lacksLogin(op tree.Op) bool {
 // request, so that the refusal is answered in its turn. It reads nothing more, and returns when the
 // writer has sent the refusal and closed the connection. As in ZooKeeper, the session lasts until its
 // timeout, so that its owner can reconnect and log in.
-func (c *connection) refuseWithoutLogin(calls []protocols.Message, earlier []asked, bytes int, refused asked) error {
+func (c *connection) refuseWithoutLogin(calls []protocols.Message, earlier []pendingRequest, bytes int, refused pendingRequest) error {
 	refused.code = tree.AuthRequired
 	ping := zookeeper.Request{Xid: refused.xid, Operation: tree.Operation{Op: zookeeper.Ping}}
 	c.deliver(append(calls, ping), append(earlier, refused), bytes+refused.bytes)
-	<-c.dead
+	<-c.closed
 	return nil
 }
 
@@ -73,7 +73,7 @@ func (p *Port) AuditAdmin(user, address, operation, result string) {
 	if p.config.Audit == nil {
 		return
 	}
-	a := &auditor{who: []field{{"user", user}, {"ip", address}}}
-	a.line(result, field{"operation", operation})
-	p.record(a)
+	a := &auditBuffer{who: []auditField{{"user", user}, {"ip", address}}}
+	a.addLine(result, auditField{"operation", operation})
+	p.writeAudit(a)
 }

@@ -22,7 +22,7 @@ import (
 
 // unbuffered connects a client whose connection has no buffer, so the server's writes block until it
 // reads.
-func (s *stage) unbuffered(timeout time.Duration) *client {
+func (s *fixture) unbuffered(timeout time.Duration) *client {
 	s.t.Helper()
 	conn, err := s.port.Dial()
 	if err != nil {
@@ -42,7 +42,7 @@ func list(number int) []byte {
 }
 
 // drops returns the numbers of dropped clients that are not 0, by reason.
-func (s *stage) drops() map[string]float64 {
+func (s *fixture) drops() map[string]float64 {
 	drops := map[string]float64{}
 	s.port.Counters(func(name, _ string, value float64, label ...string) {
 		if name == "quorumlab_clients_dropped_total" && value > 0 {
@@ -52,7 +52,7 @@ func (s *stage) drops() map[string]float64 {
 	return drops
 }
 
-func (s *stage) wantDrops(want map[string]float64) {
+func (s *fixture) wantDrops(want map[string]float64) {
 	s.t.Helper()
 	if got := s.drops(); !maps.Equal(got, want) {
 		s.t.Errorf("the server dropped %v, want %v", got, want)
@@ -60,13 +60,13 @@ func (s *stage) wantDrops(want map[string]float64) {
 }
 
 // awaitHeldBack waits until so many requests were held back.
-func (s *stage) awaitHeldBack(count float64) {
+func (s *fixture) awaitHeldBack(count float64) {
 	s.t.Helper()
 	for limit, got := time.Now().Add(patience), 0.0; got < count; runtime.Gosched() {
 		if time.Now().After(limit) {
 			s.t.Fatalf("%v requests were held back, want %v", got, count)
 		}
-		s.port.Figures(func(name string, value float64) {
+		s.port.Gauges(func(name string, value float64) {
 			if name == "request_throttle_wait_count" {
 				got = value
 			}
@@ -87,7 +87,7 @@ func receive[T any](t testing.TB, from <-chan T) (value T) {
 // A herd whose answers exceed the memory for answers waits. Meanwhile other clients are served, and in
 // the end every client has its answer.
 func TestHerdWaitsForMemory(t *testing.T) {
-	s := newStage(t, zkport.Config{Limits: zkport.Limits{Queue: 250 << 10, Address: -1, Silence: time.Hour}})
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{Queue: 250 << 10, PerAddress: -1, StallTimeout: time.Hour}})
 	s.node.data = strings.Repeat("x", 100<<10)
 	var herd []*client
 	for i := range 30 {
@@ -118,7 +118,7 @@ func TestHerdWaitsForMemory(t *testing.T) {
 // nobody.
 func TestHerdSharesLargeAnswers(t *testing.T) {
 	for _, op := range []tree.Op{tree.GetChildren, tree.GetData} {
-		s := newStage(t, zkport.Config{Limits: zkport.Limits{Queue: 500 << 10, Silence: time.Hour}})
+		s := newFixture(t, zkport.Config{Limits: zkport.Limits{Queue: 500 << 10, StallTimeout: time.Hour}})
 		s.node.data = strings.Repeat("0123456789", 20_000)
 		var herd []*client
 		for xid := range int32(30) {
@@ -137,7 +137,7 @@ func TestHerdSharesLargeAnswers(t *testing.T) {
 
 // Clients that never read cannot keep the memory for answers from a client that does.
 func TestStalledClientsDoNotStarveOthers(t *testing.T) {
-	s := newStage(t, zkport.Config{Limits: zkport.Limits{Queue: 250 << 10, Silence: 200 * time.Millisecond}})
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{Queue: 250 << 10, StallTimeout: 200 * time.Millisecond}})
 	s.node.data = strings.Repeat("x", 100<<10)
 	for i := range 3 {
 		s.unbuffered(time.Hour).write(list(i))
@@ -153,7 +153,7 @@ func TestStalledClientsDoNotStarveOthers(t *testing.T) {
 
 // Of the clients that wait for memory, the one whose session would time out first is served first.
 func TestShortSessionIsServedFirst(t *testing.T) {
-	s := newStage(t, zkport.Config{Limits: zkport.Limits{Queue: 50 << 10, Silence: time.Hour}})
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{Queue: 50 << 10, StallTimeout: time.Hour}})
 	s.node.data = strings.Repeat("x", 60<<10)
 	holder, long, short := s.unbuffered(time.Hour), s.unbuffered(time.Hour), s.unbuffered(time.Minute)
 	holder.write(list(1))
@@ -173,7 +173,7 @@ func TestShortSessionIsServedFirst(t *testing.T) {
 // Requests are executed only as fast as their answers are read. A client that reads nothing is dropped
 // after its session timeout.
 func TestClientDoesNotRead(t *testing.T) {
-	s := newStage(t, zkport.Config{Limits: zkport.Limits{Silence: 200 * time.Millisecond}})
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{StallTimeout: 200 * time.Millisecond}})
 	s.node.data = strings.Repeat("x", 1<<20)
 	const timeout = 500 * time.Millisecond
 	c, began := s.unbuffered(timeout), time.Now()
@@ -192,7 +192,7 @@ func TestClientDoesNotRead(t *testing.T) {
 // A client that takes longer than its session timeout to read one answer is not dropped, and the port
 // keeps its session while its ping waits.
 func TestSlowReaderKeepsItsSession(t *testing.T) {
-	s := newStage(t, zkport.Config{Limits: zkport.Limits{Silence: 400 * time.Millisecond}})
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{StallTimeout: 400 * time.Millisecond}})
 	s.node.data = strings.Repeat("x", 1<<20)
 	const timeout = time.Second
 	c := s.unbuffered(timeout)
@@ -211,7 +211,7 @@ func TestSlowReaderKeepsItsSession(t *testing.T) {
 
 // A client whose request is held back gets an answer to its heartbeat meanwhile, and only one.
 func TestWaitingClientHearsTheServer(t *testing.T) {
-	s := newStage(t, zkport.Config{Limits: zkport.Limits{Silence: 200 * time.Millisecond}})
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{StallTimeout: 200 * time.Millisecond}})
 	c := s.unbuffered(1200 * time.Millisecond)
 	c.write(slices.Concat(call(1, tree.SetData), list(2), call(service.HeartbeatXid, service.Ping)))
 	if got := c.answer(service.Ping); got.Xid != service.HeartbeatXid {
@@ -227,7 +227,7 @@ func TestWaitingClientHearsTheServer(t *testing.T) {
 
 // Watch events cannot wait, so a client for which they pile up beyond the hard limit is dropped.
 func TestEventsAreBounded(t *testing.T) {
-	s := newStage(t, zkport.Config{Limits: zkport.Limits{Queue: 10 << 10, Silence: 200 * time.Millisecond}})
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{Queue: 10 << 10, StallTimeout: 200 * time.Millisecond}})
 	s.unbuffered(time.Hour)
 	s.node.mu.Lock()
 	s.node.held = slices.Repeat([]protocols.Send{{To: 65535, Message: service.WatchEvent{Change: tree.Change{Path: "/a"}}}}, 1000)
@@ -240,7 +240,7 @@ func TestEventsAreBounded(t *testing.T) {
 // The node does not get a list behind a write: it would build the lists of all such clients in the one
 // step that commits their writes.
 func TestListWaitsForEarlierWrite(t *testing.T) {
-	s := newStage(t, zkport.Config{})
+	s := newFixture(t, zkport.Config{})
 	c := s.unbuffered(time.Minute)
 	c.write(slices.Concat(call(1, tree.SetData), list(2)))
 	s.awaitHeldBack(1)
@@ -255,7 +255,7 @@ func TestListWaitsForEarlierWrite(t *testing.T) {
 // Large writes wait outside the node, so that another client's ping and small write do not wait for
 // them.
 func TestLargeWritesWait(t *testing.T) {
-	s := newStage(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 250 << 10}})
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 250 << 10}})
 	write := jute.AppendRequest(nil, &service.Request{Xid: 1, Operation: tree.Operation{Op: tree.SetData, Path: "/a", Data: strings.Repeat("x", 100<<10)}})
 	busy := s.unbuffered(time.Minute)
 	go busy.conn.Write(bytes.Repeat(write, 9)) // An error shows below.
@@ -280,7 +280,7 @@ func TestLargeWritesWait(t *testing.T) {
 
 // A multi of many operations counts as a large request, although its packet is short.
 func TestLongMultiIsLarge(t *testing.T) {
-	s := newStage(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 20 << 10}})
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 20 << 10}})
 	parts := slices.Repeat([]tree.Operation{{Op: tree.Delete, Path: "/a"}}, 100)
 	multi := jute.AppendRequest(nil, &service.Request{Xid: 2, Operation: tree.Operation{Op: tree.Multi, Parts: parts}})
 	s.unbuffered(time.Minute).write(slices.Concat(call(1, tree.SetData), multi, multi))
@@ -291,7 +291,7 @@ func TestLongMultiIsLarge(t *testing.T) {
 // Clients that begin a large request and never finish it do not keep others from sending theirs.
 func TestUnfinishedRequestsDoNotStarveOthers(t *testing.T) {
 	t.Parallel()
-	s := newStage(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 1 << 20}})
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 1 << 20}})
 	large := jute.AppendRequest(nil, &service.Request{Xid: 1, Operation: tree.Operation{Op: tree.SetData, Path: "/a", Data: strings.Repeat("x", 100<<10)}})
 	for range 4 {
 		s.unbuffered(time.Hour).write(large[:50<<10]) // It returns once the server reads the request.
@@ -302,7 +302,7 @@ func TestUnfinishedRequestsDoNotStarveOthers(t *testing.T) {
 
 // A full port answers health checks, and connections that send nothing make room for others.
 func TestFullPort(t *testing.T) {
-	s := newStage(t, zkport.Config{Words: []string{"ruok"}, Limits: zkport.Limits{Connections: 2, Address: -1}})
+	s := newFixture(t, zkport.Config{Words: []string{"ruok"}, Limits: zkport.Limits{Connections: 2, PerAddress: -1}})
 	first, _ := s.connect(service.ConnectRequest{})
 	var silent []*client
 	for range 1 + zkport.SpareConnections + 5 {

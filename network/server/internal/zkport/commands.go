@@ -11,58 +11,61 @@ import (
 	"strings"
 )
 
-// fields are those of a JSON object.
-type fields = map[string]any
+// jsonObject holds the fields of a JSON response.
+type jsonObject = map[string]any
 
-// commands are those of ZooKeeper's AdminServer, with its names and fields. Its snapshot and
-// restore are /backup here.
-var commands = map[string]func(inquiry) fields{
-	"ruok":         func(inquiry) fields { return nil },
-	"is_read_only": func(q inquiry) fields { return fields{"read_only": q.Role == "read-only"} },
-	"leader":       func(q inquiry) fields { return fields{"is_leader": q.Role == "leader", "leader_id": q.Leader} },
-	"monitor": func(q inquiry) fields {
-		all := fields{"version": Version, "server_state": q.Role}
+// commands implements the commands of ZooKeeper's AdminServer, with the same names and JSON fields.
+// Its commands snapshot and restore are replaced by /backup.
+var commands = map[string]func(portStatus) jsonObject{
+	"ruok":         func(portStatus) jsonObject { return nil },
+	"is_read_only": func(q portStatus) jsonObject { return jsonObject{"read_only": q.Role == "read-only"} },
+	"leader": func(q portStatus) jsonObject {
+		return jsonObject{"is_leader": q.Role == "leader", "leader_id": q.Leader}
+	},
+	"monitor": func(q portStatus) jsonObject {
+		all := jsonObject{"version": version, "server_state": q.Role}
 		q.monitor(func(name string, value float64) { all[name] = value })
 		return all
 	},
-	"server_stats": inquiry.serverStats,
-	"connections":  func(q inquiry) fields { return fields{"connections": q.connectionStats()} },
-	"stats": func(q inquiry) fields {
+	"server_stats": portStatus.serverStats,
+	"connections":  func(q portStatus) jsonObject { return jsonObject{"connections": q.connectionStats()} },
+	"stats": func(q portStatus) jsonObject {
 		all := q.serverStats()
 		all["connections"] = q.connectionStats()
 		return all
 	},
-	"stat_reset":            func(q inquiry) fields { q.stats.reset(); return nil },
-	"connection_stat_reset": func(q inquiry) fields { q.resetConnections(); return nil },
-	"configuration":         func(q inquiry) fields { return settings(q.config.Settings) },
-	"environment":           func(inquiry) fields { return settings(environment()) },
-	"dump":                  func(q inquiry) fields { return fields{"session_id_to_ephemeral_paths": q.lists().Ephemerals} },
-	"watches":               func(q inquiry) fields { return fields{"session_id_to_watched_paths": q.lists().Watched} },
-	"watches_by_path":       func(q inquiry) fields { return fields{"path_to_session_ids": q.lists().Watchers} },
-	"dirs": func(q inquiry) fields {
-		return fields{"datadir_size": sizeOf(q.config.Data), "logdir_size": sizeOf(cmp.Or(q.config.DataLog, q.config.Data))}
+	"stat_reset":            func(q portStatus) jsonObject { q.stats.reset(); return nil },
+	"connection_stat_reset": func(q portStatus) jsonObject { q.resetConnectionStats(); return nil },
+	"configuration":         func(q portStatus) jsonObject { return settingsToJSON(q.config.Settings) },
+	"environment":           func(portStatus) jsonObject { return settingsToJSON(environment()) },
+	"dump":                  func(q portStatus) jsonObject { return jsonObject{"session_id_to_ephemeral_paths": q.dump().Ephemerals} },
+	"watches":               func(q portStatus) jsonObject { return jsonObject{"session_id_to_watched_paths": q.dump().Watched} },
+	"watches_by_path":       func(q portStatus) jsonObject { return jsonObject{"path_to_session_ids": q.dump().Watchers} },
+	"dirs": func(q portStatus) jsonObject {
+		return jsonObject{"datadir_size": folderSize(q.config.Data), "logdir_size": folderSize(cmp.Or(q.config.DataLog, q.config.Data))}
 	},
-	"watch_summary": func(q inquiry) fields {
-		l := q.lists()
-		return fields{"num_connections": len(l.Watched), "num_paths": len(l.Watchers), "num_total_watches": q.Watches}
+	"watch_summary": func(q portStatus) jsonObject {
+		l := q.dump()
+		return jsonObject{"num_connections": len(l.Watched), "num_paths": len(l.Watchers), "num_total_watches": q.Watches}
 	},
 }
 
-// aliases are the four-letter words that stand for commands.
+// aliases maps the short names of commands, mostly four-letter words, to their full names.
 var aliases = map[string]string{
 	"conf": "configuration", "config": "configuration", "cons": "connections", "crst": "connection_stat_reset", "env": "environment",
 	"envi": "environment", "isro": "is_read_only", "lead": "leader", "mntr": "monitor", "srst": "stat_reset", "srvr": "server_stats",
 	"stat": "stats", "wchc": "watches", "wchp": "watches_by_path", "wchs": "watch_summary",
 }
 
-var capital = regexp.MustCompile(`[A-Z]`)
+// upperCaseLetter matches one upper-case letter.
+var upperCaseLetter = regexp.MustCompile(`[A-Z]`)
 
-// settings returns lines of name=value as fields.
-func settings(lines string) fields {
-	all := fields{}
+// settingsToJSON converts lines of name=value to a JSON object, with the names in snake case.
+func settingsToJSON(lines string) jsonObject {
+	all := jsonObject{}
 	for line := range strings.Lines(lines) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		name = strings.ToLower(capital.ReplaceAllString(name, "_$0")) // tickTime is tick_time here
+		name = strings.ToLower(upperCaseLetter.ReplaceAllString(name, "_$0")) // The key tickTime becomes tick_time.
 		if number, err := strconv.Atoi(value); err == nil {
 			all[name] = number
 		} else {
@@ -72,29 +75,33 @@ func settings(lines string) fields {
 	return all
 }
 
-func (q inquiry) serverStats() fields {
-	f := q.stats.now()
-	return fields{"version": Version, "read_only": q.Role == "read-only", "node_count": q.Nodes, "server_stats": fields{
+// serverStats returns the response to the AdminServer command server_stats.
+func (q portStatus) serverStats() jsonObject {
+	f := q.stats.snapshot()
+	return jsonObject{"version": version, "read_only": q.Role == "read-only", "node_count": q.Nodes, "server_stats": jsonObject{
 		"packets_sent": f.sent, "packets_received": f.received, "server_state": q.Role, "last_processed_zxid": q.Zxid,
 		"min_latency": f.shortest.Milliseconds(), "avg_latency": f.average(), "max_latency": f.longest.Milliseconds(),
 		"outstanding_requests": q.outstanding(), "num_alive_client_connections": len(q.connections()),
 	}}
 }
 
-func (p *Port) connectionStats() []fields {
-	all := []fields{}
-	p.each(func(c *connection) {
-		f := &c.figures
-		all = append(all, fields{
+// connectionStats returns the statistics of each open connection, for the AdminServer command
+// connections.
+func (p *Port) connectionStats() []jsonObject {
+	all := []jsonObject{}
+	p.forEachConnection(func(c *connection) {
+		f := &c.stats
+		all = append(all, jsonObject{
 			"remote_socket_address": c.socket.RemoteAddr().String(), "session_id": c.session, "session_timeout": c.timeout,
-			"outstanding_requests": len(c.under), "packets_received": f.received, "packets_sent": f.sent, "last_zxid": f.lastZxid,
+			"outstanding_requests": len(c.pending), "packets_received": f.received, "packets_sent": f.sent, "last_zxid": f.lastZxid,
 			"min_latency": f.shortest.Milliseconds(), "avg_latency": f.average(), "max_latency": f.longest.Milliseconds(),
 		})
 	})
 	return all
 }
 
-// publicCommands show health and metrics, but no paths or sessions, and change nothing.
+// publicCommands lists the AdminServer commands that need no login, because they change nothing and
+// show no paths or sessions.
 var publicCommands = []string{"ruok", "is_read_only", "leader", "monitor", "server_stats", "stats", "configuration", "dirs", "watch_summary"}
 
 // IsPublicCommand reports whether a path is that of a command which needs no login.
@@ -109,19 +116,19 @@ func (p *Port) Commands(isAuthorized func(*http.Request) bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := strings.TrimPrefix(r.URL.Path, "/commands/")
 		name = cmp.Or(aliases[name], name)
-		answer, code := fields{"command": name, "error": nil}, http.StatusOK
-		if tell, known := commands[name]; !known {
+		answer, code := jsonObject{"command": name, "error": nil}, http.StatusOK
+		if report, known := commands[name]; !known {
 			code, answer["error"] = http.StatusNotFound, "the commands are "+strings.Join(slices.Sorted(maps.Keys(commands)), ", ")
-		} else if q := p.inquire(); q.Role == "" && name != "ruok" {
+		} else if q := p.status(); q.Role == "" && name != "ruok" {
 			code, answer["error"] = http.StatusServiceUnavailable, strings.TrimSpace(notServing)
 		} else {
-			maps.Copy(answer, tell(q))
+			maps.Copy(answer, report(q))
 		}
 		if _, listed := answer["connections"]; listed && !isAuthorized(r) {
-			answer["connections"] = []fields{}
+			answer["connections"] = []jsonObject{}
 		}
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(code)
-		json.NewEncoder(w).Encode(answer) // who asked may be gone
+		json.NewEncoder(w).Encode(answer) // The caller may have disconnected.
 	})
 }

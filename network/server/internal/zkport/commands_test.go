@@ -15,7 +15,7 @@ import (
 
 // TestCommands: operators' tools read the fields that ZooKeeper's AdminServer has.
 func TestCommands(t *testing.T) {
-	s := newStage(t, zkport.Config{Words: []string{"srvr"}, Data: t.TempDir(), Settings: "clientPort=2181\ndataDir=/d\n"})
+	s := newFixture(t, zkport.Config{Words: []string{"srvr"}, Data: t.TempDir(), Settings: "clientPort=2181\ndataDir=/d\n"})
 	c, _ := s.connect(service.ConnectRequest{Timeout: 5000})
 	c.write(call(3, tree.GetData))
 	c.answer(tree.GetData)
@@ -61,7 +61,7 @@ func TestCommands(t *testing.T) {
 		t.Errorf("%d %s", code, got)
 	}
 	figures := map[string]float64{}
-	s.port.Figures(func(name string, value float64) { figures[name] = value })
+	s.port.Gauges(func(name string, value float64) { figures[name] = value })
 	if figures["readlatency_count"] != 1 || figures["updatelatency_count"] != 0 {
 		t.Errorf("%v", figures)
 	}

@@ -23,28 +23,39 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// connection is a client's connection. One goroutine reads it, another writes.
+// connection is the connection of one ZooKeeper client. One goroutine reads its requests, and
+// another writes its responses.
 type connection struct {
 	port *Port
 	// socket is what was accepted. The reader and the writer use conn, which is the socket or TLS
 	// on top of it.
 	socket *socket
 	conn   net.Conn
-	// proved are the identities that the connection itself proves.
-	proved []tree.Identity
-	// loggedIn says that the client has proved an identity of a scheme in Config.RequireAuth.
+	// identities holds the identities that the connection itself proves: the client's IP address,
+	// and the subject of its certificate.
+	identities []tree.Identity
+	// loggedIn is true once the client has proved an identity of a scheme in Config.RequireAuth.
 	loggedIn bool
-	address  string // of the client, without its port
-	since    time.Time
-	reader   *bufio.Reader
-	driver   *tcp.Driver // nil until the client has said Hello
-	link     *tcp.Link
-	brief    bool // see jute.DecodeConnectRequest
+	// address is the client's IP address.
+	address string
+	// acceptedAt is when the connection was accepted.
+	acceptedAt time.Time
+	reader     *bufio.Reader
+	// driver runs the node. It is nil until the client has requested a session.
+	driver *tcp.Driver
+	link   *tcp.Link
+	// omitsReadOnly is true for an old client whose handshake lacks the read-only flag, and whose
+	// response must lack it, too.
+	omitsReadOnly bool
 
 	once sync.Once
-	dead chan struct{} // closed when the connection is over
-	over chan struct{} // closed when nothing is left of it
-	wake chan struct{} // has a token when there may be something to write
+	// closed is closed when the connection has been closed, for whatever reason.
+	closed chan struct{}
+	// finished is closed when the connection's goroutines have ended and its resources are
+	// released.
+	finished chan struct{}
+	// wake holds a token when the writer may have something to write.
+	wake chan struct{}
 
 	// sessionless is the connection's place in Port.sessionless, or nil. The port's mu guards it.
 	sessionless *list.Element
@@ -52,11 +63,14 @@ type connection struct {
 	awaitsReadSlot atomic.Bool
 
 	mu sync.Mutex
-	// sent is where the reader waits until there is room, or until all requests are answered.
-	sent sync.Cond
-	// under are the requests without an answer, in order. The first is the Hello.
-	under []asked
-	// admitted is how many of them the node has got. The others wait for their turn.
+	// progress is signaled when the reader may be able to continue, because requests were admitted
+	// or answered.
+	progress sync.Cond
+	// pending holds the unanswered requests, in order. The first request of a connection is its
+	// handshake.
+	pending []pendingRequest
+	// admitted is the number of pending requests that were passed to the node. The others wait for
+	// their turn.
 	admitted int
 	// queuedBytes is the size of the requests that wait for their turn.
 	queuedBytes int
@@ -64,160 +78,179 @@ type connection struct {
 	isHeldBack bool
 	// readSlotSince is when the connection got its token in Port.readSlots, or zero if it has none.
 	readSlotSince time.Time
-	out           []reply
-	// unsent is roughly how many bytes are queued for the client, and own how many of them
-	// are held for it alone: node contents belong to the tree.
-	unsent, own int
-	// givenUp is true once the connection is over and no longer counts against the port's limits.
-	givenUp bool
-	// byeReason is why the last queued message ends the connection, or "".
-	byeReason zookeeper.Reason
-	session   int64
-	users     []string // who the client is, for the audit log
-	timeout   int32
-	last      asked // of those that were answered
-	figures   figures
+	// out holds the messages that wait for the writer.
+	out []outgoingMessage
+	// unsentBytes is the approximate size of the messages that are queued for the client.
+	unsentBytes int
+	// ownBytes is the part of unsentBytes that is held in memory for this client alone. The data of
+	// a znode does not count, because it belongs to the tree.
+	ownBytes int
+	// released is true once the connection is closed and no longer counts against the port's
+	// limits.
+	released bool
+	// closeReason is the reason why the last queued message closes the connection, or "" if it does
+	// not.
+	closeReason zookeeper.Reason
+	session     int64
+	// users holds the names by which the audit log identifies the client.
+	users []string
+	// timeout is the session's timeout in milliseconds.
+	timeout int32
+	// lastAnswered is the request that was answered last.
+	lastAnswered pendingRequest
+	stats        requestStats
 }
 
-// asked is a request in progress. The node never sees one that is refused with a code.
-type asked struct {
+// pendingRequest is a client's request that has been read and is not yet answered.
+type pendingRequest struct {
 	op    tree.Op
 	xid   int32
 	bytes int
-	at    time.Time
-	code  tree.Code
+	// receivedAt is when the request was read.
+	receivedAt time.Time
+	// code, if not OK, is the error with which the port itself rejects the request. The node then
+	// gets a ping in its place, so that the error is sent in the right order.
+	code tree.Code
 	// wasHeldBack is true if the request was counted as throttled.
 	wasHeldBack bool
 	// isAnswered is true for a heartbeat that the port has answered while it waited for the node.
 	isAnswered bool
-	// audited is what the audit log needs of it, nil if it is not logged.
+	// audited is a copy of the operation for the audit log, or nil if the request is not audited.
 	audited *tree.Operation
 }
 
-// reply is a message for the client, and the request that it answers.
-type reply struct {
+// outgoingMessage is a message that is queued for a client, with the request that it answers.
+type outgoingMessage struct {
 	message protocols.Message
-	// asked is nil for an Event or a Bye. It is a pointer because millions of events may be queued.
-	asked *asked
+	// request is nil for a watch event, and for the message that closes the connection. It is a
+	// pointer because millions of events may be queued.
+	request *pendingRequest
 }
 
+// newConnection returns the state for a socket that the port has just accepted.
 func newConnection(p *Port, conn net.Conn) *connection {
 	address, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
 	c := &connection{
-		port: p, address: address, since: time.Now(), dead: make(chan struct{}), over: make(chan struct{}), wake: make(chan struct{}, 1),
+		port: p, address: address, acceptedAt: time.Now(), closed: make(chan struct{}), finished: make(chan struct{}), wake: make(chan struct{}, 1),
 	}
-	c.sent.L = &c.mu
+	c.progress.L = &c.mu
 	c.socket = &socket{Conn: conn, retryInterval: p.config.Limits.checkInterval()}
-	c.socket.timeout.Store(int64(greetWithin))
+	c.socket.timeout.Store(int64(handshakeTimeout))
 	c.conn = c.socket
 	c.reader = bufio.NewReaderSize(c.conn, 8<<10)
 	return c
 }
 
-// end ends the connection, if nothing has yet.
-func (c *connection) end(why error) {
+// close closes the connection and logs the cause. Only the first call has an effect.
+func (c *connection) close(cause error) {
 	c.once.Do(func() {
-		c.reportEnd(why)
-		close(c.dead)
+		c.reportClose(cause)
+		close(c.closed)
 		c.socket.Close()
 		c.mu.Lock()
-		c.sent.Signal()
+		c.progress.Signal()
 		c.mu.Unlock()
 	})
 }
 
-func (c *connection) isOver() bool {
+// isClosed reports whether the connection has been closed.
+func (c *connection) isClosed() bool {
 	select {
-	case <-c.dead:
+	case <-c.closed:
 		return true
 	default:
 		return false
 	}
 }
 
-// greetWithin is how long a client may take to say what it wants.
-const greetWithin = 10 * time.Second
+// handshakeTimeout is how long a new client may take to request a session or to send a four-letter
+// word.
+const handshakeTimeout = 10 * time.Second
 
-// run serves the client until the connection is over.
+// run serves the connection until it is closed, and then releases its resources. The first four
+// bytes decide whether it is TLS, a four-letter word or a session.
 func (c *connection) run(transport Transport) {
-	defer close(c.over)
-	c.socket.SetReadDeadline(time.Now().Add(greetWithin))
+	defer close(c.finished)
+	c.socket.SetReadDeadline(time.Now().Add(handshakeTimeout))
 	first, err := c.reader.Peek(4)
 	if err == nil && (transport == Secure || transport == Unified && first[0] == tlsHandshake) {
-		c.conn = tls.Server(begun{c.socket, c.reader}, c.port.config.TLS)
+		c.conn = tls.Server(bufferedConn{c.socket, c.reader}, c.port.config.TLS)
 		c.reader = bufio.NewReaderSize(c.conn, c.reader.Size())
 		first, err = c.reader.Peek(4)
 	}
 	if err == nil {
-		if word := string(first); words[word] != nil {
+		if word := string(first); fourLetterWords[word] != nil {
 			err = c.port.answerWord(c, word)
 		} else {
-			err = c.greet()
+			err = c.handshake()
 		}
 	}
 	if c.link == nil {
-		c.port.remove(c) // before the client can know that it is over
-		c.end(c.explainHandshakeError(err))
+		c.port.remove(c) // The slot is free before the client sees the connection close.
+		c.close(c.explainHandshakeError(err))
 		return
 	}
 	defer c.port.remove(c)
 	var writer sync.WaitGroup
-	writer.Go(func() { c.end(c.write()) })
-	err = c.read()
-	if errors.Is(err, os.ErrDeadlineExceeded) { // the port closes
-		c.await(func() bool { return len(c.under) == 0 && c.unsent == 0 })
+	writer.Go(func() { c.close(c.writeLoop()) })
+	err = c.readLoop()
+	if errors.Is(err, os.ErrDeadlineExceeded) { // Port.Close has moved the deadline.
+		c.await(func() bool { return len(c.pending) == 0 && c.unsentBytes == 0 })
 		err = errStopped
 	}
-	c.end(err)
+	c.close(err)
 	writer.Wait()
 	c.mu.Lock()
-	out, under := c.out, c.under
+	out, unanswered := c.out, c.pending
 	for c.admitted > 0 {
-		c.answered()
+		c.popAnswered()
 	}
-	c.hold(-c.own)
+	c.chargeMemory(-c.ownBytes)
 	c.releaseReadSlot()
-	c.out, c.givenUp = nil, true
+	c.out, c.released = nil, true
 	c.mu.Unlock()
 	c.link.Close()
-	c.audit(out, under) // what the client is never told
+	c.audit(out, unanswered) // These responses will never be sent.
 }
 
-// explainHandshakeError returns a dropError if it was the server that ended a connection without a
-// session, and otherwise the error itself.
+// explainHandshakeError converts the error that ended a connection before it had a session into a
+// dropError, if the server was the cause. Otherwise it returns the error unchanged.
 func (c *connection) explainHandshakeError(err error) error {
 	_, isDrop := errors.AsType[*dropError](err)
-	secured, isTLS := c.conn.(*tls.Conn)
+	tlsConn, isTLS := c.conn.(*tls.Conn)
 	switch {
 	case err == nil || isDrop || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET):
 		return err
-	case errors.Is(err, os.ErrDeadlineExceeded) && time.Since(c.since) < greetWithin: // Close moved the deadline.
+	case errors.Is(err, os.ErrDeadlineExceeded) && time.Since(c.acceptedAt) < handshakeTimeout: // Close moved the deadline.
 		return errStopped
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return dropFor(reasonConnectTimeout, "it requested no session within "+greetWithin.String())
-	case isTLS && !secured.ConnectionState().HandshakeComplete:
-		return dropFor(reasonTLSFailed, err.Error())
+		return newDropError(reasonConnectTimeout, "it requested no session within "+handshakeTimeout.String())
+	case isTLS && !tlsConn.ConnectionState().HandshakeComplete:
+		return newDropError(reasonTLSFailed, err.Error())
 	}
 	return err
 }
 
-// tlsHandshake is the first byte of TLS. A packet whose length began with it would have 369 MB.
+// tlsHandshake is the first byte of a TLS connection. It cannot be mistaken for the start of a
+// ZooKeeper packet, which would then have 369 MB.
 const tlsHandshake = 0x16
 
-// begun is a connection whose first bytes were read.
-type begun struct {
+// bufferedConn is a connection that reads through a bufio.Reader, which has already buffered its
+// first bytes.
+type bufferedConn struct {
 	net.Conn
 	reader *bufio.Reader
 }
 
 // Read implements net.Conn.
-func (b begun) Read(into []byte) (int, error) { return b.reader.Read(into) }
+func (b bufferedConn) Read(into []byte) (int, error) { return b.reader.Read(into) }
 
-// greet hands on the client's Hello.
-func (c *connection) greet() error {
+// handshake reads the client's request for a session, adds the identities that the connection
+// proves, and passes it to the node.
+func (c *connection) handshake() error {
 	// A Hello has about 50 bytes. The low limit keeps connections without a session from taking memory.
-	if length, _ := jute.PeekLength(c.reader); length < 0 || length > min(smallRequestBytesMax, c.port.config.Limits.Packet) {
-		return dropFor(reasonMalformed, "its first bytes are not ZooKeeper's protocol; HTTP is served at the admin address")
+	if length, _ := jute.PeekLength(c.reader); length < 0 || length > min(maxSmallRequestBytes, c.port.config.Limits.Packet) {
+		return newDropError(reasonMalformed, "its first bytes are not ZooKeeper's protocol; HTTP is served at the admin address")
 	}
 	packet, err := jute.ReadPacket(c.reader, c.port.config.Limits.Packet)
 	if err != nil {
@@ -225,35 +258,35 @@ func (c *connection) greet() error {
 	}
 	hello, brief, err := jute.DecodeConnectRequest(packet)
 	if err != nil {
-		return dropFor(reasonMalformed, err.Error())
+		return newDropError(reasonMalformed, err.Error())
 	}
 	if err := c.port.promote(c); err != nil {
 		return err
 	}
 	secret := make([]byte, 16)
-	rand.Read(secret) // it never fails
+	rand.Read(secret) // This function never fails.
 	hello.Secret = string(secret)
 	hello.Identities = []tree.Identity{{Scheme: "ip", ID: c.address}}
-	if secured, ok := c.conn.(*tls.Conn); ok {
-		if shown := secured.ConnectionState().PeerCertificates; len(shown) > 0 {
-			hello.Identities = append(hello.Identities, tree.Identity{Scheme: "x509", ID: shown[0].Subject.String()})
+	if tlsConn, ok := c.conn.(*tls.Conn); ok {
+		if certificates := tlsConn.ConnectionState().PeerCertificates; len(certificates) > 0 {
+			hello.Identities = append(hello.Identities, tree.Identity{Scheme: "x509", ID: certificates[0].Subject.String()})
 		}
 	}
-	c.proved = hello.Identities
-	c.recordLogin(c.proved)
+	c.identities = hello.Identities
+	c.recordLogin(c.identities)
 	if accepts := c.port.config.AcceptsClients; accepts != nil && !accepts() {
 		return errAwaitsRestore
 	}
 	if c.driver = c.port.driver.Load(); c.driver == nil {
-		return dropFor(reasonNotRunning, "the node is starting")
+		return newDropError(reasonNotRunning, "the node is starting")
 	}
 	if c.link, err = c.driver.Connect(c, c); err != nil {
 		return errConnectionLimit
 	}
-	c.brief = brief
-	c.named(hello.Identities)
+	c.omitsReadOnly = brief
+	c.addAuditUsers(hello.Identities)
 	c.conn.SetReadDeadline(time.Time{})
-	c.deliver([]protocols.Message{hello}, []asked{{op: tree.CreateSession, bytes: len(packet), at: time.Now()}}, len(packet))
+	c.deliver([]protocols.Message{hello}, []pendingRequest{{op: tree.CreateSession, bytes: len(packet), receivedAt: time.Now()}}, len(packet))
 	return nil
 }
 
@@ -264,22 +297,23 @@ func (c *connection) readPacket() ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case length < 0 || length > limit:
-		return nil, dropFor(reasonPacketTooLarge, fmt.Sprintf("a packet has %d bytes, and the limit is %d (jute.maxbuffer)", length, limit))
-	case length > smallRequestBytesMax && !c.acquireReadSlot():
-		return nil, errConnectionOver
+		return nil, newDropError(reasonPacketTooLarge, fmt.Sprintf("a packet has %d bytes, and the limit is %d (jute.maxbuffer)", length, limit))
+	case length > maxSmallRequestBytes && !c.acquireReadSlot():
+		return nil, errConnectionClosed
 	}
 	return jute.ReadPacket(c.reader, limit)
 }
 
-// read hands on what the client asks, once it has its Welcome.
-func (c *connection) read() error {
-	c.await(func() bool { return len(c.under) == 0 })
+// readLoop waits until the handshake is answered, and then passes the client's requests to the node
+// in batches, until the connection is closed.
+func (c *connection) readLoop() error {
+	c.await(func() bool { return len(c.pending) == 0 })
 	var calls []protocols.Message
-	var under []asked
-	for c.awaitRoom(); !c.isOver(); c.awaitRoom() {
-		calls, under = calls[:0], under[:0]
+	var requests []pendingRequest
+	for c.awaitRoom(); !c.isClosed(); c.awaitRoom() {
+		calls, requests = calls[:0], requests[:0]
 		bytes, now := 0, time.Time{}
-		for len(calls) == 0 || len(calls) < queuedRequestsMax && bytes <= smallRequestBytesMax && jute.HasPacket(c.reader) {
+		for len(calls) == 0 || len(calls) < maxQueuedRequests && bytes <= maxSmallRequestBytes && jute.HasPacket(c.reader) {
 			packet, err := c.readPacket()
 			if err != nil {
 				return err
@@ -288,44 +322,44 @@ func (c *connection) read() error {
 				now = time.Now()
 			}
 			call, err := jute.DecodeRequest(packet)
-			a := asked{op: call.Operation.Op, xid: call.Xid, bytes: requestBytes(packet, &call), at: now, audited: c.port.audited(&call.Operation)}
+			a := pendingRequest{op: call.Operation.Op, xid: call.Xid, bytes: requestBytes(packet, &call), receivedAt: now, audited: c.port.copyForAudit(&call.Operation)}
 			switch {
 			case err == jute.ErrHeader, err != nil && a.op == tree.Authenticate:
-				return dropFor(reasonMalformed, err.Error())
+				return newDropError(reasonMalformed, err.Error())
 			case c.lacksLogin(a.op):
-				return c.refuseWithoutLogin(calls, under, bytes, a)
+				return c.refuseWithoutLogin(calls, requests, bytes, a)
 			case err != nil:
 				a.code = tree.MarshallingError
-			case a.op == tree.Reconfigure && !c.port.mayJoin(c.driver, call.Reconfig):
+			case a.op == tree.Reconfigure && !c.port.allVotersKnown(c.driver, call.Reconfig):
 				a.code = tree.BadArguments
 			}
 			if a.code != tree.OK {
 				call = zookeeper.Request{Xid: call.Xid, Operation: tree.Operation{Op: zookeeper.Ping}}
 			}
 			if a.op == tree.Authenticate {
-				call.Operation.Identities = c.prove(call.Operation.Identities[0])
+				call.Operation.Identities = c.authenticate(call.Operation.Identities[0])
 				c.recordLogin(call.Operation.Identities)
 				c.mu.Lock()
-				c.named(call.Operation.Identities)
+				c.addAuditUsers(call.Operation.Identities)
 				c.mu.Unlock()
 			}
-			calls, under, bytes = append(calls, call), append(under, a), bytes+a.bytes
+			calls, requests, bytes = append(calls, call), append(requests, a), bytes+a.bytes
 		}
-		c.deliver(calls, under, bytes)
+		c.deliver(calls, requests, bytes)
 		clear(calls)
 	}
-	return errConnectionOver
+	return errConnectionClosed
 }
 
-// prove returns the identity that a client's claim proves: for a password, which goes no
-// further, the user with its digest. It is nobody if nothing is proved.
-func (c *connection) prove(said tree.Identity) []tree.Identity {
-	switch said.Scheme {
-	case "ip", "x509": // as in ZooKeeper: the connection proves these, whatever the client says
-		return slices.DeleteFunc(slices.Clone(c.proved), func(who tree.Identity) bool { return who.Scheme != said.Scheme })
+// authenticate returns the identities that a client's authentication request proves, or none if it
+// proves nothing. A password is turned into its digest here, so that it never reaches the node.
+func (c *connection) authenticate(claim tree.Identity) []tree.Identity {
+	switch claim.Scheme {
+	case "ip", "x509": // As in ZooKeeper, the connection proves these, whatever the client claims.
+		return slices.DeleteFunc(slices.Clone(c.identities), func(who tree.Identity) bool { return who.Scheme != claim.Scheme })
 	case "digest":
-		who := []tree.Identity{{Scheme: "digest", ID: digestOf(said.ID)}}
-		if c.port.IsSuperuser(said.ID) {
+		who := []tree.Identity{{Scheme: "digest", ID: digestOf(claim.ID)}}
+		if c.port.IsSuperuser(claim.ID) {
 			who = append(who, tree.Identity{Scheme: "super"})
 		}
 		return who
@@ -334,28 +368,30 @@ func (c *connection) prove(said tree.Identity) []tree.Identity {
 }
 
 var (
-	// errStopped is why a connection ends whose node stops.
-	errStopped = dropFor(reasonNotRunning, "the node stops or restarts")
-	// errConnectionOver ends the reader or the writer of a connection that has ended for another reason.
-	errConnectionOver = net.ErrClosed
+	// errStopped closes a connection because its node stops or restarts.
+	errStopped = newDropError(reasonNotRunning, "the node stops or restarts")
+	// errConnectionClosed ends the reader or the writer of a connection that was closed for another
+	// reason.
+	errConnectionClosed = net.ErrClosed
 )
 
 // deliver queues requests for the node. The sum of their sizes is bytes.
-func (c *connection) deliver(messages []protocols.Message, under []asked, bytes int) {
+func (c *connection) deliver(messages []protocols.Message, requests []pendingRequest, bytes int) {
 	c.mu.Lock()
-	c.under = append(c.under, under...)
+	c.pending = append(c.pending, requests...)
 	c.queuedBytes += bytes
-	c.figures.received += uint64(len(under))
+	c.stats.received += uint64(len(requests))
 	c.mu.Unlock()
-	c.port.stats.count(len(under), nil, time.Time{})
+	c.port.stats.count(len(requests), nil, time.Time{})
 	c.link.Deliver(messages)
 }
 
-// await waits until a condition that sending can change holds, or the connection is over.
+// await blocks until the connection is closed or until reports true. It calls until with c.mu held,
+// each time that c.progress is signaled.
 func (c *connection) await(until func() bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for !until() && !c.isOver() {
-		c.sent.Wait()
+	for !until() && !c.isClosed() {
+		c.progress.Wait()
 	}
 }

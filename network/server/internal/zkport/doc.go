@@ -1,14 +1,13 @@
-// Package zkport is the port of a real node that ZooKeeper's clients connect to.
-// Package jute interprets their bytes; the node, for which a connection is a peer
-// (tcp.Client), handles their requests.
+// Package zkport serves ZooKeeper's wire protocol to the clients of a real node. Package jute encodes and
+// decodes the packets. The node itself handles the requests, and sees each connection as a peer.
 //
 // # A connection
 //
-//	client ──bytes──→ reader ──Hello, Calls──→ mailbox of the node
-//	client ←─bytes─── writer ←─Welcome, Answers, Events, Bye── Send, by the node's loop
+//	client ──bytes──→ reader ──requests──→ the node's event loop
+//	client ←─bytes─── writer ←─responses, watch events── connection.Send
 //
 // The reader passes on everything that has arrived at once, and the writer sends
-// everything waiting in one system call. The first four bytes may instead be a command
+// everything waiting in one system call. The first four bytes may instead be a four-letter
 // word, which is answered in text (words.go), or the beginning of TLS. The port speaks
 // no other protocol.
 //
@@ -40,8 +39,4 @@
 // Every client that the server drops or refuses is counted by reason, and logged at a bounded rate
 // (drops.go, quorumlab_clients_dropped_total). So is every session that expires, at the leader
 // (quorumlab_sessions_expired_total).
-//
-// # The other end
-//
-// An Application runs a node of the lab as a client of such ports, and a Caller puts load on them.
 package zkport

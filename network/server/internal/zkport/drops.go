@@ -28,6 +28,7 @@ const (
 	reasonNotRunning      zookeeper.Reason = "server_not_running"
 )
 
+// portReasons lists all reasons for which the port itself drops a client.
 var portReasons = []zookeeper.Reason{
 	reasonConnectionLimit, reasonAddressLimit, reasonConnectTimeout, reasonTLSFailed, reasonMalformed, reasonPacketTooLarge,
 	reasonNotReading, reasonOutputLimit, reasonAuthRequired, reasonAwaitsRestore, reasonNotRunning,
@@ -37,26 +38,29 @@ var portReasons = []zookeeper.Reason{
 // network ended it.
 type dropError struct {
 	reason zookeeper.Reason
-	// detail says more for people, or is "".
+	// detail explains the reason in the log. It may be empty.
 	detail string
 }
 
-func dropFor(reason zookeeper.Reason, detail string) error { return &dropError{reason, detail} }
+// newDropError returns the error with which the server closes a connection for the given reason.
+func newDropError(reason zookeeper.Reason, detail string) error { return &dropError{reason, detail} }
 
+// Error returns the reason followed by the detail.
 func (e *dropError) Error() string { return string(e.reason) + ": " + e.detail }
 
 // The maximum number of log lines in 5 s: for each reason to drop a client, and for expired sessions.
 const (
-	dropLinesMax   = 20
-	expiryLinesMax = 100
+	maxDropLines   = 20
+	maxExpiryLines = 100
 )
 
-// eventCounter counts all events of one kind, and logs some of them.
+// eventCounter counts all events of one kind, and logs them at a limited rate.
 type eventCounter struct {
 	count atomic.Int64
 	log   *tcp.LimitedLog
 }
 
+// record counts an event, and logs it with the given attributes unless the rate limit is reached.
 func (e *eventCounter) record(attributes ...any) {
 	e.count.Add(1)
 	e.log.Log(attributes...)
@@ -78,6 +82,7 @@ func newDropCounters(log *slog.Logger) *dropCounters {
 	return d
 }
 
+// counter returns the counter for a reason, and creates it if necessary.
 func (d *dropCounters) counter(reason zookeeper.Reason) *eventCounter {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -86,17 +91,19 @@ func (d *dropCounters) counter(reason zookeeper.Reason) *eventCounter {
 		if reason == zookeeper.ReasonSessionExpired || reason == zookeeper.ReasonSessionMoved || reason == reasonNotRunning {
 			level = slog.LevelInfo
 		}
-		d.byReason[reason] = &eventCounter{log: tcp.NewLimitedLog(d.log.With("reason", reason), level, "the server dropped a client", dropLinesMax)}
+		d.byReason[reason] = &eventCounter{log: tcp.NewLimitedLog(d.log.With("reason", reason), level, "the server dropped a client", maxDropLines)}
 	}
 	return d.byReason[reason]
 }
 
+// all returns a copy of the map of counters.
 func (d *dropCounters) all() map[zookeeper.Reason]*eventCounter {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return maps.Clone(d.byReason)
 }
 
+// total returns the number of clients that were dropped for any reason.
 func (d *dropCounters) total() (total int64) {
 	for _, counter := range d.all() {
 		total += counter.count.Load()
@@ -104,19 +111,19 @@ func (d *dropCounters) total() (total int64) {
 	return total
 }
 
-// reportEnd logs and counts the end of a connection. A Bye from the node explains it better than what
-// happened to the socket afterwards.
-func (c *connection) reportEnd(why error) {
+// reportClose logs and counts the closing of a connection. If the node asked for it, the node's
+// reason takes precedence over the cause, which is then only a consequence.
+func (c *connection) reportClose(cause error) {
 	c.mu.Lock()
-	session, bye := c.session, c.byeReason
+	session, bye := c.session, c.closeReason
 	c.mu.Unlock()
-	drop, isDrop := errors.AsType[*dropError](why)
+	drop, isDrop := errors.AsType[*dropError](cause)
 	if bye != "" {
 		drop, isDrop = &dropError{reason: bye}, bye != zookeeper.ReasonSessionClosed
 	}
 	if !isDrop {
-		if why != nil {
-			c.port.log.Debug("a client's connection ends", "address", c.socket.RemoteAddr().String(), "error", why)
+		if cause != nil {
+			c.port.log.Debug("a client's connection ends", "address", c.socket.RemoteAddr().String(), "error", cause)
 		}
 		return
 	}
@@ -149,7 +156,7 @@ func (p *Port) Counters(report func(name, help string, value float64, label ...s
 	}
 }
 
-// flushLogs logs how many lines were left out since the last such summary.
+// flushLogs makes each rate-limited log report how many lines it has left out.
 func (p *Port) flushLogs() {
 	p.expiries.log.Flush()
 	p.acceptErrors.Flush()

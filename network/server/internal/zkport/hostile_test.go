@@ -33,7 +33,7 @@ func TestCertificate(t *testing.T) {
 	}
 	known := x509.NewCertPool()
 	known.AppendCertsFromPEM(authority.PEM())
-	s := newStage(t, zkport.Config{TLS: &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: known}})
+	s := newFixture(t, zkport.Config{TLS: &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: known}})
 	plain := s.dial()
 	plain.write(jute.AppendConnectRequest(nil, service.ConnectRequest{}))
 	if _, err := jute.ReadPacket(plain.in, 1<<20); err == nil {
@@ -114,7 +114,7 @@ func FuzzPort(f *testing.F) {
 }
 
 // session returns a client of this process, as soon as the service gives it a session.
-func (s *stage) session() *client {
+func (s *fixture) session() *client {
 	s.t.Helper()
 	for limit := time.Now().Add(patience); time.Now().Before(limit); {
 		conn, err := s.port.Dial()

@@ -14,7 +14,7 @@ import (
 const outputHardLimitFactor = 4
 
 // checkInterval is how often connections are checked, and how often a blocked write is retried.
-func (l *Limits) checkInterval() time.Duration { return l.Silence / 8 }
+func (l *Limits) checkInterval() time.Duration { return l.StallTimeout / 8 }
 
 // runHousekeeping checks all connections periodically, until the port is closed.
 func (p *Port) runHousekeeping() {
@@ -35,7 +35,7 @@ func (p *Port) runHousekeeping() {
 		}
 		// A client trusts its session while it hears the server. So the node must be running: it is the
 		// node that disconnects clients when it loses its leader.
-		if len(backlogged) > 0 && p.look(func(server) {}) {
+		if len(backlogged) > 0 && p.inspect(func(inspectableServer) {}) {
 			for _, c := range backlogged {
 				c.answerQueuedHeartbeats(now)
 			}
@@ -46,22 +46,23 @@ func (p *Port) runHousekeeping() {
 	}
 }
 
-// checkBacklog keeps the session of a client whose requests wait, because its pings wait behind them.
-// A client that has stopped reading gets no such help. It also takes the read slot away from a client
-// that is slow to send its request, or to read the answers before it. It reports whether it kept the session.
+// checkBacklog tells the node to keep a session alive if the client's pings are stuck behind
+// requests that are held back, unless the client has stopped reading, and reports whether it did.
+// It also takes the read slot from a client that is slow to send its request, or to read earlier
+// responses.
 func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 	interval := c.port.config.Limits.checkInterval()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.session == 0 || c.givenUp {
+	if c.session == 0 || c.released {
 		return false
 	}
-	hasQueued := c.admitted < len(c.under)
-	waits := c.awaitsReadSlot.Load() || hasQueued && now.Sub(c.under[c.admitted].at) >= interval
+	hasQueued := c.admitted < len(c.pending)
+	waits := c.awaitsReadSlot.Load() || hasQueued && now.Sub(c.pending[c.admitted].receivedAt) >= interval
 	if isBacklogged = waits && c.socket.stalledFor(now) < 4*interval; isBacklogged {
 		c.link.DeliverAhead(zookeeper.Backlogged{})
 	}
-	if now.Sub(c.readSlotSince) >= readSlotTimeout && (!hasQueued || c.unsent > 0) {
+	if now.Sub(c.readSlotSince) >= readSlotTimeout && (!hasQueued || c.unsentBytes > 0) {
 		c.releaseReadSlot()
 	}
 	return isBacklogged
@@ -73,24 +74,24 @@ func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 func (c *connection) answerQueuedHeartbeats(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.givenUp || c.unsent > 0 { // The client hears the server anyway.
+	if c.released || c.unsentBytes > 0 { // The client hears the server anyway.
 		return
 	}
 	waitMax := time.Duration(c.timeout) * time.Millisecond / 12
-	for i := c.admitted; i < len(c.under); i++ {
-		r := &c.under[i]
-		if r.op != zookeeper.Ping || r.xid != zookeeper.HeartbeatXid || r.code != tree.OK || r.isAnswered || now.Sub(r.at) < waitMax {
+	for i := c.admitted; i < len(c.pending); i++ {
+		r := &c.pending[i]
+		if r.op != zookeeper.Ping || r.xid != zookeeper.HeartbeatXid || r.code != tree.OK || r.isAnswered || now.Sub(r.receivedAt) < waitMax {
 			continue
 		}
 		r.isAnswered = true
-		c.enqueue(reply{zookeeper.Response{Xid: r.xid, Zxid: c.figures.lastZxid, Result: tree.Result{Op: r.op}}, new(*r)})
+		c.enqueue(outgoingMessage{zookeeper.Response{Xid: r.xid, Zxid: c.stats.lastZxid, Result: tree.Result{Op: r.op}}, new(*r)})
 		c.Flush()
 	}
 }
 
-// reclaimOutput frees memory for answers when there is none left. If anybody waits for it, the clients
-// that have stopped reading are dropped before their session timeout. Beyond the hard limit, so are the
-// clients for which most is queued.
+// reclaimOutput drops clients when the memory for responses is exhausted. If any connection waits
+// for that memory, it drops the clients that have stopped reading, before their session timeout.
+// Beyond the hard limit, it also drops the clients with the longest queues.
 func (p *Port) reclaimOutput(connections []*connection, now time.Time) {
 	excess := p.output.used.Load() - outputHardLimitFactor*p.output.limit
 	if excess < 0 && !p.output.hasWaiters() {
@@ -99,12 +100,12 @@ func (p *Port) reclaimOutput(connections []*connection, now time.Time) {
 	queued := map[*connection]int64{}
 	for _, c := range connections {
 		c.mu.Lock()
-		queued[c] = int64(c.own)
+		queued[c] = int64(c.ownBytes)
 		c.mu.Unlock()
-		if c.socket.stalledFor(now) >= p.config.Limits.Silence {
+		if c.socket.stalledFor(now) >= p.config.Limits.StallTimeout {
 			excess -= queued[c]
 			delete(queued, c)
-			c.end(dropFor(reasonOutputLimit, "it accepts no bytes, and other clients need the memory of its answers"))
+			c.close(newDropError(reasonOutputLimit, "it accepts no bytes, and other clients need the memory of its answers"))
 		}
 	}
 	slices.SortFunc(connections, func(a, b *connection) int { return cmp.Compare(queued[b], queued[a]) })
@@ -113,6 +114,6 @@ func (p *Port) reclaimOutput(connections []*connection, now time.Time) {
 			return
 		}
 		excess -= queued[c]
-		c.end(dropFor(reasonOutputLimit, "it reads watch events more slowly than they occur"))
+		c.close(newDropError(reasonOutputLimit, "it reads watch events more slowly than they occur"))
 	}
 }

@@ -24,90 +24,97 @@ import (
 	"quorumlab/protocols/zookeeper/jute"
 )
 
-// Config is what a Port needs to know.
+// Config configures a Port.
 type Config struct {
-	// TLS is for the listeners that are not Plain. The subject of a client's certificate is one of
-	// its identities.
+	// TLS is used by the listeners whose Transport is not Plain. The subject of a client's
+	// certificate becomes one of its identities.
 	TLS *tls.Config
-	// SuperDigest is the superuser's user:digest, as an ACL names users; "": none.
+	// SuperDigest is the user:digest of the superuser, or "" if there is none.
 	SuperDigest string
 	// RequireAuth lists the schemes with one of which a client must log in before any other request
 	// (enforce.auth.schemes). If it is empty, clients need no login.
 	RequireAuth []string
 	// AcceptsClients, if not nil, reports whether sessions may begin or continue at this port now.
 	AcceptsClients func() bool
-	// Words are the four-letter words that are answered; "*" stands for all.
+	// Words lists the four-letter words that are answered; "*" stands for all.
 	Words []string
-	// Settings are returned when the configuration is requested: lines of name=value.
+	// Settings is the response to the four-letter word conf, as lines of name=value.
 	Settings string
-	// Data is the folder whose size is reported.
+	// Data is the node's data folder, whose size the word dirs reports.
 	Data string
 	// DataLog is the folder of the log, whose size is reported, or "" if the log is in Data.
 	DataLog string
-	// Audit is given a line for each change that a client asks for; nil: no log.
-	Audit  io.Writer
+	// Audit, if not nil, receives a line for each change that a client requests.
+	Audit io.Writer
+	// Limits bounds the resources that clients can use.
 	Limits Limits
-	Log    *slog.Logger
+	// Log receives the port's log. If it is nil, nothing is logged.
+	Log *slog.Logger
 }
 
-// Limits bound what clients can make a node hold. A field that is 0 stands for its default;
-// the names in brackets are ZooKeeper's.
+// Limits bounds the connections and the memory that clients can make a node hold. A field that is 0
+// stands for its default. The names in parentheses are those of ZooKeeper's settings.
 type Limits struct {
 	// Packet is the maximum packet size in bytes (jute.maxbuffer).
 	Packet int32
-	// Connections is how many there may be in all (maxCnxns), Address how many from one
-	// address (maxClientCnxns), where -1 is no limit. The port has at most SpareConnections
-	// more sockets than Connections.
-	Connections, Address int
-	// Requests is how many the node may have before it gets no more from a connection that has one of
-	// them (globalOutstandingLimit).
+	// Connections is the maximum number of connections with a session (maxCnxns). The port has at
+	// most SpareConnections further sockets.
+	Connections int
+	// PerAddress is the maximum number of connections from one IP address, or -1 for no limit
+	// (maxClientCnxns).
+	PerAddress int
+	// Requests is the number of requests in flight above which a connection that has one of them
+	// must wait with its next (globalOutstandingLimit).
 	Requests int
 	// DefaultMaxRequestBytes bounds the large requests that are read ahead of the node.
 	RequestBytes int
-	// Unsent is the bytes of a client's queued answers above which its requests wait.
+	// Unsent is the size, in bytes, of one client's queued responses above which its further
+	// requests wait.
 	Unsent int
-	// Queue is the bytes of all clients' queued answers from which requests wait, unless their answer
-	// is small and the only one of its connection.
+	// Queue is the size, in bytes, of all clients' queued responses above which further requests
+	// wait, unless their response is small and the only one of its connection.
 	Queue int
-	// Silence is how long a client may accept no bytes while other clients wait because of Queue. At
-	// other times the limit is its session timeout.
-	Silence time.Duration
+	// StallTimeout is how long a client may accept no bytes while other clients wait because of
+	// Queue. At other times the limit is its session timeout.
+	StallTimeout time.Duration
 }
 
 // SpareConnections is how many connections a full port accepts beyond Limits.Connections. They get no
 // session, but a health check by a four-letter word is answered.
 const SpareConnections = 32
 
-func (l Limits) defaults() Limits {
+// withDefaults returns the limits with each zero field replaced by its default.
+func (l Limits) withDefaults() Limits {
 	return Limits{
-		Packet: cmp.Or(l.Packet, jute.DefaultMaxPacketBytes), Connections: cmp.Or(l.Connections, math.MaxUint16), Address: cmp.Or(l.Address, 60),
+		Packet: cmp.Or(l.Packet, jute.DefaultMaxPacketBytes), Connections: cmp.Or(l.Connections, math.MaxUint16), PerAddress: cmp.Or(l.PerAddress, 60),
 		Requests: cmp.Or(l.Requests, 1000), RequestBytes: cmp.Or(l.RequestBytes, tcp.DefaultMaxRequestBytes),
 		Unsent: cmp.Or(l.Unsent, 256<<10), Queue: cmp.Or(l.Queue, 128<<20),
-		Silence: cmp.Or(l.Silence, 2*time.Second),
+		StallTimeout: cmp.Or(l.StallTimeout, 2*time.Second),
 	}
 }
 
-// Port serves the clients of one node. It is made once, and leads to one life of the node
-// after the other (Open).
+// A Port serves ZooKeeper's clients for one node. It outlives restarts of the node within one
+// process; SetDriver connects it to each new incarnation.
 type Port struct {
 	config Config
 	log    *slog.Logger
 	driver atomic.Pointer[tcp.Driver]
-	stats  stats
+	stats  portStats
 	// stopped is closed when the port has closed all connections.
 	stopped chan struct{}
 
-	drops        *dropCounters
+	drops *dropCounters
+	// expiries counts and logs the sessions that expire.
 	expiries     eventCounter
 	acceptErrors *tcp.LimitedLog
 
-	// inFlight is the number of requests that the node has got and not answered.
+	// inFlight is the number of requests that were passed to the node and are not yet answered.
 	inFlight atomic.Int64
-	// largeInFlight counts the bytes of the large ones among them.
+	// largeInFlight counts the bytes of the large requests in flight.
 	largeInFlight budget
 	// readSlots has a token for each large request that is being read, or waits for the node.
 	readSlots chan struct{}
-	// output counts the memory of all queued messages: each connection's own, and bodies.
+	// output counts the memory of all queued responses and events, including shared bodies.
 	output budget
 	bodies sharedBodies
 	// encodingBuffer holds the one buffer in which large answers are encoded. Hundreds of writers that
@@ -121,62 +128,63 @@ type Port struct {
 
 	mu    sync.Mutex
 	conns map[*connection]struct{}
-	from  map[string]int // how many there are from an address
+	// connsByAddress counts the connections from each IP address.
+	connsByAddress map[string]int
 	// sessionless holds the connections that have not requested a session, the oldest first.
 	sessionless list.List
-	// closed: there are to be no more.
+	// closed is true once Close was called, after which no connection is accepted.
 	closed bool
 }
 
-// New returns a port that leads nowhere yet. The caller must close it.
+// New returns a Port that rejects sessions until SetDriver is called. The caller must close it.
 func New(config Config) *Port {
-	config.Limits = config.Limits.defaults()
+	config.Limits = config.Limits.withDefaults()
 	if config.Log == nil {
 		config.Log = slog.New(slog.DiscardHandler)
 	}
 	limits := &config.Limits
 	p := &Port{
-		config: config, log: config.Log, stopped: make(chan struct{}), conns: map[*connection]struct{}{}, from: map[string]int{},
+		config: config, log: config.Log, stopped: make(chan struct{}), conns: map[*connection]struct{}{}, connsByAddress: map[string]int{},
 		drops:          newDropCounters(config.Log),
-		expiries:       eventCounter{log: tcp.NewLimitedLog(config.Log, slog.LevelInfo, "a session expired", expiryLinesMax)},
+		expiries:       eventCounter{log: tcp.NewLimitedLog(config.Log, slog.LevelInfo, "a session expired", maxExpiryLines)},
 		acceptErrors:   tcp.NewLimitedLog(config.Log, slog.LevelWarn, "no client's connection can be accepted", 1),
-		largeInFlight:  budget{limit: int64(min(limits.RequestBytes, largeInFlightBytesMax))},
-		readSlots:      make(chan struct{}, max(readSlotsMin, limits.RequestBytes/int(limits.Packet))),
+		largeInFlight:  budget{limit: int64(min(limits.RequestBytes, maxLargeInFlightBytes))},
+		readSlots:      make(chan struct{}, max(minReadSlots, limits.RequestBytes/int(limits.Packet))),
 		output:         budget{limit: int64(limits.Queue)},
 		encodingBuffer: make(chan []byte, 1),
 		wordAnswers:    map[string]*coalescer[[]byte]{},
 	}
 	p.bodies = sharedBodies{budget: &p.output, seed: maphash.MakeSeed(), byHash: map[uint64]*sharedBody{}}
 	p.encodingBuffer <- nil
-	for word := range words {
+	for word := range fourLetterWords {
 		p.wordAnswers[word] = new(coalescer[[]byte])
 	}
 	go p.runHousekeeping()
-	p.stats.began = time.Now()
+	p.stats.startTime = time.Now()
 	p.auditServer("serverStart", "success")
 	return p
 }
 
-// Open lets the port lead to a node.
-func (p *Port) Open(driver *tcp.Driver) { p.driver.Store(driver) }
+// SetDriver directs new connections to the driver of a new incarnation of the node.
+func (p *Port) SetDriver(driver *tcp.Driver) { p.driver.Store(driver) }
 
 // Transport says whether the clients of a listener use TLS.
 type Transport uint8
 
 // The transports. Unified is ZooKeeper's port unification, for the time in which clients move to TLS.
 const (
-	Plain   Transport = iota // none does
-	Secure                   // all do
-	Unified                  // each may or may not
+	Plain   Transport = iota // No client uses TLS.
+	Secure                   // All clients use TLS.
+	Unified                  // Each client chooses.
 )
 
-// Serve takes connections until the listener is closed, and then returns nil.
+// Serve accepts connections from listener until that is closed, and then returns nil.
 func (p *Port) Serve(listener net.Listener, transport Transport) error {
 	for pause := time.Duration(0); ; {
 		conn, err := listener.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return nil
-		} else if err != nil { // out of descriptors, say
+		} else if err != nil { // The process may be out of file descriptors.
 			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
 			p.acceptErrors.Log("error", err)
 			time.Sleep(pause)
@@ -187,20 +195,22 @@ func (p *Port) Serve(listener net.Listener, transport Transport) error {
 	}
 }
 
-// Dial connects a client of this process, who has no address.
+// Dial returns the client's end of an in-memory connection to the port. Unlike a socket it has no
+// buffer, which lets tests control exactly what a client has read.
 func (p *Port) Dial() (net.Conn, error) {
 	here, there := net.Pipe()
 	return here, p.add(newConnection(p, there), Plain)
 }
 
-// add serves a connection, or closes it and returns why.
+// add starts serving a new connection. If the port cannot take it, add closes it and returns the
+// reason.
 func (p *Port) add(c *connection, transport Transport) error {
 	displaced, err := p.register(c)
 	if displaced != nil {
-		displaced.end(errConnectionLimit)
+		displaced.close(errConnectionLimit)
 	}
 	if err != nil {
-		c.end(err)
+		c.close(err)
 		return err
 	}
 	go c.run(transport)
@@ -208,12 +218,13 @@ func (p *Port) add(c *connection, transport Transport) error {
 }
 
 var (
-	errConnectionLimit = dropFor(reasonConnectionLimit, "the limit is maxCnxns, or what the limit on open files allows (ulimit -n)")
-	errAddressLimit    = dropFor(reasonAddressLimit, "the limit is maxClientCnxns")
+	errConnectionLimit = newDropError(reasonConnectionLimit, "the limit is maxCnxns, or what the limit on open files allows (ulimit -n)")
+	errAddressLimit    = newDropError(reasonAddressLimit, "the limit is maxClientCnxns")
 )
 
-// register counts a new connection. If there are too many, it takes the place of the oldest one that
-// has not requested a session, so connections that send nothing lock nobody out.
+// register adds a new connection to the port's counts. If the port is full, it removes the oldest
+// connection that has not requested a session, and returns that one for the caller to close. So
+// idle connections cannot lock out clients.
 func (p *Port) register(c *connection) (displaced *connection, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -221,19 +232,20 @@ func (p *Port) register(c *connection) (displaced *connection, err error) {
 	switch {
 	case p.closed:
 		return nil, errStopped
-	case limits.Address > 0 && p.from[c.address] >= limits.Address:
+	case limits.PerAddress > 0 && p.connsByAddress[c.address] >= limits.PerAddress:
 		return nil, errAddressLimit
 	case len(p.conns) >= limits.Connections+SpareConnections:
 		displaced = p.sessionless.Front().Value.(*connection)
 		p.unregister(displaced)
 	}
 	p.conns[c] = struct{}{}
-	p.from[c.address]++
+	p.connsByAddress[c.address]++
 	c.sessionless = p.sessionless.PushBack(c)
 	return displaced, nil
 }
 
-// promote counts a connection among those with a session, unless there are too many.
+// promote counts a connection as one with a session. It returns an error if the port has
+// Limits.Connections of those already.
 func (p *Port) promote(c *connection) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -245,6 +257,7 @@ func (p *Port) promote(c *connection) error {
 	return nil
 }
 
+// remove removes a connection from the port's counts.
 func (p *Port) remove(c *connection) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -257,8 +270,8 @@ func (p *Port) unregister(c *connection) {
 		return
 	}
 	delete(p.conns, c)
-	if p.from[c.address]--; p.from[c.address] == 0 {
-		delete(p.from, c.address)
+	if p.connsByAddress[c.address]--; p.connsByAddress[c.address] == 0 {
+		delete(p.connsByAddress, c.address)
 	}
 	if c.sessionless != nil {
 		p.sessionless.Remove(c.sessionless)
@@ -266,16 +279,17 @@ func (p *Port) unregister(c *connection) {
 	}
 }
 
-// connections returns those that are open.
+// connections returns the open connections, in no particular order.
 func (p *Port) connections() []*connection {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Collect(maps.Keys(p.conns))
 }
 
-// each calls a function with each connection, the oldest first, while its mu is held.
-func (p *Port) each(do func(*connection)) {
-	for _, c := range slices.SortedFunc(slices.Values(p.connections()), func(a, b *connection) int { return a.since.Compare(b.since) }) {
+// forEachConnection calls do for each open connection, the oldest first, with that connection's mu
+// held.
+func (p *Port) forEachConnection(do func(*connection)) {
+	for _, c := range slices.SortedFunc(slices.Values(p.connections()), func(a, b *connection) int { return a.acceptedAt.Compare(b.acceptedAt) }) {
 		c.mu.Lock()
 		do(c)
 		c.mu.Unlock()
@@ -294,40 +308,40 @@ func (p *Port) Close(ctx context.Context) {
 	p.closed = true
 	p.mu.Unlock()
 	for _, c := range p.connections() {
-		c.socket.SetReadDeadline(time.Unix(1, 0)) // see connection.run
+		c.socket.SetReadDeadline(time.Unix(1, 0)) // This ends the reader; see connection.run.
 	}
 	stop := context.AfterFunc(ctx, func() {
 		for _, c := range p.connections() {
-			c.end(errStopped)
+			c.close(errStopped)
 		}
 	})
 	defer stop()
 	for _, c := range p.connections() {
-		<-c.over
+		<-c.finished
 	}
 }
 
-// outstanding returns how many requests were read and have no answer.
+// outstanding returns the number of requests that were read from clients and are not yet answered.
 func (p *Port) outstanding() (requests int) {
 	for _, c := range p.connections() {
 		c.mu.Lock()
-		requests += len(c.under)
+		requests += len(c.pending)
 		c.mu.Unlock()
 	}
 	return requests
 }
 
-// mayJoin reports whether all servers know the addresses of all voters after a membership
-// change: a server that does not would have to stop.
-func (p *Port) mayJoin(driver *tcp.Driver, change zookeeper.ReconfigRequest) bool {
+// allVotersKnown reports whether every server knows the address of every node that would vote after
+// a membership change. A server that did not would have to halt.
+func (p *Port) allVotersKnown(driver *tcp.Driver, change zookeeper.ReconfigRequest) bool {
 	var voters []protocols.NodeID
-	p.look(func(s server) { voters = s.Voters(change) })
-	ctx, cancel := context.WithTimeout(context.Background(), lookWithin)
+	p.inspect(func(s inspectableServer) { voters = s.Voters(change) })
+	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
-	who, of := driver.FindMissingAddress(ctx, voters)
-	if who != 0 {
-		p.log.Warn("a client cannot change the members", "reason", fmt.Sprintf("node %d was not told where node %d is", who, of),
-			"hint", "name it among the peers there (server.N in a zoo.cfg), and have the configuration read again: SIGHUP")
+	node, unknownPeer := driver.FindMissingAddress(ctx, voters)
+	if node != 0 {
+		p.log.Warn("a client cannot change the members", "reason", fmt.Sprintf("node %d does not know the address of node %d", node, unknownPeer),
+			"hint", "add it to that node's peers (server.N in a zoo.cfg), and then send that node SIGHUP")
 	}
-	return who == 0
+	return node == 0
 }

@@ -26,9 +26,9 @@ import (
 // patience is how long a test waits for what must happen.
 const patience = 20 * time.Second
 
-// puppet is a server whose one node "/a" has some data, and that tells what it got. A write,
+// fakeNode is a server whose one node "/a" has some data, and that tells what it got. A write,
 // and what the client asks behind it, it answers only when it is told to.
-type puppet struct {
+type fakeNode struct {
 	data   string
 	mu     sync.Mutex
 	hellos []service.ConnectRequest
@@ -40,7 +40,7 @@ type puppet struct {
 	backlogged chan struct{}
 }
 
-func (p *puppet) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+func (p *fakeNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch e := event.(type) {
@@ -93,13 +93,13 @@ func (p *puppet) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-func (p *puppet) Status() service.Status {
+func (p *fakeNode) Status() service.Status {
 	return service.Status{Role: "leader", Leader: 1, Zxid: 0x500000001, Nodes: 6, Watches: 3}
 }
 
-func (p *puppet) Voters(service.ReconfigRequest) []protocols.NodeID { return nil }
+func (p *fakeNode) Voters(service.ReconfigRequest) []protocols.NodeID { return nil }
 
-func (p *puppet) Dump() service.Dump {
+func (p *fakeNode) Dump() service.Dump {
 	return service.Dump{
 		Timeouts:   map[service.SessionID]int32{7: 5000, 8: 6000},
 		Ephemerals: map[service.SessionID][]string{7: {"/a", "/b"}},
@@ -108,31 +108,31 @@ func (p *puppet) Dump() service.Dump {
 	}
 }
 
-// stage is a node with its port.
-type stage struct {
+// fixture is a node with its port.
+type fixture struct {
 	t       testing.TB
-	node    *puppet
+	node    *fakeNode
 	driver  *tcp.Driver
 	port    *zkport.Port
 	address string
 }
 
-func newStage(t testing.TB, config zkport.Config) *stage {
+func newFixture(t testing.TB, config zkport.Config) *fixture {
 	t.Helper()
 	codec, err := codec.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}
-	node := &puppet{data: "x", asked: make(chan int32, 1<<16), gone: make(chan protocols.NodeID, 100), backlogged: make(chan struct{}, 1)}
+	node := &fakeNode{data: "x", asked: make(chan int32, 1<<16), gone: make(chan protocols.NodeID, 100), backlogged: make(chan struct{}, 1)}
 	s := start(t, config, tcp.Config{Cluster: "test", Self: 1, Links: protocols.Stream, Node: node, Codec: codec, Disk: disk{}})
 	s.node = node
 	return s
 }
 
 // start starts a node with its port.
-func start(t testing.TB, config zkport.Config, node tcp.Config) *stage {
+func start(t testing.TB, config zkport.Config, node tcp.Config) *fixture {
 	t.Helper()
-	s := &stage{t: t}
+	s := &fixture{t: t}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -143,7 +143,7 @@ func start(t testing.TB, config zkport.Config, node tcp.Config) *stage {
 	if s.driver, err = tcp.Start(node); err != nil {
 		t.Fatal(err)
 	}
-	s.port.Open(s.driver)
+	s.port.SetDriver(s.driver)
 	served := make(chan error, 1)
 	transport := zkport.Plain
 	if config.TLS != nil {
@@ -164,7 +164,7 @@ func start(t testing.TB, config zkport.Config, node tcp.Config) *stage {
 }
 
 // gets waits until the node has got a call.
-func (s *stage) gets(xid int32) {
+func (s *fixture) gets(xid int32) {
 	s.t.Helper()
 	for limit := time.After(patience); ; {
 		select {
@@ -179,7 +179,7 @@ func (s *stage) gets(xid int32) {
 }
 
 // finishWrites has the node answer the writes so far.
-func (s *stage) finishWrites() {
+func (s *fixture) finishWrites() {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -195,7 +195,7 @@ type client struct {
 	in   *bufio.Reader
 }
 
-func (s *stage) dial() *client {
+func (s *fixture) dial() *client {
 	s.t.Helper()
 	conn, err := net.Dial("tcp", s.address)
 	if err != nil {
@@ -206,7 +206,7 @@ func (s *stage) dial() *client {
 	return &client{s.t, conn, bufio.NewReader(conn)}
 }
 
-func (s *stage) connect(hello service.ConnectRequest) (*client, service.ConnectResponse) {
+func (s *fixture) connect(hello service.ConnectRequest) (*client, service.ConnectResponse) {
 	s.t.Helper()
 	c := s.dial()
 	c.write(jute.AppendConnectRequest(nil, hello))
@@ -256,7 +256,7 @@ func call(xid int32, op tree.Op) []byte {
 
 // A client is greeted, asks several things at once, and is answered in order.
 func TestDialogue(t *testing.T) {
-	s := newStage(t, zkport.Config{})
+	s := newFixture(t, zkport.Config{})
 	c, welcome := s.connect(service.ConnectRequest{Timeout: 5000, LastZxid: 3})
 	hello := s.node.hellos[0]
 	if welcome.Session != 7 || welcome.Timeout != 5000 || len(hello.Secret) != 16 || welcome.Password != hello.Secret || hello.LastZxid != 3 {
@@ -291,7 +291,7 @@ func TestDialogue(t *testing.T) {
 
 // A session that is over is told, and the connection closed.
 func TestSessionIsOver(t *testing.T) {
-	s := newStage(t, zkport.Config{})
+	s := newFixture(t, zkport.Config{})
 	c, welcome := s.connect(service.ConnectRequest{Session: 13})
 	if welcome.Session != 0 {
 		t.Errorf("%+v", welcome)
@@ -301,7 +301,7 @@ func TestSessionIsOver(t *testing.T) {
 
 // A heartbeat that the node answers early does not take the place of the requests before it.
 func TestHeartbeatAnsweredEarly(t *testing.T) {
-	s := newStage(t, zkport.Config{})
+	s := newFixture(t, zkport.Config{})
 	c, _ := s.connect(service.ConnectRequest{})
 	malformed := []byte("\x00\x00\x00\x09\x00\x00\x00\x02\x00\x00\x00\x01x")
 	c.write(slices.Concat(call(1, tree.SetData), malformed, call(service.HeartbeatXid, service.Ping)))
@@ -319,7 +319,7 @@ func TestHeartbeatAnsweredEarly(t *testing.T) {
 
 // What makes no sense is answered in its turn, and nothing of it reaches the node.
 func TestMalformedRequest(t *testing.T) {
-	s := newStage(t, zkport.Config{})
+	s := newFixture(t, zkport.Config{})
 	c, _ := s.connect(service.ConnectRequest{})
 	c.write(slices.Concat(call(1, tree.SetData), []byte("\x00\x00\x00\x09\x00\x00\x00\x02\x00\x00\x00\x01x"), call(3, tree.GetData)))
 	s.gets(3)
@@ -354,8 +354,8 @@ func TestMalformedRequest(t *testing.T) {
 
 // When many requests are under way a connection that has some waits; one that has none does
 // not, and so is answered.
-func TestRequestsUnderWay(t *testing.T) {
-	s := newStage(t, zkport.Config{Limits: zkport.Limits{Requests: 10}})
+func TestRequestsInFlight(t *testing.T) {
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{Requests: 10}})
 	busy, _ := s.connect(service.ConnectRequest{})
 	for xid := range int32(11) {
 		busy.write(call(xid, tree.SetData))
@@ -376,7 +376,7 @@ func TestRequestsUnderWay(t *testing.T) {
 
 // Too many connections from one address are turned away; those that are there stay.
 func TestConnectionsOfAnAddress(t *testing.T) {
-	s := newStage(t, zkport.Config{Limits: zkport.Limits{Address: 2}})
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{PerAddress: 2}})
 	first, _ := s.connect(service.ConnectRequest{})
 	second, _ := s.connect(service.ConnectRequest{})
 	s.dial().ends()
@@ -389,7 +389,7 @@ func TestConnectionsOfAnAddress(t *testing.T) {
 
 // A port that closes lets requests under way be answered.
 func TestClose(t *testing.T) {
-	s := newStage(t, zkport.Config{})
+	s := newFixture(t, zkport.Config{})
 	c, _ := s.connect(service.ConnectRequest{})
 	c.write(slices.Concat(call(1, tree.SetData), call(2, tree.GetData)))
 	s.gets(2)
@@ -410,7 +410,7 @@ func TestClose(t *testing.T) {
 
 // When the node stops its clients look for another one.
 func TestNodeStops(t *testing.T) {
-	s := newStage(t, zkport.Config{})
+	s := newFixture(t, zkport.Config{})
 	c, _ := s.connect(service.ConnectRequest{})
 	s.driver.Close()
 	c.ends()

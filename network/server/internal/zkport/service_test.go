@@ -28,7 +28,7 @@ func (d *promptDisk) Persist(p protocols.Persist) { d.told(p.Mark, nil) }
 func (*promptDisk) Close() error                  { return nil }
 
 // newService is a stage with the real service on one node.
-func newService(t *testing.T, config zkport.Config) *stage {
+func newService(t *testing.T, config zkport.Config) *fixture {
 	t.Helper()
 	protocol, err := catalog.All().Lookup("zookeeper")
 	if err != nil {
@@ -53,7 +53,7 @@ func newService(t *testing.T, config zkport.Config) *stage {
 }
 
 // awaitService waits until the service has begun.
-func (s *stage) awaitService() {
+func (s *fixture) awaitService() {
 	s.t.Helper()
 	for limit := time.Now().Add(patience); s.word("isro") != "rw"; {
 		if time.Now().After(limit) {

@@ -43,6 +43,7 @@ func (s *sharedBodies) acquire(content []byte) *sharedBody {
 	return body
 }
 
+// release undoes one call of acquire, and frees the body if no other connection is writing it.
 func (s *sharedBodies) release(body *sharedBody) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -65,6 +66,7 @@ type coalescer[T any] struct {
 	next *computation[T]
 }
 
+// computation is one call of a coalescer's function, whose result several callers may share.
 type computation[T any] struct {
 	// done is closed when value is set.
 	done  chan struct{}

@@ -39,7 +39,7 @@ func (s *socket) Write(bytes []byte) (written int, err error) {
 			s.stalledSince.Store(new(now))
 		}
 		if timeout := time.Duration(s.timeout.Load()); now.Sub(progress) >= timeout {
-			return written, dropFor(reasonNotReading, "it accepted no bytes for "+timeout.String())
+			return written, newDropError(reasonNotReading, "it accepted no bytes for "+timeout.String())
 		}
 	}
 }

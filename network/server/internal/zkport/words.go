@@ -20,72 +20,80 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Version is the ZooKeeper version that this server presents to clients. Tools read the
-// number, and the time in this form.
-const Version = "3.9.5-quorumlab, built on 02/11/2026 20:18 UTC"
+// version is the ZooKeeper version that this server reports. Tools parse the number, and the build
+// time in this format.
+const version = "3.9.5-quorumlab, built on 02/11/2026 20:18 UTC"
 
-// notServing answers most words while the node serves no requests.
+// notServing is the response to most four-letter words while the node serves no requests.
 const notServing = "This ZooKeeper instance is not currently serving requests\n"
 
-// inquiry is a port with the status of its node, whose Role is "" if it serves nobody.
-type inquiry struct {
+// portStatus combines a port with a snapshot of its node's status. The Role is "" while the node
+// serves no requests.
+type portStatus struct {
 	*Port
 	zookeeper.Status
 }
 
-// words are ZooKeeper's, with its answers.
-var words = map[string]func(inquiry) string{
-	"ruok": func(inquiry) string { return "imok" },
-	"isro": func(q inquiry) string { return cmp.Or(map[string]string{"": "null", "read-only": "ro"}[q.Role], "rw") },
-	"srvr": func(q inquiry) string { return versionLine + q.figureLines() },
-	"stat": func(q inquiry) string { return versionLine + "Clients:\n" + q.connectionLines(true) + q.figureLines() },
-	"mntr": func(q inquiry) string {
-		text := fmt.Sprintf("zk_version\t%s\nzk_server_state\t%s\n", Version, q.Role)
+// fourLetterWords maps each of ZooKeeper's four-letter words to the function that produces its
+// response.
+var fourLetterWords = map[string]func(portStatus) string{
+	"ruok": func(portStatus) string { return "imok" },
+	"isro": func(q portStatus) string {
+		return cmp.Or(map[string]string{"": "null", "read-only": "ro"}[q.Role], "rw")
+	},
+	"srvr": func(q portStatus) string { return versionLine + q.statsLines() },
+	"stat": func(q portStatus) string {
+		return versionLine + "Clients:\n" + q.connectionLines(true) + q.statsLines()
+	},
+	"mntr": func(q portStatus) string {
+		text := fmt.Sprintf("zk_version\t%s\nzk_server_state\t%s\n", version, q.Role)
 		q.monitor(func(name string, value float64) {
 			text += "zk_" + name + "\t" + strconv.FormatFloat(value, 'f', -1, 64) + "\n"
 		})
 		return text
 	},
-	"cons": func(q inquiry) string { return q.connectionLines(false) },
-	"conf": func(q inquiry) string { return q.config.Settings },
-	"envi": func(inquiry) string { return "Environment:\n" + environment() },
-	"dirs": func(q inquiry) string {
-		return fmt.Sprintf("datadir_size: %d\nlogdir_size: %d\n", sizeOf(q.config.Data), sizeOf(cmp.Or(q.config.DataLog, q.config.Data)))
+	"cons": func(q portStatus) string { return q.connectionLines(false) },
+	"conf": func(q portStatus) string { return q.config.Settings },
+	"envi": func(portStatus) string { return "Environment:\n" + environment() },
+	"dirs": func(q portStatus) string {
+		return fmt.Sprintf("datadir_size: %d\nlogdir_size: %d\n", folderSize(q.config.Data), folderSize(cmp.Or(q.config.DataLog, q.config.Data)))
 	},
-	"crst": func(q inquiry) string { q.resetConnections(); return "Connection stats reset.\n" },
-	"srst": func(q inquiry) string { q.stats.reset(); return "Server stats reset.\n" },
-	"dump": func(q inquiry) string { return sessionLines(q.lists()) },
-	"wchs": func(q inquiry) string {
-		l := q.lists()
+	"crst": func(q portStatus) string { q.resetConnectionStats(); return "Connection stats reset.\n" },
+	"srst": func(q portStatus) string { q.stats.reset(); return "Server stats reset.\n" },
+	"dump": func(q portStatus) string { return sessionLines(q.dump()) },
+	"wchs": func(q portStatus) string {
+		l := q.dump()
 		return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", len(l.Watched), len(l.Watchers), q.Watches)
 	},
-	"wchc": func(q inquiry) string { return groupLines(q.lists().Watched, "%s\n") + "\n" },
-	"wchp": func(q inquiry) string { return groupLines(q.lists().Watchers, "%s\n") + "\n" },
-	// Nothing is traced, and copies are compared by other means (serve's /digest).
-	"gtmk": func(inquiry) string { return "306" }, // ZooKeeper's usual mask
-	"stmk": func(inquiry) string { return "0" },
-	"hash": func(inquiry) string { return "" },
+	"wchc": func(q portStatus) string { return groupLines(q.dump().Watched, "%s\n") + "\n" },
+	"wchp": func(q portStatus) string { return groupLines(q.dump().Watchers, "%s\n") + "\n" },
+	// Nothing is traced, and replicas are compared at the admin address (GET /digest).
+	"gtmk": func(portStatus) string { return "306" }, // This is ZooKeeper's default trace mask.
+	"stmk": func(portStatus) string { return "0" },
+	"hash": func(portStatus) string { return "" },
 }
 
-// alwaysAnswered are the words that are answered even while the node serves nobody.
+// alwaysAnswered lists the four-letter words that are answered even while the node serves no
+// requests.
 var alwaysAnswered = []string{"ruok", "isro", "envi", "gtmk", "stmk"}
 
-const versionLine = "Zookeeper version: " + Version + "\n"
+// versionLine is the first line of the responses to srvr and stat.
+const versionLine = "Zookeeper version: " + version + "\n"
 
 // environment returns lines of name=value about the process.
 func environment() string {
 	host, _ := os.Hostname()
 	folder, _ := os.Getwd()
 	return fmt.Sprintf("zookeeper.version=%s\nhost.name=%s\njava.version=<NA>\ngo.version=%s\nos.name=%s\nos.arch=%s\nuser.dir=%s\n",
-		Version, host, runtime.Version(), runtime.GOOS, runtime.GOARCH, folder)
+		version, host, runtime.Version(), runtime.GOOS, runtime.GOARCH, folder)
 }
 
-// answerWord answers a word, if that is allowed.
+// answerWord writes the response to a four-letter word to a connection.
 func (p *Port) answerWord(c *connection, name string) error {
 	answer := p.wordAnswers[name].get(func() []byte { return []byte(p.executeWord(name)) })
-	if len(answer) > writeFrom {
+	if len(answer) > flushBytes {
 		if p.output.isExhausted() {
-			return dropFor(reasonOutputLimit, "there is no memory for the answer to "+name)
+			return newDropError(reasonOutputLimit, "there is no memory for the answer to "+name)
 		}
 		body := p.bodies.acquire(answer)
 		defer p.bodies.release(body)
@@ -94,85 +102,90 @@ func (p *Port) answerWord(c *connection, name string) error {
 	if _, err := c.conn.Write(answer); err != nil {
 		return err
 	}
-	if secured, ok := c.conn.(*tls.Conn); ok {
-		secured.CloseWrite()
+	if tlsConn, ok := c.conn.(*tls.Conn); ok {
+		tlsConn.CloseWrite()
 	}
 	return nil
 }
 
-// executeWord returns the answer to a word.
+// executeWord returns the response to a four-letter word, or ZooKeeper's message for a word that is
+// not allowed.
 func (p *Port) executeWord(name string) string {
 	if !slices.Contains(p.config.Words, name) && !slices.Contains(p.config.Words, "*") {
 		return name + " is not executed because it is not in the whitelist.\n"
 	}
-	if q := p.inquire(); q.Role != "" || slices.Contains(alwaysAnswered, name) {
-		return words[name](q)
+	if q := p.status(); q.Role != "" || slices.Contains(alwaysAnswered, name) {
+		return fourLetterWords[name](q)
 	}
 	return notServing
 }
 
-// server is the part of a node that the words report on.
-type server interface {
+// inspectableServer is implemented by a node that can report the state which the four-letter words
+// show.
+type inspectableServer interface {
 	protocols.Node
 	Status() zookeeper.Status
 	Dump() zookeeper.Dump
 	Voters(zookeeper.ReconfigRequest) []protocols.NodeID
 }
 
-// lookWithin is how soon a serving node reports its state.
-const lookWithin = 2 * time.Second
+// inspectTimeout is how long the port waits for the node's event loop to run an inspection.
+const inspectTimeout = 2 * time.Second
 
-// look has the node describe itself, and reports whether it did.
-func (p *Port) look(ask func(server)) bool {
+// inspect calls f with the node between two of its steps, and reports whether that happened within
+// inspectTimeout.
+func (p *Port) inspect(f func(inspectableServer)) bool {
 	driver := p.driver.Load()
 	if driver == nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), lookWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
 	return driver.Inspect(ctx, func(node protocols.Node, _ time.Duration) {
-		if server, ok := protocols.As[server](node); ok {
-			ask(server)
+		if server, ok := protocols.As[inspectableServer](node); ok {
+			f(server)
 		}
 	})
 }
 
-// inquire asks the node for its status.
-func (p *Port) inquire() inquiry {
+// status returns the port together with the node's current status.
+func (p *Port) status() portStatus {
 	status := p.statuses.get(func() (status zookeeper.Status) {
-		p.look(func(s server) { status = s.Status() })
+		p.inspect(func(s inspectableServer) { status = s.Status() })
 		return status
 	})
 	if status.Role == "" {
-		return inquiry{Port: p}
+		return portStatus{Port: p}
 	}
-	return inquiry{p, status}
+	return portStatus{p, status}
 }
 
-// lists returns the node's sessions and watches, which the caller must not change.
-func (p *Port) lists() zookeeper.Dump {
+// dump returns the node's sessions, ephemeral znodes and watches, which the caller must not change.
+func (p *Port) dump() zookeeper.Dump {
 	return p.listings.get(func() (l zookeeper.Dump) {
-		p.look(func(s server) { l = s.Dump() })
+		p.inspect(func(s inspectableServer) { l = s.Dump() })
 		return l
 	})
 }
 
-func (q inquiry) figureLines() string {
-	f := q.stats.now()
+// statsLines returns the lines of statistics that the four-letter words srvr and stat share.
+func (q portStatus) statsLines() string {
+	f := q.stats.snapshot()
 	return fmt.Sprintf("Latency min/avg/max: %d/%.1f/%d\nReceived: %d\nSent: %d\nConnections: %d\nOutstanding: %d\nZxid: 0x%x\nMode: %s\nNode count: %d\n",
 		f.shortest.Milliseconds(), f.average(), f.longest.Milliseconds(), f.received, f.sent,
 		len(q.connections()), q.outstanding(), q.Zxid, q.Role, q.Nodes)
 }
 
-// connectionLines returns one line per connection, and an empty one.
+// connectionLines returns a line for each connection, followed by an empty line: in the short
+// format of stat if brief is true, and otherwise in that of cons.
 func (p *Port) connectionLines(brief bool) string {
 	var to strings.Builder
-	p.each(func(c *connection) {
-		f := &c.figures
-		fmt.Fprintf(&to, " /%s[1](queued=%d,recved=%d,sent=%d", c.socket.RemoteAddr(), len(c.under), f.received, f.sent)
+	p.forEachConnection(func(c *connection) {
+		f := &c.stats
+		fmt.Fprintf(&to, " /%s[1](queued=%d,recved=%d,sent=%d", c.socket.RemoteAddr(), len(c.pending), f.received, f.sent)
 		if !brief && c.session != 0 {
 			fmt.Fprintf(&to, ",sid=%s,lop=%s,est=%d,to=%d,lcxid=0x%x,lzxid=0x%x,lresp=%d,llat=%d,minlat=%d,avglat=%d,maxlat=%d",
-				zookeeper.SessionID(c.session), cmp.Or(operationNames[c.last.op], "NA"), c.since.UnixMilli(), c.timeout, c.last.xid, uint64(f.lastZxid),
+				zookeeper.SessionID(c.session), cmp.Or(operationNames[c.lastAnswered.op], "NA"), c.acceptedAt.UnixMilli(), c.timeout, c.lastAnswered.xid, uint64(f.lastZxid),
 				f.lastAnswer.UnixMilli(), f.lastLatency.Milliseconds(), f.shortest.Milliseconds(), int64(f.average()), f.longest.Milliseconds())
 		}
 		to.WriteString(")\n")
@@ -180,7 +193,8 @@ func (p *Port) connectionLines(brief bool) string {
 	return to.String() + "\n"
 }
 
-// sessionLines lists the sessions, and then those that have ephemeral nodes.
+// sessionLines returns the response to the four-letter word dump: all sessions, and then the
+// ephemeral znodes of each.
 func sessionLines(l zookeeper.Dump) string {
 	text := fmt.Appendf(nil, "SessionTracker dump:\nGlobal Sessions(%d):\n", len(l.Timeouts))
 	for _, id := range slices.Sorted(maps.Keys(l.Timeouts)) {
@@ -189,7 +203,8 @@ func sessionLines(l zookeeper.Dump) string {
 	return fmt.Sprintf("%sephemeral nodes dump:\nSessions with Ephemerals (%d):\n%s", text, len(l.Ephemerals), groupLines(l.Ephemerals, "%s:\n"))
 }
 
-// operationNames are ZooKeeper's abbreviations; other operations are NA.
+// operationNames maps operations to the abbreviations that the four-letter word cons shows. Any
+// other operation is shown as NA.
 var operationNames = map[tree.Op]string{
 	tree.CreateSession: "SESS", tree.CloseSession: "CLOS", zookeeper.Ping: "PING", tree.Create: "CREA", tree.CreateStat: "CREA",
 	tree.Delete: "DELE", tree.Exists: "EXIS", tree.GetData: "GETD", tree.SetData: "SETD", tree.GetACL: "GETA", tree.SetACL: "SETA",
@@ -197,7 +212,8 @@ var operationNames = map[tree.Op]string{
 	zookeeper.SetWatches: "SETW", zookeeper.SetWatches2: "SETW",
 }
 
-// groupLines lists groups in order, each with a head in some format and with its members.
+// groupLines formats a map in the order of its keys: each key with the format head, followed by one
+// indented line for each of its values.
 func groupLines[G cmp.Ordered, M any](groups map[G][]M, head string) string {
 	var to strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
@@ -209,9 +225,9 @@ func groupLines[G cmp.Ordered, M any](groups map[G][]M, head string) string {
 	return to.String()
 }
 
-// sizeOf returns how many bytes a folder has.
-func sizeOf(folder string) (size int64) {
-	filepath.WalkDir(folder, func(_ string, entry fs.DirEntry, _ error) error { // files come and go
+// folderSize returns the total size of the files below a folder, in bytes.
+func folderSize(folder string) (size int64) {
+	filepath.WalkDir(folder, func(_ string, entry fs.DirEntry, _ error) error { // Files may disappear during the walk.
 		if entry == nil || entry.IsDir() {
 			return nil
 		}

@@ -11,7 +11,7 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-func (s *stage) word(word string) string {
+func (s *fixture) word(word string) string {
 	s.t.Helper()
 	c := s.dial()
 	c.write([]byte(word))
@@ -24,7 +24,7 @@ func (s *stage) word(word string) string {
 
 // Tools parse the answers: they are those of ZooKeeper 3.9.
 func TestWords(t *testing.T) {
-	s := newStage(t, zkport.Config{Words: []string{"*"}, Settings: "clientPort=2181\n", Data: t.TempDir()})
+	s := newFixture(t, zkport.Config{Words: []string{"*"}, Settings: "clientPort=2181\n", Data: t.TempDir()})
 	c, _ := s.connect(service.ConnectRequest{Timeout: 5000})
 	c.write(call(3, tree.GetData))
 	c.answer(tree.GetData)
@@ -61,7 +61,7 @@ func TestWords(t *testing.T) {
 // Only srvr is answered to everybody, unless the configuration says more; and nothing of a node
 // that is not there.
 func TestWordsThatAreNotAllowed(t *testing.T) {
-	s := newStage(t, zkport.Config{Words: []string{"srvr"}})
+	s := newFixture(t, zkport.Config{Words: []string{"srvr"}})
 	if got, want := s.word("ruok"), "ruok is not executed because it is not in the whitelist.\n"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}

@@ -101,7 +101,7 @@ func (f *clusterFlags) supervisorOptions(l *app) (supervisor.Options, error) {
 	if f.Nodes < 1 || f.Nodes > supervisor.MaxNodes {
 		return o, cli.UsageError("", "--nodes %d: use 1 to %d", f.Nodes, supervisor.MaxNodes)
 	}
-	if f.Tick < nodeconfig.TickLeast || f.Tick > nodeconfig.TickMost {
+	if f.Tick < nodeconfig.MinTick || f.Tick > nodeconfig.MaxTick {
 		return o, cli.UsageError("", "--tick %v: use 1ms to 1m", f.Tick)
 	}
 	// Report here what a node would refuse, before any node is started.

@@ -80,7 +80,7 @@ func (l *app) saveBackup(from io.Reader, name string) error {
 	}); err != nil {
 		return err
 	}
-	if nodeconfig.Znodes(header.Protocol) {
+	if nodeconfig.IsZooKeeper(header.Protocol) {
 		l.Hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, header.Revision, header.Node)
 	} else {
 		l.Hint("%s: %d keys at revision %d, from node %d", name, count, header.Revision, header.Node)
@@ -161,7 +161,7 @@ func newClusterRestore(l *app) *cobra.Command {
 			return failure(err)
 		}
 		l.Hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)
-		if nodeconfig.Znodes(header.Protocol) {
+		if nodeconfig.IsZooKeeper(header.Protocol) {
 			l.Hint("revisions (zxids) jump ahead, above all that the old cluster can have assigned, so that its clients are accepted")
 		}
 		return nil

@@ -86,7 +86,7 @@ func (l *app) printClusterIntro(dir string) error {
 	layout.Nodes = slices.DeleteFunc(layout.Nodes, func(n supervisor.NodeLayout) bool { return n.Removed })
 	fmt.Fprintf(l.Out, "%d nodes of %s in %s\n", len(layout.Nodes), layout.Protocol, dir)
 	try, scheme := "  quorumlab kv put a 1\n  quorumlab kv get a\n", ""
-	if !nodeconfig.Znodes(layout.Protocol) {
+	if !nodeconfig.IsZooKeeper(layout.Protocol) {
 		scheme = "http://"
 		try = fmt.Sprintf("  curl http://%s/v1/command -d '{\"op\": \"put\", \"key\": \"a\", \"value\": \"1\"}'\n", layout.Nodes[0].Clients)
 	}

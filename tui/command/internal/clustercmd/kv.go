@@ -80,7 +80,7 @@ func (f *kvFlags) addresses(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !nodeconfig.Znodes(c.Protocol) {
+	if !nodeconfig.IsZooKeeper(c.Protocol) {
 		return nil, notZooKeeperError(c.Nodes[0].Clients, c.Protocol)
 	}
 	return c.ClientAddresses(), checkUp(ctx, c)
@@ -316,7 +316,7 @@ func execute[R any](ctx context.Context, f *kvFlags, command protocols.Command) 
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
 	var untyped protocols.Result
-	if c, err := f.app.openCluster(f.dir); len(f.servers) == 0 && err == nil && !nodeconfig.Znodes(c.Protocol) {
+	if c, err := f.app.openCluster(f.dir); len(f.servers) == 0 && err == nil && !nodeconfig.IsZooKeeper(c.Protocol) {
 		if err := checkUp(ctx, c); err != nil {
 			return result, err
 		}
@@ -369,7 +369,7 @@ func checkSpeaksZooKeeper(ctx context.Context, servers []string) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	for _, server := range servers {
-		if status, err := adminapi.GetStatus(ctx, server); err == nil && !nodeconfig.Znodes(status.Protocol) {
+		if status, err := adminapi.GetStatus(ctx, server); err == nil && !nodeconfig.IsZooKeeper(status.Protocol) {
 			return notZooKeeperError(server, status.Protocol)
 		}
 	}

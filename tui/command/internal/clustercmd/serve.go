@@ -123,7 +123,7 @@ func (l *app) serve(ctx context.Context, flags serveFlags) error {
 func (l *app) configuredProtocol(config *nodeconfig.Config) (protocols.Protocol, error) {
 	protocol, err := l.Catalog.Lookup(config.Protocol)
 	if err != nil {
-		err = config.Wrong("$.protocol", hint.For(config.Protocol, l.ServableProtocols()), "there is no protocol %q", config.Protocol)
+		err = config.ErrorAt("$.protocol", hint.For(config.Protocol, l.ServableProtocols()), "there is no protocol %q", config.Protocol)
 	}
 	return protocol, err
 }

@@ -10,15 +10,15 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// What the node sends to a client is queued in its connection until the writer takes it.
+// The messages that the node sends to a client are queued in its connection until the writer takes them.
 // The node never waits for a client; it gets no more requests from one with too much queued.
 
 // Send implements tcp.Client.
 func (c *connection) Send(message protocols.Message) bool {
-	r := reply{message: message}
+	r := outgoingMessage{message: message}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.givenUp {
+	if c.released {
 		return false
 	}
 	switch m := message.(type) {
@@ -27,36 +27,36 @@ func (c *connection) Send(message protocols.Message) bool {
 		if m.Timeout > 0 {
 			c.socket.timeout.Store(int64(time.Duration(m.Timeout) * time.Millisecond))
 		}
-		r.asked = c.answered()
+		r.request = c.popAnswered()
 	case zookeeper.Response:
 		if m.Xid == zookeeper.HeartbeatXid && m.Result.Op == zookeeper.Ping {
 			c.moveHeartbeatFirst()
 		}
-		if r.asked = c.answered(); r.asked.isAnswered {
-			c.sent.Signal() // A port that closes waits for the last answer.
+		if r.request = c.popAnswered(); r.request.isAnswered {
+			c.progress.Signal() // A port that closes waits for the last answer.
 			return false
 		}
-		if r.asked.code != tree.OK {
-			r.message = zookeeper.Response{Xid: m.Xid, Zxid: m.Zxid, Result: tree.Result{Code: r.asked.code}}
+		if r.request.code != tree.OK {
+			r.message = zookeeper.Response{Xid: m.Xid, Zxid: m.Zxid, Result: tree.Result{Code: r.request.code}}
 		}
-		if r.asked.code == tree.AuthRequired { // A client without a login does not even learn the zxid.
-			r.message = zookeeper.Response{Xid: m.Xid, Result: tree.Result{Code: r.asked.code}}
-			c.byeReason = reasonAuthRequired
+		if r.request.code == tree.AuthRequired { // A client without a login does not even learn the zxid.
+			r.message = zookeeper.Response{Xid: m.Xid, Result: tree.Result{Code: r.request.code}}
+			c.closeReason = reasonAuthRequired
 		}
 	case zookeeper.CloseConnection:
-		c.byeReason = m.Reason
+		c.closeReason = m.Reason
 	}
-	if size := c.enqueue(r); size > writeFrom {
+	if size := c.enqueue(r); size > flushBytes {
 		c.link.Charge(time.Duration(size) * writeTimePerByte)
 	}
 	return len(c.out) == 1
 }
 
 // enqueue queues a message for the writer, and returns about how many bytes it has. The caller holds mu.
-func (c *connection) enqueue(r reply) int {
-	unsent, own := sizes(r.message)
-	c.unsent += unsent
-	c.hold(own)
+func (c *connection) enqueue(r outgoingMessage) int {
+	unsent, own := messageSizes(r.message)
+	c.unsentBytes += unsent
+	c.chargeMemory(own)
 	c.out = append(c.out, r)
 	return unsent
 }
@@ -64,33 +64,35 @@ func (c *connection) enqueue(r reply) int {
 // writeTimePerByte is roughly the processor time that encoding and writing an answer take.
 const writeTimePerByte = time.Nanosecond
 
-// hold counts bytes that are kept on the client's account, or no longer are; mu is held.
-func (c *connection) hold(bytes int) {
-	c.own += bytes
+// chargeMemory adds bytes to the memory that is held for this client, and to the port's output
+// budget. A negative number releases them. The caller holds c.mu.
+func (c *connection) chargeMemory(bytes int) {
+	c.ownBytes += bytes
 	c.port.output.add(bytes)
 }
 
 // moveHeartbeatFirst moves the oldest unanswered heartbeat to the front of the requests, because the
 // node may answer it ahead of them. The caller holds mu.
 func (c *connection) moveHeartbeatFirst() {
-	at := slices.IndexFunc(c.under[:c.admitted], func(r asked) bool {
+	at := slices.IndexFunc(c.pending[:c.admitted], func(r pendingRequest) bool {
 		// The node has got a ping in the place of a request that the port refuses.
 		return r.xid == zookeeper.HeartbeatXid && (r.op == zookeeper.Ping || r.code != tree.OK)
 	})
 	if at > 0 {
-		heartbeat := c.under[at]
-		copy(c.under[1:at+1], c.under[:at])
-		c.under[0] = heartbeat
+		heartbeat := c.pending[at]
+		copy(c.pending[1:at+1], c.pending[:at])
+		c.pending[0] = heartbeat
 	}
 }
 
-// answered removes the answered request; mu is held.
-func (c *connection) answered() *asked {
+// popAnswered removes and returns the oldest request that was passed to the node, or returns an
+// empty request if there is none. The caller holds c.mu.
+func (c *connection) popAnswered() *pendingRequest {
 	if c.admitted == 0 {
-		return &asked{}
+		return &pendingRequest{}
 	}
-	request := &c.under[0]
-	c.last, c.under = *request, c.under[1:]
+	request := &c.pending[0]
+	c.lastAnswered, c.pending = *request, c.pending[1:]
 	c.admitted--
 	c.port.countInFlight(request, -1)
 	c.resume()
@@ -105,11 +107,13 @@ func (c *connection) Flush() {
 	}
 }
 
-// eventBytes is about the memory of a queued message without its texts. Watchers share their Event.
+// eventBytes is the approximate memory of a queued message, without its path. All watchers of a
+// change share one event.
 const eventBytes = 100
 
-// sizes returns about how many bytes a message has, and how many of them are its own.
-func sizes(message protocols.Message) (all, own int) {
+// messageSizes returns the approximate size of a message in bytes, and the part of it that is not
+// shared with the tree.
+func messageSizes(message protocols.Message) (all, own int) {
 	switch m := message.(type) {
 	case zookeeper.Response:
 		all = 600 + m.Result.Size()
@@ -121,21 +125,25 @@ func sizes(message protocols.Message) (all, own int) {
 }
 
 const (
-	// writeFrom is the size in bytes at which queued data is written even if more follows.
-	writeFrom = 64 << 10
-	// reusedRepliesMax is the capacity of the largest list of replies whose memory is used again.
-	reusedRepliesMax = 1024
-	// reusedEncodingBytesMax is the capacity of the largest encoding buffer that is used again.
-	reusedEncodingBytesMax = 4 << 20
+	// flushBytes is the amount of encoded data at which the writer flushes, even if more messages
+	// are queued.
+	flushBytes = 64 << 10
+	// maxReusedMessages is the capacity of the largest slice of outgoing messages that the writer
+	// keeps for its next batch.
+	maxReusedMessages = 1024
+	// maxReusedEncodingBytes is the capacity of the largest encoding buffer that is kept for the
+	// next large response.
+	maxReusedEncodingBytes = 4 << 20
 )
 
-// write sends the node's messages, batching all that are queued.
-func (c *connection) write() error {
+// writeLoop writes the queued messages to the client in batches, until the connection is closed or
+// the node stops.
+func (c *connection) writeLoop() error {
 	w := writer{connection: c}
-	var out []reply
+	var out []outgoingMessage
 	for {
 		select {
-		case <-c.dead:
+		case <-c.closed:
 			return nil
 		case <-c.driver.Done():
 			return errStopped
@@ -144,48 +152,48 @@ func (c *connection) write() error {
 		now := time.Now()
 		c.mu.Lock()
 		out, c.out = c.out, out[:0]
-		unsent := c.unsent
-		w.batchBytes = c.own
-		c.figures.add(out, now)
+		unsent := c.unsentBytes
+		w.batchBytes = c.ownBytes
+		c.stats.add(out, now)
 		c.mu.Unlock()
-		c.port.stats.count(0, out, now) // before a client can know
+		c.port.stats.count(0, out, now) // The statistics are current before the client sees the response.
 		c.audit(out, nil)
 		if last, err := w.writeBatch(out); last || err != nil {
 			return err
 		}
-		if clear(out); cap(out) > reusedRepliesMax {
+		if clear(out); cap(out) > maxReusedMessages {
 			out = nil
 		}
 		c.mu.Lock()
-		c.unsent -= unsent
-		c.hold(-w.batchBytes)
+		c.unsentBytes -= unsent
+		c.chargeMemory(-w.batchBytes)
 		c.resume()
-		if len(c.under) == 0 {
-			c.sent.Signal()
+		if len(c.pending) == 0 {
+			c.progress.Signal()
 		}
 		c.mu.Unlock()
 	}
 }
 
 // writer encodes and writes the messages of a connection. Its own memory is a small multiple of
-// writeFrom, however large the answers are.
+// flushBytes, however large the answers are.
 type writer struct {
 	*connection
 	// packets holds the encoded bytes that have yet to be written.
 	packets []byte
-	// batchBytes is the part of connection.own that the messages being written account for.
+	// batchBytes is the part of connection.ownBytes that the messages being written account for.
 	batchBytes int
 }
 
 // writeBatch writes messages, and reports whether one of them ends the connection.
-func (w *writer) writeBatch(out []reply) (last bool, err error) {
+func (w *writer) writeBatch(out []outgoingMessage) (last bool, err error) {
 	for i := range out {
 		switch m := out[i].message.(type) {
 		case zookeeper.ConnectResponse:
-			w.packets = jute.AppendConnectResponse(w.packets, m, w.brief)
+			w.packets = jute.AppendConnectResponse(w.packets, m, w.omitsReadOnly)
 		case zookeeper.Response:
 			out[i].message = nil // A long list must not stay in memory beside its encoding.
-			if err = w.writeAnswer(&m); m.Result.Code == tree.AuthRequired {
+			if err = w.writeResponse(&m); m.Result.Code == tree.AuthRequired {
 				return true, w.flush()
 			}
 		case zookeeper.WatchEvent:
@@ -193,7 +201,7 @@ func (w *writer) writeBatch(out []reply) (last bool, err error) {
 		case zookeeper.CloseConnection:
 			return true, w.flush()
 		}
-		if err == nil && len(w.packets) >= writeFrom {
+		if err == nil && len(w.packets) >= flushBytes {
 			err = w.flush()
 		}
 		if err != nil {
@@ -203,21 +211,23 @@ func (w *writer) writeBatch(out []reply) (last bool, err error) {
 	return false, w.flush()
 }
 
+// flush writes the encoded packets to the client.
 func (w *writer) flush() error {
 	if len(w.packets) == 0 {
 		return nil
 	}
 	_, err := w.conn.Write(w.packets)
-	if w.packets = w.packets[:0]; cap(w.packets) > 4*writeFrom { // a large one is rare
+	if w.packets = w.packets[:0]; cap(w.packets) > 4*flushBytes { // A large buffer is rarely needed again.
 		w.packets = nil
 	}
 	return err
 }
 
-// writeAnswer writes an answer, or leaves all or the end of it in packets.
-func (w *writer) writeAnswer(a *zookeeper.Response) error {
+// writeResponse encodes a response. A large response is written at once, except perhaps for its
+// end, which stays in w.packets like a small response.
+func (w *writer) writeResponse(a *zookeeper.Response) error {
 	switch size := a.Result.Size(); {
-	case size <= writeFrom:
+	case size <= flushBytes:
 		w.packets = jute.AppendResponse(slices.Grow(w.packets, size), a)
 		return nil
 	case a.Result.Op == tree.GetData:
@@ -227,13 +237,13 @@ func (w *writer) writeAnswer(a *zookeeper.Response) error {
 	}
 }
 
-// writeData writes a node's data piece by piece from the memory of the tree.
+// writeData writes a response with a znode's data in pieces, directly from the tree's memory.
 func (w *writer) writeData(a *zookeeper.Response) error {
 	head, tail := jute.SplitDataResponse(a)
 	w.packets = append(w.packets, head...)
 	data := a.Result.Data
-	for ; len(data) > writeFrom; data = data[writeFrom:] {
-		w.packets = append(w.packets, data[:writeFrom]...)
+	for ; len(data) > flushBytes; data = data[flushBytes:] {
+		w.packets = append(w.packets, data[:flushBytes]...)
 		if err := w.flush(); err != nil {
 			return err
 		}
@@ -242,21 +252,22 @@ func (w *writer) writeData(a *zookeeper.Response) error {
 	return nil
 }
 
-// writeShared writes a large answer, whose Result has the given Size, from memory that it shares with
-// equal answers to other clients. It clears the answer.
+// writeShared writes a large response from a buffer that it shares with equal responses to other
+// clients. The size is that of the response's Result. It clears the response, so that its memory
+// can be freed.
 func (w *writer) writeShared(a *zookeeper.Response, size int) error {
 	p := w.port
 	var buffer []byte
 	select {
 	case buffer = <-p.encodingBuffer:
-	case <-w.dead:
-		return errConnectionOver
+	case <-w.closed:
+		return errConnectionClosed
 	}
 	buffer = jute.AppendResponse(slices.Grow(buffer[:0], size), a)
 	w.packets = append(w.packets, buffer[:jute.ResponseHeaderBytes]...)
 	body := p.bodies.acquire(buffer[jute.ResponseHeaderBytes:])
 	defer p.bodies.release(body)
-	if cap(buffer) > reusedEncodingBytesMax {
+	if cap(buffer) > maxReusedEncodingBytes {
 		buffer = nil
 	}
 	p.encodingBuffer <- buffer
@@ -265,7 +276,7 @@ func (w *writer) writeShared(a *zookeeper.Response, size int) error {
 	*a = zookeeper.Response{}
 	w.batchBytes -= released
 	w.mu.Lock()
-	w.hold(-released)
+	w.chargeMemory(-released)
 	w.mu.Unlock()
 	if err := w.flush(); err != nil {
 		return err
