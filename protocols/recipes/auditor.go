@@ -7,27 +7,36 @@ import (
 	"quorumlab/protocols"
 )
 
-// Auditor periodically compares the banks' books and has the missing half of a transfer booked. A
-// half that is missing once may be in flight, so it waits until it finds it missing again.
+// Auditor is a node that periodically reconciles the banks' postings, and books the missing half of
+// any transfer. A posting that is missing once may be in flight, so the auditor acts only if it is
+// missing in two consecutive rounds.
 type Auditor struct {
-	Banks    []protocols.NodeID
+	// Banks are the banks to reconcile.
+	Banks []protocols.NodeID
+	// Interval is the time between rounds.
 	Interval time.Duration
-	// Statements are what the banks have shown in this round, Missing the halves that were not there in the last one.
+	// Statements holds the postings that each bank has reported in the current round.
 	Statements map[protocols.NodeID][]Posting
-	Missing    []Posting
-	// Reported are the halves that it has had booked.
+	// Missing holds the postings that were missing in the previous round.
+	Missing []Posting
+	// Reported holds the missing postings for which a note has been emitted.
 	Reported []Posting
 }
 
-// Audit asks a bank for its books, and Statement is the answer.
-type (
-	Audit     struct{}
-	Statement struct{ Postings []Posting }
-)
+// Audit is the message by which an Auditor asks a bank for its Statement.
+type Audit struct{}
 
-// MissingPostingFound notes that the auditor has found that half of a transfer, the Value, is missing.
+// Statement is a bank's response to an Audit.
+type Statement struct {
+	// Postings holds all postings of the bank.
+	Postings []Posting
+}
+
+// MissingPostingFound is the kind of note by which an Auditor reports that the Posting in Value is
+// missing.
 const MissingPostingFound protocols.NoteKind = "found-missing"
 
+// timerAudit fires when an Auditor must start a round.
 var timerAudit = protocols.Timer{Name: "audit"}
 
 // Step implements protocols.Node.
@@ -51,7 +60,8 @@ func (a *Auditor) Step(_ time.Duration, event protocols.Event, out *protocols.Ef
 	}
 }
 
-// compare looks for the other half of whatever a bank has booked.
+// compare looks for booked postings whose opposite posting is not booked, and asks the other bank
+// to book those that were also missing in the previous round.
 func (a *Auditor) compare(out *protocols.Effects) {
 	var missing []Posting
 	for _, bank := range a.Banks {
@@ -77,7 +87,7 @@ func (a *Auditor) compare(out *protocols.Effects) {
 	a.Missing = missing
 }
 
-// auditorRecipe describes the recipe.
+// auditorRecipe returns the recipe "auditor", whose node is an Auditor.
 func auditorRecipe() Recipe {
 	return Recipe{
 		Name: "auditor", Standalone: true, Summary: "compares the books of the banks, and books what is missing",

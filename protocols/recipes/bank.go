@@ -15,42 +15,52 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// Bank keeps some of the accounts on its disk, and no other database takes part in its
-// transactions: a transfer's effect on one account is a Posting, which is local. A guarded
-// bank checks what it knows of a transfer before acting. That makes repeated, late and
-// empty requests harmless; a deduplicating consumer does the same.
+// Bank is a node that stores some accounts on its own disk, and takes part in no distributed
+// transaction. A transfer's effect on one account is a Posting, which is a local transaction.
 type Bank struct {
-	Self       protocols.NodeID
+	// Self is the bank's node ID.
+	Self protocols.NodeID
+	// Idempotent is true if the bank checks a posting's recorded state before it acts, like a
+	// deduplicating consumer. Duplicate, late and reordered requests are then harmless.
 	Idempotent bool
-	Balances   map[string]int64
-	// Postings are all the postings it knows, in the order it heard of them.
+	// Balances holds the balance of each account.
+	Balances map[string]int64
+	// Postings holds the latest state of every posting, in the order of their first requests.
 	Postings []Posting
-	// Queue holds its orders. If Writing, the first is being written to disk, as Mark.
-	Queue   []PostingRequest
+	// Queue holds the requests that have no response yet, in order.
+	Queue []PostingRequest
+	// Writing is true while the first request in Queue waits for an fsync.
 	Writing bool
-	Mark    uint64
-	// RetryInterval is how long it waits for another bank, or the Broker if that is not 0, to take what is in the outbox.
+	// Mark is the mark of the last disk write.
+	Mark uint64
+	// RetryInterval is how often the bank resends unacknowledged postings from its outbox.
 	RetryInterval time.Duration
-	Broker        protocols.NodeID
+	// Broker is the node that outbox postings are sent through, or 0 to send them directly.
+	Broker protocols.NodeID
 }
 
-// TransferID combines the client's number and its request number: a retried transfer keeps its ID.
+// TransferID identifies a transfer by its client and request number, so a retry has the same ID.
 type TransferID uint64
 
-// String returns, for example, 1.2 for the second request of the first client.
+// String formats the ID as client.request, such as "1.2" for the first client's second request.
 func (id TransferID) String() string { return display.Slot(uint64(id)) }
 
-// Posting is the part of a transfer that concerns one account.
+// Posting is the debit or credit that a transfer makes to one account.
 type Posting struct {
+	// Transfer identifies the transfer.
 	Transfer TransferID
-	Account  string
-	Amount   int64
-	// OtherAccount is the account that gets the opposite amount, at the bank Beyond.
+	// Account is the account to change.
+	Account string
+	// Amount is added to the balance. It is negative for a debit.
+	Amount int64
+	// OtherAccount is the account that gets the opposite amount.
 	OtherAccount string
-	OtherBank    protocols.NodeID
-	// Outbox says that this bank ensures that the other one books its part.
+	// OtherBank is the bank that stores OtherAccount.
+	OtherBank protocols.NodeID
+	// Outbox is true if this bank must deliver the opposite posting to OtherBank.
 	Outbox bool
-	State  PostingState
+	// State is the posting's progress.
+	State PostingState
 	// Change is how much the posting has changed the balance so far.
 	Change int64
 }
@@ -71,36 +81,44 @@ func (p Posting) DescribeAction() i18n.Message {
 // PostingState is a posting's progress.
 type PostingState uint8
 
-// The states, in their order.
+// These are the states of a posting. An idempotent bank only moves a posting to a later state.
 const (
-	Unknown   PostingState = iota
-	Reserved               // the amount is reserved
-	Booked                 // the balance has changed
-	Delivered              // so has the other one, by way of the outbox
-	Cancelled              // the posting was cancelled, or taken back
+	Unknown   PostingState = iota // The bank has no record of the posting.
+	Reserved                      // The amount is reserved, but the balance is unchanged.
+	Booked                        // The balance has changed.
+	Delivered                     // The posting is booked, and its outbox message is acknowledged.
+	Cancelled                     // The posting was cancelled or compensated.
 )
 
-// String returns the word for a state.
+// String returns the state's name in lower case.
 func (s PostingState) String() string {
 	return display.Enum(uint8(s), "unknown", "reserved", "booked", "delivered", "cancelled")
 }
 
-// PostingRequest asks a bank to bring a posting to its State. Presumed is the state the requester
-// assumes it is in; an unguarded bank believes that. From receives the answer, an Obeyed.
+// PostingRequest asks a bank to move a posting to a new state.
 type PostingRequest struct {
+	// Posting is the posting, with the requested State.
 	Posting
+	// AssumedState is the state that the sender assumes the posting to have. A bank that is not
+	// idempotent trusts it.
 	AssumedState PostingState
-	From         protocols.NodeID
+	// From is the node that gets the PostingResponse, or 0 if none does.
+	From protocols.NodeID
 }
 
-// PostingResponse answers an Order.
+// PostingResponse is a bank's or a broker's response to a PostingRequest.
 type PostingResponse struct {
+	// Transfer identifies the transfer.
 	Transfer TransferID
-	Account  string
-	State    PostingState
-	Refused  bool
+	// Account is the posting's account.
+	Account string
+	// State is the state that was requested.
+	State PostingState
+	// Refused is true if the funds are insufficient or the posting is already cancelled.
+	Refused bool
 }
 
+// timerOutbox fires when a Bank must resend the unacknowledged postings in its outbox.
 var timerOutbox = protocols.Timer{Name: "outbox"}
 
 // Step implements protocols.Node.
@@ -117,7 +135,7 @@ func (b *Bank) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 		case PostingRequest:
 			m.From = e.From
 			b.Queue = append(b.Queue, m)
-		case PostingResponse: // by the other bank, or the broker
+		case PostingResponse: // The other bank or the broker acknowledges an outbox message.
 			if at := b.find(m.Transfer, m.Account, true); at >= 0 && b.Postings[at].State == Booked {
 				b.Queue = append(b.Queue, PostingRequest{Posting: b.Postings[at].withState(Delivered), AssumedState: Booked})
 			}
@@ -128,11 +146,12 @@ func (b *Bank) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 	b.processQueue(out)
 }
 
-// boot reads the journal. Its last line may have been written without the bank's knowledge, so it is noted again.
+// boot replays the journal on the bank's disk, or halts the bank if the journal is lost. The last
+// record may have been synced just before a crash, so its note is emitted again.
 func (b *Bank) boot(disk *protocols.Disk, out *protocols.Effects) {
 	if disk.Serial != 0 || disk.DescribeDamage() != "" {
 		out.Note(protocols.Note{Kind: protocols.Halted, Text: "the bank has lost its journal"})
-		b.Writing = true // for good
+		b.Writing = true // This blocks the queue for good.
 		return
 	}
 	for i, record := range disk.Log {
@@ -143,7 +162,7 @@ func (b *Bank) boot(disk *protocols.Disk, out *protocols.Effects) {
 	b.sendOutbox(out)
 }
 
-// apply changes a posting, and the balance with it.
+// apply stores a posting's new state and adjusts the account's balance to match.
 func (b *Bank) apply(p Posting) {
 	at := b.find(p.Transfer, p.Account, false)
 	if at < 0 {
@@ -154,14 +173,16 @@ func (b *Bank) apply(p Posting) {
 	b.Postings[at] = p
 }
 
-// find returns the index of a posting, -1 if there is none. Other says that the account is not its own.
+// find returns the index in b.Postings of a transfer's posting, or -1 if there is none. It compares
+// account with OtherAccount if other is true, and with Account otherwise.
 func (b *Bank) find(transfer TransferID, account string, other bool) int {
 	return slices.IndexFunc(b.Postings, func(p Posting) bool {
 		return p.Transfer == transfer && (p.Account == account && !other || p.OtherAccount == account && other)
 	})
 }
 
-// processQueue handles the waiting orders, up to one that needs a write.
+// processQueue responds to queued requests until it reaches one that needs a disk write, and starts
+// that write.
 func (b *Bank) processQueue(out *protocols.Effects) {
 	for len(b.Queue) > 0 && !b.Writing {
 		posting, refused := b.evaluate(&b.Queue[0])
@@ -175,7 +196,8 @@ func (b *Bank) processQueue(out *protocols.Effects) {
 	}
 }
 
-// evaluate returns what is to be written to obey an order: nothing if it is refused, or was obeyed before.
+// evaluate returns the posting to write to the journal for a request. It returns the zero Posting
+// if the request is refused or is a duplicate.
 func (b *Bank) evaluate(o *PostingRequest) (posting Posting, refused bool) {
 	state, change := Unknown, int64(0)
 	if at := b.find(o.Transfer, o.Account, false); at >= 0 {
@@ -186,7 +208,7 @@ func (b *Bank) evaluate(o *PostingRequest) (posting Posting, refused bool) {
 	}
 	switch {
 	case b.Idempotent && state == Cancelled && o.State != Cancelled:
-		return Posting{}, true // too late
+		return Posting{}, true // The cancellation arrived first.
 	case b.Idempotent && o.State <= state:
 		return Posting{}, false
 	case state == Unknown && o.State != Cancelled && b.availableBalance(o.Account)+min(o.Amount, 0) < 0:
@@ -201,20 +223,22 @@ func (b *Bank) evaluate(o *PostingRequest) (posting Posting, refused bool) {
 	return posting, false
 }
 
+// isBooked reports whether a posting in this state has changed the balance.
 func (s PostingState) isBooked() bool { return s == Booked || s == Delivered }
 
-// withState returns the posting in another state.
+// withState returns a copy of the posting with the given state.
 func (p Posting) withState(state PostingState) Posting {
 	p.State = state
 	return p
 }
 
-// counterRequest returns the order to book the other part of a transfer that a bank has booked.
+// counterRequest returns the request that books the opposite posting of the transfer. The argument
+// at is the bank that stores p.
 func (p Posting) counterRequest(at protocols.NodeID) PostingRequest {
 	return PostingRequest{Posting: Posting{Transfer: p.Transfer, Account: p.OtherAccount, Amount: -p.Amount, OtherAccount: p.Account, OtherBank: at, State: Booked}}
 }
 
-// availableBalance returns an account's unreserved amount.
+// availableBalance returns an account's balance minus its reserved debits.
 func (b *Bank) availableBalance(account string) int64 {
 	free := b.Balances[account]
 	for _, p := range b.Postings {
@@ -225,7 +249,7 @@ func (b *Bank) availableBalance(account string) int64 {
 	return free
 }
 
-// onPersisted applies what is now on disk.
+// onPersisted applies the posting that has just been synced, and responds to its request.
 func (b *Bank) onPersisted(out *protocols.Effects) {
 	o := b.Queue[0]
 	b.apply(o.Posting)
@@ -237,7 +261,8 @@ func (b *Bank) onPersisted(out *protocols.Effects) {
 	}
 }
 
-// notePosting reports what became of a posting.
+// notePosting emits the note for a posting's new state: a yes vote if it is reserved, a commit if
+// it is booked, and an abort if it is cancelled.
 func notePosting(p Posting, out *protocols.Effects) {
 	n := protocols.Note{Kind: notes.Decided, Slot: uint64(p.Transfer), Text: notes.Commit, Value: p}
 	switch p.State {
@@ -251,7 +276,7 @@ func notePosting(p Posting, out *protocols.Effects) {
 	out.Note(n)
 }
 
-// respond completes the first order.
+// respond removes the first request from the queue and sends its response.
 func (b *Bank) respond(refused bool, out *protocols.Effects) {
 	o := b.Queue[0]
 	b.Queue = slices.Clone(b.Queue[1:])
@@ -264,14 +289,15 @@ func (b *Bank) respond(refused bool, out *protocols.Effects) {
 	}
 }
 
-// sendOutbox sends what is in the outbox, until the other bank has it.
+// sendOutbox sends the opposite posting of every unacknowledged outbox posting, and sets the timer
+// to send them again.
 func (b *Bank) sendOutbox(out *protocols.Effects) {
 	for _, p := range b.Postings {
 		if !p.Outbox || p.State != Booked {
 			continue
 		}
 		out.SetTimer(timerOutbox, b.RetryInterval, b.RetryInterval)
-		if p.OtherBank == b.Self && b.Broker == 0 { // it keeps both accounts
+		if p.OtherBank == b.Self && b.Broker == 0 { // This bank stores both accounts.
 			b.Step(0, protocols.Received{From: b.Self, Message: p.counterRequest(b.Self)}, out)
 		} else {
 			sendPosting(b.Broker, p.OtherBank, p.counterRequest(b.Self), out)
@@ -279,18 +305,19 @@ func (b *Bank) sendOutbox(out *protocols.Effects) {
 	}
 }
 
-// Resource implements protocols.Participant.
+// Resource returns the bank itself, so that the invariants of atomic commit can inspect its
+// balances and reservations.
 func (b *Bank) Resource() commit.Resource { return b }
 
-// Locked implements protocols.Resource.
+// Locked returns the number of reservations that the transfer has at this bank.
 func (b *Bank) Locked(transfer uint64) int { return len(b.reservations(transfer)) }
 
-// reservations returns the reservations of a transfer.
+// reservations returns the transfer's postings that are in the state Reserved.
 func (b *Bank) reservations(transfer uint64) []Posting {
 	return slices.DeleteFunc(slices.Clone(b.Postings), func(p Posting) bool { return p.State != Reserved || uint64(p.Transfer) != transfer })
 }
 
-// Balance implements protocols.Resource.
+// Balance returns the sum of all balances at this bank.
 func (b *Bank) Balance() (sum int64) {
 	for _, account := range slices.Sorted(maps.Keys(b.Balances)) {
 		sum += b.Balances[account]
@@ -298,7 +325,7 @@ func (b *Bank) Balance() (sum int64) {
 	return sum
 }
 
-// Pending implements protocols.Resource.
+// Pending returns the sum of the amounts that the transfer has reserved at this bank.
 func (b *Bank) Pending(transfer uint64) (sum int64) {
 	for _, p := range b.reservations(transfer) {
 		sum += p.Amount
@@ -306,8 +333,8 @@ func (b *Bank) Pending(transfer uint64) (sum int64) {
 	return sum
 }
 
-// accounts returns which bank keeps which account: accounts with an initial value are assigned
-// round-robin, in name order.
+// accounts returns the bank and the initial balance of each account. The keys of the initial state
+// are assigned to the banks round-robin, in name order.
 func (p *Environment) accounts() (banks map[string]protocols.NodeID, balances map[string]int64) {
 	banks, balances = map[string]protocols.NodeID{}, map[string]int64{}
 	store, ok := p.Machine.(*kv.KV)
@@ -320,21 +347,21 @@ func (p *Environment) accounts() (banks map[string]protocols.NodeID, balances ma
 	return banks, balances
 }
 
-// bankRecipe describes the recipe.
+// bankRecipe returns the recipe "bank", whose nodes are Banks.
 func bankRecipe() Recipe {
 	return Recipe{
 		Name: "bank", Standalone: true, Summary: "keeps accounts: those in `initial` go to the banks in turn, in the order of their names",
 		Parameters:    []protocols.Parameter{{Name: "guards", Default: "on", Choices: []string{"on", "off"}, Help: "whether banks check what they already know of a transfer before they act on it"}},
 		SummaryFields: []string{"balances=Balances"},
 		Types: protocols.Types{
-			"recipes.Bank":       (*Bank)(nil),
-			"recipes.Posting":    Posting{},
-			"recipes.PostingRequest":      PostingRequest{},
-			"recipes.PostingResponse":     PostingResponse{},
-			"recipes.Audit":      Audit{},
-			"recipes.Statement":  Statement{},
+			"recipes.Bank":              (*Bank)(nil),
+			"recipes.Posting":           Posting{},
+			"recipes.PostingRequest":    PostingRequest{},
+			"recipes.PostingResponse":   PostingResponse{},
+			"recipes.Audit":             Audit{},
+			"recipes.Statement":         Statement{},
 			"recipes.BookedOnceWatcher": (*BookedOnceWatcher)(nil),
-			"recipes.SettlementWatcher":    (*SettlementWatcher)(nil),
+			"recipes.SettlementWatcher": (*SettlementWatcher)(nil),
 		},
 		Invariants: append(protocols.StandardInvariants("ac1", "conservation"), transferInvariants()...),
 		Notes:      []protocols.NoteKind{notes.Voted, notes.Decided},

@@ -7,25 +7,32 @@ import (
 	"quorumlab/protocols"
 )
 
-// Broker is a message queue with at-least-once delivery (RocketMQ, Kafka). It acknowledges a message
-// when that is on its disk, and delivers it again and again until the consumer has acknowledged it.
+// Broker is a message queue with at-least-once delivery, like RocketMQ or Kafka. It acknowledges a
+// message once that is on disk, and redelivers it until the consumer acknowledges it.
 type Broker struct {
-	// RedeliveryInterval is the time between two deliveries.
+	// RedeliveryInterval is the time between deliveries of an unacknowledged message.
 	RedeliveryInterval time.Duration
-	Queue              Backlog
-	Mark               uint64 // of the last write
+	// Queue holds the messages that their consumers have not acknowledged.
+	Queue Backlog
+	// Mark is the mark of the last disk write.
+	Mark uint64
 }
 
-// Backlog is what a broker has on its disk: the messages that their consumers have not acknowledged.
+// Backlog is the record that a Broker keeps on its disk: the unacknowledged messages.
 type Backlog []Publish
 
-// Publish asks a broker to deliver an order. Mark is that of the write that stores it, 0 once it is stored.
+// Publish asks a Broker to deliver a PostingRequest to a bank.
 type Publish struct {
-	To      protocols.NodeID
+	// To is the bank that receives the request.
+	To protocols.NodeID
+	// Request is the request to deliver.
 	Request PostingRequest
-	Mark    uint64
+	// Mark is set by the broker to the mark of the write that stores the message, and to 0 once the
+	// message is synced.
+	Mark uint64
 }
 
+// timerRedeliver fires when a Broker must deliver its unacknowledged messages again.
 var timerRedeliver = protocols.Timer{Name: "redeliver"}
 
 // Step implements protocols.Node.
@@ -63,14 +70,14 @@ func (b *Broker) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 			}
 			p.Mark = 0
 			out.Send(p.To, p.Request)
-			if i == 0 { // later messages must not put it off
+			if i == 0 { // Later messages must not postpone the redelivery.
 				out.SetTimer(timerRedeliver, b.RedeliveryInterval, b.RedeliveryInterval)
 			}
 		}
 	}
 }
 
-// sendPosting sends an order to a bank through a broker, or directly if that is 0.
+// sendPosting sends a PostingRequest to a bank through a broker, or directly if broker is 0.
 func sendPosting(broker, bank protocols.NodeID, o PostingRequest, out *protocols.Effects) {
 	if broker == 0 {
 		out.Send(bank, o)
@@ -79,10 +86,10 @@ func sendPosting(broker, bank protocols.NodeID, o PostingRequest, out *protocols
 	out.Send(broker, Publish{To: bank, Request: o})
 }
 
-// brokerRecipe describes the recipe.
+// brokerRecipe returns the recipe "broker", whose node is a Broker.
 func brokerRecipe() Recipe {
 	return Recipe{
-		Name: "broker", Standalone: true, Summary: "carries the credit of a transfer by steps or by an outbox, and delivers it at least once",
+		Name: "broker", Standalone: true, Summary: "is a message queue that delivers the credit of a transfer at least once",
 		Types: protocols.Types{
 			"recipes.Broker":  (*Broker)(nil),
 			"recipes.Backlog": Backlog{},

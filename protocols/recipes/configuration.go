@@ -16,33 +16,39 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A configuration is kept in the service, and many subscribers follow it without being restarted. They
-// watch it (disconf), poll for it (diamond), or ask a server that answers only when there is a change:
-// a long poll (Apollo, Nacos). Here its content is just the number of its version.
+// A configuration is stored in the service, and many subscribers follow it without restarting. They
+// watch it (disconf), poll it (Diamond), or use long polling, in which a server responds only when
+// there is a change (Apollo, Nacos). Here the configuration's only content is its version number.
 
-// ConfigSource is the configuration as one application reaches it.
+// ConfigSource is an application's access to the shared configuration.
 type ConfigSource interface {
-	// Step returns the version that an answer reports.
-	Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, told bool)
-	// Request requests the version or, when publishing, creates the next one, unless it is waiting for an answer.
+	// Step handles an event. If the event reports a version of the configuration, Step returns that
+	// version and true.
+	Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, hasVersion bool)
+	// Request reads the current version or, if publishes is true, creates the next one. It does
+	// nothing while an earlier request or a watch is pending.
 	Request(publishes bool, now time.Duration, out *protocols.Effects)
 }
 
-// KeySource is a Setting that is a key of any service, or of nodes that answer like one.
+// KeySource is a ConfigSource that uses a key in a key-value service or in a ConfigCache.
 type KeySource struct {
+	// Client sends the commands.
 	Client ServiceClient
-	// KeepsEveryVersion keeps every version in a key of its own, as etcd keeps its revisions, so a reader misses none.
+	// KeepsEveryVersion is true if each version has its own key, like etcd's revisions, so that a
+	// reader misses none.
 	KeepsEveryVersion bool
-	// LongPollRetry, unless 0, makes every read a long poll, which is retried this long after a connection breaks.
+	// LongPollRetry is the delay before a long poll is repeated after its connection breaks. If it
+	// is 0, reads are not long polls.
 	LongPollRetry time.Duration
-	// Version is the last one that it knows of, in those two cases.
+	// Version is the latest known version. It is used only with KeepsEveryVersion or long polls.
 	Version uint64
 }
 
+// configKey is the key in which a KeySource stores the configuration's version.
 const configKey = "setting"
 
 // Step implements Setting.
-func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, told bool) {
+func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, hasVersion bool) {
 	result, _ := k.Client.Step(now, event, out)
 	r, told := result.(kv.Result)
 	if k.KeepsEveryVersion {
@@ -52,16 +58,16 @@ func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocol
 			return 0, false
 		}
 		if k.Version++; reads {
-			k.Request(false, now, out) // there may be another one
+			k.Request(false, now, out) // A newer version may exist.
 		}
-		return k.Version, reads || r.Swapped // else another publisher has made it
+		return k.Version, reads || r.Swapped // A failed swap means that another publisher was first.
 	}
 	version, _ = strconv.ParseUint(r.Value, 10, 64)
 	switch broken, _ := event.(protocols.Disconnected); {
 	case r.Swapped:
 		version++
 	case k.LongPollRetry != 0 && told:
-		k.Version = max(k.Version, version) // a server that lags behind has no news
+		k.Version = max(k.Version, version) // A lagging cache reports an older version.
 		k.Request(false, now, out)
 		return k.Version, true
 	case k.LongPollRetry != 0 && broken.Peer == k.Client.Servers[k.Client.ServerIndex]:
@@ -88,19 +94,22 @@ func (k *KeySource) Request(publishes bool, _ time.Duration, out *protocols.Effe
 	}
 }
 
-// ZnodeSource is a Setting that is a node of the coordination service. A reader is notified of the next
-// change, once, and reads it again: it never sees the versions in between.
+// ZnodeSource is a ConfigSource that uses a znode of the coordination service. A reader sets a
+// one-time watch and reads again when it fires, so it may skip versions.
 type ZnodeSource struct {
+	// Session is the application's session with the coordination service.
 	Session zookeeper.Session
-	// Xid is the call that it waits for, 0 for none. Watches: it will be told of the next change.
-	Xid      int32
+	// Xid identifies the request in flight, and is 0 if there is none.
+	Xid int32
+	// HasWatch is true while a watch on the znode is set.
 	HasWatch bool
 }
 
+// configPath is the znode in which a ZnodeSource stores the configuration.
 const configPath = "/setting"
 
 // Step implements Setting.
-func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, told bool) {
+func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, hasVersion bool) {
 	what, _ := z.Session.Step(now, event, out)
 	for _, w := range what {
 		switch t := w.(type) {
@@ -110,7 +119,7 @@ func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protoc
 			}
 			z.Xid = 0
 			switch op := t.Result.Op; {
-			case op == tree.Exists: // watches for its creation
+			case op == tree.Exists: // The request has set a watch for the znode's creation.
 				if z.HasWatch = t.Result.Code == tree.NoNode; !z.HasWatch {
 					z.Request(false, now, out)
 				}
@@ -125,7 +134,7 @@ func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protoc
 			z.HasWatch = false
 			z.Request(false, now, out)
 		case zookeeper.ConnectionLoss:
-			z.Xid = 0 // the session sets its watches anew
+			z.Xid = 0 // The session restores the watch when it reconnects.
 		case zookeeper.SessionExpiry:
 			z.Xid, z.HasWatch = 0, false
 		}
@@ -144,17 +153,22 @@ func (z *ZnodeSource) Request(publishes bool, now time.Duration, out *protocols.
 	}
 }
 
-// ConfigClient follows the configuration. A publisher is one that changes it a few times.
+// ConfigClient is a node that publishes versions of the configuration or subscribes to them.
 type ConfigClient struct {
+	// Source gives access to the configuration.
 	Source ConfigSource
-	// Interval is the longest time between two polls, or between changes.
+	// Interval is the time between a publisher's changes, or the longest time between polls.
 	Interval time.Duration
-	// ChangesLeft is how many changes it has yet to make.
+	// ChangesLeft is the number of versions that a publisher has yet to create.
 	ChangesLeft uint64
-	// NoteKind is the kind of its notes, Within how many milliseconds it may take to learn of a change; 0: no promise.
-	NoteKind     protocols.NoteKind
+	// NoteKind selects the role and its notes: notes.ConfigPublished for a publisher,
+	// notes.ConfigLearned for a subscriber, and "" inside a ConfigCache.
+	NoteKind protocols.NoteKind
+	// MaxStaleness is the promised delay, in milliseconds, within which a subscriber learns of a
+	// change. It is 0 if there is no promise.
 	MaxStaleness uint64
 
+	// Version is the last version that the client has published or learned.
 	Version uint64
 }
 
@@ -176,21 +190,26 @@ func (f *ConfigClient) Step(now time.Duration, event protocols.Event, out *proto
 	if looks {
 		f.Source.Request(publishes, now, out)
 	}
-	least := f.Interval / 2 // so that not all ask at the same instant
+	least := f.Interval / 2 // Jitter keeps subscribers from polling at the same instant.
 	if publishes {
 		least = f.Interval
 	}
 	out.SetTimer(timerPoll, least, f.Interval)
 }
 
-// ConfigCache is a server that follows the configuration, and answers subscribers from its own copy.
+// ConfigCache is a server that periodically copies the configuration from the service, and answers
+// subscribers from its copy.
 type ConfigCache struct {
+	// Client polls the service and holds the copy.
 	Client ConfigClient
-	// LongPollTimeout is how long a request may wait for a newer version than the one that it names.
+	// LongPollTimeout is how long a request may wait for a newer version than the one it names. If
+	// it is 0, the cache does not hold requests.
 	LongPollTimeout time.Duration
-	Waiting         []protocols.Requested
+	// Waiting holds the long polls that have no reply yet.
+	Waiting []protocols.Requested
 }
 
+// timerLongPoll names the timers that end long polls at a ConfigCache. The key is the client ID.
 const timerLongPoll = "long poll"
 
 // Step implements protocols.Node.
@@ -214,25 +233,25 @@ func (d *ConfigCache) Step(now time.Duration, event protocols.Event, out *protoc
 	})
 }
 
-// newConfigSource returns how an application reaches the configuration.
+// newConfigSource returns the ConfigSource that suits the service and the parameter "versions".
 func (p *Environment) newConfigSource() ConfigSource {
 	each := p.Parameters["versions"] == "each"
 	switch dumped := p.firstNode("dump") != 0; {
 	case dumped && p.IsZooKeeper:
-		p.Err = errors.New("subscribers of the coordination service watch it and ask no `dump`: use a database, such as primarybackup")
+		p.Err = errors.New("ZooKeeper subscribers use watches and need no `dump`: remove it, or use a database such as primarybackup")
 	case each && (dumped || p.IsZooKeeper):
-		p.Fail("versions", "latest, because neither a znode nor a server that dumps the database keeps every version")
+		p.Fail("versions", "latest, because neither a znode nor a dump server keeps every version")
 	case p.IsZooKeeper:
 		return &ZnodeSource{Session: p.newSession(20 * p.Tick)}
 	}
 	return &KeySource{Client: p.newClient(), KeepsEveryVersion: each}
 }
 
-// configRecipes describes the recipes: the publisher, the server that dumps a database for
-// others, and the subscriber.
+// configRecipes returns the recipes "dump", whose nodes are ConfigCaches, and "publisher" and
+// "subscriber", whose nodes are ConfigClients.
 func configRecipes() (dump, publisher, subscriber Recipe) {
 	every := protocols.Parameter{Name: "publish", Default: "20", Help: "ticks between two changes of the configuration"}
-	changes := protocols.Parameter{Name: "changes", Default: "5", Help: "how often each publisher changes it"}
+	changes := protocols.Parameter{Name: "changes", Default: "5", Help: "number of times that each publisher changes the configuration"}
 	dumps := protocols.Parameter{Name: "dump", Default: "10", Help: "ticks between two dumps of the database"}
 	poll := protocols.Parameter{Name: "poll", Default: "5", Help: "ticks between two polls of a subscriber that does not watch"}
 	long := protocols.Parameter{Name: "long_poll", Default: "0", Help: "ticks for which a dump server holds a request until there is a change, 0: it answers at once"}
@@ -241,12 +260,12 @@ func configRecipes() (dump, publisher, subscriber Recipe) {
 		Help: "whether the service keeps only the latest version of the configuration, or every version",
 	}
 	types := protocols.Types{
-		"recipes.ConfigClient": (*ConfigClient)(nil),
-		"recipes.ConfigCache":     (*ConfigCache)(nil),
-		"recipes.KeySource":      (*KeySource)(nil),
-		"recipes.ZnodeSource":    (*ZnodeSource)(nil),
-		"recipes.VersionWatcher": (*VersionWatcher)(nil),
-		"recipes.LatestVersionWatcher":   (*LatestVersionWatcher)(nil),
+		"recipes.ConfigClient":         (*ConfigClient)(nil),
+		"recipes.ConfigCache":          (*ConfigCache)(nil),
+		"recipes.KeySource":            (*KeySource)(nil),
+		"recipes.ZnodeSource":          (*ZnodeSource)(nil),
+		"recipes.VersionWatcher":       (*VersionWatcher)(nil),
+		"recipes.LatestVersionWatcher": (*LatestVersionWatcher)(nil),
 	}
 	dump = Recipe{
 		Name: "dump", Summary: "reads the configuration periodically, and serves it to subscribers", Parameters: []protocols.Parameter{dumps, long}, Types: types,
@@ -272,7 +291,7 @@ func configRecipes() (dump, publisher, subscriber Recipe) {
 				if hold := p.Ticks("long_poll", 0); hold != 0 {
 					key.LongPollRetry, key.Client.Timeout = p.Tick, key.Client.Timeout+hold
 				}
-				f.MaxStaleness = uint64((f.Interval + p.Ticks("dump", 1) + p.Tick).Milliseconds()) // a tick for the way
+				f.MaxStaleness = uint64((f.Interval + p.Ticks("dump", 1) + p.Tick).Milliseconds()) // One tick allows for message delays.
 			}
 			return f
 		},
@@ -280,13 +299,15 @@ func configRecipes() (dump, publisher, subscriber Recipe) {
 	return dump, publisher, subscriber
 }
 
+// These are the names of the invariants that a VersionWatcher checks.
 const (
 	versionsMonotone = "versions-monotone"
 	versionsAll      = "versions-all"
 	versionsFresh    = "versions-fresh"
 )
 
-// subscriberInvariants returns the properties one may want of subscribers. Few have them all.
+// subscriberInvariants returns the properties that subscribers of a configuration may have. Few
+// designs have all of them.
 func subscriberInvariants() []protocols.Invariant {
 	notes := []protocols.NoteKind{notes.ConfigPublished, notes.ConfigLearned}
 	wanted := func(name, sentence, source string) protocols.Invariant {
@@ -294,13 +315,14 @@ func subscriberInvariants() []protocols.Invariant {
 	}
 	return []protocols.Invariant{
 		wanted(versionsMonotone, "A subscriber never goes back to an older version of the configuration.", "Terry et al., Session Guarantees (1994), monotonic reads"),
-		wanted(versionsAll, "A subscriber learns every version of the configuration.", "Apache ZooKeeper: Programmer's Guide, Watches, denies it"),
+		wanted(versionsAll, "A subscriber learns every version of the configuration.", "Apache ZooKeeper: Programmer's Guide, Watches, says that one-time watches do not guarantee this"),
 		wanted(versionsFresh, "A subscriber that polls never uses a version that was replaced longer ago than the promised bound.", "diamond: the times between two dumps and two polls"),
 		latestVersionInvariant(),
 	}
 }
 
-// latestVersionInvariant returns the property all subscribers have.
+// latestVersionInvariant returns the invariant "versions-latest", which every kind of subscriber
+// must satisfy.
 func latestVersionInvariant() protocols.Invariant {
 	return protocols.Invariant{
 		Name: "versions-latest", Statement: "Once all faults are repaired, each subscriber learns the latest version of the configuration.",
@@ -308,11 +330,14 @@ func latestVersionInvariant() protocols.Invariant {
 	}
 }
 
-// VersionWatcher watches the order and the age of what subscribers learn.
+// VersionWatcher checks the order, completeness or age of the configuration versions that
+// subscribers use.
 type VersionWatcher struct {
+	// Invariant is the name of the invariant to check, such as "versions-monotone".
 	Invariant string
-	// InUse are the versions that subscribers use, At when each was published.
-	InUse       map[protocols.NodeID]uint64
+	// InUse holds the version that each subscriber uses.
+	InUse map[protocols.NodeID]uint64
+	// PublishedAt holds the time at which each version was published.
 	PublishedAt map[uint64]time.Duration
 }
 
@@ -331,25 +356,29 @@ func (v *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, viol
 	}
 	switch {
 	case v.Invariant == versionsMonotone && note.Slot < known:
-		return true, i18n.Plain(fmt.Sprintf("%s went back to version %d of the configuration after it had used version %d", note.Name, note.Slot, known))
+		return true, i18n.New("recipes.version-went-back", "Node", note.Name, "Version", note.Slot, "Previous", known)
 	case v.Invariant == versionsAll && note.Slot > known+1:
-		return true, i18n.Plain(fmt.Sprintf("%s went from version %d of the configuration to version %d, and never saw what came in between", note.Name, known, note.Slot))
+		return true, i18n.New("recipes.version-skipped", "Node", note.Name, "Version", note.Slot, "Previous", known)
 	case v.Invariant == versionsFresh:
 		next := min(known, note.Slot) + 1
 		at, published := v.PublishedAt[next]
 		if age, bound := note.Time-at, time.Duration(note.Term)*time.Millisecond; bound != 0 && published && age > bound {
-			return true, i18n.Plain(fmt.Sprintf("%s still used version %d of the configuration %v after it was replaced; the promised bound is %v", note.Name, next-1, age.Round(time.Millisecond), bound))
+			return true, i18n.New("recipes.version-stale", "Node", note.Name, "Version", next-1, "Age", age, "Bound", bound)
 		}
 		return note.Term != 0, i18n.Message{}
 	}
 	return true, i18n.Message{}
 }
 
-// LatestVersionWatcher waits for all to learn of the latest version.
+// LatestVersionWatcher checks that every subscriber eventually learns the latest version of the
+// configuration.
 type LatestVersionWatcher struct {
+	// Version is the highest version that has been published.
 	Version uint64
-	Since   time.Duration
-	InUse   map[string]uint64
+	// Since is when Version was published.
+	Since time.Duration
+	// InUse holds the version that each subscriber uses, by node name.
+	InUse map[string]uint64
 }
 
 // Observe implements protocols.Watcher.
@@ -368,13 +397,13 @@ func (l *LatestVersionWatcher) Observe(note protocols.NoteEvent) (exercised bool
 func (l *LatestVersionWatcher) Pending() (missing i18n.Message, since time.Duration) {
 	for _, name := range slices.Sorted(maps.Keys(l.InUse)) {
 		if l.InUse[name] < l.Version {
-			return i18n.Plain(fmt.Sprintf("%s had not learned of version %d of the configuration", name, l.Version)), l.Since
+			return i18n.New("recipes.version-not-learned", "Node", name, "Version", l.Version), l.Since
 		}
 	}
 	return i18n.Message{}, 0
 }
 
-// put sets a value in a map that may be nil.
+// put sets a key in a map, and allocates the map first if it is nil.
 func put[K comparable, V any](m *map[K]V, key K, value V) {
 	if *m == nil {
 		*m = map[K]V{}

@@ -1,31 +1,29 @@
-// Package recipes has the applications that people build on a replicated service: locks,
-// scheduled jobs, web sessions. Each is a node like any other, and is simulated, explored
-// and run together with the nodes of the service.
+// Package recipes implements typical applications of a replicated service: locks, leader election,
+// scheduled jobs, configuration, service discovery and web sessions. Each application is a node,
+// and is simulated, model-checked and run together with the nodes of the service.
 //
-// # How an application asks
+// # Using the service
 //
-// Around puts a Desk in front of each node of a service. An application sends it an Ask
-// through its Caller, the desk forwards that as a client's request, and turns the reply
-// into an Answer. So the service knows nothing of applications, and they need only its
-// commands. With the coordination service they have ZooKeeper sessions
-// (zookeeper.Session), and use the same znodes as Apache Curator. Some need no service.
+// [WithApplications] puts a [Gateway] in front of each node of a service. An application's
+// [ServiceClient] sends a ServiceRequest, which the gateway passes to its node as a client request,
+// and the reply comes back as a ServiceResponse. The service thus knows nothing of applications.
+// With the coordination service, applications use a zookeeper.Session instead, and the lock uses
+// the same znodes as Apache Curator. Some applications need no service.
 //
-// # Money without a transaction that spans all
+// # Transfers without a distributed transaction
 //
-// A Teller moves amounts between accounts of different banks (Bank): in two plain steps,
-// by TCC, as a saga, or through an outbox and a Broker. An Auditor finds what was lost all
-// the same. settled.go defines what is left of atomicity.
+// A [Teller] moves money between accounts at different [Bank] nodes: in two plain steps, with TCC
+// (try, confirm, cancel), as a saga, or through an outbox and a [Broker]. An [Auditor] repairs
+// transfers that were left half done. settled.go defines the invariants that replace atomicity.
 //
-// # What is to be judged
+// # Notes
 //
-// Applications note what they do with the common kinds for coordination
-// (protocols.LockAcquired, …), whatever they are built on, so that one judge can check them
-// all.
+// Applications report what they do with the kinds of note in package notes, such as LockAcquired,
+// so the same invariants check them on any service.
 //
 // # Invariants
 //
-//   - After every restart an application is a new client of the service: it never gets an
-//     answer to an earlier request.
-//   - What an application keeps in memory is gone when it crashes. What must survive is
-//     in the service or on its disk.
+//   - After every restart an application is a new client of the service, and never gets the
+//     response to a request from before the restart.
+//   - A crash erases an application's memory. Durable state is in the service or on its disk.
 package recipes

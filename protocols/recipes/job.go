@@ -14,109 +14,139 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// A job is to run once at each instant of a schedule. A crontab runs it on one machine, which nobody
-// replaces. Schedulers for several machines (Quartz, XXL-JOB, ShedLock) keep a row in a database: the worker
-// that advances it to the next instant runs the job. If that worker falls silent another one runs the job
-// again, and if it was only paused the job runs twice. Nobody can tell the two cases apart, so jobs must be
-// idempotent (Beyer et al., "Site Reliability Engineering", 2016, chapter 24).
+// A job must run once at each instant of a schedule. Cron runs it on one machine, which nothing
+// replaces. Distributed schedulers (Quartz, XXL-JOB, ShedLock) keep a row in a database, and the
+// worker that advances the row to the next instant runs the job. If that worker falls silent,
+// another one runs the job again; if the first was only paused, the job runs twice. The two cases
+// cannot be told apart, so jobs must be idempotent (Beyer et al., "Site Reliability Engineering",
+// 2016, chapter 24).
 //
-// The row also has the features that people leave crontab for: the last runs, and an operator's
-// orders to pause or rerun the job. The worker that records a failure raises an alert.
+// The row also holds the history of recent runs, and an operator's commands to pause or rerun the
+// job. The worker that records a failure raises an alert.
 
-// Worker does a job whenever it is due, by its own clock.
+// Worker is a node that runs a job whenever the job is due by the worker's own clock.
 type Worker struct {
+	// Client reads and writes the shards' rows in the service.
 	Client ServiceClient
-	// Name is what rows call it. Outside is where the job has its effect.
-	Name   string
+	// Name identifies the worker in rows.
+	Name string
+	// Target is the node that executes the job when it receives a RunRequest.
 	Target protocols.NodeID
-	// Shards are the parts of the job, each with a row of its own: whoever is free takes the next.
+	// Shards are the parts of the job. Each has its own row, and any idle worker may take it.
 	Shards []Shard
-	// Schedule says when the job is due, Work is how long a part takes, Tick the time between two polls. After
-	// TTL without a heartbeat another worker takes over; a worker that cannot send one stops before that.
-	Schedule           Schedule
-	RunTime, Tick, TTL time.Duration
-	// AlertAfter is how long after its due time a part may take effect without an alarm; 0: no limit.
+	// Schedule says when the job is due.
+	Schedule Schedule
+	// RunTime is how long the worker works on a shard before it sends the RunRequest.
+	RunTime time.Duration
+	// Tick is the interval between polls of the service.
+	Tick time.Duration
+	// TTL is how long a row may be without a heartbeat before another worker takes over. A worker
+	// that cannot write a heartbeat stops before then.
+	TTL time.Duration
+	// AlertAfter is how long after its due time an unfinished run raises an alert, or 0 for never.
 	AlertAfter time.Duration
-	// Uncoordinated: it communicates with nobody (crontab). SkipMissed: of several missed instants it makes up only the last.
-	Uncoordinated, SkipMissed bool
-	// TrustClocks: it judges whether another worker is still working by the time that worker wrote into the row.
+	// Uncoordinated is true if the worker runs every job without consulting the service, like cron.
+	Uncoordinated bool
+	// SkipMissed is true if, of several missed instants, the worker runs only the last.
+	SkipMissed bool
+	// TrustClocks is true if the worker compares another worker's heartbeat with its own clock,
+	// instead of timing how long the row has been unchanged.
 	TrustClocks bool
 
-	// BootedAt is when it started: without a row, it knows nothing of what was due earlier.
+	// BootedAt is when the worker started. For an empty row, earlier instants are not run.
 	BootedAt time.Duration
-	// Shard is the one it is checking or running, Doing the instant it is running it for, 0 for none.
-	Shard   int
+	// Shard is the index of the shard that the worker is checking or running.
+	Shard int
+	// Running is the scheduled instant of the current run, or 0 if the worker is idle.
 	Running time.Duration
-	// Finished: the row must say that the run has ended. LeaseExpired: its last heartbeat is too old. Alerted: there was an alert.
-	Finished, LeaseExpired, Alerted bool
-	Failure                         string
-	// Commands are the operators' orders; Obeys says that it is carrying out the first.
-	Commands        []protocols.Requested
+	// Finished is true if the current run has ended, but the row does not say so yet.
+	Finished bool
+	// LeaseExpired is true if the worker's last write to the row is too old to keep the shard.
+	LeaseExpired bool
+	// Alerted is true if the current run needs no further alert for being late.
+	Alerted bool
+	// Failure says why the finished run failed, and is "" if it succeeded.
+	Failure string
+	// Commands holds the operators' commands that have no reply yet, in order.
+	Commands []protocols.Requested
+	// CommandInFlight is true while the write for the first of Commands is in flight.
 	CommandInFlight bool
 }
 
-// Schedule tells when a job is due.
+// Schedule determines the instants at which a job is due.
 type Schedule interface {
-	// Next returns the first instant after an arbitrary time.
+	// Next returns the first due instant after the given time.
 	Next(after time.Duration) time.Duration
 }
 
-// FixedInterval is the time between two instants.
+// FixedInterval is a Schedule that is due at every positive multiple of a duration.
 type FixedInterval time.Duration
 
-// Next implements Times.
+// Next returns the first positive multiple of the interval after the given time.
 func (e FixedInterval) Next(after time.Duration) time.Duration {
 	return (max(after, 0)/time.Duration(e) + 1) * time.Duration(e)
 }
 
-// Shard is a part of the job, as a worker sees it.
+// Shard is a worker's view of one part of a job.
 type Shard struct {
-	// Key is where its row is, Text the last value seen there, and Stale says that it has not changed for TTL.
-	Key, Text string
-	Row       Row
-	Stale     bool
+	// Key is the key of the shard's row in the service.
+	Key string
+	// Text is the last value of that key that the worker has seen.
+	Text string
+	// Row is the parsed form of Text.
+	Row Row
+	// Stale is true if Text has not changed for the worker's TTL.
+	Stale bool
 }
 
-// Row is what the service keeps of a shard.
+// Row is the state of one shard of a job, which the service stores as JSON.
 type Row struct {
-	// Instant is the last scheduled instant that a worker has taken.
+	// Instant is the last scheduled instant that a worker has claimed.
 	Instant time.Duration `json:"instant"`
-	// Worker is the worker running it, "" if none, Doing the instant it runs it for, and
-	// Since its last heartbeat, by its own clock.
-	Worker    string        `json:"worker,omitempty"`
-	Running   time.Duration `json:"running,omitempty"`
+	// Worker is the name of the worker that is running the shard, or "" if none is.
+	Worker string `json:"worker,omitempty"`
+	// Running is the scheduled instant of the current or most recent run.
+	Running time.Duration `json:"running,omitempty"`
+	// Heartbeat is when a worker last wrote the row, by that worker's clock.
 	Heartbeat time.Duration `json:"heartbeat"`
-	// Paused: it is not run when due. Again is an instant for which it is to be rerun.
-	Paused bool          `json:"paused,omitempty"`
-	Rerun  time.Duration `json:"rerun,omitempty"`
-	// Runs are the last ones, in their order.
+	// Paused is true if an operator has suspended the schedule.
+	Paused bool `json:"paused,omitempty"`
+	// Rerun is a scheduled instant that an operator wants to be run again, or 0.
+	Rerun time.Duration `json:"rerun,omitempty"`
+	// Runs holds the most recent runs, oldest first.
 	Runs []Run `json:"runs,omitempty"`
 }
 
-// Run is what became of a shard at an instant.
+// Run records one finished attempt to run a shard.
 type Run struct {
+	// Instant is when the run was due.
 	Instant time.Duration `json:"instant"`
+	// EndedAt is when the end of the run was recorded.
 	EndedAt time.Duration `json:"ended"`
-	Worker  string        `json:"worker"`
-	Failure string        `json:"failure,omitempty"`
+	// Worker is the name of the worker that ran the shard.
+	Worker string `json:"worker"`
+	// Failure says why the run failed, and is "" if it succeeded.
+	Failure string `json:"failure,omitempty"`
 }
 
+// maxRuns is the number of recent runs that a Row keeps.
 const maxRuns = 20
 
-// ParseRow reads a row, which is empty before anybody has written it.
+// ParseRow decodes a row from JSON. The empty string gives the zero Row.
 func ParseRow(text string) (r Row, err error) {
 	err = json.Unmarshal([]byte(cmp.Or(text, "{}")), &r)
 	return r, err
 }
 
-// Text returns what ParseRow reads.
+// Text returns the row as JSON.
 func (r *Row) Text() string {
-	text, _ := json.Marshal(r) // these are numbers and texts
+	text, _ := json.Marshal(r) // Numbers and strings always encode.
 	return string(text)
 }
 
-// ApplyCommand applies an operator's order to pause, resume or trigger the job. A trigger reruns it for the
-// last instant at which it failed and has not been done since, or else for the last instant.
+// ApplyCommand applies an operator's command "pause", "resume" or "trigger" to the row, and returns
+// false for any other. A trigger reruns the latest instant that failed and has not succeeded since,
+// or else the latest instant.
 func (r *Row) ApplyCommand(order string) (known bool) {
 	switch order {
 	case "pause", "resume":
@@ -135,34 +165,41 @@ func (r *Row) ApplyCommand(order string) (known bool) {
 	return true
 }
 
-// endRun records that no worker is running it.
+// endRun appends the current run to the row's history and releases the shard.
 func (r *Row) endRun(now time.Duration, failure string) {
 	r.Runs = append(r.Runs, Run{r.Running, now, r.Worker, failure})
 	r.Runs, r.Worker = r.Runs[max(len(r.Runs)-maxRuns, 0):], ""
 }
 
-// RunRequest makes the job take effect for an instant, and RunResult reports the outcome.
-type (
-	RunRequest struct {
-		Shard   int
-		Instant time.Duration
-	}
-	RunResult struct {
-		Request RunRequest
-		Failure string
-	}
-)
+// RunRequest is the message by which a Worker makes its target execute a shard of the job.
+type RunRequest struct {
+	// Shard is the index of the shard.
+	Shard int
+	// Instant is when the run was due.
+	Instant time.Duration
+}
+
+// RunResult is the target's response to a RunRequest.
+type RunResult struct {
+	// Request repeats the request.
+	Request RunRequest
+	// Failure says why the run failed, and is "" if it succeeded.
+	Failure string
+}
 
 const (
-	// Alerted notes an alarm about part Term of a job; Slot gives the instant, as in Due, and Text says what is wrong.
+	// Alerted is the kind of note for a late or failed run. Term is the shard's number, starting at
+	// 1, Slot is the due time in milliseconds, and Text says what is wrong.
 	Alerted protocols.NoteKind = "alerted"
-	// CommandApplied notes that an operator's order about a part is in force. Text has its last runs.
+	// CommandApplied is the kind of note for an operator's command that has been written to the row
+	// of the shard in Term. Text lists the shard's recent runs.
 	CommandApplied protocols.NoteKind = "command-applied"
 )
 
-// shardName is what a shard is called, in the service and in notes.
+// shardName returns the key of a shard's row, which is also its name in notes, such as "job 1".
 func shardName(shard int) string { return fmt.Sprint("job ", shard+1) }
 
+// timerRun fires when a Worker must send, or resend, the RunRequest for its current run.
 var timerRun = protocols.Timer{Name: "run"}
 
 // Step implements protocols.Node.
@@ -202,8 +239,9 @@ func (w *Worker) Step(now time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
-// advance takes the next action, unless an answer is pending: it reports that it has finished or is still
-// working, obeys an operator, or takes a shard that is due or that another worker seems to have abandoned.
+// advance takes the worker's next action, unless a command is in flight. It records the end of a
+// run, writes a heartbeat, applies an operator's command, claims a shard that is due or abandoned,
+// or reads a row.
 func (w *Worker) advance(now time.Duration, out *protocols.Effects) {
 	if w.Running != 0 && w.AlertAfter != 0 && now-w.Running > w.AlertAfter && !w.Alerted {
 		w.Alerted = true
@@ -251,7 +289,7 @@ func (w *Worker) advance(now time.Duration, out *protocols.Effects) {
 	w.replaceRow(row, out)
 }
 
-// dueInstant returns the instant for which a shard is to be done now, 0 for none.
+// dueInstant returns the scheduled instant after last that must be run now, or 0 if none is due.
 func (w *Worker) dueInstant(last, now time.Duration) (due time.Duration) {
 	for next := w.Schedule.Next(cmp.Or(last, w.BootedAt)); next <= now && (due == 0 || w.SkipMissed); next = w.Schedule.Next(next) {
 		due = next
@@ -259,7 +297,8 @@ func (w *Worker) dueInstant(last, now time.Duration) (due time.Duration) {
 	return due
 }
 
-// startCommand carries out an order that an operator writes to the key of a shard.
+// startCommand writes the first operator's command to its shard's row. A command is a Put of
+// "pause", "resume" or "trigger" to the shard's key; anything else is refused.
 func (w *Worker) startCommand(out *protocols.Effects) {
 	o := w.Commands[0]
 	command, _ := o.Command.(kv.Command)
@@ -275,8 +314,9 @@ func (w *Worker) startCommand(out *protocols.Effects) {
 	out.Refuse(o.Client, o.Request, protocols.Unsupported)
 }
 
-// replaceRow asks to replace the row that it knows. The others start counting when they see
-// the change, so a worker that counts from now knows in time that it has lost the job.
+// replaceRow replaces the current shard's row by compare-and-swap, and restarts the worker's lease
+// timer. Other workers start their timeout only when they see the change, so this worker stops
+// before they take over.
 func (w *Worker) replaceRow(row Row, out *protocols.Effects) {
 	w.LeaseExpired = false
 	out.SetTimer(timerLeaseExpiry, w.TTL/2, w.TTL/2)
@@ -284,7 +324,8 @@ func (w *Worker) replaceRow(row Row, out *protocols.Effects) {
 	w.Client.Submit(kv.Command{Op: kv.CAS, Key: s.Key, Expect: s.Text, Absent: s.Text == "", Value: row.Text()}, out)
 }
 
-// onResult processes the service's answer. The worker that has put its name into the row runs the job.
+// onResult updates the current shard from the result of the last command. The worker starts a run
+// if it has written its name into the row, and stops if the row no longer names it.
 func (w *Worker) onResult(r kv.Result, out *protocols.Effects) {
 	s, asked, text := &w.Shards[w.Shard], w.Client.Command.(kv.Command), r.Value
 	if r.Swapped {
@@ -305,7 +346,7 @@ func (w *Worker) onResult(r kv.Result, out *protocols.Effects) {
 		}
 	case mine && won && w.Running == 0 && !w.LeaseExpired:
 		w.start(s.Row.Running, out)
-		w.Alerted = again != 0 // the operator who triggered it needs no alert
+		w.Alerted = again != 0 // An operator's rerun is late on purpose.
 	case !mine && w.Running != 0:
 		if won && w.Failure != "" {
 			w.alert(w.Failure, out)
@@ -314,7 +355,7 @@ func (w *Worker) onResult(r kv.Result, out *protocols.Effects) {
 	}
 }
 
-// describeRuns describes the outcomes of the last few runs.
+// describeRuns returns the due times and outcomes of the last five runs as one line.
 func (r *Row) describeRuns() string {
 	var runs []string
 	for _, run := range r.Runs[max(len(r.Runs)-5, 0):] {
@@ -323,36 +364,46 @@ func (r *Row) describeRuns() string {
 	return strings.Join(runs, ", ")
 }
 
+// start begins a run of the current shard for the given scheduled instant.
 func (w *Worker) start(instant time.Duration, out *protocols.Effects) {
 	w.Running, w.Alerted = instant, false
 	out.SetTimer(timerRun, w.RunTime, w.RunTime)
 }
 
-// stop makes it idle. A crash between the job's effect and the row update makes the job run again.
+// stop ends the current run and makes the worker idle. If the row does not record the end, another
+// worker will run the shard again.
 func (w *Worker) stop(out *protocols.Effects) {
 	w.Running, w.Finished, w.Failure = 0, false, ""
 	out.CancelTimer(timerRun)
 	out.CancelTimer(timerLeaseExpiry)
 }
 
+// alert emits an Alerted note for the current run with the given text.
 func (w *Worker) alert(wrong string, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: Alerted, Term: uint64(w.Shard) + 1, Slot: uint64(w.Running.Milliseconds()), Text: wrong})
 }
 
-// JobTarget is where jobs take effect, and somebody waits for them: it knows when they are due.
-// It stands for the world: if it must remember attempts, it halts after a crash.
+// JobTarget is a node that models the external system on which jobs take effect. It notes when a
+// job is due and when it is done, so that the invariant "job" can compare the two. A target that
+// must remember earlier attempts halts after a crash.
 type JobTarget struct {
+	// Interval is the job's schedule.
 	Interval FixedInterval
-	// Idempotent: it does nothing for an instant that it has already handled.
+	// Idempotent is true if repeating a successful run has no effect.
 	Idempotent bool
-	// FailEvery: the first attempt fails at one in this many instants; 0: never.
+	// FailEvery makes the first attempt fail at every n-th instant. If it is 0, none fails.
 	FailEvery uint64
-	Shards    int
-	Instant   time.Duration       // the last that was due
-	Attempts  map[RunRequest]bool // what was attempted, and whether it took effect
-	Halted    bool
+	// Shards is the number of shards of the job.
+	Shards int
+	// Instant is the last instant that was due.
+	Instant time.Duration
+	// Attempts holds every run that was attempted, and whether it succeeded.
+	Attempts map[RunRequest]bool
+	// Halted is true if the target has lost Attempts in a crash and has stopped.
+	Halted bool
 }
 
+// timerDue fires at a JobTarget when the job is due.
 var timerDue = protocols.Timer{Name: "due"}
 
 // Step implements protocols.Node.
@@ -394,29 +445,29 @@ func (o *JobTarget) Step(now time.Duration, event protocols.Event, out *protocol
 	}
 }
 
-// scheduleParameters are the parameters that workers and the world share.
+// scheduleParameters are the parameters that workers and the job target share.
 var scheduleParameters = []protocols.Parameter{
 	{Name: "every", Default: "5", Help: "ticks between two instants at which a job is due"},
 	{Name: "shards", Default: "1", Help: "parts of the job, which different workers can run"},
 }
 
-// jobRecipe describes the recipe of a worker.
+// jobRecipe returns the recipe "job", whose nodes are Workers.
 func jobRecipe() Recipe {
 	parameters := append(slices.Clone(scheduleParameters), []protocols.Parameter{
 		{Name: "schedule", Default: "shared", Choices: []string{"shared", "alone"}, Help: "whether a row in the service decides who runs the job, or each worker runs it on its own, as with crontab"},
 		{Name: "takes", Default: "1", Help: "ticks that the job takes"},
 		{Name: "job_timeout", Default: "10", Help: "ticks of silence after which another worker runs the job"},
 		{Name: "late", Default: "0", Help: "ticks after its due time when a job that has not taken effect raises an alert, 0: never"},
-		{Name: "timeout_clock", Default: "own", Choices: []string{"own", "worker"}, Help: "whether that time is measured by the observer's own clock, or as the difference between its clock and the worker's"},
+		{Name: "timeout_clock", Default: "own", Choices: []string{"own", "worker"}, Help: "whether a worker measures job_timeout on its own clock alone, or from the timestamp that the running worker wrote"},
 	}...)
 	return Recipe{
 		Name: "job", Summary: "runs a job whenever it is due, alone or in turn with others", Parameters: parameters,
 		SummaryFields: []string{"running for=Running"},
 		Types: protocols.Types{
-			"recipes.Worker": (*Worker)(nil),
-			"recipes.FixedInterval":  FixedInterval(0),
-			"recipes.RunRequest":     RunRequest{},
-			"recipes.RunResult":   RunResult{},
+			"recipes.Worker":        (*Worker)(nil),
+			"recipes.FixedInterval": FixedInterval(0),
+			"recipes.RunRequest":    RunRequest{},
+			"recipes.RunResult":     RunResult{},
 		}, Invariants: protocols.StandardInvariants("job"), Notes: []protocols.NoteKind{Alerted, CommandApplied},
 		New: func(p *Environment) protocols.Node {
 			w := &Worker{
@@ -428,21 +479,21 @@ func jobRecipe() Recipe {
 				w.Shards[i].Key = shardName(i)
 			}
 			if w.Target == 0 {
-				p.Err = errors.New("a job needs an application `outside`, where it takes effect")
+				p.Err = errors.New("a job needs a node on which it takes effect: add `outside` to the applications")
 			}
 			return w
 		},
 	}
 }
 
-// jobTargetRecipe describes the recipe of the world.
+// jobTargetRecipe returns the recipe "outside", whose node is a JobTarget.
 func jobTargetRecipe() Recipe {
 	parameters := append(slices.Clone(scheduleParameters), []protocols.Parameter{
 		{Name: "once", Default: "off", Choices: []string{"on", "off"}, Help: "whether each scheduled run takes effect only once, however often it is repeated"},
 		{Name: "fails", Default: "0", Help: "the first attempt fails at every n-th scheduled time, 0: never"},
 	}...)
 	return Recipe{
-		Name: "outside", Summary: "is where jobs take effect", Parameters: parameters,
+		Name: "outside", Summary: "is the external system on which jobs take effect", Parameters: parameters,
 		SummaryFields: []string{"last due=Instant"},
 		Types:         protocols.Types{"recipes.JobTarget": (*JobTarget)(nil)}, Notes: []protocols.NoteKind{notes.JobDue, notes.JobDone},
 		New: func(p *Environment) protocols.Node {

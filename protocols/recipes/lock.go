@@ -15,42 +15,54 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A lock lets one application at a time do something; leader election is a lock that its holder keeps.
-// There are three kinds: a key of any replicated service that its holder renews (Lease), ephemeral nodes
-// of the coordination service (ZnodeLock), and a variable in one process, which excludes nobody (Mutex).
+// A lock lets one application at a time do something, and leader election is a lock that its holder
+// keeps. There are three implementations: a key in any replicated service that the holder renews
+// (Lease), ephemeral znodes in the coordination service (ZnodeLock), and a variable in one process,
+// which excludes no other process (Mutex).
 //
-// None of them can stop a holder that pauses for longer than its lock lives: when it resumes, another
-// holder is already at work. Only what the lock protects (Resource) can refuse it, by the fencing token
-// that grows with each grant (Kleppmann, "How to do distributed locking", 2016).
+// None of them can stop a holder that pauses for longer than its lock lasts: when it resumes,
+// another holder is already at work. Only the protected Resource can reject it, using a fencing
+// token that increases with each grant (Kleppmann, "How to do distributed locking", 2016).
 
-// Lock is a lock as one application sees it.
+// Lock is one application's handle to a distributed lock.
 type Lock interface {
+	// Step handles an event of the application's node. It must be called for every event.
 	Step(now time.Duration, event protocols.Event, out *protocols.Effects)
-	// SetWanted says whether the application wants it from now on.
+	// SetWanted starts acquiring the lock if wanted is true, and releases it otherwise.
 	SetWanted(wanted bool, now time.Duration, out *protocols.Effects)
-	// Status reports whether the application has it, as far as it knows. The token is 0 if
-	// the lock has no tokens.
+	// Status reports whether the application believes that it holds the lock, and returns its
+	// fencing token, which is 0 if the lock has no tokens.
 	Status() (token uint64, held bool)
 }
 
-// LockClient takes a lock, writes to resources while it has it, gives it up, rests and begins anew.
+// LockClient is an application that repeatedly acquires a lock, writes to resources while it holds
+// the lock, releases it and waits.
 type LockClient struct {
-	Lock      Lock
+	// Lock is the lock that the client acquires.
+	Lock Lock
+	// Resources are the nodes that the client writes to while it holds the lock.
 	Resources []protocols.NodeID
-	// HoldTime is how long it works, 0: until it loses the lock. RestTime is how long it then does without the
-	// lock, and Tick the time between two writes.
-	HoldTime, RestTime, Tick time.Duration
+	// HoldTime is how long the client keeps the lock. If it is 0, the client never releases it.
+	HoldTime time.Duration
+	// RestTime is how long the client waits before it acquires the lock again.
+	RestTime time.Duration
+	// Tick is the interval between writes to the resources.
+	Tick time.Duration
 
+	// HasLock is true if the client believes that it holds the lock.
 	HasLock bool
-	Token   uint64
+	// Token is the fencing token that the client sends with its writes.
+	Token uint64
 }
 
 var (
+	// timerWork fires when a LockClient must write to its resources.
 	timerWork = protocols.Timer{Name: "work"}
-	timerHold = protocols.Timer{Name: "hold"} // it has worked, or rested, long enough
+	// timerHold fires when a LockClient's HoldTime or RestTime has passed.
+	timerHold = protocols.Timer{Name: "hold"}
 )
 
-// lockName is what the lock is called in notes.
+// lockName is the Text of the notes about the lock.
 const lockName = "lock"
 
 // Step implements protocols.Node.
@@ -87,7 +99,8 @@ func (h *LockClient) Step(now time.Duration, event protocols.Event, out *protoco
 	}
 }
 
-// writeResources does what the lock is for. Checking the lock first would not help: a pause may come right after.
+// writeResources sends a write with the fencing token to every resource. Checking the lock first
+// would not help, because the client may pause right after the check.
 func (h *LockClient) writeResources(out *protocols.Effects) {
 	for _, id := range h.Resources {
 		out.Send(id, Write{Token: h.Token})
@@ -95,34 +108,50 @@ func (h *LockClient) writeResources(out *protocols.Effects) {
 	out.SetTimer(timerWork, h.Tick, h.Tick)
 }
 
-// Lease is a lock that is a key of the service. The key has the holder, its token, and a counter that the
-// holder increments as a sign of life. A client that has seen no change for TTL takes the lock over, and a
-// holder that cannot renew it gives up before that. Kubernetes' leader election (client-go) works like
-// this; the locks of Redis and of databases take fewer precautions.
+// Lease is a Lock that is stored in one key of the service. The value holds the owner, its token,
+// and a heartbeat counter that the owner increments. A client that has seen no change for TTL takes
+// the lock over, and an owner that cannot renew it gives up before then. Kubernetes' leader
+// election
+// (client-go) works like this; locks in Redis and in databases take fewer precautions.
 type Lease struct {
+	// Client sends the commands to the service.
 	Client ServiceClient
-	// TTL is how long the lock lives without a heartbeat, 0: forever. Tick is the time between two polls.
-	TTL, Tick time.Duration
-	// NoRenewal takes the lock for TTL and never renews it. SkipOwnerCheck releases it without checking whose it is by then.
-	NoRenewal, SkipOwnerCheck bool
+	// TTL is how long the lease lasts without a heartbeat. If it is 0, the lease never expires.
+	TTL time.Duration
+	// Tick is the interval between polls or heartbeats.
+	Tick time.Duration
+	// NoRenewal is true if the owner sends no heartbeats.
+	NoRenewal bool
+	// SkipOwnerCheck is true if the lease is released without checking who owns it by then.
+	SkipOwnerCheck bool
 
+	// Wanted is true while the application wants the lock.
 	Wanted bool
-	// Seen is the key's value; HasValue is false until it is read, and Stale says that it has not changed for TTL.
-	HasValue, Stale bool
-	Value           string
-	// Token is the lock's token, 0 if it is not held. Heartbeat is the last heartbeat.
-	Token, Heartbeat uint64
-	// RequestExpired says that what it requested may be useless by the time the answer arrives.
+	// HasValue is true once the key has been read.
+	HasValue bool
+	// Stale is true if Value has not changed for TTL.
+	Stale bool
+	// Value is the last value of the key that the client has seen.
+	Value string
+	// Token is the fencing token, or 0 if the client does not own the lease.
+	Token uint64
+	// Heartbeat counts the renewals that the client has sent.
+	Heartbeat uint64
+	// RequestExpired is true if the write in flight is so old that its success grants no lease.
 	RequestExpired bool
 }
 
 var (
-	timerPoll  = protocols.Timer{Name: "poll"}
+	// timerPoll fires when an application must read or renew its key in the service.
+	timerPoll = protocols.Timer{Name: "poll"}
+	// timerStale fires when a lease or a job's row has not changed for its TTL.
 	timerStale = protocols.Timer{Name: "stale"}
-	// timerLeaseExpiry fires two thirds of TTL after a renewal is sent. The others count from when they see it, which is later.
+	// timerLeaseExpiry fires when an owner must assume that it has lost its lock or job. It runs
+	// from the sending of a renewal, so it fires before timerStale does at other nodes.
 	timerLeaseExpiry = protocols.Timer{Name: "lease expiry"}
 )
 
+// leaseKey is the key in which the service stores the lease.
 const leaseKey = "lock"
 
 // Step implements Lock.
@@ -156,7 +185,8 @@ func (l *Lease) SetWanted(wanted bool, _ time.Duration, out *protocols.Effects) 
 // Status implements Lock.
 func (l *Lease) Status() (token uint64, held bool) { return l.Token, l.Token != 0 && l.Wanted }
 
-// poll takes whatever action the lock needs now.
+// poll sends the next command for the lease, unless one is in flight: it renews, releases, reads or
+// acquires the lease.
 func (l *Lease) poll(out *protocols.Effects) {
 	if !l.Client.IsIdle() || !l.Wanted && l.Token == 0 {
 		return
@@ -174,7 +204,7 @@ func (l *Lease) poll(out *protocols.Effects) {
 		if l.SkipOwnerCheck {
 			command = kv.Command{Op: kv.Put, Key: leaseKey, Value: command.Value}
 		}
-		l.Token = 0 // another may have it before the answer comes
+		l.Token = 0 // Another client may own the lease before the reply arrives.
 	case !l.HasValue || owner != 0 && !l.Stale:
 		command = kv.Command{Op: kv.Get, Key: leaseKey}
 	default:
@@ -186,7 +216,7 @@ func (l *Lease) poll(out *protocols.Effects) {
 	l.Client.Submit(command, out)
 }
 
-// onResult processes the service's answer.
+// onResult updates the lease's state from the result of the last command.
 func (l *Lease) onResult(r kv.Result, out *protocols.Effects) {
 	value, asked := r.Value, l.Client.Command.(kv.Command)
 	wrote := r.Swapped || asked.Op == kv.Put
@@ -206,18 +236,24 @@ func (l *Lease) onResult(r kv.Result, out *protocols.Effects) {
 	}
 }
 
+// leaseValue returns the value of the lease's key for an owner, its token and its heartbeat
+// counter.
 func leaseValue(owner protocols.NodeID, token, beat uint64) string {
 	return fmt.Sprint(uint64(owner), " ", token, " ", beat)
 }
 
-// parseLease returns the lock's owner, 0 if none, and the last token.
+// parseLease returns the owner and the last token in the value of the lease's key. The owner is 0
+// if the lease is free.
 func parseLease(value string) (owner protocols.NodeID, token uint64) {
 	_, _ = fmt.Sscan(value, &owner, &token)
 	return owner, token
 }
 
-// Mutex is a lock in the memory of one process. It knows nothing of other processes.
-type Mutex struct{ Locked bool }
+// Mutex is a Lock in the memory of one process. It does not exclude other processes.
+type Mutex struct {
+	// Locked is true while the application wants, and therefore holds, the lock.
+	Locked bool
+}
 
 // Step implements Lock.
 func (m *Mutex) Step(time.Duration, protocols.Event, *protocols.Effects) {}
@@ -228,23 +264,32 @@ func (m *Mutex) SetWanted(wanted bool, _ time.Duration, _ *protocols.Effects) { 
 // Status implements Lock.
 func (m *Mutex) Status() (token uint64, held bool) { return 0, m.Locked }
 
-// ZnodeLock is ZooKeeper's lock recipe with the nodes of Apache Curator, so the two exclude each other. The
-// lock belongs to the oldest ephemeral node below Path, and each client watches the one before its own, so a
-// release wakes only one. A holder that loses its server keeps the lock for two thirds of the session timeout
-// since it last heard from one: the session lasts that long in any case, and may go on at another server.
+// ZnodeLock is ZooKeeper's lock recipe with Apache Curator's znode names, so the two exclude each
+// other. The lock belongs to the oldest ephemeral sequential znode below Path. Each client watches
+// the znode before its own, so a release wakes only one client. A holder that loses its connection
+// keeps the lock for two thirds of the session timeout after it last heard from a server, because
+// the session lasts at least that long and may continue at another server.
 type ZnodeLock struct {
+	// Session is the client's session with the coordination service.
 	Session zookeeper.Session
-	// Path is where the lock is. Kind is what Curator calls the nodes below: lock for a lock
-	// (InterProcessMutex), latch for a leadership (LeaderLatch).
-	Path, Kind string
+	// Path is the parent of the clients' znodes.
+	Path string
+	// Kind is part of the znodes' names: "lock" for Curator's InterProcessMutex, and "latch" for
+	// its LeaderLatch.
+	Kind string
 
-	Wanted, HasLock bool
-	// Token is the zxid that created its node: sequence numbers restart when Path is deleted, as Curator's is when empty.
+	// Wanted is true while the application wants the lock.
+	Wanted bool
+	// HasLock is true if the client believes that it holds the lock.
+	HasLock bool
+	// Token is the fencing token: the zxid that created the client's znode. Sequence numbers would
+	// not do, because they restart when Curator deletes the empty Path.
 	Token uint64
-	// OwnPath is its node, "" if it knows of none; WatchedPath is the node whose deletion it
-	// awaits: the one before its own, or its own if there is none.
-	OwnPath, WatchedPath string
-	// Xid is the call that it waits for, 0 for none.
+	// OwnPath is the path of the client's znode, or "" if it knows of none.
+	OwnPath string
+	// WatchedPath is the znode that the client watches: its predecessor, or its own if it is first.
+	WatchedPath string
+	// Xid identifies the request in flight, and is 0 if there is none.
 	Xid int32
 }
 
@@ -285,6 +330,8 @@ func (l *ZnodeLock) SetWanted(wanted bool, now time.Duration, out *protocols.Eff
 // Status implements Lock.
 func (l *ZnodeLock) Status() (token uint64, held bool) { return l.Token, l.HasLock }
 
+// advance sends the next request, unless the client is waiting: it lists the lock znodes if the lock
+// is wanted, and otherwise deletes the client's znode.
 func (l *ZnodeLock) advance(now time.Duration, out *protocols.Effects) {
 	switch {
 	case l.Xid != 0 || l.WatchedPath != "" && l.Wanted:
@@ -296,15 +343,16 @@ func (l *ZnodeLock) advance(now time.Duration, out *protocols.Effects) {
 	}
 }
 
+// submit sends a request and records its Xid as the one to wait for.
 func (l *ZnodeLock) submit(now time.Duration, operation tree.Operation, watch bool, out *protocols.Effects) {
 	l.Xid, _ = l.Session.Submit(now, operation, watch, out)
 }
 
-// onResponse acts on an answer.
+// onResponse continues acquiring the lock with the result of the last request.
 func (l *ZnodeLock) onResponse(now time.Duration, r *tree.Result, out *protocols.Effects) {
 	switch {
 	case r.Op == tree.GetChildren && r.Code == tree.NoNode:
-		for i := range l.Path { // and whatever is missing above it
+		for i := range l.Path { // Create the ancestors first.
 			if i > 0 && l.Path[i] == '/' {
 				l.submit(now, tree.Operation{Op: tree.Create, Path: l.Path[:i], ACL: tree.OpenACL()}, false, out)
 			}
@@ -320,20 +368,21 @@ func (l *ZnodeLock) onResponse(now time.Duration, r *tree.Result, out *protocols
 	}
 }
 
-// onChildren finds the client's place among those who want the lock.
+// onChildren handles the list of lock znodes. It creates the client's znode if that is missing, and
+// otherwise watches the predecessor, or the client's own znode if it is first.
 func (l *ZnodeLock) onChildren(now time.Duration, names []string, out *protocols.Effects) {
 	names = slices.DeleteFunc(names, func(name string) bool { return queuePosition(name) == 0 })
 	slices.SortFunc(names, func(a, b string) int { return cmp.Compare(queuePosition(a), queuePosition(b)) })
 	if len(names) > 0 {
 		var session uint64
-		_, _ = fmt.Sscanf(names[0], "_c_%16x", &session) // 0 if another kind of client has named it
+		_, _ = fmt.Sscanf(names[0], "_c_%16x", &session) // The session stays 0 for other libraries' names.
 		out.Note(protocols.Note{Kind: zookeeper.LockOwnerFound, Term: session, Text: l.Path})
 	}
-	// It does not remember its node, because the reply to the create may be lost.
+	// The client finds its znode by the prefix, because the response to the create may be lost.
 	prefix := fmt.Sprintf("_c_%016x-%s-", uint64(l.Session.ID), l.Kind)
 	at := slices.IndexFunc(names, func(name string) bool { return strings.HasPrefix(name, prefix) })
 	if at < 0 {
-		l.HasLock = false // somebody has deleted it
+		l.HasLock = false // Someone else may have deleted the znode.
 		l.submit(now, tree.Operation{
 			Op: tree.Create, Path: l.Path + "/" + prefix, Flags: tree.EphemeralSequential, ACL: tree.OpenACL(),
 		}, false, out)
@@ -343,8 +392,8 @@ func (l *ZnodeLock) onChildren(now time.Duration, names []string, out *protocols
 	l.submit(now, tree.Operation{Op: tree.Exists, Path: l.WatchedPath}, true, out)
 }
 
-// queuePosition returns the number that the service gave a node, from 1, or 0 if it gave none: then the
-// node is not a waiter.
+// queuePosition returns the sequence number in a znode's name plus one, or 0 if the name has none
+// and so is not a lock znode.
 func queuePosition(name string) uint64 {
 	number, err := strconv.ParseUint(name[max(0, len(name)-10):], 10, 64)
 	if err != nil || len(name) <= 10 {
@@ -353,23 +402,23 @@ func queuePosition(name string) uint64 {
 	return number + 1
 }
 
-// lockRecipe describes the recipe.
+// lockRecipe returns the recipe "lock", whose nodes are LockClients.
 func lockRecipe() Recipe {
 	parameters := []protocols.Parameter{
-		{Name: "lock", Default: "renewed", Choices: []string{"renewed", "once", "blind", "mutex"}, Help: "whether a lock is kept alive in the service, taken there once for its ttl, the same and released without checking who owns it by then (blind), or only in the holder's memory"},
+		{Name: "lock", Default: "renewed", Choices: []string{"renewed", "once", "blind", "mutex"}, Help: "kind of lock: a lease that its holder renews (renewed), a lease that is never renewed (once), the same but released without checking its owner (blind), or a variable in the holder's memory (mutex)"},
 		{Name: "ttl", Default: "10", Help: "ticks after which the lock of a silent holder expires, 0: never; with the coordination service, its session timeout"},
 		{Name: "hold", Default: "5", Help: "ticks for which a holder keeps the lock, 0: until it loses it, as an elected leader does"},
-		{Name: "rest", Default: "1", Help: "ticks before it wants the lock again"},
+		{Name: "rest", Default: "1", Help: "ticks that a client waits before it acquires the lock again"},
 	}
 	return Recipe{
 		Name: "lock", Summary: "takes a lock or becomes the leader, and writes to the resources while it is the holder", Parameters: parameters,
 		SummaryFields: []string{"has the lock=HasLock", "token=Token"},
 		Types: protocols.Types{
-			"recipes.LockClient":    (*LockClient)(nil),
-			"recipes.Lease":     (*Lease)(nil),
-			"recipes.ZnodeLock": (*ZnodeLock)(nil),
-			"recipes.Mutex":     (*Mutex)(nil),
-			"recipes.Write":     Write{},
+			"recipes.LockClient": (*LockClient)(nil),
+			"recipes.Lease":      (*Lease)(nil),
+			"recipes.ZnodeLock":  (*ZnodeLock)(nil),
+			"recipes.Mutex":      (*Mutex)(nil),
+			"recipes.Write":      Write{},
 		},
 		Invariants: protocols.StandardInvariants("lock", "fencing"), Notes: []protocols.NoteKind{notes.LockAcquired, notes.LockReleased},
 		New: func(p *Environment) protocols.Node {
@@ -378,18 +427,18 @@ func lockRecipe() Recipe {
 	}
 }
 
-// newLock returns the lock that the parameters specify.
+// newLock returns the Lock that the parameters "lock" and "ttl" specify.
 func (p *Environment) newLock() Lock {
 	ttl, kind := p.Ticks("ttl", 0), p.Parameters["lock"]
 	switch {
 	case ttl != 0 && ttl < 4*p.Tick:
-		p.Fail("ttl", "0, or a number from 4, because its holder gives a sign of life every tick")
+		p.Fail("ttl", "0, or at least 4, because the holder renews the lock once per tick")
 	case kind == "mutex":
 		return &Mutex{}
 	case p.IsZooKeeper && ttl == 0:
-		p.Fail("ttl", "a number of ticks from 4, because sessions end")
+		p.Fail("ttl", "at least 4, because ZooKeeper sessions always expire")
 	case p.IsZooKeeper && kind != "renewed":
-		p.Fail("lock", "renewed or mutex: a client of the coordination service keeps its session alive, and deletes only its own node")
+		p.Fail("lock", "renewed or mutex, because a ZooKeeper client keeps its session alive and deletes only its own znode")
 	case p.IsZooKeeper:
 		return &ZnodeLock{Session: p.newSession(ttl), Path: "/lock", Kind: "lock"}
 	}

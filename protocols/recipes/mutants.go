@@ -10,15 +10,17 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// mutantSet has the known bugs of this package (see package mutant).
+// mutantSet gives package mutant access to the mutants of this package.
 type mutantSet struct{}
 
+// Mutants returns the mutants of the applications.
 func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
-// Mutants returns the known bugs of applications.
+// Mutants returns the known bugs that mutation testing plants in applications.
 func Mutants() []protocols.Mutant { return mutant.Of[mutantSet]() }
 
-// mutants are errors of applications, whatever service they use. Lessons show some of them as parameters.
+// mutants lists the known bugs of applications, which apply with any service. Some scenarios enable
+// the same bugs through parameters.
 var mutants = []protocols.Mutant{
 	{
 		Name: "resource-without-fence", Property: "fencing",
@@ -35,9 +37,9 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "poll,hold,work"}
 	{
 		Name: "delete-without-owner-check", Property: "lock",
 		Bug:      "a holder releases a lease without checking that it still owns it, and so releases the next holder's",
-		Source:   "Redis, Distributed Locks: DEL is not safe, the owner has to be compared first",
+		Source:   "Redis, Distributed Locks: DEL is unsafe unless the owner is compared first",
 		Scenario: "locks", Seeds: 100, Seed: 1,
-		Check: protocols.MutantCheck{SkipReason: "leases expire in real time, which exploration does not have"},
+		Check: protocols.MutantCheck{SkipReason: "lease expiry depends on real time, which the model checker does not model"},
 		Rule: mutant.AlterState(func(h *LockClient) {
 			if lease, ok := h.Lock.(*Lease); ok {
 				lease.SkipOwnerCheck = true
@@ -46,10 +48,10 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "poll,hold,work"}
 	},
 	{
 		Name: "lease-without-drift", Property: "lock",
-		Bug:      "the holder of a lease goes on until it expires by its own clock, which may be slower than the others'",
-		Source:   "Gray, Cheriton: Leases (SOSP 1989): a clock that is slow at the holder",
+		Bug:      "the holder uses a lease until it expires by the holder's own clock, which may be slower than the others'",
+		Source:   "Gray, Cheriton: Leases (SOSP 1989): the holder's clock runs slow",
 		Scenario: "configuration", Seeds: 100, Seed: 1,
-		Check: protocols.MutantCheck{SkipReason: "leases expire in real time, which exploration does not have"},
+		Check: protocols.MutantCheck{SkipReason: "lease expiry depends on real time, which the model checker does not model"},
 		Rule: mutant.After(func(_ *LockClient, _ protocols.Event, effects *protocols.Effects) {
 			for i, effect := range *effects {
 				if set, ok := effect.(protocols.SetTimer); ok && set.Timer == timerLeaseExpiry {
@@ -64,7 +66,7 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "poll,hold,work"}
 		Bug:      "a worker that has finished its shard does not release it, so that it looks abandoned",
 		Source:   "Beyer et al., Site Reliability Engineering (2016), chapter 24: the end of a launch has to be recorded, too",
 		Scenario: "scheduled-jobs", Seeds: 100, Seed: 1,
-		Check: protocols.MutantCheck{SkipReason: "a late worker may run a job twice without the error, too, and exploration has no real time to tell the difference"},
+		Check: protocols.MutantCheck{SkipReason: "without real time, the model checker cannot tell this bug from a slow worker, which also makes a job run twice"},
 		Rule: func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 			w, works := m.Inner.(*Worker)
 			received, _ := event.(protocols.Received)
@@ -79,8 +81,8 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "poll,hold,work"}
 	},
 	{
 		Name: "tcc-empty-cancel-forgotten", Property: "booked-once",
-		Bug:      "a bank answers a cancel that arrives before its try without recording it: the later try then reserves the amount for good",
-		Source:   "Apache Seata, TCC mode: empty rollback and suspension, for which there is the table tcc_fence_log",
+		Bug:      "a bank acknowledges a cancel that arrives before its try without recording it, so the later try reserves the amount forever",
+		Source:   "Apache Seata, TCC mode: empty rollback and suspension, which the table tcc_fence_log prevents",
 		Scenario: "tcc", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Protocol: "paxos", Violates: "booked-once", Steps: 4, Scenario: `
 applications: {teller: shop, bank: [stock, shipping]}
@@ -94,8 +96,8 @@ check: {from: 1s, timers: 1, crashes: 0}
 	},
 	{
 		Name: "outbox-after-write", Property: "settled",
-		Bug:      "a bank writes the message to the outbox after the change, and may crash in between",
-		Source:   "Richardson, Microservices Patterns (2018), chapter 3: both belong into one transaction",
+		Bug:      "a bank writes the outbox message after the posting instead of atomically with it, and may crash in between",
+		Source:   "Richardson, Microservices Patterns (2018), chapter 3: both writes belong in one transaction",
 		Scenario: "outbox", Seeds: 100, Seed: 4,
 		Check: protocols.MutantCheck{Protocol: "primarybackup", Violates: "settled", Steps: 5, Scenario: `
 parameters: {transfers: outbox}
@@ -120,15 +122,15 @@ check: {from: 1s, operations: 2, crashes: 1}
 	{
 		Name: "registry-unwatched", Property: "versions-latest",
 		Bug:      "a balancer reads the list of instances once, and does not watch it",
-		Source:   "Java's networkaddress.cache.ttl, by which a name that was looked up once may be kept for ever",
+		Source:   "Java's networkaddress.cache.ttl, which can cache a DNS lookup forever",
 		Scenario: "service-registry", Seeds: 100, Seed: 1,
-		Check: protocols.MutantCheck{SkipReason: "what a balancer knows shows at last, and sessions go on for ever"},
+		Check: protocols.MutantCheck{SkipReason: "the bug violates only a liveness property, and a model with session pings never becomes idle"},
 		Rule:  mutant.AlterSent(func(call *zookeeper.Request) { call.Watch = false }),
 	},
 	{
 		Name: "revision-skipped", Property: "versions-all",
 		Bug:      "a subscriber whose request for a revision times out continues with the next one",
-		Source:   "etcd, Watch API: a watch that is set anew has to begin with the revision after the last that was seen",
+		Source:   "etcd, Watch API: a new watch must start at the revision after the last one seen",
 		Scenario: "configuration", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Protocol: "primarybackup", Violates: "versions-all", Steps: 17, Scenario: `
 parameters: {versions: each}
@@ -149,7 +151,8 @@ check: {from: 1s, timers: 1, idle: 7, crashes: 0}
 	},
 }
 
-// forgetCancel makes a bank obey a cancel of an unknown posting without recording it.
+// forgetCancel is a mutant rule that makes a bank acknowledge the cancellation of an unknown
+// posting without recording it.
 func forgetCancel(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	b, ok := m.Inner.(*Bank)
 	received, _ := event.(protocols.Received)

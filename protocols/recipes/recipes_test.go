@@ -29,8 +29,8 @@ func sent[T any](t *testing.T, out protocols.Effects) (to protocols.NodeID, mess
 	return to, message
 }
 
-// TestCallerAsksAnew: an application that boots asks as another client than before, whatever
-// became of its disk, and hears no answer to what it asked in an earlier life.
+// TestRestartedApplicationIsNewClient checks that an application gets a new client ID at each boot,
+// even with a new disk, and ignores responses to earlier incarnations.
 func TestCallerAsksAnew(t *testing.T) {
 	disk, last := protocols.Disk{}, protocols.ClientID(0)
 	for life, kept := range []bool{true, true, false, true} {
@@ -62,7 +62,8 @@ func TestCallerAsksAnew(t *testing.T) {
 	}
 }
 
-// TestResourceForgetsNoToken: a token counts when it is on the disk, and after a crash as well.
+// TestResourceForgetsNoToken checks that a resource accepts a token only once it is on disk, and
+// remembers it after a crash.
 func TestResourceForgetsNoToken(t *testing.T) {
 	r := Resource{Fenced: true}
 	var out protocols.Effects
@@ -95,8 +96,8 @@ func TestResourceForgetsNoToken(t *testing.T) {
 	}
 }
 
-// TestClocksMayShowAnything: what is due is judged by a clock that is far behind the true time, and was
-// put back before its beginning.
+// TestClocksMayShowAnything checks that a job's schedule works with a clock that is far behind or
+// negative.
 func TestClocksMayShowAnything(t *testing.T) {
 	o := JobTarget{Interval: FixedInterval(time.Second)}
 	for _, now := range []time.Duration{-10 * time.Second, 0, 3 * time.Second, -time.Second} {
@@ -108,8 +109,8 @@ func TestClocksMayShowAnything(t *testing.T) {
 	}
 }
 
-// TestTriggerRepeatsWhatFailed: a job is done once more for the last instant that is still open, or else for
-// the last of all.
+// TestTriggerRepeatsWhatFailed checks that a trigger reruns the latest failed instant, or else the
+// latest instant.
 func TestTriggerRepeatsWhatFailed(t *testing.T) {
 	row := Row{Instant: 5}
 	for _, run := range []struct {
@@ -128,8 +129,8 @@ func TestTriggerRepeatsWhatFailed(t *testing.T) {
 	}
 }
 
-// TestBrokerDeliversAtLeastOnce: a message is acknowledged only when it is on the disk, is delivered again
-// after a crash and after each timeout, and no more once its consumer has answered.
+// TestBrokerDeliversAtLeastOnce checks that a broker acknowledges a message only once it is on
+// disk, and redelivers it after crashes and timeouts until the consumer responds.
 func TestBrokerDeliversAtLeastOnce(t *testing.T) {
 	const producer, consumer = 1, 2
 	var disk protocols.Disk

@@ -7,26 +7,36 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// Write is what the holder of a lock does to a resource.
-type Write struct{ Token uint64 }
-
-// Resource is what a lock protects: a file server, an account, a printer. It is outside the service.
-// If it is fenced, it refuses tokens below the highest that it has seen, and it writes that one to its
-// disk before it accepts it.
-type Resource struct {
-	Fenced       bool
-	HighestToken uint64
-	// UnsyncedTokens are the tokens being written to disk, one write each. Mark is the last write's mark.
-	UnsyncedTokens []uint64
-	Mark           uint64
+// Write is the message by which a lock holder writes to a Resource.
+type Write struct {
+	// Token is the sender's fencing token.
+	Token uint64
 }
 
-// Fence is what it has on its disk.
-type Fence struct{ HighestToken uint64 }
+// Resource is a node outside the service that a lock protects, such as a file server. A fenced
+// resource rejects tokens below the highest it has seen, and syncs a new highest token to its disk
+// before it accepts the write.
+type Resource struct {
+	// Fenced is true if the resource checks fencing tokens.
+	Fenced bool
+	// HighestToken is the highest token that the resource has seen.
+	HighestToken uint64
+	// UnsyncedTokens holds the tokens of the writes that wait for an fsync, in order.
+	UnsyncedTokens []uint64
+	// Mark is the mark of the last disk write.
+	Mark uint64
+}
 
-// TokenRejected notes that a resource rejected a token.
+// Fence is the record that a Resource keeps on its disk.
+type Fence struct {
+	// HighestToken is the highest token that the resource has seen.
+	HighestToken uint64
+}
+
+// TokenRejected is the kind of note by which a Resource reports that it rejected the token in Term.
 const TokenRejected protocols.NoteKind = "token-rejected"
 
+// resourceName is the Text of a Resource's notes.
 const resourceName = "resource"
 
 // Step implements protocols.Node.
@@ -57,11 +67,12 @@ func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
+// accept emits the note that the resource has accepted a write with the given token.
 func (r *Resource) accept(token uint64, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: notes.TokenAccepted, Text: resourceName, Term: token})
 }
 
-// resourceRecipe describes the recipe.
+// resourceRecipe returns the recipe "resource", whose nodes are Resources.
 func resourceRecipe() Recipe {
 	return Recipe{
 		Name: "resource", Standalone: true, Summary: "is what a lock protects, outside the service",

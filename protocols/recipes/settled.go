@@ -11,7 +11,8 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// transferInvariants returns what remains of atomicity without a global transaction.
+// transferInvariants returns the invariants "booked-once" and "settled", the weaker form of
+// atomicity that transfers have without a distributed transaction.
 func transferInvariants() []protocols.Invariant {
 	const source = "Helland: Life beyond Distributed Transactions, CIDR 2007; Garcia-Molina, Salem: Sagas, SIGMOD 1987"
 	return []protocols.Invariant{{
@@ -29,9 +30,11 @@ func transferInvariants() []protocols.Invariant {
 	}}
 }
 
-// BookedOnceWatcher watches each posting by itself.
+// BookedOnceWatcher checks the invariant "booked-once": a posting changes its account at most once,
+// and never after it was cancelled.
 type BookedOnceWatcher struct {
-	// Cancelled holds those that are cancelled or taken back, by transfer and account.
+	// Cancelled is the set of cancelled postings. A key is the transfer ID, a space and the
+	// account.
 	Cancelled map[string]bool
 }
 
@@ -39,29 +42,38 @@ type BookedOnceWatcher struct {
 func (b *BookedOnceWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	p, ok := note.Value.(Posting)
 	if !ok {
-		return false, i18n.Message{} // a teller has decided; what counts is what the banks do
+		return false, i18n.Message{} // This is a teller's decision; only the banks' notes count.
 	}
 	name := p.Transfer.String()
 	switch key := name + " " + p.Account; {
 	case p.Change != 0 && p.Change != p.Amount:
-		return true, i18n.Plain(fmt.Sprintf("transfer %s was to change %s by %+d, but has changed it by %+d", name, p.Account, p.Amount, p.Change))
+		return true, i18n.New("recipes.wrong-amount", "Transfer", name, "Account", p.Account, "Amount", signed(p.Amount), "Change", signed(p.Change))
 	case p.State == Cancelled:
 		put(&b.Cancelled, key, true)
+	case b.Cancelled[key] && p.State == Reserved:
+		return true, i18n.New("recipes.reserved-after-cancel", "Bank", note.Name, "Amount", signed(p.Amount), "Account", p.Account, "Transfer", name)
 	case b.Cancelled[key]:
-		return true, i18n.Plain(fmt.Sprintf("%s has %s %d on %s for transfer %s, after that was cancelled there", note.Name, p.State, p.Amount, p.Account, name))
+		return true, i18n.New("recipes.booked-after-cancel", "Bank", note.Name, "Amount", signed(p.Amount), "Account", p.Account, "Transfer", name)
 	}
 	return true, i18n.Message{}
 }
 
-// SettlementWatcher watches the outcomes of transfers.
+// signed formats an amount with its sign, such as "+20".
+func signed(amount int64) string { return fmt.Sprintf("%+d", amount) }
+
+// SettlementWatcher checks the invariant "settled": eventually the two postings of each transfer
+// sum to zero, and no amount stays reserved.
 type SettlementWatcher struct {
-	// Postings holds what was last heard of each posting, by transfer and account.
+	// Postings holds the latest state of each posting. A key is the transfer ID, a space and the
+	// account.
 	Postings map[string]TimedPosting
 }
 
-// TimedPosting is a posting, and when it entered its state.
+// TimedPosting is a posting together with the time at which it entered its state.
 type TimedPosting struct {
+	// Posting is the posting in its latest state.
 	Posting
+	// Since is when the posting entered that state.
 	Since time.Duration
 }
 
@@ -82,9 +94,10 @@ func (s *SettlementWatcher) Pending() (missing i18n.Message, since time.Duration
 		other := s.Postings[name+" "+h.OtherAccount].Change
 		switch {
 		case h.State == Reserved:
-			return i18n.Plain(fmt.Sprintf("transfer %s had not released its reservation of %d on %s", name, h.Amount, h.Account)), h.Since
+			return i18n.New("recipes.still-reserved", "Transfer", name, "Amount", signed(h.Amount), "Account", h.Account), h.Since
 		case h.Change+other != 0:
-			return i18n.Plain(fmt.Sprintf("the two halves of transfer %s did not match (%s %+d, %s %+d)", name, h.Account, h.Change, h.OtherAccount, other)), h.Since
+			return i18n.New("recipes.unbalanced", "Transfer", name, "Account", h.Account, "Change", signed(h.Change),
+				"OtherAccount", h.OtherAccount, "OtherChange", signed(other)), h.Since
 		}
 	}
 	return i18n.Message{}, 0

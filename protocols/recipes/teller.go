@@ -10,56 +10,73 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// Teller moves money between accounts at different banks, for clients who ask it to, without a transaction
-// that spans both. How it does so is its Way.
+// Teller is a node that executes clients' transfers between accounts at different banks, without a
+// distributed transaction.
 type Teller struct {
+	// Strategy selects how the two postings of a transfer are coordinated.
 	Strategy Strategy
-	// Banks tells where the accounts are.
-	Banks   map[string]protocols.NodeID
+	// Banks maps each account to the bank that stores it.
+	Banks map[string]protocols.NodeID
+	// Timeout is how long a durable teller waits for the banks before it cancels or retries.
 	Timeout time.Duration
-	// Broker, unless it is 0, carries the credit of a transfer that is not recorded: a dual write.
+	// Broker is the node through which a teller that is not durable sends credits (a dual write),
+	// or 0 to send them directly.
 	Broker protocols.NodeID
 
-	// Transfers are the transfers in progress, stored on disk with Strategy.Durable; Mark is the last write's mark.
+	// Transfers holds the transfers in progress.
 	Transfers []Transfer
-	Mark      uint64
-}
-
-// Strategy is how a teller goes about transfers.
-type Strategy struct {
-	// Reserves: both amounts are reserved first, then both are booked, or neither. (TCC: try, confirm, cancel.)
-	Reserves bool
-	// Durable: the teller stores on disk what it has begun and decided, retries unanswered
-	// orders, and undoes what cannot be finished.
-	Durable bool
-	// Outbox: the first bank books its part and hands on the rest.
-	Outbox bool
-	// CreditFirst: the amount is credited before it is debited.
-	CreditFirst bool
-}
-
-// Transfer is one of them.
-type Transfer struct {
-	ID      TransferID
-	Client  protocols.ClientID
-	Request uint64
-	Legs    [2]Leg
-	// Outcome is Booked or Void once that is decided.
-	Outcome PostingState
-	// Mark is that of the write that it waits for, 0 if it waits for none.
+	// Mark is the mark of the last disk write.
 	Mark uint64
 }
 
-// Leg is one side of a transfer. Done tells that the bank has obeyed the last Order.
-type Leg struct {
-	Bank    protocols.NodeID
-	Posting Posting
-	Done    bool
+// Strategy describes how a Teller coordinates a transfer. The zero value debits and then credits,
+// without recording either step.
+type Strategy struct {
+	// Reserves is true if both amounts are reserved before either is booked (TCC).
+	Reserves bool
+	// Durable is true if the teller logs its transfers and decisions, retries unanswered requests,
+	// and compensates transfers that cannot finish (TCC and sagas).
+	Durable bool
+	// Outbox is true if the first bank books its posting and delivers the second one.
+	Outbox bool
+	// CreditFirst is true if the amount is credited before it is debited.
+	CreditFirst bool
 }
 
-// TellerRecord is what a teller has on its disk.
-type TellerRecord struct{ Transfers []Transfer }
+// Transfer is a Teller's state for one transfer in progress.
+type Transfer struct {
+	// ID identifies the transfer.
+	ID TransferID
+	// Client is the client that requested the transfer.
+	Client protocols.ClientID
+	// Request is the client's number for the request.
+	Request uint64
+	// Legs are the two postings, in the order of execution.
+	Legs [2]Leg
+	// Outcome is Booked or Cancelled once the teller has decided, and Unknown before.
+	Outcome PostingState
+	// Mark is the mark of the disk write that the transfer waits for, or 0 if there is none.
+	Mark uint64
+}
 
+// Leg is the debit or the credit of a Transfer.
+type Leg struct {
+	// Bank is the bank that stores the account.
+	Bank protocols.NodeID
+	// Posting is the change to the account.
+	Posting Posting
+	// Done is true if the bank has responded to the latest PostingRequest.
+	Done bool
+}
+
+// TellerRecord is the record that a durable Teller keeps on its disk.
+type TellerRecord struct {
+	// Transfers holds the transfers in progress.
+	Transfers []Transfer
+}
+
+// timerTransfer names the timers that fire when the banks have not responded in time. The timer's
+// key is the TransferID.
 const timerTransfer = "transfer"
 
 // Step implements protocols.Node.
@@ -89,7 +106,8 @@ func (t *Teller) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// begin takes up what a client asks.
+// begin starts the transfer that a client requests. It refuses anything but two additions that sum
+// to zero, and ignores a retry of a transfer in progress.
 func (t *Teller) begin(e *protocols.Requested, out *protocols.Effects) {
 	ask, ok := e.Command.(kv.Transaction)
 	unknown := func(c kv.Command) bool { return c.Op != kv.Add || t.Banks[c.Key] == 0 }
@@ -115,11 +133,13 @@ func (t *Teller) begin(e *protocols.Requested, out *protocols.Effects) {
 	t.persist(x.ID, out)
 }
 
+// find returns the index of a transfer in t.Transfers, or -1 if it is not in progress.
 func (t *Teller) find(number TransferID) int {
 	return slices.IndexFunc(t.Transfers, func(x Transfer) bool { return x.ID == number })
 }
 
-// persist continues a transfer once its current state is on disk.
+// persist writes the transfers in progress to disk; the given transfer proceeds after the fsync. A
+// teller that is not durable proceeds at once.
 func (t *Teller) persist(number TransferID, out *protocols.Effects) {
 	if !t.Strategy.Durable {
 		t.proceed(number, out)
@@ -130,13 +150,14 @@ func (t *Teller) persist(number TransferID, out *protocols.Effects) {
 	out.Persist(t.Mark, protocols.SetMeta{Meta: TellerRecord{slices.Clone(t.Transfers)}})
 }
 
-// decide settles a transfer's outcome. What the banks have done until then no longer counts.
+// decide records a transfer's outcome, and resets both legs so that the banks can be told of it.
 func (t *Teller) decide(x *Transfer, outcome PostingState, out *protocols.Effects) {
 	x.Outcome, x.Legs[0].Done, x.Legs[1].Done = outcome, false, false
 	t.persist(x.ID, out)
 }
 
-// proceed does what comes next.
+// proceed continues a transfer whose state is on disk. It replies to the client if the outcome is
+// decided, and sends the banks any requests that remain.
 func (t *Teller) proceed(number TransferID, out *protocols.Effects) {
 	x := &t.Transfers[t.find(number)]
 	x.Mark = 0
@@ -159,7 +180,8 @@ func (t *Teller) proceed(number TransferID, out *protocols.Effects) {
 	t.sendRequests(x, out)
 }
 
-// targetState returns the postings' target state, and the state they should currently be in.
+// targetState returns the state to request for a transfer's postings, and the state that they are
+// assumed to have now.
 func (t *Teller) targetState(x *Transfer) (state, presumed PostingState) {
 	switch {
 	case x.Outcome != Unknown && t.Strategy.Reserves:
@@ -172,7 +194,7 @@ func (t *Teller) targetState(x *Transfer) (state, presumed PostingState) {
 	return Booked, Unknown
 }
 
-// sendRequests asks the banks for what they have not done yet.
+// sendRequests sends a PostingRequest for the legs of a transfer that are not done.
 func (t *Teller) sendRequests(x *Transfer, out *protocols.Effects) {
 	state, presumed := t.targetState(x)
 	for _, leg := range x.Legs {
@@ -185,7 +207,7 @@ func (t *Teller) sendRequests(x *Transfer, out *protocols.Effects) {
 		}
 		sendPosting(broker, leg.Bank, PostingRequest{Posting: leg.Posting.withState(state), AssumedState: presumed}, out)
 		if x.Outcome == Unknown && !t.Strategy.Reserves {
-			break // one step after the other
+			break // Without reservations the legs run one after the other.
 		}
 	}
 	if t.Strategy.Durable {
@@ -193,11 +215,12 @@ func (t *Teller) sendRequests(x *Transfer, out *protocols.Effects) {
 	}
 }
 
-// retry resumes a transfer after a boot, or when the banks were silent for too long: an undecided one is abandoned.
+// retry resumes a transfer after a restart or a timeout. It cancels an undecided transfer, and
+// repeats the requests of a decided one.
 func (t *Teller) retry(number TransferID, out *protocols.Effects) {
 	at := t.find(number)
 	switch {
-	case at < 0 || t.Transfers[at].Mark != 0: // it waits for the disk
+	case at < 0 || t.Transfers[at].Mark != 0: // The transfer is finished, or waits for an fsync.
 	case t.Transfers[at].Outcome == Unknown:
 		t.decide(&t.Transfers[at], Cancelled, out)
 	default:
@@ -205,7 +228,8 @@ func (t *Teller) retry(number TransferID, out *protocols.Effects) {
 	}
 }
 
-// onResponse takes up a bank's answer.
+// onResponse handles a bank's response: it decides the transfer, sends the next request, or
+// finishes the transfer.
 func (t *Teller) onResponse(m PostingResponse, out *protocols.Effects) {
 	at := t.find(m.Transfer)
 	if at < 0 || t.Transfers[at].Mark != 0 {
@@ -213,7 +237,7 @@ func (t *Teller) onResponse(m PostingResponse, out *protocols.Effects) {
 	}
 	x := &t.Transfers[at]
 	if state, _ := t.targetState(x); state != m.State {
-		return // it answers what was asked before
+		return // The response belongs to an earlier phase.
 	}
 	done := true
 	for i := range x.Legs {
@@ -233,7 +257,8 @@ func (t *Teller) onResponse(m PostingResponse, out *protocols.Effects) {
 	}
 }
 
-// forget forgets a transfer. Should that not get to the disk, the banks are asked once more.
+// forget removes a finished transfer. If a crash loses this write, the teller merely repeats its
+// last requests to the banks.
 func (t *Teller) forget(number TransferID, out *protocols.Effects) {
 	at := t.find(number)
 	t.Transfers = slices.Delete(slices.Clone(t.Transfers), at, at+1)
@@ -244,18 +269,18 @@ func (t *Teller) forget(number TransferID, out *protocols.Effects) {
 	}
 }
 
-// tellerRecipe describes the recipe.
+// tellerRecipe returns the recipe "teller", whose nodes are Tellers.
 func tellerRecipe() Recipe {
 	parameters := []protocols.Parameter{{
 		Name: "transfers", Default: "tcc", Choices: []string{"steps", "credit-first", "tcc", "saga", "outbox"},
-		Help: "how money is moved: in two unrecorded steps, the same with the second step first (ahead), by try, confirm and cancel, in steps that are undone if necessary, or through the outbox of the first bank",
+		Help: "how money is moved: debit and then credit without a log (steps), the same in reverse order (credit-first), by try, confirm and cancel (tcc), in logged steps with compensation (saga), or through the first bank's outbox (outbox)",
 	}}
 	return Recipe{
 		Name: "teller", Standalone: true, Summary: "moves amounts between accounts of different banks for its clients", Parameters: parameters,
 		Types: protocols.Types{
-			"recipes.Teller": (*Teller)(nil),
-			"recipes.TellerRecord":  TellerRecord{},
-			"notes.TxnInfo":  notes.TxnInfo{},
+			"recipes.Teller":       (*Teller)(nil),
+			"recipes.TellerRecord": TellerRecord{},
+			"notes.TxnInfo":        notes.TxnInfo{},
 		}, Notes: []protocols.NoteKind{notes.TxnStarted},
 		New: func(p *Environment) protocols.Node {
 			banks, _ := p.accounts()

@@ -10,19 +10,22 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// WebServer is a web server that keeps its users' sessions in memory: a key is a session. Other
-// servers learn what it told a user, if at all, only when its messages arrive. It starts
-// empty at each boot.
+// WebServer is a node that keeps its users' web sessions in memory, one per key, and loses them in
+// a crash. It replies to a user before its peers have received the change.
 type WebServer struct {
+	// Sessions is the key-value store of the web sessions.
 	Sessions protocols.StateMachine
-	// Peers are the servers it notifies of each change, nil if none.
+	// Peers are the web servers to which each change is sent. It is nil for sticky sessions.
 	Peers []protocols.NodeID
 }
 
-// SessionUpdate tells another web server of a change.
-type SessionUpdate struct{ Command protocols.Command }
+// SessionUpdate is the message by which a WebServer replicates a change to a peer.
+type SessionUpdate struct {
+	// Command is the write to apply.
+	Command protocols.Command
+}
 
-// Copied notes that a web server has applied a change that another one sent it.
+// Copied is the kind of note by which a WebServer reports that it has applied a SessionUpdate.
 const Copied protocols.NoteKind = "copied"
 
 // StateMachine implements protocols.Replica.
@@ -48,7 +51,7 @@ func (w *WebServer) Step(_ time.Duration, event protocols.Event, out *protocols.
 	}
 }
 
-// webRecipe describes the recipe.
+// webRecipe returns the recipe "web", whose nodes keep web sessions in memory or in the service.
 func webRecipe() Recipe {
 	parameters := []protocols.Parameter{
 		{
@@ -56,16 +59,16 @@ func webRecipe() Recipe {
 			Help: "whether a web server keeps its users' sessions in memory, also copies them to all others, or keeps them in the service",
 		},
 		{Name: "capacity", Default: "0", Help: "how many requests a web server can serve per tick, 0: unlimited"},
-		{Name: "overload", Default: "wait", Choices: []string{"wait", "plain"}, Help: "what happens to readers that it cannot serve at once: they wait, or get a plain page"},
+		{Name: "overload", Default: "wait", Choices: []string{"wait", "plain"}, Help: "what an overloaded web server does with reads: it queues them (wait), or answers with a static page (plain)"},
 		registryParameter,
 	}
 	return Recipe{
-		Name: "web", Standalone: true, Summary: "serves users on the web, who have sessions", Parameters: parameters,
+		Name: "web", Standalone: true, Summary: "is a web server that keeps a session for each user", Parameters: parameters,
 		Types: protocols.Types{
-			"recipes.WebServer":    (*WebServer)(nil),
-			"recipes.SessionUpdate":   SessionUpdate{},
-			"recipes.Proxy":  (*Proxy)(nil),
-			"recipes.Throttle":   (*Throttle)(nil),
+			"recipes.WebServer":        (*WebServer)(nil),
+			"recipes.SessionUpdate":    SessionUpdate{},
+			"recipes.Proxy":            (*Proxy)(nil),
+			"recipes.Throttle":         (*Throttle)(nil),
 			"recipes.ServiceDiscovery": (*ServiceDiscovery)(nil),
 		}, Notes: []protocols.NoteKind{Copied, Degraded, notes.ConfigPublished},
 		New: func(p *Environment) protocols.Node {

@@ -8,26 +8,31 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Client is a node that uses the service from outside. It takes requests for keys and
-// values and keeps them in znodes, as an application would; see Reading and Writing.
+// Client is a node that executes key-value commands by storing the keys in znodes, as an
+// application would. See ReadOperation and WriteOperation.
 type Client struct {
+	// Session is the client's session with the service.
 	Session Session
-	// SkipSync has it read without a sync first.
+	// SkipSync is true if the client reads without a preceding sync, and so may read stale data.
 	SkipSync bool
-	// Pending are its unanswered requests, in order.
+	// Pending holds the commands that have no reply yet, in order.
 	Pending []PendingCommand
 }
 
-// PendingCommand is one command on its way.
+// PendingCommand is a key-value command that a Client is executing.
 type PendingCommand struct {
-	Client  protocols.ClientID
+	// Client is the user who sent the command.
+	Client protocols.ClientID
+	// Request is the user's number for the command.
 	Request uint64
+	// Command is the command.
 	Command protocols.Command
-	// Xid is that of the call which it waits for, 0 if it waits for a connection.
+	// Xid identifies the request in flight. It is 0 if the command waits for a connection.
 	Xid int32
-	// Writing says that the call may have an effect, with this as the result.
+	// Writing is true if the request in flight is the write, and false if it is the read.
 	Writing bool
-	Result  protocols.Result
+	// Result is the command's result if the write succeeds.
+	Result protocols.Result
 }
 
 // Step implements protocols.Node.
@@ -54,7 +59,8 @@ func (c *Client) Step(now time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
-// onResponse goes on with the errand that waited for an answer.
+// onResponse continues the command that waits for the response. After the read it sends the write,
+// after a conflict it starts over, and otherwise it replies to the user.
 func (c *Client) onResponse(now time.Duration, a *Response, out *protocols.Effects) {
 	at := slices.IndexFunc(c.Pending, func(e PendingCommand) bool { return e.Xid == a.Xid })
 	if at < 0 {
@@ -66,7 +72,7 @@ func (c *Client) onResponse(now time.Duration, a *Response, out *protocols.Effec
 			e.Xid = 0
 			return
 		}
-		if a.Result.Failed() { // and would again: no node can have such a name
+		if a.Result.Failed() { // A retry would fail too: the key is not a valid path.
 			out.Refuse(e.Client, e.Request, protocols.Unsupported)
 			c.Pending = slices.Delete(c.Pending, at, at+1)
 			return
@@ -83,7 +89,8 @@ func (c *Client) onResponse(now time.Duration, a *Response, out *protocols.Effec
 	c.Pending = slices.Delete(c.Pending, at, at+1)
 }
 
-// onConnectionLoss restarts what was only a read. The outcome of a write is unknown.
+// onConnectionLoss restarts the commands whose read was in flight. It drops those whose write was
+// in flight without a reply, because their outcome is unknown.
 func (c *Client) onConnectionLoss(l *ConnectionLoss) {
 	for _, call := range l.Requests {
 		at := slices.IndexFunc(c.Pending, func(e PendingCommand) bool { return e.Xid == call.Xid })

@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// TestClientGivesUp: what another client has overtaken is tried again; what can never be
-// written is refused.
+// TestClientRetriesOnlyConflicts checks that a Client retries a write after a conflict, and refuses
+// one that can never succeed.
 func TestClientGivesUp(t *testing.T) {
 	for _, c := range []struct {
 		part  tree.Result
@@ -33,8 +33,8 @@ func TestClientGivesUp(t *testing.T) {
 	}
 }
 
-// TestClientPauses: a client whose connection is lost is told so, tries the other servers at
-// once, and waits when none takes it.
+// TestSessionWaitsAfterAllServersFail checks that a session reports a lost connection, tries the
+// other servers at once, and waits if none accepts it.
 func TestClientPauses(t *testing.T) {
 	s := Session{Self: 4, Servers: []protocols.NodeID{1, 2, 3}, Timeout: 2000}
 	var out protocols.Effects

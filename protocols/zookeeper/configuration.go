@@ -11,16 +11,20 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// ServerSpec says where a server is, and whether it votes, as ZooKeeper's configurations do.
+// ServerSpec gives a server's addresses and role, like a server.N line of ZooKeeper's
+// configuration.
 type ServerSpec struct {
+	// ID is the server's ID.
 	ID protocols.NodeID
-	// Address is host:port:electionPort, or several of these separated by |. Client is
-	// host:port, or "" if it is not advertised.
-	Address, Client string
-	Observer        bool
+	// Address is host:quorumPort:electionPort, or several of these separated by "|".
+	Address string
+	// Client is the host:port for clients, or "" if it is not advertised.
+	Client string
+	// Observer is true if the server does not vote.
+	Observer bool
 }
 
-// String returns the line of a configuration.
+// String returns the spec as a server.N line of ZooKeeper's configuration.
 func (s ServerSpec) String() string {
 	role, client := ":participant", ""
 	if s.Observer {
@@ -32,7 +36,7 @@ func (s ServerSpec) String() string {
 	return fmt.Sprintf("server.%d=%s%s%s", s.ID, s.Address, role, client)
 }
 
-// ports returns the ports nobody else may use. Port 0 is none.
+// ports returns the host:port pairs that the server listens on, leaving out those with port 0.
 func (s *ServerSpec) ports() []string {
 	all := []string{s.Client}
 	for address := range strings.SplitSeq(s.Address, "|") {
@@ -43,7 +47,8 @@ func (s *ServerSpec) ports() []string {
 	return slices.DeleteFunc(all, func(port string) bool { return port == "" || strings.HasSuffix(port, ":0") })
 }
 
-// parseSpec reads server.N=host:port:electionPort[:role][;[host:]clientPort].
+// parseSpec parses server.N=host:port:electionPort[:role][;[host:]clientPort], and reports whether
+// the text is valid.
 func parseSpec(text string) (s ServerSpec, ok bool) {
 	name, value, _ := strings.Cut(strings.TrimSpace(text), "=")
 	number, isServer := strings.CutPrefix(strings.TrimSpace(name), "server.")
@@ -76,6 +81,7 @@ func parseSpec(text string) (s ServerSpec, ok bool) {
 	return s, true
 }
 
+// isPort reports whether text is a decimal number from 0 to 65535.
 func isPort(text string) bool {
 	_, err := strconv.ParseUint(text, 10, 16)
 	return err == nil
@@ -94,8 +100,8 @@ func isAddress(text string) bool {
 	return !strings.ContainsAny(host, ":|=; \n")
 }
 
-// parseSpecs reads specs separated by newlines or commas. It reports false if one is
-// invalid or a server has two.
+// parseSpecs parses server specs separated by newlines or commas, and sorts them by ID. It returns
+// false if a spec is invalid or an ID occurs twice.
 func parseSpecs(text string) (all []ServerSpec, ok bool) {
 	for part := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == '\n' }) {
 		s, ok := parseSpec(part)
@@ -108,7 +114,8 @@ func parseSpecs(text string) (all []ServerSpec, ok bool) {
 	return all, true
 }
 
-// formatSpecs returns the text of a configuration, without its version.
+// formatSpecs returns one line per server spec, which is the content of /zookeeper/config without
+// the version line.
 func formatSpecs(all []ServerSpec) string {
 	var text strings.Builder
 	for _, s := range all {
@@ -117,7 +124,7 @@ func formatSpecs(all []ServerSpec) string {
 	return text.String()
 }
 
-// votersOf returns the voters of a configuration.
+// votersOf returns the IDs of the servers that are not observers.
 func votersOf(all []ServerSpec) (voters []protocols.NodeID) {
 	for _, s := range all {
 		if !s.Observer {
@@ -127,7 +134,8 @@ func votersOf(all []ServerSpec) (voters []protocols.NodeID) {
 	return voters
 }
 
-// apply returns a configuration after a change, or the error that ZooKeeper has for it.
+// apply returns the server specs that result from applying the request to all. It returns
+// BadArguments if the request is malformed, reuses a port, or leaves fewer than two voters.
 func (m *ReconfigRequest) apply(all []ServerSpec) ([]ServerSpec, tree.Code) {
 	if m.Members != "" {
 		all, ok := parseSpecs(m.Members)

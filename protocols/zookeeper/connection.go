@@ -8,14 +8,14 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A client is answered in request order, and each of its calls is executed after the
-// earlier ones. A read is answered from the server's own tree as soon as its connection has
-// nothing in flight. If a write arrives behind a waiting read, both go through the log:
-// executed later, the read would see the client's later write. Calls about watches cannot
-// go through the log, and a list is not worth building on every server, so writes behind
-// these wait.
+// This file is the request processor. A client's requests are executed and answered in the order in
+// which they were sent. A read is served from the server's own tree as soon as its connection has
+// nothing in flight. If a write arrives behind a waiting read, both go through the log, because a
+// read executed afterwards would see the client's later write. Requests about watches cannot go
+// through the log, and listings are too expensive to compute on every server, so writes wait behind
+// these two kinds.
 
-// onClientMessage takes what a client sent.
+// onClientMessage handles a message from a client.
 func (s *Server) onClientMessage(now time.Duration, from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	switch m := message.(type) {
 	case ConnectRequest:
@@ -35,7 +35,9 @@ func (s *Server) onClientMessage(now time.Duration, from protocols.NodeID, messa
 	}
 }
 
-// onConnectRequest begins a connection: the session is entered, or attached, through the log.
+// onConnectRequest opens a connection and queues the operation that creates or reopens its session.
+// It refuses the client if there is no leader, or if the client has seen a newer zxid than this
+// server.
 func (s *Server) onConnectRequest(now time.Duration, id protocols.NodeID, hello ConnectRequest, out *protocols.Effects) {
 	s.removeConnection(id)
 	hello.Timeout = min(max(hello.Timeout, s.Options.MinSessionTimeout), s.Options.MaxSessionTimeout)
@@ -57,7 +59,8 @@ func (s *Server) onConnectRequest(now time.Duration, id protocols.NodeID, hello 
 	s.enqueueConnect(hello, s.tree().Sessions[hello.Session].Attachment)
 }
 
-// enqueueConnect forwards a Hello's request; attachment is the session's current one.
+// enqueueConnect queues the CreateSession or ReopenSession operation for a ConnectRequest. The
+// argument attachment is the session's current tree.Session.Attachment.
 func (s *Server) enqueueConnect(hello ConnectRequest, attachment uint64) {
 	operation := tree.Operation{
 		Op: tree.CreateSession, Secret: hello.Secret, Timeout: hello.Timeout, Identities: hello.Identities,
@@ -68,11 +71,12 @@ func (s *Server) enqueueConnect(hello ConnectRequest, attachment uint64) {
 	s.Queue = append(s.Queue, tree.Entry{Operation: operation})
 }
 
-// finishConnect tells a client the outcome of its Hello, and goes on with the calls it has made since.
+// finishConnect sends a client the ConnectResponse once its CreateSession or ReopenSession
+// operation has been applied.
 func (s *Server) finishConnect(id protocols.NodeID, o *tree.Outcome, out *protocols.Effects) {
 	c := s.Connections[id]
 	r := &o.Result
-	if r.Code == tree.SessionMoved { // somebody was faster, or this server did not know the last one
+	if r.Code == tree.SessionMoved { // Another connection came first, or this server's tree was behind.
 		s.enqueueConnect(c.ConnectRequest, r.Attachment)
 		return
 	}
@@ -92,7 +96,8 @@ func (s *Server) finishConnect(id protocols.NodeID, o *tree.Outcome, out *protoc
 	put(&s.ConnectionBySession, r.Session, id)
 }
 
-// processRequest takes a request, which is a Call.
+// processRequest handles a client's Request: it queues a write for replication, answers a read from
+// the local tree, or makes the request wait for earlier ones.
 func (s *Server) processRequest(now time.Duration, id protocols.NodeID, c *Connection, message protocols.Message, out *protocols.Effects) {
 	call := message.(Request)
 	w := PendingRequest{Request: message, Op: call.Operation.Op}
@@ -122,14 +127,15 @@ func (s *Server) processRequest(now time.Duration, id protocols.NodeID, c *Conne
 	s.Connections[id] = *c
 }
 
-// IsWrite reports whether a call has to go through the log.
+// IsWrite reports whether a request with this opcode must go through the log.
 func IsWrite(op tree.Op) bool { return !isServerOp(op) && op.IsWrite() }
 
-// maxCheapListBytes is the largest list of children, by its Result.Size, that is not expensive.
+// maxCheapListBytes is the largest Result.Size of a list of children that IsExpensive still regards
+// as cheap.
 const maxCheapListBytes = 32 << 10
 
-// IsExpensive reports whether a read may take much time, or have an answer that takes much memory.
-// A driver delays such calls in favor of those of other clients.
+// IsExpensive reports whether a read may take much time or have a large response. A driver delays
+// such requests in favor of other clients' requests.
 func (s *Server) IsExpensive(op tree.Op, path string) bool {
 	if op == tree.GetChildren || op == tree.GetChildrenStat {
 		return s.tree().ListExceeds(path, maxCheapListBytes)
@@ -137,7 +143,7 @@ func (s *Server) IsExpensive(op tree.Op, path string) bool {
 	return op.IsListing()
 }
 
-// enqueue has a call replicated.
+// enqueue gives a pending request the connection's next number and queues it for replication.
 func (s *Server) enqueue(c *Connection, w *PendingRequest) {
 	c.Number++
 	w.Number = c.Number
@@ -146,7 +152,8 @@ func (s *Server) enqueue(c *Connection, w *PendingRequest) {
 	})
 }
 
-// respondToCommitted answers the call that an outcome belongs to.
+// respondToCommitted responds to the connection's oldest pending request if o is that request's
+// outcome.
 func (s *Server) respondToCommitted(id protocols.NodeID, o *tree.Outcome, out *protocols.Effects) {
 	c := s.Connections[id]
 	if c.Attachment != o.Attachment || len(c.Pending) == 0 || c.Pending[0].Number != o.Number {
@@ -158,9 +165,9 @@ func (s *Server) respondToCommitted(id protocols.NodeID, o *tree.Outcome, out *p
 	s.respond(id, &c, &call, o.Zxid, o.Result, out)
 }
 
-// processPending goes on with calls not yet forwarded, once nothing before them is in flight. By
-// then all changes to the tree have been passed on: the client is notified of a watched
-// change before it reads it.
+// processPending processes the requests that a connection has waiting, once none of its earlier
+// requests is in flight. It must be called after all watches have been triggered, so that a client
+// receives a watch event before it reads the change.
 func (s *Server) processPending(now time.Duration, id protocols.NodeID, out *protocols.Effects) {
 	c, connected := s.Connections[id]
 	if !connected || len(c.Pending) == 0 || c.Pending[0].Number != 0 {
@@ -176,9 +183,9 @@ func (s *Server) processPending(now time.Duration, id protocols.NodeID, out *pro
 	}
 }
 
-// respondToHeartbeats answers the heartbeats that wait behind other calls. A commit may take longer than
-// a client waits for a sign of life, although the cluster is healthy. The server does this once a
-// tick, so heartbeats keep their place in the order if commits are fast.
+// respondToHeartbeats responds to the pings that wait behind other requests. Even in a healthy
+// cluster a commit may take longer than a client waits to hear from its server. The server calls
+// this once per tick, so pings keep their place in the order if commits are fast.
 func (s *Server) respondToHeartbeats(id protocols.NodeID, c *Connection, out *protocols.Effects) {
 	isHeartbeat := func(w PendingRequest) bool {
 		return w.Op == Ping && w.Number == 0 && w.Request.(Request).Xid == HeartbeatXid
@@ -195,7 +202,8 @@ func (s *Server) respondToHeartbeats(id protocols.NodeID, c *Connection, out *pr
 	s.Connections[id] = *c
 }
 
-// respondLocally executes a read on the server's own tree.
+// respondLocally executes a read or a watch request on this server, without the log, and responds
+// to it.
 func (s *Server) respondLocally(id protocols.NodeID, c *Connection, call *Request, out *protocols.Effects) {
 	var result tree.Result
 	if isServerOp(call.Operation.Op) {
@@ -206,12 +214,13 @@ func (s *Server) respondLocally(id protocols.NodeID, c *Connection, call *Reques
 	s.respond(id, c, call, s.tree().Zxid, result, out)
 }
 
-// respond answers a call, and subscribes the client to changes if it asked for them.
+// respond sends the response to a request and sets the watch that the request asked for. It closes
+// the connection if the result requires that.
 func (s *Server) respond(id protocols.NodeID, c *Connection, call *Request, zxid int64, result tree.Result, out *protocols.Effects) {
 	if kind := call.watchKind(result.Code); kind != 0 {
 		s.Watches.add(id, call.Operation.Path, kind)
 	}
-	switch { // as in ZooKeeper, where these are no operations on the tree
+	switch { // ZooKeeper sends these zxids, because neither case touches the tree.
 	case call.Operation.Op == tree.Authenticate:
 		zxid = 0
 	case result.Code == tree.Unimplemented:
@@ -223,7 +232,7 @@ func (s *Server) respond(id protocols.NodeID, c *Connection, call *Request, zxid
 	}
 }
 
-// closeConnection ends a connection from this side.
+// closeConnection tells a client why its connection ends, and removes the connection.
 func (s *Server) closeConnection(id protocols.NodeID, reason Reason, out *protocols.Effects) {
 	if c, connected := s.Connections[id]; connected {
 		out.Send(id, CloseConnection{Secret: c.Secret, Reason: reason})
@@ -231,7 +240,8 @@ func (s *Server) closeConnection(id protocols.NodeID, reason Reason, out *protoc
 	}
 }
 
-// closeConnections ends all connections of some kind. Clients find another server, or come back.
+// closeConnections closes every connection for which the given function returns true. The clients
+// then reconnect, to this server or another.
 func (s *Server) closeConnections(which func(Connection) bool, reason Reason, out *protocols.Effects) {
 	for _, id := range sortedKeys(s.Connections) {
 		if which(s.Connections[id]) {
@@ -240,7 +250,8 @@ func (s *Server) closeConnections(which func(Connection) bool, reason Reason, ou
 	}
 }
 
-// removeConnection forgets a connection. What was handed on for it may still take effect.
+// removeConnection forgets a connection and its watches. Operations that were queued for the
+// connection may still take effect.
 func (s *Server) removeConnection(id protocols.NodeID) {
 	c, connected := s.Connections[id]
 	if !connected {

@@ -1,40 +1,37 @@
-// Package zookeeper is the coordination service: ZooKeeper's clients, sessions, watches and
-// znodes on any protocol that replicates a state machine.
+// Package zookeeper implements a coordination service with ZooKeeper's znodes, sessions and
+// watches, on top of any protocol that replicates a state machine.
 //
-// A Server (server.go) is a node wrapped around another one, the Replicator. Clients
-// connect to it as peers on streams: a Hello opens a connection, each Call gets an
-// Answer, in order, and an Event reports a watched change. The servers replicate clients'
-// writes as they were requested, in batches (tree.Batch) that the leader stamps with the
-// time; each replica executes them on its own tree, including errors, and the server that
-// was asked returns the outcome.
-// Reads are answered from the server's own tree. So no server keeps anything that others
-// need: a client whose server crashes continues at another one, with the same session.
+// A [Server] is a node that wraps the replicating node, called the replicator. Clients connect to
+// a server over streams. A [ConnectRequest] opens a connection, each [Request] gets a [Response],
+// in order, and a [WatchEvent] reports a change to a watched znode. Servers replicate the clients'
+// write requests unchanged, in batches (tree.Batch) that the leader stamps with the time. Every
+// replica executes them on its own tree, and the server that received a request responds to it.
+// A server answers reads from its own tree. No server holds state that another server needs, so a
+// client whose server crashes continues its session at another server.
 //
-//   - connection.go keeps the order in which a client is answered;
-//   - watches.go reports changes, before any answer that shows them;
-//   - sessions.go detects dead clients, and disconnects clients in time if the leader is
-//     lost;
-//   - members.go lets clients change who votes, and notifies them (configuration.go);
+//   - connection.go is the request processor, which keeps each client's requests in order;
+//   - watches.go sends watch events, before any response that shows the change;
+//   - sessions.go expires sessions, and disconnects clients in time if the leader is lost;
+//   - reconfig.go and configuration.go implement dynamic reconfiguration;
 //   - readonly.go serves read-only clients while there is no leader;
-//   - session.go is the client's side, for nodes that use the service; client.go is an
-//     application that stores keys. Package recipes has others, such as locks.
+//   - session.go is the client library for nodes that use the service, and client.go is an
+//     application that stores keys. Package recipes has other applications, such as locks.
 //
 // # Invariants
 //
-//   - single-system-image: no answer shows a client an older state than an earlier answer
-//     did;
-//   - watch-first: a client is notified of a change that it watches before any answer
-//     shows it;
-//   - watch-once, watch-all: a client that watches for the next change is notified of
-//     exactly one, and a client that watches all changes is notified of each before it
-//     reads what has changed;
-//   - sequence: of two sequential nodes the later one has the higher number;
-//   - ephemeral: a session leaves no ephemeral node;
-//   - and those of package tree, and of the replicating protocol.
+//   - single-system-image: no response shows a client an older state than an earlier response;
+//   - watch-first: a client receives a watch event before any response shows the change;
+//   - watch-once: a one-time watch is triggered exactly once;
+//   - watch-all: a client with a persistent watch receives an event for each change before it
+//     reads the changed data;
+//   - sequence: of two sequential znodes with one parent, the later has the higher number;
+//   - ephemeral: no ephemeral znode outlives its session.
+//
+// The invariants of package tree and of the replicating protocol hold as well.
 //
 // # Differences from ZooKeeper 3.9.5
 //
-// Beside those of package tree:
+// Package tree lists further differences.
 //
 //   - A client that names a session with a wrong password is refused, and nothing else
 //     happens. ZooKeeper also closes the session's own connection, so anybody who knows

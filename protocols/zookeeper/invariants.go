@@ -2,7 +2,6 @@ package zookeeper
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"quorumlab/protocols"
@@ -10,36 +9,40 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// The notes of the service's clients. Term is the session, unless it says otherwise.
+// These are the kinds of note that clients of the service emit. A note's Term is the session ID
+// unless stated otherwise.
 const (
-	// ResponseReceived: an answer came; Slot is the zxid it shows. Text, unless "", is the path whose
-	// next change the client will be told about.
+	// ResponseReceived notes a response with the zxid in Slot. Text is the path on which the request
+	// set a watch, or "".
 	ResponseReceived protocols.NoteKind = "response-received"
-	// WatchTriggered: an event came for the change Slot, which Value names; Text is the path.
-	// Slot is 0 for changes made while the client was disconnected.
+	// WatchTriggered notes a watch event. Text is the path, Value the tree.ChangeKind, and Slot the
+	// zxid of the change, or 0 if it happened while the client was disconnected.
 	WatchTriggered protocols.NoteKind = "watch-triggered"
-	// WatchMissed: the answer that shows Slot also shows that the node in Text was created or
-	// deleted; the client watches it but was not notified.
+	// WatchMissed notes that the response with the zxid in Slot shows the creation or deletion of
+	// the watched znode in Text, although no watch event has reported it.
 	WatchMissed protocols.NoteKind = "watch-missed"
-	// RecursiveWatchSet: from now on the client is told of every change below the path in Text.
+	// RecursiveWatchSet notes that the client now has a recursive watch on the path in Text.
 	RecursiveWatchSet protocols.NoteKind = "recursive-watch-set"
-	// VersionRead: the client read the node in Text, whose version is Slot - 1; 0: there is none.
+	// VersionRead notes a read of the znode in Text. Slot is the znode's version plus one, or 0 if
+	// the znode does not exist.
 	VersionRead protocols.NoteKind = "version-read"
-	// SequentialCreated: the operation Slot created a node below Text, and gave it the number Term.
+	// SequentialCreated notes the creation of a sequential znode. Text is the parent's path, Slot
+	// the zxid, and Term the sequence number.
 	SequentialCreated protocols.NoteKind = "sequential-created"
-	// Connected: a server has accepted the client; Slot is the session's timeout in milliseconds.
+	// Connected notes that a server has accepted the session. Slot is its timeout in milliseconds.
 	Connected protocols.NoteKind = "connected"
-	// Suspended: the client has lost its connection, and does not know whether its session lives on.
+	// Suspended notes that the client has lost its connection, like Curator's state SUSPENDED.
 	Suspended protocols.NoteKind = "suspended"
-	// ExpiryLearned: the client was told that its session is over.
+	// ExpiryLearned notes that a server has told the client that its session has expired.
 	ExpiryLearned protocols.NoteKind = "expiry-learned"
-	// LockOwnerFound: the client found that the lock in Text belongs to the session Term.
+	// LockOwnerFound notes that the client saw the session in Term own the lock at the path in Text.
 	LockOwnerFound protocols.NoteKind = "lock-owner-found"
 )
 
-const guaranteesSource = "Apache ZooKeeper: Programmer's Guide, Consistency Guarantees, and what it guarantees about watches"
+// guaranteesSource is the source that the invariants about order and watches cite.
+const guaranteesSource = "Apache ZooKeeper: Programmer's Guide, Consistency Guarantees and What ZooKeeper Guarantees about Watches"
 
-// invariants are what clients may rely on.
+// invariants returns the guarantees that the service gives its clients.
 func invariants() []protocols.Invariant {
 	return []protocols.Invariant{{
 		Name:       "single-system-image",
@@ -80,11 +83,14 @@ func invariants() []protocols.Invariant {
 	}}
 }
 
-// OrderWatcher watches the order of states and changes, in each session.
+// OrderWatcher checks that the zxids that each session sees never go back.
 type OrderWatcher struct {
+	// ChecksEvents selects the invariant: watch-first if true, and single-system-image if false.
 	ChecksEvents bool
-	// ResponseZxid is the last change shown by an answer, EventZxid the last reported by an event.
-	ResponseZxid, EventZxid map[uint64]uint64
+	// ResponseZxid holds the highest zxid in a response, by session.
+	ResponseZxid map[uint64]uint64
+	// EventZxid holds the highest zxid in a watch event, by session.
+	EventZxid map[uint64]uint64
 }
 
 // Observe implements protocols.Watcher.
@@ -94,24 +100,26 @@ func (s *OrderWatcher) Observe(note protocols.NoteEvent) (exercised bool, violat
 	case note.Slot == 0:
 		return false, i18n.Message{}
 	case note.Kind == WatchMissed:
-		return true, i18n.Plain(fmt.Sprintf("%s watches %s, and sees in the state after change %d that it missed one", note.Name, note.Text, note.Slot))
+		return true, i18n.New("zookeeper.watch-missed", "Client", note.Name, "Path", note.Text, "Zxid", note.Slot)
 	case note.Kind == ResponseReceived:
 		put(&s.ResponseZxid, note.Term, max(shown, note.Slot))
 		if last := max(shown, told); !s.ChecksEvents && note.Slot < last {
-			return true, i18n.Plain(fmt.Sprintf("%s is shown the state after change %d, after it had seen that after %d", note.Name, note.Slot, last))
+			return true, i18n.New("zookeeper.older-state", "Client", note.Name, "Zxid", note.Slot, "Last", last)
 		}
 		return !s.ChecksEvents && shown > 0, i18n.Message{}
 	}
 	put(&s.EventZxid, note.Term, max(told, note.Slot))
 	if s.ChecksEvents && (note.Slot <= shown || note.Slot < told) {
-		return true, i18n.Plain(fmt.Sprintf("%s is told of change %d of %s after it had seen %d", note.Name, note.Slot, note.Text, max(shown, told)))
+		return true, i18n.New("zookeeper.late-event", "Client", note.Name, "Zxid", note.Slot, "Path", note.Text, "Last", max(shown, told))
 	}
 	return s.ChecksEvents, i18n.Message{}
 }
 
-// OneTimeWatcher checks the one-time watches.
+// OneTimeWatcher checks the invariant watch-once: every watch event uses up a watch that the
+// session has set.
 type OneTimeWatcher struct {
-	// Paths holds the paths on which a session awaits a change, or all ("").
+	// Paths holds the paths on which each session has a watch. The path "" stands for a recursive
+	// watch, which permits any event.
 	Paths map[uint64]map[string]bool
 }
 
@@ -121,7 +129,7 @@ func (w *OneTimeWatcher) Observe(note protocols.NoteEvent) (exercised bool, viol
 	switch {
 	case note.Kind == WatchTriggered && waits[""]:
 	case note.Kind == WatchTriggered && !waits[note.Text]:
-		return true, i18n.Plain(fmt.Sprintf("%s is told of a change of %s, and had been told of one since it asked", note.Name, note.Text))
+		return true, i18n.New("zookeeper.extra-event", "Client", note.Name, "Path", note.Text)
 	case note.Kind == WatchTriggered:
 		delete(waits, note.Text)
 		return true, i18n.Message{}
@@ -135,10 +143,12 @@ func (w *OneTimeWatcher) Observe(note protocols.NoteEvent) (exercised bool, viol
 	return false, i18n.Message{}
 }
 
-// VersionWatcher checks clients that are notified of every change: they count versions.
+// VersionWatcher checks the invariant watch-all. For a client with a recursive watch, the version
+// that it reads must equal the version that it read before plus the number of watch events since
+// then.
 type VersionWatcher struct {
-	// Versions are those a session knows from its reads and later notifications; each is
-	// stored plus one, and 0 means no node.
+	// Versions holds the expected version of each path by session. A version is stored plus one,
+	// and 0 means that the znode does not exist.
 	Versions map[uint64]map[string]uint64
 }
 
@@ -147,11 +157,11 @@ func (f *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, viol
 	versions := f.Versions[note.Term]
 	version, known := versions[note.Text]
 	switch {
-	case note.Kind == RecursiveWatchSet: // of what came before it was not told
+	case note.Kind == RecursiveWatchSet: // Changes before the watch was set had no events.
 		delete(f.Versions, note.Term)
 		return false, i18n.Message{}
 	case note.Kind == VersionRead && known && version != note.Slot:
-		return true, i18n.Plain(fmt.Sprintf("%s reads version %d of %s, and by what it was told it is %d", note.Name, int64(note.Slot)-1, note.Text, int64(version)-1))
+		return true, i18n.New("zookeeper.version-mismatch", "Client", note.Name, "Version", int64(note.Slot)-1, "Path", note.Text, "Expected", int64(version)-1)
 	case note.Kind == VersionRead:
 		version = note.Slot
 	case note.Value == tree.Created:
@@ -168,29 +178,39 @@ func (f *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, viol
 	return known && note.Kind == VersionRead, i18n.Message{}
 }
 
-// SequenceWatcher watches the numbers of nodes.
+// SequenceWatcher checks the invariant sequence: the numbers of sequential znodes with the same
+// parent increase with their zxids.
 type SequenceWatcher struct {
-	// Assigned are the numbers assigned below each path, in order of assignment.
+	// Assigned holds the sequence numbers below each parent path, in order of zxid.
 	Assigned map[string][]SequenceNumber
 }
 
-// SequenceNumber is a number, and the operation that gave it.
-type SequenceNumber struct{ Zxid, Number uint64 }
+// SequenceNumber records the creation of one sequential znode.
+type SequenceNumber struct {
+	// Zxid is the zxid of the operation that created the znode.
+	Zxid uint64
+	// Number is the number at the end of the znode's name.
+	Number uint64
+}
 
 // Observe implements protocols.Watcher.
 func (s *SequenceWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	given := s.Assigned[note.Text]
 	at, _ := slices.BinarySearchFunc(given, note.Slot, func(g SequenceNumber, zxid uint64) int { return cmp.Compare(g.Zxid, zxid) })
-	if at > 0 && given[at-1].Number >= note.Term || at < len(given) && given[at].Number <= note.Term {
-		return true, i18n.Plain(fmt.Sprintf("%s got the number %d below %s by operation %d, and others got %v", note.Name, note.Term, note.Text, note.Slot, given))
+	for i := max(at-1, 0); i < min(at+1, len(given)); i++ {
+		if other := given[i]; i < at && other.Number >= note.Term || i == at && other.Number <= note.Term {
+			return true, i18n.New("zookeeper.sequence-out-of-order", "Client", note.Name, "Number", note.Term, "Path", note.Text,
+				"Zxid", note.Slot, "OtherNumber", other.Number, "OtherZxid", other.Zxid)
+		}
 	}
 	put(&s.Assigned, note.Text, slices.Insert(given, at, SequenceNumber{note.Slot, note.Term}))
 	return len(given) > 0, i18n.Message{}
 }
 
-// EphemeralWatcher watches what is left of sessions.
+// EphemeralWatcher checks the invariant ephemeral: a client that knows that its session has expired
+// never sees a lock znode of that session.
 type EphemeralWatcher struct {
-	// Expired holds the sessions that ended, and whose they were.
+	// Expired maps each session that is known to have expired to its client.
 	Expired map[uint64]protocols.NodeID
 }
 
@@ -200,9 +220,9 @@ func (g *EphemeralWatcher) Observe(note protocols.NoteEvent) (exercised bool, vi
 		put(&g.Expired, note.Term, note.Node)
 		return false, i18n.Message{}
 	}
-	// Another client may see the time before the session ended.
+	// Other clients may still read a state from before the expiry.
 	if g.Expired[note.Term] == note.Node {
-		return true, i18n.Plain(fmt.Sprintf("%s finds a node of its session %x at %s, which is over", note.Name, note.Term, note.Text))
+		return true, i18n.New("zookeeper.ephemeral-survived", "Client", note.Name, "Session", SessionID(note.Term), "Path", note.Text)
 	}
 	return len(g.Expired) > 0, i18n.Message{}
 }

@@ -8,17 +8,18 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// This file keeps the lab's keys in znodes: the key a/b at the path /a/b. To execute a command, a
-// client sends what Reading returns, and then what Writing makes of the answers. The write takes
-// effect if no znode has changed since; otherwise the client has been overtaken (see Overtaken) and
-// starts over. Both the simulated Client and the real ones do this.
+// This file stores key-value data in znodes: the key a/b is at the path /a/b. To execute a command,
+// a client sends its ReadOperation and then its WriteOperation. The write takes effect only if no
+// znode has changed since the read; otherwise it fails with a conflict (see IsConflict) and the
+// client starts over. Simulated and real clients both work this way.
 
-// guardPath is a znode that every ensemble has, and whose version counts the keys that were deleted. A
-// znode that is deleted and created again can have the version that was read, and ZooKeeper has no
-// check against that. So every write checks the guard, too. Other programs' deletions are not counted.
+// guardPath is a znode that every ensemble has, and whose version is incremented whenever a key is
+// deleted. A znode that is deleted and created again can have the version that was read, which
+// ZooKeeper's version checks cannot detect, so every write also checks the version of guardPath.
+// Deletions by other programs are not detected.
 const guardPath = "/zookeeper"
 
-// keyPath returns where a key is kept.
+// keyPath returns the path of the znode that stores a key.
 func keyPath(key string) string { return "/" + key }
 
 // commandKeys returns the keys that a command touches, each once.
@@ -35,15 +36,15 @@ func commandKeys(command protocols.Command) (list []string) {
 	return list
 }
 
-// ReadOperation returns the operation that reads what a command touches: the values of its keys
-// and, unless it is a Get, the guard and whether their ancestors exist (GetChildren).
+// ReadOperation returns the MultiRead that reads the values of a command's keys. Unless the command
+// is a Get, it also reads guardPath and finds out which ancestors of the keys' znodes exist.
 func ReadOperation(command protocols.Command) tree.Operation {
 	read := tree.Operation{Op: tree.MultiRead}
 	if one, single := command.(kv.Command); single && one.Op == kv.Get {
 		read.Parts = []tree.Operation{{Op: tree.GetData, Path: keyPath(one.Key)}}
 		return read
 	}
-	read.Parts = []tree.Operation{{Op: tree.GetData, Path: guardPath}} // first, in case the parts are read one by one
+	read.Parts = []tree.Operation{{Op: tree.GetData, Path: guardPath}} // The guard comes first, in case the parts are read one by one.
 	for _, key := range commandKeys(command) {
 		read.Parts = append(read.Parts, tree.Operation{Op: tree.GetData, Path: keyPath(key)})
 	}
@@ -57,9 +58,9 @@ func ReadOperation(command protocols.Command) tree.Operation {
 	return read
 }
 
-// WriteOperation returns the result of a command, given the answers to the parts of its Reading,
-// and the operation that applies it. If that changes nothing, it only confirms what was
-// read, which a client that read everything at once can skip.
+// WriteOperation executes a command on the results of the parts of its ReadOperation. It returns
+// the Multi that stores the changes, and the command's result. If changes is false, the Multi only
+// verifies the versions that were read, and a client that read all parts atomically can skip it.
 func WriteOperation(command protocols.Command, read []tree.Result) (write tree.Operation, result protocols.Result, changes bool) {
 	w := multiBuilder{exists: map[string]bool{"/": true}}
 	before, after := kv.NewKV(), kv.NewKV()
@@ -93,7 +94,7 @@ func WriteOperation(command protocols.Command, read []tree.Result) (write tree.O
 		case !is:
 			part.Op, w.exists[part.Path] = tree.Delete, false
 			deletes = true
-		case !was || old != value: // it was made because something is to be below it
+		case !was || old != value: // If !was, this Multi created the znode as an ancestor.
 			part.Op, part.Data = tree.SetData, value
 		}
 		changes = changes || part.Op != tree.Check
@@ -105,13 +106,13 @@ func WriteOperation(command protocols.Command, read []tree.Result) (write tree.O
 	return tree.Operation{Op: tree.Multi, Parts: w.parts}, result, changes
 }
 
-// multiBuilder collects the parts of a Multi, and knows which znodes exist after them.
+// multiBuilder collects the parts of a Multi, and tracks which znodes exist after those parts.
 type multiBuilder struct {
 	parts  []tree.Operation
 	exists map[string]bool
 }
 
-// create makes a znode and its ancestors.
+// create adds the parts that create a znode and its missing ancestors.
 func (w *multiBuilder) create(path, value string) {
 	if above := parent(path); !w.exists[above] {
 		w.create(above, "")
@@ -120,11 +121,11 @@ func (w *multiBuilder) create(path, value string) {
 	w.parts = append(w.parts, tree.Operation{Op: tree.Create, Path: path, Data: value, ACL: tree.OpenACL()})
 }
 
-// checkAbsent makes a Multi fail if a missing znode now exists, which only creating it can detect.
-// Of several nested missing znodes it uses the highest.
+// checkAbsent adds parts that make the Multi fail if the znode at path exists. ZooKeeper has no
+// such check, so the parts create and delete the znode, or its highest missing ancestor.
 func (w *multiBuilder) checkAbsent(path string) {
 	if w.exists[path] {
-		return // it is created before
+		return // An earlier part creates the znode, which is the same check.
 	}
 	for !w.exists[parent(path)] {
 		path = parent(path)
@@ -134,8 +135,8 @@ func (w *multiBuilder) checkAbsent(path string) {
 	w.parts = append(w.parts, tree.Operation{Op: tree.Delete, Path: path, Version: -1})
 }
 
-// IsConflict reports whether a part of Writing's operation failed with this code because
-// another client has written since the Reading.
+// IsConflict reports whether an error code in a part of a WriteOperation means that another client
+// has written since the ReadOperation.
 func IsConflict(code tree.Code) bool {
 	return code == tree.BadVersion || code == tree.NodeExists || code == tree.NoNode
 }

@@ -13,8 +13,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// TestKeysInZnodes: commands on znodes come to what they do with a kv.KV, whatever is above and
-// below their keys; and nobody is overtaken who is alone, so no client tries again for ever.
+// TestKeysInZnodes checks that commands on znodes give the same results as on a kv.KV, however
+// their keys are nested, and that a single client never has a conflict.
 func TestKeysInZnodes(t *testing.T) {
 	all := []string{"a", "a/b", "a/b/c", "a/d", "e"}
 	command := rapid.Custom(func(t *rapid.T) kv.Command {
@@ -81,8 +81,8 @@ func TestKeysInZnodes(t *testing.T) {
 	})
 }
 
-// TestKeyThatCameBack: a key that is deleted and written again has its old version, and yet a
-// client that read it before is overtaken.
+// TestRecreatedKeyIsConflict checks that a write fails if its key was deleted and recreated since
+// the read, although the znode has its old version.
 func TestKeyThatCameBack(t *testing.T) {
 	b := newBench(t)
 	session := b.connect(7, "secret").Session

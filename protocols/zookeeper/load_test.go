@@ -11,8 +11,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A client whose requests the driver holds back keeps its session for as long as the driver says so.
-// When the session expires after that, the client learns why, and the leader reports it once.
+// TestBackloggedClientKeepsItsSession checks that Backlogged messages keep a session alive. When
+// the session later expires, the client learns the reason and the leader reports it once.
 func TestBackloggedClientKeepsItsSession(t *testing.T) {
 	b := newBench(t)
 	session := b.connect(5, "a").Session
@@ -35,7 +35,7 @@ func TestBackloggedClientKeepsItsSession(t *testing.T) {
 	}
 }
 
-// A Bye says why the server ends the connection.
+// TestCloseConnectionHasReason checks that a server says why it closes a connection.
 func TestByeHasReason(t *testing.T) {
 	hello := func(b *bench, from protocols.NodeID, h ConnectRequest) {
 		b.step(protocols.Received{From: from, Message: h})
@@ -66,7 +66,7 @@ func TestByeHasReason(t *testing.T) {
 	}
 }
 
-// Listing is expensive if there are many children or long names.
+// TestIsExpensive checks that listing children is expensive if they are many or have long names.
 func TestIsExpensive(t *testing.T) {
 	b := newBench(t)
 	b.connect(5, "a")

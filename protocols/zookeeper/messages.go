@@ -2,51 +2,59 @@ package zookeeper
 
 import "quorumlab/protocols/zookeeper/tree"
 
-// What a client and a server send each other, on a stream. The client begins with a Hello.
+// This file defines the messages between a client and a server, which travel on a stream.
 
-// ConnectRequest opens or resumes a session.
+// ConnectRequest is a client's first message on a connection. It opens or resumes a session.
 type ConnectRequest struct {
-	// LastZxid is the last zxid the client has seen; a server that is behind it must not
-	// serve the client.
+	// LastZxid is the last zxid that the client has seen. A server with a lower zxid refuses it.
 	LastZxid int64
-	// Timeout, of the session, is in milliseconds; the server bounds it.
+	// Timeout is the requested session timeout in milliseconds. The server may adjust it.
 	Timeout int32
-	// Session and Password are those that a Welcome gave, 0 and "" for a new one.
-	Session  int64
+	// Session is the ID of the session to resume, or 0 to open a new session.
+	Session int64
+	// Password is the password of the session to resume.
 	Password string
-	// Secret is the password of a new session. On real connections the server draws it.
+	// Secret identifies the connection, and becomes the password of a new session. On real
+	// connections the server generates it at random.
 	Secret string
-	// ReadOnly says that the client accepts a read-only server.
+	// ReadOnly is true if the client accepts a read-only server.
 	ReadOnly bool
-	// Identities are those that the connection itself proves.
+	// Identities are established by the connection itself, such as the client's IP address.
 	Identities []tree.Identity
 }
 
-// ConnectResponse answers a Hello. If the session is over or the password is wrong, Session is 0
-// and the server ignores the client from then on.
+// ConnectResponse is a server's response to a ConnectRequest.
 type ConnectResponse struct {
-	Secret   string // the Hello's
-	Timeout  int32
-	Session  int64
+	// Secret repeats the Secret of the ConnectRequest.
+	Secret string
+	// Timeout is the negotiated session timeout in milliseconds.
+	Timeout int32
+	// Session is the session ID. It is 0 if the session has expired or the password is wrong; the
+	// server then closes the connection.
+	Session int64
+	// Password is the password with which the client can resume the session.
 	Password string
+	// ReadOnly is true if the server is in read-only mode.
 	ReadOnly bool
 }
 
-// Request is a request. Answers come in the order of calls, but one with HeartbeatXid may come early.
+// Request is a client's request within a session. Responses arrive in the order of the requests,
+// except that the response to a ping with HeartbeatXid may arrive early.
 type Request struct {
-	// Xid is the client's number for it.
-	Xid       int32
+	// Xid is the number that the client gave the request.
+	Xid int32
+	// Operation is the requested operation.
 	Operation tree.Operation
-	// Watch asks the server to notify the client of the next change to what was read.
+	// Watch is true if a read also sets a one-time watch on its path.
 	Watch bool
-	// WatchRequest is the argument of a call whose Operation.Op is AddWatch, RemoveWatches,
-	// CheckWatches or SetWatches.
+	// WatchRequest holds the arguments if Operation.Op is AddWatch, RemoveWatches, CheckWatches,
+	// SetWatches or SetWatches2.
 	WatchRequest WatchRequest
-	// Reconfig is the argument of a call whose Operation.Op is tree.Reconfigure.
+	// Reconfig holds the arguments if Operation.Op is tree.Reconfigure.
 	Reconfig ReconfigRequest
 }
 
-// The operations that are not about the tree, by ZooKeeper's numbers.
+// These are ZooKeeper's opcodes for the operations that a server handles without the tree.
 const (
 	Ping          tree.Op = 11
 	CheckWatches  tree.Op = 17
@@ -56,41 +64,57 @@ const (
 	AddWatch      tree.Op = 106
 )
 
-// HeartbeatXid is the Xid of the pings by which a client keeps its session. Clients recognize the
-// answers by it, not by their position.
+// HeartbeatXid is the Xid of the pings that keep a session alive. Clients recognize the responses
+// to pings by this Xid, not by their position.
 const HeartbeatXid = -2
 
-// WatchRequest is a request about watches.
+// WatchRequest holds the arguments of a request that adds, checks, removes or restores watches.
 type WatchRequest struct {
+	// Path is the watched path for AddWatch, CheckWatches and RemoveWatches.
 	Path string
-	// Kind is the mode of AddWatch (0 persistent, 1 persistent and recursive), and the type
-	// of CheckWatches and RemoveWatches (1 children, 2 data, 3 any, 4 persistent, 5 recursive).
+	// Kind is the mode for AddWatch (0 persistent, 1 persistent and recursive), or the watcher type
+	// for CheckWatches and RemoveWatches (1 children, 2 data, 3 any, 4 persistent, 5 recursive).
 	Kind int32
-	// RelativeZxid is the last zxid that the client has seen, and the others are the paths that it
-	// watches: SetWatches has the server tell it of what it missed.
-	RelativeZxid                                 int64
-	Data, Exist, Children, Persistent, Recursive []string
+	// RelativeZxid is the last zxid that the client has seen. SetWatches triggers the one-time
+	// watches on znodes that have changed since then.
+	RelativeZxid int64
+	// Data lists the paths of the data watches that SetWatches restores.
+	Data []string
+	// Exist lists the paths of missing znodes whose creation the client watches.
+	Exist []string
+	// Children lists the paths of the child watches that SetWatches restores.
+	Children []string
+	// Persistent lists the paths of the persistent watches that SetWatches2 restores.
+	Persistent []string
+	// Recursive lists the paths of the recursive watches that SetWatches2 restores.
+	Recursive []string
 }
 
-// Response answers a Call.
+// Response is a server's response to a Request.
 type Response struct {
+	// Xid repeats the Xid of the Request.
 	Xid int32
-	// Zxid is that of the last operation that the server had executed.
-	Zxid   int64
+	// Zxid is the zxid of the last operation that the server had executed.
+	Zxid int64
+	// Result is the result of the operation.
 	Result tree.Result
 }
 
-// WatchEvent tells a client of a change that it watches, before any Answer that shows it.
+// WatchEvent notifies a client of a change to a watched znode. It is sent before any Response that
+// shows the change.
 type WatchEvent struct {
-	Zxid   int64
+	// Zxid is the zxid of the change, or -1 if it happened while the client was disconnected.
+	Zxid int64
+	// Change gives the path and the kind of change.
 	Change tree.Change
 }
 
-// CloseConnection is the last message on a connection: the receiver closes it. When connections follow
-// each other on the same stream, Secret names one that had no session yet.
+// CloseConnection is the last message on a connection, from either side.
 type CloseConnection struct {
+	// Secret identifies a connection that has no session yet, because several connections may
+	// follow each other on one stream.
 	Secret string
-	// Reason is why a server ends the connection. A client gives none.
+	// Reason says why a server closes the connection. It is empty in a client's message.
 	Reason Reason
 }
 

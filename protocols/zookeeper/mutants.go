@@ -10,19 +10,20 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// mutantSet has the known bugs of this package (see package mutant).
+// mutantSet gives package mutant access to the mutants of this package.
 type mutantSet struct{}
 
+// Mutants returns the mutants of the coordination service.
 func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
-// mutants are errors of the coordination service's servers, and one of its clients.
+// mutants lists the known bugs that mutation testing plants in the servers.
 var mutants = slices.Concat(writeMutants, sessionMutants, watchMutants)
 
-// writeMutants are errors in what the tree holds, and shows.
+// writeMutants lists the bugs in executing writes and reads.
 var writeMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-versions-ignored", Property: "linearizable",
-		Bug:      "a server ignores the versions that the parts of a multi expect",
+		Bug:      "a server ignores the expected versions in the operations of a multi",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 2.2: conditional updates",
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 17, Scenario: oneServer + `
@@ -43,7 +44,7 @@ check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
 	{
 		Name: "zookeeper-multi-in-parts", Property: "linearizable",
 		Bug:      "a server executes the parts of a multi one by one, and reports the result of the last",
-		Source:   "Apache ZooKeeper: ZOOKEEPER-965, for which there is a multi",
+		Source:   "Apache ZooKeeper: ZOOKEEPER-965, which introduced multi",
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 29,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 30, Scenario: oneServer + `
 initial: {x: 5, y: 5}
@@ -73,7 +74,7 @@ check: {from: 6100ms, clients: 2, operations: 1, timers: 0, crashes: 0}
 	},
 	{
 		Name: "zookeeper-own-clock", Property: "convergence",
-		Bug:      "a replica stamps nodes with its own clock instead of the replicated time",
+		Bug:      "a replica stamps znodes with its own clock instead of the replicated time",
 		Source:   "Schneider, Implementing Fault-Tolerant Services Using the State Machine Approach (1990), section 2",
 		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "snapshot", Steps: 2, Scenario: `
@@ -88,19 +89,19 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, ticks: 1, crashes: 1}
 	},
 	{
 		Name: "zookeeper-children-counted", Property: "sequence",
-		Bug:      "a sequential node is numbered by how many children its parent has, so that a deleted node's number is reused",
-		Source:   "Apache ZooKeeper: Programmer's Guide, Sequence Nodes: the counter is the parent's own",
+		Bug:      "a sequential znode gets its parent's number of children as its number, so the numbers of deleted znodes are reused",
+		Source:   "Apache ZooKeeper: Programmer's Guide, Sequence Nodes: the counter is kept by the parent",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "sequence", Steps: 9, Bounds: protocols.ParseSettings("crashes=0 timers=3")},
 		Rule:  mutant.Before(countChildren),
 	},
 }
 
-// sessionMutants are errors about sessions.
+// sessionMutants lists the bugs in session handling.
 var sessionMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-behind-client", Property: "single-system-image",
-		Bug:      "a server resumes a session although the client may have seen newer changes than the server knows",
+		Bug:      "a server resumes a session although the client may have seen a newer zxid than the server has",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 4.4",
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "single-system-image", Steps: 13, Scenario: threeServers + `
@@ -111,8 +112,8 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 	},
 	{
 		Name: "zookeeper-others-unheard", Property: "lock",
-		Bug:      "the leader ends the sessions of clients that only other servers hear from",
-		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 4.4: the leader finds out if no server hears a client",
+		Bug:      "the leader expires the sessions of clients that are connected to other servers",
+		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 4.4: a session expires only if no server hears from its client",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: needsRealTime},
 		Rule: mutant.Before(func(_ *Server, event protocols.Event) protocols.Event {
@@ -124,8 +125,8 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 	},
 	{
 		Name: "zookeeper-serves-cut-off", Property: "lock",
-		Bug:      "a server that has lost its leader keeps its clients, which meanwhile trust their sessions",
-		Source:   "Apache ZooKeeper 3.9: a follower serves until syncLimit is over, whatever the sessions' time is",
+		Bug:      "a server that has lost its leader keeps its clients connected, so they trust sessions that may have expired",
+		Source:   "Apache ZooKeeper 3.9: a follower serves until syncLimit has passed, whatever the session timeouts are",
 		Scenario: "zookeeper-lock", Seeds: 1000, Seed: 6,
 		Check: protocols.MutantCheck{SkipReason: needsRealTime},
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
@@ -146,7 +147,7 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 	},
 	{
 		Name: "zookeeper-expiry-postponed", Property: "session-expiry",
-		Bug:      "the leader expires one batch of sessions, and gives the others a whole new timeout",
+		Bug:      "the leader expires one batch of sessions, and gives the other overdue sessions a full new timeout",
 		Source:   "this project, with thousands of sessions that ended together",
 		Scenario: "zookeeper-mass-expiry", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: needsRealTime},
@@ -154,7 +155,7 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 	},
 	{
 		Name: "zookeeper-ephemeral-stays", Property: "ephemeral",
-		Bug:      "an ephemeral node outlives its session",
+		Bug:      "an ephemeral znode outlives its session",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-1208, ZOOKEEPER-2355",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "ephemeral", Steps: 11, Scenario: `
@@ -172,12 +173,12 @@ check: {from: 550ms, timers: 2, idle: 0, crashes: 0, ticks: 2}
 	},
 }
 
-// watchMutants are errors about watches.
+// watchMutants lists the bugs in watch handling.
 var watchMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-event-late", Property: "watch-first",
-		Bug:      "a server notifies a client of a change after answers that already show it",
-		Source:   "Apache ZooKeeper: Programmer's Guide, what it guarantees about watches",
+		Bug:      "a server sends a watch event after responses that already show the change",
+		Source:   "Apache ZooKeeper: Programmer's Guide, What ZooKeeper Guarantees about Watches",
 		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "watch-first", Steps: 8, Scenario: oneServer + `
 workload: {script: [{at: 9s, client: a, write: x, value: a}]}
@@ -187,8 +188,8 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 0}
 	},
 	{
 		Name: "zookeeper-event-twice", Property: "watch-once",
-		Bug:      "a server reports a deletion twice: as a change of the node, and as one of its children",
-		Source:   "Apache ZooKeeper's DataTree, which keeps two sets of watches and has to leave out of the second who was told by the first",
+		Bug:      "a server reports a deletion twice: once for the data watch and once for the child watch",
+		Source:   "Apache ZooKeeper's DataTree, which has two watch managers and must skip in the second the watchers that the first has notified",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "watch-once", Steps: 4, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:  mutant.After(duplicateDeleteEvents),
@@ -196,7 +197,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 0}
 	{
 		Name: "zookeeper-persistent-forgotten", Property: "watch-all",
 		Bug:      "a server to which a client reconnects does not restore its persistent watches",
-		Source:   "Apache ZooKeeper: ZOOKEEPER-1416, for which there is a SetWatches2",
+		Source:   "Apache ZooKeeper: ZOOKEEPER-1416, which introduced SetWatches2",
 		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "watch-all", Steps: 12, Scenario: oneServer + `
 workload: {script: [{at: 9s, client: a, write: x, value: a}, {at: 9s, client: a, read: x}]}
@@ -206,8 +207,8 @@ check: {from: 6s, clients: 1, operations: 2, timers: 0, crashes: 0}
 	},
 }
 
-// splitMulti has a server execute the parts of a multi as operations of their own. Only the
-// last is answered.
+// splitMulti is a mutant rule that makes a server execute each part of a multi as a separate
+// request. The client receives only the response to the last part.
 func splitMulti(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	const unanswered = -77
 	first := len(*out)
@@ -233,14 +234,16 @@ func splitMulti(m *protocols.MutantNode, now time.Duration, event protocols.Even
 	*out = (*out)[:first+len(rest)]
 }
 
-// stampByOwnClock sets a replica's time.
+// stampByOwnClock is a mutant rule that advances the tree's time to the server's own clock before
+// each step.
 func stampByOwnClock(s *Server, step mutant.Step) {
 	own := s.Replicator.StateMachine().(*Replica)
 	own.Time = max(own.Time, step.Now.Milliseconds())
 	step.Run()
 }
 
-// postponeExpiries renews the overdue sessions that do not fit into one batch, before a tick.
+// postponeExpiries is a mutant rule that renews, before each tick, the overdue sessions that do not
+// fit into one batch.
 func postponeExpiries(s *Server, step mutant.Step) {
 	if fired, _ := step.Event.(protocols.TimerFired); fired.Timer.Name == timerTick {
 		overdue := slices.DeleteFunc(sortedKeys(s.Deadlines), func(session int64) bool { return step.Now <= s.Deadlines[session] })
@@ -249,7 +252,8 @@ func postponeExpiries(s *Server, step mutant.Step) {
 	step.Run()
 }
 
-// countChildren has a server number a node itself.
+// countChildren is a mutant rule that numbers an ephemeral sequential znode by its parent's current
+// number of children.
 func countChildren(s *Server, event protocols.Event) protocols.Event {
 	return mutant.ForgeReceived(event, func(c *Request) {
 		if c.Operation.Flags != tree.EphemeralSequential {
@@ -261,7 +265,8 @@ func countChildren(s *Server, event protocols.Event) protocols.Event {
 	})
 }
 
-// resumeWithoutLog makes a server resume any session it knows, without asking for it.
+// resumeWithoutLog is a mutant rule that makes a server resume any session in its own tree at once,
+// without checking the client's last zxid and without going through the log.
 func resumeWithoutLog(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received, _ := event.(protocols.Received)
 	hello, _ := received.Message.(ConnectRequest)
@@ -270,7 +275,7 @@ func resumeWithoutLog(m *protocols.MutantNode, now time.Duration, event protocol
 		m.Inner.Step(now, event, out)
 		return
 	}
-	received.Message = CloseConnection{} // what was before on this stream is over
+	received.Message = CloseConnection{} // End the previous connection on this stream.
 	m.Inner.Step(now, received, out)
 	known, open := s.tree().Sessions[hello.Session]
 	if !open {
@@ -287,22 +292,27 @@ func resumeWithoutLog(m *protocols.MutantNode, now time.Duration, event protocol
 	})
 }
 
-// isEvent reports whether an effect notifies a client of a change of a kind; 0 matches any.
+// isEvent reports whether an effect sends a WatchEvent for the given kind of change. Kind 0 matches
+// any change.
 func isEvent(effect protocols.Effect, kind tree.ChangeKind) bool {
 	send, _ := effect.(protocols.Send)
 	event, ok := send.Message.(WatchEvent)
 	return ok && (kind == 0 || event.Change.Kind == kind)
 }
 
-// delayEvents has events leave a server at the end of the step.
+// delayEvents is a mutant rule that moves watch events behind all other effects of a step.
 func delayEvents(_ *Server, _ protocols.Event, effects *protocols.Effects) {
-	slices.SortStableFunc(*effects, func(a, b protocols.Effect) int {
-		late := map[bool]int{true: 1}
-		return late[isEvent(a, 0)] - late[isEvent(b, 0)]
-	})
+	rank := func(effect protocols.Effect) int {
+		if isEvent(effect, 0) {
+			return 1
+		}
+		return 0
+	}
+	slices.SortStableFunc(*effects, func(a, b protocols.Effect) int { return rank(a) - rank(b) })
 }
 
-// duplicateDeleteEvents makes a server report each deletion twice.
+// duplicateDeleteEvents is a mutant rule that makes a server send each watch event for a deletion
+// twice.
 func duplicateDeleteEvents(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	var told protocols.Effects
 	for _, effect := range *effects {
@@ -313,8 +323,10 @@ func duplicateDeleteEvents(_ *Server, _ protocols.Event, effects *protocols.Effe
 	*effects = told
 }
 
-const needsRealTime = "sessions expire in real time, which exploration does not have"
+// needsRealTime explains why the model checker skips the mutants that depend on session timeouts.
+const needsRealTime = "session expiry depends on real time, which the model checker does not model"
 
+// oneServer is the beginning of a scenario with one server and two clients.
 const oneServer = `
 applications: {web: [u1, u2]}
 cluster: {nodes: [s1]}

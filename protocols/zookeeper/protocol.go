@@ -11,46 +11,39 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Protocol describes the service on top of a replication protocol.
+// Protocol returns the coordination service, under the given name, on top of a replication
+// protocol.
 func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p := replicator
 	p.Name = name
-	// One server, and two applications that take a lock with ephemeral nodes and watches. Any
-	// of the three crashes.
+	// The default model has one server and two applications that take a lock with ephemeral znodes
+	// and watches. Any of the three may crash.
 	p.Lab.CheckBounds = protocols.ParseSettings("clients=0 timers=3 crashes=1")
 	p.Lab.Mutants, p.Lab.Variants, p.Lab.Scenarios = nil, nil, nil
-	if name == "zookeeper" { // their scenarios and worlds are those of the service on Zab
+	if name == "zookeeper" { // The mutants' scenarios run the service on Zab.
 		p.Lab.Mutants = mutant.Of[mutantSet]()
 	}
-	p.Links = protocols.Stream // clients need it
+	p.Links = protocols.Stream // Clients rely on ordered connections.
 	p.Summary = "a coordination service with ZooKeeper's znodes, sessions and watches, on " + replicator.Name
-	p.Parameters = append(slices.Clone(replicator.Parameters), parameters()...)
-	for i := range p.Parameters {
-		switch p.Parameters[i].Name {
-		case "counterMax": // with each epoch all clients connect anew, which has to fit into it
-			p.Parameters[i].SwarmValues = []string{"300"}
-		case "part": // a tree is larger than a few keys, and must arrive before the next snapshot replaces it
-			p.Parameters[i].SwarmValues = []string{"2000"}
-		}
-	}
+	p.Parameters = parametersWith(replicator)
 	p.Types = replicator.Types.With(tree.Types())
 	p.Types = p.Types.With(protocols.Types{
-		"zookeeper.Server":        (*Server)(nil),
-		"zookeeper.Client":        (*Client)(nil),
-		"zookeeper.Replica":       (*Replica)(nil),
-		"zookeeper.ConnectRequest":         ConnectRequest{},
-		"zookeeper.ConnectResponse":       ConnectResponse{},
+		"zookeeper.Server":           (*Server)(nil),
+		"zookeeper.Client":           (*Client)(nil),
+		"zookeeper.Replica":          (*Replica)(nil),
+		"zookeeper.ConnectRequest":   ConnectRequest{},
+		"zookeeper.ConnectResponse":  ConnectResponse{},
 		"zookeeper.Request":          Request{},
-		"zookeeper.Response":        Response{},
-		"zookeeper.WatchEvent":         WatchEvent{},
-		"zookeeper.CloseConnection":           CloseConnection{},
-		"zookeeper.Backlogged":    Backlogged{},
-		"zookeeper.TouchSessions":         TouchSessions{},
-		"zookeeper.ForwardEntries":        ForwardEntries{},
-		"zookeeper.WallClock":     WallClock(0),
-		"zookeeper.ForwardReconfig": ForwardReconfig{},
-		"zookeeper.ReconfigRejected":     ReconfigRejected{},
-		"tree.ChangeKind":         tree.ChangeKind(0),
+		"zookeeper.Response":         Response{},
+		"zookeeper.WatchEvent":       WatchEvent{},
+		"zookeeper.CloseConnection":  CloseConnection{},
+		"zookeeper.Backlogged":       Backlogged{},
+		"zookeeper.TouchSessions":    TouchSessions{},
+		"zookeeper.ForwardEntries":   ForwardEntries{},
+		"zookeeper.WallClock":        WallClock(0),
+		"zookeeper.ForwardReconfig":  ForwardReconfig{},
+		"zookeeper.ReconfigRejected": ReconfigRejected{},
+		"tree.ChangeKind":            tree.ChangeKind(0),
 	})
 	p.NewMachine = func(initial map[string]string) protocols.StateMachine {
 		t := tree.New()
@@ -69,11 +62,11 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		}
 		state, ok := config.Machine.(*tree.Tree)
 		if !ok {
-			return nil, fmt.Errorf("the state machine is a %T, and must be the service's own", config.Machine)
+			return nil, fmt.Errorf("the state machine must be a *tree.Tree, not %T", config.Machine)
 		}
 		config.Parameters = maps.Clone(config.Parameters)
 		for _, parameter := range replicator.Parameters {
-			if parameter.Name == "reads" { // what is read from the log is whether there is a leader
+			if parameter.Name == "reads" { // Only leader probes are read through the replicator, and they must reach the leader.
 				config.Parameters["reads"] = parameter.Default
 			}
 		}
@@ -89,9 +82,24 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	return p
 }
 
-// latencies adds the session timeouts to those of the replicator. A client that sends a write just
-// before its next heartbeat would be due waits for the answer for only a third of its timeout. That
-// write may have to wait for the batch before it, and a follower's batch takes two round trips.
+// parametersWith returns the replicator's parameters followed by those of the service.
+func parametersWith(replicator protocols.Protocol) []protocols.Parameter {
+	all := append(slices.Clone(replicator.Parameters), parameters()...)
+	for i := range all {
+		switch all[i].Name {
+		case "counterMax": // All clients reconnect in each epoch, which takes that many zxids.
+			all[i].SwarmValues = []string{"300"}
+		case "part": // A tree is large, and must arrive before the next snapshot replaces it.
+			all[i].SwarmValues = []string{"2000"}
+		}
+	}
+	return all
+}
+
+// latencies returns a function that adds the session timeouts to the replicator's table of how many
+// message delays each timeout must cover. A client that sends a write just before its next ping is
+// due waits only a third of its session timeout for the response. That write may have to wait for
+// the previous batch, and a follower's batch takes two round trips.
 func latencies(replicator protocols.Protocol) func(map[string]string) map[string]int {
 	if replicator.Timeouts.Latencies == nil {
 		return nil
@@ -105,6 +113,7 @@ func latencies(replicator protocols.Protocol) func(map[string]string) map[string
 	}
 }
 
+// parameters returns the parameters that the service adds to those of the replicator.
 func parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		{Name: "minSessionTimeout", Default: "10", Help: "minimum session timeout in ticks, whatever the client asks for"},
@@ -113,11 +122,13 @@ func parameters() []protocols.Parameter {
 		{Name: "operationsPerEntry", Default: "1000", Help: "maximum number of operations that are replicated as one log entry"},
 		{Name: "enforceQuota", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the hard limits of quotas are enforced"},
 		{Name: "readOnly", Default: "no", Choices: []string{"no", "yes"}, Help: "whether a server that has been without a leader for 2 s serves read-only clients"},
-		{Name: "servers", Help: "the addresses of the servers that clients find in the node /zookeeper/config: server.N=host:port:port[;host:port], with commas between them; \"\": nowhere"},
-		{Name: "reconfigure", Default: "no", Choices: []string{"no", "yes"}, Help: "whether clients may change the members, if they have the right to write that node"},
+		{Name: "servers", Help: "server addresses to publish in the znode /zookeeper/config, as a comma-separated list of server.N=host:port:port[;host:port]; empty to publish none"},
+		{Name: "reconfigure", Default: "no", Choices: []string{"no", "yes"}, Help: "whether clients with write permission on /zookeeper/config may change the members"},
 	}
 }
 
+// parseOptions returns the Options that the configuration's parameters specify, or an error if a
+// parameter is invalid.
 func parseOptions(config protocols.Config) (Options, error) {
 	r := config.ReadParameters(parameters())
 	least, most := r.Ticks("minSessionTimeout", 1), r.Ticks("maxSessionTimeout", 1)

@@ -8,31 +8,31 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A server without a leader cannot tell whether its tree is the newest, but it has one.
-// Clients that opt in accept that tree until there is a leader: some view of a
-// configuration is better than none (ZOOKEEPER-704). Only this server knows of such a
-// connection. A client with an earlier session keeps it; the others get one with a negative
-// number, which a server with a leader replaces with a real one.
+// A server without a leader cannot tell whether its tree is up to date. In read-only mode it serves
+// that tree to clients that accept stale data (ZOOKEEPER-704). The other servers know nothing of
+// such a connection. A client that already has a session keeps it; any other client gets a negative
+// session ID, which a server with a leader replaces with a real one.
 //
-// A session that owns ephemeral nodes is turned away. The other servers may let it expire, and a
-// client that stayed connected here would never learn that it has lost its locks.
+// A session that owns ephemeral znodes is refused. The other servers may expire it, and a client
+// that stayed connected here would never learn that it has lost its locks.
 
-// readOnlyAfter is how long a server goes without a leader before it serves read-only
-// clients. An election takes less, so it moves no client twice.
+// readOnlyAfter is how long a server must be without a leader before it enters read-only mode. A
+// normal election is shorter, so it does not make clients reconnect twice.
 const readOnlyAfter = 2 * time.Second
 
-// isReadOnly reports whether the server serves only read-only clients.
+// isReadOnly reports whether the server is in read-only mode, which it enters after being without a
+// leader for readOnlyAfter.
 func (s *Server) isReadOnly(now time.Duration) bool {
 	return s.Options.ReadOnly && s.Leader == 0 && now-s.LeaderLostAt >= max(readOnlyAfter, s.Options.Tick)
 }
 
-// connectReadOnly begins a read-only connection.
+// connectReadOnly handles a ConnectRequest in read-only mode, without the log.
 func (s *Server) connectReadOnly(now time.Duration, id protocols.NodeID, hello *ConnectRequest, out *protocols.Effects) {
 	session, password := hello.Session, hello.Password
 	if known, open := s.tree().Sessions[session]; session <= 0 {
 		s.RequestCount++
 		session, password = -int64(s.RequestCount), hello.Secret
-	} else if !open || len(s.ephemerals(session)) > 0 { // another server may take it
+	} else if !open || len(s.ephemerals(session)) > 0 { // Another server may accept the session.
 		out.Send(id, CloseConnection{Secret: hello.Secret, Reason: ReasonNoLeader})
 		return
 	} else if known.Password != password {
@@ -47,7 +47,8 @@ func (s *Server) connectReadOnly(now time.Duration, id protocols.NodeID, hello *
 	out.Send(id, ConnectResponse{Secret: hello.Secret, Timeout: hello.Timeout, Session: session, Password: password, ReadOnly: true})
 }
 
-// processReadOnlyRequest answers a call on a read-only connection.
+// processReadOnlyRequest responds to a request on a read-only connection. Writes fail with
+// NotReadOnly.
 func (s *Server) processReadOnlyRequest(id protocols.NodeID, c *Connection, call *Request, out *protocols.Effects) {
 	result := tree.Result{Op: call.Operation.Op}
 	switch op := call.Operation.Op; {

@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// TestReadOnly: while there is no leader a server answers reads of those who ask for it, and
-// refuses writes; when there is one they go on with a session like others.
+// TestReadOnly checks that a server without a leader serves reads to clients that opt in and
+// refuses their writes, and that they get normal sessions once there is a leader.
 func TestReadOnly(t *testing.T) {
 	b := newBench(t)
 	b.server.Options.ReadOnly = true

@@ -9,7 +9,7 @@ import (
 // a metric.
 type Reason string
 
-// The reasons for which a Server sends a Bye.
+// These are the reasons for which a Server closes a connection.
 const (
 	// ReasonSessionClosed means that the client closed its session. It is the only normal end.
 	ReasonSessionClosed Reason = "session_closed"
@@ -48,7 +48,8 @@ func Reasons() []Reason {
 	}
 }
 
-// refusalReason returns why a Hello was refused with a code.
+// refusalReason returns the Reason for closing a connection whose ConnectRequest failed with the
+// given code.
 func refusalReason(code tree.Code) Reason {
 	switch code {
 	case tree.SessionExpired:
@@ -76,12 +77,13 @@ func closingReason(op tree.Op, code tree.Code) Reason {
 	return ""
 }
 
-// SessionExpired is the note by which the leader reports that the session Term has expired. Value
-// is the number of ephemeral nodes that were deleted with it, as an int.
+// SessionExpired is the kind of note by which the leader reports an expired session. The note's
+// Term is the session ID, and its Value is the number of ephemeral znodes that were deleted, as an
+// int.
 const SessionExpired protocols.NoteKind = "session-expired"
 
-// noteExpiry reports an outcome that expired a session. Only the leader does, so that a session is
-// reported once, and not again by a server that replays its log.
+// noteExpiry emits a SessionExpired note if the outcome expired a session. Only the leader emits
+// it, so a server that replays its log does not report the session again.
 func (s *Server) noteExpiry(o *tree.Outcome, out *protocols.Effects) {
 	if o.Result.Op != tree.ExpireSession || len(o.ClosedSessions) == 0 || s.Leader != s.Self {
 		return

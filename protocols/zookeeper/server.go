@@ -9,7 +9,7 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// timerTick is when a server looks after sessions.
+// timerTick is the name of the periodic timer that makes a server maintain its sessions.
 const timerTick = "sessions"
 
 // Step implements protocols.Node.
@@ -51,7 +51,7 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 	s.finishStep(now, out)
 }
 
-// onServerMessage handles a message from another server.
+// onServerMessage handles a message from another server of the ensemble.
 func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *protocols.Effects) {
 	switch m := e.Message.(type) {
 	case TouchSessions:
@@ -67,9 +67,10 @@ func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *p
 	}
 }
 
-// onDriverRequest takes the driver's WallClock, or an operator's request to change the voters or the
-// leader. Users cannot be made members: the replicator does not see them as nodes. Clients do
-// not come this way; any other anonymous request checks whether the service answers.
+// onDriverRequest handles a request that comes from the driver instead of a client connection: the
+// wall clock, or an operator's command to change the voters or the leader, to restore a backup, or
+// to mark the tree. Any other request with client ID 0 is a health check and becomes a probe of the
+// leader. Requests of other clients are refused, because clients must open a session.
 func (s *Server) onDriverRequest(now time.Duration, e protocols.Requested, out *protocols.Effects) {
 	switch c := e.Command.(type) {
 	case WallClock:
@@ -86,14 +87,15 @@ func (s *Server) onDriverRequest(now time.Duration, e protocols.Requested, out *
 	s.stepReplicator(now, e, out)
 }
 
-// isServer reports whether a node is a server.
+// isServer reports whether a node is a server of the ensemble. All other nodes are clients.
 func (s *Server) isServer(id protocols.NodeID) bool {
 	_, found := slices.BinarySearch(s.Servers, id)
 	return found
 }
 
-// stepReplicator steps the replicating node. Its replies about the server's batches are not
-// needed: the Outcomes say more, and in order.
+// stepReplicator passes an event to the replicating node. Replies to the server's own requests are
+// removed from the effects and given to onOwnReply. The results of batches do not come as replies,
+// but as the Replica's outcomes, which are in log order.
 func (s *Server) stepReplicator(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	first := len(*out)
 	s.Replicator.Step(now, event, out)
@@ -123,43 +125,47 @@ func (s *Server) onOwnReply(reply protocols.Reply) {
 	}
 }
 
-// finishStep passes on this step's changes to the tree, and forwards waiting entries.
+// finishStep runs at the end of every step. It delivers the outcomes of newly applied operations,
+// reacts to a change of leader, and submits queued entries.
 func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 	if restored := s.replica().Restores; restored != s.Restores {
-		// This server does not know what happened in between, or what became of the queue.
-		// Clients reconnect and ask.
+		// A snapshot skipped some operations, so the server knows neither which watches to trigger
+		// nor which queued entries took effect. Clients find out when they reconnect.
 		s.Restores, s.Queue, s.InFlight = restored, nil, 0
 		s.closeConnections(func(Connection) bool { return true }, ReasonStateReplaced, out)
 	}
 	s.processOutcomes(now, out)
 	if led := s.Replicator.CurrentLeader(); led != s.Leader {
 		s.Leader = led
-		s.InFlight = 0 // what was under way may be lost; it takes effect once however often it is asked
+		s.InFlight = 0 // The batch in flight may be lost. Submitting it again is safe.
 		s.Deadlines, s.DeletionCandidates = nil, nil
 		s.Deletions, s.DeletionRequest = nil, 0
 		s.Reconfig, s.ConfigWrittenAt = PendingReconfig{}, 0
-		// Nobody knows whether the former leader has changed the members; and read-only clients come back for full service.
+		// The outcome of a pending reconfiguration is unknown. Read-only clients reconnect to get
+		// full service.
 		s.closeConnections(Connection.awaitsReconfig, ReasonLeaderChanged, out)
 		s.closeConnections(func(c Connection) bool { return c.ReadOnly }, ReasonLeaderChanged, out)
 		if led == 0 && s.Options.ReadOnly {
 			s.LeaderLostAt = now
 		}
 		if led == s.Self {
-			s.writeConfig(now, out) // before any client can look
+			s.writeConfig(now, out) // This must precede any client's read of the configuration.
 		}
 	}
 	s.finishReconfig(now, out)
 	s.requestDeletions(now, out)
 	s.submitQueue(now, out)
-	s.processOutcomes(now, out) // what replicates without waiting for anybody is done already
+	s.processOutcomes(now, out) // A single server has already committed the batch.
 }
 
+// processOutcomes delivers the outcomes of the operations that were applied since its last call,
+// removes their entries from the queue, and continues with the requests that waited for them.
 func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 	replica := s.replica()
 	outcomes, seen := replica.Outcomes, 0
 	replica.Outcomes = nil
 	for i := range outcomes {
-		if seen < len(s.Queue) && isOutcomeOf(&s.Queue[seen], &outcomes[i]) { // be it by a batch that was given up
+		if seen < len(s.Queue) && isOutcomeOf(&s.Queue[seen], &outcomes[i]) { // The outcome may come from a batch that was presumed lost.
 			seen++
 		}
 		s.processOutcome(now, &outcomes[i], out)
@@ -174,11 +180,12 @@ func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 	s.replica().recycle(outcomes)
 }
 
-// maxBatchBytes is the size at which a Batch is full.
+// maxBatchBytes is the size at which no more entries are added to a batch.
 const maxBatchBytes = 1 << 20
 
-// batchLength returns how many of the entries make up the next Batch: at least one, unless there
-// are none. Every caller must go on with the rest, at the latest when that batch is committed.
+// batchLength returns how many leading entries fit into the next batch: at least one, unless
+// entries is empty. The caller must submit the remaining entries, at the latest when that batch is
+// committed.
 func (s *Server) batchLength(entries []tree.Entry) int {
 	length := 0
 	for bytes := 0; length < min(len(entries), s.Options.MaxBatchLength) && bytes < maxBatchBytes; length++ {
@@ -187,14 +194,15 @@ func (s *Server) batchLength(entries []tree.Entry) int {
 	return length
 }
 
-// resubmitTimeout is how long a batch may be in flight before it is submitted again. A batch that
-// is merely slow must not be, because the copies would add to the load of a slow disk. A commit that
-// takes half of the shortest session timeout is at the limit of what clients wait for.
+// resubmitTimeout returns how long a batch may be in flight before it is submitted again.
+// Resubmitting a batch that is merely slow would add to the load of a slow disk, so the timeout is
+// half of the shortest session timeout, about the longest that clients wait for a commit.
 func (s *Server) resubmitTimeout() time.Duration {
 	return max(retryTicks*s.Options.Tick, time.Duration(s.Options.MinSessionTimeout)*time.Millisecond/2)
 }
 
-// submitQueue replicates the waiting entries, one batch at a time.
+// submitQueue submits the next batch of queued entries to the leader, unless a batch is in flight
+// or there is no leader.
 func (s *Server) submitQueue(now time.Duration, out *protocols.Effects) {
 	if s.InFlight > 0 || len(s.Queue) == 0 || s.Leader == 0 {
 		return
@@ -207,11 +215,14 @@ func (s *Server) submitQueue(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// ForwardEntries asks the leader to stamp entries with the time, and to replicate them. So one clock
-// decides, and a follower whose clock is wrong cannot make nodes expire early.
-type ForwardEntries struct{ Entries []tree.Entry }
+// ForwardEntries is a follower's request that the leader stamp entries with the time and replicate
+// them. Only the leader's clock is used, so a follower's wrong clock cannot expire znodes early.
+type ForwardEntries struct {
+	// Entries are the operations of the follower's clients, in order.
+	Entries []tree.Entry
+}
 
-// proposeBatch stamps a batch, and has it replicated.
+// proposeBatch asks the replicator to replicate entries as one batch with the current time.
 func (s *Server) proposeBatch(now time.Duration, entries []tree.Entry, out *protocols.Effects) {
 	s.stepReplicator(now, s.batchRequest(now, entries), out)
 }
@@ -223,23 +234,24 @@ func (s *Server) batchRequest(now time.Duration, entries []tree.Entry) protocols
 	}}
 }
 
-// nextRequestID returns the next request's number. It is unique, because the replicator identifies
-// requests by it.
+// nextRequestID returns a new ID for a request to the replicator. The ID contains the server's node
+// ID in its top 16 bits, which makes it unique in the ensemble.
 func (s *Server) nextRequestID() uint64 {
 	s.RequestCount++
 	return uint64(s.Self)<<48 | s.RequestCount
 }
 
-// WallClock is the command by which a driver says how far the wall clock, counted from 1970, is
-// ahead of the node's own clock. It has no reply. In the lab the two are the same.
+// WallClock is a command by which a driver gives a server the offset from the node's monotonic
+// clock to Unix time. The command has no reply. In simulations the offset is 0.
 type WallClock time.Duration
 
-// wallMillis returns the wall-clock time, in milliseconds since 1970.
+// wallMillis converts a time of the node's clock to Unix time in milliseconds.
 func (s *Server) wallMillis(now time.Duration) int64 {
 	return (now + time.Duration(s.WallClockOffset)).Milliseconds()
 }
 
-// processOutcome passes on an operation's outcome: first to the watchers, then to the caller.
+// processOutcome delivers the outcome of one operation: it triggers watches, then responds to the
+// client if it is connected here, and closes the connections of sessions that moved or ended.
 func (s *Server) processOutcome(now time.Duration, o *tree.Outcome, out *protocols.Effects) {
 	s.triggerWatches(o, out)
 	if id, here := s.ConnectionBySecret[o.Secret]; here && o.Secret != "" {
@@ -247,7 +259,7 @@ func (s *Server) processOutcome(now time.Duration, o *tree.Outcome, out *protoco
 	} else if id, here := s.ConnectionBySession[o.Session]; here && o.Session != 0 {
 		s.respondToCommitted(id, o, out)
 	}
-	if o.ReopenedSession != 0 { // the client was heard, by whichever server
+	if o.ReopenedSession != 0 { // Reconnecting to any server renews a session.
 		s.touchSessions(now, []int64{o.ReopenedSession})
 	}
 	if id, here := s.ConnectionBySession[o.ReopenedSession]; here && s.Connections[id].Attachment != o.Result.Attachment {
@@ -262,7 +274,7 @@ func (s *Server) processOutcome(now time.Duration, o *tree.Outcome, out *protoco
 	}
 }
 
-// isOutcomeOf reports whether an outcome belongs to an entry.
+// isOutcomeOf reports whether o is the outcome of the entry e.
 func isOutcomeOf(e *tree.Entry, o *tree.Outcome) bool {
 	if o.Secret != "" {
 		return e.Operation.Secret == o.Secret

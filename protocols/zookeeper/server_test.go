@@ -9,7 +9,7 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// log is a node that replicates alone: it applies a command when the test says so.
+// fakeLog is a single-node replicator that applies commands only when the test commits them.
 type log struct {
 	Replica *Replica
 	Held    []protocols.Command
@@ -39,7 +39,7 @@ func (l *log) Step(_ time.Duration, event protocols.Event, out *protocols.Effect
 	}
 }
 
-// bench is a server with clients that the test plays.
+// fixture holds a server under test and the messages that it has sent to the test's clients.
 type bench struct {
 	*testing.T
 	server *Server
@@ -73,7 +73,7 @@ func (b *bench) step(event protocols.Event) {
 	}
 }
 
-// commit applies what is held, and has the server look.
+// commit applies the proposed commands and steps the server, so that it processes their outcomes.
 func (b *bench) commit() {
 	for len(b.log.Held) > 0 {
 		held := b.log.Held
@@ -85,7 +85,7 @@ func (b *bench) commit() {
 	}
 }
 
-// connect opens a session, and returns it.
+// connect opens or resumes a session for a client, and returns the server's response.
 func (b *bench) connect(client protocols.NodeID, secret string) ConnectResponse {
 	b.Helper()
 	b.step(protocols.Received{From: client, Message: ConnectRequest{Timeout: 2000, Secret: secret}})
@@ -99,7 +99,7 @@ func (b *bench) call(client protocols.NodeID, o tree.Operation, watch bool) {
 	b.step(protocols.Received{From: client, Message: Request{Xid: b.xid, Operation: o, Watch: watch}})
 }
 
-// next takes the next message that a client got.
+// next removes and returns the next message that the server has sent to a client.
 func (b *bench) next(client protocols.NodeID) protocols.Message {
 	b.Helper()
 	if len(b.got[client]) == 0 {
@@ -110,8 +110,8 @@ func (b *bench) next(client protocols.NodeID) protocols.Message {
 	return message
 }
 
-// TestAnswersComeInOrder: a read between two writes of one client sees the first, and not the
-// second, though both are executed in one batch.
+// TestResponsesComeInOrder checks that a read between two writes of one client sees the first write
+// but not the second, although both are in one batch.
 func TestAnswersComeInOrder(t *testing.T) {
 	b := newBench(t)
 	b.connect(5, "a")
@@ -134,7 +134,8 @@ func TestAnswersComeInOrder(t *testing.T) {
 	}
 }
 
-// TestEventsComeFirst: who watches a node is told that it changed before reading it shows so.
+// TestEventsComeFirst checks that a client gets a watch event before a response that shows the
+// change.
 func TestEventsComeFirst(t *testing.T) {
 	b := newBench(t)
 	b.connect(5, "a")
@@ -154,8 +155,8 @@ func TestEventsComeFirst(t *testing.T) {
 	}
 }
 
-// TestSessionMoves: a session that another connection takes up goes on there, and the first
-// connection is over, with what it asked last.
+// TestSessionMoves checks that resuming a session on a new connection ends the old connection and
+// its last request.
 func TestSessionMoves(t *testing.T) {
 	b := newBench(t)
 	session := b.connect(5, "a")
@@ -174,8 +175,8 @@ func TestSessionMoves(t *testing.T) {
 	}
 }
 
-// TestSilentClientsEnd: the leader ends the session of a client that says nothing, and not
-// before its time is over.
+// TestSilentSessionsExpire checks that the leader expires a silent client's session, but not before
+// its timeout.
 func TestSilentClientsEnd(t *testing.T) {
 	b := newBench(t)
 	b.connect(5, "a")
@@ -191,8 +192,7 @@ func TestSilentClientsEnd(t *testing.T) {
 	}
 }
 
-// TestElectedAgain: a leader gives sessions their whole time, whatever it thought of them when it
-// led before.
+// TestElectedAgain checks that a re-elected leader gives all sessions their full timeout.
 func TestElectedAgain(t *testing.T) {
 	b := newBench(t)
 	session := b.connect(5, "a").Session
@@ -210,8 +210,8 @@ func TestElectedAgain(t *testing.T) {
 	}
 }
 
-// TestServesAfterSnapshot: a server that was given a snapshot cannot know what became of what
-// its clients asked before. It lets them go, and serves those who come.
+// TestServesAfterSnapshot checks that a server that installs a snapshot disconnects its clients and
+// serves new connections.
 func TestServesAfterSnapshot(t *testing.T) {
 	b := newBench(t)
 	b.connect(5, "a")
@@ -235,7 +235,8 @@ func TestServesAfterSnapshot(t *testing.T) {
 	b.connect(6, "b")
 }
 
-// TestQuotasHoldIfToldSo: whether limits hold is in the log, for all replicas alike.
+// TestQuotasAreEnforcedIfEnabled checks that the option to enforce quotas reaches the replicas
+// through the log.
 func TestQuotasHoldIfToldSo(t *testing.T) {
 	for _, hold := range []bool{false, true} {
 		b := newBench(t)
@@ -247,8 +248,8 @@ func TestQuotasHoldIfToldSo(t *testing.T) {
 	}
 }
 
-// TestGivenUpBatchTakesEffect: what a change of leader left open, and is executed all the same,
-// does not keep what is asked later waiting.
+// TestBatchPresumedLostTakesEffect checks that later requests are not blocked if a batch from
+// before a leader change is committed after all.
 func TestGivenUpBatchTakesEffect(t *testing.T) {
 	b := newBench(t)
 	b.connect(5, "a")
@@ -265,7 +266,8 @@ func TestGivenUpBatchTakesEffect(t *testing.T) {
 	}
 }
 
-// TestListsStayOutOfTheLog: a write behind a list waits for it, so that only one server makes it.
+// TestListsStayOutOfTheLog checks that a write waits for an earlier listing, so that only one
+// server computes the list.
 func TestListsStayOutOfTheLog(t *testing.T) {
 	b := newBench(t)
 	b.connect(5, "a")
@@ -283,7 +285,8 @@ func TestListsStayOutOfTheLog(t *testing.T) {
 	}
 }
 
-// TestTooManyWatches: the client that watches most is disconnected, and the others keep theirs.
+// TestTooManyWatches checks that only the client with the most watches is disconnected when the
+// limit is exceeded.
 func TestTooManyWatches(t *testing.T) {
 	b := newBench(t)
 	for _, id := range []protocols.NodeID{5, 6} {
@@ -304,8 +307,8 @@ func TestTooManyWatches(t *testing.T) {
 	}
 }
 
-// TestConnectionAfterAnElection: a client that connects as soon as there is a leader again is not
-// disconnected for the time in which there was none.
+// TestConnectionAfterAnElection checks that the time without a leader does not count against a
+// client that connects right after an election.
 func TestConnectionAfterAnElection(t *testing.T) {
 	b := newBench(t)
 	b.now += time.Second
@@ -316,8 +319,8 @@ func TestConnectionAfterAnElection(t *testing.T) {
 	}
 }
 
-// TestLeaderStampsTheTime: a follower's clock counts for nothing. A leader's clock that is a
-// little behind holds the time, and one that has been set right turns it back.
+// TestLeaderStampsTheTime checks that only the leader's clock sets the tree's time. A clock that is
+// slightly behind does not move the time back, but a large correction does.
 func TestLeaderStampsTheTime(t *testing.T) {
 	leader, follower := newBench(t), newBench(t)
 	leader.server.Servers = []protocols.NodeID{1, 2}
@@ -337,8 +340,8 @@ func TestLeaderStampsTheTime(t *testing.T) {
 	}
 }
 
-// TestEmptyContainerGoesWithinOneInterval: whenever its last child is deleted, a container stays
-// for a while, but no longer than in ZooKeeper.
+// TestEmptyContainerIsDeletedWithinOneInterval checks that an empty container remains for a while,
+// but no longer than in ZooKeeper.
 func TestEmptyContainerGoesWithinOneInterval(t *testing.T) {
 	const interval = 6 // ticks
 	for phase := range interval {

@@ -11,59 +11,73 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Session is the client's side: it keeps a session with some server, sets its watches again
-// on each new connection, and numbers calls. A node that uses the service has one, and
-// passes it incoming events. It behaves like ZooKeeper's clients, with the same timing.
+// Session is the client library of the service. It keeps a session open at one of the servers,
+// restores its watches on each new connection, and numbers requests. A node that uses the service
+// passes all its events to Session.Step. The timing is the same as in ZooKeeper's clients.
 type Session struct {
-	// Self is the client; Servers are the servers it may ask, in the order tried.
-	Self    protocols.NodeID
+	// Self is the client's node ID.
+	Self protocols.NodeID
+	// Servers are the servers that the client tries in turn.
 	Servers []protocols.NodeID
-	// Timeout is the requested session timeout, in milliseconds.
+	// Timeout is the session timeout in milliseconds: first as requested, then as negotiated.
 	Timeout int32
-	// RecursiveWatch, unless "", is a path at and below which every change is to be reported.
+	// RecursiveWatch is a path on which the client keeps a persistent recursive watch, or "".
 	RecursiveWatch string
 
-	// Server is the server it is connected or connecting to; Attached says which. It is 0 while the client
-	// waits after trying them all in vain; Tried counts the tries since it was last attached.
-	Server    protocols.NodeID
+	// Server is the server that the client is connected or connecting to. It is 0 while the client
+	// waits after all servers have failed.
+	Server protocols.NodeID
+	// Connected is true once Server has accepted the session.
 	Connected bool
-	Attempts  int
-	// ID is 0 as long as there is no session. LastZxid is the last that was seen.
-	ID       int64
+	// Attempts counts the connection attempts since the last success or wait.
+	Attempts int
+	// ID is the session ID, or 0 if there is no session yet.
+	ID int64
+	// Password is the password with which the client resumes the session.
 	Password string
+	// LastZxid is the highest zxid that the client has seen.
 	LastZxid int64
-	// ConnectCount and Calls are numbers of what was sent.
+	// ConnectCount counts all ConnectRequests that the client has sent.
 	ConnectCount uint64
-	LastXid      int32
-	// Pending are the calls without an answer on this connection, in order.
+	// LastXid is the Xid of the last request that was submitted.
+	LastXid int32
+	// Pending holds the requests on this connection that have no response yet, in order.
 	Pending []Request
-	// LastHeard is when the server was last heard from, LastSent when it was last sent something.
-	LastHeard, LastSent time.Duration
-	// Watches holds what is watched, by kind.
+	// LastHeard is when the last message from Server arrived, or when the connection began.
+	LastHeard time.Duration
+	// LastSent is when the last message to Server was sent.
+	LastSent time.Duration
+	// Watches holds the paths of the one-time watches by kind. Kind 0 stands for watches on znodes
+	// that do not exist.
 	Watches map[WatchKinds]map[string]bool
 }
 
-// SessionEvent is what a Session has to tell its client: one of Answer, Event, Lost and Expired.
+// SessionEvent is a value that Session.Step returns to the application: a Response, a WatchEvent, a
+// ConnectionLoss or a SessionExpiry.
 type SessionEvent any
 
-// ConnectionLoss says that the connection is gone, and nobody knows what became of calls. The session may
-// be over before the client hears of it.
-type ConnectionLoss struct{ Requests []Request }
+// ConnectionLoss reports that a session has lost its connection. The session may expire before the
+// client can reconnect.
+type ConnectionLoss struct {
+	// Requests are the requests without a response, which may or may not have taken effect.
+	Requests []Request
+}
 
-// SessionExpiry says that the session is over, and its ephemeral nodes with it. The next one has
-// begun.
+// SessionExpiry reports that the session has expired and its ephemeral znodes have been deleted.
+// The Session is already opening a new session.
 type SessionExpiry struct{}
 
+// timerSession fires when a Session must ping its server, give up on it, or reconnect.
 var timerSession = protocols.Timer{Name: "session"}
 
-// Step takes an event and returns what there is to report, in order; mine is false if the
-// event is not the session's.
+// Step handles an event and returns the resulting session events, in order. The result consumed is
+// false if the application must handle the event itself.
 func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (told []SessionEvent, mine bool) {
 	switch e := event.(type) {
 	case protocols.Recovered:
 		s.connect(now, out)
 		s.scheduleTimer(now, out)
-		return nil, false // who has it boots as well
+		return nil, false // The application must also see that it boots.
 	case protocols.TimerFired:
 		if e.Timer != timerSession {
 			return nil, false
@@ -87,7 +101,8 @@ func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.
 	return nil, false
 }
 
-// Submit asks the service. It reports false, and asks nothing, while there is no connection.
+// Submit sends a request for an operation and returns its Xid. If the session is not connected,
+// Submit sends nothing and returns false.
 func (s *Session) Submit(now time.Duration, operation tree.Operation, watch bool, out *protocols.Effects) (xid int32, asked bool) {
 	if !s.Connected {
 		return 0, false
@@ -97,25 +112,26 @@ func (s *Session) Submit(now time.Duration, operation tree.Operation, watch bool
 	return s.LastXid, true
 }
 
+// send sends a request to the current server and adds it to the pending requests.
 func (s *Session) send(now time.Duration, call Request, out *protocols.Effects) {
 	s.LastSent = now
 	s.Pending = append(s.Pending, call)
 	out.Send(s.Server, call)
 }
 
-// pingInterval is a third of the session timeout. The client pings the server after sending
-// nothing for one third, and leaves it after hearing nothing for two. So a client that is
-// cut off knows it before the session can end.
+// pingInterval returns a third of the session timeout. The client pings its server after sending
+// nothing for one interval, and disconnects after hearing nothing for two. A client that is cut off
+// thus finds out before its session can expire.
 func (s *Session) pingInterval() time.Duration {
 	return time.Duration(s.Timeout) * time.Millisecond / 3
 }
 
-// reconnectDelay is how long a client waits after trying all servers.
+// reconnectDelay returns how long a client waits after all servers have failed.
 func (s *Session) reconnectDelay() time.Duration {
 	return time.Duration(s.Timeout) * time.Millisecond / 20
 }
 
-// scheduleTimer sets the timer for the next action that is due.
+// scheduleTimer sets timerSession for the next ping, read timeout or connection attempt.
 func (s *Session) scheduleTimer(now time.Duration, out *protocols.Effects) {
 	if s.Server == 0 {
 		out.SetTimer(timerSession, s.reconnectDelay(), s.reconnectDelay())
@@ -128,7 +144,8 @@ func (s *Session) scheduleTimer(now time.Duration, out *protocols.Effects) {
 	out.SetTimer(timerSession, max(next-now, 0), max(next-now, 0))
 }
 
-// onTimer does what is due.
+// onTimer connects, abandons a silent server or sends a ping, whichever is due, and sets the timer
+// again.
 func (s *Session) onTimer(now time.Duration, out *protocols.Effects) (told []SessionEvent) {
 	if s.Server == 0 {
 		s.connect(now, out)
@@ -141,7 +158,7 @@ func (s *Session) onTimer(now time.Duration, out *protocols.Effects) (told []Ses
 	return told
 }
 
-// connect asks the next server.
+// connect sends a ConnectRequest to the next server in turn.
 func (s *Session) connect(now time.Duration, out *protocols.Effects) {
 	s.Server = s.Servers[(uint64(s.Self)+s.ConnectCount)%uint64(len(s.Servers))]
 	s.ConnectCount++
@@ -153,10 +170,12 @@ func (s *Session) connect(now time.Duration, out *protocols.Effects) {
 	})
 }
 
-// secret names the current connection. A real client's secret must be unguessable.
+// secret returns the string that identifies the current connection. Unlike the secret of a real
+// connection, it is predictable.
 func (s *Session) secret() string { return fmt.Sprint(s.Self, " ", s.ConnectCount) }
 
-// reconnect gives a connection up, and tries the next server, after a pause if none took the client.
+// reconnect closes the current connection and tries the next server, after a delay if all servers
+// have failed. It returns a ConnectionLoss if the session was connected.
 func (s *Session) reconnect(now time.Duration, out *protocols.Effects) []SessionEvent {
 	out.Send(s.Server, CloseConnection{})
 	lost := slices.DeleteFunc(s.Pending, func(c Request) bool { return isServerOp(c.Operation.Op) })
@@ -177,8 +196,8 @@ func (s *Session) reconnect(now time.Duration, out *protocols.Effects) []Session
 	return []SessionEvent{ConnectionLoss{Requests: lost}}
 }
 
-// receive takes a message from the server. What comes before the answer to the last Hello
-// belongs to an earlier connection.
+// receive handles a message from the current server. Messages that arrive before the response to
+// the latest ConnectRequest belong to an earlier connection and are ignored.
 func (s *Session) receive(now time.Duration, message protocols.Message, out *protocols.Effects) []SessionEvent {
 	switch m := message.(type) {
 	case ConnectResponse:
@@ -195,7 +214,7 @@ func (s *Session) receive(now time.Duration, message protocols.Message, out *pro
 	}
 	switch m := message.(type) {
 	case WatchEvent:
-		m.Zxid = max(m.Zxid, 0) // what was missed meanwhile has no number
+		m.Zxid = max(m.Zxid, 0) // A change made while disconnected has the zxid -1.
 		s.LastZxid = max(s.LastZxid, m.Zxid)
 		out.Note(protocols.Note{Kind: WatchTriggered, Term: uint64(s.ID), Slot: uint64(m.Zxid), Text: m.Change.Path, Value: m.Change.Kind})
 		s.removeTriggeredWatches(m.Change)
@@ -203,11 +222,11 @@ func (s *Session) receive(now time.Duration, message protocols.Message, out *pro
 	case Response:
 		at := slices.IndexFunc(s.Pending, func(c Request) bool { return c.Xid == m.Xid })
 		if at < 0 || at > 0 && m.Xid != HeartbeatXid {
-			return s.reconnect(now, out) // it answers another one
+			return s.reconnect(now, out) // The response is out of order.
 		}
 		call := s.Pending[at]
 		s.Pending = slices.Delete(s.Pending, at, at+1)
-		if m.Zxid > 0 { // the answer to what is about watches alone shows nothing
+		if m.Zxid > 0 { // Responses without a zxid show no state.
 			s.LastZxid = max(s.LastZxid, m.Zxid)
 			s.noteResponse(&call, &m, out)
 		}
@@ -220,7 +239,8 @@ func (s *Session) receive(now time.Duration, message protocols.Message, out *pro
 	return nil
 }
 
-// onConnectResponse goes on with the session, or with a new one if it is over.
+// onConnectResponse marks the session as connected and restores its watches. If the session has
+// expired, it opens a new session and returns a SessionExpiry.
 func (s *Session) onConnectResponse(now time.Duration, m ConnectResponse, out *protocols.Effects) []SessionEvent {
 	if m.Session == 0 {
 		out.Note(protocols.Note{Kind: ExpiryLearned, Term: uint64(s.ID)})
@@ -244,7 +264,8 @@ func (s *Session) onConnectResponse(now time.Duration, m ConnectResponse, out *p
 	return nil
 }
 
-// noteResponse records what an answer shows, for the service's checkers.
+// noteResponse emits the notes from which the service's invariants learn what a response showed the
+// client.
 func (s *Session) noteResponse(call *Request, a *Response, out *protocols.Effects) {
 	saw := protocols.Note{Kind: ResponseReceived, Term: uint64(s.ID), Slot: uint64(a.Zxid)}
 	if call.Watch {
@@ -278,8 +299,8 @@ func (s *Session) noteResponse(call *Request, a *Response, out *protocols.Effect
 	}
 }
 
-// registerWatch records a watch that an answer set. On a missing node it waits for the creation
-// (kind 0).
+// registerWatch records the watch that a request has set, so that it can be restored after
+// reconnecting. A watch on a missing znode is recorded under kind 0.
 func (s *Session) registerWatch(call *Request, code tree.Code) {
 	kind := call.watchKind(code)
 	if kind == 0 {
@@ -292,7 +313,7 @@ func (s *Session) registerWatch(call *Request, code tree.Code) {
 	put(&s.Watches, kind, paths)
 }
 
-// removeTriggeredWatches forgets the watches that an event has ended.
+// removeTriggeredWatches forgets the one-time watches that a change has triggered.
 func (s *Session) removeTriggeredWatches(change tree.Change) {
 	if change.Kind != tree.ChildrenChanged {
 		delete(s.Watches[0], change.Path)

@@ -10,29 +10,36 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Only the leader ends sessions, and through the log, so all servers agree on which are
-// gone. Every tick each server tells the leader which clients it has heard in the last
-// third of their session timeouts, and then has the leader, confirmed by a quorum, answer a
-// Probe. A new leader gives each session its full timeout again. So a session ends no
-// sooner than one timeout after its client last spoke, and at most a third of a timeout
-// plus three ticks later, unless the leader changes.
+// Only the leader expires sessions, and it does so through the log, so all servers agree on which
+// sessions exist. At every tick each server tells the leader which clients it has heard from in the
+// last third of their session timeouts, and sends a probe that the leader answers once a quorum has
+// confirmed its leadership. A new leader gives each session its full timeout again. A session
+// therefore expires no sooner than one timeout after its client's last message and, unless the
+// leader changes, at most a third of a timeout plus three ticks later.
 //
-// A client trusts its session as long as it hears its server, and for two thirds of the timeout
-// after that. So a server that gets no answer from a leader for the remaining third hangs up. (A
-// ZooKeeper server keeps serving until it notices on its own that it has lost the leader; with a
-// shorter session, a lock can have two holders.) A Hello goes through the log and so counts as such
-// an answer for its own connection, which may begin right after an election.
+// A client trusts its session for two thirds of the timeout after it last heard from its server. A
+// server therefore disconnects a client if no probe has been answered for the remaining third. (A
+// ZooKeeper server keeps serving until it notices that it has lost the leader; with a shorter
+// session timeout, a lock can then have two holders.) A ConnectRequest goes through the log, so it
+// counts as an answered probe for its own connection, which may begin right after an election.
 //
-// A follower's latest answer is up to two round trips and two ticks old, so a session timeout must
-// be three times that: 2.4 s if a round trip between servers takes 300 ms and a tick 100 ms.
+// A follower's latest answered probe is up to two round trips and two ticks old, so a session
+// timeout must be three times that: 2.4 s if a round trip between servers takes 300 ms and a tick
+// 100 ms.
 
-// TouchSessions tells the leader which sessions' clients were heard.
-type TouchSessions struct{ Sessions []int64 }
+// TouchSessions is a follower's report to the leader of the sessions that are still active.
+type TouchSessions struct {
+	// Sessions are the IDs of the sessions whose clients the follower has recently heard from.
+	Sessions []int64
+}
 
-// retryTicks is the minimum number of ticks after which a request with no visible effect is repeated.
+// retryTicks is the minimum number of ticks after which a server repeats a proposal that has not
+// been applied.
 const retryTicks = 10
 
-// tick looks after sessions.
+// tick does a server's periodic work. It disconnects clients if the leader is unreachable, reports
+// active sessions, and probes the leader. On the leader it also expires sessions, looks for znodes
+// to delete and updates /zookeeper/config.
 func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerTick}, s.Options.Tick, s.Options.Tick)
 	s.limitWatches(out)
@@ -70,14 +77,16 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	s.probeLeader(now, out)
 }
 
-// SentProbe is a probe that awaits its answer.
+// SentProbe records a probe of the leader that has not been answered yet.
 type SentProbe struct {
+	// Request is the ID of the probe's request to the replicator.
 	Request uint64
-	SentAt  time.Duration
+	// SentAt is when the probe was sent.
+	SentAt time.Duration
 }
 
-// probeLeader asks whether the leader still has a quorum. An answer takes two round trips, which may
-// be many ticks, so several probes are in flight and the answer to any of them counts.
+// probeLeader asks whether the leader still has a quorum. A reply takes two round trips, which may
+// be many ticks, so several probes can be in flight and a reply to any of them counts.
 func (s *Server) probeLeader(now time.Duration, out *protocols.Effects) {
 	// An answer to an older probe than this would be too late for every session.
 	oldest := now - time.Duration(s.Options.MaxSessionTimeout)*time.Millisecond/3
@@ -101,7 +110,8 @@ func (s *Server) onProbeReply(reply protocols.Reply) {
 	}
 }
 
-// touchSessions renews the full timeout of sessions, at the leader.
+// touchSessions restarts the timeouts of the given sessions. It does nothing on a server that is
+// not the leader.
 func (s *Server) touchSessions(now time.Duration, sessions []int64) {
 	if s.Leader != s.Self {
 		return
@@ -113,10 +123,10 @@ func (s *Server) touchSessions(now time.Duration, sessions []int64) {
 	}
 }
 
-// expireSessions ends all expired sessions, in as many batches as that takes: the tree limits the number
-// of sessions, so that is a few megabytes at worst. A session without a deadline is new, at least
-// to this leader, and gets its full timeout. So does one whose expiry is in flight, in case that
-// request is lost.
+// expireSessions proposes the expiry of all sessions whose deadline has passed, in as many batches
+// as needed. The tree limits the number of sessions, so the batches total a few megabytes at worst.
+// A session without a deadline is new to this leader and gets its full timeout. An expiring session
+// also gets a new deadline, so that a lost proposal is repeated.
 func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
 	var entries []tree.Entry
 	for _, session := range sortedKeys(s.tree().Sessions) {
@@ -139,9 +149,10 @@ func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// findDeletions queues the containers and expired nodes to delete: those that were also due the last
-// time. A container in use thus survives being empty for a moment. It looks twice in each
-// interval, so that a node is gone within one interval, as in ZooKeeper.
+// findDeletions queues the deletion of the empty containers and expired TTL znodes that the
+// previous check also found. A container in use thus survives being empty for a moment. The check
+// runs twice per ContainerInterval, so that a znode is deleted within one interval, as in
+// ZooKeeper.
 func (s *Server) findDeletions(now time.Duration) {
 	if now < s.NextContainerCheck {
 		return
@@ -149,7 +160,7 @@ func (s *Server) findDeletions(now time.Duration) {
 	before := s.DeletionCandidates
 	s.DeletionCandidates, s.NextContainerCheck = s.tree().DueForDeletion(s.wallMillis(now)), now+s.Options.ContainerInterval/2
 	slices.Sort(s.DeletionCandidates)
-	// The new list includes whatever is left of the old one, and a batch that was lost.
+	// The new list includes the rest of the old list, and any batch that was lost.
 	s.Deletions, s.DeletionRequest = nil, 0
 	for _, path := range s.DeletionCandidates {
 		if _, found := slices.BinarySearch(before, path); found {
@@ -169,7 +180,8 @@ func (s *Server) requestDeletions(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// put sets a key of a map, which may be nil: a decoded or cloned empty one is.
+// put sets a key in a map, and allocates the map first if it is nil. Decoding or cloning turns an
+// empty map into nil.
 func put[K comparable, V any](m *map[K]V, key K, value V) {
 	if *m == nil {
 		*m = map[K]V{}
@@ -177,5 +189,5 @@ func put[K comparable, V any](m *map[K]V, key K, value V) {
 	(*m)[key] = value
 }
 
-// sortedKeys returns the keys of a map, in order.
+// sortedKeys returns the keys of a map in increasing order.
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

@@ -7,114 +7,138 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Server is one server of the service. It sits between its connected clients and the
-// replicating node that it wraps.
+// Server is one server of the ensemble. It sits between its connected clients and the replicating
+// node that it wraps.
 type Server struct {
+	// Self is the server's node ID.
 	Self protocols.NodeID
-	// Servers lists all servers, in increasing order. Any other sender is a client.
-	Servers    []protocols.NodeID
-	Options    Options
+	// Servers lists all servers in increasing order. Any other sender is a client.
+	Servers []protocols.NodeID
+	// Options holds the server's parameters.
+	Options Options
+	// Replicator is the wrapped node that replicates the tree.
 	Replicator protocols.Replicator
 
-	// Leader is the leader after the last step.
+	// Leader is the leader that the replicator reported in the last step, or 0 if there is none.
 	Leader protocols.NodeID
-	// LeaderLostAt is when there last was a leader; ReadOnly says that the server has since begun
-	// serving read-only clients.
+	// LeaderLostAt is when the server booted or last lost its leader. It is recorded only if
+	// Options.ReadOnly is set.
 	LeaderLostAt time.Duration
-	ReadOnly     bool
+	// ReadOnly is true if the server was in read-only mode at its last tick.
+	ReadOnly bool
 	// Probes are the unanswered probes of the leader, oldest first.
 	Probes []SentProbe
 	// LeaderConfirmedAt is when the server sent the latest probe that has been answered.
 	LeaderConfirmedAt time.Duration
-	// Restores is the Replica's, as of the last step.
-	Restores        uint64
+	// Restores is the value of Replica.Restores at the end of the last step.
+	Restores uint64
+	// WallClockOffset is added to the node's clock to get Unix time.
 	WallClockOffset WallClock
 
+	// Connections holds the open connections by the client's node ID.
 	Connections map[protocols.NodeID]Connection
-	// ConnectionBySession maps sessions to their connections; Greeting does so for secrets that await
-	// an Enter or Attach.
+	// ConnectionBySession maps a session ID to the session's connection at this server.
 	ConnectionBySession map[int64]protocols.NodeID
-	ConnectionBySecret  map[string]protocols.NodeID
-	// Queue holds, in order, the entries that local clients submitted and that have not been seen
-	// executed. The first Handed of them are in the batch in flight.
-	Queue    []tree.Entry
+	// ConnectionBySecret maps a secret to the connection whose ConnectRequest is being replicated.
+	ConnectionBySecret map[string]protocols.NodeID
+	// Queue holds the entries of this server's clients that have not been applied yet, in order.
+	Queue []tree.Entry
+	// InFlight is the number of leading entries of Queue that are in the submitted batch.
 	InFlight int
-	// ResubmitAt is when the batch in flight is presumed lost, and submitted again.
+	// ResubmitAt is when the batch in flight is presumed lost and submitted again.
 	ResubmitAt time.Duration
-	// RequestCount numbers the requests to the Replicator.
+	// RequestCount counts the request IDs and read-only session IDs that the server has assigned.
 	RequestCount uint64
-	Watches      WatchManager
-	// Deadlines, at the leader, are when sessions end, by its clock, if nothing is heard.
+	// Watches holds the watches of all connections.
+	Watches WatchManager
+	// Deadlines maps each session to the time at which it expires unless its client is heard from.
+	// Only the leader maintains it.
 	Deadlines map[int64]time.Duration
-	// Members are the voters, as far as this server knows; Changing is the change the
-	// leader is making to them for a client, and ConfigWrittenAt when it last had them written.
-	Members         []protocols.NodeID
-	Reconfig        PendingReconfig
+	// Members are the voters, as far as this server knows.
+	Members []protocols.NodeID
+	// Reconfig is the membership change that the leader is making for a client.
+	Reconfig PendingReconfig
+	// ConfigWrittenAt is when the leader last proposed a write to /zookeeper/config.
 	ConfigWrittenAt time.Duration
-	// DeletionCandidates are the nodes that the leader's last check found due for deletion; NextContainerCheck is the
-	// time of its next check.
+	// DeletionCandidates are the paths of the empty containers and expired TTL znodes that the
+	// leader found in its last check.
 	DeletionCandidates []string
+	// NextContainerCheck is when the leader next looks for such znodes.
 	NextContainerCheck time.Duration
-	// Deletions are the containers and expired nodes whose deletion the leader has yet to request.
+	// Deletions are the deletions of such znodes that the leader has yet to propose.
 	Deletions []tree.Entry
-	// DeletionRequest is the number of the request that deletes the previous batch of them, or
-	// 0 if none is in flight.
+	// DeletionRequest is the request ID of the batch of deletions in flight, or 0 if there is none.
 	DeletionRequest uint64
 }
 
-// Options are the parameters of a Server.
+// Options holds the parameters of a Server.
 type Options struct {
+	// Tick is the interval at which the server maintains its sessions.
 	Tick time.Duration
-	// MinSessionTimeout and MaxSessionTimeout bound what clients ask for, in milliseconds.
-	MinSessionTimeout, MaxSessionTimeout int32
-	// ContainerInterval is how long an empty container or an expired node may remain.
+	// MinSessionTimeout is the shortest session timeout that a client gets, in milliseconds.
+	MinSessionTimeout int32
+	// MaxSessionTimeout is the longest session timeout that a client gets, in milliseconds.
+	MaxSessionTimeout int32
+	// ContainerInterval is how long an empty container or an expired TTL znode may remain.
 	ContainerInterval time.Duration
 	// MaxBatchLength is the maximum number of operations in one log entry.
 	MaxBatchLength int
-	// EnforceQuota enforces the hard limits of quotas.
+	// EnforceQuota is true if writes that exceed the hard limit of a quota fail.
 	EnforceQuota bool
-	// ReadOnly lets a server without a leader serve read-only clients.
+	// ReadOnly is true if a server without a leader serves read-only clients.
 	ReadOnly bool
-	// Specs are the server addresses given to clients, if any. Reconfigure lets clients
-	// change the members.
-	Specs           []ServerSpec
+	// Specs are the server addresses to publish in /zookeeper/config, if any.
+	Specs []ServerSpec
+	// ReconfigEnabled is true if clients may change the members.
 	ReconfigEnabled bool
 }
 
-// Connection is that of a client.
+// Connection is a server's state for one connected client.
 type Connection struct {
-	// Session is 0 until it is attached; Secret is then the connection's name.
-	Session        int64
-	Attachment     uint64
-	Secret         string
+	// Session is the session ID, or 0 while the ConnectRequest is being replicated.
+	Session int64
+	// Attachment is this connection's number among the session's connections. See tree.Session.
+	Attachment uint64
+	// Secret identifies the connection while Session is 0.
+	Secret string
+	// ConnectRequest is kept while Session is 0, in case it must be submitted again.
 	ConnectRequest ConnectRequest
-	// Timeout is the session's, ConnectedAt when its Hello came, LastHeard when the client was heard last.
-	Timeout, ConnectedAt, LastHeard time.Duration
-	// Number is that of the last operation that was handed on.
+	// Timeout is the session timeout.
+	Timeout time.Duration
+	// ConnectedAt is when the ConnectRequest arrived.
+	ConnectedAt time.Duration
+	// LastHeard is when the client's last message arrived.
+	LastHeard time.Duration
+	// Number is the tree.Entry.Number of the last operation that was queued for replication.
 	Number uint64
-	// Pending are the calls that have no answer yet, in order.
+	// Pending holds the requests that have no response yet, in order.
 	Pending []PendingRequest
-	// ReadOnly: the server had no leader when it began. Identities are the client's then.
-	ReadOnly   bool
+	// ReadOnly is true if the connection was opened in read-only mode.
+	ReadOnly bool
+	// Identities are the client's identities on a read-only connection. On other connections the
+	// tree stores them with the session.
 	Identities []tree.Identity
 }
 
-// PendingRequest is an unanswered call. Number is that of its entry, or 0 if it was not forwarded:
-// it is then a read, waiting for the calls before it.
+// PendingRequest is a client's request that the server has not responded to yet.
 type PendingRequest struct {
-	Request protocols.Message // a Call, which would be large to move
-	Op      tree.Op
-	Number  uint64
+	// Request is a Request. It stays in the interface value because the struct is large to copy.
+	Request protocols.Message
+	// Op is the request's opcode.
+	Op tree.Op
+	// Number is the tree.Entry.Number under which the request is replicated, or 0 if the request
+	// is waiting for earlier requests and has not been queued.
+	Number uint64
 }
 
-// replica returns what the Replicator replicates.
+// replica returns the replicator's state machine.
 func (s *Server) replica() *Replica { return s.Replicator.StateMachine().(*Replica) }
 
-// tree returns the tree as this server has it.
+// tree returns this server's copy of the data tree.
 func (s *Server) tree() *tree.Tree { return &s.replica().Tree }
 
-// StateMachine implements protocols.Replica.
+// StateMachine returns this server's copy of the data tree. It implements protocols.Replica.
 func (s *Server) StateMachine() protocols.StateMachine { return s.tree() }
 
-// Unwrap returns the replicating node, for callers that need it.
+// Unwrap returns the replicating node that the server wraps.
 func (s *Server) Unwrap() protocols.Node { return s.Replicator }

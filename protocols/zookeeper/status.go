@@ -10,21 +10,32 @@ import (
 
 // Status is what a server reports about itself to operators.
 type Status struct {
-	// Role is leader, follower, observer, standalone or read-only; "" while it serves nobody.
+	// Role is leader, follower, observer, standalone or read-only, or "" if no client is served.
 	Role string
+	// Zxid is the zxid of the last applied operation.
 	Zxid int64
-	// Leader is 0 if there is none; Members is the number of voters.
-	Leader  protocols.NodeID
+	// Leader is the current leader, or 0 if there is none.
+	Leader protocols.NodeID
+	// Members is the number of voters.
 	Members int
-	// Followers and Observers are how many of them are up to date with this leader.
-	Followers, Observers int
-	// Watches counts each path once for each connection that watches it here.
-	Nodes, Ephemerals, Sessions, Watches int
-	// DataBytes are what the nodes take.
+	// Followers is the number of followers that are synchronized with this server, if it leads.
+	Followers int
+	// Observers is the number of observers that are synchronized with this server, if it leads.
+	Observers int
+	// Nodes is the number of znodes.
+	Nodes int
+	// Ephemerals is the number of ephemeral znodes.
+	Ephemerals int
+	// Sessions is the number of open sessions in the ensemble.
+	Sessions int
+	// Watches is the number of pairs of a connection to this server and a path that it watches.
+	Watches int
+	// DataBytes is the approximate size of all znodes.
 	DataBytes int64
 }
 
-// syncReporter is a Replicator that knows, while it leads, how many others are up to date.
+// syncReporter is a replicator that can count the followers and observers that are synchronized
+// with it while it leads.
 type syncReporter interface {
 	Synchronized() (followers, observers int)
 }
@@ -58,19 +69,22 @@ func (s *Server) Status() Status {
 	return status
 }
 
-// Dump are a server's sessions and watches, for operators. They may be long.
+// Dump lists a server's sessions and watches for operators. It may be large.
 type Dump struct {
-	// Timeouts are those of all sessions, in milliseconds; Ephemerals the nodes of those that have any.
-	Timeouts   map[SessionID]int32
+	// Timeouts holds the timeout of every session, in milliseconds.
+	Timeouts map[SessionID]int32
+	// Ephemerals holds the paths of the ephemeral znodes of each session that has any.
 	Ephemerals map[SessionID][]string
-	// Watched and Watchers say which sessions watch which paths at this server.
-	Watched  map[SessionID][]string
+	// Watched holds the paths that each session watches at this server.
+	Watched map[SessionID][]string
+	// Watchers holds the sessions that watch each path at this server.
 	Watchers map[string][]SessionID
 }
 
-// SessionID is a number in JSON, and hexadecimal in text.
+// SessionID is a session ID that is printed in hexadecimal, but remains a number in JSON.
 type SessionID int64
 
+// String returns the session ID in hexadecimal, as ZooKeeper prints it.
 func (s SessionID) String() string { return fmt.Sprintf("%#x", uint64(s)) }
 
 // Dump returns the server's sessions and watches.

@@ -8,54 +8,60 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A watch belongs to a connection. After that breaks, the client sets its watches again and
-// says what it saw last; it is told at once what it missed. An event leaves the server
-// before any answer that shows the same change, because both go out in the order in which
-// the tree changed.
+// A watch belongs to a connection. After reconnecting, a client sets its watches again and sends
+// the last zxid it has seen, and the server triggers the watches on znodes that changed since then.
+// A watch event leaves the server before any response that shows the same change, because both are
+// sent in the order in which the tree changed.
 
-// WatchManager are those of all connections here.
+// WatchManager holds the watches of all connections of one server.
 type WatchManager struct {
-	// ByPath holds each path's watchers, in the order in which they began.
+	// ByPath holds the watches on each path, oldest first.
 	ByPath map[string][]Watch
-	// ByConnection holds the paths that a connection watches.
+	// ByConnection holds the set of paths that each connection watches.
 	ByConnection map[protocols.NodeID]map[string]bool
-	// Bytes holds about how much memory that takes.
+	// Bytes holds the approximate memory that each connection's watches use.
 	Bytes map[protocols.NodeID]int
 }
 
 const (
-	// watchBytes is about what a watch takes beside its path.
+	// watchBytes is the approximate memory that a watch uses in addition to its path.
 	watchBytes = 200
-	// maxWatchBytes bounds the bytes of all watches of a server: about two million usual ones.
+	// maxWatchBytes limits the memory of all watches of a server: about two million typical ones.
 	maxWatchBytes = 512 << 20
 )
 
-// Watch is how a connection watches a path: in any of these ways.
+// Watch records the kinds of watch that one connection has on a path.
 type Watch struct {
+	// Connection is the node ID of the watching client.
 	Connection protocols.NodeID
-	Kinds      WatchKinds
+	// Kinds is the set of watches that the client has on the path.
+	Kinds WatchKinds
 }
 
-// WatchKinds is a set of ways to watch.
+// WatchKinds is a bit set of kinds of watch.
 type WatchKinds uint8
 
-// The ways to watch a path. The first two end with the first event.
+// These are the kinds of watch that a client can set on a path.
 const (
-	DataWatch       WatchKinds = 1 << iota // the node, or that there is none
-	ChildWatch                             // the names of its children
-	PersistentWatch                        // both
-	RecursiveWatch                         // the node and all below it, but not the names of children
+	// DataWatch fires once, when the znode is created, written or deleted.
+	DataWatch WatchKinds = 1 << iota
+	// ChildWatch fires once, when the znode's list of children changes or the znode is deleted.
+	ChildWatch
+	// PersistentWatch fires for every change to the znode or to its list of children.
+	PersistentWatch
+	// RecursiveWatch fires whenever the znode or a descendant is created, written or deleted.
+	RecursiveWatch
 )
 
-// The types of CheckWatches and RemoveWatches, by ZooKeeper's numbers from 1, and the modes of
-// AddWatch from 0.
+// kindsByType maps ZooKeeper's watcher types in CheckWatches and RemoveWatches, which start at 1,
+// to kinds of watch. kindsByMode does the same for the modes of AddWatch, which start at 0.
 var (
 	kindsByType = []WatchKinds{0, ChildWatch, DataWatch, DataWatch | ChildWatch | PersistentWatch | RecursiveWatch, PersistentWatch, RecursiveWatch}
 	kindsByMode = []WatchKinds{PersistentWatch, RecursiveWatch}
 )
 
-// isServerOp reports whether a call concerns only watches, the connection or the members,
-// and so cannot be forwarded as it is.
+// isServerOp reports whether an operation concerns watches, the connection or the members. The
+// server handles such an operation itself instead of passing it to the tree.
 func isServerOp(op tree.Op) bool {
 	switch op {
 	case Ping, tree.Reconfigure, CheckWatches, RemoveWatches, SetWatches, SetWatches2, AddWatch:
@@ -64,14 +70,14 @@ func isServerOp(op tree.Op) bool {
 	return false
 }
 
-// add has a connection watch a path in some more ways.
+// add sets the given kinds of watch on a path for a connection, in addition to those it has.
 func (w *WatchManager) add(id protocols.NodeID, path string, kinds WatchKinds) {
 	list := w.ByPath[path]
 	if w.ByConnection[id][path] {
 		list[slices.IndexFunc(list, func(x Watch) bool { return x.Connection == id })].Kinds |= kinds
 		return
 	}
-	path = strings.Clone(path) // it may be a small part of a large request
+	path = strings.Clone(path) // Do not keep a large request alive through this substring.
 	watched := w.ByConnection[id]
 	put(&watched, path, true)
 	put(&w.ByConnection, id, watched)
@@ -79,7 +85,8 @@ func (w *WatchManager) add(id protocols.NodeID, path string, kinds WatchKinds) {
 	put(&w.ByPath, path, append(list, Watch{Connection: id, Kinds: kinds}))
 }
 
-// remove ends some kinds of watch that a connection has on a path, and returns the ones it had.
+// remove removes the given kinds of watch that a connection has on a path, and returns the kinds
+// that were removed.
 func (w *WatchManager) remove(id protocols.NodeID, path string, kinds WatchKinds) WatchKinds {
 	list := w.ByPath[path]
 	at := slices.IndexFunc(list, func(x Watch) bool { return x.Connection == id })
@@ -101,16 +108,16 @@ func (w *WatchManager) release(id protocols.NodeID, path string) {
 	w.Bytes[id] -= watchBytes + len(path)
 }
 
-// setWatchers replaces the watchers of a path that has some.
+// setWatchers replaces the list of watches on a path. An empty list removes the path.
 func (w *WatchManager) setWatchers(path string, list []Watch) {
 	if len(list) == 0 {
 		delete(w.ByPath, path)
-	} else { // a map keeps the key that it was given last
+	} else { // An assignment also replaces the map's key, so the path must be cloned again.
 		w.ByPath[strings.Clone(path)] = list
 	}
 }
 
-// removeConnection ends all watches of a connection.
+// removeConnection removes all watches of a connection.
 func (w *WatchManager) removeConnection(id protocols.NodeID) {
 	for _, path := range sortedKeys(w.ByConnection[id]) {
 		w.remove(id, path, ^WatchKinds(0))
@@ -119,8 +126,9 @@ func (w *WatchManager) removeConnection(id protocols.NodeID) {
 	delete(w.Bytes, id)
 }
 
-// limitWatches disconnects the clients with the most watches while all watches together
-// take too much memory. Anybody may watch any path, even one that does not exist.
+// limitWatches disconnects the clients whose watches use the most memory until the total is at most
+// maxWatchBytes. The limit is needed because any client may watch any path, even one that does not
+// exist.
 func (s *Server) limitWatches(out *protocols.Effects) {
 	for {
 		var largest protocols.NodeID
@@ -138,7 +146,8 @@ func (s *Server) limitWatches(out *protocols.Effects) {
 	}
 }
 
-// watchKind returns the kind of watch that a call sets if it is answered with a code, 0 if none.
+// watchKind returns the kind of watch that the request sets if its result has the given code, or 0
+// if it sets none.
 func (c *Request) watchKind(code tree.Code) WatchKinds {
 	switch op := c.Operation.Op; {
 	case !c.Watch:
@@ -150,12 +159,12 @@ func (c *Request) watchKind(code tree.Code) WatchKinds {
 	return 0
 }
 
-// triggerWatches notifies watchers of an operation's changes.
+// triggerWatches sends watch events for all changes that an operation made.
 func (s *Server) triggerWatches(o *tree.Outcome, out *protocols.Effects) {
 	if len(s.Watches.ByPath) == 0 {
 		return
 	}
-	var told []protocols.NodeID // who is told of a change, once however it watches
+	var told []protocols.NodeID // Each client gets one event per change, however many watches match.
 	for i, change := range o.Changes {
 		told = s.notifyWatchers(told[:0], change.Path, true, o, i, out)
 		if change.Kind != tree.ChildrenChanged {
@@ -167,7 +176,10 @@ func (s *Server) triggerWatches(o *tree.Outcome, out *protocols.Effects) {
 	}
 }
 
-// notifyWatchers notifies a path's watchers of a change at or below it, except those already told.
+// notifyWatchers sends an event for o.Changes[change] to the clients that watch path, and removes
+// the one-time watches that fired. The argument exact is true if path is the changed znode, and
+// false if it is an ancestor. Clients in notified are skipped; the function returns that list with
+// the newly notified clients appended.
 func (s *Server) notifyWatchers(told []protocols.NodeID, path string, there bool, o *tree.Outcome, change int, out *protocols.Effects) []protocols.NodeID {
 	list := s.Watches.ByPath[path]
 	if len(list) == 0 {
@@ -184,8 +196,8 @@ func (s *Server) notifyWatchers(told []protocols.NodeID, path string, there bool
 	default:
 		meant = DataWatch | PersistentWatch | RecursiveWatch
 	}
-	// A path may have tens of thousands of watchers. So they share one message, which lacks the ACL
-	// because that is not for clients, and the list is traversed only once.
+	// A path may have tens of thousands of watchers, so they share one message and the list is
+	// traversed only once. The message omits the ACL, which clients must not see.
 	var event protocols.Message = WatchEvent{Zxid: o.Zxid, Change: tree.Change{Kind: c.Kind, Path: c.Path}}
 	slices.Sort(told)
 	earlier, remaining := told, list[:0]
@@ -209,10 +221,11 @@ func (s *Server) notifyWatchers(told []protocols.NodeID, path string, there bool
 	return told
 }
 
-// parent returns the path of a node's parent.
+// parent returns the path of a znode's parent.
 func parent(path string) string { return path[:max(1, strings.LastIndexByte(path, '/'))] }
 
-// processWatchRequest answers a call that concerns only watches or the connection.
+// processWatchRequest executes a ping or a request that adds, checks, removes or restores watches,
+// and returns the result.
 func (s *Server) processWatchRequest(id protocols.NodeID, c *Connection, call *Request, out *protocols.Effects) tree.Result {
 	w := call.WatchRequest
 	result := tree.Result{Op: call.Operation.Op}
@@ -240,13 +253,14 @@ func (s *Server) processWatchRequest(id protocols.NodeID, c *Connection, call *R
 	return result
 }
 
-// setWatches takes up the watches of a client that was away, and tells it what it missed.
+// setWatches restores the watches of a client that has reconnected. A one-time watch on a znode
+// that changed in the meantime is triggered instead.
 func (s *Server) setWatches(id protocols.NodeID, c *Connection, w *WatchRequest, out *protocols.Effects) {
 	restore := func(paths []string, kinds WatchKinds, existed bool) {
 		for _, path := range paths {
 			change := tree.Change{Path: path}
 			switch stat, exists := s.tree().Stat(path); {
-			case kinds == PersistentWatch || kinds == RecursiveWatch: // as in ZooKeeper, these are told nothing
+			case kinds == PersistentWatch || kinds == RecursiveWatch: // As in ZooKeeper, these miss the changes.
 			case existed && !exists:
 				change.Kind = tree.Deleted
 			case exists && !existed:
@@ -259,7 +273,7 @@ func (s *Server) setWatches(id protocols.NodeID, c *Connection, w *WatchRequest,
 			if change.Kind == 0 {
 				s.Watches.add(id, path, kinds)
 			} else if s.tree().MaySee(c.Session, change) {
-				out.Send(id, WatchEvent{Zxid: -1, Change: change}) // of one change or several
+				out.Send(id, WatchEvent{Zxid: -1, Change: change}) // The event may stand for several changes.
 			}
 		}
 	}

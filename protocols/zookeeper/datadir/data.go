@@ -10,52 +10,58 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Data is what a server held after the last transaction that was read.
+// Data is the state of a ZooKeeper server after the last transaction that was read.
 type Data struct {
-	// Zxid and Time, in milliseconds since 1970, are those of that transaction. The
-	// snapshot does not record the time.
-	Zxid, Time int64
-	// Sessions are open, with their time-outs in milliseconds.
+	// Zxid is the zxid of the last transaction.
+	Zxid int64
+	// Time is the time of the last transaction in Unix milliseconds, or 0 if none was replayed.
+	Time int64
+	// Sessions maps the ID of each open session to its timeout in milliseconds.
 	Sessions map[int64]int32
-	// SkippedSnapshots reports newer snapshots skipped as damaged.
+	// SkippedSnapshots holds the errors of newer snapshots that were skipped because they are corrupt.
 	SkippedSnapshots []error
-	// TornWrites are ends of logs that the server had begun to write when it was killed.
+	// TornWrites lists the incomplete transactions at the ends of logs, which a crash has left.
 	TornWrites []*CorruptionError
 
-	nodes map[string]*znode // the root is ""
-	// ephemerals are the paths at which each session has, or had, a node.
+	// nodes holds the znodes by path. The root's path is "".
+	nodes map[string]*znode
+	// ephemerals holds the paths at which each session has, or once had, an ephemeral znode.
 	ephemerals map[int64][]string
 }
 
+// znode is a tree.Znode with the additional state that replaying the logs needs.
 type znode struct {
 	tree.Znode
-	session int64 // that it goes with, 0 if it stays
-	// aclUnknown: the snapshot names an ACL that it lacks. The ACL was created while the
-	// snapshot was being written, and the creating transaction supplies it.
+	// session is the ID of the session that owns an ephemeral znode, and 0 for other znodes.
+	session int64
+	// aclUnknown is true if the snapshot refers to an ACL that it lacks. That ACL was created while
+	// the snapshot was being written, and a later transaction supplies it.
 	aclUnknown bool
 }
 
-// Owners of ephemeral nodes that are not sessions.
+// ZooKeeper marks containers and TTL znodes with the first two values in the ephemeralOwner field.
+// configPath is the znode that lists the servers.
 const (
 	containerOwner int64 = -1 << 63
-	ttlOwner       int64 = -1 << 56 // and nothing but the time to live below
+	ttlOwner       int64 = -1 << 56 // The bits of ttlMask hold the TTL in milliseconds.
 	ttlMask        int64 = 1<<40 - 1
 	configPath           = "/zookeeper/config"
 )
 
-// setOwner records the owner of a node.
+// setOwner decodes ZooKeeper's ephemeralOwner field, which marks a container, holds a TTL, or is a
+// session ID.
 func (z *znode) setOwner(owner int64) {
 	switch {
 	case owner == containerOwner:
 		z.Container = true
-	case owner&^ttlMask == ttlOwner, owner&^ttlMask == containerOwner: // 3.5.3 wrote the latter
+	case owner&^ttlMask == ttlOwner, owner&^ttlMask == containerOwner: // ZooKeeper 3.5.3 wrote the second form.
 		z.TTL = owner & ttlMask
 	default:
 		z.session = owner
 	}
 }
 
-// add puts a node in its place.
+// add stores a znode at path and, if it is ephemeral, records the path for its session.
 func (d *Data) add(path string, z *znode) {
 	d.nodes[path] = z
 	if z.session != 0 {
@@ -63,7 +69,7 @@ func (d *Data) add(path string, z *znode) {
 	}
 }
 
-// lookup returns the node with a path, nil if it is not there.
+// lookup returns the znode at path, or nil if it does not exist.
 func (d *Data) lookup(path string) *znode {
 	if path == "/" {
 		path = ""
@@ -71,7 +77,7 @@ func (d *Data) lookup(path string) *znode {
 	return d.nodes[path]
 }
 
-// parent returns the node above a path, nil if it is not there.
+// parent returns the parent of the znode at path, or nil if the parent does not exist.
 func (d *Data) parent(path string) *znode {
 	slash := strings.LastIndexByte(path, '/')
 	if slash < 0 {
@@ -88,8 +94,9 @@ func (d *Data) Configuration() string {
 	return ""
 }
 
-// Load returns the operation that fills a new tree with all that remains if every session
-// ends after the last transaction, and the number of ephemeral nodes dropped.
+// Load returns the command that fills an empty tree with all znodes that are not ephemeral, as if
+// every session ended after the last transaction. It also returns the number of ephemeral znodes
+// that it dropped.
 func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 	load = tree.Load{Part: 1, Last: true, Zxid: d.Zxid, Time: d.Time}
 	paths := slices.Sorted(maps.Keys(d.nodes))
@@ -109,7 +116,7 @@ func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 		case z.session != 0:
 			continue
 		case z.aclUnknown:
-			return load, 0, fmt.Errorf("nothing tells the ACL of %s", path)
+			return load, 0, fmt.Errorf("neither the snapshot nor the logs contain the ACL of %s", path)
 		}
 		z.Path = cmp.Or(path, "/")
 		load.Nodes = append(load.Nodes, z.Znode)

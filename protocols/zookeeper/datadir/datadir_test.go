@@ -15,10 +15,11 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// The folders in testdata are of real servers, of the versions that their names tell. Each was killed
-// twice: its client saw then what want.jsonl has, and had a node in /eph.
+// The directories in testdata come from real servers of the versions that they are named after.
+// Each server was killed twice. The file want.jsonl holds what its client saw last, while the
+// client had an ephemeral znode in /eph.
 
-// held are files by their names.
+// directoryFiles holds the contents of a directory's files by name.
 type held map[string][]byte
 
 func (h held) folder() fs.FS {
@@ -48,7 +49,7 @@ func folders(t testing.TB) map[string]held {
 	return all
 }
 
-// seen is what a client is told of a node.
+// clientView is a znode as a client of the real server saw it.
 type seen struct {
 	Path string
 	Data []byte
@@ -60,7 +61,7 @@ type seen struct {
 	}
 }
 
-// plant returns the tree that is made of what a server held.
+// loadTree returns a new tree into which the server's data has been loaded.
 func plant(t testing.TB, d *Data) *tree.Tree {
 	t.Helper()
 	load, _, err := d.Load()
@@ -75,7 +76,8 @@ func plant(t testing.TB, d *Data) *tree.Tree {
 	return planted
 }
 
-// TestRealFolders: from whichever snapshot it begins, what is read is what the client saw.
+// TestRealFolders checks that reading from any snapshot of a real server gives the znodes that its
+// client saw.
 func TestRealFolders(t *testing.T) {
 	for version, all := range folders(t) {
 		snapshots := listFiles(all.folder(), "snapshot")
@@ -132,7 +134,8 @@ func compare(t *testing.T, got *tree.Tree, want []byte) {
 	}
 }
 
-// TestDamage: wherever a file is changed or cut off, that is told, or makes no difference.
+// TestCorruption checks that changing or truncating a file at any position is either reported or
+// harmless.
 func TestDamage(t *testing.T) {
 	for version, all := range folders(t) {
 		whole, err := Read(all.folder(), all.folder())
@@ -175,7 +178,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestRead: which files are taken, and what is said if they do not have all.
+// TestRead checks which files Read uses, and its errors if files are missing.
 func TestRead(t *testing.T) {
 	all := folders(t)["3.8.6"]
 	damaged := slices.Clone(all["snapshot.14"])

@@ -1,30 +1,25 @@
-// Package datadir reads the data that a server of ZooKeeper 3.5 to 3.9 keeps in the
-// folder version-2 of its dataDir and its dataLogDir, to move it to another cluster:
-// bytes in, znodes out.
+// Package datadir reads the snapshots and transaction logs that a ZooKeeper 3.5 to 3.9 server keeps
+// in the version-2 directories of its dataDir and dataLogDir, so that its znodes can be imported.
 //
-// There are snapshots, each named after the last transaction executed before the server
-// began to write it, and logs of transactions, each named after its first. Read takes the
-// newest snapshot, and executes the transactions after it. A snapshot is fuzzy: it also
-// has some of what was executed while it was being written. So transactions record
-// results rather than operations, and one whose work is already done, or undone by a
-// later one, changes nothing.
+// A snapshot is named after the last transaction before the server began to write it, and a log
+// after its first transaction. [Read] takes the newest snapshot and replays the transactions after
+// it. A snapshot is fuzzy: it also contains some changes made while it was being written.
+// Transactions therefore record results rather than requests, and replaying one twice is harmless.
 //
-// Everything that belongs to sessions is left out: they end here, and their ephemeral
-// nodes with them. So is the configuration of the ensemble, in the data of
-// /zookeeper/config.
+// The import leaves out sessions, their ephemeral znodes, and the data of /zookeeper/config.
 //
 // # Invariants
 //
-//   - damage is an error with file and offset, never a panic, and never a tree that looks whole;
-//   - no memory is allocated on the strength of a length that the file does not have.
+//   - a corrupt file gives an error with file name and offset, never a panic or an incomplete tree;
+//   - a length field that exceeds the file never causes an allocation.
 //
 // # Formats
 //
-// Records are those of package jute. A snapshot has a header, the sessions, the ACLs by
-// number, the nodes from the root, whose path is "", and "/" at the end. An Adler-32 sum
-// follows, and digests that are not needed here. The end of its name says whether it is
-// compressed.
+// Records are encoded as in package jute. A snapshot holds a header, the sessions, the numbered
+// ACLs, and the znodes, starting with the root, whose path is "", and ending with the marker "/".
+// An Adler-32 checksum follows, and then digests that this package ignores. The file name's suffix
+// says whether the snapshot is compressed.
 //
-// A log has a header, and for each transaction its Adler-32 sum, its length, the
-// transaction, and a 'B'. Its file is preallocated, so zeros follow the last transaction.
+// A log holds a header and then, for each transaction, its Adler-32 checksum, its length, its bytes
+// and a 'B'. The file is preallocated, so zeros follow the last transaction.
 package datadir

@@ -9,7 +9,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// FuzzSnapshot: whatever a snapshot has, its sum being right, it is an error or a tree.
+// FuzzSnapshot checks that any snapshot with a correct checksum gives an error or a tree, never a
+// panic.
 func FuzzSnapshot(f *testing.F) {
 	for _, all := range folders(f) {
 		for _, name := range listFiles(all.folder(), "snapshot") {
@@ -31,7 +32,8 @@ func FuzzSnapshot(f *testing.F) {
 	})
 }
 
-// FuzzTransaction: whatever the transaction behind a snapshot is, it is an error or leaves a tree.
+// FuzzTransaction checks that any transaction after a snapshot gives an error or a tree, never a
+// panic.
 func FuzzTransaction(f *testing.F) {
 	all := folders(f)["3.8.6"]
 	for _, name := range listFiles(all.folder(), "log") {
@@ -55,7 +57,7 @@ func FuzzTransaction(f *testing.F) {
 	})
 }
 
-// grow makes a tree, which may be refused.
+// loadIntoTree loads the data into a new tree, and ignores errors.
 func grow(d *Data) {
 	if load, _, err := d.Load(); err == nil {
 		tree.New().Apply(load)

@@ -8,11 +8,13 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// CorruptionError is the error for a file with invalid contents. Offset is the position of the
-// damage in the uncompressed file, in bytes.
+// CorruptionError is the error for a snapshot or log file with invalid contents.
 type CorruptionError struct {
-	File   string
+	// File is the name of the file.
+	File string
+	// Offset is the byte position of the corruption in the uncompressed file.
 	Offset int64
+	// Reason says what is wrong at that position.
 	Reason string
 }
 
@@ -23,23 +25,25 @@ func (d *CorruptionError) Error() string {
 
 // input reads records from a file, or from a part of one. After an error every read returns zero.
 type input struct {
-	file   string
-	rest   []byte
-	offset int64 // of the rest, in the file
+	file string
+	rest []byte
+	// offset is the position of rest in the file.
+	offset int64
 	err    error
 }
 
-// fail records an error, unless one is already set.
+// fail records a CorruptionError at the given offset, unless an error is already recorded.
 func (in *input) fail(offset int64, format string, args ...any) {
 	if in.err == nil {
 		in.err = &CorruptionError{File: in.file, Offset: offset, Reason: fmt.Sprintf(format, args...)}
 	}
 }
 
-// take returns the next bytes.
+// take consumes and returns the next length bytes. If fewer remain, it records an error and returns
+// nil.
 func (in *input) take(length int) (taken []byte) {
 	if length > len(in.rest) {
-		in.fail(in.offset+int64(len(in.rest)), "it ends")
+		in.fail(in.offset+int64(len(in.rest)), "the data ends unexpectedly")
 	}
 	if in.err == nil {
 		taken, in.rest, in.offset = in.rest[:length], in.rest[length:], in.offset+int64(length)
@@ -47,7 +51,7 @@ func (in *input) take(length int) (taken []byte) {
 	return taken
 }
 
-// number reads a number of some bytes, the most significant first.
+// number reads a big-endian integer of length bytes.
 func (in *input) number(length int) (n int64) {
 	for _, b := range in.take(length) {
 		n = n<<8 | int64(b)
@@ -55,8 +59,13 @@ func (in *input) number(length int) (n int64) {
 	return n
 }
 
-func (in *input) bool() bool  { return in.number(1) != 0 }
-func (in *input) int() int32  { return int32(in.number(4)) }
+// bool reads a one-byte boolean.
+func (in *input) bool() bool { return in.number(1) != 0 }
+
+// int reads a 32-bit integer.
+func (in *input) int() int32 { return int32(in.number(4)) }
+
+// long reads a 64-bit integer.
 func (in *input) long() int64 { return in.number(8) }
 
 // bytes reads a length-prefixed buffer, or nil if it is null.
@@ -71,6 +80,7 @@ func (in *input) bytes() []byte {
 	return nil
 }
 
+// text reads a length-prefixed Java string and converts it to UTF-8.
 func (in *input) text() string { return jute.DecodeString(string(in.bytes())) }
 
 // items reads the length of a list, and yields once for each item until there is an error.
@@ -79,7 +89,7 @@ func (in *input) items(yield func() bool) {
 	}
 }
 
-// acl reads an ACL, and returns it as the tree keeps it.
+// acl reads an access control list. Like package tree, it represents the open ACL as nil.
 func (in *input) acl() (acl []tree.ACL) {
 	for range in.items {
 		acl = append(acl, tree.ACL{Permissions: tree.Permissions(in.int()), Identity: tree.Identity{Scheme: in.text(), ID: in.text()}})
@@ -90,13 +100,14 @@ func (in *input) acl() (acl []tree.ACL) {
 	return acl
 }
 
-// header reads the beginning of a file.
+// header reads a file header, and records an error unless it has the given magic string and format
+// version 2.
 func (in *input) header(magic string) {
 	if b := in.take(4); string(b) != magic {
-		in.fail(0, "it begins with %q, not with %q", b, magic)
+		in.fail(0, "the file begins with %q instead of %q", b, magic)
 	}
 	if version := in.int(); version != 2 {
-		in.fail(4, "it has version %d of the format, and 2 is known", version)
+		in.fail(4, "the file has format version %d, but only version 2 is supported", version)
 	}
-	in.long() // of the database
+	in.long() // Skip the database ID.
 }

@@ -8,11 +8,11 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// readLog executes the transactions of a log that come after those that were executed. The logs have to be
-// read in order.
+// readLog replays the transactions in a log file that are newer than d.Zxid. Logs must be read in
+// zxid order.
 func (d *Data) readLog(name string, content []byte) error {
 	if len(content) == 0 {
-		return nil // the server was killed when it had made the file
+		return nil // The server was killed right after creating the file.
 	}
 	in := &input{file: name, rest: content}
 	in.header("ZKLG")
@@ -23,38 +23,41 @@ func (d *Data) readLog(name string, content []byte) error {
 			return d.checkLogEnd(name, at, content[at:])
 		}
 		if int64(adler32.Checksum(packed)) != sum {
-			return &CorruptionError{File: name, Offset: at, Reason: "a transaction does not have the sum that is told"}
+			return &CorruptionError{File: name, Offset: at, Reason: "a transaction has a wrong checksum"}
 		}
 		in.err = d.execute(&input{file: name, rest: packed, offset: at + 12})
 	}
 	return in.err
 }
 
-// checkLogEnd determines whether a log ends at an offset, where the rest begins. It does unless a whole
-// transaction follows; in that case the one at the offset is damaged.
+// checkLogEnd examines rest, the bytes at an offset where no valid transaction begins. If a valid
+// transaction follows later, it returns a CorruptionError. Otherwise the log ends here, and any
+// nonzero bytes are recorded as a torn write.
 func (d *Data) checkLogEnd(name string, at int64, rest []byte) error {
 	for i, b := range rest {
 		if b == 'B' && startsWithTransaction(rest[i+1:]) {
-			return &CorruptionError{File: name, Offset: at, Reason: "there is no transaction, but others follow"}
+			return &CorruptionError{File: name, Offset: at, Reason: "an invalid transaction is followed by valid ones"}
 		}
 	}
 	if bytes.Count(rest, []byte{0}) < len(rest) {
-		d.TornWrites = append(d.TornWrites, &CorruptionError{File: name, Offset: at, Reason: "a transaction was not written to its end"})
+		d.TornWrites = append(d.TornWrites, &CorruptionError{File: name, Offset: at, Reason: "the last transaction is incomplete"})
 	}
 	return nil
 }
 
-// startsWithTransaction reports whether b begins with one.
+// startsWithTransaction reports whether b begins with a complete transaction that has a correct
+// checksum.
 func startsWithTransaction(b []byte) bool {
 	in := input{rest: b}
 	sum, packed := in.long(), in.bytes()
 	return len(packed) > 0 && sum>>32 == 0 && int64(adler32.Checksum(packed)) == sum
 }
 
-// opError is the type of a transaction whose request was refused.
+// opError is the type of the transaction that ZooKeeper logs for a failed request.
 const opError tree.Op = -1
 
-// transaction is one that is being executed, or a part of a Multi.
+// transaction is a logged transaction, or one part of a Multi, whose header has been read. The
+// embedded input holds its body.
 type transaction struct {
 	*input
 	op         tree.Op
@@ -62,11 +65,12 @@ type transaction struct {
 	zxid, time int64
 }
 
-// execute executes the transaction that an input holds.
+// execute reads one transaction and applies it, unless its zxid is not above d.Zxid. It returns an
+// error if the transaction is corrupt or earlier ones are missing.
 func (d *Data) execute(in *input) error {
 	offset := in.offset
 	t := transaction{input: in, session: in.long()}
-	t.int() // which request of the session it was
+	t.int() // Skip the client's xid.
 	t.zxid, t.time, t.op = t.long(), t.long(), tree.Op(t.int())
 	if t.err != nil || t.zxid <= d.Zxid {
 		return t.err
@@ -88,7 +92,8 @@ func (d *Data) execute(in *input) error {
 	return t.err
 }
 
-// parts returns the parts of a Multi, or none if one failed.
+// parts reads the parts of a Multi transaction. It returns nil if a part failed, because the Multi
+// then had no effect.
 func (t transaction) parts() (parts []transaction) {
 	for range t.items {
 		part := t
@@ -102,8 +107,8 @@ func (t transaction) parts() (parts []transaction) {
 	return parts
 }
 
-// apply executes anything but a Multi. Its target may not exist, if a later transaction
-// deleted it before the snapshot was written.
+// apply applies a transaction other than a Multi. The znode may be missing from the fuzzy snapshot
+// because a later transaction deleted it; the change is then skipped.
 func (d *Data) apply(t transaction) {
 	switch t.op {
 	case tree.Create, tree.CreateStat, tree.CreateContainer, tree.CreateTTL:
@@ -130,6 +135,8 @@ func (d *Data) apply(t transaction) {
 	}
 }
 
+// create applies a transaction that creates a znode. If the fuzzy snapshot already has the znode,
+// only its ACL is set.
 func (d *Data) create(t transaction) {
 	path, data, acl := t.text(), t.bytes(), t.acl()
 	z := &znode{Znode: tree.Znode{
@@ -152,11 +159,12 @@ func (d *Data) create(t transaction) {
 	} else {
 		d.add(path, z)
 	}
-	if creates > parent.Creates { // else the snapshot counts it, and maybe others after it
+	if creates > parent.Creates { // Otherwise the snapshot already counts this child.
 		parent.Creates, parent.Pzxid = creates, t.zxid
 	}
 }
 
+// delete removes the znode at path, if it exists, and advances its parent's Pzxid to zxid.
 func (d *Data) delete(path string, zxid int64) {
 	if parent := d.parent(path); parent != nil {
 		parent.Pzxid = max(parent.Pzxid, zxid)
@@ -164,10 +172,11 @@ func (d *Data) delete(path string, zxid int64) {
 	delete(d.nodes, path)
 }
 
-// digestVersion begins the digest of the whole tree that may follow a transaction, in 12 bytes.
+// digestVersion is the first field of the 12-byte tree digest that may follow a transaction.
 const digestVersion = 2
 
-// closeSession ends a session. From 3.6 on the transaction names the nodes that go with it.
+// closeSession applies a transaction that ends a session, and deletes the session's ephemeral
+// znodes. Since ZooKeeper 3.6 the transaction lists them.
 func (d *Data) closeSession(t transaction) {
 	if digest := len(t.rest) == 12 && binary.BigEndian.Uint32(t.rest) == digestVersion; len(t.rest) > 0 && !digest {
 		for range t.items {

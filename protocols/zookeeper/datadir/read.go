@@ -10,15 +10,17 @@ import (
 	"strings"
 )
 
-// Errors for folders that hold only part of a server's data. A server writes a snapshot when it
-// starts, and a log with its first transaction; a snapshot is incomplete without the log.
+// Read returns these errors for directories that hold only part of a server's data. A server writes
+// a snapshot when it starts and a log with its first transaction, and a snapshot alone is
+// incomplete.
 var (
 	ErrNoSnapshot = errors.New("there is no snapshot")
 	ErrNoLog      = errors.New("there is no log")
 )
 
-// Read returns the data of a server whose snapshots and logs are in two version-2 folders, or in one.
-// It takes the newest intact snapshot, provided the logs have everything after it.
+// Read returns the state of a ZooKeeper server from its version-2 directories of snapshots and
+// logs, which may be the same. It uses the newest intact snapshot, and fails unless the logs hold
+// all later transactions.
 func Read(snapshots, logs fs.FS) (*Data, error) {
 	names, logNames := listFiles(snapshots, "snapshot"), listFiles(logs, "log")
 	if len(names) > 0 && len(logNames) == 0 {
@@ -36,7 +38,7 @@ func Read(snapshots, logs fs.FS) (*Data, error) {
 			continue
 		}
 		if err = d.readLogs(logs, logNames); err == nil && d.Zxid < zxidOf(names[len(names)-1]) {
-			err = fmt.Errorf("and the logs end at transaction 0x%x, before it", d.Zxid)
+			err = fmt.Errorf("the logs end at transaction 0x%x, before the newest snapshot", d.Zxid)
 		}
 		if err != nil {
 			return nil, errors.Join(append(skipped, err)...)
@@ -47,7 +49,7 @@ func Read(snapshots, logs fs.FS) (*Data, error) {
 	return nil, errors.Join(append(skipped, ErrNoSnapshot)...)
 }
 
-// readLogs reads, in order, those of the logs that may have transactions after the snapshot.
+// readLogs replays, in order, the log files that may hold transactions after the snapshot.
 func (d *Data) readLogs(logs fs.FS, names []string) error {
 	for len(names) > 1 && zxidOf(names[1]) <= d.Zxid+1 {
 		names = names[1:]
@@ -64,7 +66,7 @@ func (d *Data) readLogs(logs fs.FS, names []string) error {
 	return nil
 }
 
-// zxidOf returns the zxid in the name of a snapshot or a log, -1 if it has none.
+// zxidOf returns the zxid in the name of a snapshot or log file, or -1 if the name has none.
 func zxidOf(name string) int64 {
 	_, number, _ := strings.Cut(strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".snappy"), ".")
 	zxid, err := strconv.ParseUint(number, 16, 63)
@@ -74,7 +76,8 @@ func zxidOf(name string) int64 {
 	return int64(zxid)
 }
 
-// listFiles returns the files of one kind, in increasing zxid order.
+// listFiles returns the names of the files of one kind, "snapshot" or "log", in increasing zxid
+// order.
 func listFiles(folder fs.FS, kind string) []string {
 	names, _ := fs.Glob(folder, kind+".*") // the pattern is well-formed
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(zxidOf(a), zxidOf(b)) })

@@ -13,7 +13,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// readSnapshot reads a snapshot. Its name tells where in the logs it begins, and how it is compressed.
+// readSnapshot decodes a snapshot file. The file's name gives the zxid after which the logs must be
+// replayed, and the compression.
 func readSnapshot(name string, content []byte) (*Data, error) {
 	content, err := decompress(name, content)
 	if err != nil {
@@ -34,18 +35,20 @@ func readSnapshot(name string, content []byte) (*Data, error) {
 	d.readNodes(in, acls)
 	at := in.offset
 	if stored, sum := in.long(), int64(adler32.Checksum(content[:at])); stored != sum {
-		in.fail(at, "the sum of all before is %x, and not %x", sum, stored)
+		in.fail(at, "the computed checksum is %x, but the stored one is %x", sum, stored)
 	}
 	if end := in.text(); end != "/" {
-		in.fail(at, "%q follows the sum", end)
+		in.fail(at, "unexpected %q after the checksum", end)
 	}
 	return d, in.err
 }
 
-// maxSnappyRatio is more than Snappy can compress.
+// maxSnappyRatio is a compression ratio that Snappy cannot reach. A block that claims a higher one
+// is corrupt.
 const maxSnappyRatio = 32
 
-// decompress returns the content of a snapshot; after an error, as much as it could read.
+// decompress returns the content of a snapshot file, decompressed according to its name's suffix.
+// After an error it returns as much as it could read.
 func decompress(name string, packed []byte) (content []byte, err error) {
 	switch {
 	case strings.HasSuffix(name, ".gz"):
@@ -60,7 +63,7 @@ func decompress(name string, packed []byte) (content []byte, err error) {
 	// Java's SnappyOutputStream writes a header of 16 bytes, and then blocks with their lengths.
 	in := &input{rest: packed}
 	if !bytes.HasPrefix(in.take(16), []byte("\x82SNAPPY\x00")) {
-		return nil, errors.New("it does not begin as a stream of Snappy")
+		return nil, errors.New("the file has no Snappy header")
 	}
 	for len(in.rest) > 0 {
 		block := in.bytes()
@@ -75,6 +78,8 @@ func decompress(name string, packed []byte) (content []byte, err error) {
 	return content, nil
 }
 
+// readNodes reads the znodes of a snapshot up to the end marker "/". The map acls holds the
+// snapshot's ACLs by number.
 func (d *Data) readNodes(in *input, acls map[int64][]tree.ACL) {
 	for {
 		at := in.offset
@@ -95,6 +100,6 @@ func (d *Data) readNodes(in *input, acls map[int64][]tree.ACL) {
 		d.add(path, z)
 	}
 	if d.nodes[""] == nil {
-		in.fail(in.offset, "it has no root")
+		in.fail(in.offset, "the snapshot has no root znode")
 	}
 }

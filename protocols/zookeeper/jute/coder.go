@@ -10,27 +10,32 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// coder walks over a record in the order of its bytes. It fills the record from what is left
-// of in or, if writing, appends it to out.
+// coder encodes or decodes the fields of a record in wire order, so that one method defines a
+// layout for both directions. If writing is true it appends the fields to out; otherwise it fills
+// them from in.
 type coder struct {
 	writing bool
 	out     []byte
 	in      string
-	length  int // of in at first
-	err     error
+	// length is the size of the packet being decoded, for the offsets in errors.
+	length int
+	err    error
 }
 
+// newDecoder returns a coder that decodes a copy of packet.
 func newDecoder(packet []byte) coder { return coder{in: string(packet), length: len(packet)} }
 
-// newEncoder appends a packet, whose length finish fills in.
+// newEncoder returns a coder that appends a packet to the given slice. It reserves four bytes for
+// the length, which finish fills in.
 func newEncoder(to []byte) coder { return coder{writing: true, out: append(to, 0, 0, 0, 0)} }
 
+// finish fills in the length of the packet that begins at the offset start, and returns the output.
 func (c *coder) finish(start int) []byte {
 	binary.BigEndian.PutUint32(c.out[start:], uint32(len(c.out)-start-4))
 	return c.out
 }
 
-// fail records an error, unless one is already set. After that nothing is left to read.
+// fail records the first decoding error and discards the remaining input.
 func (c *coder) fail(format string, args ...any) {
 	if c.err == nil {
 		c.err = fmt.Errorf("at byte %d: %s", c.length-len(c.in), fmt.Sprintf(format, args...))
@@ -38,7 +43,8 @@ func (c *coder) fail(format string, args ...any) {
 	c.in = ""
 }
 
-// take returns the next bytes, or "" if too few are left.
+// take consumes and returns the next length bytes. If fewer remain, it records an error that names
+// the field with what, and returns "".
 func (c *coder) take(length int, what string) string {
 	if length > len(c.in) {
 		c.fail("%s of %d bytes, and only %d are left", what, length, len(c.in))
@@ -49,6 +55,7 @@ func (c *coder) take(length int, what string) string {
 	return taken
 }
 
+// int encodes or decodes a 32-bit integer.
 func (c *coder) int(v *int32) {
 	if c.writing {
 		c.out = binary.BigEndian.AppendUint32(c.out, uint32(*v))
@@ -57,6 +64,7 @@ func (c *coder) int(v *int32) {
 	}
 }
 
+// long encodes or decodes a 64-bit integer.
 func (c *coder) long(v *int64) {
 	if c.writing {
 		c.out = binary.BigEndian.AppendUint64(c.out, uint64(*v))
@@ -68,6 +76,7 @@ func (c *coder) long(v *int64) {
 	*v = int64(high)<<32 | int64(uint32(low))
 }
 
+// bool encodes or decodes a boolean as one byte.
 func (c *coder) bool(v *bool) {
 	if !c.writing {
 		b := c.take(1, "a flag")
@@ -80,7 +89,7 @@ func (c *coder) bool(v *bool) {
 	}
 }
 
-// buffer is bytes, or null.
+// buffer encodes or decodes a byte string with a length prefix. The length -1 stands for null.
 func (c *coder) buffer(v *string, null *bool) {
 	length := int32(len(*v))
 	if c.writing && *null {
@@ -98,14 +107,15 @@ func (c *coder) buffer(v *string, null *bool) {
 	}
 }
 
-// text is a buffer of UTF-8, and not null.
+// text encodes or decodes a string that must not be null.
 func (c *coder) text(v *string) {
 	if c.nullable(v) {
 		c.fail("null for a text")
 	}
 }
 
-// nullable is a text that may be null, which then is "".
+// nullable encodes or decodes a string that may be null. It decodes null as "" and then returns
+// true.
 func (c *coder) nullable(v *string) (null bool) {
 	if c.writing {
 		sent := encodeString(*v)
@@ -117,7 +127,8 @@ func (c *coder) nullable(v *string) (null bool) {
 	return null
 }
 
-// encodeString returns a text as Java writes it.
+// encodeString returns text as Java writes it, with each character above U+FFFF as two three-byte
+// surrogates.
 func encodeString(text string) string {
 	for i := range len(text) {
 		if text[i] < 0xf0 {
@@ -136,8 +147,8 @@ func encodeString(text string) string {
 	return text
 }
 
-// DecodeString decodes the bytes that Java wrote for a string: two surrogates, of three bytes each, become
-// the character that Java writes that way, and other invalid bytes become U+FFFD.
+// DecodeString converts a string that Java wrote to UTF-8. Each pair of three-byte surrogates
+// becomes one character, and other invalid bytes become U+FFFD.
 func DecodeString(text string) string {
 	if utf8.ValidString(text) {
 		return text
@@ -157,7 +168,8 @@ func DecodeString(text string) string {
 	return read.String()
 }
 
-// leadingSurrogate returns the surrogate that starts a text, or 0 if none does.
+// leadingSurrogate returns the UTF-16 surrogate that the first three bytes of text encode, or 0 if
+// they encode none.
 func leadingSurrogate(text string) rune {
 	if len(text) < 3 || text[0] != 0xed || text[1]&0xe0 != 0xa0 || text[2]&0xc0 != 0x80 {
 		return 0
@@ -165,8 +177,9 @@ func leadingSurrogate(text string) rune {
 	return 0xd000 | rune(text[1]&0x3f)<<6 | rune(text[2]&0x3f)
 }
 
-// list returns the items of a list, to be walked one by one; least is an item's minimum
-// size in bytes.
+// list encodes or decodes the length of a list, and returns the slice whose items the caller must
+// then encode or decode. A length that the remaining input cannot hold, at minItemBytes per item,
+// is an error.
 func list[T any](c *coder, v *[]T, minItemBytes int) []T {
 	count := int32(len(*v))
 	switch c.int(&count); {
@@ -179,6 +192,7 @@ func list[T any](c *coder, v *[]T, minItemBytes int) []T {
 	return *v
 }
 
+// texts encodes or decodes a list of strings.
 func (c *coder) texts(v *[]string) {
 	texts := list(c, v, 4)
 	if !c.writing {
@@ -187,7 +201,7 @@ func (c *coder) texts(v *[]string) {
 		}
 		return
 	}
-	// A list may have 100,000 names, so this loop avoids the calls and the pointers of the general way.
+	// A list may have 100,000 names, so this loop avoids the overhead of calling text for each.
 	out := c.out
 	for _, text := range texts {
 		text = encodeString(text)
@@ -196,6 +210,7 @@ func (c *coder) texts(v *[]string) {
 	c.out = out
 }
 
+// acl encodes or decodes an access control list.
 func (c *coder) acl(v *[]tree.ACL) {
 	for i := range list(c, v, 12) {
 		a := &(*v)[i]
@@ -204,17 +219,20 @@ func (c *coder) acl(v *[]tree.ACL) {
 	}
 }
 
+// identities encodes or decodes a list of identities.
 func (c *coder) identities(v *[]tree.Identity) {
 	for i := range list(c, v, 8) {
 		c.identity(&(*v)[i])
 	}
 }
 
+// identity encodes or decodes a scheme and an ID.
 func (c *coder) identity(i *tree.Identity) {
-	c.nullable(&i.Scheme) // as ZooKeeper: an ACL with null is invalid, and not the packet
-	c.nullable(&i.ID)     // kazoo writes "" so
+	c.nullable(&i.Scheme) // As in ZooKeeper, null makes the ACL invalid, not the packet.
+	c.nullable(&i.ID)     // The kazoo client writes "" as null.
 }
 
+// stat encodes or decodes a znode's metadata.
 func (c *coder) stat(s *tree.Stat) {
 	c.long(&s.Czxid)
 	c.long(&s.Mzxid)

@@ -1,15 +1,14 @@
-// Package jute translates between the bytes that ZooKeeper's clients and servers exchange
-// and the messages of package zookeeper. It has no sockets.
+// Package jute encodes and decodes the messages of package zookeeper in Jute, the wire format of
+// ZooKeeper 3.9. It does not open sockets.
 //
-// Both ends send packets: a length, 32 bits, most significant byte first as in all
-// numbers, and that many bytes. The client's first packet is a Hello, which a Welcome
-// answers; then Calls go one way, Answers and Events the other.
+// Each packet is a 32-bit length followed by that many bytes. All numbers are big-endian. The
+// client's first packet is a ConnectRequest, which a ConnectResponse answers. After that the client
+// sends Requests, and the server sends Responses and WatchEvents.
 //
-// The layouts are those of ZooKeeper 3.9. Each is defined here once, as a walk over a
-// record that either reads or writes it (coder). Reading copies a packet once, and the
-// result shares that copy; no memory is allocated on the strength of a length that the
-// packet does not have.
+// Each layout is defined once, as a method of coder that either reads or writes a record. Decoding
+// copies a packet once, and the result shares that copy. A length field that exceeds the packet
+// never causes an allocation.
 //
-// Characters beyond U+FFFF are sent as Java does, as two surrogates of three bytes each.
-// Bytes that are not text become U+FFFD.
+// Characters above U+FFFF are sent as Java sends them, as two surrogates of three bytes each.
+// Invalid bytes in a string are decoded as U+FFFD.
 package jute

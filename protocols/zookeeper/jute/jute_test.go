@@ -65,7 +65,7 @@ func answers() []zookeeper.Response {
 	return list
 }
 
-// TestRoundTrip: what one end sends is what the other reads.
+// TestRoundTrip checks that decoding an encoded message gives the same message.
 func TestRoundTrip(t *testing.T) {
 	for _, call := range calls() {
 		got, err := DecodeRequest(AppendRequest(nil, &call)[4:])
@@ -87,7 +87,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// TestHandshake: a client that does not know of servers that only read is not told of them.
+// TestHandshake checks that the read-only flag is omitted for a client that does not send it.
 func TestHandshake(t *testing.T) {
 	hello := zookeeper.ConnectRequest{LastZxid: 1, Timeout: 2, Session: 3, Password: "0123456789abcdef"}
 	packet := AppendConnectRequest(nil, hello)[4:]
@@ -110,7 +110,8 @@ func TestHandshake(t *testing.T) {
 	}
 }
 
-// TestMalformed: whatever is cut off is missed, and no length takes memory.
+// TestMalformed checks that truncated packets are errors, and that large length fields allocate no
+// memory.
 func TestMalformed(t *testing.T) {
 	for _, call := range calls() {
 		packet := AppendRequest(nil, &call)[4:]
@@ -133,7 +134,8 @@ func TestMalformed(t *testing.T) {
 	}
 }
 
-// TestNull: where ZooKeeper takes null for a text it is an empty one, and elsewhere a mistake.
+// TestNull checks that a null string is decoded as "" where ZooKeeper accepts it, and is an error
+// elsewhere.
 func TestNull(t *testing.T) {
 	for _, c := range []struct {
 		op    tree.Op
@@ -154,7 +156,7 @@ func TestNull(t *testing.T) {
 	}
 }
 
-// TestText: bytes are those of Java, and what is no text becomes one.
+// TestText checks that strings are encoded as in Java, and that invalid bytes are replaced.
 func TestText(t *testing.T) {
 	path := func(text string) string {
 		c := newEncoder(nil)
@@ -173,7 +175,8 @@ func TestText(t *testing.T) {
 	}
 }
 
-// TestServersOperations: a client can ask for nothing that servers do among themselves.
+// TestServersOperations checks that a client cannot request the opcodes that are reserved for
+// servers.
 func TestServersOperations(t *testing.T) {
 	for _, op := range []tree.Op{tree.CreateSession, tree.ReopenSession, tree.ExpireSession, tree.DeleteContainer, 0, 77} {
 		call := zookeeper.Request{Xid: 5, Operation: tree.Operation{Op: op, Path: "/a", Session: 7}}
@@ -183,7 +186,8 @@ func TestServersOperations(t *testing.T) {
 	}
 }
 
-// FuzzCall: a request is refused, or means the same when it is sent on.
+// FuzzCall checks that any request is either rejected or unchanged by encoding and decoding it
+// again.
 func FuzzCall(f *testing.F) {
 	for _, call := range calls() {
 		f.Add(AppendRequest(nil, &call)[4:])
@@ -200,7 +204,8 @@ func FuzzCall(f *testing.F) {
 	})
 }
 
-// FuzzReply: so is an answer, and an event.
+// FuzzReply checks that any response or watch event is either rejected or unchanged by encoding and
+// decoding it again.
 func FuzzReply(f *testing.F) {
 	for _, answer := range answers() {
 		f.Add(AppendResponse(nil, &answer)[4:], int32(answer.Result.Op))
@@ -225,7 +230,8 @@ func FuzzReply(f *testing.F) {
 	})
 }
 
-// FuzzHello: so is the first packet.
+// FuzzHello checks that any ConnectRequest is either rejected or unchanged by encoding and decoding
+// it again.
 func FuzzHello(f *testing.F) {
 	f.Add(AppendConnectRequest(nil, zookeeper.ConnectRequest{Timeout: 2, Session: 3, Password: strings.Repeat("x", 16)})[4:])
 	f.Fuzz(func(t *testing.T, packet []byte) {
@@ -258,7 +264,8 @@ func BenchmarkAnswer(b *testing.B) {
 	}
 }
 
-// TestReadPacket: packets come one by one, however large, and none above the limit.
+// TestReadPacket checks that ReadPacket returns one packet at a time, and rejects packets above the
+// limit.
 func TestReadPacket(t *testing.T) {
 	var stream []byte
 	sizes := []int{0, 5, 100, 5000, 3}
@@ -285,7 +292,8 @@ func TestReadPacket(t *testing.T) {
 	}
 }
 
-// TestRealPackets: what ZooKeeper and its clients sent is understood, and would be sent alike.
+// TestRealPackets checks that packets recorded from ZooKeeper and its clients are decoded, and
+// encoded to the same bytes.
 func TestRealPackets(t *testing.T) {
 	recorded, err := os.ReadFile("testdata/dialogue.txt")
 	if err != nil {
@@ -306,7 +314,7 @@ func TestRealPackets(t *testing.T) {
 	}
 }
 
-// again reads a recorded packet, and returns what we would send in its place.
+// reencode decodes a recorded packet and returns this package's encoding of the result.
 func again(kind string, packet []byte) ([]byte, error) {
 	switch kind {
 	case "hello":

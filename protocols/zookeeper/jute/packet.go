@@ -12,6 +12,7 @@ import (
 // ZooKeeper's jute.maxbuffer.
 const DefaultMaxPacketBytes = 0xfffff
 
+// lengthBytes is the size of the length prefix of a packet or a buffer.
 const lengthBytes = 4
 
 // PeekLength waits until the next packet begins, and returns its length without consuming anything.
@@ -23,8 +24,9 @@ func PeekLength(from *bufio.Reader) (int32, error) {
 	return int32(binary.BigEndian.Uint32(header)), nil
 }
 
-// ReadPacket reads a packet, without its length. The result may alias the reader's buffer
-// and is valid until the next read. A packet that never arrives takes no memory.
+// ReadPacket reads one packet of at most limit bytes and returns it without its length prefix. The
+// result may alias the reader's buffer, and is valid until the next read. Memory is allocated only
+// for bytes that have arrived.
 func ReadPacket(from *bufio.Reader, limit int32) ([]byte, error) {
 	length, err := PeekLength(from)
 	if err != nil {
@@ -38,7 +40,7 @@ func ReadPacket(from *bufio.Reader, limit int32) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		from.Discard(total) // it is there
+		from.Discard(total) // This cannot fail after Peek.
 		return packet[lengthBytes:], nil
 	}
 	from.Discard(lengthBytes)

@@ -9,8 +9,8 @@ import (
 
 const million = 1_000_000
 
-// large returns a tree of a million nodes with 100 bytes each, a thousand to a parent, that
-// came in no order.
+// largeTree returns a tree of a million znodes with 100 bytes each, a thousand per parent, created
+// out of order.
 func large(tb testing.TB) (tree *Tree, ann *client) {
 	tree = New()
 	ann = enter(tree)

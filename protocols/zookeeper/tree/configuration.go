@@ -5,10 +5,11 @@ import (
 	"strings"
 )
 
-// configPath is the node that tells clients who votes, and where the servers are. Its last line
-// is its version: the zxid of the operation that wrote it.
+// configPath is the znode that lists the servers with their addresses and roles. Its last line
+// holds the configuration's version, which is the zxid of the operation that wrote it.
 const configPath = "/zookeeper/config"
 
+// versionLine is the prefix of the last line of /zookeeper/config.
 const versionLine = "version="
 
 // Configuration returns the text of the servers' configuration without its version, and the
@@ -25,8 +26,8 @@ func (t *Tree) MayConfigure(session int64) bool {
 	return isAllowed(n.ACL, Write, t.Sessions[session].Identities)
 }
 
-// reconfigure writes the text of the configuration. Permission was checked before the
-// members were changed.
+// reconfigure writes the operation's data and a new version line to /zookeeper/config. The leader
+// checked the client's permission before it changed the members.
 func (c *txn) reconfigure(o Operation) Result {
 	n, _ := c.node(configPath)
 	n.Data = fmt.Sprintf("%s%s%x", o.Data, versionLine, c.Zxid)

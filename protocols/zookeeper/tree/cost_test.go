@@ -16,8 +16,9 @@ func allocated(do func()) int {
 	return int(after.TotalAlloc - before.TotalAlloc)
 }
 
-// TestLargeNodesAreCopiedOnce: every replica executes a request, and again after a restart. So one
-// that copied a megabyte for each of its parts would take down the whole cluster for good.
+// TestLargeNodesAreCopiedOnce checks that a request does not copy a large znode once per part.
+// Every replica executes each request, also after a restart, so such a request could stall the
+// cluster for good.
 func TestLargeNodesAreCopiedOnce(t *testing.T) {
 	const children, size = 300, 1 << 20
 	for _, fails := range []bool{false, true} {
@@ -49,7 +50,7 @@ func TestLargeNodesAreCopiedOnce(t *testing.T) {
 	}
 }
 
-// TestLongACL: an ACL may be long, but not of any length; repeated entries do not count.
+// TestLongACL checks the size limit of ACLs, towards which duplicate entries do not count.
 func TestLongACL(t *testing.T) {
 	c := enter(New())
 	for i, test := range []struct {

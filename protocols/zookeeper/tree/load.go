@@ -9,47 +9,61 @@ import (
 	"strings"
 )
 
-// Operators move a tree to another cluster as a series of Loads. Sessions do not move with
-// it: the exporter ends them first (EndSessions), which removes the ephemeral nodes.
+// Operators move a tree to another cluster as a series of Load commands. Sessions do not move: the
+// exporter first calls Tree.EndSessions, which also deletes the ephemeral znodes.
 
-// Znode is a node as it is taken to another cluster. Backups have it in JSON, with the names that
-// clients know; they add the data and the ACL, which need not be UTF-8.
+// Znode is the form in which a znode is exported to a backup or another cluster. Backups store it
+// as JSON, and encode Data and ACL separately because they need not be UTF-8.
 type Znode struct {
-	Path   string `json:"path,omitempty"`
-	Data   string `json:"-"`
-	NoData bool   `json:"null,omitempty"`
-	// ACL is nil if everybody may do everything.
-	ACL   []ACL `json:"-"`
+	// Path is the znode's absolute path.
+	Path string `json:"path,omitempty"`
+	// Data is the znode's data.
+	Data string `json:"-"`
+	// NoData is true if the data is null.
+	NoData bool `json:"null,omitempty"`
+	// ACL is the access control list, or nil if everybody may do everything.
+	ACL []ACL `json:"-"`
+	// Czxid is the zxid of the operation that created the znode.
 	Czxid int64 `json:"czxid,omitempty"`
+	// Mzxid is the zxid of the operation that last wrote the data.
 	Mzxid int64 `json:"mzxid,omitempty"`
+	// Pzxid is the zxid of the operation that last created or deleted a child.
 	Pzxid int64 `json:"pzxid,omitempty"`
-	// Times are in milliseconds since 1970.
-	Ctime   int64 `json:"ctime,omitempty"`
-	Mtime   int64 `json:"mtime,omitempty"`
+	// Ctime is when the znode was created, in Unix milliseconds.
+	Ctime int64 `json:"ctime,omitempty"`
+	// Mtime is when the data was last written, in Unix milliseconds.
+	Mtime int64 `json:"mtime,omitempty"`
+	// Version counts the changes to the data.
 	Version int32 `json:"version,omitempty"`
-	// Creates counts the children ever created; it numbers the sequential ones.
-	Creates   int32 `json:"creates,omitempty"`
-	Aversion  int32 `json:"aversion,omitempty"`
-	Container bool  `json:"container,omitempty"`
-	// TTL is in milliseconds, 0 if the node has none.
+	// Creates counts the children ever created. It is the number of the next sequential child.
+	Creates int32 `json:"creates,omitempty"`
+	// Aversion counts the changes to the ACL.
+	Aversion int32 `json:"aversion,omitempty"`
+	// Container is true for a container znode.
+	Container bool `json:"container,omitempty"`
+	// TTL is the time to live in milliseconds, or 0 if the znode has none.
 	TTL int64 `json:"ttl,omitempty"`
 }
 
-// Load is the command that puts some nodes into a new tree. Until the last part is there the tree
-// has no sessions, so that no client sees half of it. A part that fails leaves an empty tree.
+// Load is the command that adds one part of a backup to an empty tree. Until the last part is
+// loaded the tree accepts no sessions, so no client sees half a backup. A part with an invalid
+// znode leaves the tree empty.
 type Load struct {
-	// Backup names the source of the nodes, in at most maxBackupNameBytes bytes; Part numbers its
-	// parts, from 1.
+	// Backup identifies the backup, in at most maxBackupNameBytes bytes.
 	Backup string
-	Part   int
-	Last   bool
-	// Zxid is the highest that the other cluster had assigned, Time its latest time.
-	Zxid, Time int64
-	// Nodes are in any order in which each comes after its parent. Those that every tree has
-	// may be among them.
+	// Part is the number of this part, starting at 1.
+	Part int
+	// Last is true for the backup's final part.
+	Last bool
+	// Zxid is the highest zxid that the source cluster had assigned.
+	Zxid int64
+	// Time is the source tree's time in Unix milliseconds.
+	Time int64
+	// Nodes holds the znodes, each after its parent. It may include the built-in znodes.
 	Nodes []Znode
 }
 
+// maxBackupNameBytes is the maximum length of Load.Backup.
 const maxBackupNameBytes = 32
 
 // Size implements protocols.Sized.
@@ -61,27 +75,31 @@ func (l Load) Size() int {
 	return bytes
 }
 
-// LoadStatus is the result of a Load, and says how much of a tree is loaded: Parts of a Backup.
+// LoadStatus says how much of a backup a tree has loaded. It is also the result of a Load.
 type LoadStatus struct {
+	// Backup identifies the backup, and is "" if none has been loaded.
 	Backup string
-	Parts  int
-	Done   bool
-	// Error says why a Load changed nothing, or left an empty tree.
+	// Parts is the number of parts loaded so far.
+	Parts int
+	// Done is true once the last part has been loaded.
+	Done bool
+	// Error says why a Load failed, and is "" if it succeeded.
 	Error string
 }
 
-// InProgress reports whether parts are missing. If so, there are no sessions.
+// InProgress reports whether some but not all parts of a backup have been loaded. The tree refuses
+// all operations during that time.
 func (l *LoadStatus) InProgress() bool { return l.Parts > 0 && !l.Done }
 
-// NotEmptyError is the error of a Load into a tree that has nodes which are not from the same backup.
+// NotEmptyError is the LoadStatus.Error of a Load into a tree that has znodes from another source.
 const NotEmptyError = "the cluster has znodes that are not from this backup"
 
-// zxidsPerCluster is the size of a cluster's zxid range; the next cluster loaded with its tree
-// starts after it. A client refuses servers whose zxid is lower than one it has seen, and it may
-// have seen some assigned after the backup. The range equals 256 ZooKeeper epochs.
+// zxidsPerCluster is the size of a cluster's range of zxids, equal to 256 ZooKeeper epochs. A
+// cluster that loads a backup starts at the next multiple, because a client refuses servers whose
+// zxid is lower than one it has seen, and it may have seen zxids assigned after the backup.
 const zxidsPerCluster = 1 << 40
 
-// load executes a Load. One that was executed before changes nothing.
+// load executes a Load command and returns the new status. Repeating a part changes nothing.
 func (t *Tree) load(l Load) LoadStatus {
 	refused := func(why string) LoadStatus {
 		done := t.LoadStatus
@@ -90,7 +108,7 @@ func (t *Tree) load(l Load) LoadStatus {
 	}
 	switch same := l.Backup == t.LoadStatus.Backup && t.LoadStatus.Parts > 0; {
 	case len(l.Backup) > maxBackupNameBytes || l.Part < 1 || l.Zxid < 0 || l.Zxid > math.MaxInt64/2:
-		return refused("the backup makes no sense")
+		return refused("the backup has an invalid name, part number or zxid")
 	case same && l.Part <= t.LoadStatus.Parts:
 		return t.LoadStatus
 	case same && t.LoadStatus.InProgress() && l.Part == t.LoadStatus.Parts+1:
@@ -111,16 +129,18 @@ func (t *Tree) load(l Load) LoadStatus {
 	return t.LoadStatus
 }
 
-// clear resets the tree to its initial state, except for its numbers.
+// clear removes all znodes except the built-in ones, and all sessions. It keeps the zxid, the time
+// and the marked snapshot.
 func (t *Tree) clear() {
 	empty := New()
 	empty.Zxid, empty.Time, empty.Marked = t.Zxid, t.Time, t.Marked
 	*t = *empty
 }
 
-// addZnodes adds nodes, whose zxids must not exceed most.
+// addZnodes adds the znodes of a backup to the tree. It returns an error if a znode is invalid, has
+// a zxid above limit, lacks its parent or already exists.
 func (t *Tree) addZnodes(nodes []Znode, most int64) error {
-	above, parent := "", node{} // siblings come together: their parent is written once
+	above, parent := "", node{} // Siblings are adjacent, so their parent is written once.
 	end := func() {
 		if above != "" {
 			t.Nodes.Set(nodeKey(above), parent.pack())
@@ -129,7 +149,7 @@ func (t *Tree) addZnodes(nodes []Znode, most int64) error {
 	for i := range nodes {
 		z := &nodes[i]
 		if !ValidPath(z.Path) || z.TTL < 0 || z.TTL > maxTTL || max(z.Czxid, z.Mzxid, z.Pzxid) > most {
-			return fmt.Errorf("the znode %q makes no sense", z.Path)
+			return fmt.Errorf("the znode %q has an invalid path, TTL or zxid", z.Path)
 		}
 		directory, _, _ := splitPath(z.Path)
 		if directory = normalizeRoot(directory); directory != above || z.Path == "/" {
@@ -156,7 +176,7 @@ func (t *Tree) addZnodes(nodes []Znode, most int64) error {
 			n.Owner = containerOwner
 		case z.TTL > 0:
 			n.Owner = ttlOwner | z.TTL
-		case z.Path == configPath: // the new cluster has other servers, and writes that itself
+		case z.Path == configPath: // The new cluster writes its own list of servers.
 			n.Data, n.NoData, n.Mzxid, n.Mtime = "", false, 0, 0
 		}
 		t.Nodes.Set(nodeKey(z.Path), n.pack())
@@ -171,7 +191,7 @@ func (t *Tree) addZnodes(nodes []Znode, most int64) error {
 	return nil
 }
 
-// Znodes returns all nodes, each after its parent.
+// Znodes returns an iterator over all znodes in exported form, each after its parent.
 func (t *Tree) Znodes() iter.Seq[Znode] {
 	return func(yield func(Znode) bool) {
 		for key, packed := range t.Nodes.All() {
@@ -194,7 +214,7 @@ func (t *Tree) Znodes() iter.Seq[Znode] {
 	}
 }
 
-// EndSessions ends all sessions as if that had been one more operation.
+// EndSessions closes all sessions and deletes their ephemeral znodes, using one zxid.
 func (t *Tree) EndSessions() {
 	if len(t.Sessions) == 0 {
 		return
@@ -207,7 +227,8 @@ func (t *Tree) EndSessions() {
 	c.flush()
 }
 
-// CountQuotas recounts the usage of each quota, for a tree whose nodes came without it.
+// CountQuotas recomputes the usage of every quota, for a tree that was imported without valid usage
+// counts.
 func (t *Tree) CountQuotas() {
 	c := txn{Tree: t}
 	before := Tree{Nodes: t.Nodes.Copy()}
@@ -218,21 +239,26 @@ func (t *Tree) CountQuotas() {
 	}
 }
 
-// Mark is the command that captures the tree's contents at one log position, for comparison
-// with other trees.
-type Mark struct{ Name string }
+// Mark is the command that makes every replica take a snapshot at the same log position, so that
+// the replicas can be compared.
+type Mark struct {
+	// Name identifies the mark.
+	Name string
+}
 
-// MarkedSnapshot is what the tree held at the last Mark. It is dropped after maxMarkAge operations,
-// to save memory.
+// MarkedSnapshot is the snapshot that the last Mark command took.
 type MarkedSnapshot struct {
-	Name     string
+	// Name is the name of the mark, or "" if there is none.
+	Name string
+	// Snapshot is the tree's state at the mark.
 	Snapshot Snapshot
 }
 
+// maxMarkAge is the number of operations after which a MarkedSnapshot is dropped to save memory.
 const maxMarkAge = 1024
 
-// Entries returns a snapshot's contents as strings, which are equal if and only if the
-// trees are, however their pages are split.
+// Entries returns the snapshot's contents as pairs of strings. Two snapshots yield the same pairs
+// if and only if their trees are equal, however their pages are split.
 func (s *Snapshot) Entries() iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
 		if !yield("numbers", fmt.Sprint(s.Zxid, s.Time, s.LoadStatus)) {
@@ -243,7 +269,7 @@ func (s *Snapshot) Entries() iter.Seq2[string, string] {
 				return
 			}
 		}
-		for key, value := range s.Nodes.All() { // who owns which of them says each node
+		for key, value := range s.Nodes.All() { // Owned is left out, because each znode contains its owner.
 			if !yield(key, value) {
 				return
 			}

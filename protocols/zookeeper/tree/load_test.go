@@ -10,8 +10,8 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// TestLoad: whatever clients did, another tree that is loaded in parts with what was left when
-// all sessions had ended is the same to clients, and zxids go on above all that were given.
+// TestLoad checks that a tree loaded in parts looks the same to clients as its source without
+// sessions, and that its zxids continue above the source's.
 func TestLoad(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		old := New()
@@ -57,7 +57,8 @@ func TestLoad(t *testing.T) {
 	})
 }
 
-// TestLoadRefuses: what is no new tree stays as it is, and what is no whole backup leaves nothing.
+// TestLoadRefuses checks that a Load leaves a non-empty tree unchanged, and that an invalid backup
+// leaves an empty tree.
 func TestLoadRefuses(t *testing.T) {
 	tree := New()
 	part := func(number int, backup string, nodes ...Znode) Load {
@@ -90,7 +91,8 @@ func TestLoadRefuses(t *testing.T) {
 	}
 }
 
-// TestMark: a mark is what the tree held then, and equal trees tell the same of it.
+// TestMark checks that a Mark captures the tree's state at that time, and that equal trees give
+// equal entries.
 func TestMark(t *testing.T) {
 	told := func(s Snapshot) (all []string) {
 		for key, value := range s.Entries() {

@@ -16,7 +16,7 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// model is the tree as one would tell somebody of it: paths with what is there.
+// model is a simple reference implementation of the tree: a map from path to znode.
 type model map[string]modelled
 
 type modelled struct {
@@ -35,7 +35,7 @@ func (m model) children(path string) (names []string) {
 	return names
 }
 
-// do returns the code of an operation, and the path of the node that it is about.
+// do executes an operation on the model, and returns its code and the path of the affected znode.
 func (m model) do(session int64, o Operation) (Code, string) {
 	above := o.Path[:strings.LastIndex(o.Path, "/")]
 	if above == "" {
@@ -96,8 +96,8 @@ func drawWrite(t *rapid.T) Operation {
 	}
 }
 
-// TestModel: whatever clients do, the tree is that of the model, in each of its answers and
-// as a whole.
+// TestModel checks that random operations give the same results and the same final state on a Tree
+// as on the model.
 func TestModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		tree, want := New(), model{"/": {}, "/zookeeper": {}, "/zookeeper/quota": {}, "/zookeeper/config": {}}
@@ -158,7 +158,7 @@ func compare(t *rapid.T, tree *Tree, want model) {
 	}
 }
 
-// invariants are those of doc.go.
+// invariants checks the structural invariants that the package comment lists.
 func invariants(t *rapid.T, tree *Tree) {
 	t.Helper()
 	children, ephemeral := map[string]int32{}, 0
@@ -193,7 +193,7 @@ func invariants(t *rapid.T, tree *Tree) {
 	}
 }
 
-// drawNonsense draws operations some of which mean something.
+// drawInvalidOperation draws an operation with arbitrary fields, which is usually invalid.
 func drawNonsense(t *rapid.T, depth int) Operation {
 	if rapid.IntRange(0, 9).Draw(t, "anything") == 0 {
 		return codectest.Draw(t, reflect.TypeFor[Operation]()).(Operation)
@@ -250,8 +250,8 @@ func drawBatch(t *rapid.T, tree *Tree) Batch {
 	return b
 }
 
-// TestNonsense: whatever is in the log, no operation panics, the invariants hold, and
-// another replica, which began with a snapshot in parts, has the same tree and Outcomes.
+// TestInvalidOperations checks that no batch causes a panic or breaks an invariant, and that a
+// replica restored from a split snapshot has the same state and outcomes.
 func TestNonsense(t *testing.T) {
 	c, err := codec.NewCodec(Types())
 	if err != nil {

@@ -6,14 +6,15 @@ import (
 	"strings"
 )
 
-// node is a znode as it is kept: packed into a string, in about 20 bytes beside its data.
+// node is a znode in unpacked form. The tree stores it packed into a string, which takes about 20
+// bytes plus the data and the ACL.
 type node struct {
 	Czxid, Mzxid, Pzxid, Ctime, Mtime int64
-	// Creates counts the children ever created; it numbers the sequential ones.
+	// Creates counts the children ever created. It is the number of the next sequential child.
 	Version, Creates, Aversion int32
 	Children                   int32
-	// Owner is the session that an ephemeral node belongs to, 0 for none. Containers and
-	// nodes with a time to live have a negative one, as in ZooKeeper.
+	// Owner is the session ID for an ephemeral znode, and 0 for a persistent one. As in ZooKeeper,
+	// it is negative for containers and TTL znodes.
 	Owner int64
 	// ACL is nil if everybody may do everything.
 	ACL    []ACL
@@ -21,18 +22,18 @@ type node struct {
 	NoData bool
 }
 
-// The owners that are no sessions.
+// These values encode containers and TTL znodes in node.Owner, as ZooKeeper does.
 const (
 	containerOwner int64 = -1 << 63
-	ttlOwner       int64 = -1 << 56 // and the time, in milliseconds
+	ttlOwner       int64 = -1 << 56 // The bits of maxTTL hold the TTL in milliseconds.
 	maxTTL         int64 = 1<<40 - 1
 )
 
-// isEphemeral reports whether the node ends with its session.
+// isEphemeral reports whether the znode is deleted when its session ends.
 func (n *node) isEphemeral() bool { return n.Owner > 0 }
 
-// stat returns what clients are told of the node. Their Cversion counts the children that
-// were deleted, too.
+// stat returns the znode's metadata as clients see it. Cversion counts both the creations and the
+// deletions of children.
 func (n *node) stat() Stat {
 	return Stat{
 		Czxid: n.Czxid, Mzxid: n.Mzxid, Pzxid: n.Pzxid, Ctime: n.Ctime, Mtime: n.Mtime,
@@ -41,7 +42,8 @@ func (n *node) stat() Stat {
 	}
 }
 
-// numbers returns the node's numbers, the later ones as differences from the first.
+// numbers returns the znode's numeric fields in packing order. Mzxid, Pzxid and Mtime are stored as
+// differences from Czxid and Ctime, which makes their varints short.
 func (n *node) numbers() [10]int64 {
 	return [...]int64{
 		n.Czxid, n.Mzxid - n.Czxid, n.Pzxid - n.Czxid, n.Ctime, n.Mtime - n.Ctime,
@@ -49,8 +51,9 @@ func (n *node) numbers() [10]int64 {
 	}
 }
 
+// pack encodes the znode as a string: its numbers as varints, then its ACL, then its data.
 func (n *node) pack() string {
-	packed := make([]byte, 0, 64) // without an ACL it needs no memory of its own
+	packed := make([]byte, 0, 64) // Without an ACL this buffer stays on the stack.
 	for _, number := range n.numbers() {
 		packed = binary.AppendVarint(packed, number)
 	}
@@ -66,11 +69,12 @@ func (n *node) pack() string {
 	return string(packed) + n.Data
 }
 
+// appendText appends the length of text as a varint, followed by its bytes.
 func appendText(packed []byte, text string) []byte {
 	return append(binary.AppendUvarint(packed, uint64(len(text))), text...)
 }
 
-// unpack decodes a node from the string that pack made.
+// unpack decodes a znode from the string that node.pack returned.
 func unpack(packed string) node {
 	at := 0
 	unsigned := func() uint64 {
@@ -108,8 +112,8 @@ func unpack(packed string) node {
 	return n
 }
 
-// splitPath returns the paths of a node's parent, "" for the root, and its own name. A path that
-// has no slash has no parent.
+// splitPath splits a path into the parent's path, which is "" for the root, and the znode's name.
+// It returns false if the path has no slash.
 func splitPath(path string) (parent, name string, ok bool) {
 	slash := strings.LastIndexByte(path, '/')
 	if slash < 0 {
@@ -118,20 +122,21 @@ func splitPath(path string) (parent, name string, ok bool) {
 	return path[:slash], path[slash+1:], true
 }
 
-// nodeKey returns the key of a node, chosen so that siblings sort together; the root's key is
-// "".
+// nodeKey returns a znode's key in Tree.Nodes: the parent's path, a zero byte and the name, so that
+// siblings sort together. The root's key is "".
 func nodeKey(path string) string {
 	parent, name, ok := splitPath(path)
 	switch {
 	case path == "" || path == "/":
 		return ""
 	case !ok:
-		return "\x00\x00" // which no node has
+		return "\x00\x00" // No znode has this key.
 	}
 	return parent + "\x00" + name
 }
 
-// normalizeRoot returns "/" for the root, which is "" as a parent path.
+// normalizeRoot returns "/" for "", which splitPath uses for the root, and any other path
+// unchanged.
 func normalizeRoot(path string) string {
 	if path == "" {
 		return "/"
@@ -139,7 +144,7 @@ func normalizeRoot(path string) string {
 	return path
 }
 
-// node returns the node at a path.
+// node returns the unpacked znode at a path, and reports whether it exists.
 func (t *Tree) node(path string) (node, bool) {
 	packed, found := t.Nodes.Get(nodeKey(path))
 	if !found {
@@ -148,7 +153,8 @@ func (t *Tree) node(path string) (node, bool) {
 	return unpack(packed), true
 }
 
-// withPrefix returns the keys that begin with a prefix, without it, and their values.
+// withPrefix returns an iterator over the entries of a sorted map whose keys begin with prefix,
+// with the prefix removed. The argument from is the map's From method.
 func withPrefix(from func(string) iter.Seq2[string, string], prefix string) iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
 		for key, value := range from(prefix) {
@@ -160,7 +166,7 @@ func withPrefix(from func(string) iter.Seq2[string, string], prefix string) iter
 	}
 }
 
-// ValidPath reports whether a node may have this path.
+// ValidPath reports whether path is a valid znode path by ZooKeeper's rules.
 func ValidPath(path string) bool {
 	if path == "/" {
 		return true

@@ -2,11 +2,11 @@ package tree
 
 import "slices"
 
-// Op is what an Operation does. The numbers are ZooKeeper's, except for Enter, Attach and
-// Expire, for which it has no message.
+// Op is the opcode of an Operation. The numbers are ZooKeeper's, except for ReopenSession and
+// ExpireSession, which ZooKeeper does not have.
 type Op int32
 
-// The operations of clients.
+// These are the opcodes that clients can request.
 const (
 	Create          Op = 1
 	Delete          Op = 2
@@ -16,65 +16,70 @@ const (
 	GetACL          Op = 6
 	SetACL          Op = 7
 	GetChildren     Op = 8
-	Sync            Op = 9 // it changes nothing, and is a write: it goes through the log
+	Sync            Op = 9 // Sync changes nothing, but goes through the log like a write.
 	GetChildrenStat Op = 12
 	Check           Op = 13
 	Multi           Op = 14
 	CreateStat      Op = 15
-	Reconfigure     Op = 16 // clients ask servers for it, and these write what came of it: Data
+	Reconfigure     Op = 16 // In the log, Operation.Data holds the new configuration.
 	CreateContainer Op = 19
 	CreateTTL       Op = 21
 	MultiRead       Op = 22
 	Authenticate    Op = 100
 	GetEphemerals   Op = 103
-	CountChildren   Op = 104 // of all generations
+	CountChildren   Op = 104 // CountChildren counts all descendants.
 	WhoAmI          Op = 107
 	CloseSession    Op = -11
 )
 
-// The operations of servers.
+// These are the opcodes that only servers propose.
 const (
-	// DeleteContainer deletes a container that is empty and once was not, or a node
-	// whose time to live is over.
+	// DeleteContainer deletes an empty container that has had children, or an expired TTL znode.
 	DeleteContainer Op = 20
-	// CreateSession opens a session, whose number and password are in the Result.
+	// CreateSession opens a session. The Result holds its ID and password.
 	CreateSession Op = -10
-	// ReopenSession gives a session to another connection, if Attachment is still the present one.
+	// ReopenSession moves a session to a new connection, if Operation.Attachment is still current.
 	ReopenSession Op = -20
-	// ExpireSession ends a session if Attachment is still the present one.
+	// ExpireSession ends a session, if Operation.Attachment is still current.
 	ExpireSession Op = -21
 )
 
-// Operation is one request on the tree. Which fields count depends on the Op.
+// Operation is one request to the tree. Op determines which of the other fields are used.
 type Operation struct {
-	Op   Op
+	// Op is the opcode.
+	Op Op
+	// Path is the path of the znode.
 	Path string
-	// Data is a node's data; NoData distinguishes null from empty, as ZooKeeper does.
-	Data   string
+	// Data is the data to store in the znode.
+	Data string
+	// NoData is true if the data is null, which ZooKeeper distinguishes from empty data.
 	NoData bool
-	// Version is the one that the node must have; -1 stands for any.
+	// Version is the version that the znode must have, or -1 for any.
 	Version int32
-	// Flags are those of a Create.
+	// Flags is the create mode.
 	Flags Flags
-	// TTL is in milliseconds.
+	// TTL is the time to live in milliseconds, for CreateTTL.
 	TTL int64
+	// ACL is the znode's new access control list, for SetACL and the opcodes that create a znode.
 	ACL []ACL
-	// Parts are those of a Multi or MultiRead.
+	// Parts are the operations of a Multi or MultiRead.
 	Parts []Operation
-	// Session, Password and Attachment (the current one) are for Attach and Expire.
-	// Timeout, in milliseconds, is for Enter and Attach, and Secret uniquely names their
-	// connection. The Secret of an Enter becomes the session's password.
-	Session    int64
-	Password   string
+	// Session is the ID of the session to reopen or expire.
+	Session int64
+	// Password is the password of the session to reopen.
+	Password string
+	// Attachment is the attachment that the session to reopen or expire must have.
 	Attachment uint64
-	Timeout    int32
-	Secret     string
-	// Identities are those that the connection has from its beginning, or that Authenticate
-	// adds.
+	// Timeout is the session timeout in milliseconds, for CreateSession and ReopenSession.
+	Timeout int32
+	// Secret identifies the connection that requests a CreateSession or ReopenSession. For
+	// CreateSession it also becomes the session's password.
+	Secret string
+	// Identities are the initial identities of a connection, or those that Authenticate adds.
 	Identities []Identity
 }
 
-// IsWrite reports whether an operation has to go through the log.
+// IsWrite reports whether an operation with this opcode must go through the log.
 func (o Op) IsWrite() bool {
 	switch o {
 	case Exists, GetData, GetACL, GetChildren, GetChildrenStat, MultiRead, GetEphemerals, CountChildren, WhoAmI:
@@ -83,8 +88,8 @@ func (o Op) IsWrite() bool {
 	return true
 }
 
-// IsListing reports whether an operation is a read that may take much time and memory, however small
-// the request is.
+// IsListing reports whether the opcode is a read that returns or counts a list, and so may take
+// much time and memory however small the request is.
 func (o Op) IsListing() bool {
 	switch o {
 	case GetACL, GetChildren, GetChildrenStat, MultiRead, GetEphemerals, CountChildren:
@@ -93,10 +98,10 @@ func (o Op) IsListing() bool {
 	return false
 }
 
-// Flags say how a node is created, by ZooKeeper's numbers.
+// Flags is the create mode of a znode, with the numbers of ZooKeeper's CreateMode.
 type Flags int32
 
-// The kinds of node.
+// These are ZooKeeper's create modes.
 const (
 	Persistent           Flags = 0
 	Ephemeral            Flags = 1
@@ -107,7 +112,7 @@ const (
 	SequentialWithTTL    Flags = 6
 )
 
-// Permissions of an ACL, as bits.
+// These are the permission bits of an ACL entry. All is their union.
 const (
 	Read Permissions = 1 << iota
 	Write
@@ -117,23 +122,30 @@ const (
 	All Permissions = 1<<iota - 1
 )
 
-// Permissions is a set of permissions.
+// Permissions is a bit set of the operations that an ACL entry allows.
 type Permissions int32
 
-// ACL grants permissions to an identity.
+// ACL is one entry of a znode's access control list.
 type ACL struct {
+	// Permissions is the set of permissions that the entry grants.
 	Permissions Permissions
-	Identity    Identity
+	// Identity selects the clients that get the permissions.
+	Identity Identity
 }
 
-// Identity identifies somebody under a scheme: world, digest, ip, x509, super, or auth for
-// all of the caller's identities.
-type Identity struct{ Scheme, ID string }
+// Identity identifies a client, or a group of clients, under an authentication scheme.
+type Identity struct {
+	// Scheme is world, digest, ip, x509, sasl or super. In a requested ACL, the scheme auth stands
+	// for all authenticated identities of the requesting client.
+	Scheme string
+	// ID is the name within the scheme, such as "user:hash" or an IP address.
+	ID string
+}
 
-// Code is an error of ZooKeeper, 0 if there is none.
+// Code is one of ZooKeeper's error codes, or OK.
 type Code int32
 
-// The errors.
+// These are the error codes, with the numbers of ZooKeeper's KeeperException.Code.
 const (
 	OK                      Code = 0
 	RuntimeInconsistency    Code = -2
@@ -160,55 +172,85 @@ const (
 	Throttled               Code = -127
 )
 
-// Result is the result of an Operation with the same Op, which determines the fields that count.
+// Result is the result of an Operation. Op determines which of the other fields are used.
 type Result struct {
-	Op   Op
+	// Op is the opcode of the operation.
+	Op Op
+	// Code is the error code, or OK.
 	Code Code
-	// Path is that of a node created, its number included.
-	Path   string
-	Data   string
+	// Path is the path of the created znode, including any sequence number.
+	Path string
+	// Data is the znode's data.
+	Data string
+	// NoData is true if the znode's data is null.
 	NoData bool
-	Stat   Stat
-	ACL    []ACL
-	// Children are names, in order; those of GetEphemerals are paths.
-	Children   []string
-	Count      int32
+	// Stat is the znode's metadata.
+	Stat Stat
+	// ACL is the znode's access control list, for GetACL.
+	ACL []ACL
+	// Children holds the sorted names of the children, or the paths for GetEphemerals.
+	Children []string
+	// Count is the number of descendants, for CountChildren.
+	Count int32
+	// Identities are the client's identities, for WhoAmI.
 	Identities []Identity
-	Parts      []Result
-	// Session, Password and Timeout are those of a session entered or attached.
-	Session    int64
-	Password   string
-	Timeout    int32
+	// Parts are the results of the operations of a Multi or MultiRead.
+	Parts []Result
+	// Session is the ID of the session that was created or reopened.
+	Session int64
+	// Password is the password of the session that was created or reopened.
+	Password string
+	// Timeout is the session timeout in milliseconds.
+	Timeout int32
+	// Attachment is the session's current attachment.
 	Attachment uint64
 }
 
-// Failed reports whether the operation changed nothing because of an error, even one in a part.
+// Failed reports whether the result, or one of its parts, has an error code.
 func (r *Result) Failed() bool {
 	return r.Code != OK || slices.ContainsFunc(r.Parts, func(part Result) bool { return part.Code != OK })
 }
 
-// Stat is a node's metadata. Times are in milliseconds since 1970.
+// Stat is the metadata of a znode, as ZooKeeper defines it.
 type Stat struct {
-	Czxid, Mzxid, Ctime, Mtime  int64
-	Version, Cversion, Aversion int32
-	EphemeralOwner              int64
-	DataLength, NumChildren     int32
-	Pzxid                       int64
+	// Czxid is the zxid of the operation that created the znode.
+	Czxid int64
+	// Mzxid is the zxid of the operation that last wrote the data.
+	Mzxid int64
+	// Ctime is when the znode was created, in Unix milliseconds.
+	Ctime int64
+	// Mtime is when the data was last written, in Unix milliseconds.
+	Mtime int64
+	// Version counts the changes to the data.
+	Version int32
+	// Cversion counts the creations and deletions of children.
+	Cversion int32
+	// Aversion counts the changes to the ACL.
+	Aversion int32
+	// EphemeralOwner is the session ID of an ephemeral znode's owner, and 0 for other znodes.
+	EphemeralOwner int64
+	// DataLength is the length of the data in bytes.
+	DataLength int32
+	// NumChildren is the number of children.
+	NumChildren int32
+	// Pzxid is the zxid of the operation that last created or deleted a child.
+	Pzxid int64
 }
 
-// Change is what happened to a node, as watchers are told.
+// Change describes a change to one znode, for triggering watches.
 type Change struct {
+	// Kind says how the znode changed.
 	Kind ChangeKind
+	// Path is the path of the znode.
 	Path string
-	// ACL is the node's, nil if everybody may see it. It is for Tree.MaySee, and not for
-	// clients.
+	// ACL is the znode's ACL, or nil if it is open. Tree.MaySee uses it; clients must not get it.
 	ACL []ACL
 }
 
-// ChangeKind is the type of a watch's event, by ZooKeeper's numbers.
+// ChangeKind is the type of a watch event, with the numbers of ZooKeeper's EventType.
 type ChangeKind int32
 
-// The kinds of change. The children of a node change when one is created or deleted.
+// These are the kinds of change. ChildrenChanged means that a child was created or deleted.
 const (
 	Created ChangeKind = 1 + iota
 	Deleted
@@ -216,46 +258,55 @@ const (
 	ChildrenChanged
 )
 
-// Batch is the command that is replicated: what clients of one server asked, in order.
+// Batch is the replicated command: a sequence of operations from one server.
 type Batch struct {
-	// Time is that of the leader's wall clock, in milliseconds since 1970.
-	Time    int64
+	// Time is the leader's wall clock in Unix milliseconds.
+	Time int64
+	// Entries are the operations, in order.
 	Entries []Entry
-	// EnforceQuotas says that the hard limits of quotas hold. Servers may be configured
-	// differently, so it has to be in the log.
+	// EnforceQuotas is true if writes beyond the hard limit of a quota fail. It is in the log
+	// because servers may be configured differently.
 	EnforceQuotas bool
 }
 
-// Probe is a command that reads nothing: an answer proves contact with the leader.
+// Probe is a query that reads nothing. A reply to it proves that there is a leader with a quorum.
 type Probe struct{}
 
-// Entry is one operation of a Batch. It takes effect at most once, however often it is in
-// the log: only if its Attachment is the session's current one and its Number is the next
-// in that attachment, from 1. Enter, Attach, Expire and DeleteContainer have no session.
+// Entry is one operation in a Batch. A session's entry takes effect at most once, however often it
+// is in the log: only if Attachment is the session's current one and Number is the next in line.
 type Entry struct {
-	Session    int64
+	// Session is the ID of the requesting session, or 0 for an operation that a server proposes.
+	Session int64
+	// Attachment identifies the session's connection on which the request arrived.
 	Attachment uint64
-	Number     uint64
-	Operation  Operation
+	// Number counts the replicated operations of that connection, starting at 1.
+	Number uint64
+	// Operation is the operation to execute.
+	Operation Operation
 }
 
-// Outcomes are the result of a Batch, in the order of its entries.
+// Outcomes is the result of a Batch, in the order of its entries.
 type Outcomes []Outcome
 
-// Outcome is the result of an Entry: the waiting server passes it on, and all servers
-// notify watchers. An entry executed before has none.
+// Outcome is the effect of one Entry. Every server triggers watches from it, and the server that
+// submitted the entry responds to the client. A duplicate entry has no Outcome.
 type Outcome struct {
-	// Session, Attachment and Number are the Entry's; an Enter or Attach has Secret
-	// instead.
-	Session    int64
+	// Session repeats Entry.Session.
+	Session int64
+	// Attachment repeats Entry.Attachment.
 	Attachment uint64
-	Number     uint64
-	Secret     string
-	Zxid       int64
-	Result     Result
-	// Changes are what watchers are to be told, in order.
+	// Number repeats Entry.Number.
+	Number uint64
+	// Secret repeats Operation.Secret for CreateSession and ReopenSession.
+	Secret string
+	// Zxid is the zxid that the operation got.
+	Zxid int64
+	// Result is the result for the client.
+	Result Result
+	// Changes lists the changes to znodes, in order.
 	Changes []Change
-	// ClosedSessions are sessions that ended with it, Moved is one that was attached anew.
-	ClosedSessions  []int64
+	// ClosedSessions lists the IDs of the sessions that the operation closed or expired.
+	ClosedSessions []int64
+	// ReopenedSession is the ID of the session that moved to a new connection, or 0.
 	ReopenedSession int64
 }

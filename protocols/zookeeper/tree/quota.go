@@ -6,15 +6,16 @@ import (
 	"strings"
 )
 
-// A node's quota is kept in two other nodes, as ZooKeeper's tools expect: its limits in
-// /zookeeper/quota<path>/zookeeper_limits, and its usage in zookeeper_stats beside it.
+// As ZooKeeper's tools expect, the quota of a path is stored in two znodes below
+// /zookeeper/quota<path>: the limits in zookeeper_limits, and the usage in zookeeper_stats.
 const (
 	quotaRoot  = "/zookeeper/quota"
 	limitsNode = "/zookeeper_limits"
 	statsNode  = "/zookeeper_stats"
 )
 
-// quotaPath returns the nearest path, from a node's own upwards, that has a quota; "" if none has.
+// quotaPath returns the nearest path that has a quota, among path and its ancestors, or "" if none
+// has.
 func (c *txn) quotaPath(path string) string {
 	if n, _ := c.node(quotaRoot); n.Children == 0 {
 		return ""
@@ -27,7 +28,8 @@ func (c *txn) quotaPath(path string) string {
 	return path
 }
 
-// withinQuota reports whether a quota allows a path this many more nodes and bytes.
+// withinQuota reports whether adding the given numbers of znodes and bytes at path stays within the
+// hard limits of its quota. It returns true if quotas are not enforced.
 func (c *txn) withinQuota(path string, nodes, bytes int) bool {
 	if !c.enforceQuotas {
 		return true
@@ -42,8 +44,8 @@ func (c *txn) withinQuota(path string, nodes, bytes int) bool {
 	return at == "" || !found || !exceeded("countHardLimit", "count", nodes) && !exceeded("byteHardLimit", "bytes", bytes)
 }
 
-// quotaValue returns a number from texts such as "count=1,bytes=-1=;countHardLimit=2", -1 if it
-// is not there.
+// quotaValue returns the named number from the data of a quota znode, such as
+// "count=1,bytes=-1=;countHardLimit=2", or -1 if the name is missing.
 func quotaValue(text, name string) int64 {
 	for pair := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == ';' }) {
 		if value, ok := strings.CutPrefix(pair, name+"="); ok {
@@ -55,7 +57,8 @@ func quotaValue(text, name string) int64 {
 	return -1
 }
 
-// addUsage adds to a path's quota usage. When counting first begins, it counts everything.
+// addUsage adds znodes and bytes to the usage of the quota that covers path. If path is a newly
+// created zookeeper_stats znode, it first counts the existing usage.
 func (c *txn) addUsage(path string, nodes, bytes int) {
 	if of, ok := strings.CutPrefix(path, quotaRoot); ok && nodes > 0 {
 		if of, ok = strings.CutSuffix(of, statsNode); ok {
@@ -72,6 +75,8 @@ func (c *txn) addUsage(path string, nodes, bytes int) {
 	}
 }
 
+// recountUsage counts the znodes and bytes in the subtree at path, and stores them as the usage of
+// its quota.
 func (c *txn) recountUsage(path string) {
 	c.flush()
 	var nodes, bytes int
@@ -86,6 +91,8 @@ func (c *txn) recountUsage(path string) {
 	c.setUsage(path, n, int64(nodes), int64(bytes))
 }
 
+// setUsage writes the numbers of znodes and bytes to n, the zookeeper_stats znode of the quota at
+// path.
 func (c *txn) setUsage(path string, n node, nodes, bytes int64) {
 	n.Data, n.NoData = fmt.Sprintf("count=%d,bytes=%d", nodes, bytes), false
 	c.update(quotaRoot+path+statsNode, n)

@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// maxMultiReadBytes bounds the data that one MultiRead returns: a small request could name a
-// large node many thousand times. No client takes an answer that is larger.
+// maxMultiReadBytes limits the data that one MultiRead returns, because a small request could name
+// a large znode thousands of times. Clients accept no larger response anyway.
 const maxMultiReadBytes = 16 << 20
 
-// Read answers a read-only operation for a session. Session 0 means none; the operation's
-// Identities then apply.
+// Read executes a read-only operation with the permissions of a session. If session is 0, it uses
+// the operation's Identities instead.
 func (t *Tree) Read(session int64, o Operation) Result {
 	identities := o.Identities
 	if session != 0 {
@@ -25,6 +25,8 @@ func (t *Tree) Read(session int64, o Operation) Result {
 	return result
 }
 
+// read executes a read-only operation for a session with the given identities. It does not set
+// Result.Op.
 func (t *Tree) read(session int64, identities []Identity, o Operation) Result {
 	switch o.Op {
 	case WhoAmI:
@@ -69,20 +71,21 @@ func (t *Tree) read(session int64, identities []Identity, o Operation) Result {
 		result.Children = t.children(o.Path, int(n.Children))
 	case CountChildren:
 		if result.Count = int32(t.walkDescendants(o.Path, func(string) {})); o.Path == "" {
-			result.Count++ // as in ZooKeeper, where "/" is below ""
+			result.Count++ // ZooKeeper counts "/" as a descendant of "".
 		}
 	}
 	return result
 }
 
-// childPrefix returns the prefix that the keys of a node's children have.
+// childPrefix returns the prefix that the keys of a znode's children share in Tree.Nodes.
 func childPrefix(path string) string { return strings.TrimSuffix(path, "/") + "\x00" }
 
-// maxNameBlockBytes is the maximum size in bytes of a block of memory that several names share.
+// maxNameBlockBytes is the maximum size of a block of memory that the names in a list of children
+// share.
 const maxNameBlockBytes = 16 << 10
 
-// children returns the names of a node's children, of which there are count. The names share blocks
-// of memory, because an allocation for each would take most of the time.
+// children returns the sorted names of the children of a znode that has count children. The names
+// share blocks of memory, because allocating each one would take most of the time.
 func (t *Tree) children(path string, count int) []string {
 	names := slices.Grow([]string(nil), count)
 	var block strings.Builder
@@ -98,8 +101,8 @@ func (t *Tree) children(path string, count int) []string {
 	return names
 }
 
-// ListExceeds reports whether a list of a node's children has a Result.Size of more than limit bytes.
-// The time that it takes depends on the limit, not on the number of children.
+// ListExceeds reports whether the list of a znode's children has a Result.Size of more than limit
+// bytes. Its running time depends on the limit, not on the number of children.
 func (t *Tree) ListExceeds(path string, limit int) bool {
 	n, _ := t.node(path)
 	bytes := int(n.Children) * stringBytes
@@ -111,7 +114,8 @@ func (t *Tree) ListExceeds(path string, limit int) bool {
 	return false
 }
 
-// walkDescendants calls a function with each node below a path, packed, and returns their number.
+// walkDescendants calls each with the packed form of every descendant of path, and returns the
+// number of descendants.
 func (t *Tree) walkDescendants(path string, each func(packed string)) int {
 	if path == "/" {
 		path = ""
@@ -126,6 +130,7 @@ func (t *Tree) walkDescendants(path string, each func(packed string)) int {
 	return count
 }
 
+// ephemerals returns the sorted paths of a session's ephemeral znodes that begin with prefix.
 func (t *Tree) ephemerals(session int64, prefix string) []string {
 	if trimmed := strings.TrimSpace(prefix); trimmed == "" || trimmed == "/" {
 		prefix = ""
@@ -139,6 +144,8 @@ func (t *Tree) ephemerals(session int64, prefix string) []string {
 	return paths
 }
 
+// multiRead executes the parts of a MultiRead, each with its own error code. Parts after the first
+// maxMultiReadBytes of results fail with Throttled.
 func (t *Tree) multiRead(session int64, identities []Identity, o Operation) Result {
 	results := make([]Result, len(o.Parts))
 	bytes := 0
@@ -157,10 +164,10 @@ func (t *Tree) multiRead(session int64, identities []Identity, o Operation) Resu
 	return Result{Parts: results}
 }
 
-// stringBytes is what a string takes in memory beside its text.
+// stringBytes is the size of a Go string header.
 const stringBytes = 16
 
-// Size returns about how many bytes the data and the lists of a result take.
+// Size returns the approximate size in bytes of the result's data, ACL, children and parts.
 func (r *Result) Size() int {
 	bytes := len(r.Data) + aclSize(r.ACL)
 	for _, name := range r.Children {

@@ -5,26 +5,31 @@ import (
 	"slices"
 )
 
-// Session is what the tree knows of a client.
+// Session is the replicated state of one client session.
 type Session struct {
+	// Password is what a client must present to reopen the session.
 	Password string
-	// Timeout is in milliseconds.
+	// Timeout is the session timeout in milliseconds.
 	Timeout int32
-	// Attachment numbers the connections that the session had, Number the operations that
-	// were executed for the present one.
-	Attachment, Number uint64
-	Identities         []Identity
+	// Attachment is the number of the session's current connection. It starts at 1, and each
+	// ReopenSession increments it.
+	Attachment uint64
+	// Number is the Entry.Number of the last operation executed for the current connection.
+	Number uint64
+	// Identities are the client's identities on the current connection, for ACL checks.
+	Identities []Identity
 }
 
 const (
-	// maxSessions is as many sessions as a large ZooKeeper ensemble has; they take about 20 MB. A
-	// client that keeps opening sessions must not exhaust memory before they expire.
+	// maxSessions limits the open sessions, so that a client that keeps opening them cannot exhaust
+	// memory. It suffices for a large ZooKeeper ensemble, and takes about 20 MB.
 	maxSessions = 100_000
-	// maxIdentityBytes are enough for dozens of users, or for the longest names in certificates.
+	// maxIdentityBytes limits the size of a session's identities. It suffices for dozens of users,
+	// or for the longest names in certificates.
 	maxIdentityBytes = 4096
 )
 
-// identitiesFit reports whether a session may have these identities.
+// identitiesFit reports whether the identities together take at most maxIdentityBytes.
 func identitiesFit(identities []Identity) bool {
 	bytes := 0
 	for _, identity := range identities {
@@ -33,17 +38,17 @@ func identitiesFit(identities []Identity) bool {
 	return bytes <= maxIdentityBytes
 }
 
-// sessionResult is what a client is told of its connection.
+// sessionResult returns the Result of a successful CreateSession or ReopenSession.
 func sessionResult(id int64, s Session) Result {
 	return Result{Session: id, Password: s.Password, Timeout: s.Timeout, Attachment: s.Attachment}
 }
 
-// createSession opens a session. Its number is that of the operation, which no other has.
+// createSession opens a session. Its ID is the operation's zxid, which is unique.
 func (c *txn) createSession(o Operation) Result {
 	if len(c.Sessions) >= maxSessions || !identitiesFit(o.Identities) {
 		return Result{Code: Throttled}
 	}
-	if c.Sessions == nil { // a decoded or cloned empty map may be nil
+	if c.Sessions == nil { // Decoding or cloning turns an empty map into nil.
 		c.Sessions = map[int64]Session{}
 	}
 	s := Session{Password: o.Secret, Timeout: o.Timeout, Attachment: 1, Identities: slices.Clone(o.Identities)}
@@ -51,7 +56,8 @@ func (c *txn) createSession(o Operation) Result {
 	return sessionResult(c.Zxid, s)
 }
 
-// reopenSession gives a session to another connection, which begins with its own identities.
+// reopenSession moves a session to a new connection, whose timeout and identities replace the old
+// ones.
 func (c *txn) reopenSession(o Operation) Result {
 	s, open := c.Sessions[o.Session]
 	switch {
@@ -71,6 +77,8 @@ func (c *txn) reopenSession(o Operation) Result {
 	return sessionResult(o.Session, s)
 }
 
+// expireSession ends a session, unless it has moved to a new connection since the leader decided to
+// expire it.
 func (c *txn) expireSession(o Operation) Result {
 	s, open := c.Sessions[o.Session]
 	switch {
@@ -83,7 +91,7 @@ func (c *txn) expireSession(o Operation) Result {
 	return Result{}
 }
 
-// authenticate adds identities that a server has verified for the client.
+// authenticate adds identities, which the server has already verified, to the requesting session.
 func (c *txn) authenticate(o Operation) (result Result) {
 	s := c.Sessions[c.session]
 	s.Identities, result.Code = AddIdentities(s.Identities, o.Identities)
@@ -91,8 +99,8 @@ func (c *txn) authenticate(o Operation) (result Result) {
 	return result
 }
 
-// AddIdentities returns a client's identities after it has proved some more. If it has proved
-// none, or would have too many, they are unchanged and the code is AuthFailed.
+// AddIdentities returns the union of a client's identities and its newly verified ones. If proved
+// is empty or the union is too large, it returns before and AuthFailed.
 func AddIdentities(before, proved []Identity) ([]Identity, Code) {
 	identities := slices.Clone(before)
 	for _, identity := range proved {
@@ -106,7 +114,7 @@ func AddIdentities(before, proved []Identity) ([]Identity, Code) {
 	return identities, OK
 }
 
-// closeSession ends a session, and deletes its ephemeral nodes.
+// closeSession removes a session and deletes its ephemeral znodes.
 func (c *txn) closeSession(session int64) {
 	c.closedSessions = append(c.closedSessions, session)
 	for _, path := range c.ephemerals(session, "") {
@@ -116,12 +124,13 @@ func (c *txn) closeSession(session int64) {
 	delete(c.Sessions, session)
 }
 
-// ownedKey returns the key by which an owner's node is in Owned.
+// ownedKey returns a znode's key in Tree.Owned: the owner in eight big-endian bytes, followed by
+// the path.
 func ownedKey(owner int64, path string) string {
 	return string(binary.BigEndian.AppendUint64(nil, uint64(owner))) + path
 }
 
-// EphemeralCount returns the number of nodes that belong to sessions.
+// EphemeralCount returns the number of ephemeral znodes.
 func (t *Tree) EphemeralCount() int {
 	count := t.Owned.Count
 	for range t.Owned.From(ownedKey(containerOwner, "")) {
@@ -130,8 +139,8 @@ func (t *Tree) EphemeralCount() int {
 	return count
 }
 
-// DueForDeletion returns the containers and TTL nodes that are due for deletion at a time, in
-// milliseconds since 1970. The leader has them deleted (DeleteContainer).
+// DueForDeletion returns the paths of the empty containers and expired TTL znodes at the time now,
+// in Unix milliseconds. The leader deletes them with DeleteContainer.
 func (t *Tree) DueForDeletion(now int64) []string {
 	var paths []string
 	for key := range t.Owned.From(ownedKey(containerOwner, "")) {
@@ -143,8 +152,8 @@ func (t *Tree) DueForDeletion(now int64) []string {
 	return paths
 }
 
-// isDueForDeletion reports whether a node should be deleted as no longer needed. A container waits for
-// its first child.
+// isDueForDeletion reports whether the znode has no children and is either a container that has had
+// a child or a TTL znode that has expired at the time now.
 func (n *node) isDueForDeletion(now int64) bool {
 	switch {
 	case n.Owner >= 0 || n.Children > 0:
@@ -155,7 +164,7 @@ func (n *node) isDueForDeletion(now int64) bool {
 	return now-n.Mtime > n.Owner&maxTTL
 }
 
-// deleteContainer deletes a node that Due has named, if it still is due.
+// deleteContainer deletes a container or TTL znode if it is still due for deletion.
 func (c *txn) deleteContainer(o Operation) Result {
 	n, found := c.node(o.Path)
 	switch {

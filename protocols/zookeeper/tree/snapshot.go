@@ -10,22 +10,41 @@ import (
 	"quorumlab/protocols/internal/pages"
 )
 
-// Snapshot is the record that Tree.Snapshot returns.
+// Snapshot is a copy of a tree's state, as returned by Tree.Snapshot.
 type Snapshot struct {
-	Zxid, Time   int64
-	Sessions     map[int64]Session
-	Nodes, Owned pages.Map
-	LoadStatus   LoadStatus
+	// Zxid is the zxid of the last operation in the snapshot.
+	Zxid int64
+	// Time is the tree's time in Unix milliseconds.
+	Time int64
+	// Sessions holds the open sessions by ID.
+	Sessions map[int64]Session
+	// Nodes is a copy of Tree.Nodes.
+	Nodes pages.Map
+	// Owned is a copy of Tree.Owned.
+	Owned pages.Map
+	// LoadStatus says how much of a backup the tree had loaded.
+	LoadStatus LoadStatus
 }
 
-// SnapshotPart is a part of a Snapshot: some of its sessions, or of its pages. The numbers are the
-// same in all.
+// SnapshotPart is one chunk of a Snapshot, with some of its sessions or some of its pages. Every
+// chunk repeats the snapshot's zxid, time, counts and load status.
 type SnapshotPart struct {
-	Zxid, Time            int64
-	NodeCount, OwnedCount int
-	Sessions              map[int64]Session
-	Nodes, Owned          pages.Part
-	LoadStatus            LoadStatus
+	// Zxid repeats Snapshot.Zxid.
+	Zxid int64
+	// Time repeats Snapshot.Time.
+	Time int64
+	// NodeCount is the number of keys in Snapshot.Nodes.
+	NodeCount int
+	// OwnedCount is the number of keys in Snapshot.Owned.
+	OwnedCount int
+	// Sessions is a subset of Snapshot.Sessions.
+	Sessions map[int64]Session
+	// Nodes holds some pages of Snapshot.Nodes.
+	Nodes pages.Part
+	// Owned holds some pages of Snapshot.Owned.
+	Owned pages.Part
+	// LoadStatus repeats Snapshot.LoadStatus.
+	LoadStatus LoadStatus
 }
 
 // Snapshot implements protocols.StateMachine.
@@ -33,7 +52,8 @@ func (t *Tree) Snapshot() protocols.Record {
 	return Snapshot{Zxid: t.Zxid, Time: t.Time, Sessions: maps.Clone(t.Sessions), Nodes: t.Nodes.Copy(), Owned: t.Owned.Copy(), LoadStatus: t.LoadStatus}
 }
 
-// Restore implements protocols.StateMachine. A record of another type panics.
+// Restore implements protocols.StateMachine. A nil record resets the tree, and a record that is not
+// a Snapshot causes a panic.
 func (t *Tree) Restore(snapshot protocols.Record) {
 	if snapshot == nil {
 		snapshot = New().Snapshot()
@@ -47,7 +67,7 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 	*t = Tree{Zxid: s.Zxid, Time: s.Time, Sessions: sessions, Nodes: s.Nodes.Copy(), Owned: s.Owned.Copy(), LoadStatus: s.LoadStatus}
 }
 
-// partHeaderBytes is the maximum canonical size of a Part, excluding its sessions or pages.
+// partHeaderBytes is the maximum encoded size of a SnapshotPart without its sessions and pages.
 const partHeaderBytes = 80 + maxBackupNameBytes + 20
 
 // SplitSnapshot implements kv.SnapshotSplitter.
@@ -76,7 +96,7 @@ func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Re
 	return parts
 }
 
-// size returns a session's maximum canonical size in bytes.
+// size returns an upper bound on the session's encoded size in bytes.
 func (s Session) size() int {
 	size := 60 + len(s.Password)
 	for _, identity := range s.Identities {
@@ -88,7 +108,7 @@ func (s Session) size() int {
 // JoinSnapshot implements kv.SnapshotSplitter.
 func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) {
 	if len(parts) == 0 {
-		return nil, errors.New("tree: a snapshot of no parts")
+		return nil, errors.New("tree: the snapshot has no parts")
 	}
 	full := Snapshot{Sessions: map[int64]Session{}}
 	var nodes, owned []pages.Part
@@ -120,10 +140,10 @@ func (b Batch) Size() int {
 	return bytes
 }
 
-// operationBytes is about what an operation takes in memory beside its texts.
+// operationBytes is the approximate memory that an Operation uses in addition to its path and data.
 const operationBytes = 300
 
-// Size returns about how many bytes an operation takes.
+// Size returns the approximate memory that the operation and its parts use, in bytes.
 func (o Operation) Size() int {
 	bytes := operationBytes + len(o.Path) + len(o.Data)
 	for _, part := range o.Parts {

@@ -9,36 +9,40 @@ import (
 	"quorumlab/protocols/internal/pages"
 )
 
-// Tree is the state machine. Readers must not change it.
+// Tree is the replicated state machine: all znodes and sessions. Other packages may read its
+// fields, but must change them only through its methods.
 type Tree struct {
-	// Zxid is that of the last operation; each has one, even if it failed. Zxids count up,
-	// except for a jump when a tree is loaded (see zxidsPerCluster).
+	// Zxid is the zxid of the last operation. Every operation gets the next zxid, even if it fails.
+	// Loading a backup makes it jump (see zxidsPerCluster).
 	Zxid int64
-	// Time is that of the Batches (see maxClockSkew), in milliseconds since 1970.
+	// Time is the time of the latest Batch in Unix milliseconds. See maxClockSkew.
 	Time int64
-	// Nodes are packed by their keys: see node.
+	// Nodes maps the nodeKey of each znode to its packed form.
 	Nodes pages.Map
-	// Owned holds the paths of non-persistent nodes, each prefixed with its owner (see
-	// node) in eight bytes.
-	Owned      pages.Map
-	Sessions   map[int64]Session
+	// Owned is the set of the ownedKeys of all ephemeral, container and TTL znodes.
+	Owned pages.Map
+	// Sessions holds the open sessions by ID.
+	Sessions map[int64]Session
+	// LoadStatus says how much of a backup has been loaded.
 	LoadStatus LoadStatus
-	Marked     MarkedSnapshot
+	// Marked is the snapshot that the last Mark command took.
+	Marked MarkedSnapshot
 }
 
-// New returns a tree in its initial state, with ZooKeeper's own nodes.
+// New returns a tree that has only the root and ZooKeeper's built-in znodes below /zookeeper.
 func New() *Tree {
 	t := &Tree{Sessions: map[int64]Session{}}
 	set := func(path string, n node) { t.Nodes.Set(nodeKey(path), n.pack()) }
 	set("/", node{Children: 1})
 	set("/zookeeper", node{Children: 2})
 	set(quotaRoot, node{})
-	// Its versions are those that ZooKeeper gives it, and only the superuser may write it.
+	// These are the versions that ZooKeeper gives this znode. Only the superuser may write it.
 	set(configPath, node{Version: -1, Aversion: -1, ACL: []ACL{{Permissions: Read, Identity: anyone}}})
 	return t
 }
 
-// Put gives a node below the root its data, as it was at the beginning.
+// Put adds a child of the root with the given data, without using a zxid. It sets up the initial
+// state of a simulation.
 func (t *Tree) Put(path, data string) {
 	root, _ := t.node("/")
 	root.Children++
@@ -46,13 +50,13 @@ func (t *Tree) Put(path, data string) {
 	t.Nodes.Set(nodeKey(path), (&node{Data: data}).pack())
 }
 
-// isBuiltin reports whether a node is one of those that New makes. They cannot be deleted.
+// isBuiltin reports whether path names one of the znodes that New creates, which cannot be deleted.
 func isBuiltin(path string) bool {
 	return path == "/" || path == "/zookeeper" || path == quotaRoot || path == configPath
 }
 
-// Apply implements protocols.StateMachine: the result of a Batch are its Outcomes, that of a Load
-// is a Loaded, and a Mark has none. Anything else changes nothing.
+// Apply implements protocols.StateMachine. It returns Outcomes for a Batch, a LoadStatus for a
+// Load, and nil for a Mark. It ignores other commands.
 func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	switch c := command.(type) {
 	case Batch:
@@ -65,14 +69,15 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	return nil
 }
 
-// maxClockSkew is how far, in milliseconds, a Batch may be behind the tree's time without turning it
-// back. Leaders' clocks differ a little; more than this means that one was wrong, and time
-// must not stand still until the others have caught up with it.
+// maxClockSkew is how many milliseconds a Batch's time may be behind the tree's time without
+// setting the tree's time back. Leaders' clocks differ slightly. A larger difference means that an
+// earlier clock was wrong, and time must not stand still until the others catch up with it.
 const maxClockSkew = 60_000
 
-// Execute executes a Batch, and appends its outcomes to those done so far.
+// Execute executes a batch, appends the outcomes of its entries to done, and returns the extended
+// slice.
 func (t *Tree) Execute(batch Batch, done Outcomes) Outcomes {
-	if stamp := min(max(batch.Time, 0), math.MaxInt64/2); stamp > t.Time || t.Time-stamp > maxClockSkew { // bounded: differences must not overflow
+	if stamp := min(max(batch.Time, 0), math.MaxInt64/2); stamp > t.Time || t.Time-stamp > maxClockSkew { // The bound keeps differences from overflowing.
 		t.Time = stamp
 	}
 	done = slices.Grow(done, len(batch.Entries))
@@ -87,44 +92,49 @@ func (t *Tree) Execute(batch Batch, done Outcomes) Outcomes {
 	return done
 }
 
-// Query implements protocols.StateMachine, for a Probe. Reads go through Read.
+// Query implements protocols.StateMachine. Its only query is Probe; clients' reads use Tree.Read.
 func (t *Tree) Query(command protocols.Command) (protocols.Result, bool) {
 	_, probe := command.(Probe)
 	return nil, probe
 }
 
-// Stat returns a node's metadata, and whether it exists.
+// Stat returns the metadata of the znode at path, and reports whether the znode exists.
 func (t *Tree) Stat(path string) (Stat, bool) {
 	n, found := t.node(path)
 	return n.stat(), found
 }
 
-// txn is an operation that is being executed.
+// txn holds the state of one operation while it is executed on a Tree.
 type txn struct {
 	*Tree
-	session    int64
+	// session is the ID of the requesting session, or 0 for a server's own operation.
+	session int64
+	// identities are the session's identities, for ACL checks.
 	identities []Identity
-	// enforceQuotas: the hard limits of quotas hold.
-	enforceQuotas   bool
+	// enforceQuotas is true if writes beyond the hard limit of a quota fail.
+	enforceQuotas bool
+	// changes, closedSessions and reopenedSession become the Outcome fields with those names.
 	changes         []Change
 	closedSessions  []int64
 	reopenedSession int64
-	// undo records a Multi's changes, in case it fails; atomic says that the call is a Multi.
+	// atomic is true during a Multi, whose changes are recorded in undo in case it fails.
 	atomic bool
 	undo   []undoRecord
-	// large holds, by path, the large nodes that a Multi or the end of a session has changed. They
-	// are packed once, at the end: it may change them thousands of times.
+	// large holds, by path, the large znodes that a Multi or the end of a session has changed. They
+	// may change thousands of times, so they are packed only once, by flush.
 	large map[string]node
 }
 
-// undoRecord is what a map held before a change.
+// undoRecord holds the value that a key of Tree.Nodes or Tree.Owned had before a Multi changed it.
 type undoRecord struct {
 	table      *pages.Map
 	key, value string
-	found      bool
+	// found is false if the key did not exist.
+	found bool
 }
 
-// execute executes an operation, unless it was executed before, or one before it is missing.
+// execute executes one entry and returns its outcome and true. It returns false, and changes
+// nothing, if the entry is a duplicate or an earlier entry of its connection is missing.
 func (t *Tree) execute(e Entry, enforced bool) (outcome Outcome, now bool) {
 	session, open := t.Sessions[e.Session]
 	present := open && e.Attachment == session.Attachment
@@ -155,7 +165,7 @@ func (t *Tree) execute(e Entry, enforced bool) (outcome Outcome, now bool) {
 	return outcome, true
 }
 
-// executeClientOp executes what clients may ask.
+// executeClientOp executes an operation that a client has requested within its session.
 func (c *txn) executeClientOp(o Operation) Result {
 	switch o.Op {
 	case Create, CreateStat, CreateContainer, CreateTTL:
@@ -181,7 +191,7 @@ func (c *txn) executeClientOp(o Operation) Result {
 	return c.read(c.session, c.identities, o)
 }
 
-// executeServerOp executes operations that only servers request.
+// executeServerOp executes an operation that a server has proposed on its own, outside any session.
 func (c *txn) executeServerOp(o Operation) Result {
 	switch o.Op {
 	case CreateSession:
@@ -195,10 +205,11 @@ func (c *txn) executeServerOp(o Operation) Result {
 	case Reconfigure:
 		return c.reconfigure(o)
 	}
-	return Result{Code: SessionExpired} // a client's, and without a session
+	return Result{Code: SessionExpired} // A client's operation needs a session.
 }
 
-// set gives a key of a map a value, or takes it away.
+// set stores a value under a key of Tree.Nodes or Tree.Owned, or removes the key if keep is false.
+// During a Multi it records the old value for rollBack.
 func (c *txn) set(of *pages.Map, key, value string, keep bool) {
 	if c.atomic {
 		before, found := of.Get(key)
@@ -211,7 +222,8 @@ func (c *txn) set(of *pages.Map, key, value string, keep bool) {
 	}
 }
 
-// node returns the node at a path, with what the operation has done to it so far.
+// node returns the znode at a path, including the changes of the current operation, and reports
+// whether it exists.
 func (c *txn) node(path string) (node, bool) {
 	if n, changed := c.large[normalizeRoot(path)]; changed {
 		return n, true
@@ -219,13 +231,14 @@ func (c *txn) node(path string) (node, bool) {
 	return c.Tree.node(path)
 }
 
-// put keeps a node.
+// put packs a znode and stores it at a path.
 func (c *txn) put(path string, n node) {
 	delete(c.large, normalizeRoot(path))
 	c.set(&c.Nodes, nodeKey(path), n.pack(), true)
 }
 
-// update keeps a node that was there before.
+// update stores a change to an existing znode. If the znode is large and the operation may change
+// it again, packing is deferred until flush.
 func (c *txn) update(path string, n node) {
 	once := !c.atomic && len(c.closedSessions) == 0
 	if once || len(n.Data)+aclSize(n.ACL) < 512 {
@@ -238,7 +251,7 @@ func (c *txn) update(path string, n node) {
 	c.large[normalizeRoot(path)] = n
 }
 
-// flush packs the large nodes.
+// flush packs and stores the large znodes whose changes update has deferred.
 func (c *txn) flush() {
 	if len(c.large) == 0 {
 		return
@@ -248,22 +261,23 @@ func (c *txn) flush() {
 	}
 }
 
-// recordChange has watchers told of a change.
+// recordChange adds a change of the znode n to the operation's outcome, which triggers the watches
+// on its path.
 func (c *txn) recordChange(kind ChangeKind, path string, n node) {
 	c.changes = append(c.changes, Change{Kind: kind, Path: path, ACL: n.ACL})
 }
 
-// Types returns a zero value of every type that this package puts where the contract says
-// StateMachine, Command or Record.
+// Types returns the state machine, commands, results and records of this package by their stable
+// names, for registration with a codec.
 func Types() protocols.Types {
 	return protocols.Types{
-		"tree.Tree":     (*Tree)(nil),
-		"tree.Batch":    Batch{},
-		"tree.Probe":    Probe{},
-		"tree.Load":     Load{},
+		"tree.Tree":         (*Tree)(nil),
+		"tree.Batch":        Batch{},
+		"tree.Probe":        Probe{},
+		"tree.Load":         Load{},
 		"tree.LoadStatus":   LoadStatus{},
-		"tree.Mark":     Mark{},
-		"tree.Snapshot": Snapshot{},
-		"tree.SnapshotPart":     SnapshotPart{},
+		"tree.Mark":         Mark{},
+		"tree.Snapshot":     Snapshot{},
+		"tree.SnapshotPart": SnapshotPart{},
 	}
 }

@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-// client is a session on a tree of its own server.
+// client is a test's session, which executes operations directly on a tree.
 type client struct {
 	tree               *Tree
 	session            int64
 	attachment, number uint64
 }
 
-// serve has a server's operation executed.
+// executeAsServer executes an operation outside any session, and returns its outcome.
 func serve(tree *Tree, o Operation) Outcome {
 	return tree.Apply(Batch{Time: tree.Time + 1000, Entries: []Entry{{Operation: o}}}).(Outcomes)[0]
 }
@@ -54,7 +54,7 @@ func at(op Op, path string) Operation { return version(op, path, -1) }
 
 func multi(parts ...Operation) Operation { return Operation{Op: Multi, Parts: parts} }
 
-// show tells what matters of an outcome.
+// formatOutcome returns the parts of an outcome that the tests compare, as a string.
 func show(o Outcome) string {
 	var b strings.Builder
 	r := o.Result
@@ -97,7 +97,7 @@ type step struct {
 	want   string
 }
 
-// What real ZooKeeper 3.9.5 answers.
+// semantics holds sequences of operations together with the results that ZooKeeper 3.9.5 gives.
 var semantics = map[string][]step{
 	"versions": {
 		{"ann", create("/a", Persistent), "/a v0 c0 a0 n0 +/a */"},
@@ -258,7 +258,7 @@ func TestSemantics(t *testing.T) {
 	}
 }
 
-// TestStat: what a client sees of times and transactions.
+// TestStat checks the zxids and times in a znode's Stat.
 func TestStat(t *testing.T) {
 	tree := New()
 	ann := enter(tree)
@@ -281,8 +281,8 @@ func TestStat(t *testing.T) {
 	}
 }
 
-// TestExactlyOnce: an operation takes effect once, in the order of its numbers, and only as
-// long as its connection is the session's.
+// TestExactlyOnce checks that a session's operations take effect once, in the order of their
+// numbers, and only on its current connection.
 func TestExactlyOnce(t *testing.T) {
 	tree := New()
 	ann := enter(tree)
@@ -324,8 +324,8 @@ func TestExactlyOnce(t *testing.T) {
 	}
 }
 
-// TestServersAlone: a client can do nothing that is a server's, nor a server what is a
-// client's.
+// TestServerOperationsAreSeparate checks that a session cannot execute a server's operations, nor a
+// server a session's.
 func TestServersAlone(t *testing.T) {
 	tree := New()
 	ann := enter(tree)
@@ -339,7 +339,8 @@ func TestServersAlone(t *testing.T) {
 	}
 }
 
-// TestDue: containers go when their last child does, and others when their time is over.
+// TestDueForDeletion checks that a container is due once its last child is deleted, and a TTL znode
+// once its time has passed.
 func TestDue(t *testing.T) {
 	tree := New()
 	ann := enter(tree)
@@ -382,7 +383,8 @@ func TestDue(t *testing.T) {
 	}
 }
 
-// TestMaySee: who may read a node is told of it, also when it is deleted.
+// TestMaySee checks that only clients that may read a znode are notified of its changes, including
+// its deletion.
 func TestMaySee(t *testing.T) {
 	tree := New()
 	ann, bob := enter(tree, Identity{"digest", "ann:hash"}), enter(tree, Identity{"ip", "::1"})

@@ -9,7 +9,8 @@ import (
 // Each operation first makes all its checks, in ZooKeeper's order, and only then changes
 // anything.
 
-// checkAccess returns the node at a path, or why a client cannot have it with one of some permissions.
+// checkAccess returns the znode at a path. The code is NoNode if the znode does not exist, and
+// NoAuth if the client has none of the wanted permissions on it.
 func (c *txn) checkAccess(path string, wanted Permissions) (n node, code Code) {
 	n, found := c.node(path)
 	switch {
@@ -21,11 +22,14 @@ func (c *txn) checkAccess(path string, wanted Permissions) (n node, code Code) {
 	return n, code
 }
 
-// matchesVersion reports whether an operation accepts a version.
+// matchesVersion reports whether the operation's expected version is the given version, or -1 for
+// any.
 func (o *Operation) matchesVersion(version int32) bool {
 	return o.Version == -1 || o.Version == version
 }
 
+// create executes an operation that creates a znode. The result holds the actual path, including
+// any sequence number.
 func (c *txn) create(o Operation) Result {
 	owner, ok := c.owner(o)
 	above, _, below := splitPath(o.Path)
@@ -74,8 +78,8 @@ func (c *txn) create(o Operation) Result {
 	return Result{Path: path, Stat: n.stat()}
 }
 
-// owner returns the owner of the node that an operation creates, or false if its Flags or
-// TTL are invalid.
+// owner returns the value of node.Owner for the znode that an operation creates. It returns false
+// if the operation's Flags or TTL are invalid.
 func (c *txn) owner(o Operation) (int64, bool) {
 	timed := o.Flags == WithTTL || o.Flags == SequentialWithTTL
 	switch {
@@ -83,7 +87,7 @@ func (c *txn) owner(o Operation) (int64, bool) {
 		return 0, false
 	case timed:
 		return ttlOwner | o.TTL, o.TTL > 0 && o.TTL <= maxTTL
-	case o.Op == CreateContainer: // by the flag alone it is a node that stays
+	case o.Op == CreateContainer: // With any other opcode, the Container flag creates a persistent znode.
 		return containerOwner, true
 	case o.Flags == Ephemeral || o.Flags == EphemeralSequential:
 		return c.session, true
@@ -91,6 +95,8 @@ func (c *txn) owner(o Operation) (int64, bool) {
 	return 0, true
 }
 
+// delete executes a Delete operation. The znode must match the expected version and have no
+// children.
 func (c *txn) delete(o Operation) Result {
 	above, _, below := splitPath(o.Path)
 	if !below || strings.Contains(o.Path, "\x00") || isBuiltin(o.Path) {
@@ -112,7 +118,8 @@ func (c *txn) delete(o Operation) Result {
 	return Result{}
 }
 
-// remove deletes a node that has no children.
+// remove deletes a childless znode, updates its parent and its quota usage, and records the changes
+// for watchers.
 func (c *txn) remove(path string, n node) {
 	above, _, _ := splitPath(path)
 	parent, _ := c.node(above)
@@ -129,6 +136,7 @@ func (c *txn) remove(path string, n node) {
 	c.recordChange(ChildrenChanged, normalizeRoot(above), parent)
 }
 
+// setData executes a SetData operation, which replaces a znode's data and increments its version.
 func (c *txn) setData(o Operation) Result {
 	if !ValidPath(o.Path) {
 		return Result{Code: BadArguments}
@@ -152,6 +160,7 @@ func (c *txn) setData(o Operation) Result {
 	return Result{Stat: n.stat()}
 }
 
+// setACL executes a SetACL operation, which replaces a znode's ACL and increments its ACL version.
 func (c *txn) setACL(o Operation) Result {
 	if !ValidPath(o.Path) {
 		return Result{Code: BadArguments}
@@ -173,6 +182,8 @@ func (c *txn) setACL(o Operation) Result {
 	return Result{Stat: n.stat()}
 }
 
+// check executes the Check part of a Multi, which fails unless the znode exists with the expected
+// version.
 func (c *txn) check(o Operation) Result {
 	if !ValidPath(o.Path) {
 		return Result{Code: BadArguments}
@@ -184,8 +195,8 @@ func (c *txn) check(o Operation) Result {
 	return Result{Code: code}
 }
 
-// multi executes all its parts, or none if one fails. A part creates a node according to
-// its Flags, whichever Create it is; only a time to live needs its own Create.
+// multi executes all parts of a Multi, or none if one fails. As in ZooKeeper, a part's Flags decide
+// which kind of znode it creates, except that a TTL znode needs the opcode CreateTTL.
 func (c *txn) multi(o Operation) Result {
 	parts := slices.Clone(o.Parts)
 	for i := range parts {
@@ -218,7 +229,7 @@ func (c *txn) multi(o Operation) Result {
 		results[i].Op = part.Op
 		if code := results[i].Code; code != OK {
 			c.rollBack()
-			for j := range results { // those before it are OK, and those after it were not tried
+			for j := range results { // Earlier parts report OK, and later parts were not tried.
 				if results[j] = (Result{Op: parts[j].Op}); j > i {
 					results[j].Code = RuntimeInconsistency
 				}
@@ -230,7 +241,7 @@ func (c *txn) multi(o Operation) Result {
 	return Result{Parts: results}
 }
 
-// rollBack takes back all that was changed.
+// rollBack undoes all changes that a failed Multi has made so far.
 func (c *txn) rollBack() {
 	c.atomic, c.changes, c.large = false, nil, nil
 	for _, before := range slices.Backward(c.undo) {

@@ -181,7 +181,7 @@ func TestJobFailsOver(t *testing.T) {
 	second.awaitLine("alert: backup of")
 	c.mustRun("recipe", "pause", "backup")
 	code, history, _ := c.run("recipe", "history", "backup")
-	if code != cli.ExitViolated || !strings.Contains(history, "not heard of any more") || !strings.Contains(history, "it failed with code 3") || !strings.HasSuffix(history, "paused") {
+	if code != cli.ExitViolated || !strings.Contains(history, "the worker timed out") || !strings.Contains(history, "it failed with code 3") || !strings.HasSuffix(history, "paused") {
 		t.Errorf("code %d, %s", code, history)
 	}
 	c.mustRun("recipe", "trigger", "backup")

@@ -11,26 +11,32 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// Proxy is a node of a stateless tier: it forwards clients' requests to the tier behind it, and the
-// answers back. A client's requests go to the same node there as long as that node answers.
+// Proxy is a stateless load balancer. It forwards clients' requests to its backends and returns the
+// responses. A client's requests go to the same backend as long as that backend is up.
 type Proxy struct {
+	// Backends are the nodes that requests are forwarded to.
 	Backends []protocols.NodeID
-	// Rehash removes a failed node from the list, whose length determines how all clients
-	// are spread. Otherwise only that node's clients move.
+	// Rehash is true if a failed backend is removed from the list, which redistributes all clients.
+	// Otherwise only the failed backend's clients move.
 	Rehash bool
-	// FailTimeout is how long it avoids a node whose connection broke; such nodes are in Gone.
+	// FailTimeout is how long the proxy avoids a backend whose connection broke.
 	FailTimeout time.Duration
-	Down        map[protocols.NodeID]bool
-	// InFlight holds what each client waits for.
+	// Down is the set of backends that the proxy currently avoids.
+	Down map[protocols.NodeID]bool
+	// InFlight holds each client's unanswered request.
 	InFlight map[protocols.ClientID]ForwardedRequest
 }
 
-// ForwardedRequest is a request, and the node it was forwarded to.
+// ForwardedRequest is a request that a Proxy has sent to a backend.
 type ForwardedRequest struct {
-	To      protocols.NodeID
+	// To is the backend.
+	To protocols.NodeID
+	// Request is the client's request.
 	Request ServiceRequest
 }
 
+// timerFailTimeout names the timers after which a Proxy tries a failed backend again. The key is
+// the backend's node ID.
 const timerFailTimeout = "fail timeout"
 
 // Step implements protocols.Node.
@@ -60,15 +66,16 @@ func (r *Proxy) Step(_ time.Duration, event protocols.Event, out *protocols.Effe
 	}
 }
 
-// forward hands a request on.
+// forward sends a request to the backend that its client ID selects, skipping backends that are
+// down.
 func (r *Proxy) forward(ask ServiceRequest, out *protocols.Effects) {
-	gone := func(id protocols.NodeID) bool { return r.Down[id] && len(r.Down) < len(r.Backends) } // if all are, any may be back
-	list, at := r.Backends, int(ask.Client)+len(r.Backends)-1                                     // the first client asks the first node
+	gone := func(id protocols.NodeID) bool { return r.Down[id] && len(r.Down) < len(r.Backends) } // If all are down, try any.
+	list, at := r.Backends, int(ask.Client)+len(r.Backends)-1                                     // Client 1 uses the first backend.
 	if r.Rehash {
 		list = slices.DeleteFunc(slices.Clone(list), gone)
 	}
 	if len(list) == 0 {
-		return // nobody is known; the client will ask again
+		return // No backend is known; the client will retry.
 	}
 	for gone(list[at%len(list)]) {
 		at++
@@ -77,12 +84,13 @@ func (r *Proxy) forward(ask ServiceRequest, out *protocols.Effects) {
 	out.Send(list[at%len(list)], ask)
 }
 
-// newProxy returns a Relay that forwards to some nodes.
+// newProxy returns a Proxy that forwards to the given backends.
 func (p *Environment) newProxy(behind []protocols.NodeID) *Proxy {
 	return &Proxy{Backends: behind, FailTimeout: 5 * p.Tick}
 }
 
-// balancerRecipe describes the recipe.
+// balancerRecipe returns the recipe "balancer", whose nodes are Proxies in front of the web
+// servers.
 func balancerRecipe() Recipe {
 	parameters := []protocols.Parameter{{
 		Name: "list", Default: "down", Choices: []string{"down", "removed"},
@@ -101,24 +109,28 @@ func balancerRecipe() Recipe {
 	}
 }
 
-// Throttle sits in front of a node of limited capacity, which serves one request at a time. The
-// rest wait in a queue. When the queue holds a tick's worth of work, read-only requests get
-// a plain page without any lookup, which leaves room for requests that change something.
+// Throttle wraps a node to limit its capacity: it serves one request at a time and queues the rest.
+// When the queue is full it sheds load by answering reads with an empty result, like a static
+// fallback page, which leaves room for writes.
 type Throttle struct {
+	// Service is the wrapped node.
 	Service protocols.Node
-	// ServiceTime is how long a request takes, Line how many may wait before pages are plain, 0: any number.
+	// ServiceTime is how long each request takes.
 	ServiceTime time.Duration
-	MaxQueue    int
+	// MaxQueue is the queue length at which reads are shed, or 0 if they never are.
+	MaxQueue int
 
+	// Waiting is the queue of requests, starting with the one being served.
 	Waiting []protocols.Requested
 }
 
-// Degraded notes that a user got a plain page.
+// Degraded is the kind of note by which a Throttle reports that it shed a read.
 const Degraded protocols.NoteKind = "degraded"
 
+// timerServed fires when a Throttle has spent ServiceTime on the first request in its queue.
 var timerServed = protocols.Timer{Name: "served"}
 
-// Unwrap returns the node behind it.
+// Unwrap returns the node that the throttle wraps.
 func (g *Throttle) Unwrap() protocols.Node { return g.Service }
 
 // Step implements protocols.Node.

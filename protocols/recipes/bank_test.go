@@ -8,7 +8,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// keeper is a bank with its disk, which completes each write at once.
+// bankFixture is a Bank with a disk that syncs each write at once.
 type keeper struct {
 	*Bank
 	disk protocols.Disk
@@ -33,7 +33,7 @@ func newKeeper(guarded bool) *keeper {
 	return &keeper{Bank: &Bank{Self: 1, Idempotent: guarded, Balances: map[string]int64{"ann": 100}, RetryInterval: time.Second}}
 }
 
-// order has a bank bring a posting of -30 to some states, one after the other.
+// order asks the bank to move a posting of -30 to each of the given states in turn.
 func (k *keeper) order(states ...PostingState) (refused bool) {
 	presumed := map[PostingState]PostingState{Booked: Reserved, Cancelled: Reserved}
 	for _, state := range states {
@@ -48,7 +48,8 @@ func (k *keeper) order(states ...PostingState) (refused bool) {
 	return refused
 }
 
-// TestGuards: what comes twice, late, or for nothing harms a bank only if it has no guards.
+// TestIdempotentBank checks that duplicate, late and reordered requests harm only a bank that is
+// not idempotent.
 func TestGuards(t *testing.T) {
 	for _, test := range []struct {
 		name              string
@@ -78,7 +79,7 @@ func TestGuards(t *testing.T) {
 	}
 }
 
-// TestNoOverdraft: what is reserved cannot be spent twice.
+// TestNoOverdraft checks that a reserved amount cannot be spent twice.
 func TestNoOverdraft(t *testing.T) {
 	k := newKeeper(true)
 	k.Balances["ann"] = 50
@@ -89,7 +90,8 @@ func TestNoOverdraft(t *testing.T) {
 	}
 }
 
-// TestOutboxOutlivesCrash: a message is in the outbox with the change, and leaves it when the other bank has it.
+// TestOutboxOutlivesCrash checks that an outbox message is stored atomically with its posting, and
+// is removed once the other bank acknowledges it.
 func TestOutboxOutlivesCrash(t *testing.T) {
 	k := newKeeper(true)
 	k.step(protocols.Received{From: 9, Message: PostingRequest{Posting: Posting{

@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// TestRelayHandsOnAnew: a request under way at a node whose connection breaks goes to another one,
-// and a late answer to an earlier request is no answer to the present one.
+// TestProxyForwardsAgain checks that a request in flight moves to another backend when its
+// connection breaks, and that a late response to an earlier request is ignored.
 func TestRelayHandsOnAnew(t *testing.T) {
 	r := Proxy{Backends: []protocols.NodeID{2, 3, 4}, FailTimeout: time.Second}
 	step := func(event protocols.Event) (out protocols.Effects) {
@@ -36,8 +36,8 @@ func TestRelayHandsOnAnew(t *testing.T) {
 	}
 }
 
-// TestGateKeepsRoomForWhoeverChangesSomething: when the line is full a reader gets a plain page at once, and
-// a writer waits for the turn that it has among all others.
+// TestThrottleShedsOnlyReads checks that with a full queue a read gets an empty result at once,
+// while a write waits for its turn.
 func TestGateKeepsRoomForWhoeverChangesSomething(t *testing.T) {
 	g := Throttle{Service: &WebServer{Sessions: kv.NewKV()}, ServiceTime: time.Second, MaxQueue: 2}
 	var out protocols.Effects

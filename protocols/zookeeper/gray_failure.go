@@ -5,21 +5,25 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A follower submits its batches to the leader past the replicator, which therefore cannot notice
-// that large ones never arrive. The server notices it on the replicator's behalf.
+// A follower forwards its batches to the leader without going through the replicator, so the
+// replicator cannot notice that large batches never arrive. The server reports this gray failure to
+// it.
 
-// watchSubmittedBatch runs at every tick of a follower.
+// watchSubmittedBatch tells the replicator's gray-failure detector the size of the batch in flight.
+// A follower calls it at every tick.
 func (s *Server) watchSubmittedBatch() {
 	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok {
 		reporter.ForwardedWrites().OnTick(s.Leader, sizeOfEntries(s.Queue[:s.InFlight]))
 	}
 }
 
-// recordApplied takes the entries of this server that have come back through the log.
+// recordApplied tells the replicator's gray-failure detector that entries submitted by this server
+// have been applied.
 func (s *Server) recordApplied(entries []tree.Entry) {
 	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok && len(entries) > 0 {
 		reporter.ForwardedWrites().OnApplied(sizeOfEntries(entries))
 	}
 }
 
+// sizeOfEntries returns the approximate size of the entries in bytes.
 func sizeOfEntries(entries []tree.Entry) int { return tree.Batch{Entries: entries}.Size() }

@@ -12,24 +12,30 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// ServiceDiscovery wraps a node that is in a service registry, or that finds others there. Each instance of the
-// service has an ephemeral node below registryPath, so it is listed as long as its session lives. A
-// balancer watches these (Dubbo on ZooKeeper; today Nacos or Consul, and in Kubernetes the endpoints of a
-// service). So the list is a configuration that the instances publish, and a zxid is its version.
+// ServiceDiscovery wraps a web server, which it registers in ZooKeeper, or a Proxy, whose backends
+// it looks up there. Each instance has an ephemeral znode below registryPath, so it is listed as
+// long as its session lasts, and a proxy watches the list. Dubbo and Curator's service discovery
+// work like this. For the invariants, the list is a configuration whose version is a zxid.
 type ServiceDiscovery struct {
-	Node    protocols.Node
+	// Node is the wrapped node.
+	Node protocols.Node
+	// Session is the node's session with the coordination service.
 	Session zookeeper.Session
-	// KeepLastList makes a balancer use the last non-empty list.
+	// KeepLastList is true if a proxy ignores an empty list and keeps its previous backends.
 	KeepLastList bool
 
-	// RootExists: there is a node at registryPath. UpToDate: it is registered, or watches. Xid is the call that it waits for, 0 for none.
-	RootExists, UpToDate bool
-	Xid                  int32
+	// RootExists is true once the znode registryPath is known to exist.
+	RootExists bool
+	// UpToDate is true if the instance is registered, or the proxy has read and watches the list.
+	UpToDate bool
+	// Xid identifies the request in flight, and is 0 if there is none.
+	Xid int32
 }
 
+// registryPath is the parent of the ephemeral znodes of the registered instances.
 const registryPath = "/services"
 
-// Discovered notes that a balancer knows of as many instances as Slot says.
+// Discovered is the kind of note by which a proxy reports, in Slot, how many instances it found.
 const Discovered protocols.NoteKind = "discovered"
 
 // Step implements protocols.Node.
@@ -44,7 +50,7 @@ func (l *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *p
 			}
 			switch l.Xid, l.UpToDate, l.RootExists = 0, l.RootExists, true; {
 			case l.UpToDate && !finds:
-				if t.Result.Code == tree.OK { // else the node was there already, and nothing has changed
+				if t.Result.Code == tree.OK { // Otherwise the znode already existed.
 					out.Note(protocols.Note{Kind: notes.ConfigPublished, Slot: uint64(t.Zxid)})
 				}
 			case l.UpToDate:
@@ -68,7 +74,7 @@ func (l *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *p
 		switch {
 		case l.RootExists && finds:
 			operation = tree.Operation{Op: tree.GetChildren, Path: registryPath}
-		case l.RootExists: // one node a session: that of an earlier one is about to go
+		case l.RootExists: // The name includes the session, because an older session's znode may still exist.
 			operation.Path += fmt.Sprintf("/%d-%016x", l.Session.Self, l.Session.ID)
 			operation.Flags = tree.Ephemeral
 		}
@@ -79,7 +85,7 @@ func (l *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *p
 	}
 }
 
-// parseInstances returns the nodes of the names in a registry.
+// parseInstances returns the sorted, distinct node IDs in the names of the registry's znodes.
 func parseInstances(names []string) (instances []protocols.NodeID) {
 	for _, name := range names {
 		var id protocols.NodeID
@@ -90,14 +96,14 @@ func parseInstances(names []string) (instances []protocols.NodeID) {
 	return slices.Compact(instances)
 }
 
-// withDiscovery returns a node unchanged or, if the parameters say so, listed in the registry or using it.
+// withDiscovery wraps a node in a ServiceDiscovery, unless the parameter "registry" is off.
 func (p *Environment) withDiscovery(node protocols.Node) protocols.Node {
 	registry := p.Parameters["registry"]
 	if registry == "off" {
 		return node
 	}
 	if !p.IsZooKeeper || p.Parameters["sessions"] == "central" {
-		p.Fail("registry", "off: it is for the protocol zookeeper, and for web servers with sessions=sticky or replicated")
+		p.Fail("registry", "off, because a registry needs the protocol zookeeper and sessions=sticky or sessions=replicated")
 	}
 	return &ServiceDiscovery{Node: node, Session: p.newSession(20 * p.Tick), KeepLastList: registry == "keep-last"}
 }
@@ -105,5 +111,5 @@ func (p *Environment) withDiscovery(node protocols.Node) protocols.Node {
 // registryParameter is a parameter of web servers and balancers.
 var registryParameter = protocols.Parameter{
 	Name: "registry", Default: "off", Choices: []string{"off", "on", "keep-last"},
-	Help: "whether a balancer finds the web servers in a registry, and if so, whether it obeys an empty list or keeps the last one",
+	Help: "whether a balancer finds the web servers in a registry; with keep-last it ignores an empty list and keeps the previous one",
 }

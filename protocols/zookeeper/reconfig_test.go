@@ -12,7 +12,8 @@ import (
 
 const three = "server.1=a:1:2,server.2=b:1:2,server.3=c:1:2"
 
-// newCouncil is a bench whose server leads three, and tells clients of them.
+// newReconfigFixture returns a fixture whose server leads three servers and publishes their
+// addresses.
 func newCouncil(t *testing.T) *bench {
 	b := newBench(t)
 	b.server.Members = []protocols.NodeID{1, 2, 3}
@@ -28,7 +29,7 @@ func (b *bench) tick() {
 	b.commit()
 }
 
-// enter opens a session of the superuser, or of somebody else.
+// enter opens a session, as the superuser or as an ordinary client.
 func (b *bench) enter(client protocols.NodeID, super bool) {
 	hello := ConnectRequest{Timeout: 10_000, Secret: string(rune(client))}
 	if super {
@@ -47,7 +48,8 @@ func (b *bench) change(client protocols.NodeID, change ReconfigRequest) tree.Res
 	return b.next(client).(Response).Result
 }
 
-// TestClientsChangeMembers: who may gets what ZooKeeper answers, and everybody else its errors.
+// TestClientsChangeMembers checks that reconfig requests get the same results and errors as in
+// ZooKeeper.
 func TestClientsChangeMembers(t *testing.T) {
 	const four = "server.4=d:1:2:participant;d:9"
 	for _, c := range []struct {
@@ -100,7 +102,8 @@ func TestClientsChangeMembers(t *testing.T) {
 	}
 }
 
-// TestClientsAreToldOfMembers: whoever changes them, clients read who votes.
+// TestClientsAreNotifiedOfMembers checks that /zookeeper/config lists the current voters, whoever
+// changed them.
 func TestClientsAreToldOfMembers(t *testing.T) {
 	b := newCouncil(t)
 	told := func() string { text, _ := b.server.tree().Configuration(); return text }
@@ -118,8 +121,8 @@ func TestClientsAreToldOfMembers(t *testing.T) {
 	}
 }
 
-// TestChangeWithALeaderThatIsGone: nobody knows whether it was made, so the client is let go. It may come
-// back, and what it asks next is not mistaken for something that was executed.
+// TestReconfigWithLostLeader checks that a client is disconnected if the leader changes during its
+// reconfig request, and that its next request is not mistaken for a duplicate.
 func TestChangeWithALeaderThatIsGone(t *testing.T) {
 	b := newCouncil(t)
 	b.enter(5, true)
@@ -136,7 +139,7 @@ func TestChangeWithALeaderThatIsGone(t *testing.T) {
 	}
 }
 
-// led is a log that is led by another node.
+// fakeFollower is a fakeLog that reports another node as the leader.
 type led struct {
 	*log
 	by protocols.NodeID
@@ -144,7 +147,8 @@ type led struct {
 
 func (l *led) CurrentLeader() protocols.NodeID { return l.by }
 
-// TestConfigurationIsThereFirst: who connects as soon as there is a leader finds the configuration.
+// TestConfigIsWrittenBeforeClientsRead checks that a client that connects right after an election
+// finds the configuration in /zookeeper/config.
 func TestConfigurationIsThereFirst(t *testing.T) {
 	b := newBench(t)
 	b.server.Members = []protocols.NodeID{1, 2, 3}

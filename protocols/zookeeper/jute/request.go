@@ -8,13 +8,14 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// eventXid is the xid of an Event.
+// eventXid is the xid in the header of every watch event.
 const eventXid = -1
 
-// passwordBytes is how long ZooKeeper's passwords are.
+// passwordBytes is the length of ZooKeeper's session passwords.
 const passwordBytes = 16
 
-// AppendConnectRequest appends the first packet of a client.
+// AppendConnectRequest appends the packet for a client's ConnectRequest and returns the extended
+// slice.
 func AppendConnectRequest(to []byte, h zookeeper.ConnectRequest) []byte {
 	c := newEncoder(to)
 	c.connectRequest(&h)
@@ -22,8 +23,8 @@ func AppendConnectRequest(to []byte, h zookeeper.ConnectRequest) []byte {
 	return c.finish(len(to))
 }
 
-// DecodeConnectRequest reads a client's first packet. Older clients do not know about read-only
-// servers: brief marks such a client, whose Welcome must omit that too.
+// DecodeConnectRequest decodes a client's first packet. The result omitsReadOnly is true for old
+// clients that send no read-only flag; their ConnectResponse must omit that flag too.
 func DecodeConnectRequest(packet []byte) (h zookeeper.ConnectRequest, omitsReadOnly bool, err error) {
 	c := newDecoder(packet)
 	c.connectRequest(&h)
@@ -33,6 +34,7 @@ func DecodeConnectRequest(packet []byte) (h zookeeper.ConnectRequest, omitsReadO
 	return h, omitsReadOnly, c.err
 }
 
+// connectRequest encodes or decodes a ConnectRequest without its optional read-only flag.
 func (c *coder) connectRequest(h *zookeeper.ConnectRequest) {
 	version, null := int32(0), false
 	c.int(&version)
@@ -42,9 +44,10 @@ func (c *coder) connectRequest(h *zookeeper.ConnectRequest) {
 	c.buffer(&h.Password, &null)
 }
 
-// AppendConnectResponse appends the answer to a Hello.
+// AppendConnectResponse appends the packet for a ConnectResponse and returns the extended slice. It
+// leaves out the read-only flag if omitsReadOnly is true.
 func AppendConnectResponse(to []byte, w zookeeper.ConnectResponse, omitsReadOnly bool) []byte {
-	if w.Session == 0 { // each client looks at another of these fields
+	if w.Session == 0 { // Client libraries detect expiry by different fields.
 		w.Timeout, w.Password = 0, string(make([]byte, passwordBytes))
 	}
 	c := newEncoder(to)
@@ -55,7 +58,7 @@ func AppendConnectResponse(to []byte, w zookeeper.ConnectResponse, omitsReadOnly
 	return c.finish(len(to))
 }
 
-// DecodeConnectResponse reads the answer to a Hello.
+// DecodeConnectResponse decodes a server's first packet.
 func DecodeConnectResponse(packet []byte) (w zookeeper.ConnectResponse, err error) {
 	c := newDecoder(packet)
 	if c.connectResponse(&w); c.in != "" {
@@ -67,6 +70,7 @@ func DecodeConnectResponse(packet []byte) (w zookeeper.ConnectResponse, err erro
 	return w, c.err
 }
 
+// connectResponse encodes or decodes a ConnectResponse without its optional read-only flag.
 func (c *coder) connectResponse(w *zookeeper.ConnectResponse) {
 	version, null := int32(0), false
 	c.int(&version)
@@ -75,7 +79,7 @@ func (c *coder) connectResponse(w *zookeeper.ConnectResponse) {
 	c.buffer(&w.Password, &null)
 }
 
-// AppendRequest appends a request.
+// AppendRequest appends the packet for a client's request and returns the extended slice.
 func AppendRequest(to []byte, call *zookeeper.Request) []byte {
 	c := newEncoder(to)
 	c.int(&call.Xid)
@@ -84,11 +88,12 @@ func AppendRequest(to []byte, call *zookeeper.Request) []byte {
 	return c.finish(len(to))
 }
 
-// ErrHeader means that a packet is too short to be a request at all.
+// ErrHeader is the error of DecodeRequest for a packet that is too short to hold an xid and an
+// opcode.
 var ErrHeader = errors.New("the packet has no xid and operation")
 
-// DecodeRequest reads a request. After an error other than ErrHeader its Xid and Op are known.
-// An operation that clients cannot ask for has the Op 0.
+// DecodeRequest decodes a client's request. After any error other than ErrHeader, the Xid and the
+// opcode are still valid. An opcode that clients may not use is decoded as 0.
 func DecodeRequest(packet []byte) (call zookeeper.Request, err error) {
 	c := newDecoder(packet)
 	c.int(&call.Xid)
@@ -102,14 +107,14 @@ func DecodeRequest(packet []byte) (call zookeeper.Request, err error) {
 	return call, err
 }
 
-// request is what follows the header of a Call.
+// request encodes or decodes the body of a request, which follows the xid and the opcode.
 func (c *coder) request(call *zookeeper.Request) {
 	w := &call.WatchRequest
 	switch call.Operation.Op {
 	case zookeeper.Ping, tree.CloseSession, tree.WhoAmI:
-	case opSASL: // no mechanism is served: so it is an Authenticate that proves nothing
+	case opSASL: // SASL is not supported, so it becomes an Authenticate that fails.
 		call.Operation = tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "sasl"}}}
-	case tree.Check: // which clients can only ask for as a part of a Multi
+	case tree.Check: // Clients may use Check only as part of a Multi.
 		if !c.writing {
 			call.Operation.Op = 0
 		}
@@ -138,7 +143,8 @@ func (c *coder) request(call *zookeeper.Request) {
 	}
 }
 
-// operation is an Operation without its Op.
+// operation encodes or decodes the arguments of a tree operation whose opcode is already known, and
+// the watch flag if the operation has one.
 func (c *coder) operation(o *tree.Operation, watch *bool) {
 	switch o.Op {
 	case tree.Multi, tree.MultiRead:
@@ -150,7 +156,7 @@ func (c *coder) operation(o *tree.Operation, watch *bool) {
 	case tree.Create, tree.Delete, tree.Exists, tree.GetData, tree.GetACL, tree.GetChildren, tree.Sync,
 		tree.GetChildrenStat, tree.CreateStat, tree.CreateContainer, tree.CreateTTL, tree.CountChildren:
 		c.text(&o.Path)
-	case tree.SetData, tree.SetACL, tree.Check, tree.GetEphemerals: // to which null is a path like ""
+	case tree.SetData, tree.SetACL, tree.Check, tree.GetEphemerals: // These treat a null path as "".
 		c.nullable(&o.Path)
 	default:
 		if !c.writing {
@@ -179,11 +185,11 @@ func (c *coder) operation(o *tree.Operation, watch *bool) {
 	}
 }
 
-// opSASL asks to prove an identity in several steps, of which this is one.
+// opSASL is ZooKeeper's opcode for one step of a SASL login.
 const opSASL tree.Op = 102
 
-// authentication has one identity, not yet verified; in the digest scheme it is the user
-// name, a colon and the password.
+// authentication encodes or decodes the body of an Authenticate request, which holds one unverified
+// identity. In the digest scheme its ID is "user:password".
 func (c *coder) authentication(o *tree.Operation) {
 	if !c.writing {
 		o.Identities = make([]tree.Identity, 1)
@@ -194,7 +200,8 @@ func (c *coder) authentication(o *tree.Operation) {
 	c.buffer(&o.Identities[0].ID, &null)
 }
 
-// multiHeader is the header of a part of a Multi, or of its result; the last has Op -1, and is done.
+// multiHeader encodes or decodes the header that precedes each part of a Multi request or response.
+// It returns true after an error, or for the final header, which has opcode -1 and the done flag.
 func (c *coder) multiHeader(op *tree.Op, code tree.Code, done bool) (last bool) {
 	c.int((*int32)(op))
 	c.bool(&done)
@@ -202,9 +209,10 @@ func (c *coder) multiHeader(op *tree.Op, code tree.Code, done bool) (last bool) 
 	return done || c.err != nil
 }
 
-// noOp stands where a part has no operation, and before an error.
+// noOp is the opcode in the final header of a Multi, and in the header of a part that failed.
 const noOp tree.Op = -1
 
+// parts encodes or decodes the operations of a Multi or MultiRead request.
 func (c *coder) parts(o *tree.Operation) {
 	watch, end := false, noOp
 	for i := 0; c.writing && i < len(o.Parts); i++ {

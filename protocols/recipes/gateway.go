@@ -7,22 +7,25 @@ import (
 	"quorumlab/protocols"
 )
 
-// ServiceRequest is an application's request to a node of the service, as a message.
+// ServiceRequest is the message that carries an application's request to a Gateway.
 type ServiceRequest protocols.Requested
 
-// ServiceResponse is the reply, as a message.
+// ServiceResponse is the message that carries the reply to a ServiceRequest.
 type ServiceResponse protocols.Reply
 
-// Gateway is a node of the service that takes applications' requests.
+// Gateway wraps a node so that applications can be its clients. It turns each ServiceRequest into a
+// client request, and sends the node's reply back as a ServiceResponse.
 type Gateway struct {
+	// Service is the wrapped node.
 	Service protocols.Node
-	// Servers is how many nodes the service has: the first ones.
+	// Servers is the highest node ID of the service. Service is not told when a higher node
+	// disconnects.
 	Servers protocols.NodeID
-	// Applications maps each client to its application.
+	// Applications maps each client ID to the application that uses it.
 	Applications map[protocols.ClientID]protocols.NodeID
 }
 
-// Unwrap returns the node of the service.
+// Unwrap returns the node that the gateway wraps.
 func (d *Gateway) Unwrap() protocols.Node { return d.Service }
 
 // Step implements protocols.Node.
@@ -47,37 +50,47 @@ func (d *Gateway) Step(now time.Duration, event protocols.Event, out *protocols.
 	}
 }
 
-// ServiceClient sends an application's requests: one command at a time, trying the service's nodes
-// in turn until one answers.
+// ServiceClient sends an application's commands to the service, one at a time. It tries the
+// service's nodes in turn until one responds.
 type ServiceClient struct {
-	Self    protocols.NodeID
+	// Self is the application's node ID.
+	Self protocols.NodeID
+	// Servers are the nodes of the service.
 	Servers []protocols.NodeID
-	// Timeout is how long it waits for one node.
+	// Timeout is how long the client waits for a response before it sends the command again.
 	Timeout time.Duration
 
-	// Incarnation numbers the lives of the application. It is on the disk before anything is asked.
+	// Incarnation counts the application's boots, and is part of its client ID.
 	Incarnation uint32
-	Ready       bool
-	// Request is the number of the last Command; Open says whether its answer is pending.
-	Request  uint64
+	// Ready is true once Incarnation is on disk, so that commands may be sent.
+	Ready bool
+	// Request is the request number of Command.
+	Request uint64
+	// InFlight is true while Command has no response.
 	InFlight bool
-	Command  protocols.Command
-	// ServerIndex is the index in Servers of the node asked last.
+	// Command is the last command that was submitted.
+	Command protocols.Command
+	// ServerIndex is the index in Servers of the node that was tried last.
 	ServerIndex int
 
-	// ZooKeeper is a zookeeper.Client if the service is the coordination service: it keeps the keys in
-	// znodes, and has a session instead of lives. Now is the time of its last input.
+	// ZooKeeper is a zookeeper.Client if the service is the coordination service, and nil otherwise.
+	// It stores the keys in znodes, and uses a session instead of Incarnation.
 	ZooKeeper protocols.Node
-	Now       time.Duration
+	// Now is the time of the last event that was passed to ZooKeeper.
+	Now time.Duration
 }
 
-// IncarnationRecord is what an application has on its disk.
-type IncarnationRecord struct{ Count uint32 }
+// IncarnationRecord is the record that a ServiceClient keeps on its application's disk.
+type IncarnationRecord struct {
+	// Count is the number of the latest incarnation.
+	Count uint32
+}
 
+// timerRetry fires when a ServiceClient must send its command again.
 var timerRetry = protocols.Timer{Name: "retry"}
 
-// Step takes an event. It reports whether that makes the caller ready for another command, and
-// then returns the last one's result: nil when the application has just booted.
+// Step handles an event, and reports whether the client has just become ready for a command. It
+// then also returns the result of the previous command, which is nil after a boot.
 func (c *ServiceClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
 	if fired, ok := event.(protocols.TimerFired); ok && fired.Timer == timerRetry && c.InFlight {
 		c.send(out)
@@ -93,7 +106,7 @@ func (c *ServiceClient) Step(now time.Duration, event protocols.Event, out *prot
 		ready, c.Ready = !c.Ready, true
 	case protocols.Received:
 		answer, ok := e.Message.(ServiceResponse)
-		if answer.Refusal == protocols.Unsupported { // asking again would not help
+		if answer.Refusal == protocols.Unsupported { // A retry would not help.
 			out.CancelTimer(timerRetry)
 			out.Note(protocols.Note{Kind: protocols.Halted, Text: "the service does not support the operations that the application needs"})
 		}
@@ -101,12 +114,13 @@ func (c *ServiceClient) Step(now time.Duration, event protocols.Event, out *prot
 			c.InFlight = false
 			out.CancelTimer(timerRetry)
 			return answer.Result, true
-		} // after a refusal it asks again, as if there had been no answer
+		} // After a refusal, timerRetry sends the command again.
 	}
 	return nil, ready
 }
 
-// stepZooKeeper passes an event to the coordination service's client, and uses its reply as the answer.
+// stepZooKeeper implements Step for the coordination service. It passes the event to c.ZooKeeper,
+// and takes that node's reply from the effects as the result.
 func (c *ServiceClient) stepZooKeeper(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
 	c.Now = now
 	ready, c.Ready = !c.Ready, true
@@ -128,7 +142,8 @@ func (c *ServiceClient) stepZooKeeper(now time.Duration, event protocols.Event, 
 	return nil, ready
 }
 
-// boot begins a life. Another disk knows nothing of the earlier ones, so it begins far above them.
+// boot increments the incarnation and writes it to disk. A replaced disk has lost the count, so it
+// starts far above the numbers that earlier disks can have used.
 func (c *ServiceClient) boot(disk *protocols.Disk, out *protocols.Effects) {
 	lives, known := disk.Meta.(IncarnationRecord)
 	if !known {
@@ -139,19 +154,21 @@ func (c *ServiceClient) boot(disk *protocols.Disk, out *protocols.Effects) {
 	out.Persist(1, protocols.SetMeta{Meta: lives})
 }
 
-// clientID is the application's ID at the service. Later lives have higher numbers, above
-// those of all users' clients.
+// clientID returns the application's client ID at the service. It is higher than the IDs of all
+// users and of the application's earlier incarnations.
 func (c *ServiceClient) clientID() protocols.ClientID {
 	return protocols.ClientID(c.Incarnation)*(protocols.MaxClientID+1) + protocols.ClientID(c.Self)
 }
 
-// Submit asks the service for something. The caller must be ready.
+// Submit sends a command to the service, and retries until Step returns its result. The client must
+// be idle.
 func (c *ServiceClient) Submit(command protocols.Command, out *protocols.Effects) {
 	c.Request++
 	c.InFlight, c.Command = true, command
 	c.send(out)
 }
 
+// send sends the current command to the next server, and sets the timer for a retry.
 func (c *ServiceClient) send(out *protocols.Effects) {
 	out.SetTimer(timerRetry, c.Timeout, c.Timeout)
 	if c.ZooKeeper != nil {
@@ -162,5 +179,6 @@ func (c *ServiceClient) send(out *protocols.Effects) {
 	out.Send(c.Servers[c.ServerIndex], ServiceRequest{c.clientID(), c.Request, c.Command})
 }
 
-// IsIdle reports whether it can ask.
+// IsIdle reports whether the client is ready and has no command in flight, so that Submit may be
+// called.
 func (c *ServiceClient) IsIdle() bool { return c.Ready && !c.InFlight }

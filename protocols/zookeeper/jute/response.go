@@ -7,22 +7,22 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// stateConnected is the session state that every Event reports.
+// stateConnected is ZooKeeper's KeeperState SyncConnected, which every watch event reports.
 const stateConnected = 3
 
-// AppendResponse appends an answer.
+// AppendResponse appends the packet for a response and returns the extended slice.
 func AppendResponse(to []byte, a *zookeeper.Response) []byte {
 	c := newEncoder(to)
 	c.response(a)
 	return c.finish(len(to))
 }
 
-// ResponseHeaderBytes is the size of an answer's length, xid, zxid and error code. The bytes after them
-// depend only on the result.
+// ResponseHeaderBytes is the size of a response's length, xid, zxid and error code. The bytes after
+// them depend only on the result.
 const ResponseHeaderBytes = 20
 
-// SplitDataResponse returns the bytes before and after the data in a successful answer to GetData, for
-// a caller that writes large data without copying all of it.
+// SplitDataResponse returns the bytes before and after the data in a successful response to
+// GetData. A caller can thus write large data without copying it.
 func SplitDataResponse(a *zookeeper.Response) (head, tail []byte) {
 	empty, dataBytes := *a, len(a.Result.Data)
 	empty.Result.Data = ""
@@ -32,31 +32,35 @@ func SplitDataResponse(a *zookeeper.Response) (head, tail []byte) {
 	return packet[:ResponseHeaderBytes+lengthBytes], packet[ResponseHeaderBytes+lengthBytes:]
 }
 
-// AppendEvent appends an event.
+// AppendEvent appends the packet for a watch event and returns the extended slice.
 func AppendEvent(to []byte, e zookeeper.WatchEvent) []byte {
 	c := newEncoder(to)
 	c.event(&e)
 	return c.finish(len(to))
 }
 
-// IsEvent reports whether a server's packet, after the Welcome, is an Event and not an Answer.
+// IsEvent reports whether a packet that a server sent after the ConnectResponse is a WatchEvent
+// rather than a Response.
 func IsEvent(packet []byte) bool { return hasXid(packet, eventXid) }
 
-// IsHeartbeat reports whether a server's packet, after the Welcome, answers a heartbeat.
+// IsHeartbeat reports whether a packet that a server sent after the ConnectResponse is the response
+// to a ping.
 func IsHeartbeat(packet []byte) bool { return hasXid(packet, zookeeper.HeartbeatXid) }
 
+// hasXid reports whether a packet begins with the given xid.
 func hasXid(packet []byte, xid int32) bool {
 	return len(packet) >= 4 && int32(binary.BigEndian.Uint32(packet)) == xid
 }
 
-// DecodeEvent reads an event.
+// DecodeEvent decodes a watch event.
 func DecodeEvent(packet []byte) (e zookeeper.WatchEvent, err error) {
 	c := newDecoder(packet)
 	c.event(&e)
 	return e, c.err
 }
 
-// DecodeResponse reads the answer to a Call with this Op.
+// DecodeResponse decodes the response to a request with the given opcode, which the packet itself
+// does not contain.
 func DecodeResponse(packet []byte, op tree.Op) (a zookeeper.Response, err error) {
 	c := newDecoder(packet)
 	a.Result.Op = op
@@ -64,6 +68,7 @@ func DecodeResponse(packet []byte, op tree.Op) (a zookeeper.Response, err error)
 	return a, c.err
 }
 
+// response encodes or decodes a response. It has a body only if its code is OK.
 func (c *coder) response(a *zookeeper.Response) {
 	c.int(&a.Xid)
 	c.long(&a.Zxid)
@@ -72,7 +77,7 @@ func (c *coder) response(a *zookeeper.Response) {
 	}
 }
 
-// event has the header of an answer.
+// event encodes or decodes a watch event, which has the same header as a response.
 func (c *coder) event(e *zookeeper.WatchEvent) {
 	xid, code, state := int32(eventXid), int32(tree.OK), int32(stateConnected)
 	c.int(&xid)
@@ -83,7 +88,7 @@ func (c *coder) event(e *zookeeper.WatchEvent) {
 	c.text(&e.Change.Path)
 }
 
-// result is what follows the header of an Answer without an error.
+// result encodes or decodes the body of a successful response, whose layout depends on r.Op.
 func (c *coder) result(r *tree.Result) {
 	switch r.Op {
 	case tree.Create, tree.Sync:
@@ -104,7 +109,7 @@ func (c *coder) result(r *tree.Result) {
 	case tree.GetChildrenStat:
 		c.texts(&r.Children)
 		c.stat(&r.Stat)
-	case tree.CountChildren, zookeeper.AddWatch: // a client waits for the number, which is 0
+	case tree.CountChildren, zookeeper.AddWatch: // Clients expect a number after AddWatch too; it is 0.
 		c.int(&r.Count)
 	case tree.WhoAmI:
 		c.identities(&r.Identities)
@@ -113,8 +118,8 @@ func (c *coder) result(r *tree.Result) {
 	}
 }
 
-// results are those of a Multi. If one part failed, the others did nothing and are errors
-// too; those before it have code 0.
+// results encodes or decodes the results of a Multi or MultiRead. If a part of a Multi failed,
+// every part is encoded as an error, and the parts before the failed one have code 0.
 func (c *coder) results(r *tree.Result) {
 	if !c.writing {
 		c.readResults(r)
@@ -139,6 +144,7 @@ func (c *coder) results(r *tree.Result) {
 	c.multiHeader(&end, -1, true)
 }
 
+// readResults decodes the results of a Multi or MultiRead and appends them to r.Parts.
 func (c *coder) readResults(r *tree.Result) {
 	for {
 		var part tree.Result

@@ -11,29 +11,37 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// Recipe describes a kind of application.
+// Recipe describes one kind of application and creates its nodes.
 type Recipe struct {
-	Name, Summary string
-	Parameters    []protocols.Parameter
-	// Types are those that a codec has to know.
+	// Name is the recipe's key under "applications" in a scenario.
+	Name string
+	// Summary says what the application does, as a phrase that follows the name.
+	Summary string
+	// Parameters are the parameters that the application reads.
+	Parameters []protocols.Parameter
+	// Types holds the application's nodes, messages and records, for registration with a codec.
 	Types protocols.Types
-	// Invariants must hold in every run with such applications. Notes are the kinds of note that they make.
+	// Invariants must hold in every run with such applications.
 	Invariants []protocols.Invariant
-	Notes      []protocols.NoteKind
-	// SummaryFields names the fields of such an application that people want to see first, as in protocols.Protocol.
+	// Notes lists the kinds of note that the application emits.
+	Notes []protocols.NoteKind
+	// SummaryFields names the fields that are shown first, as in protocols.Lab.SummaryFields.
 	SummaryFields []string
-	New           func(*Environment) protocols.Node
-	// Standalone says that such applications need no service.
+	// New creates a node. It reports an invalid configuration in the Environment's Err.
+	New func(*Environment) protocols.Node
+	// Standalone is true if the application needs no service.
 	Standalone bool
 }
 
-// Environment is an application's environment. Any problem with it ends up in Err.
+// Environment is what a Recipe needs to create a node: its parameters and the other nodes.
 type Environment struct {
+	// ParameterReader reads the parameters and collects the first error.
 	protocols.ParameterReader
-	// Servers are the nodes of the service, Applications all others by the recipe's name.
-	Servers      []protocols.NodeID
+	// Servers are the nodes of the service.
+	Servers []protocols.NodeID
+	// Applications holds all other nodes by the name of their recipe.
 	Applications map[string][]protocols.NodeID
-	// IsZooKeeper says that the service is the coordination service.
+	// IsZooKeeper is true if the service is the coordination service of package zookeeper.
 	IsZooKeeper bool
 }
 
@@ -43,7 +51,7 @@ func All() []Recipe {
 	return []Recipe{auditorRecipe(), balancerRecipe(), bankRecipe(), brokerRecipe(), dump, jobRecipe(), lockRecipe(), jobTargetRecipe(), publisher, resourceRecipe(), subscriber, tellerRecipe(), webRecipe()}
 }
 
-// Names returns their names.
+// Names returns the names of all recipes in alphabetical order.
 func Names() (names []string) {
 	for _, r := range All() {
 		names = append(names, r.Name)
@@ -51,13 +59,14 @@ func Names() (names []string) {
 	return names
 }
 
-// WithApplications returns the protocol in which the first nodes run a service and the others are
-// applications: the given number per recipe, in the order of the recipes' names.
+// WithApplications returns a protocol whose first nodes run the service and whose other nodes are
+// applications. The map counts gives the number of nodes per recipe name; the applications are
+// numbered in the order of those names.
 func WithApplications(service protocols.Protocol, counts map[string]int) protocols.Protocol {
 	p, count := service, 0
 	p.Name += " with applications"
 	if !isZooKeeper(service) {
-		p.Timeouts.Latencies = nil // Applications have timeouts of their own there, which are not parameters.
+		p.Timeouts.Latencies = nil // With other services, applications have fixed timeouts.
 	}
 	p.Parameters, p.Types = slices.Clone(service.Parameters), maps.Clone(service.Types)
 	p.Lab.Invariants, p.Lab.OtherNotes, p.Lab.SummaryFields = slices.Clone(service.Lab.Invariants), slices.Clone(service.Lab.OtherNotes), slices.Clone(service.Lab.SummaryFields)
@@ -75,7 +84,7 @@ func WithApplications(service protocols.Protocol, counts map[string]int) protoco
 		p.Lab.OtherNotes, p.Lab.SummaryFields = append(p.Lab.OtherNotes, r.Notes...), append(p.Lab.SummaryFields, r.SummaryFields...)
 	}
 	if service.New != nil {
-		p.Lab.Applications, p.SupportsLearners = count, true // the applications, at least
+		p.Lab.Applications, p.SupportsLearners = count, true // Applications never vote.
 	}
 	p.New = func(config protocols.Config) (protocols.Node, error) { return newNode(service, counts, count, config) }
 	return p
@@ -86,7 +95,8 @@ func isZooKeeper(service protocols.Protocol) bool {
 	return slices.ContainsFunc(service.Types.Values(), func(t any) bool { _, is := t.(*zookeeper.Server); return is })
 }
 
-// newNode makes a node of the service, or an application.
+// newNode creates the node config.Self, which is a node of the service unless it is one of the last
+// count nodes, the applications.
 func newNode(service protocols.Protocol, counts map[string]int, count int, config protocols.Config) (protocols.Node, error) {
 	place := Environment{
 		Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-count]),
@@ -107,16 +117,17 @@ func newNode(service protocols.Protocol, counts map[string]int, count int, confi
 	}
 	switch {
 	case mine.New == nil:
-		return nil, fmt.Errorf("node %d is neither of the service nor an application", config.Self)
+		return nil, fmt.Errorf("node %d is neither a node of the service nor an application", config.Self)
 	case len(place.Servers) == 0 && !mine.Standalone:
-		return nil, fmt.Errorf("%s uses a service, and there is none", mine.Name)
+		return nil, fmt.Errorf("the application %s needs a service, but the cluster has no service nodes", mine.Name)
 	}
 	place.ParameterReader = *config.ReadParameters(mine.Parameters)
 	node := mine.New(&place)
 	return node, place.Err
 }
 
-// newServiceNode makes a node of the service.
+// newServiceNode creates a node of the service that sees only the servers as its cluster. Except
+// for the coordination service, the node is wrapped in a Gateway.
 func newServiceNode(service protocols.Protocol, config protocols.Config, servers []protocols.NodeID, znodes bool) (protocols.Node, error) {
 	config.Nodes = servers
 	config.Members = slices.DeleteFunc(slices.Clone(config.Members), func(id protocols.NodeID) bool { return !slices.Contains(servers, id) })
@@ -133,13 +144,14 @@ func newServiceNode(service protocols.Protocol, config protocols.Config, servers
 	return &Gateway{Service: node, Servers: slices.Max(servers)}, nil
 }
 
-// Types returns a zero value of every type that applications use as a Node, Message, Record or Note.Value.
+// Types returns the nodes, messages, records and note values of all recipes by their stable names,
+// for registration with a codec.
 func Types() protocols.Types {
 	types := protocols.Types{
-		"recipes.Gateway":   (*Gateway)(nil),
+		"recipes.Gateway":           (*Gateway)(nil),
 		"recipes.ServiceRequest":    ServiceRequest{},
-		"recipes.ServiceResponse": ServiceResponse{},
-		"recipes.IncarnationRecord":  IncarnationRecord{},
+		"recipes.ServiceResponse":   ServiceResponse{},
+		"recipes.IncarnationRecord": IncarnationRecord{},
 	}
 	for _, r := range All() {
 		types = types.With(r.Types)
@@ -147,7 +159,8 @@ func Types() protocols.Types {
 	return types
 }
 
-// newClient returns the application's Caller.
+// newClient returns a ServiceClient through which the application sends key-value commands to the
+// service.
 func (p *Environment) newClient() ServiceClient {
 	c := ServiceClient{Self: p.Self, Servers: p.Servers, Timeout: 3 * p.Tick}
 	if p.IsZooKeeper {
@@ -156,8 +169,9 @@ func (p *Environment) newClient() ServiceClient {
 	return c
 }
 
-// newSession returns the application's session with the coordination service. It asks for no shorter
-// timeout than the service grants, because it also waits for its first connection only that long.
+// newSession returns a session with the coordination service that has the given timeout. The
+// timeout is raised to the service's minimum, because it also limits the wait for the first
+// connection.
 func (p *Environment) newSession(lasts time.Duration) zookeeper.Session {
 	if p.IsZooKeeper {
 		lasts = max(lasts, p.Ticks("minSessionTimeout", 1))
@@ -165,7 +179,7 @@ func (p *Environment) newSession(lasts time.Duration) zookeeper.Session {
 	return zookeeper.Session{Self: p.Self, Servers: p.Servers, Timeout: int32(lasts.Milliseconds())}
 }
 
-// firstNode returns the only application of a recipe, 0 if there is none.
+// firstNode returns the first node of the named recipe, or 0 if there is none.
 func (p *Environment) firstNode(recipe string) protocols.NodeID {
 	return cmp.Or(p.Applications[recipe]...)
 }

@@ -8,54 +8,68 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// The replication protocol decides who votes. Clients read the voters from the node
-// /zookeeper/config, which the leader's server keeps current, no matter who changed the
-// members. A client that changes them asks its own server, which forwards to the leader's:
-// that one knows the current members and makes one change at a time. The client's call is
-// executed once the new members are in force, by an entry that writes them into the node.
+// The replication protocol decides which servers vote. Clients read the voters from the znode
+// /zookeeper/config, which the leader keeps up to date, whoever changed the members. A client sends
+// a reconfig request to its own server, which forwards it to the leader. The leader makes one
+// change at a time. Once the new members are in force, it proposes an entry that writes them to
+// the znode, and the outcome of that entry is the response to the client.
 
-// ReconfigRequest is a client's requested change to the configuration: Joining lists server
-// specs and Leaving server numbers, separated by commas; or Members lists all specs.
+// ReconfigRequest holds the arguments of a client's request to change the members.
 type ReconfigRequest struct {
-	Joining, Leaving, Members string
-	// FromVersion is the version that the configuration must have, -1 for any.
+	// Joining is a comma-separated list of the ServerSpecs to add or replace.
+	Joining string
+	// Leaving is a comma-separated list of the IDs of the servers to remove.
+	Leaving string
+	// Members, if not empty, is a comma-separated list of all ServerSpecs of the new configuration.
+	Members string
+	// FromVersion is the version that the current configuration must have, or -1 for any.
 	FromVersion int64
 }
 
-// ForwardReconfig has the leader's server make a change for a client's call, which Entry names.
+// ForwardReconfig is a follower's message that passes a client's reconfig request to the leader.
 type ForwardReconfig struct {
-	Entry  tree.Entry
+	// Entry identifies the client's request by session, attachment and number.
+	Entry tree.Entry
+	// Change is the requested change.
 	Change ReconfigRequest
 }
 
-// ReconfigRejected tells the client's server that nothing was changed, and why.
+// ReconfigRejected is the leader's reply to a ForwardReconfig that changed nothing.
 type ReconfigRejected struct {
+	// Entry identifies the client's request.
 	Entry tree.Entry
-	Code  tree.Code
+	// Code is the error to return to the client.
+	Code tree.Code
 }
 
-// PendingReconfig is a membership change that the protocol is making for a client at the server
-// From. Request is 0 if there is none; Answered says that the protocol has answered it.
+// PendingReconfig is a client's membership change that the leader has passed to the replicator.
 type PendingReconfig struct {
-	Request  uint64
-	From     protocols.NodeID
-	Entry    tree.Entry
+	// Request is the ID of the request to the replicator, or 0 if no change is in progress.
+	Request uint64
+	// From is the server that the client is connected to.
+	From protocols.NodeID
+	// Entry writes the new configuration to /zookeeper/config once the change has succeeded.
+	Entry tree.Entry
+	// HasReply is true once the replicator has replied.
 	HasReply bool
-	Refusal  string
+	// Refusal is the replicator's reason for refusing the change, or "" if it succeeded.
+	Refusal string
 }
 
-// codeByRefusal maps the protocol's refusals to errors.
+// codeByRefusal maps the replicator's reasons for refusing a membership change to ZooKeeper's error
+// codes.
 var codeByRefusal = map[string]tree.Code{
 	protocols.Conflict: tree.ReconfigInProgress, protocols.NoQuorum: tree.NewConfigNoQuorum, protocols.Aborted: tree.BadArguments,
 }
 
-// onReconfigRequest takes the call of a client that has nothing else under way.
+// onReconfigRequest passes a client's reconfig request to the leader, or rejects it if
+// reconfiguration is disabled. The connection must have no other pending requests.
 func (s *Server) onReconfigRequest(now time.Duration, id protocols.NodeID, c *Connection, call *Request, out *protocols.Effects) {
 	code := tree.OK
 	if !s.Options.ReconfigEnabled {
 		code = tree.ReconfigDisabled
 	} else if len(s.Options.Specs) == 0 {
-		code = tree.Unimplemented // as by a ZooKeeper that is alone
+		code = tree.Unimplemented // A standalone ZooKeeper responds in the same way.
 	}
 	if code != tree.OK {
 		s.respond(id, c, call, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: code}, out)
@@ -76,8 +90,9 @@ func (s *Server) onReconfigRequest(now time.Duration, id protocols.NodeID, c *Co
 	}
 }
 
-// startReconfig makes a change as the leader's server. A server known not to lead is no longer
-// asked.
+// startReconfig validates a reconfig request and asks the replicator to change the voters. It does
+// nothing on a server that is not the leader; the client's server closes the connection when it
+// learns of the new leader.
 func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *ForwardReconfig, out *protocols.Effects) {
 	if s.Leader != s.Self {
 		return
@@ -110,7 +125,8 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 	s.stepReplicator(now, protocols.Requested{Request: s.Reconfig.Request, Command: protocols.Reconfigure{Members: voters}}, out)
 }
 
-// finishReconfig goes on with a change when the protocol has answered.
+// finishReconfig completes the pending membership change once the replicator has replied: it
+// proposes the new configuration, or reports the refusal.
 func (s *Server) finishReconfig(now time.Duration, out *protocols.Effects) {
 	if !s.Reconfig.HasReply {
 		return
@@ -125,7 +141,8 @@ func (s *Server) finishReconfig(now time.Duration, out *protocols.Effects) {
 	s.proposeBatch(now, []tree.Entry{c.Entry}, out)
 }
 
-// rejectReconfig tells a client's server that nothing was changed.
+// rejectReconfig tells the server that forwarded a reconfig request that the request failed with
+// the given code.
 func (s *Server) rejectReconfig(now time.Duration, from protocols.NodeID, entry tree.Entry, code tree.Code, out *protocols.Effects) {
 	if told := (ReconfigRejected{Entry: entry, Code: code}); from == s.Self {
 		s.onReconfigRejected(now, &told, out)
@@ -134,7 +151,8 @@ func (s *Server) rejectReconfig(now time.Duration, from protocols.NodeID, entry 
 	}
 }
 
-// onReconfigRejected answers the client.
+// onReconfigRejected responds with an error to the client whose reconfig request the leader has
+// rejected.
 func (s *Server) onReconfigRejected(now time.Duration, u *ReconfigRejected, out *protocols.Effects) {
 	id, here := s.ConnectionBySession[u.Entry.Session]
 	c := s.Connections[id]
@@ -148,12 +166,14 @@ func (s *Server) onReconfigRejected(now time.Duration, u *ReconfigRejected, out 
 	s.processPending(now, id, out)
 }
 
-// awaitsReconfig reports whether the client is waiting for a membership change.
+// awaitsReconfig reports whether the connection's oldest pending request is a reconfig request that
+// has been passed to the leader.
 func (c Connection) awaitsReconfig() bool {
 	return len(c.Pending) > 0 && c.Pending[0].Number != 0 && c.Pending[0].Op == tree.Reconfigure
 }
 
-// writeConfig writes the voters to /zookeeper/config, if it is out of date.
+// writeConfig proposes a write to /zookeeper/config if that znode does not list the current voters.
+// Only the leader calls it.
 func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
 	if len(s.Options.Specs) == 0 || s.Reconfig.Request != 0 || s.ConfigWrittenAt != 0 && now-s.ConfigWrittenAt <= retryTicks*s.Options.Tick {
 		return
@@ -167,7 +187,7 @@ func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
 			next = append(next, known)
 		}
 	}
-	for _, told := range specs { // who made a change may know better where a server is
+	for _, told := range specs { // Addresses in the znode override those in the options.
 		before := told.Observer
 		told.Observer = !votes(told.ID)
 		if at := slices.IndexFunc(next, func(s ServerSpec) bool { return s.ID == told.ID }); at >= 0 {
@@ -183,7 +203,7 @@ func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// Voters returns the current voters, plus those that a change would add, if it can be made.
+// Voters returns the current voters plus those that a valid change would add, in increasing order.
 func (s *Server) Voters(change ReconfigRequest) []protocols.NodeID {
 	text, _ := s.tree().Configuration()
 	specs, _ := parseSpecs(text)

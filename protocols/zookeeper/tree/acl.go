@@ -6,18 +6,20 @@ import (
 	"strings"
 )
 
-// anyone is everybody, and superuser is the scheme that may do everything. A server adds it
-// to the identities of a client that has proved to be its superuser. The tree does not know
-// the superuser's digest: an operator may give it to just one server, for an hour, and that
-// must not make the replicas differ.
+// anyone is the identity world:anyone, which matches every client.
 var anyone = Identity{Scheme: "world", ID: "anyone"}
 
+// superScheme is the scheme of the identity that passes every ACL check. A server adds it for a
+// client that has authenticated as that server's superuser. The tree does not know the superuser's
+// digest, because servers may be configured with different ones and replicas must not diverge.
 const superScheme = "super"
 
-// OpenACL returns the ACL by which everybody may do everything. A node keeps it as nil.
+// OpenACL returns the ACL that gives everybody all permissions, ZooKeeper's OPEN_ACL_UNSAFE. The
+// tree stores it as nil.
 func OpenACL() []ACL { return []ACL{{Permissions: All, Identity: anyone}} }
 
-// isAllowed reports whether an ACL grants somebody one of the wanted permissions.
+// isAllowed reports whether an ACL grants at least one of the wanted permissions to a client with
+// the given identities.
 func isAllowed(acl []ACL, wanted Permissions, identities []Identity) bool {
 	if len(acl) == 0 || slices.ContainsFunc(identities, func(i Identity) bool { return i.Scheme == superScheme }) {
 		return true
@@ -27,7 +29,8 @@ func isAllowed(acl []ACL, wanted Permissions, identities []Identity) bool {
 	})
 }
 
-// matches reports whether an identity in an ACL includes who.
+// matches reports whether i, an identity in an ACL, matches a client's identity. In the scheme ip,
+// i may be a network.
 func (i Identity) matches(identities Identity) bool {
 	if i.Scheme != "ip" || identities.Scheme != "ip" {
 		return i == identities
@@ -37,7 +40,8 @@ func (i Identity) matches(identities Identity) bool {
 	return ok && err == nil && network.Contains(address.WithZone(""))
 }
 
-// parseNetwork reads an address, optionally followed by a slash and a prefix length.
+// parseNetwork parses an IP address with an optional slash and prefix length, and reports whether
+// the text is valid.
 func parseNetwork(text string) (netip.Prefix, bool) {
 	if !strings.Contains(text, "/") {
 		address, err := netip.ParseAddr(text)
@@ -47,20 +51,20 @@ func parseNetwork(text string) (netip.Prefix, bool) {
 	return network, err == nil
 }
 
-// isAuthenticated reports whether a client had to prove an identity; auth stands for such
-// identities. An address is not one.
+// isAuthenticated reports whether the identity requires credentials, unlike an IP address. The
+// scheme auth in an ACL expands to such identities.
 func (i Identity) isAuthenticated() bool {
 	return i.Scheme == "digest" || i.Scheme == "x509" || i.Scheme == "sasl"
 }
 
-// maxACLBytes bounds an ACL to about a thousand users. Every operation on a node reads its ACL, and
-// auth turns a few bytes of a request into kilobytes.
+// maxACLBytes limits an ACL to about a thousand users. Every operation on a znode reads its ACL,
+// and the scheme auth can expand a few bytes of a request into kilobytes.
 const maxACLBytes = 64 << 10
 
-// size returns about how many bytes an identity takes.
+// size returns the approximate memory that the identity uses, in bytes.
 func (i Identity) size() int { return 32 + len(i.Scheme) + len(i.ID) }
 
-// aclSize returns about how many bytes an ACL takes.
+// aclSize returns the approximate memory that an ACL uses, in bytes.
 func aclSize(acl []ACL) (bytes int) {
 	for _, a := range acl {
 		bytes += a.Identity.size()
@@ -68,10 +72,11 @@ func aclSize(acl []ACL) (bytes int) {
 	return bytes
 }
 
-// expandACL returns an ACL as a node stores it: without duplicates, and with the caller's
-// identities in place of auth. It reports false if the ACL is invalid.
+// expandACL returns a requested ACL in its stored form: without duplicates, with the client's
+// identities in place of the scheme auth, and nil if it is the open ACL. It returns false if the
+// ACL is invalid or too large.
 func expandACL(acl []ACL, identities []Identity) ([]ACL, bool) {
-	if len(acl) == 1 && acl[0] == (ACL{Permissions: All, Identity: anyone}) { // the usual one
+	if len(acl) == 1 && acl[0] == (ACL{Permissions: All, Identity: anyone}) { // This is the common case.
 		return nil, true
 	}
 	var expanded []ACL
@@ -102,7 +107,8 @@ func expandACL(acl []ACL, identities []Identity) ([]ACL, bool) {
 	return expanded, len(expanded) > 0
 }
 
-// isWellFormed reports whether an ACL may name an identity.
+// isWellFormed reports whether the identity has a scheme that ACLs may use, and an ID that is valid
+// for that scheme.
 func (i Identity) isWellFormed() bool {
 	switch i.Scheme {
 	case "digest":
@@ -119,8 +125,8 @@ func (i Identity) isWellFormed() bool {
 	return false
 }
 
-// maskDigests returns an ACL for those who may read it and not change it: without the hashes of
-// passwords.
+// maskDigests returns a copy of an ACL without password hashes, for clients that lack the Admin
+// permission.
 func maskDigests(acl []ACL) []ACL {
 	acl = slices.Clone(acl)
 	for i, a := range acl {
@@ -131,7 +137,7 @@ func maskDigests(acl []ACL) []ACL {
 	return acl
 }
 
-// User returns the name by which an identity is reported: no digest of a password is part of it.
+// User returns the identity's ID for display. In the digest scheme it leaves out the password hash.
 func (i Identity) User() string {
 	if user, _, _ := strings.Cut(i.ID, ":"); i.Scheme == "digest" {
 		return user

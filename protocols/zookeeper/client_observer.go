@@ -1,0 +1,42 @@
+package zookeeper
+
+import "quorumlab/protocols"
+
+// ClientObserver reconstructs the notes of real clients from the messages that servers received and
+// sent, because real clients leave no trace of their own. The zero value is ready to use.
+//
+// A message that was sent may not have arrived, so each connection is treated as a session of its
+// own that begins at the last zxid that the client reported. The observer does not track watches,
+// and assumes that each client watches all changes.
+type ClientObserver struct {
+	// connections maps each open connection to its number.
+	connections map[connectionKey]uint64
+	// connectionCount is the number of the latest connection.
+	connectionCount uint64
+}
+
+// connectionKey identifies a connection by its server and the node ID that the server gave the
+// client. A server reuses that ID for later connections.
+type connectionKey struct{ server, client protocols.NodeID }
+
+// Notes returns the notes that a simulated client would emit for a message between it and a server,
+// in either direction. The Term of each note is the number of the connection.
+func (a *ClientObserver) Notes(server, client protocols.NodeID, message protocols.Message) []protocols.Note {
+	at := connectionKey{server, client}
+	switch m := message.(type) {
+	case ConnectRequest:
+		a.connectionCount++
+		put(&a.connections, at, a.connectionCount)
+		return []protocols.Note{
+			{Kind: RecursiveWatchSet, Term: a.connectionCount},
+			{Kind: ResponseReceived, Term: a.connectionCount, Slot: uint64(max(m.LastZxid, 0))},
+		}
+	case Response:
+		return []protocols.Note{{Kind: ResponseReceived, Term: a.connections[at], Slot: uint64(max(m.Zxid, 0))}}
+	case WatchEvent:
+		return []protocols.Note{{
+			Kind: WatchTriggered, Term: a.connections[at], Slot: uint64(max(m.Zxid, 0)), Text: m.Change.Path, Value: m.Change.Kind,
+		}}
+	}
+	return nil
+}

@@ -1,0 +1,10 @@
+# Package protocols/recipes: violations of the applications' invariants.
+recipes.version-went-back: "{{.Node}} went back to version {{.Version}} of the configuration after it had used version {{.Previous}}."
+recipes.version-skipped: "{{.Node}} went from version {{.Previous}} of the configuration to version {{.Version}}, and never saw the versions in between."
+recipes.version-stale: "{{.Node}} still used version {{.Version}} of the configuration {{.Age}} after it was replaced; the promised bound is {{.Bound}}."
+recipes.version-not-learned: "{{.Node}} had not learned of version {{.Version}} of the configuration."
+recipes.wrong-amount: "Transfer {{.Transfer}} should have changed {{.Account}} by {{.Amount}}, but changed it by {{.Change}}."
+recipes.reserved-after-cancel: "{{.Bank}} reserved {{.Amount}} on {{.Account}} for transfer {{.Transfer}} after it had cancelled that transfer."
+recipes.booked-after-cancel: "{{.Bank}} booked {{.Amount}} on {{.Account}} for transfer {{.Transfer}} after it had cancelled that transfer."
+recipes.still-reserved: "Transfer {{.Transfer}} had not released its reservation of {{.Amount}} on {{.Account}}."
+recipes.unbalanced: "The two halves of transfer {{.Transfer}} did not match ({{.Account}} {{.Change}}, {{.OtherAccount}} {{.OtherChange}})."

@@ -1,0 +1,10 @@
+# protocols/recipes 包：应用的不变式如何被违反。
+recipes.version-went-back: "{{.Node}} 已经用过配置的版本 {{.Previous}}，却又退回到版本 {{.Version}}。"
+recipes.version-skipped: "{{.Node}} 从配置的版本 {{.Previous}} 直接跳到版本 {{.Version}}，没有见到中间的版本。"
+recipes.version-stale: "配置的版本 {{.Version}} 被替换 {{.Age}} 之后，{{.Node}} 仍在使用它；承诺的上限是 {{.Bound}}。"
+recipes.version-not-learned: "{{.Node}} 还没有得知配置的版本 {{.Version}}。"
+recipes.wrong-amount: "转账 {{.Transfer}} 应使 {{.Account}} 变动 {{.Amount}}，实际却变动了 {{.Change}}。"
+recipes.reserved-after-cancel: "{{.Bank}} 已取消转账 {{.Transfer}}，之后却又为它在 {{.Account}} 上预留了 {{.Amount}}。"
+recipes.booked-after-cancel: "{{.Bank}} 已取消转账 {{.Transfer}}，之后却又为它在 {{.Account}} 上记账 {{.Amount}}。"
+recipes.still-reserved: "转账 {{.Transfer}} 还没有释放它在 {{.Account}} 上预留的 {{.Amount}}。"
+recipes.unbalanced: "转账 {{.Transfer}} 的两半对不上（{{.Account}} {{.Change}}，{{.OtherAccount}} {{.OtherChange}}）。"
