@@ -280,12 +280,12 @@ func notePosting(p Posting, out *protocols.Effects) {
 func (b *Bank) respond(refused bool, out *protocols.Effects) {
 	o := b.Queue[0]
 	b.Queue = slices.Clone(b.Queue[1:])
-	switch obeyed := (PostingResponse{o.Transfer, o.Account, o.State, refused}); o.From {
+	switch response := (PostingResponse{o.Transfer, o.Account, o.State, refused}); o.From {
 	case 0:
 	case b.Self:
-		b.Step(0, protocols.Received{From: b.Self, Message: obeyed}, out)
+		b.Step(0, protocols.Received{From: b.Self, Message: response}, out)
 	default:
-		out.Send(o.From, obeyed)
+		out.Send(o.From, response)
 	}
 }
 

@@ -9,12 +9,12 @@ import (
 )
 
 // bankFixture is a Bank with a disk that syncs each write at once.
-type keeper struct {
+type bankFixture struct {
 	*Bank
 	disk protocols.Disk
 }
 
-func (k *keeper) step(event protocols.Event) (all protocols.Effects) {
+func (k *bankFixture) step(event protocols.Event) (all protocols.Effects) {
 	for events := []protocols.Event{event}; len(events) > 0; events = events[1:] {
 		var out protocols.Effects
 		k.Step(0, events[0], &out)
@@ -29,12 +29,12 @@ func (k *keeper) step(event protocols.Event) (all protocols.Effects) {
 	return all
 }
 
-func newKeeper(guarded bool) *keeper {
-	return &keeper{Bank: &Bank{Self: 1, Idempotent: guarded, Balances: map[string]int64{"ann": 100}, RetryInterval: time.Second}}
+func newBankFixture(guarded bool) *bankFixture {
+	return &bankFixture{Bank: &Bank{Self: 1, Idempotent: guarded, Balances: map[string]int64{"ann": 100}, RetryInterval: time.Second}}
 }
 
 // order asks the bank to move a posting of -30 to each of the given states in turn.
-func (k *keeper) order(states ...PostingState) (refused bool) {
+func (k *bankFixture) order(states ...PostingState) (refused bool) {
 	presumed := map[PostingState]PostingState{Booked: Reserved, Cancelled: Reserved}
 	for _, state := range states {
 		for _, effect := range k.step(protocols.Received{From: 9, Message: PostingRequest{
@@ -50,7 +50,7 @@ func (k *keeper) order(states ...PostingState) (refused bool) {
 
 // TestIdempotentBank checks that duplicate, late and reordered requests harm only a bank that is
 // not idempotent.
-func TestGuards(t *testing.T) {
+func TestIdempotentBank(t *testing.T) {
 	for _, test := range []struct {
 		name              string
 		orders            []PostingState
@@ -63,14 +63,14 @@ func TestGuards(t *testing.T) {
 		{"tried again after the end", []PostingState{Reserved, Booked, Reserved}, 70, 40, false, false},
 	} {
 		for _, guarded := range []bool{true, false} {
-			k, free, refused := newKeeper(guarded), test.naked, test.gullible
+			k, free, refused := newBankFixture(guarded), test.naked, test.gullible
 			if guarded {
 				free, refused = test.guarded, test.refused
 			}
 			if got := k.order(test.orders...); got != refused || k.availableBalance("ann") != free {
 				t.Errorf("%s, guarded %v: refused %v, %d are free, want %v, %d", test.name, guarded, got, k.availableBalance("ann"), refused, free)
 			}
-			again := newKeeper(guarded)
+			again := newBankFixture(guarded)
 			again.disk = k.disk
 			if again.step(protocols.Recovered{Disk: k.disk}); again.availableBalance("ann") != free || !slices.Equal(again.Postings, k.Postings) {
 				t.Errorf("%s, guarded %v: after a crash %d are free, and were %d", test.name, guarded, again.availableBalance("ann"), free)
@@ -81,7 +81,7 @@ func TestGuards(t *testing.T) {
 
 // TestNoOverdraft checks that a reserved amount cannot be spent twice.
 func TestNoOverdraft(t *testing.T) {
-	k := newKeeper(true)
+	k := newBankFixture(true)
 	k.Balances["ann"] = 50
 	k.order(Reserved)
 	out := k.step(protocols.Received{From: 9, Message: PostingRequest{Posting: Posting{Transfer: 2, Account: "ann", Amount: -30, State: Reserved}}})
@@ -93,11 +93,11 @@ func TestNoOverdraft(t *testing.T) {
 // TestOutboxOutlivesCrash checks that an outbox message is stored atomically with its posting, and
 // is removed once the other bank acknowledges it.
 func TestOutboxOutlivesCrash(t *testing.T) {
-	k := newKeeper(true)
+	k := newBankFixture(true)
 	k.step(protocols.Received{From: 9, Message: PostingRequest{Posting: Posting{
 		Transfer: 1, Account: "ann", Amount: -30, OtherAccount: "bob", OtherBank: 2, Outbox: true, State: Booked,
 	}}})
-	again := newKeeper(true)
+	again := newBankFixture(true)
 	again.disk = k.disk
 	to, order := sent[PostingRequest](t, again.step(protocols.Recovered{Disk: k.disk}))
 	if to != 2 || order.Account != "bob" || order.Amount != 30 {

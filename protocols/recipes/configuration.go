@@ -174,12 +174,12 @@ type ConfigClient struct {
 
 // Step implements protocols.Node.
 func (f *ConfigClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	version, told := f.Source.Step(now, event, out)
+	version, hasVersion := f.Source.Step(now, event, out)
 	_, boots := event.(protocols.Recovered)
-	if told {
+	if hasVersion {
 		f.Version, f.ChangesLeft = version, max(f.ChangesLeft, 1)-1
 	}
-	if f.NoteKind != "" && (told || boots && f.NoteKind == notes.ConfigLearned) {
+	if f.NoteKind != "" && (hasVersion || boots && f.NoteKind == notes.ConfigLearned) {
 		out.Note(protocols.Note{Kind: f.NoteKind, Slot: f.Version, Term: f.MaxStaleness})
 	}
 	fired, _ := event.(protocols.TimerFired)

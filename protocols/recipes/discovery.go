@@ -40,16 +40,16 @@ const Discovered protocols.NoteKind = "discovered"
 
 // Step implements protocols.Node.
 func (l *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	relay, finds := l.Node.(*Proxy)
-	told, mine := l.Session.Step(now, event, out)
-	for _, what := range told {
+	proxy, isProxy := l.Node.(*Proxy)
+	events, consumed := l.Session.Step(now, event, out)
+	for _, what := range events {
 		switch t := what.(type) {
 		case zookeeper.Response:
 			if t.Xid != l.Xid {
 				continue
 			}
 			switch l.Xid, l.UpToDate, l.RootExists = 0, l.RootExists, true; {
-			case l.UpToDate && !finds:
+			case l.UpToDate && !isProxy:
 				if t.Result.Code == tree.OK { // Otherwise the znode already existed.
 					out.Note(protocols.Note{Kind: notes.ConfigPublished, Slot: uint64(t.Zxid)})
 				}
@@ -58,7 +58,7 @@ func (l *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *p
 				out.Note(protocols.Note{Kind: notes.ConfigLearned, Slot: uint64(t.Zxid)})
 				out.Note(protocols.Note{Kind: Discovered, Slot: uint64(len(instances)), Text: fmt.Sprint(len(instances))})
 				if len(instances) > 0 || !l.KeepLastList {
-					relay.Backends = instances
+					proxy.Backends = instances
 				}
 			}
 		case zookeeper.WatchEvent:
@@ -72,7 +72,7 @@ func (l *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *p
 	if !l.UpToDate && l.Xid == 0 {
 		operation := tree.Operation{Op: tree.Create, Path: registryPath, ACL: tree.OpenACL()}
 		switch {
-		case l.RootExists && finds:
+		case l.RootExists && isProxy:
 			operation = tree.Operation{Op: tree.GetChildren, Path: registryPath}
 		case l.RootExists: // The name includes the session, because an older session's znode may still exist.
 			operation.Path += fmt.Sprintf("/%d-%016x", l.Session.Self, l.Session.ID)
@@ -80,7 +80,7 @@ func (l *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *p
 		}
 		l.Xid, _ = l.Session.Submit(now, operation, operation.Op == tree.GetChildren, out)
 	}
-	if !mine {
+	if !consumed {
 		l.Node.Step(now, event, out)
 	}
 }

@@ -295,9 +295,9 @@ type ZnodeLock struct {
 
 // Step implements Lock.
 func (l *ZnodeLock) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	sure := l.Session.LastHeard + time.Duration(l.Session.Timeout)*time.Millisecond*2/3
-	told, _ := l.Session.Step(now, event, out)
-	for _, what := range told {
+	safeUntil := l.Session.LastHeard + time.Duration(l.Session.Timeout)*time.Millisecond*2/3
+	events, _ := l.Session.Step(now, event, out)
+	for _, what := range events {
 		switch t := what.(type) {
 		case zookeeper.Response:
 			if t.Xid == l.Xid {
@@ -309,8 +309,8 @@ func (l *ZnodeLock) Step(now time.Duration, event protocols.Event, out *protocol
 				l.WatchedPath = ""
 			}
 		case zookeeper.ConnectionLoss:
-			l.Xid, l.WatchedPath, l.HasLock = 0, "", l.HasLock && now < sure
-			out.SetTimer(timerLeaseExpiry, max(sure-now, 0), max(sure-now, 0))
+			l.Xid, l.WatchedPath, l.HasLock = 0, "", l.HasLock && now < safeUntil
+			out.SetTimer(timerLeaseExpiry, max(safeUntil-now, 0), max(safeUntil-now, 0))
 		case zookeeper.SessionExpiry:
 			l.Xid, l.OwnPath, l.WatchedPath, l.HasLock = 0, "", "", false
 		}

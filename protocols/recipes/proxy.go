@@ -68,20 +68,20 @@ func (r *Proxy) Step(_ time.Duration, event protocols.Event, out *protocols.Effe
 
 // forward sends a request to the backend that its client ID selects, skipping backends that are
 // down.
-func (r *Proxy) forward(ask ServiceRequest, out *protocols.Effects) {
-	gone := func(id protocols.NodeID) bool { return r.Down[id] && len(r.Down) < len(r.Backends) } // If all are down, try any.
-	list, at := r.Backends, int(ask.Client)+len(r.Backends)-1                                     // Client 1 uses the first backend.
+func (r *Proxy) forward(request ServiceRequest, out *protocols.Effects) {
+	isDown := func(id protocols.NodeID) bool { return r.Down[id] && len(r.Down) < len(r.Backends) } // If all are down, try any.
+	list, at := r.Backends, int(request.Client)+len(r.Backends)-1                                   // Client 1 uses the first backend.
 	if r.Rehash {
-		list = slices.DeleteFunc(slices.Clone(list), gone)
+		list = slices.DeleteFunc(slices.Clone(list), isDown)
 	}
 	if len(list) == 0 {
 		return // No backend is known; the client will retry.
 	}
-	for gone(list[at%len(list)]) {
+	for isDown(list[at%len(list)]) {
 		at++
 	}
-	put(&r.InFlight, ask.Client, ForwardedRequest{list[at%len(list)], ask})
-	out.Send(list[at%len(list)], ask)
+	put(&r.InFlight, request.Client, ForwardedRequest{list[at%len(list)], request})
+	out.Send(list[at%len(list)], request)
 }
 
 // newProxy returns a Proxy that forwards to the given backends.
@@ -100,11 +100,11 @@ func balancerRecipe() Recipe {
 		Name: "balancer", Standalone: true, Summary: "distributes users over the web servers, always sending each to the same one", Parameters: parameters,
 		Types: protocols.Types{"recipes.Proxy": (*Proxy)(nil), "recipes.ServiceDiscovery": (*ServiceDiscovery)(nil)}, Notes: []protocols.NoteKind{Discovered, notes.ConfigLearned}, Invariants: []protocols.Invariant{latestVersionInvariant()},
 		New: func(p *Environment) protocols.Node {
-			relay := p.newProxy(p.Applications["web"])
-			if relay.Rehash = p.Parameters["list"] == "removed"; len(relay.Backends) == 0 {
+			proxy := p.newProxy(p.Applications["web"])
+			if proxy.Rehash = p.Parameters["list"] == "removed"; len(proxy.Backends) == 0 {
 				p.Err = errors.New("a balancer needs web servers: applications: {web: 2}")
 			}
-			return p.withDiscovery(relay)
+			return p.withDiscovery(proxy)
 		},
 	}
 }

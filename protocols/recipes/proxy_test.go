@@ -11,7 +11,7 @@ import (
 
 // TestProxyForwardsAgain checks that a request in flight moves to another backend when its
 // connection breaks, and that a late response to an earlier request is ignored.
-func TestRelayHandsOnAnew(t *testing.T) {
+func TestProxyForwardsAgain(t *testing.T) {
 	r := Proxy{Backends: []protocols.NodeID{2, 3, 4}, FailTimeout: time.Second}
 	step := func(event protocols.Event) (out protocols.Effects) {
 		r.Step(0, event, &out)
@@ -38,7 +38,7 @@ func TestRelayHandsOnAnew(t *testing.T) {
 
 // TestThrottleShedsOnlyReads checks that with a full queue a read gets an empty result at once,
 // while a write waits for its turn.
-func TestGateKeepsRoomForWhoeverChangesSomething(t *testing.T) {
+func TestThrottleShedsOnlyReads(t *testing.T) {
 	g := Throttle{Service: &WebServer{Sessions: kv.NewKV()}, ServiceTime: time.Second, MaxQueue: 2}
 	var out protocols.Effects
 	ask := func(client protocols.ClientID, op kv.Op) {

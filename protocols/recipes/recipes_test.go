@@ -31,7 +31,7 @@ func sent[T any](t *testing.T, out protocols.Effects) (to protocols.NodeID, mess
 
 // TestRestartedApplicationIsNewClient checks that an application gets a new client ID at each boot,
 // even with a new disk, and ignores responses to earlier incarnations.
-func TestCallerAsksAnew(t *testing.T) {
+func TestRestartedApplicationIsNewClient(t *testing.T) {
 	disk, last := protocols.Disk{}, protocols.ClientID(0)
 	for life, kept := range []bool{true, true, false, true} {
 		if !kept {

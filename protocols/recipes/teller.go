@@ -285,8 +285,8 @@ func tellerRecipe() Recipe {
 		New: func(p *Environment) protocols.Node {
 			banks, _ := p.accounts()
 			how := p.Parameters["transfers"]
-			way := Strategy{Reserves: how == "tcc", Durable: how == "tcc" || how == "saga", Outbox: how == "outbox", CreditFirst: how == "credit-first"}
-			return &Teller{Strategy: way, Banks: banks, Timeout: 3 * p.Tick, Broker: p.firstNode("broker")}
+			strategy := Strategy{Reserves: how == "tcc", Durable: how == "tcc" || how == "saga", Outbox: how == "outbox", CreditFirst: how == "credit-first"}
+			return &Teller{Strategy: strategy, Banks: banks, Timeout: 3 * p.Tick, Broker: p.firstNode("broker")}
 		},
 	}
 }

@@ -91,11 +91,11 @@ func webRecipe() Recipe {
 				}
 			}
 			if capacity := p.Number("capacity", 0); capacity > 0 {
-				gate := &Throttle{Service: node, ServiceTime: p.Tick / time.Duration(capacity)}
+				throttle := &Throttle{Service: node, ServiceTime: p.Tick / time.Duration(capacity)}
 				if p.Parameters["overload"] == "plain" {
-					gate.MaxQueue = int(capacity)
+					throttle.MaxQueue = int(capacity)
 				}
-				node = gate
+				node = throttle
 			}
 			return &Gateway{Service: p.withDiscovery(node), Servers: protocols.NodeID(len(p.Servers))}
 		},

@@ -37,9 +37,9 @@ type PendingCommand struct {
 
 // Step implements protocols.Node.
 func (c *Client) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	told, _ := c.Session.Step(now, event, out)
-	for _, what := range told {
-		switch t := what.(type) {
+	events, _ := c.Session.Step(now, event, out)
+	for _, sessionEvent := range events {
+		switch t := sessionEvent.(type) {
 		case Response:
 			c.onResponse(now, &t, out)
 		case ConnectionLoss:
@@ -92,8 +92,8 @@ func (c *Client) onResponse(now time.Duration, a *Response, out *protocols.Effec
 // onConnectionLoss restarts the commands whose read was in flight. It drops those whose write was
 // in flight without a reply, because their outcome is unknown.
 func (c *Client) onConnectionLoss(l *ConnectionLoss) {
-	for _, call := range l.Requests {
-		at := slices.IndexFunc(c.Pending, func(e PendingCommand) bool { return e.Xid == call.Xid })
+	for _, request := range l.Requests {
+		at := slices.IndexFunc(c.Pending, func(e PendingCommand) bool { return e.Xid == request.Xid })
 		switch {
 		case at < 0:
 		case c.Pending[at].Writing:

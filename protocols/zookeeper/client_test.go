@@ -10,7 +10,7 @@ import (
 
 // TestClientRetriesOnlyConflicts checks that a Client retries a write after a conflict, and refuses
 // one that can never succeed.
-func TestClientGivesUp(t *testing.T) {
+func TestClientRetriesOnlyConflicts(t *testing.T) {
 	for _, c := range []struct {
 		part  tree.Result
 		again bool
@@ -35,7 +35,7 @@ func TestClientGivesUp(t *testing.T) {
 
 // TestSessionWaitsAfterAllServersFail checks that a session reports a lost connection, tries the
 // other servers at once, and waits if none accepts it.
-func TestClientPauses(t *testing.T) {
+func TestSessionWaitsAfterAllServersFail(t *testing.T) {
 	s := Session{Self: 4, Servers: []protocols.NodeID{1, 2, 3}, Timeout: 2000}
 	var out protocols.Effects
 	s.Step(0, protocols.Recovered{}, &out)

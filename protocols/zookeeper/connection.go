@@ -38,35 +38,35 @@ func (s *Server) onClientMessage(now time.Duration, from protocols.NodeID, messa
 // onConnectRequest opens a connection and queues the operation that creates or reopens its session.
 // It refuses the client if there is no leader, or if the client has seen a newer zxid than this
 // server.
-func (s *Server) onConnectRequest(now time.Duration, id protocols.NodeID, hello ConnectRequest, out *protocols.Effects) {
+func (s *Server) onConnectRequest(now time.Duration, id protocols.NodeID, connect ConnectRequest, out *protocols.Effects) {
 	s.removeConnection(id)
-	hello.Timeout = min(max(hello.Timeout, s.Options.MinSessionTimeout), s.Options.MaxSessionTimeout)
-	reads := hello.ReadOnly && s.isReadOnly(now)
+	connect.Timeout = min(max(connect.Timeout, s.Options.MinSessionTimeout), s.Options.MaxSessionTimeout)
+	reads := connect.ReadOnly && s.isReadOnly(now)
 	switch {
 	case s.Leader == 0 && !reads:
-		out.Send(id, CloseConnection{Secret: hello.Secret, Reason: ReasonNoLeader})
+		out.Send(id, CloseConnection{Secret: connect.Secret, Reason: ReasonNoLeader})
 		return
-	case hello.LastZxid > s.tree().Zxid:
-		out.Send(id, CloseConnection{Secret: hello.Secret, Reason: ReasonClientAhead})
+	case connect.LastZxid > s.tree().Zxid:
+		out.Send(id, CloseConnection{Secret: connect.Secret, Reason: ReasonClientAhead})
 		return
 	case reads:
-		s.connectReadOnly(now, id, &hello, out)
+		s.connectReadOnly(now, id, &connect, out)
 		return
 	}
-	put(&s.ConnectionBySecret, hello.Secret, id)
-	timeout := time.Duration(hello.Timeout) * time.Millisecond
-	put(&s.Connections, id, Connection{Secret: hello.Secret, ConnectRequest: hello, Timeout: timeout, ConnectedAt: now, LastHeard: now})
-	s.enqueueConnect(hello, s.tree().Sessions[hello.Session].Attachment)
+	put(&s.ConnectionBySecret, connect.Secret, id)
+	timeout := time.Duration(connect.Timeout) * time.Millisecond
+	put(&s.Connections, id, Connection{Secret: connect.Secret, ConnectRequest: connect, Timeout: timeout, ConnectedAt: now, LastHeard: now})
+	s.enqueueConnect(connect, s.tree().Sessions[connect.Session].Attachment)
 }
 
 // enqueueConnect queues the CreateSession or ReopenSession operation for a ConnectRequest. The
 // argument attachment is the session's current tree.Session.Attachment.
-func (s *Server) enqueueConnect(hello ConnectRequest, attachment uint64) {
+func (s *Server) enqueueConnect(connect ConnectRequest, attachment uint64) {
 	operation := tree.Operation{
-		Op: tree.CreateSession, Secret: hello.Secret, Timeout: hello.Timeout, Identities: hello.Identities,
+		Op: tree.CreateSession, Secret: connect.Secret, Timeout: connect.Timeout, Identities: connect.Identities,
 	}
-	if hello.Session > 0 {
-		operation.Op, operation.Session, operation.Password, operation.Attachment = tree.ReopenSession, hello.Session, hello.Password, attachment
+	if connect.Session > 0 {
+		operation.Op, operation.Session, operation.Password, operation.Attachment = tree.ReopenSession, connect.Session, connect.Password, attachment
 	}
 	s.Queue = append(s.Queue, tree.Entry{Operation: operation})
 }
@@ -99,11 +99,11 @@ func (s *Server) finishConnect(id protocols.NodeID, o *tree.Outcome, out *protoc
 // processRequest handles a client's Request: it queues a write for replication, answers a read from
 // the local tree, or makes the request wait for earlier ones.
 func (s *Server) processRequest(now time.Duration, id protocols.NodeID, c *Connection, message protocols.Message, out *protocols.Effects) {
-	call := message.(Request)
-	w := PendingRequest{Request: message, Op: call.Operation.Op}
+	request := message.(Request)
+	w := PendingRequest{Request: message, Op: request.Operation.Op}
 	switch {
 	case c.ReadOnly:
-		s.processReadOnlyRequest(id, c, &call, out)
+		s.processReadOnlyRequest(id, c, &request, out)
 		return
 	case c.Session == 0, slices.ContainsFunc(c.Pending, func(w PendingRequest) bool { return isServerOp(w.Op) || w.Op.IsListing() }):
 		c.Pending = append(c.Pending, w)
@@ -117,11 +117,11 @@ func (s *Server) processRequest(now time.Duration, id protocols.NodeID, c *Conne
 	case len(c.Pending) > 0:
 		c.Pending = append(c.Pending, w)
 	case w.Op == tree.Reconfigure:
-		s.onReconfigRequest(now, id, c, &call, out)
+		s.onReconfigRequest(now, id, c, &request, out)
 		return
 	default:
 		s.Connections[id] = *c
-		s.respondLocally(id, c, &call, out)
+		s.respondLocally(id, c, &request, out)
 		return
 	}
 	s.Connections[id] = *c
@@ -159,10 +159,10 @@ func (s *Server) respondToCommitted(id protocols.NodeID, o *tree.Outcome, out *p
 	if c.Attachment != o.Attachment || len(c.Pending) == 0 || c.Pending[0].Number != o.Number {
 		return
 	}
-	call := c.Pending[0].Request.(Request)
+	request := c.Pending[0].Request.(Request)
 	c.Pending, c.Number = c.Pending[1:], max(c.Number, o.Number)
 	s.Connections[id] = c
-	s.respond(id, &c, &call, o.Zxid, o.Result, out)
+	s.respond(id, &c, &request, o.Zxid, o.Result, out)
 }
 
 // processPending processes the requests that a connection has waiting, once none of its earlier
@@ -204,30 +204,30 @@ func (s *Server) respondToHeartbeats(id protocols.NodeID, c *Connection, out *pr
 
 // respondLocally executes a read or a watch request on this server, without the log, and responds
 // to it.
-func (s *Server) respondLocally(id protocols.NodeID, c *Connection, call *Request, out *protocols.Effects) {
+func (s *Server) respondLocally(id protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
 	var result tree.Result
-	if isServerOp(call.Operation.Op) {
-		result = s.processWatchRequest(id, c, call, out)
+	if isServerOp(request.Operation.Op) {
+		result = s.processWatchRequest(id, c, request, out)
 	} else {
-		result = s.tree().Read(c.Session, call.Operation)
+		result = s.tree().Read(c.Session, request.Operation)
 	}
-	s.respond(id, c, call, s.tree().Zxid, result, out)
+	s.respond(id, c, request, s.tree().Zxid, result, out)
 }
 
 // respond sends the response to a request and sets the watch that the request asked for. It closes
 // the connection if the result requires that.
-func (s *Server) respond(id protocols.NodeID, c *Connection, call *Request, zxid int64, result tree.Result, out *protocols.Effects) {
-	if kind := call.watchKind(result.Code); kind != 0 {
-		s.Watches.add(id, call.Operation.Path, kind)
+func (s *Server) respond(id protocols.NodeID, c *Connection, request *Request, zxid int64, result tree.Result, out *protocols.Effects) {
+	if kind := request.watchKind(result.Code); kind != 0 {
+		s.Watches.add(id, request.Operation.Path, kind)
 	}
 	switch { // ZooKeeper sends these zxids, because neither case touches the tree.
-	case call.Operation.Op == tree.Authenticate:
+	case request.Operation.Op == tree.Authenticate:
 		zxid = 0
 	case result.Code == tree.Unimplemented:
 		zxid = -1
 	}
-	out.Send(id, Response{Xid: call.Xid, Zxid: zxid, Result: result})
-	if reason := closingReason(call.Operation.Op, result.Code); reason != "" {
+	out.Send(id, Response{Xid: request.Xid, Zxid: zxid, Result: result})
+	if reason := closingReason(request.Operation.Op, result.Code); reason != "" {
 		s.closeConnection(id, reason, out)
 	}
 }

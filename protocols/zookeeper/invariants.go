@@ -95,22 +95,22 @@ type OrderWatcher struct {
 
 // Observe implements protocols.Watcher.
 func (s *OrderWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
-	shown, told := s.ResponseZxid[note.Term], s.EventZxid[note.Term]
+	lastResponse, lastEvent := s.ResponseZxid[note.Term], s.EventZxid[note.Term]
 	switch {
 	case note.Slot == 0:
 		return false, i18n.Message{}
 	case note.Kind == WatchMissed:
 		return true, i18n.New("zookeeper.watch-missed", "Client", note.Name, "Path", note.Text, "Zxid", note.Slot)
 	case note.Kind == ResponseReceived:
-		put(&s.ResponseZxid, note.Term, max(shown, note.Slot))
-		if last := max(shown, told); !s.ChecksEvents && note.Slot < last {
+		put(&s.ResponseZxid, note.Term, max(lastResponse, note.Slot))
+		if last := max(lastResponse, lastEvent); !s.ChecksEvents && note.Slot < last {
 			return true, i18n.New("zookeeper.older-state", "Client", note.Name, "Zxid", note.Slot, "Last", last)
 		}
-		return !s.ChecksEvents && shown > 0, i18n.Message{}
+		return !s.ChecksEvents && lastResponse > 0, i18n.Message{}
 	}
-	put(&s.EventZxid, note.Term, max(told, note.Slot))
-	if s.ChecksEvents && (note.Slot <= shown || note.Slot < told) {
-		return true, i18n.New("zookeeper.late-event", "Client", note.Name, "Zxid", note.Slot, "Path", note.Text, "Last", max(shown, told))
+	put(&s.EventZxid, note.Term, max(lastEvent, note.Slot))
+	if s.ChecksEvents && (note.Slot <= lastResponse || note.Slot < lastEvent) {
+		return true, i18n.New("zookeeper.late-event", "Client", note.Name, "Zxid", note.Slot, "Path", note.Text, "Last", max(lastResponse, lastEvent))
 	}
 	return s.ChecksEvents, i18n.Message{}
 }

@@ -83,8 +83,8 @@ func TestKeysInZnodes(t *testing.T) {
 
 // TestRecreatedKeyIsConflict checks that a write fails if its key was deleted and recreated since
 // the read, although the znode has its old version.
-func TestKeyThatCameBack(t *testing.T) {
-	b := newBench(t)
+func TestRecreatedKeyIsConflict(t *testing.T) {
+	b := newFixture(t)
 	session := b.connect(7, "secret").Session
 	prepare := func(c kv.Command) tree.Operation {
 		write, _, _ := WriteOperation(c, b.log.Replica.Read(session, ReadOperation(c)).Parts)

@@ -14,7 +14,7 @@ import (
 // TestBackloggedClientKeepsItsSession checks that Backlogged messages keep a session alive. When
 // the session later expires, the client learns the reason and the leader reports it once.
 func TestBackloggedClientKeepsItsSession(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	session := b.connect(5, "a").Session
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/x", Flags: tree.Ephemeral}, false)
 	b.commit()
@@ -36,28 +36,28 @@ func TestBackloggedClientKeepsItsSession(t *testing.T) {
 }
 
 // TestCloseConnectionHasReason checks that a server says why it closes a connection.
-func TestByeHasReason(t *testing.T) {
-	hello := func(b *bench, from protocols.NodeID, h ConnectRequest) {
+func TestCloseConnectionHasReason(t *testing.T) {
+	connect := func(b *fixture, from protocols.NodeID, h ConnectRequest) {
 		b.step(protocols.Received{From: from, Message: h})
 	}
-	for want, provoke := range map[Reason]func(*bench, ConnectResponse){
-		ReasonSessionClosed:  func(b *bench, _ ConnectResponse) { b.call(5, tree.Operation{Op: tree.CloseSession}, false) },
-		ReasonUnimplemented:  func(b *bench, _ ConnectResponse) { b.call(5, tree.Operation{Op: 999}, false) },
-		ReasonStateReplaced:  func(b *bench, _ ConnectResponse) { b.log.Replica.Restore(nil); b.step(protocols.Persisted{}) },
-		ReasonClientAhead:    func(b *bench, _ ConnectResponse) { hello(b, 5, ConnectRequest{Secret: "b", LastZxid: 1000}) },
-		ReasonSessionExpired: func(b *bench, _ ConnectResponse) { hello(b, 5, ConnectRequest{Secret: "b", Session: 1000}) },
-		ReasonAuthFailed:     func(b *bench, w ConnectResponse) { hello(b, 5, ConnectRequest{Secret: "b", Session: w.Session}) },
-		ReasonSessionMoved: func(b *bench, w ConnectResponse) {
-			hello(b, 6, ConnectRequest{Secret: "b", Session: w.Session, Password: w.Password})
+	for want, provoke := range map[Reason]func(*fixture, ConnectResponse){
+		ReasonSessionClosed:  func(b *fixture, _ ConnectResponse) { b.call(5, tree.Operation{Op: tree.CloseSession}, false) },
+		ReasonUnimplemented:  func(b *fixture, _ ConnectResponse) { b.call(5, tree.Operation{Op: 999}, false) },
+		ReasonStateReplaced:  func(b *fixture, _ ConnectResponse) { b.log.Replica.Restore(nil); b.step(protocols.Persisted{}) },
+		ReasonClientAhead:    func(b *fixture, _ ConnectResponse) { connect(b, 5, ConnectRequest{Secret: "b", LastZxid: 1000}) },
+		ReasonSessionExpired: func(b *fixture, _ ConnectResponse) { connect(b, 5, ConnectRequest{Secret: "b", Session: 1000}) },
+		ReasonAuthFailed:     func(b *fixture, w ConnectResponse) { connect(b, 5, ConnectRequest{Secret: "b", Session: w.Session}) },
+		ReasonSessionMoved: func(b *fixture, w ConnectResponse) {
+			connect(b, 6, ConnectRequest{Secret: "b", Session: w.Session, Password: w.Password})
 		},
-		ReasonNoLeader: func(b *bench, _ ConnectResponse) {
+		ReasonNoLeader: func(b *fixture, _ ConnectResponse) {
 			b.log.Led = 0
 			b.step(protocols.Persisted{})
 			b.now += 2 * time.Second
 			b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 		},
 	} {
-		b := newBench(t)
+		b := newFixture(t)
 		provoke(b, b.connect(5, "a"))
 		b.commit()
 		if !slices.ContainsFunc(b.got[5], func(m protocols.Message) bool { bye, _ := m.(CloseConnection); return bye.Reason == want }) {
@@ -68,7 +68,7 @@ func TestByeHasReason(t *testing.T) {
 
 // TestIsExpensive checks that listing children is expensive if they are many or have long names.
 func TestIsExpensive(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.connect(5, "a")
 	paths := []string{"/few", "/few/a", "/long", "/long/" + strings.Repeat("x", maxCheapListBytes), "/many"}
 	for i := range 2000 {

@@ -213,14 +213,14 @@ func splitMulti(m *protocols.MutantNode, now time.Duration, event protocols.Even
 	const unanswered = -77
 	first := len(*out)
 	received, _ := event.(protocols.Received)
-	if call, ok := received.Message.(Request); ok && call.Operation.Op == tree.Multi {
-		xid, parts := call.Xid, call.Operation.Parts
+	if request, ok := received.Message.(Request); ok && request.Operation.Op == tree.Multi {
+		xid, parts := request.Xid, request.Operation.Parts
 		for i := range parts {
-			if call.Xid = unanswered; i == len(parts)-1 {
-				call.Xid = xid
+			if request.Xid = unanswered; i == len(parts)-1 {
+				request.Xid = xid
 			}
-			call.Operation.Parts = parts[i : i+1]
-			received.Message = call
+			request.Operation.Parts = parts[i : i+1]
+			received.Message = request
 			m.Inner.Step(now, received, out)
 		}
 	} else {
@@ -269,26 +269,26 @@ func countChildren(s *Server, event protocols.Event) protocols.Event {
 // without checking the client's last zxid and without going through the log.
 func resumeWithoutLog(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received, _ := event.(protocols.Received)
-	hello, _ := received.Message.(ConnectRequest)
+	connect, _ := received.Message.(ConnectRequest)
 	s, ok := m.Inner.(*Server)
-	if !ok || s.Leader == 0 || hello.Session == 0 {
+	if !ok || s.Leader == 0 || connect.Session == 0 {
 		m.Inner.Step(now, event, out)
 		return
 	}
 	received.Message = CloseConnection{} // End the previous connection on this stream.
 	m.Inner.Step(now, received, out)
-	known, open := s.tree().Sessions[hello.Session]
+	known, open := s.tree().Sessions[connect.Session]
 	if !open {
 		m.Inner.Step(now, event, out)
 		return
 	}
 	put(&s.Connections, received.From, Connection{
-		Session: hello.Session, Attachment: known.Attachment, Number: known.Number,
+		Session: connect.Session, Attachment: known.Attachment, Number: known.Number,
 		Timeout: time.Duration(known.Timeout) * time.Millisecond, LastHeard: now,
 	})
-	put(&s.ConnectionBySession, hello.Session, received.From)
+	put(&s.ConnectionBySession, connect.Session, received.From)
 	out.Send(received.From, ConnectResponse{
-		Secret: hello.Secret, Timeout: known.Timeout, Session: hello.Session, Password: hello.Password,
+		Secret: connect.Secret, Timeout: known.Timeout, Session: connect.Session, Password: connect.Password,
 	})
 }
 
@@ -314,13 +314,13 @@ func delayEvents(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 // duplicateDeleteEvents is a mutant rule that makes a server send each watch event for a deletion
 // twice.
 func duplicateDeleteEvents(_ *Server, _ protocols.Event, effects *protocols.Effects) {
-	var told protocols.Effects
+	var result protocols.Effects
 	for _, effect := range *effects {
-		if told = append(told, effect); isEvent(effect, tree.Deleted) {
-			told = append(told, effect)
+		if result = append(result, effect); isEvent(effect, tree.Deleted) {
+			result = append(result, effect)
 		}
 	}
-	*effects = told
+	*effects = result
 }
 
 // needsRealTime explains why the model checker skips the mutants that depend on session timeouts.

@@ -27,42 +27,42 @@ func (s *Server) isReadOnly(now time.Duration) bool {
 }
 
 // connectReadOnly handles a ConnectRequest in read-only mode, without the log.
-func (s *Server) connectReadOnly(now time.Duration, id protocols.NodeID, hello *ConnectRequest, out *protocols.Effects) {
-	session, password := hello.Session, hello.Password
+func (s *Server) connectReadOnly(now time.Duration, id protocols.NodeID, connect *ConnectRequest, out *protocols.Effects) {
+	session, password := connect.Session, connect.Password
 	if known, open := s.tree().Sessions[session]; session <= 0 {
 		s.RequestCount++
-		session, password = -int64(s.RequestCount), hello.Secret
+		session, password = -int64(s.RequestCount), connect.Secret
 	} else if !open || len(s.ephemerals(session)) > 0 { // Another server may accept the session.
-		out.Send(id, CloseConnection{Secret: hello.Secret, Reason: ReasonNoLeader})
+		out.Send(id, CloseConnection{Secret: connect.Secret, Reason: ReasonNoLeader})
 		return
 	} else if known.Password != password {
-		out.Send(id, ConnectResponse{Secret: hello.Secret})
-		out.Send(id, CloseConnection{Secret: hello.Secret, Reason: ReasonAuthFailed})
+		out.Send(id, ConnectResponse{Secret: connect.Secret})
+		out.Send(id, CloseConnection{Secret: connect.Secret, Reason: ReasonAuthFailed})
 		return
 	}
 	put(&s.Connections, id, Connection{
-		Session: session, Timeout: time.Duration(hello.Timeout) * time.Millisecond, LastHeard: now,
-		ReadOnly: true, Identities: slices.Clone(hello.Identities),
+		Session: session, Timeout: time.Duration(connect.Timeout) * time.Millisecond, LastHeard: now,
+		ReadOnly: true, Identities: slices.Clone(connect.Identities),
 	})
-	out.Send(id, ConnectResponse{Secret: hello.Secret, Timeout: hello.Timeout, Session: session, Password: password, ReadOnly: true})
+	out.Send(id, ConnectResponse{Secret: connect.Secret, Timeout: connect.Timeout, Session: session, Password: password, ReadOnly: true})
 }
 
 // processReadOnlyRequest responds to a request on a read-only connection. Writes fail with
 // NotReadOnly.
-func (s *Server) processReadOnlyRequest(id protocols.NodeID, c *Connection, call *Request, out *protocols.Effects) {
-	result := tree.Result{Op: call.Operation.Op}
-	switch op := call.Operation.Op; {
+func (s *Server) processReadOnlyRequest(id protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
+	result := tree.Result{Op: request.Operation.Op}
+	switch op := request.Operation.Op; {
 	case op == tree.Authenticate:
-		c.Identities, result.Code = tree.AddIdentities(c.Identities, call.Operation.Identities)
+		c.Identities, result.Code = tree.AddIdentities(c.Identities, request.Operation.Identities)
 	case op == tree.CloseSession:
 	case op == tree.Reconfigure, IsWrite(op):
 		result.Code = tree.NotReadOnly
 	case isServerOp(op):
-		result = s.processWatchRequest(id, c, call, out)
+		result = s.processWatchRequest(id, c, request, out)
 	default:
-		call.Operation.Identities = c.Identities
-		result = s.tree().Read(0, call.Operation)
+		request.Operation.Identities = c.Identities
+		result = s.tree().Read(0, request.Operation)
 	}
 	s.Connections[id] = *c
-	s.respond(id, c, call, s.tree().Zxid, result, out)
+	s.respond(id, c, request, s.tree().Zxid, result, out)
 }

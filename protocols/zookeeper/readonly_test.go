@@ -11,15 +11,15 @@ import (
 // TestReadOnly checks that a server without a leader serves reads to clients that opt in and
 // refuses their writes, and that they get normal sessions once there is a leader.
 func TestReadOnly(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.server.Options.ReadOnly = true
 	before := b.connect(5, "a")
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/x", Data: "1"}, false)
 	holder := b.connect(8, "h")
 	b.call(8, tree.Operation{Op: tree.Create, Path: "/lock", Flags: tree.Ephemeral}, false)
 	b.commit()
-	b.server.Replicator = &led{log: b.log}
-	hello := func(client protocols.NodeID, h ConnectRequest) protocols.Message {
+	b.server.Replicator = &fakeFollower{fakeLog: b.log}
+	connect := func(client protocols.NodeID, h ConnectRequest) protocols.Message {
 		b.got[client] = nil
 		h.Timeout = 2000
 		b.step(protocols.Received{From: client, Message: h})
@@ -27,7 +27,7 @@ func TestReadOnly(t *testing.T) {
 		return b.next(client)
 	}
 	b.step(protocols.Persisted{})
-	if _, over := hello(6, ConnectRequest{Secret: "b", ReadOnly: true}).(CloseConnection); !over {
+	if _, over := connect(6, ConnectRequest{Secret: "b", ReadOnly: true}).(CloseConnection); !over {
 		t.Error("an election makes the server read-only")
 	}
 	b.now += 3 * time.Second
@@ -35,18 +35,18 @@ func TestReadOnly(t *testing.T) {
 	if role := b.server.Status().Role; role != "read-only" {
 		t.Errorf("its role is %q", role)
 	}
-	if _, over := hello(6, ConnectRequest{Secret: "c"}).(CloseConnection); !over {
+	if _, over := connect(6, ConnectRequest{Secret: "c"}).(CloseConnection); !over {
 		t.Error("who did not ask for it is served")
 	}
-	kept := hello(5, ConnectRequest{Secret: "d", ReadOnly: true, Session: before.Session, Password: before.Password}).(ConnectResponse)
-	own := hello(6, ConnectRequest{Secret: "e", ReadOnly: true}).(ConnectResponse)
+	kept := connect(5, ConnectRequest{Secret: "d", ReadOnly: true, Session: before.Session, Password: before.Password}).(ConnectResponse)
+	own := connect(6, ConnectRequest{Secret: "e", ReadOnly: true}).(ConnectResponse)
 	if !kept.ReadOnly || kept.Session != before.Session || !own.ReadOnly || own.Session >= 0 {
 		t.Errorf("the sessions are %+v and %+v", kept, own)
 	}
-	if wrong := hello(7, ConnectRequest{Secret: "f", ReadOnly: true, Session: before.Session, Password: "x"}).(ConnectResponse); wrong.Session != 0 {
+	if wrong := connect(7, ConnectRequest{Secret: "f", ReadOnly: true, Session: before.Session, Password: "x"}).(ConnectResponse); wrong.Session != 0 {
 		t.Errorf("a wrong password opens %+v", wrong)
 	}
-	if _, over := hello(8, ConnectRequest{Secret: "i", ReadOnly: true, Session: holder.Session, Password: holder.Password}).(CloseConnection); !over {
+	if _, over := connect(8, ConnectRequest{Secret: "i", ReadOnly: true, Session: holder.Session, Password: holder.Password}).(CloseConnection); !over {
 		t.Error("the holder of a lock stays connected while its session may expire")
 	}
 	for _, client := range []protocols.NodeID{5, 6} {
@@ -62,7 +62,7 @@ func TestReadOnly(t *testing.T) {
 	if _, over := b.next(6).(CloseConnection); !over {
 		t.Error("clients go on reading only")
 	}
-	if full := hello(6, ConnectRequest{Secret: "g", ReadOnly: true, Session: own.Session, Password: own.Password}).(ConnectResponse); full.ReadOnly || full.Session <= 0 {
+	if full := connect(6, ConnectRequest{Secret: "g", ReadOnly: true, Session: own.Session, Password: own.Password}).(ConnectResponse); full.ReadOnly || full.Session <= 0 {
 		t.Errorf("then the session is %+v", full)
 	}
 }

@@ -64,7 +64,7 @@ var codeByRefusal = map[string]tree.Code{
 
 // onReconfigRequest passes a client's reconfig request to the leader, or rejects it if
 // reconfiguration is disabled. The connection must have no other pending requests.
-func (s *Server) onReconfigRequest(now time.Duration, id protocols.NodeID, c *Connection, call *Request, out *protocols.Effects) {
+func (s *Server) onReconfigRequest(now time.Duration, id protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
 	code := tree.OK
 	if !s.Options.ReconfigEnabled {
 		code = tree.ReconfigDisabled
@@ -72,13 +72,13 @@ func (s *Server) onReconfigRequest(now time.Duration, id protocols.NodeID, c *Co
 		code = tree.Unimplemented // A standalone ZooKeeper responds in the same way.
 	}
 	if code != tree.OK {
-		s.respond(id, c, call, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: code}, out)
+		s.respond(id, c, request, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: code}, out)
 		return
 	}
-	c.Pending = append(c.Pending, PendingRequest{Request: *call, Op: tree.Reconfigure, Number: c.Number + 1})
+	c.Pending = append(c.Pending, PendingRequest{Request: *request, Op: tree.Reconfigure, Number: c.Number + 1})
 	s.Connections[id] = *c
 	change := ForwardReconfig{
-		Entry: tree.Entry{Session: c.Session, Attachment: c.Attachment, Number: c.Number + 1}, Change: call.Reconfig,
+		Entry: tree.Entry{Session: c.Session, Attachment: c.Attachment, Number: c.Number + 1}, Change: request.Reconfig,
 	}
 	switch s.Leader {
 	case 0:
@@ -144,10 +144,10 @@ func (s *Server) finishReconfig(now time.Duration, out *protocols.Effects) {
 // rejectReconfig tells the server that forwarded a reconfig request that the request failed with
 // the given code.
 func (s *Server) rejectReconfig(now time.Duration, from protocols.NodeID, entry tree.Entry, code tree.Code, out *protocols.Effects) {
-	if told := (ReconfigRejected{Entry: entry, Code: code}); from == s.Self {
-		s.onReconfigRejected(now, &told, out)
+	if rejection := (ReconfigRejected{Entry: entry, Code: code}); from == s.Self {
+		s.onReconfigRejected(now, &rejection, out)
 	} else {
-		out.Send(from, told)
+		out.Send(from, rejection)
 	}
 }
 
@@ -159,10 +159,10 @@ func (s *Server) onReconfigRejected(now time.Duration, u *ReconfigRejected, out 
 	if !here || c.Attachment != u.Entry.Attachment || !c.awaitsReconfig() {
 		return
 	}
-	call := c.Pending[0].Request.(Request)
+	request := c.Pending[0].Request.(Request)
 	c.Pending = c.Pending[1:]
 	s.Connections[id] = c
-	s.respond(id, &c, &call, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: u.Code}, out)
+	s.respond(id, &c, &request, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: u.Code}, out)
 	s.processPending(now, id, out)
 }
 
@@ -187,13 +187,13 @@ func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
 			next = append(next, known)
 		}
 	}
-	for _, told := range specs { // Addresses in the znode override those in the options.
-		before := told.Observer
-		told.Observer = !votes(told.ID)
-		if at := slices.IndexFunc(next, func(s ServerSpec) bool { return s.ID == told.ID }); at >= 0 {
-			next[at] = told
+	for _, published := range specs { // Addresses in the znode override those in the options.
+		before := published.Observer
+		published.Observer = !votes(published.ID)
+		if at := slices.IndexFunc(next, func(s ServerSpec) bool { return s.ID == published.ID }); at >= 0 {
+			next[at] = published
 		} else if before {
-			next = append(next, told)
+			next = append(next, published)
 		}
 	}
 	slices.SortFunc(next, func(a, b ServerSpec) int { return int(a.ID) - int(b.ID) })

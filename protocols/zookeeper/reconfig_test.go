@@ -14,8 +14,8 @@ const three = "server.1=a:1:2,server.2=b:1:2,server.3=c:1:2"
 
 // newReconfigFixture returns a fixture whose server leads three servers and publishes their
 // addresses.
-func newCouncil(t *testing.T) *bench {
-	b := newBench(t)
+func newReconfigFixture(t *testing.T) *fixture {
+	b := newFixture(t)
 	b.server.Members = []protocols.NodeID{1, 2, 3}
 	b.server.Options.Specs, _ = parseSpecs(three)
 	b.server.Options.ReconfigEnabled = true
@@ -23,24 +23,24 @@ func newCouncil(t *testing.T) *bench {
 	return b
 }
 
-func (b *bench) tick() {
+func (b *fixture) tick() {
 	b.now += 2 * time.Second
 	b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 	b.commit()
 }
 
 // enter opens a session, as the superuser or as an ordinary client.
-func (b *bench) enter(client protocols.NodeID, super bool) {
-	hello := ConnectRequest{Timeout: 10_000, Secret: string(rune(client))}
+func (b *fixture) enter(client protocols.NodeID, super bool) {
+	connect := ConnectRequest{Timeout: 10_000, Secret: string(rune(client))}
 	if super {
-		hello.Identities = []tree.Identity{{Scheme: "super"}}
+		connect.Identities = []tree.Identity{{Scheme: "super"}}
 	}
-	b.step(protocols.Received{From: client, Message: hello})
+	b.step(protocols.Received{From: client, Message: connect})
 	b.commit()
 	b.next(client)
 }
 
-func (b *bench) change(client protocols.NodeID, change ReconfigRequest) tree.Result {
+func (b *fixture) change(client protocols.NodeID, change ReconfigRequest) tree.Result {
 	b.Helper()
 	b.xid++
 	b.step(protocols.Received{From: client, Message: Request{Xid: b.xid, Operation: tree.Operation{Op: tree.Reconfigure}, Reconfig: change}})
@@ -75,7 +75,7 @@ func TestClientsChangeMembers(t *testing.T) {
 		{name: "another", change: ReconfigRequest{Joining: four, FromVersion: -1}, refuses: protocols.Conflict, code: tree.ReconfigInProgress},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b := newCouncil(t)
+			b := newReconfigFixture(t)
 			before, _ := b.server.tree().Configuration()
 			b.enter(5, !c.user)
 			b.enter(6, false)
@@ -104,8 +104,8 @@ func TestClientsChangeMembers(t *testing.T) {
 
 // TestClientsAreNotifiedOfMembers checks that /zookeeper/config lists the current voters, whoever
 // changed them.
-func TestClientsAreToldOfMembers(t *testing.T) {
-	b := newCouncil(t)
+func TestClientsAreNotifiedOfMembers(t *testing.T) {
+	b := newReconfigFixture(t)
 	told := func() string { text, _ := b.server.tree().Configuration(); return text }
 	if want := "server.1=a:1:2:participant\nserver.2=b:1:2:participant\nserver.3=c:1:2:participant\n"; told() != want {
 		t.Errorf("%q, want %q", told(), want)
@@ -123,16 +123,16 @@ func TestClientsAreToldOfMembers(t *testing.T) {
 
 // TestReconfigWithLostLeader checks that a client is disconnected if the leader changes during its
 // reconfig request, and that its next request is not mistaken for a duplicate.
-func TestChangeWithALeaderThatIsGone(t *testing.T) {
-	b := newCouncil(t)
+func TestReconfigWithLostLeader(t *testing.T) {
+	b := newReconfigFixture(t)
 	b.enter(5, true)
 	b.server.Leader = 2
-	b.server.Replicator = &led{log: b.log, by: 2}
+	b.server.Replicator = &fakeFollower{fakeLog: b.log, by: 2}
 	b.step(protocols.Received{From: 5, Message: Request{Xid: 1, Operation: tree.Operation{Op: tree.Reconfigure}, Reconfig: ReconfigRequest{Leaving: "3", FromVersion: -1}}})
 	if asked, ok := b.next(2).(ForwardReconfig); !ok || asked.Change.Leaving != "3" {
 		t.Errorf("the leader is told %+v", asked)
 	}
-	b.server.Replicator = &led{log: b.log, by: 3}
+	b.server.Replicator = &fakeFollower{fakeLog: b.log, by: 3}
 	b.step(protocols.Persisted{})
 	if _, over := b.next(5).(CloseConnection); !over {
 		t.Error("the client waits")
@@ -140,17 +140,17 @@ func TestChangeWithALeaderThatIsGone(t *testing.T) {
 }
 
 // fakeFollower is a fakeLog that reports another node as the leader.
-type led struct {
-	*log
+type fakeFollower struct {
+	*fakeLog
 	by protocols.NodeID
 }
 
-func (l *led) CurrentLeader() protocols.NodeID { return l.by }
+func (l *fakeFollower) CurrentLeader() protocols.NodeID { return l.by }
 
 // TestConfigIsWrittenBeforeClientsRead checks that a client that connects right after an election
 // finds the configuration in /zookeeper/config.
-func TestConfigurationIsThereFirst(t *testing.T) {
-	b := newBench(t)
+func TestConfigIsWrittenBeforeClientsRead(t *testing.T) {
+	b := newFixture(t)
 	b.server.Members = []protocols.NodeID{1, 2, 3}
 	b.server.Options.Specs, _ = parseSpecs(three)
 	b.server.Leader = 0

@@ -135,8 +135,8 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		s.closeConnections(func(Connection) bool { return true }, ReasonStateReplaced, out)
 	}
 	s.processOutcomes(now, out)
-	if led := s.Replicator.CurrentLeader(); led != s.Leader {
-		s.Leader = led
+	if leader := s.Replicator.CurrentLeader(); leader != s.Leader {
+		s.Leader = leader
 		s.InFlight = 0 // The batch in flight may be lost. Submitting it again is safe.
 		s.Deadlines, s.DeletionCandidates = nil, nil
 		s.Deletions, s.DeletionRequest = nil, 0
@@ -145,10 +145,10 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		// full service.
 		s.closeConnections(Connection.awaitsReconfig, ReasonLeaderChanged, out)
 		s.closeConnections(func(c Connection) bool { return c.ReadOnly }, ReasonLeaderChanged, out)
-		if led == 0 && s.Options.ReadOnly {
+		if leader == 0 && s.Options.ReadOnly {
 			s.LeaderLostAt = now
 		}
-		if led == s.Self {
+		if leader == s.Self {
 			s.writeConfig(now, out) // This must precede any client's read of the configuration.
 		}
 	}
@@ -162,16 +162,16 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 // removes their entries from the queue, and continues with the requests that waited for them.
 func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 	replica := s.replica()
-	outcomes, seen := replica.Outcomes, 0
+	outcomes, applied := replica.Outcomes, 0
 	replica.Outcomes = nil
 	for i := range outcomes {
-		if seen < len(s.Queue) && isOutcomeOf(&s.Queue[seen], &outcomes[i]) { // The outcome may come from a batch that was presumed lost.
-			seen++
+		if applied < len(s.Queue) && isOutcomeOf(&s.Queue[applied], &outcomes[i]) { // The outcome may come from a batch that was presumed lost.
+			applied++
 		}
 		s.processOutcome(now, &outcomes[i], out)
 	}
-	s.recordApplied(s.Queue[:seen])
-	s.Queue, s.InFlight = slices.Delete(s.Queue, 0, seen), max(0, s.InFlight-seen)
+	s.recordApplied(s.Queue[:applied])
+	s.Queue, s.InFlight = slices.Delete(s.Queue, 0, applied), max(0, s.InFlight-applied)
 	for i := range outcomes {
 		if id, here := s.ConnectionBySession[cmp.Or(outcomes[i].Session, outcomes[i].Result.Session)]; here {
 			s.processPending(now, id, out)

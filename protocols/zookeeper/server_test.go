@@ -10,7 +10,7 @@ import (
 )
 
 // fakeLog is a single-node replicator that applies commands only when the test commits them.
-type log struct {
+type fakeLog struct {
 	Replica *Replica
 	Held    []protocols.Command
 	Led     protocols.NodeID // who leads
@@ -18,10 +18,10 @@ type log struct {
 	Refuses string
 }
 
-func (l *log) StateMachine() protocols.StateMachine { return l.Replica }
-func (l *log) CurrentLeader() protocols.NodeID      { return l.Led }
+func (l *fakeLog) StateMachine() protocols.StateMachine { return l.Replica }
+func (l *fakeLog) CurrentLeader() protocols.NodeID      { return l.Led }
 
-func (l *log) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+func (l *fakeLog) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	if e, ok := event.(protocols.Requested); ok {
 		if _, query := l.Replica.Query(e.Command); query {
 			out.Reply(e.Client, e.Request, nil)
@@ -40,19 +40,19 @@ func (l *log) Step(_ time.Duration, event protocols.Event, out *protocols.Effect
 }
 
 // fixture holds a server under test and the messages that it has sent to the test's clients.
-type bench struct {
+type fixture struct {
 	*testing.T
 	server *Server
-	log    *log
+	log    *fakeLog
 	now    time.Duration
 	got    map[protocols.NodeID][]protocols.Message
 	notes  []protocols.Note
 	xid    int32
 }
 
-func newBench(t *testing.T) *bench {
-	l := &log{Led: 1, Replica: &Replica{Tree: *tree.New()}}
-	b := &bench{T: t, log: l, got: map[protocols.NodeID][]protocols.Message{}}
+func newFixture(t *testing.T) *fixture {
+	l := &fakeLog{Led: 1, Replica: &Replica{Tree: *tree.New()}}
+	b := &fixture{T: t, log: l, got: map[protocols.NodeID][]protocols.Message{}}
 	b.server = &Server{
 		Self: 1, Servers: []protocols.NodeID{1}, Replicator: l,
 		Options: Options{Tick: 100 * time.Millisecond, MinSessionTimeout: 1000, MaxSessionTimeout: 10_000, MaxBatchLength: 1000},
@@ -61,7 +61,7 @@ func newBench(t *testing.T) *bench {
 	return b
 }
 
-func (b *bench) step(event protocols.Event) {
+func (b *fixture) step(event protocols.Event) {
 	var out protocols.Effects
 	b.server.Step(b.now, event, &out)
 	for _, effect := range out {
@@ -74,7 +74,7 @@ func (b *bench) step(event protocols.Event) {
 }
 
 // commit applies the proposed commands and steps the server, so that it processes their outcomes.
-func (b *bench) commit() {
+func (b *fixture) commit() {
 	for len(b.log.Held) > 0 {
 		held := b.log.Held
 		b.log.Held = nil
@@ -86,21 +86,21 @@ func (b *bench) commit() {
 }
 
 // connect opens or resumes a session for a client, and returns the server's response.
-func (b *bench) connect(client protocols.NodeID, secret string) ConnectResponse {
+func (b *fixture) connect(client protocols.NodeID, secret string) ConnectResponse {
 	b.Helper()
 	b.step(protocols.Received{From: client, Message: ConnectRequest{Timeout: 2000, Secret: secret}})
 	b.commit()
 	return b.next(client).(ConnectResponse)
 }
 
-func (b *bench) call(client protocols.NodeID, o tree.Operation, watch bool) {
+func (b *fixture) call(client protocols.NodeID, o tree.Operation, watch bool) {
 	b.xid++
 	o.ACL = tree.OpenACL()
 	b.step(protocols.Received{From: client, Message: Request{Xid: b.xid, Operation: o, Watch: watch}})
 }
 
 // next removes and returns the next message that the server has sent to a client.
-func (b *bench) next(client protocols.NodeID) protocols.Message {
+func (b *fixture) next(client protocols.NodeID) protocols.Message {
 	b.Helper()
 	if len(b.got[client]) == 0 {
 		b.Fatalf("client %d got nothing", client)
@@ -112,8 +112,8 @@ func (b *bench) next(client protocols.NodeID) protocols.Message {
 
 // TestResponsesComeInOrder checks that a read between two writes of one client sees the first write
 // but not the second, although both are in one batch.
-func TestAnswersComeInOrder(t *testing.T) {
-	b := newBench(t)
+func TestResponsesComeInOrder(t *testing.T) {
+	b := newFixture(t)
 	b.connect(5, "a")
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/x", Data: "1"}, false)
 	b.call(5, tree.Operation{Op: tree.SetData, Path: "/x", Data: "2", Version: -1}, false)
@@ -137,7 +137,7 @@ func TestAnswersComeInOrder(t *testing.T) {
 // TestEventsComeFirst checks that a client gets a watch event before a response that shows the
 // change.
 func TestEventsComeFirst(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.connect(5, "a")
 	b.connect(6, "b")
 	b.call(5, tree.Operation{Op: tree.Exists, Path: "/x"}, true)
@@ -158,7 +158,7 @@ func TestEventsComeFirst(t *testing.T) {
 // TestSessionMoves checks that resuming a session on a new connection ends the old connection and
 // its last request.
 func TestSessionMoves(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	session := b.connect(5, "a")
 	b.step(protocols.Received{From: 6, Message: ConnectRequest{Timeout: 2000, Secret: "b", Session: session.Session, Password: session.Password}})
 	b.commit()
@@ -177,8 +177,8 @@ func TestSessionMoves(t *testing.T) {
 
 // TestSilentSessionsExpire checks that the leader expires a silent client's session, but not before
 // its timeout.
-func TestSilentClientsEnd(t *testing.T) {
-	b := newBench(t)
+func TestSilentSessionsExpire(t *testing.T) {
+	b := newFixture(t)
 	b.connect(5, "a")
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/x", Flags: tree.Ephemeral}, false)
 	b.commit()
@@ -194,7 +194,7 @@ func TestSilentClientsEnd(t *testing.T) {
 
 // TestElectedAgain checks that a re-elected leader gives all sessions their full timeout.
 func TestElectedAgain(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	session := b.connect(5, "a").Session
 	tick := protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}}
 	b.step(tick)
@@ -213,7 +213,7 @@ func TestElectedAgain(t *testing.T) {
 // TestServesAfterSnapshot checks that a server that installs a snapshot disconnects its clients and
 // serves new connections.
 func TestServesAfterSnapshot(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.connect(5, "a")
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/x"}, false)
 	other := tree.New()
@@ -237,9 +237,9 @@ func TestServesAfterSnapshot(t *testing.T) {
 
 // TestQuotasAreEnforcedIfEnabled checks that the option to enforce quotas reaches the replicas
 // through the log.
-func TestQuotasHoldIfToldSo(t *testing.T) {
+func TestQuotasAreEnforcedIfEnabled(t *testing.T) {
 	for _, hold := range []bool{false, true} {
-		b := newBench(t)
+		b := newFixture(t)
 		b.server.Options.EnforceQuota = hold
 		b.step(protocols.Received{From: 5, Message: ConnectRequest{Timeout: 2000, Secret: "a"}})
 		if batch := b.log.Held[0].(tree.Batch); batch.EnforceQuotas != hold {
@@ -250,8 +250,8 @@ func TestQuotasHoldIfToldSo(t *testing.T) {
 
 // TestBatchPresumedLostTakesEffect checks that later requests are not blocked if a batch from
 // before a leader change is committed after all.
-func TestGivenUpBatchTakesEffect(t *testing.T) {
-	b := newBench(t)
+func TestBatchPresumedLostTakesEffect(t *testing.T) {
+	b := newFixture(t)
 	b.connect(5, "a")
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/x"}, false)
 	b.server.InFlight = 0 // the leader was lost: what is open will be asked for once more
@@ -269,7 +269,7 @@ func TestGivenUpBatchTakesEffect(t *testing.T) {
 // TestListsStayOutOfTheLog checks that a write waits for an earlier listing, so that only one
 // server computes the list.
 func TestListsStayOutOfTheLog(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.connect(5, "a")
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/x"}, false)
 	b.call(5, tree.Operation{Op: tree.GetChildren, Path: "/x"}, false)
@@ -288,7 +288,7 @@ func TestListsStayOutOfTheLog(t *testing.T) {
 // TestTooManyWatches checks that only the client with the most watches is disconnected when the
 // limit is exceeded.
 func TestTooManyWatches(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	for _, id := range []protocols.NodeID{5, 6} {
 		b.connect(id, string(rune(id)))
 		b.call(id, tree.Operation{Op: tree.Exists, Path: "/x"}, true)
@@ -310,7 +310,7 @@ func TestTooManyWatches(t *testing.T) {
 // TestConnectionAfterAnElection checks that the time without a leader does not count against a
 // client that connects right after an election.
 func TestConnectionAfterAnElection(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.now += time.Second
 	b.connect(5, "a")
 	b.now += 100 * time.Millisecond
@@ -322,7 +322,7 @@ func TestConnectionAfterAnElection(t *testing.T) {
 // TestLeaderStampsTheTime checks that only the leader's clock sets the tree's time. A clock that is
 // slightly behind does not move the time back, but a large correction does.
 func TestLeaderStampsTheTime(t *testing.T) {
-	leader, follower := newBench(t), newBench(t)
+	leader, follower := newFixture(t), newFixture(t)
 	leader.server.Servers = []protocols.NodeID{1, 2}
 	follower.server.Self, follower.server.Servers = 2, leader.server.Servers
 	follower.step(protocols.Requested{Command: WallClock(99 * time.Hour)})
@@ -342,10 +342,10 @@ func TestLeaderStampsTheTime(t *testing.T) {
 
 // TestEmptyContainerIsDeletedWithinOneInterval checks that an empty container remains for a while,
 // but no longer than in ZooKeeper.
-func TestEmptyContainerGoesWithinOneInterval(t *testing.T) {
+func TestEmptyContainerIsDeletedWithinOneInterval(t *testing.T) {
 	const interval = 6 // ticks
 	for phase := range interval {
-		b := newBench(t)
+		b := newFixture(t)
 		b.server.Options.ContainerInterval = interval * b.server.Options.Tick
 		b.connect(7, "a")
 		thereAfter := func(ticks int) bool {

@@ -72,7 +72,7 @@ var timerSession = protocols.Timer{Name: "session"}
 
 // Step handles an event and returns the resulting session events, in order. The result consumed is
 // false if the application must handle the event itself.
-func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (told []SessionEvent, mine bool) {
+func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (events []SessionEvent, consumed bool) {
 	switch e := event.(type) {
 	case protocols.Recovered:
 		s.connect(now, out)
@@ -94,16 +94,16 @@ func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.
 		}
 		if e.From == s.Server {
 			s.LastHeard = now
-			told = s.receive(now, e.Message, out)
+			events = s.receive(now, e.Message, out)
 		}
-		return told, true
+		return events, true
 	}
 	return nil, false
 }
 
 // Submit sends a request for an operation and returns its Xid. If the session is not connected,
 // Submit sends nothing and returns false.
-func (s *Session) Submit(now time.Duration, operation tree.Operation, watch bool, out *protocols.Effects) (xid int32, asked bool) {
+func (s *Session) Submit(now time.Duration, operation tree.Operation, watch bool, out *protocols.Effects) (xid int32, sent bool) {
 	if !s.Connected {
 		return 0, false
 	}
@@ -113,10 +113,10 @@ func (s *Session) Submit(now time.Duration, operation tree.Operation, watch bool
 }
 
 // send sends a request to the current server and adds it to the pending requests.
-func (s *Session) send(now time.Duration, call Request, out *protocols.Effects) {
+func (s *Session) send(now time.Duration, request Request, out *protocols.Effects) {
 	s.LastSent = now
-	s.Pending = append(s.Pending, call)
-	out.Send(s.Server, call)
+	s.Pending = append(s.Pending, request)
+	out.Send(s.Server, request)
 }
 
 // pingInterval returns a third of the session timeout. The client pings its server after sending
@@ -146,16 +146,16 @@ func (s *Session) scheduleTimer(now time.Duration, out *protocols.Effects) {
 
 // onTimer connects, abandons a silent server or sends a ping, whichever is due, and sets the timer
 // again.
-func (s *Session) onTimer(now time.Duration, out *protocols.Effects) (told []SessionEvent) {
+func (s *Session) onTimer(now time.Duration, out *protocols.Effects) (events []SessionEvent) {
 	if s.Server == 0 {
 		s.connect(now, out)
 	} else if now-s.LastHeard >= 2*s.pingInterval() {
-		told = s.reconnect(now, out)
+		events = s.reconnect(now, out)
 	} else if s.Connected && now-s.LastSent >= s.pingInterval() {
 		s.send(now, Request{Xid: HeartbeatXid, Operation: tree.Operation{Op: Ping}}, out)
 	}
 	s.scheduleTimer(now, out)
-	return told
+	return events
 }
 
 // connect sends a ConnectRequest to the next server in turn.
@@ -224,16 +224,16 @@ func (s *Session) receive(now time.Duration, message protocols.Message, out *pro
 		if at < 0 || at > 0 && m.Xid != HeartbeatXid {
 			return s.reconnect(now, out) // The response is out of order.
 		}
-		call := s.Pending[at]
+		request := s.Pending[at]
 		s.Pending = slices.Delete(s.Pending, at, at+1)
 		if m.Zxid > 0 { // Responses without a zxid show no state.
 			s.LastZxid = max(s.LastZxid, m.Zxid)
-			s.noteResponse(&call, &m, out)
+			s.noteResponse(&request, &m, out)
 		}
-		if isServerOp(call.Operation.Op) {
+		if isServerOp(request.Operation.Op) {
 			return nil
 		}
-		s.registerWatch(&call, m.Result.Code)
+		s.registerWatch(&request, m.Result.Code)
 		return []SessionEvent{m}
 	}
 	return nil
@@ -266,13 +266,13 @@ func (s *Session) onConnectResponse(now time.Duration, m ConnectResponse, out *p
 
 // noteResponse emits the notes from which the service's invariants learn what a response showed the
 // client.
-func (s *Session) noteResponse(call *Request, a *Response, out *protocols.Effects) {
+func (s *Session) noteResponse(request *Request, a *Response, out *protocols.Effects) {
 	saw := protocols.Note{Kind: ResponseReceived, Term: uint64(s.ID), Slot: uint64(a.Zxid)}
-	if call.Watch {
-		saw.Text = call.Operation.Path
+	if request.Watch {
+		saw.Text = request.Operation.Path
 	}
 	out.Note(saw)
-	switch op := &call.Operation; {
+	switch op := &request.Operation; {
 	case op.Op == SetWatches2 && s.RecursiveWatch != "":
 		out.Note(protocols.Note{Kind: RecursiveWatchSet, Term: uint64(s.ID), Text: s.RecursiveWatch})
 	case op.Op == tree.Create && op.Flags == tree.EphemeralSequential && a.Result.Code == tree.OK:
@@ -301,15 +301,15 @@ func (s *Session) noteResponse(call *Request, a *Response, out *protocols.Effect
 
 // registerWatch records the watch that a request has set, so that it can be restored after
 // reconnecting. A watch on a missing znode is recorded under kind 0.
-func (s *Session) registerWatch(call *Request, code tree.Code) {
-	kind := call.watchKind(code)
+func (s *Session) registerWatch(request *Request, code tree.Code) {
+	kind := request.watchKind(code)
 	if kind == 0 {
 		return
 	} else if code == tree.NoNode {
 		kind = 0
 	}
 	paths := s.Watches[kind]
-	put(&paths, call.Operation.Path, true)
+	put(&paths, request.Operation.Path, true)
 	put(&s.Watches, kind, paths)
 }
 

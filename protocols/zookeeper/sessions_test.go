@@ -11,14 +11,14 @@ import (
 )
 
 // tickOnly lets one tick pass, and commits nothing.
-func (b *bench) tickOnly() {
+func (b *fixture) tickOnly() {
 	b.now += b.server.Options.Tick
 	b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 }
 
 // distantLog is a replicator whose answers to probes take some time.
 type distantLog struct {
-	*log
+	*fakeLog
 	Latency time.Duration
 	Probes  []SentProbe
 }
@@ -27,7 +27,7 @@ func (l *distantLog) Step(now time.Duration, event protocols.Event, out *protoco
 	if e, _ := event.(protocols.Requested); e.Command == (tree.Probe{}) {
 		l.Probes = append(l.Probes, SentProbe{Request: e.Request, SentAt: now})
 	} else {
-		l.log.Step(now, event, out)
+		l.fakeLog.Step(now, event, out)
 	}
 	for ; len(l.Probes) > 0 && now >= l.Probes[0].SentAt+l.Latency; l.Probes = l.Probes[1:] {
 		out.Reply(0, l.Probes[0].Request, nil)
@@ -43,8 +43,8 @@ func TestLateProbeRepliesCount(t *testing.T) {
 		700 * time.Millisecond: false,
 		time.Hour:              false,
 	} {
-		b := newBench(t)
-		b.server.Replicator = &distantLog{log: b.log, Latency: latency}
+		b := newFixture(t)
+		b.server.Replicator = &distantLog{fakeLog: b.log, Latency: latency}
 		b.connect(5, "a")
 		for range 200 {
 			b.call(5, tree.Operation{Op: Ping}, false)
@@ -62,7 +62,7 @@ func TestLateProbeRepliesCount(t *testing.T) {
 // TestManySessionsExpireTogether checks that sessions beyond one batch do not wait for another timeout.
 func TestManySessionsExpireTogether(t *testing.T) {
 	const sessions = 20_000
-	b := newBench(t)
+	b := newFixture(t)
 	for i := range sessions {
 		enter := tree.Operation{Op: tree.CreateSession, Secret: fmt.Sprint(i), Timeout: 2000}
 		b.log.Replica.Apply(tree.Batch{Entries: []tree.Entry{{Operation: enter}}})
@@ -89,7 +89,7 @@ func TestManySessionsExpireTogether(t *testing.T) {
 
 // replyingLog is a replicator that replies to a batch in the step after the test has applied it.
 type replyingLog struct {
-	*log
+	*fakeLog
 	Requests []uint64
 }
 
@@ -98,7 +98,7 @@ func (l *replyingLog) Step(now time.Duration, event protocols.Event, out *protoc
 		out.Reply(0, l.Requests[0], nil)
 	}
 	held := len(l.Held)
-	l.log.Step(now, event, out)
+	l.fakeLog.Step(now, event, out)
 	if len(l.Held) > held {
 		l.Requests = append(l.Requests, event.(protocols.Requested).Request)
 	}
@@ -108,8 +108,8 @@ func (l *replyingLog) Step(now time.Duration, event protocols.Event, out *protoc
 // interval, and that only one batch of them is in flight at a time.
 func TestManyExpiredNodesGoTogether(t *testing.T) {
 	const nodes = 35
-	b := newBench(t)
-	b.server.Replicator = &replyingLog{log: b.log}
+	b := newFixture(t)
+	b.server.Replicator = &replyingLog{fakeLog: b.log}
 	b.server.Options.MaxBatchLength, b.server.Options.ContainerInterval = 10, time.Minute
 	b.connect(5, "a")
 	before := b.server.tree().Nodes.Count
@@ -136,7 +136,7 @@ func TestManyExpiredNodesGoTogether(t *testing.T) {
 // TestSlowBatchIsSubmittedOnce checks that a follower waits for a slow commit, but submits its
 // batch again at once if the connection to the leader breaks.
 func TestSlowBatchIsSubmittedOnce(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.server.Self, b.server.Servers, b.server.Options.MinSessionTimeout = 2, []protocols.NodeID{1, 2}, 6000
 	b.step(protocols.Received{From: 7, Message: ConnectRequest{Timeout: 6000, Secret: "s"}})
 	for b.now < 2500*time.Millisecond {
@@ -156,7 +156,7 @@ func TestSlowBatchIsSubmittedOnce(t *testing.T) {
 // only when it has to wait for a tick.
 func TestHeartbeatOvertakesSlowWrite(t *testing.T) {
 	for slow, want := range map[bool][]int32{false: {1, HeartbeatXid, 2}, true: {HeartbeatXid, 1, 2}} {
-		b := newBench(t)
+		b := newFixture(t)
 		b.connect(5, "a")
 		b.call(5, tree.Operation{Op: tree.Create, Path: "/x"}, false)
 		b.step(protocols.Received{From: 5, Message: Request{Xid: HeartbeatXid, Operation: tree.Operation{Op: Ping}}})

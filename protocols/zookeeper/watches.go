@@ -164,13 +164,13 @@ func (s *Server) triggerWatches(o *tree.Outcome, out *protocols.Effects) {
 	if len(s.Watches.ByPath) == 0 {
 		return
 	}
-	var told []protocols.NodeID // Each client gets one event per change, however many watches match.
+	var notified []protocols.NodeID // Each client gets one event per change, however many watches match.
 	for i, change := range o.Changes {
-		told = s.notifyWatchers(told[:0], change.Path, true, o, i, out)
+		notified = s.notifyWatchers(notified[:0], change.Path, true, o, i, out)
 		if change.Kind != tree.ChildrenChanged {
 			for path := change.Path; path != "/"; {
 				path = parent(path)
-				told = s.notifyWatchers(told, path, false, o, i, out)
+				notified = s.notifyWatchers(notified, path, false, o, i, out)
 			}
 		}
 	}
@@ -180,32 +180,32 @@ func (s *Server) triggerWatches(o *tree.Outcome, out *protocols.Effects) {
 // the one-time watches that fired. The argument exact is true if path is the changed znode, and
 // false if it is an ancestor. Clients in notified are skipped; the function returns that list with
 // the newly notified clients appended.
-func (s *Server) notifyWatchers(told []protocols.NodeID, path string, there bool, o *tree.Outcome, change int, out *protocols.Effects) []protocols.NodeID {
+func (s *Server) notifyWatchers(notified []protocols.NodeID, path string, exact bool, o *tree.Outcome, change int, out *protocols.Effects) []protocols.NodeID {
 	list := s.Watches.ByPath[path]
 	if len(list) == 0 {
-		return told
+		return notified
 	}
 	c := o.Changes[change]
-	meant := RecursiveWatch
+	triggered := RecursiveWatch
 	switch {
-	case !there:
+	case !exact:
 	case c.Kind == tree.ChildrenChanged:
-		meant = ChildWatch | PersistentWatch
+		triggered = ChildWatch | PersistentWatch
 	case c.Kind == tree.Deleted:
-		meant = DataWatch | ChildWatch | PersistentWatch | RecursiveWatch
+		triggered = DataWatch | ChildWatch | PersistentWatch | RecursiveWatch
 	default:
-		meant = DataWatch | PersistentWatch | RecursiveWatch
+		triggered = DataWatch | PersistentWatch | RecursiveWatch
 	}
 	// A path may have tens of thousands of watchers, so they share one message and the list is
 	// traversed only once. The message omits the ACL, which clients must not see.
 	var event protocols.Message = WatchEvent{Zxid: o.Zxid, Change: tree.Change{Kind: c.Kind, Path: c.Path}}
-	slices.Sort(told)
-	earlier, remaining := told, list[:0]
+	slices.Sort(notified)
+	earlier, remaining := notified, list[:0]
 	for _, w := range list {
-		if w.Kinds&meant != 0 {
-			w.Kinds &^= meant & (DataWatch | ChildWatch)
-			if _, notified := slices.BinarySearch(earlier, w.Connection); !notified && s.tree().MaySee(s.Connections[w.Connection].Session, c) {
-				told = append(told, w.Connection)
+		if w.Kinds&triggered != 0 {
+			w.Kinds &^= triggered & (DataWatch | ChildWatch)
+			if _, isDuplicate := slices.BinarySearch(earlier, w.Connection); !isDuplicate && s.tree().MaySee(s.Connections[w.Connection].Session, c) {
+				notified = append(notified, w.Connection)
 				out.Send(w.Connection, event)
 			}
 		}
@@ -218,7 +218,7 @@ func (s *Server) notifyWatchers(told []protocols.NodeID, path string, there bool
 	if len(remaining) < len(list) {
 		s.Watches.setWatchers(path, remaining)
 	}
-	return told
+	return notified
 }
 
 // parent returns the path of a znode's parent.
@@ -226,10 +226,10 @@ func parent(path string) string { return path[:max(1, strings.LastIndexByte(path
 
 // processWatchRequest executes a ping or a request that adds, checks, removes or restores watches,
 // and returns the result.
-func (s *Server) processWatchRequest(id protocols.NodeID, c *Connection, call *Request, out *protocols.Effects) tree.Result {
-	w := call.WatchRequest
-	result := tree.Result{Op: call.Operation.Op}
-	switch call.Operation.Op {
+func (s *Server) processWatchRequest(id protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) tree.Result {
+	w := request.WatchRequest
+	result := tree.Result{Op: request.Operation.Op}
+	switch request.Operation.Op {
 	case AddWatch:
 		if w.Kind < 0 || int(w.Kind) >= len(kindsByMode) {
 			result.Code = tree.MarshallingError
@@ -244,7 +244,7 @@ func (s *Server) processWatchRequest(id protocols.NodeID, c *Connection, call *R
 		had := s.Watches.remove(id, w.Path, kindsByType[w.Kind])
 		if had == 0 {
 			result.Code = tree.NoWatcher
-		} else if call.Operation.Op == CheckWatches {
+		} else if request.Operation.Op == CheckWatches {
 			s.Watches.add(id, w.Path, had)
 		}
 	case SetWatches, SetWatches2:

@@ -20,9 +20,9 @@ import (
 // client had an ephemeral znode in /eph.
 
 // directoryFiles holds the contents of a directory's files by name.
-type held map[string][]byte
+type directoryFiles map[string][]byte
 
-func (h held) folder() fs.FS {
+func (h directoryFiles) folder() fs.FS {
 	folder := fstest.MapFS{}
 	for name, content := range h {
 		folder[name] = &fstest.MapFile{Data: content}
@@ -30,9 +30,9 @@ func (h held) folder() fs.FS {
 	return folder
 }
 
-func folders(t testing.TB) map[string]held {
+func folders(t testing.TB) map[string]directoryFiles {
 	t.Helper()
-	all := map[string]held{}
+	all := map[string]directoryFiles{}
 	names, err := filepath.Glob("testdata/3.*/*")
 	if err != nil || len(names) == 0 {
 		t.Fatalf("no folders: %v", err)
@@ -40,7 +40,7 @@ func folders(t testing.TB) map[string]held {
 	for _, name := range names {
 		version := filepath.Base(filepath.Dir(name))
 		if all[version] == nil {
-			all[version] = held{}
+			all[version] = directoryFiles{}
 		}
 		if all[version][filepath.Base(name)], err = os.ReadFile(name); err != nil {
 			t.Fatal(err)
@@ -50,7 +50,7 @@ func folders(t testing.TB) map[string]held {
 }
 
 // clientView is a znode as a client of the real server saw it.
-type seen struct {
+type clientView struct {
 	Path string
 	Data []byte
 	Null bool
@@ -62,7 +62,7 @@ type seen struct {
 }
 
 // loadTree returns a new tree into which the server's data has been loaded.
-func plant(t testing.TB, d *Data) *tree.Tree {
+func loadTree(t testing.TB, d *Data) *tree.Tree {
 	t.Helper()
 	load, _, err := d.Load()
 	if err != nil {
@@ -86,14 +86,14 @@ func TestRealFolders(t *testing.T) {
 		}
 		for _, name := range snapshots {
 			t.Run(version+"/"+name, func(t *testing.T) {
-				d, err := Read(held{name: all[name]}.folder(), all.folder())
+				d, err := Read(directoryFiles{name: all[name]}.folder(), all.folder())
 				if err != nil {
 					t.Fatal(err)
 				}
 				if d.Zxid != 0x21 || len(d.Sessions) != 2 || len(d.TornWrites) > 0 || len(d.SkippedSnapshots) > 0 || d.Configuration() != "" {
 					t.Errorf("zxid %x, sessions %v, torn %v", d.Zxid, d.Sessions, d.TornWrites)
 				}
-				compare(t, plant(t, d), all["want.jsonl"])
+				compare(t, loadTree(t, d), all["want.jsonl"])
 			})
 		}
 	}
@@ -104,7 +104,7 @@ func compare(t *testing.T, got *tree.Tree, want []byte) {
 	ann := []tree.Identity{{Scheme: "digest", ID: "ann:7RJfAeIvrl4zdj6sS2fXrQHDvHM="}}
 	count := 0
 	for line := range bytes.Lines(want) {
-		var w seen
+		var w clientView
 		if err := json.Unmarshal(line, &w); err != nil {
 			t.Fatal(err)
 		}
@@ -136,19 +136,19 @@ func compare(t *testing.T, got *tree.Tree, want []byte) {
 
 // TestCorruption checks that changing or truncating a file at any position is either reported or
 // harmless.
-func TestDamage(t *testing.T) {
+func TestCorruption(t *testing.T) {
 	for version, all := range folders(t) {
 		whole, err := Read(all.folder(), all.folder())
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := plant(t, whole).Nodes
+		want := loadTree(t, whole).Nodes
 		snapshots, logs := listFiles(all.folder(), "snapshot"), listFiles(all.folder(), "log")
 		stored := 0
 		for _, name := range []string{snapshots[len(snapshots)-1], logs[len(logs)-1]} {
 			content := all[name]
 			try := func(what string, at int, changed []byte) {
-				damaged := held{name: changed}
+				damaged := directoryFiles{name: changed}
 				for _, other := range []string{snapshots[len(snapshots)-1], logs[len(logs)-1]} {
 					if other != name {
 						damaged[other] = all[other]
@@ -161,7 +161,7 @@ func TestDamage(t *testing.T) {
 					}
 				} else if len(d.TornWrites) > 0 {
 					stored++
-				} else if got := plant(t, d); what == "changed" && !reflect.DeepEqual(got.Nodes, want) {
+				} else if got := loadTree(t, d); what == "changed" && !reflect.DeepEqual(got.Nodes, want) {
 					t.Errorf("%s, %s changed at %d gives another tree", version, name, at)
 				}
 			}
@@ -183,22 +183,22 @@ func TestRead(t *testing.T) {
 	all := folders(t)["3.8.6"]
 	damaged := slices.Clone(all["snapshot.14"])
 	damaged[100] ^= 1
-	with := func(names string, and held) held {
+	with := func(names string, and directoryFiles) directoryFiles {
 		for name := range strings.FieldsSeq(names) {
 			and[name] = all[name]
 		}
 		return and
 	}
 	for _, test := range []struct {
-		files held
+		files directoryFiles
 		want  string // of the error, or what was passed
 	}{
-		{with("log.1", held{}), "there is no snapshot"},
-		{with("snapshot.14", held{}), "there is no log"},
-		{with("snapshot.0.gz log.1 log.13 log.15", held{"snapshot.14": damaged}), "snapshot.14 is damaged at byte"},
-		{with("snapshot.0.gz log.1", held{"snapshot.14": damaged}), "the logs end at transaction 0x12, before it"},
-		{with("snapshot.0.gz log.1 log.15", held{}), "log.15 is damaged at byte 28: transaction 0x15 follows 0x12, and those between them are missing"},
-		{with("snapshot.14 log.15", held{"log.22": nil, "snapshot.x": nil, "currentEpoch": []byte("1")}), ""},
+		{with("log.1", directoryFiles{}), "there is no snapshot"},
+		{with("snapshot.14", directoryFiles{}), "there is no log"},
+		{with("snapshot.0.gz log.1 log.13 log.15", directoryFiles{"snapshot.14": damaged}), "snapshot.14 is damaged at byte"},
+		{with("snapshot.0.gz log.1", directoryFiles{"snapshot.14": damaged}), "the logs end at transaction 0x12, before it"},
+		{with("snapshot.0.gz log.1 log.15", directoryFiles{}), "log.15 is damaged at byte 28: transaction 0x15 follows 0x12, and those between them are missing"},
+		{with("snapshot.14 log.15", directoryFiles{"log.22": nil, "snapshot.x": nil, "currentEpoch": []byte("1")}), ""},
 	} {
 		d, err := Read(test.files.folder(), test.files.folder())
 		said := ""

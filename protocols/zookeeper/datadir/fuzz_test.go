@@ -27,7 +27,7 @@ func FuzzSnapshot(f *testing.F) {
 			content = append(content, 0, 0, 0, 1, '/')
 		}
 		if d, err := readSnapshot(name, content); err == nil {
-			grow(d)
+			loadIntoTree(d)
 		}
 	})
 }
@@ -52,13 +52,13 @@ func FuzzTransaction(f *testing.F) {
 			binary.BigEndian.PutUint64(packed[12:], uint64(d.Zxid+1))
 		}
 		if d.execute(&input{file: "log.15", rest: packed}) == nil {
-			grow(d)
+			loadIntoTree(d)
 		}
 	})
 }
 
 // loadIntoTree loads the data into a new tree, and ignores errors.
-func grow(d *Data) {
+func loadIntoTree(d *Data) {
 	if load, _, err := d.Load(); err == nil {
 		tree.New().Apply(load)
 	}

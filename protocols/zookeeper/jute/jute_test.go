@@ -19,7 +19,7 @@ import (
 
 var open = []tree.ACL{{Permissions: tree.All, Identity: tree.Identity{Scheme: "world", ID: "anyone"}}}
 
-func calls() []zookeeper.Request {
+func sampleRequests() []zookeeper.Request {
 	create := tree.Operation{Op: tree.Create, Path: "/a", Data: "x", ACL: open, Flags: tree.Ephemeral}
 	return []zookeeper.Request{
 		{Xid: 1, Operation: create},
@@ -39,7 +39,7 @@ func calls() []zookeeper.Request {
 	}
 }
 
-func answers() []zookeeper.Response {
+func sampleResponses() []zookeeper.Response {
 	stat := tree.Stat{Czxid: 1, Mzxid: 2, Ctime: 3, Mtime: 4, Version: 5, Cversion: 6, Aversion: 7, EphemeralOwner: -8, DataLength: 9, NumChildren: 10, Pzxid: 11}
 	results := []tree.Result{
 		{Op: tree.Create, Path: "/a0000000001"},
@@ -67,13 +67,13 @@ func answers() []zookeeper.Response {
 
 // TestRoundTrip checks that decoding an encoded message gives the same message.
 func TestRoundTrip(t *testing.T) {
-	for _, call := range calls() {
-		got, err := DecodeRequest(AppendRequest(nil, &call)[4:])
-		if err != nil || !reflect.DeepEqual(got, call) {
-			t.Errorf("%+v came as %+v, %v", call, got, err)
+	for _, request := range sampleRequests() {
+		got, err := DecodeRequest(AppendRequest(nil, &request)[4:])
+		if err != nil || !reflect.DeepEqual(got, request) {
+			t.Errorf("%+v came as %+v, %v", request, got, err)
 		}
 	}
-	for _, answer := range answers() {
+	for _, answer := range sampleResponses() {
 		packet := AppendResponse(nil, &answer)[4:]
 		got, err := DecodeResponse(packet, answer.Result.Op)
 		if err != nil || IsEvent(packet) || !reflect.DeepEqual(got, answer) {
@@ -113,12 +113,12 @@ func TestHandshake(t *testing.T) {
 // TestMalformed checks that truncated packets are errors, and that large length fields allocate no
 // memory.
 func TestMalformed(t *testing.T) {
-	for _, call := range calls() {
-		packet := AppendRequest(nil, &call)[4:]
+	for _, request := range sampleRequests() {
+		packet := AppendRequest(nil, &request)[4:]
 		for length := range packet {
 			got, err := DecodeRequest(packet[:length])
-			if err == nil || length >= 8 && (got.Xid != call.Xid || got.Operation.Op != call.Operation.Op) {
-				t.Fatalf("%d bytes of %+v are %+v, %v", length, call, got, err)
+			if err == nil || length >= 8 && (got.Xid != request.Xid || got.Operation.Op != request.Operation.Op) {
+				t.Fatalf("%d bytes of %+v are %+v, %v", length, request, got, err)
 			}
 		}
 	}
@@ -179,8 +179,8 @@ func TestText(t *testing.T) {
 // servers.
 func TestServersOperations(t *testing.T) {
 	for _, op := range []tree.Op{tree.CreateSession, tree.ReopenSession, tree.ExpireSession, tree.DeleteContainer, 0, 77} {
-		call := zookeeper.Request{Xid: 5, Operation: tree.Operation{Op: op, Path: "/a", Session: 7}}
-		if got, err := DecodeRequest(AppendRequest(nil, &call)[4:]); err != nil || got.Operation.Op != 0 || got.Xid != 5 {
+		request := zookeeper.Request{Xid: 5, Operation: tree.Operation{Op: op, Path: "/a", Session: 7}}
+		if got, err := DecodeRequest(AppendRequest(nil, &request)[4:]); err != nil || got.Operation.Op != 0 || got.Xid != 5 {
 			t.Errorf("operation %d is %+v, %v", op, got, err)
 		}
 	}
@@ -189,17 +189,17 @@ func TestServersOperations(t *testing.T) {
 // FuzzCall checks that any request is either rejected or unchanged by encoding and decoding it
 // again.
 func FuzzCall(f *testing.F) {
-	for _, call := range calls() {
-		f.Add(AppendRequest(nil, &call)[4:])
+	for _, request := range sampleRequests() {
+		f.Add(AppendRequest(nil, &request)[4:])
 	}
 	f.Fuzz(func(t *testing.T, packet []byte) {
-		call, err := DecodeRequest(packet)
+		request, err := DecodeRequest(packet)
 		if err != nil {
 			return
 		}
-		again, err := DecodeRequest(AppendRequest(nil, &call)[4:])
-		if err != nil || !reflect.DeepEqual(again, call) {
-			t.Fatalf("%+v came as %+v, %v", call, again, err)
+		again, err := DecodeRequest(AppendRequest(nil, &request)[4:])
+		if err != nil || !reflect.DeepEqual(again, request) {
+			t.Fatalf("%+v came as %+v, %v", request, again, err)
 		}
 	})
 }
@@ -207,7 +207,7 @@ func FuzzCall(f *testing.F) {
 // FuzzReply checks that any response or watch event is either rejected or unchanged by encoding and
 // decoding it again.
 func FuzzReply(f *testing.F) {
-	for _, answer := range answers() {
+	for _, answer := range sampleResponses() {
 		f.Add(AppendResponse(nil, &answer)[4:], int32(answer.Result.Op))
 	}
 	f.Add(AppendEvent(nil, zookeeper.WatchEvent{Change: tree.Change{Kind: tree.Created, Path: "/a"}})[4:], int32(0))
@@ -308,14 +308,14 @@ func TestRealPackets(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if sent, err := again(kind, packet); err != nil || !bytes.Equal(sent[4:], packet) {
+		if sent, err := reencode(kind, packet); err != nil || !bytes.Equal(sent[4:], packet) {
 			t.Errorf("%s\n%x would be sent as\n%x, %v", kind, packet, sent, err)
 		}
 	}
 }
 
 // reencode decodes a recorded packet and returns this package's encoding of the result.
-func again(kind string, packet []byte) ([]byte, error) {
+func reencode(kind string, packet []byte) ([]byte, error) {
 	switch kind {
 	case "hello":
 		hello, omitsReadOnly, err := DecodeConnectRequest(packet)
@@ -328,8 +328,8 @@ func again(kind string, packet []byte) ([]byte, error) {
 		welcome, err := DecodeConnectResponse(packet)
 		return AppendConnectResponse(nil, welcome, len(packet) == 36), err
 	case "call":
-		call, err := DecodeRequest(packet)
-		return AppendRequest(nil, &call), err
+		request, err := DecodeRequest(packet)
+		return AppendRequest(nil, &request), err
 	}
 	if kind == "event" {
 		event, err := DecodeEvent(packet)

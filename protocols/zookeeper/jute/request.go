@@ -80,11 +80,11 @@ func (c *coder) connectResponse(w *zookeeper.ConnectResponse) {
 }
 
 // AppendRequest appends the packet for a client's request and returns the extended slice.
-func AppendRequest(to []byte, call *zookeeper.Request) []byte {
+func AppendRequest(to []byte, request *zookeeper.Request) []byte {
 	c := newEncoder(to)
-	c.int(&call.Xid)
-	c.int((*int32)(&call.Operation.Op))
-	c.request(call)
+	c.int(&request.Xid)
+	c.int((*int32)(&request.Operation.Op))
+	c.request(request)
 	return c.finish(len(to))
 }
 
@@ -94,35 +94,35 @@ var ErrHeader = errors.New("the packet has no xid and operation")
 
 // DecodeRequest decodes a client's request. After any error other than ErrHeader, the Xid and the
 // opcode are still valid. An opcode that clients may not use is decoded as 0.
-func DecodeRequest(packet []byte) (call zookeeper.Request, err error) {
+func DecodeRequest(packet []byte) (request zookeeper.Request, err error) {
 	c := newDecoder(packet)
-	c.int(&call.Xid)
-	c.int((*int32)(&call.Operation.Op))
+	c.int(&request.Xid)
+	c.int((*int32)(&request.Operation.Op))
 	if c.err != nil {
-		return call, ErrHeader
+		return request, ErrHeader
 	}
-	if c.request(&call); c.err != nil {
-		err = fmt.Errorf("operation %d: %w", call.Operation.Op, c.err)
+	if c.request(&request); c.err != nil {
+		err = fmt.Errorf("operation %d: %w", request.Operation.Op, c.err)
 	}
-	return call, err
+	return request, err
 }
 
 // request encodes or decodes the body of a request, which follows the xid and the opcode.
-func (c *coder) request(call *zookeeper.Request) {
-	w := &call.WatchRequest
-	switch call.Operation.Op {
+func (c *coder) request(request *zookeeper.Request) {
+	w := &request.WatchRequest
+	switch request.Operation.Op {
 	case zookeeper.Ping, tree.CloseSession, tree.WhoAmI:
 	case opSASL: // SASL is not supported, so it becomes an Authenticate that fails.
-		call.Operation = tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "sasl"}}}
+		request.Operation = tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "sasl"}}}
 	case tree.Check: // Clients may use Check only as part of a Multi.
 		if !c.writing {
-			call.Operation.Op = 0
+			request.Operation.Op = 0
 		}
 	case tree.Reconfigure:
-		c.nullable(&call.Reconfig.Joining)
-		c.nullable(&call.Reconfig.Leaving)
-		c.nullable(&call.Reconfig.Members)
-		c.long(&call.Reconfig.FromVersion)
+		c.nullable(&request.Reconfig.Joining)
+		c.nullable(&request.Reconfig.Leaving)
+		c.nullable(&request.Reconfig.Members)
+		c.long(&request.Reconfig.FromVersion)
 	case zookeeper.AddWatch:
 		c.text(&w.Path)
 		c.int(&w.Kind)
@@ -134,12 +134,12 @@ func (c *coder) request(call *zookeeper.Request) {
 		c.texts(&w.Data)
 		c.texts(&w.Exist)
 		c.texts(&w.Children)
-		if call.Operation.Op == zookeeper.SetWatches2 {
+		if request.Operation.Op == zookeeper.SetWatches2 {
 			c.texts(&w.Persistent)
 			c.texts(&w.Recursive)
 		}
 	default:
-		c.operation(&call.Operation, &call.Watch)
+		c.operation(&request.Operation, &request.Watch)
 	}
 }
 

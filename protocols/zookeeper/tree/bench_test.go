@@ -11,9 +11,9 @@ const million = 1_000_000
 
 // largeTree returns a tree of a million znodes with 100 bytes each, a thousand per parent, created
 // out of order.
-func large(tb testing.TB) (tree *Tree, ann *client) {
+func largeTree(tb testing.TB) (tree *Tree, ann *client) {
 	tree = New()
-	ann = enter(tree)
+	ann = openSession(tree)
 	data := strings.Repeat("d", 100)
 	for i := range million / 1000 {
 		ann.do(Operation{Op: Create, Path: fmt.Sprintf("/parent%d", i), ACL: everybody})
@@ -38,7 +38,7 @@ func heap() uint64 {
 
 func BenchmarkMillion(b *testing.B) {
 	before := heap()
-	tree, ann := large(b)
+	tree, ann := largeTree(b)
 	each := float64(heap()-before) / million
 	b.Run("snapshot", func(b *testing.B) {
 		for b.Loop() {

@@ -23,7 +23,7 @@ func TestLargeNodesAreCopiedOnce(t *testing.T) {
 	const children, size = 300, 1 << 20
 	for _, fails := range []bool{false, true} {
 		tree := New()
-		c := enter(tree)
+		c := openSession(tree)
 		for _, path := range []string{"/p", "/p/a"} {
 			c.do(Operation{Op: Create, Path: path, Data: strings.Repeat("x", size), ACL: everybody})
 		}
@@ -52,7 +52,7 @@ func TestLargeNodesAreCopiedOnce(t *testing.T) {
 
 // TestLongACL checks the size limit of ACLs, towards which duplicate entries do not count.
 func TestLongACL(t *testing.T) {
-	c := enter(New())
+	c := openSession(New())
 	for i, test := range []struct {
 		entries, different int
 		want               Code

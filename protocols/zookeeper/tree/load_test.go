@@ -15,17 +15,17 @@ import (
 func TestLoad(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		old := New()
-		enter(old)
-		enter(old, Identity{"digest", "a:b"})
+		openSession(old)
+		openSession(old, Identity{"digest", "a:b"})
 		for range rapid.IntRange(0, 20).Draw(t, "batches") {
 			old.Apply(drawBatch(t, old))
 		}
-		serve(old, Operation{Op: Reconfigure, Data: "server.1=old"})
+		executeAsServer(old, Operation{Op: Reconfigure, Data: "server.1=old"})
 		old.EndSessions()
 		invariants(t, old)
 		all := slices.Collect(old.Znodes())
 		young := New()
-		enter(young)
+		openSession(young)
 		load := Load{Backup: "monday", Zxid: old.Zxid, Time: old.Time}
 		for rest := all; !load.Last; {
 			n := rapid.IntRange(0, len(rest)).Draw(t, "nodes")
@@ -38,7 +38,7 @@ func TestLoad(t *testing.T) {
 				}
 			}
 			invariants(t, young)
-			if entered := serve(young, Operation{Op: CreateSession, Secret: "s"}); (entered.Result.Code == OK) != load.Last {
+			if entered := executeAsServer(young, Operation{Op: CreateSession, Secret: "s"}); (entered.Result.Code == OK) != load.Last {
 				t.Fatalf("after part %d, the last: %v, a client gets %+v", load.Part, load.Last, entered)
 			}
 		}
@@ -101,7 +101,7 @@ func TestMark(t *testing.T) {
 		return all
 	}
 	tree := New()
-	ann := enter(tree, Identity{"digest", "a:b"})
+	ann := openSession(tree, Identity{"digest", "a:b"})
 	ann.do(create("/a", Persistent))
 	before := tree.Snapshot().(Snapshot)
 	tree.Apply(Mark{Name: "m"})

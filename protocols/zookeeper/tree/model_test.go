@@ -17,9 +17,9 @@ import (
 )
 
 // model is a simple reference implementation of the tree: a map from path to znode.
-type model map[string]modelled
+type model map[string]modelZnode
 
-type modelled struct {
+type modelZnode struct {
 	data             string
 	version, creates int
 	owner            int64
@@ -59,7 +59,7 @@ func (m model) do(session int64, o Operation) (Code, string) {
 		if parent.owner != 0 {
 			return NoChildrenForEphemerals, ""
 		}
-		n = modelled{data: o.Data}
+		n = modelZnode{data: o.Data}
 		if o.Flags&1 != 0 {
 			n.owner = session
 		}
@@ -101,15 +101,15 @@ func drawWrite(t *rapid.T) Operation {
 func TestModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		tree, want := New(), model{"/": {}, "/zookeeper": {}, "/zookeeper/quota": {}, "/zookeeper/config": {}}
-		clients := []*client{enter(tree), enter(tree), enter(tree)}
+		clients := []*client{openSession(tree), openSession(tree), openSession(tree)}
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			i := rapid.IntRange(0, len(clients)-1).Draw(t, "client")
 			c := clients[i]
 			switch rapid.IntRange(0, 9).Draw(t, "kind") {
 			case 0:
 				c.do(Operation{Op: CloseSession})
-				maps.DeleteFunc(want, func(_ string, n modelled) bool { return n.owner == c.session })
-				clients[i] = enter(tree)
+				maps.DeleteFunc(want, func(_ string, n modelZnode) bool { return n.owner == c.session })
+				clients[i] = openSession(tree)
 			case 1, 2:
 				o := multi(rapid.SliceOfN(rapid.Custom(drawWrite), 0, 4).Draw(t, "parts")...)
 				then, code := maps.Clone(want), OK
@@ -120,7 +120,7 @@ func TestModel(t *testing.T) {
 				}
 				got := c.do(o)
 				if failed := slices.ContainsFunc(got.Result.Parts, func(r Result) bool { return r.Code != OK }); failed != (code != OK) {
-					t.Fatalf("%+v gives %s, want %d", o, show(got), code)
+					t.Fatalf("%+v gives %s, want %d", o, formatOutcome(got), code)
 				}
 				if code == OK {
 					want = then
@@ -194,7 +194,7 @@ func invariants(t *rapid.T, tree *Tree) {
 }
 
 // drawInvalidOperation draws an operation with arbitrary fields, which is usually invalid.
-func drawNonsense(t *rapid.T, depth int) Operation {
+func drawInvalidOperation(t *rapid.T, depth int) Operation {
 	if rapid.IntRange(0, 9).Draw(t, "anything") == 0 {
 		return codectest.Draw(t, reflect.TypeFor[Operation]()).(Operation)
 	}
@@ -227,7 +227,7 @@ func drawNonsense(t *rapid.T, depth int) Operation {
 	}
 	if depth < 2 {
 		for range rapid.IntRange(0, 3).Draw(t, "parts") {
-			o.Parts = append(o.Parts, drawNonsense(t, depth+1))
+			o.Parts = append(o.Parts, drawInvalidOperation(t, depth+1))
 		}
 	}
 	return o
@@ -240,7 +240,7 @@ func drawBatch(t *rapid.T, tree *Tree) Batch {
 	}
 	numbers := map[int64]uint64{}
 	for range rapid.IntRange(1, 5).Draw(t, "entries") {
-		e := Entry{Session: int64(rapid.IntRange(0, 9).Draw(t, "session")), Operation: drawNonsense(t, 0)}
+		e := Entry{Session: int64(rapid.IntRange(0, 9).Draw(t, "session")), Operation: drawInvalidOperation(t, 0)}
 		if s, open := tree.Sessions[e.Session]; open && rapid.IntRange(0, 9).Draw(t, "old") > 0 {
 			numbers[e.Session]++
 			e.Attachment, e.Number = s.Attachment, s.Number+numbers[e.Session]
@@ -252,7 +252,7 @@ func drawBatch(t *rapid.T, tree *Tree) Batch {
 
 // TestInvalidOperations checks that no batch causes a panic or breaks an invariant, and that a
 // replica restored from a split snapshot has the same state and outcomes.
-func TestNonsense(t *testing.T) {
+func TestInvalidOperations(t *testing.T) {
 	c, err := codec.NewCodec(Types())
 	if err != nil {
 		t.Fatal(err)
@@ -260,8 +260,8 @@ func TestNonsense(t *testing.T) {
 	var _ kv.SnapshotSplitter = New()
 	rapid.Check(t, func(t *rapid.T) {
 		tree, other := New(), New()
-		enter(tree)
-		enter(tree, Identity{"digest", "a:b"})
+		openSession(tree)
+		openSession(tree, Identity{"digest", "a:b"})
 		for range rapid.IntRange(1, 30).Draw(t, "batches") {
 			if rapid.IntRange(0, 9).Draw(t, "restore") == 0 || other.Zxid < tree.Zxid {
 				full := tree.Snapshot()
@@ -297,7 +297,7 @@ func TestNonsense(t *testing.T) {
 				t.Fatalf("%d operations lead from %d at %d to %d at %d", len(done), zxid, time, tree.Zxid, tree.Time)
 			}
 			invariants(t, tree)
-			tree.Read(int64(rapid.IntRange(-1, 9).Draw(t, "reader")), drawNonsense(t, 0))
+			tree.Read(int64(rapid.IntRange(-1, 9).Draw(t, "reader")), drawInvalidOperation(t, 0))
 			tree.DueForDeletion(batch.Time)
 			if diff := codec.Diff(tree, other); len(diff) > 0 {
 				t.Fatalf("a read changed %v", diff)
@@ -308,7 +308,7 @@ func TestNonsense(t *testing.T) {
 
 func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Types()) }
 
-func TestUniteRefuses(t *testing.T) {
+func TestJoinSnapshotRefusesInvalidParts(t *testing.T) {
 	parts := New().SplitSnapshot(New().Snapshot(), 160)
 	for i, parts := range [][]protocols.Record{nil, {"rubbish"}, parts[:1]} {
 		if united, err := New().JoinSnapshot(parts); err == nil {

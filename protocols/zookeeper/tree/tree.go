@@ -135,10 +135,10 @@ type undoRecord struct {
 
 // execute executes one entry and returns its outcome and true. It returns false, and changes
 // nothing, if the entry is a duplicate or an earlier entry of its connection is missing.
-func (t *Tree) execute(e Entry, enforced bool) (outcome Outcome, now bool) {
+func (t *Tree) execute(e Entry, enforced bool) (outcome Outcome, executed bool) {
 	session, open := t.Sessions[e.Session]
-	present := open && e.Attachment == session.Attachment
-	if present && e.Number != session.Number+1 {
+	isCurrent := open && e.Attachment == session.Attachment
+	if isCurrent && e.Number != session.Number+1 {
 		return outcome, false
 	}
 	t.Zxid++
@@ -152,7 +152,7 @@ func (t *Tree) execute(e Entry, enforced bool) (outcome Outcome, now bool) {
 		outcome.Result = c.executeServerOp(e.Operation)
 	case !open:
 		outcome.Result.Code = SessionExpired
-	case !present:
+	case !isCurrent:
 		outcome.Result.Code = SessionMoved
 	default:
 		session.Number++

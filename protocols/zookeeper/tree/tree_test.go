@@ -15,12 +15,12 @@ type client struct {
 }
 
 // executeAsServer executes an operation outside any session, and returns its outcome.
-func serve(tree *Tree, o Operation) Outcome {
+func executeAsServer(tree *Tree, o Operation) Outcome {
 	return tree.Apply(Batch{Time: tree.Time + 1000, Entries: []Entry{{Operation: o}}}).(Outcomes)[0]
 }
 
-func enter(tree *Tree, identities ...Identity) *client {
-	done := serve(tree, Operation{Op: CreateSession, Secret: "secret", Timeout: 9000, Identities: identities})
+func openSession(tree *Tree, identities ...Identity) *client {
+	done := executeAsServer(tree, Operation{Op: CreateSession, Secret: "secret", Timeout: 9000, Identities: identities})
 	return &client{tree: tree, session: done.Result.Session, attachment: done.Result.Attachment}
 }
 
@@ -42,7 +42,7 @@ func create(path string, flags Flags) Operation {
 	return Operation{Op: Create, Path: path, Flags: flags, ACL: everybody, Data: "x"}
 }
 
-func guarded(path string, permissions Permissions, scheme, id string) Operation {
+func createWithACL(path string, permissions Permissions, scheme, id string) Operation {
 	return Operation{Op: Create, Path: path, ACL: []ACL{{permissions, Identity{scheme, id}}}}
 }
 
@@ -55,14 +55,14 @@ func at(op Op, path string) Operation { return version(op, path, -1) }
 func multi(parts ...Operation) Operation { return Operation{Op: Multi, Parts: parts} }
 
 // formatOutcome returns the parts of an outcome that the tests compare, as a string.
-func show(o Outcome) string {
+func formatOutcome(o Outcome) string {
 	var b strings.Builder
 	r := o.Result
 	if r.Code != OK {
 		fmt.Fprintf(&b, " %d", r.Code)
 	}
 	for _, part := range r.Parts {
-		fmt.Fprintf(&b, " [%s]", show(Outcome{Result: part}))
+		fmt.Fprintf(&b, " [%s]", formatOutcome(Outcome{Result: part}))
 	}
 	if r.Path != "" {
 		b.WriteString(" " + r.Path)
@@ -182,7 +182,7 @@ var semantics = map[string][]step{
 		},
 	},
 	"ACLs": {
-		{"ann", guarded("/a", All, "auth", ""), "/a v0 c0 a0 n0 +/a */"},
+		{"ann", createWithACL("/a", All, "auth", ""), "/a v0 c0 a0 n0 +/a */"},
 		{"ann", at(GetACL, "/a"), "v0 c0 a0 n0 31:digest:ann:hash"},
 		{"bob", at(GetACL, "/a"), "-102"},
 		{"bob", at(Exists, "/a"), "-102"},
@@ -191,14 +191,14 @@ var semantics = map[string][]step{
 		{"root", create("/a/b", Persistent), "/a/b v0 c0 a0 n0 +/a/b */a"},
 		{"bob", at(Delete, "/a/b"), "-102"},
 		{"bob", at(SetData, "/a/b"), "v1 c0 a0 n0 =/a/b"},
-		{"bob", guarded("/b", All, "auth", ""), "-114"},
-		{"bob", guarded("/b", All, "world", "nobody"), "-114"},
-		{"bob", guarded("/b", All, "nosuch", "x"), "-114"},
-		{"bob", guarded("/b", All, "digest", "bob"), "-114"},
-		{"bob", guarded("/b", All, "ip", "300.1.1.1"), "-114"},
-		{"bob", guarded("/b", All, "x509", "CN=bob"), "/b v0 c0 a0 n0 +/b */"},
+		{"bob", createWithACL("/b", All, "auth", ""), "-114"},
+		{"bob", createWithACL("/b", All, "world", "nobody"), "-114"},
+		{"bob", createWithACL("/b", All, "nosuch", "x"), "-114"},
+		{"bob", createWithACL("/b", All, "digest", "bob"), "-114"},
+		{"bob", createWithACL("/b", All, "ip", "300.1.1.1"), "-114"},
+		{"bob", createWithACL("/b", All, "x509", "CN=bob"), "/b v0 c0 a0 n0 +/b */"},
 		{"bob", Operation{Op: Create, Path: "/c"}, "-114"},
-		{"bob", guarded("/c", All, "ip", "10.1.0.0/16"), "/c v0 c0 a0 n0 +/c */"},
+		{"bob", createWithACL("/c", All, "ip", "10.1.0.0/16"), "/c v0 c0 a0 n0 +/c */"},
 		{"bob", at(SetData, "/c"), "v1 c0 a0 n0 =/c"},
 		{"ann", at(SetData, "/c"), "-102"},
 		{"bob", Operation{Op: SetACL, Path: "/c", Version: -1, ACL: []ACL{
@@ -238,9 +238,9 @@ func TestSemantics(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			tree := New()
 			clients := map[string]*client{
-				"ann":  enter(tree, Identity{"digest", "ann:hash"}),
-				"bob":  enter(tree, Identity{"ip", "10.1.2.3"}),
-				"root": enter(tree, Identity{superScheme, ""}),
+				"ann":  openSession(tree, Identity{"digest", "ann:hash"}),
+				"bob":  openSession(tree, Identity{"ip", "10.1.2.3"}),
+				"root": openSession(tree, Identity{superScheme, ""}),
 			}
 			for i, s := range steps {
 				c := clients[s.client]
@@ -250,8 +250,8 @@ func TestSemantics(t *testing.T) {
 				} else {
 					got = tree.Apply(Batch{Entries: []Entry{c.entry(s.do)}, EnforceQuotas: true}).(Outcomes)[0]
 				}
-				if show(got) != s.want {
-					t.Errorf("step %d, %+v:\n got %s\nwant %s", i, s.do, show(got), s.want)
+				if formatOutcome(got) != s.want {
+					t.Errorf("step %d, %+v:\n got %s\nwant %s", i, s.do, formatOutcome(got), s.want)
 				}
 			}
 		})
@@ -261,7 +261,7 @@ func TestSemantics(t *testing.T) {
 // TestStat checks the zxids and times in a znode's Stat.
 func TestStat(t *testing.T) {
 	tree := New()
-	ann := enter(tree)
+	ann := openSession(tree)
 	ann.do(create("/a", Persistent))                 // zxid 2
 	ann.do(create("/a/b", Ephemeral))                // 3
 	ann.do(at(SetData, "/a"))                        // 4
@@ -285,7 +285,7 @@ func TestStat(t *testing.T) {
 // numbers, and only on its current connection.
 func TestExactlyOnce(t *testing.T) {
 	tree := New()
-	ann := enter(tree)
+	ann := openSession(tree)
 	first, second := ann.entry(create("/a", PersistentSequential)), ann.entry(create("/a", PersistentSequential))
 	done := tree.Apply(Batch{Entries: []Entry{second, first, first, second, first}}).(Outcomes)
 	if len(done) != 2 || done[0].Number != 1 || done[0].Result.Path != "/a0000000000" || done[1].Result.Path != "/a0000000001" {
@@ -303,7 +303,7 @@ func TestExactlyOnce(t *testing.T) {
 	} {
 		o := attach
 		test.change(&o)
-		if got := serve(tree, o); got.Result.Code != test.want || got.Secret != "new" || (got.ReopenedSession == ann.session) != (test.want == OK) {
+		if got := executeAsServer(tree, o); got.Result.Code != test.want || got.Secret != "new" || (got.ReopenedSession == ann.session) != (test.want == OK) {
 			t.Errorf("%+v: %+v", o, got)
 		}
 	}
@@ -315,35 +315,35 @@ func TestExactlyOnce(t *testing.T) {
 		t.Errorf("the new connection: %+v", got)
 	}
 	expire := Operation{Op: ExpireSession, Session: ann.session, Attachment: ann.attachment}
-	if got := serve(tree, expire); got.Result.Code != SessionMoved || got.ClosedSessions != nil {
+	if got := executeAsServer(tree, expire); got.Result.Code != SessionMoved || got.ClosedSessions != nil {
 		t.Errorf("expired though it was attached: %+v", got)
 	}
 	expire.Attachment++
-	if got := serve(tree, expire); got.Result.Code != OK || !reflect.DeepEqual(got.ClosedSessions, []int64{ann.session}) || len(tree.Sessions) != 0 {
+	if got := executeAsServer(tree, expire); got.Result.Code != OK || !reflect.DeepEqual(got.ClosedSessions, []int64{ann.session}) || len(tree.Sessions) != 0 {
 		t.Errorf("%+v", got)
 	}
 }
 
 // TestServerOperationsAreSeparate checks that a session cannot execute a server's operations, nor a
 // server a session's.
-func TestServersAlone(t *testing.T) {
+func TestServerOperationsAreSeparate(t *testing.T) {
 	tree := New()
-	ann := enter(tree)
+	ann := openSession(tree)
 	for _, op := range []Op{CreateSession, ReopenSession, ExpireSession, DeleteContainer, 77} {
 		if got := ann.do(Operation{Op: op, Session: ann.session, Password: "secret", Attachment: 1}); got.Result.Code != Unimplemented {
 			t.Errorf("%d: %+v", op, got)
 		}
 	}
-	if got := serve(tree, create("/a", Persistent)); got.Result.Code != SessionExpired {
+	if got := executeAsServer(tree, create("/a", Persistent)); got.Result.Code != SessionExpired {
 		t.Errorf("%+v", got)
 	}
 }
 
 // TestDueForDeletion checks that a container is due once its last child is deleted, and a TTL znode
 // once its time has passed.
-func TestDue(t *testing.T) {
+func TestDueForDeletion(t *testing.T) {
 	tree := New()
-	ann := enter(tree)
+	ann := openSession(tree)
 	for _, o := range []Operation{
 		{Op: CreateContainer, Path: "/new", Flags: Container, ACL: everybody},
 		multi(create("/used", Container)),
@@ -364,7 +364,7 @@ func TestDue(t *testing.T) {
 		t.Errorf("too early: %v", due)
 	}
 	for path, want := range map[string]Code{"/new": BadVersion, "/used": NotEmpty, "/stays": BadVersion, "/": NotEmpty, "/no": NoNode} {
-		if got := serve(tree, at(DeleteContainer, path)); got.Result.Code != want {
+		if got := executeAsServer(tree, at(DeleteContainer, path)); got.Result.Code != want {
 			t.Errorf("%s: %+v", path, got)
 		}
 	}
@@ -374,7 +374,7 @@ func TestDue(t *testing.T) {
 		t.Errorf("due: %v", due)
 	}
 	for _, path := range due {
-		if got := serve(tree, at(DeleteContainer, path)); show(got) != "-"+path+" */" {
+		if got := executeAsServer(tree, at(DeleteContainer, path)); formatOutcome(got) != "-"+path+" */" {
 			t.Errorf("%s: %+v", path, got)
 		}
 	}
@@ -387,8 +387,8 @@ func TestDue(t *testing.T) {
 // its deletion.
 func TestMaySee(t *testing.T) {
 	tree := New()
-	ann, bob := enter(tree, Identity{"digest", "ann:hash"}), enter(tree, Identity{"ip", "::1"})
-	ann.do(guarded("/a", All, "auth", ""))
+	ann, bob := openSession(tree, Identity{"digest", "ann:hash"}), openSession(tree, Identity{"ip", "::1"})
+	ann.do(createWithACL("/a", All, "auth", ""))
 	for _, change := range ann.do(at(Delete, "/a")).Changes {
 		if !tree.MaySee(ann.session, change) || tree.MaySee(bob.session, change) != (change.Path == "/") {
 			t.Errorf("%+v", change)

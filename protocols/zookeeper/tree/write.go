@@ -32,7 +32,7 @@ func (o *Operation) matchesVersion(version int32) bool {
 // any sequence number.
 func (c *txn) create(o Operation) Result {
 	owner, ok := c.owner(o)
-	above, _, below := splitPath(o.Path)
+	parentPath, _, below := splitPath(o.Path)
 	if !ok || !below || strings.Contains(o.Path, "\x00") {
 		return Result{Code: BadArguments}
 	}
@@ -40,7 +40,7 @@ func (c *txn) create(o Operation) Result {
 	if !ok {
 		return Result{Code: InvalidACL}
 	}
-	parent, code := c.checkAccess(above, CreateChildren)
+	parent, code := c.checkAccess(parentPath, CreateChildren)
 	if code != OK {
 		return Result{Code: code}
 	}
@@ -71,10 +71,10 @@ func (c *txn) create(o Operation) Result {
 	parent.Creates++
 	parent.Children++
 	parent.Pzxid = c.Zxid
-	c.update(above, parent)
+	c.update(parentPath, parent)
 	c.addUsage(path, 1, len(o.Data))
 	c.recordChange(Created, path, n)
-	c.recordChange(ChildrenChanged, normalizeRoot(above), parent)
+	c.recordChange(ChildrenChanged, normalizeRoot(parentPath), parent)
 	return Result{Path: path, Stat: n.stat()}
 }
 
@@ -98,11 +98,11 @@ func (c *txn) owner(o Operation) (int64, bool) {
 // delete executes a Delete operation. The znode must match the expected version and have no
 // children.
 func (c *txn) delete(o Operation) Result {
-	above, _, below := splitPath(o.Path)
+	parentPath, _, below := splitPath(o.Path)
 	if !below || strings.Contains(o.Path, "\x00") || isBuiltin(o.Path) {
 		return Result{Code: BadArguments}
 	}
-	if _, code := c.checkAccess(above, DeleteChildren); code != OK {
+	if _, code := c.checkAccess(parentPath, DeleteChildren); code != OK {
 		return Result{Code: code}
 	}
 	n, found := c.node(o.Path)
@@ -121,8 +121,8 @@ func (c *txn) delete(o Operation) Result {
 // remove deletes a childless znode, updates its parent and its quota usage, and records the changes
 // for watchers.
 func (c *txn) remove(path string, n node) {
-	above, _, _ := splitPath(path)
-	parent, _ := c.node(above)
+	parentPath, _, _ := splitPath(path)
+	parent, _ := c.node(parentPath)
 	delete(c.large, path)
 	c.set(&c.Nodes, nodeKey(path), "", false)
 	if n.Owner != 0 {
@@ -130,10 +130,10 @@ func (c *txn) remove(path string, n node) {
 	}
 	parent.Children--
 	parent.Pzxid = c.Zxid
-	c.update(above, parent)
+	c.update(parentPath, parent)
 	c.addUsage(path, -1, -len(n.Data))
 	c.recordChange(Deleted, path, n)
-	c.recordChange(ChildrenChanged, normalizeRoot(above), parent)
+	c.recordChange(ChildrenChanged, normalizeRoot(parentPath), parent)
 }
 
 // setData executes a SetData operation, which replaces a znode's data and increments its version.
@@ -200,18 +200,18 @@ func (c *txn) check(o Operation) Result {
 func (c *txn) multi(o Operation) Result {
 	parts := slices.Clone(o.Parts)
 	for i := range parts {
-		part, sensible := &parts[i], false
+		part, valid := &parts[i], false
 		switch part.Op {
 		case Create, CreateStat, CreateContainer:
-			_, sensible = c.owner(*part)
+			_, valid = c.owner(*part)
 		case CreateTTL:
-			if sensible = true; part.Flags != WithTTL && part.Flags != SequentialWithTTL {
+			if valid = true; part.Flags != WithTTL && part.Flags != SequentialWithTTL {
 				part.Op = Create
 			}
 		case Delete, SetData, Check:
-			sensible = true
+			valid = true
 		}
-		if !sensible {
+		if !valid {
 			return Result{Code: MarshallingError}
 		}
 		if part.Flags == Container {
