@@ -50,11 +50,11 @@ const configKey = "setting"
 // Step implements Setting.
 func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, hasVersion bool) {
 	result, _ := k.Client.Step(now, event, out)
-	r, told := result.(kv.Result)
+	r, hasVersion := result.(kv.Result)
 	if k.KeepsEveryVersion {
 		asked, _ := k.Client.Command.(kv.Command)
 		reads := asked.Op == kv.Get
-		if !told || reads && !r.Found {
+		if !hasVersion || reads && !r.Found {
 			return 0, false
 		}
 		if k.Version++; reads {
@@ -66,14 +66,14 @@ func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocol
 	switch broken, _ := event.(protocols.Disconnected); {
 	case r.Swapped:
 		version++
-	case k.LongPollRetry != 0 && told:
+	case k.LongPollRetry != 0 && hasVersion:
 		k.Version = max(k.Version, version) // A lagging cache reports an older version.
 		k.Request(false, now, out)
 		return k.Version, true
 	case k.LongPollRetry != 0 && broken.Peer == k.Client.Servers[k.Client.ServerIndex]:
 		out.SetTimer(timerRetry, k.LongPollRetry, k.LongPollRetry)
 	}
-	return version, told
+	return version, hasVersion
 }
 
 // Request implements Setting.
@@ -124,7 +124,7 @@ func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protoc
 					z.Request(false, now, out)
 				}
 			case t.Result.Code == tree.OK:
-				version, told, z.HasWatch = uint64(t.Result.Stat.Version)+1, true, op == tree.GetData
+				version, hasVersion, z.HasWatch = uint64(t.Result.Stat.Version)+1, true, op == tree.GetData
 			case op == tree.SetData:
 				z.Xid, _ = z.Session.Submit(now, tree.Operation{Op: tree.CreateStat, Path: configPath, ACL: tree.OpenACL()}, false, out)
 			case op == tree.GetData:
@@ -139,7 +139,7 @@ func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protoc
 			z.Xid, z.HasWatch = 0, false
 		}
 	}
-	return version, told
+	return version, hasVersion
 }
 
 // Request implements Setting.

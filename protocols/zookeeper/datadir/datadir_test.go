@@ -196,7 +196,7 @@ func TestRead(t *testing.T) {
 		{with("log.1", directoryFiles{}), "there is no snapshot"},
 		{with("snapshot.14", directoryFiles{}), "there is no log"},
 		{with("snapshot.0.gz log.1 log.13 log.15", directoryFiles{"snapshot.14": damaged}), "snapshot.14 is damaged at byte"},
-		{with("snapshot.0.gz log.1", directoryFiles{"snapshot.14": damaged}), "the logs end at transaction 0x12, before it"},
+		{with("snapshot.0.gz log.1", directoryFiles{"snapshot.14": damaged}), "the logs end at transaction 0x12, before the newest snapshot"},
 		{with("snapshot.0.gz log.1 log.15", directoryFiles{}), "log.15 is damaged at byte 28: transaction 0x15 follows 0x12, and those between them are missing"},
 		{with("snapshot.14 log.15", directoryFiles{"log.22": nil, "snapshot.x": nil, "currentEpoch": []byte("1")}), ""},
 	} {

@@ -73,9 +73,9 @@ func TestLoadRefuses(t *testing.T) {
 		{part(2, "x", a), NotEmptyError, 4},
 		{part(1, "x", b), `the znode "/a/b" has no parent`, 4},
 		{part(1, "x", a, a), `the znode "/a" is there twice`, 4},
-		{part(1, "x", Znode{Path: "a"}), `the znode "a" makes no sense`, 4},
-		{part(1, "x", Znode{Path: "/a", Mzxid: 10}), `the znode "/a" makes no sense`, 4},
-		{part(0, "x"), "the backup makes no sense", 4},
+		{part(1, "x", Znode{Path: "a"}), `the znode "a" has an invalid path, TTL or zxid`, 4},
+		{part(1, "x", Znode{Path: "/a", Mzxid: 10}), `the znode "/a" has an invalid path, TTL or zxid`, 4},
+		{part(0, "x"), "the backup has an invalid name, part number or zxid", 4},
 		{part(1, "x", a), "", 5},
 		{part(3, "x", b), NotEmptyError, 5},
 		{part(1, "y", a, b), "", 6}, // nobody has seen what there was of x
