@@ -47,8 +47,9 @@ type Options struct {
 	OriginalRuns []spec.Run
 }
 
-// Stage returns a stage factory for runner.Options. The stages end with the context.
-func (o Options) Stage(ctx context.Context) func(runner.BackendConfig) (runner.Backend, error) {
+// BackendFactory returns a function for runner.Options.NewBackend that creates real backends. Their
+// clients and waits end when ctx is canceled.
+func (o Options) BackendFactory(ctx context.Context) func(runner.BackendConfig) (runner.Backend, error) {
 	return func(play runner.BackendConfig) (runner.Backend, error) {
 		return &backend{
 			options: o, play: play, ctx: ctx, dir: filepath.Join(o.Dir, play.Run.Name), expectedExits: map[protocols.NodeID]sim.FaultKind{}, exitCanceledAt: map[protocols.NodeID]time.Time{},

@@ -103,9 +103,9 @@ func (l *lab) printReport(scenario *spec.Scenario, report *runner.Report) {
 func (l *lab) printRuns(report *runner.Report, operations int) {
 	for i := range report.Runs {
 		l.printRun(&report.Runs[i], operations)
-if failure := report.Runs[i].Failure; failure != nil {
-l.printStack(failure.Stack)
-}
+		if failure := report.Runs[i].Failure; failure != nil {
+			l.printStack(failure.Stack)
+		}
 	}
 	l.printSummary(report)
 }

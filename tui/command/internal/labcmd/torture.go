@@ -32,26 +32,27 @@ type tortureFlags struct {
 	netns     bool
 }
 
-// tortureScenario is what `torture` plays by default.
+// tortureScenario is the scenario that the command torture plays if none is named.
 const tortureScenario = "torture"
 
-// mutantScenario is the default with a mutant: most mutants go wrong when a leader dies
-// with writes in flight.
+// mutantScenario is the scenario that the command torture plays for a mutant that names none of its
+// own. Most mutants go wrong when a leader dies with writes in flight.
 const mutantScenario = "deposed-leaders"
 
-// newTorture makes `torture`: a scenario on real processes, judged as a simulated one.
+// newTorture returns the command `torture`, which plays a scenario on real processes and checks it
+// like a simulated run.
 func newTorture(l *lab) *cobra.Command {
 	var flags tortureFlags
 	cmd := &cobra.Command{
 		Use:   "torture [SCENARIO|FILE.yaml] --dir DIR",
-		Short: "Play a scenario on a real cluster, and judge it as `run` does",
+		Short: "Play a scenario on a real cluster, and check it as `run` does",
 		Long: "Torture starts the nodes of a scenario as processes, has its clients send their requests\n" +
 			"at the given times, and injects the scenario's faults: kill -9, pauses (SIGSTOP), cut\n" +
 			"and slow links, links that lose large packets (not with --netns), slow, hung and full disks,\n" +
-			"clocks that jump. At the end it judges what happened against the scenario's `expect`, in the\n" +
-			"words of `run`. Faults that real processes cannot have are left out, and reported; so are\n" +
-			"expectations that are not checked. With the protocol zookeeper, clients and applications have\n" +
-			"sessions of ZooKeeper's own.\n\n" +
+			"clocks that jump. At the end it checks what happened against the scenario's `expect`, as\n" +
+			"`run` does. Faults that real processes cannot have are left out, and reported; so are\n" +
+			"expectations that are not checked. With the protocol zookeeper, clients and applications use\n" +
+			"ZooKeeper's wire protocol; with any other, clients send raw commands over HTTP.\n\n" +
 			"With --mode swarm the seed chooses the faults, as in a sweep, but never exchanges disks or edits\n" +
 			"configurations. They come in episodes of a few seconds, and after each the cluster gets time to\n" +
 			"recover. A scenario without scripted faults is always played like that. If none is named it plays\n" +
@@ -62,7 +63,7 @@ func newTorture(l *lab) *cobra.Command {
 			"faults last: drawn faults must let through a fifth of those due, or 40 a second, and\n" +
 			"scripted ones a fiftieth, unless the scenario bounds availability itself.\n\n" +
 			"A restarted node must find every write whose fsync was acknowledged (fsync-durability), unless a\n" +
-			"fault replaced its disk. At the end the nodes that the leader reaches must have equal copies\n" +
+			"fault replaced its disk. At the end the nodes that the leader reaches must hold equal data\n" +
 			"(copies-equal), as `cluster compare` checks. Each run's summary counts the maintenance jobs that\n" +
 			"were really played.\n\n" +
 			"Each run has a folder below DIR, with everything that each node did (for `quorumlab\n" +
@@ -86,23 +87,25 @@ func newTorture(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
+// torture plays the named scenario on real processes, writes the history of each run into the run's
+// folder, and prints the report.
 func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) error {
 	if argument == "" && flags.mutant != "" {
-		m, _ := l.Catalog.Mutant(flags.mutant) // what is wrong with the name is told below
+		m, _ := l.Catalog.Mutant(flags.mutant) // An unknown name is reported by selectTortureRuns.
 		argument = cmp.Or(m.TortureScenario, mutantScenario)
 	}
 	scenario, err := l.scenario(cmp.Or(argument, tortureScenario), &flags.played)
 	if err != nil {
 		return err
 	}
-	written := scenario.Runs
-	if scenario.Runs, err = l.playable(scenario, &flags); err != nil {
+	originalRuns := scenario.Runs
+	if scenario.Runs, err = l.selectTortureRuns(scenario, &flags); err != nil {
 		return err
 	}
-	if err := refuseUnplayedExpectations(written, scenario.Runs); err != nil {
+	if err := refuseUnplayedExpectations(originalRuns, scenario.Runs); err != nil {
 		return err
 	}
-	if err := flags.folder(); err != nil {
+	if err := flags.resolveDir(); err != nil {
 		return err
 	}
 	program, err := supervisor.InstallProgram(flags.dir)
@@ -113,16 +116,16 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 		flags.netns = false
 		l.Hint("--netns is ignored: %v; a proxy is used", err)
 	}
-	play := l.realOptions(&flags, program, written).Stage(ctx)
-	report, ended := l.Run(ctx, scenario, runner.Options{Seed: flags.seed, NewBackend: func(p runner.BackendConfig) (runner.Backend, error) {
+	newBackend := l.backendOptions(&flags, program, originalRuns).BackendFactory(ctx)
+	report, runErr := l.Run(ctx, scenario, runner.Options{Seed: flags.seed, NewBackend: func(p runner.BackendConfig) (runner.Backend, error) {
 		l.Hint("%s is played for %v", p.Run.Name, p.Run.Until)
-		return play(p)
+		return newBackend(p)
 	}})
 	if len(report.Runs) == 0 {
-		return ended
+		return runErr
 	}
 	report.Mutant = flags.mutant
-	report.Unchecked = append(report.Unchecked, l.uncheckedByTorture(written, scenario.Runs, &flags)...)
+	report.Unchecked = append(report.Unchecked, l.uncheckedByTorture(originalRuns, scenario.Runs, &flags)...)
 	for i := range report.Runs {
 		result := &report.Runs[i]
 		if err := writeHistory(filepath.Join(flags.dir, result.Run.Name, historyName), result); err != nil {
@@ -135,22 +138,24 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 			fmt.Fprintln(l.Out, cli.CommandLine("replay", filepath.Join(flags.dir, report.Runs[i].Run.Name)))
 		}
 	})
-	return cmp.Or(ended, cli.ExitWith(reportCode(report))) // it may have ended in a run after those
+	return cmp.Or(runErr, cli.ExitWith(reportCode(report))) // The error belongs to a run after the reported ones.
 }
 
-// realOptions describes the processes that play the runs of a scenario.
-func (l *lab) realOptions(flags *tortureFlags, program string, written []spec.Run) cluster.Options {
+// backendOptions returns the options of the real backend for the flags of `torture`. The program is
+// the path of the executable that runs the nodes.
+func (l *lab) backendOptions(flags *tortureFlags, program string, originalRuns []spec.Run) cluster.Options {
 	return cluster.Options{
 		Dir: flags.dir, Program: program, Mutant: flags.mutant, Namespaces: flags.netns,
 		CheckTraces: func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
 			return l.judgeLives(ctx, clusterTraces(dir), watcher)
 		},
-		OriginalRuns: written,
+		OriginalRuns: originalRuns,
 	}
 }
 
-// playable returns the runs that are to be played, as the flags want them.
-func (l *lab) playable(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, error) {
+// selectTortureRuns returns the runs of a scenario that can be played on real processes and that
+// the flags select, with the duration and the random faults that the flags ask for.
+func (l *lab) selectTortureRuns(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, error) {
 	if _, err := runIndex(scenario, f.run); err != nil {
 		return nil, err
 	}
@@ -165,7 +170,7 @@ func (l *lab) playable(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, er
 		}
 	}
 	var runs []spec.Run
-	swarmless := false
+	lacksSwarm := false
 	for _, run := range scenario.Runs {
 		if f.run != "" && f.run != run.Name || !slices.Contains(playable, run.Protocol) {
 			continue
@@ -173,15 +178,15 @@ func (l *lab) playable(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, er
 		if f.duration > 0 {
 			run = runner.WithDuration(run, f.duration)
 		}
-		switch drawn := f.mode == string(scenarios.Swarm); {
-		case drawn && !run.HasSwarm():
-			swarmless = true
+		switch wantsSwarm := f.mode == string(scenarios.Swarm); {
+		case wantsSwarm && !run.HasSwarm():
+			lacksSwarm = true
 			continue
-		case drawn || f.mode == "" && run.HasSwarm() && !runner.HasFaults(&run):
-			written := run.Parameters
+		case wantsSwarm || f.mode == "" && run.HasSwarm() && !runner.HasFaults(&run):
+			original := run.Parameters
 			run = l.SwarmInEpisodes(run, f.seed)
 			for _, name := range slices.Sorted(maps.Keys(run.Parameters)) {
-				if value := run.Parameters[name]; value != written[name] {
+				if value := run.Parameters[name]; value != original[name] {
 					l.Hint("%s: the seed draws the parameter %s=%s", run.Name, name, value)
 				}
 			}
@@ -191,34 +196,35 @@ func (l *lab) playable(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, er
 	switch {
 	case len(runs) > 0:
 		return runs, nil
-	case swarmless:
+	case lacksSwarm:
 		return nil, &cli.ExitError{Code: cli.ExitInconclusive, Err: runner.ErrSwarmless}
 	case len(playable) == 0:
 		return nil, cli.UsageError("", "the mutant %s belongs to a protocol that cannot be served; there are: %s", f.mutant, strings.Join(l.ServableProtocols(), ", "))
 	}
 	protocols := slices.Compact(cli.Map(scenario.Runs, func(r spec.Run) string { return r.Protocol }))
-	return nil, cli.UsageError("", "the scenario has %s; what can be played is %s", strings.Join(protocols, ", "), strings.Join(playable, ", "))
+	return nil, cli.UsageError("", "the scenario uses %s, but only %s can be played", strings.Join(protocols, ", "), strings.Join(playable, ", "))
 }
 
-// uncheckedByTorture lists the expectations of the runs that torture leaves out although --run does not.
-func (l *lab) uncheckedByTorture(written, played []spec.Run, f *tortureFlags) (unchecked []spec.Unchecked) {
-	for _, run := range written {
+// uncheckedByTorture returns the expectations of the original runs that were not played, with the
+// reason for each. It returns none if --run selected a single run.
+func (l *lab) uncheckedByTorture(originalRuns, played []spec.Run, f *tortureFlags) (unchecked []spec.Unchecked) {
+	for _, run := range originalRuns {
 		if f.run != "" || slices.ContainsFunc(played, func(r spec.Run) bool { return r.Name == run.Name }) {
 			continue
 		}
-		reason := "the run was not played: the mutant belongs to another protocol"
+		reason := i18n.New("cluster.unchecked.other-protocol")
 		if !slices.Contains(l.ServableProtocols(), run.Protocol) {
-			reason = "the run was not played: its protocol cannot run on real processes"
+			reason = i18n.New("cluster.unchecked.lab-only")
 		} else if f.mode == string(scenarios.Swarm) && !run.HasSwarm() {
-			reason = "the run was not played: it has no `swarm`"
+			reason = i18n.New("cluster.unchecked.no-swarm")
 		}
-		unchecked = append(unchecked, runner.AllUnchecked(run, i18n.Plain(reason))...)
+		unchecked = append(unchecked, runner.AllUnchecked(run, reason)...)
 	}
 	return unchecked
 }
 
-// folder checks the folder for the clusters.
-func (f *tortureFlags) folder() error {
+// resolveDir checks that --dir names an empty or new folder, and makes the path absolute.
+func (f *tortureFlags) resolveDir() error {
 	if f.dir == "" {
 		return cli.UsageError("quorumlab torture --dir /tmp/t", "torture needs --dir DIR")
 	}

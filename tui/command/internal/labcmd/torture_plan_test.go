@@ -19,7 +19,7 @@ func TestTortureWithoutSwarm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	runs, err := (&lab{Env: &cli.Env{Lab: made}}).playable(scenario, &tortureFlags{})
+	runs, err := (&lab{Env: &cli.Env{Lab: made}}).selectTortureRuns(scenario, &tortureFlags{})
 	if err != nil || len(runs) != 1 || !runs[0].Expect.HasMeasurements() {
 		t.Errorf("%v: %+v", err, runs)
 	}
