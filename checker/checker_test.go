@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zab"
 	"quorumlab/sim"
@@ -25,8 +26,12 @@ func newRecording(t *testing.T, faults []record.FaultSpan, ops history.History) 
 		{ID: 2, Name: "c2", Side: "B", Place: 2, Contacts: []protocols.NodeID{2}, Timeout: time.Second},
 	}
 	protocol := zab.Protocol()
+	parameters, err := catalog.Parameters(protocol, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
 	w, err := sim.NewWorld(&sim.Setup{
-		Protocol: protocol, Tick: 100 * time.Millisecond, Links: protocol.Links, Names: []string{"n1", "n2", "n3"},
+		Protocol: protocol, Parameters: parameters, Tick: 100 * time.Millisecond, Links: protocol.Links, Names: []string{"n1", "n2", "n3"},
 		Clients: clients, NewStateMachine: kv.Factory(protocol, nil),
 	})
 	if err != nil {

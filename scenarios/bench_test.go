@@ -8,8 +8,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// BenchmarkSweep measures seeds a second, a seed being both scenarios of Zab in
-// both modes, on one goroutine and on two.
+// BenchmarkSweep measures seeds per second on one and on two goroutines. Each seed runs two Zab
+// scenarios in both modes.
 func BenchmarkSweep(b *testing.B) {
 	lab := newLab(b)
 	all := []*spec.Scenario{shipped(b, lab, "zab-partition"), shipped(b, lab, "zab-leader-crash")}

@@ -7,8 +7,7 @@ import (
 	"quorumlab/scenarios"
 )
 
-// TestAnswers makes sure that the worlds that are measured work: their clients are
-// answered again and again, whatever the protocol.
+// The cluster that Benchmark measures must serve its clients with every protocol.
 func TestAnswers(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
@@ -20,6 +19,6 @@ func TestAnswers(t *testing.T) {
 		}
 	}
 	if _, _, err := lab.Benchmark(t.Context(), "none", 1000, nil); err == nil {
-		t.Error("a protocol that there is not answers")
+		t.Error("Benchmark accepted a protocol that does not exist")
 	}
 }

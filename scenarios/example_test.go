@@ -8,23 +8,48 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/spec"
 )
 
-// A lab knows the protocols that it is given, with their scenarios and mutants. In a test,
+func ExampleLab_Run() {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		log.Fatal(err)
+	}
+	scenario, err := lab.Load("cap-partition")
+	if err != nil {
+		log.Fatal(err)
+	}
+	report, err := lab.Run(context.Background(), scenario, scenarios.Seed(7))
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, v := range report.Verdicts {
+		if v.Property == "linearizable" {
+			fmt.Printf("%s: %s\n", v.Run, v.Status)
+		}
+	}
+	fmt.Println("as expected:", report.Passed())
+	// Output:
+	// figure-1-2: holds
+	// figure-3-answer: violated
+	// figure-3-block: holds
+	// as expected: true
+}
+
+// A lab also knows the scenarios and mutants of the protocols that are added to it. In a test,
 // package labtest does the same in one line.
 func ExampleLab_Sweep() {
 	lab, err := scenarios.NewLab(skeleton.Protocol())
 	if err != nil {
 		log.Fatal(err)
 	}
-	scenario, err := lab.LoadBuiltin("skeleton")
+	scenario, err := lab.Load("skeleton")
 	if err != nil {
 		log.Fatal(err)
 	}
 	for _, mutant := range []string{"", "skeleton-local-reads"} {
 		report, err := lab.Sweep(context.Background(), scenarios.SweepOptions{
-			Scenarios: []*spec.Scenario{scenario}, From: 1, To: 3, Mutant: mutant,
+			Scenarios: []*scenarios.Scenario{scenario}, From: 1, To: 3, Mutant: mutant,
 		})
 		if err != nil {
 			log.Fatal(err)

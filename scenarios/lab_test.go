@@ -54,7 +54,7 @@ func library(t testing.TB, lab *scenarios.Lab) []*spec.Scenario {
 	return all
 }
 
-// sweepAll runs seeds on all cores.
+// runSweep runs a sweep, by default on all cores, and fails the test on an error.
 func sweepAll(t testing.TB, lab *scenarios.Lab, s scenarios.SweepOptions) *scenarios.SweepReport {
 	t.Helper()
 	if s.Jobs == 0 {
@@ -83,17 +83,17 @@ func TestLibraryShowsWhatItExpects(t *testing.T) {
 		t.Errorf("%d verdicts are unknown", report.Unknown)
 	}
 	for _, name := range report.NeverReached {
-		// Two seeds come to all that a scenario tells, not to every milestone
-		// of its protocol: sweep --reach-all asks for those.
+		// Two seeds reach all conditions of a scenario, but not every milestone of its protocol.
+		// Only `sweep --reach-all` requires those.
 		if strings.Contains(name, "/") {
 			t.Errorf("never reached: %s", name)
 		}
 	}
 }
 
-// TestGoldenHashes holds runs against the hashes that some machine once
-// computed: they must be the same on every machine, with any number of threads,
-// with and without the race detector. The usual run checks the first seed of each scenario.
+// TestGoldenHashes compares the hashes of traces with recorded ones. They must be the same on every
+// machine, with any number of threads, and with or without the race detector. Only the long test
+// run checks more than the first seed of each scenario.
 func TestGoldenHashes(t *testing.T) {
 	const file = "testdata/hashes.golden"
 	lab, all := newLab(t), *update || effort.Long()
@@ -109,7 +109,7 @@ func TestGoldenHashes(t *testing.T) {
 			}
 			fmt.Fprintf(&got, "%s %d %s %d\n", scenario.Name, seed, report.Hash, report.Steps)
 			if report.Steps > 70_000 || !all {
-				break // one run of so many steps shows as much as three
+				break // One seed of such a long run is enough.
 			}
 		}
 	}
@@ -130,8 +130,8 @@ func TestGoldenHashes(t *testing.T) {
 	}
 }
 
-// someRuns yields the runs of the library: all in the long run, and in the usual one the
-// first of each protocol and set of applications.
+// representativeRuns yields the first run of the library for each combination of protocol and
+// applications. In the long test run it yields all runs.
 func someRuns(t testing.TB, lab *scenarios.Lab) iter.Seq2[*spec.Scenario, *spec.Run] {
 	return func(yield func(*spec.Scenario, *spec.Run) bool) {
 		seen := map[string]bool{}
@@ -185,7 +185,7 @@ func TestSweepFindsTheSameWithAnyNumberOfJobs(t *testing.T) {
 		t.Errorf("1 job found\n%+v\n4 jobs\n%+v", reports[0], reports[1])
 	}
 	if len(reports[0].Failed) == 0 {
-		t.Error("the mutant was not found, so this compares little")
+		t.Error("the mutant was not found, so the reports have no failures to compare")
 	}
 }
 
@@ -221,8 +221,8 @@ func TestShardsMakeUpTheWhole(t *testing.T) {
 	}
 }
 
-// TestMutantIsCaughtAndShrunk: the first mutant of the zoo is found, made
-// small, and its trace replays to the same violation.
+// A sweep finds a mutant, shrinking makes the run small, and the trace of that run replays to the
+// same violation.
 func TestMutantIsCaughtAndShrunk(t *testing.T) {
 	lab := newLab(t)
 	s := scenarios.SweepOptions{

@@ -9,10 +9,9 @@ import (
 	"quorumlab/scenarios/runner"
 )
 
-// TestLanguageInAMinute: the scenario by which the language's doc.go teaches it
-// shows what it says.
+// The example scenario in the documentation of package spec must meet its own expectations.
 func TestLanguageInAMinute(t *testing.T) {
-	doc, err := os.ReadFile("language/doc.go")
+	doc, err := os.ReadFile("spec/doc.go")
 	if err != nil {
 		t.Fatal(err)
 	}

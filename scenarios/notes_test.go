@@ -10,7 +10,8 @@ import (
 	"quorumlab/sim"
 )
 
-// spoken is an observer that looks for notes of which the protocol says nothing.
+// undeclaredNoteFinder is an observer that fails the test for each kind of note that is not in
+// known.
 type spoken struct {
 	t     *testing.T
 	known []protocols.NoteKind
@@ -25,8 +26,8 @@ func (s *spoken) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// TestNotesAreKnown: a protocol tells all kinds of note that its nodes make, so that a
-// scenario which names another is wrong.
+// A protocol must declare every kind of note that its nodes emit, because the parser rejects a
+// scenario that names any other kind.
 func TestNotesAreKnown(t *testing.T) {
 	lab := newLab(t)
 	for scenario, run := range someRuns(t, lab) {

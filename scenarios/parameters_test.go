@@ -9,8 +9,8 @@ import (
 	"quorumlab/scenarios"
 )
 
-// TestWrongParametersHaveAPlace: what a protocol finds wrong with its parameters
-// is told before the run, at their place, and with what they are for.
+// An invalid protocol parameter is reported before the run, with its position in the file and a
+// description of the parameter.
 func TestWrongParametersHaveAPlace(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
@@ -29,10 +29,11 @@ func TestWrongParametersHaveAPlace(t *testing.T) {
 		{head + "threepc\nparameters: {commit_quorum: 2}\n", "", []string{"bad.yaml:3:29: ", "expected 0: only termination=quorum"}},
 		{head + "paxoscommit\nparameters: {faults: 5}\n", "", []string{"bad.yaml:3:22: ", "at most 1"}},
 		{head + "quorumstore\nparameters: {r: 1, w: 9}\n", "", []string{"bad.yaml:3:23: ", "at most n, which is 3"}},
-		// The value that does not fit is a default: the one given is the reason.
+		// The invalid value is a default, so the error points to the given value that conflicts
+		// with it.
 		{head + "quorumstore\nparameters: {n: 1}\n", "", []string{"bad.yaml:3:17: ", `r as "2", expected at most n, which is 1`}},
 		{head + "primarybackup\nparameters: {replication: none}\n", "", []string{"bad.yaml:3:27: ", `expected "local"`}},
-		// Nor is one given: what is wrong is the number of nodes.
+		// No parameter is given, so the error points to the number of nodes.
 		{head + "quorumstore\ncluster:\n  nodes: 2\n", "", []string{"bad.yaml:4:10: ", `n as "3", expected at most 2`}},
 		{head + "paxos\nparameters: {q1: 1}\n", "", []string{"bad.yaml:3:18: ", "q1 + q2 must be more"}},
 		{head + "paxos\nparameters: {q2: 1}\n", "", []string{"bad.yaml:3:18: ", `q2 as "1"`}},
@@ -59,8 +60,7 @@ func TestWrongParametersHaveAPlace(t *testing.T) {
 	}
 }
 
-// TestStreamsServeAll: a protocol for datagrams may have streams, and all may
-// have what they demand.
+// Every protocol accepts its own kind of link, and also streams.
 func TestStreamsServeAll(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
@@ -76,8 +76,8 @@ func TestStreamsServeAll(t *testing.T) {
 	}
 }
 
-// TestWorldsOfStreams: nor does an exploration give datagrams to a protocol that
-// assumes streams; and what is wrong names the protocol once.
+// The model checker rejects datagram links for a protocol that assumes streams, as well as invalid
+// parameters. The error names the protocol exactly once.
 func TestWorldsOfStreams(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"quorumlab/scenarios/runner"
 )
 
-// headOf returns the `# key: value` lines at the top of a file.
+// parseHeader returns the `# key: value` lines at the top of a file as a map.
 func headOf(text []byte) map[string]string {
 	head := map[string]string{}
 	for line := range strings.Lines(string(text)) {
@@ -27,8 +27,8 @@ func headOf(text []byte) map[string]string {
 	return head
 }
 
-// TestRegressions: what failed once, and was made small, is as expected now, but
-// for the mutant that made it fail: with that it still does.
+// Every scenario in the folder regressions must now pass. If it names a mutant, it must still fail
+// with that mutant.
 func TestRegressions(t *testing.T) {
 	lab := newLab(t)
 	files, err := filepath.Glob("regressions/*.yaml")

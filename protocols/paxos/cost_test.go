@@ -8,7 +8,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure/cost"
-	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/labtest/costtest"
 )
 
 // alone is one operation after the other, long after the election and away from
@@ -61,7 +61,7 @@ func delays(t *testing.T, c cost.Operations, leading, following int) (handed int
 // forced writes one at each acceptor.
 func TestCostOfACommand(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
-		c := labtest.Cost(t, fmt.Sprintf(alone, nodes, "write: x, value: v")).Of(cost.Write)
+		c := costtest.Cost(t, fmt.Sprintf(alone, nodes, "write: x, value: v")).Of(cost.Write)
 		handed := delays(t, c, 2, 4)
 		if sent, want := c.MessageCount(), int64(3*3*(nodes-1))+handed; sent != want {
 			t.Errorf("%d nodes: three commands take %d messages, want %d: %+v", nodes, sent, want, c.Messages)
@@ -83,21 +83,21 @@ func TestCostOfACommand(t *testing.T) {
 // lease nothing at the leader, one through the log what a write takes.
 func TestCostOfARead(t *testing.T) {
 	document := fmt.Sprintf(alone, 3, "read: x")
-	c := labtest.Cost(t, document).Of(cost.Read)
+	c := costtest.Cost(t, document).Of(cost.Read)
 	if handed := delays(t, c, 2, 4); handed != 2 || c.MessageCount() != 3*4+2*2 || len(c.Fsyncs) != 0 {
 		t.Errorf("index: %d messages %+v, forces %+v", c.MessageCount(), c.Messages, c.Fsyncs)
 	}
-	c = labtest.Cost(t, document, "parameters.reads=lease").Of(cost.Read)
+	c = costtest.Cost(t, document, "parameters.reads=lease").Of(cost.Read)
 	delays(t, c, 0, 2)
 	if sent := c.MessageCount(); sent != 2*2 || len(c.Fsyncs) != 0 {
 		t.Errorf("lease: %d messages %+v, forces %+v", sent, c.Messages, c.Fsyncs)
 	}
-	c = labtest.Cost(t, document, "parameters.reads=log").Of(cost.Read)
+	c = costtest.Cost(t, document, "parameters.reads=log").Of(cost.Read)
 	delays(t, c, 2, 4)
 	if len(c.Fsyncs) != 3 {
 		t.Errorf("log: forces %+v", c.Fsyncs)
 	}
-	c = labtest.Cost(t, document, "parameters.reads=local").Of(cost.Read)
+	c = costtest.Cost(t, document, "parameters.reads=local").Of(cost.Read)
 	delays(t, c, 0, 0)
 	if c.MessageCount() != 0 || len(c.Fsyncs) != 0 {
 		t.Errorf("local: messages %+v, forces %+v", c.Messages, c.Fsyncs)
@@ -110,7 +110,7 @@ func TestCostOfARead(t *testing.T) {
 // phases, 2(n-1) for the first heartbeats of the ballot, and n-1 for the news.
 func TestCostOfTheSynod(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
-		c := labtest.Cost(t, fmt.Sprintf(alone, nodes, "write: x, value: v"), "parameters.proposers=all").Of(cost.Write)
+		c := costtest.Cost(t, fmt.Sprintf(alone, nodes, "write: x, value: v"), "parameters.proposers=all").Of(cost.Write)
 		delays(t, c, 4, 4)
 		forced := map[string]int64{}
 		for _, f := range c.Fsyncs {
@@ -145,7 +145,7 @@ workload:
   random: {from: 5s, until: 9s, rate: 50/s, keys: 3, mix: {write: 100}}
 until: 12s
 `
-	c := labtest.Cost(t, document).Of(cost.Write)
+	c := costtest.Cost(t, document).Of(cost.Write)
 	if c.Answered < 1000 {
 		t.Fatalf("%d commands were answered", c.Answered)
 	}
@@ -192,7 +192,7 @@ workload:
 	last := func(pipeline int) time.Duration {
 		least := time.Hour
 		for _, at := range []string{"n1", "n2", "n3"} {
-			report := labtest.Run(t, fmt.Sprintf(document, at), fmt.Sprint("parameters.pipeline=", pipeline))
+			report := costtest.Run(t, fmt.Sprintf(document, at), fmt.Sprint("parameters.pipeline=", pipeline))
 			took := time.Duration(0)
 			for _, o := range report.Runs[0].History {
 				if o.Outcome != history.OK {

@@ -8,7 +8,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/paxos"
-	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/labtest/costtest"
 )
 
 // What cannot work is refused at the start, by the name of what is wrong.
@@ -54,7 +54,7 @@ func TestParametersThatCannotWork(t *testing.T) {
 
 // Streams, which break instead of losing, serve as well as datagrams.
 func TestOnStreams(t *testing.T) {
-	report := labtest.Run(t, `
+	report := costtest.Run(t, `
 name: streams
 title: on streams
 protocol: paxos

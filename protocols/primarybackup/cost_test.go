@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/measure/cost"
-	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/labtest/costtest"
 )
 
 // alone is one write after the other, asked of the primary.
@@ -36,7 +36,7 @@ func TestCostOfAWrite(t *testing.T) {
 	forces := map[string]int{"none": 0, "async": 1, "sync": 1}   // of each backup
 	for replication, delays := range map[string]int{"none": 0, "async": 0, "sync": 2} {
 		for _, nodes := range []int{2, 3, 5} {
-			c := labtest.Cost(t, alone, "parameters.replication="+replication, "parameters.reads=local", fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
+			c := costtest.Cost(t, alone, "parameters.replication="+replication, "parameters.reads=local", fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
 			want := cost.Delays{Role: "primary", Delays: delays, Operations: 2}
 			if c.Answered != 2 || len(c.Delays) != 1 || c.Delays[0] != want {
 				t.Errorf("%s, %d nodes: delays %+v, want %+v", replication, nodes, c.Delays, want)
@@ -66,7 +66,7 @@ func TestCostOfARead(t *testing.T) {
 	} {
 		document := strings.NewReplacer("at: n1", "at: "+test.at, "write: x, value: a", "read: x", "write: x, value: b", "read: y").Replace(alone)
 		for _, replication := range []string{"async", "sync"} {
-			c := labtest.Cost(t, document, "parameters.reads="+test.reads, "parameters.replication="+replication).Of(cost.Read)
+			c := costtest.Cost(t, document, "parameters.reads="+test.reads, "parameters.replication="+replication).Of(cost.Read)
 			want := cost.Delays{Role: test.asked, Delays: test.delays, Operations: 2}
 			if c.Answered != 2 || len(c.Delays) != 1 || c.Delays[0] != want || c.MessageCount() != test.messages || len(c.Fsyncs) != 0 {
 				t.Errorf("%s, %s at %s: %d messages %+v, delays %+v, forces %+v",
@@ -95,7 +95,7 @@ func TestCostOfAWriteThatWaitsForTheLiving(t *testing.T) {
 		{"all", document, 0, 0, 0, 0, 0},
 		{"alive", document, 2, 2, 8, 2, 2},
 	} {
-		c := labtest.Cost(t, test.document, "parameters.replication=sync", "parameters.wait="+test.wait).Of(cost.Write)
+		c := costtest.Cost(t, test.document, "parameters.replication=sync", "parameters.wait="+test.wait).Of(cost.Write)
 		if c.Answered != int64(test.answered) {
 			t.Errorf("wait=%s: %d answered, want %d", test.wait, c.Answered, test.answered)
 		}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/measure/cost"
-	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/labtest/costtest"
 )
 
 // alone is three operations, one after the other, at an owner, between two
@@ -45,7 +45,7 @@ func TestCostOfOperations(t *testing.T) {
 		{"a read takes one round, though it would write back", "writeback: on", "n1", read, cost.Read, 4, 0, 2},
 		{"a read of one takes no delay, and asks all", "r: 1", "n1", read, cost.Read, 4, 0, 0},
 	} {
-		c := labtest.Cost(t, fmt.Sprintf(alone, test.parameters, test.at, test.operation)).Of(test.kind)
+		c := costtest.Cost(t, fmt.Sprintf(alone, test.parameters, test.at, test.operation)).Of(test.kind)
 		var forced int64
 		for _, f := range c.Fsyncs {
 			forced += f.Count
@@ -61,7 +61,7 @@ func TestCostOfOperations(t *testing.T) {
 
 // A reader who meets a write under way pays for a second round: ABD's write-back.
 func TestCostOfAWriteBack(t *testing.T) {
-	c := labtest.Cost(t, `
+	c := costtest.Cost(t, `
 name: meeting
 title: a read meets a write that has reached one owner
 protocol: quorumstore
@@ -114,7 +114,7 @@ func TestCostOfASloppyQuorum(t *testing.T) {
 		{"sloppy: on, w: 3, conflicts: lww", 3, 6, 3, 2},
 		{"sloppy: off, w: 3, conflicts: lww", 0, 0, 0, 0},
 	} {
-		c := labtest.Cost(t, fmt.Sprintf(document, test.parameters+", handoff_every: 1000", "n1", "write: x, value: v")).Of(cost.Write)
+		c := costtest.Cost(t, fmt.Sprintf(document, test.parameters+", handoff_every: 1000", "n1", "write: x, value: v")).Of(cost.Write)
 		var forced int64
 		for _, f := range c.Fsyncs {
 			forced += f.Count

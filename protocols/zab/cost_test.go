@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/measure/cost"
-	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/labtest/costtest"
 )
 
 // alone is one operation after the other, long after the election, which the
@@ -35,7 +35,7 @@ until: 10s
 func TestCostOfAWrite(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
 		leader := fmt.Sprintf("n%d", nodes)
-		c := labtest.Cost(t, fmt.Sprintf(alone, leader, "write: x, value: v"), fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
+		c := costtest.Cost(t, fmt.Sprintf(alone, leader, "write: x, value: v"), fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
 		want := []cost.Delays{{Role: "following", Delays: 4, Operations: 1}, {Role: "leading", Delays: 2, Operations: 2}}
 		if c.Answered != 3 || !slices.Equal(c.Delays, want) {
 			t.Errorf("%d nodes: %d answered, delays %+v", nodes, c.Answered, c.Delays)
@@ -57,7 +57,7 @@ func TestCostOfObservers(t *testing.T) {
 	for _, observers := range []int{0, 1, 4} {
 		for _, at := range []string{"n3", fmt.Sprintf("n%d", 3+observers)} {
 			document := fmt.Sprintf(alone, at, "write: x, value: v")
-			c := labtest.Cost(t, document, "cluster.members=3", fmt.Sprintf("cluster.nodes=%d", 3+observers)).Of(cost.Write)
+			c := costtest.Cost(t, document, "cluster.members=3", fmt.Sprintf("cluster.nodes=%d", 3+observers)).Of(cost.Write)
 			delays := map[string]int{"leading": 2, "following": 4, "observing": 4}
 			for _, d := range c.Delays {
 				if d.Delays != delays[d.Role] {
@@ -82,12 +82,12 @@ func TestCostOfObservers(t *testing.T) {
 // costs nothing.
 func TestCostOfARead(t *testing.T) {
 	document := fmt.Sprintf(alone, "n3", "read: x")
-	c := labtest.Cost(t, document).Of(cost.Read)
+	c := costtest.Cost(t, document).Of(cost.Read)
 	want := []cost.Delays{{Role: "following", Delays: 4, Operations: 1}, {Role: "leading", Delays: 2, Operations: 2}}
 	if sent := c.MessageCount(); sent != 3*4+2 || !slices.Equal(c.Delays, want) || len(c.Fsyncs) != 0 {
 		t.Errorf("%d messages %+v, delays %+v, forces %+v", sent, c.Messages, c.Delays, c.Fsyncs)
 	}
-	c = labtest.Cost(t, document, "parameters.reads=local").Of(cost.Read)
+	c = costtest.Cost(t, document, "parameters.reads=local").Of(cost.Read)
 	want = []cost.Delays{{Role: "following", Operations: 1}, {Role: "leading", Operations: 2}}
 	if c.MessageCount() != 0 || !slices.Equal(c.Delays, want) || len(c.Fsyncs) != 0 {
 		t.Errorf("local: messages %+v, delays %+v, forces %+v", c.Messages, c.Delays, c.Fsyncs)
@@ -97,7 +97,7 @@ func TestCostOfARead(t *testing.T) {
 // With many writes at once several share a forced write, and an ACK or a COMMIT
 // stands for more than one; how long a chain is does not change.
 func TestCostOfABatch(t *testing.T) {
-	c := labtest.Cost(t, `
+	c := costtest.Cost(t, `
 name: batch
 title: eight sessions write at once
 protocol: zab

@@ -1,5 +1,6 @@
-# The course: its chapters follow the lecture notes (spec.Rows), and a lesson is a scenario of the library.
-# Behind its name may stand what to set in it, such as fewer nodes than a screen can show. TestChapters checks that every lesson exists, and that nothing of the notes is missing.
+# The chapters of the course, in the order of the topics (spec.TopicNames). A lesson is the name of a
+# built-in scenario, optionally followed by overrides, such as a cluster size that fits the screen.
+# TestChapters checks that every lesson exists, and that every scenario with a topic is a lesson.
 - title: {en: From one machine to many, zh: 从一台机器到多台}
   lessons: [one-application, tiers, scaling-out, service-registry]
 - title: {en: Sessions, zh: 会话}

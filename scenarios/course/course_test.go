@@ -7,7 +7,7 @@ import (
 	"quorumlab/scenarios"
 )
 
-// TestChapters has lessons in every chapter, each once, and whatever shows a row of the lecture notes among them.
+// Every chapter has lessons, no lesson occurs twice, and every scenario with a topic is a lesson.
 func TestChapters(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {

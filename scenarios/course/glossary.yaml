@@ -1,5 +1,5 @@
 # The terms of the field, explained in a sentence or two. Names that mean the same are separated by commas. Properties are
-# explained where they are judged (checker, Properties).
+# defined in the packages checker/invariant and checker/property.
 abort, aborted: "To undo a transaction everywhere, as if it had never begun."
 acceptor: "A Paxos node that votes. A value is chosen once a quorum of acceptors has accepted it in one ballot."
 ack, acknowledged: "An answer that says: I have it on disk, or: it is done. What a client was told is done must never be lost."
@@ -33,12 +33,12 @@ log: "The sequence of all changes, in order. Replicas with equal logs have equal
 majority: "More than half. Any two majorities have a node in common."
 "null, nothing, –": "No value: the key was never written, or this node does not have it."
 observer: "A server that keeps a copy and answers reads, but has no vote."
-open: "A property is open while it cannot be judged yet, usually until the run is over. The verdicts (key 6) list all properties."
+open: "A property is open while it cannot be decided yet, usually until the run is over. The verdicts (key 6) list all properties."
 participant: "A node that takes part in a transaction: it votes, and carries out the decision."
 phase, role: "What a node is doing in its protocol now, such as leading, following or looking for a leader."
 primary: "The replica that takes all writes and passes them on to its backups."
 promised: "What an acceptor or follower will refuse from now on: everything from a lower ballot or epoch."
-property, properties: "What the judges check in a run, such as: no acknowledged write is lost. It holds, is violated, or is still open."
+property, properties: "Something that is checked in a run, such as: no acknowledged write is lost. It holds, is violated, or is still open."
 proposer: "A Paxos node that tries to get a value chosen."
 quorum: "Enough nodes to decide, usually a majority. Any two quorums share a node, so the next one learns what the last one decided."
 replica, replicas: "One of several copies of the same data."

@@ -14,8 +14,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// TestRows checks that every row of the source is shown by a run that some verdict is expected of, in the order
-// of the source.
+// Every topic is demonstrated by a run that has expectations, and the rows are in the order of the
+// topics.
 func TestRows(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
@@ -36,8 +36,9 @@ func TestRows(t *testing.T) {
 	}
 }
 
-// TestRowsExplored: what a run of the source's rows violates `check` finds too, or it says why nothing put it to
-// the test. The usual run explores few states: it sees to it that nothing is said to hold.
+// If a run with a topic violates a property, the model checker must find a violation too, or say
+// why it could not. The short test run explores few states, and only verifies that no such property
+// is reported to hold.
 func TestRowsExplored(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
@@ -79,8 +80,9 @@ func TestRowsExplored(t *testing.T) {
 	}
 }
 
-// missedAround explores up to so many states. It returns those of the properties that it neither finds
-// violated nor explains why not, and whether it has reached every state.
+// findMissedViolations explores at most the given number of states. It returns those of the given
+// properties for which there is neither a violation nor an explanation, and whether the search was
+// complete.
 func missedAround(t *testing.T, lab *scenarios.Lab, entry *explore.Entry, run *spec.Run, properties []string, states int) (missed []string, complete bool) {
 	model, _, err := entry.Make(nil)
 	if err != nil {

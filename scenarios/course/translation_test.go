@@ -13,14 +13,14 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// lessons are the scenarios that a student without a teacher can follow.
+// selfStudyLessons lists the scenarios that a student must be able to follow without a teacher.
 var lessons = []string{
 	"cap-partition", "mysql-ab", "2pc-coordinator-crash", "3pc-partition", "paxos-duelling-proposers",
 	"zab-leader-crash", "zab-partition", "quorum-rw", "lww-clock-skew", "isolated-voter",
 }
 
-// TestTranslations finds each line of the lessons, and of what shows a row of the lecture notes, in
-// Chinese, and no translation of a line that there is not, or not any more.
+// Every line of the self-study lessons and of the scenarios with a topic has a Chinese translation,
+// and every translation belongs to an existing line.
 func TestTranslations(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
@@ -75,7 +75,8 @@ func TestTranslations(t *testing.T) {
 	}
 }
 
-// TestLessons has each run of a lesson ask, then say why, and propose what to try.
+// Each run of a self-study lesson asks a question, then explains the answer and suggests something
+// to try.
 func TestLessons(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
@@ -104,13 +105,13 @@ func TestLessons(t *testing.T) {
 	}
 }
 
-// TestTranslate changes the words of a scenario, not the scenario.
+// Translate changes only the narration, and leaves the original scenario as it is.
 func TestTranslate(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A line of somebody's own has no translation.
+	// A line that the user has changed has no translation.
 	scenario, err := lab.LoadBuiltin("cap-partition", "timeline.0.say=Mine.")
 	if err != nil {
 		t.Fatal(err)

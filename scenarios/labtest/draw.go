@@ -13,84 +13,86 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// A run has three parts: the cluster comes up, faults strike, and then everything is
-// repaired while the clients go on asking.
+// In a drawn run the cluster starts, then faults are injected, and finally everything is repaired
+// while the clients continue.
 const (
-	calm    = 3 * time.Second  // when the faults begin
-	settled = 12 * time.Second // when they are over
-	after   = 4 * time.Second  // how long clients go on at least
+	faultsStart = 3 * time.Second
+	faultsEnd   = 12 * time.Second
+	// minRecovery is the least time for which clients continue after faultsEnd.
+	minRecovery = 4 * time.Second
 )
 
-// draw draws a run and returns it as a scenario, as if read from a file. Its faults and
-// operations are those that a sweep would draw with the seed.
-func (c *checks) draw(t *rapid.T, seed uint64) (*spec.Scenario, error) {
-	scenario, err := c.lab.Parse("drawn.yaml", strings.NewReader(c.space.document(t)))
+// drawScenario draws a scenario with one run. Its faults and operations are those that a sweep
+// would draw with the given seed.
+func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, error) {
+	scenario, err := p.lab.Parse("drawn.yaml", strings.NewReader(p.space.drawDocument(t)))
 	if err != nil {
 		return nil, err
 	}
 	run := &scenario.Runs[0]
-	run.Expect.Properties = maps.Clone(c.space.Expect)
-	// The limit on progress depends on the tick, which only a swarm that asks for edits changes.
-	run.Swarm.Faults = slices.DeleteFunc(slices.Clone(c.space.Faults), func(kind spec.FaultKind) bool {
-		return kind == spec.FaultEdit || (kind == spec.FaultMembership || kind == spec.FaultHandover) && !c.space.Protocol.SupportsReconfigure
+	run.Expect.Properties = maps.Clone(p.space.Expect)
+	// The limit on progress depends on the tick, so configuration edits are left out.
+	run.Swarm.Faults = slices.DeleteFunc(slices.Clone(p.space.Faults), func(kind spec.FaultKind) bool {
+		return kind == spec.FaultEdit || (kind == spec.FaultMembership || kind == spec.FaultHandover) && !p.space.Protocol.SupportsReconfigure
 	})
-	if c.space.Protocol.SupportsLearners && slices.Contains(run.Swarm.Faults, spec.FaultMembership) {
+	if p.space.Protocol.SupportsLearners && slices.Contains(run.Swarm.Faults, spec.FaultMembership) {
 		node := rapid.Map(rapid.SampledFrom(run.Cluster.Nodes), func(n spec.Node) protocols.NodeID { return n.ID })
 		run.Cluster.Members = rapid.SliceOfNDistinct(node, 1, len(run.Cluster.Nodes), rapid.ID).Draw(t, "members")
 	}
-	if c.space.Shape != nil {
-		c.space.Shape(t, run)
+	if p.space.Shape != nil {
+		p.space.Shape(t, run)
 	}
 	shaped := run.Timeline
-	*run = c.lab.Swarm(*run, seed)
+	*run = p.lab.Swarm(*run, seed)
 	run.Timeline = append(slices.DeleteFunc(run.Timeline, func(e spec.Entry) bool {
-		_, lasts := e.Action.(spec.Core) // it would leave nodes down or cut off
-		return lasts
+		_, isPermanent := e.Action.(spec.Core) // A Core entry would leave nodes down or cut off
+		return isPermanent
 	}), shaped...)
-	return c.lab.Parse("drawn.yaml", strings.NewReader(spec.Render(scenario)))
+	return p.lab.Parse("drawn.yaml", strings.NewReader(spec.Render(scenario)))
 }
 
-// document draws the parameters, the cluster with its disks and clocks, the links and the clients.
-func (s *Space) document(t *rapid.T) string {
+// drawDocument draws the YAML text of a scenario: its parameters, cluster, disks, clocks, links and
+// clients.
+func (s *Space) drawDocument(t *rapid.T) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	number := func(what string, least, most int) int { return rapid.IntRange(least, most).Draw(t, what) }
+	number := func(what string, low, high int) int { return rapid.IntRange(low, high).Draw(t, what) }
 	line("name: drawn\nprotocol: %s\nparameters: {", s.Protocol.Name)
 	for _, name := range slices.Sorted(maps.Keys(s.Parameters)) {
 		line("  %s: %q,", name, rapid.SampledFrom(s.Parameters[name]).Draw(t, name))
 	}
-	nodes, force := rapid.SampledFrom(s.Nodes).Draw(t, "nodes"), number("fsync", 0, 20)
-	line("  }\ncluster:\n  nodes: %d\n  disk: {latency: {uniform: [%dms, %dms]}}\n  clocks:", nodes, force, 2*force)
+	nodes, fsync := rapid.SampledFrom(s.Nodes).Draw(t, "nodes"), number("fsync", 0, 20)
+	line("  }\ncluster:\n  nodes: %d\n  disk: {latency: {uniform: [%dms, %dms]}}\n  clocks:", nodes, fsync, 2*fsync)
 	for i := range nodes {
 		line("    n%d: {skew: %dms, drift: %dppm}", i+1, number("skew", 0, 2000), number("drift", -1000, 1000))
 	}
 	line("links:\n  delay: {uniform: [%dms, %dms]}", number("delay", 1, 20), 20+number("jitter", 0, 100))
-	if s.Protocol.Links == protocols.Datagram { // no limit on progress holds if more is lost for ever; faults lose more
+	if s.Protocol.Links == protocols.Datagram { // With more permanent loss, no liveness limit would hold.
 		line("  loss: %d%%\n  duplicate: %d%%\n  reorder: %d%%", number("loss", 0, 10), number("duplicate", 0, 20), number("reorder", 0, 20))
 	}
 	line("clients:")
 	for range number("clients", 1, 4) {
 		line("  - {timeout: 500ms, retry: %s}", rapid.SampledFrom([]string{"[]", "all"}).Draw(t, "retry"))
 	}
-	// A node that lost its disk must be able to catch up, also one entry at a time over bad links.
-	work, asking := "rate: 1/s, keys: 2, mix: {read: 2, write: 2, cas: 1, delete: 1}", settled+max(s.Liveness, after)
-	until := asking + time.Second
+	// A node that lost its disk must be able to catch up, even one entry at a time over bad links, so the load is low.
+	work, clientsEnd := "rate: 1/s, keys: 2, mix: {read: 2, write: 2, cas: 1, delete: 1}", faultsEnd+max(s.Liveness, minRecovery)
+	until := clientsEnd + time.Second
 	if s.Bank {
 		line("initial: {k1: 20, k2: 20, k3: 20, k4: 20, k5: 20, k6: 20, k7: 20, k8: 20}")
-		work, until = bank(t), 2*asking // by when everything must be decided
+		work, until = drawBankWorkload(t), 2*clientsEnd // This leaves time to decide every transaction.
 	}
-	line("workload: {random: {from: 1s, until: %v, %s}}", asking, work)
+	line("workload: {random: {from: 1s, until: %v, %s}}", clientsEnd, work)
 	line("until: %v\ndeadline: 500ms", until)
-	line("swarm: {faults: [crash], from: %v, until: %v, last: [10ms, 2s], down: %d}", calm, settled, nodes)
-	line("timeline: [{at: %v, restart: all}]", settled)
+	line("swarm: {faults: [crash], from: %v, until: %v, last: [10ms, 2s], down: %d}", faultsStart, faultsEnd, nodes)
+	line("timeline: [{at: %v, restart: all}]", faultsEnd)
 	if s.Liveness > 0 {
 		line("liveness: {within: %v}", s.Liveness)
 	}
 	return b.String()
 }
 
-// bank draws what the clients of a bank do.
-func bank(t *rapid.T) string {
+// drawBankWorkload draws the rate, keys and mix of operations for the clients of a bank, as YAML.
+func drawBankWorkload(t *rapid.T) string {
 	keys, look := rapid.IntRange(2, 8).Draw(t, "keys"), 0
 	if keys > 2 {
 		look = 50 * rapid.IntRange(0, 2).Draw(t, "look")

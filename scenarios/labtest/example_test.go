@@ -1,18 +1,23 @@
 package labtest_test
 
 import (
+	"fmt"
 	"testing"
 
 	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/spec"
 )
 
-// The whole test of a protocol, in any module: random runs drawn by rapid, and every state of a
-// small world.
+// A protocol's test calls these functions with its *testing.T. An example has none, so it borrows
+// the *testing.B of a benchmark.
 func Example() {
-	_ = func(t *testing.T) {
-		labtest.Check(t, labtest.Space{Protocol: skeleton.Protocol(), Nodes: []int{3, 5}, Faults: spec.FaultKinds()})
-		labtest.Explore(t, skeleton.Protocol(), "crashes=2")
-	}
+	mine := skeleton.Protocol()
+	testing.Benchmark(func(t *testing.B) {
+		defer t.SkipNow() // Run only once.
+		labtest.Check(t, labtest.Space{Protocol: mine})
+		labtest.Sweep(t, mine, "skeleton", 3)
+		labtest.Explore(t, mine, "crashes=1")
+		fmt.Println("failed:", t.Failed())
+	})
+	// Output: failed: false
 }

@@ -13,8 +13,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// folderOf returns where rapid leaves the failures of a test.
-func folderOf(test string) string {
+// failureFolder returns the folder in which rapid saves the failures of the named test.
+func failureFolder(test string) string {
 	safe := strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) || r == '-' || r == '_' {
 			return r
@@ -24,19 +24,24 @@ func folderOf(test string) string {
 	return filepath.Join("testdata", "rapid", safe)
 }
 
-func (c *checks) scenarioFile() string { return filepath.Join(c.folder, "smallest.yaml") }
+// scenarioFile returns the path at which the smallest failing scenario is saved.
+func (p *propertyTest) scenarioFile() string { return filepath.Join(p.folder, "smallest.yaml") }
 
-func (c *checks) traceFile() string { return filepath.Join(c.folder, "smallest.trace.jsonl") }
+// traceFile returns the path at which the trace of the smallest failing run is saved.
+func (p *propertyTest) traceFile() string { return filepath.Join(p.folder, "smallest.trace.jsonl") }
 
-// save further shrinks the failure that rapid leaves, removing what rapid cannot, and
-// writes its scenario, in the form of those in scenarios/regressions, and the trace of its
-// run.
-func (c *checks) save(test string) error {
-	if err := os.MkdirAll(c.folder, 0o755); err != nil {
+// saveFailure shrinks the failure of the named test further than rapid can, and writes its trace
+// and its scenario, in the format of scenarios/regressions. It does nothing if there was no
+// failure.
+func (p *propertyTest) saveFailure(test string) error {
+	if p.failure == nil {
+		return nil
+	}
+	if err := os.MkdirAll(p.folder, 0o755); err != nil {
 		return err
 	}
-	f := c.failed
-	if shrunk, err := c.lab.Shrink(context.Background(), *f, nil); err == nil { // only a violation can be shrunk
+	f := p.failure
+	if shrunk, err := p.lab.Shrink(context.Background(), *f, nil); err == nil { // An unknown verdict cannot be shrunk.
 		f = &shrunk.Failure
 	}
 	var head, trace bytes.Buffer
@@ -45,17 +50,17 @@ func (c *checks) save(test string) error {
 		fmt.Fprintf(&head, "# mutant: %s\n", f.Mutant)
 	}
 	fmt.Fprintf(&head, "# seed: %d\n#\n# %s\n# Found by %s.\n", f.Seed, render.English(f.Detail), test)
-	fmt.Fprintf(&head, "# Its trace is %s", c.traceFile())
-	if files, _ := filepath.Glob(filepath.Join(c.folder, "*.fail")); files != nil { // their names sort by time
-		fmt.Fprintf(&head, ", rapid's file of the failure %s", files[len(files)-1])
+	fmt.Fprintf(&head, "# Its trace is %s", p.traceFile())
+	if files, _ := filepath.Glob(filepath.Join(p.folder, "*.fail")); files != nil { // Their names sort by time.
+		fmt.Fprintf(&head, ", and rapid's failure file is %s", files[len(files)-1])
 	}
 	fmt.Fprintf(&head, ".\n%s\n", f.Document.Canonical)
-	if err := os.WriteFile(c.scenarioFile(), head.Bytes(), 0o644); err != nil {
+	if err := os.WriteFile(p.scenarioFile(), head.Bytes(), 0o644); err != nil {
 		return err
 	}
 	options := runner.Options{Seed: f.Seed, Mutant: f.Mutant, Trace: &trace}
-	if _, err := c.lab.Run(context.Background(), f.Document, options); err != nil {
+	if _, err := p.lab.Run(context.Background(), f.Document, options); err != nil {
 		return err
 	}
-	return os.WriteFile(c.traceFile(), trace.Bytes(), 0o644)
+	return os.WriteFile(p.traceFile(), trace.Bytes(), 0o644)
 }

@@ -9,8 +9,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// TestApplicationsAsWritten runs scenarios as a newcomer writes them, with nothing expected: the verdicts are
-// those of the applications, and an application that cannot work says why.
+// Scenarios with applications and no expectations are checked against the applications' invariants.
+// An application that cannot work says why in the event log.
 func TestApplicationsAsWritten(t *testing.T) {
 	lab := newTestLab(t)
 	for _, test := range []struct {
@@ -41,7 +41,7 @@ expect: {all: {conservation: any, settled: holds, happens: [{note: decided, node
 	}
 }
 
-// TestStoriesOfApplications: with every seed, the story of a run shows what its narration speaks of.
+// With every seed, the event log of these runs contains the events that their narration refers to.
 func TestStoriesOfApplications(t *testing.T) {
 	lab := newTestLab(t)
 	for _, test := range []struct {
@@ -49,7 +49,7 @@ func TestStoriesOfApplications(t *testing.T) {
 		tells         []string
 	}{
 		{"scheduled-jobs", "repeatable", []string{"ann finishes job 1, due at 3.0 s, which bob has already run", "overlap: for 3"}},
-		{"locks", "mutex", []string{"at once for 8"}}, // half of half of 32 s
+		{"locks", "mutex", []string{"at once for 8"}}, // The overlap is a quarter of 32 s.
 		{"audit", "main", []string{"half of transfer 1.3 is missing", "came up to 3."}},
 		{"configuration", "disconf", []string{"subscribers skipped"}},
 		{"locks", "lease", []string{"ann acquires", "bob acquires", "ann releases", "bob releases", "several more times"}},

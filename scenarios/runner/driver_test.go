@@ -12,9 +12,9 @@ import (
 	"quorumlab/sim"
 )
 
-// These tests show why drivers do what they do: what would be without it.
+// These tests show why a driver checks a node's disk and configuration before it starts the node.
 
-// driven plays a run by a driver that is changed before, and judges it.
+// executeWith prepares a run, lets change modify the execution, and then executes and checks it.
 func driven(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec.Run, seed uint64, change func(*Execution)) *Result {
 	t.Helper()
 	running, err := lab.Prepare(scenario, run, Options{Seed: seed})
@@ -32,9 +32,8 @@ func driven(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec.Run, s
 	return result
 }
 
-// TestExchangedDisks: no node starts with the disk of another one, and a cluster whose disks
-// are exchanged back lacks nothing. With a driver that did not compare, nodes would answer for
-// data that others keep.
+// A node refuses to start with another node's disk, and nothing is lost once the disks are swapped
+// back. Without that check, nodes would answer with another node's data.
 func TestExchangedDisks(t *testing.T) {
 	s := newScene(t, head("twopc", 3)+"liveness: {within: 2s}, workload: {script: ["+
 		"{at: 1s, client: c1, write: x, value: a}, {at: 5s, client: c1, read: x}, {at: 8s, client: c1, read: x}]}, timeline: ["+
@@ -63,8 +62,8 @@ func TestExchangedDisks(t *testing.T) {
 	}
 }
 
-// TestEditedTerms: a node does not start with quorums of its own. If it did, it would confirm
-// reads alone, and answer with a value that the others have long replaced.
+// A node refuses to start with quorum sizes that differ from the cluster's. Without that check, it
+// would confirm reads alone and return stale values.
 func TestEditedTerms(t *testing.T) {
 	s := newScene(t, "{name: tiny, title: tiny, protocol: paxos, cluster: {nodes: 3, tick: 100ms}, until: 12s, "+
 		"clients: [{at: n1}, {at: n3}], workload: {script: [{at: 8s, client: c1, write: x, value: a}, {at: 10s, client: c2, read: x}]}, "+
@@ -83,7 +82,7 @@ func TestEditedTerms(t *testing.T) {
 	}
 }
 
-// TestMessagesOfOtherVersions: an additional field in every message changes nothing in a run.
+// An unknown field in every message, as a newer version might send, does not change a run.
 func TestMessagesOfOtherVersions(t *testing.T) {
 	lab, err := New(catalog.All())
 	if err != nil {

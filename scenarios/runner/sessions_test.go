@@ -11,15 +11,15 @@ import (
 	"quorumlab/sim/render"
 )
 
-// TestConvergenceOfParts: each node keeps a part of the keys; those that keep one
-// must agree. Without anti-entropy and read repair nothing brings them together.
+// If each node stores only some keys, the owners of each key must converge. Without anti-entropy,
+// read repair or hinted handoff they do not.
 func TestConvergenceOfParts(t *testing.T) {
 	const text = `workload: {random: {from: 1s, until: 5s, rate: 20/s, keys: 9, mix: {write: 1}}}, timeline: [
 		{at: 2s, partition: {isolate: n3}, for: 4s}], expect: {all: {linearizable: any, convergence: holds}}, `
 	for parameters, want := range map[string]verdict.Status{
 		"{w: 1, r: 1, n: 2, sync_every: 0, handoff_every: 999}":  verdict.Violated,
 		"{w: 1, r: 1, n: 2, sync_every: 10, handoff_every: 999}": verdict.Holds,
-		"{w: 1, r: 1, n: 2, sync_every: 0}":                      verdict.Holds, // by way of hints
+		"{w: 1, r: 1, n: 2, sync_every: 0}":                      verdict.Holds, // Hinted handoff repairs the replicas.
 	} {
 		result := judged(t, head("quorumstore", 4)+text+"parameters: "+parameters+"}", Options{Seed: 1})
 		if v := judgedAs(t, result, property.Convergence, ""); v.Status != want || want == verdict.Violated && !strings.Contains(render.English(v.Detail), "of key k") {
@@ -28,8 +28,8 @@ func TestConvergenceOfParts(t *testing.T) {
 	}
 }
 
-// TestSessionGuarantees: they are judged if asked for, by the values that the keys
-// begin with, and a merge of siblings is taken for what it is.
+// Session guarantees are checked on request. The check accounts for initial values and for merged
+// siblings.
 func TestSessionGuarantees(t *testing.T) {
 	if history.SiblingSeparator != kv.SiblingSeparator {
 		t.Fatal("siblings are joined in one way, and taken apart in another")
@@ -49,7 +49,8 @@ func TestSessionGuarantees(t *testing.T) {
 			t.Errorf("nobody asked for %+v", v)
 		}
 	}
-	// Two replicas that never hear of each other: who goes from one to the other goes back.
+	// The two replicas never communicate, so a client that moves from one to the other sees older
+	// data.
 	const apart = `initial: {x: old}, clients: [{name: c, at: n1, retry: [n2], timeout: 500ms}],
 		parameters: {n: 2, r: 1, w: 1, writeback: off, read_repair: off, sync_every: 0, conflicts: lww}, workload: {script: [
 		{at: 1s, client: c, write: x, value: new}, {at: 2s, client: c, read: x}, {at: 4s, client: c, read: x}]},
@@ -63,9 +64,8 @@ func TestSessionGuarantees(t *testing.T) {
 	}
 }
 
-// TestCausalAndEventual: they are judged if asked for. An answer that is seen
-// without its question is not causal; a replica that never hears of a write is not
-// eventually consistent.
+// Causal and eventual consistency are checked on request. Seeing an answer without its question
+// violates the former, and a replica that never learns of a write violates the latter.
 func TestCausalAndEventual(t *testing.T) {
 	const text = `initial: {x: old}, clients: [{name: w, at: n1}, {name: v, at: n2}],
 		links: {delay: 300ms}, workload: {script: [
@@ -101,9 +101,8 @@ func TestCausalAndEventual(t *testing.T) {
 	}
 }
 
-// TestSessionsOfWriters: what a session writes after it wrote, or read, something else
-// is nowhere to be seen without that: by the client that goes from a replica that has
-// both to one that has only heard of the second.
+// Monotonic writes and writes-follow-reads are violated if a client moves from a replica that has
+// both a write and its dependency to one that has only the write.
 func TestSessionsOfWriters(t *testing.T) {
 	const text = `initial: {x: old}, clients: [{name: q, at: n1}, {name: a, at: n1}, {name: c, at: n1, retry: [n2], timeout: 500ms}],
 		parameters: {n: 2, r: 1, w: 1, writeback: off, read_repair: off, sync_every: 0, conflicts: lww}, workload: {script: [

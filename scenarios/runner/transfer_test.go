@@ -9,6 +9,7 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
+// bankScenario has clients that transfer money between accounts.
 const bank = `
 name: bank
 protocol: zab
@@ -26,8 +27,8 @@ expect:
       - {operation: transfer, outcome: ok, count: "> 60"}
 `
 
-// A replicated machine executes transfers, and they are judged as one operation
-// on two keys. Drawn ones are written out like others.
+// A transfer is checked as one operation on two keys. Random transfers can be written out as a
+// scenario like other operations.
 func TestTransfers(t *testing.T) {
 	lab := newTestLab(t)
 	scenario := parsed(t, lab, bank)[0]

@@ -15,7 +15,7 @@ import (
 	"quorumlab/protocols/catalog"
 )
 
-// TestPhases: what lasted when, of faults that overlap.
+// The recording assigns each time to the right phases when faults overlap.
 func TestPhases(t *testing.T) {
 	s := newScene(t, head("zab", 3)+`timeline: [
 		{at: 2s, partition: {isolate: n1}, for: 2s}, {at: 3s, crash: n2}, {at: 5s, restart: n2}, {at: 5s, restart: n3},
@@ -34,7 +34,7 @@ func TestPhases(t *testing.T) {
 		{expect.AfterFaults, nil, []int{10, 100, 120}}, // the last crash lasts for ever
 		{"partition", []int{20, 40, 80, 85}, []int{19, 41, 79, 86}},
 		{"crash", []int{30, 50, 65, 80, 90, 120}, []int{29, 51, 64, 81, 89}},
-		{"pause", []int{60, 65}, []int{59, 66, 70}}, // who crashes stands still no more
+		{"pause", []int{60, 65}, []int{59, 66, 70}}, // A crash ends a pause.
 	}
 	for _, test := range tests {
 		for _, at := range test.in {
@@ -67,10 +67,10 @@ func TestPhases(t *testing.T) {
 func TestConvergence(t *testing.T) {
 	tests := map[string]verdict.Status{
 		"timeline: [{at: 5s, partition: {isolate: n3}, for: 2s}]": verdict.Holds,
-		"timeline: [{at: 5s, partition: {isolate: n3}}]":          verdict.Holds, // nor does who is still cut off
+		"timeline: [{at: 5s, partition: {isolate: n3}}]":          verdict.Holds, // A node that is still cut off does not count.
 		"timeline: [{at: 9s, crash: [n1, n2]}]":                   verdict.Unknown,
 		"timeline: [{at: 9s, partition: [[n1], [n2], [n3]]}]":     verdict.Unknown,
-		"timeline: [{at: 5s, crash: n3}]":                         verdict.Holds, // who is down does not count
+		"timeline: [{at: 5s, crash: n3}]":                         verdict.Holds, // A node that is down does not count.
 	}
 	for timeline, want := range tests {
 		result := judged(t, head("zab", 3)+"workload: {random: {from: 1s, until: 8s, rate: 10/s, mix: {write: 1}}}, "+
@@ -81,9 +81,8 @@ func TestConvergence(t *testing.T) {
 	}
 }
 
-// TestSequential: a backup that answers from its own state shows what is no longer
-// true, but in order. A session that loses its node and goes to another one sees
-// what it had seen already go back.
+// Local reads at a backup are stale but sequentially consistent. They are not if a session fails
+// over to a replica that is further behind.
 func TestSequential(t *testing.T) {
 	const text = `parameters: {replication: async, reads: local}, links: {delay: {constant: 300ms}},
 		expect: {all: {sequential: holds}}, initial: {x: old}, clients: [{name: A, at: n1}, {name: B, at: n2}, {name: C, at: n1, retry: [n2]}],
@@ -101,7 +100,7 @@ func TestSequential(t *testing.T) {
 	}
 }
 
-// TestTermination: each way in which progress is judged.
+// TestTermination covers each status and reason of the verdict on termination.
 func TestTermination(t *testing.T) {
 	const work = "workload: {random: {from: 1s, rate: 5/s}}, "
 	const writes = "workload: {random: {from: 1s, rate: 50/s, mix: {write: 100}}}, "
@@ -126,7 +125,7 @@ func TestTermination(t *testing.T) {
 		{"zab", "liveness: {within: 4s}, workload: {script: [{at: 1s, client: c1, read: x}]}, timeline: [{at: 4s, crash: leader}]", verdict.Unknown, "check.termination.no-request"},
 		{"zab", "clients: [{at: n1}], liveness: {within: 4s}, " + work + "timeline: [{at: 4s, crash: n1}]", verdict.Unknown, "check.termination.no-request"},
 		{"zab", "clients: [{at: n1}], liveness: {within: 4s}, " + work + "timeline: [{at: 4s, partition: {isolate: n1}}]", verdict.Unknown, "check.termination.no-request"},
-		// n1 and n3 are cut from each other: one of them leads, and need not heed the other.
+		// n1 and n3 are cut off from each other. One of them leads, and may ignore the other.
 		{"zab", "clients: [{at: n1}], liveness: {within: 4s}, " + work + "timeline: [{at: 4s, partition: {bridge: n2}}]", verdict.Unknown, "check.termination.no-request"},
 		{"zab", "clients: [{at: n2}], liveness: {within: 4s}, " + work + "timeline: [{at: 4s, partition: {bridge: n2}}]", verdict.Holds, ""},
 		{"zab", work + "expect: {all: {termination: holds}}", verdict.Unknown, "check.termination.no-limit"},
@@ -134,7 +133,8 @@ func TestTermination(t *testing.T) {
 		{"paxos", "parameters: {q1: 1, q2: 3}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: leader}]", verdict.Unknown, "check.termination.no-quorum"},
 		{"paxos", "parameters: {q1: 2, q2: 2}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: leader}]", verdict.Holds, ""},
 		{"quorumstore", "parameters: {r: 3}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: n2}]", verdict.Unknown, "check.termination.no-quorum"},
-		// All are waited for; or the primary, which nobody replaces; or neither.
+		// The primary waits for all backups, or nobody replaces a crashed primary, or neither is
+		// the case.
 		{"primarybackup", "parameters: {takeover: timeout}, " + writes + "liveness: {within: 4s}, timeline: [{at: 4s, crash: n3}]", verdict.Unknown, "check.termination.no-quorum"},
 		{"primarybackup", "parameters: {replication: async}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: n1}]", verdict.Unknown, "check.termination.no-quorum"},
 		{"primarybackup", "parameters: {replication: async}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: n3}]", verdict.Holds, ""},
@@ -152,7 +152,7 @@ func TestTermination(t *testing.T) {
 	}
 }
 
-// TestNoFailureMayBeAskedFor: an expectation that nothing judges would pass.
+// If a scenario expects a node to fail and none does, the verdict is unexpected.
 func TestNoFailureMayBeAskedFor(t *testing.T) {
 	result := judged(t, head("zab", 3)+"expect: {all: {no-failure: violated}}}", Options{})
 	if v := judgedAs(t, result, property.NoFailure, ""); v.Status != verdict.Holds || v.AsExpected {
@@ -160,8 +160,7 @@ func TestNoFailureMayBeAskedFor(t *testing.T) {
 	}
 }
 
-// TestUntestedExpectation: what a scenario says of transactions is unknown where there are
-// none, and not passed over.
+// An expected isolation level is unknown, not omitted, if the run has no transactions.
 func TestUntestedExpectation(t *testing.T) {
 	result := judged(t, head("zab", 3)+"workload: {script: [{at: 3s, client: c1, write: x, value: 1}, {at: 6s, client: c1, read: x}]}, "+
 		"expect: {all: {serializable: violated, read-committed: holds, consistent-view: any}}}", Options{Seed: 1})
@@ -172,7 +171,7 @@ func TestUntestedExpectation(t *testing.T) {
 	}
 }
 
-// TestJudgements: runs about which the judge once was wrong.
+// TestCheckerRegressions covers runs for which the checker once gave a wrong verdict.
 func TestJudgements(t *testing.T) {
 	const takeover = "parameters: {replication: async, reads: local, takeover: timeout, takeover_after: 5}, timeline: [{at: 5s, partition: {isolate: n1}, for: 3s}], " +
 		"clients: [{at: n1}], "
@@ -240,8 +239,8 @@ func TestJudgements(t *testing.T) {
 	}
 }
 
-// A client has one operation open at a time: what it was to do meanwhile was not
-// answered either.
+// A client has only one operation in flight. The operations queued behind a blocked one count as
+// unanswered.
 func TestAvailabilityCountsWhatIsQueued(t *testing.T) {
 	lab, err := New(catalog.All())
 	if err != nil {
@@ -271,7 +270,8 @@ expect:
 	}
 }
 
-// A read waits from when it is due, even if its client is still busy with a write.
+// The wait of a read counts from its scheduled start, even if its client is still busy with a
+// write.
 func TestWaitsCountFromTheScheduledStart(t *testing.T) {
 	queued := judged(t, head("zab", 3)+`clients: [{name: a, at: n1, timeout: 6s}], timeline: [{at: 2s, partition: {isolate: n1}, for: 1s}],
 		workload: {script: [{at: 2500ms, client: a, write: x, value: 1}, {at: 3s, client: a, read: x}]}, expect: {all: {waits: [{longest: "< 5500ms"}]}}}`, Options{Seed: 1})
@@ -280,8 +280,7 @@ func TestWaitsCountFromTheScheduledStart(t *testing.T) {
 	}
 }
 
-// TestLostDiskLasts: the fault of a node that has lost its disk is over when it restarts,
-// unless it halts.
+// The fault of a lost disk ends when the node restarts, unless the node then halts.
 func TestLostDiskLasts(t *testing.T) {
 	lost := `clients: [{name: A, at: n1}, {name: B, at: n2}], workload: {script: [{at: 5s, client: A, write: x, value: old},
 		{at: 8s, client: A, read: x}, {at: 8s, client: B, read: x}]}, timeline: [{at: 6s, disk: n1, lost: true}, {at: 6500ms, restart: n1}]}`
@@ -300,7 +299,7 @@ func TestLostDiskLasts(t *testing.T) {
 			t.Errorf("%s: %q, want %q", test.protocol, answered, test.answered)
 		}
 	}
-	// A node that clients asked only while it was down is whole again all the same.
+	// The fault ends at the restart even if no client contacts the node afterwards.
 	both := judged(t, head("zab", 3)+`clients: [{at: n3, timeout: 1s, retry: all}], workload: {random: {from: 2s, rate: 6/s}},
 		timeline: [{at: 3s, crash: [n1, n2]}, {at: 3100ms, disk: [n1, n2], lost: true}, {at: 7s, restart: [n1, n2]}]}`, Options{Seed: 1})
 	if quiet := time.Duration(both.FaultsEnd()); quiet != 7*time.Second {

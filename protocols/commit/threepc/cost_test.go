@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/measure/cost"
-	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/labtest/costtest"
 )
 
 const (
@@ -20,16 +20,16 @@ const (
 func TestCosts(t *testing.T) {
 	for name, c := range map[string]struct {
 		client, work string
-		price        labtest.Price
+		price        costtest.Price
 	}{
-		"commit":       {"n1", commits, labtest.Price{Messages: 6, Forces: map[string]int64{"n1": 3, "n2": 3}, Delays: 4}},
-		"commit apart": {"n3", commits, labtest.Price{Messages: 12, Forces: map[string]int64{"n1": 3, "n2": 3, "n3": 3}, Delays: 4}},
+		"commit":       {"n1", commits, costtest.Price{Messages: 6, Forces: map[string]int64{"n1": 3, "n2": 3}, Delays: 4}},
+		"commit apart": {"n3", commits, costtest.Price{Messages: 12, Forces: map[string]int64{"n1": 3, "n2": 3, "n3": 3}, Delays: 4}},
 		// An abort skips the precommit round, and the NO voter forces nothing.
-		"abort": {"n3", aborts, labtest.Price{Messages: 8, Forces: map[string]int64{"n2": 2, "n3": 2}, Delays: 2}},
-		"one participant": {"n3", "transfer: {from: ann, to: bob, amount: 1}", labtest.Price{
+		"abort": {"n3", aborts, costtest.Price{Messages: 8, Forces: map[string]int64{"n2": 2, "n3": 2}, Delays: 2}},
+		"one participant": {"n3", "transfer: {from: ann, to: bob, amount: 1}", costtest.Price{
 			Messages: 2, Forces: map[string]int64{"n1": 1}, Delays: 2,
 		}},
-		"a read": {"n3", "read: ann", labtest.Price{Messages: 2, Delays: 2}},
+		"a read": {"n3", "read: ann", costtest.Price{Messages: 2, Delays: 2}},
 	} {
 		for _, termination := range []string{"simple", "quorum", "e3pc"} {
 			t.Run(name+", "+termination, func(t *testing.T) {
@@ -37,8 +37,8 @@ func TestCosts(t *testing.T) {
 				if name == "a read" {
 					kind = cost.Read
 				}
-				measured := labtest.Cost(t, labtest.Banking("threepc", c.client, c.work), "parameters.termination="+termination)
-				c.price.Check(t, measured.Of(kind), labtest.Transactions)
+				measured := costtest.Cost(t, costtest.Banking("threepc", c.client, c.work), "parameters.termination="+termination)
+				c.price.Check(t, measured.Of(kind), costtest.Transactions)
 			})
 		}
 	}

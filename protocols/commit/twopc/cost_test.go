@@ -9,7 +9,7 @@ import (
 	"quorumlab/checker/measure/cost"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/labtest/costtest"
 )
 
 const (
@@ -22,30 +22,30 @@ const (
 func TestCosts(t *testing.T) {
 	for name, c := range map[string]struct {
 		presume, work string
-		price         labtest.Price // n3 only coordinates
+		price         costtest.Price // n3 only coordinates
 	}{
 		// 4 messages and 2 forces a participant, 1 at the coordinator.
-		"presumed abort, commit":   {"abort", commits, labtest.Price{Messages: 8, Forces: map[string]int64{"n1": 2, "n2": 2, "n3": 1}, Delays: 2}},
-		"presumed nothing, commit": {"nothing", commits, labtest.Price{Messages: 8, Forces: map[string]int64{"n1": 2, "n2": 2, "n3": 1}, Delays: 2}},
+		"presumed abort, commit":   {"abort", commits, costtest.Price{Messages: 8, Forces: map[string]int64{"n1": 2, "n2": 2, "n3": 1}, Delays: 2}},
+		"presumed nothing, commit": {"nothing", commits, costtest.Price{Messages: 8, Forces: map[string]int64{"n1": 2, "n2": 2, "n3": 1}, Delays: 2}},
 		// 3 messages and 1 force a participant, 2 at the coordinator.
-		"presumed commit, commit": {"commit", commits, labtest.Price{Messages: 6, Forces: map[string]int64{"n1": 1, "n2": 1, "n3": 2}, Delays: 2}},
+		"presumed commit, commit": {"commit", commits, costtest.Price{Messages: 6, Forces: map[string]int64{"n1": 1, "n2": 1, "n3": 2}, Delays: 2}},
 		// The NO voter costs 2 messages and no force, the other participant 3 messages and 1 force.
-		"presumed abort, abort": {"abort", aborts, labtest.Price{Messages: 5, Forces: map[string]int64{"n1": 0, "n2": 1, "n3": 0}, Delays: 2}},
+		"presumed abort, abort": {"abort", aborts, costtest.Price{Messages: 5, Forces: map[string]int64{"n1": 0, "n2": 1, "n3": 0}, Delays: 2}},
 		// The YES voter costs 4 messages and 2 forces, the coordinator 1 force.
-		"presumed nothing, abort": {"nothing", aborts, labtest.Price{Messages: 6, Forces: map[string]int64{"n1": 0, "n2": 2, "n3": 1}, Delays: 2}},
+		"presumed nothing, abort": {"nothing", aborts, costtest.Price{Messages: 6, Forces: map[string]int64{"n1": 0, "n2": 2, "n3": 1}, Delays: 2}},
 		// The NO voter has to acknowledge too: see needsDecision.
-		"presumed commit, abort": {"commit", aborts, labtest.Price{Messages: 8, Forces: map[string]int64{"n1": 1, "n2": 2, "n3": 2}, Delays: 2}},
+		"presumed commit, abort": {"commit", aborts, costtest.Price{Messages: 8, Forces: map[string]int64{"n1": 1, "n2": 2, "n3": 2}, Delays: 2}},
 		// One phase: 2 messages, 1 force.
-		"one participant":         {"abort", "transfer: {from: ann, to: bob, amount: 1}", labtest.Price{Messages: 2, Forces: map[string]int64{"n1": 1}, Delays: 2}},
-		"one participant, a read": {"abort", "read: ann", labtest.Price{Messages: 2, Forces: nil, Delays: 2}},
+		"one participant":         {"abort", "transfer: {from: ann, to: bob, amount: 1}", costtest.Price{Messages: 2, Forces: map[string]int64{"n1": 1}, Delays: 2}},
+		"one participant, a read": {"abort", "read: ann", costtest.Price{Messages: 2, Forces: nil, Delays: 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			kind := cost.Write
 			if name == "one participant, a read" {
 				kind = cost.Read
 			}
-			measured := labtest.Cost(t, labtest.Banking("twopc", "n3", c.work), "parameters.presume="+c.presume)
-			c.price.Check(t, measured.Of(kind), labtest.Transactions)
+			measured := costtest.Cost(t, costtest.Banking("twopc", "n3", c.work), "parameters.presume="+c.presume)
+			c.price.Check(t, measured.Of(kind), costtest.Transactions)
 		})
 	}
 }
@@ -93,7 +93,7 @@ func TestCostOfReading(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			active := slices.Repeat([]protocols.Command{kv.Transaction{Commands: c.commands}}, times)
-			spent, _ := labtest.Bench(t, "twopc", "n3", active, "parameters.presume="+c.presume)
+			spent, _ := costtest.Bench(t, "twopc", "n3", active, "parameters.presume="+c.presume)
 			messages, forces, answered := map[string]int64{}, map[string]int64{}, int64(0)
 			for _, o := range spent.Operations {
 				answered += o.Answered
@@ -154,7 +154,7 @@ expect: {all: {linearizable: any, conservation: any, ac1: any, heuristic-damage:
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			measured := labtest.Cost(t, document, c.set...)
+			measured := costtest.Cost(t, document, c.set...)
 			// Each node forces one reservation of transaction IDs when it starts.
 			messages, forces := map[string]int64{}, map[string]int64{"n1": -1, "n2": -1, "n3": -1}
 			for _, spent := range []cost.Usage{measured.Of(cost.Write).Usage, measured.Background} {

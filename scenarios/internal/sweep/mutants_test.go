@@ -12,8 +12,8 @@ import (
 	"quorumlab/scenarios/runner"
 )
 
-// TestMutantsAtTheirSeeds: what is recorded of a mutant is still so, and without
-// it nothing breaks there. The whole search is `quorumlab sweep --mutants all`.
+// Each mutant still violates its property with its recorded seed, and that seed passes without the
+// mutant. `quorumlab sweep --mutants all` does the full search.
 func TestMutantsAtTheirSeeds(t *testing.T) {
 	lab, err := runner.New(catalog.All())
 	if err != nil {
@@ -53,7 +53,8 @@ func TestMutantsAtTheirSeeds(t *testing.T) {
 	}
 }
 
-// huntOf hunts variants of a known mutant.
+// testVariants does mutation testing on copies of a known Zab mutant, each modified by one of the
+// given functions.
 func huntOf(t *testing.T, jobs int, change ...func(*protocols.Mutant)) []MutantResult {
 	t.Helper()
 	var wanted []protocols.Mutant
@@ -77,7 +78,7 @@ func huntOf(t *testing.T, jobs int, change ...func(*protocols.Mutant)) []MutantR
 func TestHunt(t *testing.T) {
 	for _, jobs := range []int{1, 2} {
 		caught := huntOf(t, jobs,
-			func(m *protocols.Mutant) { m.Name, m.Property = "vow", "force-order" },
+			func(m *protocols.Mutant) { m.Name, m.Property = "direct", "force-order" },
 			func(m *protocols.Mutant) { m.Name, m.Property = "another", "total-order" },
 			func(m *protocols.Mutant) {
 				m.Name, m.Wrap = "none", func(n protocols.Node) protocols.Node { return n }
@@ -98,7 +99,7 @@ func TestHunt(t *testing.T) {
 	}
 }
 
-// TestHuntSeesAnUnsoundTwin: what breaks without the mutant proves nothing of it.
+// A failure that also occurs without the mutant is reported as a failure of the control run.
 func TestHuntSeesAnUnsoundTwin(t *testing.T) {
 	tiny := fstest.MapFS{"tiny.yaml": {Data: []byte(head("zab", 3) + "expect: {all: {happens: [{note: leading, count: \"> 9\"}]}}}")}}
 	lab := runnerWithZab(t, func(p *protocols.Protocol) { p.Lab.Scenarios = tiny })

@@ -13,6 +13,7 @@ import (
 	"quorumlab/sim/render"
 )
 
+// refinementStatus returns the status of the report's verdict on refinement.
 func refined(t *testing.T, report *runner.Report) verdict.Status {
 	t.Helper()
 	at := slices.IndexFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == refine.Property })
@@ -22,8 +23,8 @@ func refined(t *testing.T, report *runner.Report) verdict.Status {
 	return report.Verdicts[at].Status
 }
 
-// TestRefineOnlyLooks: a run that is followed is the same run, and its trace says
-// that it was; without, nothing is said of it.
+// Checking refinement does not change a run. The trace records that it was checked, and without the
+// option there is no such verdict.
 func TestRefineOnlyLooks(t *testing.T) {
 	lab := newTestLab(t)
 	scenario, err := lab.LoadBuiltin("zab-leader-crash")
@@ -53,8 +54,7 @@ func TestRefineOnlyLooks(t *testing.T) {
 	}
 }
 
-// TestRefineFailureIsKept: a failure of the refinement is shrunk and kept like
-// others, and its trace shows it again.
+// A violation of refinement can be shrunk like any other failure, and its trace reproduces it.
 func TestRefineFailureIsKept(t *testing.T) {
 	lab := newTestLab(t)
 	scenario, err := lab.LoadBuiltin("zab-leader-crash")
@@ -88,15 +88,15 @@ func TestRefineFailureIsKept(t *testing.T) {
 	}
 }
 
-// TestRefineNeedsASpecification: of other protocols it is refused, with a word on
-// where it can be had.
+// A sweep refuses to check refinement for protocols without a specification, and suggests a
+// scenario that has one.
 func TestRefineNeedsASpecification(t *testing.T) {
 	lab := newTestLab(t)
 	_, err := Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, rare), From: 1, To: 1, Refine: true})
 	if err == nil || !strings.Contains(err.Error(), "rare has runs of primarybackup alone") || !strings.Contains(err.Error(), "hint: zab-leader-crash") {
 		t.Errorf("%v", err)
 	}
-	// Of runs that differ, those of Zab are followed.
+	// If a scenario mixes protocols, its Zab runs are checked.
 	mixed := `{name: mixed, title: mixed, cluster: {nodes: 3}, until: 1s, runs: {a: {protocol: zab}, b: {protocol: paxos}}}`
 	report, err := lab.Run(context.Background(), parsed(t, lab, mixed)[0], runner.Options{Seed: 1, Refine: true})
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// lossy is a failure of asynchronous replication: of all that is in it only a
-// few things are needed to lose an acknowledged write.
+// lossyScenario loses an acknowledged write under asynchronous replication. Only a few of its
+// faults and operations are needed for that.
 const lossy = `{name: lossy, title: lossy, protocol: primarybackup, parameters: {replication: async, takeover: timeout, takeover_after: 5},
 	cluster: {nodes: 3, tick: 100ms}, links: {delay: 50ms, stream-timeout: 500ms}, until: 20s,
 	clients: [{name: w, at: n1}, {name: r, at: n2, retry: [n3]}],
@@ -29,7 +29,7 @@ const lossy = `{name: lossy, title: lossy, protocol: primarybackup, parameters: 
 	timeline: [{at: 1s, say: hello}, {at: 2s, pause: n3, for: 100ms}, {at: 4s, disk: n2, slow: 1ms, for: 9s}, {at: 5s, partition: {isolate: n1}},
 		{at: 5100ms, crash: n1, keep: all}, {at: 6s, clock: n3, jump: 1s}, {at: 7s, restart: n2}]}`
 
-// TestShrinkIsMinimal: leave out any single thing, and it does not fail.
+// Removing any single fault or operation from a shrunk run makes the failure disappear.
 func TestShrinkIsMinimal(t *testing.T) {
 	lab := newTestLab(t)
 	report, err := Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, lossy), From: 1, To: 1, Mode: Scripted})
@@ -65,8 +65,8 @@ func TestShrinkIsMinimal(t *testing.T) {
 	replaysAlike(t, lab, shrunk.Failure, render.English(shrunk.Failure.Detail))
 }
 
-// replaysAlike runs a failure's document, and replays the trace: both must show
-// the failure, and the same.
+// checkReplay runs the scenario of a failure and replays its trace, and checks that both show the
+// same violation. It returns the trace.
 func replaysAlike(t *testing.T, lab *runner.Runner, failure Failure, witness string) []byte {
 	t.Helper()
 	var file bytes.Buffer
@@ -89,8 +89,7 @@ func replaysAlike(t *testing.T, lab *runner.Runner, failure Failure, witness str
 	return file.Bytes()
 }
 
-// TestFailuresOfSweepsReplay: a seed's document shows just what the sweep saw,
-// with the faults of a script and with those of a swarm.
+// The scenario in a Failure reproduces what the sweep saw, with scripted and with random faults.
 func TestFailuresOfSweepsReplay(t *testing.T) {
 	lab := newTestLab(t)
 	scenario, err := lab.LoadBuiltin("zab-leader-crash")
@@ -127,8 +126,8 @@ func TestShrinkOfWhatDoesNotFail(t *testing.T) {
 	}
 }
 
-// TestReplayOfDamage: a trace that was cut, changed or made up gives a problem
-// with its place, never a report.
+// Replaying a truncated, edited or forged trace returns a problem with a line number, and never a
+// report.
 func TestReplayOfDamage(t *testing.T) {
 	lab := newTestLab(t)
 	var file bytes.Buffer
@@ -181,8 +180,8 @@ func TestReplayOfDamage(t *testing.T) {
 	}
 }
 
-// TestShrinkKeepsTheFault: a side that is not served while it is cut off is not the same
-// failure as one that is not served before there is a leader.
+// Shrinking must keep the partition: being unavailable while cut off is a different failure from
+// being unavailable before the first election.
 func TestShrinkKeepsTheFault(t *testing.T) {
 	lab := newTestLab(t)
 	const text = `{name: cut, protocol: zab, clients: [{name: a, at: n1}], until: 12s, expect: {all: {availability: {n1: 100%}}},
@@ -198,7 +197,7 @@ func TestShrinkKeepsTheFault(t *testing.T) {
 	}
 }
 
-// bomb is a node that panics at some event.
+// panickingNode wraps a node and panics after a given number of events.
 type bomb struct {
 	protocols.Node
 	left int
@@ -211,8 +210,7 @@ func (b *bomb) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	b.Node.Step(now, event, out)
 }
 
-// TestFailureOfANode: a run whose node panics is judged by what it showed until
-// then, is recorded, and replays to the same failure.
+// If a node panics, the run is checked up to that step, and its trace replays to the same failure.
 func TestFailureOfANode(t *testing.T) {
 	const text = `liveness: {within: 1s}, workload: {random: {from: 1s, rate: 5/s}}, expect: {all: {convergence: holds,
 		availability: {n1: 100%}, waits: [{longest: "< 9s"}], happens: [{note: leading}]}}}`

@@ -20,12 +20,13 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// rare is a scenario so short that many seeds are done in no time, and that
-// shows answers given to the wrong client whenever there are any.
+// shortScenario is so short that thousands of seeds take little time. It exposes every reply that
+// goes to the wrong client.
 const rare = `{name: rare, title: rare, protocol: primarybackup, parameters: {replication: async, reads: local},
 	cluster: {nodes: 1}, until: 1s, workload: {script: [
 		{at: 10ms, write: x, value: 1}, {at: 20ms, read: x}, {at: 30ms, write: x, value: 2}, {at: 40ms, read: x}]}}`
 
+// parseScenario parses a scenario, and returns it as a slice for Options.Scenarios.
 func parsed(t testing.TB, lab *runner.Runner, text string) []*spec.Scenario {
 	t.Helper()
 	scenario, err := lab.Parse("text.yaml", strings.NewReader(text))
@@ -35,8 +36,8 @@ func parsed(t testing.TB, lab *runner.Runner, text string) []*spec.Scenario {
 	return []*spec.Scenario{scenario}
 }
 
-// TestCanary: a mutant that errs in one run of a hundred is seen in about as
-// many. This proves that a sweep sees failures, not only that it finds none.
+// A mutant that misbehaves in one run out of a hundred must be detected about that often. This
+// shows that a sweep can see failures at all.
 func TestCanary(t *testing.T) {
 	lab := newTestLab(t)
 	report, err := Run(context.Background(), lab, Options{
@@ -67,8 +68,7 @@ func newTestLab(t testing.TB) *runner.Runner {
 	return lab
 }
 
-// TestSweepCancelled: what is known when the context ends is reported, whatever
-// the reason that it was given for its end.
+// When the context ends, for whatever cause, the sweep reports the results so far.
 func TestSweepCancelled(t *testing.T) {
 	lab := newTestLab(t)
 	ctx, cancel := context.WithCancelCause(context.Background())
@@ -91,8 +91,8 @@ func TestSweepCancelled(t *testing.T) {
 	}
 }
 
-// TestNeverReached: what happens in no run is listed, what happens in some is
-// counted, and what must not happen is neither.
+// A sweep lists the required events that occur in no run, and counts those that occur. It ignores
+// forbidden events.
 func TestNeverReached(t *testing.T) {
 	lab := newTestLab(t)
 	text := strings.TrimSuffix(rare, "}") + `, expect: {all: {happens: [{operation: read, phrase: it reads}, {note: halted, phrase: it halts},
@@ -116,15 +116,16 @@ func TestNeverReached(t *testing.T) {
 	if len(report.Failed) != 5 || report.Failed[0].Property != property.Happens || report.Failed[0].Subject != "it halts" {
 		t.Errorf("%+v", report.Failed)
 	}
-	// Shrinking aims at just that: nothing is needed for it not to happen.
+	// Shrinking this failure removes everything, because the event is also absent from an empty
+	// run.
 	shrunk, err := Shrink(context.Background(), lab, report.Failed[0], nil)
 	if err != nil || shrunk.Operations != 0 || shrunk.Failure.Subject != "it halts" {
 		t.Errorf("%+v, %v", shrunk, err)
 	}
 }
 
-// TestUnknownIsCounted: a verdict that was not reached is no failure, and no
-// success either. What no run puts to the test is told once.
+// An unknown verdict is neither a failure nor a success. A property that no run exercises is listed
+// once.
 func TestUnknownIsCounted(t *testing.T) {
 	lab := newTestLab(t)
 	report, err := Run(context.Background(), lab, Options{
@@ -168,7 +169,7 @@ func TestSweepErrors(t *testing.T) {
 	}
 }
 
-// TestSeedsOfShards: every seed is in one shard, at the ends of the numbers too.
+// Every seed belongs to exactly one shard, even at the limits of uint64.
 func TestSeedsOfShards(t *testing.T) {
 	for _, from := range []uint64{0, 1, 5, math.MaxUint64 - 9} {
 		seen := map[uint64]int{}
@@ -194,6 +195,7 @@ func TestSeedsOfShards(t *testing.T) {
 	}
 }
 
+// milestonesOf returns the milestones of the named built-in protocol.
 func milestonesOf(t *testing.T, name string) []protocols.Milestone {
 	t.Helper()
 	protocol, err := catalog.All().Lookup(name)
@@ -203,8 +205,8 @@ func milestonesOf(t *testing.T, name string) []protocols.Milestone {
 	return protocol.Lab.Milestones
 }
 
-// TestSwarmsCountToo: what a scenario expects is counted in its swarms, where it
-// is not demanded; and an invariant that nothing tested in any run is listed.
+// Under random faults the conditions of a scenario are counted but not required. An invariant that
+// no run exercised is listed.
 func TestSwarmsCountToo(t *testing.T) {
 	lab := newTestLab(t)
 	text := head("zab", 3) + `parameters: {snapCount: 5}, workload: {random: {from: 3s, rate: 5/s}}, swarm: {faults: [crash], until: 10s},
@@ -234,7 +236,7 @@ func TestSwarmsCountToo(t *testing.T) {
 	}
 }
 
-// TestSwarmsDrawTheirSize: between the cluster's and the swarm's, all sizes.
+// A swarm draws every cluster size between that of the scenario and the swarm's maximum.
 func TestSwarmsDrawTheirSize(t *testing.T) {
 	lab := newTestLab(t)
 	scenario := parsed(t, lab, head("zab", 3)+"workload: {random: {from: 3s, rate: 5/s}}, liveness: {within: 5s}, "+
@@ -266,8 +268,7 @@ func TestSwarmsDrawTheirSize(t *testing.T) {
 	}
 }
 
-// TestNothingRan: a sweep that ran nothing, or of which no run put to the test what
-// the scenario expects, shows nothing; if one run did, it does.
+// A sweep is inconclusive if nothing ran, or if no run exercised an expected property.
 func TestNothingRan(t *testing.T) {
 	for _, test := range []struct {
 		name, text   string
@@ -300,7 +301,7 @@ func TestNothingRan(t *testing.T) {
 	}
 }
 
-// TestSwarmSeedMayTestNothing: a sweep is inconclusive only if none of its seeds tests anything.
+// A sweep is conclusive as soon as one of its seeds exercises something.
 func TestSwarmSeedMayTestNothing(t *testing.T) {
 	scenario := &spec.Scenario{}
 	idleRun := runner.Result{Assessment: checker.Assessment{Verdicts: []verdict.Verdict{{Property: property.Happens, Subject: checker.NoOperations, Status: verdict.Unknown}}}}

@@ -21,7 +21,7 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// trial is a test that may fail without the test around it failing.
+// fakeTest records its log and its failure without failing the enclosing test.
 type trial struct {
 	*testing.T
 	said   []string
@@ -41,7 +41,7 @@ func (t *trial) Fail()                             { t.failed = true }
 func (t *trial) FailNow()                          { t.failed = true; runtime.Goexit() }
 func (t *trial) Failed() bool                      { return t.failed }
 
-// try checks a space up to so many times, in a folder of its own.
+// runCheck calls Check with a fake test and the given number of checks, in a temporary folder.
 func try(t *testing.T, most int, space Space) *trial {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -62,8 +62,8 @@ func try(t *testing.T, most int, space Space) *trial {
 	return made
 }
 
-// TestMutantIsFoundAndMadeSmall: with a mutant the check fails, what rapid leaves
-// is small, and the files that are left name each other and show the same again.
+// With a mutant, Check fails and saves a small scenario. The saved files name each other and
+// reproduce the failure.
 func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 	made := try(t, 10_000, Space{
 		Protocol: zab.Protocol(), Nodes: []int{3}, Mutant: "zab-ack-before-durable",
@@ -129,7 +129,7 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 	}
 }
 
-// A check that shows nothing is none.
+// Check fails if no operation succeeded, or if faults were allowed and none took effect.
 func TestEmptyChecksFail(t *testing.T) {
 	made := try(t, 20, Space{
 		Protocol: zab.Protocol(), Nodes: []int{2}, Mutant: "canary-1-percent",
@@ -139,22 +139,22 @@ func TestEmptyChecksFail(t *testing.T) {
 	if made.failed {
 		t.Errorf("a space without faults fails: %q", made.said)
 	}
-	c := checks{space: &Space{Faults: spec.FaultKinds()}}
-	if !c.vacuous() {
-		t.Error("nothing happened, and nobody noticed")
+	c := propertyTest{space: &Space{Faults: spec.FaultKinds()}}
+	if !c.isVacuous() {
+		t.Error("a test without a successful operation is not vacuous")
 	}
 	c.succeeded = 1
-	if !c.vacuous() {
-		t.Error("no fault took effect, and nobody noticed")
+	if !c.isVacuous() {
+		t.Error("a test in which no fault took effect is not vacuous")
 	}
-	c.struck = 1
-	if c.vacuous() {
-		t.Error("an operation and a fault are something")
+	c.faults = 1
+	if c.isVacuous() {
+		t.Error("a test with an operation and a fault is vacuous")
 	}
 }
 
-// What is known wrong of a verdict fails a check, whatever is unknown too, but
-// for progress: what was drawn may have left no quorum.
+// Unexpected violations and unknown verdicts fail a check. An unknown verdict on termination does
+// not, because the drawn faults may have left no quorum.
 func TestWrong(t *testing.T) {
 	for _, test := range []struct {
 		verdict verdict.Verdict
@@ -167,14 +167,13 @@ func TestWrong(t *testing.T) {
 		{verdict.Verdict{Property: property.Termination, Status: verdict.Unknown}, false},
 		{verdict.Verdict{Property: property.Termination, Status: verdict.Violated}, true},
 	} {
-		if got := wrong(test.verdict); got != test.wrong {
+		if got := failsCheck(test.verdict); got != test.wrong {
 			t.Errorf("%+v: %v", test.verdict, got)
 		}
 	}
 }
 
-// TestMembershipsAreDrawn: an error that only a change of members shows is found,
-// and is not where they do not change.
+// Check finds a bug that needs a membership change only if the space includes such changes.
 func TestMembershipsAreDrawn(t *testing.T) {
 	space := Space{
 		Protocol: paxos.Protocol(), Parameters: map[string][]string{"alpha": {"5"}}, Nodes: []int{4},

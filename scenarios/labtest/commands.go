@@ -17,7 +17,7 @@ import (
 	"quorumlab/sim/render"
 )
 
-// must ends the test if there is an error.
+// must stops the test if err is not nil.
 func must(t rapid.TB, err error) {
 	t.Helper()
 	if err != nil {
@@ -25,9 +25,9 @@ func must(t rapid.TB, err error) {
 	}
 }
 
-// labOf returns a lab that knows a protocol in addition to the built-in ones, replacing any
-// with the same name.
-func labOf(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
+// newLab returns a lab that knows the built-in protocols and the given one, which replaces a built-
+// in protocol of the same name.
+func newLab(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 	t.Helper()
 	others := slices.DeleteFunc(catalog.All(), func(p protocols.Protocol) bool { return p.Name == protocol.Name })
 	lab, err := runner.New(append(others, protocol))
@@ -35,11 +35,12 @@ func labOf(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 	return &scenarios.Lab{Runner: lab}
 }
 
-// Sweep runs a scenario of the library, or one of the protocol's own, with the seeds from 1
-// on, as `sweep` does. It fails if a run does not show what the scenario expects.
+// Sweep executes a built-in scenario, or one of the protocol's own, with the given number of seeds,
+// like the command `sweep`. It fails the test if a run misses its expectations or the sweep is
+// inconclusive.
 func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint64) {
 	t.Helper()
-	lab := labOf(t, protocol)
+	lab := newLab(t, protocol)
 	document, err := lab.LoadBuiltin(scenario)
 	must(t, err)
 	report, err := lab.Sweep(context.Background(), scenarios.SweepOptions{
@@ -48,7 +49,7 @@ func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint6
 	must(t, err)
 	if len(report.Failed) > 0 {
 		f := report.Failed[0]
-		t.Fatalf("%s/%s, %s: %s is %s: %s\nthis shrinks it and keeps its trace: sweep %s --seeds %d --keep failures",
+		t.Fatalf("%s/%s, %s: %s is %s: %s\nto shrink it and keep its trace, run: sweep %s --seeds %d --keep failures",
 			scenario, f.Run, f.Mode, f.Property, f.Verdict.Status, render.English(f.Detail), scenario, f.Seed)
 	}
 	if why := report.Inconclusive(); why != "" {
@@ -56,31 +57,33 @@ func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint6
 	}
 }
 
-// Explore visits every state of a protocol's world, as `check` does, and fails if one violates
-// a property. Each of sets is a name=value that overrides the protocol's World.
-func Explore(t rapid.TB, protocol protocols.Protocol, sets ...string) *explore.Result {
+// Explore model-checks the protocol, like the command `check`, and fails the test if a property is
+// violated. Each of the bounds has the form name=value, such as "crashes=2", and overrides the
+// protocol's default.
+func Explore(t rapid.TB, protocol protocols.Protocol, bounds ...string) *explore.Result {
 	t.Helper()
-	worlds, err := labOf(t, protocol).ProtocolModels("")
+	worlds, err := newLab(t, protocol).ProtocolModels("")
 	must(t, err)
-	model, _, err := worlds[len(worlds)-1].Make(protocols.ParseSettings(strings.Join(sets, " ")))
+	model, _, err := worlds[len(worlds)-1].Make(protocols.ParseSettings(strings.Join(bounds, " ")))
 	must(t, err)
 	result, err := explore.Run(context.Background(), model, explore.Options{Workers: runtime.GOMAXPROCS(0), Stop: true})
 	must(t, err)
 	if result.Broken() {
-		command := strings.Join(append([]string{"check " + protocol.Name}, sets...), " --set ")
-		t.Fatalf("violated: %s\nthis shows a shortest run: %s", strings.Join(result.BrokenNames(), ", "), command)
+		command := strings.Join(append([]string{"check " + protocol.Name}, bounds...), " --set ")
+		t.Fatalf("violated: %s\nto see a shortest counterexample, run: %s", strings.Join(result.BrokenNames(), ", "), command)
 	}
 	return result
 }
 
-// Mutants fails unless each mutant of a protocol is found in its scenario within its seeds, and
-// the same seeds pass without it, as in `sweep --mutants`.
+// Mutants does mutation testing, like `sweep --mutants`. It fails the test unless each mutant of
+// the protocol violates its property within its budget of seeds, and the same seeds pass without
+// it.
 func Mutants(t rapid.TB, protocol protocols.Protocol) {
 	t.Helper()
 	if len(protocol.Lab.Mutants) == 0 {
 		t.Fatalf("%s has no mutants", protocol.Name)
 	}
-	report, err := labOf(t, protocol).TestMutants(context.Background(), scenarios.MutationOptions{Mutants: protocol.Lab.Mutants})
+	report, err := newLab(t, protocol).TestMutants(context.Background(), scenarios.MutationOptions{Mutants: protocol.Lab.Mutants})
 	must(t, err)
 	for i := range report.Mutants {
 		if c := &report.Mutants[i]; !c.Passed() || c.ViolatedProperty != c.Property {

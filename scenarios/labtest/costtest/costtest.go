@@ -1,4 +1,6 @@
-package labtest
+// Package costtest helps the tests of the built-in protocols to compare the messages, fsyncs and
+// message delays of an operation with the numbers in the literature.
+package costtest
 
 import (
 	"context"
@@ -16,21 +18,21 @@ import (
 	"quorumlab/sim/render"
 )
 
-// parse reads a scenario of a built-in protocol.
-func parse(t testing.TB, document string, sets []string) (*scenarios.Lab, *spec.Scenario) {
+// parse reads a scenario for a built-in protocol, and returns it with a lab that can run it.
+func parse(t testing.TB, document string, overrides []string) (*scenarios.Lab, *spec.Scenario) {
 	t.Helper()
 	lab, err := scenarios.NewLab()
 	must(t, err)
-	scenario, err := lab.Parse(t.Name()+".yaml", strings.NewReader(document), sets...)
+	scenario, err := lab.Parse(t.Name()+".yaml", strings.NewReader(document), overrides...)
 	must(t, err)
 	return lab, scenario
 }
 
-// Run runs a scenario that is given as its document, with seed 1. Each of sets
-// is a `path=value` that overrides a place of it.
-func Run(t testing.TB, document string, sets ...string) *runner.Report {
+// Run executes the scenario in a YAML document with seed 1 and measures its cost. It fails the test
+// if a verdict is unexpected. Each override has the form path=value.
+func Run(t testing.TB, document string, overrides ...string) *runner.Report {
 	t.Helper()
-	lab, scenario := parse(t, document, sets)
+	lab, scenario := parse(t, document, overrides)
 	report, err := lab.Run(context.Background(), scenario, runner.Options{Seed: 1, Cost: true})
 	must(t, err)
 	for _, v := range report.Verdicts {
@@ -41,21 +43,22 @@ func Run(t testing.TB, document string, sets ...string) *runner.Report {
 	return report
 }
 
-// Cost returns what operations cost in a scenario of one run (see Run).
-func Cost(t testing.TB, document string, sets ...string) cost.Cost {
+// Cost is like Run for a scenario with one run, and returns the cost of its operations.
+func Cost(t testing.TB, document string, overrides ...string) cost.Cost {
 	t.Helper()
-	report := Run(t, document, sets...)
+	report := Run(t, document, overrides...)
 	if len(report.Cost) != 1 {
 		t.Fatalf("the scenario has %d runs, the cost is that of one", len(report.Cost))
 	}
 	return report.Cost[0].Cost
 }
 
-// Transactions is how many Banking asks for.
+// Transactions is the number of operations in a scenario from Banking.
 const Transactions = 10
 
-// Banking is a document in which one client asks for the same work again and again,
-// and nothing fails. Ann's account and bob's are on n1, kim's is on n2, zoe's on n3.
+// Banking returns a YAML scenario without faults, in which a client at the given node repeats one
+// operation, such as "read: ann". The accounts ann and bob are on n1, kim is on n2, and zoe is on
+// n3.
 func Banking(protocol, client, work string) string {
 	text := "name: cost\nprotocol: " + protocol + "\nparameters: {ranges: \"h,p\"}\n" +
 		"initial: {ann: 1000, bob: 1000, kim: 1000, zoe: 1000}\n" +
@@ -67,16 +70,18 @@ func Banking(protocol, client, work string) string {
 	return text
 }
 
-// Price is what one operation costs.
+// Price is the expected cost of one operation.
 type Price struct {
+	// Messages is the number of messages between nodes.
 	Messages int64
-	Forces   map[string]int64 // at each node
-	// Delays are the message delays until the client is answered.
+	// Forces is the number of forced writes (fsyncs) at each node, by name.
+	Forces map[string]int64
+	// Delays is the number of message delays until the client gets its reply.
 	Delays int
 }
 
-// Check checks the cost of a number of equal operations. Delays are unknown for refused
-// ones.
+// Check fails the test unless o is the given number of operations at the price p each. It does not
+// compare message delays if no operation was answered.
 func (p Price) Check(t testing.TB, o cost.Operations, operations int64) {
 	t.Helper()
 	if sent := o.MessageCount(); sent != p.Messages*operations {
@@ -99,12 +104,12 @@ func (p Price) Check(t testing.TB, o cost.Operations, operations int64) {
 	}
 }
 
-// Bench has a client ask for up to Transactions commands in the bank of Banking; they need not be
-// expressible in a document. The run ends a second after the last. Bench returns their cost and,
-// in order, what was sent and what was forced: "1.002s n1→n2", "1.003s n2".
-func Bench(t testing.TB, protocol, client string, commands []protocols.Command, sets ...string) (cost.Cost, []string) {
+// Bench sends up to Transactions commands, which YAML need not be able to express, to the cluster
+// of Banking. The run ends one second after the last. Bench returns their cost, and a line for each
+// message and each fsync in order, such as "1.002s n1→n2" and "1.003s n2".
+func Bench(t testing.TB, protocol, client string, commands []protocols.Command, overrides ...string) (cost.Cost, []string) {
 	t.Helper()
-	lab, scenario := parse(t, Banking(protocol, client, "read: ann"), sets)
+	lab, scenario := parse(t, Banking(protocol, client, "read: ann"), overrides)
 	run := &scenario.Runs[0]
 	s, err := lab.NewSimulator(run, func(c *sim.Client) {
 		c.Script = c.Script[:len(commands)]
@@ -113,23 +118,24 @@ func Bench(t testing.TB, protocol, client string, commands []protocols.Command, 
 		}
 	})
 	must(t, err)
-	meter, seen := cost.NewMeter(s.World.Setup().Codec), &footprint{}
+	meter, log := cost.NewMeter(s.World.Setup().Codec), &ioLog{}
 	s.Watch(meter)
-	s.Watch(seen)
+	s.Watch(log)
 	_, err = s.RunUntil(run.Script[len(commands)-1].At+time.Second, nil)
 	must(t, err)
-	return meter.Cost(), seen.steps
+	return meter.Cost(), log.steps
 }
 
-// footprint is an observer of what is sent and forced from the first request on.
-type footprint struct {
-	asked bool
-	steps []string
+// ioLog is an observer that lists the messages and fsyncs from the first client request on.
+type ioLog struct {
+	started bool
+	steps   []string
 }
 
-func (f *footprint) Observe(w *sim.World, step *sim.Step) {
-	f.asked = f.asked || step.Client.Invoked
-	if !f.asked {
+// Observe implements sim.Observer.
+func (f *ioLog) Observe(w *sim.World, step *sim.Step) {
+	f.started = f.started || step.Client.Invoked
+	if !f.started {
 		return
 	}
 	if step.Choice.Kind == sim.Sync {
@@ -139,5 +145,13 @@ func (f *footprint) Observe(w *sim.World, step *sim.Step) {
 		if send, ok := effect.(protocols.Send); ok {
 			f.steps = append(f.steps, fmt.Sprintf("%v %s→%s", step.Time, w.Setup().Name(step.Node), w.Setup().Name(send.To)))
 		}
+	}
+}
+
+// must stops the test if err is not nil.
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols/catalog"
 )
 
+// truthScenario loses one write when the isolated primary A is rolled back, and ends with C down.
 const truthScenario = `
 name: truth
 protocol: primarybackup

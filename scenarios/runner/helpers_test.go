@@ -18,7 +18,7 @@ import (
 	"quorumlab/sim"
 )
 
-// scene is one run of a tiny scenario that a test looks into.
+// testRun is an execution of a small scenario whose state a test can inspect.
 type scene struct {
 	testing.TB
 	lab      *Runner
@@ -34,12 +34,13 @@ type probe struct {
 	inspect func()
 }
 
-// head is the top of a tiny scenario: some lines of YAML follow it.
+// scenarioHead returns the beginning of a small scenario in YAML's flow style. The caller adds more
+// keys and the closing brace.
 func head(protocol string, nodes int) string {
 	return fmt.Sprintf("{name: tiny, title: tiny, protocol: %s, cluster: {nodes: %d, tick: 100ms}, until: 12s, ", protocol, nodes)
 }
 
-// newScene prepares the first run of a scenario, written in flow style.
+// newTestRun parses a scenario and prepares its first run.
 func newScene(t testing.TB, text string, options Options) *scene {
 	t.Helper()
 	lab, err := New(catalog.All())
@@ -57,13 +58,13 @@ func newScene(t testing.TB, text string, options Options) *scene {
 	return s
 }
 
-// at lets a test look at the world at an instant: after what the timeline does
-// then.
+// at schedules a function to be called at a virtual time, after the timeline's entries for that
+// time.
 func (s *scene) at(instant time.Duration, look func()) {
 	s.probes = append(s.probes, probe{instant, look})
 }
 
-// play runs to the end.
+// play executes the run to its end, and calls the functions that were scheduled with at.
 func (s *scene) play() {
 	s.Helper()
 	slices.SortStableFunc(s.probes, func(a, b probe) int { return cmp.Compare(a.at, b.at) })
@@ -78,7 +79,7 @@ func (s *scene) play() {
 	}
 }
 
-// judged plays a scenario as Execute does and returns what it showed.
+// runScenario parses a scenario, and executes and checks its first run.
 func judged(t testing.TB, text string, options Options) *Result {
 	t.Helper()
 	s := newScene(t, text, options)
@@ -89,7 +90,8 @@ func judged(t testing.TB, text string, options Options) *Result {
 	return result
 }
 
-// judgedAs returns the verdict on a property and subject; "" is the first.
+// findVerdict returns the verdict on a property and subject, or the property's first verdict if
+// subject is "". It fails the test if there is none.
 func judgedAs(t testing.TB, result *Result, property, subject string) verdict.Verdict {
 	t.Helper()
 	for _, v := range result.Verdicts {
@@ -101,7 +103,7 @@ func judgedAs(t testing.TB, result *Result, property, subject string) verdict.Ve
 	return verdict.Verdict{}
 }
 
-// unreachable lists the ordered pairs that are cut.
+// unreachable returns the directed links that are cut, as text.
 func (s *scene) unreachable() string {
 	var cut []string
 	for _, p := range network.All(len(s.run.Cluster.Nodes)) {
@@ -112,11 +114,12 @@ func (s *scene) unreachable() string {
 	return strings.Join(cut, " ")
 }
 
-// steps is an observer made of a function.
+// observerFunc adapts a function to sim.Observer.
 type steps func(w *sim.World, step *sim.Step)
 
 func (f steps) Observe(w *sim.World, step *sim.Step) { f(w, step) }
 
+// parseScenario parses a scenario, and returns it as a slice of one.
 func parsed(t testing.TB, lab *Runner, text string) []*spec.Scenario {
 	t.Helper()
 	scenario, err := lab.Parse("text.yaml", strings.NewReader(text))

@@ -12,6 +12,7 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
+// listAppendScenario has list-append transactions during a partition. REPLICATION is a placeholder.
 const listed = `
 name: listed
 protocol: primarybackup
@@ -30,8 +31,8 @@ expect:
     happens: [{operation: transaction, outcome: ok, count: "> 40"}]
 `
 
-// Transactions on lists are drawn, executed, recorded with what they read, and
-// judged: by the strictest level wherever there are some, by others if asked.
+// List-append transactions are recorded with the lists that they read. They are always checked
+// against the strictest isolation level, and against others on request.
 func TestTransactionsOnLists(t *testing.T) {
 	lab := newTestLab(t)
 	for replication, want := range map[string]verdict.Status{"sync": verdict.Holds, "async": verdict.Violated} {
@@ -66,7 +67,7 @@ func TestTransactionsOnLists(t *testing.T) {
 	}
 }
 
-// What is drawn is a scenario like any other, and each element comes once.
+// Random transactions contain reads, vary in length, and never append the same element twice.
 func TestTransactionsAreDrawn(t *testing.T) {
 	scenario := parsed(t, newTestLab(t), strings.ReplaceAll(listed, "REPLICATION", "sync"))[0]
 	run := workload.Generate(scenario.Runs[0], 7)

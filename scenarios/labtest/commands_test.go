@@ -10,7 +10,7 @@ import (
 	"quorumlab/protocols/skeleton"
 )
 
-// stopped is a test that keeps why it was stopped.
+// fatalRecorder is a test that records the format string of Fatalf and then panics.
 type stopped struct {
 	rapid.TB
 	why string
@@ -28,8 +28,8 @@ func TestABrokenProtocolFails(t *testing.T) {
 		return broken.Lab.Mutants[0].Wrap(node), err
 	}
 	for hint, test := range map[string]func(rapid.TB){
-		"this shrinks it":           func(t rapid.TB) { Sweep(t, broken, "skeleton", 3) },
-		"this shows a shortest run": func(t rapid.TB) { Explore(t, broken, "clients=2", "operations=1") },
+		"sweep %s --seeds":        func(t rapid.TB) { Sweep(t, broken, "skeleton", 3) },
+		"shortest counterexample": func(t rapid.TB) { Explore(t, broken, "clients=2", "operations=1") },
 	} {
 		s := &stopped{TB: t}
 		func() {

@@ -14,8 +14,8 @@ import (
 	"quorumlab/sim"
 )
 
-// TestRotIsCarriedOut: of what the scenario says, and the node that it struck
-// counts no more for who could have answered.
+// Disk corruption in the timeline is injected, and a node that halts because of it no longer counts
+// as healthy.
 func TestRotIsCarriedOut(t *testing.T) {
 	s := newScene(t, head("zab", 3)+"liveness: {within: 3s}, timeline: ["+
 		"{at: 3s, crash: n1}, {at: 4s, disk: n1, rot: meta}, {at: 5s, restart: n1}, "+
@@ -32,7 +32,7 @@ func TestRotIsCarriedOut(t *testing.T) {
 		}
 	}))
 	s.play()
-	// There is no snapshot yet that could rot.
+	// There is no snapshot yet that could be corrupted.
 	if got := strings.Join(faults, ", "); got != "disk-rot-meta, the metadata is damaged" {
 		t.Errorf("what struck: %s", got)
 	}
@@ -44,7 +44,7 @@ func TestRotIsCarriedOut(t *testing.T) {
 	}
 }
 
-// TestClientsLoseCalls: the scenario's chance is the simulator's.
+// The simulator loses client requests and replies with the probability that the scenario sets.
 func TestClientsLoseCalls(t *testing.T) {
 	result := judged(t, head("zab", 3)+"links: {client-loss: 30%}, workload: {random: {from: 2s, rate: 20/s}}}", Options{Seed: 1})
 	lost := 0
@@ -58,8 +58,8 @@ func TestClientsLoseCalls(t *testing.T) {
 	}
 }
 
-// TestALostDiskIsEmpty: the node stops, if it runs, and boots with nothing; and it
-// counts again for who could have answered when it has got its log and its vote back.
+// A node whose disk is lost stops, and restarts with an empty disk. It counts as repaired once it
+// has recovered its log and its vote.
 func TestALostDiskIsEmpty(t *testing.T) {
 	s := newScene(t, head("zab", 3)+"liveness: {within: 3s}, timeline: ["+
 		"{at: 3s, disk: n1, lost: true}, {at: 4s, restart: n1}, {at: 5s, crash: n2}, {at: 6s, disk: n2, lost: true}]}", Options{})
@@ -78,12 +78,13 @@ func TestALostDiskIsEmpty(t *testing.T) {
 	}
 }
 
-// TestRepairedNodesCount: who has got back what its disk lost is as good as any, whether the
-// others may lose theirs or progress is demanded; and it must get it back.
+// A node that has recovered its lost data counts as intact again, both when the nemesis decides
+// whether another disk may be lost and when termination is checked. Failing to recover violates
+// termination.
 func TestRepairedNodesCount(t *testing.T) {
 	for protocol, also := range map[string]string{
 		"zab": "{at: 2s, disk: n2, lost: true, if-recoverable: true}, ", "paxos": "{at: 2s, disk: n2, lost: true, if-recoverable: true}, ",
-		"quorumstore": "", // where all others have to be up
+		"quorumstore": "", // Repair needs all other nodes to be up.
 	} {
 		s := newScene(t, head(protocol, 3)+"liveness: {within: 3s}, workload: {random: {from: 1s, rate: 20/s}}, timeline: ["+
 			"{at: 2s, disk: n1, lost: true, if-recoverable: true}, "+also+"{at: 3s, restart: n1}, "+
@@ -107,8 +108,7 @@ func TestRepairedNodesCount(t *testing.T) {
 	}
 }
 
-// TestAnOlderDisk: what was written since the copy was made is gone, and the disk is
-// another one.
+// Restoring an older copy of a disk discards later writes, and gives the disk a new serial number.
 func TestAnOlderDisk(t *testing.T) {
 	s := newScene(t, head("zab", 3)+"workload: {random: {rate: 20/s, keys: 1}}, timeline: ["+
 		"{at: 6s, disk: leader, older: 2s}, {at: 7s, restart: all}, {at: 8s, disk: n1, older: 1h}]}", Options{})

@@ -1,0 +1,161 @@
+package labtest
+
+import (
+	"context"
+	"flag"
+	"strconv"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"quorumlab/checker"
+	"quorumlab/checker/history"
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
+)
+
+// Space is the set of runs from which a property test draws. Only Protocol is required.
+type Space struct {
+	// Protocol is the protocol under test.
+	Protocol protocols.Protocol
+	// Parameters lists the values to draw from for each protocol parameter. Parameters that are
+	// not listed have their defaults.
+	Parameters map[string][]string
+	// Nodes lists the cluster sizes to draw from. If it is empty, the cluster has three nodes.
+	Nodes []int
+	// Faults lists the kinds of fault to inject. If it is nil, they are crashes and partitions. An
+	// empty slice that is not nil means no faults.
+	Faults []spec.FaultKind
+	// Liveness is the time after the last repair within which some operation must succeed. If it is
+	// 0, progress is not required.
+	Liveness time.Duration
+	// Expect overrides the expected result of properties, which otherwise must hold.
+	Expect map[string]spec.Verdict
+	// Mutant is the name of a known bug to plant in all nodes, or "" for none.
+	Mutant string
+	// Bank makes the clients transfer money between keys, and extends the run so that every
+	// transaction gets decided. Such histories are slow to check, so a few verdicts may be unknown.
+	Bank bool
+	// Shape, if not nil, modifies each run before its faults and operations are drawn. Entries that
+	// it adds to the timeline are kept.
+	Shape func(t *rapid.T, run *spec.Run)
+}
+
+// Check draws runs from the space, executes them, and fails the test if one does not meet its
+// expectations. The flag -rapid.checks sets the number of runs. The smallest failing scenario and
+// its trace are saved next to rapid's own failure file, in testdata/rapid/TEST.
+//
+// Check also fails if the runs showed nothing, because no operation succeeded or no fault took effect.
+func Check(t rapid.TB, space Space) {
+	t.Helper()
+	if len(space.Nodes) == 0 {
+		space.Nodes = []int{3}
+	}
+	if space.Faults == nil {
+		space.Faults = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition}
+	}
+	p := &propertyTest{lab: newLab(t, space.Protocol), space: &space, folder: failureFolder(t.Name())}
+	defer func() {
+		if err := p.saveFailure(t.Name()); err != nil {
+			t.Errorf("cannot save the failure: %v", err)
+		}
+	}()
+	rapid.Check(t, p.checkOneRun)
+	if want := requestedChecks(); p.passed < want {
+		t.Errorf("only %d of %d runs passed", p.passed, want)
+	}
+	if _, maxUndecided := bankLimits(); p.undecided > maxUndecided {
+		t.Errorf("%d of %d runs have an unknown verdict", p.undecided, p.passed)
+	}
+	if p.isVacuous() {
+		t.Errorf("%d runs show nothing: %d operations succeeded, %d faults took effect", p.passed, p.succeeded, p.faults)
+	}
+}
+
+// propertyTest holds the state of one call of Check.
+type propertyTest struct {
+	lab   *scenarios.Lab
+	space *Space
+	// folder is where a failure is saved.
+	folder string
+	// failure is the most recent failure. Once rapid has finished shrinking, it is the smallest.
+	failure *scenarios.Failure
+	// passed counts the runs that did not fail, and undecided those of them with an unknown verdict.
+	passed, undecided int
+	// succeeded and faults count the successful operations and the effective faults of those runs.
+	succeeded, faults int
+}
+
+// isVacuous reports whether no operation has succeeded, or no fault has taken effect although the
+// space allows faults.
+func (p *propertyTest) isVacuous() bool {
+	return p.succeeded == 0 || p.faults == 0 && len(p.space.Faults) > 0
+}
+
+// requestedChecks returns how many runs rapid will draw, according to its flags.
+func requestedChecks() int {
+	checks, err := strconv.Atoi(flag.Lookup("rapid.checks").Value.String())
+	if err != nil {
+		panic(err) // rapid defines the flag as an integer.
+	}
+	if testing.Short() {
+		checks /= 5 // rapid does the same.
+	}
+	return checks
+}
+
+// bankLimits returns the bound on the search for a linearization of a bank's history, and how many
+// runs may remain undecided. The full search takes a minute for one or two histories in a hundred,
+// so it is used only if at least 100 checks are requested.
+func bankLimits() (maxSearchSteps, maxUndecided int) {
+	checks := requestedChecks()
+	if checks >= 100 {
+		return checker.DefaultMaxSearchSteps, checks / 10
+	}
+	return 500_000, checks/4 + 2
+}
+
+// checkOneRun draws and executes one run, and fails t if a verdict is unacceptable.
+func (p *propertyTest) checkOneRun(t *rapid.T) {
+	seed := rapid.Uint64().Draw(t, "seed")
+	scenario, err := p.drawScenario(t, seed)
+	if err != nil {
+		t.Fatalf("the drawn scenario is invalid: %v", err)
+	}
+	options := scenarios.RunOptions{Seed: seed, Mutant: p.space.Mutant, SkipHash: true}
+	if p.space.Bank {
+		options.MaxSearchSteps, _ = bankLimits()
+	}
+	report, err := p.lab.Run(context.Background(), scenario, options)
+	must(t, err)
+	for _, v := range report.Verdicts {
+		if !failsCheck(v) || p.space.Bank && v.Status == verdict.Unknown {
+			continue
+		}
+		p.failure = &scenarios.Failure{Scenario: scenario.Name, Verdict: v, Seed: seed, Mutant: p.space.Mutant, Document: scenario}
+		t.Logf("%s", render.English(v.Detail))
+		// rapid accepts a smaller run only if it fails with the same message, so this omits the detail.
+		t.Fatalf("%s is %s: see %s and %s", v.Property, v.Status, p.scenarioFile(), p.traceFile())
+	}
+	p.passed++
+	if p.space.Bank && report.Inconclusive() {
+		p.undecided++
+	}
+	p.faults += len(report.Runs[0].Faults)
+	for _, op := range report.Runs[0].History {
+		if op.Outcome == history.OK {
+			p.succeeded++
+		}
+	}
+}
+
+// failsCheck reports whether a verdict fails the property test. Unknown verdicts on termination and
+// on event counts do not, because the drawn faults may have left no quorum.
+func failsCheck(v verdict.Verdict) bool {
+	return !v.AsExpected && (v.Status == verdict.Violated || v.Property != property.Termination && v.Property != property.Happens)
+}
