@@ -12,11 +12,11 @@ import (
 // scenarios in both modes.
 func BenchmarkSweep(b *testing.B) {
 	lab := newLab(b)
-	all := []*spec.Scenario{shipped(b, lab, "zab-partition"), shipped(b, lab, "zab-leader-crash")}
+	all := []*spec.Scenario{loadBuiltin(b, lab, "zab-partition"), loadBuiltin(b, lab, "zab-leader-crash")}
 	for _, jobs := range []int{1, 2} {
 		b.Run(fmt.Sprintf("jobs=%d", jobs), func(b *testing.B) {
 			b.ReportAllocs()
-			report := sweepAll(b, lab, scenarios.SweepOptions{Scenarios: all, From: 1, To: uint64(b.N), Jobs: jobs})
+			report := runSweep(b, lab, scenarios.SweepOptions{Scenarios: all, From: 1, To: uint64(b.N), Jobs: jobs})
 			b.ReportMetric(float64(report.Done)/b.Elapsed().Seconds(), "seeds/s")
 			b.ReportMetric(float64(report.Steps)/b.Elapsed().Seconds(), "steps/s")
 			b.ReportMetric(report.VirtualSeconds/b.Elapsed().Seconds(), "virtual/real")

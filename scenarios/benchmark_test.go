@@ -8,7 +8,7 @@ import (
 )
 
 // The cluster that Benchmark measures must serve its clients with every protocol.
-func TestAnswers(t *testing.T) {
+func TestBenchmarkServesClients(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)

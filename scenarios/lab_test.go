@@ -33,7 +33,7 @@ func newLab(t testing.TB) *scenarios.Lab {
 	return lab
 }
 
-func shipped(t testing.TB, lab *scenarios.Lab, name string, sets ...string) *spec.Scenario {
+func loadBuiltin(t testing.TB, lab *scenarios.Lab, name string, sets ...string) *spec.Scenario {
 	t.Helper()
 	scenario, err := lab.LoadBuiltin(name, sets...)
 	if err != nil {
@@ -46,7 +46,7 @@ func library(t testing.TB, lab *scenarios.Lab) []*spec.Scenario {
 	t.Helper()
 	var all []*spec.Scenario
 	for _, name := range lab.BuiltinNames() {
-		all = append(all, shipped(t, lab, name))
+		all = append(all, loadBuiltin(t, lab, name))
 	}
 	if len(all) < 5 {
 		t.Fatalf("the library has %d scenarios, want at least 5", len(all))
@@ -55,7 +55,7 @@ func library(t testing.TB, lab *scenarios.Lab) []*spec.Scenario {
 }
 
 // runSweep runs a sweep, by default on all cores, and fails the test on an error.
-func sweepAll(t testing.TB, lab *scenarios.Lab, s scenarios.SweepOptions) *scenarios.SweepReport {
+func runSweep(t testing.TB, lab *scenarios.Lab, s scenarios.SweepOptions) *scenarios.SweepReport {
 	t.Helper()
 	if s.Jobs == 0 {
 		s.Jobs = runtime.GOMAXPROCS(0)
@@ -75,7 +75,7 @@ func TestLibraryShowsWhatItExpects(t *testing.T) {
 			some = append(some, scenario)
 		}
 	}
-	report := sweepAll(t, lab, scenarios.SweepOptions{Scenarios: some, From: 1, To: uint64(effort.Of(2, 2, 5))})
+	report := runSweep(t, lab, scenarios.SweepOptions{Scenarios: some, From: 1, To: uint64(effort.Of(2, 2, 5))})
 	for _, f := range report.Failed {
 		t.Errorf("%s/%s seed %d (%s): %s: %s", f.Scenario, f.Run, f.Seed, f.Mode, f.Property, render.English(f.Detail))
 	}
@@ -132,7 +132,7 @@ func TestGoldenHashes(t *testing.T) {
 
 // representativeRuns yields the first run of the library for each combination of protocol and
 // applications. In the long test run it yields all runs.
-func someRuns(t testing.TB, lab *scenarios.Lab) iter.Seq2[*spec.Scenario, *spec.Run] {
+func representativeRuns(t testing.TB, lab *scenarios.Lab) iter.Seq2[*spec.Scenario, *spec.Run] {
 	return func(yield func(*spec.Scenario, *spec.Run) bool) {
 		seen := map[string]bool{}
 		for _, scenario := range library(t, lab) {
@@ -150,7 +150,7 @@ func someRuns(t testing.TB, lab *scenarios.Lab) iter.Seq2[*spec.Scenario, *spec.
 
 func TestDeterminismOfSwarms(t *testing.T) {
 	lab := newLab(t)
-	for scenario, written := range someRuns(t, lab) {
+	for scenario, written := range representativeRuns(t, lab) {
 		run := lab.Swarm(*written, 1)
 		var hashes [2]string
 		for k := range hashes {
@@ -169,13 +169,13 @@ func TestDeterminismOfSwarms(t *testing.T) {
 func TestSweepFindsTheSameWithAnyNumberOfJobs(t *testing.T) {
 	lab := newLab(t)
 	s := scenarios.SweepOptions{
-		Scenarios: []*spec.Scenario{shipped(t, lab, "zab-leader-crash")},
+		Scenarios: []*spec.Scenario{loadBuiltin(t, lab, "zab-leader-crash")},
 		From:      1, To: 30, Mode: scenarios.Swarm, Mutant: "zab-ack-before-durable",
 	}
 	var reports [2]*scenarios.SweepReport
 	for i, jobs := range []int{1, 4} {
 		s.Jobs = jobs
-		reports[i] = sweepAll(t, lab, s)
+		reports[i] = runSweep(t, lab, s)
 		reports[i].Seconds, reports[i].SeedsPerHour = 0, 0
 		for k := range reports[i].Failed {
 			reports[i].Failed[k].Document = nil
@@ -189,25 +189,25 @@ func TestSweepFindsTheSameWithAnyNumberOfJobs(t *testing.T) {
 	}
 }
 
-func TestShardsMakeUpTheWhole(t *testing.T) {
+func TestMergedShardsEqualOneSweep(t *testing.T) {
 	lab := newLab(t)
 	s := scenarios.SweepOptions{
-		Scenarios: []*spec.Scenario{shipped(t, lab, "primarybackup-failover")},
+		Scenarios: []*spec.Scenario{loadBuiltin(t, lab, "primarybackup-failover")},
 		From:      3, To: 19,
 	}
-	whole := sweepAll(t, lab, s)
+	unsharded := runSweep(t, lab, s)
 	var shards []*scenarios.SweepReport
 	for i := 1; i <= 3; i++ {
 		s.Shard = scenarios.Shard{Index: i, Of: 3}
-		shards = append(shards, sweepAll(t, lab, s))
+		shards = append(shards, runSweep(t, lab, s))
 	}
 	merged, err := scenarios.MergeSweepReports(shards)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if merged.Done != 17 || merged.Steps != whole.Steps || !reflect.DeepEqual(merged.Reached, whole.Reached) {
+	if merged.Done != 17 || merged.Steps != unsharded.Steps || !reflect.DeepEqual(merged.Reached, unsharded.Reached) {
 		t.Errorf("merged: %d seeds, %d steps, %v; whole: %d, %d, %v",
-			merged.Done, merged.Steps, merged.Reached, whole.Done, whole.Steps, whole.Reached)
+			merged.Done, merged.Steps, merged.Reached, unsharded.Done, unsharded.Steps, unsharded.Reached)
 	}
 	if _, err := scenarios.MergeSweepReports(shards[:2]); err == nil {
 		t.Error("a missing shard is not noticed")
@@ -226,10 +226,10 @@ func TestShardsMakeUpTheWhole(t *testing.T) {
 func TestMutantIsCaughtAndShrunk(t *testing.T) {
 	lab := newLab(t)
 	s := scenarios.SweepOptions{
-		Scenarios: []*spec.Scenario{shipped(t, lab, "zab-partition"), shipped(t, lab, "zab-leader-crash")},
+		Scenarios: []*spec.Scenario{loadBuiltin(t, lab, "zab-partition"), loadBuiltin(t, lab, "zab-leader-crash")},
 		From:      1, To: 20, Mutant: "zab-ack-before-durable",
 	}
-	report := sweepAll(t, lab, s)
+	report := runSweep(t, lab, s)
 	if len(report.Failed) == 0 {
 		t.Fatal("the mutant was not caught")
 	}

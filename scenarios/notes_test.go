@@ -12,12 +12,12 @@ import (
 
 // undeclaredNoteFinder is an observer that fails the test for each kind of note that is not in
 // known.
-type spoken struct {
+type undeclaredNoteFinder struct {
 	t     *testing.T
 	known []protocols.NoteKind
 }
 
-func (s *spoken) Observe(w *sim.World, step *sim.Step) {
+func (s *undeclaredNoteFinder) Observe(w *sim.World, step *sim.Step) {
 	for _, effect := range step.Effects {
 		if note, ok := effect.(protocols.Note); ok && !slices.Contains(s.known, note.Kind) {
 			s.t.Errorf("%s notes %q, which is neither a milestone nor rare", w.Setup().Protocol.Name, note.Kind)
@@ -30,12 +30,12 @@ func (s *spoken) Observe(w *sim.World, step *sim.Step) {
 // scenario that names any other kind.
 func TestNotesAreKnown(t *testing.T) {
 	lab := newLab(t)
-	for scenario, run := range someRuns(t, lab) {
+	for scenario, run := range representativeRuns(t, lab) {
 		running, err := lab.Prepare(scenario, run, runner.Options{Seed: 1, SkipHash: true})
 		if err != nil {
 			t.Fatal(err)
 		}
-		running.Watch(&spoken{t, running.World().Setup().Protocol.Notes()})
+		running.Watch(&undeclaredNoteFinder{t, running.World().Setup().Protocol.Notes()})
 		if err := running.Execute(context.Background()); err != nil {
 			t.Error(err)
 		}

@@ -11,7 +11,7 @@ import (
 
 // An invalid protocol parameter is reported before the run, with its position in the file and a
 // description of the parameter.
-func TestWrongParametersHaveAPlace(t *testing.T) {
+func TestInvalidParametersHaveAPosition(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +26,7 @@ func TestWrongParametersHaveAPlace(t *testing.T) {
 		{head + "twopc\n", "parameters.retry=0", []string{"--set parameters.retry=0:1:18: ", `retry as "0"`, "hint: retry: ticks"}},
 		{head + "twopc\nparameters: {ranges: h}\n", "", []string{"bad.yaml:3:22: ", `ranges as "h", expected "hash", or 2 first keys for 3 nodes`}},
 		{head + "twopc\nparameters: {rety: 1}\n", "", []string{"bad.yaml:3:14: ", `did you mean "retry"?`}},
-		{head + "threepc\nparameters: {commit_quorum: 2}\n", "", []string{"bad.yaml:3:29: ", "expected 0: only termination=quorum"}},
+		{head + "threepc\nparameters: {commit_quorum: 2}\n", "", []string{"bad.yaml:3:29: ", "expected 0 unless termination=quorum"}},
 		{head + "paxoscommit\nparameters: {faults: 5}\n", "", []string{"bad.yaml:3:22: ", "at most 1"}},
 		{head + "quorumstore\nparameters: {r: 1, w: 9}\n", "", []string{"bad.yaml:3:23: ", "at most n, which is 3"}},
 		// The invalid value is a default, so the error points to the given value that conflicts
@@ -78,7 +78,7 @@ func TestStreamsServeAll(t *testing.T) {
 
 // The model checker rejects datagram links for a protocol that assumes streams, as well as invalid
 // parameters. The error names the protocol exactly once.
-func TestWorldsOfStreams(t *testing.T) {
+func TestModelsRejectInvalidSettings(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)

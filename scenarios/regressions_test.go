@@ -15,7 +15,7 @@ import (
 )
 
 // parseHeader returns the `# key: value` lines at the top of a file as a map.
-func headOf(text []byte) map[string]string {
+func parseHeader(text []byte) map[string]string {
 	head := map[string]string{}
 	for line := range strings.Lines(string(text)) {
 		key, value, found := strings.Cut(strings.TrimPrefix(strings.TrimSpace(line), "# "), ": ")
@@ -48,7 +48,7 @@ func TestRegressions(t *testing.T) {
 			if scenario.Name != strings.TrimSuffix(filepath.Base(file), ".yaml") {
 				t.Errorf("its name is %s", scenario.Name)
 			}
-			head := headOf(text)
+			head := parseHeader(text)
 			seed, err := strconv.ParseUint(head["seed"], 10, 64)
 			if err != nil {
 				t.Fatal(err)

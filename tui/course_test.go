@@ -216,11 +216,11 @@ func TestTerms(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, word := range words {
-			if !slices.ContainsFunc(terms, func(term course.Term) bool { return term.In(word) }) {
+			if !slices.ContainsFunc(terms, func(term course.Term) bool { return term.OccursIn(word) }) {
 				t.Errorf("%s: %q is not explained", lang, word)
 			}
 		}
-		if at := slices.IndexFunc(terms, func(term course.Term) bool { return term.In("client") }); lang == "zh" && terms[at].Names[0] != "客户端" {
+		if at := slices.IndexFunc(terms, func(term course.Term) bool { return term.OccursIn("client") }); lang == "zh" && terms[at].Names[0] != "客户端" {
 			t.Errorf("a Chinese entry is headed %q", terms[at].Names)
 		}
 	}

@@ -93,7 +93,7 @@ func newTermsMenu(m *Model) *menu {
 	screen := plainLowerCase(strings.Join(m.Screen(), "\n"))
 	for _, term := range terms {
 		text := m.theme.key.Render(strings.Join(term.Names, ", ")) + ": " + term.Meaning
-		if term.In(screen) {
+		if term.OccursIn(screen) {
 			onScreen = append(onScreen, menuItem{text: text, heading: m.render(i18n.New("terminal.terms.on-screen"))})
 		} else {
 			others = append(others, menuItem{text: text, heading: m.render(i18n.New("terminal.terms.remaining"))})

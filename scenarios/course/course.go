@@ -41,15 +41,15 @@ type Lesson struct {
 // Chapters returns the course in the language with the given code. Later lessons build on earlier
 // ones. It returns an error if the language is unknown.
 func Chapters(l *scenarios.Lab, lang string) ([]Chapter, error) {
-	read, err := spec.Decode[[]struct {
+	outline, err := spec.Decode[[]struct {
 		Title   map[string]string `yaml:"title" jsonschema:"required"` // by language
 		Lessons []string          `yaml:"lessons" jsonschema:"required"`
 	}]("course.yaml", syllabus)
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
-	chapters := make([]Chapter, len(read))
-	for i, chapter := range read {
+	chapters := make([]Chapter, len(outline))
+	for i, chapter := range outline {
 		chapters[i].Title = chapter.Title[lang]
 		for _, lesson := range chapter.Lessons {
 			words := strings.Fields(lesson)
@@ -57,11 +57,11 @@ func Chapters(l *scenarios.Lab, lang string) ([]Chapter, error) {
 			if err != nil {
 				return nil, err
 			}
-			told, err := Translate(scenario, lang)
+			translated, err := Translate(scenario, lang)
 			if err != nil {
 				return nil, err
 			}
-			chapters[i].Lessons = append(chapters[i].Lessons, Lesson{words[0], words[1:], told.Title, minutes(scenario), told})
+			chapters[i].Lessons = append(chapters[i].Lessons, Lesson{words[0], words[1:], translated.Title, readingMinutes(scenario), translated})
 		}
 	}
 	return chapters, nil
@@ -88,7 +88,7 @@ const wordsPerMinute = 100
 
 // readingMinutes estimates how long a lesson takes from the length of its text. Narration that
 // several runs share counts once.
-func minutes(s *spec.Scenario) int {
+func readingMinutes(s *spec.Scenario) int {
 	words := len(strings.Fields(s.About))
 	read := map[string]bool{}
 	for _, run := range s.Runs {

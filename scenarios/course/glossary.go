@@ -13,6 +13,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
+// glossary holds the files that map terms and properties to their definitions.
+//
 //go:embed glossary.yaml glossary-zh.yaml properties-zh.yaml
 var glossary embed.FS
 
@@ -38,7 +40,7 @@ func Glossary(l *scenarios.Lab, lang string) ([]Term, error) {
 	var terms []Term
 	for _, names := range slices.Sorted(maps.Keys(meanings)) {
 		term := Term{strings.Split(names, ", "), meanings[names]}
-		if own, meaning, chinese := strings.Cut(term.Meaning, "："); chinese { // a Chinese meaning begins with the Chinese term
+		if own, meaning, chinese := strings.Cut(term.Meaning, "："); chinese { // A Chinese definition begins with the Chinese names.
 			term = Term{slices.Compact(append(strings.Split(own, "、"), term.Names...)), meaning}
 		}
 		terms = append(terms, term)
@@ -59,7 +61,7 @@ func Glossary(l *scenarios.Lab, lang string) ([]Term, error) {
 
 // OccursIn reports whether a lower-case text contains one of the term's names, other than as part
 // of a longer English word.
-func (t *Term) In(text string) bool {
+func (t *Term) OccursIn(text string) bool {
 	const letters = "abcdefghijklmnopqrstuvwxyz-"
 	joined := func(a, b string) bool {
 		return a != "" && b != "" && strings.Contains(letters, a[len(a)-1:]) && strings.Contains(letters, b[:1])

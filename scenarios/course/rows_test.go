@@ -70,7 +70,7 @@ func TestRowsExplored(t *testing.T) {
 		var missed []string
 		complete := false
 		for _, states := range []int{1_000, 2_000, 20_000, 200_000, 1_000_000, 5_000_000}[:effort.Of(1, 2, 6)] {
-			if missed, complete = missedAround(t, lab, entry, run, violated, states); missed == nil || complete {
+			if missed, complete = findMissedViolations(t, lab, entry, run, violated, states); missed == nil || complete {
 				break
 			}
 		}
@@ -83,7 +83,7 @@ func TestRowsExplored(t *testing.T) {
 // findMissedViolations explores at most the given number of states. It returns those of the given
 // properties for which there is neither a violation nor an explanation, and whether the search was
 // complete.
-func missedAround(t *testing.T, lab *scenarios.Lab, entry *explore.Entry, run *spec.Run, properties []string, states int) (missed []string, complete bool) {
+func findMissedViolations(t *testing.T, lab *scenarios.Lab, entry *explore.Entry, run *spec.Run, properties []string, states int) (missed []string, complete bool) {
 	model, _, err := entry.Make(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -92,14 +92,14 @@ func missedAround(t *testing.T, lab *scenarios.Lab, entry *explore.Entry, run *s
 	if err != nil {
 		t.Fatal(err)
 	}
-	judged := lab.CheckFindings(run, r.Findings)
+	verdicts := lab.CheckFindings(run, r.Findings)
 	for _, property := range properties {
-		at := slices.IndexFunc(judged, func(v verdict.Verdict) bool { return v.Property == property })
-		why := render.English(judged[at].Detail)
+		at := slices.IndexFunc(verdicts, func(v verdict.Verdict) bool { return v.Property == property })
+		why := render.English(verdicts[at].Detail)
 		if at < len(r.Findings) && r.Findings[at].Verdict == verdict.Vacuous {
 			why = render.English(model.(*nodes.Model).WhyVacuous(property))
 		}
-		if judged[at].Status != verdict.Violated && why == "" {
+		if verdicts[at].Status != verdict.Violated && why == "" {
 			missed = append(missed, property)
 		}
 	}

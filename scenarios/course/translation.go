@@ -19,7 +19,7 @@ func Languages() []string { return []string{English, "zh"} }
 
 // loadTranslation returns the translation of the named scenario's narration, or nil if there is
 // none. It returns an error if the language is unknown.
-func Translation(scenario, to string) (spec.Translation, error) {
+func loadTranslation(scenario, to string) (spec.Translation, error) {
 	if !slices.Contains(Languages(), to) {
 		return nil, fmt.Errorf("no language %q; %s", to, hint.For(to, Languages()))
 	}
@@ -37,7 +37,7 @@ func Translation(scenario, to string) (spec.Translation, error) {
 // Translate returns a copy of the scenario with its narration in the given language. Text without a
 // translation stays in English. It returns an error if the language is unknown.
 func Translate(s *spec.Scenario, to string) (*spec.Scenario, error) {
-	t, err := Translation(s.Name, to)
+	t, err := loadTranslation(s.Name, to)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // selfStudyLessons lists the scenarios that a student must be able to follow without a teacher.
-var lessons = []string{
+var selfStudyLessons = []string{
 	"cap-partition", "mysql-ab", "2pc-coordinator-crash", "3pc-partition", "paxos-duelling-proposers",
 	"zab-leader-crash", "zab-partition", "quorum-rw", "lww-clock-skew", "isolated-voter",
 }
@@ -27,10 +27,10 @@ func TestTranslations(t *testing.T) {
 		t.Fatal(err)
 	}
 	files, err := fs.Glob(library.Files, "zh/*.yaml")
-	if err != nil || len(files) < len(lessons) {
+	if err != nil || len(files) < len(selfStudyLessons) {
 		t.Fatalf("found %d translations: %v", len(files), err)
 	}
-	names := slices.Clone(lessons)
+	names := slices.Clone(selfStudyLessons)
 	for _, file := range files {
 		names = append(names, strings.TrimSuffix(strings.TrimPrefix(file, "zh/"), ".yaml"))
 	}
@@ -47,7 +47,7 @@ func TestTranslations(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		translation, err := Translation(name, "zh")
+		translation, err := loadTranslation(name, "zh")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,7 +82,7 @@ func TestLessons(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range lessons {
+	for _, name := range selfStudyLessons {
 		scenario, err := lab.LoadBuiltin(name)
 		if err != nil {
 			t.Fatal(err)
@@ -117,19 +117,19 @@ func TestTranslate(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := narration(scenario)
-	told, err := Translate(scenario, "zh")
+	translated, err := Translate(scenario, "zh")
 	if err != nil {
 		t.Fatal(err)
 	}
-	after := narration(told)
+	after := narration(translated)
 	if len(after) != len(before) || !slices.Contains(after, "Mine.") || slices.Contains(after, before[1]) {
 		t.Errorf("found %q", after)
 	}
-	if !slices.Equal(narration(scenario), before) || told.Canonical != scenario.Canonical {
+	if !slices.Equal(narration(scenario), before) || translated.Canonical != scenario.Canonical {
 		t.Error("the scenario itself changed")
 	}
 	for _, name := range []string{"", "..", "a/../cap-partition", "zab-observer"} {
-		if translation, err := Translation(name, "zh"); err != nil || translation != nil {
+		if translation, err := loadTranslation(name, "zh"); err != nil || translation != nil {
 			t.Errorf("%q: found %v, %v", name, translation, err)
 		}
 	}

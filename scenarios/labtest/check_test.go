@@ -22,60 +22,60 @@ import (
 )
 
 // fakeTest records its log and its failure without failing the enclosing test.
-type trial struct {
+type fakeTest struct {
 	*testing.T
-	said   []string
+	log    []string
 	failed bool
 }
 
-func (t *trial) Name() string { return "TestTrial" }
-func (t *trial) Logf(format string, args ...any) {
-	t.said = append(t.said, fmt.Sprintf(format, args...))
+func (t *fakeTest) Name() string { return "TestTrial" }
+func (t *fakeTest) Logf(format string, args ...any) {
+	t.log = append(t.log, fmt.Sprintf(format, args...))
 }
-func (t *trial) Log(args ...any)                   { t.said = append(t.said, fmt.Sprint(args...)) }
-func (t *trial) Errorf(format string, args ...any) { t.Logf(format, args...); t.failed = true }
-func (t *trial) Error(args ...any)                 { t.Log(args...); t.failed = true }
-func (t *trial) Fatalf(format string, args ...any) { t.Errorf(format, args...); runtime.Goexit() }
-func (t *trial) Fatal(args ...any)                 { t.Error(args...); runtime.Goexit() }
-func (t *trial) Fail()                             { t.failed = true }
-func (t *trial) FailNow()                          { t.failed = true; runtime.Goexit() }
-func (t *trial) Failed() bool                      { return t.failed }
+func (t *fakeTest) Log(args ...any)                   { t.log = append(t.log, fmt.Sprint(args...)) }
+func (t *fakeTest) Errorf(format string, args ...any) { t.Logf(format, args...); t.failed = true }
+func (t *fakeTest) Error(args ...any)                 { t.Log(args...); t.failed = true }
+func (t *fakeTest) Fatalf(format string, args ...any) { t.Errorf(format, args...); runtime.Goexit() }
+func (t *fakeTest) Fatal(args ...any)                 { t.Error(args...); runtime.Goexit() }
+func (t *fakeTest) Fail()                             { t.failed = true }
+func (t *fakeTest) FailNow()                          { t.failed = true; runtime.Goexit() }
+func (t *fakeTest) Failed() bool                      { return t.failed }
 
 // runCheck calls Check with a fake test and the given number of checks, in a temporary folder.
-func try(t *testing.T, most int, space Space) *trial {
+func runCheck(t *testing.T, checks int, space Space) *fakeTest {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	for name, value := range map[string]string{"checks": strconv.Itoa(most), "seed": "1", "shrinktime": "500ms"} {
+	for name, value := range map[string]string{"checks": strconv.Itoa(checks), "seed": "1", "shrinktime": "500ms"} {
 		name = "rapid." + name
 		defer flag.Set(name, flag.Lookup(name).Value.String())
 		if err := flag.Set(name, value); err != nil {
 			t.Fatal(err)
 		}
 	}
-	made := &trial{T: t}
+	fake := &fakeTest{T: t}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		Check(made, space)
+		Check(fake, space)
 	}()
 	<-done
-	return made
+	return fake
 }
 
 // With a mutant, Check fails and saves a small scenario. The saved files name each other and
 // reproduce the failure.
 func TestMutantIsFoundAndMadeSmall(t *testing.T) {
-	made := try(t, 10_000, Space{
+	fake := runCheck(t, 10_000, Space{
 		Protocol: zab.Protocol(), Nodes: []int{3}, Mutant: "zab-ack-before-durable",
 		Faults: []spec.FaultKind{spec.FaultCrash},
 		Expect: map[string]spec.Verdict{"force-order": spec.Any},
 	})
-	if !made.failed {
-		t.Fatalf("the mutant was not found: %q", made.said)
+	if !fake.failed {
+		t.Fatalf("the mutant was not found: %q", fake.log)
 	}
 	folder := filepath.Join("testdata", "rapid", "TestTrial")
-	if !strings.Contains(strings.Join(made.said, "\n"), filepath.Join(folder, "smallest.trace.jsonl")) {
-		t.Errorf("rapid's words do not name the trace: %q", made.said)
+	if !strings.Contains(strings.Join(fake.log, "\n"), filepath.Join(folder, "smallest.trace.jsonl")) {
+		t.Errorf("rapid's words do not name the trace: %q", fake.log)
 	}
 	text, err := os.ReadFile(filepath.Join(folder, "smallest.yaml"))
 	if err != nil {
@@ -131,13 +131,13 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 
 // Check fails if no operation succeeded, or if faults were allowed and none took effect.
 func TestEmptyChecksFail(t *testing.T) {
-	made := try(t, 20, Space{
+	fake := runCheck(t, 20, Space{
 		Protocol: zab.Protocol(), Nodes: []int{2}, Mutant: "canary-1-percent",
 		Expect: map[string]spec.Verdict{property.Linearizable: spec.Any},
 		Faults: []spec.FaultKind{},
 	})
-	if made.failed {
-		t.Errorf("a space without faults fails: %q", made.said)
+	if fake.failed {
+		t.Errorf("a space without faults fails: %q", fake.log)
 	}
 	c := propertyTest{space: &Space{Faults: spec.FaultKinds()}}
 	if !c.isVacuous() {
@@ -155,7 +155,7 @@ func TestEmptyChecksFail(t *testing.T) {
 
 // Unexpected violations and unknown verdicts fail a check. An unknown verdict on termination does
 // not, because the drawn faults may have left no quorum.
-func TestWrong(t *testing.T) {
+func TestFailsCheck(t *testing.T) {
 	for _, test := range []struct {
 		verdict verdict.Verdict
 		wrong   bool
@@ -180,11 +180,11 @@ func TestMembershipsAreDrawn(t *testing.T) {
 		Mutant: "paxos-reconfigure-unprepared",
 		Faults: []spec.FaultKind{spec.FaultMembership, spec.FaultCrash, spec.FaultPartition},
 	}
-	if made := try(t, 10_000, space); !made.failed {
-		t.Errorf("the mutant was not found: %q", made.said)
+	if fake := runCheck(t, 10_000, space); !fake.failed {
+		t.Errorf("the mutant was not found: %q", fake.log)
 	}
 	space.Faults = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition}
-	if made := try(t, 100, space); made.failed {
-		t.Errorf("without a change it was: %q", made.said)
+	if fake := runCheck(t, 100, space); fake.failed {
+		t.Errorf("without a change it was: %q", fake.log)
 	}
 }

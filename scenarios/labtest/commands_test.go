@@ -11,13 +11,13 @@ import (
 )
 
 // fatalRecorder is a test that records the format string of Fatalf and then panics.
-type stopped struct {
+type fatalRecorder struct {
 	rapid.TB
-	why string
+	format string
 }
 
-func (s *stopped) Fatalf(format string, _ ...any) {
-	s.why = format
+func (s *fatalRecorder) Fatalf(format string, _ ...any) {
+	s.format = format
 	panic(s)
 }
 
@@ -31,13 +31,13 @@ func TestABrokenProtocolFails(t *testing.T) {
 		"sweep %s --seeds":        func(t rapid.TB) { Sweep(t, broken, "skeleton", 3) },
 		"shortest counterexample": func(t rapid.TB) { Explore(t, broken, "clients=2", "operations=1") },
 	} {
-		s := &stopped{TB: t}
+		s := &fatalRecorder{TB: t}
 		func() {
 			defer func() { _ = recover() }()
 			test(s)
 		}()
-		if !strings.Contains(s.why, hint) {
-			t.Errorf("it ended with %q, want %q", s.why, hint)
+		if !strings.Contains(s.format, hint) {
+			t.Errorf("it ended with %q, want %q", s.format, hint)
 		}
 	}
 }

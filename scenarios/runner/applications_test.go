@@ -30,7 +30,7 @@ clients: [{at: shop}]
 workload: {script: [{at: 1s, transfer: {from: a, to: b, amount: 3}}, {at: 1s, transfer: {from: b, to: a, amount: 1}}]}
 expect: {all: {conservation: any, settled: holds, happens: [{note: decided, node: bank1, count: 4}]}}`},
 	} {
-		report, err := lab.Run(t.Context(), parsed(t, lab, "name: test\nuntil: 15s\n"+test.document)[0], Options{Seed: 1})
+		report, err := lab.Run(t.Context(), parseScenario(t, lab, "name: test\nuntil: 15s\n"+test.document)[0], Options{Seed: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -42,7 +42,7 @@ expect: {all: {conservation: any, settled: holds, happens: [{note: decided, node
 }
 
 // With every seed, the event log of these runs contains the events that their narration refers to.
-func TestStoriesOfApplications(t *testing.T) {
+func TestApplicationEvents(t *testing.T) {
 	lab := newTestLab(t)
 	for _, test := range []struct {
 		scenario, run string

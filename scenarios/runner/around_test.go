@@ -70,7 +70,7 @@ func TestAround(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, err := runNamed(scenario, test.run)
+		run, err := findRun(scenario, test.run)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -169,7 +169,7 @@ func (x *Execution) createBackend(setup *sim.Setup, service protocols.Protocol, 
 		world.Nodes[i].Clock = sim.Clock{Reading: clock.Skew, Drift: clock.Drift}
 	}
 	if options.NewBackend == nil {
-		x.sim = sim.NewSimulator(world, config(x.run, options.Seed))
+		x.sim = sim.NewSimulator(world, simulatorConfig(x.run, options.Seed))
 		x.backend = simulatorBackend{x.sim, &x.leaders}
 		return nil
 	}

@@ -19,31 +19,31 @@ import (
 // This file measures the speed of the simulator alone, without observers or checks.
 
 // benchmarkScenario is the cluster that Benchmark simulates: three nodes and twelve clients.
-const speedScenario = `name: bench
+const benchmarkScenario = `name: bench
 cluster: {disk: {latency: {uniform: [1ms, 3ms]}}}
 links: {stream-timeout: 3s, dial-timeout: 100ms, client-delay: {uniform: [50us, 250us]}}
 clients: [{count: 12}]`
 
 const (
 	// benchmarkKeys is the number of keys that the clients use.
-	speedKeys = 16
+	benchmarkKeys = 16
 	// One step of warm-up is executed for every warmUpDivisor steps that are measured.
-	speedWarm = 10
+	warmUpDivisor = 10
 	// verificationSteps is the number of steps after the measurement in which requests must
 	// succeed.
-	speedAnswered = 20_000
+	verificationSteps = 20_000
 )
 
 // Benchmark simulates three nodes of a protocol under full load for the given number of steps, on
 // one core. It returns the steps per second and the allocations per step. If traceOut is not nil,
 // the trace is written to it. Benchmark returns an error if the protocol does not serve the load.
-func (l *Runner) Benchmark(ctx context.Context, protocol string, steps uint64, traced io.Writer) (perSecond, allocations float64, err error) {
-	s, err := l.loaded(protocol, steps, traced)
+func (l *Runner) Benchmark(ctx context.Context, protocol string, steps uint64, traceOut io.Writer) (perSecond, allocations float64, err error) {
+	s, err := l.newLoadedSimulator(protocol, steps, traceOut)
 	if err != nil {
 		return 0, 0, err
 	}
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	if err := runSteps(s, steps/speedWarm); err != nil {
+	if err := runSteps(s, steps/warmUpDivisor); err != nil {
 		return 0, 0, err
 	}
 	runtime.GC()
@@ -55,16 +55,16 @@ func (l *Runner) Benchmark(ctx context.Context, protocol string, steps uint64, t
 	}
 	took := time.Since(started).Seconds()
 	runtime.ReadMemStats(&after)
-	made := float64(s.Steps - first)
-	return made / took, float64(after.Mallocs-before.Mallocs) / made, cmp.Or(ctx.Err(), checkAnswers(s))
+	measured := float64(s.Steps - first)
+	return measured / took, float64(after.Mallocs-before.Mallocs) / measured, cmp.Or(ctx.Err(), verifyServing(s))
 }
 
 // verifyServing runs the simulator further, and returns an error unless at least 90% of the
 // operations succeed. A protocol that refuses all requests would otherwise look fast.
-func checkAnswers(s *sim.Simulator) error {
-	var count answers
+func verifyServing(s *sim.Simulator) error {
+	var count outcomeCounter
 	s.Watch(&count)
-	err := runSteps(s, s.Steps+speedAnswered)
+	err := runSteps(s, s.Steps+verificationSteps)
 	if err == nil && (count.ok < count.all*9/10 || count.ok == 0) {
 		return fmt.Errorf("only %d of %d operations succeeded with %s", count.ok, count.all, s.World.Setup().Protocol.Name)
 	}
@@ -72,10 +72,10 @@ func checkAnswers(s *sim.Simulator) error {
 }
 
 // outcomeCounter is an observer that counts all operations that ended, and those that succeeded.
-type answers struct{ all, ok int }
+type outcomeCounter struct{ all, ok int }
 
 // Observe implements sim.Observer.
-func (a *answers) Observe(_ *sim.World, step *sim.Step) {
+func (a *outcomeCounter) Observe(_ *sim.World, step *sim.Step) {
 	if step.Client.Returned {
 		a.all++
 	}
@@ -87,7 +87,7 @@ func (a *answers) Observe(_ *sim.World, step *sim.Step) {
 // runSteps advances a simulator until it has executed at least the given total number of steps. It
 // returns an error if no step happens for 50 s of virtual time.
 func runSteps(s *sim.Simulator, steps uint64) error {
-	const slice, patience = 50 * time.Millisecond, 1000
+	const slice, maxIdleSlices = 50 * time.Millisecond, 1000
 	for idle := 0; s.Steps < steps; {
 		before := s.Steps
 		if _, err := s.RunUntil(s.World.Now+slice, nil); err != nil {
@@ -96,7 +96,7 @@ func runSteps(s *sim.Simulator, steps uint64) error {
 		if idle++; s.Steps > before {
 			idle = 0
 		}
-		if idle == patience {
+		if idle == maxIdleSlices {
 			return fmt.Errorf("the cluster is idle after %d steps", s.Steps)
 		}
 	}
@@ -105,12 +105,12 @@ func runSteps(s *sim.Simulator, steps uint64) error {
 
 // newLoadedSimulator returns a simulator of the named protocol whose clients alternate reads and
 // writes without pausing. Their scripts are long enough for the given number of steps.
-func (l *Runner) loaded(name string, steps uint64, traced io.Writer) (*sim.Simulator, error) {
+func (l *Runner) newLoadedSimulator(name string, steps uint64, traceOut io.Writer) (*sim.Simulator, error) {
 	sets := []string{"protocol=" + name}
 	if p, _ := l.Catalog.Lookup(name); p.NewMachine != nil { // Such a service is used through applications.
 		sets = append(sets, "applications.web=3")
 	}
-	scenario, err := l.Parse("bench", strings.NewReader(speedScenario), sets...)
+	scenario, err := l.Parse("bench", strings.NewReader(benchmarkScenario), sets...)
 	if err != nil {
 		return nil, err
 	}
@@ -121,18 +121,18 @@ func (l *Runner) loaded(name string, steps uint64, traced io.Writer) (*sim.Simul
 	}
 	s, err := l.NewSimulator(run, func(c *sim.Client) {
 		i := int(c.ID) - 1
-		for n := range int(steps+speedAnswered) / clients {
-			command := kv.Command{Op: kv.Get, Key: fmt.Sprintf("k%d", (i+n)%speedKeys)}
+		for n := range int(steps+verificationSteps) / clients {
+			command := kv.Command{Op: kv.Get, Key: fmt.Sprintf("k%d", (i+n)%benchmarkKeys)}
 			if n%2 == 0 {
 				command.Op, command.Value = kv.Put, fmt.Sprintf("%d.%d", i, n)
 			}
 			c.Script = append(c.Script, sim.Operation{Number: n*clients + i + 1, At: 2 * time.Second, Command: command})
 		}
 	})
-	if err != nil || traced == nil {
+	if err != nil || traceOut == nil {
 		return s, err
 	}
-	recorder, err := trace.NewRecorder(traced, l.codec, trace.Header{Scenario: "bench", Run: "world", Seed: 1})
+	recorder, err := trace.NewRecorder(traceOut, l.codec, trace.Header{Scenario: "bench", Run: "world", Seed: 1})
 	s.Watch(recorder)
 	return s, err
 }
@@ -140,7 +140,7 @@ func (l *Runner) loaded(name string, steps uint64, traced io.Writer) (*sim.Simul
 // NewSimulator returns a simulator for a run with seed 1, with its nodes booted, no observers and
 // no faults. It calls script for each client, which may change the client's operations.
 func (l *Runner) NewSimulator(run *spec.Run, script func(*sim.Client)) (*sim.Simulator, error) {
-	setup, err := l.setup(run, nil)
+	setup, err := l.newSetup(run, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +151,7 @@ func (l *Runner) NewSimulator(run *spec.Run, script func(*sim.Client)) (*sim.Sim
 	if err != nil {
 		return nil, err
 	}
-	config := config(run, 1)
+	config := simulatorConfig(run, 1)
 	config.AuditEvery = 0
 	s := sim.NewSimulator(world, config)
 	for _, node := range run.Cluster.Nodes {

@@ -16,12 +16,12 @@ import (
 
 // Disk corruption in the timeline is injected, and a node that halts because of it no longer counts
 // as healthy.
-func TestRotIsCarriedOut(t *testing.T) {
-	s := newScene(t, head("zab", 3)+"liveness: {within: 3s}, timeline: ["+
+func TestDiskCorruption(t *testing.T) {
+	s := newTestRun(t, scenarioHead("zab", 3)+"liveness: {within: 3s}, timeline: ["+
 		"{at: 3s, crash: n1}, {at: 4s, disk: n1, rot: meta}, {at: 5s, restart: n1}, "+
 		"{at: 6s, crash: n2, power: true}, {at: 7s, disk: n2, rot: snapshot}, {at: 7s, restart: n2}]}", Options{})
 	var faults []string
-	s.sim.Watch(steps(func(_ *sim.World, step *sim.Step) {
+	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
 		if step.Fault != nil {
 			faults = append(faults, string(step.Fault.Kind))
 		}
@@ -46,14 +46,14 @@ func TestRotIsCarriedOut(t *testing.T) {
 
 // The simulator loses client requests and replies with the probability that the scenario sets.
 func TestClientsLoseCalls(t *testing.T) {
-	result := judged(t, head("zab", 3)+"links: {client-loss: 30%}, workload: {random: {from: 2s, rate: 20/s}}}", Options{Seed: 1})
+	result := runScenario(t, scenarioHead("zab", 3)+"links: {client-loss: 30%}, workload: {random: {from: 2s, rate: 20/s}}}", Options{Seed: 1})
 	lost := 0
 	for i := range result.History {
 		if result.History[i].Error == sim.TimedOut {
 			lost++
 		}
 	}
-	if judgedAs(t, result, property.Linearizable, "").Status != verdict.Holds || lost == 0 || lost == len(result.History) {
+	if findVerdict(t, result, property.Linearizable, "").Status != verdict.Holds || lost == 0 || lost == len(result.History) {
 		t.Errorf("%d of %d operations are lost; %+v", lost, len(result.History), result.Verdicts)
 	}
 }
@@ -61,10 +61,10 @@ func TestClientsLoseCalls(t *testing.T) {
 // A node whose disk is lost stops, and restarts with an empty disk. It counts as repaired once it
 // has recovered its log and its vote.
 func TestALostDiskIsEmpty(t *testing.T) {
-	s := newScene(t, head("zab", 3)+"liveness: {within: 3s}, timeline: ["+
+	s := newTestRun(t, scenarioHead("zab", 3)+"liveness: {within: 3s}, timeline: ["+
 		"{at: 3s, disk: n1, lost: true}, {at: 4s, restart: n1}, {at: 5s, crash: n2}, {at: 6s, disk: n2, lost: true}]}", Options{})
 	empty := 0
-	s.sim.Watch(steps(func(w *sim.World, step *sim.Step) {
+	s.sim.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
 		if boot, is := step.Event.(protocols.Recovered); is && w.Now > 0 && boot.Disk.NextIndex() == 1 && boot.Disk.Meta == nil {
 			empty++
 		}
@@ -86,7 +86,7 @@ func TestRepairedNodesCount(t *testing.T) {
 		"zab": "{at: 2s, disk: n2, lost: true, if-recoverable: true}, ", "paxos": "{at: 2s, disk: n2, lost: true, if-recoverable: true}, ",
 		"quorumstore": "", // Repair needs all other nodes to be up.
 	} {
-		s := newScene(t, head(protocol, 3)+"liveness: {within: 3s}, workload: {random: {from: 1s, rate: 20/s}}, timeline: ["+
+		s := newTestRun(t, scenarioHead(protocol, 3)+"liveness: {within: 3s}, workload: {random: {from: 1s, rate: 20/s}}, timeline: ["+
 			"{at: 2s, disk: n1, lost: true, if-recoverable: true}, "+also+"{at: 3s, restart: n1}, "+
 			"{at: 6s, disk: n2, lost: true, if-recoverable: true}, {at: 6s, disk: n3, rot: 1, if-recoverable: true}]}", Options{})
 		s.play()
@@ -95,7 +95,7 @@ func TestRepairedNodesCount(t *testing.T) {
 		}
 		r := s.recording()
 		termination := func() verdict.Verdict {
-			return judgedAs(t, &Result{Assessment: checker.Check(t.Context(), r, s.expect)}, property.Termination, "")
+			return findVerdict(t, &Result{Assessment: checker.Check(t.Context(), r, s.expect)}, property.Termination, "")
 		}
 		if v := termination(); v.Status != verdict.Holds {
 			t.Errorf("%s: %+v", protocol, v)
@@ -110,12 +110,12 @@ func TestRepairedNodesCount(t *testing.T) {
 
 // Restoring an older copy of a disk discards later writes, and gives the disk a new serial number.
 func TestAnOlderDisk(t *testing.T) {
-	s := newScene(t, head("zab", 3)+"workload: {random: {rate: 20/s, keys: 1}}, timeline: ["+
+	s := newTestRun(t, scenarioHead("zab", 3)+"workload: {random: {rate: 20/s, keys: 1}}, timeline: ["+
 		"{at: 6s, disk: leader, older: 2s}, {at: 7s, restart: all}, {at: 8s, disk: n1, older: 1h}]}", Options{})
 	held := map[time.Duration][]protocols.Disk{}
 	var booted protocols.Disk
 	node := protocols.NodeID(0)
-	s.sim.Watch(steps(func(w *sim.World, step *sim.Step) {
+	s.sim.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
 		if at := w.Now.Truncate(time.Second); held[at] == nil {
 			for i := range w.Nodes {
 				held[at] = append(held[at], w.Nodes[i].Disk.Copy())

@@ -15,7 +15,7 @@ import (
 // These tests show why a driver checks a node's disk and configuration before it starts the node.
 
 // executeWith prepares a run, lets change modify the execution, and then executes and checks it.
-func driven(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec.Run, seed uint64, change func(*Execution)) *Result {
+func executeWith(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec.Run, seed uint64, change func(*Execution)) *Result {
 	t.Helper()
 	running, err := lab.Prepare(scenario, run, Options{Seed: seed})
 	if err != nil {
@@ -35,14 +35,14 @@ func driven(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec.Run, s
 // A node refuses to start with another node's disk, and nothing is lost once the disks are swapped
 // back. Without that check, nodes would answer with another node's data.
 func TestExchangedDisks(t *testing.T) {
-	s := newScene(t, head("twopc", 3)+"liveness: {within: 2s}, workload: {script: ["+
+	s := newTestRun(t, scenarioHead("twopc", 3)+"liveness: {within: 2s}, workload: {script: ["+
 		"{at: 1s, client: c1, write: x, value: a}, {at: 5s, client: c1, read: x}, {at: 8s, client: c1, read: x}]}, timeline: ["+
 		"{at: 3s, disk: [n1, n2], exchanged: n3}, {at: 4s, restart: all}, "+
 		"{at: 6s, disk: [n2, n1], exchanged: n3}, {at: 7s, restart: all}]}", Options{})
 	for compares, want := range map[bool]verdict.Status{true: verdict.Holds, false: verdict.Violated} {
 		refused := 0
-		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Execution) {
-			r.Watch(steps(func(w *sim.World, step *sim.Step) {
+		result := executeWith(t, s.lab, s.scenario, s.run, 1, func(r *Execution) {
+			r.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
 				if step.Choice.Kind == sim.Restart && step.Stopped != 0 {
 					refused++
 				}
@@ -53,10 +53,10 @@ func TestExchangedDisks(t *testing.T) {
 				}
 			}))
 		})
-		if got := judgedAs(t, result, property.Linearizable, ""); got.Status != want || compares != (refused == 3) {
+		if got := findVerdict(t, result, property.Linearizable, ""); got.Status != want || compares != (refused == 3) {
 			t.Errorf("compares %t: %+v, %d nodes do not start", compares, got, refused)
 		}
-		if got := judgedAs(t, result, property.Termination, ""); got.Status != verdict.Holds {
+		if got := findVerdict(t, result, property.Termination, ""); got.Status != verdict.Holds {
 			t.Errorf("compares %t: %+v", compares, got)
 		}
 	}
@@ -64,18 +64,18 @@ func TestExchangedDisks(t *testing.T) {
 
 // A node refuses to start with quorum sizes that differ from the cluster's. Without that check, it
 // would confirm reads alone and return stale values.
-func TestEditedTerms(t *testing.T) {
-	s := newScene(t, "{name: tiny, title: tiny, protocol: paxos, cluster: {nodes: 3, tick: 100ms}, until: 12s, "+
+func TestEditedQuorumsAreRefused(t *testing.T) {
+	s := newTestRun(t, "{name: tiny, title: tiny, protocol: paxos, cluster: {nodes: 3, tick: 100ms}, until: 12s, "+
 		"clients: [{at: n1}, {at: n3}], workload: {script: [{at: 8s, client: c1, write: x, value: a}, {at: 10s, client: c2, read: x}]}, "+
 		"timeline: [{at: 1s, edit: n3, parameters: {q1: 3, q2: 1, electionTimeout: 1}}, {at: 1s, crash: all}, {at: 2s, restart: all}, "+
 		"{at: 5s, partition: [[n3], [rest]]}]}", Options{})
 	for _, compares := range []bool{true, false} {
 		refusal := ""
-		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Execution) {
+		result := executeWith(t, s.lab, s.scenario, s.run, 1, func(r *Execution) {
 			r.World().Setup().SkipConfigCheck = !compares
-			r.Watch(steps(func(_ *sim.World, step *sim.Step) { refusal += step.Refusal }))
+			r.Watch(observerFunc(func(_ *sim.World, step *sim.Step) { refusal += step.Refusal }))
 		})
-		got := judgedAs(t, result, property.Linearizable, "")
+		got := findVerdict(t, result, property.Linearizable, "")
 		if (got.Status == verdict.Violated) == compares || strings.Contains(refusal, "q1=3 q2=1") != compares {
 			t.Errorf("compares %t: %+v, %q", compares, got, refusal)
 		}
@@ -96,9 +96,9 @@ func TestMessagesOfOtherVersions(t *testing.T) {
 		for i := range scenario.Runs {
 			run := lab.Swarm(scenario.Runs[i], 1)
 			renewed := 0
-			usual := driven(t, lab, scenario, &run, 1, func(*Execution) {})
-			mixed := driven(t, lab, scenario, &run, 1, func(r *Execution) {
-				r.Watch(steps(func(w *sim.World, step *sim.Step) {
+			usual := executeWith(t, lab, scenario, &run, 1, func(*Execution) {})
+			mixed := executeWith(t, lab, scenario, &run, 1, func(r *Execution) {
+				r.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
 					for _, f := range step.Sent {
 						link := w.Network.Link(f.From, f.To)
 						if at, found := link.Index(f.ID); found && !f.Marker {

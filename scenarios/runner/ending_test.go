@@ -57,7 +57,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, err := runNamed(scenario, cmp.Or(test.run, "main"))
+		run, err := findRun(scenario, cmp.Or(test.run, "main"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -56,21 +56,21 @@ func (r *Runner) Prepare(scenario *spec.Scenario, run *spec.Run, options Options
 
 // prepare is Prepare for a run whose random operations have been drawn.
 func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Execution, error) {
-	wrap, err := r.wrapper(options.Mutant, run.Protocol)
+	wrap, err := r.mutantWrapper(options.Mutant, run.Protocol)
 	if err != nil {
 		return nil, err
 	}
-	setup, err := r.setup(run, wrap)
+	setup, err := r.newSetup(run, wrap)
 	if err != nil {
 		return nil, err
 	}
 	if wrap != nil {
-		m, _ := r.mutant(options.Mutant)
+		m, _ := r.findMutant(options.Mutant)
 		setup.SkipConfigCheck = m.SkipConfigCheck
 	}
 	x := &Execution{run: run, expect: Expectations(run), members: nemesis.NewMembership(run)}
 	x.expect.MaxSearchSteps, x.expect.Waived = options.MaxSearchSteps, options.IgnoreExpectations
-	if x.programs, err = r.host(run, setup, options); err != nil {
+	if x.programs, err = r.hostProgram(run, setup, options); err != nil {
 		return nil, err
 	}
 	clients := setup.Clients[:len(run.Clients)]
@@ -86,7 +86,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		x.Watch(x.cost)
 	}
 	if !options.SkipHash && options.NewBackend == nil {
-		if x.trace, err = trace.NewRecorder(options.Trace, r.codec, header(scenario, run, options)); err != nil {
+		if x.trace, err = trace.NewRecorder(options.Trace, r.codec, traceHeader(scenario, run, options)); err != nil {
 			return nil, err
 		}
 		x.Watch(x.trace)
@@ -99,7 +99,7 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 	plan := planOf(x.run)
 	plan.Clients, plan.Real = clients, options.NewBackend != nil
 	x.recorder, err = checker.NewRecorder(x.World(), checker.RecorderConfig{
-		Plan: plan, Expect: x.expect, Links: conditions(x.run), FirstFault: firstFaultTime(x.run),
+		Plan: plan, Expect: x.expect, Links: initialLinks(x.run), FirstFault: firstFaultTime(x.run),
 		Refine: options.Refine, GroundTruth: options.GroundTruth, OnNote: x.observeNote,
 	})
 	if err != nil {

@@ -33,7 +33,7 @@ workload:
     - {at: 9s, client: c, read: y}
 `
 
-func TestTruth(t *testing.T) {
+func TestGroundTruth(t *testing.T) {
 	lab, err := New(catalog.All())
 	if err != nil {
 		t.Fatal(err)

@@ -19,7 +19,7 @@ import (
 )
 
 // testRun is an execution of a small scenario whose state a test can inspect.
-type scene struct {
+type testRun struct {
 	testing.TB
 	lab      *Runner
 	scenario *spec.Scenario
@@ -36,18 +36,18 @@ type probe struct {
 
 // scenarioHead returns the beginning of a small scenario in YAML's flow style. The caller adds more
 // keys and the closing brace.
-func head(protocol string, nodes int) string {
+func scenarioHead(protocol string, nodes int) string {
 	return fmt.Sprintf("{name: tiny, title: tiny, protocol: %s, cluster: {nodes: %d, tick: 100ms}, until: 12s, ", protocol, nodes)
 }
 
 // newTestRun parses a scenario and prepares its first run.
-func newScene(t testing.TB, text string, options Options) *scene {
+func newTestRun(t testing.TB, text string, options Options) *testRun {
 	t.Helper()
 	lab, err := New(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &scene{TB: t, lab: lab}
+	s := &testRun{TB: t, lab: lab}
 	if s.scenario, err = lab.Parse("tiny.yaml", strings.NewReader(text)); err != nil {
 		t.Fatal(err)
 	}
@@ -60,12 +60,12 @@ func newScene(t testing.TB, text string, options Options) *scene {
 
 // at schedules a function to be called at a virtual time, after the timeline's entries for that
 // time.
-func (s *scene) at(instant time.Duration, look func()) {
+func (s *testRun) at(instant time.Duration, look func()) {
 	s.probes = append(s.probes, probe{instant, look})
 }
 
 // play executes the run to its end, and calls the functions that were scheduled with at.
-func (s *scene) play() {
+func (s *testRun) play() {
 	s.Helper()
 	slices.SortStableFunc(s.probes, func(a, b probe) int { return cmp.Compare(a.at, b.at) })
 	for _, p := range s.probes {
@@ -80,9 +80,9 @@ func (s *scene) play() {
 }
 
 // runScenario parses a scenario, and executes and checks its first run.
-func judged(t testing.TB, text string, options Options) *Result {
+func runScenario(t testing.TB, text string, options Options) *Result {
 	t.Helper()
-	s := newScene(t, text, options)
+	s := newTestRun(t, text, options)
 	result, err := s.lab.Execute(context.Background(), s.scenario, &s.scenario.Runs[0], options)
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func judged(t testing.TB, text string, options Options) *Result {
 
 // findVerdict returns the verdict on a property and subject, or the property's first verdict if
 // subject is "". It fails the test if there is none.
-func judgedAs(t testing.TB, result *Result, property, subject string) verdict.Verdict {
+func findVerdict(t testing.TB, result *Result, property, subject string) verdict.Verdict {
 	t.Helper()
 	for _, v := range result.Verdicts {
 		if v.Property == property && (subject == "" || v.Subject == subject) {
@@ -104,7 +104,7 @@ func judgedAs(t testing.TB, result *Result, property, subject string) verdict.Ve
 }
 
 // unreachable returns the directed links that are cut, as text.
-func (s *scene) unreachable() string {
+func (s *testRun) unreachable() string {
 	var cut []string
 	for _, p := range network.All(len(s.run.Cluster.Nodes)) {
 		if !s.sim.World.Network.Reachable(p.From, p.To) {
@@ -115,12 +115,12 @@ func (s *scene) unreachable() string {
 }
 
 // observerFunc adapts a function to sim.Observer.
-type steps func(w *sim.World, step *sim.Step)
+type observerFunc func(w *sim.World, step *sim.Step)
 
-func (f steps) Observe(w *sim.World, step *sim.Step) { f(w, step) }
+func (f observerFunc) Observe(w *sim.World, step *sim.Step) { f(w, step) }
 
 // parseScenario parses a scenario, and returns it as a slice of one.
-func parsed(t testing.TB, lab *Runner, text string) []*spec.Scenario {
+func parseScenario(t testing.TB, lab *Runner, text string) []*spec.Scenario {
 	t.Helper()
 	scenario, err := lab.Parse("text.yaml", strings.NewReader(text))
 	if err != nil {
@@ -139,4 +139,4 @@ func newTestLab(t testing.TB) *Runner {
 }
 
 // recording returns what the recorder has observed so far.
-func (s *scene) recording() *checker.Recording { return s.recorder.Finish(s.sim.Steps, nil) }
+func (s *testRun) recording() *checker.Recording { return s.recorder.Finish(s.sim.Steps, nil) }

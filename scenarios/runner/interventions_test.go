@@ -29,7 +29,7 @@ func answering(t *testing.T, interventions ...trace.Intervention) (*Runner, *Res
 	if err != nil {
 		t.Fatal(err)
 	}
-	run, err := runNamed(scenario, "figure-3-answer")
+	run, err := findRun(scenario, "figure-3-answer")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func answering(t *testing.T, interventions ...trace.Intervention) (*Runner, *Res
 // asked for at 7 s.
 func TestVerdictNamesTheOperation(t *testing.T) {
 	_, result, _ := answering(t)
-	v := judgedAs(t, result, property.Linearizable, "")
+	v := findVerdict(t, result, property.Linearizable, "")
 	if v.Operation != 4 || v.Step == 0 || result.OperationSteps[3].Return != v.Step || result.History[3].ID != 4 {
 		t.Errorf("found %+v, moments %v", v, result.OperationSteps)
 	}
@@ -60,7 +60,7 @@ func TestInterventionCancelsAPartition(t *testing.T) {
 		return is
 	})
 	lab, result, file := answering(t, trace.Intervention{After: 10, Cancel: cut})
-	if v := judgedAs(t, result, property.Linearizable, ""); v.Status != verdict.Holds {
+	if v := findVerdict(t, result, property.Linearizable, ""); v.Status != verdict.Holds {
 		t.Errorf("found %+v", v)
 	}
 	report, err := lab.Replay(context.Background(), bytes.NewReader(file))

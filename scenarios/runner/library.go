@@ -28,7 +28,7 @@ type LibraryEntry struct {
 
 // BuiltinNames returns the sorted names of the built-in scenarios, including those of added
 // protocols.
-func (l *Runner) BuiltinNames() []string { return slices.Sorted(maps.Keys(l.shelves)) }
+func (l *Runner) BuiltinNames() []string { return slices.Sorted(maps.Keys(l.scenarioFolders)) }
 
 // titleLine matches the line of a built-in scenario that holds its title.
 var titleLine = regexp.MustCompile(`(?m)^title: .*`)
@@ -38,7 +38,7 @@ var titleLine = regexp.MustCompile(`(?m)^title: .*`)
 func (l *Runner) Library() ([]LibraryEntry, error) {
 	var entries []LibraryEntry
 	for _, name := range l.BuiltinNames() {
-		data, err := fs.ReadFile(l.shelves[name], name+".yaml")
+		data, err := fs.ReadFile(l.scenarioFolders[name], name+".yaml")
 		if err != nil {
 			return nil, fmt.Errorf("scenarios: %w", err)
 		}
@@ -57,16 +57,16 @@ func (l *Runner) Library() ([]LibraryEntry, error) {
 
 // indexScenarios maps the name of each built-in scenario to its folder, which is either the library
 // or the Lab.Scenarios of a protocol. It returns an error if a name occurs twice.
-func shelve(known catalog.Catalog) (map[string]fs.FS, error) {
-	shelves := []fs.FS{library.Files}
+func indexScenarios(known catalog.Catalog) (map[string]fs.FS, error) {
+	folders := []fs.FS{library.Files}
 	for i := range known {
-		if its := known[i].Lab.Scenarios; its != nil {
-			shelves = append(shelves, its)
+		if own := known[i].Lab.Scenarios; own != nil {
+			folders = append(folders, own)
 		}
 	}
 	byName := map[string]fs.FS{}
-	for _, shelf := range shelves {
-		files, err := fs.Glob(shelf, "*.yaml")
+	for _, folder := range folders {
+		files, err := fs.Glob(folder, "*.yaml")
 		if err != nil {
 			return nil, fmt.Errorf("scenarios: %w", err)
 		}
@@ -75,7 +75,7 @@ func shelve(known catalog.Catalog) (map[string]fs.FS, error) {
 			if byName[name] != nil {
 				return nil, fmt.Errorf("the library has two scenarios called %s; rename the protocol's own %s", name, file)
 			}
-			byName[name] = shelf
+			byName[name] = folder
 		}
 	}
 	return byName, nil
@@ -84,25 +84,25 @@ func shelve(known catalog.Catalog) (map[string]fs.FS, error) {
 // LoadBuiltin returns the built-in scenario with the given name. Each override has the form
 // path=value and replaces a part of the document. If the name is unknown, the error suggests a
 // similar one.
-func (l *Runner) LoadBuiltin(name string, sets ...string) (*spec.Scenario, error) {
-	if l.shelves[name] == nil {
+func (l *Runner) LoadBuiltin(name string, overrides ...string) (*spec.Scenario, error) {
+	if l.scenarioFolders[name] == nil {
 		return nil, fmt.Errorf("no scenario %q; %s", name, hint.For(name, l.BuiltinNames()))
 	}
-	data, err := fs.ReadFile(l.shelves[name], name+".yaml")
+	data, err := fs.ReadFile(l.scenarioFolders[name], name+".yaml")
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
-	return spec.Parse(name+".yaml", data, l.vocabulary, sets...)
+	return spec.Parse(name+".yaml", data, l.vocabulary, overrides...)
 }
 
 // Parse reads a scenario from YAML text and applies the overrides, as LoadBuiltin does. The file
 // name is used only in error messages.
-func (l *Runner) Parse(file string, r io.Reader, sets ...string) (*spec.Scenario, error) {
-	return spec.Load(file, r, l.vocabulary, sets...)
+func (l *Runner) Parse(file string, r io.Reader, overrides ...string) (*spec.Scenario, error) {
+	return spec.Load(file, r, l.vocabulary, overrides...)
 }
 
 // vocabularyOf returns the names that a scenario may use with the given protocols.
-func vocabulary(known catalog.Catalog) spec.Vocabulary {
+func vocabularyOf(known catalog.Catalog) spec.Vocabulary {
 	v := spec.Vocabulary{Protocols: known, Applications: recipes.Names(), WithApplications: recipes.WithApplications}
 	for _, d := range property.All() {
 		v.Properties = append(v.Properties, d.Name)
@@ -114,7 +114,7 @@ func vocabulary(known catalog.Catalog) spec.Vocabulary {
 }
 
 // findRun returns the run of a scenario with the given name, or an error if there is none.
-func runNamed(scenario *spec.Scenario, name string) (*spec.Run, error) {
+func findRun(scenario *spec.Scenario, name string) (*spec.Run, error) {
 	for i := range scenario.Runs {
 		if scenario.Runs[i].Name == name {
 			return &scenario.Runs[i], nil

@@ -27,16 +27,16 @@ func TestMostDisksLost(t *testing.T) {
 	} {
 		for _, protocol := range []string{"zab", "paxos", "raft"} {
 			t.Run(protocol+"/"+c.name, func(t *testing.T) {
-				s := newScene(t, "{name: tiny, protocol: "+protocol+", "+c.cluster+", until: 16s, initial: {x: old}, clients: [{at: n1, timeout: 1s, retry: all}], "+
+				s := newTestRun(t, "{name: tiny, protocol: "+protocol+", "+c.cluster+", until: 16s, initial: {x: old}, clients: [{at: n1, timeout: 1s, retry: all}], "+
 					"workload: {script: [{at: 3s, write: x, value: kept}, {at: 14s, read: x}]}, timeline: ["+strings.TrimSuffix(c.timeline, ", ")+"]}", Options{})
-				result := driven(t, s.lab, s.scenario, s.run, 1, func(*Execution) {})
+				result := executeWith(t, s.lab, s.scenario, s.run, 1, func(*Execution) {})
 				if read := result.History[1]; read.Out.Text != "" {
 					t.Errorf("the read was answered: %+v", read)
 				}
-				if got := judgedAs(t, result, "durability", ""); got.Status != verdict.Vacuous {
+				if got := findVerdict(t, result, "durability", ""); got.Status != verdict.Vacuous {
 					t.Errorf("durability: %+v", got)
 				}
-				if got := judgedAs(t, result, "one-leader-an-epoch", ""); got.Status != verdict.Holds {
+				if got := findVerdict(t, result, "one-leader-an-epoch", ""); got.Status != verdict.Holds {
 					t.Errorf("an epoch is used again: %+v", got)
 				}
 			})

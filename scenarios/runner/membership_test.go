@@ -290,7 +290,7 @@ func TestATraceWithAnOperatorReplays(t *testing.T) {
 // A change of members names the disk of the node that joins. If that one and one more of the four
 // are lost before it is committed, no majority is left: the cluster has to wait.
 func TestAJoinersLostDiskCounts(t *testing.T) {
-	result := judged(t, `
+	result := runScenario(t, `
 name: joiner
 title: joiner
 protocol: zab
@@ -306,7 +306,7 @@ timeline:
 until: 15s
 liveness: {within: 8s}
 `, Options{Seed: 1})
-	if v := judgedAs(t, result, property.Termination, ""); v.Status != verdict.Unknown {
+	if v := findVerdict(t, result, property.Termination, ""); v.Status != verdict.Unknown {
 		t.Errorf("%+v", v)
 	}
 }
@@ -319,7 +319,7 @@ func TestHandover(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, protocol := range []string{"zab", "paxos", "raft"} {
-		scenario, err := lab.Parse("handover.yaml", strings.NewReader(head(protocol, 4)+`
+		scenario, err := lab.Parse("handover.yaml", strings.NewReader(scenarioHead(protocol, 4)+`
 			clients: [{at: n1, retry: all}], workload: {random: {from: 1s, until: 11s, rate: 5/s}}, liveness: {within: 3s},
 			timeline: [
 				{at: 3s, lead: n1}, {at: 4s, reconfigure: {members: [n1, n2, n3]}}, {at: 4s, lead: n2},
@@ -345,7 +345,7 @@ func TestHandover(t *testing.T) {
 			t.Errorf("exploration from 7s on says that it omits %q", omitted)
 		}
 	}
-	_, err = lab.Parse("handover.yaml", strings.NewReader(head("twopc", 3)+"timeline: [{at: 1s, lead: n2}]}"))
+	_, err = lab.Parse("handover.yaml", strings.NewReader(scenarioHead("twopc", 3)+"timeline: [{at: 1s, lead: n2}]}"))
 	if err == nil || !strings.Contains(err.Error(), "these can: ") {
 		t.Errorf("a handover in a protocol without one: %v", err)
 	}

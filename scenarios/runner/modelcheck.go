@@ -27,7 +27,7 @@ func (l *Runner) ProtocolModels(mutant string) ([]explore.Entry, error) {
 	var m protocols.Mutant
 	if mutant != "" {
 		var err error
-		if m, err = l.mutant(mutant); err != nil {
+		if m, err = l.findMutant(mutant); err != nil {
 			return nil, err
 		}
 	}
@@ -73,7 +73,7 @@ func (l *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant st
 	if run.Program != nil {
 		return nil, errProgram
 	}
-	wrap, err := l.wrapper(mutant, run.Protocol)
+	wrap, err := l.mutantWrapper(mutant, run.Protocol)
 	if err != nil {
 		return nil, err
 	}
@@ -81,13 +81,13 @@ func (l *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant st
 	if err != nil {
 		return nil, err
 	}
-	setup, err := l.setup(run, nil)
+	setup, err := l.newSetup(run, nil)
 	if err != nil {
 		return nil, err
 	}
 	subject := search.Subject{Protocol: setup.Protocol, Codec: codec, History: historyChecks(run)}
 	if wrap != nil {
-		subject.Mutant, _ = l.mutant(mutant) // l.wrapper has found it.
+		subject.Mutant, _ = l.findMutant(mutant) // l.wrapper has found it.
 	}
 	simulator := searchSimulator{l, Options{Seed: searchSeed, Mutant: mutant, SkipHash: true}, l.suffixProperties(run)}
 	return search.ScenarioModel(subject, search.Scenario{
@@ -102,7 +102,7 @@ func (l *Runner) ParseScenarioModel(document, run, mutant string) (*explore.Entr
 	if err != nil {
 		return nil, err
 	}
-	found, err := runNamed(scenario, run)
+	found, err := findRun(scenario, run)
 	if err != nil {
 		return nil, err
 	}

@@ -16,12 +16,12 @@ import (
 
 // What TestTimeline looks at, in words.
 
-func (s *scene) disk() string {
+func (s *testRun) disk() string {
 	d := &s.sim.World.Nodes[1].Disk
 	return fmt.Sprintf("full %t failing %t rotten %d", d.Full, d.Failing, len(d.Durable.Damaged))
 }
 
-func (s *scene) up() string {
+func (s *testRun) up() string {
 	var words string
 	for i := range s.sim.World.Nodes {
 		cell := &s.sim.World.Nodes[i]
@@ -30,12 +30,12 @@ func (s *scene) up() string {
 	return words
 }
 
-func (s *scene) clock() string {
+func (s *testRun) clock() string {
 	c := s.sim.World.Nodes[1].Clock
 	return fmt.Sprintf("%v %d", c.Read(6*time.Second), c.Drift)
 }
 
-func (s *scene) links() string {
+func (s *testRun) links() string {
 	c, back := s.sim.Conditions(1, 2), s.sim.Conditions(2, 1)
 	return fmt.Sprintf("%v %v %d", c.Delay.Min, back.Delay.Min, c.Bandwidth)
 }
@@ -46,37 +46,37 @@ func TestTimeline(t *testing.T) {
 	const all = "12 13 14 15 21 23 24 25 31 32 34 35 41 42 43 45 51 52 53 54"
 	tests := []struct {
 		timeline string
-		look     func(*scene) string
+		look     func(*testRun) string
 		want     []string // at 5s less a nanosecond, at 5s, then …
 		at       []time.Duration
 	}{
 		{
-			"{at: 5s, partition: [[n1, n2], [rest]], for: 2s}", (*scene).unreachable,
+			"{at: 5s, partition: [[n1, n2], [rest]], for: 2s}", (*testRun).unreachable,
 			[]string{"", "13 14 15 23 24 25 31 32 41 42 51 52", "13 14 15 23 24 25 31 32 41 42 51 52", ""},
 			[]time.Duration{7*time.Second - 1, 7 * time.Second},
 		},
 		{
-			"{at: 5s, partition: {minority: n4}}", (*scene).unreachable,
+			"{at: 5s, partition: {minority: n4}}", (*testRun).unreachable,
 			[]string{"", "14 15 24 25 34 35 41 42 43 51 52 53"},
 			nil,
 		},
 		{
-			"{at: 5s, partition: {majority: n4}}", (*scene).unreachable,
+			"{at: 5s, partition: {majority: n4}}", (*testRun).unreachable,
 			[]string{"", "12 13 21 24 25 31 34 35 42 43 52 53"},
 			nil,
 		},
-		{"{at: 5s, partition: {bridge: n3}}", (*scene).unreachable, []string{"", "14 15 24 25 41 42 51 52"}, nil},
-		{"{at: 5s, partition: ring}", (*scene).unreachable, []string{"", "13 14 24 25 31 35 41 42 52 53"}, nil},
-		{"{at: 5s, partition: {one-way: {from: n1, to: [n2, n3]}}}", (*scene).unreachable, []string{"", "12 13"}, nil},
-		{"{at: 5s, partition: {cut: [n1 <-> n2, n3 -> n4]}}", (*scene).unreachable, []string{"", "12 21 34"}, nil},
+		{"{at: 5s, partition: {bridge: n3}}", (*testRun).unreachable, []string{"", "14 15 24 25 41 42 51 52"}, nil},
+		{"{at: 5s, partition: ring}", (*testRun).unreachable, []string{"", "13 14 24 25 31 35 41 42 52 53"}, nil},
+		{"{at: 5s, partition: {one-way: {from: n1, to: [n2, n3]}}}", (*testRun).unreachable, []string{"", "12 13"}, nil},
+		{"{at: 5s, partition: {cut: [n1 <-> n2, n3 -> n4]}}", (*testRun).unreachable, []string{"", "12 21 34"}, nil},
 		{
 			"{at: 5s, partition: {isolate: n2}}, {at: 6s, heal: [n1, n2]}, {at: 7s, heal: [n3 -> n2]}, {at: 8s, heal: all}",
-			(*scene).unreachable,
+			(*testRun).unreachable,
 			[]string{"", "12 21 23 24 25 32 42 52", "23 24 25 32 42 52", "23 24 25 42 52", ""},
 			[]time.Duration{6 * time.Second, 7 * time.Second, 8 * time.Second},
 		},
 		{
-			"{at: 5s, flap: {isolate: n1}, every: 100ms, for: 450ms}", (*scene).unreachable,
+			"{at: 5s, flap: {isolate: n1}, every: 100ms, for: 450ms}", (*testRun).unreachable,
 			[]string{"", all[:11] + " 21 31 41 51", "", all[:11] + " 21 31 41 51", "", all[:11] + " 21 31 41 51", "", ""},
 			[]time.Duration{
 				5100 * time.Millisecond, 5201 * time.Millisecond, 5300 * time.Millisecond, 5401 * time.Millisecond,
@@ -85,63 +85,63 @@ func TestTimeline(t *testing.T) {
 		},
 		{
 			"{at: 5s, flap: {cut: [n1 -> n2, n3 -> n4]}, every: 100ms, for: 1s}, {at: 5150ms, heal: [n1 -> n2]}, {at: 5350ms, heal: all}",
-			(*scene).unreachable,
+			(*testRun).unreachable,
 			[]string{"", "12 34", "", "34", ""},
 			[]time.Duration{5150 * time.Millisecond, 5250 * time.Millisecond, 5450 * time.Millisecond},
 		},
 		{
-			"{at: 5s, crash: [n1, n2]}, {at: 6s, restart: n2}, {at: 7s, restart: all}", (*scene).up,
+			"{at: 5s, crash: [n1, n2]}, {at: 6s, restart: n2}, {at: 7s, restart: all}", (*testRun).up,
 			[]string{"uuuuu", "--uuu", "-uuuu", "uuuuu"},
 			[]time.Duration{6 * time.Second, 7 * time.Second},
 		},
 		{
-			"{at: 5s, pause: n2, for: 1s}, {at: 5500ms, pause: n2, for: 2s}", (*scene).up,
+			"{at: 5s, pause: n2, for: 1s}, {at: 5500ms, pause: n2, for: 2s}", (*testRun).up,
 			[]string{"uuuuu", "uupuuu", "uupuuu", "uuuuu"},
 			[]time.Duration{6500 * time.Millisecond, 7500 * time.Millisecond},
 		},
 		{
-			"{at: 5s, pause: n2, for: 2s}, {at: 5500ms, pause: n2, for: 500ms}", (*scene).up,
+			"{at: 5s, pause: n2, for: 2s}, {at: 5500ms, pause: n2, for: 500ms}", (*testRun).up,
 			[]string{"uuuuu", "uupuuu", "uupuuu", "uuuuu"},
 			[]time.Duration{6500 * time.Millisecond, 7 * time.Second},
 		},
 		{
-			"{at: 5s, pause: n2, for: 1s}, {at: 6s, pause: n2, for: 1s}", (*scene).up,
+			"{at: 5s, pause: n2, for: 1s}, {at: 6s, pause: n2, for: 1s}", (*testRun).up,
 			[]string{"uuuuu", "uupuuu", "uupuuu", "uuuuu"},
 			[]time.Duration{6500 * time.Millisecond, 7 * time.Second},
 		},
-		{"{at: 5s, clock: n2, jump: -2s}", (*scene).clock, []string{"6s 0", "4s 0"}, nil},
-		{"{at: 5s, clock: n2, drift: 1%}", (*scene).clock, []string{"6s 0", "6.01s 10000"}, nil},
+		{"{at: 5s, clock: n2, jump: -2s}", (*testRun).clock, []string{"6s 0", "4s 0"}, nil},
+		{"{at: 5s, clock: n2, drift: 1%}", (*testRun).clock, []string{"6s 0", "6.01s 10000"}, nil},
 		{
-			"{at: 5s, disk: n2, full: true, for: 2s}", (*scene).disk,
+			"{at: 5s, disk: n2, full: true, for: 2s}", (*testRun).disk,
 			[]string{"full false failing false rotten 0", "full true failing false rotten 0", "full false failing false rotten 0"},
 			[]time.Duration{7 * time.Second},
 		},
 		{
-			"{at: 5s, disk: n2, fail-fsync: true}", (*scene).disk,
+			"{at: 5s, disk: n2, fail-fsync: true}", (*testRun).disk,
 			[]string{"full false failing false rotten 0", "full false failing true rotten 0"},
 			nil,
 		},
 		{
-			"{at: 5s, disk: n2, rot: 1}", (*scene).disk,
+			"{at: 5s, disk: n2, rot: 1}", (*testRun).disk,
 			[]string{"full false failing false rotten 0", "full false failing false rotten 1"},
 			nil,
 		},
 		{
-			"{at: 5s, links: {delay: 70ms}, for: 2s}", (*scene).links,
+			"{at: 5s, links: {delay: 70ms}, for: 2s}", (*testRun).links,
 			[]string{"1ms 1ms 0", "70ms 70ms 0", "1ms 1ms 0"},
 			[]time.Duration{7 * time.Second},
 		},
 		// The second change ends first; the third never does.
 		{
 			"{at: 5s, links: {delay: 70ms}, for: 2s}, {at: 5500ms, links: {delay: 90ms}, between: [n1 -> n2], for: 500ms}, " +
-				"{at: 6500ms, links: {bandwidth: 9kB/s}, between: [n1 -> n2]}", (*scene).links,
+				"{at: 6500ms, links: {bandwidth: 9kB/s}, between: [n1 -> n2]}", (*testRun).links,
 			[]string{"1ms 1ms 0", "70ms 70ms 0", "90ms 70ms 0", "70ms 70ms 0", "70ms 70ms 9000", "1ms 1ms 9000"},
 			[]time.Duration{5500 * time.Millisecond, 6 * time.Second, 6500 * time.Millisecond, 7 * time.Second},
 		},
 	}
 	for _, test := range tests {
 		t.Run(test.timeline, func(t *testing.T) {
-			s := newScene(t, head("zab", 5)+"workload: {random: {from: 1s, until: 4s, rate: 10/s}}, timeline: ["+test.timeline+"]}", Options{Seed: 1})
+			s := newTestRun(t, scenarioHead("zab", 5)+"workload: {random: {from: 1s, until: 4s, rate: 10/s}}, timeline: ["+test.timeline+"]}", Options{Seed: 1})
 			var got []string
 			for _, at := range append([]time.Duration{5*time.Second - 1, 5 * time.Second}, test.at...) {
 				s.at(at, func() { got = append(got, test.look(s)) })
@@ -157,10 +157,10 @@ func TestTimeline(t *testing.T) {
 // TestSlowNode: no two steps of a slow node are nearer to each other than that.
 func TestSlowNode(t *testing.T) {
 	const text = "workload: {random: {from: 1s, rate: 100/s}}, timeline: [{at: 5s, slow: n2, by: 30ms, for: 2s}, {at: 6s, slow: n2, by: 9ms, for: 500ms}]}"
-	s := newScene(t, head("zab", 3)+text, Options{Seed: 1})
+	s := newTestRun(t, scenarioHead("zab", 3)+text, Options{Seed: 1})
 	nearest := map[int]time.Duration{} // by half seconds
 	last := time.Duration(0)
-	s.sim.Watch(steps(func(_ *sim.World, step *sim.Step) {
+	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
 		if step.Node == 2 {
 			half := int(last / (500 * time.Millisecond))
 			if near, seen := nearest[half]; !seen || step.Time-last < near {
@@ -196,10 +196,10 @@ func TestCrashKeeps(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.crash, func(t *testing.T) {
 			// The disk is so slow that there is always something unforced.
-			s := newScene(t, head("zab", 3)+"workload: {random: {from: 1s, rate: 50/s, mix: {write: 1}}}, timeline: "+
+			s := newTestRun(t, scenarioHead("zab", 3)+"workload: {random: {from: 1s, rate: 50/s, mix: {write: 1}}}, timeline: "+
 				"[{at: 4s, disk: leader, slow: 200ms}, {at: 6s, crash: leader, "+test.crash+"}]}", Options{Seed: 1})
 			crashes, syncs, unforced, forced := 0, 0, 0, 0
-			s.sim.Watch(steps(func(w *sim.World, step *sim.Step) {
+			s.sim.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
 				switch {
 				case step.Stopped != 0:
 					crashes++
@@ -232,9 +232,9 @@ func TestRandomKeepVaries(t *testing.T) {
 	for _, crash := range []string{"{at: 6s, crash: n1}", "{at: 6s, crash: n1, on-fsync: 1}"} {
 		seen := map[uint32]bool{}
 		for seed := range uint64(effort.Of(8, 8, 20)) {
-			s := newScene(t, head("zab", 3)+"workload: {random: {from: 1s, rate: 50/s, mix: {write: 1}}}, timeline: "+
+			s := newTestRun(t, scenarioHead("zab", 3)+"workload: {random: {from: 1s, rate: 50/s, mix: {write: 1}}}, timeline: "+
 				"[{at: 4s, disk: n1, slow: 200ms}, "+crash+"]}", Options{Seed: seed})
-			s.sim.Watch(steps(func(_ *sim.World, step *sim.Step) {
+			s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
 				if step.Stopped != 0 {
 					seen[step.Choice.Keep] = true
 				}
@@ -253,11 +253,11 @@ func TestRoles(t *testing.T) {
 	struckAs := func(role string, want func(apart protocols.NodeID) bool) {
 		for seed := range uint64(8) {
 			first := []string{"", "{at: 0s, crash: n3}, {at: 4s, restart: n3}, "}[seed%2] // n3 would lead
-			s := newScene(t, head("zab", 3)+"timeline: ["+first+"{at: 5s, crash: "+role+"}]}", Options{Seed: seed})
+			s := newTestRun(t, scenarioHead("zab", 3)+"timeline: ["+first+"{at: 5s, crash: "+role+"}]}", Options{Seed: seed})
 			leader := protocols.NodeID(0)
 			s.at(5*time.Second-1, func() { leader = s.leaders.Leader() })
 			struck := protocols.NodeID(0)
-			s.sim.Watch(steps(func(_ *sim.World, step *sim.Step) {
+			s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
 				if step.Time == 5*time.Second {
 					struck = max(struck, step.Stopped)
 				}
@@ -275,9 +275,9 @@ func TestRoles(t *testing.T) {
 		t.Error("one node leads in all runs: this shows little")
 	}
 
-	s := newScene(t, head("zab", 3)+"timeline: [{at: 0s, pause: leader, for: 1s}, {at: 1ms, clock: n1, jump: 1s}]}", Options{Seed: 1})
+	s := newTestRun(t, scenarioHead("zab", 3)+"timeline: [{at: 0s, pause: leader, for: 1s}, {at: 1ms, clock: n1, jump: 1s}]}", Options{Seed: 1})
 	var events []string
-	s.sim.Watch(steps(func(w *sim.World, step *sim.Step) {
+	s.sim.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
 		switch {
 		case step.Choice.Kind == sim.Pause:
 			events = append(events, fmt.Sprintf("pause, leader %t", step.Time > 0 && step.Choice.Node == s.leaders.Leader()))
@@ -297,8 +297,8 @@ func TestRoles(t *testing.T) {
 func TestNobodyIsStruck(t *testing.T) {
 	const text = "timeline: [{at: 1s, crash: all}, {at: 2s, pause: any}, {at: 2s, disk: any, rot: 3}, {at: 2s, crash: a-follower}, " +
 		"{at: 2s, links: {delay: 1ms}, between: [any -> a-follower], for: 1s}, {at: 2s, partition: {isolate: any}}]}"
-	s := newScene(t, head("zab", 3)+text, Options{Seed: 1})
-	s.sim.Watch(steps(func(_ *sim.World, step *sim.Step) {
+	s := newTestRun(t, scenarioHead("zab", 3)+text, Options{Seed: 1})
+	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
 		if step.Fault != nil || step.Choice.Kind == sim.Pause {
 			t.Errorf("%+v at %v", step.Fault, step.Time)
 		}
@@ -307,9 +307,9 @@ func TestNobodyIsStruck(t *testing.T) {
 }
 
 func TestEndOfTheContextEndsARun(t *testing.T) {
-	s := newScene(t, head("zab", 3)+"workload: {random: {rate: 100/s}}}", Options{Seed: 1})
+	s := newTestRun(t, scenarioHead("zab", 3)+"workload: {random: {rate: 100/s}}}", Options{Seed: 1})
 	ctx, cancel := context.WithCancel(context.Background())
-	s.Watch(steps(func(w *sim.World, _ *sim.Step) {
+	s.Watch(observerFunc(func(w *sim.World, _ *sim.Step) {
 		if w.Now >= 5*time.Second {
 			cancel()
 		}
@@ -328,7 +328,7 @@ func TestEndOfTheContextEndsARun(t *testing.T) {
 
 // TestChangedLinksComeBack: whatever overlaps, in the end all is as it was.
 func TestChangedLinksComeBack(t *testing.T) {
-	s := newScene(t, head("zab", 3)+"links: {between: [{from: n1, to: n2, delay: 3ms}]}, timeline: ["+
+	s := newTestRun(t, scenarioHead("zab", 3)+"links: {between: [{from: n1, to: n2, delay: 3ms}]}, timeline: ["+
 		"{at: 1s, links: {delay: 9ms}, for: 3s}, {at: 2s, links: {bandwidth: 9kB/s}, for: 5s}, "+
 		"{at: 3s, links: {delay: 1ms, corrupt: 1%}, between: [n1 <-> n2, n2 -> n3], for: 2s}]}", Options{Seed: 1})
 	s.play()
@@ -345,7 +345,7 @@ func TestChangedLinksComeBack(t *testing.T) {
 	}
 	// By hand they come back to what is no worse than before.
 	for delay, want := range map[string]time.Duration{"2ms": 2 * time.Second, "{uniform: [1ms, 9ms]}": sim.Forever} {
-		s := newScene(t, head("zab", 3)+"timeline: [{at: 1s, links: {delay: 3s}}, {at: 2s, links: {delay: "+delay+"}}]}", Options{Seed: 1})
+		s := newTestRun(t, scenarioHead("zab", 3)+"timeline: [{at: 1s, links: {delay: 3s}}, {at: 2s, links: {delay: "+delay+"}}]}", Options{Seed: 1})
 		s.play()
 		if _, to := s.recording().FaultInterval(); to != want {
 			t.Errorf("with a delay of %s the fault lasts until %v", delay, to)
@@ -358,10 +358,10 @@ func TestChangedLinksComeBack(t *testing.T) {
 func TestCutAfterAMessage(t *testing.T) {
 	const text = "timeline: [{at: 0s, partition: {isolate: n1}, after: LeaderInfo, for: 2s}, " +
 		"{at: 0s, partition: {isolate: n2}, after: AckEpoch, for: 1ms}]}"
-	s := newScene(t, head("zab", 3)+text, Options{Seed: 1})
+	s := newTestRun(t, scenarioHead("zab", 3)+text, Options{Seed: 1})
 	var last protocols.Event
 	var faults []string
-	s.sim.Watch(steps(func(_ *sim.World, step *sim.Step) {
+	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
 		if received, _ := last.(protocols.Received); step.Fault != nil && step.Fault.Kind == sim.CutLinks {
 			faults = append(faults, fmt.Sprintf("cut after %T", received.Message))
 		} else if step.Fault != nil && step.Fault.Kind == sim.HealLinks {

@@ -13,8 +13,8 @@ import (
 // there is none.
 func AsContractError(recovered any) error {
 	err, _ := recovered.(error)
-	if breach, is := errors.AsType[protocols.ContractError](err); is {
-		return breach
+	if violation, is := errors.AsType[protocols.ContractError](err); is {
+		return violation
 	}
 	return nil
 }
@@ -26,7 +26,7 @@ func AsContractError(recovered any) error {
 func Parallel(ctx context.Context, jobs int, n uint64, do func(ctx context.Context, i uint64) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	var begun atomic.Uint64
+	var next atomic.Uint64
 	var workers sync.WaitGroup
 	for range max(1, jobs) {
 		workers.Go(func() {
@@ -38,7 +38,7 @@ func Parallel(ctx context.Context, jobs int, n uint64, do func(ctx context.Conte
 					panic(r)
 				}
 			}()
-			for i := begun.Add(1) - 1; i < n && ctx.Err() == nil; i = begun.Add(1) - 1 {
+			for i := next.Add(1) - 1; i < n && ctx.Err() == nil; i = next.Add(1) - 1 {
 				if err := do(ctx, i); err != nil {
 					cancel(err)
 				}

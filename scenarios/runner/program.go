@@ -30,7 +30,7 @@ func (l *Runner) WithPrograms(open func(path string) (external.Program, error)) 
 var errProgram = errors.New("the nodes are a program, which only the simulator can run\n  hint: use run, sweep or step")
 
 // openProgram loads the external program of a run. It returns nil if the run has none.
-func (l *Runner) program(run *spec.Run) (external.Program, error) {
+func (l *Runner) openProgram(run *spec.Run) (external.Program, error) {
 	switch {
 	case run.Program == nil:
 		return nil, nil
@@ -42,8 +42,8 @@ func (l *Runner) program(run *spec.Run) (external.Program, error) {
 
 // hostProgram changes a setup so that its nodes execute the run's external program, and adds the
 // node for the services. It returns nil if the run has no program.
-func (l *Runner) host(run *spec.Run, setup *sim.Setup, options Options) (*external.Cluster, error) {
-	program, err := l.program(run)
+func (l *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (*external.Cluster, error) {
+	program, err := l.openProgram(run)
 	if program == nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func NodeNames(run *spec.Run) []string {
 
 // initialLinks returns a function that gives the conditions of each link before any fault. Links to
 // the services node only delay messages.
-func conditions(run *spec.Run) func(from, to protocols.NodeID) network.Conditions {
+func initialLinks(run *spec.Run) func(from, to protocols.NodeID) network.Conditions {
 	return func(from, to protocols.NodeID) network.Conditions {
 		if int(max(from, to)) > len(run.Cluster.Nodes) {
 			return network.Conditions{Delay: run.Links.Default.Delay}
@@ -83,7 +83,7 @@ func conditions(run *spec.Run) func(from, to protocols.NodeID) network.Condition
 
 // programRequest returns the Maelstrom request that a client sends to an external program for an
 // operation.
-func request(o *spec.Operation) protocols.Command {
+func programRequest(o *spec.Operation) protocols.Command {
 	if o.Kind == spec.Request {
 		return external.Request(o.Body)
 	}
@@ -92,6 +92,6 @@ func request(o *spec.Operation) protocols.Command {
 
 // SwarmScenario returns a scenario that contains the first run of the given one, with the faults
 // that the seed draws in a sweep.
-func (l *Runner) Drawn(scenario *spec.Scenario, seed uint64) *spec.Scenario {
+func (l *Runner) SwarmScenario(scenario *spec.Scenario, seed uint64) *spec.Scenario {
 	return SingleRun(scenario, l.Swarm(scenario.Runs[0], seed))
 }

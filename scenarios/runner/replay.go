@@ -33,27 +33,27 @@ func (l *Runner) Replay(ctx context.Context, r io.Reader) (*Report, error) {
 
 // ReplaySection replays the run whose header has just been read from a trace. It returns the
 // scenario that the header contains, and the result of the run.
-func (l *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, read trace.Header) (*spec.Scenario, *Result, error) {
-	scenario, err := spec.Parse("the trace's scenario", read.Document, l.vocabulary)
+func (l *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, recorded trace.Header) (*spec.Scenario, *Result, error) {
+	scenario, err := spec.Parse("the trace's scenario", recorded.Document, l.vocabulary)
 	if err != nil {
 		return nil, nil, reader.BadHeader(err)
 	}
-	run, err := runNamed(scenario, read.Run)
+	run, err := findRun(scenario, recorded.Run)
 	if err != nil {
 		return nil, nil, reader.BadHeader(err)
 	}
-	if _, err := l.program(run); err != nil {
+	if _, err := l.openProgram(run); err != nil {
 		return nil, nil, err // The trace itself is valid.
 	}
-	options := Options{Seed: read.Seed, Mutant: read.Mutant, Interventions: read.Interventions, Refine: read.Refine}
-	made := header(scenario, run, options)
-	made.Document, made.Code = read.Document, read.Code // Another version may have written the trace.
-	if !reflect.DeepEqual(read, made) {
+	options := Options{Seed: recorded.Seed, Mutant: recorded.Mutant, Interventions: recorded.Interventions, Refine: recorded.Refine}
+	expected := traceHeader(scenario, run, options)
+	expected.Document, expected.Code = recorded.Document, recorded.Code // Another version may have written the trace.
+	if !reflect.DeepEqual(recorded, expected) {
 		return nil, nil, reader.BadHeader(errors.New("the names in the header do not match the scenario that it contains"))
 	}
 	options.Trace = reader.Comparer()
 	result, err := l.Execute(ctx, scenario, run, options)
-	if _, parted := errors.AsType[*trace.Problem](err); err != nil && !parted && ctx.Err() == nil {
+	if _, diverged := errors.AsType[*trace.Problem](err); err != nil && !diverged && ctx.Err() == nil {
 		err = reader.BadHeader(err) // For example, the header names an unknown mutant.
 	}
 	return scenario, result, err

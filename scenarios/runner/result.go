@@ -32,7 +32,7 @@ type Result struct {
 	Unplayed []i18n.Message
 	// Unchecked lists the expectations that were not checked, and why.
 	Unchecked []spec.Unchecked
-	// Maintenance summarizes the operator's jobs on a real cluster. It is "" for a simulated run.
+	// Maintenance summarizes the operator's jobs on a real cluster. It is empty for a simulated run.
 	Maintenance string
 }
 

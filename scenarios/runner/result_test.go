@@ -6,7 +6,7 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-func TestHeldAndInconclusive(t *testing.T) {
+func TestPassedAndInconclusive(t *testing.T) {
 	is := func(j verdict.Status, asExpected bool) verdict.Verdict {
 		return verdict.Verdict{Status: j, AsExpected: asExpected}
 	}

@@ -32,13 +32,13 @@ type Runner struct {
 	Catalog catalog.Catalog
 	// codec knows the types of all nodes, messages and records of those protocols.
 	codec *codec.Codec
-	// shelves maps the name of each built-in scenario to the folder that contains it.
-	shelves map[string]fs.FS
+	// scenarioFolders maps the name of each built-in scenario to the folder that contains it.
+	scenarioFolders map[string]fs.FS
 	// modelCodec knows what is in the worlds of all protocols.
 	modelCodec func() (*codec.Codec, error)
 	// vocabulary lists the names of protocols, properties and applications that scenarios may use.
 	vocabulary spec.Vocabulary
-	mutant     func(name string) (protocols.Mutant, error)
+	findMutant func(name string) (protocols.Mutant, error)
 	// open loads an external program. It is nil unless the runner was made by WithPrograms.
 	open func(path string) (external.Program, error)
 }
@@ -61,8 +61,8 @@ func New(known catalog.Catalog) (*Runner, error) {
 	worldCodec := sync.OnceValues(func() (*codec.Codec, error) {
 		return codec.NewCodec(known.Types(), sim.Types(), nodes.Types(), refine.Types())
 	})
-	shelves, err := shelve(known)
-	return &Runner{Catalog: known, codec: c, modelCodec: worldCodec, shelves: shelves, vocabulary: vocabulary(known), mutant: known.Mutant}, err
+	folders, err := indexScenarios(known)
+	return &Runner{Catalog: known, codec: c, modelCodec: worldCodec, scenarioFolders: folders, vocabulary: vocabularyOf(known), findMutant: known.Mutant}, err
 }
 
 // Options says how to execute a run. The zero value executes it in the simulator with seed 0.
@@ -114,23 +114,23 @@ func (l *Runner) Run(ctx context.Context, scenario *spec.Scenario, options Optio
 // from the scenario, for example by Swarm, but its trace can be replayed only if the scenario
 // itself contains the run.
 func (l *Runner) Execute(ctx context.Context, scenario *spec.Scenario, run *spec.Run, options Options) (*Result, error) {
-	running, err := l.Prepare(scenario, run, options)
+	execution, err := l.Prepare(scenario, run, options)
 	if err != nil {
 		return nil, err
 	}
-	if err := running.Execute(ctx); err != nil {
+	if err := execution.Execute(ctx); err != nil {
 		return nil, err
 	}
-	return running.Check(ctx)
+	return execution.Check(ctx)
 }
 
 // mutantWrapper returns the function that plants the named mutant's bug in a node, or nil if the
 // name is "". It returns an error if the mutant is unknown or belongs to another protocol.
-func (l *Runner) wrapper(mutant, protocol string) (func(protocols.Node) protocols.Node, error) {
+func (l *Runner) mutantWrapper(mutant, protocol string) (func(protocols.Node) protocols.Node, error) {
 	if mutant == "" {
 		return nil, nil
 	}
-	m, err := l.mutant(mutant)
+	m, err := l.findMutant(mutant)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +143,7 @@ func (l *Runner) wrapper(mutant, protocol string) (func(protocols.Node) protocol
 
 // traceHeader returns the first line of a run's trace, which holds all that is needed to repeat the
 // run.
-func header(scenario *spec.Scenario, run *spec.Run, options Options) trace.Header {
+func traceHeader(scenario *spec.Scenario, run *spec.Run, options Options) trace.Header {
 	h := trace.Header{
 		Trace: trace.Version, Scenario: scenario.Name, Run: run.Name, Seed: options.Seed, Mutant: options.Mutant, Interventions: options.Interventions,
 		Refine:   options.Refine,

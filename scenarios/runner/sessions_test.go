@@ -8,12 +8,11 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/kv"
-	"quorumlab/sim/render"
 )
 
 // If each node stores only some keys, the owners of each key must converge. Without anti-entropy,
 // read repair or hinted handoff they do not.
-func TestConvergenceOfParts(t *testing.T) {
+func TestConvergenceOfShards(t *testing.T) {
 	const text = `workload: {random: {from: 1s, until: 5s, rate: 20/s, keys: 9, mix: {write: 1}}}, timeline: [
 		{at: 2s, partition: {isolate: n3}, for: 4s}], expect: {all: {linearizable: any, convergence: holds}}, `
 	for parameters, want := range map[string]verdict.Status{
@@ -21,8 +20,8 @@ func TestConvergenceOfParts(t *testing.T) {
 		"{w: 1, r: 1, n: 2, sync_every: 10, handoff_every: 999}": verdict.Holds,
 		"{w: 1, r: 1, n: 2, sync_every: 0}":                      verdict.Holds, // Hinted handoff repairs the replicas.
 	} {
-		result := judged(t, head("quorumstore", 4)+text+"parameters: "+parameters+"}", Options{Seed: 1})
-		if v := judgedAs(t, result, property.Convergence, ""); v.Status != want || want == verdict.Violated && !strings.Contains(render.English(v.Detail), "of key k") {
+		result := runScenario(t, scenarioHead("quorumstore", 4)+text+"parameters: "+parameters+"}", Options{Seed: 1})
+		if v := findVerdict(t, result, property.Convergence, ""); v.Status != want || want == verdict.Violated && !v.Detail.Has("check.convergence.values-differ") {
 			t.Errorf("%s: %+v, want %s", parameters, v, want)
 		}
 	}
@@ -38,9 +37,9 @@ func TestSessionGuarantees(t *testing.T) {
 		parameters: {replication: async, reads: local}, links: {delay: 300ms}, workload: {script: [
 		{at: 1s, client: w, write: x, value: new}, {at: 2s, client: r, read: x},
 		{at: 3s, client: r, write: x, value: newer}, {at: 3100ms, client: r, read: x}]}, expect: {all: {`
-	result := judged(t, head("primarybackup", 2)+text+"read-your-writes: any, monotonic-reads: holds}}}", Options{Seed: 1})
+	result := runScenario(t, scenarioHead("primarybackup", 2)+text+"read-your-writes: any, monotonic-reads: holds}}}", Options{Seed: 1})
 	for property, want := range map[string]verdict.Status{"read-your-writes": verdict.Holds, "monotonic-reads": verdict.Holds} {
-		if v := judgedAs(t, result, property, ""); v.Status != want || v.IsVacuous() {
+		if v := findVerdict(t, result, property, ""); v.Status != want || v.IsVacuous() {
 			t.Errorf("%+v, want %s", v, want)
 		}
 	}
@@ -56,9 +55,9 @@ func TestSessionGuarantees(t *testing.T) {
 		{at: 1s, client: c, write: x, value: new}, {at: 2s, client: c, read: x}, {at: 4s, client: c, read: x}]},
 		timeline: [{at: 500ms, partition: {one-way: {from: n1, to: n2}}}, {at: 3s, crash: n1}, {at: 3500ms, heal: all}],
 		expect: {all: {linearizable: violated, read-your-writes: violated, monotonic-reads: violated}}}`
-	result = judged(t, head("quorumstore", 2)+apart, Options{Seed: 1})
+	result = runScenario(t, scenarioHead("quorumstore", 2)+apart, Options{Seed: 1})
 	for _, property := range []string{"read-your-writes", "monotonic-reads"} {
-		if v := judgedAs(t, result, property, ""); v.Status != verdict.Violated || !strings.Contains(render.English(v.Detail), `c at n2 read "old" of x`) {
+		if v := findVerdict(t, result, property, ""); v.Status != verdict.Violated || !blamesLastOperation(result, v) {
 			t.Errorf("%+v", v)
 		}
 	}
@@ -75,17 +74,17 @@ func TestCausalAndEventual(t *testing.T) {
 		"{replication: async, reads: local}": verdict.Holds,
 		"{replication: none, reads: local}":  verdict.Violated,
 	} {
-		result := judged(t, head("primarybackup", 2)+text+"parameters: "+parameters+"}", Options{Seed: 1})
-		if v := judgedAs(t, result, property.Causal, ""); v.Status != verdict.Holds || v.IsVacuous() {
+		result := runScenario(t, scenarioHead("primarybackup", 2)+text+"parameters: "+parameters+"}", Options{Seed: 1})
+		if v := findVerdict(t, result, property.Causal, ""); v.Status != verdict.Holds || v.IsVacuous() {
 			t.Errorf("%s: %+v", parameters, v)
 		}
-		if v := judgedAs(t, result, property.Eventual, ""); v.Status != want || v.IsVacuous() || want == verdict.Violated && v.Operation != 4 {
+		if v := findVerdict(t, result, property.Eventual, ""); v.Status != want || v.IsVacuous() || want == verdict.Violated && v.Operation != 4 {
 			t.Errorf("%s: %+v, want %s", parameters, v, want)
 		}
 	}
 	// Replicas that are still cut off from each other need not agree yet.
-	cut := judged(t, head("primarybackup", 2)+text+"parameters: {replication: async, reads: local}, timeline: [{at: 500ms, partition: {isolate: n2}}]}", Options{Seed: 1})
-	if v := judgedAs(t, cut, property.Eventual, ""); v.Status != verdict.Unknown {
+	cut := runScenario(t, scenarioHead("primarybackup", 2)+text+"parameters: {replication: async, reads: local}, timeline: [{at: 500ms, partition: {isolate: n2}}]}", Options{Seed: 1})
+	if v := findVerdict(t, cut, property.Eventual, ""); v.Status != verdict.Unknown {
 		t.Errorf("a fault lasts, but %+v", v)
 	}
 	// The client goes from a replica that has the answer to one that lacks the question.
@@ -95,8 +94,8 @@ func TestCausalAndEventual(t *testing.T) {
 		{at: 2s, client: a, write: y, value: answer}, {at: 2500ms, client: c, read: y}, {at: 4s, client: c, read: x}]},
 		timeline: [{at: 500ms, partition: {one-way: {from: n1, to: n2}}}, {at: 3s, crash: n1}, {at: 3500ms, heal: all}],
 		expect: {all: {linearizable: violated, causal: violated}}}`
-	result := judged(t, head("quorumstore", 2)+apart, Options{Seed: 1})
-	if v := judgedAs(t, result, property.Causal, ""); v.Status != verdict.Violated || !strings.Contains(render.English(v.Detail), `c at n2 read "old" of x`) || v.Step == 0 {
+	result := runScenario(t, scenarioHead("quorumstore", 2)+apart, Options{Seed: 1})
+	if v := findVerdict(t, result, property.Causal, ""); v.Status != verdict.Violated || !blamesLastOperation(result, v) || v.Step == 0 {
 		t.Errorf("%+v", v)
 	}
 }
@@ -111,15 +110,20 @@ func TestSessionsOfWriters(t *testing.T) {
 		timeline: [{at: 500ms, partition: {one-way: {from: n1, to: n2}}}, {at: 3s, crash: n1}, {at: 3500ms, heal: all}],
 		expect: {all: {linearizable: violated, monotonic-writes: any, writes-follow-reads: any}}}`
 	for writer, violated := range map[string]string{"q": "monotonic-writes", "a": "writes-follow-reads"} {
-		result := judged(t, head("quorumstore", 2)+strings.ReplaceAll(text, "WRITER", writer), Options{Seed: 1})
+		result := runScenario(t, scenarioHead("quorumstore", 2)+strings.ReplaceAll(text, "WRITER", writer), Options{Seed: 1})
 		for _, property := range []string{"monotonic-writes", "writes-follow-reads"} {
 			want := verdict.Vacuous
 			if property == violated {
 				want = verdict.Violated
 			}
-			if v := judgedAs(t, result, property, ""); v.Status != want || want == verdict.Violated && !strings.Contains(render.English(v.Detail), `c at n2 read "old" of x`) {
+			if v := findVerdict(t, result, property, ""); v.Status != want || want == verdict.Violated && !blamesLastOperation(result, v) {
 				t.Errorf("%s writes second: %+v, want %s", writer, v, want)
 			}
 		}
 	}
+}
+
+// blamesLastOperation reports whether a verdict points to the last operation of the run.
+func blamesLastOperation(result *Result, v verdict.Verdict) bool {
+	return v.Operation == result.History[len(result.History)-1].ID
 }

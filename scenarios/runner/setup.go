@@ -18,7 +18,7 @@ const auditEvery = 4999
 
 // newSetup returns the immutable configuration of a run's cluster. If wrap is not nil, it is
 // applied to every node.
-func (l *Runner) setup(run *spec.Run, wrap func(protocols.Node) protocols.Node) (*sim.Setup, error) {
+func (l *Runner) newSetup(run *spec.Run, wrap func(protocols.Node) protocols.Node) (*sim.Setup, error) {
 	protocol, known := l.vocabulary.Protocol(run)
 	if !known {
 		return nil, fmt.Errorf("scenarios: there is no protocol %q", run.Protocol)
@@ -29,39 +29,39 @@ func (l *Runner) setup(run *spec.Run, wrap func(protocols.Node) protocols.Node) 
 	}
 	return &sim.Setup{
 		Protocol: protocol, Tick: run.Cluster.Tick, Parameters: parameters, Members: run.Cluster.Members,
-		Wrap: wrap, Links: run.Links.Kind, Codec: l.codec, Clients: clients(run),
+		Wrap: wrap, Links: run.Links.Kind, Codec: l.codec, Clients: newClients(run),
 		NewStateMachine: kv.Factory(protocol, run.Initial), Names: run.Cluster.Names(),
 	}, nil
 }
 
 // newClients returns the clients of a run with their scripts, followed by the operator's clients.
 // The run's random operations must already have been drawn.
-func clients(run *spec.Run) []sim.Client {
-	made := make([]sim.Client, 0, len(run.Clients))
+func newClients(run *spec.Run) []sim.Client {
+	all := make([]sim.Client, 0, len(run.Clients))
 	for _, c := range run.Clients {
 		client := sim.Client{ID: c.ID, Name: c.Name, Side: c.Side, Place: c.Nodes[0], Contacts: c.Nodes, Timeout: c.Timeout}
 		if c.Outside {
 			client.Place = 0
 		}
-		made = append(made, client)
+		all = append(all, client)
 	}
-	made = append(made, nemesis.OperatorClients(run)...)
-	command := command
+	all = append(all, nemesis.OperatorClients(run)...)
+	command := kvCommand
 	if run.Program != nil {
-		command = request
+		command = programRequest
 	}
 	for i := range run.Script {
 		operation := &run.Script[i]
-		client := &made[operation.Client-1]
+		client := &all[operation.Client-1]
 		client.Script = append(client.Script, sim.Operation{
 			Number: i + 1, At: operation.At, Command: command(operation),
 		})
 	}
-	return made
+	return all
 }
 
 // kvCommand returns the command that a client sends to a key-value store for an operation.
-func command(o *spec.Operation) protocols.Command {
+func kvCommand(o *spec.Operation) protocols.Command {
 	switch o.Kind {
 	case spec.Read:
 		return kv.Command{Op: kv.Get, Key: o.Key}
@@ -77,16 +77,16 @@ func command(o *spec.Operation) protocols.Command {
 		}
 		return kv.Transfer(o.Key, o.To, o.Amount)
 	case spec.Transaction:
-		return transaction(o.Lists)
+		return listTransaction(o.Lists)
 	}
 	panic(fmt.Sprintf("scenarios: no operation %q", o.Kind))
 }
 
 // simulatorConfig returns the seed of a run, and the distributions of its delays and losses.
-func config(run *spec.Run, seed uint64) sim.Config {
+func simulatorConfig(run *spec.Run, seed uint64) sim.Config {
 	return sim.Config{
 		Seed:        seed,
-		Conditions:  conditions(run),
+		Conditions:  initialLinks(run),
 		DiskLatency: func(protocols.NodeID) network.Distribution { return run.Cluster.Disk.Latency },
 		ClientDelay: run.Links.ClientDelay, ClientLoss: run.Links.ClientLoss,
 		StreamTimeout: run.Links.StreamTimeout, DialTimeout: run.Links.DialTimeout, AuditEvery: auditEvery,
@@ -95,7 +95,7 @@ func config(run *spec.Run, seed uint64) sim.Config {
 
 // listTransaction returns the command for a list-append transaction with the given reads and
 // appends.
-func transaction(steps []spec.ListStep) kv.Transaction {
+func listTransaction(steps []spec.ListStep) kv.Transaction {
 	var t kv.Transaction
 	for _, step := range steps {
 		c := kv.Command{Op: kv.Get, Key: step.Key}

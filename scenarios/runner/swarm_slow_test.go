@@ -46,7 +46,7 @@ func TestSlowClustersAreStable(t *testing.T) {
 			if run.Protocol == "quorumstore" { // It has neither a leader nor sessions.
 				name = property.Termination
 			}
-			if v := judgedAs(t, result, name, ""); v.Status != verdict.Holds {
+			if v := findVerdict(t, result, name, ""); v.Status != verdict.Holds {
 				t.Errorf("seed %d: %s", seed, render.English(v.Line()))
 			}
 		})
@@ -100,7 +100,7 @@ func TestStabilityVerdicts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v := judgedAs(t, result, property.Stability, ""); v.Status != c.want || !strings.Contains(render.English(v.Detail), c.witness) {
+			if v := findVerdict(t, result, property.Stability, ""); v.Status != c.want || !strings.Contains(render.English(v.Detail), c.witness) {
 				t.Errorf("got %s; want %s with %q", render.English(v.Line()), c.want, c.witness)
 			}
 		})

@@ -35,7 +35,7 @@ func swarmRuns(t testing.TB, lab *Runner) []spec.Run {
 	for _, nodes := range []int{1, 2, 3, 4, 5, 7} {
 		for down := range nodes + 1 {
 			text := fmt.Sprintf("liveness: {within: 3s}, swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 1s, until: 8s, down: %d}}", down)
-			scenario, err := lab.Parse("edge.yaml", strings.NewReader(head("zab", nodes)+text))
+			scenario, err := lab.Parse("edge.yaml", strings.NewReader(scenarioHead("zab", nodes)+text))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -46,7 +46,7 @@ func swarmRuns(t testing.TB, lab *Runner) []spec.Run {
 		if kind == spec.FaultMembership {
 			continue // not with Zab: see TestSwarmsChangeMembers
 		}
-		scenario, err := lab.Parse("one.yaml", strings.NewReader(head("zab", 5)+"swarm: {faults: ["+string(kind)+"]}}"))
+		scenario, err := lab.Parse("one.yaml", strings.NewReader(scenarioHead("zab", 5)+"swarm: {faults: ["+string(kind)+"]}}"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -234,7 +234,7 @@ func TestSwarmsDrawEverything(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	scenario, err := lab.Parse("all.yaml", strings.NewReader(head("zab", 5)+
+	scenario, err := lab.Parse("all.yaml", strings.NewReader(scenarioHead("zab", 5)+
 		"swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 1s, until: 11s, nodes: 7}}"))
 	if err != nil {
 		t.Fatal(err)
@@ -379,7 +379,7 @@ func shape(action spec.Action) string {
 // TestSwarmForgives: what was expected to fail may hold under other faults; all
 // else is demanded as before.
 func TestSwarmForgives(t *testing.T) {
-	s := newScene(t, head("zab", 3)+"swarm: {faults: [crash]}, expect: {all: {linearizable: violated, durability: holds, prefix: any, "+
+	s := newTestRun(t, scenarioHead("zab", 3)+"swarm: {faults: [crash]}, expect: {all: {linearizable: violated, durability: holds, prefix: any, "+
 		"happens: [{note: leading}], availability: {n1: 100%}}}}", Options{})
 	before := s.scenario.Runs[0].Expect.Properties[property.Linearizable]
 	expect := s.lab.Swarm(s.scenario.Runs[0], 1).Expect

@@ -10,7 +10,7 @@ import (
 )
 
 // bankScenario has clients that transfer money between accounts.
-const bank = `
+const bankScenario = `
 name: bank
 protocol: zab
 initial: {k1: 100, k2: 100, k3: 5}
@@ -31,7 +31,7 @@ expect:
 // scenario like other operations.
 func TestTransfers(t *testing.T) {
 	lab := newTestLab(t)
-	scenario := parsed(t, lab, bank)[0]
+	scenario := parseScenario(t, lab, bankScenario)[0]
 	run := workload.Generate(scenario.Runs[0], 3)
 	for i := range run.Script {
 		o := &run.Script[i]

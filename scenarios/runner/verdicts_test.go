@@ -17,7 +17,7 @@ import (
 
 // The recording assigns each time to the right phases when faults overlap.
 func TestPhases(t *testing.T) {
-	s := newScene(t, head("zab", 3)+`timeline: [
+	s := newTestRun(t, scenarioHead("zab", 3)+`timeline: [
 		{at: 2s, partition: {isolate: n1}, for: 2s}, {at: 3s, crash: n2}, {at: 5s, restart: n2}, {at: 5s, restart: n3},
 		{at: 6s, pause: n3, for: 1s}, {at: 6s, clock: n1, jump: 1s}, {at: 6500ms, crash: n3}, {at: 8s, restart: n3},
 		{at: 8s, partition: {cut: [n1 -> n2]}}, {at: 8500ms, heal: [n1 -> n2]}, {at: 9s, crash: n1}]}`, Options{Seed: 1})
@@ -57,7 +57,7 @@ func TestPhases(t *testing.T) {
 	if settled := r.LastFaultChange(); settled != 9*time.Second {
 		t.Errorf("settled at %v", settled)
 	}
-	healthy := newScene(t, head("zab", 3)+"timeline: [{at: 1s, restart: n1}, {at: 2s, heal: all}]}", Options{Seed: 1})
+	healthy := newTestRun(t, scenarioHead("zab", 3)+"timeline: [{at: 1s, restart: n1}, {at: 2s, heal: all}]}", Options{Seed: 1})
 	healthy.play()
 	if r = healthy.recording(); len(r.Faults) > 0 || !r.InPhase(expect.BeforeFaults, time.Hour) || r.InPhase(expect.AfterFaults, 0) {
 		t.Errorf("restarts and heals of a healthy cluster count as faults: %+v", r.Faults)
@@ -73,9 +73,9 @@ func TestConvergence(t *testing.T) {
 		"timeline: [{at: 5s, crash: n3}]":                         verdict.Holds, // A node that is down does not count.
 	}
 	for timeline, want := range tests {
-		result := judged(t, head("zab", 3)+"workload: {random: {from: 1s, until: 8s, rate: 10/s, mix: {write: 1}}}, "+
+		result := runScenario(t, scenarioHead("zab", 3)+"workload: {random: {from: 1s, until: 8s, rate: 10/s, mix: {write: 1}}}, "+
 			"expect: {all: {convergence: holds}}, "+timeline+"}", Options{Seed: 1})
-		if v := judgedAs(t, result, property.Convergence, ""); v.Status != want {
+		if v := findVerdict(t, result, property.Convergence, ""); v.Status != want {
 			t.Errorf("%s: %+v, want %s", timeline, v, want)
 		}
 	}
@@ -89,12 +89,12 @@ func TestSequential(t *testing.T) {
 		workload: {script: [{at: 5s, client: A, write: x, value: new}, {at: 5010ms, client: C, read: x}, {at: 5100ms, client: B, read: x},
 			{at: 5150ms, client: C, read: x}, {at: 6s, client: B, read: x}]}`
 	for rest, want := range map[string]verdict.Status{"": verdict.Holds, ", timeline: [{at: 5050ms, crash: n1}]": verdict.Violated} {
-		result := judged(t, head("primarybackup", 3)+text+rest+"}", Options{Seed: 1})
-		v := judgedAs(t, result, property.Sequential, "")
+		result := runScenario(t, scenarioHead("primarybackup", 3)+text+rest+"}", Options{Seed: 1})
+		v := findVerdict(t, result, property.Sequential, "")
 		if v.Status != want || (want == verdict.Violated) != (v.Operation != 0) {
 			t.Errorf("%q: %+v", rest, v)
 		}
-		if v := judgedAs(t, result, property.Linearizable, ""); v.Status != verdict.Violated {
+		if v := findVerdict(t, result, property.Linearizable, ""); v.Status != verdict.Violated {
 			t.Errorf("%q: no read was stale: %+v", rest, v)
 		}
 	}
@@ -144,8 +144,8 @@ func TestTermination(t *testing.T) {
 		{"zab", "deadline: 20ms, " + writes + "liveness: {within: 60ms}, timeline: [{at: 4s, crash: leader}]", verdict.Violated, "check.termination.stalled"},
 	}
 	for _, test := range tests {
-		result := judged(t, head(test.protocol, 3)+test.rest+"}", Options{Seed: 1})
-		v := judgedAs(t, result, property.Termination, "")
+		result := runScenario(t, scenarioHead(test.protocol, 3)+test.rest+"}", Options{Seed: 1})
+		v := findVerdict(t, result, property.Termination, "")
 		if v.Status != test.want || !v.Detail.Has(test.message) || v.AsExpected != (test.want == verdict.Holds) {
 			t.Errorf("%s: %+v, want %s", test.rest, v, test.want)
 		}
@@ -153,26 +153,26 @@ func TestTermination(t *testing.T) {
 }
 
 // If a scenario expects a node to fail and none does, the verdict is unexpected.
-func TestNoFailureMayBeAskedFor(t *testing.T) {
-	result := judged(t, head("zab", 3)+"expect: {all: {no-failure: violated}}}", Options{})
-	if v := judgedAs(t, result, property.NoFailure, ""); v.Status != verdict.Holds || v.AsExpected {
+func TestExpectedNodeFailure(t *testing.T) {
+	result := runScenario(t, scenarioHead("zab", 3)+"expect: {all: {no-failure: violated}}}", Options{})
+	if v := findVerdict(t, result, property.NoFailure, ""); v.Status != verdict.Holds || v.AsExpected {
 		t.Errorf("%+v", v)
 	}
 }
 
 // An expected isolation level is unknown, not omitted, if the run has no transactions.
 func TestUntestedExpectation(t *testing.T) {
-	result := judged(t, head("zab", 3)+"workload: {script: [{at: 3s, client: c1, write: x, value: 1}, {at: 6s, client: c1, read: x}]}, "+
+	result := runScenario(t, scenarioHead("zab", 3)+"workload: {script: [{at: 3s, client: c1, write: x, value: 1}, {at: 6s, client: c1, read: x}]}, "+
 		"expect: {all: {serializable: violated, read-committed: holds, consistent-view: any}}}", Options{Seed: 1})
 	for _, property := range []string{"serializable", "read-committed"} {
-		if v := judgedAs(t, result, property, ""); v.Status != verdict.Unknown || v.AsExpected {
+		if v := findVerdict(t, result, property, ""); v.Status != verdict.Unknown || v.AsExpected {
 			t.Errorf("%+v", v)
 		}
 	}
 }
 
 // TestCheckerRegressions covers runs for which the checker once gave a wrong verdict.
-func TestJudgements(t *testing.T) {
+func TestCheckerRegressions(t *testing.T) {
 	const takeover = "parameters: {replication: async, reads: local, takeover: timeout, takeover_after: 5}, timeline: [{at: 5s, partition: {isolate: n1}, for: 3s}], " +
 		"clients: [{at: n1}], "
 	for name, test := range map[string]struct {
@@ -231,7 +231,7 @@ func TestJudgements(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := judgedAs(t, judged(t, head(test.protocol, 3)+test.rest+"}", Options{Seed: 1}), test.property, test.subject)
+			v := findVerdict(t, runScenario(t, scenarioHead(test.protocol, 3)+test.rest+"}", Options{Seed: 1}), test.property, test.subject)
 			if v.Status != test.want || !v.Detail.Has(test.message) {
 				t.Errorf("%+v, want %s", v, test.want)
 			}
@@ -273,9 +273,9 @@ expect:
 // The wait of a read counts from its scheduled start, even if its client is still busy with a
 // write.
 func TestWaitsCountFromTheScheduledStart(t *testing.T) {
-	queued := judged(t, head("zab", 3)+`clients: [{name: a, at: n1, timeout: 6s}], timeline: [{at: 2s, partition: {isolate: n1}, for: 1s}],
+	queued := runScenario(t, scenarioHead("zab", 3)+`clients: [{name: a, at: n1, timeout: 6s}], timeline: [{at: 2s, partition: {isolate: n1}, for: 1s}],
 		workload: {script: [{at: 2500ms, client: a, write: x, value: 1}, {at: 3s, client: a, read: x}]}, expect: {all: {waits: [{longest: "< 5500ms"}]}}}`, Options{Seed: 1})
-	if v := judgedAs(t, queued, property.Waits, "every side"); v.Status != verdict.Violated || v.AsExpected {
+	if v := findVerdict(t, queued, property.Waits, "every side"); v.Status != verdict.Violated || v.AsExpected {
 		t.Errorf("%+v", v)
 	}
 }
@@ -292,7 +292,7 @@ func TestLostDiskLasts(t *testing.T) {
 		{"zab", nil},
 	} {
 		var answered []string
-		for _, a := range judged(t, head(test.protocol, 3)+lost, Options{Seed: 1}).Availability {
+		for _, a := range runScenario(t, scenarioHead(test.protocol, 3)+lost, Options{Seed: 1}).Availability {
 			answered = append(answered, fmt.Sprintf("%s %d of %d", a.Side, a.Answered, a.Total))
 		}
 		if !slices.Equal(answered, test.answered) {
@@ -300,7 +300,7 @@ func TestLostDiskLasts(t *testing.T) {
 		}
 	}
 	// The fault ends at the restart even if no client contacts the node afterwards.
-	both := judged(t, head("zab", 3)+`clients: [{at: n3, timeout: 1s, retry: all}], workload: {random: {from: 2s, rate: 6/s}},
+	both := runScenario(t, scenarioHead("zab", 3)+`clients: [{at: n3, timeout: 1s, retry: all}], workload: {random: {from: 2s, rate: 6/s}},
 		timeline: [{at: 3s, crash: [n1, n2]}, {at: 3100ms, disk: [n1, n2], lost: true}, {at: 7s, restart: [n1, n2]}]}`, Options{Seed: 1})
 	if quiet := time.Duration(both.FaultsEnd()); quiet != 7*time.Second {
 		t.Errorf("the faults last until %v", quiet)

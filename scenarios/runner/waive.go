@@ -32,7 +32,7 @@ type expectationItem struct {
 	verdict spec.Verdict
 	// boundName is the item's expect.PropertyName if the item bounds a measurement, and ""
 	// otherwise.
-	figure string
+	boundName string
 	// condition is not nil for an item of `happens`.
 	condition *expect.Condition
 	// required is true if the item was given on the command line.
@@ -54,7 +54,7 @@ func waive(run *spec.Run, reason func(expectationItem) i18n.Message) {
 	}
 	keepsBound := func(key, subject string, bound expect.Bound) bool {
 		name := expect.PropertyName(key, subject)
-		return keeps(expectationItem{key: key, text: name + " " + bound.String(), figure: name})
+		return keeps(expectationItem{key: key, text: name + " " + bound.String(), boundName: name})
 	}
 	e := &run.Expect
 	e.Properties = maps.Clone(e.Properties)
@@ -138,7 +138,7 @@ func UncheckedByExploration(run spec.Run) []spec.Unchecked {
 		switch {
 		case item.condition != nil && !item.condition.DecidesLoss():
 			return i18n.New("run.unchecked.model-counts-nothing")
-		case item.figure != "" && expected[item.figure] == expect.Any:
+		case item.boundName != "" && expected[item.boundName] == expect.Any:
 			return i18n.New("run.unchecked.model-moves-faults")
 		case item.key == livenessKey && cmp.Or(expected[property.Termination], expect.Any) == expect.Any:
 			return i18n.New("run.unchecked.model-needs-termination")

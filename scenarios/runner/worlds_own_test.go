@@ -106,7 +106,7 @@ func TestWorldsAskAtRest(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, err := runNamed(scenario, test.run)
+		run, err := findRun(scenario, test.run)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"context"
+	"math"
 	"slices"
 	"testing"
 	"testing/fstest"
@@ -55,7 +56,7 @@ func TestMutantsAtTheirSeeds(t *testing.T) {
 
 // testVariants does mutation testing on copies of a known Zab mutant, each modified by one of the
 // given functions.
-func huntOf(t *testing.T, jobs int, change ...func(*protocols.Mutant)) []MutantResult {
+func testVariants(t *testing.T, jobs int, change ...func(*protocols.Mutant)) []MutantResult {
 	t.Helper()
 	var wanted []protocols.Mutant
 	for _, change := range change {
@@ -75,17 +76,17 @@ func huntOf(t *testing.T, jobs int, change ...func(*protocols.Mutant)) []MutantR
 	return report.Mutants
 }
 
-func TestHunt(t *testing.T) {
+func TestMutationTesting(t *testing.T) {
 	for _, jobs := range []int{1, 2} {
-		caught := huntOf(t, jobs,
+		caught := testVariants(t, jobs,
 			func(m *protocols.Mutant) { m.Name, m.Property = "direct", "force-order" },
 			func(m *protocols.Mutant) { m.Name, m.Property = "another", "total-order" },
 			func(m *protocols.Mutant) {
-				m.Name, m.Wrap = "none", func(n protocols.Node) protocols.Node { return n }
+				m.Name, m.Wrap = "none", func(n protocols.Node) protocols.Node { return &panickingNode{Inner: n, Left: math.MaxInt} }
 			})
-		vow, another, none := caught[0], caught[1], caught[2]
-		if !vow.Passed() || vow.Seed != 1 || vow.ViolatedProperty != "force-order" || vow.Counterexample.IsZero() || vow.Steps() > MaxShrunkSteps || !vow.Minimal {
-			t.Errorf("a mutant that shows at once: %+v", vow)
+		direct, another, none := caught[0], caught[1], caught[2]
+		if !direct.Passed() || direct.Seed != 1 || direct.ViolatedProperty != "force-order" || direct.Counterexample.IsZero() || direct.Steps() > MaxShrunkSteps || !direct.Minimal {
+			t.Errorf("a mutant that shows at once: %+v", direct)
 		}
 		if !another.Passed() || another.ViolatedProperty == "total-order" || another.ViolatedProperty == "" || another.Seed != 1 {
 			t.Errorf("a mutant that breaks something else: %+v", another)
@@ -100,7 +101,7 @@ func TestHunt(t *testing.T) {
 }
 
 // A failure that also occurs without the mutant is reported as a failure of the control run.
-func TestHuntSeesAnUnsoundTwin(t *testing.T) {
+func TestControlFailureIsReported(t *testing.T) {
 	tiny := fstest.MapFS{"tiny.yaml": {Data: []byte(head("zab", 3) + "expect: {all: {happens: [{note: leading, count: \"> 9\"}]}}}")}}
 	lab := runnerWithZab(t, func(p *protocols.Protocol) { p.Lab.Scenarios = tiny })
 	m := protocols.Mutant{Name: "zab-ack-before-durable", Scenario: "tiny", Seeds: 3}

@@ -14,7 +14,7 @@ import (
 )
 
 // refinementStatus returns the status of the report's verdict on refinement.
-func refined(t *testing.T, report *runner.Report) verdict.Status {
+func refinementStatus(t *testing.T, report *runner.Report) verdict.Status {
 	t.Helper()
 	at := slices.IndexFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == refine.Property })
 	if at < 0 {
@@ -25,7 +25,7 @@ func refined(t *testing.T, report *runner.Report) verdict.Status {
 
 // Checking refinement does not change a run. The trace records that it was checked, and without the
 // option there is no such verdict.
-func TestRefineOnlyLooks(t *testing.T) {
+func TestRefineDoesNotChangeTheRun(t *testing.T) {
 	lab := newTestLab(t)
 	scenario, err := lab.LoadBuiltin("zab-leader-crash")
 	if err != nil {
@@ -40,15 +40,15 @@ func TestRefineOnlyLooks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if without.Hash != with.Hash || refined(t, without) != "" || refined(t, with) != verdict.Holds {
-		t.Errorf("hashes %s and %s, verdicts %q and %q", without.Hash, with.Hash, refined(t, without), refined(t, with))
+	if without.Hash != with.Hash || refinementStatus(t, without) != "" || refinementStatus(t, with) != verdict.Holds {
+		t.Errorf("hashes %s and %s, verdicts %q and %q", without.Hash, with.Hash, refinementStatus(t, without), refinementStatus(t, with))
 	}
 	for file, want := range map[*bytes.Buffer]verdict.Status{&plain: "", &followed: verdict.Holds} {
 		again, err := lab.Replay(context.Background(), file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := refined(t, again); got != want {
+		if got := refinementStatus(t, again); got != want {
 			t.Errorf("replayed: %q, want %q", got, want)
 		}
 	}
@@ -62,7 +62,7 @@ func TestRefineFailureIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	report, err := Run(context.Background(), lab, Options{
-		Scenarios: parsed(t, lab, string(scenario.Canonical)), From: 1, To: 1, Mode: Scripted, Mutant: "zab-ring-with-hole", Refine: true,
+		Scenarios: parseScenario(t, lab, string(scenario.Canonical)), From: 1, To: 1, Mode: Scripted, Mutant: "zab-ring-with-hole", Refine: true,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func TestRefineFailureIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if shrunk.Operations >= shrunk.OperationsBefore || !strings.Contains(render.English(shrunk.Failure.Detail), "sends NEWLEADER(") {
+	if shrunk.Operations >= shrunk.OperationsBefore || !strings.Contains(render.English(shrunk.Failure.Detail), "NEWLEADER(") {
 		t.Errorf("%d of %d operations are left: %s", shrunk.Operations, shrunk.OperationsBefore, render.English(shrunk.Failure.Detail))
 	}
 	var file bytes.Buffer
@@ -92,13 +92,13 @@ func TestRefineFailureIsKept(t *testing.T) {
 // scenario that has one.
 func TestRefineNeedsASpecification(t *testing.T) {
 	lab := newTestLab(t)
-	_, err := Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, rare), From: 1, To: 1, Refine: true})
-	if err == nil || !strings.Contains(err.Error(), "rare has runs of primarybackup alone") || !strings.Contains(err.Error(), "hint: zab-leader-crash") {
+	_, err := Run(context.Background(), lab, Options{Scenarios: parseScenario(t, lab, shortScenario), From: 1, To: 1, Refine: true})
+	if err == nil || !strings.Contains(err.Error(), "rare uses only primarybackup") || !strings.Contains(err.Error(), "zab-leader-crash") {
 		t.Errorf("%v", err)
 	}
 	// If a scenario mixes protocols, its Zab runs are checked.
 	mixed := `{name: mixed, title: mixed, cluster: {nodes: 3}, until: 1s, runs: {a: {protocol: zab}, b: {protocol: paxos}}}`
-	report, err := lab.Run(context.Background(), parsed(t, lab, mixed)[0], runner.Options{Seed: 1, Refine: true})
+	report, err := lab.Run(context.Background(), parseScenario(t, lab, mixed)[0], runner.Options{Seed: 1, Refine: true})
 	if err != nil {
 		t.Fatal(err)
 	}

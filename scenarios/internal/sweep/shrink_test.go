@@ -21,7 +21,7 @@ import (
 
 // lossyScenario loses an acknowledged write under asynchronous replication. Only a few of its
 // faults and operations are needed for that.
-const lossy = `{name: lossy, title: lossy, protocol: primarybackup, parameters: {replication: async, takeover: timeout, takeover_after: 5},
+const lossyScenario = `{name: lossy, title: lossy, protocol: primarybackup, parameters: {replication: async, takeover: timeout, takeover_after: 5},
 	cluster: {nodes: 3, tick: 100ms}, links: {delay: 50ms, stream-timeout: 500ms}, until: 20s,
 	clients: [{name: w, at: n1}, {name: r, at: n2, retry: [n3]}],
 	workload: {script: [{at: 1s, client: w, write: x, value: 1}, {at: 2s, client: r, read: x}, {at: 3s, client: w, write: y, value: 1},
@@ -32,7 +32,7 @@ const lossy = `{name: lossy, title: lossy, protocol: primarybackup, parameters: 
 // Removing any single fault or operation from a shrunk run makes the failure disappear.
 func TestShrinkIsMinimal(t *testing.T) {
 	lab := newTestLab(t)
-	report, err := Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, lossy), From: 1, To: 1, Mode: Scripted})
+	report, err := Run(context.Background(), lab, Options{Scenarios: parseScenario(t, lab, lossyScenario), From: 1, To: 1, Mode: Scripted})
 	if err != nil || len(report.Failed) != 1 {
 		t.Fatalf("%+v, %v", report, err)
 	}
@@ -62,12 +62,12 @@ func TestShrinkIsMinimal(t *testing.T) {
 			t.Errorf("without item %d (%+v) it still fails", i, items[i])
 		}
 	}
-	replaysAlike(t, lab, shrunk.Failure, render.English(shrunk.Failure.Detail))
+	checkReplay(t, lab, shrunk.Failure, render.English(shrunk.Failure.Detail))
 }
 
 // checkReplay runs the scenario of a failure and replays its trace, and checks that both show the
 // same violation. It returns the trace.
-func replaysAlike(t *testing.T, lab *runner.Runner, failure Failure, witness string) []byte {
+func checkReplay(t *testing.T, lab *runner.Runner, failure Failure, detail string) []byte {
 	t.Helper()
 	var file bytes.Buffer
 	options := runner.Options{Seed: failure.Seed, Mutant: failure.Mutant, Trace: &file}
@@ -83,8 +83,8 @@ func replaysAlike(t *testing.T, lab *runner.Runner, failure Failure, witness str
 		t.Errorf("the replay showed %+v", again)
 	}
 	found, err := FailureInTrace(context.Background(), lab, bytes.NewReader(file.Bytes()))
-	if err != nil || found.Property != failure.Property || found.Subject != failure.Subject || render.English(found.Detail) != witness {
-		t.Errorf("the trace ends in %+v, %v, want %s: %s", found, err, failure.Property, witness)
+	if err != nil || found.Property != failure.Property || found.Subject != failure.Subject || render.English(found.Detail) != detail {
+		t.Errorf("the trace ends in %+v, %v, want %s: %s", found, err, failure.Property, detail)
 	}
 	return file.Bytes()
 }
@@ -105,7 +105,7 @@ func TestFailuresOfSweepsReplay(t *testing.T) {
 	modes := map[Mode]int{}
 	for _, failure := range report.Failed {
 		modes[failure.Mode]++
-		replaysAlike(t, lab, failure, render.English(failure.Detail))
+		checkReplay(t, lab, failure, render.English(failure.Detail))
 	}
 	if modes[Scripted] == 0 || modes[Swarm] == 0 {
 		t.Errorf("failures by mode: %v: this shows little", modes)
@@ -114,7 +114,7 @@ func TestFailuresOfSweepsReplay(t *testing.T) {
 
 func TestShrinkOfWhatDoesNotFail(t *testing.T) {
 	lab := newTestLab(t)
-	scenario := parsed(t, lab, rare)[0]
+	scenario := parseScenario(t, lab, shortScenario)[0]
 	failure := Failure{Scenario: "rare", Verdict: verdict.Verdict{Run: "main", Property: property.Linearizable}, Seed: 1, Document: scenario}
 	if _, err := Shrink(context.Background(), lab, failure, nil); err == nil || !strings.Contains(err.Error(), "does not fail in linearizable") {
 		t.Errorf("%v", err)
@@ -128,28 +128,28 @@ func TestShrinkOfWhatDoesNotFail(t *testing.T) {
 
 // Replaying a truncated, edited or forged trace returns a problem with a line number, and never a
 // report.
-func TestReplayOfDamage(t *testing.T) {
+func TestReplayOfDamagedTrace(t *testing.T) {
 	lab := newTestLab(t)
 	var file bytes.Buffer
-	if _, err := lab.Run(context.Background(), parsed(t, lab, lossy)[0], runner.Options{Seed: 1, Trace: &file}); err != nil {
+	if _, err := lab.Run(context.Background(), parseScenario(t, lab, lossyScenario)[0], runner.Options{Seed: 1, Trace: &file}); err != nil {
 		t.Fatal(err)
 	}
-	sound := file.String()
+	intact := file.String()
 	swap := func(old, new string) string {
-		if !strings.Contains(sound, old) {
+		if !strings.Contains(intact, old) {
 			t.Fatalf("the trace has no %s", old)
 		}
-		return strings.Replace(sound, old, new, 1)
+		return strings.Replace(intact, old, new, 1)
 	}
-	lines := strings.SplitAfter(sound, "\n")
+	lines := strings.SplitAfter(intact, "\n")
 	traces := map[string]string{
 		"empty":              "",
 		"no trace":           "name: x\n",
-		"half a trace":       sound[:len(sound)/2],
+		"half a trace":       intact[:len(intact)/2],
 		"no end":             strings.Join(lines[:len(lines)-2], ""),
 		"a line is missing":  strings.Join(slices.Delete(slices.Clone(lines), 9, 10), ""),
 		"a line twice":       strings.Join(slices.Insert(slices.Clone(lines), 9, lines[9]), ""),
-		"more behind":        sound + "more\n",
+		"more behind":        intact + "more\n",
 		"another version":    swap(`{"trace":2`, `{"trace":3`),
 		"another seed":       swap(`"seed":1`, `"seed":2`),
 		"no such run":        swap(`"run":"main"`, `"run":"other"`),
@@ -157,7 +157,7 @@ func TestReplayOfDamage(t *testing.T) {
 		"a wrong mutant":     swap(`"seed":1`, `"seed":1,"mutant":"zab-ack-before-durable"`),
 		"no scenario":        swap(`"document":{"name"`, `"document":{"nome"`),
 		"another protocol":   swap(`"primarybackup"`, `"secondarybackup"`),
-		"another verdict":    swap(`"verdict":"violated"`, `"verdict":"holds"`),
+		"another verdict":    swap(`"status":"violated"`, `"status":"holds"`),
 		"another end":        swap(`{"end":{"steps":`, `{"end":{"steps":1`),
 		"another hash":       swap(`"hash":"`, `"hash":"f`),
 		"another scenario":   swap(`"50ms"`, `"51ms"`),
@@ -175,8 +175,8 @@ func TestReplayOfDamage(t *testing.T) {
 			}
 		})
 	}
-	if _, err := lab.Replay(context.Background(), strings.NewReader(sound)); err != nil {
-		t.Errorf("the sound trace: %v", err)
+	if _, err := lab.Replay(context.Background(), strings.NewReader(intact)); err != nil {
+		t.Errorf("the intact trace: %v", err)
 	}
 }
 
@@ -187,7 +187,7 @@ func TestShrinkKeepsTheFault(t *testing.T) {
 	const text = `{name: cut, protocol: zab, clients: [{name: a, at: n1}], until: 12s, expect: {all: {availability: {n1: 100%}}},
 		workload: {script: [{at: 10ms, client: a, read: x}, {at: 6s, client: a, write: x, value: 1}]},
 		timeline: [{at: 5s, partition: {isolate: n1}, for: 4s}]}`
-	report, err := Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, text), From: 1, To: 1, Mode: Scripted})
+	report, err := Run(context.Background(), lab, Options{Scenarios: parseScenario(t, lab, text), From: 1, To: 1, Mode: Scripted})
 	if err != nil || len(report.Failed) != 1 {
 		t.Fatalf("%+v, %v", report, err)
 	}
@@ -198,17 +198,20 @@ func TestShrinkKeepsTheFault(t *testing.T) {
 }
 
 // panickingNode wraps a node and panics after a given number of events.
-type bomb struct {
-	protocols.Node
-	left int
+type panickingNode struct {
+	Inner protocols.Node
+	// Left is the number of events that the node handles before it panics.
+	Left int
 }
 
-func (b *bomb) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	if b.left--; b.left < 0 {
+func (b *panickingNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if b.Left--; b.Left < 0 {
 		panic("boom")
 	}
-	b.Node.Step(now, event, out)
+	b.Inner.Step(now, event, out)
 }
+
+func (b *panickingNode) Unwrap() protocols.Node { return b.Inner }
 
 // If a node panics, the run is checked up to that step, and its trace replays to the same failure.
 func TestFailureOfANode(t *testing.T) {
@@ -216,10 +219,10 @@ func TestFailureOfANode(t *testing.T) {
 		availability: {n1: 100%}, waits: [{longest: "< 9s"}], happens: [{note: leading}]}}}`
 	lab := runnerWithZab(t, func(p *protocols.Protocol) {
 		m := p.Lab.Mutants[0]
-		m.Name, m.Wrap = "bomb", func(n protocols.Node) protocols.Node { return &bomb{Node: n, left: 400} }
+		m.Name, m.Wrap = "bomb", func(n protocols.Node) protocols.Node { return &panickingNode{Inner: n, Left: 400} }
 		p.Lab.Mutants = []protocols.Mutant{m}
 	})
-	scenario := parsed(t, lab, head("zab", 3)+text)[0]
+	scenario := parseScenario(t, lab, head("zab", 3)+text)[0]
 	var file strings.Builder
 	report, err := lab.Run(context.Background(), scenario, runner.Options{Seed: 1, Mutant: "bomb", Trace: &file})
 	if err != nil {

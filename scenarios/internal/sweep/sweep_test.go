@@ -22,12 +22,12 @@ import (
 
 // shortScenario is so short that thousands of seeds take little time. It exposes every reply that
 // goes to the wrong client.
-const rare = `{name: rare, title: rare, protocol: primarybackup, parameters: {replication: async, reads: local},
+const shortScenario = `{name: rare, title: rare, protocol: primarybackup, parameters: {replication: async, reads: local},
 	cluster: {nodes: 1}, until: 1s, workload: {script: [
 		{at: 10ms, write: x, value: 1}, {at: 20ms, read: x}, {at: 30ms, write: x, value: 2}, {at: 40ms, read: x}]}}`
 
 // parseScenario parses a scenario, and returns it as a slice for Options.Scenarios.
-func parsed(t testing.TB, lab *runner.Runner, text string) []*spec.Scenario {
+func parseScenario(t testing.TB, lab *runner.Runner, text string) []*spec.Scenario {
 	t.Helper()
 	scenario, err := lab.Parse("text.yaml", strings.NewReader(text))
 	if err != nil {
@@ -41,7 +41,7 @@ func parsed(t testing.TB, lab *runner.Runner, text string) []*spec.Scenario {
 func TestCanary(t *testing.T) {
 	lab := newTestLab(t)
 	report, err := Run(context.Background(), lab, Options{
-		Scenarios: parsed(t, lab, rare), From: 1, To: 2000, Jobs: 2, Mutant: "canary-1-percent",
+		Scenarios: parseScenario(t, lab, shortScenario), From: 1, To: 2000, Jobs: 2, Mutant: "canary-1-percent",
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -73,7 +73,7 @@ func TestSweepCancelled(t *testing.T) {
 	lab := newTestLab(t)
 	ctx, cancel := context.WithCancelCause(context.Background())
 	report, err := Run(ctx, lab, Options{
-		Scenarios: parsed(t, lab, rare), From: 1, To: 1000, Jobs: 2, Mutant: "canary-1-percent",
+		Scenarios: parseScenario(t, lab, shortScenario), From: 1, To: 1000, Jobs: 2, Mutant: "canary-1-percent",
 		Progress: func(p Progress) {
 			if p.Done == 300 {
 				cancel(errors.New("somebody pressed a key"))
@@ -95,9 +95,9 @@ func TestSweepCancelled(t *testing.T) {
 // forbidden events.
 func TestNeverReached(t *testing.T) {
 	lab := newTestLab(t)
-	text := strings.TrimSuffix(rare, "}") + `, expect: {all: {happens: [{operation: read, phrase: it reads}, {note: halted, phrase: it halts},
+	text := strings.TrimSuffix(shortScenario, "}") + `, expect: {all: {happens: [{operation: read, phrase: it reads}, {note: halted, phrase: it halts},
 		{fault: crash, count: 0, phrase: it never crashes}, {operation: read, value: 1, count: 1, phrase: it reads 1}]}}}`
-	report, err := Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, text), From: 1, To: 5})
+	report, err := Run(context.Background(), lab, Options{Scenarios: parseScenario(t, lab, text), From: 1, To: 5})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,13 +129,13 @@ func TestNeverReached(t *testing.T) {
 func TestUnknownIsCounted(t *testing.T) {
 	lab := newTestLab(t)
 	report, err := Run(context.Background(), lab, Options{
-		Scenarios: parsed(t, lab, strings.TrimSuffix(rare, "}")+", liveness: {within: 5s}, expect: {all: {convergence: any}}}"), From: 1, To: 3,
+		Scenarios: parseScenario(t, lab, strings.TrimSuffix(shortScenario, "}")+", liveness: {within: 5s}, expect: {all: {convergence: any}}}"), From: 1, To: 3,
 	})
 	if err != nil || report.Unknown != 0 || len(report.Failed) != 0 {
 		t.Fatalf("%+v, %v", report, err)
 	}
 	report, err = Run(context.Background(), lab, Options{
-		Scenarios: parsed(t, lab, strings.TrimSuffix(rare, "}")+", expect: {all: {convergence: holds}}}"), From: 1, To: 3,
+		Scenarios: parseScenario(t, lab, strings.TrimSuffix(shortScenario, "}")+", expect: {all: {convergence: holds}}}"), From: 1, To: 3,
 	})
 	if err != nil || report.Unknown != 1 || len(report.Failed) != 0 {
 		t.Fatalf("one node converges with nobody, yet %+v, %v", report, err)
@@ -152,7 +152,7 @@ func TestUnknownIsCounted(t *testing.T) {
 
 func TestSweepErrors(t *testing.T) {
 	lab := newTestLab(t)
-	all := parsed(t, lab, rare)
+	all := parseScenario(t, lab, shortScenario)
 	tests := map[string]Options{
 		"no scenario":                       {From: 1, To: 2},
 		"the last seed is before the first": {Scenarios: all, From: 2, To: 1},
@@ -160,7 +160,7 @@ func TestSweepErrors(t *testing.T) {
 		"there are: scripted, swarm, both":  {Scenarios: all, Mode: "wild"},
 		"expected i/n":                      {Scenarios: all, Shard: Shard{Index: 3, Of: 2}},
 		"did you mean \"canary-1-percent\"": {Scenarios: all, To: 9, Jobs: 4, Mutant: "canary-2-percent"},
-		"zab-leader-crash shows it":         {Scenarios: all, To: 9, Mutant: "zab-ack-before-durable"},
+		"scenario zab-leader-crash":         {Scenarios: all, To: 9, Mutant: "zab-ack-before-durable"},
 	}
 	for want, sweep := range tests {
 		if report, err := Run(context.Background(), lab, sweep); err == nil || !strings.Contains(err.Error(), want) || report != nil {
@@ -211,7 +211,7 @@ func TestSwarmsCountToo(t *testing.T) {
 	lab := newTestLab(t)
 	text := head("zab", 3) + `parameters: {snapCount: 5}, workload: {random: {from: 3s, rate: 5/s}}, swarm: {faults: [crash], until: 10s},
 		expect: {all: {happens: [{fault: crash, phrase: a crash}, {note: leading, phrase: a leader}]}}}`
-	report, err := Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, text), From: 1, To: 4, Mode: Swarm})
+	report, err := Run(context.Background(), lab, Options{Scenarios: parseScenario(t, lab, text), From: 1, To: 4, Mode: Swarm})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -223,7 +223,7 @@ func TestSwarmsCountToo(t *testing.T) {
 		t.Errorf("tested %v, never %v", report.Tested, report.NeverTested)
 	}
 	idle := head("zab", 3) + "}"
-	report, err = Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, idle), From: 1, To: 2})
+	report, err = Run(context.Background(), lab, Options{Scenarios: parseScenario(t, lab, idle), From: 1, To: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -239,7 +239,7 @@ func TestSwarmsCountToo(t *testing.T) {
 // A swarm draws every cluster size between that of the scenario and the swarm's maximum.
 func TestSwarmsDrawTheirSize(t *testing.T) {
 	lab := newTestLab(t)
-	scenario := parsed(t, lab, head("zab", 3)+"workload: {random: {from: 3s, rate: 5/s}}, liveness: {within: 5s}, "+
+	scenario := parseScenario(t, lab, head("zab", 3)+"workload: {random: {from: 3s, rate: 5/s}}, liveness: {within: 5s}, "+
 		"swarm: {faults: [crash, partition], nodes: 6, until: 6s}}")[0]
 	sizes := map[int]int{}
 	for seed := range uint64(60) {
@@ -288,7 +288,7 @@ func TestNothingRan(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			lab := newTestLab(t)
-			test.sweep.Scenarios = parsed(t, lab, head("zab", 3)+test.text+"}")
+			test.sweep.Scenarios = parseScenario(t, lab, head("zab", 3)+test.text+"}")
 			test.sweep.From, test.sweep.To = 1, 2
 			report, err := Run(context.Background(), lab, test.sweep)
 			if err != nil {

@@ -14,7 +14,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// TestEditedTerms: a node whose quorums were edited takes no part, neither with its own folder nor
+// TestEditedQuorumsAreRefused: a node whose quorums were edited takes no part, neither with its own folder nor
 // with an empty one, and says why. Its timeouts may be edited, and its members are ignored.
 func TestEditedTerms(t *testing.T) {
 	t.Parallel()

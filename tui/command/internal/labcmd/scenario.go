@@ -63,7 +63,7 @@ func (l *lab) scenario(argument string, p *played) (*spec.Scenario, error) {
 	}
 	l.requireExpectations(scenario, p)
 	if p.foreign.node != "" && l.Command.Flag("seed") != nil && scenario.HasSwarm() {
-		scenario = l.Drawn(scenario, p.seed) // the faults of --faults; a sweep draws them for each seed
+		scenario = l.SwarmScenario(scenario, p.seed) // the faults of --faults; a sweep draws them for each seed
 	}
 	return course.Translate(scenario, l.Lang)
 }
