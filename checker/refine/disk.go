@@ -118,13 +118,13 @@ func (x *stepChecker) checkSetMeta(record protocols.Record) {
 		x.deviate(accepts, did, i18n.New("refine.why.epoch-too-high", "Epoch", x.AcceptedEpoch))
 	case m.CurrentEpoch > x.Written.Current && m.CurrentEpoch != x.AdoptableEpoch:
 		x.deviate(adopts, did, i18n.New("refine.why.history-not-written", "Epoch", m.CurrentEpoch))
-	case x.Damaged && m.Had == 0 && !x.damageIsOnDisk() && !x.mayRepairLog() && (x.AdoptableEpoch == 0 || m.CurrentEpoch < x.AdoptableEpoch):
+	case x.Damaged && m.LastZxidBeforeDamage == 0 && !x.damageIsOnDisk() && !x.mayRepairLog() && (x.AdoptableEpoch == 0 || m.CurrentEpoch < x.AdoptableEpoch):
 		x.deviate(adopts, did, i18n.New("refine.why.still-damaged"))
 	}
 	if m.AcceptedEpoch > x.Written.Accepted {
 		x.AdoptableEpoch = 0 // After accepting a newer epoch, the node may not adopt an older one.
 	}
-	x.Damaged = x.Damaged && (m.Had != 0 || x.damageIsOnDisk())
+	x.Damaged = x.Damaged && (m.LastZxidBeforeDamage != 0 || x.damageIsOnDisk())
 	x.Written = Epochs{Accepted: m.AcceptedEpoch, Current: m.CurrentEpoch}
 	x.clearAdoptableEpoch()
 }
@@ -234,8 +234,8 @@ func (x *stepChecker) checkCompaction(before uint64) {
 func (x *stepChecker) onRestart(disk *protocols.Disk) {
 	meta, _ := disk.Meta.(zab.Meta)
 	x.Durable = Epochs{Accepted: meta.AcceptedEpoch, Current: meta.CurrentEpoch}
-	x.Written, x.AcceptedEpoch, x.Damaged = x.Durable, meta.AcceptedEpoch, meta.Had != 0
-	x.Disk, x.First = zab.Disk(disk.Serial), max(disk.First, 1)
+	x.Written, x.AcceptedEpoch, x.Damaged = x.Durable, meta.AcceptedEpoch, meta.LastZxidBeforeDamage != 0
+	x.Disk, x.First = zab.DiskID(disk.Serial), max(disk.First, 1)
 	if disk.Meta != nil {
 		x.reportAction(Restart, 0, x.lastZxid())
 	}

@@ -126,9 +126,9 @@ func (x *stepChecker) checkAckEpoch(to protocols.NodeID, m zab.AckEpoch) {
 		x.deviate(action, did, i18n.New("refine.why.durable-accepted-epoch", "Epoch", x.Durable.Accepted))
 	case m.LastZxid != x.lastZxid():
 		x.deviate(action, did, i18n.New("refine.why.history-end", "Zxid", x.lastZxid()))
-	case m.Counted && (!f.EpochIsNew || x.Damaged && m.Had == 0):
+	case m.CountsForQuorum && (!f.EpochIsNew || x.Damaged && m.LastZxidBeforeDamage == 0):
 		x.deviate(action, did, i18n.New("refine.why.must-not-count", "Epoch", m.Epoch))
-	case m.Counted && m.Had == 0 && (!durableKnown || onDisk != m.LastZxid || x.Durable.Current != m.CurrentEpoch):
+	case m.CountsForQuorum && m.LastZxidBeforeDamage == 0 && (!durableKnown || onDisk != m.LastZxid || x.Durable.Current != m.CurrentEpoch):
 		x.deviate(action, did, i18n.New("refine.why.values-not-durable"))
 	case !x.Damaged && m.CurrentEpoch != x.Durable.Current && m.CurrentEpoch != x.Written.Current && m.CurrentEpoch != x.AdoptableEpoch:
 		x.deviate(action, did, i18n.New("refine.why.current-epoch", "Epoch", x.Written.Current))

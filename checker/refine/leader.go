@@ -19,7 +19,7 @@ func (x *stepChecker) onCEpoch(at int, m zab.FollowerInfo) {
 		x.addLearner(at, info)
 		x.chooseEpoch()
 	case Following:
-		if m.HandedOver == 0 || m.HandedOver != x.Follower.Epoch {
+		if m.HandoverEpoch == 0 || m.HandoverEpoch != x.Follower.Epoch {
 			return // A follower rejects CEPOCH, except during a leadership transfer.
 		}
 		x.PendingCEpochs[at] = info
@@ -96,11 +96,11 @@ func (x *stepChecker) onLearnerMessage(at int, message protocols.Message) {
 			return
 		}
 		p.LastReported = m.LastZxid
-		if !leader.EpochAccepted && (m.CurrentEpoch > x.Durable.Current || m.CurrentEpoch == x.Durable.Current && max(m.LastZxid, m.Had) > x.lastZxid()) {
+		if !leader.EpochAccepted && (m.CurrentEpoch > x.Durable.Current || m.CurrentEpoch == x.Durable.Current && max(m.LastZxid, m.LastZxidBeforeDamage) > x.lastZxid()) {
 			p.Stage = DeferredACKEPOCH
 			return
 		}
-		p.InAckeRecv = p.InAckeRecv || m.Counted
+		p.InAckeRecv = p.InAckeRecv || m.CountsForQuorum
 		x.acceptAckEpoch(at)
 		x.finishDiscovery()
 	case zab.AckNewLeader:

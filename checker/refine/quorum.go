@@ -49,9 +49,9 @@ func (s *Server) configurations() (active, pending *Txn) {
 func (s *Server) hasMajority(c *Txn, supports func(position int) bool) bool {
 	count := 0
 	for i, id := range c.Members {
-		var disk zab.Disk
+		var disk zab.DiskID
 		if c.Disks != nil {
-			disk = zab.Disk(c.Disks[i])
+			disk = zab.DiskID(c.Disks[i])
 		}
 		if at, ok := s.indexOf(id); ok && s.diskOf(at) == disk && supports(at) {
 			count++
@@ -61,7 +61,7 @@ func (s *Server) hasMajority(c *Txn, supports func(position int) bool) bool {
 }
 
 // diskOf returns the disk of the server at an index of s.Nodes, as far as this leader knows it.
-func (s *Server) diskOf(position int) zab.Disk {
+func (s *Server) diskOf(position int) zab.DiskID {
 	if s.Nodes[position] == s.Self {
 		return s.Disk
 	}

@@ -99,7 +99,7 @@ var expectedDeviations = map[string]struct{ action, did string }{
 	"zab-trunc-in-memory":          {"FollowerProcessPROPOSE", "refine.did.append("},
 	"zab-old-log-writer":           {"FollowerProcessPROPOSE", "refine.did.append("},
 	"zab-snap-in-memory":           {"FollowerProcessNEWLEADER", "refine.did.truncate("},
-	"zab-failed-force-believed":    {"LeaderProcessRequest", "refine.did.append-invalid("},
+	"zab-fsync-error-ignored":      {"LeaderProcessRequest", "refine.did.append-invalid("},
 	"zab-accepted-epoch-forgotten": {"LeaderProcessCEPOCH", sent + "LEADERINFO(1)"},
 	"zab-newleader-before-durable": {"FollowerProcessNEWLEADER", sent + "ACK-NEWLEADER("},
 	"zab-ackepoch-before-durable":  {"FollowerProcessNEWEPOCH", sent + "ACKEPOCH("},

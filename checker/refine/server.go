@@ -29,7 +29,7 @@ type Server struct {
 	// already written that epoch's initial history. It is 0 if there is none.
 	AdoptableEpoch zab.Epoch
 	// Disk identifies the disk that the node started with.
-	Disk zab.Disk
+	Disk zab.DiskID
 	// Damaged is true if the node has lost part of its history, and so must not count towards a quorum.
 	Damaged bool
 
@@ -172,7 +172,7 @@ type CEpoch struct {
 	// Accepted is the follower's acceptedEpoch, which the paper calls f.p.
 	Accepted zab.Epoch
 	// Disk identifies the follower's disk.
-	Disk zab.Disk
+	Disk zab.DiskID
 }
 
 // FollowerState records how far a follower has got in joining and following its leader.
@@ -249,7 +249,7 @@ type Peer struct {
 	// InAckldRecv is true if the server has acknowledged NEWLEADER.
 	InAckldRecv bool
 	// Disk identifies the disk that the server has reported.
-	Disk zab.Disk
+	Disk zab.DiskID
 	// LastReported is the end of the server's history according to its ACKEPOCH.
 	LastReported zab.Zxid
 	// LastSent is the last transaction that the leader has sent to the server.

@@ -62,7 +62,7 @@ func (s *server) observeNotes(step tcp.Step) {
 			s.log.Info("the node has a new role", "role", note.Text)
 		case protocols.Leading:
 			s.log.Info("the node leads", "epoch", display.Term(note.Term))
-		case zab.Left:
+		case zab.RoleAbandoned:
 			s.log.Info("the node is looking for a leader", "reason", note.Text)
 		case grayfailure.DiskStalled:
 			s.log.Error("the node neither leads nor votes until its stalled fsync returns")

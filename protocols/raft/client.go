@@ -7,33 +7,40 @@ import (
 	"quorumlab/protocols"
 )
 
-// A command must take effect once, however often and wherever the client asks (section 6.3).
-// Any node accepts it, forwards it to the leader until it comes back through the log, and
-// answers when it has applied it. The sessions of package machine filter out duplicates.
+// A command must take effect once, however often and to whichever nodes the client sends it
+// (section 6.3). Any node accepts a command, forwards it to the leader until it comes back through
+// the log, and replies after applying it. The sessions of package kv filter out duplicates.
 //
-// A refusal promises that the command has no effect. So a node refuses only what it never
-// passed on, and says nothing about a command whose fate it does not know.
+// A refusal promises that the command has no effect. So a node refuses only commands that it never
+// passed on, and sends no reply for a command whose outcome it does not know.
 
-// backlogMost limits the leader's uncommitted entries. Further commands have to wait.
-const backlogMost = 4096
+// maxUncommittedEntries limits the leader's uncommitted entries. Further commands have to wait.
+const maxUncommittedEntries = 4096
 
-// Clients are the requests that wait at this node for their answers.
+// Clients holds the client requests that wait for a reply from this node.
 type Clients struct {
+	// Writes lists the waiting writes in order of arrival.
 	Writes []Write
-	Reads  []Read
-	// Tickets counts the reads since the node started.
-	Tickets uint64
-	// Retrying: the retry timer is set.
-	Retrying bool
+	// Reads lists the waiting reads in order of arrival.
+	Reads []Read
+	// ReadCount counts the reads since the node started, and so numbers them.
+	ReadCount uint64
+	// RetryTimerSet is true while the retry timer is running.
+	RetryTimerSet bool
 }
 
-// Write is a command that waits to be applied.
+// Write is a client's command that waits to be committed and applied.
 type Write struct {
+	// Command is the client's request.
 	Command Command
-	Sent    bool   // it was proposed or forwarded
-	Age     uint64 // in ticks
+	// Sent is true once the command has been proposed or forwarded to the leader.
+	Sent bool
+	// Age is the number of ticks for which the write has waited.
+	Age uint64
 }
 
+// onRequested handles a client's request. A repeated write is answered from the client's session if
+// possible.
 func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protocols.Effects) {
 	switch command := e.Command.(type) {
 	case protocols.TransferLeadership:
@@ -59,54 +66,58 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 			return
 		}
 		w.Sent = earlier.Sent && earlier.Command.Request == e.Request
-		n.Clients.Writes = slices.Delete(n.Clients.Writes, i, i+1) // a client waits for one request at a time
+		n.Clients.Writes = slices.Delete(n.Clients.Writes, i, i+1) // A client waits for one request at a time.
 	}
-	if !n.settle(&w, out) {
+	if !n.answerFromSession(&w, out) {
 		n.submit(&w, out)
 		n.Clients.Writes = append(n.Clients.Writes, w)
 	}
 }
 
-// settle reports whether the sessions know what became of a write, and if so tells the client.
-func (n *Node) settle(w *Write, out *protocols.Effects) bool {
+// answerFromSession reports whether the client's session shows that w is finished. If so, it sends
+// the cached result or a refusal, where the client is due one.
+func (n *Node) answerFromSession(w *Write, out *protocols.Effects) bool {
 	client, request := w.Command.Origin()
-	result, answered, over := n.Sessions.CachedResult(client, request)
+	result, answered, superseded := n.Sessions.CachedResult(client, request)
 	if answered {
 		out.Reply(client, request, result)
 	} else if !w.Sent && n.Sessions.SessionEnded(client, request) {
 		out.Refuse(client, request, protocols.SessionExpired)
 	}
-	return answered || over
+	return answered || superseded
 }
 
-// submit passes a write to the leader. Client 0 has no session, so its writes go only once.
+// submit proposes w or forwards it to the leader, if a leader is known. Client 0 has no session to
+// detect duplicates, so its writes are sent only once.
 func (n *Node) submit(w *Write, out *protocols.Effects) {
 	switch {
 	case n.Leader == 0 || w.Sent && w.Command.Client == 0:
 	case n.Role == Leader:
-		w.Sent = n.accept(w.Command, out) || w.Sent
+		w.Sent = n.proposeCommand(w.Command, out) || w.Sent
 	default:
 		w.Sent = true
 		out.Send(n.Leader, Forward{Command: w.Command})
 	}
 }
 
+// onForward proposes a write that a follower has forwarded, and notes that the follower waits for
+// its commit.
 func (n *Node) onForward(from protocols.NodeID, c Command, out *protocols.Effects) {
-	if p := n.peer(from); n.Role == Leader && p != nil {
-		n.accept(c, out)
-		p.Awaits = n.Log.last().Index
+	if p := n.progressOf(from); n.Role == Leader && p != nil {
+		n.proposeCommand(c, out)
+		p.AwaitedIndex = n.Log.last().Index
 	}
 }
 
-// accept puts a command into the leader's log, unless it is there already. It reports false
-// if that is not possible now.
-func (n *Node) accept(c Command, out *protocols.Effects) bool {
+// proposeCommand appends c to the leader's log, unless c is already there or applied. It returns
+// false if the leader cannot accept c now.
+func (n *Node) proposeCommand(c Command, out *protocols.Effects) bool {
 	l := &n.Leadership
-	_, answered, over := n.Sessions.CachedResult(c.Client, c.Request)
-	if request, pending := l.Proposed[c.Client]; answered || over || pending && request >= c.Request {
+	_, answered, superseded := n.Sessions.CachedResult(c.Client, c.Request)
+	if request, pending := l.Proposed[c.Client]; answered || superseded || pending && request >= c.Request {
 		return true
 	}
-	if l.Successor != 0 || n.Log.last().Index-n.Commit >= backlogMost {
+	if l.Transferee != 0 || n.Log.last().Index-n.CommitIndex >= maxUncommittedEntries {
 		return false
 	}
 	if change, ok := c.Command.(protocols.Reconfigure); ok {
@@ -122,8 +133,9 @@ func (n *Node) accept(c Command, out *protocols.Effects) bool {
 	return true
 }
 
-// execute applies a committed command, and answers its client if that waits here.
-func (n *Node) execute(c Command, out *protocols.Effects) {
+// applyCommand applies a committed command to the state machine, and replies if the command's
+// client waits at this node.
+func (n *Node) applyCommand(c Command, out *protocols.Effects) {
 	result, fresh := n.Sessions.Apply(c.Client, c.Request, c.Command)
 	n.Compaction.Add(c.Command)
 	if n.Leadership.Proposed[c.Client] == c.Request {
@@ -139,31 +151,31 @@ func (n *Node) execute(c Command, out *protocols.Effects) {
 	if fresh {
 		out.Reply(c.Client, c.Request, result)
 	} else {
-		n.settle(&n.Clients.Writes[i], out)
+		n.answerFromSession(&n.Clients.Writes[i], out)
 	}
 	n.Clients.Writes = slices.Delete(n.Clients.Writes, i, i+1)
 }
 
-// resubmit passes everything that waits to a new leader.
+// resubmit sends all waiting writes and reads to a new leader.
 func (n *Node) resubmit(now time.Duration, out *protocols.Effects) {
 	for i := range n.Clients.Writes {
 		n.submit(&n.Clients.Writes[i], out)
 	}
-	n.askReadIndex(now, out)
+	n.requestReadIndex(now, out)
 }
 
-// onRetryTimeout repeats what may have been lost, at growing intervals, and gives up on
+// onRetryTimeout resends requests that may have been lost, at growing intervals, and gives up on
 // requests that have waited too long.
 func (n *Node) onRetryTimeout(now time.Duration, out *protocols.Effects) {
-	c, patience := &n.Clients, 2*n.Options.Election
-	c.Retrying = false
+	c, timeoutTicks := &n.Clients, 2*n.Options.ElectionTicks
+	c.RetryTimerSet = false
 	waiting := c.Writes[:0]
 	for _, w := range c.Writes {
 		switch w.Age++; {
-		case n.settle(&w, out): // it came in a snapshot
-		case !w.Sent && w.Age > patience:
+		case n.answerFromSession(&w, out): // The write was applied as part of a snapshot.
+		case !w.Sent && w.Age > timeoutTicks:
 			out.Refuse(w.Command.Client, w.Command.Request, protocols.NoQuorum)
-		case w.Age <= 4*patience:
+		case w.Age <= 4*timeoutTicks:
 			if powerOfTwo := w.Age&(w.Age-1) == 0; !w.Sent || powerOfTwo && w.Age > 1 {
 				n.submit(&w, out)
 			}
@@ -172,19 +184,20 @@ func (n *Node) onRetryTimeout(now time.Duration, out *protocols.Effects) {
 	}
 	c.Writes = waiting
 	n.watchForwardedWrites()
-	n.retryReads(now, patience, out)
+	n.retryReads(now, timeoutTicks, out)
 }
 
-// serveClients answers the reads that are ready, and keeps the retry timer set while anybody waits.
+// serveClients answers the reads that are ready, and keeps the retry timer running while any
+// request waits.
 func (n *Node) serveClients(out *protocols.Effects) {
 	n.answerReads(out)
 	c := &n.Clients
 	switch waiting := len(c.Writes)+len(c.Reads) > 0; {
-	case waiting && !c.Retrying:
-		c.Retrying = true
+	case waiting && !c.RetryTimerSet:
+		c.RetryTimerSet = true
 		out.SetTimer(retryTimer, n.Options.Tick, n.Options.Tick)
-	case !waiting && c.Retrying:
-		c.Retrying = false
+	case !waiting && c.RetryTimerSet:
+		c.RetryTimerSet = false
 		out.CancelTimer(retryTimer)
 	}
 }

@@ -21,7 +21,7 @@
 //   - client.go: forwarding to the leader, and exactly-once sessions (sections 6.2, 6.3).
 //   - read.go: linearizable reads by read index or by lease (section 6.4).
 //   - recovery.go: restarts, lost disks and damaged records.
-//   - gray.go: stalled disks, and leaders that are heard but cannot replicate.
+//   - gray_failure.go: stalled disks, and leaders that are heard but cannot replicate.
 //
 // # How it fits into the lab
 //
@@ -32,14 +32,14 @@
 //   - invariants.go checks election safety, log matching, leader completeness and state
 //     machine safety, from the notes that nodes emit.
 //   - mutants.go has well-known bugs, which prove that the checks can fail.
-//   - testdata has stories: small scripted runs that read as prose.
+//   - testdata has script tests: small scripted runs with their expected output.
 //
 // # What it assumes
 //
 // Links may lose, duplicate, delay and reorder messages, but not forge them. Safety depends on
 // clocks only with reads=lease; read.go states the bound. Any minority of the voters may lose
 // their disks at a time without the loss of an acknowledged write, provided that a replaced
-// disk, even an older copy of the same one, has a new [protocols.Disk.Serial]. If a disk goes
-// back in time unnoticed, a node halts when its leader contradicts a committed entry; it cannot
+// disk, even an older copy of the same one, has a new [protocols.Disk.Serial]. If a disk is
+// rolled back unnoticed, a node halts when its leader contradicts a committed entry; it cannot
 // notice a different entry with the same term and index.
 package raft

@@ -14,8 +14,9 @@ import (
 // Pre-vote (section 9.6) adds nothing to safety. It keeps a server that was cut off from
 // raising its term and deposing a healthy leader when it returns.
 
-// become takes up a role, without a known leader, and drops the state of the previous one.
-func (n *Node) become(role Role, out *protocols.Effects) {
+// becomeRole switches the node to role, forgets the leader, and drops the state of the previous
+// role.
+func (n *Node) becomeRole(role Role, out *protocols.Effects) {
 	if n.Role == Leader {
 		if n.Leadership.Lease != 0 {
 			out.Note(protocols.Note{Kind: notes.LeaseExpired, Term: n.Meta.Term})
@@ -26,19 +27,20 @@ func (n *Node) become(role Role, out *protocols.Effects) {
 	n.Role, n.Leader, n.Leadership, n.Peers = role, 0, Leadership{}, nil
 	if role != Follower {
 		for _, id := range n.Nodes {
-			n.Peers = append(n.Peers, Peer{Server: n.configuration().server(id)})
+			n.Peers = append(n.Peers, Progress{Server: n.configuration().serverOf(id)})
 		}
-		n.peer(n.Self.Node).Server = n.Self
+		n.progressOf(n.Self.Node).Server = n.Self
 	}
 	out.Note(protocols.Note{Kind: protocols.Role, Term: n.Meta.Term, Text: role.String()})
 }
 
-// follow records a message from the leader of the current term.
-func (n *Node) follow(now time.Duration, leader protocols.NodeID, out *protocols.Effects) {
+// followLeader makes the node a follower of leader and restarts the election timer. It is called
+// for each message from the leader of the current term.
+func (n *Node) followLeader(now time.Duration, leader protocols.NodeID, out *protocols.Effects) {
 	if n.Role != Follower {
-		n.become(Follower, out)
+		n.becomeRole(Follower, out)
 	}
-	n.LoyalUntil, n.Stranded = now+n.Options.timeout(), false
+	n.LeaderLeaseEnd, n.QuorumLossReported = now+n.Options.electionTimeout(), false
 	n.resetElectionTimer(out)
 	if n.Leader != leader {
 		n.Leader = leader
@@ -47,67 +49,74 @@ func (n *Node) follow(now time.Duration, leader protocols.NodeID, out *protocols
 	}
 }
 
-// resetElectionTimer leaves the random choice, which breaks ties, to the environment.
+// resetElectionTimer restarts the election timer. The driver picks the random duration that breaks
+// ties between candidates.
 func (n *Node) resetElectionTimer(out *protocols.Effects) {
-	backoff := n.Candidacy.Backoff(n.Options.backoff())
-	out.SetTimer(electionTimer, backoff+n.Options.timeout(), backoff+2*n.Options.timeout())
+	backoff := n.Candidacy.Backoff(n.Options.initialBackoff())
+	out.SetTimer(electionTimer, backoff+n.Options.electionTimeout(), backoff+2*n.Options.electionTimeout())
 }
 
+// onElectionTimeout starts a pre-vote or an election, if this node may become the leader. It also
+// retries the repair of a damaged log.
 func (n *Node) onElectionTimeout(now time.Duration, out *protocols.Effects) {
 	n.Leader = 0
 	n.resetElectionTimer(out)
-	n.reportLostDisks(out)
-	n.mend(out)
+	n.reportQuorumLoss(out)
+	n.repairLog(out)
 	switch {
 	case n.DiskHealth.Stalled:
-	case !n.eligible() || n.boundByLease(now):
-	case n.Options.PreVote || n.Stranded:
-		n.become(PreCandidate, out)
+	case !n.isEligible() || n.isBoundByLease(now):
+	case n.Options.PreVote || n.QuorumLossReported:
+		n.becomeRole(PreCandidate, out)
 		out.SendOthers(n.Self.Node, n.Nodes, PreVote{Term: n.Meta.Term, Last: n.Log.last()})
-		n.onBallot(now, PreCandidate, n.Self, true, out)
+		n.tallyVote(now, PreCandidate, n.Self, true, out)
 	default:
 		n.campaign(false, out)
 	}
 }
 
-// eligible reports whether the node may stand for election. A server that is being removed
-// may, until the removal is committed: it may have the only log that can win (section 4.2.2).
-func (n *Node) eligible() bool {
+// isEligible reports whether the node may be a candidate. A server that is being removed may be one
+// until the removal is committed, because it may have the only log that can win (section 4.2.2).
+func (n *Node) isEligible() bool {
 	for _, c := range n.Configurations {
-		if c.has(n.Self) {
-			return !n.damaged()
+		if c.hasVoter(n.Self) {
+			return !n.isDamaged()
 		}
 	}
 	return false
 }
 
-// upToDate reports whether a log that ends at last has everything that this node may have
-// acknowledged.
-func (n *Node) upToDate(last Position) bool {
-	return !last.before(later(n.Log.last(), n.Meta.Had))
+// isUpToDate reports whether a candidate's log that ends at last has every entry that this node may
+// have acknowledged (section 3.6.1).
+func (n *Node) isUpToDate(last Position) bool {
+	return !last.isBefore(maxPosition(n.Log.last(), n.Meta.LastBeforeDamage))
 }
 
+// onPreVote grants a pre-vote if the sender's log is up to date and this node has not heard from a
+// leader recently.
 func (n *Node) onPreVote(now time.Duration, from protocols.NodeID, m PreVote, out *protocols.Effects) {
-	led := n.Role == Leader || n.Leader != 0 && now < n.LoyalUntil || n.boundByLease(now)
-	out.Send(from, PreVoteReply{Term: m.Term, Disk: n.Self.Disk, Granted: !led && n.upToDate(m.Last)})
+	hasLeader := n.Role == Leader || n.Leader != 0 && now < n.LeaderLeaseEnd || n.isBoundByLease(now)
+	out.Send(from, PreVoteReply{Term: m.Term, Disk: n.Self.Disk, Granted: !hasLeader && n.isUpToDate(m.Last)})
 }
 
-// campaign starts an election. The node's own vote goes through the disk like any other.
+// campaign starts an election in the next term. The node's own vote counts only once it is on disk,
+// like any other. The argument transfer is true if the leader has asked for this election.
 func (n *Node) campaign(transfer bool, out *protocols.Effects) {
 	n.Meta.Term, n.Meta.VotedFor = n.Meta.Term+1, n.Self
 	n.saveMeta(out)
-	n.become(Candidate, out)
+	n.becomeRole(Candidate, out)
 	n.resetElectionTimer(out)
-	for id := range n.others {
+	for id := range n.otherNodes {
 		n.sendWhenDurable(id, RequestVote{Term: n.Meta.Term, Disk: n.Self.Disk, Last: n.Log.last(), Transfer: transfer}, out)
 	}
 	n.sendWhenDurable(n.Self.Node, Vote{Term: n.Meta.Term, Disk: n.Self.Disk, For: n.Self}, out)
 }
 
-// onRequestVote does not consult the configuration: the candidate knows whose votes count.
+// onRequestVote votes for the sender if this node has not voted in the term and the sender's log is
+// up to date. It does not consult the configuration, because the candidate knows whose votes count.
 func (n *Node) onRequestVote(from protocols.NodeID, m RequestVote, out *protocols.Effects) {
 	candidate := Server{from, m.Disk}
-	if n.Meta.VotedFor.Node == 0 && n.upToDate(m.Last) {
+	if n.Meta.VotedFor.Node == 0 && n.isUpToDate(m.Last) {
 		n.Meta.VotedFor = candidate
 		n.saveMeta(out)
 		n.resetElectionTimer(out)
@@ -117,29 +126,31 @@ func (n *Node) onRequestVote(from protocols.NodeID, m RequestVote, out *protocol
 	}
 }
 
-// onBallot counts a vote or pre-vote, if the node is still in the role that asked for it.
-func (n *Node) onBallot(now time.Duration, role Role, voter Server, granted bool, out *protocols.Effects) {
-	p := n.peer(voter.Node)
+// tallyVote counts a vote or pre-vote, if the node is still in the role that asked for it. With a
+// quorum, a pre-candidate starts an election and a candidate becomes the leader.
+func (n *Node) tallyVote(now time.Duration, role Role, voter Server, granted bool, out *protocols.Effects) {
+	p := n.progressOf(voter.Node)
 	if n.Role != role || p == nil {
 		return
 	}
-	p.Server, p.Granted = voter, granted
+	p.Server, p.VoteGranted = voter, granted
 	switch {
-	case !n.quorum(n.configuration(), func(p *Peer) bool { return p.Granted }):
+	case !n.hasQuorum(n.configuration(), func(p *Progress) bool { return p.VoteGranted }):
 	case role == PreCandidate:
 		n.campaign(false, out)
 	default:
-		n.lead(now, out)
+		n.becomeLeader(now, out)
 	}
 }
 
-// lead begins a term as its leader. The no-op commits the entries of earlier terms with it,
-// and so tells the leader how much of its log is committed (section 6.4).
-func (n *Node) lead(now time.Duration, out *protocols.Effects) {
-	n.become(Leader, out)
+// becomeLeader begins the node's term as the leader by proposing a no-op. Committing the no-op
+// commits the entries of earlier terms, and so tells the leader how much of its log is committed
+// (section 6.4).
+func (n *Node) becomeLeader(now time.Duration, out *protocols.Effects) {
+	n.becomeRole(Leader, out)
 	last := n.Log.last()
 	out.Note(protocols.Note{Kind: Elected, Term: n.Meta.Term, Value: last})
-	n.Leader, n.Leadership.First, n.Stranded = n.Self.Node, last.Index+1, false
+	n.Leader, n.Leadership.NoopIndex, n.QuorumLossReported = n.Self.Node, last.Index+1, false
 	for i := range n.Peers {
 		n.Peers[i].Next = last.Index + 1
 	}
@@ -154,25 +165,25 @@ func (n *Node) lead(now time.Duration, out *protocols.Effects) {
 // election timeout steps down instead, so that its clients look elsewhere and its followers
 // are free to vote (check-quorum, section 6.2).
 func (n *Node) onHeartbeatTimeout(now time.Duration, out *protocols.Effects) {
-	if !n.quorum(n.configuration(), n.responsive) {
-		out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: noQuorum})
+	if !n.hasQuorum(n.configuration(), n.isResponsive) {
+		out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: reasonNoQuorum})
 		n.recordLostQuorum(out)
-		n.become(Follower, out)
+		n.becomeRole(Follower, out)
 		return
 	}
 	out.SetTimer(heartbeatTimer, n.Options.Tick, n.Options.Tick)
 	n.renewLease(now)
-	n.ageTransfer()
-	for id := range n.others {
-		p := n.peer(id)
-		p.Silence = min(p.Silence+1, n.Options.Election)
-		if !n.responsive(p) {
-			p.Sending = Sending{}
+	n.tickTransfer()
+	for id := range n.otherNodes {
+		p := n.progressOf(id)
+		p.MissedHeartbeats = min(p.MissedHeartbeats+1, n.Options.ElectionTicks)
+		if !n.isResponsive(p) {
+			p.PendingSnapshot = SnapshotTransfer{}
 		}
 		n.sendChunk(p, out)
-		n.sendAppend(p, p.Next-1, nil, out) // rejected if a batch was lost
+		n.sendAppend(p, p.Next-1, nil, out) // The follower rejects this if a batch was lost.
 	}
 }
 
-// responsive reports whether a server has answered within the last election timeout.
-func (n *Node) responsive(p *Peer) bool { return p.Silence < n.Options.Election }
+// isResponsive reports whether the server p has replied within the last election timeout.
+func (n *Node) isResponsive(p *Progress) bool { return p.MissedHeartbeats < n.Options.ElectionTicks }

@@ -10,28 +10,29 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// The kinds of note that Raft adds to those of package protocols.
+// These are the kinds of note that Raft adds to those of package protocols.
 const (
-	// Elected: the node has won the election for Term. Value is the Position of its last entry.
+	// Elected notes that the node has won the election for Term. Value is the Position of its last
+	// entry.
 	Elected protocols.NoteKind = "elected"
-	// Appended: the node adds the Entry in Value to its log.
+	// Appended notes that the node adds the Entry in Value to its log.
 	Appended protocols.NoteKind = "appended"
-	// Committed: the leader of Term commits its log up to the Position in Value.
+	// Committed notes that the leader of Term commits its log up to the Position in Value.
 	Committed protocols.NoteKind = "committed"
-	// SteppedDown: the leader of Term resigns; Text says why.
+	// SteppedDown notes that the leader of Term steps down. Text gives the reason.
 	SteppedDown protocols.NoteKind = "stepped-down"
 )
 
-// The texts of SteppedDown and of protocols.Synchronized.
+// These are the texts of the notes protocols.Synchronized (the first two) and SteppedDown.
 const (
-	bySnapshot = "snapshot"
-	byFetching = "fetching damaged entries"
-	noQuorum   = "no contact with a quorum"
-	handedOver = "handed over to a successor"
+	syncedBySnapshot = "snapshot"
+	syncedByRepair   = "fetching damaged entries"
+	reasonNoQuorum   = "no contact with a quorum"
+	reasonTransfer   = "handed over to a successor"
 )
 
-// invariants are Raft's own guarantees. A watcher hears the notes of all nodes, so it sees
-// what no single node can.
+// invariants returns Raft's own safety properties. Each has a watcher that receives the notes of
+// all nodes, and so can compare them.
 func invariants() []protocols.Invariant {
 	const source = "Ongaro: Consensus: Bridging Theory and Practice, 2014, figure 3.2"
 	return []protocols.Invariant{
@@ -54,86 +55,105 @@ func invariants() []protocols.Invariant {
 	}
 }
 
-// remember returns the first value that was stored under a key, and whether that was earlier.
-func remember[K comparable, V any](m map[K]V, key K, value V) (first V, earlier bool) {
+// loadOrStore returns the value of key in m, and whether it was already there. If it was not, value
+// is stored and returned.
+func loadOrStore[K comparable, V any](m map[K]V, key K, value V) (first V, earlier bool) {
 	if _, earlier = m[key]; !earlier {
 		m[key] = value
 	}
 	return m[key], earlier
 }
 
-// ElectionSafety remembers the leader of each term.
-type ElectionSafety struct{ Leaders map[uint64]string }
-
-// Observe implements protocols.Watcher.
-func (w *ElectionSafety) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
-	first, earlier := remember(w.Leaders, said.Term, said.Name)
-	return true, protocols.Unless(!earlier, "%s is elected in term %d, in which %s was elected before", said.Name, said.Term, first)
+// ElectionSafety checks that at most one leader is elected in a term.
+type ElectionSafety struct {
+	// Leaders maps a term to the name of the first node elected in it.
+	Leaders map[uint64]string
 }
 
-// LogMatching remembers the entry at each position. If a position always has the same value
-// and the same predecessor, then by induction it always ends the same log.
-type LogMatching struct{ Entries map[Position]Entry }
+// Observe implements protocols.Watcher.
+func (w *ElectionSafety) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
+	first, earlier := loadOrStore(w.Leaders, event.Term, event.Name)
+	if earlier {
+		violation = i18n.New("raft.election-safety", "Node", event.Name, "Term", event.Term, "First", first)
+	}
+	return true, violation
+}
+
+// LogMatching checks that two logs with an entry at the same position are identical up to it. If a
+// position always has the same value and the same predecessor, that follows by induction.
+type LogMatching struct {
+	// Entries holds the first entry that any node appended at each position.
+	Entries map[Position]Entry
+}
 
 // Observe implements protocols.Watcher.
-func (w *LogMatching) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
-	e := said.Value.(Entry)
-	first, earlier := remember(w.Entries, e.At, e)
+func (w *LogMatching) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
+	e := event.Value.(Entry)
+	first, earlier := loadOrStore(w.Entries, e.At, e)
 	if earlier && !reflect.DeepEqual(first, e) {
-		violation = i18n.Plain(fmt.Sprintf("%s appends %+v after %v as entry %v, but another log has %+v after %v there",
-			said.Name, e.Value, e.previous(), e.At, first.Value, first.previous()))
+		violation = i18n.New("raft.log-matching", "Node", event.Name, "Entry", e.At,
+			"Value", fmt.Sprintf("%+v", e.Value), "Previous", e.previous(),
+			"OtherValue", fmt.Sprintf("%+v", first.Value), "OtherPrevious", first.previous())
 	}
 	return earlier, violation
 }
 
-// LeaderCompleteness remembers, for each term, where its leader's log ended at the election
-// and how far that leader has committed.
-type LeaderCompleteness struct{ Elected, Committed map[uint64]Position }
+// LeaderCompleteness checks that a committed entry is in the log of every later leader.
+type LeaderCompleteness struct {
+	// Elected maps a term to the end of its leader's log at the election.
+	Elected map[uint64]Position
+	// Committed maps a term to the last entry that its leader has committed.
+	Committed map[uint64]Position
+}
 
 // Observe implements protocols.Watcher. A deposed leader may still commit after a later one has
 // been elected, so both kinds of note can reveal a violation.
-func (w *LeaderCompleteness) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
-	leaders, commits := []uint64{said.Term}, []uint64{said.Term}
-	if said.Kind == Elected {
-		w.Elected[said.Term] = said.Value.(Position)
+func (w *LeaderCompleteness) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
+	leaders, commits := []uint64{event.Term}, []uint64{event.Term}
+	if event.Kind == Elected {
+		w.Elected[event.Term] = event.Value.(Position)
 		commits = slices.Sorted(maps.Keys(w.Committed))
 	} else {
-		w.Committed[said.Term] = said.Value.(Position)
+		w.Committed[event.Term] = event.Value.(Position)
 		leaders = slices.Sorted(maps.Keys(w.Elected))
 	}
-	for _, led := range leaders {
+	for _, leaderTerm := range leaders {
 		for _, term := range commits {
-			if tested = tested || term < led; term < led && w.lacks(led, w.Committed[term]) {
-				return true, i18n.Plain(fmt.Sprintf("the leader of term %d was elected without entry %v, which is committed in term %d", led, w.Committed[term], term))
+			if tested = tested || term < leaderTerm; term < leaderTerm && w.leaderLacks(leaderTerm, w.Committed[term]) {
+				return true, i18n.New("raft.leader-completeness", "LeaderTerm", leaderTerm, "Entry", w.Committed[term], "CommitTerm", term)
 			}
 		}
 	}
 	return tested, i18n.Message{}
 }
 
-// lacks reports whether the leader of a term was elected without an entry. The entries of
-// each term in its log follow what that term's leader had at its election.
-func (w *LeaderCompleteness) lacks(term uint64, entry Position) bool {
+// leaderLacks reports whether the leader of term was elected without entry. It traces that leader's
+// log back term by term: the entries of a term follow the log with which that term's leader was
+// elected.
+func (w *LeaderCompleteness) leaderLacks(term uint64, entry Position) bool {
 	end := Position{Term: term}
 	for end.Term > entry.Term {
 		before, heard := w.Elected[end.Term]
 		if !heard || before.Term >= end.Term {
-			return false // the notes of a real node may be incomplete
+			return false // The notes of a real node may be incomplete.
 		}
 		end = before
 	}
 	return end.Term < entry.Term || end.Index < entry.Index
 }
 
-// StateMachineSafety remembers the term of the entry applied at each index. By log matching
-// that identifies the entry.
-type StateMachineSafety struct{ Terms map[uint64]uint64 }
+// StateMachineSafety checks that no two nodes apply different entries at the same index.
+type StateMachineSafety struct {
+	// Terms maps an index to the term of the first entry applied there. By log matching, that
+	// identifies the entry.
+	Terms map[uint64]uint64
+}
 
 // Observe implements protocols.Watcher.
-func (w *StateMachineSafety) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
-	first, earlier := remember(w.Terms, said.Slot, said.Term)
-	if first != said.Term {
-		violation = i18n.Plain(fmt.Sprintf("%s applies entry %v, but entry %v was applied before", said.Name, Position{said.Term, said.Slot}, Position{first, said.Slot}))
+func (w *StateMachineSafety) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
+	first, earlier := loadOrStore(w.Terms, event.Slot, event.Term)
+	if first != event.Term {
+		violation = i18n.New("raft.state-machine-safety", "Node", event.Name, "Entry", Position{event.Term, event.Slot}, "First", Position{first, event.Slot})
 	}
 	return earlier, violation
 }

@@ -9,22 +9,27 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Position names an entry. Two logs that have the same position are identical up to it
-// (log matching, section 3.5).
-type Position struct{ Term, Index uint64 }
+// Position identifies a log entry by term and index. Two logs that contain the same position are
+// identical up to it (log matching, section 3.5).
+type Position struct {
+	// Term is the term in which a leader created the entry.
+	Term uint64
+	// Index is the entry's place in the log, counted from 1.
+	Index uint64
+}
 
 // String returns the position as term:index.
 func (p Position) String() string { return fmt.Sprintf("%d:%d", p.Term, p.Index) }
 
-// before reports whether a log that ends at p is less up to date than one that ends at q
+// isBefore reports whether a log that ends at p is less up to date than one that ends at q
 // (section 3.6.1).
-func (p Position) before(q Position) bool {
+func (p Position) isBefore(q Position) bool {
 	return p.Term < q.Term || p.Term == q.Term && p.Index < q.Index
 }
 
-// later returns the more up to date of two positions.
-func later(p, q Position) Position {
-	if p.before(q) {
+// maxPosition returns the more up to date of two positions.
+func maxPosition(p, q Position) Position {
+	if p.isBefore(q) {
 		return q
 	}
 	return p
@@ -32,24 +37,31 @@ func later(p, q Position) Position {
 
 // Entry is an entry of the log, and a record on disk.
 type Entry struct {
+	// At is the entry's term and index.
 	At Position
-	// PrevTerm is the term of the entry before it. With it a damaged entry can be named.
+	// PrevTerm is the term of the preceding entry. It lets a node request that entry if it is
+	// damaged.
 	PrevTerm uint64
 	// Value is a Command, a Configuration or a Noop.
 	Value protocols.Record
 }
 
+// previous returns the position of the entry before e.
 func (e Entry) previous() Position { return Position{e.PrevTerm, e.At.Index - 1} }
 
 // Noop is the value of an entry that does nothing.
 type Noop struct{}
 
-// Command is a client's request.
+// Command is the value of an entry that holds a client's request.
 type Command struct {
-	Client  protocols.ClientID
+	// Client is the client that sent the request, or 0 if the request has no session.
+	Client protocols.ClientID
+	// Request is the client's sequence number for the request.
 	Request uint64
+	// Command is the change to apply to the state machine.
 	Command protocols.Command
-	// Via is the node that was asked, for client 0, whose numbers are only unique per node.
+	// Via is the node that received the request. It is set only for client 0, whose sequence
+	// numbers are unique only per node.
 	Via protocols.NodeID
 }
 
@@ -65,14 +77,18 @@ func (c Command) Size() int { return kv.SizeOf(c.Command) }
 // Log is the part of the log that is in memory. Everything up to Base is committed, and has
 // been replaced by a snapshot.
 type Log struct {
-	Base    Position
+	// Base is the position just before Entries[0].
+	Base Position
+	// Entries holds the entries after Base, in order.
 	Entries []Entry
 }
 
-func (l *Log) last() Position { return l.at(l.Base.Index + uint64(len(l.Entries))) }
+// last returns the position of the last entry, or Base if there are no entries.
+func (l *Log) last() Position { return l.positionAt(l.Base.Index + uint64(len(l.Entries))) }
 
-// at returns the position of an index, or the zero position if the log does not have it.
-func (l *Log) at(index uint64) Position {
+// positionAt returns the position of the entry at index, or the zero position if the log does not
+// have it.
+func (l *Log) positionAt(index uint64) Position {
 	switch {
 	case index == l.Base.Index:
 		return l.Base
@@ -82,20 +98,21 @@ func (l *Log) at(index uint64) Position {
 	return l.Entries[index-l.Base.Index-1].At
 }
 
-// matches reports whether the log agrees with a leader's that has a position. Before Base it
-// does, because every leader has the committed entries.
-func (l *Log) matches(p Position) bool { return p.Index < l.Base.Index || l.at(p.Index) == p }
+// matches reports whether the log agrees with a leader's log that contains position p. Any position
+// before Base matches, because every leader has the committed entries.
+func (l *Log) matches(p Position) bool { return p.Index < l.Base.Index || l.positionAt(p.Index) == p }
 
-// after returns the entries after an index, which is at least that of Base.
-func (l *Log) after(index uint64) []Entry { return l.Entries[index-l.Base.Index:] }
+// entriesAfter returns the entries after index, which must be at least Base.Index.
+func (l *Log) entriesAfter(index uint64) []Entry { return l.Entries[index-l.Base.Index:] }
 
-// upTo returns the last position whose index and term do not exceed those of p: the last at
-// which the log may match one that has p. It reports false if that lies before Base.
-func (l *Log) upTo(p Position) (Position, bool) {
+// findConflictByTerm returns the last position whose index and term do not exceed those of p. That
+// is the last position at which the log may match another log that contains p. The second result is
+// false if the position lies before Base.
+func (l *Log) findConflictByTerm(p Position) (Position, bool) {
 	count := sort.Search(len(l.Entries), func(i int) bool {
 		return l.Entries[i].At.Index > p.Index || l.Entries[i].At.Term > p.Term
 	})
-	return l.at(l.Base.Index + uint64(count)), l.Base.Index <= p.Index && l.Base.Term <= p.Term
+	return l.positionAt(l.Base.Index + uint64(count)), l.Base.Index <= p.Index && l.Base.Term <= p.Term
 }
 
 // appendEntries puts consecutive entries into the log and starts writing them. They replace
@@ -104,7 +121,7 @@ func (n *Node) appendEntries(entries []Entry, out *protocols.Effects) {
 	n.discardDamage(out)
 	writes := make([]protocols.Write, 0, len(entries))
 	if first := entries[0].At.Index; first <= n.Log.last().Index {
-		writes = append(writes, protocols.Truncate{From: n.Storage.record(first)})
+		writes = append(writes, protocols.Truncate{From: n.Storage.recordNumber(first)})
 		// Clipped, because messages in flight may share the entries that are cut.
 		n.Log.Entries = slices.Clip(n.Log.Entries[:first-n.Log.Base.Index-1])
 		n.Configurations = slices.DeleteFunc(n.Configurations, func(c Configuration) bool { return c.Index >= first })
@@ -114,34 +131,35 @@ func (n *Node) appendEntries(entries []Entry, out *protocols.Effects) {
 		writes = append(writes, protocols.SetMeta{Meta: n.Meta})
 	}
 	for _, e := range entries {
-		n.extend(e)
+		n.appendInMemory(e)
 		writes = append(writes, protocols.Append{Record: e})
 		out.Note(protocols.Note{Kind: Appended, Value: e})
 	}
 	n.persist(out, writes...)
 }
 
-// extend adds an entry in memory. A configuration takes effect as soon as it is in the log,
-// committed or not (section 4.1).
-func (n *Node) extend(e Entry) {
+// appendInMemory adds e to the log without writing it to disk. A configuration takes effect as soon
+// as it is in the log, committed or not (section 4.1).
+func (n *Node) appendInMemory(e Entry) {
 	n.Log.Entries = append(n.Log.Entries, e)
 	if c, ok := e.Value.(Configuration); ok {
 		n.Configurations = append(n.Configurations, c)
 	}
 }
 
-// commit applies the entries up to an index that is known to be committed.
-func (n *Node) commit(index uint64, out *protocols.Effects) {
-	for n.Commit < index {
-		e := n.Log.after(n.Commit)[0]
-		n.Commit++
+// commitTo advances the commit index to index, applies the newly committed entries, and takes a
+// snapshot if one is due.
+func (n *Node) commitTo(index uint64, out *protocols.Effects) {
+	for n.CommitIndex < index {
+		e := n.Log.entriesAfter(n.CommitIndex)[0]
+		n.CommitIndex++
 		out.Note(protocols.Note{Kind: protocols.Delivered, Term: e.At.Term, Slot: e.At.Index, Value: e.Value})
 		switch value := e.Value.(type) {
 		case Command:
-			n.execute(value, out)
+			n.applyCommand(value, out)
 		case Configuration:
 			n.applyConfiguration(e.At, value, out)
 		}
 	}
-	n.compact(out)
+	n.compactLog(out)
 }

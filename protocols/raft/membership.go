@@ -20,42 +20,49 @@ import (
 //
 // Nodes that do not vote are learners: they get the log, and serve clients like followers.
 
-// Configuration is the value of an entry that says who votes.
+// Configuration is the value of a log entry that sets the voting members.
 type Configuration struct {
-	Index  uint64 // of the entry; 0 for the configuration at the start
+	// Index is the index of that entry, or 0 for the initial configuration.
+	Index uint64
+	// Voters lists the servers that vote.
 	Voters []Server
-	// Old holds the previous voters if the configuration is joint.
-	Old []Server
-	// Asked is the protocols.Reconfigure that led to it, if any.
-	Asked Command
+	// OldVoters holds the previous voters if the configuration is joint, and is empty otherwise.
+	OldVoters []Server
+	// Request is the client's protocols.Reconfigure that led to this configuration, if any.
+	Request Command
 }
 
-// Origin implements protocols.ClientRequest. A request is not done while it is joint.
+// Origin implements protocols.ClientRequest. A joint configuration has no origin, because it does
+// not complete the client's request.
 func (c Configuration) Origin() (protocols.ClientID, uint64) {
-	if c.joint() {
+	if c.isJoint() {
 		return 0, 0
 	}
-	return c.Asked.Origin()
+	return c.Request.Origin()
 }
 
 // ClientCommand implements protocols.CommandCarrier.
-func (c Configuration) ClientCommand() protocols.Command { return members(c.Voters) }
+func (c Configuration) ClientCommand() protocols.Command { return reconfigureCommand(c.Voters) }
 
-func members(voters []Server) (r protocols.Reconfigure) {
+// reconfigureCommand returns the command that makes the nodes of voters the members.
+func reconfigureCommand(voters []Server) (r protocols.Reconfigure) {
 	for _, s := range voters {
 		r.Members = append(r.Members, s.Node)
 	}
 	return r
 }
 
-func (c Configuration) joint() bool { return len(c.Old) > 0 }
+// isJoint reports whether c needs a majority of both the old and the new voters.
+func (c Configuration) isJoint() bool { return len(c.OldVoters) > 0 }
 
-func (c Configuration) has(s Server) bool {
-	return slices.Contains(c.Voters, s) || slices.Contains(c.Old, s)
+// hasVoter reports whether s is among the new or the old voters of c.
+func (c Configuration) hasVoter(s Server) bool {
+	return slices.Contains(c.Voters, s) || slices.Contains(c.OldVoters, s)
 }
 
-// server returns the voter that a node is, or the node with its first disk if it is none.
-func (c Configuration) server(id protocols.NodeID) Server {
+// serverOf returns the entry of c.Voters for node id. If there is none, it returns the node with
+// its original disk.
+func (c Configuration) serverOf(id protocols.NodeID) Server {
 	for _, s := range c.Voters {
 		if s.Node == id {
 			return s
@@ -64,12 +71,12 @@ func (c Configuration) server(id protocols.NodeID) Server {
 	return Server{Node: id}
 }
 
-// configuration returns the one in force: the last in the log.
+// configuration returns the configuration in effect, which is the last one in the log.
 func (n *Node) configuration() *Configuration { return &n.Configurations[len(n.Configurations)-1] }
 
-// quorum reports whether something holds for a quorum of a configuration. A node counts only
-// with the disk that the configuration names.
-func (n *Node) quorum(c *Configuration, holds func(*Peer) bool) bool {
+// hasQuorum reports whether holds is true for a quorum of the configuration c. A node counts only
+// with the disk that c names.
+func (n *Node) hasQuorum(c *Configuration, holds func(*Progress) bool) bool {
 	majority := func(voters []Server) bool {
 		count := 0
 		for i := range n.Peers {
@@ -79,107 +86,118 @@ func (n *Node) quorum(c *Configuration, holds func(*Peer) bool) bool {
 		}
 		return count > len(voters)/2
 	}
-	return majority(c.Voters) && (!c.joint() || majority(c.Old))
+	return majority(c.Voters) && (!c.isJoint() || majority(c.OldVoters))
 }
 
-// agreed returns the highest value that a quorum has reached.
-func agreed[T cmp.Ordered](n *Node, value func(*Peer) T) (highest T) {
+// quorumValue returns the highest v such that value(p) >= v for a quorum of the servers.
+func quorumValue[T cmp.Ordered](n *Node, value func(*Progress) T) (highest T) {
 	for i := range n.Peers {
-		if v := value(&n.Peers[i]); v > highest && n.quorum(n.configuration(), func(p *Peer) bool { return value(p) >= v }) {
+		if v := value(&n.Peers[i]); v > highest && n.hasQuorum(n.configuration(), func(p *Progress) bool { return value(p) >= v }) {
 			highest = v
 		}
 	}
 	return highest
 }
 
-// mayChange reports whether the leader may propose a configuration.
-func (n *Node) mayChange() bool { return len(n.Configurations) == 1 && n.Commit >= n.Leadership.First }
-
-// caughtUp reports whether a server can vote without delaying commits (section 4.2.1).
-func (n *Node) caughtUp(p *Peer) bool {
-	window := uint64(n.Options.Batch * n.Options.Pipeline)
-	return n.responsive(p) && p.Match > 0 && p.Match >= n.configuration().Index && p.Match+window >= n.Commit
+// canChangeMembers reports whether the leader may propose a configuration. The previous
+// configuration and an entry of the leader's own term must be committed.
+func (n *Node) canChangeMembers() bool {
+	return len(n.Configurations) == 1 && n.CommitIndex >= n.Leadership.NoopIndex
 }
 
-// reconfigure starts the change that a client asks for, and reports whether it could.
-func (n *Node) reconfigure(asked Command, ids []protocols.NodeID, out *protocols.Effects) bool {
+// isCaughtUp reports whether the server p is close enough to the leader's log to vote without
+// delaying commits (section 4.2.1).
+func (n *Node) isCaughtUp(p *Progress) bool {
+	window := uint64(n.Options.MaxBatchEntries * n.Options.MaxInFlight)
+	return n.isResponsive(p) && p.Match > 0 && p.Match >= n.configuration().Index && p.Match+window >= n.CommitIndex
+}
+
+// reconfigure starts to change the members to ids, on behalf of request. It returns false if the
+// change is not possible now, for example because a new member has not caught up.
+func (n *Node) reconfigure(request Command, ids []protocols.NodeID, out *protocols.Effects) bool {
 	current := n.configuration()
-	if !n.mayChange() || current.joint() || !protocols.ValidMembers(ids, n.Nodes) {
+	if !n.canChangeMembers() || current.isJoint() || !protocols.ValidMembers(ids, n.Nodes) {
 		return false
 	}
 	var voters []Server
 	for _, id := range ids {
-		s := current.server(id)
-		if p := n.peer(id); n.caughtUp(p) {
+		s := current.serverOf(id)
+		if p := n.progressOf(id); n.isCaughtUp(p) {
 			s = p.Server
-		} else if !current.has(s) {
+		} else if !current.hasVoter(s) {
 			return false
 		}
 		voters = append(voters, s)
 	}
-	return n.change(Configuration{Voters: voters, Asked: asked}, out)
+	return n.proposeConfiguration(Configuration{Voters: voters, Request: request}, out)
 }
 
-// change proposes new voters, unless too few of them respond to form a quorum.
-func (n *Node) change(next Configuration, out *protocols.Effects) bool {
+// proposeConfiguration proposes the voters of next, in a joint configuration if necessary. It
+// returns false if too few of them respond to form a quorum.
+func (n *Node) proposeConfiguration(next Configuration, out *protocols.Effects) bool {
 	current := n.configuration()
-	if !n.quorum(&next, n.responsive) {
+	if !n.hasQuorum(&next, n.isResponsive) {
 		return false
 	}
 	differences := len(current.Voters) + len(next.Voters)
 	for _, s := range next.Voters {
-		if current.has(s) {
+		if current.hasVoter(s) {
 			differences -= 2
 		}
 	}
 	if differences > 1 || !n.Options.SingleChanges {
-		next.Old = current.Voters
+		next.OldVoters = current.Voters
 	}
 	next.Index = n.Log.last().Index + 1
 	n.propose(next, out)
 	return true
 }
 
-// advanceMembership does what follows from a committed configuration.
+// advanceMembership takes the leader's next step once the latest configuration is committed. It
+// leaves a joint configuration, transfers leadership if the leader was removed, or admits a voter's
+// new disk.
 func (n *Node) advanceMembership(out *protocols.Effects) {
-	if !n.mayChange() || n.Leadership.Successor != 0 {
+	if !n.canChangeMembers() || n.Leadership.Transferee != 0 {
 		return
 	}
 	switch c := n.configuration(); {
-	case c.joint():
-		n.propose(Configuration{Index: n.Log.last().Index + 1, Voters: c.Voters, Asked: c.Asked}, out)
-	case !c.has(n.Self): // the leader has removed itself (section 4.2.2)
-		n.transfer(0)
-	case slices.ContainsFunc(c.Voters, n.replaced):
-		n.reconfigure(Command{}, members(c.Voters).Members, out)
+	case c.isJoint():
+		n.propose(Configuration{Index: n.Log.last().Index + 1, Voters: c.Voters, Request: c.Request}, out)
+	case !c.hasVoter(n.Self): // The leader has removed itself (section 4.2.2).
+		n.startTransfer(0)
+	case slices.ContainsFunc(c.Voters, n.hasReplacement):
+		n.reconfigure(Command{}, reconfigureCommand(c.Voters).Members, out)
 	}
 }
 
-// replaced reports whether a voter's node has caught up with another disk. That server then
-// takes the voter's place, by an ordinary change of members (recovery.go).
-func (n *Node) replaced(voter Server) bool {
-	p := n.peer(voter.Node)
-	return p != nil && p.Server != voter && n.caughtUp(p)
+// hasReplacement reports whether the node of voter has caught up with a different disk. That new
+// server then takes the voter's place, by an ordinary change of members (recovery.go).
+func (n *Node) hasReplacement(voter Server) bool {
+	p := n.progressOf(voter.Node)
+	return p != nil && p.Server != voter && n.isCaughtUp(p)
 }
 
-// applyConfiguration records that a configuration is committed.
+// applyConfiguration applies the committed configuration c, whose entry has the position at. Unless
+// c is joint, that completes the client's request.
 func (n *Node) applyConfiguration(at Position, c Configuration, out *protocols.Effects) {
 	n.Configurations = slices.Delete(n.Configurations, 0, 1)
-	if c.joint() {
+	if c.isJoint() {
 		return
 	}
-	if n.Meta.Configured.before(at) {
-		n.Meta.Configured = at
+	if n.Meta.AppliedConfig.isBefore(at) {
+		n.Meta.AppliedConfig = at
 		n.saveMeta(out)
 	}
 	n.noteMembers(c.Index, c.Voters, out)
-	if c.Asked.Command != nil {
-		n.execute(c.Asked, out)
+	if c.Request.Command != nil {
+		n.applyCommand(c.Request, out)
 	}
 }
 
+// noteMembers emits a note of the new members, and halts the node if it does not know the address
+// of one.
 func (n *Node) noteMembers(index uint64, voters []Server, out *protocols.Effects) {
-	now := members(voters)
+	now := reconfigureCommand(voters)
 	out.Note(protocols.Note{Kind: protocols.MembershipChanged, Slot: index, Value: now})
 	if !protocols.ValidMembers(now.Members, n.Nodes) {
 		n.halt(fmt.Sprintf("the members are %v, but this node does not know all their addresses: add them to the peers", now.Members), out)

@@ -9,110 +9,164 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Messages may be lost, duplicated, delayed and reordered. Whoever waits for an answer asks
-// again. Disk is always the serial of the sender's disk (Server).
+// Messages may be lost, duplicated, delayed and reordered. A node that waits for a reply repeats
+// its request.
 
 // PreVote asks whether the receiver would vote for the sender in the term after Term.
 type PreVote struct {
+	// Term is the sender's current term.
 	Term uint64
+	// Last is the position of the last entry in the sender's log.
 	Last Position
 }
 
-// PreVoteReply answers a PreVote. It promises nothing.
+// PreVoteReply answers a PreVote. Unlike a vote, it is not binding and is not written to disk.
 type PreVoteReply struct {
-	Term, Disk uint64
-	Granted    bool
+	// Term repeats PreVote.Term.
+	Term uint64
+	// Disk is the serial of the sender's disk.
+	Disk uint64
+	// Granted is true if the sender would vote for the receiver.
+	Granted bool
 }
 
-// RequestVote asks for a vote.
+// RequestVote asks the receiver to vote for the sender in Term (section 3.4).
 type RequestVote struct {
-	Term, Disk uint64
-	Last       Position
-	// Transfer: the last leader has stepped down in the sender's favour.
+	// Term is the term in which the sender is a candidate.
+	Term uint64
+	// Disk is the serial of the sender's disk.
+	Disk uint64
+	// Last is the position of the last entry in the sender's log.
+	Last Position
+	// Transfer is true if the last leader has stepped down in the sender's favour.
 	Transfer bool
 }
 
-// Vote grants a vote. Only a node with a replaced disk also answers those it does not vote for:
-// they must learn that a voter is lost.
+// Vote is the reply to RequestVote, normally sent only to grant the vote. A node with a replaced
+// disk also answers the candidates that it rejects, so that they learn that a voter is lost.
 type Vote struct {
-	Term, Disk uint64
-	For        Server
+	// Term is the term of the election.
+	Term uint64
+	// Disk is the serial of the sender's disk.
+	Disk uint64
+	// For is the candidate for which the sender has voted in Term, if any.
+	For Server
 }
 
-// TimeoutNow tells the leader's successor to start an election.
-type TimeoutNow struct{ Term uint64 }
+// TimeoutNow tells the target of a leadership transfer to start an election at once.
+type TimeoutNow struct {
+	// Term is the term of the leader that steps down.
+	Term uint64
+}
 
-// AppendEntries carries the entries after Prev; without entries it is a heartbeat.
+// AppendEntries replicates log entries from the leader to a follower. Without entries it is a
+// heartbeat.
 type AppendEntries struct {
-	Term    uint64
-	Prev    Position
+	// Term is the leader's term.
+	Term uint64
+	// Prev is the position just before Entries (the paper's prevLogTerm and prevLogIndex).
+	Prev Position
+	// Entries holds consecutive entries to append.
 	Entries []Entry
-	Commit  uint64
-	// Round and Lease come back in the reply (read.go).
+	// Commit is the leader's commit index.
+	Commit uint64
+	// Round numbers the leader's rounds of heartbeats, which confirm reads (read.go).
 	Round uint64
+	// Lease is the end of the lease that the leader requests, by its own clock, or 0.
 	Lease time.Duration
-	// Padding is empty unless the leader tests large messages (gray.go).
+	// Padding is empty unless the leader tests whether large messages get through
+	// (gray_failure.go).
 	Padding grayfailure.Padding
 }
 
 // AppendReply answers AppendEntries, and the last chunk of a snapshot.
 type AppendReply struct {
-	Term, Disk uint64
+	// Term is the sender's current term.
+	Term uint64
+	// Disk is the serial of the sender's disk.
+	Disk uint64
 	// Rejected is the index of the Prev that did not match, 0 on success.
 	Rejected uint64
-	// Match is up to where the logs match or, after a rejection, may match at most.
+	// Match is the last position at which the logs match. After a rejection it is the last position
+	// at which they may match.
 	Match Position
+	// Round repeats AppendEntries.Round.
 	Round uint64
+	// Lease repeats AppendEntries.Lease.
 	Lease time.Duration
-	// StarvedBytes is the size from which on the writes that the sender forwards to this leader
-	// are lost, or 0 if it has no such loss to report.
+	// StarvedBytes is 0 unless writes that the sender forwards to this leader are being lost. Then
+	// it is the size in bytes at which the losses begin.
 	StarvedBytes int
-	// Padding is that of the message which this one answers.
+	// Padding repeats AppendEntries.Padding.
 	Padding grayfailure.Padding
 }
 
-// InstallSnapshot carries one chunk of the state as of Last.
+// InstallSnapshot carries one chunk of a snapshot from the leader to a follower (section 5.1).
 type InstallSnapshot struct {
-	Term          uint64
-	Last          Position
+	// Term is the leader's term.
+	Term uint64
+	// Last is the position of the last entry that the snapshot includes.
+	Last Position
+	// Configuration is the configuration as of Last.
 	Configuration Configuration
-	Chunk         kv.Chunk
+	// Chunk holds the chunk's data and its position in the snapshot.
+	Chunk kv.Chunk
 }
 
 // SnapshotChunk implements kv.ChunkCarrier.
 func (m InstallSnapshot) SnapshotChunk() kv.Chunk { return m.Chunk }
 
-// SnapshotReply asks for a chunk of the snapshot that ends at Last.
+// SnapshotReply answers InstallSnapshot by requesting another chunk.
 type SnapshotReply struct {
+	// Term is the sender's current term.
 	Term uint64
+	// Last repeats InstallSnapshot.Last, and so identifies the snapshot.
 	Last Position
+	// Next is the number of the requested chunk, counted from 1.
 	Next uint32
 }
 
-// StaleTerm answers a request from an earlier term with the current one.
-type StaleTerm struct{ Term uint64 }
+// StaleTerm rejects a request from an earlier term.
+type StaleTerm struct {
+	// Term is the sender's current term.
+	Term uint64
+}
 
-// Forward passes a client's command to the leader.
-type Forward struct{ Command Command }
+// Forward passes a client's write from a follower to the leader.
+type Forward struct {
+	// Command is the write to propose.
+	Command Command
+}
 
-// ReadIndex asks the leader how much of the log the sender must apply before it answers its
-// reads up to Ticket.
-type ReadIndex struct{ Ticket Ticket }
+// ReadIndex asks the leader up to which index the sender must apply the log before it answers its
+// waiting reads.
+type ReadIndex struct {
+	// ID identifies the last of those reads.
+	ID ReadID
+}
 
 // ReadIndexReply answers a ReadIndex.
 type ReadIndexReply struct {
-	Ticket Ticket
-	Index  uint64
+	// ID repeats ReadIndex.ID.
+	ID ReadID
+	// Index is the read index: the reads may be answered once this entry is applied.
+	Index uint64
 }
 
-// Fetch asks any node for an entry that is damaged on the sender's disk.
-type Fetch struct{ At Position }
+// RepairRequest asks any node for an entry that is damaged on the sender's disk.
+type RepairRequest struct {
+	// At is the position of the entry.
+	At Position
+}
 
-// Fetched answers a Fetch.
-type Fetched struct{ Entry Entry }
+// RepairReply answers a RepairRequest. A node that lacks the entry sends no reply.
+type RepairReply struct {
+	// Entry is the requested entry.
+	Entry Entry
+}
 
-// termed is a message that is only valid in its sender's term.
-type termed interface{ term() uint64 }
+// termMessage is a message that is valid only in its sender's term.
+type termMessage interface{ term() uint64 }
 
 func (m PreVote) term() uint64         { return m.Term }
 func (m PreVoteReply) term() uint64    { return m.Term }
@@ -131,24 +185,32 @@ func (PreVote) IsAdvisory() {}
 // IsAdvisory implements protocols.Advisory.
 func (PreVoteReply) IsAdvisory() {}
 
-// CheckDurable implements protocols.DurableClaim: the vote is on disk, or a later term is.
+// CheckDurable implements protocols.DurableClaim. The disk must hold the vote, or a later term.
 func (m Vote) CheckDurable(disk protocols.Disk) i18n.Message {
 	meta, _ := disk.Meta.(Meta)
-	return protocols.Unless(meta.Term > m.Term || meta.Term == m.Term && meta.VotedFor == m.For,
-		"its disk does not have that vote")
+	if meta.Term > m.Term || meta.Term == m.Term && meta.VotedFor == m.For {
+		return i18n.Message{}
+	}
+	return i18n.New("raft.not-durable.vote", "Term", m.Term)
 }
 
-// CheckDurable implements protocols.DurableClaim: the term and the acknowledged entry are on disk, or a later
-// term is.
+// CheckDurable implements protocols.DurableClaim. The disk must hold the term and the acknowledged
+// entry, or a later term.
 func (m AppendReply) CheckDurable(disk protocols.Disk) i18n.Message {
 	meta, _ := disk.Meta.(Meta)
 	snapshot, _ := disk.Snapshot.(Snapshot)
-	if meta.Term != m.Term || m.Rejected != 0 || m.Match.Index <= snapshot.Last.Index {
-		return protocols.Unless(meta.Term >= m.Term, "its disk has term %d", meta.Term)
+	if meta.Term < m.Term {
+		return i18n.New("raft.not-durable.term", "Term", m.Term, "DiskTerm", meta.Term)
+	}
+	if meta.Term > m.Term || m.Rejected != 0 || m.Match.Index <= snapshot.Last.Index {
+		return i18n.Message{}
 	}
 	var entry Entry
 	if i := m.Match.Index - snapshot.Last.Index - 1; i < uint64(len(disk.Log)) {
 		entry, _ = disk.Log[i].(Entry)
 	}
-	return protocols.Unless(entry.At == m.Match, "its disk does not have entry %v", m.Match)
+	if entry.At != m.Match {
+		return i18n.New("raft.not-durable.entry", "Entry", m.Match)
+	}
+	return i18n.Message{}
 }

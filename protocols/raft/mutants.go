@@ -9,14 +9,14 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// A mutant wraps a correct node and makes it commit one well-known error. The protocol has
-// no switch for any of them. `sweep --mutants` and `check --mutant` must find each.
-
-type zoo struct{}
+// mutantList gives package mutant access to the known bugs that can be planted in Raft.
+type mutantList struct{}
 
 // Mutants implements mutant.List.
-func (zoo) Mutants() []protocols.Mutant { return mutants }
+func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
+// mutants lists well-known bugs. Each wraps a correct node, so the protocol needs no switch for any
+// of them. `sweep --mutants` and `check --mutant` must find each.
 var mutants = []protocols.Mutant{
 	{
 		Name: "raft-commits-old-terms", Property: "leader-completeness",
@@ -49,7 +49,7 @@ timeline:
 check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 `},
 		Rule: mutant.After(func(n *Node, _ protocols.Event, out *protocols.Effects) {
-			if index := n.replicated(); n.Role == Leader && index > n.Commit {
+			if index := n.quorumMatchIndex(); n.Role == Leader && index > n.CommitIndex {
 				n.commitAsLeader(index, out)
 			}
 		}),
@@ -60,7 +60,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Source:   "Ongaro: Bug in single-server membership changes (raft-dev mailing list, 2015)",
 		Scenario: "raft-competing-changes", Seeds: 10, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "two changes of members, the crashes between them and three elections are too many steps together"},
-		Rule:  mutant.After(changeEarly),
+		Rule:  mutant.After(changeMembersEarly),
 	},
 	{
 		Name: "raft-vote-not-persisted", Property: "force-order",
@@ -100,7 +100,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 			"reads=lease electionTimeout=2 asks=parts clients=2 operations=1 contacts=back crashes=0 ticks=2 skew=1%")},
 		Rule: mutant.AlterState(func(n *Node) {
 			if n.Options.Lease > 0 {
-				n.Options.Lease = n.Options.timeout()
+				n.Options.Lease = n.Options.electionTimeout()
 			}
 		}),
 	},
@@ -118,7 +118,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Source:   "Alagappan et al.: Protocol-Aware Recovery for Consensus-Based Storage (FAST 2018), section 2.3",
 		Scenario: "raft-lost-disk", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "exploration does not damage records"},
-		Rule:  mutant.AlterState(func(n *Node) { n.Meta.Had = Position{} }),
+		Rule:  mutant.AlterState(func(n *Node) { n.Meta.LastBeforeDamage = Position{} }),
 	},
 	{
 		Name: "raft-leader-never-gives-way", Property: "termination",
@@ -127,21 +127,22 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Scenario: "raft-gray-failures", Seeds: 20, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.AlterState(func(n *Node) {
-			n.Candidacy, n.Starvation, n.Leadership.Progress = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}
+			n.Candidacy, n.Starvation, n.Leadership.CommitWatchdog = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}
 		}),
 	},
 }
 
-// changeEarly proposes the waiting requests as if the leader's no-op were committed.
-func changeEarly(n *Node, _ protocols.Event, out *protocols.Effects) {
-	first := n.Leadership.First
-	if n.Role != Leader || n.Commit >= first {
+// changeMembersEarly makes a leader propose the waiting changes of members as if its no-op were
+// committed.
+func changeMembersEarly(n *Node, _ protocols.Event, out *protocols.Effects) {
+	first := n.Leadership.NoopIndex
+	if n.Role != Leader || n.CommitIndex >= first {
 		return
 	}
-	n.Leadership.First = 0
+	n.Leadership.NoopIndex = 0
 	for i := range n.Clients.Writes {
 		n.submit(&n.Clients.Writes[i], out)
 	}
-	n.Leadership.First = first
+	n.Leadership.NoopIndex = first
 	n.replicate(out)
 }

@@ -7,16 +7,16 @@ import (
 	"quorumlab/protocols/grayfailure"
 )
 
-// The timers.
+// These are the timers of a node.
 var (
-	electionTimer  = protocols.Timer{Name: "election"}  // of everybody but the leader
-	heartbeatTimer = protocols.Timer{Name: "heartbeat"} // of the leader, every tick
-	retryTimer     = protocols.Timer{Name: "retry"}     // every tick while clients wait
+	electionTimer  = protocols.Timer{Name: "election"}  // Runs on every node but the leader.
+	heartbeatTimer = protocols.Timer{Name: "heartbeat"} // Fires every tick on the leader.
+	retryTimer     = protocols.Timer{Name: "retry"}     // Fires every tick while clients wait.
 	forgetTimer    = protocols.Timer{Name: grayfailure.ForgetFailuresTimer}
 )
 
-// Step implements protocols.Node. Handlers record what an event means; whatever has become
-// possible as a result is done at the end, in one place.
+// Step implements protocols.Node. The handlers only record an event's consequences in the node's
+// state. Any work that has become possible as a result is done once, at the end of Step.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Halted {
 		return
@@ -43,67 +43,68 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		case forgetTimer:
 			n.Candidacy = grayfailure.Candidacy{}
 		}
-	case protocols.Disconnected: // whatever was lost is sent again
+	case protocols.Disconnected: // Lost messages are resent on timeouts.
 	}
 	if n.Role == Leader {
 		n.advanceCommit(out)
 		n.advanceMembership(out)
 		n.confirmReads(out)
 		n.replicate(out)
-		n.handOver(out)
+		n.finishTransfer(out)
 	}
 	n.checkHealth(now, out)
 	n.serveClients(out)
 }
 
+// receive checks the term of a message and dispatches the message to its handler.
 func (n *Node) receive(now time.Duration, from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
-	if m, ok := message.(termed); ok && !n.checkTerm(now, from, m, out) {
+	if m, ok := message.(termMessage); ok && !n.checkTerm(now, from, m, out) {
 		return
 	}
 	switch m := message.(type) {
 	case PreVote:
 		n.onPreVote(now, from, m, out)
 	case PreVoteReply:
-		n.onBallot(now, PreCandidate, Server{from, m.Disk}, m.Granted, out)
+		n.tallyVote(now, PreCandidate, Server{from, m.Disk}, m.Granted, out)
 	case RequestVote:
 		n.onRequestVote(from, m, out)
 	case Vote:
-		n.onBallot(now, Candidate, Server{from, m.Disk}, m.For == n.Self, out)
+		n.tallyVote(now, Candidate, Server{from, m.Disk}, m.For == n.Self, out)
 	case TimeoutNow:
 		n.onTimeoutNow(out)
 	case AppendEntries:
-		n.follow(now, from, out)
+		n.followLeader(now, from, out)
 		n.onAppendEntries(m, out)
 	case AppendReply:
 		n.onAppendReply(from, m, out)
 	case InstallSnapshot:
-		n.follow(now, from, out)
+		n.followLeader(now, from, out)
 		n.onInstallSnapshot(m, out)
 	case SnapshotReply:
 		n.onSnapshotReply(from, m, out)
 	case Forward:
 		n.onForward(from, m.Command, out)
 	case ReadIndex:
-		n.onReadIndex(now, from, m.Ticket, out)
+		n.onReadIndex(now, from, m.ID, out)
 	case ReadIndexReply:
 		n.onReadIndexReply(m)
-	case Fetch:
-		n.onFetch(from, m.At, out)
-	case Fetched:
-		n.onFetched(m.Entry, out)
+	case RepairRequest:
+		n.onRepairRequest(from, m.At, out)
+	case RepairReply:
+		n.onRepairReply(m.Entry, out)
 	}
 }
 
 // checkTerm applies the rules for all servers (section 3.3): a later term is adopted, and a
 // message from an earlier one is rejected. It reports whether to handle the message.
-func (n *Node) checkTerm(now time.Duration, from protocols.NodeID, m termed, out *protocols.Effects) bool {
-	if request, ok := m.(RequestVote); ok && !request.Transfer && n.boundByLease(now) {
+func (n *Node) checkTerm(now time.Duration, from protocols.NodeID, m termMessage, out *protocols.Effects) bool {
+	if request, ok := m.(RequestVote); ok && !request.Transfer && n.isBoundByLease(now) {
 		return false
 	}
 	if m.term() > n.Meta.Term {
 		n.Meta.Term, n.Meta.VotedFor = m.term(), Server{}
 		n.saveMeta(out)
-		n.become(Follower, out)
+		n.becomeRole(Follower, out)
 	}
 	if m.term() == n.Meta.Term {
 		return true
@@ -115,8 +116,8 @@ func (n *Node) checkTerm(now time.Duration, from protocols.NodeID, m termed, out
 	return false
 }
 
-// others returns all nodes but this one.
-func (n *Node) others(yield func(protocols.NodeID) bool) {
+// otherNodes iterates over the IDs of all nodes but this one.
+func (n *Node) otherNodes(yield func(protocols.NodeID) bool) {
 	for _, id := range n.Nodes {
 		if id != n.Self.Node && !yield(id) {
 			return
@@ -124,7 +125,8 @@ func (n *Node) others(yield func(protocols.NodeID) bool) {
 	}
 }
 
-// halt stops the node until it is restarted: silence is safe, a wrong vote is not.
+// halt makes the node ignore all events until it is restarted. Staying silent is safe, whereas a
+// wrong vote is not.
 func (n *Node) halt(why string, out *protocols.Effects) {
 	n.Halted = true
 	out.Note(protocols.Note{Kind: protocols.Halted, Text: why})

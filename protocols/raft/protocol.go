@@ -11,7 +11,8 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// Protocol describes Raft to the lab.
+// Protocol returns the description of Raft that the simulator, the model checker and the server
+// run.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
 		Name:                "raft",
@@ -43,27 +44,27 @@ func Protocol() protocols.Protocol {
 			"raft.Forward":         Forward{},
 			"raft.ReadIndex":       ReadIndex{},
 			"raft.ReadIndexReply":  ReadIndexReply{},
-			"raft.Fetch":           Fetch{},
-			"raft.Fetched":         Fetched{},
+			"raft.RepairRequest":   RepairRequest{},
+			"raft.RepairReply":     RepairReply{},
 		}),
 		Timeouts: protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
 		// Replies to heartbeats wait for the disk, and a real one can stall for half a second.
 		ServerDefaults: protocols.ParseSettings("electionTimeout=10"),
 		Lab: protocols.Lab{
-			SummaryFields: []string{"role=Role", "term=Meta.Term", "log=Log.Entries", "commit=Commit", "voted=Meta.VotedFor.Node"},
+			SummaryFields: []string{"role=Role", "term=Meta.Term", "log=Log.Entries", "commit=CommitIndex", "voted=Meta.VotedFor.Node"},
 			Invariants: append(invariants(), protocols.StandardInvariants(
 				"prefix", "durability", "force-order", "one-leader-an-epoch", "snapshot", "exactly-once", "lease")...),
 			Milestones: slices.Concat(
 				protocols.Role.Milestones(Follower.String(), PreCandidate.String(), Candidate.String(), Leader.String()),
 				protocols.Milestones(Elected, Appended, Committed, protocols.Leading, protocols.Broadcast, protocols.Delivered),
 				protocols.Milestones(protocols.Restored, protocols.MembershipChanged, protocols.VotesLost, notes.LeaseAcquired, notes.LeaseExpired),
-				protocols.Synchronized.Milestones(bySnapshot, byFetching), SteppedDown.Milestones(noQuorum, handedOver),
+				protocols.Synchronized.Milestones(syncedBySnapshot, syncedByRepair), SteppedDown.Milestones(reasonNoQuorum, reasonTransfer),
 			),
 			OtherNotes: []protocols.NoteKind{protocols.Halted, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
-			// A write and a read in a cluster with a leader, an election at any moment, and a crash
-			// that may cost the disk.
+			// The default check covers a write and a read in a cluster with a leader, an election
+			// at any moment, and a crash that may lose the disk.
 			CheckBounds: protocols.ParseSettings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
-			Mutants:     mutant.Of[zoo](),
+			Mutants:     mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "raft", Title: "Raft", Description: "Reads are confirmed by a round of heartbeats (read index).",
 			}},
@@ -71,14 +72,15 @@ func Protocol() protocols.Protocol {
 	}
 }
 
+// parameters returns Raft's parameters.
 func parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		{
 			Name: "reads", Default: "index", TimingDependency: map[string]string{"lease": "electionTimeout"}, Choices: []string{"index", "lease", "local"},
 			Help: "index: confirmed by a round of heartbeats; lease: under the leader's lease; local: may be stale",
 		},
-		{Name: "drift", Default: "1%", Help: "how much the rate of any clock may be off without breaking a lease"},
-		{Name: "electionTimeout", Default: "5", Help: "ticks of silence before an election, at least; at most twice as many"},
+		{Name: "drift", Default: "1%", Help: "maximum clock drift that leases tolerate"},
+		{Name: "electionTimeout", Default: "5", Help: "minimum ticks without a leader before an election; the timeout is random, up to twice as long"},
 		{
 			Name: "prevote", Default: "on", Choices: []string{"on", "off"}, SwarmValues: []string{"off"},
 			Help: "before starting an election, ask whether a quorum would vote",
@@ -99,36 +101,57 @@ func parameters() []protocols.Parameter {
 // disk and then to the voters'.
 func latencies(map[string]string) map[string]int { return map[string]int{"electionTimeout": 2} }
 
-// Options are the parameters of a node.
+// Options holds the parsed protocol parameters of a Node.
 type Options struct {
-	Tick                               time.Duration // between two heartbeats
-	Election                           uint64        // the shortest election timeout, in ticks
-	Lease                              time.Duration // how long the leader relies on a lease; 0: no leases
-	PreVote, SingleChanges, LocalReads bool
-	Batch, Pipeline, Chunk             int
-	Snapshot, Retain                   uint64
+	// Tick is the time between two heartbeats.
+	Tick time.Duration
+	// ElectionTicks is the shortest election timeout, in ticks.
+	ElectionTicks uint64
+	// Lease is how long the leader relies on a lease. Zero disables leases.
+	Lease time.Duration
+	// PreVote makes a node check that it could win before it starts an election (section 9.6).
+	PreVote bool
+	// SingleChanges lets the leader add or remove one server without a joint configuration.
+	SingleChanges bool
+	// LocalReads makes the node answer reads from its own state, which may be stale.
+	LocalReads bool
+	// MaxBatchEntries is the maximum number of entries in one AppendEntries.
+	MaxBatchEntries int
+	// MaxInFlight is the maximum number of unacknowledged batches per follower.
+	MaxInFlight int
+	// ChunkBytes is the size of the chunks in which a snapshot is sent.
+	ChunkBytes int
+	// SnapshotEntries is the number of entries between two snapshots.
+	SnapshotEntries uint64
+	// RetainEntries is the number of entries before a snapshot that stay in memory for lagging
+	// followers.
+	RetainEntries uint64
 }
 
-func (o *Options) timeout() time.Duration { return time.Duration(o.Election) * o.Tick }
+// electionTimeout returns the shortest election timeout as a duration.
+func (o *Options) electionTimeout() time.Duration { return time.Duration(o.ElectionTicks) * o.Tick }
 
-func optionsOf(r *protocols.ParameterReader) Options {
+// parseOptions reads Raft's parameters, and records any error in r.
+func parseOptions(r *protocols.ParameterReader) Options {
 	value := r.Parameters
 	o := Options{
-		Tick: r.Tick, Election: r.Between("electionTimeout", 2, 65535),
+		Tick: r.Tick, ElectionTicks: r.Between("electionTimeout", 2, 65535),
 		PreVote: value["prevote"] == "on", SingleChanges: value["membership"] == "single", LocalReads: value["reads"] == "local",
-		Batch: int(r.Between("batch", 1, 1<<15)), Pipeline: int(r.Between("pipeline", 1, 1<<15)), Chunk: int(r.Number("chunk", 64)),
-		Snapshot: r.Number("snapshot", 1), Retain: r.Number("retain", 0),
+		MaxBatchEntries: int(r.Between("batch", 1, 1<<15)), MaxInFlight: int(r.Between("pipeline", 1, 1<<15)), ChunkBytes: int(r.Number("chunk", 64)),
+		SnapshotEntries: r.Number("snapshot", 1), RetainEntries: r.Number("retain", 0),
 	}
 	if drift := r.Percent("drift"); value["reads"] == "lease" {
-		o.Lease = time.Duration(float64(o.timeout()) * (100 - drift) / (100 + drift))
+		o.Lease = time.Duration(float64(o.electionTimeout()) * (100 - drift) / (100 + drift))
 	}
 	return o
 }
 
+// newNode implements protocols.Protocol.New. It returns an error if config or a parameter is
+// invalid.
 func newNode(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	n := &Node{
-		Self: Server{Node: r.Self}, Nodes: slices.Clone(r.Nodes), Options: optionsOf(r),
+		Self: Server{Node: r.Self}, Nodes: slices.Clone(r.Nodes), Options: parseOptions(r),
 		Sessions: kv.SessionsFromConfig(r), Configurations: make([]Configuration, 1),
 	}
 	for _, id := range r.Voters() {

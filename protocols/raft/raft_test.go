@@ -15,7 +15,7 @@ import (
 
 func TestMain(m *testing.M) { effort.Main(m, 30) }
 
-func TestStories(t *testing.T) { simtest.Run(t, raft.Protocol(), "testdata") }
+func TestScripts(t *testing.T) { simtest.Run(t, raft.Protocol(), "testdata") }
 
 func TestTypesArePlainData(t *testing.T) { codectest.Check(t, raft.Protocol().Types) }
 
@@ -30,8 +30,8 @@ func faultsBut(kind spec.FaultKind) []spec.FaultKind {
 	return slices.DeleteFunc(spec.FaultKinds(), func(k spec.FaultKind) bool { return k == kind })
 }
 
-// TestProperties: under random faults Raft is linearizable and keeps its invariants, and once
-// they are over it serves again.
+// TestProperties checks that Raft is linearizable and keeps its invariants under random faults, and
+// that it serves again once the faults end.
 func TestProperties(t *testing.T) {
 	for name, space := range map[string]labtest.Space{
 		"all faults": {Parameters: parameters("index"), Nodes: []int{3, 5, 4, 1, 2}, Faults: spec.FaultKinds()},

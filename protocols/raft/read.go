@@ -20,80 +20,103 @@ import (
 // leader therefore relies on T·(1-drift)/(1+drift) by its own clock. If the assumption
 // fails, reads may be stale; writes stay safe.
 
-// Read is a query that waits for its read index, and then for the log.
+// Read is a client's query that waits for its read index, and then for the log to be applied that
+// far.
 type Read struct {
+	// Request is the client's request.
 	Request protocols.Requested
-	Number  uint64 // of its Ticket
-	Index   uint64 // 0 until it is known
-	Age     uint64 // in ticks
+	// Number is the Number in the read's ReadID.
+	Number uint64
+	// Index is the read index, or 0 until it is known.
+	Index uint64
+	// Age is the number of ticks for which the read has waited.
+	Age uint64
 }
 
-// Ticket names a read. It is never reused, not even after a restart, so that a late reply
-// cannot give a read an index from before it began.
-type Ticket struct{ Disk, Boots, Number uint64 }
-
-// Unconfirmed is a read index that the leader gives out once a quorum has answered Round.
-type Unconfirmed struct {
-	From         protocols.NodeID
-	Ticket       Ticket
-	Index, Round uint64
+// ReadID identifies a read at one node. It is never reused, not even after a restart, so that a
+// late reply cannot give a read an index from before the read began.
+type ReadID struct {
+	// Disk is the serial of the node's disk.
+	Disk uint64
+	// Incarnation is the node's Meta.Incarnation.
+	Incarnation uint64
+	// Number counts the reads since the node started.
+	Number uint64
 }
 
-// onRead takes a query, to which the node's current state gives the result local.
+// UnconfirmedRead is a read for which the leader must still confirm, by a round of heartbeats,
+// that it leads.
+type UnconfirmedRead struct {
+	// From is the node that received the read from its client.
+	From protocols.NodeID
+	// ID identifies the read at that node.
+	ID ReadID
+	// Index is the read index to send to that node.
+	Index uint64
+	// Round is the round of heartbeats that a quorum must answer.
+	Round uint64
+}
+
+// onRead handles a client's read. With local reads it replies at once with local, the result from
+// the node's current state. Otherwise it requests a read index.
 func (n *Node) onRead(now time.Duration, e protocols.Requested, local protocols.Result, out *protocols.Effects) {
 	if n.Options.LocalReads {
 		out.Reply(e.Client, e.Request, local)
 		return
 	}
-	n.Clients.Tickets++
-	n.Clients.Reads = append(n.Clients.Reads, Read{Request: e, Number: n.Clients.Tickets})
-	n.askReadIndex(now, out)
+	n.Clients.ReadCount++
+	n.Clients.Reads = append(n.Clients.Reads, Read{Request: e, Number: n.Clients.ReadCount})
+	n.requestReadIndex(now, out)
 }
 
-func (n *Node) ticket(number uint64) Ticket { return Ticket{n.Self.Disk, n.Meta.Boots, number} }
+// readID returns the ID of this node's read with the given number.
+func (n *Node) readID(number uint64) ReadID { return ReadID{n.Self.Disk, n.Meta.Incarnation, number} }
 
-// askReadIndex asks for one index for all reads that lack one.
-func (n *Node) askReadIndex(now time.Duration, out *protocols.Effects) {
+// requestReadIndex asks the leader, which may be this node, for one read index for all reads that
+// lack one.
+func (n *Node) requestReadIndex(now time.Duration, out *protocols.Effects) {
 	switch reads := n.Clients.Reads; {
 	case len(reads) == 0 || reads[len(reads)-1].Index != 0 || n.Leader == 0:
 	case n.Role == Leader:
-		n.onReadIndex(now, n.Self.Node, n.ticket(n.Clients.Tickets), out)
-	case n.Storage.Durable > 0: // the first write, which counts this boot, is done
-		out.Send(n.Leader, ReadIndex{Ticket: n.ticket(n.Clients.Tickets)})
+		n.onReadIndex(now, n.Self.Node, n.readID(n.Clients.ReadCount), out)
+	case n.Storage.DurableMark > 0: // The incarnation number, which is written first, is on disk.
+		out.Send(n.Leader, ReadIndex{ID: n.readID(n.Clients.ReadCount)})
 	}
 }
 
-func (n *Node) onReadIndex(now time.Duration, from protocols.NodeID, ticket Ticket, out *protocols.Effects) {
-	if n.Role != Leader || n.peer(from) == nil {
+// onReadIndex handles a request for a read index at the leader. Under a lease it replies at once;
+// otherwise the read waits for the next round of heartbeats.
+func (n *Node) onReadIndex(now time.Duration, from protocols.NodeID, id ReadID, out *protocols.Effects) {
+	if n.Role != Leader || n.progressOf(from) == nil {
 		return
 	}
 	// A new leader does not know the commit index yet, but it is below that of its no-op.
 	l := &n.Leadership
-	read := Unconfirmed{From: from, Ticket: ticket, Index: max(n.Commit, l.First), Round: n.peer(n.Self.Node).Round + 1}
+	read := UnconfirmedRead{From: from, ID: id, Index: max(n.CommitIndex, l.NoopIndex), Round: n.progressOf(n.Self.Node).Round + 1}
 	if l.Lease != 0 && now < l.Lease {
-		n.giveIndex(read, out)
+		n.sendReadIndex(read, out)
 	} else {
 		l.Reads = append(l.Reads, read)
 	}
 }
 
-// confirmReads extends the lease, gives out the indices whose round is complete, and starts
-// the next round if reads wait for it.
+// confirmReads extends the leader's lease, sends the read indexes whose round of heartbeats a
+// quorum has answered, and starts the next round if reads wait for it.
 func (n *Node) confirmReads(out *protocols.Effects) {
-	l, own := &n.Leadership, n.peer(n.Self.Node)
-	if lease := agreed(n, func(p *Peer) time.Duration { return p.Lease }); lease > l.Lease {
+	l, own := &n.Leadership, n.progressOf(n.Self.Node)
+	if lease := quorumValue(n, func(p *Progress) time.Duration { return p.Lease }); lease > l.Lease {
 		l.Lease = lease
 		out.Note(protocols.Note{Kind: notes.LeaseAcquired, Term: n.Meta.Term, Value: int64(lease)})
 	}
 	for len(l.Reads) > 0 {
 		switch read := l.Reads[0]; {
-		case read.Round <= agreed(n, func(p *Peer) uint64 { return p.Round }):
+		case read.Round <= quorumValue(n, func(p *Progress) uint64 { return p.Round }):
 			l.Reads = l.Reads[1:]
-			n.giveIndex(read, out)
+			n.sendReadIndex(read, out)
 		case read.Round > own.Round:
 			own.Round++
-			for id := range n.others {
-				n.sendAppend(n.peer(id), n.peer(id).Match, nil, out)
+			for id := range n.otherNodes {
+				n.sendAppend(n.progressOf(id), n.progressOf(id).Match, nil, out)
 			}
 		default:
 			return
@@ -101,28 +124,32 @@ func (n *Node) confirmReads(out *protocols.Effects) {
 	}
 }
 
-func (n *Node) giveIndex(read Unconfirmed, out *protocols.Effects) {
-	reply := ReadIndexReply{Ticket: read.Ticket, Index: read.Index}
+// sendReadIndex sends a confirmed read index to the node that requested it, which may be this node.
+func (n *Node) sendReadIndex(read UnconfirmedRead, out *protocols.Effects) {
+	reply := ReadIndexReply{ID: read.ID, Index: read.Index}
 	if read.From == n.Self.Node {
 		n.onReadIndexReply(reply)
 		return
 	}
-	p := n.peer(read.From)
-	p.Awaits = max(p.Awaits, read.Index)
+	p := n.progressOf(read.From)
+	p.AwaitedIndex = max(p.AwaitedIndex, read.Index)
 	out.Send(read.From, reply)
 }
 
+// onReadIndexReply sets the read index of the reads that m covers. It ignores a reply to an earlier
+// incarnation.
 func (n *Node) onReadIndexReply(m ReadIndexReply) {
 	for i := range n.Clients.Reads {
-		if r := &n.Clients.Reads[i]; r.Index == 0 && r.Number <= m.Ticket.Number && m.Ticket == n.ticket(m.Ticket.Number) {
+		if r := &n.Clients.Reads[i]; r.Index == 0 && r.Number <= m.ID.Number && m.ID == n.readID(m.ID.Number) {
 			r.Index = m.Index
 		}
 	}
 }
 
+// answerReads answers the reads whose read index has been applied.
 func (n *Node) answerReads(out *protocols.Effects) {
 	n.Clients.Reads = slices.DeleteFunc(n.Clients.Reads, func(r Read) bool {
-		if r.Index == 0 || r.Index > n.Commit {
+		if r.Index == 0 || r.Index > n.CommitIndex {
 			return false
 		}
 		result, _ := n.Sessions.Query(r.Request.Command)
@@ -131,26 +158,28 @@ func (n *Node) answerReads(out *protocols.Effects) {
 	})
 }
 
-// retryReads refuses the reads that have waited for too many ticks, and asks again for the rest.
-func (n *Node) retryReads(now time.Duration, patience uint64, out *protocols.Effects) {
+// retryReads refuses the reads that have waited for more than timeoutTicks, and requests a read
+// index again for the rest.
+func (n *Node) retryReads(now time.Duration, timeoutTicks uint64, out *protocols.Effects) {
 	c := &n.Clients
 	for i := range c.Reads {
 		c.Reads[i].Age++
 	}
-	for ; len(c.Reads) > 0 && c.Reads[0].Age > patience; c.Reads = c.Reads[1:] {
+	for ; len(c.Reads) > 0 && c.Reads[0].Age > timeoutTicks; c.Reads = c.Reads[1:] {
 		out.Refuse(c.Reads[0].Request.Client, c.Reads[0].Request.Request, protocols.NoQuorum)
 	}
-	n.askReadIndex(now, out)
+	n.requestReadIndex(now, out)
 }
 
-// renewLease has the following heartbeats ask for a lease that starts now.
+// renewLease makes the leader's next heartbeats request a lease that starts at now.
 func (n *Node) renewLease(now time.Duration) {
 	if n.Options.Lease > 0 {
-		n.peer(n.Self.Node).Lease = now + n.Options.Lease
+		n.progressOf(n.Self.Node).Lease = now + n.Options.Lease
 	}
 }
 
-// boundByLease reports whether a leader may be relying on this node not to vote.
-func (n *Node) boundByLease(now time.Duration) bool {
-	return n.Options.Lease > 0 && (n.Role == Leader || n.LoyalUntil != 0 && now < n.LoyalUntil)
+// isBoundByLease reports whether a leader's lease may depend on this node not voting for another
+// candidate.
+func (n *Node) isBoundByLease(now time.Duration) bool {
+	return n.Options.Lease > 0 && (n.Role == Leader || n.LeaderLeaseEnd != 0 && now < n.LeaderLeaseEnd)
 }

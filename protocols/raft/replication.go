@@ -15,8 +15,8 @@ import (
 // own disk in parallel (section 10.2.1). After a rejection it probes, with heartbeats, for
 // the point up to which the logs match.
 
-// batchBytes ends a batch of large commands early.
-const batchBytes = 256 << 10
+// maxBatchBytes is the size at which no more entries are added to an AppendEntries.
+const maxBatchBytes = 256 << 10
 
 // propose appends an entry to the leader's log. The leader acknowledges it to itself, like
 // a follower, once it is on disk.
@@ -26,9 +26,9 @@ func (n *Node) propose(value protocols.Record, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: protocols.Broadcast, Term: at.Term, Slot: at.Index, Value: value})
 	n.appendEntries([]Entry{{At: at, PrevTerm: last.Term, Value: value}}, out)
 	n.sendWhenDurable(n.Self.Node, AppendReply{Term: at.Term, Disk: n.Self.Disk, Match: at}, out)
-	if _, command := value.(Command); !command { // it concerns everybody
+	if _, command := value.(Command); !command { // All nodes should learn at once that such an entry is committed.
 		for i := range n.Peers {
-			n.Peers[i].Awaits = at.Index
+			n.Peers[i].AwaitedIndex = at.Index
 		}
 	}
 }
@@ -37,39 +37,44 @@ func (n *Node) propose(value protocols.Record, out *protocols.Effects) {
 // travels with the next batch or heartbeat, unless the follower is waiting for it.
 func (n *Node) replicate(out *protocols.Effects) {
 	last := n.Log.last().Index
-	for id := range n.others {
-		p := n.peer(id)
-		for !p.Probing && p.Next <= last && len(p.InFlight) < n.Options.Pipeline {
-			entries := n.batch(p.Next)
+	for id := range n.otherNodes {
+		p := n.progressOf(id)
+		for !p.Probing && p.Next <= last && len(p.InFlight) < n.Options.MaxInFlight {
+			entries := n.nextBatch(p.Next)
 			n.sendAppend(p, p.Next-1, entries, out)
 			p.Next += uint64(len(entries))
 			p.InFlight = append(p.InFlight, p.Next-1)
 		}
-		if p.Told < min(n.Commit, p.Match, p.Awaits) {
+		if p.SentCommit < min(n.CommitIndex, p.Match, p.AwaitedIndex) {
 			n.sendAppend(p, p.Match, nil, out)
 		}
 	}
 }
 
-// batch returns the entries for one message, at least one.
-func (n *Node) batch(first uint64) []Entry {
-	entries := n.Log.after(first - 1)
+// nextBatch returns the entries for one AppendEntries, starting at the index first. It returns at
+// least one entry.
+func (n *Node) nextBatch(first uint64) []Entry {
+	entries := n.Log.entriesAfter(first - 1)
 	count := 0
-	for bytes := 0; count < min(len(entries), n.Options.Batch) && bytes < batchBytes; count++ {
+	for bytes := 0; count < min(len(entries), n.Options.MaxBatchEntries) && bytes < maxBatchBytes; count++ {
 		bytes += kv.SizeOf(entries[count].Value)
 	}
 	return entries[:count:count]
 }
 
-func (n *Node) sendAppend(p *Peer, prev uint64, entries []Entry, out *protocols.Effects) {
-	own := n.peer(n.Self.Node)
-	p.Told = max(p.Told, min(n.Commit, p.Match))
+// sendAppend sends entries, which follow the index prev, to the server p. Without entries the
+// message is a heartbeat.
+func (n *Node) sendAppend(p *Progress, prev uint64, entries []Entry, out *protocols.Effects) {
+	own := n.progressOf(n.Self.Node)
+	p.SentCommit = max(p.SentCommit, min(n.CommitIndex, p.Match))
 	out.Send(p.Server.Node, AppendEntries{
-		Term: n.Meta.Term, Prev: n.Log.at(prev), Entries: entries, Commit: n.Commit, Round: own.Round, Lease: own.Lease,
+		Term: n.Meta.Term, Prev: n.Log.positionAt(prev), Entries: entries, Commit: n.CommitIndex, Round: own.Round, Lease: own.Lease,
 		Padding: n.Leadership.Padding,
 	})
 }
 
+// onAppendEntries appends the leader's entries if the log matches at m.Prev, and advances the
+// commit index. The reply is sent once the entries are on disk.
 func (n *Node) onAppendEntries(m AppendEntries, out *protocols.Effects) {
 	n.Starvation.OnHeartbeat(m.Padding)
 	reply := AppendReply{Term: m.Term, Disk: n.Self.Disk, Match: m.Prev, Round: m.Round, Lease: m.Lease, StarvedBytes: n.starvedBytes(), Padding: m.Padding}
@@ -79,50 +84,52 @@ func (n *Node) onAppendEntries(m AppendEntries, out *protocols.Effects) {
 		reply.Match, entries = entries[0].At, entries[1:]
 	}
 	switch matches := n.Log.matches(reply.Match); {
-	case !matches && reply.Match.Index <= n.Commit, len(entries) > 0 && entries[0].At.Index <= n.Commit:
-		n.halt("the leader's log contradicts a committed entry: some disk has gone back in time unnoticed", out)
+	case !matches && reply.Match.Index <= n.CommitIndex, len(entries) > 0 && entries[0].At.Index <= n.CommitIndex:
+		n.halt("the leader's log contradicts a committed entry: a disk was rolled back unnoticed", out)
 		return
 	case !matches:
 		reply.Rejected = m.Prev.Index
-		reply.Match, _ = n.Log.upTo(m.Prev)
+		reply.Match, _ = n.Log.findConflictByTerm(m.Prev)
 	case len(entries) > 0:
 		n.appendEntries(entries, out)
 		reply.Match = entries[len(entries)-1].At
 	}
 	if reply.Rejected == 0 {
-		n.commit(min(m.Commit, reply.Match.Index), out) // beyond Match the log may not be the leader's
+		n.commitTo(min(m.Commit, reply.Match.Index), out) // Beyond Match the log may differ from the leader's.
 	}
-	if n.Commit >= m.Commit {
-		n.checkAdmitted(out)
+	if n.CommitIndex >= m.Commit {
+		n.checkDiskAccepted(out)
 	}
 	n.sendWhenDurable(n.Leader, reply, out)
 }
 
+// onAppendReply updates the follower's Progress. After a rejection it probes an earlier index, or
+// sends a snapshot if the log no longer reaches back far enough.
 func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocols.Effects) {
-	p := n.peer(from)
+	p := n.progressOf(from)
 	if n.Role != Leader || p == nil {
 		return
 	}
-	if p.Server.Disk != m.Disk { // another server: nothing that was known of the node holds
-		*p = Peer{Server: Server{from, m.Disk}, Next: p.Next, Probing: true, Awaits: p.Awaits}
+	if p.Server.Disk != m.Disk { // With a new disk the node is a different server.
+		*p = Progress{Server: Server{from, m.Disk}, Next: p.Next, Probing: true, AwaitedIndex: p.AwaitedIndex}
 	}
-	p.Silence, p.Round, p.Lease = 0, max(p.Round, m.Round), max(p.Lease, m.Lease)
+	p.MissedHeartbeats, p.Round, p.Lease = 0, max(p.Round, m.Round), max(p.Lease, m.Lease)
 	n.probeLargeMessages(p, &m)
 	switch {
 	case m.Rejected == 0:
-		if m.Match.Index > p.Match && p.Match <= n.Commit && from != n.Self.Node {
-			n.recordProgress(p)
+		if m.Match.Index > p.Match && p.Match <= n.CommitIndex && from != n.Self.Node {
+			n.resetCommitWatchdog(p)
 		}
 		p.Match = max(p.Match, m.Match.Index)
 		p.InFlight = slices.DeleteFunc(p.InFlight, func(last uint64) bool { return last <= p.Match })
-		if p.Match >= p.Next-1 || len(p.Sending.Chunks) > 0 && p.Match >= p.Sending.Last.Index {
-			p.Next, p.Probing, p.Sending = p.Match+1, false, Sending{}
+		if p.Match >= p.Next-1 || len(p.PendingSnapshot.Chunks) > 0 && p.Match >= p.PendingSnapshot.Last.Index {
+			p.Next, p.Probing, p.PendingSnapshot = p.Match+1, false, SnapshotTransfer{}
 			n.skipCompacted(p)
 		}
-	case len(p.Sending.Chunks) > 0, p.Probing && m.Rejected != p.Next-1: // already being dealt with
+	case len(p.PendingSnapshot.Chunks) > 0, p.Probing && m.Rejected != p.Next-1: // A snapshot or another probe is already in flight.
 	default:
 		// Match goes down as well if the follower's disk has lost what it acknowledged.
-		guess, inLog := n.Log.upTo(m.Match)
+		guess, inLog := n.Log.findConflictByTerm(m.Match)
 		p.Match, p.Next, p.InFlight, p.Probing = min(p.Match, m.Match.Index), guess.Index+1, nil, true
 		if inLog {
 			n.sendAppend(p, guess.Index, nil, out)
@@ -132,26 +139,30 @@ func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocol
 	}
 }
 
-// advanceCommit commits what a quorum has on disk, if it ends with an entry of the current
-// term. An entry of an earlier term can be on a majority and still be overwritten, so it is
+// advanceCommit commits the entries that a quorum has on disk, if the last of them is from the
+// current term. An entry of an earlier term can be on a majority and still be overwritten, so it is
 // committed only together with a later one (section 3.6.2; figure 8 of the paper).
 func (n *Node) advanceCommit(out *protocols.Effects) {
-	if index := n.replicated(); index > n.Commit && n.Log.at(index).Term == n.Meta.Term {
+	if index := n.quorumMatchIndex(); index > n.CommitIndex && n.Log.positionAt(index).Term == n.Meta.Term {
 		n.commitAsLeader(index, out)
 	}
 }
 
-// replicated returns the last index that a quorum has on disk.
-func (n *Node) replicated() uint64 { return agreed(n, func(p *Peer) uint64 { return p.Match }) }
+// quorumMatchIndex returns the last index that a quorum has on disk.
+func (n *Node) quorumMatchIndex() uint64 {
+	return quorumValue(n, func(p *Progress) uint64 { return p.Match })
+}
 
+// commitAsLeader commits the leader's log up to index. The first commit of a term also establishes
+// the leader.
 func (n *Node) commitAsLeader(index uint64, out *protocols.Effects) {
-	established := n.Commit < n.Leadership.First && index >= n.Leadership.First
-	out.Note(protocols.Note{Kind: Committed, Term: n.Meta.Term, Value: n.Log.at(index)})
-	n.commit(index, out)
-	n.Leadership.Progress = grayfailure.Watchdog{}
+	established := n.CommitIndex < n.Leadership.NoopIndex && index >= n.Leadership.NoopIndex
+	out.Note(protocols.Note{Kind: Committed, Term: n.Meta.Term, Value: n.Log.positionAt(index)})
+	n.commitTo(index, out)
+	n.Leadership.CommitWatchdog = grayfailure.Watchdog{}
 	if established {
 		n.Candidacy.OnLeaderWorks()
 		out.Note(protocols.Note{Kind: protocols.Leading, Term: n.Meta.Term})
 	}
-	n.checkAdmitted(out)
+	n.checkDiskAccepted(out)
 }

@@ -13,73 +13,96 @@ import (
 // Node is one Raft server. Its fields are exported plain data, so that the lab can copy,
 // compare and show it.
 type Node struct {
-	Self    Server
-	Nodes   []protocols.NodeID // all nodes, whether they vote or not
+	// Self identifies this node and its disk.
+	Self Server
+	// Nodes lists all nodes, whether they vote or not.
+	Nodes []protocols.NodeID
+	// Options holds the parsed protocol parameters.
 	Options Options
 
-	// Meta and Log are what the disk holds, or soon will. The rest is lost in a crash.
+	// Meta is the persistent metadata. It is on disk, or is being written.
 	Meta Meta
-	Log  Log
+	// Log is the persistent log. All fields after it are lost in a crash.
+	Log Log
 
-	Role   Role
-	Leader protocols.NodeID // of the current term; 0 if it is unknown or silent
-	// LoyalUntil is when, by its own clock, the node may help to elect another leader.
-	LoyalUntil time.Duration
-	// Peers has one element per node, this one included, unless the node is a follower.
-	Peers      []Peer
+	// Role is follower, pre-candidate, candidate or leader.
+	Role Role
+	// Leader is the leader of the current term, or 0 if it is unknown or has timed out.
+	Leader protocols.NodeID
+	// LeaderLeaseEnd is one election timeout after the last message from a leader, by this node's
+	// clock. Until then the node grants no pre-votes and, with leases, no votes.
+	LeaderLeaseEnd time.Duration
+	// Peers has one element per node, this one included. It is nil on a follower.
+	Peers []Progress
+	// Leadership is the zero value unless the node leads.
 	Leadership Leadership
 
-	// Commit is the last index known to be committed. Entries are applied as soon as they
-	// are committed, so it is also the last index applied to Sessions.
-	Commit uint64
+	// CommitIndex is the last index known to be committed. Entries are applied as soon as they are
+	// committed, so it is also the paper's lastApplied.
+	CommitIndex uint64
+	// Sessions is the replicated state: the state machine and the clients' sessions.
 	kv.Sessions
-	// Configurations holds the configuration as of Commit, then those later in the log.
+	// Configurations holds the configuration as of CommitIndex, followed by those later in the log.
 	Configurations []Configuration
 
-	Clients    Clients
-	Storage    Storage
-	Compaction compaction.Trigger // of the commands since the last snapshot
-	Receiving  kv.Assembly        // the chunks of a snapshot that have arrived
-	Stranded   bool               // it has found that most voters have lost their disks
-	Halted     bool
+	// Clients holds the requests that wait for a reply from this node.
+	Clients Clients
+	// Storage tracks which writes have reached the disk.
+	Storage Storage
+	// Compaction measures the commands applied since the last snapshot, to decide when the next is
+	// due.
+	Compaction compaction.Trigger
+	// IncomingSnapshot collects the chunks of a snapshot that the leader is sending.
+	IncomingSnapshot kv.Assembly
+	// QuorumLossReported is true if the node has reported that most voters have lost their disks.
+	QuorumLossReported bool
+	// Halted is true if the node ignores all events until it is restarted.
+	Halted bool
 
-	// DiskHealth detects a stalled disk (gray.go).
+	// DiskHealth detects a stalled disk (gray_failure.go).
 	DiskHealth grayfailure.DiskHealth
-	// Candidacy says whether the node gives way to other candidates.
+	// Candidacy records this node's failures as a leader, which lengthen its election timeout.
 	Candidacy grayfailure.Candidacy
 	// Starvation detects forwarded writes that never reach the leader.
 	Starvation grayfailure.Starvation
 }
 
-// Server is what votes: a node with a particular disk (protocols.Disk.Serial). With another
-// disk a node has forgotten its votes and its log, and so is another server.
+// Server identifies a voter: a node together with its disk. A node with a replaced disk has
+// forgotten its votes and its log, and so counts as a different server.
 type Server struct {
+	// Node is the node's ID.
 	Node protocols.NodeID
+	// Disk is the protocols.Disk.Serial of the node's disk.
 	Disk uint64
 }
 
-// Meta is the metadata on disk. Term and VotedFor are those of the dissertation's figure 3.1.
+// Meta is the metadata that a node keeps on disk beside its log.
 type Meta struct {
-	Term     uint64
+	// Term is the latest term that the node has seen (currentTerm in the thesis, figure 3.1).
+	Term uint64
+	// VotedFor is the candidate that received this node's vote in Term, or the zero value.
 	VotedFor Server
-	// Boots counts the node's starts with this disk.
-	Boots uint64
-	// Disk is the last of the node's disks that the cluster is known to have accepted.
+	// Incarnation counts how often the node has started with this disk.
+	Incarnation uint64
+	// Disk is the serial of the node's last disk that the cluster is known to have accepted.
 	Disk uint64
-	// LogTerm is the highest term of any entry written, and Compacted the end of the latest
-	// snapshot written. They bound what damaged records may have been (recovery.go).
-	LogTerm   uint64
-	Compacted Position
-	// Had is how far the log went at most before it was damaged.
-	Had Position
-	// Configured is the last configuration entry that was applied.
-	Configured Position
+	// LogTerm is the highest term of any entry written. It bounds the term of a damaged entry
+	// (recovery.go).
+	LogTerm uint64
+	// LastSnapshot is the last entry in the latest snapshot written. It tells what a damaged
+	// snapshot contained.
+	LastSnapshot Position
+	// LastBeforeDamage is the furthest position that the log may have reached before it was
+	// damaged.
+	LastBeforeDamage Position
+	// AppliedConfig is the position of the last configuration entry that was applied.
+	AppliedConfig Position
 }
 
-// Role is the state of a server in its term.
+// Role says whether a server is a follower, a pre-candidate, a candidate or the leader.
 type Role uint8
 
-// The roles. A learner is a follower that the configuration does not name.
+// These are the roles of a server. A learner is a follower that the configuration does not name.
 const (
 	Follower Role = iota
 	PreCandidate
@@ -92,54 +115,68 @@ func (r Role) String() string {
 	return display.Enum(uint8(r), "follower", "pre-candidate", "candidate", "leader")
 }
 
-// Peer is what a candidate or leader knows about a server.
-type Peer struct {
-	Server  Server
-	Granted bool // its vote or pre-vote
+// Progress is what a candidate or leader knows about one server, like the type of that name in
+// etcd's Raft library.
+type Progress struct {
+	// Server identifies the node and the disk with which it last replied.
+	Server Server
+	// VoteGranted is true if the server has granted its vote or pre-vote in this election.
+	VoteGranted bool
 
-	// Match is the last index known to be on its disk, Next the first one not sent yet.
-	Match, Next uint64
+	// Match is the last index at which the server's log is known to match, and to be on disk.
+	Match uint64
+	// Next is the index of the first entry that has not been sent to the server yet.
+	Next uint64
 	// InFlight holds the last index of each batch that is not acknowledged yet.
 	InFlight []uint64
-	// Probing: Next is a guess, and no entries are sent until it is confirmed.
+	// Probing is true while Next is a guess. No entries are sent until the server confirms it.
 	Probing bool
-	// Sending is the snapshot on its way there, if it has chunks.
-	Sending Sending
-	// Awaits is an index that its clients wait for, Told the commit index that it was sent.
-	Awaits, Told uint64
+	// PendingSnapshot is the snapshot that is being sent to the server. It has no chunks if
+	// there is none.
+	PendingSnapshot SnapshotTransfer
+	// AwaitedIndex is an index whose commit the server should learn of at once, usually because
+	// its clients wait for it.
+	AwaitedIndex uint64
+	// SentCommit is the highest commit index that was sent to the server, up to Match.
+	SentCommit uint64
 
-	// Silence counts the heartbeats since its last reply.
-	Silence uint64
-	// Echoed is true if it has echoed the current Leadership.Padding.
-	Echoed bool
-	// Round and Lease are the highest that it has acknowledged (read.go). Those of the
-	// leader itself are the ones that it currently sends.
+	// MissedHeartbeats counts the heartbeats since the server's last reply.
+	MissedHeartbeats uint64
+	// EchoedPadding is true if the server has echoed the current Leadership.Padding.
+	EchoedPadding bool
+	// Round is the latest round of heartbeats that the server has answered (read.go). In the
+	// leader's own Progress it is the round being sent.
 	Round uint64
+	// Lease is the latest end of a lease that the server has granted, by the leader's clock. In the
+	// leader's own Progress it is the end being requested.
 	Lease time.Duration
 }
 
 // Leadership is the state that only a leader has.
 type Leadership struct {
-	// First is the index of the no-op with which its term began.
-	First uint64
-	// Proposed holds each client's request that is in the log but not applied yet.
+	// NoopIndex is the index of the no-op entry with which the leader began its term.
+	NoopIndex uint64
+	// Proposed maps a client to its request that is in the log but not applied yet.
 	Proposed map[protocols.ClientID]uint64
-	// Progress measures how long entries have been uncommitted while no voter got any nearer to them.
-	Progress grayfailure.Watchdog
+	// CommitWatchdog measures how long entries have stayed uncommitted while no voter's log
+	// advanced.
+	CommitWatchdog grayfailure.Watchdog
 	// Padding goes into every heartbeat until a quorum has echoed it. It is usually empty.
 	Padding grayfailure.Padding
-	// Reads wait for a round of heartbeats.
-	Reads []Unconfirmed
-	// Lease is until when, by its own clock, no other leader can be elected.
+	// Reads lists the reads that wait for a round of heartbeats.
+	Reads []UnconfirmedRead
+	// Lease is the time, by the leader's clock, until which no other leader can be elected.
 	Lease time.Duration
-	// Successor is the server that is to take over, and Patience for how many more
-	// heartbeats the leader waits for it to catch up.
-	Successor protocols.NodeID
-	Patience  uint64
+	// Transferee is the server to which leadership is being transferred, or 0.
+	Transferee protocols.NodeID
+	// TransferTicksLeft is the number of heartbeats for which the leader still waits for Transferee
+	// to catch up.
+	TransferTicksLeft uint64
 }
 
-// peer returns what is known about a node, nil if there is no such node.
-func (n *Node) peer(id protocols.NodeID) *Peer {
+// progressOf returns the Progress of node id. It returns nil if there is no such node, or if this
+// node is a follower.
+func (n *Node) progressOf(id protocols.NodeID) *Progress {
 	for i := range n.Peers {
 		if n.Peers[i].Server.Node == id {
 			return &n.Peers[i]
@@ -153,15 +190,15 @@ func (n *Node) CurrentLeader() protocols.NodeID { return n.Leader }
 
 // UncommittedEntries implements protocols.UncommittedLog.
 func (n *Node) UncommittedEntries() (log []protocols.Record, term uint64) {
-	for _, e := range n.Log.after(n.Commit) {
+	for _, e := range n.Log.entriesAfter(n.CommitIndex) {
 		log = append(log, e.Value)
 	}
 	last := n.Log.last()
-	if n.damaged() && last.Index < n.Meta.Had.Index {
-		log = append(log, make([]protocols.Record, n.Meta.Had.Index-last.Index)...)
+	if n.isDamaged() && last.Index < n.Meta.LastBeforeDamage.Index {
+		log = append(log, make([]protocols.Record, n.Meta.LastBeforeDamage.Index-last.Index)...)
 	}
 	return log, last.Term
 }
 
 // Repaired implements protocols.Repairable.
-func (n *Node) Repaired() bool { return !n.Halted && !n.damaged() && n.Meta.Disk == n.Self.Disk }
+func (n *Node) Repaired() bool { return !n.Halted && !n.isDamaged() && n.Meta.Disk == n.Self.Disk }

@@ -6,59 +6,70 @@ import (
 	"quorumlab/protocols"
 )
 
-// Terms, votes and entries must be on disk before anybody relies on them (section 3.8).
-// Writes are asynchronous, so the node changes its memory at once and holds back each
-// message that depends on the disk until all earlier writes are done. The driver forces many
-// writes together (group commit).
+// Terms, votes and entries must be on disk before any node relies on them (section 3.8). Writes are
+// asynchronous, so the node changes its memory at once and defers each message that depends on the
+// disk until all earlier writes are done. The driver syncs many writes with one fsync (group
+// commit).
 
-// Storage is the state of the node's writes.
+// Storage tracks which of a node's writes have reached its disk.
 type Storage struct {
-	// Issued is the mark of the last write, Durable that of the last one on stable storage.
-	Issued, Durable uint64
-	Held            []Held
+	// IssuedMark is the sequence number of the last write that was started.
+	IssuedMark uint64
+	// DurableMark is the sequence number of the last write that has been fsynced.
+	DurableMark uint64
+	// Deferred lists, in order, the messages that wait for writes to be fsynced.
+	Deferred []DeferredMessage
 	// Offset is the number of an entry's record on disk minus its index. They differ once a
 	// snapshot has been installed.
 	Offset int64
-	// Torn: the disk has damaged records, which lie beyond the log in memory. Salvaged holds
-	// the readable entries among them, and those fetched from peers (recovery.go).
-	Torn     bool
+	// Damaged is true if the disk has damaged records, which lie beyond the log in memory.
+	Damaged bool
+	// Salvaged holds the intact entries beyond the first damaged record, and the entries fetched
+	// from peers (recovery.go).
 	Salvaged map[Position]Entry
 }
 
-// Held is a message that waits for the write with a mark.
-type Held struct {
-	Mark    uint64
-	To      protocols.NodeID
+// DeferredMessage is a message that must not be sent before a write has been fsynced.
+type DeferredMessage struct {
+	// Mark is the sequence number of that write.
+	Mark uint64
+	// To is the receiver, which may be the sender itself.
+	To protocols.NodeID
+	// Message is the message to send.
 	Message protocols.Message
 }
 
-// record returns the number of the record on disk for an index.
-func (s *Storage) record(index uint64) uint64 { return index + uint64(s.Offset) }
+// recordNumber returns the number of the record on disk that holds the entry at index.
+func (s *Storage) recordNumber(index uint64) uint64 { return index + uint64(s.Offset) }
 
+// persist starts writes as one batch with the next sequence number.
 func (n *Node) persist(out *protocols.Effects, writes ...protocols.Write) {
-	n.Storage.Issued++
-	out.Persist(n.Storage.Issued, writes...)
+	n.Storage.IssuedMark++
+	out.Persist(n.Storage.IssuedMark, writes...)
 }
 
+// saveMeta starts a write of n.Meta.
 func (n *Node) saveMeta(out *protocols.Effects) { n.persist(out, protocols.SetMeta{Meta: n.Meta}) }
 
 // sendWhenDurable sends a message once everything written so far is on stable storage. Right
 // after a write, the receiver may be the node itself.
 func (n *Node) sendWhenDurable(to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
-	if s := &n.Storage; s.Durable < s.Issued {
-		s.Held = append(s.Held, Held{Mark: s.Issued, To: to, Message: message})
+	if s := &n.Storage; s.DurableMark < s.IssuedMark {
+		s.Deferred = append(s.Deferred, DeferredMessage{Mark: s.IssuedMark, To: to, Message: message})
 	} else {
 		out.Send(to, message)
 	}
 }
 
+// onPersisted records that the writes up to mark are on disk, and sends the messages that waited
+// for them.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	s := &n.Storage
-	s.Durable = mark
+	s.DurableMark = mark
 	n.DiskHealth.OnPersisted(out)
-	for len(s.Held) > 0 && s.Held[0].Mark <= mark {
-		held := s.Held[0]
-		s.Held = s.Held[1:]
+	for len(s.Deferred) > 0 && s.Deferred[0].Mark <= mark {
+		held := s.Deferred[0]
+		s.Deferred = s.Deferred[1:]
 		if held.To == n.Self.Node {
 			n.receive(now, held.To, held.Message, out)
 		} else {

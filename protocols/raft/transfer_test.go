@@ -9,7 +9,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// TestTransfer drives one node by hand, because stories have no word for this request.
+// TestTransfer checks a leadership transfer. It drives one node by hand, because script tests have
+// no command for this request.
 func TestTransfer(t *testing.T) {
 	values := map[string]string{}
 	for _, p := range parameters() {
@@ -24,7 +25,7 @@ func TestTransfer(t *testing.T) {
 	n := node.(*Node)
 	step := func(event protocols.Event) (out protocols.Effects) {
 		n.Step(0, event, &out)
-		n.Step(0, protocols.Persisted{Mark: n.Storage.Issued}, &out)
+		n.Step(0, protocols.Persisted{Mark: n.Storage.IssuedMark}, &out)
 		return out
 	}
 	expect := func(event protocols.Event, want protocols.Effect) {

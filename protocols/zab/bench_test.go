@@ -8,15 +8,16 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// ensemble is three nodes that serve, with links and disks that take no time.
+// ensemble is a cluster of three serving nodes whose links and disks take no time.
 type ensemble struct {
 	nodes [4]*Node
-	queue []letter
+	queue []queuedEvent
 	out   protocols.Effects
 	steps int
 }
 
-type letter struct {
+// queuedEvent is an event that waits to be passed to the node to.
+type queuedEvent struct {
 	to    protocols.NodeID
 	event protocols.Event
 }
@@ -24,7 +25,7 @@ type letter struct {
 func newEnsemble(b testing.TB) *ensemble {
 	b.Helper()
 	e := &ensemble{}
-	config := newWorld(1, 3, nil).config
+	config := newTestCluster(1, 3, nil).config
 	for id := protocols.NodeID(1); id <= 3; id++ {
 		config.Self, config.Machine = id, kv.NewKV()
 		node, err := Protocol().New(config)
@@ -38,8 +39,8 @@ func newEnsemble(b testing.TB) *ensemble {
 	}
 	e.drain()
 	for id := protocols.NodeID(1); id <= 3; id++ {
-		if !e.nodes[id].serving() {
-			b.Fatal("no epoch")
+		if !e.nodes[id].isServing() {
+			b.Fatal("no epoch was established")
 		}
 	}
 	return e
@@ -52,9 +53,9 @@ func (e *ensemble) step(id protocols.NodeID, event protocols.Event) {
 	for _, effect := range e.out {
 		switch x := effect.(type) {
 		case protocols.Send:
-			e.queue = append(e.queue, letter{x.To, protocols.Received{From: id, Message: x.Message}})
+			e.queue = append(e.queue, queuedEvent{x.To, protocols.Received{From: id, Message: x.Message}})
 		case protocols.Persist:
-			e.queue = append(e.queue, letter{id, protocols.Persisted{Mark: x.Mark}})
+			e.queue = append(e.queue, queuedEvent{id, protocols.Persisted{Mark: x.Mark}})
 		}
 	}
 }
@@ -66,8 +67,8 @@ func (e *ensemble) drain() {
 	e.queue = e.queue[:0]
 }
 
-// BenchmarkWrite is one write through three nodes, asked of a follower: every
-// step from the request to the last delivery, and the driver above.
+// BenchmarkWrite measures one write sent to a follower of three nodes: every step from the request
+// to the last delivery, including the test's driver.
 func BenchmarkWrite(b *testing.B) {
 	e := newEnsemble(b)
 	var command protocols.Command = kv.Command{Op: kv.Put, Key: "x", Value: "1"}
@@ -85,7 +86,7 @@ func BenchmarkWrite(b *testing.B) {
 	perStep(b, e)
 }
 
-// BenchmarkRead is one linearizable read, asked of a follower.
+// BenchmarkRead measures one linearizable read sent to a follower.
 func BenchmarkRead(b *testing.B) {
 	e := newEnsemble(b)
 	var command protocols.Command = kv.Command{Op: kv.Get, Key: "x"}
@@ -104,17 +105,17 @@ func perStep(b *testing.B, e *ensemble) {
 	b.ReportMetric(float64(e.steps)/float64(b.N), "steps/op")
 }
 
-// content is what the model checker copies and encodes for each step of a node.
-type content struct {
+// nodeState holds the data that the model checker copies and encodes for each step of a node.
+type nodeState struct {
 	Node   protocols.Node
 	Disk   protocols.Disk
 	Timers []protocols.Timer
 }
 
-// newContent returns that of the leader after a few writes, and a codec for it.
-func newContent(b *testing.B) (*codec.Codec, content) {
+// newNodeState returns a codec, and the state of a leader after a few writes.
+func newNodeState(b *testing.B) (*codec.Codec, nodeState) {
 	b.Helper()
-	codec, err := codec.NewCodec(Protocol().Types, codec.ByGoName(content{}))
+	codec, err := codec.NewCodec(Protocol().Types, codec.ByGoName(nodeState{}))
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -124,26 +125,26 @@ func newContent(b *testing.B) (*codec.Codec, content) {
 		e.step(1, protocols.Requested{Client: 1, Request: uint64(i + 1), Command: command})
 		e.drain()
 	}
-	c := content{Node: e.nodes[3], Timers: []protocols.Timer{{Name: timerTick}}}
-	c.Disk = protocols.Disk{Meta: Meta{AcceptedEpoch: 1, CurrentEpoch: 1, Life: 1}, First: 1}
+	c := nodeState{Node: e.nodes[3], Timers: []protocols.Timer{{Name: timerTick}}}
+	c.Disk = protocols.Disk{Meta: Meta{AcceptedEpoch: 1, CurrentEpoch: 1, Incarnation: 1}, First: 1}
 	for _, entry := range e.nodes[3].History.Entries {
 		c.Disk.Log = append(c.Disk.Log, entry.Transaction)
 	}
 	return codec, c
 }
 
-// BenchmarkClone copies a node's content.
+// BenchmarkClone measures copying a node's state.
 func BenchmarkClone(b *testing.B) {
-	codec, c := newContent(b)
+	codec, c := newNodeState(b)
 	b.ReportAllocs()
 	for b.Loop() {
 		codec.Clone(c)
 	}
 }
 
-// BenchmarkCanonical encodes a node's content.
+// BenchmarkCanonical measures encoding a node's state.
 func BenchmarkCanonical(b *testing.B) {
-	codec, c := newContent(b)
+	codec, c := newNodeState(b)
 	b.ReportAllocs()
 	for b.Loop() {
 		b.SetBytes(int64(len(codec.Canonical(c))))

@@ -10,80 +10,86 @@ import (
 // and it must deliver committed transactions in that order everywhere. Links are FIFO and
 // ACKs cumulative, so a learner's last ACK is enough.
 
-// broadcast proposes a command as the epoch's next transaction. It reports
-// false, and does nothing, if the leader is closing.
+// broadcast proposes a command as the epoch's next transaction. It does nothing and returns false
+// if the leader is about to hand over.
 func (n *Node) broadcast(
 	client protocols.ClientID, request uint64, command protocols.Command, out *protocols.Effects,
 ) bool {
-	g := &n.Leading
-	if n.closing() {
+	leading := &n.Leading
+	if n.isHandingOver() {
 		return false
 	}
-	g.Counter++
-	zxid := zxidOf(g.Epoch, g.Counter)
-	made := Transaction{Zxid: zxid, Nonce: g.Nonce, Client: client, Request: request, Command: command}
+	leading.Counter++
+	zxid := makeZxid(leading.Epoch, leading.Counter)
+	made := Transaction{Zxid: zxid, Nonce: leading.Nonce, Client: client, Request: request, Command: command}
 	var transaction protocols.Record = made
 	n.appendLog(&made, transaction)
 	out.Note(protocols.Note{
-		Kind: protocols.Broadcast, Term: uint64(g.Epoch), Slot: uint64(zxid), Value: transaction,
+		Kind: protocols.Broadcast, Term: uint64(leading.Epoch), Slot: uint64(zxid), Value: transaction,
 	})
-	n.sendLearners(true, Propose{Epoch: g.Epoch, Transaction: transaction}, out)
+	n.sendToLearners(true, Propose{Epoch: leading.Epoch, Transaction: transaction}, out)
 	return true
 }
 
-// sendLearners sends to all learners that got NEWLEADER, or only to the voters among them.
-func (n *Node) sendLearners(votersOnly bool, message protocols.Message, out *protocols.Effects) {
+// sendToLearners sends message to all learners that were sent NEWLEADER, or only to the voters
+// among them.
+func (n *Node) sendToLearners(votersOnly bool, message protocols.Message, out *protocols.Effects) {
 	for p := range n.Leading.Learners {
-		if n.Leading.Learners[p].Stage >= Syncing && (!votersOnly || n.voter(p)) {
+		if n.Leading.Learners[p].Stage >= NewLeaderSent && (!votersOnly || n.isVoter(p)) {
 			out.Send(n.Nodes[p], message)
 		}
 	}
 }
 
-func (m Propose) atLearner(n *Node, out *protocols.Effects) {
+// handleAtLearner appends the proposed transaction to the log. The ACK is sent when the write
+// completes.
+func (m Propose) handleAtLearner(n *Node, out *protocols.Effects) {
 	transaction, ok := m.Transaction.(Transaction)
-	if !ok || n.Following.Stage < Receiving || !transaction.Zxid.follows(n.History.Last()) {
-		n.look("a proposal does not fit", out)
+	if !ok || n.Following.Stage < ReceivingHistory || !transaction.Zxid.follows(n.History.Last()) {
+		n.startLooking("unexpected PROPOSAL", out)
 		return
 	}
-	if n.Following.Stage == Receiving && n.Following.How == howTrunc {
-		n.Following.How = howTruncDiff
+	if n.Following.Stage == ReceivingHistory && n.Following.SyncMode == syncTrunc {
+		n.Following.SyncMode = syncTruncDiff
 	}
 	n.appendLog(&transaction, m.Transaction)
 }
 
-// followerOnDurable goes on with whatever waited for the disk.
+// followerOnDurable continues a learner's work after a disk write has completed. It acknowledges
+// proposals, or takes the next step toward joining the leader.
 func (n *Node) followerOnDurable(out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage == Adopted {
-		if zxid := n.zxidDurable(); zxid > f.Acked && n.voter(n.Position) {
+	if f.Stage == NewLeaderAcked {
+		if zxid := n.lastDurableZxid(); zxid > f.Acked && n.isVoter(n.Position) {
 			f.Acked = zxid
 			out.Send(f.Leader, Ack{Epoch: f.Epoch, Zxid: zxid})
 		}
 		return
 	}
-	n.introduce(out)
-	n.accept(out)
-	n.followerAdopt(out)
+	n.sendFollowerInfo(out)
+	n.sendAckEpoch(out)
+	n.advanceFollowerSync(out)
 }
 
-// leaderOnDurable goes on with whatever waited for the disk.
+// leaderOnDurable continues a leader's work after a disk write has completed. It counts the
+// leader's own ACK, or takes the next step toward establishing the epoch.
 func (n *Node) leaderOnDurable(out *protocols.Effects) {
 	if n.Phase == Broadcast {
 		own := &n.Leading.Learners[n.Position]
-		own.Acked = max(own.Acked, n.zxidDurable())
+		own.Acked = max(own.Acked, n.lastDurableZxid())
 		n.commit(out)
 		return
 	}
 	n.chooseEpoch(out)
-	n.promise(out)
-	n.leaderAdopt(out)
+	n.proposeEpoch(out)
+	n.advanceLeaderSync(out)
 }
 
-func (m Ack) atLeader(n *Node, position int, out *protocols.Effects) {
+// handleAtLeader records a follower's ACK and commits the transactions that now have a quorum.
+func (m Ack) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if l.Stage != Serving || m.Zxid > n.History.Last() {
-		n.reject(position, out)
+		n.rejectLearner(position, out)
 		return
 	}
 	if m.Zxid > l.Acked {
@@ -92,118 +98,127 @@ func (m Ack) atLeader(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
-// commit commits all that a quorum has on disk. Only transactions of this epoch
-// are counted: the initial history was committed when the epoch was established.
+// commit commits and delivers the transactions that a quorum has on disk. Only transactions of this
+// epoch are counted, because the initial history was committed when the epoch was established.
 func (n *Node) commit(out *protocols.Effects) {
-	g := &n.Leading
+	leading := &n.Leading
 	if n.Phase != Broadcast {
 		return
 	}
-	zxid := n.committable()
-	if n.Pending.Quorum > 0 && zxid >= n.Pending.Configuration.Version {
+	zxid := n.lastCommittable()
+	if n.PendingConfig.Quorum > 0 && zxid >= n.PendingConfig.Configuration.Version {
 		n.commitPending(out)
-		zxid = n.committable() // what comes after is the new members' to decide
+		zxid = n.lastCommittable() // Later transactions need only a quorum of the new members.
 	}
-	if zxid > g.Committed {
-		g.Committed, g.Progress = zxid, grayfailure.Watchdog{}
-		n.tellCommitted(false, out)
+	if zxid > leading.Committed {
+		leading.Committed, leading.Progress = zxid, grayfailure.Watchdog{}
+		n.announceCommit(false, out)
 		n.deliver(zxid, out)
 	}
-	n.snapshot()
+	n.compactLog()
 	n.handOverIfDue(out)
 }
 
-// committable returns the last zxid that may be committed.
-func (n *Node) committable() Zxid {
-	g := &n.Leading
-	zxid := g.Committed
-	for i := range g.Learners {
-		if acked := g.Learners[i].Acked; acked > zxid && n.acknowledged(acked) {
+// lastCommittable returns the highest zxid that the required quorums have acknowledged.
+func (n *Node) lastCommittable() Zxid {
+	leading := &n.Leading
+	zxid := leading.Committed
+	for i := range leading.Learners {
+		if acked := leading.Learners[i].Acked; acked > zxid && n.hasAckQuorum(acked) {
 			zxid = acked
 		}
 	}
-	if n.Pending.Quorum > 0 {
-		// Up to there the old members are enough.
-		before := n.Pending.Configuration.Version - 1
-		if before > zxid && before.Counter() > 0 && n.acknowledged(before) {
+	if n.PendingConfig.Quorum > 0 {
+		// Transactions before the pending configuration need only a quorum of the old members.
+		before := n.PendingConfig.Configuration.Version - 1
+		if before > zxid && before.Counter() > 0 && n.hasAckQuorum(before) {
 			zxid = before
 		}
 	}
 	return zxid
 }
 
-// acknowledged reports whether a quorum has a transaction on disk; from a pending
-// configuration on, a quorum of each.
-func (n *Node) acknowledged(zxid Zxid) bool {
-	backs := func(p int) bool { return n.Leading.Learners[p].Acked >= zxid }
-	return n.Active.backed(n.Disks, backs) &&
-		(n.Pending.Quorum == 0 || zxid < n.Pending.Configuration.Version || n.Pending.backed(n.Disks, backs))
+// hasAckQuorum reports whether a quorum has the transaction zxid on disk. From a pending
+// configuration on, that takes a quorum of the old members and a quorum of the new.
+func (n *Node) hasAckQuorum(zxid Zxid) bool {
+	supports := func(p int) bool { return n.Leading.Learners[p].Acked >= zxid }
+	return n.ActiveConfig.containsQuorum(n.Disks, supports) &&
+		(n.PendingConfig.Quorum == 0 || zxid < n.PendingConfig.Configuration.Version || n.PendingConfig.containsQuorum(n.Disks, supports))
 }
 
-// tellCommitted tells the learners how far the leader has committed: COMMIT goes to those
-// that have the transactions, INFORM to the observers, which get them only now. If
-// activates is set, the last is a configuration.
-func (n *Node) tellCommitted(activates bool, out *protocols.Effects) {
-	g := &n.Leading
-	var commit protocols.Message = Commit{Epoch: g.Epoch, Zxid: g.Committed}
+// announceCommit tells the learners how far the leader has committed. Learners that already have
+// the transactions get COMMIT; observers get the transactions themselves, by INFORM. The argument
+// activates is true if the last committed transaction changes the configuration.
+func (n *Node) announceCommit(activates bool, out *protocols.Effects) {
+	leading := &n.Leading
+	var commit protocols.Message = Commit{Epoch: leading.Epoch, Zxid: leading.Committed}
 	if activates {
-		commit = CommitAndActivate{Epoch: g.Epoch, Zxid: g.Committed}
+		commit = CommitAndActivate{Epoch: leading.Epoch, Zxid: leading.Committed}
 	}
-	for p := range g.Learners {
-		l := &g.Learners[p]
+	for p := range leading.Learners {
+		l := &leading.Learners[p]
 		switch {
-		case l.Stage < Syncing:
-		case n.voter(p) || g.Committed <= l.Sent:
+		case l.Stage < NewLeaderSent:
+		case n.isVoter(p) || leading.Committed <= l.LastSent:
 			out.Send(n.Nodes[p], commit)
 		default:
-			for _, entry := range n.History.between(l.Sent, g.Committed) {
-				inform := Inform{Epoch: g.Epoch, Transaction: entry.Transaction}
-				if activates && entry.Zxid == g.Committed {
+			for _, entry := range n.History.entriesBetween(l.LastSent, leading.Committed) {
+				inform := Inform{Epoch: leading.Epoch, Transaction: entry.Transaction}
+				if activates && entry.Zxid == leading.Committed {
 					out.Send(n.Nodes[p], InformAndActivate(inform))
 				} else {
 					out.Send(n.Nodes[p], inform)
 				}
 			}
-			l.Sent = g.Committed
+			l.LastSent = leading.Committed
 		}
 	}
 }
 
-// atLearner: the learner takes a transaction that is committed, and with it all before it.
-func (m Inform) atLearner(n *Node, out *protocols.Effects) {
+// handleAtLearner logs and delivers a committed transaction at an observer.
+func (m Inform) handleAtLearner(n *Node, out *protocols.Effects) {
 	transaction, ok := m.Transaction.(Transaction)
 	f := &n.Following
-	if !ok || f.Stage < Recording || !transaction.Zxid.follows(n.History.Last()) {
-		n.look("INFORM does not fit", out)
+	if !ok || f.Stage < PersistingHistory || !transaction.Zxid.follows(n.History.Last()) {
+		n.startLooking("unexpected INFORM", out)
 		return
 	}
 	n.appendLog(&transaction, m.Transaction)
-	Commit{Epoch: f.Epoch, Zxid: transaction.Zxid}.atLearner(n, out)
+	Commit{Epoch: f.Epoch, Zxid: transaction.Zxid}.handleAtLearner(n, out)
 }
 
-func (m InformAndActivate) atLearner(n *Node, out *protocols.Effects) { Inform(m).atLearner(n, out) }
+// handleAtLearner handles the message as an Inform. Delivering the transaction activates the
+// configuration.
+func (m InformAndActivate) handleAtLearner(n *Node, out *protocols.Effects) {
+	Inform(m).handleAtLearner(n, out)
+}
 
-func (m CommitAndActivate) atLearner(n *Node, out *protocols.Effects) { Commit(m).atLearner(n, out) }
+// handleAtLearner handles the message as a Commit. Delivering the transaction activates the
+// configuration.
+func (m CommitAndActivate) handleAtLearner(n *Node, out *protocols.Effects) {
+	Commit(m).handleAtLearner(n, out)
+}
 
-func (m Commit) atLearner(n *Node, out *protocols.Effects) {
+// handleAtLearner delivers the transactions up to m.Zxid.
+func (m Commit) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage < Recording || m.Zxid > n.History.Last() {
-		n.look("COMMIT does not fit", out)
+	if f.Stage < PersistingHistory || m.Zxid > n.History.Last() {
+		n.startLooking("unexpected COMMIT", out)
 		return
 	}
 	if n.Phase != Broadcast {
-		return // UPTODATE will tell it again
+		return // UPTODATE will repeat the committed zxid.
 	}
 	f.Committed = m.Zxid
 	n.deliver(f.Committed, out)
-	n.snapshot()
+	n.compactLog()
 }
 
-// deliver applies all transactions up to a zxid, which is committed, and answers
-// the clients that wait here.
+// deliver applies all transactions up to zxid, which must be committed, and answers the clients
+// that wait for them at this node.
 func (n *Node) deliver(zxid Zxid, out *protocols.Effects) {
 	h := &n.History
-	for h.Applied+1 < h.next() {
+	for h.Applied+1 < h.nextIndex() {
 		entry := &h.Entries[h.Applied+1-h.First]
 		if entry.Zxid > zxid {
 			return
@@ -215,11 +230,11 @@ func (n *Node) deliver(zxid Zxid, out *protocols.Effects) {
 		})
 		transaction := entry.Transaction.(Transaction)
 		h.Compaction.Add(transaction.Command)
-		h.Delivered += kv.SizeOf(transaction.Command)
+		h.DeliveredBytes += kv.SizeOf(transaction.Command)
 		if command, ok := transaction.Command.(protocols.Reconfigure); ok {
-			n.activate(configurationOf(entry.Zxid, command), out)
-			n.writeMeta() // after a restart it is not to be in doubt
-			n.takeLearnerRole(out)
+			n.activateConfiguration(configurationOf(entry.Zxid, command), out)
+			n.writeMeta() // After a restart, the configuration must not count as pending.
+			n.updateLearnerRole(out)
 		}
 		result, fresh := n.Sessions.Apply(transaction.Client, transaction.Request, transaction.Command)
 		n.answerWrite(&transaction, result, fresh, out)

@@ -11,19 +11,24 @@ import (
 
 // Write is a client's request that waits for its transaction to be delivered.
 type Write struct {
-	Client  protocols.ClientID
+	// Client is the client that sent the write, or 0 if the write has no session.
+	Client protocols.ClientID
+	// Request is the client's sequence number for the write.
 	Request uint64
+	// Command is the change to apply to the state machine.
 	Command protocols.Command
-	// Sent says that it was proposed, or sent to the leader.
+	// Sent is true once the write has been proposed or forwarded to the leader.
 	Sent bool
 }
 
+// onRequested handles a client's request. A repeated write is answered from the client's session if
+// possible.
 func (n *Node) onRequested(e protocols.Requested, out *protocols.Effects) {
 	if transfer, ok := e.Command.(protocols.TransferLeadership); ok {
-		n.transfer(e, transfer.To, out)
+		n.onTransferRequested(e, transfer.To, out)
 		return
 	}
-	if !n.serving() && n.HandedOver == 0 {
+	if !n.isServing() && n.HandoverEpoch == 0 {
 		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
 		return
 	}
@@ -31,26 +36,26 @@ func (n *Node) onRequested(e protocols.Requested, out *protocols.Effects) {
 		n.onRead(e, result, out)
 		return
 	}
-	result, answered, over := n.Sessions.CachedResult(e.Client, e.Request)
+	result, answered, superseded := n.Sessions.CachedResult(e.Client, e.Request)
 	switch {
-	case over && n.Sessions.SessionEnded(e.Client, e.Request):
+	case superseded && n.Sessions.SessionEnded(e.Client, e.Request):
 		out.Refuse(e.Client, e.Request, protocols.SessionExpired)
-	case over: // nobody waits for it any more
+	case superseded: // The client has moved on to a later request.
 	case answered:
 		out.Reply(e.Client, e.Request, result)
 	default:
-		n.handOn(Write{Client: e.Client, Request: e.Request, Command: e.Command}, out)
+		n.submitWrite(Write{Client: e.Client, Request: e.Request, Command: e.Command}, out)
 	}
 }
 
-// handOn proposes a write, or sends it to the leader; while a handover is under
-// way it waits for the next epoch.
-func (n *Node) handOn(w Write, out *protocols.Effects) {
+// submitWrite proposes w, or forwards it to the leader, and adds it to the waiting writes. During a
+// handover w only waits for the next epoch.
+func (n *Node) submitWrite(w Write, out *protocols.Effects) {
 	if n.Role == LeadingFollowers {
-		n.hear(w.Client)
+		n.touchSession(w.Client)
 	}
 	switch command, change := w.Command.(protocols.Reconfigure); {
-	case !n.serving() || n.Role == LeadingFollowers && n.closing():
+	case !n.isServing() || n.Role == LeadingFollowers && n.isHandingOver():
 	case n.Role != LeadingFollowers:
 		w.Sent = true
 		out.Send(n.Following.Leader, Request{
@@ -58,7 +63,7 @@ func (n *Node) handOn(w Write, out *protocols.Effects) {
 		})
 	case change:
 		if refusal := n.reconfigure(w, command, out); refusal != "" {
-			if !n.pendingIs(w) {
+			if !n.isPendingRequest(w) {
 				out.Refuse(w.Client, w.Request, refusal)
 			}
 			return
@@ -70,14 +75,14 @@ func (n *Node) handOn(w Write, out *protocols.Effects) {
 	n.Writes = append(n.Writes, w)
 }
 
-// atLeader: the leader proposes the request of a learner's client. If the leader is
-// closing, the learner retries in the next epoch.
-func (m Request) atLeader(n *Node, position int, out *protocols.Effects) {
+// handleAtLeader proposes a write that a learner has forwarded. During a handover the write is
+// dropped, and the learner resends it in the next epoch.
+func (m Request) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
-	if n.Phase != Broadcast || l.Stage != Serving || n.closing() {
+	if n.Phase != Broadcast || l.Stage != Serving || n.isHandingOver() {
 		return
 	}
-	n.hear(m.Client)
+	n.touchSession(m.Client)
 	command, change := m.Command.(protocols.Reconfigure)
 	if !change {
 		n.broadcast(m.Client, m.Request, m.Command, out)
@@ -85,10 +90,10 @@ func (m Request) atLeader(n *Node, position int, out *protocols.Effects) {
 	}
 	w := Write{Client: m.Client, Request: m.Request}
 	if refusal := n.reconfigure(w, command, out); refusal != "" {
-		if n.pendingIs(w) {
+		if n.isPendingRequest(w) {
 			refusal = ""
 		}
-		out.Send(n.Nodes[position], Refused{
+		out.Send(n.Nodes[position], RequestRefused{
 			Epoch: m.Epoch, Client: m.Client, Request: m.Request, Refusal: refusal,
 		})
 	}
@@ -102,16 +107,16 @@ func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, 
 	if len(n.Writes) == 0 || n.Writes[0].Client != t.Client || n.Writes[0].Request != t.Request {
 		return
 	}
-	n.Writes = behind(n.Writes)
+	n.Writes = dropFirst(n.Writes)
 	n.Starvation.OnApplied(kv.SizeOf(t.Command))
-	if _, _, over := n.Sessions.CachedResult(t.Client, t.Request); fresh || !over { // else its result is lost
+	if _, _, superseded := n.Sessions.CachedResult(t.Client, t.Request); fresh || !superseded { // Otherwise the session no longer has the result.
 		out.Reply(t.Client, t.Request, result)
 	}
 }
 
-// behind returns a queue without its head. An empty queue keeps its capacity: usually one
-// item waits at a time.
-func behind[T any](queue []T) []T {
+// dropFirst returns queue without its first item. A queue that becomes empty keeps its capacity,
+// because usually only one item waits at a time.
+func dropFirst[T any](queue []T) []T {
 	if len(queue) > 1 {
 		return queue[1:]
 	}
@@ -119,39 +124,41 @@ func behind[T any](queue []T) []T {
 	return queue[:0]
 }
 
-// hear records, at the leader, a client's sign of life.
-func (n *Node) hear(client protocols.ClientID) {
+// touchSession records at the leader that client is active, which postpones the expiry of its
+// session.
+func (n *Node) touchSession(client protocols.ClientID) {
 	if n.Options.SessionTimeout > 0 {
 		n.Leading.Activity.Touch(&n.Sessions, client)
 	}
 }
 
-func (m Touch) atLeader(n *Node, _ int, _ *protocols.Effects) {
+// handleAtLeader keeps the sessions of the listed clients alive.
+func (m Touch) handleAtLeader(n *Node, _ int, _ *protocols.Effects) {
 	for _, client := range m.Clients {
-		n.hear(client)
+		n.touchSession(client)
 	}
 }
 
-// expire ends sessions that were silent for too long. Only a leader does so, through the
-// log, so all nodes agree on which are gone.
-func (n *Node) expire(out *protocols.Effects) {
+// expireSessions proposes to end the sessions whose clients have been silent for too long. Only a
+// leader does so, through the log, so that all nodes agree on which sessions have ended.
+func (n *Node) expireSessions(out *protocols.Effects) {
 	if n.Phase != Broadcast || n.Options.SessionTimeout == 0 {
 		return
 	}
 	if command, due := n.Leading.Activity.Tick(&n.Sessions, n.Options.SessionTimeout); due {
-		n.broadcast(0, 0, command, out) // in an epoch that is used up the next leader does
+		n.broadcast(0, 0, command, out) // During a handover this is left to the next leader.
 	}
 }
 
-// giveUpClients releases all clients. Writes that were sent may still be delivered, so
-// their clients hear nothing; unsent requests and unanswered reads had no effect.
-func (n *Node) giveUpClients(out *protocols.Effects) {
+// abandonRequests drops all waiting client requests. Reads and unsent writes had no effect, and are
+// refused. Writes that were sent may still be delivered, so their clients get no reply.
+func (n *Node) abandonRequests(out *protocols.Effects) {
 	for i := range n.Writes {
 		if w := &n.Writes[i]; !w.Sent {
 			out.Refuse(w.Client, w.Request, protocols.NoQuorum)
 		}
 	}
-	n.Writes, n.Touched = nil, nil
+	n.Writes, n.TouchedClients = nil, nil
 	for _, read := range n.Reads {
 		out.Refuse(read.Client, read.Request, protocols.NoQuorum)
 	}

@@ -9,9 +9,9 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// alone is one operation after the other, long after the election, which the
-// last node wins, and away from the heartbeats.
-const alone = `
+// sequentialScenario runs one operation at a time, long after the election, which the last node
+// wins, and between heartbeats.
+const sequentialScenario = `
 name: alone
 title: one operation at a time
 protocol: zab
@@ -28,14 +28,13 @@ workload:
 until: 10s
 `
 
-// A write costs what Junqueira, Reed and Serafini say (DSN 2011, section IV-C):
-// two message delays from the leader to commit, 3(n-1) messages, and one forced
-// write at each node. A follower that is asked adds its hop to the leader and
-// the commit that comes back.
+// TestCostOfAWrite checks the costs given by Junqueira, Reed and Serafini (DSN 2011, section IV-C):
+// two message delays from the leader to commit, 3(n-1) messages, and one fsync at each node. A
+// write sent to a follower adds one hop to the leader and one back.
 func TestCostOfAWrite(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
 		leader := fmt.Sprintf("n%d", nodes)
-		c := costtest.Cost(t, fmt.Sprintf(alone, leader, "write: x, value: v"), fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
+		c := costtest.Cost(t, fmt.Sprintf(sequentialScenario, leader, "write: x, value: v"), fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
 		want := []cost.Delays{{Role: "following", Delays: 4, Operations: 1}, {Role: "leading", Delays: 2, Operations: 2}}
 		if c.Answered != 3 || !slices.Equal(c.Delays, want) {
 			t.Errorf("%d nodes: %d answered, delays %+v", nodes, c.Answered, c.Delays)
@@ -49,14 +48,14 @@ func TestCostOfAWrite(t *testing.T) {
 	}
 }
 
-// An observer costs a write one message, INFORM, which has all of PROPOSAL and COMMIT in
-// it, and a force of its own that nobody waits for: that is why observers scale reads
-// where more followers would slow writes down (Apache ZooKeeper, "ZooKeeper Observers").
-// Who asks an observer pays for the way to the leader and back, as at a follower.
+// TestCostOfObservers checks that each observer adds one INFORM message to a write, and one fsync
+// that no node waits for. That is why observers scale reads where more followers would slow writes
+// down (Apache ZooKeeper, "ZooKeeper Observers"). A write sent to an observer takes two more hops,
+// as at a follower.
 func TestCostOfObservers(t *testing.T) {
 	for _, observers := range []int{0, 1, 4} {
 		for _, at := range []string{"n3", fmt.Sprintf("n%d", 3+observers)} {
-			document := fmt.Sprintf(alone, at, "write: x, value: v")
+			document := fmt.Sprintf(sequentialScenario, at, "write: x, value: v")
 			c := costtest.Cost(t, document, "cluster.members=3", fmt.Sprintf("cluster.nodes=%d", 3+observers)).Of(cost.Write)
 			delays := map[string]int{"leading": 2, "following": 4, "observing": 4}
 			for _, d := range c.Delays {
@@ -78,24 +77,24 @@ func TestCostOfObservers(t *testing.T) {
 	}
 }
 
-// A read that is linearizable costs a round of pings; one that need not be
-// costs nothing.
+// TestCostOfARead checks that a linearizable read costs a round of pings, and a local read no
+// messages.
 func TestCostOfARead(t *testing.T) {
-	document := fmt.Sprintf(alone, "n3", "read: x")
+	document := fmt.Sprintf(sequentialScenario, "n3", "read: x")
 	c := costtest.Cost(t, document).Of(cost.Read)
 	want := []cost.Delays{{Role: "following", Delays: 4, Operations: 1}, {Role: "leading", Delays: 2, Operations: 2}}
 	if sent := c.MessageCount(); sent != 3*4+2 || !slices.Equal(c.Delays, want) || len(c.Fsyncs) != 0 {
-		t.Errorf("%d messages %+v, delays %+v, forces %+v", sent, c.Messages, c.Delays, c.Fsyncs)
+		t.Errorf("%d messages %+v, delays %+v, fsyncs %+v", sent, c.Messages, c.Delays, c.Fsyncs)
 	}
 	c = costtest.Cost(t, document, "parameters.reads=local").Of(cost.Read)
 	want = []cost.Delays{{Role: "following", Operations: 1}, {Role: "leading", Operations: 2}}
 	if c.MessageCount() != 0 || !slices.Equal(c.Delays, want) || len(c.Fsyncs) != 0 {
-		t.Errorf("local: messages %+v, delays %+v, forces %+v", c.Messages, c.Delays, c.Fsyncs)
+		t.Errorf("local: messages %+v, delays %+v, fsyncs %+v", c.Messages, c.Delays, c.Fsyncs)
 	}
 }
 
-// With many writes at once several share a forced write, and an ACK or a COMMIT
-// stands for more than one; how long a chain is does not change.
+// TestCostOfABatch checks that concurrent writes share fsyncs, ACKs and COMMITs, and still take two
+// message delays each.
 func TestCostOfABatch(t *testing.T) {
 	c := costtest.Cost(t, `
 name: batch
@@ -112,8 +111,8 @@ until: 12s
 	if c.Answered < 1000 {
 		t.Fatalf("%d writes were answered", c.Answered)
 	}
-	if forced := c.FsyncCount("leading"); forced*3 > c.Answered {
-		t.Errorf("%d forces of the leader for %d writes", forced, c.Answered)
+	if fsyncs := c.FsyncCount("leading"); fsyncs*3 > c.Answered {
+		t.Errorf("%d fsyncs of the leader for %d writes", fsyncs, c.Answered)
 	}
 	if sent := c.MessageCount(); sent >= 5*c.Answered || sent < 2*c.Answered {
 		t.Errorf("%d messages for %d writes: %+v", sent, c.Answered, c.Messages)

@@ -8,19 +8,19 @@ import "quorumlab/protocols"
 // history is at least as good as that of every node in the quorum, because it becomes the
 // epoch's initial history.
 
-// introduce begins the attempt to follow once the boot number is on disk, so that no
-// attempt reuses the number of an earlier one.
-func (n *Node) introduce(out *protocols.Effects) {
+// sendFollowerInfo begins an attempt to follow the elected leader. It does nothing until the
+// incarnation number is on disk, so that no attempt reuses the number of an earlier one.
+func (n *Node) sendFollowerInfo(out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != Connecting || n.Stable.Durable == 0 {
-		return // the first write of a life is that of its number
+	if f.Stage != PersistingIncarnation || n.Storage.Durable == 0 {
+		return // The first write after a start stores the incarnation number.
 	}
 	n.Attempts++
-	f.Attempt = uint64(n.Life)<<32 | uint64(n.Attempts)
-	f.Stage = Introduced
+	f.Attempt = uint64(n.Incarnation)<<32 | uint64(n.Attempts)
+	f.Stage = AwaitingLeaderInfo
 	info := FollowerInfo{
-		Disk: n.Disks[n.Position], Attempt: f.Attempt, AcceptedEpoch: n.AcceptedEpoch, Version: n.Active.Configuration.Version,
-		HandedOver: n.HandedOver, StarvedBytes: n.starvedBytes(),
+		Disk: n.Disks[n.Position], Attempt: f.Attempt, AcceptedEpoch: n.AcceptedEpoch, Version: n.ActiveConfig.Configuration.Version,
+		HandoverEpoch: n.HandoverEpoch, StarvedBytes: n.starvedBytes(),
 	}
 	if n.Role == ObservingLeader {
 		out.Send(f.Leader, ObserverInfo(info))
@@ -29,176 +29,186 @@ func (n *Node) introduce(out *protocols.Effects) {
 	out.Send(f.Leader, info)
 }
 
-func (m ObserverInfo) arrive(n *Node, position int, out *protocols.Effects) {
-	FollowerInfo(m).arrive(n, position, out)
+// handle treats an observer's first message like a follower's.
+func (m ObserverInfo) handle(n *Node, position int, out *protocols.Effects) {
+	FollowerInfo(m).handle(n, position, out)
 }
 
-func (m FollowerInfo) arrive(n *Node, position int, out *protocols.Effects) {
+// handle admits the sender as a learner if this node leads. If this node may still become the
+// leader, it keeps the message for later. Otherwise it closes the attempt.
+func (m FollowerInfo) handle(n *Node, position int, out *protocols.Effects) {
 	switch n.Role {
 	case Looking:
-		if n.BackingOff { // The sender would wait for it until the others' election is over.
+		if n.BackingOff { // Otherwise the sender would wait until the election ends.
 			out.Send(n.Nodes[position], Close{Attempt: m.Attempt})
 			return
 		}
-		n.Parked[position] = m // the others may have settled sooner
+		n.EarlyFollowers[position] = m // The sender may have finished the election earlier.
 	case FollowingLeader, ObservingLeader:
-		if m.HandedOver != 0 && m.HandedOver == n.Following.Epoch {
-			n.Parked[position] = m // it has heard of the hand-over sooner
+		if m.HandoverEpoch != 0 && m.HandoverEpoch == n.Following.Epoch {
+			n.EarlyFollowers[position] = m // The sender received HandOver before this node.
 			return
 		}
 		out.Send(n.Nodes[position], Close{Attempt: m.Attempt})
 	case LeadingFollowers:
-		n.admit(position, m)
+		n.admitLearner(position, m)
 		switch {
-		case m.Version > n.seen():
-			// The deciding transaction is not in this log: another must lead.
-			n.look("a follower knows of a newer configuration", out)
+		case m.Version > n.lastSeenVersion():
+			// This log lacks the transaction of that configuration, so another node must lead.
+			n.startLooking("a follower knows of a newer configuration", out)
 		case n.Leading.Epoch == 0:
 			n.chooseEpoch(out)
 		case m.AcceptedEpoch > n.Leading.Epoch:
-			// It could never join this epoch. A new one lets it in.
-			n.look("a follower accepted a higher epoch", out)
-		case n.Leading.Promised:
-			n.invite(position, out)
+			// The sender could never join this epoch, but it can join the next one.
+			n.startLooking("a follower accepted a higher epoch", out)
+		case n.Leading.AcceptedEpochDurable:
+			n.sendLeaderInfo(position, out)
 		}
 	}
 }
 
-// admit connects a learner. Any earlier connection is over: the learner itself gave it up.
-func (n *Node) admit(position int, m FollowerInfo) {
-	g := &n.Leading
-	l := &g.Learners[position]
+// admitLearner records the new connection of the learner at position. It replaces any earlier
+// connection, which the learner itself has given up.
+func (n *Node) admitLearner(position int, m FollowerInfo) {
+	leading := &n.Leading
+	l := &leading.Learners[position]
 	if n.Disks[position] != m.Disk {
-		n.Disks[position], *l = m.Disk, Learner{} // what it promised was promised by another
+		n.Disks[position], *l = m.Disk, Learner{} // Promises made with another disk no longer count.
 	}
-	tick := g.HalfTicks / 2
+	tick := leading.HalfTicks / 2
 	*l = Learner{
-		Stage: Joined, Attempt: m.Attempt, Joined: tick,
-		Deadline: tick + n.Options.InitLimit + n.Options.SyncLimit,
-		Informed: l.Informed, Promised: l.Promised, Synced: l.Synced,
+		Stage: FollowerInfoReceived, Attempt: m.Attempt, JoinTick: tick,
+		Deadline:      tick + n.Options.InitLimit + n.Options.SyncLimit,
+		ReportedEpoch: l.ReportedEpoch, AckedEpoch: l.AckedEpoch, AckedNewLeader: l.AckedNewLeader,
 	}
-	n.suspectLoss(m.StarvedBytes)
-	if g.Epoch == 0 {
-		g.EpochSeen = max(g.EpochSeen, m.AcceptedEpoch)
-		l.Informed = true
+	n.startProbe(m.StarvedBytes)
+	if leading.Epoch == 0 {
+		leading.MaxAcceptedEpoch = max(leading.MaxAcceptedEpoch, m.AcceptedEpoch)
+		l.ReportedEpoch = true
 	}
 }
 
 // chooseEpoch fixes the epoch once a quorum has reported its accepted epochs. The leader is
 // the first to accept it.
 func (n *Node) chooseEpoch(out *protocols.Effects) {
-	g := &n.Leading
+	leading := &n.Leading
 	switch {
-	case g.Epoch != 0:
+	case leading.Epoch != 0:
 		return
 	case n.DiskHealth.Fsync.Waited > n.Options.syncTimeout():
 		// A disk that hangs would collect one epoch for each attempt. When it recovers, an epoch
 		// above that of the working leader would depose it.
 		return
-	case n.quorum(func(p int) bool { return g.Learners[p].Informed }):
-		g.Epoch = g.EpochSeen + 1
+	case n.hasQuorum(func(p int) bool { return leading.Learners[p].ReportedEpoch }):
+		leading.Epoch = leading.MaxAcceptedEpoch + 1
 	default:
 		return
 	}
-	g.Since = g.HalfTicks / 2
-	n.AcceptedEpoch = g.Epoch
+	leading.PhaseStartTick = leading.HalfTicks / 2
+	n.AcceptedEpoch = leading.Epoch
 	n.writeMeta()
-	g.EpochWrite = n.Stable.MetaWrite
+	leading.EpochWrite = n.Storage.MetaWrite
 }
 
-// promise lets the leader's own acceptance count, once it is on disk, and asks
-// the others.
-func (n *Node) promise(out *protocols.Effects) {
-	g := &n.Leading
-	if g.Promised || g.Epoch == 0 || n.Stable.Durable < g.EpochWrite {
+// proposeEpoch counts the leader's own acceptance of its epoch once that is on disk, and then sends
+// LEADERINFO to the connected learners.
+func (n *Node) proposeEpoch(out *protocols.Effects) {
+	leading := &n.Leading
+	if leading.AcceptedEpochDurable || leading.Epoch == 0 || n.Storage.Durable < leading.EpochWrite {
 		return
 	}
-	g.Promised = true
-	g.Learners[n.Position].Promised = n.Had == 0 // whatever an election came to
-	for p := range g.Learners {
-		if g.Learners[p].Stage == Joined {
-			n.invite(p, out)
+	leading.AcceptedEpochDurable = true
+	leading.Learners[n.Position].AckedEpoch = n.LastZxidBeforeDamage == 0 // A damaged leader does not count, although it was elected.
+	for p := range leading.Learners {
+		if leading.Learners[p].Stage == FollowerInfoReceived {
+			n.sendLeaderInfo(p, out)
 		}
 	}
-	n.countPromises(out)
+	n.finishDiscoveryIfQuorum(out)
 }
 
-func (n *Node) invite(position int, out *protocols.Effects) {
+// sendLeaderInfo asks the learner at position to accept the leader's epoch.
+func (n *Node) sendLeaderInfo(position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
-	l.Stage = Invited
+	l.Stage = LeaderInfoSent
 	out.Send(n.Nodes[position], LeaderInfo{Attempt: l.Attempt, Epoch: n.Leading.Epoch})
 }
 
-func (m LeaderInfo) arrive(n *Node, position int, out *protocols.Effects) {
+// handle accepts the leader's epoch and starts to write it to disk. If the node has accepted a
+// higher epoch, it starts an election instead.
+func (m LeaderInfo) handle(n *Node, position int, out *protocols.Effects) {
 	f := &n.Following
-	if !n.learns() || n.Nodes[position] != f.Leader || m.Attempt != f.Attempt || f.Stage != Introduced {
+	if !n.isLearner() || n.Nodes[position] != f.Leader || m.Attempt != f.Attempt || f.Stage != AwaitingLeaderInfo {
 		return
 	}
 	if m.Epoch < n.AcceptedEpoch {
-		n.look("the leader's epoch is behind the accepted one", out)
+		n.startLooking("the leader's epoch is behind the accepted one", out)
 		return
 	}
-	f.Silence = 0
+	f.SilentTicks = 0
 	f.Epoch = m.Epoch
 	if m.Epoch > n.AcceptedEpoch {
 		n.AcceptedEpoch = m.Epoch
 		n.writeMeta()
-		f.Counted = true
+		f.CountsForQuorum = true
 	}
-	f.Stage = Accepting
-	f.Await = n.Stable.MetaWrite
-	n.accept(out)
+	f.Stage = PersistingAcceptedEpoch
+	f.AwaitedWrite = n.Storage.MetaWrite
+	n.sendAckEpoch(out)
 }
 
-// accept sends ACKEPOCH once acceptedEpoch is on disk.
-func (n *Node) accept(out *protocols.Effects) {
+// sendAckEpoch sends ACKEPOCH once acceptedEpoch is on disk.
+func (n *Node) sendAckEpoch(out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != Accepting || n.Stable.Durable < f.Await {
+	if f.Stage != PersistingAcceptedEpoch || n.Storage.Durable < f.AwaitedWrite {
 		return
 	}
-	f.Stage = Promised
+	f.Stage = AwaitingSyncMode
 	out.Send(f.Leader, AckEpoch{
-		Attempt: f.Attempt, Epoch: f.Epoch, Counted: f.Counted && !n.Disks[n.Position].Damaged(),
-		CurrentEpoch: n.CurrentEpoch, LastZxid: n.History.Last(), Had: n.Had, Diverged: n.Diverged,
+		Attempt: f.Attempt, Epoch: f.Epoch, CountsForQuorum: f.CountsForQuorum && !n.Disks[n.Position].Damaged(),
+		CurrentEpoch: n.CurrentEpoch, LastZxid: n.History.Last(), LastZxidBeforeDamage: n.LastZxidBeforeDamage, Diverged: n.Diverged,
 	})
 }
 
-func (m AckEpoch) atLeader(n *Node, position int, out *protocols.Effects) {
+// handleAtLeader counts a learner's promise, unless the learner's history is more recent than the
+// leader's. After discovery has ended, it synchronizes the learner at once.
+func (m AckEpoch) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
-	if l.Stage != Invited {
+	if l.Stage != LeaderInfoSent {
 		return
 	}
-	l.Stage = Waiting
+	l.Stage = AckEpochReceived
 	l.LastZxid, l.Diverged = m.LastZxid, m.Diverged
 	if n.Phase != Discovery {
-		n.synchronize(position, out) // a latecomer
+		n.synchronize(position, out) // The learner joins late.
 		return
 	}
 	if m.CurrentEpoch > n.CurrentEpoch ||
-		m.CurrentEpoch == n.CurrentEpoch && max(m.LastZxid, m.Had) > n.History.Last() {
+		m.CurrentEpoch == n.CurrentEpoch && max(m.LastZxid, m.LastZxidBeforeDamage) > n.History.Last() {
 		// The epoch must form without this learner. ZooKeeper closes its connection, and it
 		// reconnects as fast as the network allows until the epoch has formed; here it waits.
-		l.Stage = Ahead
-		n.needQuorum(out)
+		l.Stage = AheadOfLeader
+		n.stepDownUnlessQuorum(out)
 		return
 	}
-	l.Promised = l.Promised || m.Counted
-	n.countPromises(out)
+	l.AckedEpoch = l.AckedEpoch || m.CountsForQuorum
+	n.finishDiscoveryIfQuorum(out)
 }
 
-// countPromises ends discovery when a quorum accepted the epoch.
-func (n *Node) countPromises(out *protocols.Effects) {
-	g := &n.Leading
-	if n.Phase != Discovery || !n.quorum(func(p int) bool { return g.Learners[p].Promised }) {
+// finishDiscoveryIfQuorum starts the synchronization phase once a quorum has acknowledged the
+// epoch.
+func (n *Node) finishDiscoveryIfQuorum(out *protocols.Effects) {
+	leading := &n.Leading
+	if n.Phase != Discovery || !n.hasQuorum(func(p int) bool { return leading.Learners[p].AckedEpoch }) {
 		return
 	}
 	n.Phase = Synchronization
-	g.Since = g.HalfTicks / 2
-	g.HistoryWrite = n.Stable.LogWrite
-	for p := range g.Learners {
-		if stage := g.Learners[p].Stage; stage == Waiting || stage == Ahead {
+	leading.PhaseStartTick = leading.HalfTicks / 2
+	leading.HistoryWrite = n.Storage.LogWrite
+	for p := range leading.Learners {
+		if stage := leading.Learners[p].Stage; stage == AckEpochReceived || stage == AheadOfLeader {
 			n.synchronize(p, out)
 		}
 	}
-	n.leaderAdopt(out)
+	n.advanceLeaderSync(out)
 }

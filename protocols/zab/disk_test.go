@@ -11,29 +11,29 @@ import (
 // members are up. Each node reports once whose disks are missing. When one of the disks returns,
 // the cluster works again.
 func TestMostDisksMissing(t *testing.T) {
-	w := settled(t, 3, nil)
-	w.mustCount(t, 2, 1, 1)
+	w := newServingCluster(t, 3, nil)
+	w.mustIncrement(t, 2, 1, 1)
 	w.crash(1, 0)
-	w.mustCount(t, 2, 2, 2)
-	w.until(time.Second, func() bool { return len(w.nodes[2].writes)+len(w.nodes[3].writes) == 0 })
+	w.mustIncrement(t, 2, 2, 2)
+	w.runUntil(time.Second, func() bool { return len(w.nodes[2].writes)+len(w.nodes[3].writes) == 0 })
 	kept := w.nodes[2].disk
 	for _, id := range []protocols.NodeID{2, 3} {
 		w.crash(id, 0)
 		w.nodes[id].disk = protocols.Disk{Serial: 1}
 	}
 	w.bootAll()
-	if w.until(20*time.Second, func() bool { return w.leader() != 0 }) {
+	if w.runUntil(20*time.Second, func() bool { return w.leader() != 0 }) {
 		t.Fatal("a node leads without what only the missing disks had")
 	}
 	missing := protocols.QuorumLostNote(nil)
-	if told := w.judge.notes[string(missing.Kind)+" "+missing.Text]; told != 3 {
-		t.Errorf("three nodes said %d times that they wait", told)
+	if message := w.checker.notes[string(missing.Kind)+" "+missing.Text]; message != 3 {
+		t.Errorf("three nodes said %d times that they wait", message)
 	}
 	w.crash(2, 0)
 	w.nodes[2].disk = kept
 	w.boot(2)
-	if !w.until(10*time.Second, w.allServe) {
+	if !w.runUntil(10*time.Second, w.allServe) {
 		t.Fatal("no epoch with a majority of the disks")
 	}
-	w.mustCount(t, 1, 3, 3)
+	w.mustIncrement(t, 1, 3, 3)
 }

@@ -10,36 +10,47 @@
 //   - Election (election.go): looking nodes exchange votes until a quorum backs one node.
 //     Votes are ordered by epoch, last zxid and node id, so that the winner has the
 //     longest history. This only selects a candidate: safety rests on what follows.
+//
 //   - Discovery (discovery.go): FOLLOWERINFO → the leader picks an epoch above all that a
 //     quorum has accepted → LEADERINFO → ACKEPOCH. A node that has accepted an epoch
 //     takes part in no lower one.
+//
 //   - Synchronization (synchronization.go): each follower's log is made equal to the
 //     leader's: DIFF adds what it lacks, TRUNC first removes what the leader does not
 //     have, and SNAP replaces everything with a snapshot, sent in parts. NEWLEADER → ACK
 //     → UPTODATE. With a quorum of those ACKs the epoch is established, and the leader's
 //     whole history committed.
+//
 //   - Broadcast (broadcast.go): PROPOSAL → ACK, after the write to disk →
 //     COMMIT, with a quorum of ACKs and in order.
+//
 //   - Observers, the nodes that are not members, do everything that followers do but do
 //     not count: they are synchronized, receive what is committed (INFORM), answer reads
 //     and forward writes (membership.go).
+//
 //   - Handover (role.go): when the counter of an epoch is used up, or the leader is no
 //     longer a member, it commits what it has proposed and names the next leader, itself
 //     if possible. That node begins with discovery at once.
+//
 //   - Reconfiguration (membership.go): a client's [protocols.Reconfigure] changes the
-//     members. From that transaction on, commits need a quorum of the old members and one
-//     of the new.
+//
+//     members. From that transaction on, commits need a quorum of the old members and a
+//     quorum of the new.
+//
 //   - Snapshots (history.go): after snapCount transactions a node writes a snapshot to
 //     disk and drops the beginning of the log, except commitLogCount transactions for
 //     nodes that lag behind, or more if the state is large.
+//
 //   - Sessions (client.go) are part of the replicated state. Only the leader ends those
 //     of silent clients, by a transaction.
+//
 //   - A leader without recent contact to a quorum, and a follower without contact to its
 //     leader, start looking again (role.go).
-//   - Gray failures (gray.go): a node whose disk has stalled stays out of elections, and a
-//     leader that keeps failing gives way, although either may have the longest log.
 //
-// # Durable order
+//   - Gray failures (gray_failure.go): a node whose disk has stalled stays out of elections, and
+//     a leader that keeps failing backs off, although either may have the longest log.
+//
+// # Order of disk writes
 //
 // At the leader: acceptedEpoch → LEADERINFO; a quorum of ACKEPOCH and history →
 // currentEpoch → established. At a follower: acceptedEpoch → ACKEPOCH; history →
@@ -49,11 +60,11 @@
 // disk write, and only when none is in progress, so that many transactions share one
 // write (group commit).
 //
-// # One stream a pair
+// # One stream for each pair of nodes
 //
 // ZooKeeper opens a connection for each role; here all messages between two nodes share
 // one stream that outlives roles. So a follower numbers its attempts to join a leader,
-// never using a number twice, not even after a restart (Meta.Life), and the messages up
+// never using a number twice, not even after a restart (Meta.Incarnation), and the messages up
 // to UPTODATE carry that number and the epoch. Messages of the broadcast carry only the
 // epoch. That is enough: since the stream is FIFO, a leader that receives FOLLOWERINFO of
 // a new attempt has received all messages of the old one, and likewise a follower that
@@ -89,11 +100,10 @@
 //     synchronization.go. A log never ends with the mere start of an epoch
 //     (counter 0): NEWLEADER leaves no trace in it.
 //   - A node that finds records of its log damaged asks the others for them (repair.go).
-//     Until it has them its vote does not count, and its disk stays as it is. The others
-//     form their quorum without it, as if it were down, and so have everything that was
-//     committed with its help; the leader's history contains all of it, and replaces what
-//     is damaged. ZooKeeper refuses to start. With damaged metadata a node halts: nobody
-//     can tell it what it promised.
+//     Until its log is repaired the node cannot lead, and it supports only a leader that has
+//     everything the log had. That leader's history replaces the damaged part. ZooKeeper
+//     refuses to start. With damaged metadata a node halts, because no other node can tell it
+//     which epochs it accepted.
 //
 // # Lost disks
 //
@@ -104,7 +114,7 @@
 //
 // If a majority of the disks is lost, that promise ends, and the nodes wait for the disks or for an
 // operator who restores a backup. An older copy is noticed only when a peer that knows better is
-// up; diverged.go says what happens if that is too late.
+// up; divergence.go describes what happens if that is too late.
 //
 // # Invariants
 //
@@ -118,7 +128,7 @@
 //   - durability: every acknowledged write is in every later leader's history.
 //   - joint quorums: what is proposed after a configuration change is committed by
 //     quorums of the old and of the new members, until the change is committed.
-//   - force-order: no vow leaves a node before its content is on disk.
+//   - force-order: no node sends a promise or acknowledgement before its content is on disk.
 //   - one-leader-an-epoch: no two nodes lead the same epoch.
 //   - snapshot: a state received from another node is what delivering the history up to
 //     that point gives; exactly-once: a request delivered again changes nothing.

@@ -15,33 +15,35 @@ import (
 
 // Election is the state of fast leader election.
 type Election struct {
-	// Round is the logical clock. It is not kept across a crash.
+	// Round is the number of the election (ZooKeeper's logical clock). It is lost in a crash.
 	Round uint64
-	// Vote is this node's proposal or, if it is not looking, its answer to nodes that are.
+	// Vote names the leader that this node proposes. After the election it is the answer to nodes
+	// that are still looking.
 	Vote Vote
-	// Votes are those of this round (recvset), Settled those of nodes that
-	// follow or lead, of any round (outofelection), both by position.
-	Votes   []Notification
-	Settled []Notification
-	// Wait is the current notification timeout.
-	Wait time.Duration
-	// Finalizing says that a quorum backs Vote and only better votes are
-	// awaited.
+	// Votes holds, by position, the votes of this round (ZooKeeper's recvset).
+	Votes []Notification
+	// OutOfElection holds, by position, the votes of nodes that already follow or lead, of any
+	// round.
+	OutOfElection []Notification
+	// NotificationTimeout is how long the node currently waits before it resends its vote.
+	NotificationTimeout time.Duration
+	// Finalizing is true while a quorum supports Vote and the node waits for a better vote.
 	Finalizing bool
 }
 
-// notificationWaitMax bounds the doubling of the notification timeout, in
-// ticks. ZooKeeper's 60 s would leave a healed ensemble idle for that long.
-const notificationWaitMax = 8
+// maxNotificationTicks is the limit, in ticks, up to which the notification timeout doubles.
+// ZooKeeper's limit of 60 s would leave an ensemble idle for that long after a partition heals.
+const maxNotificationTicks = 8
 
-// better reports whether v is to be preferred to w: the total order of votes.
-func (v Vote) better(w Vote) bool {
+// isBetterThan reports whether vote v beats vote w. Votes are ordered by epoch, then by zxid, then
+// by node ID (ZooKeeper's totalOrderPredicate).
+func (v Vote) isBetterThan(w Vote) bool {
 	return cmp.Or(cmp.Compare(v.PeerEpoch, w.PeerEpoch), cmp.Compare(v.Zxid, w.Zxid), cmp.Compare(v.Leader, w.Leader)) > 0
 }
 
-// agrees reports whether two votes are for the same outcome. Among nodes that
-// settled, round and zxid legitimately differ.
-func (m Notification) agrees(other Notification) bool {
+// agreesWith reports whether two notifications support the same leader. If both senders have
+// finished the election, their rounds and zxids may differ.
+func (m Notification) agreesWith(other Notification) bool {
 	if m.State == 0 || other.State == 0 {
 		return false
 	}
@@ -51,8 +53,9 @@ func (m Notification) agrees(other Notification) bool {
 	return m.Vote.Leader == other.Vote.Leader && m.Vote.PeerEpoch == other.Vote.PeerEpoch
 }
 
-// elect begins a round of election.
-func (n *Node) elect(out *protocols.Effects) {
+// startElectionRound begins a new round of election and sends this node's vote. A node whose disk
+// has stalled stays silent instead.
+func (n *Node) startElectionRound(out *protocols.Effects) {
 	e := &n.Election
 	if n.DiskHealth.Stalled {
 		*e = Election{Round: e.Round}
@@ -62,39 +65,39 @@ func (n *Node) elect(out *protocols.Effects) {
 	}
 	e.Round++
 	e.Votes = make([]Notification, len(n.Nodes))
-	e.Settled = make([]Notification, len(n.Nodes))
-	e.Wait = n.Options.Tick
-	n.propose(n.ownVote(), out)
-	n.armNotification(out)
-	n.countLooking(out)
-	n.askToMend(out)
+	e.OutOfElection = make([]Notification, len(n.Nodes))
+	e.NotificationTimeout = n.Options.Tick
+	n.updateVote(n.initialVote(), out)
+	n.setNotificationTimer(out)
+	n.tallyVotes(out)
+	n.requestRepair(out)
 }
 
-// ownVote is this node's vote for itself. If it cannot lead, the vote names nobody and only
-// states what a leader must have.
-func (n *Node) ownVote() Vote {
-	vote := Vote{Zxid: n.Had, Round: n.Election.Round, PeerEpoch: n.CurrentEpoch}
+// initialVote returns this node's vote for itself. If the node is not a candidate, the vote names
+// no leader and only states the history that a leader must have.
+func (n *Node) initialVote() Vote {
+	vote := Vote{Zxid: n.LastZxidBeforeDamage, Round: n.Election.Round, PeerEpoch: n.CurrentEpoch}
 	switch {
-	case n.stands():
+	case n.isCandidate():
 		vote.Leader, vote.Zxid = n.Self, n.History.Last()
-	case vote.Zxid == 0: // it gives way, or has another disk and so nothing that a leader must have
+	case vote.Zxid == 0: // The log is not damaged, so the vote demands nothing.
 		vote.PeerEpoch = 0
 	}
 	return vote
 }
 
-// accepts reports whether a node that does not stand for election can back a vote: it must be for
-// another node, which has all that this one may have acknowledged.
-func (n *Node) accepts(vote Vote) bool {
-	required := n.ownVote()
-	if n.eligible() {
+// canSupport reports whether this node, which is not a candidate itself, may adopt vote. The vote
+// must name another node that has every transaction this node may have acknowledged.
+func (n *Node) canSupport(vote Vote) bool {
+	required := n.initialVote()
+	if n.isEligible() {
 		required = Vote{Zxid: n.History.Last(), PeerEpoch: n.CurrentEpoch}
 	}
-	return vote.Leader != n.Self && vote.better(required)
+	return vote.Leader != n.Self && vote.isBetterThan(required)
 }
 
-// propose makes a vote this node's own, in the current round, and tells all.
-func (n *Node) propose(vote Vote, out *protocols.Effects) {
+// updateVote adopts vote in the current round and sends it to all members.
+func (n *Node) updateVote(vote Vote, out *protocols.Effects) {
 	e := &n.Election
 	vote.Round = e.Round
 	e.Vote = vote
@@ -104,199 +107,209 @@ func (n *Node) propose(vote Vote, out *protocols.Effects) {
 		out.CancelTimer(protocols.Timer{Name: timerFinalize})
 	}
 	for p := range n.Nodes {
-		if p != n.Position && n.member(p) {
-			n.answer(p, out)
+		if p != n.Position && n.isMember(p) {
+			n.sendVote(p, out)
 		}
 	}
 }
 
+// notification returns the message that carries this node's current vote.
 func (n *Node) notification() Notification {
-	m := Notification{Disk: n.Disks[n.Position], State: n.Role, Vote: n.Election.Vote, Seen: n.seen()}
-	if n.Active.Configuration.Version > 0 {
-		m.Configuration = n.Active.Configuration
+	m := Notification{Disk: n.Disks[n.Position], State: n.Role, Vote: n.Election.Vote, LastSeenVersion: n.lastSeenVersion()}
+	if n.ActiveConfig.Configuration.Version > 0 {
+		m.Configuration = n.ActiveConfig.Configuration
 	}
 	return m
 }
 
-func (n *Node) answer(position int, out *protocols.Effects) {
+// sendVote sends this node's current vote to the node at position.
+func (n *Node) sendVote(position int, out *protocols.Effects) {
 	out.Send(n.Nodes[position], n.notification())
 }
 
-// armNotification starts the notification timeout. Its range keeps nodes that
-// began together from staying in step.
-func (n *Node) armNotification(out *protocols.Effects) {
-	wait := n.Election.Wait
+// setNotificationTimer starts the timer that resends the vote. The timeout is randomized so that
+// nodes that started together drift apart.
+func (n *Node) setNotificationTimer(out *protocols.Effects) {
+	wait := n.Election.NotificationTimeout
 	out.SetTimer(protocols.Timer{Name: timerNotification}, wait, wait+wait/4)
 }
 
+// onNotificationTimeout resends the vote and any request for damaged records. A candidate also
+// doubles its timeout.
 func (n *Node) onNotificationTimeout(out *protocols.Effects) {
 	e := &n.Election
-	if n.stands() { // who only asks is no trouble to the others
-		e.Wait = min(2*e.Wait, notificationWaitMax*n.Options.Tick)
+	if n.isCandidate() { // Only candidates back off; other votes disturb no election.
+		e.NotificationTimeout = min(2*e.NotificationTimeout, maxNotificationTicks*n.Options.Tick)
 	}
 	// Send to all: none of the voters this node knows of may be left.
 	out.SendOthers(n.Self, n.Nodes, n.notification())
-	n.tellLost(out)
-	n.armNotification(out)
-	n.askToMend(out)
+	n.reportQuorumLoss(out)
+	n.setNotificationTimer(out)
+	n.requestRepair(out)
 }
 
-func (m Notification) arrive(n *Node, position int, out *protocols.Effects) {
+// handle processes a vote. A node that is not looking only replies with its leader. A looking node
+// first adopts the sender's configuration if that is newer.
+func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 	if n.Role != Looking {
 		if m.State == Looking {
-			n.answer(position, out)
+			n.sendVote(position, out)
 		}
 		return
 	}
-	known := n.Active.Configuration.Version
+	known := n.ActiveConfig.Configuration.Version
 	if m.Configuration.Version > known {
-		n.activate(m.Configuration, out)
-		n.presume()
+		n.activateConfiguration(m.Configuration, out)
+		n.assumeVotingDisks()
 		n.Disks[position] = m.Disk
-		if n.elect(out); n.Role != Looking {
-			return // it is the only member
+		if n.startElectionRound(out); n.Role != Looking {
+			return // This node is the only member, and has elected itself.
 		}
 	}
 	n.Disks[position] = m.Disk
-	if !n.stands() && m.State == Looking && !n.accepts(m.Vote) {
-		return // that one could not lead, or not make up for what is missing here
+	if !n.isCandidate() && m.State == Looking && !n.canSupport(m.Vote) {
+		return // The proposed leader may lack transactions that this node acknowledged.
 	}
 	// As far as this node knows, the leader may not be a voter: it may belong to a pending
 	// configuration that others have in their logs.
-	_, names := n.lookup(m.Vote.Leader)
-	if n.eligible() && !names {
-		if n.Election.Vote.Leader == n.Nodes[position] { // it was fit to lead when it got this vote
-			n.elect(out)
+	_, namesLeader := n.positionOf(m.Vote.Leader)
+	if n.isEligible() && !namesLeader {
+		if n.Election.Vote.Leader == n.Nodes[position] { // The sender could lead when it got this node's vote, but no longer can.
+			n.startElectionRound(out)
 			return
 		}
-		n.askForRest(position, m.Vote, out)
+		n.requestLogTail(position, m.Vote, out)
 	}
 	switch {
 	case m.State != Looking:
-		if names {
-			n.onSettledVote(position, m, out)
+		if namesLeader {
+			n.onOutOfElectionVote(position, m, out)
 		}
-	case m.Configuration.Version < known || n.eligible() && !names:
-		n.answer(position, out)
-	case n.eligible() && n.voter(position) || names && (!n.eligible() || n.member(position)):
-		n.onVote(position, m, out)
+	case m.Configuration.Version < known || n.isEligible() && !namesLeader:
+		n.sendVote(position, out)
+	case n.isEligible() && n.isVoter(position) || namesLeader && (!n.isEligible() || n.isMember(position)):
+		n.onLookingVote(position, m, out)
 	}
 }
 
-// onVote handles the vote of another looking node. A non-voting node also backs others,
-// since some logs may list it as a voter. It answers only votes that change its mind, so
-// that two nodes do not answer each other forever.
-func (n *Node) onVote(position int, m Notification, out *protocols.Effects) {
+// onLookingVote handles the vote of another looking node. A non-voting node also supports
+// candidates, since some logs may list it as a voter. Such a node answers only votes that change
+// its own, so that two nodes do not answer each other forever.
+func (n *Node) onLookingVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
 	switch {
-	case m.Vote.Round > e.Round || e.Vote.Leader == 0: // who backs nobody has no round of its own
+	case m.Vote.Round > e.Round || e.Vote.Leader == 0: // A node that supports no candidate adopts the sender's round.
 		e.Round = m.Vote.Round
 		clear(e.Votes)
-		vote := n.ownVote()
-		if m.Vote.better(vote) {
+		vote := n.initialVote()
+		if m.Vote.isBetterThan(vote) {
 			vote = m.Vote
 		}
-		n.propose(vote, out)
-		n.answerStranger(position, out)
+		n.updateVote(vote, out)
+		n.sendVoteToNonMember(position, out)
 	case m.Vote.Round < e.Round:
-		if n.eligible() {
-			n.answer(position, out)
+		if n.isEligible() {
+			n.sendVote(position, out)
 		}
 		return
-	case m.Vote.better(e.Vote):
-		n.propose(m.Vote, out)
-		n.answerStranger(position, out)
-	case e.Vote.better(m.Vote) && n.eligible():
-		// It has not heard of this vote, or the two crossed. In
-		// ZooKeeper a new connection repeats the last message; here the
-		// answer makes up for one that was lost while it was away.
-		n.answer(position, out)
+	case m.Vote.isBetterThan(e.Vote):
+		n.updateVote(m.Vote, out)
+		n.sendVoteToNonMember(position, out)
+	case e.Vote.isBetterThan(m.Vote) && n.isEligible():
+		// The sender has not received this node's vote, or the two votes crossed. In ZooKeeper a
+		// new connection repeats the last message; here this answer replaces a vote that was lost
+		// while the sender was unreachable.
+		n.sendVote(position, out)
 	}
 	e.Votes[position] = m
-	n.countLooking(out)
+	n.tallyVotes(out)
 }
 
-// answerStranger sends the vote to a non-member; the members have already been told.
-func (n *Node) answerStranger(position int, out *protocols.Effects) {
-	if !n.member(position) {
-		n.answer(position, out)
+// sendVoteToNonMember sends this node's vote to the node at position unless that node is a member.
+// Members have already received it from updateVote.
+func (n *Node) sendVoteToNonMember(position int, out *protocols.Effects) {
+	if !n.isMember(position) {
+		n.sendVote(position, out)
 	}
 }
 
-// countLooking settles the election if a quorum backs the vote. It gives better votes a
-// last chance if not all members back it, or if some know of voters unknown to this node. A
-// member that may not vote relies on all the others.
-func (n *Node) countLooking(out *protocols.Effects) {
+// tallyVotes ends the election if all members support this node's vote and none knows a newer
+// configuration. If only a quorum does, a voter starts the finalize timer to wait for a better
+// vote. A member that may not vote ends the election only in the first case.
+func (n *Node) tallyVotes(out *protocols.Effects) {
 	e := &n.Election
-	if !n.member(n.Position) || e.Vote.Leader == 0 || !n.backed() {
+	if !n.isMember(n.Position) || e.Vote.Leader == 0 || !n.voteHasQuorum() {
 		return
 	}
 	all := true
 	for p := range e.Votes {
-		all = all && (!n.member(p) || e.Votes[p].agrees(e.Votes[n.Position])) && e.Votes[p].Seen <= n.seen()
+		all = all && (!n.isMember(p) || e.Votes[p].agreesWith(e.Votes[n.Position])) && e.Votes[p].LastSeenVersion <= n.lastSeenVersion()
 	}
 	switch {
 	case all:
-		n.settle(e.Vote, out)
-	case n.eligible() && !e.Finalizing:
+		n.finishElection(e.Vote, out)
+	case n.isEligible() && !e.Finalizing:
 		e.Finalizing = true
 		wait := n.Options.FinalizeWait
 		out.SetTimer(protocols.Timer{Name: timerFinalize}, wait, wait)
 	}
 }
 
+// onFinalizeTimeout ends the election if no better vote has arrived and a quorum still supports
+// this node's vote.
 func (n *Node) onFinalizeTimeout(out *protocols.Effects) {
 	e := &n.Election
 	if !e.Finalizing {
 		return
 	}
 	e.Finalizing = false
-	if n.backed() {
-		n.settle(e.Vote, out)
+	if n.voteHasQuorum() {
+		n.finishElection(e.Vote, out)
 	}
 }
 
-// onSettledVote handles the vote of a following or leading node: this is how a node joins a
-// running ensemble. A pending configuration's quorum need not back it: the ensemble may
-// have gone on without that transaction.
-func (n *Node) onSettledVote(position int, m Notification, out *protocols.Effects) {
+// onOutOfElectionVote handles the vote of a node that already follows or leads. This is how a node
+// joins a running ensemble. A quorum of the pending configuration is not required, because the
+// ensemble may have gone on without that transaction.
+func (n *Node) onOutOfElectionVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
 	if m.Vote.Round == e.Round {
 		e.Votes[position] = m
-		if n.Active.backed(n.Disks, agrees(e.Votes, m)) && n.leads(m.Vote, e.Votes) {
-			n.settle(m.Vote, out)
+		if n.ActiveConfig.containsQuorum(n.Disks, votesLike(e.Votes, m)) && n.leaderConfirms(m.Vote, e.Votes) {
+			n.finishElection(m.Vote, out)
 			return
 		}
 	}
-	e.Settled[position] = m
-	if n.Active.backed(n.Disks, agrees(e.Settled, m)) && n.leads(m.Vote, e.Settled) {
+	e.OutOfElection[position] = m
+	if n.ActiveConfig.containsQuorum(n.Disks, votesLike(e.OutOfElection, m)) && n.leaderConfirms(m.Vote, e.OutOfElection) {
 		e.Round = m.Vote.Round
-		n.settle(m.Vote, out)
+		n.finishElection(m.Vote, out)
 	}
 }
 
-// leads reports whether the leader named in a settled vote itself claims to lead. Otherwise
-// nodes would keep electing a dead leader that others still follow.
-func (n *Node) leads(vote Vote, votes []Notification) bool {
+// leaderConfirms reports whether the leader named in vote itself claims to lead (ZooKeeper's
+// checkLeader). Without this check, nodes would keep electing a dead leader that others still
+// follow.
+func (n *Node) leaderConfirms(vote Vote, votes []Notification) bool {
 	if vote.Leader == n.Self {
-		return vote.Round == n.Election.Round && n.stands()
+		return vote.Round == n.Election.Round && n.isCandidate()
 	}
-	position, _ := n.lookup(vote.Leader)
+	position, _ := n.positionOf(vote.Leader)
 	return votes[position].State == LeadingFollowers && votes[position].Vote.Leader == vote.Leader
 }
 
-// agrees tells who votes as m does.
-func agrees(votes []Notification, m Notification) func(position int) bool {
-	return func(p int) bool { return votes[p].agrees(m) }
+// votesLike returns a function that reports whether the vote at a position agrees with m.
+func votesLike(votes []Notification, m Notification) func(position int) bool {
+	return func(p int) bool { return votes[p].agreesWith(m) }
 }
 
-// backed reports whether a quorum backs this node's vote.
-func (n *Node) backed() bool {
-	return n.quorum(agrees(n.Election.Votes, n.Election.Votes[n.Position]))
+// voteHasQuorum reports whether a quorum supports this node's vote.
+func (n *Node) voteHasQuorum() bool {
+	return n.hasQuorum(votesLike(n.Election.Votes, n.Election.Votes[n.Position]))
 }
 
-// settle ends the election with a vote.
-func (n *Node) settle(vote Vote, out *protocols.Effects) {
+// finishElection ends the election, and makes the node follow vote.Leader or lead.
+func (n *Node) finishElection(vote Vote, out *protocols.Effects) {
 	e := &n.Election
 	vote.Round = e.Round
 	*e = Election{Round: e.Round, Vote: vote}

@@ -2,8 +2,8 @@ package zab
 
 import "testing"
 
-// Votes have a total order: by the epoch of the history, then its last zxid, then the
-// node. The round in which a vote was made is no part of it.
+// TestOrderOfVotes checks that votes are totally ordered by epoch, then last zxid, then node ID.
+// The round plays no part.
 func TestOrderOfVotes(t *testing.T) {
 	ascending := []Vote{
 		{Leader: 1},
@@ -16,8 +16,8 @@ func TestOrderOfVotes(t *testing.T) {
 	}
 	for i, v := range ascending {
 		for j, w := range ascending {
-			if v.better(w) != (i > j) {
-				t.Errorf("%+v better than %+v: %t", v, w, v.better(w))
+			if v.isBetterThan(w) != (i > j) {
+				t.Errorf("%+v better than %+v: %t", v, w, v.isBetterThan(w))
 			}
 		}
 	}

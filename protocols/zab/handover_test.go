@@ -7,10 +7,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// load has a client at each node write all the time. It returns how many writes
-// were answered, and the longest time between two answers of a client.
-type load struct {
-	w       *world
+// loadGenerator runs one client at each of the given nodes, each sending requests back to back. It
+// counts answers and refusals, and records the longest latency.
+type loadGenerator struct {
+	w       *testCluster
 	request map[protocols.ClientID]uint64
 	since   map[protocols.ClientID]time.Duration
 	answers int
@@ -19,9 +19,9 @@ type load struct {
 	stopped bool
 }
 
-func newLoad(w *world, clients ...protocols.NodeID) *load {
-	l := &load{w: w, request: map[protocols.ClientID]uint64{}, since: map[protocols.ClientID]time.Duration{}}
-	w.replied = func(_ protocols.NodeID, reply protocols.Reply) {
+func newLoadGenerator(w *testCluster, clients ...protocols.NodeID) *loadGenerator {
+	l := &loadGenerator{w: w, request: map[protocols.ClientID]uint64{}, since: map[protocols.ClientID]time.Duration{}}
+	w.onReply = func(_ protocols.NodeID, reply protocols.Reply) {
 		if reply.Request != l.request[reply.Client] {
 			return
 		}
@@ -38,27 +38,26 @@ func newLoad(w *world, clients ...protocols.NodeID) *load {
 	return l
 }
 
-func (l *load) next(at protocols.NodeID) {
+func (l *loadGenerator) next(at protocols.NodeID) {
 	if l.stopped {
 		return
 	}
 	client := protocols.ClientID(at)
 	l.request[client]++
 	l.since[client] = l.w.now
-	command := protocols.Command(add{})
+	command := protocols.Command(increment{})
 	if l.request[client]%4 == 0 {
-		command = total{}
+		command = readCount{}
 	}
 	l.w.step(at, protocols.Requested{Client: client, Request: l.request[client], Command: command})
 }
 
-// TestEpochsEnd: epochs of 20 transactions follow one another without an
-// election. No write is lost, refused or executed twice, and the pause is much
-// shorter than any time-out.
+// TestEpochsEnd checks that epochs of 20 transactions follow one another without an election. No
+// write is lost, refused or executed twice, and the pause is much shorter than any timeout.
 func TestEpochsEnd(t *testing.T) {
-	w := settled(t, 3, map[string]string{"counterMax": "20"})
+	w := newServingCluster(t, 3, map[string]string{"counterMax": "20"})
 	leader := w.leader()
-	l := newLoad(w, w.ids...)
+	l := newLoadGenerator(w, w.ids...)
 	w.run(10 * time.Second)
 	l.stopped = true
 	w.run(time.Second)
@@ -66,8 +65,8 @@ func TestEpochsEnd(t *testing.T) {
 	if n.CurrentEpoch < 10 || w.leader() != leader {
 		t.Fatalf("node %d leads epoch %d", w.leader(), n.CurrentEpoch)
 	}
-	if w.judge.notes["role looking"] != 3 {
-		t.Fatalf("%d elections", w.judge.notes["role looking"])
+	if w.checker.notes["role looking"] != 3 {
+		t.Fatalf("%d elections", w.checker.notes["role looking"])
 	}
 	asked := uint64(0)
 	for _, request := range l.request {
@@ -79,21 +78,22 @@ func TestEpochsEnd(t *testing.T) {
 	if l.longest > 150*time.Millisecond {
 		t.Fatalf("an operation takes %v, in spite of links of 8 ms and disks of 10 ms", l.longest)
 	}
-	if count := n.Sessions.Machine.(*tally).Count; count != len(w.judge.history) {
-		t.Fatalf("%d transactions, %d executed: some were proposed twice", len(w.judge.history), count)
+	if count := n.Sessions.Machine.(*counterMachine).Count; count != len(w.checker.history) {
+		t.Fatalf("%d transactions, %d executed: some were proposed twice", len(w.checker.history), count)
 	}
 	t.Logf("%d epochs, %d operations, the longest takes %v", n.CurrentEpoch, l.answers, l.longest)
 }
 
-// TestHandOverFails: the leader dies in the middle of it, and the others elect.
+// TestHandOverFails checks that the other nodes elect a leader if the leader crashes at any stage
+// of a handover.
 func TestHandOverFails(t *testing.T) {
 	for _, at := range []int{1, 2, 3, 4} {
-		w := settled(t, 3, map[string]string{"counterMax": "5"})
+		w := newServingCluster(t, 3, map[string]string{"counterMax": "5"})
 		leader := w.leader()
-		l := newLoad(w, w.ids...)
+		l := newLoadGenerator(w, w.ids...)
 		stage := 0
-		w.sent = func(from protocols.NodeID, send protocols.Send) bool {
-			handedOver := w.judge.notes["handing-over the epoch's zxids are used up"] > 0
+		w.onSend = func(from protocols.NodeID, send protocols.Send) bool {
+			handedOver := w.checker.notes["handing-over the epoch's zxids are used up"] > 0
 			switch send.Message.(type) {
 			case HandOver:
 				stage = max(stage, 1)
@@ -112,64 +112,65 @@ func TestHandOverFails(t *testing.T) {
 			}
 			return from == leader && stage >= at // lost, with all that follows
 		}
-		if !w.until(10*time.Second, func() bool { return stage >= at }) {
+		if !w.runUntil(10*time.Second, func() bool { return stage >= at }) {
 			t.Fatalf("no hand-over comes to stage %d", at)
 		}
 		w.crash(leader, -1)
-		w.sent = nil
-		if !w.until(10*time.Second, func() bool { return w.leader() != 0 && w.leader() != leader }) {
+		w.onSend = nil
+		if !w.runUntil(10*time.Second, func() bool { return w.leader() != 0 && w.leader() != leader }) {
 			t.Fatalf("stage %d: nobody takes over", at)
 		}
 		w.bootAll()
-		if !w.until(10*time.Second, w.allServe) {
+		if !w.runUntil(10*time.Second, w.allServe) {
 			t.Fatalf("stage %d: the old leader does not come back", at)
 		}
 		l.stopped = true
-		if reply := w.request(other(w, leader), 9, 1, add{}); reply == nil || reply.Refusal != "" {
-			t.Fatalf("stage %d: a write in peace is answered with %v", at, reply)
+		if reply := w.request(otherNode(w, leader), 9, 1, increment{}); reply == nil || reply.Refusal != "" {
+			t.Fatalf("stage %d: a write after the faults is answered with %v", at, reply)
 		}
 	}
 }
 
-// TestNothingOfNobodyIsRepeated: a command without a session that was on its way
-// is not asked again, one that still waited is asked for the first time.
-func TestNothingOfNobodyIsRepeated(t *testing.T) {
-	p := newProbe(t, 1, protocols.Disk{}, nil)
-	p.finish()
+// TestWriteWithoutSessionIsNotResent checks that after a handover a write without a session is sent
+// only if it had not been sent before.
+func TestWriteWithoutSessionIsNotResent(t *testing.T) {
+	p := newNodeDriver(t, 1, protocols.Disk{}, nil)
+	p.finishWrite()
 	p.join(1)
-	p.step(protocols.Requested{Command: add{}})
-	p.step(protocols.Requested{Client: 2, Request: 1, Command: add{}})
-	p.step(protocols.Requested{Client: 3, Request: 1, Command: total{}})
+	p.step(protocols.Requested{Command: increment{}})
+	p.step(protocols.Requested{Client: 2, Request: 1, Command: increment{}})
+	p.step(protocols.Requested{Client: 3, Request: 1, Command: readCount{}})
 	p.receive(3, HandOver{Epoch: 1, Leader: 3})
 	attempt := p.node.Following.Attempt
-	p.expectSent(FollowerInfo{Attempt: attempt, AcceptedEpoch: 1, HandedOver: 1})
-	p.step(protocols.Requested{Command: add{}})
-	p.step(protocols.Requested{Client: 4, Request: 1, Command: total{}})
+	p.expectSent(FollowerInfo{Attempt: attempt, AcceptedEpoch: 1, HandoverEpoch: 1})
+	p.step(protocols.Requested{Command: increment{}})
+	p.step(protocols.Requested{Client: 4, Request: 1, Command: readCount{}})
 	if len(p.out) != 0 {
 		t.Fatalf("during the hand-over requests lead to %v", p.out)
 	}
 	p.receive(3, LeaderInfo{Attempt: attempt, Epoch: 2})
-	p.finish()
+	p.finishWrite()
 	p.receive(3, Diff{Attempt: attempt, Epoch: 2})
 	p.receive(3, NewLeader{Attempt: attempt, Epoch: 2})
-	p.finish()
+	p.finishWrite()
 	p.receive(3, UpToDate{Attempt: attempt, Epoch: 2})
-	p.expectSent(Request{Epoch: 2, Client: 2, Request: 1, Command: add{}})
-	p.expectSent(Request{Epoch: 2, Command: add{}})
+	p.expectSent(Request{Epoch: 2, Client: 2, Request: 1, Command: increment{}})
+	p.expectSent(Request{Epoch: 2, Command: increment{}})
 	p.expectSent(ReadIndex{Epoch: 2, Number: 2, Client: 4})
 	if got := len(sent[Request](p)); got != 2 {
 		t.Fatalf("%d requests are sent", got)
 	}
 }
 
-// TestHandOverEndsInElection: who waited is told that nothing was done.
+// TestHandOverEndsInElection checks that a failed handover refuses the writes that were never sent,
+// and only those.
 func TestHandOverEndsInElection(t *testing.T) {
-	p := newProbe(t, 1, protocols.Disk{}, nil)
-	p.finish()
+	p := newNodeDriver(t, 1, protocols.Disk{}, nil)
+	p.finishWrite()
 	p.join(1)
-	p.step(protocols.Requested{Client: 2, Request: 1, Command: add{}})
+	p.step(protocols.Requested{Client: 2, Request: 1, Command: increment{}})
 	p.receive(3, HandOver{Epoch: 1, Leader: 2})
-	p.step(protocols.Requested{Client: 3, Request: 1, Command: add{}})
+	p.step(protocols.Requested{Client: 3, Request: 1, Command: increment{}})
 	p.step(protocols.Disconnected{Peer: 2})
 	want := protocols.Reply{Client: 3, Request: 1, Refusal: protocols.NoQuorum}
 	if got := replies(p); len(got) != 1 || got[0] != want || p.node.Role != Looking {
@@ -177,14 +178,15 @@ func TestHandOverEndsInElection(t *testing.T) {
 	}
 }
 
-// TestSuccessorHearsLast: another has heard of the hand-over before the successor.
+// TestSuccessorHearsLast checks that the successor admits a follower that received HandOver before
+// the successor did.
 func TestSuccessorHearsLast(t *testing.T) {
-	p := newProbe(t, 1, protocols.Disk{}, nil)
-	p.finish()
+	p := newNodeDriver(t, 1, protocols.Disk{}, nil)
+	p.finishWrite()
 	p.join(1)
-	p.receive(2, FollowerInfo{Attempt: 7, AcceptedEpoch: 1, HandedOver: 1})
+	p.receive(2, FollowerInfo{Attempt: 7, AcceptedEpoch: 1, HandoverEpoch: 1})
 	if len(p.out) != 0 {
-		t.Fatalf("the successor turns away who comes too soon: %v", p.out)
+		t.Fatalf("the successor rejects an early follower: %v", p.out)
 	}
 	p.receive(3, HandOver{Epoch: 1, Leader: 1})
 	if n := p.node; n.Role != LeadingFollowers || n.Leading.Epoch != 2 || n.Leading.Learners[1].Attempt != 7 {
@@ -192,23 +194,23 @@ func TestSuccessorHearsLast(t *testing.T) {
 	}
 }
 
-// TestTransfer: leadership goes round as an operator requested it, while clients write all the
-// time. There is no election, no operation is refused, and the pause is short.
+// TestTransfer checks that leadership moves as an operator requests, under load. There is no
+// election, no operation is refused, and the pause is short.
 func TestTransfer(t *testing.T) {
-	w := settled(t, 3, nil)
-	l := newLoad(w, w.ids...)
+	w := newServingCluster(t, 3, nil)
+	l := newLoadGenerator(w, w.ids...)
 	for request := range uint64(6) {
 		leader := w.leader()
-		to := other(w, leader)
-		w.step(to, protocols.Requested{Client: 9, Request: 2*request + 1, Command: protocols.TransferLeadership{To: to}}) // who does not heed it
+		to := otherNode(w, leader)
+		w.step(to, protocols.Requested{Client: 9, Request: 2*request + 1, Command: protocols.TransferLeadership{To: to}}) // A follower refuses the request.
 		w.step(leader, protocols.Requested{Client: 9, Request: 2*request + 2, Command: protocols.TransferLeadership{To: to}})
-		if !w.until(time.Second, func() bool { return w.leader() == to }) {
+		if !w.runUntil(time.Second, func() bool { return w.leader() == to }) {
 			t.Fatalf("node %d leads, and not node %d", w.leader(), to)
 		}
 		w.run(time.Second)
 	}
-	if handed := w.judge.notes["handing-over an operator requested it"]; handed != 6 || w.judge.notes["role looking"] != 3 {
-		t.Errorf("%d hand-overs and %d elections", handed, w.judge.notes["role looking"])
+	if handed := w.checker.notes["handing-over an operator requested it"]; handed != 6 || w.checker.notes["role looking"] != 3 {
+		t.Errorf("%d hand-overs and %d elections", handed, w.checker.notes["role looking"])
 	}
 	if l.refused != 0 || l.longest > 150*time.Millisecond {
 		t.Errorf("%d operations are refused, the longest takes %v", l.refused, l.longest)

@@ -9,19 +9,22 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// This file keeps the log in memory and on disk. It must guarantee that the
-// disk gets every change in the order made, that one write is under way at a
-// time (later ones share the next), and that the node knows exactly how much of
-// its log and which of its metadata are on disk.
+// This file keeps the log in memory and on disk. The disk must get every change in the order in
+// which it was made. Only one write is in flight at a time, and later changes share the next write.
+// The node must know exactly how much of its log and which metadata are on disk.
 
-// Transaction is a client's command at its place in the history: the record of
-// the log, and the value of the notes Broadcast and Delivered.
+// Transaction is a client's command together with its zxid. It is the record type of the log, and
+// the value of the Broadcast and Delivered notes.
 type Transaction struct {
+	// Zxid is the transaction's position in the total order.
 	Zxid Zxid
-	// Nonce is the leader's nonce for the epoch; see diverged.go.
-	Nonce   protocols.Nonce
-	Client  protocols.ClientID
+	// Nonce distinguishes two epochs that have the same number; see divergence.go.
+	Nonce protocols.Nonce
+	// Client is the client that sent the command, or 0 if the command has no session.
+	Client protocols.ClientID
+	// Request is the client's sequence number for the command.
 	Request uint64
+	// Command is the change to apply to the state machine.
 	Command protocols.Command
 }
 
@@ -31,16 +34,18 @@ func (t Transaction) Origin() (protocols.ClientID, uint64) { return t.Client, t.
 // ClientCommand implements protocols.CommandCarrier.
 func (t Transaction) ClientCommand() protocols.Command { return t.Command }
 
-// Meta is the metadata on disk.
+// Meta is the metadata that a node keeps on disk beside its log.
 type Meta struct {
+	// AcceptedEpoch is the highest epoch that the node has accepted.
 	AcceptedEpoch Epoch
-	CurrentEpoch  Epoch
-	// Life is the number of the node's boots.
-	Life uint32
-	// Had is that of Node.
-	Had Zxid
-	// Configured is the version of the active configuration.
-	Configured Zxid
+	// CurrentEpoch is the epoch of the last leader whose history the node adopted.
+	CurrentEpoch Epoch
+	// Incarnation counts how often the node has started with this disk.
+	Incarnation uint32
+	// LastZxidBeforeDamage stores Node.LastZxidBeforeDamage.
+	LastZxidBeforeDamage Zxid
+	// ConfigVersion is the version of the active configuration.
+	ConfigVersion Zxid
 }
 
 // History is the tail of the log: the undelivered transactions and, for lagging nodes, the latest delivered
@@ -50,34 +55,43 @@ type History struct {
 	// none. BaseNonce is that transaction's Nonce.
 	Base      Zxid
 	BaseNonce protocols.Nonce
-	// First is the disk's index of Entries[0].
-	First   uint64
+	// First is the index of Entries[0] in the log on disk.
+	First uint64
+	// Entries holds the transactions in zxid order.
 	Entries []Entry
-	// Applied is the disk's index of the last transaction that the state
-	// includes; First-1 if that is the one at Base.
+	// Applied is the disk index of the last delivered transaction. It is First-1 if that
+	// transaction is Base.
 	Applied uint64
-	// Snapshot is the same index for the saved snapshot.
-	Snapshot   uint64
+	// SnapshotIndex is the disk index of the last transaction in the saved snapshot.
+	SnapshotIndex uint64
+	// Compaction decides when the next snapshot is due.
 	Compaction compaction.Trigger
-	// Delivered is the size in bytes of the delivered commands in Entries.
-	Delivered int
+	// DeliveredBytes is the total size of the delivered commands in Entries.
+	DeliveredBytes int
 }
 
-// Entry is one transaction of the log.
+// Entry is one transaction of the log in memory.
 type Entry struct {
+	// Zxid is a copy of the transaction's zxid, for fast searches.
 	Zxid Zxid
-	// Transaction is a Transaction, see Propose.
+	// Transaction always holds a value of type Transaction; see Propose.
 	Transaction protocols.Record
 }
 
-// Stable is what the node knows about its disk.
-type Stable struct {
+// Storage tracks which of a node's writes have reached its disk.
+type Storage struct {
+	// GroupCommit numbers the writes and batches them, with one batch in flight at a time.
 	protocols.GroupCommit
-	// MetaWrite and LogWrite are the numbers of the last write of each kind.
-	MetaWrite, LogWrite uint64
-	// IndexHanded and IndexDurable are the disk indices up to which History's log was given
-	// to the disk and is durable; IndexFirst is the index where the disk's log begins.
-	IndexHanded, IndexDurable, IndexFirst uint64
+	// MetaWrite is the number of the last write of the metadata.
+	MetaWrite uint64
+	// LogWrite is the number of the last write to the log.
+	LogWrite uint64
+	// SubmittedIndex is the disk index of the last transaction that was passed to the disk.
+	SubmittedIndex uint64
+	// DurableIndex is the disk index of the last transaction that has been fsynced.
+	DurableIndex uint64
+	// FirstIndex is the index at which the log on disk begins.
+	FirstIndex uint64
 }
 
 // Last returns the zxid at the log's end.
@@ -91,10 +105,10 @@ func (h *History) Last() Zxid {
 // Committed returns the zxid of the last transaction that was applied.
 func (h *History) Committed() Zxid { return h.zxidAt(h.Applied) }
 
-// next returns the disk's index of the next entry.
-func (h *History) next() uint64 { return h.First + uint64(len(h.Entries)) }
+// nextIndex returns the disk index that the next appended transaction will have.
+func (h *History) nextIndex() uint64 { return h.First + uint64(len(h.Entries)) }
 
-// zxidAt returns the zxid at the disk's index, or 0 if that is no longer known.
+// zxidAt returns the zxid of the transaction at a disk index, or 0 if that index is before Base.
 func (h *History) zxidAt(index uint64) Zxid {
 	switch {
 	case index >= h.First:
@@ -105,111 +119,117 @@ func (h *History) zxidAt(index uint64) Zxid {
 	return 0
 }
 
-// find reports whether the log has a transaction, and returns its Nonce.
-func (h *History) find(z Zxid) (nonce protocols.Nonce, found bool) {
+// findNonce returns the nonce of transaction z, and whether z is in the log or is Base.
+func (h *History) findNonce(z Zxid) (nonce protocols.Nonce, found bool) {
 	if z == h.Base {
 		return h.BaseNonce, true
 	}
-	i := h.upTo(z) - 1
+	i := h.countUpTo(z) - 1
 	if i < 0 || h.Entries[i].Zxid != z {
 		return 0, false
 	}
 	return h.Entries[i].Transaction.(Transaction).Nonce, true
 }
 
-// upTo returns how many entries have a zxid of at most z.
-func (h *History) upTo(z Zxid) int {
+// countUpTo returns the number of entries whose zxid is at most z.
+func (h *History) countUpTo(z Zxid) int {
 	return sort.Search(len(h.Entries), func(i int) bool { return h.Entries[i].Zxid > z })
 }
 
-// between returns the entries after one zxid up to another.
-func (h *History) between(after, to Zxid) []Entry {
-	return h.Entries[h.upTo(after):h.upTo(to)]
+// entriesBetween returns the entries with after < zxid <= to.
+func (h *History) entriesBetween(after, to Zxid) []Entry {
+	return h.Entries[h.countUpTo(after):h.countUpTo(to)]
 }
 
-// appendLog adds a transaction, passed in two forms, to the log.
+// appendLog adds a transaction to the log and queues its write. The argument record holds the same
+// transaction as an interface value, which saves an allocation.
 func (n *Node) appendLog(transaction *Transaction, record protocols.Record) {
 	n.History.Entries = append(n.History.Entries, Entry{Zxid: transaction.Zxid, Transaction: record})
-	n.configure(transaction.Zxid, transaction)
-	n.Stable.LogWrite = n.Stable.Queue(protocols.Append{Record: record})
+	n.trackConfiguration(transaction.Zxid, transaction)
+	n.Storage.LogWrite = n.Storage.Queue(protocols.Append{Record: record})
 }
 
-// cut keeps the first count entries of the log. What was delivered is
-// committed, and no leader may ask to cut it.
-func (n *Node) cut(count int) {
+// truncateLog keeps the first count entries of the log, in memory and on disk. It panics if that
+// would remove a delivered transaction, which no correct leader requests.
+func (n *Node) truncateLog(count int) {
 	from := n.History.First + uint64(count)
 	if n.History.Applied >= from {
 		panic("zab: a delivered transaction is to be cut from the log")
 	}
 	clear(n.History.Entries[count:])
 	n.History.Entries = n.History.Entries[:count]
-	n.forget(n.History.Last())
-	n.cutDisk(from)
+	n.dropPendingAfter(n.History.Last())
+	n.truncateDisk(from)
 }
 
-// cutDisk cuts the log on disk from an index on.
-func (n *Node) cutDisk(from uint64) {
-	n.Stable.LogWrite = n.Stable.Queue(protocols.Truncate{From: from})
-	n.Stable.IndexHanded = min(n.Stable.IndexHanded, from-1)
-	n.Stable.IndexDurable = min(n.Stable.IndexDurable, from-1)
+// truncateDisk queues the removal of the records on disk from index from on.
+func (n *Node) truncateDisk(from uint64) {
+	n.Storage.LogWrite = n.Storage.Queue(protocols.Truncate{From: from})
+	n.Storage.SubmittedIndex = min(n.Storage.SubmittedIndex, from-1)
+	n.Storage.DurableIndex = min(n.Storage.DurableIndex, from-1)
 }
 
-// writeMeta puts the node's epochs on disk.
+// writeMeta queues a write of the node's current metadata.
 func (n *Node) writeMeta() {
-	n.Stable.MetaWrite = n.Stable.Queue(protocols.SetMeta{Meta: Meta{
-		AcceptedEpoch: n.AcceptedEpoch, CurrentEpoch: n.CurrentEpoch, Life: n.Life, Had: n.Had,
-		Configured: n.Active.Configuration.Version,
+	n.Storage.MetaWrite = n.Storage.Queue(protocols.SetMeta{Meta: Meta{
+		AcceptedEpoch: n.AcceptedEpoch, CurrentEpoch: n.CurrentEpoch, Incarnation: n.Incarnation, LastZxidBeforeDamage: n.LastZxidBeforeDamage,
+		ConfigVersion: n.ActiveConfig.Configuration.Version,
 	}})
 }
 
-// flush gives the disk all waiting writes, unless it is still busy.
+// flush passes all queued writes to the disk as one batch, unless a batch is still in flight.
 func (n *Node) flush(out *protocols.Effects) {
-	if s := &n.Stable; s.Due() {
-		s.IndexHanded = n.History.next() - 1
+	if s := &n.Storage; s.Due() {
+		s.SubmittedIndex = n.History.nextIndex() - 1
 		s.Flush(out)
 	}
 }
 
+// onPersisted records that the batch of writes with the given mark is on disk, and continues the
+// work that waited for it.
 func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
-	if !n.Stable.Done(mark) {
+	if !n.Storage.Done(mark) {
 		return
 	}
-	n.Stable.IndexDurable = n.Stable.IndexHanded
+	n.Storage.DurableIndex = n.Storage.SubmittedIndex
 	if n.DiskHealth.OnPersisted(out) {
-		n.elect(out)
+		n.startElectionRound(out)
 	}
 	switch n.Role {
 	case FollowingLeader, ObservingLeader:
 		n.followerOnDurable(out)
 	case LeadingFollowers:
 		n.leaderOnDurable(out)
-	case Looking: // a later role will look at Stable
+	case Looking: // The node's next role will consult Storage.
 	}
 }
 
-// zxidDurable returns the end of the log's part that is on disk.
-func (n *Node) zxidDurable() Zxid { return n.History.zxidAt(n.Stable.IndexDurable) }
+// lastDurableZxid returns the zxid of the last transaction that has been fsynced.
+func (n *Node) lastDurableZxid() Zxid { return n.History.zxidAt(n.Storage.DurableIndex) }
 
 // Snapshots must bound the log without ever letting a crash leave a worse state than
 // before. A snapshot is taken between two transactions during broadcast and written in the
 // background, so that proposals continue. It is never taken on the way to leading or
 // following, which would make failover time grow with the amount of data.
 
-// Snapshot records the state up to and including a transaction.
+// Snapshot is the replicated state after all transactions up to Zxid have been applied.
 type Snapshot struct {
-	// Zxid is that transaction's. The log continues after Base, which is at most Zxid: the
-	// transactions between them are kept for lagging nodes.
-	Zxid      Zxid
-	Base      Zxid
+	// Zxid is the last transaction that State includes.
+	Zxid Zxid
+	// Base is the zxid after which the log continues. It is at most Zxid; the transactions in
+	// between are kept for lagging nodes.
+	Base Zxid
+	// BaseNonce is the nonce of the transaction Base.
 	BaseNonce protocols.Nonce
-	// Configuration is the one that was active then.
+	// Configuration is the configuration that was active at Zxid.
 	Configuration Configuration
-	// State is that of the sessions and the state machine.
+	// State holds the sessions and the state machine.
 	State protocols.Record
 }
 
-// snapshot discards the log's head, and takes a snapshot if enough was delivered since the last one.
-func (n *Node) snapshot() {
+// compactLog discards old transactions from memory, and saves a snapshot if enough was delivered
+// since the last one. Both are postponed while a snapshot is being sent.
+func (n *Node) compactLog() {
 	h := &n.History
 	every := n.Options.SnapCount
 	if every == 0 {
@@ -218,82 +238,88 @@ func (n *Node) snapshot() {
 	// Nodes snapshot at different times, so that not all disks are busy at once (ZooKeeper
 	// randomizes).
 	every -= every / 2 * uint64(n.Position) / uint64(len(n.Nodes))
-	sending := slices.ContainsFunc(n.Leading.Learners, func(l Learner) bool { return l.Stage == Fetching && l.Snap >= h.Base })
-	if sending && h.Applied-h.Snapshot < max(snapPatience*every, snapPatienceLeast) && !h.Compaction.Full(snapPatience) {
+	sending := slices.ContainsFunc(n.Leading.Learners, func(l Learner) bool { return l.Stage == SendingSnapshot && l.SnapshotZxid >= h.Base })
+	if sending && h.Applied-h.SnapshotIndex < max(snapshotDelayFactor*every, minSnapshotDelay) && !h.Compaction.Full(snapshotDelayFactor) {
 		return
 	}
-	n.shed()
-	if !h.Compaction.Due(h.Applied-h.Snapshot >= every) {
+	n.trimHistory()
+	if !h.Compaction.Due(h.Applied-h.SnapshotIndex >= every) {
 		return
 	}
-	n.Saved = n.present()
-	h.Compaction.Reset(n.Saved.State)
-	n.Stable.Queue(protocols.SaveSnapshot{Snapshot: n.Saved, Before: h.First, Redundant: true})
-	n.Saved.State = nil
-	h.Snapshot, n.Stable.IndexFirst = h.Applied, h.First
+	n.SavedSnapshot = n.takeSnapshot()
+	h.Compaction.Reset(n.SavedSnapshot.State)
+	n.Storage.Queue(protocols.SaveSnapshot{Snapshot: n.SavedSnapshot, Before: h.First, Redundant: true})
+	n.SavedSnapshot.State = nil
+	h.SnapshotIndex, n.Storage.FirstIndex = h.Applied, h.First
 }
 
-// present returns a snapshot of what is delivered.
-func (n *Node) present() Snapshot {
+// takeSnapshot returns a snapshot of the state after all delivered transactions.
+func (n *Node) takeSnapshot() Snapshot {
 	h := &n.History
 	return Snapshot{
 		Zxid: h.zxidAt(h.Applied), Base: h.Base, BaseNonce: h.BaseNonce,
-		Configuration: n.Active.Configuration, State: n.Sessions.Snapshot(),
+		Configuration: n.ActiveConfig.Configuration, State: n.Sessions.Snapshot(),
 	}
 }
 
-// shed discards delivered transactions that no slightly lagging node needs. The disk has
-// them. A node that lags further must get the whole state, so beyond commitLogCount the log
-// is kept while it is smaller than the state, up to 4 MiB or an eighth of the state.
-func (n *Node) shed() {
+// trimHistory discards old delivered transactions from memory; the disk still has them. A node that
+// needs a discarded transaction must be sent the entire state. So more than commitLogCount
+// transactions are kept as long as they are smaller than the state, up to 4 MiB or an eighth of the
+// state.
+func (n *Node) trimHistory() {
 	h := &n.History
-	count, most := 0, max(compaction.MaxRetainedBytes, h.Compaction.Limit/8)
-	for last := min(h.Applied, n.Stable.IndexDurable); h.First <= last; h.First++ {
+	count, maxBytes := 0, max(compaction.MaxRetainedBytes, h.Compaction.Limit/8)
+	for last := min(h.Applied, n.Storage.DurableIndex); h.First <= last; h.First++ {
 		kept := h.Applied + 1 - h.First
-		if kept <= n.Options.CommitLogCount && h.Delivered <= most || h.Delivered+int(kept)*entryBytes <= min(most, h.Compaction.SnapshotSize) {
+		if kept <= n.Options.CommitLogCount && h.DeliveredBytes <= maxBytes || h.DeliveredBytes+int(kept)*entryOverheadBytes <= min(maxBytes, h.Compaction.SnapshotSize) {
 			break
 		}
-		let := h.Entries[count].Transaction.(Transaction)
-		h.Base, h.BaseNonce = let.Zxid, let.Nonce
-		h.Delivered -= kv.SizeOf(let.Command)
+		discarded := h.Entries[count].Transaction.(Transaction)
+		h.Base, h.BaseNonce = discarded.Zxid, discarded.Nonce
+		h.DeliveredBytes -= kv.SizeOf(discarded.Command)
 		count++
 	}
 	clear(h.Entries[:count])
 	h.Entries = h.Entries[count:]
 }
 
-// entryBytes is about how much memory an entry takes beside its command.
-const entryBytes = 256
+// entryOverheadBytes estimates the memory that a log entry takes in addition to its command.
+const entryOverheadBytes = 256
 
-// snapPatience is how many times longer than usual a leader keeps the log and defers a new
-// snapshot while it is sending one: the receiver needs the log from that point on.
-// snapPatienceLeast is how many transactions it keeps, however small snapCount is: a busy
-// leader would otherwise outrun every snapshot that it sends, and the receiver would never join.
-const snapPatience, snapPatienceLeast = 8, 1000
+const (
+	// snapshotDelayFactor is how many times longer than usual a leader keeps its log and defers
+	// the next snapshot while it sends a snapshot. The receiver needs the log from that point on.
+	snapshotDelayFactor = 8
+	// minSnapshotDelay is the minimum number of transactions that a leader keeps while it sends a
+	// snapshot. With a small snapCount, a busy leader would otherwise outrun every snapshot that
+	// it sends, and the receiver would never join.
+	minSnapshotDelay = 1000
+)
 
-// install replaces the whole log, which ends earlier, with a leader's snapshot. A crash
-// after the first write leaves a log that the snapshot covers.
-func (n *Node) install(s Snapshot, out *protocols.Effects) {
-	n.letGo()
+// installSnapshot replaces the node's state and entire log with a leader's snapshot. The snapshot
+// is written before the log is truncated, so a crash in between loses nothing.
+func (n *Node) installSnapshot(s Snapshot, out *protocols.Effects) {
+	n.discardDamagedTail()
 	n.Diverged = false
-	n.Saved = s
-	n.Stable.Queue(protocols.SaveSnapshot{Snapshot: s})
-	n.History.First, n.History.Entries = n.Stable.IndexFirst, nil
-	n.cutDisk(n.History.First)
-	n.restore(out)
-	n.Saved.State = nil
-	n.forget(0)
-	n.activate(s.Configuration, out)
+	n.SavedSnapshot = s
+	n.Storage.Queue(protocols.SaveSnapshot{Snapshot: s})
+	n.History.First, n.History.Entries = n.Storage.FirstIndex, nil
+	n.truncateDisk(n.History.First)
+	n.restoreSnapshot(out)
+	n.SavedSnapshot.State = nil
+	n.dropPendingAfter(0)
+	n.activateConfiguration(s.Configuration, out)
 }
 
-// restore resets the state to the saved snapshot, before all entries.
-func (n *Node) restore(out *protocols.Effects) {
+// restoreSnapshot resets the state machine and the sessions to the saved snapshot, and marks all
+// entries of the log as undelivered.
+func (n *Node) restoreSnapshot(out *protocols.Effects) {
 	h := &n.History
-	h.Base, h.BaseNonce = n.Saved.Base, n.Saved.BaseNonce
-	h.Applied, h.Snapshot = h.First-1, h.First-1
-	h.Delivered = 0
-	h.Compaction.Reset(n.Saved.State)
+	h.Base, h.BaseNonce = n.SavedSnapshot.Base, n.SavedSnapshot.BaseNonce
+	h.Applied, h.SnapshotIndex = h.First-1, h.First-1
+	h.DeliveredBytes = 0
+	h.Compaction.Reset(n.SavedSnapshot.State)
 	h.Compaction.Stagger(n.Position, len(n.Nodes))
-	n.Sessions.Restore(n.Saved.State)
-	out.Note(protocols.Note{Kind: protocols.Restored, Slot: uint64(n.Saved.Zxid)})
+	n.Sessions.Restore(n.SavedSnapshot.State)
+	out.Note(protocols.Note{Kind: protocols.Restored, Slot: uint64(n.SavedSnapshot.Zxid)})
 }

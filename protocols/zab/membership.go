@@ -15,44 +15,52 @@ import (
 // quorums), so that neither configuration's quorum can act on its own. Nodes that do not
 // vote are observers.
 
-// Configuration says who votes from a transaction on.
+// Configuration lists the voting members of the ensemble, as set by one transaction.
 type Configuration struct {
-	// Version is the zxid of that transaction, 0 for the configuration that
-	// the ensemble began with.
+	// Version is the zxid of that transaction, or 0 for the initial configuration.
 	Version Zxid
+	// Members lists the nodes that vote.
 	Members []protocols.NodeID
-	// Disks are those with which the members vote, in the order of Members; nil stands for
-	// the ones that they began with.
+	// Disks holds the serial of the disk with which each member votes, in the order of Members. Nil
+	// means that all members have their original disks.
 	Disks []uint64
 }
 
+// configurationOf returns the configuration that command sets in the transaction with the zxid
+// version.
 func configurationOf(version Zxid, command protocols.Reconfigure) Configuration {
 	return Configuration{Version: version, Members: command.Members, Disks: command.Disks}
 }
 
-// Electorate is a configuration prepared for counting votes.
-type Electorate struct {
+// QuorumVerifier is a configuration prepared for counting votes, like ZooKeeper's class of that
+// name.
+type QuorumVerifier struct {
+	// Configuration lists the members whose votes count.
 	Configuration Configuration
-	// Voters gives, by position, the disk a node votes with, or noDisk. Quorum is the size
-	// of a majority; 0 means no configuration.
-	Voters []Disk
+	// Voters holds, by position, the disk with which each node votes, or noDisk for a non-member.
+	Voters []DiskID
+	// Quorum is the size of a majority of the members. It is 0 if there is no configuration.
 	Quorum int
 }
 
-// Disk is the serial of a node's disk (protocols.Disk), or one of these.
-type Disk uint64
+// DiskID identifies a node's disk. It is a protocols.Disk.Serial, or one of noDisk, damagedDisk and
+// unknownDisk.
+type DiskID uint64
 
 const (
-	noDisk      Disk = math.MaxUint64 // of who does not vote
-	damagedDisk      = noDisk - 1     // of a node that cannot tell how long its log was: nobody votes with it
-	unknownDisk      = noDisk - 2     // of a node that was not heard yet
+	// noDisk stands for the voting disk of a node that is not a member.
+	noDisk DiskID = math.MaxUint64
+	// damagedDisk is reported by a node that cannot tell how long its log was. It never has a vote.
+	damagedDisk = noDisk - 1
+	// unknownDisk stands for the disk of a node from which no message has arrived yet.
+	unknownDisk = noDisk - 2
 )
 
-// Damaged reports whether the node cannot tell how long its log was.
-func (d Disk) Damaged() bool { return d == damagedDisk }
+// Damaged reports whether d belongs to a node that cannot tell how long its damaged log was.
+func (d DiskID) Damaged() bool { return d == damagedDisk }
 
-// String names the disk.
-func (d Disk) String() string {
+// String returns the disk's serial, or "none", "damaged" or "unknown".
+func (d DiskID) String() string {
 	switch d {
 	case noDisk:
 		return "none"
@@ -64,144 +72,155 @@ func (d Disk) String() string {
 	return strconv.FormatUint(uint64(d), 10)
 }
 
-func (n *Node) electorate(c Configuration) Electorate {
-	e := Electorate{Configuration: c, Voters: slices.Repeat([]Disk{noDisk}, len(n.Nodes)), Quorum: len(c.Members)/2 + 1}
+// newQuorumVerifier prepares c for counting votes. It sets n.UnknownMember if c names a node that
+// is not in n.Nodes.
+func (n *Node) newQuorumVerifier(c Configuration) QuorumVerifier {
+	e := QuorumVerifier{Configuration: c, Voters: slices.Repeat([]DiskID{noDisk}, len(n.Nodes)), Quorum: len(c.Members)/2 + 1}
 	for i, id := range c.Members {
-		position, ok := n.lookup(id)
+		position, ok := n.positionOf(id)
 		if !ok {
-			n.Unknown = id
+			n.UnknownMember = id
 			continue
 		}
 		e.Voters[position] = 0
 		if c.Disks != nil {
-			e.Voters[position] = Disk(c.Disks[i])
+			e.Voters[position] = DiskID(c.Disks[i])
 		}
 	}
 	return e
 }
 
-// has reports whether a node's current disk is its voting disk.
-func (e *Electorate) has(disks []Disk, position int) bool {
+// isVoter reports whether the node at position is a member and has the disk that the configuration
+// names. The argument disks holds each node's current disk.
+func (e *QuorumVerifier) isVoter(disks []DiskID, position int) bool {
 	return e.Voters[position] == disks[position]
 }
 
-// backed reports whether a majority of the voters backs something, with the disks that they
-// vote with.
-func (e *Electorate) backed(disks []Disk, backs func(position int) bool) bool {
+// containsQuorum reports whether supports is true for a majority of the members. A member counts
+// only if its current disk, given in disks, is the one that the configuration names.
+func (e *QuorumVerifier) containsQuorum(disks []DiskID, supports func(position int) bool) bool {
 	count := 0
 	for p := range e.Voters {
-		if e.has(disks, p) && backs(p) {
+		if e.isVoter(disks, p) && supports(p) {
 			count++
 		}
 	}
 	return count >= e.Quorum
 }
 
-// quorum reports whether a quorum backs something: of the active configuration,
-// and of a pending one.
-func (n *Node) quorum(backs func(position int) bool) bool {
-	return n.Active.backed(n.Disks, backs) && (n.Pending.Quorum == 0 || n.Pending.backed(n.Disks, backs))
+// hasQuorum reports whether supports is true for a quorum of the active configuration, and for a
+// quorum of the pending configuration if there is one.
+func (n *Node) hasQuorum(supports func(position int) bool) bool {
+	return n.ActiveConfig.containsQuorum(n.Disks, supports) && (n.PendingConfig.Quorum == 0 || n.PendingConfig.containsQuorum(n.Disks, supports))
 }
 
-// voter reports whether a node votes, in either configuration.
-func (n *Node) voter(position int) bool {
-	return n.Active.has(n.Disks, position) || n.Pending.Quorum > 0 && n.Pending.has(n.Disks, position)
+// isVoter reports whether the node at position has a vote, with its current disk, in the active or
+// the pending configuration.
+func (n *Node) isVoter(position int) bool {
+	return n.ActiveConfig.isVoter(n.Disks, position) || n.PendingConfig.Quorum > 0 && n.PendingConfig.isVoter(n.Disks, position)
 }
 
-// member reports whether a node is in either configuration, with whatever disk.
-func (n *Node) member(position int) bool {
-	return n.Active.Voters[position] != noDisk || n.Pending.Quorum > 0 && n.Pending.Voters[position] != noDisk
+// isMember reports whether the active or the pending configuration names the node at position, with
+// any disk.
+func (n *Node) isMember(position int) bool {
+	return n.ActiveConfig.Voters[position] != noDisk || n.PendingConfig.Quorum > 0 && n.PendingConfig.Voters[position] != noDisk
 }
 
-// eligible reports whether this node may be elected: it is a member with its voting disk
-// and an intact log.
-func (n *Node) eligible() bool {
-	return n.Had == 0 && (n.Active.Voters[n.Position] == n.Serial ||
-		n.Pending.Quorum > 0 && n.Pending.Voters[n.Position] == n.Serial)
+// isEligible reports whether this node may be elected. It must be a member, with the disk that the
+// configuration names and an intact log.
+func (n *Node) isEligible() bool {
+	return n.LastZxidBeforeDamage == 0 && (n.ActiveConfig.Voters[n.Position] == n.DiskSerial ||
+		n.PendingConfig.Quorum > 0 && n.PendingConfig.Voters[n.Position] == n.DiskSerial)
 }
 
 // Repaired implements protocols.Repairable.
 func (n *Node) Repaired() bool {
-	return !n.Halted && n.Had == 0 && (!n.member(n.Position) || n.Active.has(n.Disks, n.Position))
+	return !n.Halted && n.LastZxidBeforeDamage == 0 && (!n.isMember(n.Position) || n.ActiveConfig.isVoter(n.Disks, n.Position))
 }
 
-// presume assumes that members have their voting disks until they are heard from.
-func (n *Node) presume() {
-	for _, e := range []*Electorate{&n.Active, &n.Pending} {
+// assumeVotingDisks resets n.Disks to assume that each member has the disk that the configuration
+// names, until that member reports otherwise.
+func (n *Node) assumeVotingDisks() {
+	for _, e := range []*QuorumVerifier{&n.ActiveConfig, &n.PendingConfig} {
 		for p, disk := range e.Voters {
 			if disk != noDisk {
 				n.Disks[p] = disk
 			}
 		}
 	}
-	n.identify()
+	n.updateOwnDisk()
 }
 
-// tellLost reports, once, that no quorum can form until lost disks return, and whose they are.
-func (n *Node) tellLost(out *protocols.Effects) {
-	lost := !n.quorum(func(int) bool { return true })
-	if lost && !n.Bereft {
-		var whose []protocols.NodeID
+// reportQuorumLoss emits a note, once, if so many members have lost their disks that no quorum can
+// form. The note names those members.
+func (n *Node) reportQuorumLoss(out *protocols.Effects) {
+	lost := !n.hasQuorum(func(int) bool { return true })
+	if lost && !n.QuorumLossReported {
+		var lostMembers []protocols.NodeID
 		for p, id := range n.Nodes {
-			if n.member(p) && !n.voter(p) {
-				whose = append(whose, id)
+			if n.isMember(p) && !n.isVoter(p) {
+				lostMembers = append(lostMembers, id)
 			}
 		}
-		out.Note(protocols.QuorumLostNote(whose))
+		out.Note(protocols.QuorumLostNote(lostMembers))
 	}
-	n.Bereft = lost
+	n.QuorumLossReported = lost
 }
 
-// identify sets the node's identity from its current disk.
-func (n *Node) identify() {
-	n.Disks[n.Position] = n.Serial
-	if n.Had == unknown {
+// updateOwnDisk sets the disk that this node reports to others: its serial, or damagedDisk if the
+// former length of its log is unknown.
+func (n *Node) updateOwnDisk() {
+	n.Disks[n.Position] = n.DiskSerial
+	if n.LastZxidBeforeDamage == unknownZxid {
 		n.Disks[n.Position] = damagedDisk
 	}
 }
 
-// seen is the version of the last configuration in the log.
-func (n *Node) seen() Zxid {
-	return max(n.Active.Configuration.Version, n.Pending.Configuration.Version)
+// lastSeenVersion returns the version of the last configuration in the log, whether committed or
+// not.
+func (n *Node) lastSeenVersion() Zxid {
+	return max(n.ActiveConfig.Configuration.Version, n.PendingConfig.Configuration.Version)
 }
 
-// learnerRole is the role of this node under a leader.
+// learnerRole returns FollowingLeader if this node has a vote, and ObservingLeader otherwise.
 func (n *Node) learnerRole() Role {
-	if n.voter(n.Position) {
+	if n.isVoter(n.Position) {
 		return FollowingLeader
 	}
 	return ObservingLeader
 }
 
-// configure takes note of a transaction that is new in the log, if it decides a
-// configuration.
-func (n *Node) configure(zxid Zxid, transaction *Transaction) {
+// trackConfiguration must be called for each transaction that is added to the log. If the
+// transaction changes the members, its configuration becomes the pending one.
+func (n *Node) trackConfiguration(zxid Zxid, transaction *Transaction) {
 	command, ok := transaction.Command.(protocols.Reconfigure)
-	if !ok || zxid <= n.Active.Configuration.Version {
+	if !ok || zxid <= n.ActiveConfig.Configuration.Version {
 		return
 	}
-	if n.Pending.Quorum > 0 {
-		n.Active = n.Pending // committed, or this one would not be here
+	if n.PendingConfig.Quorum > 0 {
+		n.ActiveConfig = n.PendingConfig // A leader proposes a configuration only when the previous one is committed.
 	}
-	n.Pending = n.electorate(configurationOf(zxid, command))
+	n.PendingConfig = n.newQuorumVerifier(configurationOf(zxid, command))
 }
 
-// forget takes note that the log was cut after a zxid.
-func (n *Node) forget(after Zxid) {
-	if n.Pending.Configuration.Version > after {
-		n.Pending = Electorate{}
+// dropPendingAfter discards the pending configuration if its transaction is later than the zxid
+// after, at which the log was truncated.
+func (n *Node) dropPendingAfter(after Zxid) {
+	if n.PendingConfig.Configuration.Version > after {
+		n.PendingConfig = QuorumVerifier{}
 	}
 }
 
-// activate takes note that the configuration of a version is committed.
-func (n *Node) activate(c Configuration, out *protocols.Effects) {
-	if c.Version <= n.Active.Configuration.Version {
+// activateConfiguration makes the committed configuration c the active one, unless the active one
+// is at least as recent.
+func (n *Node) activateConfiguration(c Configuration, out *protocols.Effects) {
+	if c.Version <= n.ActiveConfig.Configuration.Version {
 		return
 	}
-	if n.Pending.Configuration.Version <= c.Version {
-		n.Pending = Electorate{}
+	if n.PendingConfig.Configuration.Version <= c.Version {
+		n.PendingConfig = QuorumVerifier{}
 	}
-	n.Active = n.electorate(c)
+	n.ActiveConfig = n.newQuorumVerifier(c)
 	out.Note(protocols.Note{
 		Kind: protocols.MembershipChanged, Term: uint64(c.Version.Epoch()), Slot: uint64(c.Version),
 		Value: protocols.Reconfigure{Members: slices.Clone(c.Members), Disks: slices.Clone(c.Disks)},
@@ -214,53 +233,54 @@ func (n *Node) activate(c Configuration, out *protocols.Effects) {
 // they can go on at once. From then on, commits need a quorum of both the old and the new
 // members. The leader announces its commit with COMMITANDACTIVATE and INFORMANDACTIVATE.
 
-// reconfigure proposes new members. If it cannot, it returns the reason.
+// reconfigure proposes the new members in command, on behalf of the request w. It returns "" on
+// success, and otherwise the refusal to send to the client.
 func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocols.Effects) (refusal string) {
-	g := &n.Leading
+	leading := &n.Leading
 	switch {
 	case !protocols.ValidMembers(command.Members, n.Nodes):
 		return protocols.Aborted
-	case n.Pending.Quorum > 0:
+	case n.PendingConfig.Quorum > 0:
 		return protocols.Conflict
 	}
-	command.Disks = n.disksOf(command.Members)
-	if slices.ContainsFunc(command.Disks, func(d uint64) bool { return Disk(d) == damagedDisk || Disk(d) == unknownDisk }) {
-		return protocols.NoQuorum // the new members would wait for a vote that nobody has
+	command.Disks = n.votingDisks(command.Members)
+	if slices.ContainsFunc(command.Disks, func(d uint64) bool { return DiskID(d) == damagedDisk || DiskID(d) == unknownDisk }) {
+		return protocols.NoQuorum // A member without a usable disk could never vote.
 	}
-	next := n.electorate(configurationOf(0, command))
+	next := n.newQuorumVerifier(configurationOf(0, command))
 	acknowledges := func(p int) bool {
-		return p == n.Position || g.Learners[p].Stage == Serving && (next.has(n.Disks, p) || n.voter(p))
+		return p == n.Position || leading.Learners[p].Stage == Serving && (next.isVoter(n.Disks, p) || n.isVoter(p))
 	}
-	if !next.backed(n.Disks, acknowledges) || !n.Active.backed(n.Disks, acknowledges) {
+	if !next.containsQuorum(n.Disks, acknowledges) || !n.ActiveConfig.containsQuorum(n.Disks, acknowledges) {
 		return protocols.NoQuorum
 	}
-	for p := range g.Learners {
-		if g.Learners[p].Stage >= Syncing && next.has(n.Disks, p) && !n.voter(p) {
-			n.enlist(p, out)
+	for p := range leading.Learners {
+		if leading.Learners[p].Stage >= NewLeaderSent && next.isVoter(n.Disks, p) && !n.isVoter(p) {
+			n.sendOutstandingProposals(p, out)
 		}
 	}
 	n.broadcast(w.Client, w.Request, command, out)
 	return ""
 }
 
-// enlist sends the uncommitted proposals to a learner that will vote, and so get proposals,
-// from now on.
-func (n *Node) enlist(position int, out *protocols.Effects) {
-	g := &n.Leading
-	for _, entry := range n.History.between(g.Learners[position].Sent, n.History.Last()) {
-		out.Send(n.Nodes[position], Propose{Epoch: g.Epoch, Transaction: entry.Transaction})
+// sendOutstandingProposals sends the uncommitted proposals to the learner at position, which was an
+// observer and will receive proposals from now on.
+func (n *Node) sendOutstandingProposals(position int, out *protocols.Effects) {
+	leading := &n.Leading
+	for _, entry := range n.History.entriesBetween(leading.Learners[position].LastSent, n.History.Last()) {
+		out.Send(n.Nodes[position], Propose{Epoch: leading.Epoch, Transaction: entry.Transaction})
 	}
 }
 
-// disksOf returns the disks that nodes will vote with: their current ones or, for members
-// that are not synchronized, the ones they voted with before.
-func (n *Node) disksOf(members []protocols.NodeID) []uint64 {
+// votingDisks returns the disk with which each of members will vote in a new configuration. That is
+// its current disk, except that an existing member that is not synchronized keeps its former one.
+func (n *Node) votingDisks(members []protocols.NodeID) []uint64 {
 	disks := make([]uint64, len(members))
 	for i, id := range members {
-		p, _ := n.lookup(id)
+		p, _ := n.positionOf(id)
 		disks[i] = uint64(n.Disks[p])
-		if away := p != n.Position && n.Leading.Learners[p].Stage != Serving; away && n.Active.Voters[p] != noDisk {
-			disks[i] = uint64(n.Active.Voters[p])
+		if away := p != n.Position && n.Leading.Learners[p].Stage != Serving; away && n.ActiveConfig.Voters[p] != noDisk {
+			disks[i] = uint64(n.ActiveConfig.Voters[p])
 		}
 	}
 	return disks
@@ -274,27 +294,26 @@ func (n *Node) disksOf(members []protocols.NodeID) []uint64 {
 // earlier disks. The lost disk's promises still count for any node that heard them, like
 // those of a node that never comes back. If a majority of the disks is lost, the nodes wait.
 
-// readmit proposes that members vote with their current disks, if a member whose disk has
-// changed is synchronized.
-func (n *Node) readmit(out *protocols.Effects) {
-	if n.Phase != Broadcast || n.closing() {
+// readmitReplacedDisks proposes a configuration with the same members and their current disks, if a
+// member with a replaced disk has been synchronized.
+func (n *Node) readmitReplacedDisks(out *protocols.Effects) {
+	if n.Phase != Broadcast || n.isHandingOver() {
 		return
 	}
 	for p, l := range n.Leading.Learners {
-		if l.Stage == Serving && n.Active.Voters[p] != noDisk && !n.Active.has(n.Disks, p) && n.Disks[p] != damagedDisk {
-			n.reconfigure(Write{}, protocols.Reconfigure{Members: n.Active.Configuration.Members}, out)
+		if l.Stage == Serving && n.ActiveConfig.Voters[p] != noDisk && !n.ActiveConfig.isVoter(n.Disks, p) && n.Disks[p] != damagedDisk {
+			n.reconfigure(Write{}, protocols.Reconfigure{Members: n.ActiveConfig.Configuration.Members}, out)
 			return
 		}
 	}
 }
 
-// pendingIs reports whether the pending configuration is what a client's request
-// asked for.
-func (n *Node) pendingIs(w Write) bool {
-	if n.Pending.Quorum == 0 {
+// isPendingRequest reports whether the pending configuration was proposed for the request w.
+func (n *Node) isPendingRequest(w Write) bool {
+	if n.PendingConfig.Quorum == 0 {
 		return false
 	}
-	entries := n.History.Entries[n.History.upTo(n.Pending.Configuration.Version-1):]
+	entries := n.History.Entries[n.History.countUpTo(n.PendingConfig.Configuration.Version-1):]
 	if len(entries) == 0 {
 		return false
 	}
@@ -304,28 +323,29 @@ func (n *Node) pendingIs(w Write) bool {
 
 // commitPending commits everything up to the pending configuration, which becomes active.
 func (n *Node) commitPending(out *protocols.Effects) {
-	g := &n.Leading
-	g.Committed = n.Pending.Configuration.Version
-	for p := range g.Learners {
-		if n.voter(p) { // who is an observer from now on has got all proposals
-			g.Learners[p].Sent = n.History.Last()
+	leading := &n.Leading
+	leading.Committed = n.PendingConfig.Configuration.Version
+	for p := range leading.Learners {
+		if n.isVoter(p) { // A voter that now becomes an observer has received all proposals.
+			leading.Learners[p].LastSent = n.History.Last()
 		}
 	}
-	n.tellCommitted(true, out)
-	n.deliver(g.Committed, out)
+	n.announceCommit(true, out)
+	n.deliver(leading.Committed, out)
 }
 
-// takeLearnerRole makes a follower an observer, or the other way round, if the
-// members say so.
-func (n *Node) takeLearnerRole(out *protocols.Effects) {
-	if role := n.learnerRole(); n.learns() && role != n.Role {
+// updateLearnerRole turns a follower into an observer, or an observer into a follower, if the
+// configuration requires it.
+func (n *Node) updateLearnerRole(out *protocols.Effects) {
+	if role := n.learnerRole(); n.isLearner() && role != n.Role {
 		n.Role = role
 		out.Note(protocols.Note{Kind: protocols.Role, Text: role.String()})
 	}
 }
 
-// atLearner: the learner drops a request that the leader will not propose.
-func (m Refused) atLearner(n *Node, out *protocols.Effects) {
+// handleAtLearner drops the write that the leader will not propose, and passes any refusal on to
+// the client.
+func (m RequestRefused) handleAtLearner(n *Node, out *protocols.Effects) {
 	at := slices.IndexFunc(n.Writes, func(w Write) bool {
 		return w.Client == m.Client && w.Request == m.Request
 	})

@@ -13,147 +13,178 @@ import (
 // are recognised: a notification names its round, CLOSE and FOLLOWERINFO the attempt, and
 // the others the epoch or both. The comments give the names of ZooKeeper's packets.
 
-// Notification is a vote of fast leader election.
+// Notification carries a node's vote in fast leader election.
 type Notification struct {
-	// Disk is the sender's, see Node.Disks.
-	Disk Disk
+	// Disk identifies the sender's disk; see Node.Disks.
+	Disk DiskID
 	// State is the sender's role.
 	State Role
-	Vote  Vote
-	// Configuration is the sender's active one, or zero if that is still the ensemble's
-	// initial one. Seen is the version of the last configuration in its log.
+	// Vote names the leader that the sender supports.
+	Vote Vote
+	// Configuration is the sender's active configuration, or zero if that is still the initial one.
 	Configuration Configuration
-	Seen          Zxid
+	// LastSeenVersion is the version of the last configuration in the sender's log.
+	LastSeenVersion Zxid
 }
 
-// Vote proposes a leader.
+// Vote proposes a leader in fast leader election.
 type Vote struct {
-	// Leader is 0 in the vote of a node that does not count.
+	// Leader is the proposed leader. It is 0 if the voter cannot lead and supports no other node
+	// yet.
 	Leader protocols.NodeID
 	// Zxid is the last zxid in the proposed leader's log.
 	Zxid Zxid
-	// Round is the election's number (logical clock).
+	// Round is the number of the election (ZooKeeper's logical clock).
 	Round uint64
 	// PeerEpoch is the proposed leader's current epoch or, once an epoch is established,
 	// that epoch.
 	PeerEpoch Epoch
 }
 
-// FollowerInfo (FOLLOWERINFO) begins an attempt to follow.
+// FollowerInfo (FOLLOWERINFO) is the first message of a node's attempt to follow a leader.
 type FollowerInfo struct {
-	Disk          Disk
-	Attempt       uint64
+	// Disk identifies the sender's disk; see Node.Disks.
+	Disk DiskID
+	// Attempt is the number of this attempt, which later messages repeat.
+	Attempt uint64
+	// AcceptedEpoch is the highest epoch that the sender has accepted.
 	AcceptedEpoch Epoch
-	// Version is that of the sender's active configuration.
+	// Version is the version of the sender's active configuration.
 	Version Zxid
-	// HandedOver is the epoch whose leader named the receiver its successor,
-	// or 0.
-	HandedOver Epoch
-	// StarvedBytes is the size from which on the writes that the sender forwarded to this leader
-	// in earlier attempts were lost, or 0 if none were.
+	// HandoverEpoch is the epoch whose leader named the receiver as its successor, or 0.
+	HandoverEpoch Epoch
+	// StarvedBytes is 0 unless writes that the sender forwarded to this leader in earlier attempts
+	// were lost. Then it is the size in bytes at which the losses begin.
 	StarvedBytes int
 }
 
-// ObserverInfo (OBSERVERINFO) begins an attempt of a node that does not vote.
+// ObserverInfo (OBSERVERINFO) is the FollowerInfo of a node that does not vote.
 type ObserverInfo FollowerInfo
 
 // LeaderInfo (LEADERINFO) asks a follower to accept an epoch.
 type LeaderInfo struct {
+	// Attempt is the number of the follower's attempt to join.
 	Attempt uint64
-	Epoch   Epoch
+	// Epoch is the epoch that the leader proposes.
+	Epoch Epoch
 }
 
-// AckEpoch (ACKEPOCH) promises that the sender will not go back before Epoch, and reports
-// the length of its history.
+// AckEpoch (ACKEPOCH) promises that the sender will take part in no epoch below Epoch, and reports
+// how recent its history is.
 type AckEpoch struct {
+	// Attempt is the number of the sender's attempt to join.
 	Attempt uint64
-	Epoch   Epoch
-	// Counted is false if the sender had accepted Epoch before, or cannot tell how long its
-	// log was: it may join then, but does not count (ZooKeeper sends the current epoch -1).
-	Counted      bool
+	// Epoch is the epoch that the sender has accepted.
+	Epoch Epoch
+	// CountsForQuorum is false if the sender had accepted Epoch before, or cannot tell how long its
+	// damaged log was. The sender may still join. (ZooKeeper sends the current epoch -1 in that
+	// case.)
+	CountsForQuorum bool
+	// CurrentEpoch is the epoch of the last leader whose history the sender adopted.
 	CurrentEpoch Epoch
-	LastZxid     Zxid
-	// Had is Node's Had: the leader must have that much, too.
-	Had Zxid
-	// Diverged asks for SNAP.
+	// LastZxid is the end of the sender's log.
+	LastZxid Zxid
+	// LastZxidBeforeDamage is the sender's Node.LastZxidBeforeDamage. The leader's history must
+	// reach that far too.
+	LastZxidBeforeDamage Zxid
+	// Diverged is true if the sender needs a snapshot because its log conflicts with the leader's.
 	Diverged bool
 }
 
 // Diff (DIFF) tells a follower to keep its whole log; proposals follow.
 type Diff struct {
+	// Attempt is the number of the follower's attempt to join.
 	Attempt uint64
-	Epoch   Epoch
-	// Zxid is the end of the follower's log; Nonce is its nonce in the leader's log.
-	Zxid  Zxid
+	// Epoch is the leader's epoch.
+	Epoch Epoch
+	// Zxid is the last transaction that the follower keeps.
+	Zxid Zxid
+	// Nonce is the nonce of that transaction in the leader's log (divergence.go).
 	Nonce protocols.Nonce
 }
 
-// Trunc (TRUNC) tells a follower to cut its log after Zxid; proposals follow.
+// Trunc (TRUNC) tells a follower to truncate its log after Zxid; proposals follow.
 type Trunc Diff
 
-// Snap (SNAP) tells a follower that the whole state is coming, in parts, to replace its
-// log; proposals follow.
+// Snap (SNAP) tells a follower that a snapshot will replace its log. The snapshot follows in
+// SnapPart messages, and then come proposals.
 type Snap struct {
+	// Attempt is the number of the follower's attempt to join.
 	Attempt uint64
-	Epoch   Epoch
-	// Zxid is the last transaction that the state includes, Nonce that transaction's,
-	// Configuration the one that was active then.
-	Zxid          Zxid
-	Nonce         protocols.Nonce
+	// Epoch is the leader's epoch.
+	Epoch Epoch
+	// Zxid is the last transaction that the snapshot includes.
+	Zxid Zxid
+	// Nonce is the nonce of that transaction.
+	Nonce protocols.Nonce
+	// Configuration is the configuration that was active at Zxid.
 	Configuration Configuration
 }
 
-// SnapPart is one part of the state.
+// SnapPart carries one part of the snapshot that a Snap message announced.
 type SnapPart struct {
+	// Attempt is the number of the follower's attempt to join.
 	Attempt uint64
-	Epoch   Epoch
-	Chunk   kv.Chunk
+	// Epoch is the leader's epoch.
+	Epoch Epoch
+	// Chunk holds the part's data and its position in the snapshot.
+	Chunk kv.Chunk
 }
 
 // SnapshotChunk implements kv.ChunkCarrier.
 func (m SnapPart) SnapshotChunk() kv.Chunk { return m.Chunk }
 
-// SnapNext asks for more parts. ZooKeeper leaves that to TCP, and to a thread for each
-// learner; here the leader would have to hold the whole snapshot ready to be sent.
+// SnapNext acknowledges parts of a snapshot and requests more. ZooKeeper leaves this flow control
+// to TCP and to a thread for each learner. Without SnapNext, the leader would have to queue the
+// entire snapshot at once.
 type SnapNext struct {
+	// Attempt is the number of the sender's attempt to join.
 	Attempt uint64
-	Epoch   Epoch
-	// Received is how many have come.
+	// Epoch is the leader's epoch.
+	Epoch Epoch
+	// Received is the number of parts that have arrived.
 	Received uint32
 }
 
-// NewLeader (NEWLEADER) ends the history that the follower has to adopt.
+// NewLeader (NEWLEADER) marks the end of the history that a follower must adopt.
 type NewLeader struct {
+	// Attempt is the number of the follower's attempt to join.
 	Attempt uint64
-	Epoch   Epoch
-	// Zxid is the last of that history.
+	// Epoch is the leader's epoch.
+	Epoch Epoch
+	// Zxid is the last transaction of that history.
 	Zxid Zxid
 }
 
-// AckNewLeader (ACK of NEWLEADER) reports that the sender has written the history to disk,
-// and then Epoch as its current epoch. Zxid is the last zxid on that disk.
+// AckNewLeader (ACK of NEWLEADER) reports that the sender has written the leader's history to disk,
+// and then Epoch as its current epoch.
 type AckNewLeader struct {
-	// Disk is the sender's, which is not damaged any more, see Node.Disks.
-	Disk    Disk
+	// Disk identifies the sender's disk, which is no longer damaged; see Node.Disks.
+	Disk DiskID
+	// Attempt is the number of the sender's attempt to join.
 	Attempt uint64
-	Epoch   Epoch
-	Zxid    Zxid
+	// Epoch is the leader's epoch.
+	Epoch Epoch
+	// Zxid is the last zxid on the sender's disk.
+	Zxid Zxid
 }
 
 // UpToDate (UPTODATE) announces that the epoch is established and the follower may serve.
 type UpToDate struct {
+	// Attempt is the number of the follower's attempt to join.
 	Attempt uint64
-	Epoch   Epoch
+	// Epoch is the established epoch.
+	Epoch Epoch
 	// Committed is the last zxid committed.
 	Committed Zxid
 }
 
-// Propose (PROPOSAL) carries a transaction.
+// Propose (PROPOSAL) asks a follower to log a transaction.
 type Propose struct {
-	// Epoch is that of the sender; in a DIFF the transaction's may be older.
+	// Epoch is the leader's epoch. During synchronization the transaction's epoch may be older.
 	Epoch Epoch
-	// Transaction is a Transaction. It is an interface so that one copy
-	// serves the log, the disk, all peers and all notes.
+	// Transaction always holds a value of type Transaction. The field is an interface so that the
+	// log, the disk, all peers and all notes share one copy.
 	Transaction protocols.Record
 }
 
@@ -162,35 +193,44 @@ type Ack Commit
 
 // Commit (COMMIT) announces that everything up to Zxid is committed.
 type Commit struct {
+	// Epoch is the leader's epoch.
 	Epoch Epoch
-	Zxid  Zxid
+	// Zxid is the last transaction that the message covers.
+	Zxid Zxid
 }
 
-// CommitAndActivate (COMMITANDACTIVATE) is the Commit of a configuration.
+// CommitAndActivate (COMMITANDACTIVATE) is a Commit whose last transaction changes the
+// configuration.
 type CommitAndActivate Commit
 
 // Inform (INFORM) carries a committed transaction to an observer.
 type Inform struct {
+	// Epoch is the leader's epoch.
 	Epoch Epoch
-	// Transaction is a Transaction, see Propose.
+	// Transaction always holds a value of type Transaction; see Propose.
 	Transaction protocols.Record
 }
 
-// InformAndActivate (INFORMANDACTIVATE) is the Inform of a configuration.
+// InformAndActivate (INFORMANDACTIVATE) is an Inform whose transaction changes the configuration.
 type InformAndActivate Inform
 
-// HandOver announces that the whole epoch is committed, and names the next leader. It plays
-// the role of the designated leader in ZooKeeper's COMMITANDACTIVATE.
+// HandOver announces that all transactions of an epoch are committed, and names the next leader.
+// ZooKeeper has a "designated leader" in COMMITANDACTIVATE for this purpose.
 type HandOver struct {
-	Epoch  Epoch
+	// Epoch is the epoch that ends.
+	Epoch Epoch
+	// Leader is the successor, which may be the sender itself.
 	Leader protocols.NodeID
 }
 
-// Ping (PING) asks for a sign of life.
+// Ping (PING) is the leader's heartbeat. A learner answers it with Pong.
 type Ping struct {
+	// Epoch is the leader's epoch.
 	Epoch Epoch
+	// Round numbers the leader's rounds of pings, which also confirm reads (read.go).
 	Round uint64
-	// Padding is empty unless the leader tests large messages (gray.go).
+	// Padding is empty unless the leader tests whether large messages get through
+	// (gray_failure.go).
 	Padding grayfailure.Padding
 }
 
@@ -198,108 +238,141 @@ type Ping struct {
 // in Epoch.
 type Pong Ping
 
-// Touch lists clients that the sender heard from and the leader did not. In ZooKeeper the
-// answer to PING does this.
+// Touch keeps alive the sessions of clients that have contacted the sender but not the leader. In
+// ZooKeeper the answer to PING does this.
 type Touch struct {
-	Epoch   Epoch
+	// Epoch is the leader's epoch.
+	Epoch Epoch
+	// Clients lists the clients that were active since the last ping.
 	Clients []protocols.ClientID
 }
 
 // Request (REQUEST) forwards a client's command to the leader.
 type Request struct {
-	Epoch   Epoch
-	Client  protocols.ClientID
+	// Epoch is the leader's epoch.
+	Epoch Epoch
+	// Client is the client that sent the command.
+	Client protocols.ClientID
+	// Request is the client's sequence number for the command.
 	Request uint64
+	// Command is the write to propose.
 	Command protocols.Command
 }
 
-// Refused answers a Request that the leader does not propose. Without a Refusal
-// the same request was proposed before.
-type Refused struct {
-	Epoch   Epoch
-	Client  protocols.ClientID
+// RequestRefused tells a learner that the leader will not propose a forwarded Request.
+type RequestRefused struct {
+	// Epoch is the leader's epoch.
+	Epoch Epoch
+	// Client is the client that sent the request.
+	Client protocols.ClientID
+	// Request is the client's sequence number for the request.
 	Request uint64
+	// Refusal is the reason to give to the client. It is empty if the same request is already
+	// proposed.
 	Refusal string
 }
 
-// ReadIndex (SYNC, to the leader) asks how far to apply before a read.
+// ReadIndex (SYNC, sent to the leader) asks up to which zxid the sender must apply transactions
+// before it answers a read.
 type ReadIndex struct {
+	// Epoch is the leader's epoch.
 	Epoch Epoch
-	// Client is the asker; the leader counts this as a sign of life.
+	// Client is the client that reads. The leader keeps its session alive.
 	Client protocols.ClientID
+	// Number is the sender's sequence number for the read.
 	Number uint64
 }
 
-// ReadIndexReply (SYNC, to the follower) answers a ReadIndex and all before it.
+// ReadIndexReply (SYNC, sent to the learner) answers a ReadIndex and all earlier ones.
 type ReadIndexReply struct {
-	Epoch  Epoch
+	// Epoch is the leader's epoch.
+	Epoch Epoch
+	// Number is the sequence number of the last read that may be answered.
 	Number uint64
-	// Zxid is the last one that was committed when the leader got the
-	// ReadIndex.
+	// Zxid is the last zxid that was committed when the leader received the ReadIndex.
 	Zxid Zxid
 }
 
-// Close ends an attempt, from either side, as closing a connection does in
-// ZooKeeper.
+// Close ends an attempt to follow a leader. Either side may send it, where ZooKeeper would close
+// the connection.
 type Close struct {
+	// Attempt is the number of the attempt that ends.
 	Attempt uint64
 }
 
-func (m Propose) of() (Epoch, uint64)           { return m.Epoch, 0 }
-func (m Commit) of() (Epoch, uint64)            { return m.Epoch, 0 }
-func (m Inform) of() (Epoch, uint64)            { return m.Epoch, 0 }
-func (m CommitAndActivate) of() (Epoch, uint64) { return m.Epoch, 0 }
-func (m InformAndActivate) of() (Epoch, uint64) { return m.Epoch, 0 }
-func (m Ping) of() (Epoch, uint64)              { return m.Epoch, 0 }
-func (m ReadIndexReply) of() (Epoch, uint64)    { return m.Epoch, 0 }
-func (m HandOver) of() (Epoch, uint64)          { return m.Epoch, 0 }
-func (m Refused) of() (Epoch, uint64)           { return m.Epoch, 0 }
-func (m Diff) of() (Epoch, uint64)              { return m.Epoch, m.Attempt }
-func (m Trunc) of() (Epoch, uint64)             { return m.Epoch, m.Attempt }
-func (m Snap) of() (Epoch, uint64)              { return m.Epoch, m.Attempt }
-func (m SnapPart) of() (Epoch, uint64)          { return m.Epoch, m.Attempt }
-func (m NewLeader) of() (Epoch, uint64)         { return m.Epoch, m.Attempt }
-func (m UpToDate) of() (Epoch, uint64)          { return m.Epoch, m.Attempt }
-func (m Ack) of() (Epoch, uint64)               { return m.Epoch, 0 }
-func (m Request) of() (Epoch, uint64)           { return m.Epoch, 0 }
-func (m Pong) of() (Epoch, uint64)              { return m.Epoch, 0 }
-func (m ReadIndex) of() (Epoch, uint64)         { return m.Epoch, 0 }
-func (m Touch) of() (Epoch, uint64)             { return m.Epoch, 0 }
-func (m AckEpoch) of() (Epoch, uint64)          { return m.Epoch, m.Attempt }
-func (m SnapNext) of() (Epoch, uint64)          { return m.Epoch, m.Attempt }
-func (m AckNewLeader) of() (Epoch, uint64)      { return m.Epoch, m.Attempt }
+func (m Propose) epochAndAttempt() (Epoch, uint64)           { return m.Epoch, 0 }
+func (m Commit) epochAndAttempt() (Epoch, uint64)            { return m.Epoch, 0 }
+func (m Inform) epochAndAttempt() (Epoch, uint64)            { return m.Epoch, 0 }
+func (m CommitAndActivate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+func (m InformAndActivate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+func (m Ping) epochAndAttempt() (Epoch, uint64)              { return m.Epoch, 0 }
+func (m ReadIndexReply) epochAndAttempt() (Epoch, uint64)    { return m.Epoch, 0 }
+func (m HandOver) epochAndAttempt() (Epoch, uint64)          { return m.Epoch, 0 }
+func (m RequestRefused) epochAndAttempt() (Epoch, uint64)    { return m.Epoch, 0 }
+func (m Diff) epochAndAttempt() (Epoch, uint64)              { return m.Epoch, m.Attempt }
+func (m Trunc) epochAndAttempt() (Epoch, uint64)             { return m.Epoch, m.Attempt }
+func (m Snap) epochAndAttempt() (Epoch, uint64)              { return m.Epoch, m.Attempt }
+func (m SnapPart) epochAndAttempt() (Epoch, uint64)          { return m.Epoch, m.Attempt }
+func (m NewLeader) epochAndAttempt() (Epoch, uint64)         { return m.Epoch, m.Attempt }
+func (m UpToDate) epochAndAttempt() (Epoch, uint64)          { return m.Epoch, m.Attempt }
+func (m Ack) of() (Epoch, uint64)                            { return m.Epoch, 0 }
+func (m Request) of() (Epoch, uint64)                        { return m.Epoch, 0 }
+func (m Pong) of() (Epoch, uint64)                           { return m.Epoch, 0 }
+func (m ReadIndex) of() (Epoch, uint64)                      { return m.Epoch, 0 }
+func (m Touch) of() (Epoch, uint64)                          { return m.Epoch, 0 }
+func (m AckEpoch) of() (Epoch, uint64)                       { return m.Epoch, m.Attempt }
+func (m SnapNext) of() (Epoch, uint64)                       { return m.Epoch, m.Attempt }
+func (m AckNewLeader) of() (Epoch, uint64)                   { return m.Epoch, m.Attempt }
 
-// CheckDurable implements protocols.DurableClaim: the leader is the first to accept its epoch.
+// CheckDurable implements protocols.DurableClaim. A leader must have its epoch on disk as
+// acceptedEpoch before it asks others to accept it.
 func (m LeaderInfo) CheckDurable(durable protocols.Disk) i18n.Message {
-	return protocols.Unless(metaOf(durable).AcceptedEpoch >= m.Epoch, "acceptedEpoch is not on disk")
+	return checkAcceptedEpoch(durable, m.Epoch)
 }
 
-// CheckDurable implements protocols.DurableClaim.
+// CheckDurable implements protocols.DurableClaim. The accepted epoch must be on disk.
 func (m AckEpoch) CheckDurable(durable protocols.Disk) i18n.Message {
-	return protocols.Unless(metaOf(durable).AcceptedEpoch >= m.Epoch, "acceptedEpoch is not on disk")
+	return checkAcceptedEpoch(durable, m.Epoch)
 }
 
-// CheckDurable implements protocols.DurableClaim.
+// CheckDurable implements protocols.DurableClaim. The history and currentEpoch must be on disk.
 func (m AckNewLeader) CheckDurable(durable protocols.Disk) i18n.Message {
-	if !holds(durable, m.Zxid) {
-		return i18n.Plain("the history is not on disk")
+	switch {
+	case !hasHistoryUpTo(durable, m.Zxid):
+		return i18n.New("zab.not-durable.history", "Zxid", m.Zxid)
+	case metaOf(durable).CurrentEpoch < m.Epoch:
+		return i18n.New("zab.not-durable.current-epoch", "Epoch", uint64(m.Epoch))
 	}
-	return protocols.Unless(metaOf(durable).CurrentEpoch >= m.Epoch, "currentEpoch is not on disk")
+	return i18n.Message{}
 }
 
-// CheckDurable implements protocols.DurableClaim.
+// CheckDurable implements protocols.DurableClaim. The acknowledged transaction must be on disk.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
-	return protocols.Unless(holds(durable, m.Zxid), "the transaction is not on disk")
+	if !hasHistoryUpTo(durable, m.Zxid) {
+		return i18n.New("zab.not-durable.transaction", "Zxid", m.Zxid)
+	}
+	return i18n.Message{}
 }
 
+// checkAcceptedEpoch returns a violation if the acceptedEpoch on disk is below epoch, and the zero
+// message otherwise.
+func checkAcceptedEpoch(durable protocols.Disk, epoch Epoch) i18n.Message {
+	if metaOf(durable).AcceptedEpoch < epoch {
+		return i18n.New("zab.not-durable.accepted-epoch", "Epoch", uint64(epoch))
+	}
+	return i18n.Message{}
+}
+
+// metaOf returns Zab's metadata on disk, or the zero value if there is none.
 func metaOf(disk protocols.Disk) Meta {
 	meta, _ := disk.Meta.(Meta)
 	return meta
 }
 
-// holds reports whether a disk has the history up to a zxid. Its log must continue from where
-// the snapshot says; a crash may have left earlier records there.
-func holds(disk protocols.Disk, zxid Zxid) bool {
+// hasHistoryUpTo reports whether disk holds every transaction up to zxid, in its snapshot or its
+// log. The log must continue the snapshot without a gap. It may begin with older records that a
+// crash left behind.
+func hasHistoryUpTo(disk protocols.Disk, zxid Zxid) bool {
 	snapshot, _ := disk.Snapshot.(Snapshot)
 	if len(disk.Log) == 0 {
 		return snapshot.Zxid >= zxid
@@ -308,7 +381,7 @@ func holds(disk protocols.Disk, zxid Zxid) bool {
 	return max(last, snapshot.Zxid) >= zxid && (first <= snapshot.Base || first.follows(snapshot.Base))
 }
 
-// Epoch numbers the reign of one leader. The first is 1.
+// Epoch numbers the period in which one leader leads, like a term in Raft. The first epoch is 1.
 type Epoch uint32
 
 // Zxid numbers a transaction: the epoch in the high 32 bits, a counter in the
@@ -316,7 +389,8 @@ type Epoch uint32
 // epoch and no transaction. Zxid 0 stands before all transactions.
 type Zxid uint64
 
-func zxidOf(epoch Epoch, counter uint32) Zxid {
+// makeZxid returns the zxid with the given epoch and counter.
+func makeZxid(epoch Epoch, counter uint32) Zxid {
 	return Zxid(epoch)<<32 | Zxid(counter)
 }
 
@@ -326,17 +400,17 @@ func (z Zxid) Epoch() Epoch { return Epoch(z >> 32) }
 // Counter returns the transaction's number within its epoch.
 func (z Zxid) Counter() uint32 { return uint32(z) }
 
-// String writes the epoch and the counter, as in "3:17".
+// String returns the epoch and the counter, as in "3:17".
 func (z Zxid) String() string {
-	if z == unknown {
+	if z == unknownZxid {
 		return "unknown"
 	}
 	return strconv.FormatUint(uint64(z.Epoch()), 10) + ":" +
 		strconv.FormatUint(uint64(z.Counter()), 10)
 }
 
-// follows reports whether a log whose last transaction is last may go on with
-// z: the next of the same epoch, or the first of a later one.
+// follows reports whether z may come directly after last in a log. That is so if z is the next zxid
+// of the same epoch, or the first of a later epoch.
 func (z Zxid) follows(last Zxid) bool {
 	if z.Epoch() == last.Epoch() {
 		return z == last+1 && z.Counter() != 0
@@ -344,6 +418,6 @@ func (z Zxid) follows(last Zxid) bool {
 	return z > last && z.Counter() == 1
 }
 
-// IsAdvisory implements protocols.Advisory: an election only picks a node, which has yet to
-// find a quorum (election.go).
+// IsAdvisory implements protocols.Advisory. Safety does not depend on notifications, because the
+// elected node must still win a quorum in discovery.
 func (Notification) IsAdvisory() {}

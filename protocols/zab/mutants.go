@@ -7,14 +7,16 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// zoo has the known bugs of this package (see package mutant).
-type zoo struct{}
+// mutantList gives package mutant access to the known bugs that can be planted in Zab.
+type mutantList struct{}
 
-func (zoo) Mutants() []protocols.Mutant { return mutants }
+// Mutants implements mutant.List.
+func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
-var mutants = slices.Concat(diskMutants, learnerMutants, leaderMutants, grayMutants)
+// mutants lists all known bugs that can be planted in Zab.
+var mutants = slices.Concat(diskMutants, learnerMutants, leaderMutants, grayFailureMutants)
 
-// diskMutants are errors that a node of Zab makes with its disk.
+// diskMutants are bugs in how a Zab node uses its disk.
 var diskMutants = []protocols.Mutant{
 	{
 		Name: "zab-ack-before-durable", Property: "durability",
@@ -22,7 +24,7 @@ var diskMutants = []protocols.Mutant{
 		Source:   "Apache ZooKeeper with forceSync=no, or a write cache that lies about fsync",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 29,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3},
-		Rule:  mutant.SkipFsync(appendsOfFollowers),
+		Rule:  mutant.SkipFsync(isFollowerAppend),
 	},
 	{
 		Name: "zab-epoch-before-history", Property: "durability",
@@ -35,22 +37,22 @@ workload: {script: [{at: 6s, write: x, value: a}]}
 timeline: [{at: 5s, crash: n1}, {at: 7s, crash: n3}, {at: 8050ms, restart: n1}, {at: 8100ms, fire: [n1, n2], timer: finalize}]
 check: {from: 8100ms, crashes: 2, fires: finalize, timers: 2}
 `},
-		Rule: mutant.After(epochBeforeHistory),
+		Rule: mutant.After(writeEpochBeforeHistory),
 	},
 	{
 		Name: "zab-trunc-in-memory", Property: "prefix",
 		Bug:      "a TRUNC is applied in memory but not on disk",
 		Source:   "ZOOKEEPER-5094",
 		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 7,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 29, Scenario: orphan + "1}"},
-		Rule:  mutant.After(truncateMemory),
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 29, Scenario: orphanScenario + "1}"},
+		Rule:  mutant.After(truncateOnlyInMemory),
 	},
 	{
 		Name: "zab-old-log-writer", Property: "prefix",
 		Bug:      "the log writer keeps running in the next role, and writes after TRUNC",
 		Source:   "ZOOKEEPER-4712",
 		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 84,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 29, Scenario: orphan + "1}"},
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 29, Scenario: orphanScenario + "1}"},
 		Rule:  mutant.Around(writeAfterTruncating),
 	},
 	{
@@ -68,7 +70,7 @@ check: {from: 8s}
 		Rule: mutant.After(keepSnapInMemory),
 	},
 	{
-		Name: "zab-failed-force-believed", Property: "force-order",
+		Name: "zab-fsync-error-ignored", Property: "force-order",
 		Bug:      "a node goes on after a failed fsync, with transactions in memory that its log has lost",
 		Source:   "ZOOKEEPER-4882",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
@@ -91,8 +93,8 @@ check: {from: 10500ms}
 		Bug:      "the accepted epoch, which is the vote for a leader, is never written to disk",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: f.p and f.a are kept on stable storage",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
-		// This concerns the first election: votes arrive in any order, to get a run with the fewest
-		// of them, and twice a node stops waiting for the vote of one that is down.
+		// The check covers the first election. Votes arrive in any order, to get a run with the
+		// fewest of them, and twice a node stops waiting for the vote of a node that is down.
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 6, Bounds: protocols.ParseSettings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
 		Rule:  mutant.After(forgetAcceptedEpoch),
 	},
@@ -102,7 +104,7 @@ check: {from: 10500ms}
 		Source:   "ZOOKEEPER-261",
 		Scenario: "zab-lost-disk", Seeds: 1000, Seed: 1,
 		TortureScenario: "zab-lost-disk",
-		Check:           protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: missedWrite},
+		Check:           protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: missedWriteScenario},
 		Rule:            mutant.IgnoreDiskLoss,
 	},
 	{
@@ -110,13 +112,13 @@ check: {from: 10500ms}
 		Bug:      "a node does not notice that its disk is an older copy, and votes with it",
 		Source:   "snapshots of virtual machines; Matetic et al.: ROTE, rollback protection (USENIX Security 2017)",
 		Scenario: "zab-observer", Seeds: 1000, Seed: 42,
-		Check: protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: missedWrite},
-		Rule:  mutant.Before(takeCopyForWhole),
+		Check: protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: missedWriteScenario},
+		Rule:  mutant.Before(ignoreRollback),
 	},
 }
 
-// takeCopyForWhole makes a node vote with any non-empty disk.
-func takeCopyForWhole(_ *Node, event protocols.Event) protocols.Event {
+// ignoreRollback makes a node treat any non-empty disk as its original one, even an older copy.
+func ignoreRollback(_ *Node, event protocols.Event) protocols.Event {
 	if recovered, boots := event.(protocols.Recovered); boots && !recovered.Disk.IsEmpty() {
 		recovered.Disk.Serial = 0
 		return recovered
@@ -124,21 +126,22 @@ func takeCopyForWhole(_ *Node, event protocols.Event) protocols.Event {
 	return event
 }
 
-// appendsOfFollowers makes a follower treat a log append as durable as soon as the write is
-// requested. It lies only about the log: it still waits for a write of metadata or of a
-// snapshot, and for anything requested while one is under way.
-func appendsOfFollowers(m *protocols.MutantNode, writes []protocols.Write) bool {
+// isFollowerAppend reports whether writes are only log appends by a follower. The mutant treats
+// those as durable at once. It still waits for a write of metadata or of a snapshot, and for
+// anything requested while such a write is in flight.
+func isFollowerAppend(m *protocols.MutantNode, writes []protocols.Write) bool {
 	other := func(w protocols.Write) bool { return !mutant.IsAppend(w) }
 	return m.Following && len(writes) > 0 && !slices.ContainsFunc(writes, other)
 }
 
-// truncateMemory keeps a follower's TRUNC off its disk.
-func truncateMemory(_ *Node, _ protocols.Event, effects *protocols.Effects) {
+// truncateOnlyInMemory makes a follower apply TRUNC to the log in memory but not to the log on
+// disk.
+func truncateOnlyInMemory(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	mutant.RewriteWrites(*effects, mutant.OmitWrites[protocols.Truncate])
 }
 
-// writeAfterTruncating leaves the log writer running when the next role cuts the log: it
-// writes the old role's last transaction after the cut.
+// writeAfterTruncating makes a follower write its last transaction to disk again after TRUNC has
+// removed it, like a log writer that keeps running from the previous role.
 func writeAfterTruncating(n *Node, s mutant.Step) {
 	trunc, truncates := mutant.ReceivedMessage[Trunc](s.Event)
 	if !truncates || n.History.Last() <= trunc.Zxid || len(n.History.Entries) == 0 {
@@ -152,61 +155,60 @@ func writeAfterTruncating(n *Node, s mutant.Step) {
 		return append(writes, late)
 	})
 	if !done {
-		n.Stable.Waiting = append(n.Stable.Waiting, late)
+		n.Storage.Waiting = append(n.Storage.Waiting, late)
 	}
 }
 
-// keepSnapInMemory makes a follower adopt a snapshot it was sent, and go on before the
-// snapshot is on its disk.
+// keepSnapInMemory makes a follower install a leader's snapshot without writing it to disk.
 func keepSnapInMemory(n *Node, _ protocols.Event, effects *protocols.Effects) {
-	if n.Following.Stage != 0 && n.Following.Stage <= Adopting {
+	if n.Following.Stage != 0 && n.Following.Stage <= PersistingCurrentEpoch {
 		mutant.RewriteWrites(*effects, mutant.OmitWrites[protocols.SaveSnapshot])
 	}
 }
 
-// epochBeforeHistory has a follower write the leader's epoch as its current one before
-// the leader's history, and not after it.
-func epochBeforeHistory(n *Node, _ protocols.Event, effects *protocols.Effects) {
-	if n.Following.Stage < Receiving || n.Following.Stage > Recording {
+// writeEpochBeforeHistory makes a follower write the leader's epoch as its currentEpoch before the
+// leader's history, instead of after it.
+func writeEpochBeforeHistory(n *Node, _ protocols.Event, effects *protocols.Effects) {
+	if n.Following.Stage < ReceivingHistory || n.Following.Stage > PersistingHistory {
 		return
 	}
 	mutant.RewriteWrites(*effects, func(writes []protocols.Write) []protocols.Write {
-		return slices.Insert(writes, 0, currentEpoch(n, n.Following.Epoch))
+		return slices.Insert(writes, 0, currentEpochWrite(n, n.Following.Epoch))
 	})
 }
 
-// currentEpoch writes the metadata of a node with that epoch as its current one.
-func currentEpoch(n *Node, epoch Epoch) protocols.Write {
+// currentEpochWrite returns a write of n's metadata in which CurrentEpoch is epoch.
+func currentEpochWrite(n *Node, epoch Epoch) protocols.Write {
 	return protocols.SetMeta{Meta: Meta{
-		AcceptedEpoch: n.AcceptedEpoch, CurrentEpoch: epoch, Life: n.Life,
-		Configured: n.Active.Configuration.Version,
+		AcceptedEpoch: n.AcceptedEpoch, CurrentEpoch: epoch, Incarnation: n.Incarnation,
+		ConfigVersion: n.ActiveConfig.Configuration.Version,
 	}}
 }
 
-// forgetAcceptedEpoch has a node keep its two epochs apart, and put only the current one
-// on disk.
+// forgetAcceptedEpoch makes a node write its currentEpoch to disk in place of its acceptedEpoch.
 func forgetAcceptedEpoch(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	mutant.RewriteMeta(*effects, func(meta *Meta) { meta.AcceptedEpoch = meta.CurrentEpoch })
 }
 
-// orphan is a scenario in which n3, a former leader, is down with a logged transaction that
-// the next leader lacks, having a different one. The text appended to it says how often a
-// node then crashes.
-const orphan = `
+// orphanScenario is a scenario in which n3, a former leader, is down with a logged transaction that
+// the next leader lacks. The user of the constant appends the number of further crashes and a
+// closing brace.
+const orphanScenario = `
 clients: [{at: n3, retry: [n2, n1]}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 11s, write: x, value: b}]}
 timeline: [{at: 5s, partition: {isolate: n3}}, {at: 7s, crash: n3}, {at: 8s, heal: all}]
 check: {from: 12s, crashes: `
 
-// missedWrite is a scenario in which n1 has missed a write, all nodes are down, and a disk may be lost.
-const missedWrite = `
+// missedWriteScenario is a scenario in which n1 has missed a write, all nodes are down, and a disk
+// may be lost.
+const missedWriteScenario = `
 clients: [{at: n3, retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}]}
 timeline: [{at: 5s, crash: n1}, {at: 7s, crash: n2}, {at: 8s, crash: n3}]
 check: {from: 9s, losses: 1, idle: 2, fires: finalize}
 `
 
-// learnerMutants are errors that a learner of Zab makes.
+// learnerMutants are bugs in the behaviour of a Zab follower or observer.
 var learnerMutants = []protocols.Mutant{
 	{
 		Name: "zab-newleader-before-durable", Property: "force-order",
@@ -234,8 +236,8 @@ check: {from: 7s, disks: any}
 		Bug:      "a follower acknowledges the proposals of its history before NEWLEADER",
 		Source:   "ZOOKEEPER-4685",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
-		// Only progress suffers: the leader refuses the early acknowledgement, and the
-		// follower starts over, each time under a new number. The step itself is wrong.
+		// Only progress suffers: the leader rejects the early ACK, and the follower starts a new
+		// attempt again and again. So only the refinement check finds the bug.
 		Check: protocols.MutantCheck{Violates: "refines-zab-spec", Steps: 11, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 9s, write: x, value: b}]}
@@ -254,7 +256,7 @@ workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 9s, client: c
 timeline: [{at: 5s, crash: n2}]
 check: {from: 7s}
 `},
-		Rule: mutant.Around(serveUnapplied),
+		Rule: mutant.Around(serveBeforeApplying),
 	},
 	{
 		Name: "zab-commit-unmatched", Property: "linearizable",
@@ -266,7 +268,7 @@ workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 9s, client: c
 timeline: [{at: 5s, crash: n2}, {at: 6s, deliver: n1 -> n3}]
 check: {from: 6s}
 `},
-		Rule: mutant.Around(overlookCommits),
+		Rule: mutant.Around(skipEarlyCommits),
 	},
 	{
 		Name: "zab-memory-kept", Property: "prefix",
@@ -279,7 +281,7 @@ workload: {script: [{at: 5s, client: c1, write: x, value: a}, {at: 5s, client: c
 timeline: [{at: 5s, deliver: [n1 -> n3, n3 -> n2]}]
 check: {from: 5s, breaks: 1}
 `},
-		Rule: mutant.Around(keepMemory),
+		Rule: mutant.Around(treatLogAsApplied),
 	},
 	{
 		Name: "zab-snapshot-without-members", Property: "linearizable",
@@ -291,38 +293,38 @@ check: {from: 5s, breaks: 1}
 	},
 }
 
-// ackNewLeaderEarly has a follower acknowledge NEWLEADER as soon as it has got the
-// history, while the disk is still busy with it.
+// ackNewLeaderEarly makes a follower acknowledge NEWLEADER as soon as it has received the history,
+// before the history is on disk.
 func ackNewLeaderEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != Recording {
+	if f.Stage != PersistingHistory {
 		return
 	}
-	f.Stage, f.Acked = Adopted, n.History.Last()
+	f.Stage, f.Acked = NewLeaderAcked, n.History.Last()
 	n.CurrentEpoch = f.Epoch
-	n.Stable.MetaWrite = n.Stable.Queue(currentEpoch(n, f.Epoch))
+	n.Storage.MetaWrite = n.Storage.Queue(currentEpochWrite(n, f.Epoch))
 	effects.Send(f.Leader, AckNewLeader{Attempt: f.Attempt, Epoch: f.Epoch, Zxid: f.Acked})
 }
 
-// ackEpochEarly has a follower promise an epoch before the promise is on its disk.
+// ackEpochEarly makes a follower send ACKEPOCH before acceptedEpoch is on disk.
 func ackEpochEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != Accepting {
+	if f.Stage != PersistingAcceptedEpoch {
 		return
 	}
-	f.Stage = Promised
+	f.Stage = AwaitingSyncMode
 	effects.Send(f.Leader, AckEpoch{
-		Attempt: f.Attempt, Epoch: f.Epoch, Counted: f.Counted,
+		Attempt: f.Attempt, Epoch: f.Epoch, CountsForQuorum: f.CountsForQuorum,
 		CurrentEpoch: n.CurrentEpoch, LastZxid: n.History.Last(),
 	})
 }
 
-// ackProposalEarly has a follower acknowledge proposals that came with its history before
-// it acknowledges NEWLEADER.
+// ackProposalEarly makes a follower acknowledge the proposals of its synchronization before it
+// acknowledges NEWLEADER.
 func ackProposalEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i, effect := range *effects {
 		send, _ := effect.(protocols.Send)
-		if ack, ok := send.Message.(AckNewLeader); ok && ack.Zxid > n.Saved.Zxid {
+		if ack, ok := send.Message.(AckNewLeader); ok && ack.Zxid > n.SavedSnapshot.Zxid {
 			early := protocols.Send{To: send.To, Message: Ack{Epoch: ack.Epoch, Zxid: ack.Zxid}}
 			*effects = slices.Insert(*effects, i, protocols.Effect(early))
 			return
@@ -330,34 +332,34 @@ func ackProposalEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	}
 }
 
-// serveUnapplied has a follower serve as soon as UPTODATE comes, and apply what is
-// committed only with the next COMMIT.
-func serveUnapplied(n *Node, s mutant.Step) {
+// serveBeforeApplying makes a follower serve clients as soon as UPTODATE arrives, and apply the
+// committed transactions only at the next COMMIT.
+func serveBeforeApplying(n *Node, s mutant.Step) {
 	committed := Zxid(0)
 	received, _ := s.Event.(protocols.Received)
-	s.Event = mutant.ForgeReceived(s.Event, func(told *UpToDate) { committed, told.Committed = told.Committed, 0 })
+	s.Event = mutant.ForgeReceived(s.Event, func(message *UpToDate) { committed, message.Committed = message.Committed, 0 })
 	s.Run()
 	if n.Phase == Broadcast && n.Following.Leader == received.From {
 		n.Following.Committed = max(n.Following.Committed, committed)
 	}
 }
 
-// overlookCommits makes a follower treat the transactions of its history as past once
-// NEWLEADER has arrived: a COMMIT before UPTODATE finds no matching transaction, and is
-// only counted. They are applied when the next COMMIT covers them.
-func overlookCommits(n *Node, s mutant.Step) {
-	// In this attempt to follow a leader, lost is the first zxid of a COMMIT that was overlooked, or 0.
+// skipEarlyCommits makes a follower count transactions as committed, without applying them, if
+// their COMMIT arrives between NEWLEADER and UPTODATE. They are applied when the next COMMIT covers
+// them.
+func skipEarlyCommits(n *Node, s mutant.Step) {
+	// lost is the zxid of the first skipped COMMIT in this attempt to follow a leader, or 0.
 	f, attempt, lost, counted := &n.Following, &s.Numbers[0], &s.Numbers[1], Zxid(0)
-	if received, _ := s.Event.(protocols.Received); f.Stage >= Recording && received.From == f.Leader {
+	if received, _ := s.Event.(protocols.Received); f.Stage >= PersistingHistory && received.From == f.Leader {
 		if *attempt != f.Attempt {
 			*attempt, *lost = f.Attempt, 0
 		}
 		if commit, ok := received.Message.(Commit); ok && n.Phase != Broadcast && *lost == 0 && commit.Epoch == f.Epoch {
 			*lost = uint64(commit.Zxid)
 		}
-		s.Event = mutant.ForgeReceived(s.Event, func(told *UpToDate) {
-			if *lost != 0 && told.Attempt == *attempt && told.Committed >= Zxid(*lost) {
-				counted, told.Committed = told.Committed, Zxid(*lost)-1
+		s.Event = mutant.ForgeReceived(s.Event, func(message *UpToDate) {
+			if *lost != 0 && message.Attempt == *attempt && message.Committed >= Zxid(*lost) {
+				counted, message.Committed = message.Committed, Zxid(*lost)-1
 			}
 		})
 	}
@@ -367,18 +369,18 @@ func overlookCommits(n *Node, s mutant.Step) {
 	}
 }
 
-// keepMemory makes a node keep its state when it looks for a leader, and treat the
-// unapplied tail of its log as part of that state.
-func keepMemory(n *Node, s mutant.Step) {
+// treatLogAsApplied makes a node that starts an election treat the unapplied tail of its log as
+// applied.
+func treatLogAsApplied(n *Node, s mutant.Step) {
 	h := &n.History
 	if trunc, ok := mutant.ReceivedMessage[Trunc](s.Event); ok {
 		for h.Applied >= h.First && h.zxidAt(h.Applied) > trunc.Zxid {
-			h.Applied-- // of this it does take notice
+			h.Applied-- // The mutant still obeys TRUNC.
 		}
 	}
 	led := n.Role != 0 && n.Role != Looking
 	s.Run()
 	if led && n.Role == Looking {
-		h.Applied = h.next() - 1
+		h.Applied = h.nextIndex() - 1
 	}
 }

@@ -8,15 +8,15 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// leaderMutants are errors that a leader of Zab makes.
+// leaderMutants are bugs in the behaviour of a Zab leader.
 var leaderMutants = []protocols.Mutant{
 	{
 		Name: "zab-diff-for-orphan", Property: "prefix",
 		Bug:      "a leader sends DIFF to a follower whose log ends with a transaction that the leader does not have",
 		Source:   "ZOOKEEPER-1154, ZOOKEEPER-2832",
 		Scenario: "zab-sync-modes", Seeds: 1000, Seed: 1,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 14, Scenario: orphan + "0}"},
-		Rule:  mutant.After(keepOrphan),
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 14, Scenario: orphanScenario + "0}"},
+		Rule:  mutant.After(sendDiffInsteadOfTrunc),
 	},
 	{
 		Name: "zab-ring-with-hole", Property: "prefix",
@@ -29,7 +29,7 @@ workload: {script: [{at: 6s, write: x, value: a}, {at: 7s, write: x, value: b}, 
 timeline: [{at: 5s, crash: n1}, {at: 8s, crash: n3}, {at: 9s, restart: n3}]
 check: {from: 12s}
 `},
-		Rule: mutant.After(leaveHole),
+		Rule: mutant.After(omitLastProposal),
 	},
 	{
 		Name: "zab-commit-too-far", Property: "prefix",
@@ -56,7 +56,7 @@ check: {from: 6100ms, crashes: 2, fires: finalize, timers: 2}
 		Bug:      "a leader sends proposals to learners that have not acknowledged its epoch, and they log them",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: who is in Q; two readings of the paper",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 8,
-		// Within these bounds clients see nothing wrong: the step itself is wrong.
+		// Within these bounds clients see no anomaly, so only the refinement check finds the bug.
 		Check: protocols.MutantCheck{Violates: "refines-zab-spec", Steps: 9, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 5s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 9s, write: x, value: c}]}
@@ -78,7 +78,7 @@ clients: [{at: n3}, {at: n3}]
 workload: {script: [{at: 5s, client: c1, write: x, value: a}, {at: 5s, client: c2, write: x, value: b}]}
 check: {from: 4s}
 `},
-		Rule: mutant.Around(runOver),
+		Rule: mutant.Around(overflowCounter),
 	},
 	{
 		Name: "zab-snap-behind-newleader", Property: "linearizable",
@@ -118,13 +118,13 @@ timeline:
   - {at: 7100ms, pause: n3}
 check: {from: 10150ms, clients: 2}
 `},
-		Rule: mutant.After(readByOldRound),
+		Rule: mutant.After(confirmReadByOldRound),
 	},
 }
 
-// keepOrphan makes a follower keep its whole log (DIFF), although its tail is not in the
-// leader's log.
-func keepOrphan(n *Node, _ protocols.Event, effects *protocols.Effects) {
+// sendDiffInsteadOfTrunc makes a leader tell a follower to keep its whole log, although the log
+// ends with transactions that the leader lacks.
+func sendDiffInsteadOfTrunc(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i, effect := range *effects {
 		send, _ := effect.(protocols.Send)
 		if trunc, ok := send.Message.(Trunc); ok {
@@ -137,9 +137,9 @@ func keepOrphan(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	}
 }
 
-// leaveHole has a leader's ring of committed proposals lack one: when it brings a
-// follower up to date it leaves out the last before NEWLEADER.
-func leaveHole(_ *Node, _ protocols.Event, effects *protocols.Effects) {
+// omitLastProposal makes a leader leave out the last proposal before NEWLEADER when it synchronizes
+// a follower.
+func omitLastProposal(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i := 2; i < len(*effects); i++ {
 		send, _ := (*effects)[i].(protocols.Send)
 		newLeader, ok := send.Message.(NewLeader)
@@ -161,18 +161,17 @@ func leaveHole(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	}
 }
 
-// commitTooFar has a leader name in COMMIT and UPTODATE the last transaction that it has
-// proposed, not the last that is committed.
+// commitTooFar makes a leader announce its last proposed zxid in COMMIT and UPTODATE, instead of
+// its last committed zxid.
 func commitTooFar(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	if len(n.History.Entries) > 0 {
-		mutant.ForgeSent(*effects, func(told *UpToDate) { told.Committed = n.History.Last() })
-		mutant.ForgeSent(*effects, func(told *Commit) { told.Zxid = n.History.Last() })
+		mutant.ForgeSent(*effects, func(message *UpToDate) { message.Committed = n.History.Last() })
+		mutant.ForgeSent(*effects, func(message *Commit) { message.Zxid = n.History.Last() })
 	}
 }
 
-// snapBehindNewLeader makes a leader fix what a snapshot and NEWLEADER cover before it
-// takes the snapshot's state from what it saved: it never sends the transactions in
-// between.
+// snapBehindNewLeader makes a leader label a snapshot with the zxid of NEWLEADER, although its
+// state is older. The transactions in between are never sent.
 func snapBehindNewLeader(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i := 0; i < len(*effects); i++ {
 		send, _ := (*effects)[i].(protocols.Send)
@@ -196,30 +195,30 @@ func snapBehindNewLeader(_ *Node, _ protocols.Event, effects *protocols.Effects)
 	}
 }
 
-// readByOldRound has a read wait for the round of pings that is under way when it comes,
-// and not for one that begins after it.
-func readByOldRound(n *Node, _ protocols.Event, _ *protocols.Effects) {
+// confirmReadByOldRound makes a read wait for the round of pings that is already in flight, instead
+// of a round that begins after the read arrived.
+func confirmReadByOldRound(n *Node, _ protocols.Event, _ *protocols.Effects) {
 	for i := range n.Leading.Reads {
 		read := &n.Leading.Reads[i]
 		read.Round = min(read.Round, n.Leading.Round)
 	}
 }
 
-// runOver has a leader go on when the counter of its epoch is used up: the next zxid is
-// one of the next epoch.
-func runOver(n *Node, s mutant.Step) {
-	most := n.Options.CounterMax
+// overflowCounter makes a leader keep proposing when its epoch's counter is used up, so that the
+// next zxid belongs to the next epoch.
+func overflowCounter(n *Node, s mutant.Step) {
+	counterMax := n.Options.CounterMax
 	n.Options.CounterMax = math.MaxUint32
 	effects := s.Run()
-	n.Options.CounterMax = most
-	if n.Role != LeadingFollowers || n.Leading.Counter <= most {
+	n.Options.CounterMax = counterMax
+	if n.Role != LeadingFollowers || n.Leading.Counter <= counterMax {
 		return
 	}
 	// move gives a transaction whose counter is too high the zxid that further counting
 	// would reach.
 	move := func(record protocols.Record) protocols.Record {
-		if t, ok := record.(Transaction); ok && t.Zxid.Counter() > most {
-			t.Zxid += 1<<32 - Zxid(most)
+		if t, ok := record.(Transaction); ok && t.Zxid.Counter() > counterMax {
+			t.Zxid += 1<<32 - Zxid(counterMax)
 			return t
 		}
 		return record
@@ -233,12 +232,12 @@ func runOver(n *Node, s mutant.Step) {
 		return writes
 	}
 	for i := range n.History.Entries {
-		if entry := &n.History.Entries[i]; entry.Zxid.Counter() > most {
+		if entry := &n.History.Entries[i]; entry.Zxid.Counter() > counterMax {
 			entry.Transaction = move(entry.Transaction)
 			entry.Zxid = entry.Transaction.(Transaction).Zxid
 		}
 	}
-	moveWrites(n.Stable.Waiting)
+	moveWrites(n.Storage.Waiting)
 	mutant.RewriteWrites(effects, moveWrites)
 	mutant.ForgeSent(effects, func(propose *Propose) { propose.Transaction = move(propose.Transaction) })
 	for i := range effects {
@@ -263,27 +262,28 @@ func proposeEarly(n *Node, s mutant.Step) {
 	for _, effect := range s.Run() {
 		note, _ := effect.(protocols.Note)
 		for at, learner := range n.Leading.Learners {
-			if note.Kind == protocols.Broadcast && n.Phase == Broadcast && (learner.Stage == Joined || learner.Stage == Invited) {
+			if note.Kind == protocols.Broadcast && n.Phase == Broadcast && (learner.Stage == FollowerInfoReceived || learner.Stage == LeaderInfoSent) {
 				s.Out.Send(n.Nodes[at], Propose{Epoch: n.Leading.Epoch, Transaction: note.Value})
 			}
 		}
 	}
 }
 
-// logEarly takes a proposal before the epoch is acknowledged, and reports whether it
-// has dealt with it: later ones come again with the history.
+// logEarly makes a follower log a proposal before it has acknowledged the epoch. It reports whether
+// the proposal was consumed, that is, logged or dropped. Dropped proposals are sent again with the
+// history.
 func logEarly(n *Node, from protocols.NodeID, propose Propose) bool {
 	f := &n.Following
-	if f.Leader != from || f.Epoch != propose.Epoch || f.Stage < Accepting || f.Stage > Promised {
+	if f.Leader != from || f.Epoch != propose.Epoch || f.Stage < PersistingAcceptedEpoch || f.Stage > AwaitingSyncMode {
 		return false
 	}
 	transaction, ok := propose.Transaction.(Transaction)
 	h := &n.History
-	if last := len(h.Entries); f.Stage != Accepting || !ok || last > 0 && h.Entries[last-1].Zxid >= transaction.Zxid {
+	if last := len(h.Entries); f.Stage != PersistingAcceptedEpoch || !ok || last > 0 && h.Entries[last-1].Zxid >= transaction.Zxid {
 		return true
 	}
 	h.Entries = append(h.Entries, Entry{Zxid: transaction.Zxid, Transaction: propose.Transaction})
-	n.Stable.LogWrite = n.Stable.Queue(protocols.Append{Record: propose.Transaction})
-	f.Await = n.Stable.LogWrite
+	n.Storage.LogWrite = n.Storage.Queue(protocols.Append{Record: propose.Transaction})
+	f.AwaitedWrite = n.Storage.LogWrite
 	return true
 }

@@ -8,22 +8,23 @@ import (
 	"quorumlab/protocols/grayfailure"
 )
 
-// The kinds of note that Zab adds, for people.
+// These are the kinds of note that Zab adds to those of package protocols.
 const (
-	// Left: the node gives up its role; Text says why.
-	Left protocols.NoteKind = "left"
-	// Elected: fast leader election ended; Slot is the node that it picked.
+	// RoleAbandoned notes that the node stops leading, following or observing. Text gives the
+	// reason.
+	RoleAbandoned protocols.NoteKind = "left"
+	// Elected notes that an election or handover has chosen a leader. Slot is the leader's ID.
 	Elected protocols.NoteKind = "elected"
-	// Mended: the damaged part of the log was restored from peers.
-	Mended protocols.NoteKind = "mended"
+	// LogRepaired notes that the damaged records of the log were restored from peers.
+	LogRepaired protocols.NoteKind = "log-repaired"
 )
 
-// The timers.
+// These are the names of a node's timers.
 const (
-	timerNotification = "notification" // resend the vote
-	timerFinalize     = "finalize"     // wait for a better vote
-	timerTick         = "tick"         // heartbeats and time-outs
-	timerBackoff      = "backoff"      // stand for election after giving way
+	timerNotification = "notification" // Resends the node's vote.
+	timerFinalize     = "finalize"     // Ends the wait for a better vote.
+	timerTick         = "tick"         // Sends heartbeats and counts timeouts.
+	timerBackoff      = "backoff"      // Lets a node that backed off vote for itself again.
 )
 
 // Step implements protocols.Node. Zab's timeouts count timers; it uses the clock only to make a
@@ -46,12 +47,12 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	case protocols.Recovered:
 		n.onRecovered(e.Disk, out)
 	}
-	if g := &n.Leading; g.Epoch != 0 && g.Nonce == 0 {
-		g.Nonce = protocols.Nonce(now)
+	if leading := &n.Leading; leading.Epoch != 0 && leading.Nonce == 0 {
+		leading.Nonce = protocols.Nonce(now)
 	}
-	if n.Unknown != 0 && !n.Halted {
-		// It could neither count that member's votes nor reach it.
-		n.halt(fmt.Sprintf("node %d is a member, but this node does not know its address: add it to the peers", n.Unknown), out)
+	if n.UnknownMember != 0 && !n.Halted {
+		// The node could neither count that member's votes nor reach it.
+		n.halt(fmt.Sprintf("node %d is a member, but this node does not know its address: add it to the peers", n.UnknownMember), out)
 	}
 	if !n.Halted {
 		n.flush(out)
@@ -59,28 +60,30 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// Each message between nodes defines how it is handled on arrival. A message that belongs
-// to an attempt to follow, or results from one, names the epoch and, until the learner
-// serves, the attempt; otherwise the attempt is 0.
+// Each message type handles its own arrival, through one of these three interfaces. The method
+// epochAndAttempt returns the epoch and the attempt to follow that a message belongs to, so that stale
+// messages can be dropped. The attempt is 0 in messages of the broadcast phase.
 type (
-	// fromLeader is a message that a leader sends to a learner.
-	fromLeader interface {
-		of() (epoch Epoch, attempt uint64)
-		atLearner(n *Node, out *protocols.Effects)
+	// leaderMessage is a message that a leader sends to a learner.
+	leaderMessage interface {
+		epochAndAttempt() (epoch Epoch, attempt uint64)
+		handleAtLearner(n *Node, out *protocols.Effects)
 	}
-	// fromLearner is one that a learner sends to its leader.
-	fromLearner interface {
+	// learnerMessage is a message that a learner sends to its leader.
+	learnerMessage interface {
 		of() (epoch Epoch, attempt uint64)
-		atLeader(n *Node, position int, out *protocols.Effects)
+		handleAtLeader(n *Node, position int, out *protocols.Effects)
 	}
-	// fromAnybody is a message that precedes or ends an attempt.
-	fromAnybody interface {
-		arrive(n *Node, position int, out *protocols.Effects)
+	// peerMessage is a message that any node may receive, whatever its role and epoch.
+	peerMessage interface {
+		handle(n *Node, position int, out *protocols.Effects)
 	}
 )
 
+// receive dispatches a message to its handler, unless the message belongs to an earlier epoch or
+// attempt.
 func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
-	position, ok := n.lookup(from)
+	position, ok := n.positionOf(from)
 	if !ok || from == n.Self {
 		return
 	}
@@ -89,35 +92,35 @@ func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *pr
 		return
 	}
 	switch m := message.(type) {
-	case fromLeader:
-		epoch, attempt := m.of()
-		if n.heard(from, epoch) && (attempt == 0 || attempt == n.Following.Attempt) {
-			m.atLearner(n, out)
+	case leaderMessage:
+		epoch, attempt := m.epochAndAttempt()
+		if n.checkFromLeader(from, epoch) && (attempt == 0 || attempt == n.Following.Attempt) {
+			m.handleAtLearner(n, out)
 		}
-	case fromLearner:
+	case learnerMessage:
 		epoch, attempt := m.of()
-		if l := n.learner(position, epoch); l != nil && (attempt == 0 || attempt == l.Attempt) {
-			m.atLeader(n, position, out)
+		if l := n.checkFromLearner(position, epoch); l != nil && (attempt == 0 || attempt == l.Attempt) {
+			m.handleAtLeader(n, position, out)
 		}
-	case fromAnybody:
-		m.arrive(n, position, out)
+	case peerMessage:
+		m.handle(n, position, out)
 	}
 }
 
-// heard reports whether a message comes from the leader that this node follows,
-// in its epoch, and if so notes the sign of life.
-func (n *Node) heard(from protocols.NodeID, epoch Epoch) bool {
+// checkFromLeader reports whether a message from the given node and epoch comes from this node's
+// current leader. If so, it resets the leader's timeout.
+func (n *Node) checkFromLeader(from protocols.NodeID, epoch Epoch) bool {
 	f := &n.Following
-	if !n.learns() || from != f.Leader || epoch != f.Epoch || epoch == 0 {
+	if !n.isLearner() || from != f.Leader || epoch != f.Epoch || epoch == 0 {
 		return false
 	}
-	f.Silence = 0
+	f.SilentTicks = 0
 	return true
 }
 
-// learner returns the connected learner that a message of this leader's epoch
-// comes from, noting the sign of life, or nil.
-func (n *Node) learner(position int, epoch Epoch) *Learner {
+// checkFromLearner returns the connected learner at position and extends its deadline. It returns
+// nil if that learner is not connected, or if this node does not lead epoch.
+func (n *Node) checkFromLearner(position int, epoch Epoch) *Learner {
 	if n.Role != LeadingFollowers || epoch != n.Leading.Epoch || epoch == 0 {
 		return nil
 	}
@@ -132,11 +135,12 @@ func (n *Node) learner(position int, epoch Epoch) *Learner {
 	return l
 }
 
+// onTimer dispatches a timer to its handler, unless the timer belongs to an earlier role.
 func (n *Node) onTimer(timer protocols.Timer, out *protocols.Effects) {
 	switch {
 	case timer.Name == timerTick && n.Role == LeadingFollowers:
 		n.leaderOnTick(out)
-	case timer.Name == timerTick && n.learns():
+	case timer.Name == timerTick && n.isLearner():
 		n.followerOnTick(out)
 	case timer.Name == timerNotification && n.Role == Looking:
 		n.onNotificationTimeout(out)

@@ -7,24 +7,24 @@ import (
 	"quorumlab/protocols"
 )
 
-// observed returns a world of three voters and two observers that all serve.
-func observed(t *testing.T, set map[string]string) *world {
+// newClusterWithObservers returns a cluster of three voters and two observers that all serve.
+func newClusterWithObservers(t *testing.T, set map[string]string) *testCluster {
 	t.Helper()
-	w := newWorld(1, 5, set)
+	w := newTestCluster(1, 5, set)
 	w.config.Members = []protocols.NodeID{1, 2, 3}
 	w.bootAll()
-	if !w.until(5*time.Second, w.allServe) {
-		t.Fatal("no epoch")
+	if !w.runUntil(5*time.Second, w.allServe) {
+		t.Fatal("no epoch was established")
 	}
 	return w
 }
 
-// TestObservers: they serve reads and forward writes, get transactions by INFORM
-// and only once those are committed.
+// TestObservers checks that observers serve reads, forward writes, and receive only committed
+// transactions, by INFORM.
 func TestObservers(t *testing.T) {
-	w := observed(t, nil)
+	w := newClusterWithObservers(t, nil)
 	informed := 0
-	w.sent = func(_ protocols.NodeID, send protocols.Send) bool {
+	w.onSend = func(_ protocols.NodeID, send protocols.Send) bool {
 		switch m := send.Message.(type) {
 		case Inform:
 			informed++
@@ -43,8 +43,8 @@ func TestObservers(t *testing.T) {
 		return false
 	}
 	for i := range 5 {
-		w.mustCount(t, 4, uint64(i+1), i+1)
-		if reply := w.request(5, 2, uint64(i+1), total{}); reply == nil || reply.Result != i+1 {
+		w.mustIncrement(t, 4, uint64(i+1), i+1)
+		if reply := w.request(5, 2, uint64(i+1), readCount{}); reply == nil || reply.Result != i+1 {
 			t.Fatalf("the other observer reads %v", reply)
 		}
 	}
@@ -53,15 +53,16 @@ func TestObservers(t *testing.T) {
 	}
 }
 
-// TestObserversAreNotCounted: neither their silence nor their word matters.
+// TestObserversAreNotCounted checks that observers are neither needed for a quorum nor count toward
+// one.
 func TestObserversAreNotCounted(t *testing.T) {
-	w := observed(t, nil)
+	w := newClusterWithObservers(t, nil)
 	w.crash(4, -1)
 	w.crash(5, -1)
-	w.mustCount(t, 1, 1, 1)
+	w.mustIncrement(t, 1, 1, 1)
 	w.boot(4)
 	w.boot(5)
-	if !w.until(2*time.Second, w.allServe) {
+	if !w.runUntil(2*time.Second, w.allServe) {
 		t.Fatal("the observers do not come back")
 	}
 	epoch := w.nodes[1].node.CurrentEpoch
@@ -71,7 +72,7 @@ func TestObserversAreNotCounted(t *testing.T) {
 			w.crash(id, -1)
 		}
 	}
-	if reply := w.request(4, 1, 2, add{}); reply != nil && reply.Refusal == "" {
+	if reply := w.request(4, 1, 2, increment{}); reply != nil && reply.Refusal == "" {
 		t.Fatalf("one voter and two observers commit: %v", reply)
 	}
 	w.run(5 * time.Second)
@@ -79,15 +80,15 @@ func TestObserversAreNotCounted(t *testing.T) {
 		t.Fatalf("node %d leads with one voter", got)
 	}
 	w.bootAll()
-	if !w.until(5*time.Second, w.allServe) || w.nodes[1].node.CurrentEpoch == epoch {
+	if !w.runUntil(5*time.Second, w.allServe) || w.nodes[1].node.CurrentEpoch == epoch {
 		t.Fatal("no new epoch")
 	}
 	// A retry of the write counts once.
-	w.mustCount(t, 5, 2, 2)
+	w.mustIncrement(t, 5, 2, 2)
 }
 
 func TestObserverHasNoVote(t *testing.T) {
-	w := newWorld(1, 3, nil)
+	w := newTestCluster(1, 3, nil)
 	w.config.Members = []protocols.NodeID{1}
 	w.boot(2)
 	w.boot(3)
@@ -98,8 +99,8 @@ func TestObserverHasNoVote(t *testing.T) {
 		}
 	}
 	w.boot(1)
-	if !w.until(2*time.Second, w.allServe) {
+	if !w.runUntil(2*time.Second, w.allServe) {
 		t.Fatal("the observers do not find the only voter")
 	}
-	w.mustCount(t, 3, 1, 1)
+	w.mustIncrement(t, 3, 1, 1)
 }

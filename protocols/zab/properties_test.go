@@ -9,8 +9,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// TestProperties: whatever strikes, with linearizable reads Zab is linearizable
-// and breaks none of its invariants, and once all is repaired it serves again.
+// TestProperties checks that Zab is linearizable and keeps its invariants under all kinds of fault,
+// and that it serves again once the faults end.
 func TestProperties(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: zab.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 1, 2}, Faults: spec.FaultKinds(),
@@ -18,8 +18,8 @@ func TestProperties(t *testing.T) {
 	})
 }
 
-// TestPropertiesOfLostDisks: the same while disks are lost, and empty ones or older
-// copies take their place.
+// TestPropertiesOfLostDisks is like TestProperties, but replaces disks by empty ones or older
+// copies.
 func TestPropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: zab.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4},
@@ -27,7 +27,7 @@ func TestPropertiesOfLostDisks(t *testing.T) {
 	})
 }
 
-// parameters are those that the property tests draw from.
+// parameters returns the parameter values that the property tests draw from.
 func parameters() map[string][]string {
 	return map[string][]string{
 		"counterMax": {"4294967295", "5"}, "snapCount": {"10000", "3"}, "commitLogCount": {"500", "1"},

@@ -12,7 +12,7 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// Protocol describes Zab to the drivers.
+// Protocol returns the description of Zab that the simulator, the model checker and the server run.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
 		Name:                "zab",
@@ -39,8 +39,8 @@ func Protocol() protocols.Protocol {
 			"zab.SnapNext":          SnapNext{},
 			"zab.NewLeader":         NewLeader{},
 			"zab.AckNewLeader":      AckNewLeader{},
-			"zab.Mend":              Mend{},
-			"zab.Missing":           Missing{},
+			"zab.RepairRequest":     RepairRequest{},
+			"zab.RepairReply":       RepairReply{},
 			"zab.UpToDate":          UpToDate{},
 			"zab.Propose":           Propose{},
 			"zab.Ack":               Ack{},
@@ -50,7 +50,7 @@ func Protocol() protocols.Protocol {
 			"zab.InformAndActivate": InformAndActivate{},
 			"zab.HandOver":          HandOver{},
 			"zab.Request":           Request{},
-			"zab.Refused":           Refused{},
+			"zab.RequestRefused":    RequestRefused{},
 			"zab.Ping":              Ping{},
 			"zab.Pong":              Pong{},
 			"zab.Touch":             Touch{},
@@ -59,12 +59,12 @@ func Protocol() protocols.Protocol {
 		}),
 		New:      newNode,
 		Timeouts: protocols.Timeouts{Failure: "syncLimit", Join: "initLimit", Latencies: latencies},
-		// A leader drops a follower that does not have its proposals on disk within syncLimit.
-		// Half a second is too short for a real disk with a snapshot or megabytes to write. A
-		// leader that is killed is missed at once, whatever the limit.
+		// A leader drops a follower that does not have its proposals on disk within syncLimit. Half
+		// a second is too short for a real disk that writes a snapshot or megabytes of log. The
+		// death of a leader's process is noticed at once, whatever the limit.
 		ServerDefaults: protocols.ParseSettings("syncLimit=20 initLimit=40"),
 		Lab: protocols.Lab{
-			OtherNotes:    []protocols.NoteKind{protocols.MembershipChanged, protocols.TransferringLeadership, Mended, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
+			OtherNotes:    []protocols.NoteKind{protocols.MembershipChanged, protocols.TransferringLeadership, LogRepaired, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
 			SummaryFields: []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
 			Milestones:    milestones(),
 			Invariants: protocols.StandardInvariants(
@@ -72,11 +72,11 @@ func Protocol() protocols.Protocol {
 				"primary-integrity", "prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
 				"snapshot", "exactly-once",
 			),
-			// Two transactions, a crash with its restart, and a message lost by a break. Two timers
-			// end an election without the node that is down, so its log may end with what the
-			// others never had (TRUNC).
+			// The default check covers two transactions, a crash with its restart, and a broken
+			// connection. Two timers let an election end without the crashed node, whose log may
+			// then end with a transaction that the others never had (TRUNC).
 			CheckBounds: protocols.ParseSettings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
-			Mutants:     mutant.Of[zoo](),
+			Mutants:     mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "zab", Title: "Zab",
 				Description: "Reads are confirmed by a quorum (sync).",
@@ -85,20 +85,22 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// milestones are the roles, the synchronization methods and the reasons to look again that
-// faults alone lead to. Two reasons are left out because no sweep has reached them yet: a
-// follower accepted a higher epoch than its leader's, or the leader's epoch is behind the
-// one it accepted. This package's tests cover both.
+// milestones returns the notes that a sweep with faults should reach: the roles, the
+// synchronization modes and the reasons to start an election. Two reasons are left out because no
+// sweep has reached them yet: a follower accepted a higher epoch than its leader's, or the leader's
+// epoch is behind the accepted one. This package's tests cover both.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(Elected, protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Restored, protocols.Halted, protocols.VotesLost),
 		protocols.Role.Milestones(Looking.String(), FollowingLeader.String(), LeadingFollowers.String()),
-		protocols.Synchronized.Milestones(howDiff, howTrunc, howTruncDiff, howSnap),
-		Left.Milestones("no quorum within initLimit", "no contact to a quorum within syncLimit", "the leader was not heard in time",
+		protocols.Synchronized.Milestones(syncDiff, syncTrunc, syncTruncDiff, syncSnap),
+		RoleAbandoned.Milestones("no quorum within initLimit", "no contact to a quorum within syncLimit", "the leader was not heard in time",
 			"the link to the leader broke", "the leader closed the connection", "too few followers are connected"),
 	)
 }
 
+// parameters returns Zab's parameters. Where ZooKeeper has the same setting, the name is
+// ZooKeeper's.
 func parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		{
@@ -111,7 +113,7 @@ func parameters() []protocols.Parameter {
 			Name: "finalizeWait", Default: "tick",
 			Help: "how long a node with a quorum of votes waits for a better one: \"tick\" or a duration such as 20ms",
 		},
-		{Name: "counterMax", Default: "4294967295", SwarmValues: []string{"5"}, Help: "transactions in an epoch before its leader hands over to the next epoch"},
+		{Name: "counterMax", Default: "4294967295", SwarmValues: []string{"5"}, Help: "maximum number of transactions in an epoch; the leader then starts a new epoch"},
 		{Name: "snapCount", Default: "10000", SwarmValues: []string{"3"}, Help: "maximum number of transactions between two snapshots of a node; 0: no snapshots"},
 		{Name: "commitLogCount", Default: "500", SwarmValues: []string{"1"}, Help: "transactions before a snapshot that the log keeps for nodes that lag behind"},
 		{Name: "sessionTimeout", Default: "600", SwarmValues: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
@@ -129,31 +131,34 @@ func latencies(parameters map[string]string) map[string]int {
 	return all
 }
 
+// newNode implements protocols.Protocol.New. It returns an error if config or a parameter is
+// invalid.
 func newNode(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	r.Require(r.Tick >= 2, "tick is %v, which cannot be halved", r.Tick)
 	n := &Node{
-		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: optionsOf(r), Sessions: kv.SessionsFromConfig(r),
-		Disks: slices.Repeat([]Disk{unknownDisk}, len(r.Nodes)), Parked: make([]FollowerInfo, len(r.Nodes)),
+		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: parseOptions(r), Sessions: kv.SessionsFromConfig(r),
+		Disks: slices.Repeat([]DiskID{unknownDisk}, len(r.Nodes)), EarlyFollowers: make([]FollowerInfo, len(r.Nodes)),
 	}
-	n.Active = n.electorate(Configuration{Members: slices.Clone(r.Voters())})
+	n.ActiveConfig = n.newQuorumVerifier(Configuration{Members: slices.Clone(r.Voters())})
 	return r.Result(n)
 }
 
-func optionsOf(r *protocols.ParameterReader) Options {
-	const most = 1 << 30
+// parseOptions reads Zab's parameters, and records any error in r.
+func parseOptions(r *protocols.ParameterReader) Options {
+	const maxValue = 1 << 30
 	options := Options{
 		Tick:           r.Tick,
-		SyncLimit:      ticksOf(r, "syncLimit"),
-		InitLimit:      ticksOf(r, "initLimit"),
+		SyncLimit:      parseTicks(r, "syncLimit"),
+		InitLimit:      parseTicks(r, "initLimit"),
 		FinalizeWait:   r.Tick,
 		LocalReads:     r.Parameters["reads"] == "local",
 		CounterMax:     uint32(r.Between("counterMax", 1, math.MaxUint32)),
-		SnapCount:      r.Between("snapCount", 0, most),
-		CommitLogCount: r.Between("commitLogCount", 0, most),
-		SnapChunk:      int(r.Between("snapChunk", 128, most)),
-		SnapWindow:     snapWindow,
-		SessionTimeout: r.Between("sessionTimeout", 0, most),
+		SnapCount:      r.Between("snapCount", 0, maxValue),
+		CommitLogCount: r.Between("commitLogCount", 0, maxValue),
+		SnapChunk:      int(r.Between("snapChunk", 128, maxValue)),
+		SnapWindow:     defaultSnapWindow,
+		SessionTimeout: r.Between("sessionTimeout", 0, maxValue),
 	}
 	if wait := r.Parameters["finalizeWait"]; wait != "tick" {
 		var err error
@@ -165,7 +170,9 @@ func optionsOf(r *protocols.ParameterReader) Options {
 	return options
 }
 
-func ticksOf(r *protocols.ParameterReader, name string) uint64 {
+// parseTicks reads the named parameter as a number of ticks from 1 to 65535, and records any error
+// in r.
+func parseTicks(r *protocols.ParameterReader, name string) uint64 {
 	ticks, err := strconv.ParseUint(r.Parameters[name], 10, 16)
 	if err != nil || ticks == 0 {
 		r.Fail(name, "a number of ticks from 1 to 65535")

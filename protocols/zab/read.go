@@ -6,60 +6,68 @@ import (
 	"quorumlab/protocols"
 )
 
-// A read must see every write that was answered before the read was asked. The
-// leader notes how far it has committed when the read reaches it, and then makes
-// sure that no other leader was established by that time: a round of pings, begun
-// after the read came, is answered by a quorum. A node that answers a ping still
-// follows in this epoch and so has not accepted a higher one, and a higher epoch
-// needs one of that quorum. The node that was asked answers when it has applied
-// that far (the read index of Raft; ZooKeeper's own sync leaves out the quorum).
+// A read must see every write that was acknowledged before the read began. The leader records its
+// last committed zxid when the read reaches it (the read index). It then makes sure that no other
+// leader was established by that time: a quorum must answer a round of pings that began after the
+// read arrived. A node that answers a ping still follows in this epoch and so has not accepted a
+// higher one, and a higher epoch needs a node of that quorum. The node that received the read
+// answers it after applying the log up to the read index. (This is Raft's method; ZooKeeper's own
+// sync leaves out the quorum.)
 //
-// One round serves all reads that came before it. While it is under way, those
-// that come wait for the next.
+// One round serves all reads that arrived before it began. Reads that arrive while a round is in
+// flight wait for the next.
 
 // Read is a client's read that waits for its read index.
 type Read struct {
-	Number  uint64
-	Client  protocols.ClientID
+	// Number is this node's sequence number for the read.
+	Number uint64
+	// Client is the client that sent the read.
+	Client protocols.ClientID
+	// Request is the client's sequence number for the read.
 	Request uint64
+	// Command is the query to run on the state machine.
 	Command protocols.Command
 }
 
-// ReadWaiting is a read whose leader waits for a round of pings.
-type ReadWaiting struct {
-	// From is the position of the node that was asked, Number its number.
-	From   int
+// UnconfirmedRead is a read for which the leader must still confirm, by a round of pings, that it
+// leads.
+type UnconfirmedRead struct {
+	// From is the position of the node that received the read from its client.
+	From int
+	// Number is that node's sequence number for the read.
 	Number uint64
-	// Zxid was the last one committed when the read came.
+	// Zxid is the read index: the last committed zxid when the read reached the leader.
 	Zxid Zxid
-	// Round is the round of pings that confirms it.
+	// Round is the round of pings that a quorum must answer.
 	Round uint64
 }
 
-// onRead answers a read now (result), or asks for its read index.
+// onRead handles a client's read. With local reads it replies at once with result, which comes from
+// the node's current state. Otherwise it requests a read index.
 func (n *Node) onRead(e protocols.Requested, result protocols.Result, out *protocols.Effects) {
 	if n.Options.LocalReads {
 		if n.Role == LeadingFollowers {
-			n.hear(e.Client)
-		} else if n.Options.SessionTimeout > 0 && !slices.Contains(n.Touched, e.Client) {
-			n.Touched = append(n.Touched, e.Client)
+			n.touchSession(e.Client)
+		} else if n.Options.SessionTimeout > 0 && !slices.Contains(n.TouchedClients, e.Client) {
+			n.TouchedClients = append(n.TouchedClients, e.Client)
 		}
 		out.Reply(e.Client, e.Request, result)
 		return
 	}
-	n.ReadsAsked++
-	read := Read{Number: n.ReadsAsked, Client: e.Client, Request: e.Request, Command: e.Command}
+	n.ReadCount++
+	read := Read{Number: n.ReadCount, Client: e.Client, Request: e.Request, Command: e.Command}
 	n.Reads = append(n.Reads, read)
-	if n.serving() {
-		n.askReadIndex(read, out)
+	if n.isServing() {
+		n.requestReadIndex(read, out)
 	}
 }
 
-// askReadIndex asks for the read index of a read and all earlier ones.
-func (n *Node) askReadIndex(read Read, out *protocols.Effects) {
+// requestReadIndex asks the leader, which may be this node, for a read index that covers read and
+// all earlier reads.
+func (n *Node) requestReadIndex(read Read, out *protocols.Effects) {
 	if n.Role == LeadingFollowers {
-		n.hear(read.Client)
-		n.confirmRead(n.Position, read.Number, out)
+		n.touchSession(read.Client)
+		n.queueRead(n.Position, read.Number, out)
 		return
 	}
 	out.Send(n.Following.Leader, ReadIndex{
@@ -67,85 +75,90 @@ func (n *Node) askReadIndex(read Read, out *protocols.Effects) {
 	})
 }
 
-func (m ReadIndex) atLeader(n *Node, position int, out *protocols.Effects) {
+// handleAtLeader queues a learner's read for the next round of pings.
+func (m ReadIndex) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	if n.Phase == Broadcast && n.Leading.Learners[position].Stage == Serving {
-		n.hear(m.Client)
-		n.confirmRead(position, m.Number, out)
+		n.touchSession(m.Client)
+		n.queueRead(position, m.Number, out)
 	}
 }
 
-// confirmRead has a read wait for a round of pings that is still to begin.
-func (n *Node) confirmRead(position int, number uint64, out *protocols.Effects) {
-	g := &n.Leading
-	g.Reads = append(g.Reads, ReadWaiting{
-		From: position, Number: number, Zxid: g.Committed, Round: g.Round + 1,
+// queueRead makes a read of the node at position wait for the next round of pings. It starts that
+// round unless one is in flight.
+func (n *Node) queueRead(position int, number uint64, out *protocols.Effects) {
+	leading := &n.Leading
+	leading.Reads = append(leading.Reads, UnconfirmedRead{
+		From: position, Number: number, Zxid: leading.Committed, Round: leading.Round + 1,
 	})
-	if g.Confirmed == g.Round {
+	if leading.ConfirmedRound == leading.Round {
 		n.ping(out)
 	}
 }
 
-// ping begins a round of pings. The leader answers itself.
+// ping begins a new round of pings. The leader counts as having answered.
 func (n *Node) ping(out *protocols.Effects) {
-	g := &n.Leading
-	g.Round++
-	g.Learners[n.Position].Ponged = g.Round
-	n.sendLearners(false, Ping{Epoch: g.Epoch, Round: g.Round, Padding: n.padding()}, out)
+	leading := &n.Leading
+	leading.Round++
+	leading.Learners[n.Position].AnsweredRound = leading.Round
+	n.sendToLearners(false, Ping{Epoch: leading.Epoch, Round: leading.Round, Padding: n.pingPadding()}, out)
 	n.confirmRound(out)
 }
 
-func (m Ping) atLearner(n *Node, out *protocols.Effects) {
-	if n.Following.Stage < Recording {
-		n.look("PING does not fit", out)
+// handleAtLearner answers the ping, and reports the clients that were active since the last one.
+func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
+	if n.Following.Stage < PersistingHistory {
+		n.startLooking("unexpected PING", out)
 		return
 	}
 	n.Starvation.OnHeartbeat(m.Padding)
 	out.Send(n.Following.Leader, Pong(m))
-	if len(n.Touched) > 0 {
-		out.Send(n.Following.Leader, Touch{Epoch: m.Epoch, Clients: n.Touched})
-		n.Touched = nil // the message has it now
+	if len(n.TouchedClients) > 0 {
+		out.Send(n.Following.Leader, Touch{Epoch: m.Epoch, Clients: n.TouchedClients})
+		n.TouchedClients = nil // The message now owns the slice.
 	}
 }
 
-func (m Pong) atLeader(n *Node, position int, out *protocols.Effects) {
+// handleAtLeader records the learner's answer to a round of pings.
+func (m Pong) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
-	if l.Stage < Syncing || m.Round > n.Leading.Round || m.Round <= l.Ponged {
+	if l.Stage < NewLeaderSent || m.Round > n.Leading.Round || m.Round <= l.AnsweredRound {
 		return
 	}
-	l.Ponged = m.Round
+	l.AnsweredRound = m.Round
 	n.confirmRound(out)
 }
 
-// confirmRound finds the last round that a quorum answered, and releases the reads it
-// confirms. If others are waiting, it begins the next round.
+// confirmRound finds the last round of pings that a quorum has answered, and releases the reads
+// that waited for it. If other reads are waiting, it begins the next round.
 func (n *Node) confirmRound(out *protocols.Effects) {
-	g := &n.Leading
-	for i := range g.Learners {
-		ponged := g.Learners[i].Ponged
-		if ponged > g.Confirmed && n.quorum(func(p int) bool { return g.Learners[p].Ponged >= ponged }) {
-			g.Confirmed = ponged
+	leading := &n.Leading
+	for i := range leading.Learners {
+		ponged := leading.Learners[i].AnsweredRound
+		if ponged > leading.ConfirmedRound && n.hasQuorum(func(p int) bool { return leading.Learners[p].AnsweredRound >= ponged }) {
+			leading.ConfirmedRound = ponged
 		}
 	}
-	if g.Probe.Round != 0 && g.Confirmed >= g.Probe.Round {
-		g.Probe = Probe{}
+	if leading.Probe.Round != 0 && leading.ConfirmedRound >= leading.Probe.Round {
+		leading.Probe = Probe{}
 	}
-	for len(g.Reads) > 0 && g.Reads[0].Round <= g.Confirmed {
-		read := g.Reads[0]
-		g.Reads = behind(g.Reads)
+	for len(leading.Reads) > 0 && leading.Reads[0].Round <= leading.ConfirmedRound {
+		read := leading.Reads[0]
+		leading.Reads = dropFirst(leading.Reads)
 		n.releaseRead(read, out)
 	}
-	if len(g.Reads) > 0 && g.Confirmed == g.Round {
+	if len(leading.Reads) > 0 && leading.ConfirmedRound == leading.Round {
 		n.ping(out)
 	}
 }
 
-func (n *Node) releaseRead(read ReadWaiting, out *protocols.Effects) {
+// releaseRead answers a confirmed read, or sends its read index to the learner that received it.
+func (n *Node) releaseRead(read UnconfirmedRead, out *protocols.Effects) {
 	if read.From == n.Position {
 		n.answerReads(read.Number, out)
 		return
 	}
-	// If the learner has left since, its new attempt does not wait for it:
-	// numbers are not used twice, and one that is answered is not waited for.
+	// The reply is harmless if the learner has reconnected since, because a learner never reuses
+	// the number of a read.
 	if n.Leading.Learners[read.From].Stage == Serving {
 		out.Send(n.Nodes[read.From], ReadIndexReply{
 			Epoch: n.Leading.Epoch, Number: read.Number, Zxid: read.Zxid,
@@ -153,21 +166,21 @@ func (n *Node) releaseRead(read ReadWaiting, out *protocols.Effects) {
 	}
 }
 
-// atLearner: the learner answers reads. All that was committed at the read index was
-// sent before on the same link, so it is applied by now.
-func (m ReadIndexReply) atLearner(n *Node, out *protocols.Effects) {
+// handleAtLearner answers the reads up to m.Number. The leader sent every commit up to the read
+// index earlier on the same stream, so the learner has applied them.
+func (m ReadIndexReply) handleAtLearner(n *Node, out *protocols.Effects) {
 	if n.Phase != Broadcast || m.Zxid > n.Following.Committed {
-		n.look("a read index does not fit", out)
+		n.startLooking("unexpected read index", out)
 		return
 	}
 	n.answerReads(m.Number, out)
 }
 
-// answerReads answers all reads up to a number from the state as it is.
+// answerReads answers all waiting reads up to the given sequence number from the current state.
 func (n *Node) answerReads(number uint64, out *protocols.Effects) {
 	for len(n.Reads) > 0 && n.Reads[0].Number <= number {
 		read := n.Reads[0]
-		n.Reads = behind(n.Reads)
+		n.Reads = dropFirst(n.Reads)
 		if result, ok := n.Sessions.Query(read.Command); ok {
 			out.Reply(read.Client, read.Request, result)
 		}

@@ -12,8 +12,9 @@ func members(ids ...protocols.NodeID) protocols.Reconfigure {
 	return protocols.Reconfigure{Members: ids}
 }
 
-// mustReconfigure asks for members until they are in force.
-func (w *world) mustReconfigure(t *testing.T, request uint64, ids ...protocols.NodeID) {
+// mustReconfigure requests the members ids, retrying at different nodes, and fails the test if no
+// try succeeds.
+func (w *testCluster) mustReconfigure(t *testing.T, request uint64, ids ...protocols.NodeID) {
 	t.Helper()
 	for tries := range 20 {
 		reply := w.request(w.ids[tries%len(w.ids)], operator, request, members(ids...))
@@ -25,11 +26,12 @@ func (w *world) mustReconfigure(t *testing.T, request uint64, ids ...protocols.N
 	t.Fatalf("the members never become %v", ids)
 }
 
-// haveMembers reports whether all nodes that are up go by the same members.
-func (w *world) haveMembers(ids ...protocols.NodeID) func() bool {
+// haveMembers returns a function that reports whether ids is the committed configuration at all
+// running nodes.
+func (w *testCluster) haveMembers(ids ...protocols.NodeID) func() bool {
 	return func() bool {
 		for _, h := range w.nodes {
-			if h.alive && (!slices.Equal(h.node.Active.Configuration.Members, ids) || h.node.Pending.Quorum > 0) {
+			if h.alive && (!slices.Equal(h.node.ActiveConfig.Configuration.Members, ids) || h.node.PendingConfig.Quorum > 0) {
 				return false
 			}
 		}
@@ -37,19 +39,18 @@ func (w *world) haveMembers(ids ...protocols.NodeID) func() bool {
 	}
 }
 
-// TestReconfigure goes through changes of all kinds, under load, and then starts
-// all nodes anew.
+// TestReconfigure adds, removes and replaces members between writes, and then restarts all nodes.
 func TestReconfigure(t *testing.T) {
-	w := newWorld(1, 5, map[string]string{"snapCount": "100"})
+	w := newTestCluster(1, 5, map[string]string{"snapCount": "100"})
 	w.config.Members = []protocols.NodeID{1, 2, 3}
 	w.bootAll()
-	if !w.until(5*time.Second, w.allServe) {
-		t.Fatal("no epoch")
+	if !w.runUntil(5*time.Second, w.allServe) {
+		t.Fatal("no epoch was established")
 	}
 	for i, ids := range [][]protocols.NodeID{{1, 2, 3, 4, 5}, {3, 4, 5}, {1, 2}, {4}, {4}, {1, 2, 3}} {
-		w.mustCount(t, 5, uint64(2*i+1), 2*i+1)
+		w.mustIncrement(t, 5, uint64(2*i+1), 2*i+1)
 		w.mustReconfigure(t, uint64(i+1), ids...)
-		if !w.until(2*time.Second, w.haveMembers(ids...)) || !w.until(time.Second, w.allServe) {
+		if !w.runUntil(2*time.Second, w.haveMembers(ids...)) || !w.runUntil(time.Second, w.allServe) {
 			t.Fatalf("the members are not %v everywhere", ids)
 		}
 		if leader := w.leader(); !slices.Contains(ids, leader) {
@@ -61,7 +62,7 @@ func TestReconfigure(t *testing.T) {
 				t.Fatalf("of the members %v node %d is %v", ids, id, w.nodes[id].node.Role)
 			}
 		}
-		w.mustCount(t, 1, uint64(2*i+2), 2*i+2)
+		w.mustIncrement(t, 1, uint64(2*i+2), 2*i+2)
 	}
 	for _, id := range w.ids {
 		w.crash(id, -1)
@@ -70,21 +71,22 @@ func TestReconfigure(t *testing.T) {
 	if !w.haveMembers(1, 2, 3)() {
 		t.Fatal("the members are in doubt after a restart")
 	}
-	if !w.until(5*time.Second, w.allServe) {
-		t.Fatal("no epoch")
+	if !w.runUntil(5*time.Second, w.allServe) {
+		t.Fatal("no epoch was established")
 	}
-	w.mustCount(t, 4, 13, 13)
+	w.mustIncrement(t, 4, 13, 13)
 }
 
-// TestReconfigurationLosesNothing: clients notice nothing when the leader leaves.
+// TestReconfigurationLosesNothing checks that no request is lost, refused or delayed for long when
+// the leader is removed.
 func TestReconfigurationLosesNothing(t *testing.T) {
-	w := settled(t, 5, nil)
+	w := newServingCluster(t, 5, nil)
 	leader := w.leader()
-	l := newLoad(w, w.ids...)
+	l := newLoadGenerator(w, w.ids...)
 	w.run(time.Second)
 	rest := slices.DeleteFunc(slices.Clone(w.ids), func(id protocols.NodeID) bool { return id == leader })
 	w.step(1, protocols.Requested{Client: operator, Request: 1, Command: protocols.Reconfigure{Members: rest}})
-	if !w.until(time.Second, func() bool { return w.leader() != 0 && w.leader() != leader }) {
+	if !w.runUntil(time.Second, func() bool { return w.leader() != 0 && w.leader() != leader }) {
 		t.Fatal("the leader that left is not replaced")
 	}
 	w.run(time.Second)
@@ -97,31 +99,32 @@ func TestReconfigurationLosesNothing(t *testing.T) {
 	if l.refused != 0 || uint64(l.answers) < asked || l.longest > 200*time.Millisecond {
 		t.Fatalf("%d of %d operations answered, %d refused, the longest takes %v", l.answers, asked, l.refused, l.longest)
 	}
-	if w.judge.notes["role looking"] != 5 || w.judge.notes["handing-over the leader is no longer a member"] != 1 {
-		t.Fatalf("there was an election: %v", w.judge.notes)
+	if w.checker.notes["role looking"] != 5 || w.checker.notes["handing-over the leader is no longer a member"] != 1 {
+		t.Fatalf("there was an election: %v", w.checker.notes)
 	}
 	t.Logf("the longest operation takes %v", l.longest)
 }
 
-// TestReconfigurationIsRefused lists what is.
+// TestReconfigurationIsRefused checks that invalid sets of members, and sets without a connected
+// quorum, are refused.
 func TestReconfigurationIsRefused(t *testing.T) {
 	for name, c := range map[string]struct {
 		command protocols.Reconfigure
 		refusal string
 	}{
-		"nobody":         {members(), protocols.Aborted},
-		"a stranger":     {members(1, 9), protocols.Aborted},
-		"twice the same": {members(1, 1), protocols.Aborted},
-		"one who is not there, without whom there is no quorum": {members(2, 3), protocols.NoQuorum},
+		"no members":                            {members(), protocols.Aborted},
+		"unknown node":                          {members(1, 9), protocols.Aborted},
+		"twice the same":                        {members(1, 1), protocols.Aborted},
+		"no quorum without a disconnected node": {members(2, 3), protocols.NoQuorum},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newProbe(t, 3, protocols.Disk{}, nil)
-			p.finish()
+			p := newNodeDriver(t, 3, protocols.Disk{}, nil)
+			p.finishWrite()
 			p.lead(1)
 			p.step(protocols.Requested{Client: 1, Request: 1, Command: c.command})
 			p.expectReply(protocols.Reply{Client: 1, Request: 1, Refusal: c.refusal})
 			p.receive(1, Request{Epoch: 1, Client: 2, Request: 1, Command: c.command})
-			p.expectSent(Refused{Epoch: 1, Client: 2, Request: 1, Refusal: c.refusal})
+			p.expectSent(RequestRefused{Epoch: 1, Client: 2, Request: 1, Refusal: c.refusal})
 			if len(p.node.History.Entries)+len(p.node.Writes) != 0 {
 				t.Fatal("it is proposed, too")
 			}
@@ -129,9 +132,10 @@ func TestReconfigurationIsRefused(t *testing.T) {
 	}
 }
 
-// TestUnheardMemberIsRefused: nobody knows the disk with which it would vote.
+// TestUnheardMemberIsRefused checks that a node that has never connected cannot become a member,
+// because its disk is unknown.
 func TestUnheardMemberIsRefused(t *testing.T) {
-	w := newWorld(1, 4, nil)
+	w := newTestCluster(1, 4, nil)
 	w.config.Members = []protocols.NodeID{1, 2, 3}
 	for _, id := range w.config.Members {
 		w.boot(id)
@@ -144,31 +148,31 @@ func TestUnheardMemberIsRefused(t *testing.T) {
 	w.mustReconfigure(t, 2, 1, 2, 3, 4)
 }
 
-// TestOneReconfigurationAtATime: a second is refused; the same, asked again, is
-// neither refused nor proposed again.
+// TestOneReconfigurationAtATime checks that a second change is refused while one is pending, and
+// that a retry of the pending change is neither refused nor proposed again.
 func TestOneReconfigurationAtATime(t *testing.T) {
-	p := newProbe(t, 3, protocols.Disk{}, nil)
-	p.finish()
+	p := newNodeDriver(t, 3, protocols.Disk{}, nil)
+	p.finishWrite()
 	p.lead(1)
 	p.receive(1, Request{Epoch: 1, Client: 1, Request: 1, Command: members(1, 3)})
 	p.step(protocols.Requested{Client: 2, Request: 1, Command: members(1, 2, 3)})
 	p.expectReply(protocols.Reply{Client: 2, Request: 1, Refusal: protocols.Conflict})
 	p.step(protocols.Requested{Client: 1, Request: 1, Command: members(1, 3)})
 	if len(replies(p)) != 0 {
-		t.Fatalf("what is under way is answered: %v", p.out)
+		t.Fatalf("the retry of a pending change is answered: %v", p.out)
 	}
 	p.receive(1, Request{Epoch: 1, Client: 1, Request: 1, Command: members(1, 3)})
-	p.expectSent(Refused{Epoch: 1, Client: 1, Request: 1})
+	p.expectSent(RequestRefused{Epoch: 1, Client: 1, Request: 1})
 	if len(p.node.History.Entries) != 1 {
 		t.Fatalf("%d are proposed", len(p.node.History.Entries))
 	}
 }
 
-// TestJointQuorums: from the configuration on commits need the old and the new
-// members, before it the old ones do, and after it is committed the new ones.
+// TestJointQuorums checks which quorums a commit needs: the old members before the change, the old
+// and the new from the change on, and only the new once the change is committed.
 func TestJointQuorums(t *testing.T) {
-	p := newProbe(t, 3, protocols.Disk{}, nil)
-	p.finish()
+	p := newNodeDriver(t, 3, protocols.Disk{}, nil)
+	p.finishWrite()
 	p.lead(1)
 	p.receive(2, FollowerInfo{Attempt: 8})
 	p.receive(2, AckEpoch{Attempt: 8, Epoch: 1})
@@ -177,44 +181,44 @@ func TestJointQuorums(t *testing.T) {
 		t.Helper()
 		p.step(protocols.Requested{Client: 1, Request: request, Command: command})
 	}
-	write(1, add{})
+	write(1, increment{})
 	write(2, members(2, 3))
-	write(3, add{})
-	p.finish()
-	p.finish()
-	p.receive(1, Ack{Epoch: 1, Zxid: zxidOf(1, 3)}) // with node 3 a quorum of the old
-	p.expectSent(Commit{Epoch: 1, Zxid: zxidOf(1, 1)})
-	if g := p.node.Leading; g.Committed != zxidOf(1, 1) || sent[CommitAndActivate](p) != nil {
-		t.Fatalf("committed up to %v without the new members", g.Committed)
+	write(3, increment{})
+	p.finishWrite()
+	p.finishWrite()
+	p.receive(1, Ack{Epoch: 1, Zxid: makeZxid(1, 3)}) // with node 3 a quorum of the old
+	p.expectSent(Commit{Epoch: 1, Zxid: makeZxid(1, 1)})
+	if leading := p.node.Leading; leading.Committed != makeZxid(1, 1) || sent[CommitAndActivate](p) != nil {
+		t.Fatalf("committed up to %v without the new members", leading.Committed)
 	}
-	p.receive(2, Ack{Epoch: 1, Zxid: zxidOf(1, 2)}) // and one of the new
-	p.expectSent(CommitAndActivate{Epoch: 1, Zxid: zxidOf(1, 2)})
-	if got := sent[Commit](p); got != nil || !p.noted(protocols.MembershipChanged) {
+	p.receive(2, Ack{Epoch: 1, Zxid: makeZxid(1, 2)}) // and one of the new
+	p.expectSent(CommitAndActivate{Epoch: 1, Zxid: makeZxid(1, 2)})
+	if got := sent[Commit](p); got != nil || !p.hasNote(protocols.MembershipChanged) {
 		t.Fatalf("what comes after is committed by those who left: %v", got)
 	}
-	p.receive(2, Ack{Epoch: 1, Zxid: zxidOf(1, 3)})
-	if g := p.node.Leading; g.Committed != zxidOf(1, 3) || g.Learners[0].Sent != zxidOf(1, 3) {
-		t.Fatalf("committed up to %v; who left has got %v", g.Committed, g.Learners[0].Sent)
+	p.receive(2, Ack{Epoch: 1, Zxid: makeZxid(1, 3)})
+	if leading := p.node.Leading; leading.Committed != makeZxid(1, 3) || leading.Learners[0].LastSent != makeZxid(1, 3) {
+		t.Fatalf("committed up to %v; the removed member was sent %v", leading.Committed, leading.Learners[0].LastSent)
 	}
-	write(4, add{})
+	write(4, increment{})
 	for _, effect := range p.out {
 		if send, ok := effect.(protocols.Send); ok && send.To == 1 {
-			t.Fatalf("who left gets %v", send.Message)
+			t.Fatalf("the removed member gets %v", send.Message)
 		}
 	}
 }
 
-// TestJoinerGetsWhatIsUnderWay: an observer that becomes a member gets the
-// proposals that are not yet committed before the one that makes it a member.
-func TestJoinerGetsWhatIsUnderWay(t *testing.T) {
-	p := newProbe(t, 3, protocols.Disk{}, nil)
-	p.node.Active = p.node.electorate(Configuration{Members: []protocols.NodeID{1, 3}})
-	p.finish()
+// TestNewMemberGetsOutstandingProposals checks that an observer that becomes a member first
+// receives the uncommitted proposals that precede the change.
+func TestNewMemberGetsOutstandingProposals(t *testing.T) {
+	p := newNodeDriver(t, 3, protocols.Disk{}, nil)
+	p.node.ActiveConfig = p.node.newQuorumVerifier(Configuration{Members: []protocols.NodeID{1, 3}})
+	p.finishWrite()
 	p.lead(1)
 	p.receive(2, ObserverInfo{Attempt: 8})
 	p.receive(2, AckEpoch{Attempt: 8, Epoch: 1})
 	p.receive(2, AckNewLeader{Attempt: 8, Epoch: 1})
-	p.step(protocols.Requested{Client: 1, Request: 1, Command: add{}})
+	p.step(protocols.Requested{Client: 1, Request: 1, Command: increment{}})
 	p.step(protocols.Requested{Client: 1, Request: 2, Command: members(1, 2, 3)})
 	var got []Zxid
 	for _, effect := range p.out {
@@ -222,31 +226,31 @@ func TestJoinerGetsWhatIsUnderWay(t *testing.T) {
 			got = append(got, send.Message.(Propose).Transaction.(Transaction).Zxid)
 		}
 	}
-	if want := []Zxid{zxidOf(1, 1), zxidOf(1, 2)}; !slices.Equal(got, want) {
+	if want := []Zxid{makeZxid(1, 1), makeZxid(1, 2)}; !slices.Equal(got, want) {
 		t.Fatalf("it gets %v", got)
 	}
 }
 
-// TestPendingMembersAreInDoubt: after a restart both configurations count, unless
-// the disk says that the later is committed.
+// TestPendingMembersAreInDoubt checks that both configurations count after a restart, unless the
+// metadata says that the later one is committed.
 func TestPendingMembersAreInDoubt(t *testing.T) {
-	for _, configured := range []Zxid{0, zxidOf(1, 2)} {
+	for _, configured := range []Zxid{0, makeZxid(1, 2)} {
 		change := txn(1, 2)
 		change.Command = members(1, 2)
 		disk := diskOf(1, 1, txn(1, 1), change)
-		disk.Meta = Meta{AcceptedEpoch: 1, CurrentEpoch: 1, Configured: configured}
-		p := newProbe(t, 1, disk, nil)
-		if in, doubt := p.node.Pending.Quorum > 0, configured == 0; in != doubt {
-			t.Fatalf("configured %v: pending is %v", configured, p.node.Pending)
+		disk.Meta = Meta{AcceptedEpoch: 1, CurrentEpoch: 1, ConfigVersion: configured}
+		p := newNodeDriver(t, 1, disk, nil)
+		if in, doubt := p.node.PendingConfig.Quorum > 0, configured == 0; in != doubt {
+			t.Fatalf("configured %v: pending is %v", configured, p.node.PendingConfig)
 		}
-		if m := sent[Notification](p)[0]; m.Configuration.Version != configured || m.Seen != zxidOf(1, 2) {
-			t.Fatalf("it tells of %v", m)
+		if m := sent[Notification](p)[0]; m.Configuration.Version != configured || m.LastSeenVersion != makeZxid(1, 2) {
+			t.Fatalf("the notification is %v", m)
 		}
 	}
 }
 
-// TestElectionDuringReconfiguration: cases in which nodes know of different
-// members, and once waited for each other for ever.
+// TestElectionDuringReconfiguration checks that nodes that know different configurations elect a
+// leader. Each case once caused a deadlock.
 func TestElectionDuringReconfiguration(t *testing.T) {
 	change := func(ids ...protocols.NodeID) Transaction {
 		t := txn(1, 2)
@@ -254,10 +258,10 @@ func TestElectionDuringReconfiguration(t *testing.T) {
 		return t
 	}
 	for name, c := range map[string]struct {
-		start []protocols.NodeID // members at the start
-		pend  []protocols.NodeID // members in doubt
-		know  []protocols.NodeID // who has these in the log
-		epoch Epoch              // of the others
+		start []protocols.NodeID // The initial members.
+		pend  []protocols.NodeID // The members of the pending configuration.
+		know  []protocols.NodeID // The nodes that have the pending configuration in their logs.
+		epoch Epoch              // The epoch of the other nodes.
 	}{
 		// Node 2 does not know that node 3 may lead, and is needed.
 		"the best is a member only in doubt": {[]protocols.NodeID{1, 2}, []protocols.NodeID{1, 3}, []protocols.NodeID{1, 3}, 1},
@@ -269,11 +273,11 @@ func TestElectionDuringReconfiguration(t *testing.T) {
 		"an observer is ahead": {[]protocols.NodeID{2, 3}, []protocols.NodeID{1, 2}, []protocols.NodeID{2, 3}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(1, 3, map[string]string{"finalizeWait": "20ms"})
+			w := newTestCluster(1, 3, map[string]string{"finalizeWait": "20ms"})
 			w.config.Members = c.start
-			w.judge.leaders[1] = 1
+			w.checker.leaders[1] = 1
 			for _, transaction := range []Transaction{txn(1, 1), change(c.pend...)} {
-				w.judge.broadcast[uint64(transaction.Zxid)] = transaction
+				w.checker.broadcast[uint64(transaction.Zxid)] = transaction
 			}
 			for _, id := range w.ids {
 				log := []Transaction{txn(1, 1)}
@@ -291,23 +295,24 @@ func TestElectionDuringReconfiguration(t *testing.T) {
 			}
 			w.boot(2)
 			w.boot(3)
-			if !w.until(5*time.Second, w.allServe) {
-				t.Fatal("no epoch")
+			if !w.runUntil(5*time.Second, w.allServe) {
+				t.Fatal("no epoch was established")
 			}
-			w.mustCount(t, 1, 1, w.nodes[1].node.Sessions.Machine.(*tally).Count+1)
+			w.mustIncrement(t, 1, 1, w.nodes[1].node.Sessions.Machine.(*counterMachine).Count+1)
 		})
 	}
 }
 
-// TestUnknownMember: a node that was not told of a member does not go on without it.
+// TestUnknownMember checks that a node halts if a configuration names a member whose address it
+// does not know.
 func TestUnknownMember(t *testing.T) {
-	p := newProbe(t, 1, protocols.Disk{}, nil)
-	p.finish()
+	p := newNodeDriver(t, 1, protocols.Disk{}, nil)
+	p.finishWrite()
 	p.join(1)
 	add := txn(1, 1)
 	add.Command = protocols.Reconfigure{Members: []protocols.NodeID{1, 2, 3, 4}}
 	p.receive(3, Propose{Epoch: 1, Transaction: add})
-	if !p.node.Halted || !p.noted(protocols.Halted) || len(sent[Ack](p)) > 0 {
-		t.Errorf("it goes on: %v", p.out)
+	if !p.node.Halted || !p.hasNote(protocols.Halted) || len(sent[Ack](p)) > 0 {
+		t.Errorf("the node did not stop: %v", p.out)
 	}
 }

@@ -11,20 +11,22 @@ import (
 // anything not on disk was never promised. It delivers nothing beyond the snapshot. The end
 // of the log may be uncommitted, and only an established leader can tell.
 
-// onRecovered begins a life.
+// onRecovered is the first step after a start. It loads the disk and begins an election, or halts
+// if the disk is unusable.
 func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
-	if why := n.load(disk, out); why != "" {
+	if why := n.loadDisk(disk, out); why != "" {
 		n.halt(why, out)
 		return
 	}
-	n.look("", out)
+	n.startLooking("", out)
 }
 
-// load takes over what the disk kept. It returns what is wrong with it, or "".
-func (n *Node) load(disk protocols.Disk, out *protocols.Effects) string {
-	n.Serial = Disk(disk.Serial)
+// loadDisk restores the node's metadata, snapshot and log from disk. It returns the reason why the
+// disk is unusable, or "" on success.
+func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
+	n.DiskSerial = DiskID(disk.Serial)
 	if disk.MetaDamaged {
-		// Nobody can tell it which epochs it accepted or how often it booted.
+		// No other node knows which epochs this one accepted or how often it started.
 		return disk.DescribeDamage()
 	}
 	meta, ok := disk.Meta.(Meta)
@@ -32,63 +34,65 @@ func (n *Node) load(disk protocols.Disk, out *protocols.Effects) string {
 		return "the metadata is not Zab's"
 	}
 	n.AcceptedEpoch, n.CurrentEpoch = meta.AcceptedEpoch, meta.CurrentEpoch
-	n.Life, n.Had = meta.Life, meta.Had
-	if n.Saved, ok = disk.Snapshot.(Snapshot); !ok && disk.Snapshot != nil {
+	n.Incarnation, n.LastZxidBeforeDamage = meta.Incarnation, meta.LastZxidBeforeDamage
+	if n.SavedSnapshot, ok = disk.Snapshot.(Snapshot); !ok && disk.Snapshot != nil {
 		return "the snapshot is not Zab's"
 	}
-	n.activate(n.Saved.Configuration, out)
-	base := n.Saved.Base
-	records, cutHead, ok := n.readable(disk)
+	n.activateConfiguration(n.SavedSnapshot.Configuration, out)
+	base := n.SavedSnapshot.Base
+	records, cutHead, ok := n.readableRecords(disk)
 	if !ok {
 		return "a record of the log is not Zab's"
 	}
 	why := n.loadLog(max(disk.First, cutHead, 1), records, out)
-	if n.Had == 0 && n.Torn.Records != nil {
-		n.Had = n.end()
+	if n.LastZxidBeforeDamage == 0 && n.DamagedTail.Records != nil {
+		n.LastZxidBeforeDamage = n.damagedLogEnd()
 	}
-	n.regain() // if it crashed before it could say so
-	if n.Pending.Quorum > 0 && n.Pending.Configuration.Version == meta.Configured {
-		n.activate(n.Pending.Configuration, out)
+	n.clearDamageIfRepaired() // The node may have crashed after a repair, before it could update its metadata.
+	if n.PendingConfig.Quorum > 0 && n.PendingConfig.Configuration.Version == meta.ConfigVersion {
+		n.activateConfiguration(n.PendingConfig.Configuration, out)
 	}
-	n.Life++
-	n.presume()
-	if n.member(n.Position) && !n.eligible() && n.Torn.Records == nil {
+	n.Incarnation++
+	n.assumeVotingDisks()
+	if n.isMember(n.Position) && !n.isEligible() && n.DamagedTail.Records == nil {
 		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "the disk is not the one that had a vote: no vote until the others accept it"})
 	}
 	n.writeMeta()
-	if n.Saved.Base != base || cutHead != 0 {
-		n.Stable.Queue(protocols.SaveSnapshot{Snapshot: n.Saved, Before: n.History.First})
+	if n.SavedSnapshot.Base != base || cutHead != 0 {
+		n.Storage.Queue(protocols.SaveSnapshot{Snapshot: n.SavedSnapshot, Before: n.History.First})
 	}
-	n.Saved.State = nil
+	n.SavedSnapshot.State = nil
 	return why
 }
 
-// readable returns the records that continue from the snapshot's base. Earlier records must
-// be cut from the disk (before cutHead): a crash between writing a snapshot and the cut
-// left them there. Everything from a damaged record on becomes Torn, unless the snapshot
-// covers the damaged records: going on with a hole would mean voting, and perhaps leading,
-// without acknowledged transactions.
-func (n *Node) readable(disk protocols.Disk) (records []protocols.Record, cutHead uint64, ok bool) {
-	if disk.SnapshotDamaged { // the log does not begin anywhere
-		n.Torn = Torn{Records: append([]protocols.Record{nil}, disk.Log...), From: disk.First, Snapshot: true}
+// readableRecords returns the intact records that follow the snapshot's base. If cutHead is not 0,
+// the records before that index must be removed from the disk; a crash after writing a snapshot
+// left them there. The result ok is false if a record belongs to another protocol.
+//
+// Everything from a damaged record on goes into n.DamagedTail, unless the snapshot covers the
+// damaged records. Going on with a hole would mean voting, and perhaps leading, without
+// acknowledged transactions.
+func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record, cutHead uint64, ok bool) {
+	if disk.SnapshotDamaged { // Without the snapshot, no record can be applied.
+		n.DamagedTail = DamagedTail{Records: append([]protocols.Record{nil}, disk.Log...), From: disk.First, SnapshotDamaged: true}
 		return nil, 0, true
 	}
 	records = disk.Log
-	skip, holed := 0, false
+	skip, afterGap := 0, false
 	for i, record := range records {
 		switch transaction, ours := record.(Transaction); {
 		case record == nil:
-			holed = true
+			afterGap = true
 		case !ours:
 			return nil, 0, false
-		case transaction.Zxid <= n.Saved.Base || holed && transaction.Zxid <= n.Saved.Zxid:
-			if transaction.Zxid >= n.Saved.Base {
-				n.Saved.Base, n.Saved.BaseNonce = transaction.Zxid, transaction.Nonce
+		case transaction.Zxid <= n.SavedSnapshot.Base || afterGap && transaction.Zxid <= n.SavedSnapshot.Zxid:
+			if transaction.Zxid >= n.SavedSnapshot.Base {
+				n.SavedSnapshot.Base, n.SavedSnapshot.BaseNonce = transaction.Zxid, transaction.Nonce
 			}
-			skip, holed = i+1, false
-		case holed && transaction.Zxid == n.Saved.Zxid+1:
-			n.Saved.Base, n.Saved.BaseNonce = n.Saved.Zxid, 0
-			skip, holed = i, false
+			skip, afterGap = i+1, false
+		case afterGap && transaction.Zxid == n.SavedSnapshot.Zxid+1:
+			n.SavedSnapshot.Base, n.SavedSnapshot.BaseNonce = n.SavedSnapshot.Zxid, 0
+			skip, afterGap = i, false
 		}
 	}
 	if skip > 0 {
@@ -99,22 +103,23 @@ func (n *Node) readable(disk protocols.Disk) (records []protocols.Record, cutHea
 	if hole < 0 {
 		return records, cutHead, true
 	}
-	n.Torn = Torn{Records: records[hole:], After: n.Saved.Base}
+	n.DamagedTail = DamagedTail{Records: records[hole:], After: n.SavedSnapshot.Base}
 	if hole > 0 {
-		n.Torn.After = zxidOfRecord(records[hole-1])
+		n.DamagedTail.After = zxidOfRecord(records[hole-1])
 	}
-	if n.Torn.After < n.Saved.Zxid {
-		n.Saved.Base, n.Saved.BaseNonce, hole = n.Saved.Zxid, 0, 0
+	if n.DamagedTail.After < n.SavedSnapshot.Zxid {
+		n.SavedSnapshot.Base, n.SavedSnapshot.BaseNonce, hole = n.SavedSnapshot.Zxid, 0, 0
 	}
-	n.Torn.From = max(disk.First, cutHead) + uint64(hole)
+	n.DamagedTail.From = max(disk.First, cutHead) + uint64(hole)
 	return records[:hole], cutHead, true
 }
 
-// loadLog takes over the records of the log, and restores the snapshot's state.
+// loadLog fills n.History with records, which begin at the disk index first, and restores the
+// snapshot's state. It returns the reason why the log is inconsistent, or "" on success.
 func (n *Node) loadLog(first uint64, records []protocols.Record, out *protocols.Effects) string {
 	h := &n.History
-	h.First, h.Base = first, n.Saved.Base
-	n.Stable.IndexFirst = first
+	h.First, h.Base = first, n.SavedSnapshot.Base
+	n.Storage.FirstIndex = first
 	included, delivered := uint64(0), 0
 	h.Entries = make([]Entry, 0, len(records))
 	for _, record := range records {
@@ -123,30 +128,31 @@ func (n *Node) loadLog(first uint64, records []protocols.Record, out *protocols.
 			return "the log has a hole"
 		}
 		h.Entries = append(h.Entries, Entry{Zxid: transaction.Zxid, Transaction: record})
-		if transaction.Zxid <= n.Saved.Zxid {
+		if transaction.Zxid <= n.SavedSnapshot.Zxid {
 			included++
 			delivered += kv.SizeOf(transaction.Command)
 		}
-		n.configure(transaction.Zxid, &transaction)
+		n.trackConfiguration(transaction.Zxid, &transaction)
 	}
 	switch {
 	case n.CurrentEpoch > n.AcceptedEpoch:
 		return "the epochs on disk contradict one another"
 	case h.Last().Epoch() > n.AcceptedEpoch:
 		return "the log is ahead of the accepted epoch"
-	case h.Last() < n.Saved.Zxid:
+	case h.Last() < n.SavedSnapshot.Zxid:
 		return "the log does not reach the snapshot"
 	}
-	n.restore(out)
+	n.restoreSnapshot(out)
 	h.Applied += included
-	h.Snapshot += included
-	h.Delivered = delivered
-	n.Stable.IndexHanded = h.next() - 1
-	n.Stable.IndexDurable = h.next() - 1
+	h.SnapshotIndex += included
+	h.DeliveredBytes = delivered
+	n.Storage.SubmittedIndex = h.nextIndex() - 1
+	n.Storage.DurableIndex = h.nextIndex() - 1
 	return ""
 }
 
-// halt stops the node for good: silence is safe, a wrong vote is not.
+// halt makes the node ignore all events until it is restarted. Staying silent is safe, whereas a
+// wrong vote is not.
 func (n *Node) halt(why string, out *protocols.Effects) {
 	n.Halted = true
 	out.Note(protocols.Note{Kind: protocols.Halted, Text: why})

@@ -9,87 +9,96 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// An unreadable record must cost no more than that record: if two of three nodes have each
-// lost one, everything committed is still there (Alagappan et al., "Protocol-aware recovery
-// for consensus-based storage", FAST 2018). A zxid names a transaction and the log before
-// it. So any node that has the transaction after the gap, or the one numbered just before
-// that, has exactly the missing ones.
+// A damaged record must not cause the loss of other records: if two of three nodes have each lost a
+// different one, every committed transaction still exists (Alagappan et al., "Protocol-aware
+// recovery for consensus-based storage", FAST 2018). A zxid identifies a transaction and the log
+// before it. So any node that has the transaction after a gap, or the transaction numbered just
+// before that, has exactly the missing ones.
 //
-// Until its gaps are closed the node cannot lead, and its disk keeps everything: the records after a gap
-// may be the last copy of something committed. But it can tell how long its log was, from any record after
-// the first damaged one or, if there is none, from the epoch. So it backs, and counts for, a leader that
-// has at least as much: that leader's history has everything the node ever acknowledged. From then on the
-// log may be cut, because the node still demands that much (Meta.Had). Only if the log's length is unknown
-// is its vote ignored, until a leader has given it a whole history.
+// Until its gaps are filled the node cannot lead, and its disk keeps everything, because the
+// records after a gap may be the last copy of a committed transaction. But the node can tell how
+// long its log was, from any record after the first damaged one or, if there is none, from the
+// epoch. So it supports, and counts for, a leader whose history is at least that long, and
+// therefore has everything the node ever acknowledged. From then on the log may be truncated,
+// because the node still demands that length (Meta.LastZxidBeforeDamage). Only if the length is
+// unknown is the node's vote ignored, until a leader has sent it a complete history.
 
-// Torn is the end of a log that cannot be read as a whole.
-type Torn struct {
-	// Records are the disk's records from index From on, nil where damaged. There are none
-	// if nothing after the first damaged one is readable.
+// DamagedTail is the part of a log on disk that begins with the first damaged record.
+type DamagedTail struct {
+	// Records holds the disk's records from index From on, with nil for each damaged one. It is nil
+	// if the log is intact.
 	Records []protocols.Record
-	From    uint64
-	// After is the last transaction before them.
+	// From is the disk index at which the log is truncated when the tail is discarded.
+	From uint64
+	// After is the zxid of the last transaction before Records.
 	After Zxid
-	// Snapshot: the snapshot is damaged, and only other nodes can use the log.
-	Snapshot bool
+	// SnapshotDamaged is true if the snapshot is damaged. The records are then useful only to other
+	// nodes.
+	SnapshotDamaged bool
 }
 
-// Mend asks for the Count transactions just before a given one.
-type Mend struct {
+// RepairRequest asks a peer for consecutive transactions that are missing from the sender's log.
+type RepairRequest struct {
+	// Before is the zxid that directly follows the missing transactions.
 	Before Zxid
-	Count  int
+	// Count is the number of missing transactions.
+	Count int
 }
 
-// Missing answers it with the transactions that are missing there, or with none if the sender
-// does not have them all.
-type Missing struct {
-	Before       Zxid
+// RepairReply answers a RepairRequest.
+type RepairReply struct {
+	// Before repeats RepairRequest.Before.
+	Before Zxid
+	// Transactions holds the requested transactions. It is empty unless the sender has them all.
 	Transactions []protocols.Record
 }
 
-// gap returns the range of the first damaged records and the transaction that follows, or would if
-// the log went on. before is 0 if unknown, and from is the end if no record is damaged.
-func (n *Node) gap() (from, to int, before Zxid) {
-	records := n.Torn.Records
+// firstGap returns the first run of damaged records, n.DamagedTail.Records[from:to], and the zxid
+// that follows the run, or would follow if the log went on. That zxid, before, is 0 if it is
+// unknown. If no record is damaged, from equals to.
+func (n *Node) firstGap() (from, to int, before Zxid) {
+	records := n.DamagedTail.Records
 	for from < len(records) && records[from] != nil {
 		from++
 	}
 	for to = from; to < len(records) && records[to] == nil; {
 		to++
 	}
-	last := n.Torn.After
+	last := n.DamagedTail.After
 	if from > 0 {
 		last = zxidOfRecord(records[from-1])
 	}
 	switch {
-	case n.Torn.Snapshot: // what is missing is no part of a log
+	case n.DamagedTail.SnapshotDamaged: // Peers' log records cannot replace a snapshot.
 	case to < len(records):
 		before = zxidOfRecord(records[to])
-	case last.Epoch() == n.AcceptedEpoch: // they are of no later one
+	case last.Epoch() == n.AcceptedEpoch: // The damaged records cannot belong to a later epoch.
 		before = last + Zxid(to-from) + 1
 	}
 	return from, to, before
 }
 
-// askToMend asks all others to fill the first gap.
-func (n *Node) askToMend(out *protocols.Effects) {
-	if from, to, before := n.gap(); from != to && before != 0 {
-		out.SendOthers(n.Self, n.Nodes, Mend{Before: before, Count: to - from})
+// requestRepair asks all other nodes for the transactions in the first gap of the log, if the gap
+// can be identified.
+func (n *Node) requestRepair(out *protocols.Effects) {
+	if from, to, before := n.firstGap(); from != to && before != 0 {
+		out.SendOthers(n.Self, n.Nodes, RepairRequest{Before: before, Count: to - from})
 	}
 }
 
-func (m Mend) arrive(n *Node, position int, out *protocols.Effects) {
-	out.Send(n.Nodes[position], Missing{Before: m.Before, Transactions: n.rightBefore(m.Before, m.Count)})
+// handle replies with the requested transactions, or with none if this node lacks any of them.
+func (m RepairRequest) handle(n *Node, position int, out *protocols.Effects) {
+	out.Send(n.Nodes[position], RepairReply{Before: m.Before, Transactions: n.transactionsBefore(m.Before, m.Count)})
 }
 
-// rightBefore returns the count transactions just before next, or nil if the node is not
-// sure it has them.
-func (n *Node) rightBefore(next Zxid, count int) []protocols.Record {
+// transactionsBefore returns the count transactions that directly precede the zxid next. It returns
+// nil if the node is not sure that it has them all, or if they are too large for one message.
+func (n *Node) transactionsBefore(next Zxid, count int) []protocols.Record {
 	var log []protocols.Record
 	for _, entry := range n.History.Entries {
 		log = append(log, entry.Transaction)
 	}
-	log = append(log, n.Torn.Records...)
+	log = append(log, n.DamagedTail.Records...)
 	end := slices.IndexFunc(log, func(record protocols.Record) bool { return zxidOfRecord(record) == next })
 	if end < 0 && next.Counter() > 1 {
 		end = 1 + slices.IndexFunc(log, func(record protocols.Record) bool { return zxidOfRecord(record) == next-1 })
@@ -113,28 +122,30 @@ func zxidOfRecord(record protocols.Record) Zxid {
 	return transaction.Zxid
 }
 
-// askForRest requests the log's tail from a node whose log is damaged and went further than
-// this one's in the same epoch; this node may then lead.
-func (n *Node) askForRest(position int, had Vote, out *protocols.Effects) {
+// requestLogTail asks the node at position for the transactions that this node lacks, if that
+// node's vote shows a damaged log that went further in the same epoch. With those transactions,
+// this node can lead.
+func (n *Node) requestLogTail(position int, vote Vote, out *protocols.Effects) {
 	last := n.History.Last()
-	if had.PeerEpoch != n.CurrentEpoch || had.Zxid.Epoch() != n.CurrentEpoch || had.Zxid <= last {
+	if vote.PeerEpoch != n.CurrentEpoch || vote.Zxid.Epoch() != n.CurrentEpoch || vote.Zxid <= last {
 		return
 	}
-	count := had.Zxid.Counter()
+	count := vote.Zxid.Counter()
 	if last.Epoch() == n.CurrentEpoch {
 		count -= last.Counter()
 	}
-	out.Send(n.Nodes[position], Mend{Before: had.Zxid + 1, Count: int(count)})
+	out.Send(n.Nodes[position], RepairRequest{Before: vote.Zxid + 1, Count: int(count)})
 }
 
-// takeRest accepts the requested records as if the epoch's leader had sent them: each
-// transaction must be the next one in this epoch.
-func (n *Node) takeRest(records []protocols.Record, out *protocols.Effects) {
+// appendLogTail appends the records that requestLogTail asked for, as if the epoch's leader had
+// sent them, and starts a new round of election. It stops at the first record that is not the next
+// transaction of the current epoch.
+func (n *Node) appendLogTail(records []protocols.Record, out *protocols.Effects) {
 	taken := false
 	for _, record := range records {
 		transaction, ok := record.(Transaction)
 		last := n.History.Last()
-		nonce, _ := n.History.find(last)
+		nonce, _ := n.History.findNonce(last)
 		another := last.Epoch() == n.CurrentEpoch && transaction.Nonce != nonce
 		if !ok || transaction.Zxid.Epoch() != n.CurrentEpoch || !transaction.Zxid.follows(last) || another {
 			break
@@ -143,79 +154,85 @@ func (n *Node) takeRest(records []protocols.Record, out *protocols.Effects) {
 		taken = true
 	}
 	if taken {
-		n.elect(out)
+		n.startElectionRound(out)
 	}
 }
 
-func (m Missing) arrive(n *Node, _ int, out *protocols.Effects) {
-	if n.eligible() && n.Role == Looking && len(m.Transactions) > 0 {
-		n.takeRest(m.Transactions, out)
+// handle uses the received transactions to extend an intact log, or to fill the first gap of a
+// damaged one.
+func (m RepairReply) handle(n *Node, _ int, out *protocols.Effects) {
+	if n.isEligible() && n.Role == Looking && len(m.Transactions) > 0 {
+		n.appendLogTail(m.Transactions, out)
 		return
 	}
-	from, to, before := n.gap()
+	from, to, before := n.firstGap()
 	if from == to || m.Before != before || len(m.Transactions) != to-from || n.Role != Looking {
 		return
 	}
-	copy(n.Torn.Records[from:], m.Transactions)
-	if slices.Contains(n.Torn.Records, nil) {
-		n.askToMend(out)
+	copy(n.DamagedTail.Records[from:], m.Transactions)
+	if slices.Contains(n.DamagedTail.Records, nil) {
+		n.requestRepair(out)
 		return
 	}
-	n.knit(out)
-	n.elect(out)
+	n.restoreRepairedTail(out)
+	n.startElectionRound(out)
 }
 
-// knit makes the records that were torn off part of the log again.
-func (n *Node) knit(out *protocols.Effects) {
-	records := n.Torn.Records
-	n.letGo()
+// restoreRepairedTail appends the records of n.DamagedTail, whose gaps have all been filled, to the
+// log again.
+func (n *Node) restoreRepairedTail(out *protocols.Effects) {
+	records := n.DamagedTail.Records
+	n.discardDamagedTail()
 	for _, record := range records {
-		if transaction := record.(Transaction); transaction.Zxid > n.History.Last() { // else the snapshot has it
+		if transaction := record.(Transaction); transaction.Zxid > n.History.Last() { // Earlier ones are in the snapshot.
 			n.appendLog(&transaction, record)
 		}
 	}
-	n.regain()
+	n.clearDamageIfRepaired()
 	n.writeMeta()
-	n.identify()
-	out.Note(protocols.Note{Kind: Mended, Slot: uint64(n.History.Last())})
+	n.updateOwnDisk()
+	out.Note(protocols.Note{Kind: LogRepaired, Slot: uint64(n.History.Last())})
 }
 
-// letGo cuts the torn part off the log on disk, since a leader has all of it that matters.
-func (n *Node) letGo() {
-	if n.Torn.Records == nil {
+// discardDamagedTail truncates the log on disk at its first damaged record. The caller has a
+// replacement for the tail, from a leader or from a repair.
+func (n *Node) discardDamagedTail() {
+	if n.DamagedTail.Records == nil {
 		return
 	}
 	n.writeMeta()
-	n.cutDisk(n.Torn.From)
-	if n.Torn.Snapshot {
-		n.Stable.Queue(protocols.SaveSnapshot{Snapshot: n.Saved}) // one of nothing
+	n.truncateDisk(n.DamagedTail.From)
+	if n.DamagedTail.SnapshotDamaged {
+		n.Storage.Queue(protocols.SaveSnapshot{Snapshot: n.SavedSnapshot}) // An empty snapshot replaces the damaged one.
 	}
-	n.Torn = Torn{}
-	n.identify()
+	n.DamagedTail = DamagedTail{}
+	n.updateOwnDisk()
 }
 
-// unknown stands for a log end that cannot be determined.
-const unknown Zxid = math.MaxUint64
+// unknownZxid stands for the end of a damaged log whose former length cannot be determined.
+const unknownZxid Zxid = math.MaxUint64
 
-// end returns the last transaction that a torn log can have had, or unknown.
-func (n *Node) end() Zxid {
-	records, last := n.Torn.Records, n.Torn.After
-	whole := len(records)
-	for whole > 0 && records[whole-1] == nil {
-		whole--
+// damagedLogEnd returns the highest zxid that the log may have held before it was damaged, or
+// unknownZxid.
+func (n *Node) damagedLogEnd() Zxid {
+	records, last := n.DamagedTail.Records, n.DamagedTail.After
+	readable := len(records)
+	for readable > 0 && records[readable-1] == nil {
+		readable--
 	}
-	if whole > 0 {
-		last = zxidOfRecord(records[whole-1])
+	if readable > 0 {
+		last = zxidOfRecord(records[readable-1])
 	}
-	if whole < len(records) && last.Epoch() != n.AcceptedEpoch {
-		return unknown // the last ones may be of a later epoch
+	if readable < len(records) && last.Epoch() != n.AcceptedEpoch {
+		return unknownZxid // The last records may belong to a later epoch.
 	}
-	return last + Zxid(len(records)-whole)
+	return last + Zxid(len(records)-readable)
 }
 
-// regain records that the log again has everything it had.
-func (n *Node) regain() {
-	if n.Torn.Records == nil && n.Had <= n.History.Last() {
-		n.Had = 0
+// clearDamageIfRepaired resets n.LastZxidBeforeDamage if the log is intact and has its former
+// length again.
+func (n *Node) clearDamageIfRepaired() {
+	if n.DamagedTail.Records == nil && n.LastZxidBeforeDamage <= n.History.Last() {
+		n.LastZxidBeforeDamage = 0
 	}
 }

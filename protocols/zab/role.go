@@ -6,11 +6,12 @@ import "quorumlab/protocols"
 // learn that it is over, and clients are told only about requests that certainly had no
 // effect.
 
-// look gives up whatever the node was doing, and begins an election.
-func (n *Node) look(why string, out *protocols.Effects) {
+// startLooking abandons the node's role, closes its connections and begins an election. The reason
+// why is recorded in a note.
+func (n *Node) startLooking(why string, out *protocols.Effects) {
 	switch n.Role {
 	case FollowingLeader, ObservingLeader:
-		if n.Following.Stage > Connecting && n.Following.Leader != 0 {
+		if n.Following.Stage > PersistingIncarnation && n.Following.Leader != 0 {
 			out.Send(n.Following.Leader, Close{Attempt: n.Following.Attempt})
 		}
 	case LeadingFollowers:
@@ -21,21 +22,22 @@ func (n *Node) look(why string, out *protocols.Effects) {
 		}
 	}
 	if n.Role != 0 && n.Role != Looking {
-		out.Note(protocols.Note{Kind: Left, Text: why})
+		out.Note(protocols.Note{Kind: RoleAbandoned, Text: why})
 		out.CancelTimer(protocols.Timer{Name: timerTick})
 	}
-	n.giveUpClients(out)
+	n.abandonRequests(out)
 	n.Role = Looking
 	n.Phase = 0
-	n.HandedOver = 0
-	n.Following = Following{}
-	n.Leading = Leading{}
+	n.HandoverEpoch = 0
+	n.Following = FollowerState{}
+	n.Leading = LeaderState{}
 	out.Note(protocols.Note{Kind: protocols.Role, Text: Looking.String()})
-	n.backOff(out)
-	n.elect(out)
+	n.startBackoff(out)
+	n.startElectionRound(out)
 }
 
-// follow takes up the role of a follower or an observer; a node that is to follow itself leads.
+// follow makes the node a follower or observer of leader. If leader is the node itself, the node
+// starts to lead.
 func (n *Node) follow(leader protocols.NodeID, out *protocols.Effects) {
 	if leader == n.Self {
 		n.lead(out)
@@ -43,98 +45,103 @@ func (n *Node) follow(leader protocols.NodeID, out *protocols.Effects) {
 	}
 	n.Role = n.learnerRole()
 	n.Phase = Discovery
-	n.Following = Following{Leader: leader, Stage: Connecting}
+	n.Following = FollowerState{Leader: leader, Stage: PersistingIncarnation}
 	out.Note(protocols.Note{Kind: protocols.Role, Text: n.Role.String()})
 	out.SetTimer(protocols.Timer{Name: timerTick}, n.Options.Tick, n.Options.Tick)
-	n.closeParked(out)
-	n.introduce(out)
+	n.rejectEarlyFollowers(out)
+	n.sendFollowerInfo(out)
 }
 
-// closeParked tells the nodes that wait for this one to lead that it will not.
-func (n *Node) closeParked(out *protocols.Effects) {
-	for p := range n.Parked {
-		if n.Parked[p].Attempt != 0 {
-			out.Send(n.Nodes[p], Close{Attempt: n.Parked[p].Attempt})
-			n.Parked[p] = FollowerInfo{}
+// rejectEarlyFollowers sends Close to the nodes that are waiting for this node to lead.
+func (n *Node) rejectEarlyFollowers(out *protocols.Effects) {
+	for p := range n.EarlyFollowers {
+		if n.EarlyFollowers[p].Attempt != 0 {
+			out.Send(n.Nodes[p], Close{Attempt: n.EarlyFollowers[p].Attempt})
+			n.EarlyFollowers[p] = FollowerInfo{}
 		}
 	}
 }
 
-// lead takes up the role of a leader, at first of an unknown epoch.
+// lead makes the node a prospective leader, which has yet to choose its epoch in discovery.
 func (n *Node) lead(out *protocols.Effects) {
 	n.Role = LeadingFollowers
 	n.Phase = Discovery
-	n.Leading = Leading{Learners: make([]Learner, len(n.Nodes)), EpochSeen: n.AcceptedEpoch}
-	n.Leading.Learners[n.Position].Informed = true
+	n.Leading = LeaderState{Learners: make([]Learner, len(n.Nodes)), MaxAcceptedEpoch: n.AcceptedEpoch}
+	n.Leading.Learners[n.Position].ReportedEpoch = true
 	out.Note(protocols.Note{Kind: protocols.Role, Text: LeadingFollowers.String()})
 	half := n.Options.Tick / 2
 	out.SetTimer(protocols.Timer{Name: timerTick}, half, half)
-	for p := range n.Parked {
-		if n.Parked[p].Attempt != 0 {
-			n.admit(p, n.Parked[p])
-			n.Parked[p] = FollowerInfo{}
+	for p := range n.EarlyFollowers {
+		if n.EarlyFollowers[p].Attempt != 0 {
+			n.admitLearner(p, n.EarlyFollowers[p])
+			n.EarlyFollowers[p] = FollowerInfo{}
 		}
 	}
 	n.chooseEpoch(out)
 }
 
+// onDisconnected ends any attempt to follow that used the broken connection to peer.
 func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
 	// A possibly lost vote is resent on timeout; resending at once would be a busy loop
 	// while the peer is away.
-	if position, ok := n.lookup(peer); ok {
-		n.onGone(position, func(uint64) bool { return true }, "the link to the leader broke", out)
+	if position, ok := n.positionOf(peer); ok {
+		n.endAttempts(position, func(uint64) bool { return true }, "the link to the leader broke", out)
 	}
 }
 
-func (m Close) arrive(n *Node, position int, out *protocols.Effects) {
-	n.onGone(position, func(attempt uint64) bool { return attempt == m.Attempt }, "the leader closed the connection", out)
+// handle ends the attempt that the sender has closed.
+func (m Close) handle(n *Node, position int, out *protocols.Effects) {
+	n.endAttempts(position, func(attempt uint64) bool { return attempt == m.Attempt }, "the leader closed the connection", out)
 }
 
-// onGone ends what was under way with a node, if its attempt is over.
-func (n *Node) onGone(position int, over func(attempt uint64) bool, why string, out *protocols.Effects) {
-	if over(n.Parked[position].Attempt) {
-		n.Parked[position] = FollowerInfo{}
+// endAttempts ends this node's connection with the leader or learner at position, if isOver returns
+// true for the number of the attempt. A node that loses its leader starts an election, with why as
+// the reason.
+func (n *Node) endAttempts(position int, superseded func(attempt uint64) bool, why string, out *protocols.Effects) {
+	if superseded(n.EarlyFollowers[position].Attempt) {
+		n.EarlyFollowers[position] = FollowerInfo{}
 	}
 	switch f := &n.Following; n.Role {
 	case FollowingLeader, ObservingLeader:
-		if n.Nodes[position] == f.Leader && f.Stage > Connecting && over(f.Attempt) {
-			f.Leader = 0 // it knows
-			n.look(why, out)
+		if n.Nodes[position] == f.Leader && f.Stage > PersistingIncarnation && superseded(f.Attempt) {
+			f.Leader = 0 // The leader needs no Close.
+			n.startLooking(why, out)
 		}
 	case LeadingFollowers:
-		if l := &n.Leading.Learners[position]; l.Stage != 0 && over(l.Attempt) {
-			n.drop(position, out)
+		if l := &n.Leading.Learners[position]; l.Stage != 0 && superseded(l.Attempt) {
+			n.dropLearner(position, out)
 		}
 	}
 }
 
-// reject closes the connection of a learner, from the leader's side.
-func (n *Node) reject(position int, out *protocols.Effects) {
+// rejectLearner sends Close to the learner at position and drops its connection.
+func (n *Node) rejectLearner(position int, out *protocols.Effects) {
 	out.Send(n.Nodes[position], Close{Attempt: n.Leading.Learners[position].Attempt})
-	n.drop(position, out)
+	n.dropLearner(position, out)
 }
 
-// drop forgets the connection of a learner. What the learner promised stays.
-func (n *Node) drop(position int, out *protocols.Effects) {
+// dropLearner forgets the connection of the learner at position, but keeps the learner's promises.
+// The leader steps down if no quorum is left.
+func (n *Node) dropLearner(position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
-	n.suspectLossIfSynchronizing(l)
-	*l = Learner{Informed: l.Informed, Promised: l.Promised, Synced: l.Synced}
-	n.needQuorum(out)
+	n.probeIfSyncAborted(l)
+	*l = Learner{ReportedEpoch: l.ReportedEpoch, AckedEpoch: l.AckedEpoch, AckedNewLeader: l.AckedNewLeader}
+	n.stepDownUnlessQuorum(out)
 }
 
-// needQuorum makes a leader whose epoch is chosen give up as soon as too few nodes are
-// connected to give it a quorum: the others are already looking, and cannot elect without
-// it.
-func (n *Node) needQuorum(out *protocols.Effects) {
+// stepDownUnlessQuorum makes a leader that has chosen its epoch step down if too few nodes are
+// connected to form a quorum. The other nodes are already looking, and may need this node to elect
+// a leader.
+func (n *Node) stepDownUnlessQuorum(out *protocols.Effects) {
 	if n.Leading.Epoch == 0 {
 		return
 	}
 	helps := func(p int) bool {
 		stage := n.Leading.Learners[p].Stage
-		return p == n.Position || stage != 0 && stage != Ahead
+		return p == n.Position || stage != 0 && stage != AheadOfLeader
 	}
-	if !n.quorum(helps) {
-		n.loseQuorum("too few followers are connected", out)
+	if !n.hasQuorum(helps) {
+		n.stepDownWithoutQuorum("too few followers are connected", out)
 	}
 }
 
@@ -142,67 +149,71 @@ func (n *Node) needQuorum(out *protocols.Effects) {
 // another, and a follower must not wait for a dead leader. Both count ticks of their own
 // clock, which matters only for liveness.
 
-// leaderOnTick is called every half tick. It sends heartbeats; on every other
-// call a tick has passed.
+// leaderOnTick runs every half tick and pings the learners. On every second call it also checks the
+// timeouts of the quorum, the learners and the sessions.
 func (n *Node) leaderOnTick(out *protocols.Effects) {
-	g := &n.Leading
+	leading := &n.Leading
 	half := n.Options.Tick / 2
 	out.SetTimer(protocols.Timer{Name: timerTick}, half, half)
-	g.HalfTicks++
-	if g.HalfTicks%2 == 1 {
+	leading.HalfTicks++
+	if leading.HalfTicks%2 == 1 {
 		n.ping(out)
 		return
 	}
-	tick := g.HalfTicks / 2
-	if n.Phase != Broadcast && tick >= g.Since+n.Options.InitLimit {
-		n.loseQuorum("no quorum within initLimit", out)
+	tick := leading.HalfTicks / 2
+	if n.Phase != Broadcast && tick >= leading.PhaseStartTick+n.Options.InitLimit {
+		n.stepDownWithoutQuorum("no quorum within initLimit", out)
 		return
 	}
-	inContact := func(p int) bool { return p == n.Position || g.Learners[p].Stage != 0 && g.Learners[p].Deadline >= tick }
-	if n.Phase == Broadcast && !n.quorum(inContact) {
-		n.loseQuorum("no contact to a quorum within syncLimit", out)
+	inContact := func(p int) bool {
+		return p == n.Position || leading.Learners[p].Stage != 0 && leading.Learners[p].Deadline >= tick
+	}
+	if n.Phase == Broadcast && !n.hasQuorum(inContact) {
+		n.stepDownWithoutQuorum("no contact to a quorum within syncLimit", out)
 		return
 	}
-	if n.Phase == Broadcast && !n.reviewTerm(tick, out) {
+	if n.Phase == Broadcast && !n.checkLeadership(tick, out) {
 		return
 	}
-	for p := range g.Learners {
-		if p != n.Position && n.late(p, tick) {
-			n.reject(p, out)
+	for p := range leading.Learners {
+		if p != n.Position && n.learnerTimedOut(p, tick) {
+			n.rejectLearner(p, out)
 			if n.Role != LeadingFollowers {
 				return
 			}
 		}
 	}
 	n.ping(out)
-	n.expire(out)
-	n.readmit(out)
+	n.expireSessions(out)
+	n.readmitReplacedDisks(out)
 }
 
-// late reports whether a learner takes too long: to be heard at all, to join, or
-// to acknowledge the oldest of its proposals.
-func (n *Node) late(position int, tick uint64) bool {
+// learnerTimedOut reports whether the learner at position has taken too long to send any message,
+// to join, or to acknowledge its oldest proposal. It sets the next deadline for an ACK if the
+// learner has met the last one.
+func (n *Node) learnerTimedOut(position int, tick uint64) bool {
 	l := &n.Leading.Learners[position]
 	switch {
 	case l.Stage == 0:
 		return false
 	case n.Phase == Broadcast && l.Deadline < tick:
 		return true
-	case l.Stage == Fetching && l.Snap < n.History.Base:
-		return true // it was too slow: the log begins after that
+	case l.Stage == SendingSnapshot && l.SnapshotZxid < n.History.Base:
+		return true // The log no longer reaches back to the snapshot that is being sent.
 	case l.Stage < Serving:
-		return tick > max(l.Joined, n.Leading.Since)+n.Options.InitLimit+n.Options.SyncLimit
-	case !n.voter(position):
-		return false // an observer acknowledges nothing
-	case l.Acked >= l.Due:
-		l.Due = n.History.Last()
+		return tick > max(l.JoinTick, n.Leading.PhaseStartTick)+n.Options.InitLimit+n.Options.SyncLimit
+	case !n.isVoter(position):
+		return false // An observer sends no ACKs.
+	case l.Acked >= l.DueZxid:
+		l.DueZxid = n.History.Last()
 		l.DueTick = tick + n.Options.SyncLimit
 		return false
 	}
 	return tick > l.DueTick
 }
 
-// followerOnTick counts the leader's silence.
+// followerOnTick runs at every tick of a learner, and starts an election if the leader has been
+// silent for too long.
 func (n *Node) followerOnTick(out *protocols.Effects) {
 	f := &n.Following
 	limit := n.Options.SyncLimit
@@ -210,9 +221,9 @@ func (n *Node) followerOnTick(out *protocols.Effects) {
 		limit = n.Options.InitLimit
 	}
 	n.watchForwardedWrites()
-	f.Silence++
-	if f.Silence > limit {
-		n.look("the leader was not heard in time", out)
+	f.SilentTicks++
+	if f.SilentTicks > limit {
+		n.startLooking("the leader was not heard in time", out)
 		return
 	}
 	out.SetTimer(protocols.Timer{Name: timerTick}, n.Options.Tick, n.Options.Tick)
@@ -227,33 +238,35 @@ func (n *Node) followerOnTick(out *protocols.Effects) {
 // their way to the old epoch, go to the new one. (ZooKeeper names a successor when members
 // change, and relies on timeouts when the zxids run out, ZOOKEEPER-1277.)
 
-// closing reports whether the leader has stopped proposing in its epoch.
-func (n *Node) closing() bool {
+// isHandingOver reports whether the leader has stopped proposing, because its zxids are used up, an
+// operator has named a successor, or the leader is being removed from the configuration.
+func (n *Node) isHandingOver() bool {
 	return n.Leading.Counter >= n.Options.CounterMax || n.Leading.Successor != 0 ||
-		n.Pending.Quorum > 0 && !n.Pending.has(n.Disks, n.Position) || !n.Active.has(n.Disks, n.Position)
+		n.PendingConfig.Quorum > 0 && !n.PendingConfig.isVoter(n.Disks, n.Position) || !n.ActiveConfig.isVoter(n.Disks, n.Position)
 }
 
-// handOverIfDue hands over when the leader is closing and all is committed.
+// handOverIfDue names the next leader and ends the epoch, if the leader has stopped proposing and
+// all its proposals are committed.
 func (n *Node) handOverIfDue(out *protocols.Effects) {
-	g := &n.Leading
-	if n.Role != LeadingFollowers || n.Phase != Broadcast || !n.closing() || g.Committed != n.History.Last() {
+	leading := &n.Leading
+	if n.Role != LeadingFollowers || n.Phase != Broadcast || !n.isHandingOver() || leading.Committed != n.History.Last() {
 		return
 	}
 	why, successor := "the epoch's zxids are used up", n.Self
 	switch {
-	case !n.Active.has(n.Disks, n.Position):
-		why, successor = "the leader is no longer a member", n.successor()
-	case g.Successor != 0:
-		why, successor = "an operator requested it", g.Successor
+	case !n.ActiveConfig.isVoter(n.Disks, n.Position):
+		why, successor = "the leader is no longer a member", n.bestSuccessor()
+	case leading.Successor != 0:
+		why, successor = "an operator requested it", leading.Successor
 	}
 	if successor == 0 {
-		n.look("the leader is no longer a member", out)
+		n.startLooking("the leader is no longer a member", out)
 		return
 	}
-	epoch := g.Epoch
+	epoch := leading.Epoch
 	out.Note(protocols.Note{Kind: protocols.TransferringLeadership, Term: uint64(epoch), Slot: uint64(successor), Text: why})
-	for p := range g.Learners {
-		switch l := &g.Learners[p]; l.Stage {
+	for p := range leading.Learners {
+		switch l := &leading.Learners[p]; l.Stage {
 		case Serving:
 			out.Send(n.Nodes[p], HandOver{Epoch: epoch, Leader: successor})
 		case 0:
@@ -261,23 +274,24 @@ func (n *Node) handOverIfDue(out *protocols.Effects) {
 			out.Send(n.Nodes[p], Close{Attempt: l.Attempt})
 		}
 	}
-	n.succeed(epoch, successor, out)
+	n.joinSuccessor(epoch, successor, out)
 }
 
-// transfer hands over to the node that an operator names, or to the best one.
-func (n *Node) transfer(e protocols.Requested, to protocols.NodeID, out *protocols.Effects) {
+// onTransferRequested starts a handover to the node to, as an operator has requested, and answers
+// the request. If to is 0, the most up-to-date follower is chosen.
+func (n *Node) onTransferRequested(e protocols.Requested, to protocols.NodeID, out *protocols.Effects) {
 	if to == 0 {
-		to = n.successor()
+		to = n.bestSuccessor()
 	}
-	position, known := n.lookup(to)
+	position, known := n.positionOf(to)
 	switch {
 	case n.Role != LeadingFollowers || n.Phase != Broadcast:
 		out.Refuse(e.Client, e.Request, protocols.NotLeader)
 	case to == n.Self:
 		out.Reply(e.Client, e.Request, nil)
-	case !known || !n.succeeds(position):
+	case !known || !n.canTakeOver(position):
 		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
-	case n.closing():
+	case n.isHandingOver():
 		out.Refuse(e.Client, e.Request, protocols.Conflict)
 	default:
 		out.Reply(e.Client, e.Request, nil)
@@ -286,16 +300,18 @@ func (n *Node) transfer(e protocols.Requested, to protocols.NodeID, out *protoco
 	}
 }
 
-// succeeds reports whether a node can take over.
-func (n *Node) succeeds(position int) bool {
-	return n.Leading.Learners[position].Stage == Serving && n.Active.has(n.Disks, position)
+// canTakeOver reports whether the node at position is a synchronized voter, and so can become the
+// next leader.
+func (n *Node) canTakeOver(position int) bool {
+	return n.Leading.Learners[position].Stage == Serving && n.ActiveConfig.isVoter(n.Disks, position)
 }
 
-// successor returns the member that has acknowledged most, 0 if none is there.
-func (n *Node) successor() protocols.NodeID {
+// bestSuccessor returns the synchronized voter that has acknowledged the highest zxid, or 0 if
+// there is none.
+func (n *Node) bestSuccessor() protocols.NodeID {
 	best := -1
 	for p := range n.Leading.Learners {
-		if n.succeeds(p) && (best < 0 || n.Leading.Learners[p].Acked >= n.Leading.Learners[best].Acked) {
+		if n.canTakeOver(p) && (best < 0 || n.Leading.Learners[p].Acked >= n.Leading.Learners[best].Acked) {
 			best = p
 		}
 	}
@@ -305,51 +321,52 @@ func (n *Node) successor() protocols.NodeID {
 	return n.Nodes[best]
 }
 
-func (m HandOver) atLearner(n *Node, out *protocols.Effects) {
-	if _, ok := n.lookup(m.Leader); !ok || n.Phase != Broadcast {
-		n.look("a hand-over does not fit", out)
+// handleAtLearner leaves the epoch and joins the named successor without an election.
+func (m HandOver) handleAtLearner(n *Node, out *protocols.Effects) {
+	if _, ok := n.positionOf(m.Leader); !ok || n.Phase != Broadcast {
+		n.startLooking("unexpected handover", out)
 		return
 	}
-	n.succeed(m.Epoch, m.Leader, out)
+	n.joinSuccessor(m.Epoch, m.Leader, out)
 }
 
-// succeed begins discovery with the successor of the leader of an epoch. Writes
-// and Reads stay.
-func (n *Node) succeed(epoch Epoch, leader protocols.NodeID, out *protocols.Effects) {
-	n.HandedOver = epoch
-	n.Touched = nil
-	n.Following = Following{}
-	n.Leading = Leading{}
+// joinSuccessor leaves epoch and begins discovery with the given leader, which may be this node.
+// Waiting writes and reads are kept for the next epoch.
+func (n *Node) joinSuccessor(epoch Epoch, leader protocols.NodeID, out *protocols.Effects) {
+	n.HandoverEpoch = epoch
+	n.TouchedClients = nil
+	n.Following = FollowerState{}
+	n.Leading = LeaderState{}
 	n.Election.Vote = Vote{
 		Leader: leader, Zxid: n.History.Last(), Round: n.Election.Round, PeerEpoch: epoch,
 	}
-	out.Note(protocols.Note{Kind: Elected, Term: uint64(epoch), Slot: uint64(leader), Text: "by hand-over"})
+	out.Note(protocols.Note{Kind: Elected, Term: uint64(epoch), Slot: uint64(leader), Text: "by handover"})
 	n.follow(leader, out)
 }
 
-// resume resubmits earlier client requests once the epoch after a handover is established.
-// A write in flight may have been proposed in the old epoch; if so, it has been delivered
-// by now or never will be. Anonymous requests are not repeated, since duplicates could not
-// be detected.
-func (n *Node) resume(out *protocols.Effects) {
-	if n.HandedOver == 0 {
+// resubmitRequests resubmits the waiting client requests once the epoch after a handover is
+// established. A write in flight may have been proposed in the old epoch; if so, it has been
+// delivered by now or never will be. Writes without a session are not repeated, since duplicates
+// could not be detected.
+func (n *Node) resubmitRequests(out *protocols.Effects) {
+	if n.HandoverEpoch == 0 {
 		return
 	}
-	n.HandedOver = 0
+	n.HandoverEpoch = 0
 	writes := n.Writes
 	n.Writes = nil
 	for i := range writes {
 		w := &writes[i]
-		result, answered, over := n.Sessions.CachedResult(w.Client, w.Request)
+		result, answered, superseded := n.Sessions.CachedResult(w.Client, w.Request)
 		switch {
 		case answered:
 			out.Reply(w.Client, w.Request, result)
-		case !over && (w.Client != 0 || !w.Sent):
+		case !superseded && (w.Client != 0 || !w.Sent):
 			w.Sent = false
-			n.handOn(*w, out)
+			n.submitWrite(*w, out)
 		}
 	}
 	if len(n.Reads) > 0 {
-		n.askReadIndex(n.Reads[len(n.Reads)-1], out)
+		n.requestReadIndex(n.Reads[len(n.Reads)-1], out)
 	}
 }

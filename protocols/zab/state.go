@@ -10,104 +10,122 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Node is one server of the ensemble. Every vote counts the same; a node's id
-// is its server id (sid).
+// Node is one server of a Zab ensemble. All votes have the same weight, and a node's ID is
+// ZooKeeper's server id (sid).
 type Node struct {
+	// Self is this node's ID.
 	Self protocols.NodeID
-	// Nodes holds all nodes in increasing order; Position is the index of Self. Slices with
-	// one entry per node are indexed by position.
-	Nodes    []protocols.NodeID
+	// Nodes lists all nodes in increasing order of ID. A node's index in Nodes is called its
+	// position. Every slice with one entry per node is indexed by position.
+	Nodes []protocols.NodeID
+	// Position is the index of Self in Nodes.
 	Position int
-	Options  Options
+	// Options holds the parsed protocol parameters.
+	Options Options
 
-	// Disks gives, by position, the disk each node was last heard with, including this
-	// node's own (protocols.Disk.Serial), or damagedDisk or unknownDisk.
-	Disks []Disk
+	// Disks holds, by position, the disk that each node last reported, including this node's own.
+	// An entry is a protocols.Disk.Serial, damagedDisk or unknownDisk.
+	Disks []DiskID
 
-	// Active is the last configuration known to be committed; Pending is a later one in the
-	// log, not yet known to be.
-	Active  Electorate
-	Pending Electorate
-	// Serial is the serial of the node's disk. Had is nonzero if the log has lost transactions: it
-	// is then the last one it had, or unknown. Torn is the part after the first damaged record, and
-	// may be mended (repair.go); once a leader that has it is found, the log is cut there.
-	Serial Disk
-	Had    Zxid
-	Torn   Torn
+	// ActiveConfig is the latest configuration that is known to be committed.
+	ActiveConfig QuorumVerifier
+	// PendingConfig is a later configuration in the log that is not known to be committed. Its
+	// Quorum is 0 if there is none.
+	PendingConfig QuorumVerifier
+	// DiskSerial identifies this node's disk.
+	DiskSerial DiskID
+	// LastZxidBeforeDamage is 0 if the log is intact. Otherwise it is the last zxid that the log
+	// may have held before records were damaged, or unknownZxid.
+	LastZxidBeforeDamage Zxid
+	// DamagedTail holds the log from its first damaged record on, until peers have supplied the
+	// missing records or a leader's history replaces them (repair.go).
+	DamagedTail DamagedTail
 
-	// Diverged: the node's history is not the leader's, and will be replaced (diverged.go).
+	// Diverged is true if this node's history conflicts with the leader's, so that the node must
+	// request a snapshot (divergence.go).
 	Diverged bool
 
-	// Bereft: the node has reported that most voting disks are lost.
-	Bereft bool
+	// QuorumLossReported is true if the node has reported that a majority of the voters' disks is
+	// lost.
+	QuorumLossReported bool
 
-	// Halted says that the node found its disk broken, or a member that is not among its
-	// Nodes (Unknown), and does nothing more.
-	Halted  bool
-	Unknown protocols.NodeID
-	Role    Role
-	Phase   Phase
+	// Halted is true if the node ignores all events until it is restarted, because its disk is
+	// unusable or UnknownMember is set.
+	Halted bool
+	// UnknownMember is a member of a configuration that is missing from Nodes, or 0.
+	UnknownMember protocols.NodeID
+	// Role is looking, following, leading or observing. It is 0 before recovery.
+	Role Role
+	// Phase is the phase of Zab that the node is in. It is 0 while the node is looking.
+	Phase Phase
 
-	// AcceptedEpoch is the highest epoch that this node promised not to go below;
-	// CurrentEpoch is that of the last leader whose history it adopted. They are on disk
-	// once Stable says so.
+	// AcceptedEpoch is the highest epoch that this node has accepted (f.p in the paper). The node
+	// takes part in no lower epoch. Storage tells whether the value is on disk yet.
 	AcceptedEpoch Epoch
-	CurrentEpoch  Epoch
-	// Life counts the node's boots, Attempts its attempts to join a leader since boot.
-	Life     uint32
+	// CurrentEpoch is the epoch of the last leader whose history this node adopted (f.a in the
+	// paper). Storage tells whether the value is on disk yet.
+	CurrentEpoch Epoch
+	// Incarnation counts how often the node has started with this disk.
+	Incarnation uint32
+	// Attempts counts the node's attempts to join a leader since it started.
 	Attempts uint32
 
+	// History is the part of the transaction log that is in memory.
 	History History
-	// Saved is the last snapshot that was given to the disk, without its State.
-	Saved    Snapshot
-	Stable   Stable
+	// SavedSnapshot describes the last snapshot that was written to disk. Its State is nil.
+	SavedSnapshot Snapshot
+	// Storage tracks which writes have reached the disk.
+	Storage Storage
+	// Election is the state of fast leader election.
 	Election Election
-	// Following is the zero value unless the node is following or observing,
-	// Leading unless it is leading.
-	Following Following
-	Leading   Leading
-	// HandedOver is the epoch whose leader handed over, from then on until the
-	// next is established; else 0.
-	HandedOver Epoch
-	// Parked holds, by position, what this node's followers sent before it knew that it
-	// leads; Attempt 0 marks an empty entry.
-	Parked []FollowerInfo
+	// Following is the zero value unless the node is following or observing.
+	Following FollowerState
+	// Leading is the zero value unless the node is leading.
+	Leading LeaderState
+	// HandoverEpoch is the epoch whose leader has handed over to a successor, until the next epoch
+	// is established. It is 0 if no handover is in progress.
+	HandoverEpoch Epoch
+	// EarlyFollowers holds, by position, the FOLLOWERINFO messages that arrived before this node
+	// knew whether it would lead. Attempt 0 marks an empty entry.
+	EarlyFollowers []FollowerInfo
 
+	// Sessions is the replicated state: the state machine and the clients' sessions.
 	kv.Sessions
-	// Writes are the commands that this node proposed or handed to its
-	// leader, or will when a handover is over; Reads those whose read index
-	// it waits for; both in the order asked.
+	// Writes lists, in order of arrival, the unanswered writes of this node's clients. Each was
+	// proposed or forwarded to the leader, or will be when a handover ends.
 	Writes []Write
-	Reads  []Read
-	// ReadsAsked numbers the reads since boot.
-	ReadsAsked uint64
-	// Touched are the clients heard since the last ping that no other message reports to
-	// the leader.
-	Touched []protocols.ClientID
+	// Reads lists, in order of arrival, the reads that wait for their read index.
+	Reads []Read
+	// ReadCount counts the reads since the node started, and so numbers them.
+	ReadCount uint64
+	// TouchedClients lists the clients that have read locally since the last ping. The leader must
+	// be told of them, or it would expire their sessions.
+	TouchedClients []protocols.ClientID
 
-	// DiskHealth detects a stalled disk (gray.go).
+	// DiskHealth detects a stalled disk (gray_failure.go).
 	DiskHealth grayfailure.DiskHealth
-	// Candidacy says whether the node gives way to other candidates.
+	// Candidacy records this node's failures as a leader, which make it back off in elections.
 	Candidacy grayfailure.Candidacy
-	// BackingOff is true while the node, giving way, votes for others only.
+	// BackingOff is true while the node votes only for other nodes, because it has failed as a
+	// leader.
 	BackingOff bool
 	// Starvation detects forwarded writes that never reach the leader.
 	Starvation grayfailure.Starvation
 }
 
-// UncommittedEntries implements protocols.UncommittedLog. After a restart, and until it has a leader, that is all
-// that follows the snapshot.
+// UncommittedEntries implements protocols.UncommittedLog. Between a restart and the synchronization
+// with a leader, every transaction after the snapshot counts as uncommitted.
 func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 	for _, entry := range n.History.Entries[n.History.Applied+1-n.History.First:] {
 		log = append(log, entry.Transaction)
 	}
-	return append(log, n.Torn.Records...), uint64(n.CurrentEpoch)
+	return append(log, n.DamagedTail.Records...), uint64(n.CurrentEpoch)
 }
 
 // CurrentLeader implements protocols.Replicator.
 func (n *Node) CurrentLeader() protocols.NodeID {
 	switch {
-	case !n.serving():
+	case !n.isServing():
 		return 0
 	case n.Role == LeadingFollowers:
 		return n.Self
@@ -115,12 +133,13 @@ func (n *Node) CurrentLeader() protocols.NodeID {
 	return n.Following.Leader
 }
 
-// Synchronized returns how many followers and observers are up to date with this node, if it leads.
-func (n *Node) Synchronized() (followers, observers int) {
+// CountSyncedLearners returns how many followers and observers are synchronized with this node.
+// Both are 0 unless the node leads.
+func (n *Node) CountSyncedLearners() (followers, observers int) {
 	for position, learner := range n.Leading.Learners {
 		switch {
 		case learner.Stage != Serving || position == n.Position:
-		case n.voter(position):
+		case n.isVoter(position):
 			followers++
 		default:
 			observers++
@@ -129,35 +148,39 @@ func (n *Node) Synchronized() (followers, observers int) {
 	return followers, observers
 }
 
-// Options are the parameters of a Node, parsed.
+// Options holds the parsed protocol parameters of a Node.
 type Options struct {
+	// Tick is the unit of all timeouts (ZooKeeper's tickTime).
 	Tick time.Duration
-	// SyncLimit and InitLimit are numbers of ticks.
-	SyncLimit, InitLimit uint64
-	FinalizeWait         time.Duration
-	// LocalReads answers reads from the node's own state, however stale.
+	// SyncLimit is the number of ticks without contact after which a leader or learner gives up.
+	SyncLimit uint64
+	// InitLimit is the number of ticks that discovery and synchronization may each take.
+	InitLimit uint64
+	// FinalizeWait is how long a node with a quorum of votes waits for a better vote.
+	FinalizeWait time.Duration
+	// LocalReads makes the node answer reads from its own state, which may be stale.
 	LocalReads bool
-	// CounterMax is the counter after which an epoch is used up.
+	// CounterMax is the highest counter of a zxid. A leader that reaches it begins a new epoch.
 	CounterMax uint32
-	// SnapCount is the most transactions delivered between two snapshots, 0
-	// for none; CommitLogCount the number of those delivered that the log
-	// keeps in front of a snapshot; SnapChunk the size of a part of a
-	// snapshot that is sent, in bytes.
-	SnapCount      uint64
+	// SnapCount is the maximum number of transactions delivered between two snapshots. Zero
+	// disables snapshots.
+	SnapCount uint64
+	// CommitLogCount is the number of delivered transactions that stay in memory for lagging nodes.
 	CommitLogCount uint64
-	SnapChunk      int
-	// SnapWindow is how many parts of a snapshot are sent ahead of what the
-	// receiver has asked for.
+	// SnapChunk is the size in bytes of the parts in which a snapshot is sent.
+	SnapChunk int
+	// SnapWindow is the maximum number of unacknowledged parts of a snapshot.
 	SnapWindow uint32
-	// SessionTimeout is the number of ticks after which a leader ends the
-	// session of a client that is silent; 0: it does not.
+	// SessionTimeout is the number of ticks after which a leader expires the session of a silent
+	// client. Zero disables expiry.
 	SessionTimeout uint64
 }
 
-// Role is what a node is doing.
+// Role says whether a node is looking for a leader, following, leading or observing (ZooKeeper's
+// ServerState).
 type Role uint8
 
-// The roles.
+// These are the roles of a node. A node that follows or observes is called a learner.
 const (
 	Looking Role = iota + 1
 	FollowingLeader
@@ -165,186 +188,205 @@ const (
 	ObservingLeader
 )
 
-// String returns ZooKeeper's word, in lower case.
+// String returns ZooKeeper's name of the role, in lower case.
 func (r Role) String() string {
 	return display.Enum(uint8(r), "none", "looking", "following", "leading", "observing")
 }
 
-// Phase is how far a learner or leader has got in its epoch; it is 0 for a looking node.
+// Phase is the phase of Zab that a learner or leader has reached in its epoch. It is 0 for a
+// looking node.
 type Phase uint8
 
-// The phases.
+// These are the three phases of the Zab paper, in order.
 const (
 	Discovery Phase = iota + 1
 	Synchronization
 	Broadcast
 )
 
-// String names the phase.
+// String returns the name of the phase.
 func (p Phase) String() string {
 	return display.Enum(uint8(p), "none", "discovery", "synchronization", "broadcast")
 }
 
-// Following is what a learner, that is a follower or an observer, knows of its
-// attempt to follow one leader.
-type Following struct {
+// FollowerState is the state of one attempt by a follower or observer to join and follow a leader.
+type FollowerState struct {
+	// Leader is the node that is being followed.
 	Leader protocols.NodeID
-	// Attempt is unique among all attempts this node ever makes.
+	// Attempt numbers this attempt. The node never reuses a number, not even after a restart.
 	Attempt uint64
-	Stage   FollowerStage
-	// Epoch is the leader's, 0 before LEADERINFO.
+	// Stage is the step of discovery or synchronization that the attempt has reached.
+	Stage FollowerStage
+	// Epoch is the leader's epoch. It is 0 until LEADERINFO arrives.
 	Epoch Epoch
-	// Counted says that this attempt accepted Epoch: only one leader may
-	// count a node's ACKEPOCH of an epoch.
-	Counted bool
-	// Await is the number of the disk write that the stage waits for.
-	Await uint64
-	// How is the way the history was brought up to date.
-	How string
-	// Snap is the SNAP whose Parts are arriving.
-	Snap  Snap
+	// CountsForQuorum is true if the node first accepted Epoch in this attempt. Only one leader may
+	// count a node's ACKEPOCH for an epoch.
+	CountsForQuorum bool
+	// AwaitedWrite is the number of the disk write that must complete before the next stage.
+	AwaitedWrite uint64
+	// SyncMode is how the leader synchronized the log: DIFF, TRUNC, TRUNC+DIFF or SNAP.
+	SyncMode string
+	// Snap is the SNAP message whose snapshot is being received.
+	Snap Snap
+	// Parts collects the parts of that snapshot.
 	Parts kv.Assembly
-	// Committed is the highest zxid that the leader called committed.
+	// Committed is the highest zxid that the leader has announced as committed.
 	Committed Zxid
 	// Acked is the last zxid acknowledged to the leader.
 	Acked Zxid
-	// Silence counts the ticks since the leader was heard.
-	Silence uint64
+	// SilentTicks counts the ticks since the last message from the leader.
+	SilentTicks uint64
 }
 
-// FollowerStage orders what a follower goes through.
+// FollowerStage is a step in a learner's attempt to join a leader. Later steps have higher values.
 type FollowerStage uint8
 
-// The stages of a follower.
+// These are the stages of an attempt to join a leader, in order.
 const (
-	// Connecting: the boot number is not yet on disk.
-	Connecting FollowerStage = iota + 1
-	// Introduced: FOLLOWERINFO is sent, LEADERINFO is to come.
-	Introduced
-	// Accepting: acceptedEpoch is not yet on disk.
-	Accepting
-	// Promised: ACKEPOCH is sent, DIFF, TRUNC or SNAP is to come.
-	Promised
-	// Loading: the parts of a snapshot are to come.
-	Loading
-	// Receiving: proposals and then NEWLEADER are to come.
-	Receiving
-	// Recording: the history is not yet on disk.
-	Recording
-	// Adopting: currentEpoch is not yet on disk.
-	Adopting
-	// Adopted: NEWLEADER is acknowledged; Phase shows whether UPTODATE came.
-	Adopted
+	// PersistingIncarnation means that the node waits for its incarnation number to reach the disk.
+	PersistingIncarnation FollowerStage = iota + 1
+	// AwaitingLeaderInfo means that the node has sent FOLLOWERINFO and waits for LEADERINFO.
+	AwaitingLeaderInfo
+	// PersistingAcceptedEpoch means that the node waits for acceptedEpoch to reach the disk.
+	PersistingAcceptedEpoch
+	// AwaitingSyncMode means that the node has sent ACKEPOCH and waits for DIFF, TRUNC or SNAP.
+	AwaitingSyncMode
+	// ReceivingSnapshot means that the node waits for the parts of a snapshot.
+	ReceivingSnapshot
+	// ReceivingHistory means that the node logs proposals until NEWLEADER arrives.
+	ReceivingHistory
+	// PersistingHistory means that the node waits for the leader's history to reach the disk.
+	PersistingHistory
+	// PersistingCurrentEpoch means that the node waits for currentEpoch to reach the disk.
+	PersistingCurrentEpoch
+	// NewLeaderAcked means that the node has acknowledged NEWLEADER. Node.Phase shows whether
+	// UPTODATE has arrived.
+	NewLeaderAcked
 )
 
-// Leading is what a leader knows of its epoch.
-type Leading struct {
-	// Epoch is 0 until a quorum has reported its accepted epochs; EpochSeen is the highest
-	// of those.
-	Epoch     Epoch
-	EpochSeen Epoch
-	// Nonce is what the clock read when Epoch was chosen.
+// LeaderState is the state that a leader keeps for its epoch.
+type LeaderState struct {
+	// Epoch is the epoch that the leader proposes or leads. It is 0 until a quorum has reported its
+	// accepted epochs.
+	Epoch Epoch
+	// MaxAcceptedEpoch is the highest accepted epoch reported before Epoch was chosen.
+	MaxAcceptedEpoch Epoch
+	// Nonce is the clock reading at the time when Epoch was chosen (divergence.go).
 	Nonce protocols.Nonce
-	// EpochWrite and HistoryWrite are the numbers of the disk writes that
-	// the epoch and the initial history wait for; Recorded says that the
-	// second was waited for and currentEpoch written, Adopted that both are on
-	// disk.
-	EpochWrite   uint64
+	// EpochWrite is the number of the disk write that stores Epoch: first as acceptedEpoch, and
+	// later as currentEpoch.
+	EpochWrite uint64
+	// HistoryWrite is the number of the disk write that completes the initial history.
 	HistoryWrite uint64
-	Promised     bool
-	Recorded     bool
-	Adopted      bool
-	// Learners has one entry per node, including this one.
+	// AcceptedEpochDurable is true once Epoch is on disk as acceptedEpoch.
+	AcceptedEpochDurable bool
+	// HistoryDurable is true once the initial history is on disk and currentEpoch is being written.
+	HistoryDurable bool
+	// CurrentEpochDurable is true once Epoch is on disk as currentEpoch.
+	CurrentEpochDurable bool
+	// Learners holds the leader's view of each node by position, including the leader itself.
 	Learners []Learner
-	// Counter is that of the last proposal, Committed the last zxid committed.
-	Counter   uint32
+	// Counter is the counter in the zxid of the last proposal.
+	Counter uint32
+	// Committed is the last committed zxid.
 	Committed Zxid
 	// Progress measures how long the leader has waited to establish its epoch or to commit.
 	Progress grayfailure.Watchdog
-	// Probe is the running test of large messages, if any.
+	// Probe is the running test of whether large messages get through, or the zero value.
 	Probe Probe
-	// Successor is the operator's choice of leader, or 0.
+	// Successor is the node to which an operator has asked to transfer leadership, or 0.
 	Successor protocols.NodeID
-	// HalfTicks counts the heartbeats; Since is the tick when the phase began or a follower
-	// made progress on a snapshot.
+	// HalfTicks counts the half ticks since the node began to lead. The leader pings at each one.
 	HalfTicks uint64
-	Since     uint64
-	// Round numbers the rounds of pings, Confirmed is the last that a quorum
-	// answered.
-	Round     uint64
-	Confirmed uint64
-	// Reads wait for a round of pings, in the order asked.
-	Reads []ReadWaiting
+	// PhaseStartTick is the tick from which initLimit is counted. It is reset when a phase begins,
+	// and when a follower makes progress on a snapshot.
+	PhaseStartTick uint64
+	// Round is the number of the latest round of pings.
+	Round uint64
+	// ConfirmedRound is the latest round of pings that a quorum has answered.
+	ConfirmedRound uint64
+	// Reads lists, in order of arrival, the reads that wait for a round of pings.
+	Reads []UnconfirmedRead
 	// Activity records when clients were last heard. It is reset in each epoch, so that a
 	// new leader gives every session its full timeout.
 	Activity kv.IdleTracker
 }
 
-// Learner is what a leader knows of one other node.
+// Learner is a leader's view of one follower or observer (ZooKeeper's LearnerHandler).
 type Learner struct {
-	Stage   LearnerStage
+	// Stage is the step that the learner has reached. It is 0 if the learner is not connected.
+	Stage LearnerStage
+	// Attempt is the number of the learner's current attempt to join.
 	Attempt uint64
-	// LastZxid is the end of the learner's log when it promised; Diverged says that this
-	// log is unusable.
+	// LastZxid is the end of the learner's log, as reported in ACKEPOCH.
 	LastZxid Zxid
+	// Diverged is true if the learner has asked for a snapshot because its log conflicts with the
+	// leader's.
 	Diverged bool
-	// Snap is the snapshot that it is getting, Chunks its parts that are still
-	// to be sent.
-	Snap   Zxid
+	// SnapshotZxid is the last zxid in the snapshot that is being sent to the learner.
+	SnapshotZxid Zxid
+	// Chunks holds the parts of that snapshot that have not been sent yet.
 	Chunks []kv.Chunk
-	// Fetched is true once it has confirmed parts of that snapshot by asking for more.
-	Fetched bool
-	// Acked is the zxid up to which its log is known to be on its disk.
+	// SnapshotProgressed is true once the learner has acknowledged parts of that snapshot.
+	SnapshotProgressed bool
+	// Acked is the last zxid that the learner is known to have on disk.
 	Acked Zxid
-	// Sent is the last transaction sent to an observer.
-	Sent Zxid
-	// Ponged is the last round of pings it answered.
-	Ponged uint64
-	// Joined and Deadline are ticks: when it connected or made progress on a snapshot, and
-	// by when it must be heard again.
-	Joined   uint64
+	// LastSent is the last zxid sent to the learner. It is kept up to date only for observers.
+	LastSent Zxid
+	// AnsweredRound is the latest round of pings that the learner has answered.
+	AnsweredRound uint64
+	// JoinTick is the tick at which the learner connected or last made progress on a snapshot.
+	JoinTick uint64
+	// Deadline is the tick by which the next message from the learner must arrive.
 	Deadline uint64
-	// Due is a zxid that it must acknowledge by the tick DueTick.
-	Due     Zxid
+	// DueZxid is a zxid that the learner must acknowledge by DueTick.
+	DueZxid Zxid
+	// DueTick is the tick after which the learner is dropped unless it has acknowledged DueZxid.
 	DueTick uint64
-	// Informed, Promised and Synced say that it counts for the quorum of
-	// FOLLOWERINFO, ACKEPOCH and ACK of NEWLEADER. They outlast its
-	// connection: what was promised in an epoch stays promised.
-	Informed bool
-	Promised bool
-	Synced   bool
+	// ReportedEpoch is true if the learner counts toward the quorum of FOLLOWERINFO. Like the next
+	// two fields it outlasts the connection, because a promise holds for the whole epoch.
+	ReportedEpoch bool
+	// AckedEpoch is true if the learner counts toward the quorum of ACKEPOCH.
+	AckedEpoch bool
+	// AckedNewLeader is true if the learner counts toward the quorum that acknowledges NEWLEADER.
+	AckedNewLeader bool
 }
 
-// LearnerStage orders what a leader goes through with a learner.
+// LearnerStage is the step that a leader has reached with one learner. Later steps have higher
+// values.
 type LearnerStage uint8
 
-// The stages of a learner. One that is not connected has stage 0.
+// These are the stages of a learner, as its leader sees them. A learner that is not connected has
+// stage 0.
 const (
-	// Joined: FOLLOWERINFO came.
-	Joined LearnerStage = iota + 1
-	// Invited: LEADERINFO is sent.
-	Invited
-	// Waiting: ACKEPOCH came; a quorum of them is awaited.
-	Waiting
-	// Ahead: the same, for a learner whose history is better than the leader's; it does not
-	// count toward the quorum.
-	Ahead
-	// Fetching: the parts of a snapshot are sent as it asks for them.
-	Fetching
-	// Syncing: all up to NEWLEADER is sent, proposals are forwarded.
-	Syncing
-	// Serving: NEWLEADER is acknowledged.
+	// FollowerInfoReceived means that the learner has connected by sending FOLLOWERINFO.
+	FollowerInfoReceived LearnerStage = iota + 1
+	// LeaderInfoSent means that the leader has sent LEADERINFO and waits for ACKEPOCH.
+	LeaderInfoSent
+	// AckEpochReceived means that the learner has sent ACKEPOCH, and the leader waits for a quorum
+	// of those.
+	AckEpochReceived
+	// AheadOfLeader means that the learner's ACKEPOCH showed a more recent history than the
+	// leader's. The learner waits for the quorum, but does not count toward it.
+	AheadOfLeader
+	// SendingSnapshot means that the leader sends the parts of a snapshot as the learner requests
+	// them.
+	SendingSnapshot
+	// NewLeaderSent means that the leader has sent its history and NEWLEADER, and now forwards new
+	// proposals.
+	NewLeaderSent
+	// Serving means that the learner has acknowledged NEWLEADER.
 	Serving
 )
 
-// lookup returns the position of a node.
-func (n *Node) lookup(id protocols.NodeID) (position int, ok bool) {
+// positionOf returns the index of id in n.Nodes, and whether id is there.
+func (n *Node) positionOf(id protocols.NodeID) (position int, ok bool) {
 	position = slices.Index(n.Nodes, id)
 	return position, position >= 0
 }
 
-// learns reports whether the node follows or observes.
-func (n *Node) learns() bool { return n.Role == FollowingLeader || n.Role == ObservingLeader }
+// isLearner reports whether the node follows or observes a leader.
+func (n *Node) isLearner() bool { return n.Role == FollowingLeader || n.Role == ObservingLeader }
 
-// serving reports whether the node takes part in an established epoch.
-func (n *Node) serving() bool { return n.Phase == Broadcast }
+// isServing reports whether the node is in the broadcast phase of an established epoch.
+func (n *Node) isServing() bool { return n.Phase == Broadcast }

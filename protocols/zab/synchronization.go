@@ -24,76 +24,79 @@ import (
 // the leader's begins. So, with the leader's log running from Base (exclusive) to its last
 // zxid:
 //
-//	the follower's last is    the leader sends
-//	the leader's last         DIFF
-//	in the log, or Base       DIFF, what comes after
-//	above Base, not in it     TRUNC to the zxid before, what comes after
-//	below Base                SNAP, what comes after the snapshot
+//	follower's last zxid          the leader sends
+//	the leader's last zxid        DIFF
+//	in the log, or Base           DIFF and the later transactions
+//	above Base, not in the log    TRUNC to the preceding zxid, and the later transactions
+//	below Base                    SNAP and the transactions after the snapshot
 
-// The ways to bring a follower up to date.
+// These are the modes in which a leader synchronizes a learner's log.
 const (
-	howDiff      = "DIFF"
-	howTrunc     = "TRUNC"
-	howTruncDiff = "TRUNC+DIFF"
-	howSnap      = "SNAP"
+	syncDiff      = "DIFF"
+	syncTrunc     = "TRUNC"
+	syncTruncDiff = "TRUNC+DIFF"
+	syncSnap      = "SNAP"
 )
 
-// synchronize sends a learner all that it lacks, and NEWLEADER. From now on it
-// gets every proposal, in the same order: nothing can come in between.
+// synchronize sends DIFF, TRUNC or SNAP to the learner at position, then the transactions that the
+// learner lacks, and NEWLEADER. Later proposals follow on the same stream, so the learner misses
+// none.
 func (n *Node) synchronize(position int, out *protocols.Effects) {
-	g := &n.Leading
-	l := &g.Learners[position]
+	leading := &n.Leading
+	l := &leading.Learners[position]
 	id := n.Nodes[position]
 	h := &n.History
 	common := h.Base
-	if count := h.upTo(l.LastZxid); count > 0 {
+	if count := h.countUpTo(l.LastZxid); count > 0 {
 		common = h.Entries[count-1].Zxid
 	}
-	nonce, _ := h.find(common)
-	switch told := (Diff{Attempt: l.Attempt, Epoch: g.Epoch, Zxid: common, Nonce: nonce}); {
+	nonce, _ := h.findNonce(common)
+	switch message := (Diff{Attempt: l.Attempt, Epoch: leading.Epoch, Zxid: common, Nonce: nonce}); {
 	case l.LastZxid < h.Base || l.Diverged:
 		n.sendSnapshot(position, out)
 		return
 	case l.LastZxid == common:
-		out.Send(id, told)
+		out.Send(id, message)
 	default:
-		out.Send(id, Trunc(told))
+		out.Send(id, Trunc(message))
 	}
 	n.sendHistory(position, common, out)
 }
 
-// sendHistory sends a learner what comes after what it has, and NEWLEADER.
+// sendHistory sends all transactions after the zxid common to the learner at position, and then
+// NEWLEADER.
 func (n *Node) sendHistory(position int, common Zxid, out *protocols.Effects) {
-	g := &n.Leading
-	l := &g.Learners[position]
+	leading := &n.Leading
+	l := &leading.Learners[position]
 	id := n.Nodes[position]
 	h := &n.History
-	for _, entry := range h.Entries[h.upTo(common):] {
-		out.Send(id, Propose{Epoch: g.Epoch, Transaction: entry.Transaction})
+	for _, entry := range h.Entries[h.countUpTo(common):] {
+		out.Send(id, Propose{Epoch: leading.Epoch, Transaction: entry.Transaction})
 	}
-	out.Send(id, NewLeader{Attempt: l.Attempt, Epoch: g.Epoch, Zxid: h.Last()})
-	l.Stage = Syncing
-	l.Sent = h.Last()
+	out.Send(id, NewLeader{Attempt: l.Attempt, Epoch: leading.Epoch, Zxid: h.Last()})
+	l.Stage = NewLeaderSent
+	l.LastSent = h.Last()
 }
 
-// snapWindow is the SnapWindow of a node: with parts of 64 KiB, 2 MiB are on their way.
-const snapWindow = 32
+// defaultSnapWindow is the value of Options.SnapWindow. With parts of 64 KiB, 2 MiB are in flight.
+const defaultSnapWindow = 32
 
-// sendSnapshot sends what is delivered as a snapshot, or the beginning of a long one. The log
-// goes on from there.
+// sendSnapshot takes a snapshot of the delivered state, and sends SNAP and the first window of
+// parts to the learner at position.
 func (n *Node) sendSnapshot(position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
-	s := n.present()
-	nonce, _ := n.History.find(s.Zxid)
+	s := n.takeSnapshot()
+	nonce, _ := n.History.findNonce(s.Zxid)
 	out.Send(n.Nodes[position], Snap{
 		Attempt: l.Attempt, Epoch: n.Leading.Epoch, Zxid: s.Zxid, Nonce: nonce, Configuration: s.Configuration,
 	})
-	l.Stage, l.Snap = Fetching, s.Zxid
+	l.Stage, l.SnapshotZxid = SendingSnapshot, s.Zxid
 	l.Chunks = n.Sessions.Split(s.State, n.Options.SnapChunk)
 	n.sendParts(position, n.Options.SnapWindow, out)
 }
 
-// sendParts sends the parts up to upTo and, after the final part, whatever follows it.
+// sendParts sends the unsent parts of a learner's snapshot up to number countUpTo. After the last part
+// it sends the rest of the history.
 func (n *Node) sendParts(position int, upTo uint32, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	for len(l.Chunks) > 0 && l.Chunks[0].Position <= upTo {
@@ -102,95 +105,100 @@ func (n *Node) sendParts(position int, upTo uint32, out *protocols.Effects) {
 	}
 	if len(l.Chunks) == 0 {
 		l.Chunks = nil
-		n.sendHistory(position, l.Snap, out)
+		n.sendHistory(position, l.SnapshotZxid, out)
 	}
 }
 
-// partsPerTick is how many parts a learner writes to its disk in a tick, at the least:
-// with parts of 64 KiB and ticks of 100 ms, 10 MB a second.
-const partsPerTick = 16
+// minPartsPerTick is the lowest rate at which a learner is assumed to write a snapshot to its disk.
+// With parts of 64 KiB and ticks of 100 ms, that is 10 MB per second.
+const minPartsPerTick = 16
 
-// atLeader: the leader sends more parts. Progress on a long snapshot earns more time, and
-// so does writing it: a quorum may be waiting for it.
-func (m SnapNext) atLeader(n *Node, position int, out *protocols.Effects) {
-	g := &n.Leading
-	l := &g.Learners[position]
-	if l.Stage != Fetching {
+// handleAtLeader sends more parts of the snapshot. It also extends the learner's time to join by
+// the time needed to write the parts received, because a quorum may depend on this learner.
+func (m SnapNext) handleAtLeader(n *Node, position int, out *protocols.Effects) {
+	leading := &n.Leading
+	l := &leading.Learners[position]
+	if l.Stage != SendingSnapshot {
 		return
 	}
-	if l.Snap < n.History.Base || m.Received >= l.Chunks[0].Position {
-		n.reject(position, out)
+	if l.SnapshotZxid < n.History.Base || m.Received >= l.Chunks[0].Position {
+		n.rejectLearner(position, out)
 		return
 	}
-	l.Joined, l.Fetched = g.HalfTicks/2+uint64(m.Received)/partsPerTick, true
+	l.JoinTick, l.SnapshotProgressed = leading.HalfTicks/2+uint64(m.Received)/minPartsPerTick, true
 	if n.Phase != Broadcast {
-		g.Since = max(g.Since, l.Joined)
+		leading.PhaseStartTick = max(leading.PhaseStartTick, l.JoinTick)
 	}
 	n.sendParts(position, m.Received+n.Options.SnapWindow, out)
 }
 
-func (m Diff) atLearner(n *Node, out *protocols.Effects) {
-	if n.Following.Stage != Promised || m.Zxid != n.History.Last() {
-		n.look("DIFF does not fit", out)
+// handleAtLearner keeps the learner's log and prepares for the leader's proposals.
+func (m Diff) handleAtLearner(n *Node, out *protocols.Effects) {
+	if n.Following.Stage != AwaitingSyncMode || m.Zxid != n.History.Last() {
+		n.startLooking("unexpected DIFF", out)
 		return
 	}
-	if !n.shares(m, out) {
+	if !n.checkCommonPrefix(m, out) {
 		return
 	}
-	n.letGo()
-	n.receiveHistory(howDiff)
+	n.discardDamagedTail()
+	n.beginHistory(syncDiff)
 }
 
-func (m Trunc) atLearner(n *Node, out *protocols.Effects) {
-	if n.Following.Stage != Promised {
-		n.look("TRUNC does not fit", out)
+// handleAtLearner truncates the learner's log and prepares for the leader's proposals.
+func (m Trunc) handleAtLearner(n *Node, out *protocols.Effects) {
+	if n.Following.Stage != AwaitingSyncMode {
+		n.startLooking("unexpected TRUNC", out)
 		return
 	}
-	if !n.shares(Diff(m), out) {
+	if !n.checkCommonPrefix(Diff(m), out) {
 		return
 	}
-	n.letGo()
-	n.cut(n.History.upTo(m.Zxid))
-	n.receiveHistory(howTrunc)
+	n.discardDamagedTail()
+	n.truncateLog(n.History.countUpTo(m.Zxid))
+	n.beginHistory(syncTrunc)
 }
 
-func (m Snap) atLearner(n *Node, out *protocols.Effects) {
+// handleAtLearner prepares the learner to receive the parts of a snapshot.
+func (m Snap) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != Promised || m.Zxid <= n.History.Last() && !n.Diverged {
-		n.look("SNAP does not fit", out)
+	if f.Stage != AwaitingSyncMode || m.Zxid <= n.History.Last() && !n.Diverged {
+		n.startLooking("unexpected SNAP", out)
 		return
 	}
 	n.Phase = Synchronization
-	f.Stage, f.Snap = Loading, m
+	f.Stage, f.Snap = ReceivingSnapshot, m
 }
 
-// atLearner: the learner collects the parts. An interrupted SNAP leaves nothing behind: they
-// are kept in Following, which ends with the attempt, until all are there.
-func (m SnapPart) atLearner(n *Node, out *protocols.Effects) {
+// handleAtLearner collects a part, and installs the snapshot after the last one. An interrupted
+// transfer leaves nothing behind, because the parts are kept in Node.Following, which is reset when
+// the attempt ends.
+func (m SnapPart) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
 	complete, err := f.Parts.Add(m.Chunk)
-	if f.Stage != Loading || err != nil {
-		n.look("a part of a snapshot does not fit", out)
+	if f.Stage != ReceivingSnapshot || err != nil {
+		n.startLooking("unexpected snapshot part", out)
 		return
 	}
 	if !complete {
-		n.askForParts(out)
+		n.requestMoreParts(out)
 		return
 	}
-	whole, err := n.Sessions.Join(f.Parts)
+	state, err := n.Sessions.Join(f.Parts)
 	if err != nil {
-		n.look("the parts make no snapshot", out)
+		n.startLooking("the received snapshot is invalid", out)
 		return
 	}
-	n.install(Snapshot{
-		Zxid: f.Snap.Zxid, Base: f.Snap.Zxid, BaseNonce: f.Snap.Nonce, Configuration: f.Snap.Configuration, State: whole,
+	n.installSnapshot(Snapshot{
+		Zxid: f.Snap.Zxid, Base: f.Snap.Zxid, BaseNonce: f.Snap.Nonce, Configuration: f.Snap.Configuration, State: state,
 	}, out)
 	f.Snap, f.Parts = Snap{}, kv.Assembly{}
-	n.receiveHistory(howSnap)
+	n.beginHistory(syncSnap)
 }
 
-// askForParts asks for more as soon as half of the window has come, if there is more.
-func (n *Node) askForParts(out *protocols.Effects) {
+// requestMoreParts sends SnapNext each time that half a window of parts has arrived, unless the
+// leader has already sent all parts.
+func (n *Node) requestMoreParts(out *protocols.Effects) {
 	f := &n.Following
 	step, received := max(n.Options.SnapWindow/2, 1), f.Parts.Next()-1
 	if received%step == 0 && received+n.Options.SnapWindow-step < f.Parts.Total {
@@ -198,135 +206,143 @@ func (n *Node) askForParts(out *protocols.Effects) {
 	}
 }
 
-func (n *Node) receiveHistory(how string) {
+// beginHistory records the synchronization mode, and makes the learner expect proposals and
+// NEWLEADER.
+func (n *Node) beginHistory(mode string) {
 	n.Phase = Synchronization
-	n.Following.Stage = Receiving
-	n.Following.How = how
+	n.Following.Stage = ReceivingHistory
+	n.Following.SyncMode = mode
 }
 
-func (m NewLeader) atLearner(n *Node, out *protocols.Effects) {
+// handleAtLearner starts to adopt the leader's history, which is now complete.
+func (m NewLeader) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != Receiving || m.Zxid != n.History.Last() {
-		n.look("NEWLEADER does not fit", out)
+	if f.Stage != ReceivingHistory || m.Zxid != n.History.Last() {
+		n.startLooking("unexpected NEWLEADER", out)
 		return
 	}
-	if _, found := n.History.find(n.Pending.Configuration.Version); n.Pending.Quorum > 0 && !found {
+	if _, found := n.History.findNonce(n.PendingConfig.Configuration.Version); n.PendingConfig.Quorum > 0 && !found {
 		panic("zab: the pending configuration is not in the synchronized log")
 	}
-	f.Stage = Recording
-	f.Await = n.Stable.LogWrite
-	n.followerAdopt(out)
+	f.Stage = PersistingHistory
+	f.AwaitedWrite = n.Storage.LogWrite
+	n.advanceFollowerSync(out)
 }
 
-// followerAdopt adopts the leader's epoch once its history is on disk, and acknowledges
-// once the epoch is too.
-func (n *Node) followerAdopt(out *protocols.Effects) {
+// advanceFollowerSync takes the next steps after NEWLEADER. It writes currentEpoch once the history
+// is on disk, and acknowledges NEWLEADER once currentEpoch is on disk too.
+func (n *Node) advanceFollowerSync(out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage == Recording && n.Stable.Durable >= f.Await {
-		n.adopt(f.Epoch)
-		f.Stage = Adopting
-		f.Await = n.Stable.MetaWrite
+	if f.Stage == PersistingHistory && n.Storage.Durable >= f.AwaitedWrite {
+		n.setCurrentEpoch(f.Epoch)
+		f.Stage = PersistingCurrentEpoch
+		f.AwaitedWrite = n.Storage.MetaWrite
 	}
-	if f.Stage == Adopting && n.Stable.Durable >= f.Await {
-		f.Stage = Adopted
-		f.Acked = n.zxidDurable()
-		out.Send(f.Leader, AckNewLeader{Disk: n.Serial, Attempt: f.Attempt, Epoch: f.Epoch, Zxid: f.Acked})
+	if f.Stage == PersistingCurrentEpoch && n.Storage.Durable >= f.AwaitedWrite {
+		f.Stage = NewLeaderAcked
+		f.Acked = n.lastDurableZxid()
+		out.Send(f.Leader, AckNewLeader{Disk: n.DiskSerial, Attempt: f.Attempt, Epoch: f.Epoch, Zxid: f.Acked})
 	}
 }
 
-// adopt makes an epoch the current one. The history it goes with is on disk.
-func (n *Node) adopt(epoch Epoch) {
-	if n.CurrentEpoch < epoch || n.Had != 0 {
-		n.CurrentEpoch, n.Had = epoch, 0
-		n.identify()
+// setCurrentEpoch writes epoch to disk as currentEpoch, and clears any record of damage. The
+// epoch's initial history must already be on disk.
+func (n *Node) setCurrentEpoch(epoch Epoch) {
+	if n.CurrentEpoch < epoch || n.LastZxidBeforeDamage != 0 {
+		n.CurrentEpoch, n.LastZxidBeforeDamage = epoch, 0
+		n.updateOwnDisk()
 		n.writeMeta()
 	}
 }
 
-// leaderAdopt does for the leader what followerAdopt does for a follower.
-func (n *Node) leaderAdopt(out *protocols.Effects) {
-	g := &n.Leading
-	if n.Phase != Synchronization || g.Adopted {
+// advanceLeaderSync writes the leader's currentEpoch once its history is on disk. When that write
+// is complete too, the leader counts toward the quorum for NEWLEADER.
+func (n *Node) advanceLeaderSync(out *protocols.Effects) {
+	leading := &n.Leading
+	if n.Phase != Synchronization || leading.CurrentEpochDurable {
 		return
 	}
-	if !g.Recorded && n.Stable.Durable >= g.HistoryWrite {
-		g.Recorded = true
-		n.adopt(g.Epoch)
-		g.EpochWrite = n.Stable.MetaWrite
+	if !leading.HistoryDurable && n.Storage.Durable >= leading.HistoryWrite {
+		leading.HistoryDurable = true
+		n.setCurrentEpoch(leading.Epoch)
+		leading.EpochWrite = n.Storage.MetaWrite
 	}
-	if g.Recorded && n.Stable.Durable >= g.EpochWrite {
-		g.Adopted = true
-		g.Learners[n.Position].Synced = true
-		n.establish(out)
+	if leading.HistoryDurable && n.Storage.Durable >= leading.EpochWrite {
+		leading.CurrentEpochDurable = true
+		leading.Learners[n.Position].AckedNewLeader = true
+		n.establishEpochIfQuorum(out)
 	}
 }
 
-func (m AckNewLeader) atLeader(n *Node, position int, out *protocols.Effects) {
+// handleAtLeader counts the learner as synchronized. That may establish the epoch or commit
+// proposals.
+func (m AckNewLeader) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
-	if l.Stage != Syncing {
+	if l.Stage != NewLeaderSent {
 		return
 	}
-	if n.Disks[position] != m.Disk { // it was damaged
-		if n.Disks[position] = m.Disk; n.voter(position) {
-			n.enlist(position, out)
+	if n.Disks[position] != m.Disk { // The learner's disk was damaged and is now repaired.
+		if n.Disks[position] = m.Disk; n.isVoter(position) {
+			n.sendOutstandingProposals(position, out)
 		}
 	}
-	l.Stage, l.Fetched = Serving, false
-	l.Synced = true
+	l.Stage, l.SnapshotProgressed = Serving, false
+	l.AckedNewLeader = true
 	l.Acked = m.Zxid
 	if n.Phase == Broadcast {
-		n.welcome(position, out)
+		n.sendUpToDate(position, out)
 		n.commit(out)
 		return
 	}
-	n.establish(out)
+	n.establishEpochIfQuorum(out)
 }
 
-// establish begins the broadcast once a quorum, the leader among it, adopted
-// the epoch. The initial history is delivered before anything is broadcast
-// (primary integrity).
-func (n *Node) establish(out *protocols.Effects) {
-	g := &n.Leading
-	if !g.Adopted || !n.quorum(func(p int) bool { return g.Learners[p].Synced }) {
+// establishEpochIfQuorum begins the broadcast phase once a quorum that includes the leader has
+// adopted the epoch. The initial history is delivered before anything is broadcast (primary
+// integrity).
+func (n *Node) establishEpochIfQuorum(out *protocols.Effects) {
+	leading := &n.Leading
+	if !leading.CurrentEpochDurable || !n.hasQuorum(func(p int) bool { return leading.Learners[p].AckedNewLeader }) {
 		return
 	}
-	n.Phase, n.Bereft = Broadcast, false
-	n.Election.Vote.PeerEpoch = g.Epoch
-	g.Committed, g.Progress = n.History.Last(), grayfailure.Watchdog{}
-	out.Note(protocols.Note{Kind: protocols.Leading, Term: uint64(g.Epoch)})
-	n.deliver(g.Committed, out)
-	for p := range g.Learners {
-		if g.Learners[p].Stage == Serving {
-			n.welcome(p, out)
+	n.Phase, n.QuorumLossReported = Broadcast, false
+	n.Election.Vote.PeerEpoch = leading.Epoch
+	leading.Committed, leading.Progress = n.History.Last(), grayfailure.Watchdog{}
+	out.Note(protocols.Note{Kind: protocols.Leading, Term: uint64(leading.Epoch)})
+	n.deliver(leading.Committed, out)
+	for p := range leading.Learners {
+		if leading.Learners[p].Stage == Serving {
+			n.sendUpToDate(p, out)
 		}
 	}
-	n.readmit(out) // before clients use the epoch up
-	n.resume(out)
+	n.readmitReplacedDisks(out) // This comes first, because clients' writes could use up the epoch's zxids.
+	n.resubmitRequests(out)
 	n.handOverIfDue(out)
 }
 
-// welcome lets a learner serve.
-func (n *Node) welcome(position int, out *protocols.Effects) {
-	g := &n.Leading
+// sendUpToDate sends UPTODATE to the learner at position, which may then serve clients.
+func (n *Node) sendUpToDate(position int, out *protocols.Effects) {
+	leading := &n.Leading
 	out.Send(n.Nodes[position], UpToDate{
-		Attempt: g.Learners[position].Attempt, Epoch: g.Epoch, Committed: g.Committed,
+		Attempt: leading.Learners[position].Attempt, Epoch: leading.Epoch, Committed: leading.Committed,
 	})
 }
 
-func (m UpToDate) atLearner(n *Node, out *protocols.Effects) {
+// handleAtLearner delivers the committed transactions and starts to serve clients.
+func (m UpToDate) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != Adopted || n.Phase != Synchronization || m.Committed > n.History.Last() {
-		n.look("UPTODATE does not fit", out)
+	if f.Stage != NewLeaderAcked || n.Phase != Synchronization || m.Committed > n.History.Last() {
+		n.startLooking("unexpected UPTODATE", out)
 		return
 	}
-	n.Phase, n.Bereft = Broadcast, false
+	n.Phase, n.QuorumLossReported = Broadcast, false
 	n.Election.Vote.PeerEpoch = f.Epoch
 	n.Candidacy.OnLeaderWorks()
 	out.Note(protocols.Note{
-		Kind: protocols.Synchronized, Term: uint64(f.Epoch), Slot: uint64(n.History.Last()), Text: f.How,
+		Kind: protocols.Synchronized, Term: uint64(f.Epoch), Slot: uint64(n.History.Last()), Text: f.SyncMode,
 	})
 	f.Committed = m.Committed
 	n.deliver(f.Committed, out)
-	n.takeLearnerRole(out)
-	n.resume(out)
+	n.updateLearnerRole(out)
+	n.resubmitRequests(out)
 }

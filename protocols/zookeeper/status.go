@@ -37,7 +37,7 @@ type Status struct {
 // syncReporter is a replicator that can count the followers and observers that are synchronized
 // with it while it leads.
 type syncReporter interface {
-	Synchronized() (followers, observers int)
+	CountSyncedLearners() (followers, observers int)
 }
 
 // Status returns the server's current status.
@@ -51,7 +51,7 @@ func (s *Server) Status() Status {
 		status.Watches += len(s.Watches.ByConnection[id])
 	}
 	if leader, ok := s.Replicator.(syncReporter); ok {
-		status.Followers, status.Observers = leader.Synchronized()
+		status.Followers, status.Observers = leader.CountSyncedLearners()
 	}
 	switch {
 	case s.ReadOnly:

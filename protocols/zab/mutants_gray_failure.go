@@ -6,8 +6,8 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// grayMutants let one sick node stop a healthy majority.
-var grayMutants = []protocols.Mutant{
+// grayFailureMutants are bugs that let a gray failure of one node stop a healthy majority.
+var grayFailureMutants = []protocols.Mutant{
 	{
 		Name: "zab-stalled-node-stands", Property: "termination",
 		Bug:      "a node whose disk hangs keeps standing for election, wins, and cannot write its epoch",
@@ -16,7 +16,7 @@ var grayMutants = []protocols.Mutant{
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.AlterState(func(n *Node) {
 			n.DiskHealth = grayfailure.DiskHealth{}
-			if n.Stable.Writing { // Otherwise it would give way after its failures.
+			if n.Storage.Writing { // Otherwise the node would back off after its failures.
 				n.Candidacy = grayfailure.Candidacy{}
 			}
 		}),

@@ -6,8 +6,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// probe drives one node by hand. The others are in the test's imagination.
-type probe struct {
+// nodeDriver drives one node by hand. The test supplies the messages of the other nodes.
+type nodeDriver struct {
 	t    *testing.T
 	node *Node
 	disk protocols.Disk
@@ -16,21 +16,22 @@ type probe struct {
 	persist protocols.Persist
 }
 
-// newProbe boots a node of three and finishes the write of its life's number.
-func newProbe(t *testing.T, self protocols.NodeID, disk protocols.Disk, set map[string]string) *probe {
+// newNodeDriver starts node self of a cluster of three from disk. The write of its incarnation
+// number is left in flight.
+func newNodeDriver(t *testing.T, self protocols.NodeID, disk protocols.Disk, set map[string]string) *nodeDriver {
 	t.Helper()
-	config := newWorld(1, 3, set).config
-	config.Self, config.Machine = self, &tally{}
+	config := newTestCluster(1, 3, set).config
+	config.Self, config.Machine = self, &counterMachine{}
 	node, err := Protocol().New(config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &probe{t: t, node: node.(*Node), disk: disk}
+	p := &nodeDriver{t: t, node: node.(*Node), disk: disk}
 	p.step(protocols.Recovered{Disk: disk})
 	return p
 }
 
-func (p *probe) step(event protocols.Event) {
+func (p *nodeDriver) step(event protocols.Event) {
 	p.t.Helper()
 	p.out = nil
 	p.node.Step(0, event, &p.out)
@@ -39,8 +40,8 @@ func (p *probe) step(event protocols.Event) {
 		case protocols.Persist:
 			p.persist = e
 		case protocols.Send:
-			if vow, ok := e.Message.(protocols.DurableClaim); ok {
-				if missing := vow.CheckDurable(p.disk); !missing.IsZero() {
+			if claim, ok := e.Message.(protocols.DurableClaim); ok {
+				if missing := claim.CheckDurable(p.disk); !missing.IsZero() {
 					p.t.Fatalf("%#v: %s", e.Message, missing)
 				}
 			}
@@ -48,16 +49,16 @@ func (p *probe) step(event protocols.Event) {
 	}
 }
 
-func (p *probe) receive(from protocols.NodeID, message protocols.Message) {
+func (p *nodeDriver) receive(from protocols.NodeID, message protocols.Message) {
 	p.t.Helper()
 	p.step(protocols.Received{From: from, Message: message})
 }
 
-// finish completes the write under way.
-func (p *probe) finish() {
+// finishWrite completes the write in flight.
+func (p *nodeDriver) finishWrite() {
 	p.t.Helper()
 	if len(p.persist.Writes) == 0 {
-		p.t.Fatal("no write is under way")
+		p.t.Fatal("no write is in flight")
 	}
 	done := p.persist
 	p.persist = protocols.Persist{}
@@ -67,8 +68,8 @@ func (p *probe) finish() {
 	p.step(protocols.Persisted{Mark: done.Mark})
 }
 
-// settle makes a looking node settle on a leader.
-func (p *probe) settle(leader protocols.NodeID) {
+// electLeader sends the node votes that end its election with the given leader.
+func (p *nodeDriver) electLeader(leader protocols.NodeID) {
 	p.t.Helper()
 	for id := protocols.NodeID(1); id <= 3; id++ {
 		if id == p.node.Self || p.node.Role != Looking {
@@ -87,41 +88,40 @@ func (p *probe) settle(leader protocols.NodeID) {
 	}
 }
 
-// lead brings node 3, whose write of its life is done, to leading epoch with
-// follower 1 alone.
-func (p *probe) lead(epoch Epoch) {
+// lead makes node 3, whose first write must be complete, the established leader of epoch, with node
+// 1 as its only follower.
+func (p *nodeDriver) lead(epoch Epoch) {
 	p.t.Helper()
-	p.settle(p.node.Self)
+	p.electLeader(p.node.Self)
 	p.receive(1, FollowerInfo{Attempt: 7, AcceptedEpoch: epoch - 1})
-	p.finish()
-	p.receive(1, AckEpoch{Attempt: 7, Epoch: epoch, Counted: true})
-	p.finish()
+	p.finishWrite()
+	p.receive(1, AckEpoch{Attempt: 7, Epoch: epoch, CountsForQuorum: true})
+	p.finishWrite()
 	p.receive(1, AckNewLeader{Attempt: 7, Epoch: epoch, Zxid: p.node.History.Last()})
-	if !p.node.serving() {
+	if !p.node.isServing() {
 		p.t.Fatal("the epoch is not established")
 	}
 }
 
-// join brings node 1, whose write of its life is done, to serving in an epoch
-// of leader 3.
-func (p *probe) join(epoch Epoch) {
+// join makes node 1, whose first write must be complete, a serving follower of node 3 in epoch.
+func (p *nodeDriver) join(epoch Epoch) {
 	p.t.Helper()
-	p.settle(3)
+	p.electLeader(3)
 	attempt := p.node.Following.Attempt
 	last := p.node.History.Last()
 	p.receive(3, LeaderInfo{Attempt: attempt, Epoch: epoch})
-	p.finish()
+	p.finishWrite()
 	p.receive(3, Diff{Attempt: attempt, Epoch: epoch, Zxid: last})
 	p.receive(3, NewLeader{Attempt: attempt, Epoch: epoch, Zxid: last})
-	p.finish()
+	p.finishWrite()
 	p.receive(3, UpToDate{Attempt: attempt, Epoch: epoch, Committed: last})
-	if !p.node.serving() {
+	if !p.node.isServing() {
 		p.t.Fatal("the follower does not serve")
 	}
 }
 
-// sent returns the messages of a type that the last step sent.
-func sent[M any](p *probe) []M {
+// sent returns the messages of type M that the node sent in its last step.
+func sent[M any](p *nodeDriver) []M {
 	var found []M
 	for _, effect := range p.out {
 		if e, ok := effect.(protocols.Send); ok {
@@ -133,7 +133,7 @@ func sent[M any](p *probe) []M {
 	return found
 }
 
-func (p *probe) expectSent(want protocols.Message) {
+func (p *nodeDriver) expectSent(want protocols.Message) {
 	p.t.Helper()
 	for _, effect := range p.out {
 		if e, ok := effect.(protocols.Send); ok && e.Message == want {
@@ -143,7 +143,7 @@ func (p *probe) expectSent(want protocols.Message) {
 	p.t.Fatalf("%#v was not sent, but %#v", want, p.out)
 }
 
-func (p *probe) expectReply(want protocols.Reply) {
+func (p *nodeDriver) expectReply(want protocols.Reply) {
 	p.t.Helper()
 	for _, effect := range p.out {
 		if effect == protocols.Effect(want) {
@@ -153,7 +153,8 @@ func (p *probe) expectReply(want protocols.Reply) {
 	p.t.Fatalf("no reply %#v, but %#v", want, p.out)
 }
 
-func (p *probe) noted(kind protocols.NoteKind) bool {
+// hasNote reports whether the node's last step emitted a note of the given kind.
+func (p *nodeDriver) hasNote(kind protocols.NoteKind) bool {
 	for _, effect := range p.out {
 		if e, ok := effect.(protocols.Note); ok && e.Kind == kind {
 			return true
@@ -162,7 +163,8 @@ func (p *probe) noted(kind protocols.NoteKind) bool {
 	return false
 }
 
-func replies(p *probe) []protocols.Reply {
+// replies returns the replies to clients from the node's last step.
+func replies(p *nodeDriver) []protocols.Reply {
 	var found []protocols.Reply
 	for _, effect := range p.out {
 		if e, ok := effect.(protocols.Reply); ok {
@@ -172,15 +174,16 @@ func replies(p *probe) []protocols.Reply {
 	return found
 }
 
-// txn is a transaction for logs made by hand.
+// txn returns an increment with the given zxid, for logs built by hand.
 func txn(epoch Epoch, counter uint32) Transaction {
 	return Transaction{
-		Zxid: zxidOf(epoch, counter), Client: 9, Request: uint64(zxidOf(epoch, counter)), Command: add{},
+		Zxid: makeZxid(epoch, counter), Client: 9, Request: uint64(makeZxid(epoch, counter)), Command: increment{},
 	}
 }
 
+// diskOf returns a disk with the given accepted epoch, current epoch and log.
 func diskOf(accepted, current Epoch, log ...Transaction) protocols.Disk {
-	disk := protocols.Disk{Meta: Meta{AcceptedEpoch: accepted, CurrentEpoch: current, Life: 1}, First: 1}
+	disk := protocols.Disk{Meta: Meta{AcceptedEpoch: accepted, CurrentEpoch: current, Incarnation: 1}, First: 1}
 	for _, t := range log {
 		disk.Log = append(disk.Log, t)
 	}

@@ -8,26 +8,26 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// TestLogOfLargeValuesIsCut: the log in memory, and what of it is kept for those who
-// lag, is bounded by bytes, too.
+// TestLogOfLargeValuesIsCut checks that the log in memory is bounded in bytes, not only in
+// transactions.
 func TestLogOfLargeValuesIsCut(t *testing.T) {
 	e := newEnsemble(t)
 	value := strings.Repeat("v", 1<<20)
-	most := 0
+	maxSeen := 0
 	for i := range 100 {
 		e.step(2, protocols.Requested{
 			Client: protocols.ClientID(i + 1), Request: 1, Command: kv.Command{Op: kv.Put, Key: "k", Value: value},
 		})
 		e.drain()
-		most = max(most, len(e.nodes[2].History.Entries))
+		maxSeen = max(maxSeen, len(e.nodes[2].History.Entries))
 	}
-	if h := &e.nodes[2].History; most > 48 || h.First < 50 || h.next() < 101 {
-		t.Errorf("up to %d MiB were in the log, which goes from %d to %d", most, h.First, h.next())
+	if h := &e.nodes[2].History; maxSeen > 48 || h.First < 50 || h.nextIndex() < 101 {
+		t.Errorf("up to %d MiB were in the log, which goes from %d to %d", maxSeen, h.First, h.nextIndex())
 	}
 }
 
-// TestLogShorterThanTheStateIsKept: a follower that has missed a few thousand small writes gets
-// those, and not megabytes of state.
+// TestLogShorterThanTheStateIsKept checks that the log keeps a few thousand small writes, so that a
+// follower that missed them need not be sent megabytes of state.
 func TestLogShorterThanTheStateIsKept(t *testing.T) {
 	e := newEnsemble(t)
 	put := func(key, value string, times int) {
@@ -43,7 +43,7 @@ func TestLogShorterThanTheStateIsKept(t *testing.T) {
 	if put("small", "v", 2000); h.Base > before {
 		t.Errorf("of 2000 transactions the log has %d", len(h.Entries))
 	}
-	if put("small", "v", 4000); len(h.Entries)*entryBytes > 1<<20 {
+	if put("small", "v", 4000); len(h.Entries)*entryOverheadBytes > 1<<20 {
 		t.Errorf("the log has %d transactions, which is more than the state", len(h.Entries))
 	}
 }

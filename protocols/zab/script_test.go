@@ -7,7 +7,7 @@ import (
 	"quorumlab/sim/simtest"
 )
 
-// TestStories plays what testdata tells.
-func TestStories(t *testing.T) {
+// TestScripts runs the script tests in testdata.
+func TestScripts(t *testing.T) {
 	simtest.Run(t, zab.Protocol(), "testdata")
 }

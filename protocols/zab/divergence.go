@@ -16,16 +16,17 @@ import "quorumlab/protocols"
 // was certain before the two met. (ZooKeeper has compared the replicas' digests since
 // version 3.6, and leaves the remedy to operators.)
 
-// shares reports whether the node's log matches the leader's in the part it is told to
-// keep. If not, the node starts following again, to get a snapshot.
-func (n *Node) shares(kept Diff, out *protocols.Effects) bool {
-	nonce, found := n.History.find(kept.Zxid)
-	same := nonce == kept.Nonce || nonce == 0 || kept.Nonce == 0 // 0: of a damaged record nobody knows
+// checkCommonPrefix reports whether the node's log matches the leader's up to kept.Zxid, and
+// nothing after that zxid has been delivered. If not, the node marks its history as diverged and
+// starts an election, so that it can rejoin and request a snapshot.
+func (n *Node) checkCommonPrefix(kept Diff, out *protocols.Effects) bool {
+	nonce, found := n.History.findNonce(kept.Zxid)
+	same := nonce == kept.Nonce || nonce == 0 || kept.Nonce == 0 // The nonce of a damaged record is unknown (0).
 	if found && same && n.History.zxidAt(n.History.Applied) <= kept.Zxid {
 		return true
 	}
 	n.Diverged = true
 	out.Note(protocols.Note{Kind: protocols.Diverged, Term: uint64(kept.Epoch), Slot: uint64(kept.Zxid)})
-	n.look("its history diverges from the leader's", out)
+	n.startLooking("its history diverges from the leader's", out)
 	return false
 }

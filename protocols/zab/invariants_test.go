@@ -7,35 +7,35 @@ import (
 	"quorumlab/protocols"
 )
 
-// judge checks Zab's invariants while a world runs. It panics at the first
+// invariantChecker checks Zab's invariants while a testCluster runs. It panics at the first
 // violation.
-type judge struct {
+type invariantChecker struct {
 	// history is the longest sequence that any node delivered.
 	history []Transaction
-	// delivered counts what each node delivered since it booted.
+	// delivered counts the transactions that each node has delivered since it started.
 	delivered map[protocols.NodeID]int
 	leaders   map[uint64]protocols.NodeID
 	broadcast map[uint64]Transaction
-	// established is set while a step of a node that became leader goes on.
+	// established is the epoch that was established in the current step, or 0.
 	established uint64
 	// notes counts notes by kind and text.
 	notes map[string]int
 }
 
-func newJudge() *judge {
-	return &judge{
+func newInvariantChecker() *invariantChecker {
+	return &invariantChecker{
 		delivered: map[protocols.NodeID]int{}, leaders: map[uint64]protocols.NodeID{},
 		broadcast: map[uint64]Transaction{}, notes: map[string]int{},
 	}
 }
 
-func (j *judge) event(id protocols.NodeID, event protocols.Event) {
+func (j *invariantChecker) event(id protocols.NodeID, event protocols.Event) {
 	if _, ok := event.(protocols.Recovered); ok {
 		j.delivered[id] = 0
 	}
 }
 
-func (j *judge) note(id protocols.NodeID, note protocols.Note) {
+func (j *invariantChecker) note(id protocols.NodeID, note protocols.Note) {
 	j.notes[string(note.Kind)+" "+note.Text]++
 	switch note.Kind {
 	case protocols.Leading:
@@ -50,7 +50,7 @@ func (j *judge) note(id protocols.NodeID, note protocols.Note) {
 			panic(fmt.Sprintf("node %d broadcasts %v twice, wrongly numbered or without leading", id, t))
 		}
 		j.broadcast[note.Slot] = t
-		j.primaryIntegrity(id, note.Term)
+		j.checkPrimaryIntegrity(id, note.Term)
 	case protocols.Delivered:
 		j.deliver(id, note.Value.(Transaction))
 	case protocols.Restored:
@@ -58,9 +58,9 @@ func (j *judge) note(id protocols.NodeID, note protocols.Note) {
 	}
 }
 
-// primaryIntegrity: all that anyone delivered of earlier epochs, the primary
-// delivered. With prefix consistency it is enough to count.
-func (j *judge) primaryIntegrity(id protocols.NodeID, epoch uint64) {
+// checkPrimaryIntegrity panics unless the leader id of epoch has delivered every transaction of
+// earlier epochs that any node has delivered.
+func (j *invariantChecker) checkPrimaryIntegrity(id protocols.NodeID, epoch uint64) {
 	for _, t := range j.history[j.delivered[id]:] {
 		if uint64(t.Zxid.Epoch()) < epoch {
 			panic(fmt.Sprintf("primary integrity: %d leads %d and has not delivered %v", id, epoch, t))
@@ -68,7 +68,8 @@ func (j *judge) primaryIntegrity(id protocols.NodeID, epoch uint64) {
 	}
 }
 
-func (j *judge) deliver(id protocols.NodeID, t Transaction) {
+// deliver checks integrity, agreement and order for node id's delivery of t.
+func (j *invariantChecker) deliver(id protocols.NodeID, t Transaction) {
 	if b, ok := j.broadcast[uint64(t.Zxid)]; !ok || !reflect.DeepEqual(b, t) {
 		panic(fmt.Sprintf("integrity: %d delivers %v, broadcast was %v", id, t, b))
 	}
@@ -87,8 +88,9 @@ func (j *judge) deliver(id protocols.NodeID, t Transaction) {
 	}
 }
 
-// restore: a node takes over the state after a transaction that was delivered.
-func (j *judge) restore(id protocols.NodeID, zxid Zxid) {
+// restore records that node id has restored the state as of zxid, and panics if no node has
+// delivered that transaction.
+func (j *invariantChecker) restore(id protocols.NodeID, zxid Zxid) {
 	at := 0
 	for at < len(j.history) && j.history[at].Zxid <= zxid {
 		at++
@@ -99,11 +101,11 @@ func (j *judge) restore(id protocols.NodeID, zxid Zxid) {
 	j.delivered[id] = at
 }
 
-// after checks what must hold at the end of a node's step: a leader that was
-// established in it has delivered all that was ever committed.
-func (j *judge) after(id protocols.NodeID) {
+// afterStep checks that a leader whose epoch was established in this step has delivered all
+// committed transactions.
+func (j *invariantChecker) afterStep(id protocols.NodeID) {
 	if j.established != 0 {
-		j.primaryIntegrity(id, j.established)
+		j.checkPrimaryIntegrity(id, j.established)
 		j.established = 0
 	}
 }

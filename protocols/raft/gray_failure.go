@@ -1,0 +1,103 @@
+package raft
+
+import (
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
+)
+
+// A gray failure of a minority must not stop a healthy majority. Check-quorum only notices a leader
+// whose heartbeats fail, so there are three more rules:
+//
+//   - A node whose fsync takes longer than grayfailure.StallTimeout becomes a follower, and ignores
+//     all messages until the fsync returns. It accepts no entries, so its memory is bounded.
+//   - A leader whose heartbeats are answered but whose entries never arrive steps down and backs
+//     off: its election timer runs longer. So does a leader that twice in a row loses its quorum
+//     while it waits to commit.
+// - If a follower reports lost writes, the fault may be the follower's or the leader's. The leader
+//     pads its heartbeats, and backs off if no quorum answers them.
+
+// commitTimeout returns how long a leader waits for any progress of replication. An entry may have
+// to wait for the fsync before its own, and for a retransmission.
+func (o *Options) commitTimeout() time.Duration {
+	return grayfailure.StallTimeout(o.electionTimeout()) + 2*o.electionTimeout()
+}
+
+// initialBackoff returns how much longer a node waits for an election after it first failed as a
+// leader. By then the other nodes' election timers have fired.
+func (o *Options) initialBackoff() time.Duration { return 2 * o.electionTimeout() }
+
+// checkHealth makes the node a follower if its disk has stalled, or if it leads and cannot commit.
+// It runs at the end of every step.
+func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
+	if n.DiskHealth.Check(now, n.Storage.DurableMark < n.Storage.IssuedMark, grayfailure.StallTimeout(n.Options.electionTimeout()), out) {
+		if n.Role == Leader {
+			out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: "an fsync has not returned in time"})
+		}
+		n.becomeRole(Follower, out)
+	}
+	if n.Role == Leader && n.Leadership.CommitWatchdog.Check(now, n.CommitIndex < n.Log.last().Index, n.Options.commitTimeout()) {
+		out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: grayfailure.CannotCommit})
+		n.Candidacy.GiveWay(grayfailure.CannotCommit, n.Options.initialBackoff(), out)
+		n.becomeRole(Follower, out)
+	}
+}
+
+// resetCommitWatchdog gives the leader more time to commit if p, which is catching up, is a voter.
+func (n *Node) resetCommitWatchdog(p *Progress) {
+	if n.configuration().hasVoter(p.Server) {
+		n.Leadership.CommitWatchdog = grayfailure.Watchdog{}
+	}
+}
+
+// ForwardedWrites implements protocols.StarvationReporter.
+func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
+
+// watchForwardedWrites reports the size of the largest unanswered forwarded write to n.Starvation.
+// It runs at every tick while clients wait.
+func (n *Node) watchForwardedWrites() {
+	if n.Role != Follower || n.Leader == 0 {
+		return
+	}
+	largest := 0
+	for i := range n.Clients.Writes {
+		if w := &n.Clients.Writes[i]; w.Sent {
+			largest = max(largest, w.Command.Size())
+		}
+	}
+	n.Starvation.OnTick(n.Leader, largest)
+}
+
+// starvedBytes returns the value for AppendReply.StarvedBytes.
+func (n *Node) starvedBytes() int {
+	return n.Starvation.Report(n.Leader, n.Options.ElectionTicks)
+}
+
+// probeLargeMessages begins to pad heartbeats if a reply reports lost writes, and stops when a
+// quorum has echoed the padding.
+func (n *Node) probeLargeMessages(p *Progress, m *AppendReply) {
+	switch l := &n.Leadership; {
+	case l.Padding == "" && m.StarvedBytes > 0:
+		l.Padding = grayfailure.NewPadding(m.StarvedBytes)
+		for i := range n.Peers {
+			n.Peers[i].EchoedPadding = n.Peers[i].Server == n.Self
+		}
+	case l.Padding != "" && m.Padding == l.Padding:
+		p.EchoedPadding = true
+		if n.hasQuorum(n.configuration(), func(p *Progress) bool { return p.EchoedPadding }) {
+			l.Padding = ""
+		}
+	}
+}
+
+// recordLostQuorum counts the loss of the quorum as a failure of this leader, if it was waiting to
+// commit or testing large messages. An idle leader is not to blame.
+func (n *Node) recordLostQuorum(out *protocols.Effects) {
+	switch l := &n.Leadership; {
+	case l.Padding != "":
+		n.Candidacy.GiveWay(grayfailure.LosesLargeMessages, n.Options.initialBackoff(), out)
+	case l.CommitWatchdog.Waited > 0:
+		n.Candidacy.Fail(n.Options.initialBackoff(), out)
+	}
+}

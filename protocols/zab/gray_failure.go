@@ -1,0 +1,189 @@
+package zab
+
+import (
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/kv"
+)
+
+// A gray failure of a minority must not stop a healthy majority. Fast leader election prefers the
+// longest log, and a leader that can no longer write to its disk, or send large messages, has the
+// longest log and would win every election. These rules prevent that:
+//
+//   - A node whose fsync takes too long (grayfailure.StallTimeout) gives up its role, and is silent
+//     until the fsync returns. It accepts no proposals, so its memory is bounded.
+//   - A leader that twice in a row loses its quorum while it waits to establish its epoch or to
+// commit backs off: for the first syncLimit of an election, or longer, it votes only for others.
+//   - A leader also backs off if it commits nothing although it never lacks followers, because they
+//     disconnect and reconnect in turn.
+//   - If a learner reports lost writes or aborts a long synchronization, the fault may be the
+// learner's or the leader's. The leader pads its pings, and backs off if no quorum answers them.
+
+// syncTimeout returns SyncLimit as a duration.
+func (o *Options) syncTimeout() time.Duration { return time.Duration(o.SyncLimit) * o.Tick }
+
+// commitTimeout returns how long an established leader waits for its next commit. A follower that
+// the leader needs may first have to join, or to finish an earlier fsync.
+func (o *Options) commitTimeout() time.Duration {
+	return max(time.Duration(o.InitLimit)*o.Tick, grayfailure.StallTimeout(o.syncTimeout())+o.syncTimeout())
+}
+
+// awaitsSnapshot reports whether a connected voter has made progress on a snapshot from this leader
+// and has not yet acknowledged NEWLEADER.
+func (n *Node) awaitsSnapshot() bool {
+	for p, l := range n.Leading.Learners {
+		if l.SnapshotProgressed && n.isVoter(p) {
+			return true
+		}
+	}
+	return false
+}
+
+// stepDownAndBackOff makes the leader start an election in which it does not vote for itself at
+// first.
+func (n *Node) stepDownAndBackOff(why string, out *protocols.Effects) {
+	n.Candidacy.GiveWay(why, n.Options.syncTimeout(), out)
+	n.startLooking(why, out)
+}
+
+// checkHealth makes the node give up its role if its disk has stalled, or if it leads and cannot
+// commit. It runs at the end of every step.
+func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
+	if leading := &n.Leading; n.Role == LeadingFollowers {
+		waiting := n.Phase != Broadcast || leading.Committed < n.History.Last()
+		if leading.Progress.Check(now, waiting, n.Options.commitTimeout()) && n.Phase == Broadcast && !n.awaitsSnapshot() {
+			n.stepDownAndBackOff(grayfailure.CannotCommit, out)
+		}
+	}
+	// A learner that is being synchronized may have a large snapshot to write. Its leader
+	// decides how long that may take.
+	synchronizing := n.isLearner() && n.Phase == Synchronization
+	if n.DiskHealth.Check(now, n.Storage.Writing && !synchronizing, grayfailure.StallTimeout(n.Options.syncTimeout()), out) {
+		n.rejectEarlyFollowers(out)
+		n.startLooking("an fsync has not returned within syncLimit", out)
+	}
+}
+
+// receiveWhileStalled handles a message while the disk is stalled. A node that wants to follow this
+// one is sent Close, so that it does not wait for initLimit. All other messages are ignored.
+func (n *Node) receiveWhileStalled(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
+	switch m := message.(type) {
+	case FollowerInfo:
+		out.Send(from, Close{Attempt: m.Attempt})
+	case ObserverInfo:
+		out.Send(from, Close{Attempt: m.Attempt})
+	}
+}
+
+// isCandidate reports whether the node votes for itself in elections.
+func (n *Node) isCandidate() bool { return n.isEligible() && !n.BackingOff }
+
+// stepDownWithoutQuorum makes a leader that has no quorum start an election. That counts as a
+// failure of the leader only if it has been waiting for the quorum: an idle leader is not to blame
+// when its followers go away.
+func (n *Node) stepDownWithoutQuorum(why string, out *protocols.Effects) {
+	switch leading := &n.Leading; {
+	case leading.Probe.Round != 0:
+		n.Candidacy.GiveWay(grayfailure.LosesLargeMessages, n.Options.syncTimeout(), out)
+	case leading.Progress.Waited > 0:
+		n.Candidacy.Fail(n.Options.syncTimeout(), out)
+	}
+	n.startLooking(why, out)
+}
+
+// startBackoff keeps a node that has failed as a leader from voting for itself until the backoff
+// timer fires. It is called before each election.
+func (n *Node) startBackoff(out *protocols.Effects) {
+	if wait := n.Candidacy.Backoff(n.Options.syncTimeout()); wait > 0 {
+		n.BackingOff = true
+		out.SetTimer(protocols.Timer{Name: timerBackoff}, wait, wait)
+	}
+}
+
+// onBackoffTimeout makes the node a candidate again, and starts a new round if the node supports no
+// other candidate.
+func (n *Node) onBackoffTimeout(out *protocols.Effects) {
+	n.BackingOff = false
+	if n.Role == Looking && n.Election.Vote.Leader == 0 {
+		n.startElectionRound(out)
+	}
+}
+
+// checkLeadership runs at every tick of an established leader, and reports whether the node still
+// leads. The leader steps down if no quorum has answered its padded pings in time. Its earlier
+// failures are forgotten once it has led for long enough.
+func (n *Node) checkLeadership(tick uint64, out *protocols.Effects) bool {
+	leading := &n.Leading
+	if leading.Probe.Round != 0 && tick > leading.Probe.Deadline && !n.awaitsSnapshot() {
+		n.stepDownAndBackOff(grayfailure.LosesLargeMessages, out)
+		return false
+	}
+	// A leader that cannot commit would have stepped down by now.
+	if tick > leading.PhaseStartTick+2*n.Options.InitLimit+2*n.Options.SyncLimit {
+		n.Candidacy.OnLeaderWorks()
+	}
+	return true
+}
+
+// ForwardedWrites implements protocols.StarvationReporter.
+func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
+
+// watchForwardedWrites reports the size of the largest unanswered forwarded write to n.Starvation.
+// It runs at every tick of a learner.
+func (n *Node) watchForwardedWrites() {
+	largest := 0
+	for i := range n.Writes {
+		if w := &n.Writes[i]; w.Sent {
+			largest = max(largest, kv.SizeOf(w.Command))
+		}
+	}
+	n.Starvation.OnTick(n.Following.Leader, largest)
+}
+
+// starvedBytes returns the value for FollowerInfo.StarvedBytes. A lost write blocks the stream, and
+// so ends the attempt after about syncLimit. A write counts as lost, rather than in flight, after
+// half of that time.
+func (n *Node) starvedBytes() int {
+	return n.Starvation.Report(n.Following.Leader, n.Options.SyncLimit/2)
+}
+
+// Probe is a leader's test of whether a quorum can exchange large messages with it.
+type Probe struct {
+	// Padding goes into every ping of the established leader. It is empty if there is no test.
+	Padding grayfailure.Padding
+	// Round is the first round of pings that was padded, or 0 if no padded ping has been sent yet.
+	Round uint64
+	// Deadline is the tick by which a quorum must have answered that round or a later one.
+	Deadline uint64
+}
+
+// startProbe begins to pad the leader's pings to the given size, unless a Probe is already running
+// or bytes is 0.
+func (n *Node) startProbe(bytes int) {
+	if probe := &n.Leading.Probe; probe.Padding == "" {
+		probe.Padding = grayfailure.NewPadding(bytes)
+	}
+}
+
+// probeIfSyncAborted starts a Probe if l, whose connection has just ended, had been synchronizing
+// for more than half of syncLimit. Lost large messages may be the cause.
+func (n *Node) probeIfSyncAborted(l *Learner) {
+	if (l.Stage == SendingSnapshot || l.Stage == NewLeaderSent) && n.Phase == Broadcast && n.Leading.HalfTicks/2 > l.JoinTick+n.Options.SyncLimit/2 {
+		n.startProbe(grayfailure.MaxPadding)
+	}
+}
+
+// pingPadding returns the padding for the round of pings that has just begun. The first padded
+// round sets the deadline of the Probe.
+func (n *Node) pingPadding() grayfailure.Padding {
+	leading := &n.Leading
+	switch {
+	case leading.Probe.Padding == "" || n.Phase != Broadcast:
+		return ""
+	case leading.Probe.Round == 0:
+		leading.Probe.Round, leading.Probe.Deadline = leading.Round, leading.HalfTicks/2+n.Options.SyncLimit+1
+	}
+	return leading.Probe.Padding
+}
