@@ -23,7 +23,7 @@ type Client interface {
 
 // serverCount returns the number of nodes that are servers. The remaining nodes are applications.
 func (b *backend) serverCount() int {
-	return b.play.Table.World.Setup().Servers()
+	return b.config.Table.World.Setup().Servers()
 }
 
 // isApplication reports whether a node is an application rather than a server.
@@ -32,8 +32,8 @@ func (b *backend) isApplication(node protocols.NodeID) bool { return int(node) >
 // serverParameters returns the run's values for the parameters of the servers' protocol.
 func (b *backend) serverParameters() map[string]string {
 	parameters := map[string]string{}
-	for _, p := range b.play.Service.Parameters { // The parameters of the applications are left out.
-		parameters[p.Name] = b.play.Table.World.Setup().Parameters[p.Name]
+	for _, p := range b.config.Service.Parameters { // The parameters of the applications are left out.
+		parameters[p.Name] = b.config.Table.World.Setup().Parameters[p.Name]
 	}
 	return parameters
 }
@@ -43,7 +43,7 @@ func (b *backend) serverParameters() map[string]string {
 func (b *backend) applyToApplicationLinks(f sim.Fault) []network.Pair {
 	pairs := f.Pairs
 	if pairs == nil && f.Kind != sim.CutLinks {
-		pairs = network.All(len(b.play.Run.Cluster.Nodes))
+		pairs = network.All(len(b.config.Run.Cluster.Nodes))
 	}
 	var betweenServers []network.Pair
 	for _, pair := range pairs {
@@ -82,9 +82,9 @@ func (b *backend) addressesFor(c *sim.Client) []string {
 // connect returns a client of the nodes with the given client addresses, which closes when ctx is canceled.
 // It speaks ZooKeeper's protocol if the nodes do, and sends raw commands otherwise.
 func (b *backend) connect(ctx context.Context, addresses []string, options adminapi.RetryOptions) Client {
-	if !nodeconfig.IsZooKeeper(b.play.Run.Protocol) {
+	if !nodeconfig.IsZooKeeper(b.config.Run.Protocol) {
 		return adminapi.NewCommandClient(addresses, options)
 	}
-	client := connectZooKeeper(ctx, addresses, b.play.Table.World.Setup().Parameters["reads"] == "local")
+	client := connectZooKeeper(ctx, addresses, b.config.Table.World.Setup().Parameters["reads"] == "local")
 	return timeoutClient{client, cmp.Or(options.AttemptTimeout, startTimeout)}
 }

@@ -46,7 +46,7 @@ type applicationNote struct {
 // watchApplications starts checking the lock invariants on the applications' notes. The
 // applications themselves are started later, by a RestartNode fault, as simulated nodes are.
 func (b *backend) watchApplications() (err error) {
-	setup := b.play.Table.World.Setup()
+	setup := b.config.Table.World.Setup()
 	var invariants []protocols.Invariant
 	for _, i := range protocols.StandardInvariants("lock", "fencing") {
 		if setup.Protocol.HasInvariant(i.Name) {
@@ -56,7 +56,7 @@ func (b *backend) watchApplications() (err error) {
 	b.applications.running = map[protocols.NodeID]*exec.Cmd{}
 	b.applications.invariants, err = invariant.NewSet(invariants...)
 	if err == nil {
-		b.play.Table.Watch(b.applications.invariants)
+		b.config.Table.Watch(b.applications.invariants)
 	}
 	return err
 }
@@ -81,7 +81,7 @@ func (b *backend) startApplication(node protocols.NodeID, arguments []string) er
 	b.clients.goroutines.Go(func() {
 		b.readApplicationNotes(node, output)
 		if err := command.Wait(); err != nil && stderr.Len() > 0 {
-			b.clients.setApplicationErr(fmt.Errorf("%s has ended (%w). Its output: %s", b.play.Table.World.Setup().Name(node), err, stderr.String()))
+			b.clients.setApplicationErr(fmt.Errorf("%s has ended (%w). Its output: %s", b.config.Table.World.Setup().Name(node), err, stderr.String()))
 		}
 	})
 	return nil
@@ -115,7 +115,7 @@ func (b *backend) readApplicationNotes(node protocols.NodeID, output io.Reader) 
 // other fault as skipped.
 func (b *backend) injectIntoApplication(f sim.Fault) error {
 	var arguments []string
-	if setup := b.play.Table.World.Setup(); nodeconfig.IsZooKeeper(b.play.Run.Protocol) && slices.Contains(b.play.Run.Applications["lock"], setup.Name(f.Node)) {
+	if setup := b.config.Table.World.Setup(); nodeconfig.IsZooKeeper(b.config.Run.Protocol) && slices.Contains(b.config.Run.Applications["lock"], setup.Name(f.Node)) {
 		arguments = lockApplicationArguments(setup, b.addressesFor(&sim.Client{Place: f.Node}))
 	}
 	signals := map[sim.FaultKind]syscall.Signal{sim.CrashNode: syscall.SIGKILL, sim.PauseNode: syscall.SIGSTOP, sim.ResumeNode: syscall.SIGCONT}
@@ -130,8 +130,8 @@ func (b *backend) injectIntoApplication(f sim.Fault) error {
 		b.skip(i18n.New("cluster.skipped.application-fault", "Fault", string(f.Kind)))
 		return nil
 	}
-	up := b.play.Table.World.Nodes[f.Node-1].Up
-	if !b.play.Table.Record(f) {
+	up := b.config.Table.World.Nodes[f.Node-1].Up
+	if !b.config.Table.Record(f) {
 		return nil
 	}
 	if isSignal {

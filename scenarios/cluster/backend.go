@@ -25,12 +25,11 @@ import (
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
-	"quorumlab/sim/render"
 )
 
 // Options describe the processes on which a scenario's runs are played.
 type Options struct {
-	// Dir is the absolute path of the folder in which each run gets a cluster folder, named after
+	// Dir is the absolute path of the fisRollback in which each run gets a cluster fisRollback, named after
 	// the run.
 	Dir string
 	// Program is the path of the executable that runs the nodes and the applications.
@@ -39,7 +38,7 @@ type Options struct {
 	Mutant string
 	// Namespaces connects the nodes through network namespaces instead of a proxy.
 	Namespaces bool
-	// CheckTraces replays the traces that the nodes recorded in a cluster's folder, and checks the
+	// CheckTraces replays the traces that the nodes recorded in a cluster's fisRollback, and checks the
 	// protocol's invariants on them. It calls watcher with every step.
 	CheckTraces func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error)
 	// OriginalRuns holds the runs as the scenario's author wrote them, before random operations
@@ -50,9 +49,10 @@ type Options struct {
 // BackendFactory returns a function for runner.Options.NewBackend that creates real backends. Their
 // clients and waits end when ctx is canceled.
 func (o Options) BackendFactory(ctx context.Context) func(runner.BackendConfig) (runner.Backend, error) {
-	return func(play runner.BackendConfig) (runner.Backend, error) {
+	return func(config runner.BackendConfig) (runner.Backend, error) {
 		return &backend{
-			options: o, play: play, ctx: ctx, dir: filepath.Join(o.Dir, play.Run.Name), expectedExits: map[protocols.NodeID]sim.FaultKind{}, exitCanceledAt: map[protocols.NodeID]time.Time{},
+			options: o, config: config, ctx: ctx, dir: filepath.Join(o.Dir, config.Run.Name),
+			expectedExits: map[protocols.NodeID]sim.FaultKind{}, exitCanceledAt: map[protocols.NodeID]time.Time{},
 			adminResults: make(chan sim.ClientStep), diskReplacements: map[protocols.NodeID]int{},
 		}, nil
 	}
@@ -61,7 +61,7 @@ func (o Options) BackendFactory(ctx context.Context) func(runner.BackendConfig) 
 // A backend plays one run of a scenario on real processes.
 type backend struct {
 	options Options
-	play    runner.BackendConfig
+	config  runner.BackendConfig
 	ctx     context.Context
 	dir     string
 	// supervisor runs the node processes. It is nil until the first fault is injected.
@@ -120,7 +120,7 @@ func (b *backend) start() error {
 	for _, node := range layout.Nodes {
 		addresses[node.ID] = node.Clients
 	}
-	for id := len(addresses) + 1; id <= len(b.play.Run.Cluster.Nodes); id++ {
+	for id := len(addresses) + 1; id <= len(b.config.Run.Cluster.Nodes); id++ {
 		addresses[protocols.NodeID(id)] = "" // Applications accept no connections.
 	}
 	var err error
@@ -137,9 +137,9 @@ func (b *backend) start() error {
 // maxStartAttempts is how often a cluster is started before the run fails.
 const maxStartAttempts = 3
 
-// startNodes starts a cluster in a new folder, and waits until all nodes serve.
+// startNodes starts a cluster in a new fisRollback, and waits until all nodes serve.
 func (b *backend) startNodes(ctx context.Context) error {
-	run := b.play.Run
+	run := b.config.Run
 	nodes, err := supervisor.Start(supervisor.Options{
 		Dir: b.dir, Program: b.options.Program, Trace: true, Mutant: b.options.Mutant, Namespaces: b.options.Namespaces,
 		Nodes: b.serverCount(), Members: run.Cluster.Members, Protocol: run.Protocol, Links: run.Links.Kind, Tick: run.Cluster.Tick,
@@ -166,7 +166,7 @@ func (b *backend) startNodes(ctx context.Context) error {
 // initialize applies the run's initial link conditions, disk latencies and clocks, and writes its
 // initial values through the given client addresses.
 func (b *backend) initialize(ctx context.Context, addresses []string) error {
-	run := b.play.Run
+	run := b.config.Run
 	for _, pair := range network.All(len(run.Cluster.Nodes)) {
 		fault := sim.Fault{Kind: sim.SetLinks, Pairs: []network.Pair{pair}, Conditions: run.Links.ConditionsOf(pair.From, pair.To)}
 		if err := b.injectIntoProcesses(fault); err != nil {
@@ -224,19 +224,19 @@ func (b *backend) InjectFault(f sim.Fault) error {
 		b.expectedExits[f.Node] = f.Kind
 		return b.injectIntoProcesses(f)
 	}
-	older := f.Kind == sim.LoseDisk && f.By > 0
-	if older && !b.reachesAllPeers(f.Node) {
+	isRollback := f.Kind == sim.LoseDisk && f.By > 0
+	if isRollback && !b.reachesAllPeers(f.Node) {
 		b.skip(i18n.New("cluster.skipped.rollback"))
 		return nil
 	}
-	tookEffect := b.play.Table.Record(f)
+	tookEffect := b.config.Table.Record(f)
 	if !tookEffect && f.Kind != sim.RestartNode { // A restart also cancels pending faults.
 		return nil // The fault changes nothing.
 	}
 	if f.Kind == sim.LoseDisk {
 		b.diskReplacements[f.Node]++
 	}
-	b.maintenance.countFault(f, b.play.Table.World, tookEffect)
+	b.maintenance.countFault(f, b.config.Table.World, tookEffect)
 	switch f.Kind {
 	case sim.CutLinks, sim.HealLinks:
 		b.cutsPending = true // All cuts of one instant are applied together, so that no message slips through.
@@ -254,10 +254,10 @@ func (b *backend) InjectFault(f sim.Fault) error {
 			b.exitCanceledAt[f.Node] = time.Now()
 		}
 	}
-	if err := b.injectIntoProcesses(f); err != nil || f.Kind != sim.RestartNode && !older {
+	if err := b.injectIntoProcesses(f); err != nil || f.Kind != sim.RestartNode && !isRollback {
 		return err
 	}
-	if older {
+	if isRollback {
 		return b.restartAndAwaitPeers(f.Node)
 	}
 	return b.awaitDiskRejection(f.Node)
@@ -266,7 +266,7 @@ func (b *backend) InjectFault(f sim.Fault) error {
 // awaitDiskRejection waits for the exit of a node that the fault table considers down after a restart,
 // which means that it was started with another node's disk. It returns at once for any other node.
 func (b *backend) awaitDiskRejection(id protocols.NodeID) error {
-	for end := time.Now().Add(faultReactionTimeout); !b.play.Table.World.Nodes[id-1].Up && b.supervisor.Status()[id-1].PID != 0; {
+	for end := time.Now().Add(faultReactionTimeout); !b.config.Table.World.Nodes[id-1].Up && b.supervisor.Status()[id-1].PID != 0; {
 		if time.Now().After(end) {
 			return fmt.Errorf("node %d continues with another node's disk", id)
 		}
@@ -308,15 +308,15 @@ func (b *backend) injectIntoProcesses(f sim.Fault) error {
 // hasDatagramLinks reports whether the proxy can lose, duplicate and reorder single messages.
 // Otherwise the links behave like TCP streams.
 func (b *backend) hasDatagramLinks() bool {
-	return b.play.Run.Links.Kind == protocols.Datagram && !b.options.Namespaces
+	return b.config.Run.Links.Kind == protocols.Datagram && !b.options.Namespaces
 }
 
 // applyCuts cuts exactly those real links that are cut in the fault table, and heals all others.
 func (b *backend) applyCuts() error {
 	b.cutsPending = false
 	var cut, connected []network.Pair
-	for _, pair := range network.All(len(b.play.Run.Cluster.Nodes)) {
-		if b.play.Table.World.Network.Reachable(pair.From, pair.To) {
+	for _, pair := range network.All(len(b.config.Run.Cluster.Nodes)) {
+		if b.config.Table.World.Network.Reachable(pair.From, pair.To) {
 			connected = append(connected, pair)
 		} else {
 			cut = append(cut, pair)
@@ -340,7 +340,7 @@ func (b *backend) RunUntil(until time.Duration, stop func() bool) (stopped bool,
 	const pollInterval = 10 * time.Millisecond
 	for b.ctx.Err() == nil {
 		now := b.now()
-		b.play.Table.World.Now = max(b.play.Table.World.Now, min(now, until))
+		b.config.Table.World.Now = max(b.config.Table.World.Now, min(now, until))
 		switch err := b.checkExits(); {
 		case err != nil:
 			return false, err
@@ -354,7 +354,7 @@ func (b *backend) RunUntil(until time.Duration, stop func() bool) (stopped bool,
 		select {
 		case answer := <-b.adminResults:
 			b.maintenance.countAdminResult(answer)
-			b.play.Table.Publish(&sim.Step{Time: now, Client: answer, Done: true})
+			b.config.Table.Publish(&sim.Step{Time: now, Client: answer, Done: true})
 		default:
 		}
 		if stop() {
@@ -369,7 +369,7 @@ func (b *backend) RunUntil(until time.Duration, stop func() bool) (stopped bool,
 // fault explains as a crash, and returns an error for any other.
 func (b *backend) checkExits() error {
 	for _, status := range b.supervisor.Status() {
-		if status.State != supervisor.Exited || !b.play.Table.World.Nodes[status.ID-1].Up {
+		if status.State != supervisor.Exited || !b.config.Table.World.Nodes[status.ID-1].Up {
 			continue
 		}
 		// A fault that was canceled too late explains a kill or a disk error, but never a panic.
@@ -378,11 +378,11 @@ func (b *backend) checkExits() error {
 		late := b.expectedExits[status.ID] == "" && diedOfFault && time.Since(b.exitCanceledAt[status.ID]) < faultReactionTimeout
 		if b.expectedExits[status.ID] == "" && !late {
 			return &sim.Failure{
-				Step: b.play.Table.Steps, Time: b.play.Table.World.Now, Node: b.play.Table.World.Setup().Name(status.ID),
+				Step: b.config.Table.Steps, Time: b.config.Table.World.Now, Node: b.config.Table.World.Setup().Name(status.ID),
 				Deterministic: true, What: fmt.Sprintf("the process has ended (%s). Its output: %s", status.ExitStatus, output),
 			}
 		}
-		b.play.Table.Record(sim.Fault{Kind: sim.CrashNode, Node: status.ID})
+		b.config.Table.Record(sim.Fault{Kind: sim.CrashNode, Node: status.ID})
 		if !late {
 			continue
 		}
@@ -399,10 +399,7 @@ const faultReactionTimeout = 10 * time.Second
 
 // Finish implements runner.Backend.
 func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
-	c := runner.BackendReport{Maintenance: render.English(b.maintenance.describe())}
-	for _, reason := range b.skipped {
-		c.UnsupportedFaults = append(c.UnsupportedFaults, render.English(reason))
-	}
+	c := runner.BackendReport{Maintenance: b.maintenance.describe(), UnsupportedFaults: b.skipped}
 	if b.supervisor == nil {
 		return c, nil
 	}
@@ -413,7 +410,7 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	clientSteps, err := b.clients.stop()
 	c.SkippedOperations = int(b.clients.skipped.Load())
 	if compared := b.compareReplicas(ctx); compared.Status == verdict.Vacuous {
-		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: b.play.Run.Name, Expectation: copiesEqual, Reason: compared.Detail})
+		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: b.config.Run.Name, Expectation: copiesEqual, Reason: compared.Detail})
 	} else {
 		ownVerdicts = append(ownVerdicts, compared)
 	}
@@ -428,7 +425,7 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 		return c, err
 	}
 	for i := range clientSteps {
-		b.play.Table.Publish(&clientSteps[i])
+		b.config.Table.Publish(&clientSteps[i])
 	}
 	report, err := b.options.CheckTraces(ctx, b.dir, b.forwardStep)
 	if err != nil {
@@ -448,13 +445,13 @@ func (b *backend) forwardStep(run *recorded.Run, step *sim.Step) {
 		return
 	}
 	shifted := sim.Step{Time: max(0, step.Time-b.startTime.Sub(run.StartTime())), Node: step.Node, Event: step.Event, Effects: step.Effects, Done: true}
-	b.play.Table.Publish(&shifted)
-	b.play.Table.World.Nodes[step.Node-1].Node = run.Node(step.Node)
+	b.config.Table.Publish(&shifted)
+	b.config.Table.World.Nodes[step.Node-1].Node = run.Node(step.Node)
 }
 
 // Conditions implements runner.Backend.
 func (b *backend) Conditions(from, to protocols.NodeID) network.Conditions {
-	return b.play.Table.Conditions(from, to)
+	return b.config.Table.Conditions(from, to)
 }
 
 // skip records why a part of the scenario cannot be played on real processes. Each reason is

@@ -50,8 +50,8 @@ func (c *clients) setApplicationErr(err error) {
 func (c *clients) start(b *backend) error {
 	ctx, cancel := context.WithCancel(b.ctx)
 	c.ctx, c.cancel = ctx, cancel
-	for i := range b.play.Clients {
-		config := &b.play.Clients[i]
+	for i := range b.config.Clients {
+		config := &b.config.Clients[i]
 		client := b.connect(ctx, b.addressesFor(config), adminapi.RetryOptions{AttemptTimeout: config.Timeout, SingleRound: true})
 		c.goroutines.Go(func() { b.runClient(ctx, config, client) })
 	}
@@ -107,13 +107,13 @@ func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client) {
 // backlog after a fault would miss the deadline with every later request, however well it was served.
 // Half of the deadline is left for the answer.
 func (b *backend) isOverdue(operation *sim.Operation) bool {
-	return b.now()-operation.At > b.play.Run.Deadline/2
+	return b.now()-operation.At > b.config.Run.Deadline/2
 }
 
 // isScripted reports whether the scenario's author wrote an operation, and so relies on it.
 func (b *backend) isScripted(client protocols.ClientID, operation *sim.Operation) bool {
 	return slices.ContainsFunc(b.options.OriginalRuns, func(run spec.Run) bool {
-		return run.Name == b.play.Run.Name && slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return o.Client == client && o.At == operation.At })
+		return run.Name == b.config.Run.Name && slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return o.Client == client && o.At == operation.At })
 	})
 }
 

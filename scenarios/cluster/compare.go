@@ -24,7 +24,7 @@ const (
 // position. The verdict is vacuous, with the reason, if the scenario leaves nothing to compare, and
 // unknown if the comparison failed.
 func (b *backend) compareReplicas(ctx context.Context) verdict.Verdict {
-	if !b.play.Service.SupportsReconfigure {
+	if !b.config.Service.SupportsReconfigure {
 		return notCompared(verdict.Vacuous, i18n.New("cluster.copies.no-log"))
 	}
 	v := b.compareReplicasOnce(ctx)
@@ -39,17 +39,17 @@ func (b *backend) compareReplicas(ctx context.Context) verdict.Verdict {
 
 // endsWithQuorum reports whether the faults leave some node enough peers to make progress.
 func (b *backend) endsWithQuorum() bool {
-	members := b.play.Run.Cluster.Voters()
+	members := b.config.Run.Cluster.Voters()
 	members = slices.DeleteFunc(slices.Clone(members), b.isApplication)
 	return slices.ContainsFunc(members, func(id protocols.NodeID) bool {
 		group := slices.DeleteFunc(slices.Clone(members), func(peer protocols.NodeID) bool { return !b.canCooperate(id, peer) })
-		return b.play.Service.GuaranteesProgress(b.serverParameters(), members, group)
+		return b.config.Service.GuaranteesProgress(b.serverParameters(), members, group)
 	})
 }
 
 // canCooperate reports whether two nodes work, and messages of any size get through between them.
 func (b *backend) canCooperate(x, y protocols.NodeID) bool {
-	table := b.play.Table
+	table := b.config.Table
 	works := func(cell *sim.Machine) bool { return cell.Up && !cell.Paused && !cell.Disk.Hung }
 	reaches := func(from, to protocols.NodeID) bool {
 		return from == to || table.World.Network.Reachable(from, to) && table.Conditions(from, to).MTU == 0
@@ -60,7 +60,7 @@ func (b *backend) canCooperate(x, y protocols.NodeID) bool {
 // compareReplicasOnce appends a mark to the log, and compares the digests of the nodes that the
 // leader reaches. The verdict is unknown if there is no leader, or if the mark cannot be appended.
 func (b *backend) compareReplicasOnce(ctx context.Context) verdict.Verdict {
-	leader, w := b.Leader(), b.play.Table.World
+	leader, w := b.Leader(), b.config.Table.World
 	if leader == 0 || !b.canCooperate(leader, leader) {
 		return notCompared(verdict.Unknown, i18n.New("cluster.copies.no-leader"))
 	}

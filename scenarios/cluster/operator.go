@@ -29,7 +29,7 @@ func (b *backend) SendAdminRequest(client protocols.ClientID, contacts []protoco
 	for _, id := range contacts {
 		admins = append(admins, layout.Nodes[id-1].Admin)
 	}
-	timeout := b.play.Table.World.Setup().Clients[client-1].Timeout
+	timeout := b.config.Table.World.Setup().Clients[client-1].Timeout
 	go func() {
 		var err error
 		switch c := command.(type) {
@@ -57,7 +57,7 @@ func (b *backend) SendAdminRequest(client protocols.ClientID, contacts []protoco
 // is up still counts as the leader until a successor is established.
 func (b *backend) Leader() protocols.NodeID {
 	const maxAge, timeout = 50 * time.Millisecond, 200 * time.Millisecond
-	nodes := b.play.Table.World.Nodes
+	nodes := b.config.Table.World.Nodes
 	if l := &b.leader; time.Since(l.polledAt) > maxAge {
 		ctx, cancel := context.WithTimeout(b.ctx, timeout)
 		defer cancel()

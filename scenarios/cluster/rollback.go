@@ -19,7 +19,7 @@ import (
 // reachesAllPeers reports whether all other servers are working and can exchange messages with the
 // given one.
 func (b *backend) reachesAllPeers(id protocols.NodeID) bool {
-	w := b.play.Table.World
+	w := b.config.Table.World
 	for _, pair := range network.All(len(w.Nodes)) {
 		if pair.From != id || b.isApplication(pair.To) {
 			continue

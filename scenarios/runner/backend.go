@@ -8,6 +8,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -26,10 +27,10 @@ type Backend interface {
 type BackendReport struct {
 	// Verdicts holds the results of the protocol's invariants and of the backend's own checks.
 	Verdicts []verdict.Verdict
-	// Maintenance says in English how many maintenance jobs of each kind the run included.
-	Maintenance string
+	// Maintenance says how many maintenance jobs of each kind the run included.
+	Maintenance i18n.Message
 	// UnsupportedFaults lists the faults that the backend could not inject, each with the reason.
-	UnsupportedFaults []string
+	UnsupportedFaults []i18n.Message
 	// Unchecked lists the backend's own checks that it could not make, each with the reason.
 	Unchecked []spec.Unchecked
 	// SkippedOperations counts the operations that clients left out because they were overdue.

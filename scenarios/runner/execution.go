@@ -11,7 +11,6 @@ import (
 	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
-	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
@@ -184,9 +183,7 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err // Some verdicts may be unknown only because their search was canceled.
 	}
-	for _, text := range x.backendReport.UnsupportedFaults {
-		result.Unplayed = append(result.Unplayed, i18n.Plain(text))
-	}
+	result.Unplayed = append(result.Unplayed, x.backendReport.UnsupportedFaults...)
 	result.Events = x.events(result.CitedSteps())
 	if x.cost != nil {
 		result.Cost = new(x.cost.Cost())

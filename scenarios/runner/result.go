@@ -33,7 +33,7 @@ type Result struct {
 	// Unchecked lists the expectations that were not checked, and why.
 	Unchecked []spec.Unchecked
 	// Maintenance summarizes the operator's jobs on a real cluster. It is empty for a simulated run.
-	Maintenance string
+	Maintenance i18n.Message
 }
 
 // CitedSteps returns the numbers of the steps that the violated verdicts refer to.

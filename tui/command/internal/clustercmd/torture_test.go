@@ -10,7 +10,6 @@ import (
 
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/scenarios/runner"
-	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -33,7 +32,7 @@ func testTorture(t *testing.T, protocol string) {
 	if jsonErr := json.Unmarshal(out, &r); err != nil || jsonErr != nil {
 		t.Fatalf("%v, %v: %s%s", err, jsonErr, out, errText.String())
 	}
-	if len(r.Unplayed) != 1 || !strings.Contains(render.English(r.Unplayed[0]), "clock-jump was not injected") {
+	if len(r.Unplayed) != 1 || !r.Unplayed[0].Has("cluster.skipped.impossible") {
 		t.Errorf("not played: %q", r.Unplayed)
 	}
 	// What it leaves can be judged and replayed by hand.

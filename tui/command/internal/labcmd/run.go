@@ -3,7 +3,6 @@ package labcmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -17,7 +16,6 @@ import (
 	"quorumlab/reports"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -135,7 +133,7 @@ func (l *lab) record(ctx context.Context, scenario *spec.Scenario, options runne
 // reportCode returns the code to exit with after a report.
 func reportCode(report *runner.Report) int {
 	for _, result := range report.Runs {
-		if failure, ok := errors.AsType[*sim.Failure](result.Failure); ok && !failure.Deterministic {
+		if result.Failure != nil && !result.Failure.Deterministic {
 			return cli.ExitInternal
 		}
 	}

@@ -135,8 +135,8 @@ func (l *lab) printRun(result *runner.Result, operations int) {
 		cli.PrintParagraph(l.Out, "  skipped: ", "    ", cli.Plural(result.Work.Skipped, "overdue request")+", which count as unanswered")
 	}
 	l.printUnchecked(result.Unchecked, false)
-	if result.Maintenance != "" {
-		cli.PrintParagraph(l.Out, "  maintenance: ", "    ", result.Maintenance)
+	if !result.Maintenance.IsZero() {
+		cli.PrintParagraph(l.Out, "  maintenance: ", "    ", render.English(result.Maintenance))
 	}
 	if len(result.Unplayed) > 0 {
 		cli.PrintParagraph(l.Out, "  ", "    ", l.Say("not played: "+render.English(i18n.Clauses(result.Unplayed...))))
