@@ -126,8 +126,8 @@ func (v *RecordedRun) replayStep(w *sim.World, number int, result *sim.Step) {
 		cell := &w.Nodes[result.Node-1]
 		if stored.initialNode != nil {
 			cell.Up, cell.Node = true, w.Setup().Codec.Clone(stored.initialNode).(protocols.Node)
-		} // The node may keep references into the event.
-		result.Event = w.Setup().Codec.Clone(result.Event).(protocols.Event) // the node may keep parts of it
+		}
+		result.Event = w.Setup().Codec.Clone(result.Event).(protocols.Event) // The node may keep references into the event.
 		cell.Node.Step(result.Clock, result.Event, &result.Effects)
 	}
 }
