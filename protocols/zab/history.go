@@ -52,8 +52,9 @@ type Meta struct {
 // ones (ZooKeeper's ring of committed proposals). The disk has everything since the snapshot.
 type History struct {
 	// Base is the zxid of the discarded transaction before Entries[0], or 0 if there is
-	// none. BaseNonce is that transaction's Nonce.
-	Base      Zxid
+	// none.
+	Base Zxid
+	// BaseNonce is the nonce of the transaction Base.
 	BaseNonce protocols.Nonce
 	// First is the index of Entries[0] in the log on disk.
 	First uint64

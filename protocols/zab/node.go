@@ -61,7 +61,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 }
 
 // Each message type handles its own arrival, through one of these three interfaces. The method
-// epochAndAttempt returns the epoch and the attempt to follow that a message belongs to, so that stale
+// epochAndAttempt returns the epoch and the attempt that a message belongs to, so that stale
 // messages can be dropped. The attempt is 0 in messages of the broadcast phase.
 type (
 	// leaderMessage is a message that a leader sends to a learner.
