@@ -118,22 +118,18 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 		t.updateDegraded(f)
 		t.updateMTUs(f, now)
 		t.setActive(len(t.degraded)+len(t.faultyMTUs) > 0, Links, affected, now)
-	case sim.SlowNode:
-		t.setActive(f.By > 0, Slow, affected, now)
-	case sim.SlowDisk:
-		t.setActive(f.By > 0, Disk, affected, now)
-	case sim.FillDisk, sim.HangDisk:
-		t.setActive(f.On, Disk, affected, now)
-	case sim.CorruptRecord, sim.CorruptMeta, sim.CorruptSnapshot, sim.LoseDisk:
-		t.diskLosses = slices.DeleteFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == f.Node })
-		t.diskLosses = append(t.diskLosses, DiskLoss{Node: f.Node, RepairedAt: sim.Forever})
-		t.addInstant(Disk, affected, now)
-	case sim.FailFsync, sim.ExchangeDisks:
-		t.addInstant(Disk, affected, now)
-	case sim.JumpClock, sim.DriftClock:
-		t.addInstant(Clock, affected, now)
-	case sim.EditConfig:
-		t.addInstant(Edit, affected, now)
+	case sim.CrashAtSync: // The crash is recorded when it happens.
+	default:
+		traits := f.Kind.Traits()
+		if traits.LosesData {
+			t.diskLosses = slices.DeleteFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == f.Node })
+			t.diskLosses = append(t.diskLosses, DiskLoss{Node: f.Node, RepairedAt: sim.Forever})
+		}
+		if traits.IsInterval {
+			t.setActive(f.Starts(), FaultKind(traits.Class), affected, now)
+		} else {
+			t.addInstant(FaultKind(traits.Class), affected, now)
+		}
 	}
 }
 

@@ -151,25 +151,6 @@ expect: {all: {read-uncommitted: violated, sequential: holds}}
 	}
 }
 
-// TestImpossibleCourses: what no exploration can play is refused, and it is said why.
-func TestImpossibleCourses(t *testing.T) {
-	for timeline, want := range map[string]string{
-		"{at: 5s, deliver: n1 -> n2}":                                            "a message of n1 arrives at n2: that cannot happen here",
-		"{at: 5s, fire: n1, timer: tock}":                                        "timer tock of n1 runs out: that cannot happen here",
-		"{at: 5s, partition: {cut: [n1 -> n2]}}":                                 "at 5s more than one node is cut off",
-		"{at: 5s, partition: {isolate: n1}}, {at: 6s, partition: {isolate: n2}}": "n2 is cut off: that cannot happen here",
-		"{at: 5s, disk: n1, lost: true}":                                         "at 5s there is `disk: n1 lost: true`",
-		"{at: 5s, clock: n3, jump: 200ms}":                                       "at 5s only one node's clock jumps",
-	} {
-		_, err := around(t, "protocol: zab\ntimeline: ["+timeline+"]", map[string]string{"from": "7s"})
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", timeline, err, want)
-		}
-	}
-	if _, err := around(t, "protocol: zab", map[string]string{"from": "1h"}); err == nil || !strings.Contains(err.Error(), "an instant of the run, from 0s to 30s") {
-		t.Errorf("from an hour: %v", err)
-	}
-}
 
 // TestStartsAfterFaults: a node that is down when exploration begins may restart, a cut
 // may heal, and ac4 is not asked where something has been wrong already.

@@ -7,31 +7,6 @@ import (
 	"time"
 )
 
-// entryForms are the keys of each action, with their defaults. `disk` comes before
-// `slow`, which is a key of it too. An action has a form of its own below where its fields
-// are not what the document says.
-var entryForms = []form{
-	{"say", Say{}},
-	{"ask", Ask{}},
-	{"partition", Partition{}},
-	{"flap", flap{}},
-	{"heal", healForm{}},
-	{"crash", Crash{Keep: KeepRandom}},
-	{"restart", Restart{}},
-	{"pause", Pause{}},
-	{"clock", ClockFault{}},
-	{"disk", DiskFault{}},
-	{"slow", Slow{}},
-	{"links", LinksChange{}},
-	{"reconfigure", reconfigureForm{Reconfigure{MinMembers: 1}}},
-	{"lead", Handover{}},
-	{"edit", Edit{}},
-	{"core", Core{Size: 1, Keep: KeepRandom}},
-	{"deliver", Deliver{}},
-	{"fire", Fire{}},
-	{"fsync", Fsync{}},
-}
-
 // actionForm is a form that is not the action itself.
 type actionForm interface{ action() Action }
 

@@ -2,7 +2,6 @@ package trace
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"quorumlab/protocols"
@@ -66,19 +65,15 @@ func inRange(c sim.Choice, nodes, clients int) bool {
 // checkFault returns an error if users cannot inject this kind of fault, or if it refers to a node
 // that does not exist.
 func checkFault(f *sim.Fault, nodes int) error {
-	ofLinks := []sim.FaultKind{sim.CutLinks, sim.HealLinks, sim.BreakStream}
-	ofNodes := []sim.FaultKind{
-		sim.CrashNode, sim.RestartNode, sim.PauseNode, sim.ResumeNode, sim.SlowNode, sim.JumpClock, sim.SlowDisk,
-		sim.HangDisk, sim.FillDisk, sim.FailFsync, sim.CorruptRecord, sim.CorruptMeta, sim.CorruptSnapshot,
-	}
+	traits := f.Kind.Traits()
 	there := func(id protocols.NodeID) bool { return id >= 1 && int(id) <= nodes }
 	switch {
-	case slices.Contains(ofNodes, f.Kind) && !there(f.Node), f.By < 0 && f.Kind != sim.JumpClock, f.Keep < -1:
-		return fmt.Errorf("no such fault: %+v", *f)
-	case slices.Contains(ofNodes, f.Kind):
-		return nil
-	case !slices.Contains(ofLinks, f.Kind):
+	case !traits.IsManual:
 		return fmt.Errorf("the fault %q cannot be injected by hand", f.Kind)
+	case !traits.IsOnLinks && !there(f.Node), f.By < 0 && f.Kind != sim.JumpClock, f.Keep < -1:
+		return fmt.Errorf("no such fault: %+v", *f)
+	case !traits.IsOnLinks:
+		return nil
 	}
 	for _, p := range f.Pairs {
 		if !there(p.From) || !there(p.To) || p.From == p.To {

@@ -24,14 +24,14 @@ type coverageCounts struct {
 // in each step would take as long as the step itself.
 type branch struct {
 	category string // the category, such as ofEvent
-	verb     string // verbReceived, verbFired or ""
+	action   string // actionReceived, actionFired or ""
 	name     string // the message type, timer, event, note or milestone
 }
 
-// The verbs of the branches for messages and timers.
+// The actions of the branches for messages and timers.
 const (
-	verbReceived = "received"
-	verbFired    = "fired"
+	actionReceived = "received"
+	actionFired    = "fired"
 )
 
 // The categories of branch.
@@ -70,10 +70,10 @@ func (c *coverageCounts) count(m *Model, event protocols.Event, effects protocol
 	}
 	switch e := event.(type) {
 	case protocols.Received:
-		c.taken[branch{ofEvent, verbReceived, typeName(e.Message)}]++
+		c.taken[branch{ofEvent, actionReceived, typeName(e.Message)}]++
 		c.types[typeName(e.Message)] = true
 	case protocols.TimerFired:
-		c.taken[branch{ofEvent, verbFired, e.Timer.Name}]++
+		c.taken[branch{ofEvent, actionFired, e.Timer.Name}]++
 	default:
 		c.taken[branch{ofEvent, "", eventName(event)}]++
 	}
@@ -88,9 +88,9 @@ func (c *coverageCounts) count(m *Model, event protocols.Event, effects protocol
 		switch e := effect.(type) {
 		case protocols.Send:
 			c.types[typeName(e.Message)] = true
-			c.taken[branch{ofEvent, verbReceived, typeName(e.Message)}] += 0
+			c.taken[branch{ofEvent, actionReceived, typeName(e.Message)}] += 0
 		case protocols.SetTimer:
-			c.taken[branch{ofEvent, verbFired, e.Timer.Name}] += 0
+			c.taken[branch{ofEvent, actionFired, e.Timer.Name}] += 0
 		case protocols.Persist:
 			for _, write := range e.Writes {
 				c.countWrite(write)
@@ -170,7 +170,7 @@ func (m *Model) Coverage() []explore.Branch {
 	maps.Copy(all, c.taken)
 	var branches []explore.Branch
 	for b, taken := range all {
-		branches = append(branches, explore.Branch{Of: b.category, Name: strings.TrimSpace(b.verb + " " + b.name), Taken: taken})
+		branches = append(branches, explore.Branch{Of: b.category, Name: strings.TrimSpace(b.action + " " + b.name), Taken: taken})
 	}
 	slices.SortFunc(branches, func(a, b explore.Branch) int {
 		return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(a.Name, b.Name))
@@ -182,7 +182,7 @@ func (m *Model) Coverage() []explore.Branch {
 // worker is running.
 func (m *Model) TimerNames() (names []string) {
 	for b := range m.coverage.taken {
-		if b.verb == verbFired {
+		if b.action == actionFired {
 			names = append(names, b.name)
 		}
 	}
@@ -245,7 +245,7 @@ func (m *Model) Unexplored(r *explore.Result) []Gap {
 		}
 	}
 	for branch, count := range m.coverage.taken {
-		if count == 0 && branch.verb == verbReceived {
+		if count == 0 && branch.action == actionReceived {
 			types = append(types, unqualified(branch.name))
 		}
 	}
@@ -264,7 +264,7 @@ func (m *Model) timerGaps(r *explore.Result) []Gap {
 	only := m.config.Limits.TimerNames
 	isExcluded := func(name string) bool { return len(only) > 0 && !slices.Contains(only, name) }
 	names = slices.DeleteFunc(names, func(name string) bool {
-		return m.coverage.taken[branch{ofEvent, verbFired, name}] > 0 && !isExcluded(name)
+		return m.coverage.taken[branch{ofEvent, actionFired, name}] > 0 && !isExcluded(name)
 	})
 	if len(names) == 0 {
 		return nil

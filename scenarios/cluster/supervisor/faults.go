@@ -156,7 +156,7 @@ func (s *Supervisor) injectLinkFault(f sim.Fault) error {
 func (s *Supervisor) injectInsideNode(f sim.Fault) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if slices.Contains([]sim.FaultKind{sim.SlowNode, sim.SlowDisk, sim.HangDisk, sim.FillDisk, sim.DriftClock}, f.Kind) { // These outlast a restart.
+	if f.Kind.Traits().OutlastsRestart {
 		s.persistentFaults = slices.DeleteFunc(s.persistentFaults, func(l sim.Fault) bool { return l.Kind == f.Kind && l.Node == f.Node })
 		s.persistentFaults = append(s.persistentFaults, f)
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // perform carries out the action of a timeline entry that is due. A new kind of fault needs a
-// case here.
+// case here and, if swarms are to draw it, in drawFault.
 func (n *Nemesis) perform(action spec.Action) error {
 	switch a := action.(type) {
 	case spec.Partition:
@@ -56,6 +56,47 @@ func (n *Nemesis) perform(action spec.Action) error {
 		return n.completeFsync(a)
 	}
 	panic(fmt.Sprintf("nemesis: unknown action %T", action))
+}
+
+// drawFault adds a random fault of the given kind, with the given start and duration. It may add
+// nothing if too many nodes are down at that time.
+func (s *swarm) drawFault(kind spec.FaultKind, at, duration time.Duration) {
+	node := spec.Target{Node: s.drawNode()}
+	if kind != spec.FaultPause {
+		node.Node = s.toServer(node.Node)
+	}
+	switch kind {
+	case spec.FaultPartition:
+		s.drawPartition(at, duration)
+	case spec.FaultCrash:
+		s.drawCrash(at, duration)
+	case spec.FaultPause:
+		if s.reserveDowntime(node.Node, at, duration) {
+			s.add(at, spec.Pause{Node: node, For: duration})
+		}
+	case spec.FaultSlow:
+		s.add(at, spec.Slow{Node: node, By: s.between(time.Millisecond, 50*time.Millisecond), For: duration})
+	case spec.FaultClock:
+		if s.below(2) == 0 {
+			s.add(at, spec.ClockFault{Node: node, Jump: new(s.between(0, 20*time.Second) - 10*time.Second)})
+		} else {
+			s.add(at, spec.ClockFault{Node: node, Drift: new(int64(s.below(100_001) - 50_000))})
+		}
+	case spec.FaultDisk:
+		s.drawDiskFault(node, at, duration)
+	case spec.FaultLinks:
+		// Messages in flight must arrive before the phase ends.
+		longest := s.until - at - duration
+		s.add(at, spec.LinksChange{Change: s.drawConditions(longest), Pairs: s.drawLinks(), For: duration})
+	case spec.FaultMembership:
+		s.cutLeaderLinks(at, duration)
+		s.add(at, s.drawMembershipChange())
+	case spec.FaultHandover:
+		s.cutLeaderLinks(at, duration)
+		s.add(at, spec.Handover{To: node})
+	case spec.FaultEdit:
+		s.drawEdit(node, at, duration)
+	}
 }
 
 // injectAt injects a fault at the node that the target resolves to. It does nothing if no node

@@ -1,0 +1,80 @@
+package scenarios
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+)
+
+// CheckOptions says which run of a scenario to model-check, and within which bounds.
+type CheckOptions struct {
+	// Run is the name of the run to check. If it is empty, the first run is checked.
+	Run string
+	// Mutant, if not empty, is the name of the bug to plant in all nodes.
+	Mutant string
+	// Settings overrides the run's `check` section, with entries such as "crashes": "1".
+	Settings map[string]string
+	// Search sets the number of workers and the limits on states and memory.
+	Search explore.Options
+}
+
+// CheckResult holds the outcome of model-checking one run of a scenario.
+type CheckResult struct {
+	// Verdicts compares each property with the run's expectations.
+	Verdicts []verdict.Verdict
+	// Bounds describes the runs that were explored. The verdicts hold only within these bounds.
+	Bounds []i18n.Message
+	// Unexplored lists the kinds of event and the message types that never occurred in the search.
+	Unexplored []nodes.Gap
+	// OmittedFaults describes the faults of the run that the search did not inject.
+	OmittedFaults []i18n.Message
+	// Search holds the number of states, and the shortest path for each violated property.
+	Search *explore.Result
+	// Model can describe and replay the paths in Search.
+	Model *nodes.Model
+}
+
+// Check model-checks one run of a scenario. It simulates the run with seed 1 up to the time in the
+// setting "from", which defaults to just before the first fault. From that state it explores every
+// order of events, with the later faults at any time and at any node.
+//
+// A violated property is not an error. Check returns an error if an option is invalid, if the model
+// checker cannot represent the state at "from", or if ctx ends.
+func (l *Lab) Check(ctx context.Context, scenario *Scenario, options CheckOptions) (*CheckResult, error) {
+	at := slices.IndexFunc(scenario.Runs, func(run spec.Run) bool { return options.Run == "" || run.Name == options.Run })
+	if at < 0 {
+		return nil, fmt.Errorf("the scenario %s has no run %q", scenario.Name, options.Run)
+	}
+	run := scenario.Runs[at]
+	if from, ok := options.Settings["from"]; ok { // The default budgets depend on the start.
+		run.Check = map[string]string{}
+		maps.Copy(run.Check, scenario.Runs[at].Check)
+		run.Check["from"] = from
+	}
+	entry, err := l.ScenarioModel(scenario, &run, options.Mutant)
+	if err != nil {
+		return nil, err
+	}
+	model, values, err := entry.Make(options.Settings)
+	if err != nil {
+		return nil, err
+	}
+	search, err := explore.Run(ctx, model, options.Search)
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return nil, err
+	}
+	cluster := model.(*nodes.Model)
+	return &CheckResult{
+		Verdicts: l.CheckFindings(&run, search.Findings), Bounds: cluster.Bounds(), Unexplored: cluster.Unexplored(search),
+		OmittedFaults: runner.UnexploredFaults(&run, values["from"]), Search: search, Model: cluster,
+	}, runner.ReplayFindings(model, search)
+}

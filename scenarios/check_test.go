@@ -1,0 +1,152 @@
+package scenarios_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/property"
+	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/skeleton"
+	"quorumlab/scenarios"
+	"quorumlab/sim"
+)
+
+func ExampleLab_Check() {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		log.Fatal(err)
+	}
+	scenario, err := lab.Load("cap-partition")
+	if err != nil {
+		log.Fatal(err)
+	}
+	result, err := lab.Check(context.Background(), scenario, scenarios.CheckOptions{Run: "figure-3-answer"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(result.Verdicts[0].Property, result.Verdicts[0].Status)
+	// Output: linearizable violated
+}
+
+// TimerBug is the template's node with a bug that panics whenever a timer fires.
+type TimerBug struct {
+	// Node is the correct node.
+	Node *skeleton.Node
+}
+
+func (n *TimerBug) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if _, ok := event.(protocols.TimerFired); ok {
+		var missing map[int]int
+		missing[0] = 1
+	}
+	n.Node.Step(now, event, out)
+}
+
+// newTimerBugLab returns a lab in which the protocol skeleton consists of TimerBug nodes, and a
+// scenario for that protocol.
+func newTimerBugLab(t *testing.T) (*scenarios.Lab, *scenarios.Scenario) {
+	t.Helper()
+	protocol := skeleton.Protocol()
+	newNode := protocol.New
+	protocol.Types = protocol.Types.With(codec.ByGoName(&TimerBug{}))
+	protocol.Lab.Invariants, protocol.Lab.SummaryFields = protocols.StandardInvariants("prefix"), nil
+	protocol.New = func(config protocols.Config) (protocols.Node, error) {
+		node, err := newNode(config)
+		if err != nil {
+			return nil, err
+		}
+		return &TimerBug{node.(*skeleton.Node)}, nil
+	}
+	lab, err := scenarios.NewLab(protocol)
+	if err != nil {
+		t.Fatal(err)
+	}
+	scenario, err := lab.Parse("bug.yaml", strings.NewReader("{name: bug, protocol: skeleton, until: 2s, workload: {script: [{at: 50ms, write: x, value: a}]}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return lab, scenario
+}
+
+// wantTimerBugStack fails the test unless a failure points at the panic in TimerBug.Step.
+func wantTimerBugStack(t *testing.T, failure *sim.Failure) {
+	t.Helper()
+	if failure == nil || len(failure.Stack) != 1 || !strings.HasSuffix(failure.Stack[0].Function, "(*TimerBug).Step") ||
+		!strings.Contains(failure.Error(), fmt.Sprintf("check_test.go:%d", failure.Stack[0].Line)) {
+		t.Errorf("the failure is %#v, want the panic in TimerBug.Step with its file and line", failure)
+	}
+}
+
+func TestRunShowsTheStackOfAPanic(t *testing.T) {
+	lab, scenario := newTimerBugLab(t)
+	report, err := lab.Run(t.Context(), scenario, scenarios.Seed(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantTimerBugStack(t, report.Runs[0].Failure)
+}
+
+// TestCheckShowsTheStackOfAPanic covers a panic in an explored step, and one before the start.
+func TestCheckShowsTheStackOfAPanic(t *testing.T) {
+	lab, scenario := newTimerBugLab(t)
+	for _, from := range []string{"49ms", "1s"} {
+		result, err := lab.Check(t.Context(), scenario, scenarios.CheckOptions{Settings: map[string]string{"from": from}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		finding := result.Search.Findings[explore.PropertyNamed(result.Model, property.NoFailure)]
+		if finding.Path == nil {
+			t.Fatalf("from %s: the search does not find the panic", from)
+		}
+		wantTimerBugStack(t, result.Model.Failure(finding.Path))
+	}
+}
+
+func TestTemplateBoundsLetTimersFire(t *testing.T) {
+	lab, _ := newTimerBugLab(t)
+	entries, err := lab.ProtocolModels("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	model, _, err := entries[slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == "skeleton" })].Make(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, err := explore.Run(t.Context(), model, explore.Options{Stop: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result.Findings[explore.PropertyNamed(model, property.NoFailure)].Path == nil {
+		t.Error("the default check of the template misses a panic in its timer")
+	}
+}
+
+func TestCheckListsWhatNeverOccurred(t *testing.T) {
+	lab, scenario := newTimerBugLab(t)
+	for _, test := range []struct {
+		settings map[string]string
+		want     map[string]bool // whether each kind of gap is reported
+	}{
+		{map[string]string{"idle": "0"}, map[string]bool{"timer": true, "crash": true, "request": false}},
+		{map[string]string{"crashes": "1"}, map[string]bool{"timer": false, "crash": false, "disk-loss": true}},
+		{map[string]string{"idle": "0", "clients": "0"}, map[string]bool{"request": true, "types": true}},
+	} {
+		result, err := lab.Check(t.Context(), scenario, scenarios.CheckOptions{Settings: test.settings})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for kind, want := range test.want {
+			if got := slices.ContainsFunc(result.Unexplored, func(gap nodes.Gap) bool { return gap.Kind == kind }); got != want {
+				t.Errorf("%v: the gap %q is reported: %t, want %t", test.settings, kind, got, want)
+			}
+		}
+	}
+}
