@@ -78,8 +78,8 @@ func (o *outbox) newFrame() []byte {
 	return make([]byte, network.FrameHeader, 4<<10)
 }
 
-// take empties the outbox and returns its frames. The memory of the slice used holds the next
-// frames.
+// take empties the outbox and returns its frames. The caller passes the result of
+// the previous call as used, so that its memory can hold the next frames.
 func (o *outbox) take(used [][]byte) [][]byte {
 	taken := o.frames
 	o.frames, o.bytes, o.messages = used[:0], 0, 0
