@@ -87,7 +87,7 @@ func (l *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant st
 	}
 	subject := search.Subject{Protocol: setup.Protocol, Codec: codec, History: historyChecks(run)}
 	if wrap != nil {
-		subject.Mutant, _ = l.findMutant(mutant) // l.wrapper has found it.
+		subject.Mutant, _ = l.findMutant(mutant) // mutantWrapper has already found the mutant.
 	}
 	simulator := searchSimulator{l, Options{Seed: searchSeed, Mutant: mutant, SkipHash: true}, l.suffixProperties(run)}
 	return search.ScenarioModel(subject, search.Scenario{
