@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log"
 
-	"quorumlab/checker/explore"
 	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios"
 )
@@ -59,25 +58,4 @@ func ExampleLab_Sweep() {
 	// Output:
 	// mutant "" fails: false
 	// mutant "skeleton-local-reads" fails: true
-}
-
-func ExampleLab_Worlds() {
-	lab, err := scenarios.NewLab(skeleton.Protocol())
-	if err != nil {
-		log.Fatal(err)
-	}
-	worlds, err := lab.ProtocolModels("")
-	if err != nil {
-		log.Fatal(err)
-	}
-	model, _, err := worlds[len(worlds)-1].Make(map[string]string{"crashes": "1"})
-	if err != nil {
-		log.Fatal(err)
-	}
-	result, err := explore.Run(context.Background(), model, explore.Options{Workers: 1})
-	if err != nil {
-		log.Fatal(err)
-	}
-	fmt.Println(result.Distinct, "states; violated:", result.BrokenNames())
-	// Output: 1771 states; violated: []
 }

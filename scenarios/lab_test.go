@@ -24,6 +24,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite golden files")
 
+// newLab returns a lab with the built-in protocols.
 func newLab(t testing.TB) *scenarios.Lab {
 	t.Helper()
 	lab, err := scenarios.NewLab()
@@ -33,6 +34,7 @@ func newLab(t testing.TB) *scenarios.Lab {
 	return lab
 }
 
+// loadBuiltin returns a built-in scenario, and fails the test on an error.
 func loadBuiltin(t testing.TB, lab *scenarios.Lab, name string, sets ...string) *spec.Scenario {
 	t.Helper()
 	scenario, err := lab.LoadBuiltin(name, sets...)
@@ -42,8 +44,15 @@ func loadBuiltin(t testing.TB, lab *scenarios.Lab, name string, sets ...string) 
 	return scenario
 }
 
+// parsedLibrary holds all built-in scenarios. Parsing them takes seconds, so the tests share them.
+var parsedLibrary []*spec.Scenario
+
+// library returns all built-in scenarios, which the caller must not modify.
 func library(t testing.TB, lab *scenarios.Lab) []*spec.Scenario {
 	t.Helper()
+	if parsedLibrary != nil {
+		return parsedLibrary
+	}
 	var all []*spec.Scenario
 	for _, name := range lab.BuiltinNames() {
 		all = append(all, loadBuiltin(t, lab, name))
@@ -51,6 +60,7 @@ func library(t testing.TB, lab *scenarios.Lab) []*spec.Scenario {
 	if len(all) < 5 {
 		t.Fatalf("the library has %d scenarios, want at least 5", len(all))
 	}
+	parsedLibrary = all
 	return all
 }
 

@@ -57,10 +57,7 @@ type Recorder struct {
 	notes     []Note
 	// currentNote is passed to the observers by pointer. As a local variable it would be allocated.
 	currentNote protocols.Note
-	// leader is the last node that announced its leadership in the highest term, leaderTerm. It is
-	// 0 if there has been none, or if that node has crashed.
-	leader     protocols.NodeID
-	leaderTerm uint64
+	leaders     LeaderTracker
 	// explored is true once MarkExplored has been called.
 	explored bool
 }
@@ -119,10 +116,8 @@ func scheduleOf(clients []sim.Client) []ScheduledOperation {
 func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 	if step.Stopped != 0 {
 		r.lock.set(step.Time, step.Stopped, false)
-		if step.Stopped == r.leader {
-			r.leader = 0
-		}
 	}
+	r.leaders.Observe(w, step)
 	r.Faults.observe(w, step)
 	r.clients.observe(w, step)
 	for i := range step.Effects {
@@ -148,9 +143,7 @@ func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 
 // observeNote passes a note that a step has emitted to every observer that uses notes.
 func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
-	if note.Kind == protocols.Leading && note.Term >= r.leaderTerm {
-		r.leader, r.leaderTerm = step.Node, note.Term
-	}
+	r.leaders.ObserveNote(step, note)
 	if r.noteKinds[note.Kind] {
 		r.notes = append(r.notes, Note{Note: *note, At: step.Time, Node: w.Setup().Name(step.Node)})
 	}
@@ -168,7 +161,6 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 		r.config.OnNote(w, step, note)
 	}
 }
-
 
 // MarkExplored tells the recorder that the steps after the first stepsBefore were a path of the
 // model checker. Such steps all happen at one instant, so the recorder adds a nanosecond per step
@@ -200,7 +192,7 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 		Schedule: r.schedule, History: r.clients.history, OperationSteps: r.clients.steps, LostCalls: r.clients.lostCalls,
 		Faults: r.Faults.faultSpans(w), Health: r.Faults.health(len(w.Nodes)),
 		Membership:    Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}},
-		LeaderCrashed: r.leaderTerm > 0 && r.leader == 0,
+		LeaderCrashed: r.leaders.term > 0 && r.leaders.Leader() == 0,
 		Notes:         r.notes, Milestones: r.milestones.reached(), InDoubt: r.inDoubt.measure(r.config.Name, w.Now),
 		LockLastHeld: r.lock.lastHeld(w.Now), Invariants: r.invariants.Verdicts(),
 	}

@@ -43,13 +43,13 @@ func TestChapters(t *testing.T) {
 			t.Errorf("%s is listed as %q (%v); write its title on one line", e.Name, e.Title, err)
 		}
 	}
-	rows, err := Rows(lab)
+	rows, err := libraryRows()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, row := range rows {
 		if !slices.Contains(taught, row.Scenario) {
-			t.Errorf("%s shows %q, and is not in the course", row.Scenario, row.Row)
+			t.Errorf("%s shows %q, and is not in the course", row.Scenario, row.Topic)
 		}
 	}
 }

@@ -15,8 +15,8 @@ import (
 // Row links a well-known system or claim to a run of the library that demonstrates it.
 // `quorumlab list rows` prints these rows.
 type Row struct {
-	// Row is the name of the system or claim, one of spec.TopicNames.
-	Row string `json:"row"`
+	// Topic is the name of the system or claim, one of spec.TopicNames.
+	Topic string `json:"row"`
 	// Scenario is the name of the scenario.
 	Scenario string `json:"scenario"`
 	// Run is the name of the run within the scenario.
@@ -25,10 +25,10 @@ type Row struct {
 	Lesson string `json:"lesson"`
 	// Expected maps each property, bound and condition of the run to "holds" or "violated".
 	Expected map[string]string `json:"expected"`
-	// Story lists the keys of Expected that are conditions, in the order in which the scenario has them.
-	Story []string `json:"-"`
-	// Words explains those keys of Expected whose names are not self-explanatory.
-	Words map[string]i18n.Message `json:"-"`
+	// Conditions lists the keys of Expected that are conditions, in the order in which the scenario has them.
+	Conditions []string `json:"-"`
+	// Labels explains those keys of Expected whose names are not self-explanatory.
+	Labels map[string]i18n.Message `json:"-"`
 }
 
 // Rows returns the rows of all scenarios in the library, in the order of spec.TopicNames.
@@ -42,31 +42,31 @@ func Rows(lab *scenarios.Lab) ([]Row, error) {
 		for i := range scenario.Runs {
 			for topic, lesson := range scenario.Runs[i].Topics {
 				row := rowOf(&scenario.Runs[i])
-				row.Row, row.Scenario, row.Lesson = topic, name, lesson
+				row.Topic, row.Scenario, row.Lesson = topic, name, lesson
 				rows = append(rows, row)
 			}
 		}
 	}
 	order := spec.TopicNames()
-	slices.SortStableFunc(rows, func(a, b Row) int { return slices.Index(order, a.Row) - slices.Index(order, b.Row) })
+	slices.SortStableFunc(rows, func(a, b Row) int { return slices.Index(order, a.Topic) - slices.Index(order, b.Topic) })
 	return rows, nil
 }
 
 // rowOf returns a row with the name and the expectations of a run.
 func rowOf(run *spec.Run) Row {
 	e := runner.Expectations(run)
-	row := Row{Run: run.Name, Expected: map[string]string{}, Story: e.ConditionSubjects()[:len(e.Happens)], Words: map[string]i18n.Message{}}
+	row := Row{Run: run.Name, Expected: map[string]string{}, Conditions: e.ConditionSubjects()[:len(e.Happens)], Labels: map[string]i18n.Message{}}
 	for name, expected := range e.Properties {
 		if expected != expect.Any {
-			row.Expected[name], row.Words[name] = expected, checker.Guarantee(name)
+			row.Expected[name], row.Labels[name] = expected, checker.Guarantee(name)
 		}
 	}
 	for _, bound := range e.BoundProperties(run.Deadline) {
 		if bound.Name != property.Lost { // Lost writes are among the conditions.
-			row.Expected[bound.Name], row.Words[bound.Name] = bound.Expected, bound.Label
+			row.Expected[bound.Name], row.Labels[bound.Name] = bound.Expected, bound.Label
 		}
 	}
-	for _, subject := range row.Story {
+	for _, subject := range row.Conditions {
 		row.Expected[subject] = expect.Holds
 	}
 	return row

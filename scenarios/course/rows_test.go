@@ -3,6 +3,7 @@ package course
 import (
 	"maps"
 	"slices"
+	"sync"
 	"testing"
 
 	"quorumlab/checker/effort"
@@ -17,18 +18,14 @@ import (
 // Every topic is demonstrated by a run that has expectations, and the rows are in the order of the
 // topics.
 func TestRows(t *testing.T) {
-	lab, err := scenarios.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	rows, err := Rows(lab)
+	rows, err := libraryRows()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var shown []string
 	for _, r := range rows {
-		if shown = append(shown, r.Row); r.Lesson == "" || len(r.Expected) == 0 {
-			t.Errorf("%s, run %s, teaches %q of %s and expects %v", r.Scenario, r.Run, r.Lesson, r.Row, r.Expected)
+		if shown = append(shown, r.Topic); r.Lesson == "" || len(r.Expected) == 0 {
+			t.Errorf("%s, run %s, teaches %q of %s and expects %v", r.Scenario, r.Run, r.Lesson, r.Topic, r.Expected)
 		}
 	}
 	if shown = slices.Compact(shown); !slices.Equal(shown, spec.TopicNames()) {
@@ -44,7 +41,7 @@ func TestRowsExplored(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows, err := Rows(lab)
+	rows, err := libraryRows()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,3 +102,13 @@ func findMissedViolations(t *testing.T, lab *scenarios.Lab, entry *explore.Entry
 	}
 	return missed, r.Complete()
 }
+
+// libraryRows returns the rows of the built-in scenarios. Parsing those takes seconds, so the tests
+// share the result.
+var libraryRows = sync.OnceValues(func() ([]Row, error) {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		return nil, err
+	}
+	return Rows(lab)
+})

@@ -34,7 +34,7 @@ func TestTranslations(t *testing.T) {
 	for _, file := range files {
 		names = append(names, strings.TrimSuffix(strings.TrimPrefix(file, "zh/"), ".yaml"))
 	}
-	rows, err := Rows(lab)
+	rows, err := libraryRows()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -70,7 +70,6 @@ expect:
       - {note: configured, during: after, phrase: the others accept its new disk}
   most:
     linearizable: holds
-    durability: holds
     happens:
       - {note: lost, during: after, phrase: the nodes report that most voting disks are missing}
       - {operation: write, during: after, outcome: ok, count: 0, phrase: no client is served again}

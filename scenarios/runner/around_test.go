@@ -151,7 +151,6 @@ expect: {all: {read-uncommitted: violated, sequential: holds}}
 	}
 }
 
-
 // TestStartsAfterFaults: a node that is down when exploration begins may restart, a cut
 // may heal, and ac4 is not asked where something has been wrong already.
 func TestStartsAfterFaults(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
@@ -51,8 +52,7 @@ type BackendConfig struct {
 
 // FaultTable records which real nodes are up or paused and which links are cut, for the nemesis and
 // the checker. It also passes the steps of a run to the observers. It executes no node and
-// schedules
-// nothing, and is not safe for concurrent use.
+// schedules nothing, and is not safe for concurrent use.
 type FaultTable struct {
 	// World holds the table in the form that observers expect. Its Now is the time since the start
 	// of the run, which the backend must keep up to date.
@@ -147,7 +147,7 @@ func (remoteNode) Repaired() bool { return false }
 // simulatorBackend is the simulator as a Backend.
 type simulatorBackend struct {
 	*sim.Simulator
-	*LeaderTracker
+	*record.LeaderTracker
 }
 
 // SendAdminRequest implements Backend.
@@ -224,27 +224,3 @@ func WithDuration(run spec.Run, until time.Duration) spec.Run {
 	}
 	return run
 }
-
-// LeaderTracker finds the current leader from the nodes' notes and crashes.
-type LeaderTracker struct {
-	node protocols.NodeID
-	term uint64
-}
-
-// Observe forgets the leader when it stops. It implements sim.Observer.
-func (l *LeaderTracker) Observe(_ *sim.World, step *sim.Step) {
-	if step.Stopped != 0 && step.Stopped == l.node {
-		l.node = 0
-	}
-}
-
-// Heard updates the leader from a note that a node emitted in the given step.
-func (l *LeaderTracker) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
-	if note.Kind == protocols.Leading && note.Term >= l.term {
-		l.node, l.term = step.Node, note.Term
-	}
-}
-
-// Leader returns the node that announced itself as leader in the highest term. It returns 0 if no
-// node has, or if that node has crashed since.
-func (l *LeaderTracker) Leader() protocols.NodeID { return l.node }

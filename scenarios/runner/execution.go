@@ -32,7 +32,7 @@ type Execution struct {
 	// programs is nil unless the nodes run an external program.
 	programs *external.Cluster
 
-	leaders  LeaderTracker
+	leaders  record.LeaderTracker
 	members  *nemesis.Membership
 	recorder *checker.Recorder
 	log      eventLog
@@ -117,7 +117,7 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 
 // observeNote passes a node's note on to the observers of the execution that use notes.
 func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
-	x.leaders.Heard(w, step, note)
+	x.leaders.ObserveNote(step, note)
 	x.members.Heard(w, step, note)
 	x.log.observeNote(w, step, note)
 	if x.applications != nil {

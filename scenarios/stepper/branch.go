@@ -128,7 +128,7 @@ func (b *Branch) Result() *runner.Result { return b.result }
 // branchRecorder is a sim.Observer that appends each step of a run to a Branch.
 type branchRecorder struct {
 	branch  *Branch
-	leaders runner.LeaderTracker
+	leaders record.LeaderTracker
 }
 
 // Observe implements sim.Observer.
@@ -150,7 +150,7 @@ func (r *branchRecorder) Observe(w *sim.World, step *sim.Step) {
 		case protocols.Reply:
 			e.replied = true
 		case protocols.Note:
-			r.leaders.Heard(w, step, &effect)
+			r.leaders.ObserveNote(step, &effect)
 		}
 	}
 	e.leader = r.leaders.Leader()

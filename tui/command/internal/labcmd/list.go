@@ -135,7 +135,7 @@ func (l *lab) entries(kind string) ([]listed, error) {
 		}), nil
 	}
 	rows, err := course.Rows(l.Lab)
-	return cli.Map(rows, func(r course.Row) listed { return listed{r.Row, l.rowText(r), r} }), err
+	return cli.Map(rows, func(r course.Row) listed { return listed{r.Topic, l.rowText(r), r} }), err
 }
 
 func listChecked(entry explore.Entry) listed {
@@ -157,9 +157,9 @@ func (l *lab) rowText(r course.Row) string {
 	cli.PrintParagraph(&w, "      ", "      ", r.Lesson)
 	for _, expected := range []verdict.Status{verdict.Violated, verdict.Holds} {
 		names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Expected)), func(of string) bool { return r.Expected[of] != string(expected) })
-		slices.SortStableFunc(names, func(a, b string) int { return slices.Index(r.Story, a) - slices.Index(r.Story, b) })
+		slices.SortStableFunc(names, func(a, b string) int { return slices.Index(r.Conditions, a) - slices.Index(r.Conditions, b) })
 		if len(names) > 0 {
-			cli.PrintParagraph(&w, "      "+l.Paint.ForStatus(expected, ""), "        ", strings.Join(cli.Map(names, func(of string) string { return cmp.Or(render.English(r.Words[of]), of) }), "; "))
+			cli.PrintParagraph(&w, "      "+l.Paint.ForStatus(expected, ""), "        ", strings.Join(cli.Map(names, func(of string) string { return cmp.Or(render.English(r.Labels[of]), of) }), "; "))
 		}
 	}
 	return w.String()

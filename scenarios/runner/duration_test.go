@@ -1,4 +1,4 @@
-package scenarios_test
+package runner_test
 
 import (
 	"testing"
@@ -8,8 +8,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// TestLasting: the drawn part of a run gets longer or shorter, the scripted keeps its times.
-func TestLasting(t *testing.T) {
+// WithDuration stretches or shortens the random parts of a run, and keeps the scripted times.
+func TestWithDuration(t *testing.T) {
 	run := spec.Run{
 		Until: 20 * time.Second,
 		Swarm: spec.Swarm{From: 2 * time.Second, Until: 12 * time.Second},
