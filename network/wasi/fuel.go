@@ -10,20 +10,22 @@ import (
 	"quorumlab/protocols/external"
 )
 
-// This file rewrites a module so that it counts its own work, in a global variable, and traps
-// when that runs out. Every call and every turn of a loop costs one unit, and so do 32 bytes of
-// a bulk copy or fill. Wazero's own way to interrupt a module leaves the machine code at every
-// turn of a loop, and depends on the wall clock.
+// This file rewrites a module so that it counts down its remaining work ("fuel") in a global
+// variable, and traps when the fuel runs out. Each call, each loop iteration and each 32 bytes of a
+// bulk copy or fill cost one unit. Wazero's own interruption mechanism is unsuitable, because it
+// leaves the machine code in every loop iteration and depends on the wall clock.
 //
 // The format is that of the WebAssembly Core Specification 2.0, chapter 5.
 
 const (
+	// fuelName is the export name of the global variable that holds the remaining fuel.
 	fuelName = "quorumlab.fuel"
-	// fuelAtStart is for the first step, in which an interpreter may have to load.
-	fuelAtStart = 4 * external.WorkMost
+	// fuelAtStart is the fuel for the first step. It is larger than later, because the program may
+	// have to load an interpreter.
+	fuelAtStart = 4 * external.MaxWork
 )
 
-// The sections that are changed.
+// These are the IDs of the module sections that addFuelMetering changes.
 const (
 	customSection = 0
 	globalSection = 6
@@ -31,18 +33,21 @@ const (
 	codeSection   = 10
 )
 
-// cursor reads a module. After an error it is at the end.
+// cursor reads the binary encoding of a module. After the first error, which it keeps in err, it
+// has no input left.
 type cursor struct {
 	rest []byte
 	err  error
 }
 
+// fail discards the remaining input and records err unless an error is recorded already.
 func (c *cursor) fail(err error) {
 	if c.rest = nil; c.err == nil {
 		c.err = err
 	}
 }
 
+// bytes reads n bytes. If fewer remain, it records an error and returns a single zero byte.
 func (c *cursor) bytes(n uint64) []byte {
 	if n > uint64(len(c.rest)) {
 		c.fail(errors.New("is damaged: it ends too early"))
@@ -53,7 +58,8 @@ func (c *cursor) bytes(n uint64) []byte {
 	return taken
 }
 
-// number reads a number in LEB128. A signed one is only skipped correctly.
+// number reads an unsigned LEB128 number. It can skip a signed number, but then returns a wrong
+// value.
 func (c *cursor) number() (n uint64) {
 	for shift := 0; ; shift += 7 {
 		b := c.bytes(1)[0]
@@ -63,26 +69,30 @@ func (c *cursor) number() (n uint64) {
 	}
 }
 
-func (c *cursor) numbers(count uint64) {
+// skipNumbers skips count LEB128 numbers.
+func (c *cursor) skipNumbers(count uint64) {
 	for ; count > 0 && c.err == nil; count-- {
 		c.number()
 	}
 }
 
+// appendSized appends the length of content as LEB128, followed by content.
 func appendSized(to, content []byte) []byte {
 	return append(binary.AppendUvarint(to, uint64(len(content))), content...)
 }
 
-// extended adds so many entries to a vector, and returns how many it had.
-func extended(vector []byte, count uint64, entries []byte) (longer []byte, had uint64) {
+// extendVector appends count encoded entries to a WebAssembly vector. It returns the new vector and
+// the previous number of entries.
+func extendVector(vector []byte, count uint64, entries []byte) (longer []byte, had uint64) {
 	c := cursor{rest: vector}
 	had = c.number()
 	return slices.Concat(binary.AppendUvarint(nil, had+count), c.rest, entries), had
 }
 
-// metered returns a module with two more globals: the fuel, which is exported, and a scratch
-// value. A WASI command imports no globals, so their indices follow those of the module's own.
-func metered(module []byte) ([]byte, error) {
+// addFuelMetering returns the module rewritten to count its work in two new globals: the exported
+// fuel and a scratch value. A WASI command imports no globals, so their indices follow those of the
+// module's own.
+func addFuelMetering(module []byte) ([]byte, error) {
 	const header = "\x00asm\x01\x00\x00\x00"
 	rest, is := bytes.CutPrefix(module, []byte(header))
 	if !is {
@@ -98,18 +108,18 @@ func metered(module []byte) ([]byte, error) {
 		content := c.bytes(c.number())
 		switch id {
 		case customSection:
-			continue // debugging information would point to the wrong places
+			continue // Debugging information would point to the wrong offsets.
 		case globalSection:
-			content, fuel = extended(content, 2, globals)
+			content, fuel = extendVector(content, 2, globals)
 			declared = true
 		case exportSection:
 			if !declared {
 				out = appendSized(append(out, globalSection), append([]byte{2}, globals...))
 			}
-			content, _ = extended(content, 1, binary.AppendUvarint(append(appendSized(nil, []byte(fuelName)), 0x03), fuel))
+			content, _ = extendVector(content, 1, binary.AppendUvarint(append(appendSized(nil, []byte(fuelName)), 0x03), fuel))
 		case codeSection:
 			code := &cursor{rest: content}
-			if content = meteredCode(code, fuel); code.err != nil {
+			if content = meterFunctions(code, fuel); code.err != nil {
 				return nil, code.err
 			}
 		}
@@ -118,8 +128,9 @@ func metered(module []byte) ([]byte, error) {
 	return out, c.err
 }
 
-// meteredCode rewrites the bodies of all functions.
-func meteredCode(c *cursor, fuel uint64) []byte {
+// meterFunctions returns the code section with fuel checks at every function entry and loop header.
+// fuel is the index of the fuel global.
+func meterFunctions(c *cursor, fuel uint64) []byte {
 	get := func(global uint64) []byte { return binary.AppendUvarint([]byte{0x23}, global) }
 	set := func(global uint64) []byte { return binary.AppendUvarint([]byte{0x24}, global) }
 	// fuel -= 1; if fuel < 0 { unreachable }
@@ -132,9 +143,9 @@ func meteredCode(c *cursor, fuel uint64) []byte {
 	for ; count > 0 && c.err == nil; count-- {
 		f := &cursor{rest: c.bytes(c.number())}
 		from := f.rest
-		f.numbers(2 * f.number()) // the locals
+		f.skipNumbers(2 * f.number()) // the locals
 		body = append(append(body[:0], from[:len(from)-len(f.rest)]...), turn...)
-		for jumps := new(threader); len(f.rest) > 0; {
+		for jumps := new(jumpThreader); len(f.rest) > 0; {
 			from = f.rest
 			opcode, sub := f.instruction()
 			if f.err != nil {
@@ -143,7 +154,7 @@ func meteredCode(c *cursor, fuel uint64) []byte {
 			if opcode == 0xfc && (sub == 10 || sub == 11) { // memory.copy, memory.fill
 				body = append(body, bulk...)
 			}
-			if body = append(body, jumps.thread(from[:len(from)-len(f.rest)])...); opcode == 0x03 { // loop
+			if body = append(body, jumps.rewrite(from[:len(from)-len(f.rest)])...); opcode == 0x03 { // loop
 				body = append(body, turn...)
 			}
 		}
@@ -154,7 +165,9 @@ func meteredCode(c *cursor, fuel uint64) []byte {
 	return out
 }
 
-// instruction reads one instruction with its immediate arguments.
+// instruction reads one instruction with its immediate arguments. It returns the opcodes that
+// meterFunctions looks for, with the secondary opcode after the prefix 0xfc, and may return 0 for
+// others.
 func (c *cursor) instruction() (opcode byte, sub uint64) {
 	switch op := c.bytes(1)[0]; {
 	case op <= 0x01, op == 0x05, op == 0x0b, op == 0x0f, op == 0x1a, op == 0x1b, op >= 0x45 && op <= 0xc4, op == 0xd1:
@@ -163,35 +176,36 @@ func (c *cursor) instruction() (opcode byte, sub uint64) {
 		c.number() // a block type, a label, an index or a constant
 		return op, 0
 	case op == 0x11, op >= 0x28 && op <= 0x3e: // call_indirect, loads and stores
-		c.numbers(2)
+		c.skipNumbers(2)
 	case op == 0x0e: // br_table
-		c.numbers(c.number() + 1)
+		c.skipNumbers(c.number() + 1)
 	case op == 0x1c: // select with types
-		c.numbers(c.number())
+		c.skipNumbers(c.number())
 	case op == 0x43:
 		c.bytes(4)
 	case op == 0x44:
 		c.bytes(8)
 	case op == 0xfc: // saturating conversions, then bulk operations on memories and tables
 		if sub = c.number(); sub == 8 || sub == 10 || sub == 12 || sub == 14 {
-			c.numbers(2)
+			c.skipNumbers(2)
 		} else if sub > 8 {
 			c.number()
 		}
 		return op, sub
 	case op == 0xfd:
-		c.vector(c.number())
+		c.skipSIMDArguments(c.number())
 	default:
 		c.fail(fmt.Errorf("uses the instruction 0x%02x, which WebAssembly 2.0 does not have; threads and exceptions are not supported", op))
 	}
 	return 0, 0
 }
 
-// vector reads the arguments of a SIMD instruction.
-func (c *cursor) vector(sub uint64) {
+// skipSIMDArguments skips the immediate arguments of the SIMD instruction with the secondary opcode
+// sub.
+func (c *cursor) skipSIMDArguments(sub uint64) {
 	lane := sub >= 84 && sub <= 91
 	if sub <= 11 || lane || sub == 92 || sub == 93 { // loads and stores
-		c.numbers(2)
+		c.skipNumbers(2)
 	}
 	switch {
 	case sub == 12 || sub == 13: // a constant, a shuffle

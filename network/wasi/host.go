@@ -22,26 +22,31 @@ import (
 	"quorumlab/protocols/external"
 )
 
-// Host opens programs, each once. It may be used by many goroutines at once.
+// Host loads external programs from files and keeps each one, so that it is compiled only once. The
+// zero value is ready to use, and a Host is safe for concurrent use.
 type Host struct {
-	// Cache is a folder for compiled programs, since compiling takes seconds; "" for none.
+	// Cache is a folder in which compiled modules are kept, because compiling takes seconds. If it
+	// is "", nothing is cached on disk.
 	Cache string
 
 	lock   sync.Mutex
 	opened map[string]external.Program
 }
 
-// Open returns the WASI program in a file, or the executable that Admit has accepted.
+// Open returns the program in a file. The file must be a WASI module, or a native executable that
+// was passed to Admit earlier.
 func (h *Host) Open(file string) (external.Program, error) { return h.open(file, false) }
 
-// Admit opens a program that the user has named, and reports whether it is native. Only such a
-// one may run outside the sandbox: a trace from somebody else must not start an executable.
+// Admit loads a program that the user named explicitly, and reports whether it is a native
+// executable. Only admitted executables may run outside the sandbox, so that a trace from someone
+// else cannot start one.
 func (h *Host) Admit(file string) (isNative bool, err error) {
 	p, err := h.open(file, true)
-	_, isNative = p.(native)
+	_, isNative = p.(nativeProgram)
 	return isNative, err
 }
 
+// open returns the program in a file, and loads it on first use. trusted allows native executables.
 func (h *Host) open(file string, trusted bool) (p external.Program, err error) {
 	h.lock.Lock()
 	defer h.lock.Unlock()
@@ -61,11 +66,14 @@ func (h *Host) open(file string, trusted bool) (p external.Program, err error) {
 	return p, nil
 }
 
+// buildHint is appended to errors about files that are not usable WASI modules.
 const buildHint = "\n  hint: build it with `GOOS=wasip1 GOARCH=wasm go build` or `cargo build --target wasm32-wasip1`"
 
+// load reads a file and compiles it if it is WebAssembly. Any other file is accepted only if it is
+// executable and trusted is true.
 func (h *Host) load(file string, trusted bool) (external.Program, error) {
 	info, err := os.Stat(file)
-	if errors.Is(err, fs.ErrNotExist) && !trusted && !filepath.IsAbs(file) { // a trace names it
+	if errors.Is(err, fs.ErrNotExist) && !trusted && !filepath.IsAbs(file) { // The path probably comes from a trace.
 		return nil, errors.New("no such file\n  hint: a trace names its program as the run did: replay it in the same folder")
 	}
 	if err != nil {
@@ -86,17 +94,18 @@ func (h *Host) load(file string, trusted bool) (external.Program, error) {
 		return nil, errors.New("is neither WebAssembly nor executable" + buildHint + "; a script needs chmod +x")
 	}
 	path, err := filepath.Abs(file)
-	return native(path), err
+	return nativeProgram(path), err
 }
 
-// compile makes machine code of a module, and checks that it is a WASI command.
+// compile adds fuel metering to a module, compiles it to machine code, and checks that it is a WASI
+// command.
 func (h *Host) compile(code []byte) (external.Program, error) {
-	code, err := metered(code)
+	code, err := addFuelMetering(code)
 	if err != nil {
 		return nil, fmt.Errorf("%w%s", err, buildHint)
 	}
 	config := wazero.NewRuntimeConfig()
-	if cache := h.cacheOf(code); cache != nil {
+	if cache := h.compilationCache(code); cache != nil {
 		config = config.WithCompilationCache(cache)
 	}
 	ctx := experimental.WithCompilationWorkers(context.Background(), runtime.GOMAXPROCS(0))
@@ -108,25 +117,26 @@ func (h *Host) compile(code []byte) (external.Program, error) {
 		return nil, fmt.Errorf("%w%s", err, buildHint)
 	}
 	for _, f := range m.compiled.ImportedFunctions() {
-		if from, name, _ := f.Import(); from != wasi {
+		if from, name, _ := f.Import(); from != wasiModuleName {
 			return nil, fmt.Errorf("needs %s.%s, which WASI preview 1 does not have%s", from, name, buildHint)
 		}
 	}
 	switch memory := m.compiled.ExportedMemories()["memory"]; {
 	case memory == nil || m.compiled.ExportedFunctions()["_start"] == nil:
 		return nil, errors.New("is not a WASI command: it does not export _start and memory" + buildHint)
-	case uint64(memory.Min())<<16 > external.MemoryMost:
-		return nil, fmt.Errorf("needs more than %d MiB of memory to start", external.MemoryMost>>20)
+	case uint64(memory.Min())<<16 > external.MaxMemory:
+		return nil, fmt.Errorf("needs more than %d MiB of memory to start", external.MaxMemory>>20)
 	}
 	return m, nil
 }
 
-// cachedMost is how many programs the cache keeps. One in Go takes about 15 MB.
-const cachedMost = 16
+// maxCachedPrograms is the number of compiled modules that the cache keeps. A Go module takes about
+// 15 MB.
+const maxCachedPrograms = 16
 
-// cacheOf returns the cache for one module, nil if there can be none, and removes those that
-// were not used for longest. It only saves time, so its errors are ignored.
-func (h *Host) cacheOf(code []byte) wazero.CompilationCache {
+// compilationCache returns the on-disk cache for one module, and evicts the least recently used
+// modules. The cache only saves time, so the result is nil if it is disabled or fails.
+func (h *Host) compilationCache(code []byte) wazero.CompilationCache {
 	if h.Cache == "" {
 		return nil
 	}
@@ -143,38 +153,41 @@ func (h *Host) cacheOf(code []byte) wazero.CompilationCache {
 		}
 	}
 	slices.SortFunc(all, func(a, b fs.FileInfo) int { return cmp.Compare(b.ModTime().UnixNano(), a.ModTime().UnixNano()) })
-	for _, old := range all[min(len(all), cachedMost):] {
+	for _, old := range all[min(len(all), maxCachedPrograms):] {
 		_ = os.RemoveAll(filepath.Join(h.Cache, old.Name()))
 	}
 	return cache
 }
 
-// streams collects what a process writes in one step.
-type streams struct{ stdout, stderr []byte }
+// outputBuffers collects the standard output and standard error of a process during one step.
+type outputBuffers struct{ stdout, stderr []byte }
 
-// logMost is how many bytes of the beginning of a step's log are kept, and at least as many of its end.
-const logMost = 32 << 10
+// logKeepBytes is the number of bytes that are kept from the beginning of a step's standard error.
+// At least as many are kept from its end.
+const logKeepBytes = 32 << 10
 
-// print adds to standard output, and reports false if that is too much.
-func (s *streams) print(text []byte) bool {
-	if len(s.stdout)+len(text) > external.OutputMost {
+// print appends to standard output. It returns false, and appends nothing, if the total would
+// exceed external.MaxOutput.
+func (s *outputBuffers) print(text []byte) bool {
+	if len(s.stdout)+len(text) > external.MaxOutput {
 		return false
 	}
 	s.stdout = append(s.stdout, text...)
 	return true
 }
 
-func (s *streams) log(text []byte) {
-	if s.stderr = append(s.stderr, text[:min(len(text), logMost)]...); len(text) > logMost {
+// log appends to standard error, and drops the middle when the text grows long.
+func (s *outputBuffers) log(text []byte) {
+	if s.stderr = append(s.stderr, text[:min(len(text), logKeepBytes)]...); len(text) > logKeepBytes {
 		s.stderr = append(s.stderr, '\n')
 	}
-	if len(s.stderr) > 4*logMost {
-		s.stderr = slices.Delete(s.stderr, logMost, len(s.stderr)-logMost)
+	if len(s.stderr) > 4*logKeepBytes {
+		s.stderr = slices.Delete(s.stderr, logKeepBytes, len(s.stderr)-logKeepBytes)
 	}
 }
 
-// take returns what was written, and begins the next step.
-func (s *streams) take(wake time.Duration, failure string) external.Output {
+// takeOutput returns the step's Output and empties the buffers.
+func (s *outputBuffers) takeOutput(wake time.Duration, failure string) external.Output {
 	out := external.Output{Stdout: string(s.stdout), Stderr: string(s.stderr), Wake: wake, Failure: failure}
 	s.stdout, s.stderr = s.stdout[:0], s.stderr[:0]
 	return out

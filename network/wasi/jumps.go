@@ -2,28 +2,30 @@ package wasi
 
 import "encoding/binary"
 
-// WebAssembly has no goto, so the compiler of Go makes a switch in a loop of each function:
+// WebAssembly has no goto, so the Go compiler turns each function into a switch inside a loop:
 //
 //	loop  block … block  local.get 0  br_table …  end  CODE  end  CODE … end
 //
-// A jump is `i32.const N  local.set 0  br LOOP`. If it leads forward, the block at whose end it
-// arrives is still open, and a branch to that block does the same much faster (jump threading).
+// A jump is `i32.const N  local.set 0  br LOOP`. For a forward jump, the block that ends at the
+// target is still open, and a direct branch to that block is much faster (jump threading).
 
-// threader follows the instructions of one function, and shortens such jumps.
-type threader struct {
-	depth int       // of open blocks
-	last  [2][]byte // the instructions before this one, the latest first
-	// loop is the depth of the loop that has had nothing but blocks and a local.get in it, 0 if none.
-	loop int
-	// Of the switch: the depth of its loop, its variable, and the depth of the block for each case.
-	// All blocks up to the depth open are still those that it branches to.
-	head, open int
-	local      byte
-	cases      []int
+// jumpThreader scans the instructions of one function and replaces forward jumps through the
+// dispatch loop by direct branches.
+type jumpThreader struct {
+	depth int       // the number of open blocks
+	last  [2][]byte // the two previous instructions, the latest first
+	// loop is the depth of a loop that so far contains only blocks and one local.get, and may
+	// therefore be the dispatch loop. It is 0 if there is no such loop.
+	loop  int
+	head  int   // the depth of the dispatch loop
+	open  int   // the depth up to which the switch's target blocks are still open
+	local byte  // the index of the local variable that selects the case
+	cases []int // the depth of the target block of each case
 }
 
-// thread returns what stands for the next instruction.
-func (t *threader) thread(in []byte) []byte {
+// rewrite returns the replacement for the function's next instruction, which is usually the
+// instruction itself.
+func (t *jumpThreader) rewrite(in []byte) []byte {
 	before, loop := t.last, t.loop
 	t.last, t.loop = [2][]byte{in, before[0]}, 0
 	is := func(in []byte, opcode byte) bool { return len(in) == 2 && in[0] == opcode }

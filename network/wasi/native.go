@@ -14,45 +14,47 @@ import (
 	"quorumlab/protocols/external"
 )
 
-// native is the path of an executable.
-type native string
+// nativeProgram is an external.Program that runs the executable at this path.
+type nativeProgram string
 
-// process is a running executable. Nobody can tell when it waits, so it is given a moment to
-// react to each line, and is looked at again at intervals.
-type process struct {
+// nativeProcess is a running native executable. There is no way to tell when it is waiting, so each
+// step gives it a short time to react to its input, and it is polled at regular intervals.
+type nativeProcess struct {
 	command *exec.Cmd
 	stdin   *os.File
 	started time.Time
-	wrote   chan struct{} // has an element if it wrote since the last step
+	wrote   chan struct{} // signals output since the last input
 	exited  chan struct{}
 
-	lock    sync.Mutex // of the following
-	written streams
+	lock    sync.Mutex // guards the fields below
+	written outputBuffers
 	failure string
 }
 
 const (
-	reaction = 2 * time.Millisecond
-	interval = 10 * time.Millisecond
-	// deafAfter is how long a full pipe may stay full.
-	deafAfter = 5 * time.Second
-	// residentMost leaves room for a virtual machine such as Java's.
-	residentMost = 4 * external.MemoryMost
+	// reactionTime is how long a step waits for output after writing a line of input.
+	reactionTime = 2 * time.Millisecond
+	// pollInterval is the time between two checks for output when there is no input.
+	pollInterval = 10 * time.Millisecond
+	// stdinTimeout is how long a write to a full input pipe may block.
+	stdinTimeout = 5 * time.Second
+	// maxResidentMemory limits the process's memory in bytes. It allows for a runtime such as the JVM.
+	maxResidentMemory = 4 * external.MaxMemory
 )
 
-// writer is a function as an io.Writer.
-type writer func([]byte)
+// writerFunc adapts a function to io.Writer.
+type writerFunc func([]byte)
 
-func (w writer) Write(text []byte) (int, error) {
+func (w writerFunc) Write(text []byte) (int, error) {
 	w(text)
 	return len(text), nil
 }
 
-// Start implements maelstrom.Program.
-func (n native) Start(uint64) external.Process {
-	p := &process{command: exec.Command(string(n)), started: time.Now(), wrote: make(chan struct{}, 1), exited: make(chan struct{})}
-	p.command.Stdout, p.command.Stderr, p.command.WaitDelay = writer(p.print), writer(p.log), time.Second
-	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that Stop ends its children, too
+// Start implements external.Program.
+func (n nativeProgram) Start(uint64) external.Process {
+	p := &nativeProcess{command: exec.Command(string(n)), started: time.Now(), wrote: make(chan struct{}, 1), exited: make(chan struct{})}
+	p.command.Stdout, p.command.Stderr, p.command.WaitDelay = writerFunc(p.print), writerFunc(p.log), time.Second
+	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // A process group lets Stop kill child processes too.
 	theirs, ours, err := os.Pipe()
 	if err == nil {
 		p.command.Stdin, p.stdin = theirs, ours
@@ -74,8 +76,8 @@ func (n native) Start(uint64) external.Process {
 	return p
 }
 
-// fail records a failure, unless there was one before.
-func (p *process) fail(failure string) {
+// fail records the process's failure unless one is recorded already.
+func (p *nativeProcess) fail(failure string) {
 	p.lock.Lock()
 	defer p.lock.Unlock()
 	if p.failure == "" {
@@ -83,12 +85,13 @@ func (p *process) fail(failure string) {
 	}
 }
 
-func (p *process) print(text []byte) {
+// print collects standard output and signals it to a waiting step.
+func (p *nativeProcess) print(text []byte) {
 	p.lock.Lock()
 	fits := p.written.print(text)
 	p.lock.Unlock()
 	if !fits {
-		p.fail(external.TooMuchOutput)
+		p.fail(tooMuchOutput)
 	}
 	select {
 	case p.wrote <- struct{}{}:
@@ -96,44 +99,46 @@ func (p *process) print(text []byte) {
 	}
 }
 
-func (p *process) log(text []byte) {
+// log collects standard error.
+func (p *nativeProcess) log(text []byte) {
 	p.lock.Lock()
 	defer p.lock.Unlock()
 	p.written.log(text)
 }
 
-// Step implements maelstrom.Process. It first waits until real time has caught up with the run.
-func (p *process) Step(in external.Input) external.Output {
+// Step implements external.Process. It first waits until real time has caught up with in.Uptime.
+func (p *nativeProcess) Step(in external.Input) external.Output {
 	time.Sleep(time.Until(p.started.Add(in.Uptime)))
 	switch {
 	case p.command.Process == nil:
 	case in.Stdin != "":
-		p.give(in.Stdin)
-	case p.resident() > residentMost:
-		p.fail(fmt.Sprintf("grows without bound: it holds more than %d MiB of memory", residentMost>>20))
+		p.writeInput(in.Stdin)
+	case p.residentMemory() > maxResidentMemory:
+		p.fail(fmt.Sprintf("grows without bound: it holds more than %d MiB of memory", maxResidentMemory>>20))
 	}
 	p.lock.Lock()
 	defer p.lock.Unlock()
-	return p.written.take(in.Uptime.Truncate(interval)+interval, p.failure)
+	return p.written.takeOutput(in.Uptime.Truncate(pollInterval)+pollInterval, p.failure)
 }
 
-func (p *process) give(line string) {
+// writeInput writes a line to standard input and waits up to reactionTime for output.
+func (p *nativeProcess) writeInput(line string) {
 	select {
 	case <-p.wrote:
 	default:
 	}
-	_ = p.stdin.SetWriteDeadline(time.Now().Add(deafAfter)) // not every system has deadlines for pipes
+	_ = p.stdin.SetWriteDeadline(time.Now().Add(stdinTimeout)) // Not every system supports deadlines on pipes.
 	if _, err := p.stdin.WriteString(line); errors.Is(err, os.ErrDeadlineExceeded) {
-		p.fail(fmt.Sprintf("has not read its input for %v", deafAfter))
+		p.fail(fmt.Sprintf("has not read its input for %v", stdinTimeout))
 	}
 	select {
 	case <-p.wrote:
-	case <-time.After(reaction):
+	case <-time.After(reactionTime):
 	}
 }
 
-// resident returns how many bytes of memory the process holds; 0 where that is not known.
-func (p *process) resident() int {
+// residentMemory returns the process's resident memory in bytes, or 0 on systems without /proc.
+func (p *nativeProcess) residentMemory() int {
 	proc, err := procfs.NewProc(p.command.Process.Pid)
 	if err != nil {
 		return 0
@@ -142,11 +147,11 @@ func (p *process) resident() int {
 	return stat.ResidentMemory()
 }
 
-// Stop implements maelstrom.Process.
-func (p *process) Stop() {
+// Stop implements external.Process.
+func (p *nativeProcess) Stop() {
 	p.stdin.Close()
 	if p.command.Process != nil {
-		_ = syscall.Kill(-p.command.Process.Pid, syscall.SIGKILL) // it may have exited
+		_ = syscall.Kill(-p.command.Process.Pid, syscall.SIGKILL) // The process may have exited already.
 	}
 	<-p.exited
 }

@@ -23,7 +23,7 @@ func command(code ...[]byte) []byte {
 	module := []byte("\x00asm\x01\x00\x00\x00")
 	section := func(id byte, parts ...[]byte) { module = appendSized(append(module, id), slices.Concat(parts...)) }
 	section(1, []byte{2, 0x60, 4, 0x7f, 0x7f, 0x7f, 0x7f, 1, 0x7f, 0x60, 0, 0})
-	section(2, []byte{2}, name(wasi), name("fd_read"), []byte{0, 0}, name(wasi), name("fd_write"), []byte{0, 0})
+	section(2, []byte{2}, name(wasiModuleName), name("fd_read"), []byte{0, 0}, name(wasiModuleName), name("fd_write"), []byte{0, 0})
 	section(3, []byte{1, 1})
 	section(5, []byte{1, 0, 1})
 	section(7, []byte{2}, name("memory"), []byte{2, 0}, name("_start"), []byte{0, 2})
@@ -95,8 +95,8 @@ func TestBadModulesFail(t *testing.T) {
 		"recurses":     {[]byte{0x10, 2}, "traps (stack overflow"},
 		"returns":      {nil, "exits with code 0"},
 		"traps":        {[]byte{0x00}, "traps (unreachable)"},
-		"grows":        {slices.Concat(push(5000), []byte{0x40, 0, 0x1a, 0x00}), external.TooMuchMemory},
-		"floods":       {forever(push(4, 60000), store, push(1, 0, 1, 8), callWrite), external.TooMuchOutput},
+		"grows":        {slices.Concat(push(5000), []byte{0x40, 0, 0x1a, 0x00}), tooMuchMemory},
+		"floods":       {forever(push(4, 60000), store, push(1, 0, 1, 8), callWrite), tooMuchOutput},
 		"points wrong": {slices.Concat(push(1, 65535, 1, 8), callWrite), "outside its memory"},
 	} {
 		t.Run(name, func(t *testing.T) {

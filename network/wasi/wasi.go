@@ -19,20 +19,23 @@ import (
 	"quorumlab/protocols/external"
 )
 
-const wasi = wasi_snapshot_preview1.ModuleName
+// wasiModuleName is the module from which programs import the functions of WASI.
+const wasiModuleName = wasi_snapshot_preview1.ModuleName
 
 // module is a compiled WASI program.
 type module struct {
 	runtime  wazero.Runtime
 	compiled wazero.CompiledModule
-	// isGo: the runtime of Go lets other goroutines run during a read only if standard input is
-	// non-blocking from the start. Rust and C take a read that would block for an error.
+	// isGo reports whether the Go compiler built the module. Go's runtime runs other goroutines
+	// during a read only if standard input is non-blocking from the start, whereas Rust and C treat
+	// a read that would block as an error.
 	isGo bool
 }
 
-// instance is a process of a module. It runs as a coroutine, which yields when the program waits.
+// instance is a running WASI module. It implements external.Process as a coroutine that yields
+// whenever the program waits.
 type instance struct {
-	streams
+	outputBuffers
 	resume func() (time.Duration, bool)
 	stop   func()
 	yield  func(wake time.Duration) bool
@@ -42,42 +45,49 @@ type instance struct {
 	stdin       []byte
 	nonblocking bool
 	random      *rand.ChaCha8
-	// uptime is the monotonic clock, and skew what the node's clock shows more.
+	// uptime is the monotonic clock. skew is the node's wall clock minus uptime.
 	uptime, skew time.Duration
-	yields       int // in this step
+	yields       int // calls of sched_yield in the current step
 	failure      string
 }
 
 const (
-	// At the start of a run the real-time clock shows 2020-01-01. The monotonic one does not begin
-	// at 0, for programs subtract from it.
-	epoch  = 1_577_836_800 * time.Second
-	booted = 24 * time.Hour
-	// reading is how far the clocks move when they are read: Go's runtime spins until they do.
-	reading = time.Microsecond
-	// waitMost is the longest timeout that is not taken for none.
-	waitMost = 10 * 365 * 24 * time.Hour
-	// callFuel is the cost of a call to the host.
+	// epoch is the real-time clock at the start of a run: 2020-01-01, as time since 1970.
+	epoch = 1_577_836_800 * time.Second
+	// monotonicStart is the monotonic clock at the start of a process. It is not 0, because
+	// programs subtract durations from it.
+	monotonicStart = 24 * time.Hour
+	// clockReadTime is how far each reading advances the clocks. Go's runtime spins until they move.
+	clockReadTime = time.Microsecond
+	// maxTimeout is the uptime beyond which a timeout counts as infinite.
+	maxTimeout = 10 * 365 * 24 * time.Hour
+	// callFuel is the fuel that one call to the host costs.
 	callFuel = 50
-
-	neverWaits = "never waits for input or a timer: it is still computing after 100 million calls and turns of loops"
 )
 
-// Start implements maelstrom.Program.
+// These are the values of external.Output.Failure for a process that exceeds a limit.
+const (
+	neverWaits    = "never waits for input or a timer: it is still computing after 100 million calls and loop iterations"
+	tooMuchOutput = "floods its output: it writes more than 16 MiB at once"
+	tooMuchMemory = "grows without bound: it needs more than 256 MiB of memory"
+)
+
+// Start implements external.Program.
 func (m *module) Start(seed uint64) external.Process {
 	var key [32]byte
 	binary.LittleEndian.PutUint64(key[:], seed)
 	p := &instance{nonblocking: m.isGo, random: rand.NewChaCha8(key)}
 	p.resume, p.stop = iter.Pull(func(yield func(time.Duration) bool) {
 		p.yield = yield
-		p.ended(p.run(m))
+		p.recordExit(p.run(m))
 	})
 	return p
 }
 
-// instanceKey is where functions of the host find the instance in their context.
+// instanceKey is the context key under which host functions find the calling instance.
 type instanceKey struct{}
 
+// run instantiates the module and executes its _start function until the program ends.
 func (p *instance) run(m *module) error {
 	ctx := context.WithValue(context.Background(), instanceKey{}, p)
 	ctx = experimental.WithMemoryAllocator(ctx, experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory { return p }))
@@ -92,8 +102,9 @@ func (p *instance) run(m *module) error {
 	return err
 }
 
-// ended records why the program ended, unless the host ended it and knows better.
-func (p *instance) ended(err error) {
+// recordExit sets the failure from the error with which the program ended, unless the host has
+// already set one.
+func (p *instance) recordExit(err error) {
 	exit, exits := errors.AsType[*sys.ExitError](err)
 	switch {
 	case p.failure != "":
@@ -111,34 +122,34 @@ func (p *instance) ended(err error) {
 	}
 }
 
-// Step implements maelstrom.Process.
+// Step implements external.Process.
 func (p *instance) Step(in external.Input) external.Output {
 	p.stdin = append(p.stdin, in.Stdin...)
 	p.uptime, p.skew = max(p.uptime, in.Uptime), in.Clock-in.Uptime
 	p.yields = 0
 	started := p.fuel != nil
 	if started {
-		p.fuel.Set(external.WorkMost)
+		p.fuel.Set(external.MaxWork)
 	}
 	wake, _ := p.resume()
-	out := p.take(wake, p.failure)
+	out := p.takeOutput(wake, p.failure)
 	if started && p.failure == "" {
-		out.Work = external.WorkMost - int(int32(p.fuel.Get()))
+		out.Work = external.MaxWork - int(int32(p.fuel.Get()))
 	}
 	return out
 }
 
-// Stop implements maelstrom.Process.
+// Stop implements external.Process.
 func (p *instance) Stop() { p.stop() }
 
 // Reallocate implements experimental.LinearMemory.
 func (p *instance) Reallocate(size uint64) []byte {
-	if size > external.MemoryMost {
-		p.failure = external.TooMuchMemory // it ends the program at its next call to the host
+	if size > external.MaxMemory {
+		p.failure = tooMuchMemory // The program is aborted at its next call to the host.
 		return nil
 	}
 	if size > uint64(cap(p.memory)) {
-		p.memory = append(make([]byte, 0, min(2*size, external.MemoryMost)), p.memory...)
+		p.memory = append(make([]byte, 0, min(2*size, external.MaxMemory)), p.memory...)
 	}
 	p.memory = p.memory[:size]
 	return p.memory
@@ -147,21 +158,22 @@ func (p *instance) Reallocate(size uint64) []byte {
 // Free implements experimental.LinearMemory.
 func (p *instance) Free() { p.memory = nil }
 
-// abort ends the program from within a function of the host; wazero recovers.
+// abort ends the program from within a host function. It panics, and wazero recovers.
 func (p *instance) abort(failure string) {
 	p.failure = failure
 	panic(sys.NewExitError(1))
 }
 
-// wait ends the step. wake is as in maelstrom.Output.
+// wait ends the current step and blocks until the next one. wake becomes external.Output.Wake.
 func (p *instance) wait(wake time.Duration) {
 	if !p.yield(wake) {
 		p.abort("is stopped")
 	}
 }
 
-// spend takes fuel for what the host does, so that a loop around it ends as soon as any other.
-func (p *instance) spend(fuel uint64) {
+// spendFuel charges the program for work done by the host, and aborts it when the fuel runs out. A
+// loop of host calls therefore ends as soon as any other loop.
+func (p *instance) spendFuel(fuel uint64) {
 	if p.fuel == nil {
 		return
 	}
@@ -172,39 +184,40 @@ func (p *instance) spend(fuel uint64) {
 	p.fuel.Set(uint64(left))
 }
 
-// randomGet takes an address and a length.
+// randomGet implements random_get(address, length) with the seeded generator.
 func (p *instance) randomGet(args []uint64) errno {
-	_, _ = p.random.Read(p.at(args[0], args[1])) // it never fails
+	_, _ = p.random.Read(p.memoryAt(args[0], args[1])) // ChaCha8.Read never fails.
 	return success
 }
 
-// at returns a part of the program's memory, at the cost of touching it.
-func (p *instance) at(address, size uint64) []byte {
+// memoryAt returns a slice of the program's memory and charges fuel for its size. It aborts the
+// program if the range is out of bounds.
+func (p *instance) memoryAt(address, size uint64) []byte {
 	if address = uint64(uint32(address)); address+size > uint64(len(p.memory)) {
 		p.abort("passes an address outside its memory to WASI")
 	}
-	p.spend(size / 16)
+	p.spendFuel(size / 16)
 	return p.memory[address : address+size]
 }
 
-// errno is the result of a function of WASI.
+// errno is the error code that a WASI function returns.
 type errno uint64
 
 const (
-	success  errno = 0
-	again    errno = 6
-	badFile  errno = 8
-	badValue errno = 28
-	noFile   errno = 44
+	success    errno = 0
+	errAgain   errno = 6
+	errBadFile errno = 8
+	errInvalid errno = 28
+	errNoEntry errno = 44
 )
 
-var little = binary.LittleEndian
+var littleEndian = binary.LittleEndian
 
-// provideWASI gives a runtime wazero's WASI, with the functions replaced that have to do with
-// time, waiting and files.
+// provideWASI registers wazero's WASI module in a runtime, with deterministic replacements for the
+// functions that involve time, randomness, waiting or files.
 func provideWASI(ctx context.Context, r wazero.Runtime) error {
 	const i32, i64 = api.ValueTypeI32, api.ValueTypeI64
-	b := r.NewHostModuleBuilder(wasi)
+	b := r.NewHostModuleBuilder(wasiModuleName)
 	wasi_snapshot_preview1.NewFunctionExporter().ExportFunctions(b)
 	replace := func(name string, f func(*instance, []uint64) errno, parameters ...api.ValueType) {
 		b.NewFunctionBuilder().WithGoFunction(api.GoFunc(func(ctx context.Context, stack []uint64) {
@@ -212,9 +225,9 @@ func provideWASI(ctx context.Context, r wazero.Runtime) error {
 			if p.failure != "" {
 				p.abort(p.failure)
 			}
-			p.spend(callFuel)
+			p.spendFuel(callFuel)
 			for i := range parameters {
-				stack[i] = uint64(uint32(stack[i])) // the upper half is undefined, and no i64 is used
+				stack[i] = uint64(uint32(stack[i])) // The upper half is undefined, and no i64 argument is used.
 			}
 			stack[0] = uint64(f(p, stack))
 		}), parameters, []api.ValueType{i32}).Export(name)
@@ -228,9 +241,9 @@ func provideWASI(ctx context.Context, r wazero.Runtime) error {
 	replace("poll_oneoff", (*instance).poll, i32, i32, i32, i32)
 	replace("fd_prestat_get", (*instance).prestatGet, i32, i32)
 	replace("fd_prestat_dir_name", (*instance).prestatName, i32, i32, i32)
-	replace("path_open", (*instance).open, i32, i32, i32, i32, i32, i64, i64, i32, i32)
+	replace("path_open", (*instance).pathOpen, i32, i32, i32, i32, i32, i64, i64, i32, i32)
 	always := func(e errno) func(*instance, []uint64) errno { return func(*instance, []uint64) errno { return e } }
-	replace("path_filestat_get", always(noFile), i32, i32, i32, i32, i32)
+	replace("path_filestat_get", always(errNoEntry), i32, i32, i32, i32, i32)
 	replace("path_create_directory", always(success), i32, i32, i32)
 	replace("fd_close", always(success), i32)
 	replace("fd_sync", always(success), i32)
@@ -242,69 +255,73 @@ func provideWASI(ctx context.Context, r wazero.Runtime) error {
 	return err
 }
 
-// origin returns what a clock shows at uptime 0.
-func (p *instance) origin(clock uint64) time.Duration {
+// clockOrigin returns the reading of a WASI clock at uptime 0. Clock 0 is the real-time clock, and
+// all others are monotonic.
+func (p *instance) clockOrigin(clock uint64) time.Duration {
 	if clock == 0 {
 		return epoch + p.skew
 	}
-	return booted
+	return monotonicStart
 }
 
-// clockTimeGet takes a clock, a precision, and the address of the result.
+// clockTimeGet implements clock_time_get(clock, precision, resultAddress).
 func (p *instance) clockTimeGet(args []uint64) errno {
-	p.uptime += reading
-	little.PutUint64(p.at(args[2], 8), uint64(p.origin(args[0])+p.uptime))
+	p.uptime += clockReadTime
+	littleEndian.PutUint64(p.memoryAt(args[2], 8), uint64(p.clockOrigin(args[0])+p.uptime))
 	return success
 }
 
-// The files. The root folder is always empty, and whatever a program creates in it is its log:
-// many programs write one under /tmp, and give up if they cannot.
+// These are the file descriptors of a program. The root folder is always empty, and every file that
+// the program creates is an alias of its log. Many programs write a log under /tmp and exit if they
+// cannot.
 const (
-	stdin, stdout, stderr, root, created = 0, 1, 2, 3, 4
+	stdin, stdout, stderr, rootFolder, createdFile = 0, 1, 2, 3, 4
 
-	nonblock = 4 // among the flags of a file
+	nonblock = 4 // the bit FDFLAGS_NONBLOCK in a descriptor's flags
 )
 
-// prestatGet takes a file and the address of its kind and the length of its name.
+// prestatGet implements fd_prestat_get(fd, resultAddress). The only preopened directory is "/".
 func (p *instance) prestatGet(args []uint64) errno {
-	if args[0] != root {
-		return badFile
+	if args[0] != rootFolder {
+		return errBadFile
 	}
-	copy(p.at(args[1], 8), "\x00\x00\x00\x00\x01\x00\x00\x00")
+	copy(p.memoryAt(args[1], 8), "\x00\x00\x00\x00\x01\x00\x00\x00")
 	return success
 }
 
-// prestatName takes the root folder and the address of its name.
+// prestatName implements fd_prestat_dir_name(fd, nameAddress, length).
 func (p *instance) prestatName(args []uint64) errno {
-	copy(p.at(args[1], 1), "/")
+	copy(p.memoryAt(args[1], 1), "/")
 	return success
 }
 
-// open takes, among others, its flags as the fifth argument and the address of the result as the last.
-func (p *instance) open(args []uint64) errno {
+// pathOpen implements path_open. It succeeds only if the open flags, args[4], ask to create the
+// file, and then stores the log's descriptor at the address args[8].
+func (p *instance) pathOpen(args []uint64) errno {
 	if create := args[4]&1 != 0; !create {
-		return noFile
+		return errNoEntry
 	}
-	little.PutUint32(p.at(args[8], 4), created)
+	littleEndian.PutUint32(p.memoryAt(args[8], 4), createdFile)
 	return success
 }
 
-// fdstatGet takes a file and the address of its type, flags and rights. It describes a pipe.
+// fdstatGet implements fd_fdstat_get(fd, resultAddress). It describes every descriptor as a pipe.
 func (p *instance) fdstatGet(args []uint64) errno {
-	if args[0] > created {
-		return badFile
+	if args[0] > createdFile {
+		return errBadFile
 	}
 	const readWriteAndPoll = 1<<1 | 1<<3 | 1<<6 | 1<<27
-	stat := p.at(args[1], 24)
+	stat := p.memoryAt(args[1], 24)
 	clear(stat)
 	if args[0] == stdin && p.nonblocking {
 		stat[2] = nonblock
 	}
-	little.PutUint64(stat[8:], readWriteAndPoll)
+	littleEndian.PutUint64(stat[8:], readWriteAndPoll)
 	return success
 }
 
-// fdstatSetFlags takes a file and its flags.
+// fdstatSetFlags implements fd_fdstat_set_flags(fd, flags). Only the non-blocking flag of standard
+// input has an effect.
 func (p *instance) fdstatSetFlags(args []uint64) errno {
 	if args[0] == stdin {
 		p.nonblocking = args[1]&nonblock != 0
@@ -312,91 +329,95 @@ func (p *instance) fdstatSetFlags(args []uint64) errno {
 	return success
 }
 
-// transfer calls move with each buffer of a read or a write, and stores how many bytes it moved.
-// The arguments are a file, the address and the number of buffers, and the address of the result.
-func (p *instance) transfer(args []uint64, move func(buffer []byte) int) errno {
+// forEachBuffer calls move with each I/O vector of an fd_read or fd_write, and stores the total of
+// the byte counts that move returns. args holds the descriptor, the address and number of the
+// vectors, and the result address.
+func (p *instance) forEachBuffer(args []uint64, move func(buffer []byte) int) errno {
 	moved := 0
-	for list := p.at(args[1], 8*args[2]); len(list) > 0; list = list[8:] {
-		moved += move(p.at(uint64(little.Uint32(list)), uint64(little.Uint32(list[4:]))))
+	for list := p.memoryAt(args[1], 8*args[2]); len(list) > 0; list = list[8:] {
+		moved += move(p.memoryAt(uint64(littleEndian.Uint32(list)), uint64(littleEndian.Uint32(list[4:]))))
 	}
-	little.PutUint32(p.at(args[3], 4), uint32(moved))
+	littleEndian.PutUint32(p.memoryAt(args[3], 4), uint32(moved))
 	return success
 }
 
+// read implements fd_read for standard input. A blocking read without input ends the step.
 func (p *instance) read(args []uint64) errno {
 	if args[0] != stdin {
-		return badFile
+		return errBadFile
 	}
 	for len(p.stdin) == 0 {
 		if p.nonblocking {
-			return again
+			return errAgain
 		}
 		p.wait(0)
 	}
-	return p.transfer(args, func(buffer []byte) int {
+	return p.forEachBuffer(args, func(buffer []byte) int {
 		n := copy(buffer, p.stdin)
 		p.stdin = p.stdin[n:]
 		return n
 	})
 }
 
+// write implements fd_write for standard output, standard error and created files.
 func (p *instance) write(args []uint64) errno {
-	if args[0] != stdout && args[0] != stderr && args[0] != created {
-		return badFile
+	if args[0] != stdout && args[0] != stderr && args[0] != createdFile {
+		return errBadFile
 	}
-	return p.transfer(args, func(buffer []byte) int {
+	return p.forEachBuffer(args, func(buffer []byte) int {
 		if args[0] != stdout {
 			p.log(buffer)
 		} else if !p.print(buffer) {
-			p.abort(external.TooMuchOutput)
+			p.abort(tooMuchOutput)
 		}
 		return len(buffer)
 	})
 }
 
-// poll takes the addresses of subscriptions and of events, their number, and the address of the
-// number of events. It waits until one of them is due.
+// poll implements poll_oneoff(subscriptions, events, count, resultAddress). It waits, across steps
+// if necessary, until at least one subscription is ready.
 func (p *instance) poll(args []uint64) errno {
 	const subscriptionSize, eventSize, clock, readable = 48, 32, 0, 1
 	if args[2] == 0 {
-		return badValue
+		return errInvalid
 	}
 	called := p.uptime
 	for {
 		due, wake := uint64(0), time.Duration(0)
 		for i := range args[2] {
-			s := p.at(args[0]+i*subscriptionSize, subscriptionSize)
+			s := p.memoryAt(args[0]+i*subscriptionSize, subscriptionSize)
 			switch kind := s[8]; {
 			case kind == readable && len(p.stdin) == 0:
 				continue
 			case kind == clock:
 				if at := p.deadline(s, called); at > p.uptime {
-					if at < waitMost && (wake == 0 || at < wake) {
+					if at < maxTimeout && (wake == 0 || at < wake) {
 						wake = at
 					}
 					continue
 				}
 			}
 			var event [eventSize]byte
-			copy(event[:8], s) // the program's own word
+			copy(event[:8], s) // the subscription's userdata
 			event[10] = s[8]
-			little.PutUint64(event[16:], uint64(len(p.stdin)))
-			copy(p.at(args[1]+due*eventSize, eventSize), event[:])
+			littleEndian.PutUint64(event[16:], uint64(len(p.stdin)))
+			copy(p.memoryAt(args[1]+due*eventSize, eventSize), event[:])
 			due++
 		}
 		if due > 0 {
-			little.PutUint32(p.at(args[3], 4), uint32(due))
+			littleEndian.PutUint32(p.memoryAt(args[3], 4), uint32(due))
 			return success
 		}
 		p.wait(wake)
 	}
 }
 
-// deadline returns the uptime at which the subscription to a clock is due.
+// deadline returns the uptime at which a clock subscription expires. called is the uptime at which
+// poll_oneoff was called.
 func (p *instance) deadline(subscription []byte, called time.Duration) time.Duration {
-	timeout := time.Duration(min(little.Uint64(subscription[24:]), uint64(epoch+2*waitMost)))
+	timeout := time.Duration(min(littleEndian.Uint64(subscription[24:]), uint64(epoch+2*maxTimeout)))
 	if absolute := subscription[40]&1 != 0; absolute {
-		return timeout - p.origin(uint64(little.Uint32(subscription[16:])))
+		return timeout - p.clockOrigin(uint64(littleEndian.Uint32(subscription[16:])))
 	}
 	return called + timeout
 }

@@ -8,104 +8,130 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/external/maelstrom"
 )
 
-// This file turns the requests of clients into messages, and replies into answers.
+// Request is the protocols.Command that a client sends to an external program. It is the body of
+// a Maelstrom message: a JSON object without msg_id.
+//
+// A poll or commit_offsets may have "keys" in place of "offsets". The node then fills in the
+// offsets at which the client's earlier polls of these keys ended, as a Kafka consumer does.
+type Request string
 
-// Open is a request that has not been answered. Its number is its msg_id.
-type Open struct {
+// Describe returns the JSON text of the request.
+func (r Request) Describe() string { return string(r) }
+
+// Answer is the protocols.Result of a Request.
+type Answer struct {
+	// Request is the body of the request as the program received it, without msg_id.
+	Request string
+	// Body is the body of the program's reply.
+	Body string
+}
+
+// Describe returns the JSON text of the reply.
+func (a Answer) Describe() string { return a.Body }
+
+// pendingRequest is a client request that the program has not answered yet.
+type pendingRequest struct {
+	// Number is the request's number, which is also its msg_id.
 	Number uint64
 	Body   string
 }
 
-// Position names a client's place in the log of one key.
-type Position struct {
+// offsetKey identifies one client's consumer offset in the log of one key.
+type offsetKey struct {
 	Client protocols.ClientID
 	Key    string
 }
 
-func (n *Node) onRequest(e protocols.Requested, out *protocols.Effects) {
+// onRequest passes a client's request to the program as a message, or queues it until the program
+// is ready.
+func (n *programNode) onRequest(e protocols.Requested, out *protocols.Effects) {
 	request, ok := e.Command.(Request)
 	if !ok {
 		out.Refuse(e.Client, e.Request, protocols.Unsupported)
 		return
 	}
-	body := n.completed(e.Client, string(request))
-	if n.Open == nil {
-		n.Open, n.Positions = map[protocols.ClientID]Open{}, map[Position]int64{}
+	body := n.fillInOffsets(e.Client, string(request))
+	if n.Pending == nil {
+		n.Pending, n.Offsets = map[protocols.ClientID]pendingRequest{}, map[offsetKey]int64{}
 	}
-	n.Open[e.Client] = Open{e.Request, body}
-	m := Message{fmt.Sprint("c", uint32(e.Client)), n.name(), with(body, "msg_id", strconv.FormatUint(e.Request, 10))}
+	n.Pending[e.Client] = pendingRequest{e.Request, body}
+	m := maelstrom.Message{Src: fmt.Sprint("c", uint32(e.Client)), Dest: n.name(), Body: maelstrom.WithField(body, "msg_id", strconv.FormatUint(e.Request, 10))}
 	if n.Phase != ready {
-		n.Held = append(n.Held, m)
+		n.Queued = append(n.Queued, m)
 		return
 	}
-	n.give(m, out)
+	n.deliver(m, out)
 }
 
-// completed fills in the offsets of a consumer's request: see Request.
-func (n *Node) completed(client protocols.ClientID, body string) string {
-	asked := headOf(body)
-	if asked.Keys == nil || asked.Type != "poll" && asked.Type != "commit_offsets" {
+// fillInOffsets replaces "keys" in a poll or commit_offsets by the client's current offsets. It
+// returns other requests unchanged.
+func (n *programNode) fillInOffsets(client protocols.ClientID, body string) string {
+	request := maelstrom.ParseHeader(body)
+	if request.Keys == nil || request.Type != "poll" && request.Type != "commit_offsets" {
 		return body
 	}
 	offsets := map[string]int64{}
-	for _, key := range asked.Keys {
-		if next := n.Positions[Position{client, key}]; asked.Type == "poll" {
+	for _, key := range request.Keys {
+		if next := n.Offsets[offsetKey{client, key}]; request.Type == "poll" {
 			offsets[key] = next
 		} else if next > 0 {
 			offsets[key] = next - 1
 		}
 	}
-	return `{"type":"` + asked.Type + `","offsets":` + encoded(offsets) + "}"
+	return `{"type":"` + request.Type + `","offsets":` + maelstrom.MustMarshal(offsets) + "}"
 }
 
-// answer takes a message for a client. Like Maelstrom's clients, it ignores any but the reply
-// to the open request.
-func (n *Node) answer(client protocols.ClientID, body string, out *protocols.Effects) {
-	reply := headOf(body)
+// onClientMessage handles a message that a program addressed to a client. Like Maelstrom's clients,
+// it ignores everything but the reply to the pending request.
+func (n *programNode) onClientMessage(client protocols.ClientID, body string, out *protocols.Effects) {
+	reply := maelstrom.ParseHeader(body)
 	if client == 0 {
-		n.greeted(reply, body, out)
+		n.onHandshakeReply(reply, body, out)
 		return
 	}
-	open, waits := n.Open[client]
+	open, waits := n.Pending[client]
 	if !waits || open.Number != reply.InReplyTo {
 		return
 	}
-	delete(n.Open, client)
-	switch asked := headOf(open.Body); {
-	case reply.Type == "error" && refusal(asked, reply) != "":
-		out.Refuse(client, open.Number, refusal(asked, reply))
+	delete(n.Pending, client)
+	switch request := maelstrom.ParseHeader(open.Body); {
+	case reply.Type == "error" && maelstrom.Refusal(request, reply) != "":
+		out.Refuse(client, open.Number, maelstrom.Refusal(request, reply))
 		return
-	case reply.Type != "error" && reply.Type != asked.Type+"_ok":
-		n.halt(out, "answers %s with %s, but the type must be %s_ok or error", open.Body, Abridged(body, 120), asked.Type)
+	case reply.Type != "error" && reply.Type != request.Type+"_ok":
+		n.halt(out, "answers %s with %s, but the type must be %s_ok or error", open.Body, maelstrom.Abridge(body, 120), request.Type)
 		return
-	case asked.Type == "poll":
-		n.consume(client, body)
+	case request.Type == "poll":
+		n.advanceOffsets(client, body)
 	}
-	out.Reply(client, open.Number, Answer{Asked: open.Body, Body: body})
+	out.Reply(client, open.Number, Answer{Request: open.Body, Body: body})
 }
 
-// greeted takes the reply to init or topology.
-func (n *Node) greeted(reply head, body string, out *protocols.Effects) {
-	asked, next := "init", ready
+// onHandshakeReply advances the phase when the program replies to init or topology, and halts the
+// program if the reply is malformed.
+func (n *programNode) onHandshakeReply(reply maelstrom.Header, body string, out *protocols.Effects) {
+	requestType, next := "init", ready
 	switch {
 	case n.Phase == initializing && n.cluster().Topology != "":
-		next = arranging
-	case n.Phase == arranging && reply.InReplyTo == 1, n.Phase == ready:
-		return // a second init_ok does no harm
-	case n.Phase == arranging:
-		asked = "topology"
+		next = configuring
+	case n.Phase == configuring && reply.InReplyTo == 1, n.Phase == ready:
+		return // A duplicate init_ok is harmless.
+	case n.Phase == configuring:
+		requestType = "topology"
 	}
-	if reply.Type != asked+"_ok" || reply.InReplyTo == 0 {
-		n.halt(out, "answers %s with %s, but must send %s_ok with in_reply_to", asked, Abridged(body, 120), asked)
+	if reply.Type != requestType+"_ok" || reply.InReplyTo == 0 {
+		n.halt(out, "answers %s with %s, but must send %s_ok with in_reply_to", requestType, maelstrom.Abridge(body, 120), requestType)
 		return
 	}
 	n.Phase = next
 }
 
-// consume moves a client's positions past what a poll returned. The judge reports what is malformed.
-func (n *Node) consume(client protocols.ClientID, body string) {
+// advanceOffsets moves a client's offsets past the messages in the reply to a poll. It skips
+// malformed entries, which the workload's checker reports.
+func (n *programNode) advanceOffsets(client protocols.ClientID, body string) {
 	var reply struct {
 		Msgs map[string][][2]json.RawMessage
 	}
@@ -113,7 +139,7 @@ func (n *Node) consume(client protocols.ClientID, body string) {
 	for _, key := range slices.Sorted(maps.Keys(reply.Msgs)) {
 		for _, pair := range reply.Msgs[key] {
 			if offset, err := strconv.ParseInt(string(pair[0]), 10, 63); err == nil {
-				n.Positions[Position{client, key}] = max(n.Positions[Position{client, key}], offset+1)
+				n.Offsets[offsetKey{client, key}] = max(n.Offsets[offsetKey{client, key}], offset+1)
 			}
 		}
 	}

@@ -10,35 +10,51 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/external/maelstrom"
 )
 
-// Node is a running program, together with the connections of the clients that ask it.
-type Node struct {
-	Self  protocols.NodeID
+// programNode is a protocols.Node that forwards events to an external process and turns the process's
+// output into effects. It also translates between its clients' requests and Maelstrom's messages.
+type programNode struct {
+	// Self is the node's own ID.
+	Self protocols.NodeID
+	// Phase is the stage of the startup handshake, or halted.
 	Phase string
-	// Inputs counts what the process was given, and Digest is the hash of it all.
+	// Inputs is the number of inputs that the process has received.
 	Inputs uint64
+	// Digest is a hash of all those inputs. It stands in for the state of the process.
 	Digest protocols.Nonce
-	Place  codec.Handle
-	// Clock is the latest reading of the node's clock. Uptime and Wake are as in Input and Output.
-	Clock, Uptime, Wake time.Duration
-	// Log is what the program wrote on standard error when it last ran, Unfinished the line that it
-	// has begun on standard output.
-	Log        []string
-	Unfinished string
-	// Held are messages that wait until the program is ready; Own those that it has sent to itself.
-	Held, Own []Message
-	// Open has the request for whose answer each client waits.
-	Open map[protocols.ClientID]Open
-	// Positions has the offset at which each client's next poll of each key begins.
-	Positions map[Position]int64
-	// Sent counts messages, and Written their bytes.
-	Sent, Written int
-	Second        Second
+	// Position refers to the node's treePosition.
+	Position codec.Handle
+	// Clock is the latest reading of the node's clock.
+	Clock time.Duration
+	// Uptime is the time since the process started.
+	Uptime time.Duration
+	// Wake is the uptime at which the sleep timer fires, or 0 if the timer is not set.
+	Wake time.Duration
+	// Log holds the lines that the program wrote on standard error in its latest step.
+	Log []string
+	// PartialLine is the last line on standard output if its newline has not been written yet.
+	PartialLine string
+	// Queued holds the messages that are queued until the program is ready.
+	Queued []maelstrom.Message
+	// Loopback holds the undelivered messages that the program has sent to itself.
+	Loopback []maelstrom.Message
+	// Pending holds each client's unanswered request.
+	Pending map[protocols.ClientID]pendingRequest
+	// Offsets holds the offset at which each client's next poll of each key begins.
+	Offsets map[offsetKey]int64
+	// Sent is the number of messages that the program has written.
+	Sent int
+	// BytesWritten is the number of bytes that the program has written on standard output.
+	BytesWritten int
+	// Usage is the program's resource use in the current one-second window.
+	Usage usageWindow
 }
 
-// Second is what a program has done since an Uptime, less than a second ago.
-type Second struct {
+// usageWindow counts a program's inputs, output lines and work in a window of at most one second.
+type usageWindow struct {
+	// From is the uptime at which the window began.
 	From                time.Duration
 	Inputs, Lines, Work int
 }
@@ -46,8 +62,8 @@ type Second struct {
 // The phases of a node.
 const (
 	starting     = "starting"
-	initializing = "initializing" // it has been sent init
-	arranging    = "arranging"    // it has been sent topology
+	initializing = "initializing" // waiting for init_ok
+	configuring  = "configuring"  // waiting for topology_ok
 	ready        = "ready"
 	halted       = "halted"
 )
@@ -55,23 +71,25 @@ const (
 // The timers of a node.
 var (
 	startTimer    = protocols.Timer{Name: "start"}
-	patienceTimer = protocols.Timer{Name: "init timeout"}
+	initTimer     = protocols.Timer{Name: "init timeout"}
 	sleepTimer    = protocols.Timer{Name: "sleep"}
-	ownTimer      = protocols.Timer{Name: "message to itself"}
+	loopbackTimer = protocols.Timer{Name: "message to itself"}
 )
 
 const (
-	// patience is how long Maelstrom waits for init_ok.
-	patience = 10 * time.Second
-	// waitLeast keeps a program that sleeps for nanoseconds from taking as many steps.
-	waitLeast = time.Millisecond
-	// What a program may send in a second, in messages, and in its life, in bytes.
-	burstMost   = 50_000
-	writtenMost = 256 << 20
+	// initTimeout is how long Maelstrom waits for init_ok.
+	initTimeout = 10 * time.Second
+	// minSleep is the shortest sleep. It keeps a program that sleeps for nanoseconds from taking a
+	// step every nanosecond.
+	minSleep = time.Millisecond
+	// maxLinesPerSecond limits the messages that a program sends in one second.
+	maxLinesPerSecond = 50_000
+	// maxBytesWritten limits the total standard output of one process.
+	maxBytesWritten = 256 << 20
 )
 
 // Step implements protocols.Node.
-func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+func (n *programNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Phase == halted {
 		return
 	}
@@ -81,93 +99,101 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	n.Clock = now
 	switch e := event.(type) {
 	case protocols.Recovered:
-		// What the program sends at its start must not be lost because others boot after it.
+		// Start the program after all nodes have booted, so that its first messages are not lost.
 		out.SetTimer(startTimer, 0, 0)
 	case protocols.Requested:
 		n.onRequest(e, out)
 	case protocols.Received:
-		n.onMessage(e.Message.(Message), out)
+		n.onMessage(e.Message.(maelstrom.Message), out)
 	case protocols.TimerFired:
 		n.onTimer(e.Timer, out)
 	}
 }
 
-func (n *Node) cluster() *Cluster { return n.Place.Value().(place).cluster }
+func (n *programNode) cluster() *Cluster { return n.Position.Value().(treePosition).cluster }
 
-func (n *Node) name() string { return n.cluster().Names[n.Self-1] }
+func (n *programNode) name() string { return n.cluster().Names[n.Self-1] }
 
-func (n *Node) onMessage(m Message, out *protocols.Effects) {
-	switch client := clientNumber(m.Dest); {
+// onMessage handles a message from another node, which is either a reply for one of this node's
+// clients or input for the program.
+func (n *programNode) onMessage(m maelstrom.Message, out *protocols.Effects) {
+	switch client := maelstrom.ClientNumber(m.Dest); {
 	case client >= 0:
-		n.answer(protocols.ClientID(client), m.Body, out)
+		n.onClientMessage(protocols.ClientID(client), m.Body, out)
 	case n.Phase == starting:
-		n.Held = append(n.Held, m)
+		n.Queued = append(n.Queued, m)
 	default:
-		n.give(m, out)
+		n.deliver(m, out)
 	}
 }
 
-func (n *Node) onTimer(timer protocols.Timer, out *protocols.Effects) {
+// onTimer starts the program, wakes it, delivers its messages to itself, or halts it if the
+// handshake has timed out.
+func (n *programNode) onTimer(timer protocols.Timer, out *protocols.Effects) {
 	switch timer {
 	case startTimer:
 		n.Phase = initializing
-		out.SetTimer(patienceTimer, patience, patience)
-		body := fmt.Sprintf(`{"type":"init","node_id":%q,"node_ids":%s,"msg_id":1}`, n.name(), encoded(n.cluster().Names))
-		n.give(Message{"c0", n.name(), body}, out)
-	case patienceTimer:
-		unanswered := map[string]string{initializing: "init", arranging: "topology"}[n.Phase]
-		if n.Unfinished != "" {
-			n.halt(out, "does not answer %s within %v: it has written `%s`, but no newline", unanswered, patience, Abridged(n.Unfinished, 120))
+		out.SetTimer(initTimer, initTimeout, initTimeout)
+		body := fmt.Sprintf(`{"type":"init","node_id":%q,"node_ids":%s,"msg_id":1}`, n.name(), maelstrom.MustMarshal(n.cluster().Names))
+		n.deliver(maelstrom.Message{Src: "c0", Dest: n.name(), Body: body}, out)
+	case initTimer:
+		unanswered := map[string]string{initializing: "init", configuring: "topology"}[n.Phase]
+		if n.PartialLine != "" {
+			n.halt(out, "does not answer %s within %v: it has written `%s`, but no newline", unanswered, initTimeout, maelstrom.Abridge(n.PartialLine, 120))
 			return
 		}
-		n.halt(out, "does not answer %s within %v; it may have to flush its output", unanswered, patience)
+		n.halt(out, "does not answer %s within %v; it may have to flush its output", unanswered, initTimeout)
 	case sleepTimer:
 		n.Uptime, n.Wake = max(n.Uptime, n.Wake), 0
 		n.run("", out)
-	case ownTimer:
-		own := n.Own
-		n.Own = nil
+	case loopbackTimer:
+		own := n.Loopback
+		n.Loopback = nil
 		for _, m := range own {
-			n.give(m, out)
+			n.deliver(m, out)
 		}
 	}
 }
 
-func (n *Node) give(m Message, out *protocols.Effects) { n.run(m.line(n.Inputs), out) }
+// deliver writes a message to the program's standard input and runs the program.
+func (n *programNode) deliver(m maelstrom.Message, out *protocols.Effects) {
+	n.run(m.Line(n.Inputs), out)
+}
 
-// run lets the process take one step, and carries out what it did.
-func (n *Node) run(line string, out *protocols.Effects) {
+// run executes one step of the process with the given input line, which may be empty, and turns the
+// output into effects.
+func (n *programNode) run(line string, out *protocols.Effects) {
 	if n.Phase == halted {
 		return
 	}
-	p := n.Place.Value().(place)
-	p.at = p.cluster.histories[n.Self-1].step(p.at, Input{Clock: n.Clock, Uptime: n.Uptime, Stdin: line})
+	p := n.Position.Value().(treePosition)
+	p.at = p.cluster.trees[n.Self-1].step(p.at, Input{Clock: n.Clock, Uptime: n.Uptime, Stdin: line})
 	digest := fnv.New64a()
 	fmt.Fprint(digest, uint64(n.Digest), int64(n.Clock), int64(n.Uptime), line)
-	n.Inputs, n.Digest, n.Place, n.Log = n.Inputs+1, protocols.Nonce(digest.Sum64()), codec.HandleOf(p), p.at.log
+	n.Inputs, n.Digest, n.Position, n.Log = n.Inputs+1, protocols.Nonce(digest.Sum64()), codec.HandleOf(p), p.at.log
 	for i := 0; p.cluster.Logs && i < len(n.Log); i++ {
-		out.Note(protocols.Note{Kind: Logged, Text: n.Log[i]})
+		out.Note(protocols.Note{Kind: logNote, Text: n.Log[i]})
 	}
-	did, before := &p.at.output, n.Phase
-	n.charge(did, out)
-	n.read(did.Stdout, out)
+	output, before := &p.at.output, n.Phase
+	n.enforceLimits(output, out)
+	n.processStdout(output.Stdout, out)
 	switch {
 	case n.Phase == halted:
-	case did.Failure != "" && len(n.Log) > 0:
-		n.halt(out, "%s; its log says: %s", did.Failure, lastWords(n.Log))
-	case did.Failure != "":
-		n.halt(out, "%s", did.Failure)
+	case output.Failure != "" && len(n.Log) > 0:
+		n.halt(out, "%s; its log says: %s", output.Failure, crashMessage(n.Log))
+	case output.Failure != "":
+		n.halt(out, "%s", output.Failure)
 	default:
-		n.sleep(did.Wake, out)
+		n.sleep(output.Wake, out)
 		if n.Phase != before {
-			n.proceed(out)
+			n.continueStartup(out)
 		}
 	}
 }
 
 // sleep sets the timer for the time at which the process wants to wake.
-func (n *Node) sleep(wake time.Duration, out *protocols.Effects) {
-	switch wait := max(wake-n.Uptime, waitLeast); {
+func (n *programNode) sleep(wake time.Duration, out *protocols.Effects) {
+	switch wait := max(wake-n.Uptime, minSleep); {
 	case wake == n.Wake:
 	case wake == 0:
 		out.CancelTimer(sleepTimer)
@@ -177,83 +203,86 @@ func (n *Node) sleep(wake time.Duration, out *protocols.Effects) {
 	n.Wake = wake
 }
 
-// proceed gives the program what was waiting for the phase that it has just reached.
-func (n *Node) proceed(out *protocols.Effects) {
-	if c := n.cluster(); n.Phase == arranging {
-		n.give(Message{"c0", n.name(), `{"type":"topology","topology":` + encoded(neighbours(c.Topology, c.Names)) + `,"msg_id":2}`}, out)
+// continueStartup acts on a completed handshake step. It sends the topology if that comes next, and
+// otherwise delivers the queued messages.
+func (n *programNode) continueStartup(out *protocols.Effects) {
+	if c := n.cluster(); n.Phase == configuring {
+		n.deliver(maelstrom.Message{Src: "c0", Dest: n.name(), Body: `{"type":"topology","topology":` + maelstrom.MustMarshal(maelstrom.Neighbours(c.Topology, c.Names)) + `,"msg_id":2}`}, out)
 		return
 	}
-	out.CancelTimer(patienceTimer)
+	out.CancelTimer(initTimer)
 	out.Note(protocols.Note{Kind: protocols.Role, Text: ready})
-	held := n.Held
-	n.Held = nil
-	for _, m := range held {
-		n.give(m, out)
+	queued := n.Queued
+	n.Queued = nil
+	for _, m := range queued {
+		n.deliver(m, out)
 	}
 }
 
-// charge halts a program that does too much. Computing takes no virtual time, so nothing else
-// would slow down a storm of messages.
-func (n *Node) charge(did *Output, out *protocols.Effects) {
-	s := &n.Second
+// enforceLimits adds a step's output to the counters and halts a program that exceeds a limit.
+// Computation takes no virtual time, so nothing else would stop a message storm.
+func (n *programNode) enforceLimits(output *Output, out *protocols.Effects) {
+	s := &n.Usage
 	if n.Uptime-s.From >= time.Second {
-		*s = Second{From: n.Uptime}
+		*s = usageWindow{From: n.Uptime}
 	}
-	s.Inputs, s.Lines, s.Work = s.Inputs+1, s.Lines+strings.Count(did.Stdout, "\n"), s.Work+did.Work
-	n.Written += len(did.Stdout)
+	s.Inputs, s.Lines, s.Work = s.Inputs+1, s.Lines+strings.Count(output.Stdout, "\n"), s.Work+output.Work
+	n.BytesWritten += len(output.Stdout)
 	switch {
-	case s.Lines > burstMost:
-		n.halt(out, "floods the network: it writes more than %d lines within a second", burstMost)
-	case s.Work > WorkMost:
+	case s.Lines > maxLinesPerSecond:
+		n.halt(out, "floods the network: it writes more than %d lines within a second", maxLinesPerSecond)
+	case s.Work > MaxWork:
 		n.halt(out, "floods or is flooded: within a second it handles %d events and sends %d messages, which is more than a processor can compute",
 			s.Inputs, s.Lines)
-	case n.Written > writtenMost:
-		n.halt(out, "floods the network: it has written more than %d MiB", writtenMost>>20)
-	case len(n.Unfinished) > OutputMost:
-		n.halt(out, "floods its output: it writes more than %d MiB without a newline", OutputMost>>20)
+	case n.BytesWritten > maxBytesWritten:
+		n.halt(out, "floods the network: it has written more than %d MiB", maxBytesWritten>>20)
+	case len(n.PartialLine) > MaxOutput:
+		n.halt(out, "floods its output: it writes more than %d MiB without a newline", MaxOutput>>20)
 	}
 }
 
-// read takes what the program wrote on standard output.
-func (n *Node) read(written string, out *protocols.Effects) {
-	for rest := n.Unfinished + written; n.Phase != halted; {
-		line, after, whole := strings.Cut(rest, "\n")
-		if !whole {
-			n.Unfinished = rest
+// processStdout sends each complete line of the program's output as a message, and halts the
+// program if a line is not a message.
+func (n *programNode) processStdout(written string, out *protocols.Effects) {
+	for rest := n.PartialLine + written; n.Phase != halted; {
+		line, after, complete := strings.Cut(rest, "\n")
+		if !complete {
+			n.PartialLine = rest
 			return
 		}
-		if m, ok := parse(line); ok {
+		if m, ok := maelstrom.Parse(line); ok {
 			n.send(m, out)
 		} else {
-			n.halt(out, "writes `%s`, which is not a JSON message with src, dest and body; logs belong on standard error", Abridged(line, 120))
+			n.halt(out, "writes `%s`, which is not a JSON message with src, dest and body; logs belong on standard error", maelstrom.Abridge(line, 120))
 		}
 		rest = after
 	}
 }
 
 // send routes a message that the program wrote.
-func (n *Node) send(m Message, out *protocols.Effects) {
+func (n *programNode) send(m maelstrom.Message, out *protocols.Effects) {
 	n.Sent++
 	switch to := n.route(m.Dest); {
 	case to == 0 || n.route(m.Src) == 0:
 		n.halt(out, "sends %s from %s to %s, but the nodes are %s (in a scenario, `cluster: {nodes: [n0, n1, n2]}` names them)",
-			Abridged(m.Body, 120), strconv.Quote(Abridged(m.Src, 40)), strconv.Quote(Abridged(m.Dest, 40)), strings.Join(n.cluster().Names, ", "))
+			maelstrom.Abridge(m.Body, 120), strconv.Quote(maelstrom.Abridge(m.Src, 40)), strconv.Quote(maelstrom.Abridge(m.Dest, 40)), strings.Join(n.cluster().Names, ", "))
 	case to != n.Self:
 		out.Send(to, m)
-	case clientNumber(m.Dest) >= 0:
-		n.answer(protocols.ClientID(clientNumber(m.Dest)), m.Body, out)
+	case maelstrom.ClientNumber(m.Dest) >= 0:
+		n.onClientMessage(protocols.ClientID(maelstrom.ClientNumber(m.Dest)), m.Body, out)
 	default:
-		if n.Own = append(n.Own, m); len(n.Own) == 1 {
-			out.SetTimer(ownTimer, waitLeast, waitLeast)
+		if n.Loopback = append(n.Loopback, m); len(n.Loopback) == 1 {
+			out.SetTimer(loopbackTimer, minSleep, minSleep)
 		}
 	}
 }
 
-// route returns the node to which messages for a name go, 0 if nobody has the name.
-func (n *Node) route(name string) protocols.NodeID {
+// route returns the node that handles messages for a node, client or service name, or 0 if the name
+// is unknown.
+func (n *programNode) route(name string) protocols.NodeID {
 	c := n.cluster()
-	switch client := clientNumber(name); {
-	case isService(name):
+	switch client := maelstrom.ClientNumber(name); {
+	case maelstrom.IsService(name):
 		return protocols.NodeID(len(c.Names) + 1)
 	case client == 0:
 		return n.Self
@@ -263,11 +292,12 @@ func (n *Node) route(name string) protocols.NodeID {
 	return protocols.NodeID(slices.Index(c.Names, name) + 1)
 }
 
-// halt ends the program for good. The text has the program as its subject.
-func (n *Node) halt(out *protocols.Effects, format string, args ...any) {
-	n.cluster().histories[n.Self-1].stop()
-	n.Phase, n.Unfinished, n.Held, n.Own = halted, "", nil, nil
-	for _, timer := range []protocols.Timer{patienceTimer, sleepTimer, ownTimer} {
+// halt stops the program permanently and emits a Halted note. format completes the sentence "the
+// program …".
+func (n *programNode) halt(out *protocols.Effects, format string, args ...any) {
+	n.cluster().trees[n.Self-1].stop()
+	n.Phase, n.PartialLine, n.Queued, n.Loopback = halted, "", nil, nil
+	for _, timer := range []protocols.Timer{initTimer, sleepTimer, loopbackTimer} {
 		out.CancelTimer(timer)
 	}
 	out.Note(protocols.Note{Kind: protocols.Halted, Text: "the program " + fmt.Sprintf(format, args...)})

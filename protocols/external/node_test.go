@@ -10,43 +10,46 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/external/maelstrom"
 )
 
-// script is a program that answers init, and any other input by a function of all inputs so far.
-type script struct {
+// fakeProgram is a program that answers init, and any other input by a function of all inputs so far.
+type fakeProgram struct {
 	does           func(given []string) Output
 	started, steps int
 }
 
-type scripted struct {
-	*script
+type fakeProcess struct {
+	*fakeProgram
 	given []string
 }
 
-func (s *script) Start(uint64) Process {
+func (s *fakeProgram) Start(uint64) Process {
 	s.started++
-	return &scripted{script: s}
+	return &fakeProcess{fakeProgram: s}
 }
 
-func (p *scripted) Stop() {}
+func (p *fakeProcess) Stop() {}
 
-func (p *scripted) Step(in Input) Output {
+func (p *fakeProcess) Step(in Input) Output {
 	if p.steps++; strings.Contains(in.Stdin, `"init"`) {
-		return says("c0", `{"type":"init_ok","in_reply_to":1}`)
+		return outputTo("c0", `{"type":"init_ok","in_reply_to":1}`)
 	}
 	p.given = append(p.given, in.Stdin)
 	return p.does(p.given)
 }
 
-func says(to, body string) Output { return Output{Stdout: Message{"n1", to, body}.line(0)} }
+func outputTo(to, body string) Output {
+	return Output{Stdout: maelstrom.Message{Src: "n1", Dest: to, Body: body}.Line(0)}
+}
 
 func step(n protocols.Node, event protocols.Event) (out protocols.Effects) {
 	n.Step(time.Second, event, &out)
 	return out
 }
 
-// booted returns the first of two nodes; client 1 asks it, and client 2 the other.
-func booted(s *script) protocols.Node {
+// bootNode returns the first of two nodes; client 1 asks it, and client 2 the other.
+func bootNode(s *fakeProgram) protocols.Node {
 	c := &Cluster{Program: s, Names: []string{"n1", "n2"}, Homes: []protocols.NodeID{1, 2}}
 	n, _ := c.Protocol().New(protocols.Config{Self: 1})
 	step(n, protocols.Recovered{})
@@ -54,39 +57,39 @@ func booted(s *script) protocols.Node {
 	return n
 }
 
-func hears(body string) protocols.Event {
-	return protocols.Received{From: 2, Message: Message{"n2", "n1", body}}
+func messageFromPeer(body string) protocols.Event {
+	return protocols.Received{From: 2, Message: maelstrom.Message{Src: "n2", Dest: "n1", Body: body}}
 }
 
 func TestCopiesRunAgainOnlyWhereTheyDiverge(t *testing.T) {
-	s := &script{does: func(given []string) Output {
-		return says("n2", fmt.Sprintf(`{"a":%d}`, strings.Count(strings.Join(given, ""), `"a"`)))
+	s := &fakeProgram{does: func(given []string) Output {
+		return outputTo("n2", fmt.Sprintf(`{"a":%d}`, strings.Count(strings.Join(given, ""), `"a"`)))
 	}}
 	c, err := codec.NewCodec(Description().Types)
 	if err != nil {
 		t.Fatal(err)
 	}
-	original := booted(s)
-	step(original, hears(`{"a":1}`))
+	original := bootNode(s)
+	step(original, messageFromPeer(`{"a":1}`))
 	same, other := c.Clone(original).(protocols.Node), c.Clone(original).(protocols.Node)
-	want := step(original, hears(`{"a":2}`))
-	if got := step(same, hears(`{"a":2}`)); !reflect.DeepEqual(got, want) || s.steps != 3 || len(codec.Diff(original, same)) > 0 {
+	want := step(original, messageFromPeer(`{"a":2}`))
+	if got := step(same, messageFromPeer(`{"a":2}`)); !reflect.DeepEqual(got, want) || s.steps != 3 || len(codec.Diff(original, same)) > 0 {
 		t.Errorf("a copy with the same input does %v, want %v; the program took %d steps", got, want, s.steps)
 	}
-	if got := fmt.Sprint(step(other, hears(`{"b":2}`))); !strings.Contains(got, `{"a":1}`) || s.started != 2 {
+	if got := fmt.Sprint(step(other, messageFromPeer(`{"b":2}`))); !strings.Contains(got, `{"a":1}`) || s.started != 2 {
 		t.Errorf("a copy with other input does %v, after %d starts", got, s.started)
 	}
 	if string(c.Canonical(original)) == string(c.Canonical(other)) {
 		t.Error("nodes with different inputs have equal states")
 	}
-	if got := fmt.Sprint(step(original, hears(`{"a":3}`))); !strings.Contains(got, `{"a":3}`) {
+	if got := fmt.Sprint(step(original, messageFromPeer(`{"a":3}`))); !strings.Contains(got, `{"a":3}`) {
 		t.Errorf("the original then does %v", got)
 	}
 }
 
 func TestOutputBecomesEffects(t *testing.T) {
 	const cas = `{"type":"cas","key":1}`
-	reply := func(fields string) Output { return says("c1", `{"in_reply_to":7,`+fields+`}`) }
+	reply := func(fields string) Output { return outputTo("c1", `{"in_reply_to":7,`+fields+`}`) }
 	for _, c := range []struct {
 		does Output
 		want string // in the effects
@@ -96,31 +99,31 @@ func TestOutputBecomesEffects(t *testing.T) {
 		{reply(`"type":"error","code":11,"text":"no leader"`), "Refusal:temporarily-unavailable (no leader)"},
 		{reply(`"type":"error","code":13`), "Refusal:" + protocols.Indefinite},
 		{reply(`"type":"error"`), "Refusal:" + protocols.Indefinite},
-		{says("c1", `{"type":"cas_ok","in_reply_to":6}`), "[]"},
-		{says("c2", `{}`), "To:2"},
-		{says("seq-kv", `{}`), "To:3"},
-		{says("n1", `{}`), ownTimer.Name},
+		{outputTo("c1", `{"type":"cas_ok","in_reply_to":6}`), "[]"},
+		{outputTo("c2", `{}`), "To:2"},
+		{outputTo("seq-kv", `{}`), "To:3"},
+		{outputTo("n1", `{}`), loopbackTimer.Name},
 		{Output{Wake: time.Microsecond}, "Min:1ms"},
 		{Output{Stdout: `{"src":`}, "[]"},
 		{reply(`"type":"read_ok"`), "the type must be cas_ok or error"},
-		{says("n0", `{}`), `to "n0", but the nodes are n1, n2`},
-		{says("n2", `7`), "not a JSON message"},
-		{Output{Stdout: strings.Repeat(says("n2", `{}`).Stdout, burstMost)}, "floods the network"},
-		{Output{Work: WorkMost + 1}, "more than a processor can compute"},
+		{outputTo("n0", `{}`), `to "n0", but the nodes are n1, n2`},
+		{outputTo("n2", `7`), "not a JSON message"},
+		{Output{Stdout: strings.Repeat(outputTo("n2", `{}`).Stdout, maxLinesPerSecond)}, "floods the network"},
+		{Output{Work: MaxWork + 1}, "more than a processor can compute"},
 		{Output{Failure: "traps", Stderr: "thread 'main' panicked at a.rs:1:\nno\nnote: …\n"}, "traps; its log says: thread 'main' panicked at a.rs:1: no}"},
 	} {
-		n := booted(&script{does: func([]string) Output { return c.does }})
+		n := bootNode(&fakeProgram{does: func([]string) Output { return c.does }})
 		if got := fmt.Sprintf("%+v", step(n, protocols.Requested{Client: 1, Request: 7, Command: Request(cas)})); !strings.Contains(got, c.want) {
 			t.Errorf("%.100v gives %.300s, want %s", c.does, got, c.want)
 		}
 	}
 }
 
-func TestConsumersGoOnWhereTheyStopped(t *testing.T) {
+func TestPollsContinueAtTheLastOffset(t *testing.T) {
 	var last string
-	n := booted(&script{does: func(given []string) Output {
+	n := bootNode(&fakeProgram{does: func(given []string) Output {
 		last = given[len(given)-1]
-		return says("c1", `{"type":"poll_ok","in_reply_to":1,"msgs":{"a":[[10,1],[20,2]]}}`)
+		return outputTo("c1", `{"type":"poll_ok","in_reply_to":1,"msgs":{"a":[[10,1],[20,2]]}}`)
 	}})
 	for i, want := range []string{`"poll","offsets":{"a":0,"b":0}`, `"poll","offsets":{"a":21,"b":0}`, `"commit_offsets","offsets":{"a":20}`} {
 		kind, _, _ := strings.Cut(want, ",")
@@ -138,26 +141,26 @@ func TestTopologies(t *testing.T) {
 		"tree":  "map[a:[b c] b:[a d e] c:[a] d:[b] e:[b]]",
 		"total": "map[a:[b c d e] b:[a c d e] c:[a b d e] d:[a b c e] e:[a b c d]]",
 	} {
-		if got := fmt.Sprint(neighbours(topology, strings.Split("abcde", ""))); got != want {
+		if got := fmt.Sprint(maelstrom.Neighbours(topology, strings.Split("abcde", ""))); got != want {
 			t.Errorf("%s is %s", topology, got)
 		}
 	}
 }
 
-// ask returns the reply of a service.
-func ask(s *Services, client, service, format string, args ...any) string {
-	out := step(s, protocols.Received{From: 1, Message: Message{client, service, fmt.Sprintf(format, args...)}})
-	return out[0].(protocols.Send).Message.(Message).Body
+// callService returns the reply of a service.
+func callService(s *servicesNode, client, service, format string, args ...any) string {
+	out := step(s, protocols.Received{From: 1, Message: maelstrom.Message{Src: client, Dest: service, Body: fmt.Sprintf(format, args...)}})
+	return out[0].(protocols.Send).Message.(maelstrom.Message).Body
 }
 
 // read returns the value of the key 1, 0 if it has none.
-func read(s *Services, client, service string) (value int) {
-	fmt.Sscanf(ask(s, client, service, `{"type":"read","key":1}`), `{"type":"read_ok","value":%d`, &value)
+func read(s *servicesNode, client, service string) (value int) {
+	fmt.Sscanf(callService(s, client, service, `{"type":"read","key":1}`), `{"type":"read_ok","value":%d`, &value)
 	return value
 }
 
 // While n1 counts, n1 and n2 read. Each store must show exactly the anomalies that it allows.
-func TestStoresAreAsWeakAsTheyMayBe(t *testing.T) {
+func TestStoresShowTheAnomaliesTheyAllow(t *testing.T) {
 	for service, want := range map[string][]string{
 		"lin-kv": nil,
 		"seq-kv": {"stale"},
@@ -172,7 +175,7 @@ func TestStoresAreAsWeakAsTheyMayBe(t *testing.T) {
 		for seed := range uint64(20) {
 			s, before, last := newServices(seed), 0, 0
 			for value := 1; value <= 50; value++ {
-				ask(s, "n1", service, `{"type":"write","key":1,"value":%d}`, value)
+				callService(s, "n1", service, `{"type":"write","key":1,"value":%d}`, value)
 				note("own write unseen", read(s, "n1", service) != value)
 				now := read(s, "n2", service)
 				note("stale", now != value)
@@ -205,7 +208,7 @@ func TestRequestsToServices(t *testing.T) {
 		{"lin-kv", `"read","key":"k"`, `"value":null`},
 		{"seq-kv", `"read","key":"k"`, `"code":20`},
 	} {
-		if got := ask(s, "n1", c[0], `{"type":%s}`, c[1]); !strings.Contains(got, c[2]) {
+		if got := callService(s, "n1", c[0], `{"type":%s}`, c[1]); !strings.Contains(got, c[2]) {
 			t.Errorf("%s answers %s with %s, want %s", c[0], c[1], got, c[2])
 		}
 	}

@@ -1,161 +1,163 @@
 package external
 
 import (
-	"fmt"
 	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
 )
 
-// Program is something that can be run as a node.
+// Program is an executable that can be started any number of times to act as a node.
 type Program interface {
-	// Start returns a process that begins to run with its first Step. The seed decides its
-	// random numbers.
+	// Start returns a new process, which begins to run at its first Step. seed determines the
+	// process's random numbers.
 	Start(seed uint64) Process
 }
 
 // Process is a running Program.
 type Process interface {
-	// Step moves the clocks, adds to standard input, and lets the process run until it waits.
-	// It is not called again after a Failure.
+	// Step advances the clocks, appends to standard input, and runs the process until it waits.
+	// Step is not called again after it has returned an Output with a Failure.
 	Step(Input) Output
-	// Stop ends the process and frees what it holds.
+	// Stop ends the process and releases its resources.
 	Stop()
 }
 
-// Input is what a process is given in one step.
+// Input is the time and the data that a process receives in one step.
 type Input struct {
-	// Clock is the node's clock, which may jump. Uptime is the time since the process started,
-	// and never decreases.
-	Clock, Uptime time.Duration
+	// Clock is the node's wall clock, which may jump.
+	Clock time.Duration
+	// Uptime is the time since the process started. It never decreases.
+	Uptime time.Duration
 	// Stdin is one line with its newline, or "" if only time has passed.
 	Stdin string
 }
 
-// Output is what a process did in one step.
+// Output is the result of one step of a process.
 type Output struct {
-	// Stdout has at most OutputMost bytes. Stderr may lack its middle.
-	Stdout, Stderr string
-	// Wake is the Uptime at which it wants to run again, 0 if it waits only for input.
+	// Stdout is the text written to standard output, at most MaxOutput bytes.
+	Stdout string
+	// Stderr is the text written to standard error. The middle of a long text may be omitted.
+	Stderr string
+	// Wake is the Input.Uptime at which the process wants to run again, or 0 if it waits only for
+	// input.
 	Wake time.Duration
-	// Work is how much it computed, in calls and turns of loops; 0 if that is not known.
+	// Work is the number of function calls and loop iterations executed, or 0 if it is unknown.
 	Work int
-	// Failure says why it cannot go on, with the program as subject: "exits with code 1".
+	// Failure says why the process cannot continue, or is "" if it can. The text completes the
+	// sentence "The program …", as in "exits with code 1".
 	Failure string
 }
 
-// Limits of a process, in bytes: what it writes in one step, and its memory.
+// These are the resource limits of a process.
 const (
-	OutputMost = 16 << 20
-	MemoryMost = 256 << 20
+	// MaxOutput is the number of bytes that a process may write to standard output in one step.
+	MaxOutput = 16 << 20
+	// MaxMemory is the number of bytes of memory that a process may use.
+	MaxMemory = 256 << 20
+	// MaxWork limits Output.Work, both per step and per second of virtual time. A processor needs
+	// up to a few seconds for that much work.
+	MaxWork = 100_000_000
 )
 
-// WorkMost is the Work that a process may do in one step, and in one second of virtual time. It
-// takes a processor up to a few seconds.
-const WorkMost = 100_000_000
+// logNote is the kind of note whose Text is a line that a program wrote on standard error.
+const logNote protocols.NoteKind = "log"
 
-// The failures of a process that exceeds them.
-const (
-	TooMuchOutput = "floods its output: it writes more than 16 MiB at once"
-	TooMuchMemory = "grows without bound: it needs more than 256 MiB of memory"
-)
-
-// Name is what the protocol is called, and ServicesName the node that hosts the services.
-const (
-	Name         = "maelstrom"
-	ServicesName = "services"
-)
-
-// Logged is the kind of note whose Text is a line that a program wrote on standard error.
-const Logged protocols.NoteKind = "log"
-
-// Cluster is the nodes of one run.
+// Cluster configures the nodes that run an external program in one run, and owns their processes.
 type Cluster struct {
+	// Program is the program that every node runs.
 	Program Program
-	// Names are those of the nodes that run the program; the services follow as the last node.
+	// Names holds the names of the nodes that run the program, in order of ID. The node that hosts
+	// Maelstrom's services has the next ID.
 	Names []string
-	// Homes holds the node that each client asks: client i+1 asks Homes[i].
+	// Homes holds the node to which each client sends its requests: client i+1 uses Homes[i].
 	Homes []protocols.NodeID
-	// Topology, if not "", is one of Topologies, which nodes are sent after `init`.
+	// Topology is "grid", "line", "total" or "tree" if the nodes should receive a `topology`
+	// message after `init`, and otherwise "".
 	Topology string
-	// Logs has nodes note what their programs log.
+	// Logs makes the nodes emit a note for each line that their program writes on standard error.
 	Logs bool
-	// Seed decides the random numbers of programs and services.
+	// Seed determines the random numbers of programs and services.
 	Seed uint64
 
-	histories []history // by node
+	trees []inputTree // indexed by node ID - 1
 }
 
-// Description returns the protocol without a way to make nodes.
+// Description returns the name, types and invariants of the protocol. Its field New is nil; use
+// Cluster.Protocol to create nodes.
 func Description() protocols.Protocol {
 	return protocols.Protocol{
-		Name:    Name,
+		Name:    "maelstrom",
 		Summary: "a program that speaks Maelstrom's protocol",
 		Links:   protocols.Datagram,
 		Types: protocols.Types{
-			"external.Node":     &Node{},
-			"external.Services": &Services{},
-			"external.Message":  Message{},
-			"external.Request":  Request(""),
-			"external.Answer":   Answer{},
-			"external.conduct":  &conduct{},
+			"external.Node":        &programNode{},
+			"external.Services":    &servicesNode{},
+			"external.Message":     maelstrom.Message{},
+			"external.Request":     Request(""),
+			"external.Answer":      Answer{},
+			"external.haltWatcher": &haltWatcher{},
 		},
 		Lab: protocols.Lab{
 			SummaryFields: []string{"phase=Phase", "inputs=Inputs", "sent=Sent"},
-			// Nothing is known of how many nodes a program needs.
-			CanProgress: func(_ map[string]string, members, whole []protocols.NodeID) bool { return len(whole) == len(members) },
-			OtherNotes:  []protocols.NoteKind{protocols.Role, protocols.Halted, Logged},
+			// The program's quorum size is unknown, so progress is required only if all nodes are healthy.
+			CanProgress: func(_ map[string]string, members, healthy []protocols.NodeID) bool {
+				return len(healthy) == len(members)
+			},
+			OtherNotes: []protocols.NoteKind{protocols.Role, protocols.Halted, logNote},
 			Invariants: []protocols.Invariant{{
-				Name:       WellBehaved,
+				Name:       wellBehaved,
 				Statement:  "A program answers init, keeps running, waits between events, stays within its memory, and writes only messages, in moderation.",
 				Source:     "Kingsbury: Maelstrom, doc/protocol.md",
 				Notes:      []protocols.NoteKind{protocols.Role, protocols.Halted},
-				NewWatcher: func() protocols.Watcher { return &conduct{} },
+				NewWatcher: func() protocols.Watcher { return &haltWatcher{} },
 			}},
 		},
 	}
 }
 
-// Protocol returns the protocol whose nodes are those of the cluster.
+// Protocol returns a protocol whose nodes run the cluster's program. Call it once per Cluster, and
+// call Stop when the run is over.
 func (c *Cluster) Protocol() protocols.Protocol {
-	c.histories = make([]history, len(c.Names))
+	c.trees = make([]inputTree, len(c.Names))
 	p := Description()
 	p.New = func(config protocols.Config) (protocols.Node, error) {
 		if int(config.Self) > len(c.Names) {
 			return newServices(c.Seed), nil
 		}
-		h := &c.histories[config.Self-1]
-		h.program, h.seed = c.Program, scramble(scramble(c.Seed)+uint64(config.Self))
-		return &Node{Self: config.Self, Phase: starting, Place: codec.HandleOf(place{c, &h.root})}, nil
+		h := &c.trees[config.Self-1]
+		h.program, h.seed = c.Program, splitMix64(splitMix64(c.Seed)+uint64(config.Self))
+		return &programNode{Self: config.Self, Phase: starting, Position: codec.HandleOf(treePosition{c, &h.root})}, nil
 	}
 	return p
 }
 
-// Stop ends all processes. The nodes can still step: they start new ones if they have to.
+// Stop ends all running processes. The nodes remain usable, and start new processes when they need
+// them.
 func (c *Cluster) Stop() {
-	for i := range c.histories {
-		c.histories[i].stop()
+	for i := range c.trees {
+		c.trees[i].stop()
 	}
 }
 
-// WellBehaved is the invariant that a bad program violates.
-const WellBehaved = "well-behaved"
+// wellBehaved names the invariant that a program violates when its node has to halt it.
+const wellBehaved = "well-behaved"
 
-// conduct watches WellBehaved.
-type conduct struct{}
+// haltWatcher checks the invariant well-behaved by reporting every Halted note as a violation.
+type haltWatcher struct{}
 
 // Observe implements protocols.Watcher.
-func (*conduct) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
-	if said.Kind == protocols.Halted {
-		return true, i18n.Plain(fmt.Sprintf("at %v, on %s, %s", said.Time, said.Name, said.Text))
+func (*haltWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	if note.Kind == protocols.Halted {
+		return true, i18n.New("external.halted", "Time", note.Time, "Node", note.Name, "Reason", note.Text)
 	}
 	return true, i18n.Message{}
 }
 
-// scramble is the output function of SplitMix64 (Steele, Lea and Flood, 2014).
-func scramble(z uint64) uint64 {
+// splitMix64 is the output function of SplitMix64 (Steele, Lea and Flood, 2014).
+func splitMix64(z uint64) uint64 {
 	z += 0x9e3779b97f4a7c15
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb

@@ -7,53 +7,57 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/external/maelstrom"
 )
 
-// Services is the node that hosts Maelstrom's services (doc/services.md). The weak ones use
-// their freedom as Maelstrom's do (src/maelstrom/service.clj). Keys and values are canonical
-// JSON, and "" is the value of an absent key.
-type Services struct {
+// servicesNode is the node that hosts Maelstrom's services (doc/services.md). The weakly consistent
+// stores show the same anomalies as Maelstrom's (src/maelstrom/service.clj). Keys and values are
+// canonical JSON, and "" is the value of an absent key.
+type servicesNode struct {
+	// Random is the state of the random number generator.
 	Random protocols.Nonce
-	// Linearizable is lin-kv, and Timestamp the next answer of lin-tso.
+	// Linearizable holds the contents of lin-kv.
 	Linearizable map[string]string
-	Timestamp    uint64
-	// Sequential has the recent versions of each key of seq-kv, the oldest first. Latest numbers
-	// the states of the whole store, and Seen has the state that each client used last.
-	Sequential map[string][]Version
-	Latest     uint64
-	Seen       map[string]uint64
-	// Eventual has, for each key of lww-kv, the version at each replica, and Places its index
-	// there. Clocks are the replicas' Lamport clocks.
-	Eventual [][replicas]Version
-	Places   map[string]int
-	Clocks   [replicas]uint64
+	// Timestamp is the next reply of lin-tso.
+	Timestamp uint64
+	// Sequential holds the recent versions of each key of seq-kv, oldest first.
+	Sequential map[string][]keyVersion
+	// Latest is the number of the newest state of seq-kv. Every change creates a state.
+	Latest uint64
+	// LastUsed holds the number of the state of seq-kv that each client used last.
+	LastUsed map[string]uint64
+	// Eventual holds, for each key of lww-kv, the version at each replica.
+	Eventual [][replicas]keyVersion
+	// KeyIndex maps a key of lww-kv to its index in Eventual.
+	KeyIndex map[string]int
+	// Clocks holds the Lamport clock of each replica of lww-kv.
+	Clocks [replicas]uint64
 }
 
-// Version is a value with the state, or the timestamp, from which it holds.
-type Version struct {
+// keyVersion is one value of a key in seq-kv or lww-kv.
+type keyVersion struct {
+	// Since is the state number (seq-kv) or Lamport timestamp (lww-kv) of the write.
 	Since uint64
+	// Value is canonical JSON, or "" if the key is absent.
 	Value string
 }
 
 const (
 	// pastStates is how many states of seq-kv a client may use, the latest included.
 	pastStates = 32
-	replicas   = 5
+	// replicas is the number of replicas of lww-kv.
+	replicas = 5
 )
 
-func isService(name string) bool {
-	return name == "lin-kv" || name == "seq-kv" || name == "lww-kv" || name == "lin-tso"
-}
-
-func newServices(seed uint64) *Services {
-	return &Services{
+func newServices(seed uint64) *servicesNode {
+	return &servicesNode{
 		Random: protocols.Nonce(seed), Linearizable: map[string]string{},
-		Sequential: map[string][]Version{}, Seen: map[string]uint64{}, Places: map[string]int{},
+		Sequential: map[string][]keyVersion{}, LastUsed: map[string]uint64{}, KeyIndex: map[string]int{},
 	}
 }
 
-// access is a request to a service.
-type access struct {
+// serviceRequest is the decoded body of a request to a service.
+type serviceRequest struct {
 	Type                 string
 	ID                   json.RawMessage `json:"msg_id"`
 	Key, Value, From, To json.RawMessage
@@ -61,56 +65,59 @@ type access struct {
 }
 
 // Step implements protocols.Node.
-func (s *Services) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+func (s *servicesNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	received, is := event.(protocols.Received)
 	if !is {
 		return
 	}
-	m := received.Message.(Message)
-	var a access
-	_ = json.Unmarshal([]byte(m.Body), &a) // a field of the wrong type counts as missing
+	m := received.Message.(maelstrom.Message)
+	var a serviceRequest
+	_ = json.Unmarshal([]byte(m.Body), &a) // A field of the wrong type counts as missing.
 	var reply string
-	switch key := Canonical(a.Key); {
+	switch key := maelstrom.CanonicalJSON(a.Key); {
 	case m.Dest == "lin-tso" && a.Type == "ts":
 		reply = fmt.Sprintf(`{"type":"ts_ok","ts":%d}`, s.Timestamp)
 		s.Timestamp++
 	case m.Dest == "lin-tso" || a.Type != "read" && a.Type != "write" && a.Type != "cas":
-		reply = failure(notSupported, m.Dest+" has no request of type "+a.Type)
+		reply = errorBody(maelstrom.NotSupported, m.Dest+" has no request of type "+a.Type)
 	case m.Dest == "lin-kv":
 		s.Linearizable[key], reply = a.apply(s.Linearizable[key])
 	case m.Dest == "seq-kv":
-		reply = s.sequential(m.Src, key, &a)
+		reply = s.serveSequential(m.Src, key, &a)
 	default:
-		reply = s.eventual(key, &a)
+		reply = s.serveEventual(key, &a)
 	}
-	out.Send(received.From, Message{m.Dest, m.Src, with(reply, "in_reply_to", Canonical(a.ID))})
+	out.Send(received.From, maelstrom.Message{Src: m.Dest, Dest: m.Src, Body: maelstrom.WithField(reply, "in_reply_to", maelstrom.CanonicalJSON(a.ID))})
 }
 
-func failure(code int, text string) string {
-	return fmt.Sprintf(`{"type":"error","code":%d,"text":%s}`, code, encoded(text))
+// errorBody returns the body of a Maelstrom error reply.
+func errorBody(code int, text string) string {
+	return fmt.Sprintf(`{"type":"error","code":%d,"text":%s}`, code, maelstrom.MustMarshal(text))
 }
 
-// apply returns the value of a key after a read, write or cas, and the reply.
-func (a *access) apply(value string) (after, reply string) {
+// apply executes a read, write or cas on a key's value, and returns the new value and the body of
+// the reply.
+func (a *serviceRequest) apply(value string) (after, reply string) {
 	switch {
 	case a.Type == "write":
-		return Canonical(a.Value), `{"type":"write_ok"}`
+		return maelstrom.CanonicalJSON(a.Value), `{"type":"write_ok"}`
 	case value == "" && (a.Type == "read" || !a.Create):
-		return value, failure(keyDoesNotExist, "key does not exist")
+		return value, errorBody(maelstrom.KeyDoesNotExist, "key does not exist")
 	case a.Type == "read":
 		return value, `{"type":"read_ok","value":` + value + "}"
-	case value != "" && value != Canonical(a.From):
-		return value, failure(preconditionFailed, "current value "+value+" is not "+Canonical(a.From))
+	case value != "" && value != maelstrom.CanonicalJSON(a.From):
+		return value, errorBody(maelstrom.PreconditionFailed, "current value "+value+" is not "+maelstrom.CanonicalJSON(a.From))
 	}
-	return Canonical(a.To), `{"type":"cas_ok"}`
+	return maelstrom.CanonicalJSON(a.To), `{"type":"cas_ok"}`
 }
 
-// sequential executes a request in a random state between the client's last and the latest. That
-// keeps one total order only if it changes nothing there; otherwise it goes to the latest state.
-func (s *Services) sequential(client, key string, a *access) string {
+// serveSequential executes a request to seq-kv in a random state between the client's previous
+// state and the latest. A request that would change that state is executed in the latest state
+// instead, which preserves a single total order.
+func (s *servicesNode) serveSequential(client, key string, a *serviceRequest) string {
 	oldest := s.Latest - min(s.Latest, pastStates-1)
-	from := max(s.Seen[client], oldest)
-	chosen := from + s.below(s.Latest-from+1)
+	from := max(s.LastUsed[client], oldest)
+	chosen := from + s.randomBelow(s.Latest-from+1)
 	versions, then, now := s.Sequential[key], "", ""
 	for _, v := range versions {
 		if now = v.Value; v.Since <= chosen {
@@ -118,7 +125,7 @@ func (s *Services) sequential(client, key string, a *access) string {
 		}
 	}
 	if after, reply := a.apply(then); after == then {
-		s.Seen[client] = chosen
+		s.LastUsed[client] = chosen
 		return reply
 	}
 	for len(versions) > 1 && versions[1].Since <= oldest {
@@ -126,14 +133,14 @@ func (s *Services) sequential(client, key string, a *access) string {
 	}
 	after, reply := a.apply(now)
 	s.Latest++
-	s.Sequential[key], s.Seen[client] = append(versions, Version{s.Latest, after}), s.Latest
+	s.Sequential[key], s.LastUsed[client] = append(versions, keyVersion{s.Latest, after}), s.Latest
 	return reply
 }
 
-// eventual merges one random replica into another, and executes a request at a third. The
-// higher timestamp wins, so a write can be lost to an earlier one.
-func (s *Services) eventual(key string, a *access) string {
-	from, to, at := s.below(replicas), s.below(replicas), s.below(replicas)
+// serveEventual executes a request to lww-kv at a random replica, after merging one random replica
+// into another. The higher timestamp wins a merge, so an earlier write can overwrite a later one.
+func (s *servicesNode) serveEventual(key string, a *serviceRequest) string {
+	from, to, at := s.randomBelow(replicas), s.randomBelow(replicas), s.randomBelow(replicas)
 	s.Clocks[to] = max(s.Clocks[to], s.Clocks[from])
 	for i := range s.Eventual {
 		theirs, ours := &s.Eventual[i][from], &s.Eventual[i][to]
@@ -141,19 +148,20 @@ func (s *Services) eventual(key string, a *access) string {
 			*ours = *theirs
 		}
 	}
-	if _, known := s.Places[key]; !known {
-		s.Places[key], s.Eventual = len(s.Eventual), append(s.Eventual, [replicas]Version{})
+	if _, known := s.KeyIndex[key]; !known {
+		s.KeyIndex[key], s.Eventual = len(s.Eventual), append(s.Eventual, [replicas]keyVersion{})
 	}
-	version := &s.Eventual[s.Places[key]][at]
+	version := &s.Eventual[s.KeyIndex[key]][at]
 	after, reply := a.apply(version.Value)
 	if after != version.Value || a.Type == "write" {
 		s.Clocks[at]++
-		*version = Version{s.Clocks[at], after}
+		*version = keyVersion{s.Clocks[at], after}
 	}
 	return reply
 }
 
-func (s *Services) below(n uint64) uint64 {
-	s.Random = protocols.Nonce(scramble(uint64(s.Random)))
+// randomBelow returns a pseudo-random number in [0, n).
+func (s *servicesNode) randomBelow(n uint64) uint64 {
+	s.Random = protocols.Nonce(splitMix64(uint64(s.Random)))
 	return uint64(s.Random) % n
 }

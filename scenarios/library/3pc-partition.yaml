@@ -27,7 +27,7 @@ initial: {ann: 100, kim: 100, zoe: 100}
 workload:
   script:
     - {at: 1s, client: teller, transfer: {from: ann, to: kim, amount: 5}}
-    # The transfer that is under way when the link is cut.
+    # The transfer that is in flight when the link is cut.
     - {at: 5s, client: teller, transfer: {from: kim, to: zoe, amount: 30}}
     - {at: 8s, client: kim, read: kim}
     - {at: 8s, client: zoe, read: zoe}

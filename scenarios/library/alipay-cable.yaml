@@ -2,7 +2,7 @@ name: alipay-cable
 title: The cable between two data centres is cut, with and without a third site
 about: |
   In May 2015 road works in Hangzhou cut a cable used by Alipay, and for about two hours
-  many users could not pay. The lecture notes treat this as an example of CP: where
+  many users could not pay. This is often cited as an example of CP: where
   money is concerned, it is better to stop than to be wrong.
 
   With two data centres of equal weight, neither has a majority after the cut, and both
@@ -11,7 +11,7 @@ about: |
 
   Today's payment systems are built like this. Alipay's own database, OceanBase, keeps
   its copies at three or more sites and agrees by Paxos.
-source: lecture notes on distributed systems, CP and the Alipay outage of 27 May 2015
+source: the Alipay outage of 27 May 2015
 
 protocol: zab
 cluster: {nodes: [east1, east2, west1, west2]}

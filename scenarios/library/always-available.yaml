@@ -1,7 +1,7 @@
 name: always-available
 title: What "always available" means, and who decides it
 about: |
-  The lecture notes call a system available if it always answers, and within normal
+  Operators call a system available if it always answers, and within normal
   time. Gilbert and Lynch, who proved the CAP theorem, ask for something else: every
   node that has not crashed must answer each request, however late. The two definitions
   disagree. For the proof a late answer is as good as any; for a user who has given up
@@ -10,7 +10,7 @@ about: |
 
   Today such a promise is called a service level objective, such as "99.9% within
   500 ms". It counts requests, and includes the deadline.
-source: lecture notes on distributed systems, availability; Gilbert and Lynch (2002); Kleppmann, A Critique of the CAP Theorem (2015)
+source: Gilbert and Lynch (2002); Kleppmann, A Critique of the CAP Theorem (2015)
 
 protocol: zab
 cluster: {nodes: 3}

@@ -9,7 +9,7 @@ about: |
   This is the classic pair of relational databases with synchronous replication: today
   MySQL semi-synchronous replication, or PostgreSQL with synchronous_commit. In both, a
   setting decides what the primary does when its standby does not answer.
-source: lecture notes on distributed systems, CA without P; Brewer, CAP twelve years later (2012)
+source: Brewer, CAP twelve years later (2012)
 
 protocol: primarybackup
 parameters: {replication: sync, reads: confirmed, takeover_after: 5}

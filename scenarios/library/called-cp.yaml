@@ -1,7 +1,7 @@
 name: called-cp
 title: Redis and ZooKeeper are both called CP, but each gives up a different part of C
 about: |
-  The lecture notes count Redis, HBase and ZooKeeper among the systems that give up
+  Redis, HBase and ZooKeeper are often counted among the systems that give up
   availability to be consistent. Redis acknowledges a write before its replicas have it:
   if the master then fails, an acknowledged write is lost. That is not C.
 
@@ -13,7 +13,7 @@ about: |
   All of them are still in use. Where reads must be linearizable without a sync, today's
   choice is etcd. HBase is covered in paused-owners: what it promises depends on who is
   fenced off.
-source: lecture notes on distributed systems, CP systems and configuration centres; Hunt, Konar, Junqueira and Reed, ZooKeeper (USENIX ATC 2010); Kingsbury, Jepsen on Redis (2013)
+source: Hunt, Konar, Junqueira and Reed, ZooKeeper (USENIX ATC 2010); Kingsbury, Jepsen on Redis (2013)
 
 protocol: zab
 cluster: {nodes: 4}

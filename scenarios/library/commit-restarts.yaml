@@ -148,7 +148,7 @@ runs:
 
 expect:
   all:
-    linearizable: any # lists are judged by isolation level
+    linearizable: any # lists are checked by isolation level
     ac1: holds
   locks:
     strict-serializable: holds

@@ -7,7 +7,7 @@ about: |
   machines poll those servers. etcd has leases: whatever a machine has registered
   disappears when the machine falls silent. Each promises something different, but all
   deliver the latest version in the end.
-source: lecture notes on distributed systems, configuration centres; Apache ZooKeeper, Programmer's Guide, Watches
+source: Apache ZooKeeper, Programmer's Guide, Watches
 
 protocol: zookeeper
 cluster: {nodes: 3, tick: 100ms}
@@ -133,7 +133,7 @@ runs:
       - {at: 16s, say: "The client that was cut off stopped in time, although their clocks disagree: it relies on only two of the three seconds."}
 
 expect:
-  all: {linearizable: any} # the versions are judged, not what clients see
+  all: {linearizable: any} # the versions are checked, not what clients see
   need:
     versions-monotone: holds
     versions-latest: holds

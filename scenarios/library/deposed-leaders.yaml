@@ -22,7 +22,7 @@ workload:
 until: 30s
 deadline: 1s
 timeline:
-  - {at: 1s, say: "A leader is elected, and twelve clients write through it. Each write waits for slow disks, so many are under way."}
+  - {at: 1s, say: "A leader is elected, and twelve clients write through it. Each write waits for slow disks, so many are in flight."}
   - at: 1400ms
     ask: "The leader is about to be cut off in the middle of its writes. What may become of those that are only on its own disk?"
     answer: "They were never acknowledged, so the next leader may drop them. It must not drop any write that a majority has."

@@ -8,7 +8,7 @@ about: |
 
   Doozer is no longer developed. Its successors etcd and Consul write to disk before
   they answer, as in the last run.
-source: lecture notes on distributed systems, configuration centres; ha/doozerd, issue 45
+source: ha/doozerd, issue 45
 
 # What matters here is where the copies are, not how the servers agree: a primary and its
 # backups stand for Doozer's Paxos, and `disk: …, lost: true` for a memory that is gone.

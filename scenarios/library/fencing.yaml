@@ -2,7 +2,7 @@ name: fencing
 title: A paused lock holder, and the resource that refuses its late writes
 about: |
   Ann and Bob share a lock kept by a consensus protocol, so it is never granted twice by
-  mistake. It expires after two seconds without a sign of life. Then Ann's machine
+  mistake. It expires after two seconds without a heartbeat. Then Ann's machine
   pauses for five: garbage collection, a suspended laptop, a virtual machine being
   migrated. When it resumes it does not know that time has passed, and writes. No lock
   can prevent that, but the account can: each grant has a number, and the account

@@ -34,7 +34,7 @@ check: {from: 3900ms, cuts: 0, idle: 0}
 
 expect:
   all:
-    linearizable: any # the leaders are judged, not what clients see
+    linearizable: any # the leaders are checked, not what clients see
     lock: holds
     fencing: holds
     happens:

@@ -140,7 +140,7 @@ runs:
 
 expect:
   all:
-    linearizable: any # lists are judged by isolation level
+    linearizable: any # lists are checked by isolation level
     strict-serializable: holds
   two-phase:
     serializable: holds

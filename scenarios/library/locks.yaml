@@ -48,7 +48,7 @@ runs:
       lock by Redis or memcached: "A key with an expiry time (SET NX PX, today Redisson's lock) is released when its owner crashes."
     parameters: {rest: 3} # after a shorter rest the owner takes the lock again before the other one polls
     timeline:
-      - {at: 0s, say: "Now the lock expires when its owner gives no sign of life for two seconds."}
+      - {at: 0s, say: "Now the lock expires when its owner sends no heartbeat for two seconds."}
       - {at: 3s, crash: [ann, bob]}
       - {at: 6s, restart: [ann, bob]}
       - at: 6s

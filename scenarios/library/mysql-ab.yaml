@@ -9,7 +9,7 @@ about: |
 
   Today A and B are a MySQL source and its replica, and `fast` is semi-synchronous
   replication with reads on the replica.
-source: lecture notes on distributed systems, the two MySQL servers A and B
+source: MySQL Reference Manual, Replication
 
 protocol: primarybackup
 parameters: {takeover: off}

@@ -1,7 +1,7 @@
 name: one-application
 title: One application on one server, and the same on three
 about: |
-  The lecture notes begin with one application on one server and end with many services
+  A system often begins as one application on one server and ends as many services
   on many servers. What does the second step gain? Here the same clients do the same
   work, and the same server is down for six seconds. With one server, the service is
   down for as long as the server is. With three servers that replicate the data, the
@@ -9,7 +9,7 @@ about: |
 
   Today these are called monolith and microservices. More services alone do not help: a
   service that runs on a single server is again a single point of failure.
-source: lecture notes on distributed systems, from the single application to distributed services
+source: the usual path from a single application to distributed services
 
 protocol: zab
 clients:

@@ -1,7 +1,7 @@
 name: out-of-base
 title: Do 2PC, 3PC, Paxos and Zab come out of BASE?
 about: |
-  The lecture notes say so. BASE means basically available, soft state, eventually
+  Some introductions say so. BASE means basically available, soft state, eventually
   consistent. To test the claim, cut one node off from the other two, and see what each
   protocol does there. If it were BASE, the node would answer as well as it could, and
   the difference would be settled later.
@@ -10,7 +10,7 @@ about: |
   and all four give up availability rather than consistency. What did come out of BASE
   is Dynamo and Cassandra (see quorum-sloppy), and for transactions TCC and sagas (see
   tcc and transfer).
-source: "lecture notes on distributed systems, BASE; Fox et al., Cluster-Based Scalable Network Services (SOSP 1997); Pritchett, BASE: An Acid Alternative (2008)"
+source: "Fox et al., Cluster-Based Scalable Network Services (SOSP 1997); Pritchett, BASE: An Acid Alternative (2008)"
 
 # In the commit protocols, n1 owns the accounts below h, n2 those below p, n3 the others.
 protocol: twopc

@@ -134,7 +134,7 @@ runs:
 
 expect:
   all:
-    linearizable: any # the owners are judged, and not what clients see
+    linearizable: any # the owners are checked, and not what clients see
     lock: violated
     happens: [{note: acquired, count: ">= 2", phrase: a second owner gets the lock}]
   curator: {fencing: violated}

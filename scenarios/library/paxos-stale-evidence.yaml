@@ -32,7 +32,7 @@ runs:
       - at: 4s
         ask: "The index arrives, and a new read is waiting. May n2 use it?"
         answer: "No. It is older than a write that was acknowledged before the new read began."
-      - {at: 4s, say: "A read index counts only in the life of the node that asked for it."}
+      - {at: 4s, say: "A read index counts only in the incarnation of the node that asked for it."}
     swarm: {faults: [crash, links], from: 2s, until: 7s, every: [50ms, 400ms], last: [10ms, 1s]}
   damaged-vote:
     title: the only readable vote is of an earlier ballot

@@ -23,7 +23,7 @@ initial: {ann: 100, kim: 100, zoe: 100}
 workload:
   script:
     - {at: 1s, client: teller, transfer: {from: ann, to: kim, amount: 5}}
-    # The transfer that is under way at the crash.
+    # The transfer that is in flight at the crash.
     - {at: 5s, client: teller, transfer: {from: kim, to: zoe, amount: 30}}
     - {at: 6s, client: kim, read: kim}
     - {at: 6s, client: zoe, read: zoe}

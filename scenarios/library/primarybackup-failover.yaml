@@ -5,7 +5,7 @@ about: |
   over without the write. Asynchronous replication loses acknowledged writes this way,
   and nothing tells the client. Synchronous replication pays for every write with a
   round trip and loses none.
-source: lecture notes on distributed systems, master and slave; Alsberg and Day (1976)
+source: Alsberg and Day (1976)
 
 protocol: primarybackup
 parameters: {takeover: timeout, takeover_after: 5, reads: confirmed, snapshot_every: 2}

@@ -43,7 +43,7 @@ runs:
         answer: "Nothing, for now. n3 has the old value, and n2 does not answer: it knows that it may have forgotten something."
       - {at: 8s, say: "The partition is healed. n2 compares its data with n1 and n3, and then answers again."}
   under-way:
-    title: a disk is replaced while a write that it acknowledged is still under way
+    title: a disk is replaced while a write that it acknowledged is still in flight
     clients:
       - {name: writer, at: n1, timeout: 4s}
       - {name: reader, at: n3, timeout: 1s}

@@ -1,7 +1,7 @@
 name: scaling-out
 title: Three, five and seven nodes face the same failures
 about: |
-  The lecture notes link partition tolerance to scaling: more nodes mean more links that
+  Partition tolerance is linked to scaling: more nodes mean more links that
   can fail, and a larger system must be able to do without some of its nodes. Here 3, 5
   and 7 nodes face the same failures: links that lose messages, one crash, a partition,
   and three crashes at once. Of 2f + 1 nodes f may fail.
@@ -9,7 +9,7 @@ about: |
   More nodes do not buy speed: every write goes to a majority, and the majority grows,
   too. Systems that need more writes a second, such as Kafka, CockroachDB and TiKV
   today, have many small groups of three or five nodes, each for a part of the data.
-source: lecture notes on distributed systems, partition tolerance and scaling; Lamport, The Part-Time Parliament (1998)
+source: Lamport, The Part-Time Parliament (1998)
 
 protocol: paxos
 clients:

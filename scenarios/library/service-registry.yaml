@@ -6,7 +6,7 @@ about: |
   hears from it. Clients of the service watch the list. Dubbo does this with ZooKeeper;
   today it is Nacos, Consul, or the endpoints of a service in Kubernetes. The list shows
   what the registry hears, and that is not always the truth.
-source: lecture notes on distributed systems, distributed services; Netflix, Eureka, self preservation; Apache Dubbo, registries
+source: Netflix, Eureka, self preservation; Apache Dubbo, registries
 
 protocol: zookeeper
 parameters: {sessions: sticky, registry: keep-last}

@@ -2,7 +2,7 @@ name: sharded-jobs
 title: Four shards, three workers, and one that loses ZooKeeper
 about: |
   ElasticJob divides a job into shards, and ZooKeeper records which worker has which.
-  The lecture notes end with the claim that ZooKeeper solves the problem of data
+  It is often claimed that ZooKeeper solves the problem of data
   consistency. It does for the data in ZooKeeper: a worker that is cut off from it loses
   its shards there. But the worker does not notice, finishes the shard it is working on,
   and writes to a database that it can still reach.

@@ -13,7 +13,7 @@ about: |
 
   Today Spanner is sold as Google Cloud Spanner; CockroachDB, TiDB and YugabyteDB are
   built in the same way, and run on the networks of others.
-source: lecture notes on distributed systems, Spanner; Brewer, Spanner, TrueTime and the CAP Theorem (2017)
+source: Brewer, Spanner, TrueTime and the CAP Theorem (2017)
 
 protocol: paxos
 cluster: {nodes: [america, europe, asia]}

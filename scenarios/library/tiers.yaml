@@ -5,7 +5,7 @@ about: |
   of the three is down half of the time, at unrelated times. Then the same happens to
   one node of each tier, but every tier has another one. (nginx, Tomcat and a database;
   today an ingress, pods and a replicated store.)
-source: "lecture notes on distributed systems, any unstable tier hurts availability; Beyer et al., Site Reliability Engineering (2016), chapter 3"
+source: "Beyer et al., Site Reliability Engineering (2016), chapter 3"
 
 protocol: zab
 cluster: {nodes: [db1], tick: 100ms}

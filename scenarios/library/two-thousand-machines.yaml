@@ -6,7 +6,7 @@ about: |
   of disconf, notifies its clients of a change within about a second, and a client that
   misses the message polls every five minutes. So there are two figures: how long it
   takes until 99% of the machines know, with and without the message.
-source: lecture notes on distributed systems, configuration centres; Apollo, design of its Java client
+source: Apollo, design of its Java client
 
 protocol: zookeeper
 applications: {publisher: admin, subscriber: 2000}
@@ -46,7 +46,7 @@ runs:
 
 expect:
   all:
-    linearizable: any # versions are judged, and not what clients see
+    linearizable: any # versions are checked, and not what clients see
     versions-all: any
     versions-monotone: holds
     versions-latest: holds

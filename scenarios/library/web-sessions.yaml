@@ -6,7 +6,7 @@ about: |
   copies them to all others (Tomcat's DeltaManager), or they are in a shared cache
   (tomcat-redis-session-manager, now Spring Session or Redisson). Then a machine
   crashes, just after a user has paid.
-source: lecture notes on distributed systems, sessions in a cluster; Apache Tomcat, Clustering and session replication
+source: Apache Tomcat, Clustering and session replication
 
 protocol: none
 applications: {web: 4}

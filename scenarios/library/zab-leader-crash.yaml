@@ -5,7 +5,7 @@ about: |
   survives, because every quorum of the next election overlaps with it; what only the
   old leader had may vanish, but was never acknowledged. When the old leader returns it
   becomes a follower, and its log is made equal to the new leader's.
-source: Junqueira, Reed and Serafini, Zab (DSN 2011), section IV; lecture notes, the Zab recovery cases
+source: Junqueira, Reed and Serafini, Zab (DSN 2011), section IV
 
 topics:
   Zab: "ZooKeeper's leader crashes, and nothing acknowledged is lost: the newest history wins the election."

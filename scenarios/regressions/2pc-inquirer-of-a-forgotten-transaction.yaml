@@ -1,12 +1,12 @@
 # seed: 100484
 #
-# A participant asks its peers what became of a transaction. A peer that has not
-# voted aborts it, and answers once that is on its disk. Before it is, all have
-# acknowledged the transaction and the peer forgets it; then it told the inquirer
-# a decision that was none, which made the inquirer panic.
+# A participant asks its peers for the outcome of a transaction. A peer that has not voted
+# aborts the transaction, and replies once the abort is on its disk. Before that fsync
+# completes, all participants acknowledge the transaction and the peer forgets it. The
+# peer used to reply with an empty decision, which made the inquirer panic.
 name: "2pc-inquirer-of-a-forgotten-transaction"
 title: "A peer forces its answer to an inquiry while all acknowledge and forget the transaction"
-about: "Seed 100484 of a sweep of 2pc-in-doubt-inquiry, made small."
+about: "Seed 100484 of a sweep of 2pc-in-doubt-inquiry, after shrinking."
 source: "sweep of the library"
 runs:
   bank:

@@ -1,12 +1,12 @@
 # seed: 308812
 #
-# Found by a sweep of list-append in swarm mode. Managers stand in for a coordinator that
-# is down, and outbid each other. Answers to a ballot that had given way to a higher one
-# were taken for answers that came too late, and each doubled the time that its leader
-# waited: at last n1 waited for 6 s, all others were done, and its locks were held. Only a
-# ballot that was given up because nobody answered tells that answers take longer.
+# Found by a sweep of list-append in swarm mode. Several managers take over from a crashed
+# coordinator and preempt each other's ballots. Replies to a superseded ballot were
+# treated as late replies, and each doubled the timeout of the ballot's leader. In the end
+# n1 held its locks for 6 s after all others had finished. Only a ballot that timed out
+# shows that replies take longer than the timeout.
 name: commit-outbid-and-not-late
-title: Who is outbid has not been impatient
+title: Replies to a superseded ballot do not increase the timeout
 source: sweep of list-append, seed 308812
 
 protocol: paxoscommit

@@ -1,9 +1,9 @@
 # seed: 1
 #
-# The time-out is 40 ms, and a round trip takes 40 to 70 ms. Whoever stood in for a
-# coordinator gave its ballot up before it could hear an answer, tried again with a
-# higher one, and gave that up as soon: a transaction in doubt stayed so for ever, with
-# its locks, though everybody was up and in reach. Now patience doubles with each answer
+# The time-out is 40 ms, and a round trip takes 40 to 70 ms. Each backup
+# coordinator abandoned its ballot before a reply could arrive, and retried with a higher
+# ballot that timed out just as soon. A transaction stayed in doubt for ever and kept its
+# locks, although all nodes were up and connected. Now the timeout doubles with each answer
 # that comes too late. (With quorums three-phase commit had the same error.)
 name: commit-round-trips-longer-than-time-outs
 title: Time-outs that are too short delay a decision and do not prevent it

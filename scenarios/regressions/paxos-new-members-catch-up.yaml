@@ -1,16 +1,15 @@
 # seed: 378
 #
-# Found by the property test of paxos, which saw no answer for 14 s, and made small
-# by rapid. Members are added twice on links that lose every sixth packet, and a
-# message carries one command (batch: 1). So did an answer to a node that lags: it
-# learned one slot a round trip, no faster than slots were chosen, and a lost packet
-# cost it a time-out. When the new members came into force a quorum of them had to
-# catch up first, for eight seconds. By then the leader had a queue of commands that
-# their clients had given up on; it executed them all, in the order asked, while
-# those who waited now gave up, too. With 287 of 300 seeds no operation was answered
-# within three seconds.
+# Found by the property test of paxos, which saw no reply for 14 s, and shrunk by rapid.
+# Members are added twice on links that lose every sixth packet, and a message carries one
+# command (batch: 1). Catch-up messages had the same limit, so a lagging node learned one
+# slot per round trip, no faster than slots were chosen, and each lost packet cost it a
+# timeout. When the new configuration took effect, a quorum of it needed eight seconds to
+# catch up. By then the leader had a queue of commands whose clients had timed out. It
+# executed them in order, while newer requests timed out too. With 287 of 300 seeds no
+# operation completed within three seconds.
 name: paxos-new-members-catch-up
-title: New members that lag hold a cluster up no longer than it takes to tell them
+title: Lagging new members catch up quickly and do not stall the cluster
 source: the property test of protocols/paxos
 
 protocol: paxos

@@ -1,7 +1,7 @@
 # seed: 442
 #
-# The disk of n2 is replaced by a copy of itself from before its last promise. n2 has to
-# say so, as it does of an empty disk: it is another acceptor now, which has promised less.
+# The disk of n2 is rolled back to before its last promise. n2 must report this, as it
+# reports an empty disk, and rejoin as a new acceptor, because it has forgotten a promise.
 name: paxos-older-disk
 title: An acceptor with an older copy of its disk is another acceptor
 source: "protocols/paxos, TestPropertiesOfMembersAndLostDisks, 4819 checks"

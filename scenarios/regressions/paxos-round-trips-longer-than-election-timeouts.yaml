@@ -1,9 +1,10 @@
 # seed: 1
 #
-# The election timeout is 40 ms, and with a force a round trip takes 40 to 80 ms. A
-# candidate gave its ballot up before a quorum could answer, waited longer each time before
-# it tried again, and gave that up as soon: nobody ever led, though all were up and in
-# reach. Now an attempt lasts longer, too, when several came to nothing.
+# The election timeout is 40 ms, and a round trip with an fsync takes 40 to 80 ms. A
+# candidate abandoned its ballot before a quorum could reply. It backed off longer before
+# each retry, but each attempt timed out just as soon, so no leader was ever elected
+# although all nodes were up and connected. Now the attempts themselves get longer after
+# repeated failures.
 name: paxos-round-trips-longer-than-election-timeouts
 title: Election timeouts that are too short delay an election and do not prevent it
 source: odd parameters, tried by hand; Dwork, Lynch and Stockmeyer, Consensus in the presence of partial synchrony (JACM 1988)

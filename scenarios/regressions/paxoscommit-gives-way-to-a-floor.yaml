@@ -1,11 +1,11 @@
 # seed: 2150
 #
-# Pauses have doubled a manager's patience twice. An acceptor then refuses its ballot because of a
+# Pauses have doubled a manager's timeout twice. An acceptor then refuses its ballot because of a
 # floor, which is left over from another transaction. The manager gave way to that ballot, which
 # nobody leads, and stayed in doubt for another eight seconds.
 name: paxoscommit-gives-way-to-a-floor
 title: A manager is refused by an acceptor's floor, and leads a higher ballot at once
-about: Seed 2150 of a sweep of commit-lost-disk, made small.
+about: Seed 2150 of a sweep of commit-lost-disk, after shrinking.
 source: sweep of the library
 protocol: paxoscommit
 parameters: {ranges: "h,p"}

@@ -1,10 +1,10 @@
 # seed: 4
 #
-# Found by the property test of primarybackup, made small by rapid, and its times
-# rounded by hand. n1 and n2 lead at once and number their entries alike. n3, which
-# has n1's, is given a snapshot that ends with entry 3 of n2's term. The checker
-# took that for n1's entry 3, since the note did not say whose it was, and found
-# that n3 went on from there in the wrong order.
+# Found by the property test of primarybackup, shrunk by rapid, with times rounded by
+# hand. n1 and n2 are both primary and use the same entry numbers. n3 has n1's entries and
+# receives a snapshot that ends with entry 3 of n2's term. The note did not name the term,
+# so the checker mistook that entry for n1's entry 3 and reported that n3 continued in the
+# wrong order.
 name: primarybackup-snapshot-of-another-term
 title: A snapshot that ends with another term's entry of the same number
 source: the property test of protocols/primarybackup

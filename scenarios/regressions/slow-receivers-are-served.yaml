@@ -1,12 +1,12 @@
 # seed: 1
 #
-# A bug of the simulator, since mended in the delivery of streams. A
-# node was slow, so a packet waited for it; then it was paused, and the next
-# packet of the same stream came in the pause, to wait there. When the node
-# went on that one was tried first, could not overtake the other, and was
-# forgotten. The stream stood still for ever, and the cluster with it.
+# This reproduces a fixed bug in the simulator's delivery of streams. A packet
+# was queued for a slow node. The node was then paused, and the next packet of
+# the same stream arrived during the pause. When the node resumed, the second
+# packet was tried first, could not overtake the first, and was never retried.
+# The stream stalled for ever, and so did the cluster.
 name: slow-receivers-are-served
-title: Followers that were slow, and stood still besides, go on
+title: Followers that were slow and then paused make progress again
 source: sim, the delivery of streams
 
 protocol: zab

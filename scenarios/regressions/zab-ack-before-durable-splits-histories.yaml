@@ -2,12 +2,12 @@
 # mutant: zab-ack-before-durable
 # seed: 47
 #
-# Found by a sweep of zab-leader-crash in swarm mode. One write is delivered
-# by the leader on the word of followers who do not have it on disk; all lose
-# power; two of them go on without it, and deliver another one in its place.
-# Nobody reads: only the nodes' histories show it.
+# Found by a sweep of zab-leader-crash in swarm mode. The leader delivers a write that its
+# followers acknowledged before it was on their disks. All nodes lose power. Two of them
+# continue without the write and deliver another one in its place. No client reads, so
+# only the nodes' histories show the violation.
 name: zab-ack-before-durable-splits-histories
-title: What one node delivered the others never will
+title: Two nodes never deliver a write that the leader delivered
 source: mutant zab-ack-before-durable
 
 protocol: zab

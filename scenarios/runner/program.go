@@ -9,6 +9,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -65,7 +66,7 @@ func (l *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (
 // program.
 func NodeNames(run *spec.Run) []string {
 	if run.Program != nil {
-		return append(run.Cluster.Names(), external.ServicesName)
+		return append(run.Cluster.Names(), maelstrom.ServicesName)
 	}
 	return run.Cluster.Names()
 }

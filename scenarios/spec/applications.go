@@ -8,15 +8,16 @@ import (
 	"quorumlab/protocols/external"
 )
 
-// Applications holds the names of nodes that use the others, by the recipe that they follow.
+// Applications maps the name of a recipe (see package recipes) to the names of the nodes that run
+// it. These nodes use the protocol's nodes as a service.
 type Applications map[string][]string
 
 func (a *Applications) decode(d *decoder, t *tree) {
 	*a = Applications{}
-	if !d.isMapping(t) {
+	if !d.requireMapping(t) {
 		return
 	}
-	d.checkKeys(t, "application", d.vocabulary.Applications)
+	d.validateKeys(t, "application", d.vocabulary.Applications)
 	for _, e := range t.entries {
 		var names []string
 		switch e.value.kind {
@@ -24,11 +25,11 @@ func (a *Applications) decode(d *decoder, t *tree) {
 			names = []string{d.text(e.value, asName)}
 		case kindNumber:
 			count := int(d.number(e.value, "whole"))
-			if count < 1 || count > applicationsMax {
-				d.fail(e.value.place, plural(count, e.key), "1 to 2500", "")
+			if count < 1 || count > maxApplications {
+				d.fail(e.value.position, plural(count, e.key), "1 to 2500", "")
 				continue
 			}
-			names = numbered(e.key, count)
+			names = numberedNames(e.key, count)
 		default:
 			names, _ = d.namesOrCount(e.value)
 		}
@@ -36,7 +37,8 @@ func (a *Applications) decode(d *decoder, t *tree) {
 	}
 }
 
-// names lists all applications, in the order of their nodes: that of the recipes' names.
+// names returns the names of all application nodes in order of node ID, which sorts them by recipe
+// name.
 func (a Applications) names() (all []string) {
 	for _, recipe := range slices.Sorted(maps.Keys(a)) {
 		all = append(all, a[recipe]...)
@@ -44,10 +46,11 @@ func (a Applications) names() (all []string) {
 	return all
 }
 
-// NoProtocol stands for a protocol where there are only applications.
+// NoProtocol is the protocol name of a run that has only applications.
 const NoProtocol = "none"
 
-// Protocol returns what the nodes of a run do: its protocol and, around that, the applications.
+// Protocol returns the protocol that a run's nodes execute, combined with the run's applications if
+// it has any. known is false if the vocabulary lacks the run's protocol.
 func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool) {
 	at := slices.IndexFunc(v.Protocols, func(p protocols.Protocol) bool { return p.Name == run.Protocol })
 	switch {
@@ -58,7 +61,7 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 	case run.Protocol != NoProtocol || len(run.Applications) == 0:
 		return protocol, false
 	default:
-		protocol = protocols.Protocol{Name: NoProtocol, Links: protocols.Datagram, Sharded: len(run.Applications["bank"]) > 0} // each account is at one bank
+		protocol = protocols.Protocol{Name: NoProtocol, Links: protocols.Datagram, Sharded: len(run.Applications["bank"]) > 0} // Each account is stored at one bank.
 	}
 	if len(run.Applications) == 0 {
 		return protocol, true
@@ -70,8 +73,9 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 	return v.WithApplications(protocol, counts), true
 }
 
-// alike returns the number of nodes before the group that does the same as a node, and the group's size.
-func (r *Run) alike(node int) (first, count int) {
+// peerGroup returns the range of nodes that run the same code as the given node ID, either the
+// servers or the nodes of one recipe. The range is Cluster.Nodes[first:first+count].
+func (r *Run) peerGroup(node int) (first, count int) {
 	if first = len(r.Servers()); node <= first {
 		return 0, first
 	}
@@ -84,7 +88,7 @@ func (r *Run) alike(node int) (first, count int) {
 	return first, count
 }
 
-// Servers are the nodes that are not applications; they come first.
+// Servers returns the nodes that run the protocol. They precede the applications in Cluster.Nodes.
 func (r *Run) Servers() []Node {
 	return r.Cluster.Nodes[:len(r.Cluster.Nodes)-len(r.Applications.names())]
 }

@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// TestApplications: they come after the nodes that they use, in the order of what they do, and
-// neither vote nor have clients beside them unless the scenario says so.
+// TestApplications checks that application nodes follow the servers in recipe order, do not vote,
+// and have no clients by default.
 func TestApplications(t *testing.T) {
 	s := parse(t, `
 name: shop
@@ -45,7 +45,7 @@ runs:
 	}
 }
 
-// TestApplicationsAlone: without a protocol all nodes are applications, and all are asked.
+// TestApplicationsAlone checks a run without a protocol, in which all nodes are applications.
 func TestApplicationsAlone(t *testing.T) {
 	s := parse(t, `
 name: alone
@@ -65,9 +65,9 @@ clients: [{name: ann, at: shipping}, {name: bob}]
 	}
 }
 
-// TestNobodyAtAll: clients without nodes to ask are an error, not a panic.
-func TestNobodyAtAll(t *testing.T) {
-	if _, err := Parse("none.yaml", []byte("{name: nobody, protocol: none, clients: [{}]}"), words()); err == nil {
+// TestNoProtocolAndNoApplications checks that a run without nodes is an error, not a panic.
+func TestNoProtocolAndNoApplications(t *testing.T) {
+	if _, err := Parse("none.yaml", []byte("{name: nobody, protocol: none, clients: [{}]}"), testVocabulary()); err == nil {
 		t.Error("it is accepted")
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// Relation compares.
+// Relation is the comparison operator of a Bound.
 type Relation string
 
 // The relations of a Bound.
@@ -18,13 +18,15 @@ const (
 
 // Bound is a constraint on a number; the field that holds it gives the unit.
 type Bound struct {
+	// Relation compares the measured number, on the left, with Value.
 	Relation Relation
-	Value    int64
+	// Value is the limit, in nanoseconds, parts per million or as a plain count.
+	Value int64
 	// Tolerance is how far a number may be from Value and still be Equal.
 	Tolerance int64
 }
 
-// IsMetBy reports whether a measured value meets the bound.
+// IsMetBy reports whether a measured value satisfies the bound.
 func (b Bound) IsMetBy(measured int64) bool {
 	switch b.Relation {
 	case Equal:
@@ -38,18 +40,19 @@ func (b Bound) IsMetBy(measured int64) bool {
 	case Below:
 		return measured < b.Value
 	}
-	panic("language: a bound without a relation")
+	panic("spec: the bound has no relation")
 }
 
-// bounds describes the bounds of each unit, by the value of the tag `as`.
-var bounds = map[string]string{
+// boundDescriptions describes the syntax of a bound for error messages, by the unit in the tag
+// `as`.
+var boundDescriptions = map[string]string{
 	"share":    `a bound such as 100%, ">= 99%" or "97% ± 0.5%"`,
 	"duration": `a bound such as ">= 4s", "< 100ms" or "1s ± 200ms"`,
 	"whole":    `a number, or a bound such as ">= 2" or "100 ± 5"`,
 }
 
-// bound reads a relation (default: equal) and a number of a unit, or a number and its
-// tolerance after ± or +-.
+// bound decodes a number in the given unit, with either an optional relation before it (default:
+// equal) or a tolerance after ± or +-.
 func (d *decoder) bound(t *tree, unit string) Bound {
 	b, rest := Bound{Relation: Equal}, tree{kind: t.kind, text: t.text}
 	for _, relation := range []Relation{AtLeast, AtMost, Above, Below, Equal} {
@@ -59,26 +62,26 @@ func (d *decoder) bound(t *tree, unit string) Bound {
 		}
 	}
 	if unit == "whole" {
-		rest.kind = kindNumber // what stands in quotes for its relation, too
+		rest.kind = kindNumber // A relation such as ">= 2" needs quotes in YAML, so accept quoted numbers.
 	}
 	ok := true
 	if value, tolerance, has := strings.Cut(strings.Replace(rest.text, "+-", "±", 1), "±"); has {
 		rest.text = strings.TrimSpace(tolerance)
-		b.Tolerance, ok = numbers[unit].read(&rest)
+		b.Tolerance, ok = numberSyntaxes[unit].read(&rest)
 		ok, rest.text = ok && b.Relation == Equal, strings.TrimSpace(value)
 	}
 	var read bool
-	if b.Value, read = numbers[unit].read(&rest); !ok || !read {
-		d.fail(t.place, t.describe(), bounds[unit], "")
+	if b.Value, read = numberSyntaxes[unit].read(&rest); !ok || !read {
+		d.fail(t.position, t.describe(), boundDescriptions[unit], "")
 	}
 	return b
 }
 
 func (b Bound) encode(unit string) *tree {
 	relation := strings.TrimPrefix(string(b.Relation), string(Equal))
-	text := relation + numbers[unit].write(b.Value).text
+	text := relation + numberSyntaxes[unit].write(b.Value).text
 	if b.Tolerance != 0 {
-		text += " ± " + numbers[unit].write(b.Tolerance).text
+		text += " ± " + numberSyntaxes[unit].write(b.Tolerance).text
 	}
-	return textual(text)
+	return newText(text)
 }

@@ -8,57 +8,63 @@ import (
 	"quorumlab/protocols"
 )
 
-// Client is one session. It has one operation open at a time.
+// Client is one client session. It has at most one pending operation.
 type Client struct {
-	ID protocols.ClientID // Clients[i].ID == i+1
-	// Its name. Default c1, c2, … in order.
+	// ID is the client's index in Run.Clients plus 1.
+	ID protocols.ClientID
+	// Name is the client's name. Default c1, c2, … in order.
 	Name string `yaml:"name" as:"name"`
-	// Nodes are asked in turn: the home node (`at`) first, then those of `retry`. After a
-	// time-out or a refusal the same request goes to the next; after the last the outcome
-	// is recorded. The client is next to the home node: anything cut off from that node is
-	// cut off from the client.
+	// Nodes lists the nodes that the client tries in order: its home node (`at`), then those in
+	// `retry`. After a timeout or a refusal the client sends the same request to the next node, and
+	// after the last node it records the outcome. The client is located at its home node, so a
+	// partition affects both alike.
 	Nodes []protocols.NodeID
-	// Outside: it is next to none of them, and no cut separates it from any.
+	// Outside reports whether the client has no home node, so that no partition affects it.
 	Outside bool
-	// A label for the availability figures. Default: the name of the node.
+	// Side is the label under which the client's availability is measured. Default: the name of its
+	// home node.
 	Side string `yaml:"side"`
-	// How long it waits for one node's answer. Default 2s.
-	Timeout time.Duration `yaml:"timeout" above0:"a time-out"`
+	// Timeout is how long the client waits for one node's reply. Default 2s.
+	Timeout time.Duration `yaml:"timeout" above0:"a timeout"`
 }
 
 // clientForm holds the keys of a `clients` entry beyond the fields of Client.
 type clientForm struct {
-	// Creates several clients, with 1, 2, … after the name.
+	// Count creates several clients and appends 1, 2, … to their name.
 	Count int `yaml:"count,omitempty"`
-	// The node next to it, which it asks first, or `outside`: next to none, so that no
-	// partition separates it with one. Default: the nodes in turn.
+	// At is the client's home node, which it tries first and whose partitions it shares. With
+	// `outside` the client has no home node and no partition affects it. Default: the nodes in
+	// round-robin order.
 	At string `yaml:"at" as:"name"`
-	// Nodes to ask next, in turn, or `all`. Default: none; outside, all.
+	// Retry lists the nodes to try next, or `all`. Default: none, or all for a client that is
+	// `outside`.
 	Retry []string `yaml:"retry" as:"several name"`
 }
 
-const clientsMax = 2000
+// maxClients is the maximum number of clients in a run.
+const maxClients = 2000
 
-// clients reads the client sessions: by default one beside each node.
+// clients decodes the section `clients`. If the section is empty, it returns one client for each
+// server.
 func (d *decoder) clients(t *tree) []Client {
 	items := d.items(t, false)
 	if len(items) == 0 {
-		items = slices.Repeat([]*tree{{kind: kindMapping, place: t.place}}, len(d.run.Servers()))
+		items = slices.Repeat([]*tree{{kind: kindMapping, position: t.position}}, len(d.run.Servers()))
 	}
 	var clients []Client
 	for _, item := range items {
 		client, form := Client{Timeout: 2 * time.Second}, clientForm{Count: 1}
-		if !d.structure(item, &client, &form) {
+		if !d.decodeStructs(item, &client, &form) {
 			continue
 		}
-		if form.Count < 1 || len(clients)+form.Count > clientsMax {
-			d.fail(item.at("count"), plural(form.Count, "client"), "1 to "+strconv.Itoa(clientsMax)+" clients in all", "")
+		if form.Count < 1 || len(clients)+form.Count > maxClients {
+			d.fail(item.at("count"), plural(form.Count, "client"), "1 to "+strconv.Itoa(maxClients)+" clients in all", "")
 			break
 		}
 		for number := range form.Count {
 			next := client
 			next.ID = protocols.ClientID(len(clients) + 1)
-			d.complete(&next, form, item, number+1)
+			d.completeClient(&next, form, item, number+1)
 			if slices.ContainsFunc(clients, func(other Client) bool { return other.Name == next.Name }) {
 				d.fail(item.at("name"), "a second client "+quote(next.Name), "each name once", "`name` names a client")
 			}
@@ -68,8 +74,9 @@ func (d *decoder) clients(t *tree) []Client {
 	return clients
 }
 
-// complete gives a client, the number'th of its entry, its name, nodes and side.
-func (d *decoder) complete(c *Client, form clientForm, t *tree, number int) {
+// completeClient fills in the client's name, nodes and side. number counts from 1 among the clients
+// that one item with `count` creates.
+func (d *decoder) completeClient(c *Client, form clientForm, t *tree, number int) {
 	switch {
 	case c.Name == "":
 		c.Name = "c" + strconv.Itoa(int(c.ID))
@@ -89,9 +96,9 @@ func (d *decoder) complete(c *Client, form clientForm, t *tree, number int) {
 	}
 	switch all := len(form.Retry) == 1 && form.Retry[0] == "all" || c.Outside && len(form.Retry) == 0; {
 	case home == 0 || home > len(nodes):
-		return // there is no such node
+		return // The node is unknown.
 	case all:
-		first, count := d.run.alike(home)
+		first, count := d.run.peerGroup(home)
 		for i := range count {
 			c.Nodes = append(c.Nodes, protocols.NodeID(first+(home-first-1+i)%count+1))
 		}
@@ -112,7 +119,7 @@ func (d *decoder) complete(c *Client, form clientForm, t *tree, number int) {
 	}
 }
 
-// outside is the location of clients that are next to no node.
+// outside is the value of `at` for a client that has no home node.
 const outside = "outside"
 
 func (c *Client) encode(e encoder) *tree {
@@ -123,21 +130,21 @@ func (c *Client) encode(e encoder) *tree {
 	if !c.Outside {
 		form.At, form.Retry = form.Retry[0], form.Retry[1:]
 	}
-	return e.structure(c, &form)
+	return e.encodeStructs(c, &form)
 }
 
-// client reads the name of a client; 0 if there is none.
+// client decodes a client name and returns the client's ID, or 0 if the name is unknown.
 func (d *decoder) client(t *tree) protocols.ClientID {
 	name := d.text(t, asName)
 	i := slices.IndexFunc(d.run.Clients, func(c Client) bool { return c.Name == name })
-	if i < 0 && d.meaning {
-		d.unknown(t.place, "client", name, namesOf(d.run.Clients, func(c Client) string { return c.Name }))
+	if i < 0 && d.resolving {
+		d.failUnknown(t.position, "client", name, namesOf(d.run.Clients, func(c Client) string { return c.Name }))
 	}
 	return protocols.ClientID(i + 1)
 }
 
-// side checks that some client has a side.
-func (d *decoder) side(side string, where place) {
+// validateSide reports a problem unless at least one client has the given side.
+func (d *decoder) validateSide(side string, where position) {
 	var known []string
 	for _, client := range d.run.Clients {
 		if !slices.Contains(known, client.Side) {
@@ -145,6 +152,6 @@ func (d *decoder) side(side string, where place) {
 		}
 	}
 	if !slices.Contains(known, side) {
-		d.unknown(where, "side", side, known)
+		d.failUnknown(where, "side", side, known)
 	}
 }

@@ -1,108 +1,114 @@
 package spec
 
 import (
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
 )
 
-// Cluster is the machines.
+// Cluster describes the machines of a run.
 type Cluster struct {
-	// How many nodes (named n1, n2, …), or a list of their names. Default 3.
+	// Nodes is the number of nodes (named n1, n2, …) or a list of their names. Default 3.
 	Nodes []Node `yaml:"nodes,omitempty"`
-	// Who votes at the start: how many of the first nodes, or a list of names. The others
-	// follow without a vote, until a reconfigure makes them members. Default: all.
+	// Members selects the initial voters: a number of nodes, counted from the first, or a list of
+	// names. The other nodes are learners until a `reconfigure` adds them. Default: all nodes.
 	Members []protocols.NodeID `yaml:"members,omitempty"`
-	// Unit of the protocol's timeouts. Default 200ms.
+	// Tick is the unit of the protocol's timeouts. Default 200ms.
 	Tick time.Duration `yaml:"tick" above0:"a tick"`
-	// The disks.
+	// Disk describes the disks of all nodes.
 	Disk Disk `yaml:"disk"`
-	// Clocks that are wrong, by node.
+	// Clocks sets the skew and drift of clocks, by node name. Default: all clocks are exact.
 	Clocks map[string]Clock `yaml:"clocks"`
 }
 
-// Node is one machine; Cluster.Nodes[i].ID == i+1.
+// Node identifies one machine of a Cluster.
 type Node struct {
-	ID   protocols.NodeID
+	// ID is the node's index in Cluster.Nodes plus 1.
+	ID protocols.NodeID
+	// Name is the node's name in the scenario, such as "n1".
 	Name string
 }
 
-// Disk is how the disks behave.
+// Disk describes the performance of the nodes' disks.
 type Disk struct {
-	// How long a force (fsync) takes. Default {uniform: [200us, 2ms]}.
+	// Latency is the time that an fsync takes. Default {uniform: [200us, 2ms]}.
 	Latency network.Distribution `yaml:"latency"`
 }
 
-// Clock is how wrong a clock is; Drift is in parts per million.
+// Clock describes the error of one node's clock. Drift is stored in parts per million.
 type Clock struct {
-	// What the clock shows at the start.
+	// Skew is the clock's offset from true time at the start.
 	Skew time.Duration `yaml:"skew" as:"jump"`
-	// By how much it runs too fast, such as 100ppm or -1%.
+	// Drift is the rate at which the clock runs fast, such as 100ppm, or slow, such as -1%.
 	Drift int64 `yaml:"drift" as:"drift"`
 }
 
+// These constants limit the size of a cluster.
 const (
-	nodesMax        = 99        // that replicate something
-	applicationsMax = 2500      // with the nodes that they use
-	tickMax         = time.Hour // its multiples stay below durationMax
+	maxNodes        = 99        // nodes that run the protocol
+	maxApplications = 2500      // applications and protocol nodes together
+	maxTick         = time.Hour // keeps multiples of a tick below maxDuration
 )
 
 func (c *Cluster) decode(d *decoder, t *tree) {
 	*c = Cluster{
-		Nodes: nodesNamed(numbered("n", 3)), Tick: 200 * time.Millisecond,
+		Nodes: nodesNamed(numberedNames("n", 3)), Tick: 200 * time.Millisecond,
 		Disk: Disk{Latency: network.UniformDelay(200*time.Microsecond, 2*time.Millisecond)},
 	}
 	if d.run.Protocol == NoProtocol {
 		c.Nodes = nil
 	}
-	if !d.structure(t, c) {
+	if !d.decodeStructs(t, c) {
 		return
 	}
 	if d.run.Protocol == NoProtocol && c.Nodes != nil {
-		d.fail(t.at("nodes"), "nodes without a task", "no `nodes`: without a protocol there are only the applications", "")
+		d.report(t.at("nodes"), "`nodes` is not allowed with `protocol: none`, which runs only applications", "")
 	}
 	if len(d.run.Applications) > 0 {
-		d.lodge(c)
+		d.addApplicationNodes(c)
 	}
-	if c.Tick > tickMax {
-		d.fail(t.at("tick"), c.Tick.String(), "a tick of at most "+tickMax.String(), "")
+	if c.Tick > maxTick {
+		d.fail(t.at("tick"), c.Tick.String(), "a tick of at most "+maxTick.String(), "")
 	}
 	if clocks := t.entry("clocks"); clocks != nil {
-		d.checkKeys(clocks.value, "node", c.Names())
+		d.validateKeys(clocks.value, "node", c.Names())
 	}
-	d.tryProtocol()
+	d.validateProtocolConfig()
 }
 
-// encode leaves out the applications, which are added when it is read.
+// encode implements encodable. It omits the application nodes, because decode adds them again.
 func (c *Cluster) encode(e encoder) *tree {
 	written := *c
 	if written.Nodes = e.run.Servers(); len(written.Nodes) == 0 {
 		written.Nodes = nil
 	}
-	return e.structure(&written)
+	return e.encodeStructs(&written)
 }
 
-// lodge adds the applications to the nodes. They do not vote.
-func (d *decoder) lodge(c *Cluster) {
+// addApplicationNodes appends the run's applications to the cluster's nodes, as non-voters.
+func (d *decoder) addApplicationNodes(c *Cluster) {
 	c.Members = c.Voters()
 	where := d.document.at("applications")
 	names := append(c.Names(), d.run.Applications.names()...)
-	if len(names) > applicationsMax {
+	if len(names) > maxApplications {
 		d.fail(where, plural(len(names), "node")+" with the applications", "2500 at most", "")
 	}
 	for i, name := range names {
-		if i >= len(c.Nodes) && (slices.Contains(names[:i], name) || slices.Contains(reserved(), name)) {
-			d.fail(where, "the name "+quote(name), "a name that no other node has, and that does not stand for a role", "")
+		if i >= len(c.Nodes) && (slices.Contains(names[:i], name) || slices.Contains(reservedNames(), name)) {
+			d.fail(where, "the name "+quote(name), "a unique name that is not a role such as leader", "")
 		}
 	}
 	c.Nodes = nodesNamed(names)
 }
 
-// IDs lists the nodes.
+// IDs returns the IDs of all nodes in ascending order.
 func (c *Cluster) IDs() (ids []protocols.NodeID) {
 	for _, node := range c.Nodes {
 		ids = append(ids, node.ID)
@@ -110,7 +116,7 @@ func (c *Cluster) IDs() (ids []protocols.NodeID) {
 	return ids
 }
 
-// Voters returns who votes at the start.
+// Voters returns the IDs of the initial voting members.
 func (c *Cluster) Voters() []protocols.NodeID {
 	if c.Members == nil {
 		return c.IDs()
@@ -118,11 +124,12 @@ func (c *Cluster) Voters() []protocols.NodeID {
 	return c.Members
 }
 
-// Names lists the names of the nodes.
+// Names returns the names of all nodes in order of ID.
 func (c *Cluster) Names() []string {
 	return namesOf(c.Nodes, func(n Node) string { return n.Name })
 }
 
+// nodesNamed returns nodes with the given names and the IDs 1, 2, ….
 func nodesNamed(names []string) []Node {
 	nodes := make([]Node, len(names))
 	for i, name := range names {
@@ -131,30 +138,32 @@ func nodesNamed(names []string) []Node {
 	return nodes
 }
 
-func (n *Node) encode(encoder) *tree { return textual(n.Name) }
+func (n *Node) encode(encoder) *tree { return newText(n.Name) }
 
-// nodes reads a number of nodes or their names; for an invalid number it returns one node.
+// nodes decodes a node count or a list of node names. For an invalid count it reports a problem and
+// returns a single node, so that decoding can continue.
 func (d *decoder) nodes(t *tree) []Node {
 	names, count := d.namesOrCount(t)
 	switch {
-	case !d.meaning:
+	case !d.resolving:
 		return nil
-	case count < 1 || count > nodesMax:
-		d.fail(t.place, plural(count, "node"), "1 to 99 nodes", "")
-		return nodesNamed(numbered("n", 1))
+	case count < 1 || count > maxNodes:
+		d.fail(t.position, plural(count, "node"), "1 to 99 nodes", "")
+		return nodesNamed(numberedNames("n", 1))
 	case t.kind == kindNumber:
-		return nodesNamed(numbered("n", count))
+		return nodesNamed(numberedNames("n", count))
 	}
 	for i, name := range names {
-		if slices.Contains(reserved(), name) {
-			d.fail(t.items[i].place, "the node name "+quote(name), "a name that does not stand for a role", "")
+		if slices.Contains(reservedNames(), name) {
+			d.fail(t.items[i].position, "the node name "+quote(name), "a name that does not stand for a role", "")
 		}
 	}
-	d.once(t.items, "a second node %s", "each name once")
+	d.rejectDuplicates(t.items, "a second node %s", "each name once")
 	return nodesNamed(names)
 }
 
-// namesOrCount reads a number of nodes, or a list of names and how many they are.
+// namesOrCount decodes either a list of names, which it returns with its length, or a count, for
+// which names is nil.
 func (d *decoder) namesOrCount(t *tree) (names []string, count int) {
 	switch t.kind {
 	case kindSequence:
@@ -165,50 +174,53 @@ func (d *decoder) namesOrCount(t *tree) (names []string, count int) {
 	case kindNumber:
 		return nil, int(d.number(t, "whole"))
 	}
-	d.fail(t.place, t.describe(), "a number of nodes or a list of their names", "")
+	d.fail(t.position, t.describe(), "a number of nodes or a list of their names", "")
 	return nil, 0
 }
 
-// once refuses duplicates in a list; again is the message, with %s for the text.
-func (d *decoder) once(items []*tree, again, expected string) {
+// rejectDuplicates reports every list item that repeats an earlier item. foundFormat describes the
+// duplicate and has %s for its text.
+func (d *decoder) rejectDuplicates(items []*tree, foundFormat, expected string) {
 	seen := make(map[string]bool, len(items))
 	for _, item := range items {
 		if seen[item.text] {
-			d.fail(item.place, fmt.Sprintf(again, quote(item.text)), expected, "")
+			d.fail(item.position, fmt.Sprintf(foundFormat, quote(item.text)), expected, "")
 		}
 		seen[item.text] = true
 	}
 }
 
-// node reads the name of a node; 0 if there is none.
+// node decodes a node name and returns the node's ID, or 0 if the name is unknown.
 func (d *decoder) node(t *tree) protocols.NodeID {
-	return d.nodeNamed(t.place, d.text(t, asName))
+	return d.nodeNamed(t.position, d.text(t, asName))
 }
 
-func (d *decoder) nodeNamed(where place, name string) protocols.NodeID {
+// nodeNamed returns the ID of the named node. For an unknown name it returns 0, and in the second
+// pass also reports a problem.
+func (d *decoder) nodeNamed(where position, name string) protocols.NodeID {
 	nodes := d.run.Cluster.Nodes
 	i := slices.IndexFunc(nodes, func(n Node) bool { return n.Name == name })
-	if i < 0 && d.meaning {
-		d.unknown(where, "node", name, d.run.Cluster.Names())
+	if i < 0 && d.resolving {
+		d.failUnknown(where, "node", name, d.run.Cluster.Names())
 	}
 	return protocols.NodeID(i + 1)
 }
 
-// members reads who votes at the start.
+// members decodes `cluster.members` and returns the sorted IDs of the initial voters.
 func (d *decoder) members(t *tree) []protocols.NodeID {
 	_, count := d.namesOrCount(t)
 	nodes := len(d.run.Cluster.Nodes)
 	switch {
-	case !d.meaning:
+	case !d.resolving:
 		return nil
 	case d.protocol.Name != "" && !d.protocol.SupportsLearners:
-		d.fail(t.place, "members among the nodes", "no `members`, for with "+d.protocol.Name+" every node votes", "")
+		d.report(t.position, "`members` is not allowed with "+d.protocol.Name+", in which every node votes", "")
 		return nil
 	case t.kind == kindNumber && (count < 1 || count > nodes):
-		d.fail(t.place, plural(count, "member"), "1 to "+strconv.Itoa(nodes)+", as many as there are nodes", "")
+		d.fail(t.position, plural(count, "member"), "1 to "+strconv.Itoa(nodes)+", as many as there are nodes", "")
 		return nil
 	case count == 0:
-		d.fail(t.place, "no members", "at least one", "")
+		d.fail(t.position, "no members", "at least one", "")
 	}
 	members := make([]protocols.NodeID, count)
 	for i := range members {
@@ -217,12 +229,76 @@ func (d *decoder) members(t *tree) []protocols.NodeID {
 			members[i] = d.node(t.items[i])
 		}
 	}
-	d.once(t.items, "the member %s a second time", "each node once")
+	d.rejectDuplicates(t.items, "the member %s a second time", "each node once")
 	slices.Sort(members)
 	return members
 }
 
-// reserved lists the words that stand for nodes to be found at run time.
-func reserved() []string {
-	return append(texts(Leader, Follower, AnyNode, Spare, Rest), "all", outside)
+// reservedNames returns the words that cannot be node names because they denote roles or groups.
+func reservedNames() []string {
+	return append(toStrings(Leader, Follower, AnyNode, Spare, Rest), "all", outside)
+}
+
+// validateProtocolConfig constructs every node once and reports the first error that the protocol
+// returns, such as a parameter that is out of range or conflicts with another.
+func (d *decoder) validateProtocolConfig() {
+	if len(d.problems) > 0 || d.protocol.New == nil {
+		return
+	}
+	config := protocols.Config{
+		Nodes: d.run.Cluster.IDs(), Members: d.run.Cluster.Members, Tick: d.run.Cluster.Tick, Parameters: map[string]string{},
+	}
+	for _, p := range d.protocol.Parameters {
+		config.Parameters[p.Name] = p.Default
+	}
+	maps.Copy(config.Parameters, d.run.Parameters)
+	for _, id := range config.Nodes {
+		config.Self, config.Machine = id, kv.Factory(d.protocol, nil)()
+		if _, err := d.protocol.New(config); err != nil {
+			d.reportConfigError(err)
+			return
+		}
+	}
+}
+
+// reportConfigError reports an error from the protocol's constructor, at the position of the
+// offending parameter if the document sets it.
+func (d *decoder) reportConfigError(err error) {
+	var wrong *protocols.ParameterError
+	if !errors.As(err, &wrong) {
+		d.report(d.clusterPosition(), d.protocol.Name+" does not accept this cluster with these parameters", err.Error())
+		return
+	}
+	where := d.clusterPosition()
+	for _, name := range append([]string{wrong.Name}, wrong.With...) {
+		if _, given := d.run.Parameters[name]; given {
+			where = d.document.at("parameters", name)
+			break
+		}
+	}
+	d.fail(where, "the parameter "+wrong.Name+" as "+quote(wrong.Value), wrong.Must, d.parameterHelp(wrong.Name))
+}
+
+// clusterPosition returns the position of `cluster.members`, or else of `cluster.nodes`, or else
+// of `protocol`. Configuration errors that no parameter in the document causes are reported there.
+func (d *decoder) clusterPosition() position {
+	if cluster := child(d.document, "cluster"); cluster != nil {
+		for _, key := range []string{"members", "nodes"} {
+			if value := child(cluster, key); value != nil {
+				return value.position
+			}
+		}
+	}
+	return d.document.at("protocol")
+}
+
+// parameterHelp returns the help text and default of a protocol parameter, or "" for an unknown
+// name.
+func (d *decoder) parameterHelp(name string) string {
+	at := slices.IndexFunc(d.protocol.Parameters, func(p protocols.Parameter) bool { return p.Name == name })
+	if at < 0 {
+		return ""
+	}
+	p := d.protocol.Parameters[at]
+	return name + ": " + p.Help + "; default " + quote(p.Default)
 }

@@ -10,63 +10,70 @@ import (
 	"quorumlab/protocols"
 )
 
-// decodable is a type that is more than its fields: it has defaults, checks or a syntax
-// of its own. Its decode reports what is wrong to the decoder.
+// decodable is implemented by types that have their own defaults, validation or syntax. The method
+// decode fills the value from t and reports problems to d.
 type decodable interface {
 	decode(d *decoder, t *tree)
 }
 
-// decoder fills structs from trees and collects what is wrong. It reads a document twice:
-// first only its form, then run by run what it means.
+// decoder fills structs from trees and collects problems. It makes two passes over a document. The
+// first checks only the syntax. The second decodes each run, resolves names and validates values.
 type decoder struct {
-	notation
+	fieldCache
 	problems   Problems
 	vocabulary Vocabulary
 
-	// meaning is whether names are resolved and values compared. Then run is the run
-	// that is read, and its sections are filled in the order of Run's fields.
-	meaning  bool
+	// resolving is true in the second pass.
+	resolving bool
+	// run is the run being decoded. Its sections are filled in the order of Run's fields.
 	run      *Run
-	document *tree // of the run
+	document *tree // the merged document of run
 	protocol protocols.Protocol
 }
 
-// problemsKept bounds the problems that are recorded, and with them the time
-// that a file full of nonsense takes.
-const problemsKept = 100
+// maxProblemsRecorded limits the number of recorded problems, and thereby the time spent on a file
+// full of errors.
+const maxProblemsRecorded = 100
 
-// full reports whether the limit on recorded problems is reached.
-func (d *decoder) full() bool { return len(d.problems) >= problemsKept }
+// hasMaxProblems reports whether the decoder has stopped recording problems.
+func (d *decoder) hasMaxProblems() bool { return len(d.problems) >= maxProblemsRecorded }
 
-// fail records a problem, once.
-func (d *decoder) fail(where place, found, expected, hint string) {
-	if d.full() {
+// fail records a problem of the form "found …, expected …". hint may be empty.
+func (d *decoder) fail(where position, found, expected, hint string) {
+	d.report(where, mismatch(found, expected), hint)
+}
+
+// report records a problem unless an equal one has been recorded. hint may be empty.
+func (d *decoder) report(where position, message, hint string) {
+	if d.hasMaxProblems() {
 		return
 	}
-	p := where.problem(found, expected, hint)
+	p := where.newProblem(message, hint)
 	same := func(other *Problem) bool { return *other == *p }
 	if !slices.ContainsFunc(d.problems, same) {
 		d.problems = append(d.problems, p)
 	}
 }
 
-// unknown records that the document names something that does not exist.
-func (d *decoder) unknown(where place, what, name string, known []string) {
-	d.fail(where, "the unknown "+what+" "+quote(name), "one of "+list(known), nearest(name, known))
+// failUnknown reports that name is not among the known names, and suggests the closest one. what is
+// the kind of name, such as "node".
+func (d *decoder) failUnknown(where position, what, name string, known []string) {
+	d.fail(where, "the unknown "+what+" "+quote(name), "one of "+joinNames(known), didYouMean(name, known))
 }
 
-// refuse records a problem with the document's meaning.
-func (d *decoder) refuse(where place, found, expected, hint string) {
-	if d.meaning {
+// failIfResolving is like fail but does nothing in the first pass, when names are not yet resolved.
+func (d *decoder) failIfResolving(where position, found, expected, hint string) {
+	if d.resolving {
 		d.fail(where, found, expected, hint)
 	}
 }
 
-// structure fills structs, given as pointers, from one mapping: each takes the keys that
-// its fields have. It reports whether to check what they mean.
-func (d *decoder) structure(t *tree, parts ...any) bool {
+// decodeStructs fills the structs that parts point to from the mapping t, and reports missing and
+// unknown keys. It returns true if the caller should go on to validate the values, that is, if t is
+// a mapping and this is the second pass.
+func (d *decoder) decodeStructs(t *tree, parts ...any) bool {
 	if t.kind != kindMapping {
-		d.fail(t.place, t.describe(), "a mapping with "+list(d.keys(parts...)), "")
+		d.fail(t.position, t.describe(), "a mapping with "+joinNames(d.keys(parts...)), "")
 		return false
 	}
 	found, missing := 0, []string(nil)
@@ -75,43 +82,46 @@ func (d *decoder) structure(t *tree, parts ...any) bool {
 		for _, f := range d.fields(v.Type()) {
 			if e := t.entry(f.key); e != nil {
 				found++
-				d.field(e.value, v.FieldByIndex(f.index), f)
+				d.decodeField(e.value, v.FieldByIndex(f.index), f)
 			} else if f.required {
 				missing = append(missing, f.key)
 			}
 		}
 	}
 	if found < len(t.entries) {
-		d.unknownKeys(t, "key", d.keys(parts...))
+		d.rejectUnknownKeys(t, "key", d.keys(parts...))
 	}
 	for _, key := range missing {
-		d.fail(t.place, "no `"+key+"`", "the key "+quote(key), "")
+		d.fail(t.position, "no `"+key+"`", "the key "+quote(key), "")
 	}
-	return d.meaning
+	return d.resolving
 }
 
-func (d *decoder) field(t *tree, v reflect.Value, f field) {
+// decodeField fills the struct field v from t and applies the checks that the field's tags ask for.
+func (d *decoder) decodeField(t *tree, v reflect.Value, f field) {
 	if f.syntax == asEach {
-		return // see entries
+		return // decodeEntries expands the list into one timeline entry per item.
 	}
-	d.value(t, v, f.syntax)
-	if end := d.run.Until; d.meaning && f.syntax == asInstant && time.Duration(v.Int()) > end {
-		d.fail(t.place, time.Duration(v.Int()).String(), "a time up to the end of the run, "+end.String(), "`until` sets the end")
+	d.decodeValue(t, v, f.syntax)
+	if end := d.run.Until; d.resolving && f.syntax == asInstant && time.Duration(v.Int()) > end {
+		d.fail(t.position, time.Duration(v.Int()).String(), "a time up to the end of the run, "+end.String(), "`until` sets the end")
 	}
-	if d.meaning && f.above0 != "" && v.IsZero() {
-		d.fail(t.place, "0", f.above0+" above 0", "")
+	if d.resolving && f.above0 != "" && v.IsZero() {
+		d.fail(t.position, "0", f.above0+" above 0", "")
 	}
 	if v.Kind() == reflect.Slice && v.Len() == 0 && !f.optional {
 		v.SetZero() // an empty list means the same as none
 	}
 }
 
-// into fills target, a pointer, from a tree.
-func (d *decoder) into(t *tree, target any) { d.value(t, reflect.ValueOf(target).Elem(), "") }
+// decodeInto fills the value that target points to from t.
+func (d *decoder) decodeInto(t *tree, target any) {
+	d.decodeValue(t, reflect.ValueOf(target).Elem(), "")
+}
 
-// value fills a value from a tree. syntax is that of the tag `as`.
-func (d *decoder) value(t *tree, v reflect.Value, syntax string) {
-	if d.special(t, v.Addr().Interface(), syntax) {
+// decodeValue fills the addressable value v from t. syntax is the value of the field's tag `as`.
+func (d *decoder) decodeValue(t *tree, v reflect.Value, syntax string) {
+	if d.decodeCustom(t, v.Addr().Interface(), syntax) {
 		return
 	}
 	switch v.Kind() {
@@ -119,27 +129,28 @@ func (d *decoder) value(t *tree, v reflect.Value, syntax string) {
 		if v.IsNil() {
 			v.Set(reflect.New(v.Type().Elem()))
 		}
-		d.value(t, v.Elem(), syntax)
+		d.decodeValue(t, v.Elem(), syntax)
 	case reflect.Slice:
 		each, several := strings.CutPrefix(syntax, asSeveral)
 		items := d.items(t, several)
 		v.Set(reflect.MakeSlice(v.Type(), len(items), len(items)))
 		for i, item := range items {
-			d.value(item, v.Index(i), strings.TrimSpace(each))
+			d.decodeValue(item, v.Index(i), strings.TrimSpace(each))
 		}
 	case reflect.Map:
-		d.mapping(t, v)
+		d.decodeMap(t, v)
 	case reflect.Struct:
-		d.structure(t, v.Addr().Interface())
+		d.decodeStructs(t, v.Addr().Interface())
 	default:
-		d.scalar(t, v, syntax)
+		d.decodeScalar(t, v, syntax)
 	}
 }
 
-// special fills a value whose type has its own syntax; it returns false if it has none.
-func (d *decoder) special(t *tree, target any, syntax string) bool {
+// decodeCustom fills the value that target points to if its type has a syntax of its own, and
+// reports whether it did.
+func (d *decoder) decodeCustom(t *tree, target any, syntax string) bool {
 	if syntax == asProtocol && t.kind == kindMapping {
-		d.structure(t, &Program{}) // its form; findProgram reads it
+		d.decodeStructs(t, &Program{}) // This checks only the syntax. decodeProgram stores the values.
 		return true
 	}
 	switch target := target.(type) {
@@ -173,7 +184,8 @@ func (d *decoder) special(t *tree, target any, syntax string) bool {
 	return true
 }
 
-// items returns the items of a list or, if several is true, the only one.
+// items returns the items of the list t. If t is not a list, items returns t alone if several is
+// true, and otherwise reports a problem.
 func (d *decoder) items(t *tree, several bool) []*tree {
 	switch {
 	case t.kind == kindSequence:
@@ -181,20 +193,21 @@ func (d *decoder) items(t *tree, several bool) []*tree {
 	case several:
 		return []*tree{t}
 	}
-	d.fail(t.place, t.describe(), "a list", "write [a, b] or lines that start with `- `")
+	d.fail(t.position, t.describe(), "a list", "write [a, b] or lines that start with `- `")
 	return nil
 }
 
-// isMapping reports whether the tree is a mapping whose keys are free.
-func (d *decoder) isMapping(t *tree) bool {
+// requireMapping reports whether t is a mapping, and records a problem if it is not.
+func (d *decoder) requireMapping(t *tree) bool {
 	if t.kind != kindMapping {
-		d.fail(t.place, t.describe(), "a mapping", "write `key: value` lines, or {key: value}")
+		d.fail(t.position, t.describe(), "a mapping", "write `key: value` lines, or {key: value}")
 	}
 	return t.kind == kindMapping
 }
 
-func (d *decoder) mapping(t *tree, v reflect.Value) {
-	if !d.isMapping(t) {
+// decodeMap fills the Go map v from the mapping t.
+func (d *decoder) decodeMap(t *tree, v reflect.Value) {
+	if !d.requireMapping(t) {
 		return
 	}
 	if v.IsNil() && len(t.entries) > 0 {
@@ -202,29 +215,32 @@ func (d *decoder) mapping(t *tree, v reflect.Value) {
 	}
 	for _, e := range t.entries {
 		value := reflect.New(v.Type().Elem()).Elem()
-		d.value(e.value, value, "")
+		d.decodeValue(e.value, value, "")
 		v.SetMapIndex(reflect.ValueOf(e.key), value)
 	}
 }
 
-// checkKeys is unknownKeys for keys that depend on what the document means.
-func (d *decoder) checkKeys(t *tree, what string, known []string) {
-	if d.meaning {
-		d.unknownKeys(t, what, known)
+// validateKeys is like rejectUnknownKeys but acts only in the second pass. It is for keys such as
+// node names, which depend on the rest of the run.
+func (d *decoder) validateKeys(t *tree, what string, known []string) {
+	if d.resolving {
+		d.rejectUnknownKeys(t, what, known)
 	}
 }
 
-// unknownKeys refuses keys of a mapping that are not known.
-func (d *decoder) unknownKeys(t *tree, what string, known []string) {
+// rejectUnknownKeys reports each key of the mapping t that is not in known. what is the kind of
+// key, such as "parameter".
+func (d *decoder) rejectUnknownKeys(t *tree, what string, known []string) {
 	for _, e := range t.entries {
-		if !d.full() && !slices.Contains(known, e.key) {
-			d.unknown(e.place, what, e.key, known)
+		if !d.hasMaxProblems() && !slices.Contains(known, e.key) {
+			d.failUnknown(e.position, what, e.key, known)
 		}
 	}
 }
 
-// choose returns the first form whose key a mapping has, and reports a problem if there is none.
-func (d *decoder) choose(t *tree, forms []form) (form, bool) {
+// chooseForm returns the first of forms whose key occurs in the mapping t. If there is none, it
+// reports a problem and returns false.
+func (d *decoder) chooseForm(t *tree, forms []form) (form, bool) {
 	for _, f := range forms {
 		if t.kind == kindMapping && t.entry(f.key) != nil {
 			return f, true
@@ -233,28 +249,28 @@ func (d *decoder) choose(t *tree, forms []form) (form, bool) {
 	keys := namesOf(forms, func(f form) string { return f.key })
 	hint := ""
 	for _, e := range t.entries {
-		if hint = nearest(e.key, keys); hint != "" {
+		if hint = didYouMean(e.key, keys); hint != "" {
 			break
 		}
 	}
 	found := t.describe()
 	if t.kind == kindMapping {
-		found += " without any of these"
+		found += " that does not say what it describes"
 	}
-	d.fail(t.place, found, "one of the keys "+strings.Join(keys, ", "), hint)
+	d.fail(t.position, found, "one of the keys "+strings.Join(keys, ", "), hint)
 	return form{}, false
 }
 
-// oneOf fills meant, a pointer to a struct, from a mapping with its own keys and those of
-// one of the forms. It returns that form's key, "" if there is none.
-func (d *decoder) oneOf(t *tree, forms []form, meant any) string {
-	f, ok := d.choose(t, forms)
+// decodeVariant fills the struct that target points to from a mapping with the struct's own keys
+// and the keys of one of forms. It returns the key of that form, or "" if no form matches.
+func (d *decoder) decodeVariant(t *tree, forms []form, target any) string {
+	f, ok := d.chooseForm(t, forms)
 	if !ok {
 		return ""
 	}
 	written := f.new()
-	align(written, meant, func(written, meant reflect.Value) { written.Set(meant) }) // defaults
-	d.structure(t, meant, written)
-	align(written, meant, func(written, meant reflect.Value) { meant.Set(written) })
+	forEachFormField(written, target, func(inForm, inTarget reflect.Value) { inForm.Set(inTarget) }) // Copy the defaults.
+	d.decodeStructs(t, target, written)
+	forEachFormField(written, target, func(inForm, inTarget reflect.Value) { inTarget.Set(inForm) })
 	return f.key
 }

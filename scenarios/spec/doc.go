@@ -1,19 +1,19 @@
-// Package spec reads scenario files.
+// Package spec defines the scenario language and parses scenario files.
 //
-// A scenario is a YAML document that describes a cluster, the links between its nodes,
-// its clients and their work, a timeline of faults and narration, and what is expected of
-// all that. Load and Parse turn it into a Scenario: names resolved, defaults filled in,
-// every run complete, everything checked. The result can be run without further input; a
-// refusal says where the problem is, what was found, what was expected, and gives a hint.
+// A scenario is a YAML document that describes a cluster, the links between its nodes, its
+// clients and their workload, a timeline of faults and narration, and the expected results.
+// [Load] and [Parse] validate the document, resolve its names and fill in its defaults. The
+// resulting [Scenario] can be run without further input. For an invalid document they return
+// [Problems], each with a position, a description and often a hint.
 //
 // # The language in a minute
 //
 //	name: minority-waits
-//	title: A leader that is cut off writes nothing; the others go on
+//	title: An isolated leader commits nothing while the others continue
 //	protocol: zab                      # and its parameters: quorumlab list --json
 //	cluster: {nodes: 3}                # n1, n2, n3
 //	links: {delay: {uniform: [1ms, 5ms]}}
-//	clients:                           # sessions, each beside a node
+//	clients:                           # sessions, each located at a node
 //	  - {name: a, at: n1}
 //	  - {name: b, at: n2}
 //	  - {name: c, at: n3}
@@ -25,79 +25,88 @@
 //	    - {at: 7s, client: c, write: x, value: from c}
 //	    - {at: 15s, client: a, read: x}
 //	timeline:                          # narration, and faults
-//	  - {at: 5s, say: "The leader is cut from the others, for five seconds."}
+//	  - {at: 5s, say: "The leader is isolated for five seconds."}
 //	  - {at: 5s, partition: {isolate: leader}, for: 5s}
 //	until: 20s
-//	runs:                              # each lays its keys over those above
-//	  three: {title: as it is}
+//	runs:                              # each run overrides the keys above
+//	  three: {title: the default cluster}
 //	  five: {cluster: {nodes: 5}}
 //	expect:                            # of each run, or of all
 //	  all:
 //	    linearizable: holds            # holds, violated or any
-//	    happens:                       # lest the run show nothing
+//	    happens:                       # guards against a vacuous pass
 //	      - {fault: partition}
 //	      - {operation: write, during: partition, outcome: ok}
 //	  three:
-//	    availability: {n3: "< 100%"}   # of the clients beside n3
+//	    availability: {n3: "< 100%"}   # of the clients at n3
 //
-// A transaction appends to lists and reads them (`transaction: [{append: x, element: a},
-// {read: y}]`); if there are any, strict-serializable is always judged, too.
+// The type [Run] documents all top-level keys. The same descriptions are in the JSON Schema for
+// editors, scenarios/scenario.schema.json. The folder scenarios/library has examples.
 //
-// linearizable and the protocol's invariants are always judged, and expected to hold
-// unless stated otherwise; the rest only if listed (sequential, causal, eventual, the
-// session guarantees read-your-writes, monotonic-reads, monotonic-writes and
-// writes-follow-reads, the levels of isolation, convergence, availability, waits,
-// in-doubt, happens; termination also by `liveness`).
+// # Expectations
 //
-// A fault applies to a node, a list of nodes, or a role: leader (it waits until there is
-// one), a-follower, any. A lasting fault may have `for`; without it, it lasts until its
-// opposite (heal, restart) or the end of the run. `{at: …, disk: n1, lost: true}` stops a node and
-// empties its disk; like a crash, it needs a `restart`.
+// The property linearizable and the protocol's invariants are always checked, and they are
+// expected to hold unless `expect` says otherwise. A transaction appends to lists and reads them
+// (`transaction: [{append: x, element: a}, {read: y}]`). If a run has transactions,
+// strict-serializable is always checked as well.
 //
-// Gray failures leave a node running and reachable. With `{at: …, disk: n1, hung: true}` no
-// fsync of n1 returns. With `{at: …, links: {mtu: 1500}, between: [n1 -> n2, n1 -> n3]}` these links
-// lose only messages above 1500 bytes. `swarm: {gray: [hung-disk, mtu]}` has sweeps draw both, and
-// termination then demands that the healthy nodes serve writes while the failure lasts.
+// All other properties are checked only if `expect` lists them: sequential, causal, eventual,
+// the session guarantees (read-your-writes, monotonic-reads, monotonic-writes and
+// writes-follow-reads), the isolation levels, convergence, termination, availability, waits,
+// in-doubt and happens. The key `liveness` also turns on the check of termination.
 //
-// The voters are set by `cluster: {members: …}` at the start, and changed by `{at: …,
-// reconfigure: …}`: an operator, who is not a client, asks the nodes in turn until one
-// answers. With `{at: …, lead: n2}` the operator asks the leader to hand over. `core` ends a
-// phase of faults: from then on, enough nodes for a majority of the members are healthy.
+// # Faults
 //
-// `deliver`, `fire` and `fsync` make something happen now that the seed would otherwise
-// schedule: a message arrives, a timer fires, an fsync completes.
+// A fault applies to a node, a list of nodes, or one of the roles leader, a-follower and any. A
+// fault for the leader is delayed until there is a leader. The key `for` limits how long a fault
+// lasts. Without `for`, the fault lasts until a `heal` or `restart`, or until the run ends.
+// `{at: …, disk: n1, lost: true}` stops n1 and empties its disk, and a `restart` must follow.
 //
-// `check` sets the bounds within which `quorumlab check` explores the run: `{from: 7s,
-// crashes: 1}` plays everything up to 7s as written, and lets any node crash once at any
-// later time. By default exploration begins just before the first fault, and each fault
-// of the timeline may come at any time.
+// Gray failures leave a node running and reachable. After `{at: …, disk: n1, hung: true}` no
+// fsync of n1 returns. After `{at: …, links: {mtu: 1500}, between: [n1 -> n2]}` the link loses
+// only messages above 1500 bytes. With `swarm: {gray: [hung-disk, mtu]}` sweeps inject both, and
+// termination then requires the healthy nodes to serve writes during the failure.
 //
-// `protocol: {program: node.wasm, workload: broadcast}` has the nodes run a program that speaks
-// Maelstrom's protocol (see Program). Random operations are then those of that workload, and the
-// script may have any request: `{at: 1s, client: a, request: {type: broadcast, message: 7}}`.
+// `cluster: {members: …}` sets the initial voters. `{at: …, reconfigure: …}` changes them: a
+// simulated operator sends the request to one node after another until it gets a reply. With
+// `{at: …, lead: n2}` the operator requests a leadership transfer to n2. `core` ends a period of
+// faults by keeping a majority of the members healthy for the rest of the run.
 //
-// All keys and their meanings are in the JSON Schema, which editors can use
-// (scenarios/scenario.schema.json); scenarios/library has examples.
+// `deliver`, `fire` and `fsync` override the seeded scheduler. They deliver a message, fire a
+// timer or complete an fsync at the given time.
 //
-// # How it is read
+// # Model checking
+//
+// `check` sets the bounds within which `quorumlab check` explores the run. `{from: 7s,
+// crashes: 1}` simulates the run up to 7s and then allows one crash of any node at any time. By
+// default, exploration begins just before the first fault, and each fault of the timeline may
+// occur at any time.
+//
+// # External programs
+//
+// With `protocol: {program: node.wasm, workload: broadcast}` the nodes run a program that speaks
+// Maelstrom's protocol (see [Program]). Random operations then come from that workload, and the
+// script may contain any request: `{at: 1s, client: a, request: {type: broadcast, message: 7}}`.
+//
+// # How a document is parsed
 //
 // A document goes through these stages:
 //
-//	bytes → tree (tree.go) → overrides (override.go) → a tree a run (merge.go) → Run
+//	bytes → tree (tree.go) → overrides and one merged tree per run (override.go) → Run
 //
-// The tree keeps the position of everything, so that each later stage can point at the
-// file. The exported types are the language: keys, meanings and JSON Schema come from
-// their fields (notation.go), with which the decoder reads a Run and the encoder writes
-// one. So a new action is a type with its keys and a line in entryForms; then `go
-// generate` writes the schema.
+// The tree keeps the position of every key and value, so that all stages can point into the
+// file. The struct tags of the exported types define the keys (tags.go), and both the decoder
+// and the encoder follow them. To add an action, declare a type with tagged fields, list it in
+// entryForms, and run `go generate` to update the schema.
 //
-// # Invariants
+// # Guarantees
 //
-//   - No input makes the package panic, and none costs it more than memory
-//     and time in proportion to a file of MaxFileSize.
-//   - Equal documents give equal Scenarios, on every machine.
-//   - Parse(Scenario.Canonical) gives the same Scenario, apart from Text.
+//   - No input makes the package panic. Time and memory are bounded in proportion to MaxFileSize.
+//   - Equal documents give equal Scenarios on every machine.
+//   - Parsing Scenario.Canonical gives the same Scenario, except for the field Text.
+//   - Traces embed scenarios in this language, so its keys are a stable format. No key or value
+//     is derived from a Go identifier.
 //
-// Of this module the package knows the contract, the network and foreign programs: the
-// existing protocols and properties are passed in (Vocabulary). It opens no file.
+// The package opens no file and has no list of protocols or properties. The caller passes their
+// names in a [Vocabulary].
 package spec

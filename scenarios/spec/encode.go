@@ -13,17 +13,16 @@ import (
 	"quorumlab/protocols"
 )
 
-// Render writes a scenario as a document with nothing left to defaults, as JSON on one
-// line. It is the equivalent of Canonical for scenarios that were changed (shrunk, say) or
-// made by a program. Parse reads it back to an equal scenario, except for Text and
-// Canonical.
+// Render encodes a scenario as a JSON document on one line, with all defaults written out. Use it
+// instead of Canonical for a scenario that code has built or changed, for example by shrinking.
+// Parse turns the result back into an equal scenario, except for Text and Canonical.
 func Render(s *Scenario) string {
-	root := encoder{notation: notation{}}.structure(&s.Heading)
-	runs, expect := object(), object()
+	root := encoder{fieldCache: fieldCache{}}.encodeStructs(&s.Heading)
+	runs, expect := newMapping(), newMapping()
 	for i := range s.Runs {
 		run := &s.Runs[i]
-		e := encoder{notation{}, run}
-		runs.put(run.Name, e.structure(run))
+		e := encoder{fieldCache{}, run}
+		runs.put(run.Name, e.encodeStructs(run))
 		expect.put(run.Name, run.Expect.encode(e))
 	}
 	root.put("runs", runs)
@@ -31,20 +30,22 @@ func Render(s *Scenario) string {
 	return root.render()
 }
 
-// signs strips a file's punctuation that people can do without, and default values.
-var signs = strings.NewReplacer(`, "keep": "random"`, "", `, "torn": false`, "", `, "power": false`, "", `"`, "", "{", "", "}", "", "], [", " | ", "[", "", "]", "", ",", "")
+// notationReplacer removes default values and JSON punctuation from an encoded timeline entry.
+var notationReplacer = strings.NewReplacer(`, "keep": "random"`, "", `, "torn": false`, "", `, "power": false`, "", `"`, "", "{", "", "}", "", "], [", " | ", "[", "", "]", "", ",", "")
 
-// Notation shows what an entry of a run's timeline does, as files write it: "partition: N1 | N2".
+// Notation returns the entry's action in an abbreviated form of the scenario language, such as
+// "partition: N1 | N2". run supplies the node names.
 func (e *Entry) Notation(run *Run) string {
-	return signs.Replace(encoder{notation{}, run}.structure(formOf(e.Action)).render())
+	return notationReplacer.Replace(encoder{fieldCache{}, run}.encodeStructs(formOf(e.Action)).render())
 }
 
-// The functions below make trees.
+// newMapping returns an empty mapping.
+func newMapping() *tree { return &tree{kind: kindMapping} }
 
-func object() *tree { return &tree{kind: kindMapping} }
+// newText returns a scalar that holds the string s.
+func newText(s string) *tree { return &tree{kind: kindText, text: s} }
 
-func textual(s string) *tree { return &tree{kind: kindText, text: s} }
-
+// sequenceOf returns a list with the tree that item returns for each value.
 func sequenceOf[T any](values []T, item func(T) *tree) *tree {
 	t := &tree{kind: kindSequence, items: make([]*tree, len(values))}
 	for i, v := range values {
@@ -53,55 +54,59 @@ func sequenceOf[T any](values []T, item func(T) *tree) *tree {
 	return t
 }
 
+// put appends an entry to the mapping t.
 func (t *tree) put(key string, value *tree) {
 	t.entries = append(t.entries, &entry{key: key, value: value})
 }
 
-// encodable is a type that is more than its fields; decode reads what encode writes.
+// encodable is implemented by types that have their own syntax. The method encode is the inverse of
+// decodable's decode.
 type encodable interface {
 	encode(e encoder) *tree
 }
 
-// selective is a type whose keys do not all appear together.
-type selective interface {
-	has(key string) bool
+// keyFilter is implemented by structs that have keys which are valid only in some cases. The
+// encoder omits a key for which writesKey returns false.
+type keyFilter interface {
+	writesKey(key string) bool
 }
 
-// encoder writes what the decoder reads, for one run.
+// encoder converts the values of one run to trees. It is the inverse of decoder.
 type encoder struct {
-	notation
+	fieldCache
 	run *Run
 }
 
-// structure writes structs, given as pointers, into one mapping.
-func (e encoder) structure(parts ...any) *tree {
-	t := object()
+// encodeStructs returns one mapping with the tagged fields of all structs that parts point to.
+func (e encoder) encodeStructs(parts ...any) *tree {
+	t := newMapping()
 	for _, part := range parts {
 		v := reflect.ValueOf(part).Elem()
-		choosy, _ := part.(selective)
+		filter, _ := part.(keyFilter)
 		for _, f := range e.fields(v.Type()) {
 			value := v.FieldByIndex(f.index)
-			if f.optional && value.IsZero() || choosy != nil && !choosy.has(f.key) {
+			if f.optional && value.IsZero() || filter != nil && !filter.writesKey(f.key) {
 				continue
 			}
-			t.put(f.key, e.value(value, f.syntax))
+			t.put(f.key, e.encodeValue(value, f.syntax))
 		}
 	}
 	return t
 }
 
-// value writes an addressable value. syntax is that of the tag `as`.
-func (e encoder) value(v reflect.Value, syntax string) *tree {
+// encodeValue returns the tree for the addressable value v. syntax is the value of the field's tag
+// `as`.
+func (e encoder) encodeValue(v reflect.Value, syntax string) *tree {
 	if syntax == asProtocol && e.run.Program != nil {
-		return e.structure(e.run.Program)
+		return e.encodeStructs(e.run.Program)
 	}
 	switch value := v.Addr().Interface().(type) {
 	case encodable:
 		return value.encode(e)
 	case *protocols.NodeID:
-		return textual(e.run.Cluster.Nodes[*value-1].Name)
+		return newText(e.run.Cluster.Nodes[*value-1].Name)
 	case *protocols.ClientID:
-		return textual(e.run.Clients[*value-1].Name)
+		return newText(e.run.Clients[*value-1].Name)
 	case *Bound:
 		return value.encode(syntax)
 	case *network.Distribution:
@@ -109,60 +114,65 @@ func (e encoder) value(v reflect.Value, syntax string) *tree {
 	}
 	switch v.Kind() {
 	case reflect.Pointer:
-		return e.value(v.Elem(), syntax)
+		return e.encodeValue(v.Elem(), syntax)
 	case reflect.Slice:
 		t := &tree{kind: kindSequence, items: make([]*tree, v.Len())}
 		for i := range t.items {
-			t.items[i] = e.value(v.Index(i), "")
+			t.items[i] = e.encodeValue(v.Index(i), "")
 		}
 		return t
 	case reflect.Map:
-		return e.mapping(v)
+		return e.encodeMap(v)
 	case reflect.Struct:
-		return e.structure(v.Addr().Interface())
+		return e.encodeStructs(v.Addr().Interface())
 	}
-	return e.scalar(v, syntax)
+	return e.encodeScalar(v, syntax)
 }
 
-// mapping writes a map, ordered by key.
-func (e encoder) mapping(v reflect.Value) *tree {
+// encodeMap returns a mapping with the entries of the Go map v, sorted by key.
+func (e encoder) encodeMap(v reflect.Value) *tree {
 	values := map[string]*tree{}
 	for key, value := range v.Seq2() {
 		addressable := reflect.New(value.Type()).Elem()
 		addressable.Set(value)
-		values[key.String()] = e.value(addressable, "")
+		values[key.String()] = e.encodeValue(addressable, "")
 	}
-	t := object()
+	t := newMapping()
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		t.put(key, values[key])
 	}
 	return t
 }
 
-func (e encoder) scalar(v reflect.Value, syntax string) *tree {
+// encodeScalar returns the tree for a string, bool or integer.
+func (e encoder) encodeScalar(v reflect.Value, syntax string) *tree {
 	switch {
 	case v.Kind() == reflect.String:
-		return textual(v.String())
+		return newText(v.String())
 	case v.Kind() == reflect.Bool:
-		if words := wordsOf(v.Addr().Interface(), syntax); words != nil {
-			return textual(words[map[bool]int{false: 0, true: 1}[v.Bool()]])
+		if words := allowedWords(v.Addr().Interface(), syntax); words != nil {
+			if v.Bool() {
+				return newText(words[1])
+			}
+			return newText(words[0])
 		}
 		return &tree{kind: kindBool, text: strconv.FormatBool(v.Bool())}
 	case v.CanInt():
-		return numbers[cmp.Or(syntax, usualSyntax(v.Type()))].write(v.Int())
+		return numberSyntaxes[cmp.Or(syntax, defaultSyntax(v.Type()))].write(v.Int())
 	}
-	return numbers[cmp.Or(syntax, usualSyntax(v.Type()))].write(int64(v.Uint()))
+	return numberSyntaxes[cmp.Or(syntax, defaultSyntax(v.Type()))].write(int64(v.Uint()))
 }
 
-// oneOf writes meant, a pointer to a struct, with its own keys and those of one form.
-func (e encoder) oneOf(key string, forms []form, meant any) *tree {
+// encodeVariant returns a mapping with the keys of the struct that target points to and those of
+// the form with the given key.
+func (e encoder) encodeVariant(key string, forms []form, target any) *tree {
 	written := forms[slices.IndexFunc(forms, func(f form) bool { return f.key == key })].new()
-	align(written, meant, func(written, meant reflect.Value) { written.Set(meant) })
-	return e.structure(meant, written)
+	forEachFormField(written, target, func(inForm, inTarget reflect.Value) { inForm.Set(inTarget) })
+	return e.encodeStructs(target, written)
 }
 
-// render writes a tree as JSON on one line, in the order of the source. A
-// blank follows every comma and colon, as YAML's flow style wants it.
+// render returns the tree as JSON on one line, with keys in source order. A space follows every
+// comma and colon, as YAML's flow style requires.
 func (t *tree) render() string {
 	switch t.kind {
 	case kindNull:
@@ -177,12 +187,13 @@ func (t *tree) render() string {
 	return t.text
 }
 
+// renderText returns text as a JSON string, without escaping HTML characters.
 func renderText(text string) string {
 	var quoted strings.Builder
 	encoder := json.NewEncoder(&quoted)
 	encoder.SetEscapeHTML(false)
 	if err := encoder.Encode(text); err != nil {
-		panic("language: a text that JSON cannot hold: " + err.Error()) // none exists
+		panic("spec: cannot encode a string as JSON: " + err.Error()) // Every string can be encoded.
 	}
 	return strings.TrimSuffix(quoted.String(), "\n")
 }

@@ -7,16 +7,20 @@ import (
 	"time"
 )
 
-// actionForm is a form that is not the action itself.
+// actionForm is implemented by forms whose struct differs from the Action that they describe.
 type actionForm interface{ action() Action }
 
+// healForm holds the YAML key of a Heal.
 type healForm struct {
-	// `all`, or a list of nodes whose links with each other are healed, or a list of ordered pairs such as n1 -> n2.
+	// Heal selects the links to restore: `all`, the links among a list of nodes, or a list of
+	// one-way links such as n1 -> n2.
 	Heal Heal `yaml:"heal" jsonschema:"required"`
 }
 
+// reconfigureForm holds the YAML key of a Reconfigure.
 type reconfigureForm struct {
-	// Who votes from now on; an operator asks the nodes in turn to change it.
+	// Reconfigure changes the voting members. An operator sends the request to one node after
+	// another.
 	Reconfigure Reconfigure `yaml:"reconfigure" jsonschema:"required"`
 }
 
@@ -24,7 +28,8 @@ func (f *flap) action() Action            { return Partition(*f) }
 func (f *healForm) action() Action        { return f.Heal }
 func (f *reconfigureForm) action() Action { return f.Reconfigure }
 
-// formOf returns the form in which an action is written: the inverse of action.
+// formOf returns a pointer to the form struct that encodes an action. It is the inverse of
+// actionOf.
 func formOf(action Action) any {
 	switch a := action.(type) {
 	case Partition:
@@ -39,43 +44,47 @@ func formOf(action Action) any {
 	return pointerTo(action)
 }
 
-// timeline reads entries, and sorts them by time.
+// timeline decodes the section `timeline` and sorts its entries by time.
 func (d *decoder) timeline(t *tree) []Entry {
 	var entries []Entry
 	for _, item := range d.items(t, false) {
-		entries = append(entries, d.entries(item)...)
+		entries = append(entries, d.decodeEntries(item)...)
 	}
 	slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Compare(a.At, b.At) })
 	return entries
 }
 
-// laterEntry is an Entry that may be without a time of its own.
-type laterEntry struct {
-	// When it happens; with on-fsync, when counting begins. Default 0s.
+// crashEntry is an Entry whose key `at` is optional, because a crash may be triggered by an fsync
+// instead.
+type crashEntry struct {
+	// At is the time of the crash or, with `on-fsync`, the time from which fsyncs are counted.
+	// Default 0s.
 	At     time.Duration `yaml:"at" as:"instant"`
 	Action Action
 }
 
-// checked is a form whose fields are checked together.
-type checked interface {
-	check(d *decoder, t *tree)
+// validatable is implemented by forms with constraints that involve several fields. The decoder calls
+// validate in its second pass.
+type validatable interface {
+	validate(d *decoder, t *tree)
 }
 
-// entries reads one entry, which stands for several if it names several nodes.
-func (d *decoder) entries(t *tree) []Entry {
-	f, ok := d.choose(t, entryForms)
+// decodeEntries decodes one item of the timeline. An item that names several nodes or links yields
+// one Entry for each.
+func (d *decoder) decodeEntries(t *tree) []Entry {
+	f, ok := d.chooseForm(t, entryForms)
 	if !ok {
 		return nil
 	}
 	var e Entry
 	var when any = &e
 	if f.key == "crash" {
-		when = (*laterEntry)(&e)
+		when = (*crashEntry)(&e)
 	}
 	written := f.new()
-	d.structure(t, when, written)
-	if check, is := written.(checked); is && d.meaning {
-		check.check(d, t)
+	d.decodeStructs(t, when, written)
+	if check, is := written.(validatable); is && d.resolving {
+		check.validate(d, t)
 	}
 	var entries []Entry
 	add := func() { entries = append(entries, Entry{e.At, actionOf(written)}) }
@@ -94,8 +103,9 @@ func (d *decoder) entries(t *tree) []Entry {
 	return entries
 }
 
-func (e *Entry) encode(en encoder) *tree { return en.structure(e, formOf(e.Action)) }
+func (e *Entry) encode(en encoder) *tree { return en.encodeStructs(e, formOf(e.Action)) }
 
+// actionOf returns the Action that a pointer to a decoded form struct describes.
 func actionOf(written any) Action {
 	if f, is := written.(actionForm); is {
 		return f.action()
@@ -103,24 +113,24 @@ func actionOf(written any) Action {
 	return reflect.ValueOf(written).Elem().Interface().(Action)
 }
 
-func (c *Crash) check(d *decoder, t *tree) {
+func (c *Crash) validate(d *decoder, t *tree) {
 	switch onFsync := t.entry("on-fsync"); {
 	case onFsync == nil && t.entry("at") == nil:
-		d.fail(t.place, "no `at`", "the key \"at\" (or \"on-fsync\")", "")
+		d.fail(t.position, "no `at`", "the key \"at\" (or \"on-fsync\")", "")
 	case onFsync == nil && t.entry("when") != nil:
-		d.fail(t.at("when"), "`when`", "it only together with `on-fsync`", "")
+		d.report(t.at("when"), "`when` requires `on-fsync`", "")
 	case onFsync != nil && c.OnFsync == 0:
 		d.fail(t.at("on-fsync"), "fsync 0", "a number from 1", "")
 	}
 }
 
-func (f *ClockFault) check(d *decoder, t *tree) {
+func (f *ClockFault) validate(d *decoder, t *tree) {
 	if (f.Jump == nil) == (f.Drift == nil) {
-		d.fail(t.place, "both or neither of `jump` and `drift`", "one of them", "")
+		d.report(t.position, "`clock` needs exactly one of `jump` and `drift`", "")
 	}
 }
 
-func (f *DiskFault) check(d *decoder, t *tree) {
+func (f *DiskFault) validate(d *decoder, t *tree) {
 	faults := 0
 	for _, given := range []bool{f.Slow != nil, f.Hung, f.Full, f.FailFsync, f.Lost, f.Older > 0, f.Exchanged != Target{}, f.CorruptsData()} {
 		if given {
@@ -128,23 +138,23 @@ func (f *DiskFault) check(d *decoder, t *tree) {
 		}
 	}
 	if faults != 1 {
-		d.fail(t.place, plural(faults, "fault")+" of the disk", "exactly one of slow, hung: true, full: true, fail-fsync: true, rot, lost: true, older, exchanged", "")
+		d.fail(t.position, plural(faults, "fault")+" of the disk", "exactly one of slow, hung: true, full: true, fail-fsync: true, rot, lost: true, older, exchanged", "")
 	} else if f.For > 0 && f.Slow == nil && !f.Hung && !f.Full {
-		d.fail(t.at("for"), "`for`", "it only together with slow, hung or full", "after the other faults of a disk, `restart` starts the node again")
+		d.report(t.at("for"), "`for` requires `slow`, `hung` or `full`", "after any other disk fault, `restart` starts the node again")
 	} else if f.IfRecoverable && !f.ReplacesDisk() && !f.CorruptsData() {
-		d.fail(t.at("if-recoverable"), "`if-recoverable`", "it only together with rot, lost or older", "")
+		d.report(t.at("if-recoverable"), "`if-recoverable` requires `rot`, `lost` or `older`", "")
 	} else if other := child(t, "exchanged"); f.Exchanged.Node != 0 && slices.ContainsFunc(d.items(child(t, "disk"), true), func(node *tree) bool { return node.text == other.text }) {
-		d.fail(other.place, "the node itself", "another node", "")
+		d.report(other.position, "a node cannot exchange disks with itself", "")
 	}
 }
 
-func (*Edit) check(d *decoder, t *tree) { d.checkParameters(child(t, "parameters")) }
+func (*Edit) validate(d *decoder, t *tree) { d.validateParameters(child(t, "parameters")) }
 
-func (c *LinksChange) check(d *decoder, t *tree) {
+func (c *LinksChange) validate(d *decoder, t *tree) {
 	if c.Change == (ConditionsChange{}) {
-		d.fail(t.place, "no conditions", "one of "+list(d.keys(&c.Change)), "")
+		d.fail(t.position, "no conditions", "one of "+joinNames(d.keys(&c.Change)), "")
 	}
-	c.Change.check(d, child(t, "links"))
+	c.Change.validate(d, child(t, "links"))
 }
 
 func (k *Keep) decode(d *decoder, t *tree) {
@@ -155,33 +165,34 @@ func (k *Keep) decode(d *decoder, t *tree) {
 func (k *Keep) encode(encoder) *tree {
 	switch *k {
 	case KeepAll:
-		return textual("all")
+		return newText("all")
 	case KeepRandom:
-		return textual("random")
+		return newText("random")
 	}
-	return number(int64(*k))
+	return newInteger(int64(*k))
 }
 
 func (r *Rot) decode(d *decoder, t *tree) {
-	number, word := d.numberOrWord(t, 1, "a number of records from 1, meta or snapshot", texts(RotMeta, RotSnapshot))
+	number, word := d.numberOrWord(t, 1, "a number of records from 1, meta or snapshot", toStrings(RotMeta, RotSnapshot))
 	*r = Rot{int(number), word}
 }
 
 func (r *Rot) encode(encoder) *tree {
 	if r.Part == "" {
-		return number(int64(r.Records))
+		return newInteger(int64(r.Records))
 	}
-	return textual(r.Part)
+	return newText(r.Part)
 }
 
-// numberOrWord reads a whole number, or one of a few words.
-func (d *decoder) numberOrWord(t *tree, least int64, expected string, words []string) (int64, string) {
+// numberOrWord decodes either an integer of at least the given minimum or one of words. The result
+// that does not apply is zero. expected describes both in error messages.
+func (d *decoder) numberOrWord(t *tree, minimum int64, expected string, words []string) (int64, string) {
 	if t.kind == kindText && slices.Contains(words, t.text) {
 		return 0, t.text
 	}
-	n, ok := numbers["whole"].read(t)
-	if !ok || n < least {
-		d.fail(t.place, t.describe(), expected, nearest(t.text, words))
+	n, ok := numberSyntaxes["whole"].read(t)
+	if !ok || n < minimum {
+		d.fail(t.position, t.describe(), expected, didYouMean(t.text, words))
 	}
 	return n, ""
 }

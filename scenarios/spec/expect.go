@@ -10,153 +10,180 @@ import (
 	"quorumlab/protocols"
 )
 
-// Verdict is what is expected of a property.
+// Verdict is the expected result of checking a property.
 type Verdict string
 
 // The verdicts a scenario may expect.
 const (
 	Holds    Verdict = "holds"
 	Violated Verdict = "violated"
-	Any      Verdict = "any" // judged and shown, but not demanded
+	Any      Verdict = "any" // checked and shown, but either result is accepted
 )
 
-func (v Verdict) choices() []string { return texts(Holds, Violated, Any) }
+func (v Verdict) choices() []string { return toStrings(Holds, Violated, Any) }
 
-// Expectation is what a run must show. The invariants of the protocol are
-// expected to hold where Properties does not say otherwise.
+// Expectation holds the expected results of a run. The protocol's invariants are expected to hold
+// unless Properties says otherwise.
 type Expectation struct {
-	// Properties has the properties' names as keys. They stand beside the keys below.
+	// Properties holds the expected verdicts by property name. In a file these names are keys of
+	// the same mapping as the keys below.
 	Properties map[string]Verdict
-	// Share of the operations answered in time while there were faults, by side: a bound such as 100%, ">= 99%" or "97% ± 0.5%", or one for each kind {read: 100%, write: 0%}.
-	Availability availability `yaml:"availability"`
-	// Bounds on the longest time from when an operation was due to its answer, or on how
-	// long something took to spread.
+	// Availability bounds, for each side, the share of operations that succeeded within the
+	// deadline during faults. A bound is 100%, ">= 99%" or "97% ± 0.5%", or one per kind, such as
+	// {read: 100%, write: 0%}.
+	Availability availabilityBounds `yaml:"availability"`
+	// Waits bounds the longest latency of operations, or the time that an update takes to reach
+	// other nodes.
 	Waits []WaitExpectation `yaml:"waits"`
-	// Bounds on the cost of being in doubt, for atomic commitment protocols.
+	// InDoubt bounds the cost of in-doubt transactions in atomic commitment protocols.
 	InDoubt InDoubtExpectation `yaml:"in-doubt,omitempty"`
-	// What must happen, so that the run does not pass vacuously.
+	// Happens lists events that must occur, so that the run cannot pass vacuously.
 	Happens []Condition `yaml:"happens"`
 }
 
-// HasMeasurements reports whether it bounds anything that is measured or counted.
+// HasMeasurements reports whether the expectation bounds availability, waits, in-doubt costs or
+// event counts.
 func (e *Expectation) HasMeasurements() bool {
 	return len(e.Availability)+len(e.Waits)+len(e.Happens) > 0 || e.InDoubt != InDoubtExpectation{}
 }
 
-// AvailabilityExpectation bounds the share of operations answered ok within Run.Deadline,
-// among those due while faults lasted or, if none lasted, from the first fault on.
+// AvailabilityExpectation bounds the share of operations that succeeded within Run.Deadline. It
+// counts the operations that were due during faults or, if all faults were instantaneous, from the
+// first fault on.
 type AvailabilityExpectation struct {
-	Side  string
-	Kind  OperationKind // "": all kinds together
-	Bound Bound         // of parts per million: 100% is 1_000_000
+	// Side selects the clients by Client.Side.
+	Side string
+	// Kind selects the operations. The empty kind selects all operations together.
+	Kind OperationKind
+	// Bound limits the share, in parts per million.
+	Bound Bound
 }
 
-// WaitExpectation bounds the longest time that an operation eventually answered ok took
-// from when it was due. With Since and Until it bounds the time from a note to the
+// WaitExpectation bounds the longest latency of successful operations, measured from the time when
+// they were due. If Since and Until are set, it instead bounds the time from one node's note to the
 // resulting notes of other nodes.
 type WaitExpectation struct {
-	// The side of the client. Default: each.
+	// Side selects the clients by their side. Default: all sides.
 	Side string `yaml:"side,omitempty"`
-	// The kind of operation. Default: each.
+	// Kind selects the kind of operation. Default: all kinds.
 	Kind OperationKind `yaml:"operation,omitempty"`
-	// A kind of note, such as published, that starts the time, instead of an operation.
+	// Since is the kind of note that starts the measured time, such as published. With it, notes
+	// are measured instead of operations.
 	Since protocols.NoteKind `yaml:"since,omitempty" as:"name"`
-	// The kind of note, such as learned, that ends it for each node: the first one with
-	// the same slot or a later one.
+	// Until is the kind of note that ends the measured time on each node, such as learned. The
+	// first such note with the same or a later slot counts.
 	Until protocols.NoteKind `yaml:"until,omitempty" as:"name"`
-	// The share that counts, such as 99%: the slowest are left out. Default 100%.
+	// Of is the percentile to bound, such as 99%. Default 100%.
 	Of int64 `yaml:"of,omitempty" as:"share"`
-	// A bound on the longest time, such as ">= 4s".
+	// Bound limits the longest time, such as ">= 4s".
 	Bound Bound `yaml:"longest" jsonschema:"required" as:"duration"`
 }
 
-// InDoubtExpectation bounds what being in doubt cost, that is the time between a participant's YES and the
-// decision.
+// InDoubtExpectation bounds the cost of in-doubt transactions. A participant is in doubt from its
+// YES vote until it learns the decision.
 type InDoubtExpectation struct {
-	// The longest time that a participant was in doubt about a transaction, such as ">= 5s".
+	// Longest bounds the longest time for which a participant was in doubt, such as ">= 5s".
 	Longest *Bound `yaml:"longest,omitempty" as:"duration"`
-	// The sum of all those times, each as often as locks were held.
+	// LockTime bounds the sum of all in-doubt times, each multiplied by the number of locks held.
 	LockTime *Bound `yaml:"lock-time,omitempty" as:"duration"`
-	// How many requests of others ran into a lock that was held in doubt, such as ">= 1".
+	// Bystanders bounds the number of other requests that hit a lock of an in-doubt transaction,
+	// such as ">= 1".
 	Bystanders *Bound `yaml:"bystanders,omitempty" as:"whole"`
 }
 
-// Condition is something that must happen in a run, so that it does not pass
-// vacuously: the number of things that match must meet Count. Exactly one of
-// Note, Operation, Fault and Lost is set; the other fields narrow it down, unless they are
-// zero. The forms below tell what each means.
+// Condition is an event that must occur in a run, so that the run cannot pass vacuously. The number
+// of matching events must satisfy Count. Exactly one of Note, Operation, Fault and Lost is set. The
+// other fields, where not zero, restrict which events match.
 type Condition struct {
-	Phrase    string
-	Note      protocols.NoteKind
-	Operation OperationKind // AnyOperation: of every kind
-	Fault     FaultKind     // that took effect
-	Lost      bool          // acknowledged writes that are gone at the end without having been overwritten
-	Text      string
-	Node      protocols.NodeID
-	Side      string
-	Client    protocols.ClientID
-	Outcome   string
-	Value     *string
-	During    Phase
-	Count     Bound
+	// Phrase describes the condition in reports. It may be empty.
+	Phrase string
+	// Note matches the notes of this kind.
+	Note protocols.NoteKind
+	// Operation matches the operations of this kind, or all operations if it is AnyOperation.
+	Operation OperationKind
+	// Fault matches the faults of this kind that took effect.
+	Fault FaultKind
+	// Lost matches acknowledged writes that are missing at the end although nothing overwrote them.
+	Lost bool
+	// Text is a substring that a note's text must contain.
+	Text string
+	// Node is the node that must emit the note.
+	Node protocols.NodeID
+	// Side is the side of the operation's client.
+	Side string
+	// Client is the operation's client.
+	Client protocols.ClientID
+	// Outcome is the operation's outcome: "ok", "fail" or "info".
+	Outcome string
+	// Value is the value that the operation read or wrote.
+	Value *string
+	// During is the phase in which the note was emitted or the operation began.
+	During Phase
+	// Count bounds the number of matching events.
+	Count Bound
 }
 
-// conditionForms are the keys that the fields of Condition have.
+// conditionForms lists the YAML keys of each kind of Condition.
 var conditionForms = []form{{"note", noteForm{}}, {"operation", outcomeForm{}}, {"fault", faultForm{}}, {"lost", lostForm{}}}
 
-// conditionBase is what all conditions but `lost` share.
+// conditionBase holds the YAML keys that all kinds of Condition except `lost` share.
 type conditionBase struct {
-	// The condition in words, for reports.
+	// Phrase describes the condition in reports.
 	Phrase string `yaml:"phrase,omitempty"`
-	// How often, such as 3, ">= 2" or "100 ± 5". Default ">= 1".
+	// Count bounds the number of occurrences, such as 3, ">= 2" or "100 ± 5". Default ">= 1".
 	Count Bound `yaml:"count" as:"whole"`
 }
 
+// noteForm holds the YAML keys of a Condition that counts notes.
 type noteForm struct {
 	conditionBase
-	// Kind of the note, such as leading, synchronized or halted.
+	// Note is the kind of note, such as leading, synchronized or halted.
 	Note protocols.NoteKind `yaml:"note" jsonschema:"required" as:"name"`
-	// What the note's text contains.
+	// Text is a substring that the note's text must contain.
 	Text string `yaml:"text,omitempty"`
-	// The node that makes it. Default: any.
+	// Node is the node that emits the note. Default: any node.
 	Node protocols.NodeID `yaml:"node,omitempty"`
-	// When.
+	// During is the phase of the run in which the note is emitted.
 	During Phase `yaml:"during,omitempty"`
 }
 
+// outcomeForm holds the YAML keys of a Condition that counts client operations.
 type outcomeForm struct {
 	conditionBase
-	// Kind of the operation, or any.
+	// Operation is the kind of operation, or any.
 	Operation OperationKind `yaml:"operation" jsonschema:"required"`
-	// Side of the client.
+	// Side is the side of the operation's client.
 	Side string `yaml:"side,omitempty"`
-	// Name of the client.
+	// Client is the name of the operation's client.
 	Client protocols.ClientID `yaml:"client,omitempty"`
-	// How it ended: ok, fail (certainly not executed) or info (unknown).
+	// Outcome is ok, fail (certainly not executed) or info (unknown).
 	Outcome string `yaml:"outcome,omitempty" as:"ok|fail|info"`
-	// What it read or wrote.
+	// Value is the value that the operation read or wrote.
 	Value *string `yaml:"value,omitempty"`
-	// When it began.
+	// During is the phase of the run in which the operation began.
 	During Phase `yaml:"during,omitempty"`
 }
 
+// faultForm holds the YAML keys of a Condition that counts faults.
 type faultForm struct {
 	conditionBase
-	// Kind of the fault.
+	// Fault is the kind of fault.
 	Fault FaultKind `yaml:"fault" jsonschema:"required"`
 }
 
+// lostForm holds the YAML keys of a Condition that counts lost writes.
 type lostForm struct {
-	// The condition in words, for reports.
+	// Phrase describes the condition in reports.
 	Phrase string `yaml:"phrase,omitempty"`
-	// How many acknowledged writes are gone at the end, such as 0 or ">= 1".
+	// Count bounds the number of acknowledged writes that are missing at the end, such as 0 or ">=
+	// 1".
 	Count Bound `yaml:"lost" jsonschema:"required" as:"whole"`
 }
 
-// Phase is a part of a run's time.
+// Phase is a period of a run, defined by the faults in effect.
 type Phase string
 
-// The phases. Those of one kind of fault have the name of that FaultKind.
+// These are the phases. A phase for one kind of fault has the same name as that FaultKind.
 const (
 	Always          Phase = ""
 	BeforeFaults    Phase = "before"    // before the first fault
@@ -168,42 +195,43 @@ const (
 )
 
 func (p Phase) choices() []string {
-	return texts(BeforeFaults, DuringFaults, AfterFaults, DuringPartition, DuringCrash, DuringPause)
+	return toStrings(BeforeFaults, DuringFaults, AfterFaults, DuringPartition, DuringCrash, DuringPause)
 }
 
 func (e *Expectation) decode(d *decoder, t *tree) {
 	if t.kind != kindMapping {
-		d.fail(t.place, t.describe(), "a mapping such as {linearizable: holds}", "")
+		d.fail(t.position, t.describe(), "a mapping such as {linearizable: holds}", "")
 		return
 	}
 	keys := d.keys(e)
-	known, properties := &tree{kind: kindMapping, place: t.place}, &tree{kind: kindMapping, place: t.place}
-	judged := slices.Clone(d.vocabulary.Properties)
+	known, properties := &tree{kind: kindMapping, position: t.position}, &tree{kind: kindMapping, position: t.position}
+	propertyNames := slices.Clone(d.vocabulary.Properties)
 	for _, i := range d.protocol.Lab.Invariants {
-		judged = append(judged, i.Name)
+		propertyNames = append(propertyNames, i.Name)
 	}
 	for _, entry := range t.entries {
 		switch {
 		case slices.Contains(keys, entry.key):
 			known.entries = append(known.entries, entry)
-		case slices.Contains(judged, entry.key):
+		case slices.Contains(propertyNames, entry.key):
 			properties.entries = append(properties.entries, entry)
 		}
 	}
-	d.checkKeys(t, "property", append(judged, keys...))
-	if d.structure(known, e) {
-		d.into(properties, &e.Properties)
+	d.validateKeys(t, "property", append(propertyNames, keys...))
+	if d.decodeStructs(known, e) {
+		d.decodeInto(properties, &e.Properties)
 	}
 }
 
 func (e *Expectation) encode(en encoder) *tree {
-	t := en.value(reflect.ValueOf(&e.Properties).Elem(), "")
-	t.entries = append(t.entries, en.structure(e).entries...)
+	t := en.encodeValue(reflect.ValueOf(&e.Properties).Elem(), "")
+	t.entries = append(t.entries, en.encodeStructs(e).entries...)
 	return t
 }
 
-// lay lays another section of `expect` over what is expected already.
-func (e *Expectation) lay(over Expectation) {
+// merge applies another section of `expect` to e. Its verdicts and its availability and in-doubt
+// bounds replace those of e, and its waits and conditions are added.
+func (e *Expectation) merge(over Expectation) {
 	if e.Properties == nil {
 		e.Properties = over.Properties
 	}
@@ -220,37 +248,38 @@ func (e *Expectation) lay(over Expectation) {
 	e.Happens = append(e.Happens, over.Happens...)
 }
 
-// availability is written by side: one bound for all kinds, or one for each.
-type availability []AvailabilityExpectation
+// availabilityBounds is the value of the key `availability`. For each side, a file gives one bound
+// for all operations or one bound per kind.
+type availabilityBounds []AvailabilityExpectation
 
-func (a *availability) decode(d *decoder, t *tree) {
-	if !d.isMapping(t) {
+func (a *availabilityBounds) decode(d *decoder, t *tree) {
+	if !d.requireMapping(t) {
 		return
 	}
 	for _, side := range t.entries {
-		if d.meaning {
-			d.side(side.key, side.place)
+		if d.resolving {
+			d.validateSide(side.key, side.position)
 		}
 		if side.value.kind != kindMapping {
 			*a = append(*a, AvailabilityExpectation{Side: side.key, Bound: d.bound(side.value, "share")})
 			continue
 		}
-		d.checkKeys(side.value, "operation", operationKinds())
+		d.validateKeys(side.value, "operation", operationKinds())
 		for _, kind := range side.value.entries {
 			*a = append(*a, AvailabilityExpectation{side.key, OperationKind(kind.key), d.bound(kind.value, "share")})
 		}
 	}
 }
 
-func (a *availability) encode(encoder) *tree {
-	t := object()
+func (a *availabilityBounds) encode(encoder) *tree {
+	t := newMapping()
 	for _, e := range *a {
 		if e.Kind == "" {
 			t.put(e.Side, e.Bound.encode("share"))
 			continue
 		}
 		if t.entry(e.Side) == nil {
-			t.put(e.Side, object())
+			t.put(e.Side, newMapping())
 		}
 		t.entry(e.Side).value.put(string(e.Kind), e.Bound.encode("share"))
 	}
@@ -258,30 +287,31 @@ func (a *availability) encode(encoder) *tree {
 }
 
 func (w *WaitExpectation) decode(d *decoder, t *tree) {
-	if !d.structure(t, w) {
+	if !d.decodeStructs(t, w) {
 		return
 	}
 	if w.Kind == AnyOperation {
 		w.Kind = ""
 	}
 	if t.entry("side") != nil {
-		d.side(w.Side, t.at("side"))
+		d.validateSide(w.Side, t.at("side"))
 	}
 	if (w.Since == "") != (w.Until == "") {
-		d.fail(t.place, "only one of `since` and `until`", "both, or neither", "")
+		d.fail(t.position, "only one of `since` and `until`", "both, or neither", "")
 	}
-	d.note(t, "since", w.Since)
-	d.note(t, "until", w.Until)
+	d.validateNoteKind(t, "since", w.Since)
+	d.validateNoteKind(t, "until", w.Until)
 }
 
-// note checks the kind of note that a key names.
-func (d *decoder) note(t *tree, key string, kind protocols.NoteKind) {
+// validateNoteKind reports a problem at the given key if the protocol never emits notes of this
+// kind.
+func (d *decoder) validateNoteKind(t *tree, key string, kind protocols.NoteKind) {
 	if known := d.protocol.Notes(); kind != "" && d.protocol.Name != "" && !slices.Contains(known, kind) {
-		d.unknown(t.at(key), "note", string(kind), texts(known...))
+		d.failUnknown(t.at(key), "note", string(kind), toStrings(known...))
 	}
 }
 
-// All yields the bounds that are set, by their keys.
+// All yields the YAML key and value of each bound that is set.
 func (d *InDoubtExpectation) All() iter.Seq2[string, Bound] {
 	return func(yield func(string, Bound) bool) {
 		for i, bound := range []*Bound{d.Longest, d.LockTime, d.Bystanders} {
@@ -294,13 +324,13 @@ func (d *InDoubtExpectation) All() iter.Seq2[string, Bound] {
 
 func (c *Condition) decode(d *decoder, t *tree) {
 	c.Count = Bound{Relation: AtLeast, Value: 1}
-	c.Lost = d.oneOf(t, conditionForms, c) == "lost"
-	if !d.meaning {
+	c.Lost = d.decodeVariant(t, conditionForms, c) == "lost"
+	if !d.resolving {
 		return
 	}
-	d.note(t, "note", c.Note)
+	d.validateNoteKind(t, "note", c.Note)
 	if t.entry("side") != nil {
-		d.side(c.Side, t.at("side"))
+		d.validateSide(c.Side, t.at("side"))
 	}
 }
 
@@ -314,5 +344,5 @@ func (c *Condition) encode(e encoder) *tree {
 	case c.Fault != "":
 		key = "fault"
 	}
-	return e.oneOf(key, conditionForms, c)
+	return e.encodeVariant(key, conditionForms, c)
 }

@@ -13,7 +13,7 @@ import (
 
 const libraryFolder = "../library"
 
-func libraryWords() spec.Vocabulary {
+func libraryVocabulary() spec.Vocabulary {
 	return spec.Vocabulary{
 		Protocols: catalog.All(), Applications: recipes.Names(), WithApplications: recipes.WithApplications,
 		Properties: []string{
@@ -41,11 +41,11 @@ func libraryFiles(t testing.TB) map[string][]byte {
 	return files
 }
 
-// TestLibrary reads every shipped scenario, whose name must be its file's, and
-// which must tell a story and demand that something happens.
+// TestLibrary checks that every built-in scenario parses, is named after its file, has narration
+// and cannot pass vacuously.
 func TestLibrary(t *testing.T) {
 	for path, data := range libraryFiles(t) {
-		s, err := spec.Parse(path, data, libraryWords())
+		s, err := spec.Parse(path, data, libraryVocabulary())
 		if err != nil {
 			t.Error(err)
 			continue
@@ -57,24 +57,24 @@ func TestLibrary(t *testing.T) {
 			t.Errorf("%s lacks a title, an about or a source", path)
 		}
 		for _, run := range s.Runs {
-			checkTaught(t, path, run)
+			checkNarrationAndExpectations(t, path, run)
 		}
 	}
 }
 
-func checkTaught(t *testing.T, path string, run spec.Run) {
+func checkNarrationAndExpectations(t *testing.T, path string, run spec.Run) {
 	t.Helper()
-	told, asked := 0, 0
+	narrations, questions := 0, 0
 	for _, entry := range run.Timeline {
 		switch entry.Action.(type) {
 		case spec.Say:
-			told++
+			narrations++
 		case spec.Ask:
-			asked++
+			questions++
 		}
 	}
-	if told < 2 || asked < 1 {
-		t.Errorf("%s, run %s: says %d things and asks %d", path, run.Name, told, asked)
+	if narrations < 2 || questions < 1 {
+		t.Errorf("%s, run %s: has %d `say` and %d `ask` entries, want at least 2 and 1", path, run.Name, narrations, questions)
 	}
 	if len(run.Expect.Happens) == 0 || run.Expect.Properties["linearizable"] == "" {
 		t.Errorf("%s, run %s: may pass vacuously", path, run.Name)

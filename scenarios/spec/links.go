@@ -8,40 +8,46 @@ import (
 	"quorumlab/protocols"
 )
 
-// Links is the network between the nodes. Beside its own keys it has those of
-// ConditionsChange, for Default.
+// Links describes the network between the nodes. The section `links` also accepts the keys of
+// ConditionsChange, which set Default.
 type Links struct {
-	// The kind of the links. Default: what the protocol demands.
-	Kind    protocols.LinkKind `yaml:"kind" as:"datagram|stream"`
+	// Kind selects datagrams or streams. Default: the kind that the protocol requires.
+	Kind protocols.LinkKind `yaml:"kind" as:"datagram|stream"`
+	// Default holds the conditions of all links that Between does not list.
 	Default network.Conditions
-	// Ordered pairs of nodes whose links differ from the others.
+	// Between lists the one-way links whose conditions differ from the default.
 	Between []LinkConditions `yaml:"between"`
-	// How long a stream holds back data at a cut before it breaks. Default 5 ticks.
-	StreamTimeout time.Duration `yaml:"stream-timeout" above0:"a time-out"`
-	// How long a node takes to learn that a peer cannot be reached. Default 1 tick.
-	DialTimeout time.Duration `yaml:"dial-timeout" above0:"a time-out"`
-	// Delay between a client and a node. Default {uniform: [100us, 500us]}.
+	// StreamTimeout is how long a stream buffers data during a partition before it breaks. Default
+	// 5 ticks.
+	StreamTimeout time.Duration `yaml:"stream-timeout" above0:"a timeout"`
+	// DialTimeout is how long a node takes to learn that a peer is unreachable. Default 1 tick.
+	DialTimeout time.Duration `yaml:"dial-timeout" above0:"a timeout"`
+	// ClientDelay is the one-way delay between a client and a node. Default {uniform: [100us,
+	// 500us]}.
 	ClientDelay network.Distribution `yaml:"client-delay"`
-	// Chance that a request or an answer is lost between a client and a node. Default 0%.
+	// ClientLoss is the probability that a request or reply between a client and a node is lost.
+	// Default 0%.
 	ClientLoss network.Probability `yaml:"client-loss"`
 }
 
-// LinkConditions are the conditions of one ordered pair, complete. Links.Between has each
-// pair at most once, ordered by From and To.
+// LinkConditions holds all conditions of one one-way link. Links.Between is sorted by From and To,
+// and lists each link at most once.
 type LinkConditions struct {
+	// Pair identifies the link by its sender and receiver.
 	network.Pair
+	// Conditions is Links.Default with the link's own keys applied.
 	Conditions network.Conditions
 }
 
-// pairForm is the ordered pair of LinkConditions, whose conditions stand beside it.
+// pairForm holds the keys of an item of `links.between` that identify the link.
 type pairForm struct {
-	// The sending node.
+	// From is the sending node.
 	From protocols.NodeID `yaml:"from" jsonschema:"required"`
-	// The receiving node.
+	// To is the receiving node.
 	To protocols.NodeID `yaml:"to" jsonschema:"required"`
 }
 
-// ConditionsOf returns the conditions of an ordered pair at the start.
+// ConditionsOf returns the initial conditions of the link from one node to another.
 func (l Links) ConditionsOf(from, to protocols.NodeID) network.Conditions {
 	for _, b := range l.Between {
 		if b.Pair == (network.Pair{From: from, To: to}) {
@@ -60,19 +66,19 @@ func (l *Links) decode(d *decoder, t *tree) {
 		},
 		ClientDelay: network.UniformDelay(100*time.Microsecond, 500*time.Microsecond),
 	}
-	change := changeTo(&l.Default)
-	if !d.structure(t, &change, l) {
+	change := changePointingTo(&l.Default)
+	if !d.decodeStructs(t, &change, l) {
 		return
 	}
 	if l.Kind == protocols.Datagram && d.protocol.Links == protocols.Stream {
 		d.fail(t.at("kind"), quote(string(l.Kind)), "stream", d.protocol.Name+" assumes streams: leave `kind` out")
 	}
-	change.check(d, t)
+	change.validate(d, t)
 	seen := map[network.Pair]bool{}
 	for i, b := range l.Between {
 		item := child(t, "between").items[i]
 		switch {
-		case b.From == 0 || b.To == 0: // reported
+		case b.From == 0 || b.To == 0: // The unknown node has been reported already.
 		case b.From == b.To:
 			d.fail(item.at("to"), "a link of a node with itself", "a node other than "+item.entry("from").value.text, "")
 		case seen[b.Pair]:
@@ -80,80 +86,85 @@ func (l *Links) decode(d *decoder, t *tree) {
 		}
 		seen[b.Pair] = true
 	}
-	slices.SortFunc(l.Between, func(a, b LinkConditions) int { return byEnds(a.Pair, b.Pair) })
+	slices.SortFunc(l.Between, func(a, b LinkConditions) int { return comparePairs(a.Pair, b.Pair) })
 }
 
 func (l *Links) encode(e encoder) *tree {
-	change := changeTo(&l.Default)
+	change := changePointingTo(&l.Default)
 	if l.Default.MTU == 0 {
 		change.MTU = nil // Hardly any run has an MTU from the start.
 	}
-	return e.structure(l, &change)
+	return e.encodeStructs(l, &change)
 }
 
 func (l *LinkConditions) decode(d *decoder, t *tree) {
 	l.Conditions = d.run.Links.Default
 	var pair pairForm
-	change := changeTo(&l.Conditions)
-	if d.structure(t, &pair, &change) {
+	change := changePointingTo(&l.Conditions)
+	if d.decodeStructs(t, &pair, &change) {
 		l.Pair = network.Pair(pair)
-		change.check(d, t)
+		change.validate(d, t)
 	}
 }
 
 func (l *LinkConditions) encode(e encoder) *tree {
-	pair, change := pairForm(l.Pair), changeTo(&l.Conditions)
+	pair, change := pairForm(l.Pair), changePointingTo(&l.Conditions)
 	if l.Conditions.MTU == 0 && e.run.Links.Default.MTU == 0 {
 		change.MTU = nil
 	}
-	return e.structure(&pair, &change)
+	return e.encodeStructs(&pair, &change)
 }
 
-// ConditionsChange replaces those conditions of links that are not nil.
+// ConditionsChange is a partial update of network.Conditions. A nil field leaves its condition
+// unchanged.
 type ConditionsChange struct {
-	// Delay of a message. Default {uniform: [1ms, 5ms]}.
+	// Delay is the one-way delay of a message. Default {uniform: [1ms, 5ms]}.
 	Delay *network.Distribution `yaml:"delay,omitempty"`
-	// Chance that a datagram is lost.
+	// Loss is the probability that a datagram is lost.
 	Loss *network.Probability `yaml:"loss,omitempty"`
-	// Chance that a datagram arrives twice.
+	// Duplicate is the probability that a datagram arrives twice.
 	Duplicate *network.Probability `yaml:"duplicate,omitempty"`
-	// Chance that a datagram is overtaken by later ones: a share, or {chance, delay}.
+	// Reorder is the probability that later datagrams overtake a datagram: a percentage, or
+	// {chance, delay}.
 	Reorder Reordering `yaml:"reorder,omitempty"`
-	// Chance that a message is damaged: a datagram is then lost, a stream breaks.
+	// Corrupt is the probability that a message is corrupted. A corrupted datagram is lost, and a
+	// corrupted stream breaks.
 	Corrupt *network.Probability `yaml:"corrupt,omitempty"`
-	// Such as 10MB/s. Default: no limit.
+	// Bandwidth limits the throughput of a link, such as 10MB/s. Default: no limit.
 	Bandwidth *uint64 `yaml:"bandwidth,omitempty" as:"speed"`
-	// Messages above this many bytes, headers included, never arrive (an MTU black hole). On a stream such a message blocks all behind it until the connection breaks. Default 0: no limit.
+	// MTU is the size in bytes, headers included, above which messages never arrive (an MTU black
+	// hole). On a stream such a message blocks all later ones until the connection breaks. Default
+	// 0: no limit.
 	MTU *uint64 `yaml:"mtu,omitempty"`
 }
 
 // Reordering changes how often and for how long datagrams are held back.
 type Reordering struct {
-	// Chance that a message is held back.
+	// Chance is the probability that a datagram is held back.
 	Chance *network.Probability `yaml:"chance,omitempty" jsonschema:"required"`
-	// For how long. Default {uniform: [1ms, 20ms]}.
+	// Delay is how long the datagram is held back. Default {uniform: [1ms, 20ms]}.
 	Delay *network.Distribution `yaml:"delay,omitempty"`
 }
 
 func (r *Reordering) decode(d *decoder, t *tree) {
 	if t.kind == kindMapping {
-		d.structure(t, r)
+		d.decodeStructs(t, r)
 		return
 	}
-	d.into(t, &r.Chance)
+	d.decodeInto(t, &r.Chance)
 }
 
-// changeTo returns the change that turns any conditions into c. Writing through it changes
-// c.
-func changeTo(c *network.Conditions) ConditionsChange {
+// changePointingTo returns a ConditionsChange whose fields point to the fields of c. Decoding into
+// the result therefore updates c.
+func changePointingTo(c *network.Conditions) ConditionsChange {
 	return ConditionsChange{
 		Delay: &c.Delay, Loss: &c.Loss, Duplicate: &c.Duplicate, Corrupt: &c.Corrupt, Bandwidth: &c.Bandwidth, MTU: &c.MTU,
 		Reorder: Reordering{&c.Reorder, &c.ReorderDelay},
 	}
 }
 
-// check refuses datagram-only conditions on streams.
-func (c *ConditionsChange) check(d *decoder, t *tree) {
+// validate reports loss, duplication and reordering on stream links, which cannot have them.
+func (c *ConditionsChange) validate(d *decoder, t *tree) {
 	if d.run.Links.Kind != protocols.Stream {
 		return
 	}
@@ -162,26 +173,127 @@ func (c *ConditionsChange) check(d *decoder, t *tree) {
 		value *network.Probability
 	}{{"loss", c.Loss}, {"duplicate", c.Duplicate}, {"reorder", c.Reorder.Chance}} {
 		if given := child(t, chance.key); given != nil && *chance.value > 0 {
-			d.fail(given.at("chance"), "a chance that only datagrams have", "0% on stream links", "streams lose nothing until they break: use partition, flap, corrupt or longer delays")
+			d.report(given.at("chance"), "`"+chance.key+"` must be 0% on stream links", "streams lose nothing until they break: use partition, flap, corrupt or longer delays")
 		}
 	}
 }
 
-// Apply returns conditions after the change.
+// Apply returns a copy of conditions with the change applied.
 func (c ConditionsChange) Apply(conditions network.Conditions) network.Conditions {
-	set(&conditions.Delay, c.Delay)
-	set(&conditions.Loss, c.Loss)
-	set(&conditions.Duplicate, c.Duplicate)
-	set(&conditions.Reorder, c.Reorder.Chance)
-	set(&conditions.ReorderDelay, c.Reorder.Delay)
-	set(&conditions.Corrupt, c.Corrupt)
-	set(&conditions.Bandwidth, c.Bandwidth)
-	set(&conditions.MTU, c.MTU)
+	setIfGiven(&conditions.Delay, c.Delay)
+	setIfGiven(&conditions.Loss, c.Loss)
+	setIfGiven(&conditions.Duplicate, c.Duplicate)
+	setIfGiven(&conditions.Reorder, c.Reorder.Chance)
+	setIfGiven(&conditions.ReorderDelay, c.Reorder.Delay)
+	setIfGiven(&conditions.Corrupt, c.Corrupt)
+	setIfGiven(&conditions.Bandwidth, c.Bandwidth)
+	setIfGiven(&conditions.MTU, c.MTU)
 	return conditions
 }
 
-func set[T any](field, value *T) {
+// setIfGiven copies *value to *field unless value is nil.
+func setIfGiven[T any](field, value *T) {
 	if value != nil {
 		*field = *value
 	}
+}
+
+// distributionForm holds the YAML keys of a network.Distribution that is written as a mapping
+// instead of a single duration. Exactly one of Constant, Uniform and LogNormal is set.
+type distributionForm struct {
+	// Constant is a fixed delay.
+	Constant *time.Duration `yaml:"constant,omitempty"`
+	// Uniform is a range [shortest, longest] in which all delays are equally likely.
+	Uniform *Span `yaml:"uniform,omitempty"`
+	// LogNormal makes most delays close to the median and a few much longer.
+	LogNormal *logNormalForm `yaml:"lognormal,omitempty"`
+	// Spikes adds a rare extra delay.
+	Spikes *spikesForm `yaml:"spikes,omitempty"`
+}
+
+// logNormalForm holds the keys of the mapping under `lognormal`.
+type logNormalForm struct {
+	// Median is the delay that half of all samples stay below.
+	Median time.Duration `yaml:"median" jsonschema:"required"`
+	// Sigma is the standard deviation of the logarithm. With 0.5, one sample in six exceeds 1.65
+	// times the median.
+	Sigma uint32 `yaml:"sigma" jsonschema:"required" as:"decimal"`
+}
+
+// spikesForm holds the keys of the mapping under `spikes`.
+type spikesForm struct {
+	// Chance is the probability of a spike.
+	Chance network.Probability `yaml:"chance" jsonschema:"required"`
+	// Delay is the time that a spike adds: a duration or [shortest, longest].
+	Delay Span `yaml:"delay" jsonschema:"required"`
+}
+
+// distribution decodes a distribution of delays: a single duration or a distributionForm.
+func (d *decoder) distribution(t *tree) network.Distribution {
+	if t.kind != kindMapping {
+		return network.ConstantDelay(time.Duration(d.number(t, "duration")))
+	}
+	var form distributionForm
+	d.decodeStructs(t, &form)
+	var all []network.Distribution
+	if form.Constant != nil {
+		all = append(all, network.ConstantDelay(*form.Constant))
+	}
+	if form.Uniform != nil {
+		all = append(all, network.UniformDelay(form.Uniform.Min, form.Uniform.Max))
+	}
+	if form.LogNormal != nil {
+		all = append(all, network.LogNormalDelay(form.LogNormal.Median, form.LogNormal.Sigma))
+	}
+	if len(all) != 1 {
+		d.fail(t.position, t.describe(), "a duration, or exactly one of the keys constant, uniform, lognormal", "")
+		return network.Distribution{}
+	}
+	if s := form.Spikes; s != nil {
+		all[0].Spike = network.Spike{Chance: s.Chance, Min: s.Delay.Min, Max: s.Delay.Max}
+	}
+	return all[0]
+}
+
+// distribution encodes a distribution of delays as a distributionForm.
+func (e encoder) distribution(d network.Distribution) *tree {
+	var form distributionForm
+	switch d.Kind {
+	case network.Uniform:
+		form.Uniform = &Span{d.Min, d.Max}
+	case network.LogNormal:
+		form.LogNormal = &logNormalForm{d.Median, d.Sigma}
+	default:
+		form.Constant = &d.Min
+	}
+	if s := d.Spike; s != (network.Spike{}) {
+		form.Spikes = &spikesForm{s.Chance, Span{s.Min, s.Max}}
+	}
+	return e.encodeStructs(&form)
+}
+
+// Span is a range of durations, both ends included. It is written as a duration or as
+// [shortest, longest].
+type Span struct {
+	// Min is the shortest duration.
+	Min time.Duration
+	// Max is the longest duration.
+	Max time.Duration
+}
+
+func (s *Span) decode(d *decoder, t *tree) {
+	ends := d.items(t, true)
+	if len(ends) < 1 || len(ends) > 2 {
+		d.fail(t.position, t.describe(), "a duration or [shortest, longest]", "")
+		return
+	}
+	d.decodeInto(ends[0], &s.Min)
+	d.decodeInto(ends[len(ends)-1], &s.Max)
+	if s.Min > s.Max {
+		d.fail(t.position, "a range that ends before it begins", "[shortest, longest]", "swap the two")
+	}
+}
+
+func (s *Span) encode(encoder) *tree {
+	return sequenceOf([]int64{int64(s.Min), int64(s.Max)}, newDuration)
 }

@@ -2,105 +2,110 @@ package spec
 
 import "strconv"
 
-// Operator is what traces and stories call the sessions that change the members and the
-// leader. No client has this name.
+// Operator is the session name under which traces and event logs show membership changes and
+// leadership transfers. No client may have this name.
 const Operator = "operator"
 
-// Reconfigure has the operator ask for new members until it is answered. If Members is nil,
-// they are the members in force when the operator first asks, minus Remove and plus Add.
-// Lists that the document omits are nil.
+// Reconfigure is an action in which the operator requests new members, and retries until it gets a
+// reply. If Members is nil, the new members are those at the time of the first request, minus
+// Remove and plus Add. Lists that the document omits are nil.
 type Reconfigure struct {
-	// The new members: a node, a list, roles, or all. Not together with add or remove.
+	// Members lists the new members: a node, a list, roles, or `all`. It cannot be combined with
+	// `add` or `remove`.
 	Members []Target `yaml:"members,omitempty" as:"several"`
-	// Who joins: a node, a list, or `a-spare`, a node that is up and not a member.
-	Add spares `yaml:"add,omitempty"`
-	// Who leaves: a node, a list, or a role.
+	// Add selects the nodes that join: a node, a list, or `a-spare` for any running non-member.
+	Add joiningNodes `yaml:"add,omitempty"`
+	// Remove selects the nodes that leave: a node, a list or a role.
 	Remove []Target `yaml:"remove,omitempty" as:"several"`
-	// Do nothing if fewer members would be left. Default 1.
+	// MinMembers skips the change if fewer members than this would remain. Default 1.
 	MinMembers int `yaml:"min-members"`
 }
 
-// Handover has the operator ask the leader, once, to hand over to another node.
+// Handover is an action in which the operator sends the leader one request to transfer leadership.
 type Handover struct {
-	// The node that is to lead, or a role. An operator asks the leader to hand over to it, as soon as
-	// there is a leader. The leader may refuse.
+	// To is the node or role that should become leader. The operator requests the transfer as soon
+	// as there is a leader, which may refuse.
 	To Target `yaml:"lead" jsonschema:"required" as:"each"`
 }
 
-func (*Handover) check(d *decoder, t *tree) { d.changeable(t.place, "a handover") }
+func (*Handover) validate(d *decoder, t *tree) {
+	d.requireReconfigure(t.position, "leadership transfers")
+}
 
-// Core permanently ends the faults of some nodes, and leaves the rest alone. The core is
-// the first nodes of Order: at least Size of them, and enough for a majority of both the
-// current and the requested members. Nodes outside it are cut off or (Crash) crash.
+// Core is an action that keeps some nodes, the core, healthy and connected for the rest of the run,
+// so that liveness can be checked. The core is a prefix of Order with at least Size nodes that
+// contains a majority of both the current and the requested members. The other nodes are
+// partitioned away or crashed.
 type Core struct {
-	// All nodes, in order of preference for the core: from now on, the first ones that
-	// make a majority of the members, or more, are healthy.
+	// Order lists all nodes in order of preference. The first nodes that form a majority of the
+	// members stay healthy from now on.
 	Order []Target `yaml:"core" jsonschema:"required" as:"name"`
-	// Minimum number of nodes in the core. Default 1.
+	// Size is the minimum number of nodes in the core. Default 1.
 	Size int `yaml:"size"`
-	// What becomes of the nodes outside the core. Default cut.
+	// Crash selects whether the nodes outside the core are cut off or crashed. Default cut.
 	Crash bool `yaml:"outside" as:"cut|crash"`
-	// How many of their writes survive if they crash; see crash.
+	// Keep is how many unsynced writes survive on the crashed nodes, as in `crash`.
 	Keep Keep `yaml:"keep"`
 }
 
-// has leaves out `keep` if nothing crashes.
-func (c *Core) has(key string) bool { return key != "keep" || c.Crash }
+// writesKey implements keyFilter. It omits `keep` unless the nodes outside the core crash.
+func (c *Core) writesKey(key string) bool { return key != "keep" || c.Crash }
 
-// changeable refuses a membership change or a handover if the protocol does not support them.
-func (d *decoder) changeable(where place, what string) {
+// requireReconfigure reports a problem if the protocol supports neither membership changes nor
+// leadership transfers. what names the feature that the document uses.
+func (d *decoder) requireReconfigure(where position, what string) {
 	if d.protocol.Name == "" || d.protocol.SupportsReconfigure {
 		return
 	}
-	var able []string
+	var supporting []string
 	for _, p := range d.vocabulary.Protocols {
 		if p.SupportsReconfigure {
-			able = append(able, p.Name)
+			supporting = append(supporting, p.Name)
 		}
 	}
-	hint := "no protocol can yet"
-	if len(able) > 0 {
-		hint = "these can: " + list(able)
+	hint := ""
+	if len(supporting) > 0 {
+		hint = "use one of " + joinNames(supporting)
 	}
-	d.fail(where, what, "none, for "+d.protocol.Name+" cannot change its members or its leader on request", hint)
+	d.report(where, d.protocol.Name+" does not support "+what, hint)
 }
 
 func (r *Reconfigure) decode(d *decoder, t *tree) {
-	if !d.structure(t, r) {
+	if !d.decodeStructs(t, r) {
 		return
 	}
-	d.changeable(t.place, "a change of the members")
+	d.requireReconfigure(t.position, "membership changes")
 	changes := r.Add != nil || r.Remove != nil
 	nodes := len(d.run.Cluster.Nodes)
 	switch {
 	case changes == (r.Members != nil):
-		d.fail(t.place, "both or neither of `members` and a change", "either members, or add and remove", "")
+		d.report(t.position, "`reconfigure` needs either `members` or `add` and `remove`, but not both", "")
 	case r.MinMembers < 1 || r.MinMembers > nodes:
-		d.fail(t.at("min-members"), plural(r.MinMembers, "member")+" at least", "1 to "+strconv.Itoa(nodes), "")
+		d.report(t.at("min-members"), "`min-members` must be from 1 to "+strconv.Itoa(nodes), "")
 	case !changes && len(r.Members) == 0:
-		d.fail(t.place, "no members", "at least one", "")
+		d.fail(t.position, "no members", "at least one", "")
 	}
 }
 
-// spares are nodes that are to join.
-type spares []Target
+// joiningNodes is the value of `reconfigure.add`: node names or the role Spare.
+type joiningNodes []Target
 
-func (s *spares) decode(d *decoder, t *tree) {
-	*s = spares{}
+func (s *joiningNodes) decode(d *decoder, t *tree) {
+	*s = joiningNodes{}
 	for _, item := range d.items(t, true) {
 		target := Target{Role: Spare}
 		if item.text != string(Spare) {
 			if target = d.target(item); target.Role != "" {
-				d.refuse(item.place, string(target.Role), "a node by name, or `a-spare`", "only a node that is not a member can join")
+				d.failIfResolving(item.position, string(target.Role), "a node by name, or `a-spare`", "only a node that is not a member can join")
 			}
 		}
 		*s = append(*s, target)
 	}
 }
 
-func (c *Core) check(d *decoder, t *tree) {
+func (c *Core) validate(d *decoder, t *tree) {
 	if t.entry("keep") != nil && !c.Crash {
-		d.fail(t.at("keep"), "`keep`", "it only together with `outside: crash`", "")
+		d.report(t.at("keep"), "`keep` requires `outside: crash`", "")
 	}
 	if nodes := len(d.run.Cluster.Nodes); len(c.Order) != nodes || c.Size < 1 || c.Size > nodes {
 		d.fail(t.at("at"), "a core of "+strconv.Itoa(c.Size)+" of "+plural(len(c.Order), "node"),

@@ -64,7 +64,7 @@ func TestOverrides(t *testing.T) {
 	}
 }
 
-// TestOverrideProblems checks that a wrong --set is told with a place in it.
+// TestOverrideProblems checks that an invalid --set is reported with its position.
 func TestOverrideProblems(t *testing.T) {
 	for set, want := range map[string]string{
 		"cluster.nods=5":                 `unknown key "nods"`,
@@ -78,8 +78,8 @@ func TestOverrideProblems(t *testing.T) {
 		"timeline.7.at=3s":               "a number from 0 to 0",
 		"timeline.x.at=3s":               "a number from 0 to 0",
 		"timeline.00.at=3s":              "a number from 0 to 0",
-		"timeline.0.at.x=3s":             "a path that ends there",
-		"name.x=y":                       "a path that ends there",
+		"timeline.0.at.x=3s":             "has no fields",
+		"name.x=y":                       "has no fields",
 		"cluster.nodes":                  "path=value",
 		"=5":                             "joined by dots",
 		"cluster..nodes=5":               "joined by dots",
@@ -91,7 +91,7 @@ func TestOverrideProblems(t *testing.T) {
 		strings.Repeat("a.", 40) + "b=1": "more than 32 steps",
 		"cluster.nodes=" + "\xff":        "UTF-8",
 	} {
-		_, err := Parse("two.yaml", []byte(twoRuns), words(), set)
+		_, err := Parse("two.yaml", []byte(twoRuns), testVocabulary(), set)
 		var problem *Problem
 		if !errors.As(err, &problem) || !strings.Contains(err.Error(), want) {
 			t.Errorf("--set %.60s: got %v, want %s", set, err, want)
@@ -101,7 +101,7 @@ func TestOverrideProblems(t *testing.T) {
 			t.Errorf("--set %.60s: placed at %.60s:%d", set, problem.File, problem.Line)
 		}
 	}
-	if _, err := Parse("x.yaml", []byte(smallest), words(), "runs.x.until=1s"); err == nil || !strings.Contains(err.Error(), "a scenario with runs") {
+	if _, err := Parse("x.yaml", []byte(smallest), testVocabulary(), "runs.x.until=1s"); err == nil || !strings.Contains(err.Error(), "a scenario with runs") {
 		t.Errorf("a run of a scenario without runs: %v", err)
 	}
 }

@@ -12,16 +12,18 @@ import (
 	"quorumlab/protocols"
 )
 
-// MaxFileSize is the maximum size of a scenario, in bytes. People write a few kilobytes, but a scenario
-// that a sweep draws, and keeps in its traces, lists all operationsMax operations one by one.
+// MaxFileSize is the maximum size of a scenario in bytes. Handwritten scenarios take a few
+// kilobytes, but a scenario that a sweep generates may list up to maxOperations operations.
 const MaxFileSize = 64 << 20
 
-// Vocabulary is what a scenario may name beyond the language itself.
+// Vocabulary lists the names that a scenario may use but that the language does not define.
 type Vocabulary struct {
+	// Protocols holds the protocols that `protocol` may name.
 	Protocols []protocols.Protocol
-	// Applications names what other nodes can do. Around returns the protocol in which a
-	// given number of each use the nodes that run a protocol.
-	Applications     []string
+	// Applications holds the recipe names allowed in `applications`.
+	Applications []string
+	// WithApplications returns a protocol that runs the given number of nodes for each recipe
+	// alongside the nodes of service.
 	WithApplications func(service protocols.Protocol, applications map[string]int) protocols.Protocol
 	// Properties are the names allowed in `expect`, besides those of the protocol's
 	// invariants.
@@ -30,9 +32,9 @@ type Vocabulary struct {
 	Bounds []string
 }
 
-// Load reads a scenario, at most MaxFileSize bytes of it. file is the name for
-// messages; each of sets is a `path=value` that is put into the document
-// before it is checked. The error is Problems, or what reading r failed with.
+// Load reads and parses a scenario of at most MaxFileSize bytes. file is the name to use in error
+// messages. Each of sets is an override `path=value` that is applied before validation. The error
+// is either Problems or the error from reading r.
 func Load(file string, r io.Reader, vocabulary Vocabulary, sets ...string) (*Scenario, error) {
 	data, err := io.ReadAll(io.LimitReader(r, MaxFileSize+1))
 	if err != nil {
@@ -41,10 +43,10 @@ func Load(file string, r io.Reader, vocabulary Vocabulary, sets ...string) (*Sce
 	return Parse(file, data, vocabulary, sets...)
 }
 
-// Parse is Load for a scenario in memory. The error is Problems.
+// Parse is like Load for a scenario in memory. Its error is always Problems.
 func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Scenario, error) {
 	if len(data) > MaxFileSize {
-		where := place{source: &source{name: file}, line: 1, column: 1}
+		where := position{source: &source{name: file}, line: 1, column: 1}
 		return nil, Problems{where.problem("a file of more than 64 MiB", "a scenario", "is this a scenario? They take a few kilobytes")}
 	}
 	root, problem := parseTree(file, string(data))
@@ -52,9 +54,9 @@ func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Sc
 		return nil, Problems{problem}
 	}
 	if root.kind != kindMapping {
-		return nil, Problems{root.place.problem(root.describe(), "a scenario: a mapping with `name`, `protocol` and so on", "")}
+		return nil, Problems{root.position.problem(root.describe(), "a scenario: a mapping with `name`, `protocol` and so on", "")}
 	}
-	anchorPrograms(root, file)
+	resolveProgramPaths(root, file)
 	for _, argument := range sets {
 		o, problem := parseOverride(argument)
 		if problem == nil {
@@ -65,7 +67,7 @@ func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Sc
 		}
 	}
 	s := &Scenario{Text: string(data), Canonical: root.render()}
-	d := &decoder{notation: notation{}, vocabulary: vocabulary}
+	d := &decoder{fieldCache: fieldCache{}, vocabulary: vocabulary}
 	if s.decode(d, root); len(d.problems) > 0 {
 		slices.SortStableFunc(d.problems, func(a, b *Problem) int {
 			return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
@@ -75,33 +77,35 @@ func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Sc
 	return s, nil
 }
 
-// Decode reads another YAML file than a scenario, such as a Translation, by the same rules. file
-// is its name for messages. The error is Problems.
+// Decode parses a YAML file other than a scenario, such as a Translation, into a T by the rules for
+// scenarios. file is the name to use in error messages. The error is always Problems.
 func Decode[T any](file string, data []byte) (value T, err error) {
 	root, problem := parseTree(file, string(data))
 	if problem != nil {
 		return value, Problems{problem}
 	}
-	d := &decoder{notation: notation{}, run: &Run{}}
-	if d.into(root, &value); len(d.problems) > 0 {
+	d := &decoder{fieldCache: fieldCache{}, run: &Run{}}
+	if d.decodeInto(root, &value); len(d.problems) > 0 {
 		return value, d.problems
 	}
 	return value, nil
 }
 
-// runsMax bounds the runs, as each is a scenario of its own.
-const runsMax = 32
+// maxRuns is the maximum number of runs in a scenario. Each run costs as much to decode as a whole
+// scenario.
+const maxRuns = 32
 
-// kebab is how scenarios and runs are named.
-var kebab = regexp.MustCompile(`^[0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+// kebabCase matches valid names of scenarios and runs.
+var kebabCase = regexp.MustCompile(`^[0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
-// decode reads a document: first its form, then each run.
+// decode fills s from the document. The first pass checks the syntax of the whole document, and the
+// second resolves and validates each run.
 func (s *Scenario) decode(d *decoder, root *tree) {
 	var doc document
 	d.run = &doc.Run
-	d.structure(root, &doc)
+	d.decodeStructs(root, &doc)
 	s.Heading = doc.Heading
-	if s.Name != "" && !kebab.MatchString(s.Name) {
+	if s.Name != "" && !kebabCase.MatchString(s.Name) {
 		d.fail(root.at("name"), "the name "+quote(s.Name), "lower-case words joined by -", "")
 	}
 	var runs, expect []*entry
@@ -111,29 +115,29 @@ func (s *Scenario) decode(d *decoder, root *tree) {
 	if len(doc.Expect) > 0 {
 		expect = child(root, "expect").entries
 	}
-	checkRunNames(d, runs, expect)
-	if len(runs) > runsMax {
-		d.fail(runs[runsMax].place, plural(len(runs), "run"), "at most "+strconv.Itoa(runsMax), "")
+	validateRunNames(d, runs, expect)
+	if len(runs) > maxRuns {
+		d.fail(runs[maxRuns].position, plural(len(runs), "run"), "at most "+strconv.Itoa(maxRuns), "")
 	}
 	if len(d.problems) > 0 {
 		return
 	}
-	d.meaning = true
+	d.resolving = true
 	if len(runs) == 0 {
-		s.Runs = []Run{d.decodeRun(MainRun, merge(root, &tree{kind: kindMapping, place: root.place}, true), expect)}
+		s.Runs = []Run{d.decodeRun(MainRun, merge(root, &tree{kind: kindMapping, position: root.position}, true), expect)}
 	}
 	for _, run := range runs {
 		s.Runs = append(s.Runs, d.decodeRun(run.key, merge(root, run.value, true), expect))
 	}
 }
 
-// checkRunNames checks the keys of `runs` and `expect`.
-func checkRunNames(d *decoder, runs, expect []*entry) {
+// validateRunNames checks the keys of the sections `runs` and `expect`.
+func validateRunNames(d *decoder, runs, expect []*entry) {
 	known := []string{"all"}
 	for _, run := range runs {
 		known = append(known, run.key)
-		if !kebab.MatchString(run.key) || run.key == "all" {
-			d.fail(run.place, "the run name "+quote(run.key), "lower-case words joined by -, other than all", "")
+		if !kebabCase.MatchString(run.key) || run.key == "all" {
+			d.fail(run.position, "the run name "+quote(run.key), "lower-case words joined by -, other than all", "")
 		}
 	}
 	if len(runs) == 0 {
@@ -143,105 +147,106 @@ func checkRunNames(d *decoder, runs, expect []*entry) {
 		if slices.Contains(known, e.key) {
 			continue
 		}
-		hint := nearest(e.key, known)
+		hint := didYouMean(e.key, known)
 		if hint == "" && len(runs) == 0 {
 			hint = "put what every run must show under `all`"
 		}
-		d.fail(e.place, "the unknown run "+quote(e.key), "one of "+list(known), hint)
+		d.fail(e.position, "the unknown run "+quote(e.key), "one of "+joinNames(known), hint)
 	}
 }
 
-// Defaults that the keys' descriptions name.
+// These are the defaults of Run.Until and Run.Deadline.
 const (
 	defaultUntil    = 30 * time.Second
 	defaultDeadline = time.Second
 )
 
-// decodeRun reads one run: document is the top level with the run's section laid over it.
+// decodeRun decodes one run. document is the top level merged with the run's section, and expect
+// holds the entries of the section `expect`.
 func (d *decoder) decodeRun(name string, document *tree, expect []*entry) Run {
 	run := Run{
 		Name: name, Until: defaultUntil, Deadline: defaultDeadline,
 		Parameters: map[string]string{}, Initial: map[string]string{},
 	}
 	d.run, d.document = &run, document
-	// Sections that are left out have defaults that the rest needs.
+	// Add these sections if they are missing, because later sections depend on their defaults.
 	for _, section := range []entry{
-		{key: "cluster", value: &tree{kind: kindMapping, place: document.place}},
-		{key: "links", value: &tree{kind: kindMapping, place: document.place}},
-		{key: "clients", value: &tree{kind: kindSequence, place: document.place}},
+		{key: "cluster", value: &tree{kind: kindMapping, position: document.position}},
+		{key: "links", value: &tree{kind: kindMapping, position: document.position}},
+		{key: "clients", value: &tree{kind: kindSequence, position: document.position}},
 	} {
 		if document.entry(section.key) == nil {
 			document.entries = append(document.entries, &section)
 		}
 	}
 	if until := child(document, "until"); until != nil {
-		d.into(until, &run.Until) // bounds the times of all sections
+		d.decodeInto(until, &run.Until) // All other times are checked against the end of the run.
 	}
-	d.findProtocol()
-	d.structure(document, &run)
-	d.checkProgram()
-	d.checkWorkload()
+	d.resolveProtocol()
+	d.decodeStructs(document, &run)
+	d.validateProgramWorkload()
+	d.validateWorkload()
 	if check := child(document, "check"); check != nil {
 		own := namesOf(d.protocol.Parameters, func(p protocols.Parameter) string { return p.Name })
-		d.checkKeys(check, "bound", slices.Concat(d.vocabulary.Bounds, own))
+		d.validateKeys(check, "bound", slices.Concat(d.vocabulary.Bounds, own))
 	}
-	for _, key := range []string{"all", name} { // A run's own section wins, wherever it stands in the file.
+	for _, key := range []string{"all", name} { // The run's own section overrides `all`, regardless of file order.
 		if at := slices.IndexFunc(expect, func(e *entry) bool { return e.key == key }); at >= 0 {
 			var expected Expectation
-			d.into(expect[at].value, &expected)
-			run.Expect.lay(expected)
+			d.decodeInto(expect[at].value, &expected)
+			run.Expect.merge(expected)
 		}
 	}
 	return run
 }
 
-// findProtocol finds the run's protocol and checks its parameters.
-func (d *decoder) findProtocol() {
+// resolveProtocol sets d.protocol to the run's protocol and validates its parameters.
+func (d *decoder) resolveProtocol() {
 	found := false
 	known := namesOf(d.vocabulary.Protocols, func(p protocols.Protocol) string { return p.Name })
 	d.protocol = protocols.Protocol{}
 	name := child(d.document, "protocol")
 	if name == nil {
-		d.fail(d.document.place, "no `protocol`", "the key \"protocol\", one of "+list(known), "")
+		d.fail(d.document.position, "no `protocol`", "the key \"protocol\", one of "+joinNames(known), "")
 		return
 	}
 	if name.kind == kindMapping {
-		d.findProgram(name)
+		d.decodeProgram(name)
 		return
 	}
 	d.run.Protocol = name.text
 	if applications := child(d.document, "applications"); applications != nil {
-		d.into(applications, &d.run.Applications)
+		d.decodeInto(applications, &d.run.Applications)
 	}
 	if d.protocol, found = d.vocabulary.Protocol(d.run); !found {
-		d.unknown(name.place, "protocol", name.text, known)
+		d.failUnknown(name.position, "protocol", name.text, known)
 		return
 	}
-	d.checkParameters(child(d.document, "parameters"))
+	d.validateParameters(child(d.document, "parameters"))
 }
 
-// checkParameters reports parameters that the protocol does not have, and values that are not
-// among their choices.
-func (d *decoder) checkParameters(given *tree) {
+// validateParameters reports parameters that the protocol does not have, and values that are not
+// among a parameter's choices. given may be nil.
+func (d *decoder) validateParameters(given *tree) {
 	if given == nil {
 		return
 	}
 	if len(d.protocol.Parameters) == 0 && len(given.entries) > 0 {
 		first := given.entries[0]
-		d.fail(first.place, "the unknown parameter "+quote(first.key), "none, for "+d.protocol.Name+" has no parameters", "")
+		d.report(first.position, "unknown parameter "+quote(first.key)+": "+d.protocol.Name+" has no parameters", "")
 		return
 	}
-	d.checkKeys(given, "parameter", namesOf(d.protocol.Parameters, func(p protocols.Parameter) string { return p.Name }))
+	d.validateKeys(given, "parameter", namesOf(d.protocol.Parameters, func(p protocols.Parameter) string { return p.Name }))
 	for _, p := range d.protocol.Parameters {
 		value := child(given, p.Name)
 		if value != nil && len(p.Choices) > 0 && !slices.Contains(p.Choices, value.text) {
-			d.fail(value.place, quote(value.text), "one of "+list(p.Choices), nearest(value.text, p.Choices))
+			d.fail(value.position, quote(value.text), "one of "+joinNames(p.Choices), didYouMean(value.text, p.Choices))
 		}
 	}
 }
 
-// numbered makes the names prefix1, prefix2, …
-func numbered(prefix string, count int) []string {
+// numberedNames returns count names: prefix1, prefix2, and so on.
+func numberedNames(prefix string, count int) []string {
 	names := make([]string, count)
 	for i := range names {
 		names[i] = prefix + strconv.Itoa(i+1)
@@ -249,6 +254,7 @@ func numbered(prefix string, count int) []string {
 	return names
 }
 
+// plural returns a count with a regular English noun, such as "1 node" or "3 nodes".
 func plural(count int, noun string) string {
 	if count == 1 {
 		return "1 " + noun

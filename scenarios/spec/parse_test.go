@@ -13,8 +13,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// words is the vocabulary of the tests.
-func words() Vocabulary {
+// testVocabulary is the vocabulary of the tests.
+func testVocabulary() Vocabulary {
 	return Vocabulary{
 		Protocols: []protocols.Protocol{
 			{
@@ -47,7 +47,7 @@ func words() Vocabulary {
 
 func parse(t testing.TB, text string, sets ...string) *Scenario {
 	t.Helper()
-	s, err := Parse("test.yaml", []byte(text), words(), sets...)
+	s, err := Parse("test.yaml", []byte(text), testVocabulary(), sets...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -264,7 +264,7 @@ func TestEverything(t *testing.T) {
 	}
 }
 
-// endless is a reader that counts what is read of it.
+// endless is an infinite reader that counts the bytes read.
 type endless struct{ read int }
 
 func (e *endless) Read(p []byte) (int, error) {
@@ -278,19 +278,19 @@ func (e *endless) Read(p []byte) (int, error) {
 // TestLoadIsBounded reads a file without end.
 func TestLoadIsBounded(t *testing.T) {
 	var file endless
-	_, err := Load("big.yaml", &file, words())
+	_, err := Load("big.yaml", &file, testVocabulary())
 	var problem *Problem
-	if !errors.As(err, &problem) || !strings.Contains(problem.Found, "more than 64 MiB") {
+	if !errors.As(err, &problem) || !strings.Contains(problem.Message, "more than 64 MiB") {
 		t.Errorf("got %v", err)
 	}
 	if file.read > 4*MaxFileSize {
 		t.Errorf("read %d bytes of it", file.read)
 	}
 	failing := io.MultiReader(strings.NewReader("name: x"), iotestError{})
-	if _, err := Load("x.yaml", failing, words()); !errors.Is(err, io.ErrClosedPipe) {
+	if _, err := Load("x.yaml", failing, testVocabulary()); !errors.Is(err, io.ErrClosedPipe) {
 		t.Errorf("a failing reader gives %v", err)
 	}
-	if _, err := Load("x.yaml", strings.NewReader(smallest), words()); err != nil {
+	if _, err := Load("x.yaml", strings.NewReader(smallest), testVocabulary()); err != nil {
 		t.Error(err)
 	}
 }
@@ -313,10 +313,10 @@ func TestBound(t *testing.T) {
 	}
 }
 
-// TestTolerance: a bound with a tolerance is met on both sides of its value, and no further.
+// TestTolerance checks that a bound with a tolerance is met on both sides of its value, and no further.
 func TestTolerance(t *testing.T) {
 	for text, want := range map[string]Bound{"97% ± 0.5%": {Equal, 970_000, 5_000}, "97%+-1%": {Equal, 970_000, 10_000}, ">= 97% ± 1%": {}, "97% ± -1%": {}, "97% ±": {}} {
-		s, err := Parse("test.yaml", []byte(`{name: t, protocol: zab, expect: {all: {availability: {n1: "`+text+`"}}}}`), words())
+		s, err := Parse("test.yaml", []byte(`{name: t, protocol: zab, expect: {all: {availability: {n1: "`+text+`"}}}}`), testVocabulary())
 		if (err != nil) != (want == Bound{}) {
 			t.Errorf("%s: %v", text, err)
 		}

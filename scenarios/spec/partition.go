@@ -2,6 +2,7 @@ package spec
 
 import (
 	"cmp"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -11,105 +12,125 @@ import (
 	"quorumlab/protocols"
 )
 
-// Partition cuts links, in addition to those already cut. Cuts says which.
+// Partition is an action that cuts links. Links that are already cut stay cut.
 type Partition struct {
-	// Who is cut off from whom: groups [[n1], [n2, n3]], or one of {isolate: n1},
-	// {minority: n1}, {majority: n1}, {one-way: {from: n1, to: n2}}, {bridge: n3}, {cut:
-	// [n1 -> n2]}, ring.
+	// Cut selects the links to cut: groups such as [[n1], [n2, n3]], or one of {isolate: n1},
+	// {minority: n1}, {majority: n1}, {one-way: {from: n1, to: n2}}, {bridge: n3}, {cut: [n1 ->
+	// n2]} and ring.
 	Cut `yaml:"partition" jsonschema:"required"`
-	// Every, above 0, makes it flap: the cut is there for Every, gone for
-	// Every and so on, until For is over; For is then above 0.
+	// Every, if positive, makes the partition flap: the links are cut for Every, healed for Every,
+	// and so on until For has passed. For is then positive.
 	Every time.Duration
-	// How long. Default: until a `heal`.
+	// For is how long the partition lasts. Default: until a `heal`.
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
-	// Wait for the next message of this type, such as NewLeader, and cut right after a node has
-	// handled it. `for` still counts from `at`.
+	// After delays the cut until a node has handled the next message of this type, such as
+	// NewLeader. `for` still counts from `at`.
 	After string `yaml:"after,omitempty"`
 }
 
-func (p *Partition) check(d *decoder, t *tree) {
+func (p *Partition) validate(d *decoder, t *tree) {
 	if names := MessageNames(d.protocol); p.After != "" && !slices.Contains(names, p.After) {
-		d.fail(child(t, "after").place, quote(p.After), "a type of message of "+d.protocol.Name, nearest(p.After, names))
+		d.fail(child(t, "after").position, quote(p.After), "a message type of "+d.protocol.Name, didYouMean(p.After, names))
 	}
 }
 
-// MessageNames returns the names of the types that a protocol's messages may have.
+// MessageNames returns the valid values of Partition.After for a protocol: the stable names of its
+// struct types (see protocols.Types) without their prefix, such as "NewLeader" for "zab.NewLeader".
 func MessageNames(protocol protocols.Protocol) (names []string) {
-	for _, value := range protocol.Types.Values() {
-		if of := reflect.TypeOf(value); of.Kind() == reflect.Struct {
-			names = append(names, of.Name())
+	for _, name := range slices.Sorted(maps.Keys(protocol.Types)) {
+		if reflect.TypeOf(protocol.Types[name]).Kind() == reflect.Struct {
+			names = append(names, withoutPrefix(name))
 		}
 	}
 	return names
 }
 
-// flap is a Partition with Every.
+// IsTriggeredBy reports whether After names the type of a message. types holds the stable names of
+// the protocol's types.
+func (p Partition) IsTriggeredBy(message protocols.Message, types protocols.Types) bool {
+	for name, value := range types {
+		if withoutPrefix(name) == p.After && reflect.TypeOf(value) == reflect.TypeOf(message) {
+			return true
+		}
+	}
+	return false
+}
+
+// withoutPrefix returns the part of a stable type name after the last dot.
+func withoutPrefix(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
+
+// flap holds the YAML keys of a Partition whose Every is set.
 type flap struct {
-	// Who is cut off from whom, repeatedly; see `partition`.
+	// Cut selects the links that are cut repeatedly; see `partition`.
 	Cut `yaml:"flap" jsonschema:"required"`
-	// How long the cut lasts each time, and how long it is healed in between.
+	// Every is how long each cut lasts, and how long the links are healed in between.
 	Every time.Duration `yaml:"every" jsonschema:"required" above0:"a length"`
-	// How long it flaps.
+	// For is how long the flapping lasts.
 	For time.Duration `yaml:"for" jsonschema:"required" above0:"a length"`
 	// After is unused: it is here so that a flap converts to a Partition.
 	After string
 }
 
-// Cut is which links a partition cuts.
+// Cut selects the links that a partition cuts.
 type Cut struct {
+	// Shape says which of the other fields applies.
 	Shape CutShape
-	// Groups are those of ShapeGroups, at least two. Each node of the cluster
-	// is in one of them, by its id, its role or Rest.
+	// Groups holds the two or more groups of ShapeGroups. Every node of the cluster is in one
+	// group, by its ID, by a role or through Rest.
 	Groups [][]Target
-	// Node is the node of ShapeMinority, ShapeMajority and ShapeBridge.
-	Node  Target
-	Pairs []TargetPair // ShapePairs
-}
-
-// CutShape tells the kinds of Partition apart.
-type CutShape string
-
-// The forms of a partition; see the presets of package network.
-const (
-	ShapeGroups   CutShape = "groups"   // nodes of different groups do not reach each other
-	ShapeMinority CutShape = "minority" // Node and what fills a minority are cut off
-	ShapeMajority CutShape = "majority" // likewise, but Node is in the majority
-	ShapeBridge   CutShape = "bridge"   // two halves, which meet only in Node
-	ShapeRing     CutShape = "ring"     // every node reaches only its two neighbours
-	ShapePairs    CutShape = "cut"      // the ordered pairs of Pairs
-)
-
-// Heal ends partitions.
-type Heal struct {
-	// All heals everything; else Among heals all links between the nodes
-	// listed and Pairs the ordered pairs listed.
-	All   bool
-	Among []Target
+	// Node is the target of ShapeMinority, ShapeMajority and ShapeBridge.
+	Node Target
+	// Pairs holds the one-way links of ShapePairs.
 	Pairs []TargetPair
 }
 
-// cutForm is the long form of a Cut; it has one key.
+// CutShape is the topology of a partition.
+type CutShape string
+
+// These are the shapes of a partition. Package network computes their links.
+const (
+	ShapeGroups   CutShape = "groups"   // nodes in different groups cannot communicate
+	ShapeMinority CutShape = "minority" // a minority that includes Node is cut off
+	ShapeMajority CutShape = "majority" // a minority that excludes Node is cut off
+	ShapeBridge   CutShape = "bridge"   // only Node can communicate with both halves
+	ShapeRing     CutShape = "ring"     // every node reaches only its two neighbours
+	ShapePairs    CutShape = "cut"      // the links in Pairs are cut
+)
+
+// Heal is an action that restores links which partitions have cut.
+type Heal struct {
+	// All restores every link.
+	All bool
+	// Among restores all links between the listed nodes.
+	Among []Target
+	// Pairs restores the listed one-way links.
+	Pairs []TargetPair
+}
+
+// cutForm holds the YAML keys of a Cut that is written as a mapping. The mapping has exactly one
+// key.
 type cutForm struct {
-	// Groups that cannot reach each other; `rest` stands for all other nodes.
-	Groups groups `yaml:"groups,omitempty"`
-	// A node that is cut off from all others.
+	// Groups lists groups of nodes that cannot reach each other. `rest` stands for all other nodes.
+	Groups nodeGroups `yaml:"groups,omitempty"`
+	// Isolate is a node that is cut off from all others.
 	Isolate *Target `yaml:"isolate,omitempty"`
-	// A node that is cut off together with other nodes, as a minority.
+	// Minority is a node that is cut off as part of a minority.
 	Minority *Target `yaml:"minority,omitempty"`
-	// A node that stays in the majority, from which a minority is cut off.
+	// Majority is a node that stays in the majority when a minority is cut off.
 	Majority *Target `yaml:"majority,omitempty"`
-	// A node that still reaches both halves of the others.
+	// Bridge is the only node that still reaches both halves of the cluster.
 	Bridge *Target `yaml:"bridge,omitempty"`
-	// Messages in one direction are lost.
+	// OneWay drops the messages in one direction only.
 	OneWay *oneWayForm `yaml:"one-way,omitempty"`
-	// Ordered pairs such as n1 -> n2, or n1 <-> n2 for both ways.
+	// Cut lists one-way links such as n1 -> n2, or n1 <-> n2 for both directions.
 	Cut []TargetPair `yaml:"cut,omitempty"`
 }
 
+// oneWayForm holds the keys of the mapping under `one-way`.
 type oneWayForm struct {
-	// The senders: a node or a list.
+	// From selects the senders: a node or a list.
 	From []Target `yaml:"from" jsonschema:"required" as:"several"`
-	// The receivers: a node or a list.
+	// To selects the receivers: a node or a list.
 	To []Target `yaml:"to" jsonschema:"required" as:"several"`
 }
 
@@ -119,14 +140,14 @@ func (p *Cut) decode(d *decoder, t *tree) {
 	case t.kind == kindSequence:
 		form.Groups.decode(d, t)
 	case t.kind == kindMapping && len(t.entries) == 1:
-		d.structure(t, &form)
+		d.decodeStructs(t, &form)
 	case t.kind == kindText && t.text == "ring":
 		p.Shape = ShapeRing
 		return
 	case t.kind == kindMapping && len(t.entries) > 1:
-		d.fail(t.entries[1].place, "a second form of partition", "one form", "write a second timeline entry")
+		d.fail(t.entries[1].position, "a second form of partition", "one form", "write a second timeline entry")
 	default:
-		d.fail(t.place, t.describe(), "groups of nodes [[n1], [n2, n3]], ring, or one of the keys isolate, minority, majority, bridge, one-way, cut", nearest(t.text, []string{"ring"}))
+		d.fail(t.position, t.describe(), "groups of nodes [[n1], [n2, n3]], ring, or one of the keys isolate, minority, majority, bridge, one-way, cut", didYouMean(t.text, []string{"ring"}))
 	}
 	switch {
 	case form.Isolate != nil:
@@ -140,7 +161,7 @@ func (p *Cut) decode(d *decoder, t *tree) {
 	case form.OneWay != nil:
 		p.Shape, p.Pairs = ShapePairs, form.OneWay.pairs()
 		if len(p.Pairs) == 0 {
-			d.refuse(t.place, "a partition that cuts nothing", "two different nodes", "")
+			d.failIfResolving(t.position, "a partition that cuts nothing", "two different nodes", "")
 		}
 	case form.Cut != nil:
 		p.Shape, p.Pairs = ShapePairs, form.Cut
@@ -153,10 +174,10 @@ func (p *Cut) encode(e encoder) *tree {
 	var form cutForm
 	switch p.Shape {
 	case ShapeRing:
-		return textual("ring")
+		return newText("ring")
 	case ShapeGroups:
-		groups := groups(p.Groups)
-		return e.value(reflect.ValueOf(&groups).Elem(), "")
+		groups := nodeGroups(p.Groups)
+		return e.encodeValue(reflect.ValueOf(&groups).Elem(), "")
 	case ShapePairs:
 		form.Cut = p.Pairs
 	case ShapeMinority:
@@ -166,9 +187,10 @@ func (p *Cut) encode(e encoder) *tree {
 	case ShapeBridge:
 		form.Bridge = &p.Node
 	}
-	return e.structure(&form)
+	return e.encodeStructs(&form)
 }
 
+// pairs returns the links from every sender to every receiver, except from a fixed node to itself.
 func (o *oneWayForm) pairs() []TargetPair {
 	var pairs []TargetPair
 	for _, from := range o.From {
@@ -181,11 +203,11 @@ func (o *oneWayForm) pairs() []TargetPair {
 	return pairs
 }
 
-// groups are those of a partition: every node is in exactly one, unless roles or `rest`
-// make that unknown before the run.
-type groups [][]Target
+// nodeGroups holds the groups of a partition. The decoder checks that every node is in exactly one
+// group, unless roles or `rest` make that unknown before the run.
+type nodeGroups [][]Target
 
-func (g *groups) decode(d *decoder, t *tree) {
+func (g *nodeGroups) decode(d *decoder, t *tree) {
 	named := map[Target]bool{}
 	roles := false
 	for _, members := range d.items(t, false) {
@@ -196,7 +218,7 @@ func (g *groups) decode(d *decoder, t *tree) {
 				target = d.target(item)
 			}
 			if named[target] && (target.Node != 0 || target.Role == Rest) {
-				d.refuse(item.place, quote(item.text)+" a second time", "every node in one group", "")
+				d.failIfResolving(item.position, quote(item.text)+" a second time", "every node in one group", "")
 			}
 			named[target] = true
 			roles = roles || target.Role != ""
@@ -204,20 +226,20 @@ func (g *groups) decode(d *decoder, t *tree) {
 		}
 		*g = append(*g, group)
 	}
-	if !d.meaning {
+	if !d.resolving {
 		return
 	}
 	if len(*g) < 2 {
-		d.fail(t.place, plural(len(*g), "group"), "at least two groups", "[[n1], [rest]] cuts n1 from all others")
+		d.fail(t.position, plural(len(*g), "group"), "at least two groups", "[[n1], [rest]] cuts n1 from all others")
 	}
 	for _, node := range d.run.Cluster.Nodes {
 		if !roles && !named[Target{Node: node.ID}] {
-			d.fail(t.place, "no group for the node "+quote(node.Name), "every node in one group", "`rest` stands for all nodes that are not named")
+			d.fail(t.position, "no group for the node "+quote(node.Name), "every node in one group", "`rest` stands for all nodes that are not named")
 		}
 	}
 }
 
-// decode reads `all`, nodes or ordered pairs.
+// decode implements decodable. It accepts `all`, a list of nodes or a list of links.
 func (h *Heal) decode(d *decoder, t *tree) {
 	items := d.items(t, true)
 	if len(items) == 1 && items[0].text == "all" {
@@ -229,28 +251,28 @@ func (h *Heal) decode(d *decoder, t *tree) {
 		case arrow:
 			h.Pairs = append(h.Pairs, d.pairs(item, true)...)
 		case strings.ContainsAny(item.text, "<>→↔"):
-			d.fail(item.place, quote(item.text), arrowExpected, "")
+			d.fail(item.position, quote(item.text), arrowExpected, "")
 		default:
 			h.Among = append(h.Among, d.target(item))
 		}
 	}
 	if len(h.Among) == 1 {
-		d.refuse(items[0].place, "one node", "`all`, two nodes or more, or ordered pairs such as n1 -> n2", "a list of nodes heals the links between them")
+		d.failIfResolving(items[0].position, "one node", "`all`, two nodes or more, or ordered pairs such as n1 -> n2", "a list of nodes heals the links between them")
 	}
 }
 
 func (h *Heal) encode(e encoder) *tree {
 	if h.All {
-		return textual("all")
+		return newText("all")
 	}
 	t := sequenceOf(h.Among, func(t Target) *tree { return t.encode(e) })
 	t.items = append(t.items, sequenceOf(h.Pairs, func(p TargetPair) *tree { return p.encode(e) }).items...)
 	return t
 }
 
-// Cuts returns, in increasing order, the links that the partition cuts in a network of the
-// given size. resolve finds the node of a target whose role is not Rest, or returns 0,
-// which leaves that target out. It is called once per mention, in the order of the fields.
+// Cuts returns the sorted links that the partition cuts in a network with the given number of
+// nodes. resolve returns the node for a target, or 0 to ignore the target. Cuts calls it once for
+// each target other than Rest, in order.
 func (p Cut) Cuts(nodes int, resolve func(Target) protocols.NodeID) []network.Pair {
 	switch p.Shape {
 	case ShapeRing:
@@ -258,7 +280,7 @@ func (p Cut) Cuts(nodes int, resolve func(Target) protocols.NodeID) []network.Pa
 	case ShapePairs:
 		return ResolvePairs(p.Pairs, resolve)
 	case ShapeGroups:
-		return network.Split(p.members(nodes, resolve)...)
+		return network.Split(p.resolveGroups(nodes, resolve)...)
 	}
 	node := resolve(p.Node)
 	switch {
@@ -271,12 +293,12 @@ func (p Cut) Cuts(nodes int, resolve func(Target) protocols.NodeID) []network.Pa
 	case p.Shape == ShapeMajority:
 		return network.Majority(nodes, node)
 	}
-	panic("language: no partition of form " + string(p.Shape))
+	panic("spec: unknown partition shape " + string(p.Shape))
 }
 
-// members returns the groups as nodes, each node in the first group that it
-// is found in.
-func (p Cut) members(nodes int, resolve func(Target) protocols.NodeID) [][]protocols.NodeID {
+// resolveGroups returns the node IDs of each group. A node that several targets select belongs to
+// the first group that selects it.
+func (p Cut) resolveGroups(nodes int, resolve func(Target) protocols.NodeID) [][]protocols.NodeID {
 	taken := make([]bool, nodes+1)
 	taken[0] = true
 	groups := make([][]protocols.NodeID, len(p.Groups))
@@ -301,8 +323,8 @@ func (p Cut) members(nodes int, resolve func(Target) protocols.NodeID) [][]proto
 	return groups
 }
 
-// ResolvePairs returns the ordered pairs, sorted and deduplicated, without those whose two
-// targets resolve to the same node.
+// ResolvePairs returns the sorted, distinct links for pairs of targets. It skips a pair if resolve
+// returns 0 for either target, or the same node for both.
 func ResolvePairs(pairs []TargetPair, resolve func(Target) protocols.NodeID) []network.Pair {
 	out := make([]network.Pair, 0, len(pairs))
 	for _, p := range pairs {
@@ -311,10 +333,11 @@ func ResolvePairs(pairs []TargetPair, resolve func(Target) protocols.NodeID) []n
 			out = append(out, pair)
 		}
 	}
-	slices.SortFunc(out, byEnds)
+	slices.SortFunc(out, comparePairs)
 	return slices.Compact(out)
 }
 
-func byEnds(a, b network.Pair) int {
+// comparePairs orders links by sender and then by receiver.
+func comparePairs(a, b network.Pair) int {
 	return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
 }

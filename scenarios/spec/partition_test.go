@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// cuts writes a partition of five nodes, of which n4 leads and nobody else is
-// up, and returns what it cuts.
+// cuts parses a partition of five nodes and returns the links that it cuts. The role leader
+// resolves to n4, and other roles resolve to no node.
 func cuts(t *testing.T, partition string) []network.Pair {
 	t.Helper()
 	s := parse(t, "name: x\nprotocol: zab\ncluster: {nodes: 5}\ntimeline: [{at: 1s, partition: "+partition+"}]")

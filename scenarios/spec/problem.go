@@ -8,22 +8,27 @@ import (
 	"quorumlab/protocols/hint"
 )
 
-// Problem is one thing that is wrong with a scenario, for the person who
-// wrote it.
+// Problem is one error in a scenario file, described for the file's author.
 type Problem struct {
-	File         string // the name given to Parse, or the `--set` concerned
-	Line, Column int    // from 1; the column counts characters
-	Found        string
-	Expected     string
-	Hint         string // "" if there is none
-	// Excerpt is the line of the source and a caret below the place.
+	// File is the name that was given to Parse, or the `--set` argument that has the error.
+	File string
+	// Line is the line number, from 1.
+	Line int
+	// Column is the position in the line, in characters from 1.
+	Column int
+	// Message says what is wrong.
+	Message string
+	// Hint suggests a correction. It may be empty.
+	Hint string
+	// Excerpt shows the source line, with a caret below the column.
 	Excerpt string
 }
 
-// Error describes the problem in two to four lines.
+// Error returns the position and the message, followed by the excerpt and the hint on their own
+// lines.
 func (p *Problem) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s:%d:%d: found %s, expected %s", p.File, p.Line, p.Column, p.Found, p.Expected)
+	fmt.Fprintf(&b, "%s:%d:%d: %s", p.File, p.Line, p.Column, p.Message)
 	if p.Excerpt != "" {
 		b.WriteString("\n" + p.Excerpt)
 	}
@@ -33,19 +38,19 @@ func (p *Problem) Error() string {
 	return b.String()
 }
 
-// problemsMax is how many problems Problems shows.
-const problemsMax = 10
+// maxProblemsShown is the number of problems that Problems.Error lists.
+const maxProblemsShown = 10
 
-// Problems is the error of Parse and Load: what is wrong (truncated if there is a lot), in
-// file order, never empty.
+// Problems is the error that Parse and Load return for an invalid scenario. It is never empty, is
+// sorted by position, and holds at most 100 problems.
 type Problems []*Problem
 
-// Error lists the first problems.
+// Error lists the first ten problems and counts the rest.
 func (ps Problems) Error() string {
-	parts := make([]string, 0, problemsMax+1)
+	parts := make([]string, 0, maxProblemsShown+1)
 	for i, p := range ps {
-		if i == problemsMax {
-			parts = append(parts, fmt.Sprintf("and %d more", len(ps)-problemsMax))
+		if i == maxProblemsShown {
+			parts = append(parts, fmt.Sprintf("and %d more", len(ps)-maxProblemsShown))
 			break
 		}
 		parts = append(parts, p.Error())
@@ -56,7 +61,7 @@ func (ps Problems) Error() string {
 // Unwrap lets errors.As find the first Problem.
 func (ps Problems) Unwrap() error { return ps[0] }
 
-// source is a text that places point into.
+// source is a named text, split into lines, from which error messages quote.
 type source struct {
 	name  string
 	lines []string
@@ -70,25 +75,30 @@ func newSource(name, text string) *source {
 	return &source{name: name, lines: lines}
 }
 
-// place is a position in a source.
-type place struct {
+// position is a line and column in a source, both counted from 1.
+type position struct {
 	source       *source
 	line, column int
 }
 
-// problem makes a Problem at the place.
-func (p place) problem(found, expected, hint string) *Problem {
-	return &Problem{
-		File: p.source.name, Line: p.line, Column: p.column,
-		Found: found, Expected: expected, Hint: hint, Excerpt: p.excerpt(),
-	}
+// problem returns a Problem of the form "found …, expected …" at the position.
+func (p position) problem(found, expected, hint string) *Problem {
+	return p.newProblem(mismatch(found, expected), hint)
 }
+
+// newProblem returns a Problem with the given message at the position.
+func (p position) newProblem(message, hint string) *Problem {
+	return &Problem{File: p.source.name, Line: p.line, Column: p.column, Message: message, Hint: hint, Excerpt: p.excerpt()}
+}
+
+// mismatch returns the message for a value that differs from what the language expects.
+func mismatch(found, expected string) string { return "found " + found + ", expected " + expected }
 
 // excerptWidth is how many characters of a line an excerpt shows.
 const excerptWidth = 96
 
-// excerpt shows the line of the place and a caret below the column.
-func (p place) excerpt() string {
+// excerpt returns the source line at the position, with a caret below the column.
+func (p position) excerpt() string {
 	if p.line < 1 || p.line > len(p.source.lines) {
 		return ""
 	}
@@ -101,7 +111,8 @@ func (p place) excerpt() string {
 	return fmt.Sprintf("%s | %s\n%5s | %s^", number, shown, "", strings.Repeat(" ", column-first))
 }
 
-// printable keeps displayed text from moving the cursor.
+// printable replaces a tab or control character, which would move the terminal's cursor, by a
+// printable character.
 func printable(r rune) rune {
 	switch {
 	case r == '\t':
@@ -112,7 +123,7 @@ func printable(r rune) rune {
 	return r
 }
 
-// quote puts a found text into a message, shortened.
+// quote returns text in double quotes for an error message, truncated to 40 characters.
 func quote(text string) string {
 	const longest = 40
 	if runes := []rune(text); len(runes) > longest {
@@ -121,7 +132,7 @@ func quote(text string) string {
 	return fmt.Sprintf("%q", text)
 }
 
-// namesOf returns the names of things.
+// namesOf returns the result of name for each element of things.
 func namesOf[T any](things []T, name func(T) string) []string {
 	names := make([]string, len(things))
 	for i, thing := range things {
@@ -130,18 +141,17 @@ func namesOf[T any](things []T, name func(T) string) []string {
 	return names
 }
 
-// list joins names for a message.
-func list(names []string) string {
-	const most = 12
-	if len(names) > most {
-		return strings.Join(names[:most], ", ") + fmt.Sprintf(" and %d more", len(names)-most)
+// joinNames joins up to 12 names with commas for an error message, and counts the rest.
+func joinNames(names []string) string {
+	const limit = 12
+	if len(names) > limit {
+		return strings.Join(names[:limit], ", ") + fmt.Sprintf(" and %d more", len(names)-limit)
 	}
 	return strings.Join(names, ", ")
 }
 
-// nearest returns a hint that names the known name which is most like the
-// given one; "" if none is.
-func nearest(name string, known []string) string {
+// didYouMean returns a hint that suggests the known name closest to name, or "" if none is close.
+func didYouMean(name string, known []string) string {
 	best := hint.Nearest(name, known)
 	if best == "" {
 		return ""

@@ -14,9 +14,8 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 )
 
-// TestProblems compares what is said of broken scenarios with what
-// testdata/bad/*.txtar have. Each archive holds cases: a file `name.yaml` and
-// its errors `name.want`.
+// TestProblems compares the errors for invalid scenarios with testdata/bad/*.txtar. Each case in an
+// archive is a file `name.yaml` with its expected errors in `name.want`.
 func TestProblems(t *testing.T) {
 	archives, err := filepath.Glob("testdata/bad/*.txtar")
 	if err != nil || len(archives) == 0 {
@@ -42,13 +41,13 @@ func compareProblems(t *testing.T, path string, archive *txtar.Archive) {
 		if !isCase {
 			continue
 		}
-		_, err := Parse(file.Name, file.Data, words())
+		_, err := Parse(file.Name, file.Data, testVocabulary())
 		if err == nil {
 			t.Errorf("%s is accepted", file.Name)
 			continue
 		}
 		var problem *Problem
-		if !errors.As(err, &problem) || problem.Line < 1 || problem.Column < 1 || problem.Found == "" || problem.Expected == "" {
+		if !errors.As(err, &problem) || problem.Line < 1 || problem.Column < 1 || problem.Message == "" {
 			t.Errorf("%s: an incomplete problem: %#v", file.Name, err)
 		}
 		got := err.Error() + "\n"
@@ -64,7 +63,7 @@ func compareProblems(t *testing.T, path string, archive *txtar.Archive) {
 	}
 }
 
-// TestProblemsInBytes covers what a text archive cannot hold.
+// TestProblemsInBytes covers invalid inputs that are too large or too odd for a text archive.
 func TestProblemsInBytes(t *testing.T) {
 	part := effort.Of(16, 8, 1) // of files as large as can be
 	for name, c := range map[string]struct{ text, want string }{
@@ -92,7 +91,7 @@ func TestProblemsInBytes(t *testing.T) {
 		"wide characters":    {"name: x\ntitle: {ü: 1}\n", "2:8: found a mapping"},
 	} {
 		began := time.Now()
-		_, err := Parse("x.yaml", []byte(c.text), words())
+		_, err := Parse("x.yaml", []byte(c.text), testVocabulary())
 		t.Logf("%s: %v", name, time.Since(began))
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %.300v, want %s", name, err, c.want)
@@ -138,10 +137,10 @@ func TestBigFile(t *testing.T) {
 	}
 }
 
-// TestProblemsAreBounded: a list of problems stops at ten.
+// TestProblemsAreBounded checks that an error lists at most ten problems.
 func TestProblemsAreBounded(t *testing.T) {
-	_, err := Parse("x.yaml", []byte(manyKeys(25)), words())
-	if got := strings.Count(err.Error(), "found"); got != problemsMax {
+	_, err := Parse("x.yaml", []byte(manyKeys(25)), testVocabulary())
+	if got := strings.Count(err.Error(), "found"); got != maxProblemsShown {
 		t.Errorf("%d problems are shown", got)
 	}
 	if !strings.HasSuffix(err.Error(), "and 16 more") { // 25 keys, and no name
@@ -149,8 +148,8 @@ func TestProblemsAreBounded(t *testing.T) {
 	}
 }
 
-// FuzzParse: no input makes Parse panic, and what it accepts survives
-// rendering.
+// FuzzParse checks that Parse never panics, and that every accepted scenario survives a round trip
+// through Render.
 func FuzzParse(f *testing.F) {
 	paths, err := filepath.Glob("../library/*.yaml")
 	if err != nil || len(paths) == 0 {
@@ -168,15 +167,15 @@ func FuzzParse(f *testing.F) {
 	f.Add("a: &a [*a, *a]\n<<: *a", "a={b: !c d}")
 	f.Fuzz(func(t *testing.T, text, set string) {
 		for _, sets := range [][]string{nil, {set}} {
-			s, err := Parse("fuzz.yaml", []byte(text), words(), sets...)
+			s, err := Parse("fuzz.yaml", []byte(text), testVocabulary(), sets...)
 			if err != nil {
 				if err.Error() == "" {
 					t.Error("an error without words")
 				}
 				continue
 			}
-			same(t, s, s.Canonical)
-			same(t, s, Render(s))
+			requireRoundTrip(t, s, s.Canonical)
+			requireRoundTrip(t, s, Render(s))
 		}
 	})
 }

@@ -9,57 +9,62 @@ import (
 
 	"quorumlab/checker/history/workloads"
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/maelstrom"
 )
 
-// Program is written in the place of a protocol's name: the nodes run a program that speaks
-// Maelstrom's protocol.
+// Program is the long form of the key `protocol`. It makes the nodes run an external program that
+// speaks Maelstrom's protocol.
 type Program struct {
-	// The program: WebAssembly for WASI, or an executable, whose runs are not deterministic. A
-	// relative path begins in the folder of the scenario.
+	// Path names the program's file: a WebAssembly module for WASI, or a native executable, whose
+	// runs are not deterministic. A relative path starts at the scenario's folder.
 	Path string `yaml:"program"`
-	// The workload of Maelstrom that it serves; `quorumlab help run` lists them. Default lin-kv.
+	// Workload names the Maelstrom workload that the program serves; `quorumlab help run` lists the
+	// names. Default lin-kv.
 	Workload string `yaml:"workload" as:"name"`
-	// The neighbours that nodes are told of in the workload broadcast. Default grid.
+	// Topology selects the neighbours that nodes are given in the broadcast workload. Default grid.
 	Topology string `yaml:"topology" as:"grid|line|total|tree"`
-	// How long nodes may take to agree on a set or a counter, once faults and changes are over. Default 10s.
+	// Settle is how long the nodes may take to converge on a set or counter after the last fault
+	// and update. Default 10s.
 	Settle time.Duration `yaml:"settle"`
-	// Whether the steps show what the program writes on standard error. Default false.
+	// Log shows the program's standard error in the steps of the run. Default false.
 	Log bool `yaml:"log"`
 }
 
-// FinalRequestLead is how long before the end of a run clients make their final requests to a program.
+// FinalRequestLead is how long before the end of a run the clients send their final requests to an
+// external program.
 const FinalRequestLead = time.Second
 
-// asProtocol is the syntax of a protocol's name, or a Program.
+// asProtocol is the value of the tag `as` for a key that takes a protocol name or a Program.
 const asProtocol = "protocol"
 
-// findProgram reads the run's program. Clients that are given nothing to do get a random workload.
-func (d *decoder) findProgram(t *tree) {
+// decodeProgram decodes the run's Program. If the document has no workload, it adds a random one at
+// 10 operations per second.
+func (d *decoder) decodeProgram(t *tree) {
 	p := &Program{Workload: workloads.Registers, Topology: "grid", Settle: 10 * time.Second}
-	d.structure(t, p)
+	d.decodeStructs(t, p)
 	if p.Path == "" {
-		d.fail(t.place, "no `program`", "the key \"program\" with the name of a file", "")
+		d.fail(t.position, "no `program`", "the key \"program\" with the name of a file", "")
 	}
 	if known := workloads.Names(); !slices.Contains(known, p.Workload) {
-		d.unknown(t.at("workload"), "workload", p.Workload, slices.Sorted(slices.Values(known)))
+		d.failUnknown(t.at("workload"), "workload", p.Workload, slices.Sorted(slices.Values(known)))
 		p.Workload = workloads.Registers
 	}
 	d.protocol = external.Description()
 	d.run.Program, d.run.Protocol = p, d.protocol.Name
 	for _, key := range []string{"applications", "parameters", "initial"} {
 		if given := child(d.document, key); given != nil && len(given.entries) > 0 {
-			d.fail(given.place, "`"+key+"` beside a program", "none", "")
+			d.report(given.position, "`"+key+"` is not allowed with an external program", "")
 		}
 	}
 	if d.document.entry("workload") == nil {
-		usual, _ := parseOverride("workload.random.rate=10/s") // it is valid
+		usual, _ := parseOverride("workload.random.rate=10/s") // This constant override cannot fail.
 		usual.set(d.document, usual.path)
 	}
 }
 
-// busyUntil returns when random operations end unless the scenario says otherwise: with the run,
-// or early enough for a program's nodes to agree before the final requests.
-func (d *decoder) busyUntil() time.Duration {
+// defaultWorkloadEnd returns the default time at which random operations end. That is the end of
+// the run, unless an external program needs time to converge before the final requests.
+func (d *decoder) defaultWorkloadEnd() time.Duration {
 	p := d.run.Program
 	if p != nil && workloads.ByName(p.Workload).FinalRequests != nil && d.run.Until > p.Settle+2*FinalRequestLead {
 		return d.run.Until - p.Settle - 2*FinalRequestLead
@@ -67,13 +72,13 @@ func (d *decoder) busyUntil() time.Duration {
 	return d.run.Until
 }
 
-// checkProgram checks that clients ask only what the nodes of the run understand. Script is
-// still in the order of the document.
-func (d *decoder) checkProgram() {
+// validateProgramWorkload reports operations and clients that do not fit the run's external
+// program, and raw requests in a run without one. It must be called before the script is sorted.
+func (d *decoder) validateProgramWorkload() {
 	p := d.run.Program
 	registers := p != nil && p.Workload == workloads.Registers
 	for i, o := range d.run.Script {
-		switch where := d.workload("script").items[i].place; {
+		switch where := d.workloadSection("script").items[i].position; {
 		case p == nil && o.Kind == Request:
 			d.fail(where, "a `request`", "another kind of operation", "requests are for a program: `protocol: {program: node.wasm}`")
 		case p == nil, o.Kind == Request, o.Kind == "":
@@ -85,7 +90,7 @@ func (d *decoder) checkProgram() {
 	}
 	for i, g := range d.run.Random {
 		for _, w := range g.Mix {
-			switch where := d.items(d.workload("random"), true)[i].at("mix"); {
+			switch where := d.items(d.workloadSection("random"), true)[i].at("mix"); {
 			case w.Kind == Read, w.Kind == Write, w.Kind == CAS && registers, p == nil && w.Kind != Request:
 			case p == nil:
 				d.fail(where, "random requests", "other kinds of operation", "")
@@ -101,34 +106,34 @@ func (d *decoder) checkProgram() {
 	if slices.ContainsFunc(d.run.Clients, func(c Client) bool { return len(c.Nodes) > 1 }) {
 		d.fail(d.document.at("clients"), "a client that asks several nodes", "one node for each", "a program cannot tell a repeated request from a new one")
 	}
-	if at := slices.IndexFunc(d.run.Cluster.Names(), external.Reserved); at >= 0 {
+	if at := slices.IndexFunc(d.run.Cluster.Names(), maelstrom.IsReservedName); at >= 0 {
 		d.fail(d.document.at("cluster", "nodes"), "the node name "+quote(d.run.Cluster.Nodes[at].Name), "a name that no client or service has", "")
 	}
 }
 
-// Body is the body of a message to a program: a mapping in the document, and in an Operation
-// JSON without blanks, so that a rendered scenario sends the same bytes.
+// Body is the body of a message to an external program. A file gives it as a mapping. It is stored
+// as compact JSON, so that a re-encoded scenario sends the same bytes.
 type Body string
 
 func (b *Body) decode(d *decoder, t *tree) {
-	if !d.isMapping(t) {
+	if !d.requireMapping(t) {
 		return
 	}
 	if kind := child(t, "type"); kind == nil || kind.kind != kindText || t.entry("msg_id") != nil {
-		d.fail(t.place, "a request without a `type`, or with a `msg_id`", "a body such as {type: broadcast, message: 7}", "")
+		d.fail(t.position, "a request without a `type`, or with a `msg_id`", "a body such as {type: broadcast, message: 7}", "")
 	}
 	var compact bytes.Buffer
-	_ = json.Compact(&compact, []byte(t.render())) // it is JSON
+	_ = json.Compact(&compact, []byte(t.render())) // render always returns valid JSON.
 	*b = Body(compact.String())
 }
 
 func (b *Body) encode(encoder) *tree {
-	return &tree{kind: kindNumber, text: string(*b)} // which is rendered as it is
+	return &tree{kind: kindNumber, text: string(*b)} // A number's text is rendered without quotes.
 }
 
-// anchorPrograms resolves relative program paths against the file's folder, so that they
-// also work in a trace, which embeds the document.
-func anchorPrograms(root *tree, file string) {
+// resolveProgramPaths prefixes relative program paths with the folder of the scenario file, so that
+// they remain valid when a trace embeds the document.
+func resolveProgramPaths(root *tree, file string) {
 	sections := []*tree{root}
 	if runs := child(root, "runs"); runs != nil {
 		for _, run := range runs.entries {

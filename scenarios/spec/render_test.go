@@ -11,12 +11,12 @@ import (
 	"pgregory.net/rapid"
 )
 
-// same fails the test if parsing a document does not give a scenario again.
-func same(t interface{ Fatalf(string, ...any) }, s *Scenario, document string) {
+// requireRoundTrip fails the test if parsing a document does not give a scenario again.
+func requireRoundTrip(t interface{ Fatalf(string, ...any) }, s *Scenario, document string) {
 	if !json.Valid([]byte(document)) || strings.Contains(document, "\n") {
 		t.Fatalf("no JSON on one line: %s", document)
 	}
-	back, err := Parse("again.yaml", []byte(document), words())
+	back, err := Parse("again.yaml", []byte(document), testVocabulary())
 	if err != nil {
 		t.Fatalf("%v\nin %s", err, document)
 	}
@@ -30,33 +30,33 @@ func same(t interface{ Fatalf(string, ...any) }, s *Scenario, document string) {
 func TestRenderEverything(t *testing.T) {
 	for _, text := range []string{smallest, everything} {
 		s := parse(t, text)
-		same(t, s, s.Canonical)
-		same(t, s, Render(s))
+		requireRoundTrip(t, s, s.Canonical)
+		requireRoundTrip(t, s, Render(s))
 		if again := parse(t, Render(s)); Render(again) != Render(s) {
 			t.Error("rendering twice differs from rendering once")
 		}
 	}
 }
 
-// TestCanonicalHasOverrides: what --set changed is in the canonical form.
+// TestCanonicalHasOverrides checks that Canonical includes the changes made by --set.
 func TestCanonicalHasOverrides(t *testing.T) {
 	s := parse(t, smallest, "cluster.nodes=5", "timeline.0.at=3s")
-	same(t, s, s.Canonical)
+	requireRoundTrip(t, s, s.Canonical)
 	if len(s.Runs[0].Cluster.Nodes) != 5 || s.Runs[0].Timeline[0].At != 3*time.Second {
 		t.Errorf("not overridden: %+v", s.Runs[0])
 	}
 }
 
-// TestRenderRandom: parse(render(s)) = s for random scenarios.
+// TestRenderRandom checks that parsing a rendered random scenario gives the same scenario.
 func TestRenderRandom(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		document := drawScenario(t)
-		s, err := Parse("drawn.yaml", []byte(document), words())
+		s, err := Parse("drawn.yaml", []byte(document), testVocabulary())
 		if err != nil {
 			t.Fatalf("%v\nin %s", err, document)
 		}
-		same(t, s, s.Canonical)
-		same(t, s, Render(s))
+		requireRoundTrip(t, s, s.Canonical)
+		requireRoundTrip(t, s, Render(s))
 	})
 }
 
@@ -65,7 +65,7 @@ func drawTime(t *rapid.T, label string) string {
 }
 
 func drawLength(t *rapid.T, label string) string {
-	return time.Duration(rapid.Int64Range(1, int64(durationMax)).Draw(t, label)).String()
+	return time.Duration(rapid.Int64Range(1, int64(maxDuration)).Draw(t, label)).String()
 }
 
 func drawText(t *rapid.T, label string) string {
@@ -136,7 +136,7 @@ func drawScenario(t *rapid.T) string {
 		drawTime(t, "at"), drawText(t, "key"), drawText(t, "value"), rapid.IntRange(1, 999).Draw(t, "rate"))
 	fmt.Fprintf(&b, "timeline: [%s]\n", strings.Join(rapid.SliceOfN(rapid.Custom(drawEntry), 0, 6).Draw(t, "timeline"), ", "))
 	if rapid.Bool().Draw(t, "runs") {
-		fmt.Fprintf(&b, "runs: {one: {title: %s}, two: {cluster: {tick: %dns}}}\n", drawText(t, "title"), rapid.Int64Range(1, int64(tickMax)).Draw(t, "tick"))
+		fmt.Fprintf(&b, "runs: {one: {title: %s}, two: {cluster: {tick: %dns}}}\n", drawText(t, "title"), rapid.Int64Range(1, int64(maxTick)).Draw(t, "tick"))
 	}
 	fmt.Fprintf(&b, "expect: {all: {linearizable: holds, happens: [{operation: read, value: %s, count: \">= %d\"}]}}\n",
 		drawText(t, "value"), rapid.IntRange(0, 99).Draw(t, "count"))

@@ -13,46 +13,48 @@ import (
 	"quorumlab/network"
 )
 
-// syntax is how numbers of one kind are written.
-type syntax struct {
-	// expects says what they look like.
+// numberSyntax describes how one kind of number, such as a duration or a percentage, is written in
+// a file.
+type numberSyntax struct {
+	// expects describes the syntax in error messages.
 	expects string
-	// parse reads a scalar; it returns false if that is not such a number.
+	// parse converts a scalar to a number. It returns false if the scalar has another syntax.
 	parse func(t *tree) (int64, bool)
-	// least and most bound what is read.
-	least, most int64
-	// write writes a number so that parse gives it again.
+	// lowest and highest are the inclusive limits of the number.
+	lowest, highest int64
+	// write is the inverse of parse.
 	write func(n int64) *tree
-	// hint suggests what a refused scalar often means; it may be nil.
+	// hint suggests a correction for a rejected scalar. The field may be nil.
 	hint func(t *tree) string
 }
 
-// numbers holds the syntaxes of numbers by the value of the tag `as`.
-var numbers = map[string]syntax{
-	"whole":    {"a whole number", parseWhole, 0, math.MaxInt32, number, withoutQuotes},
-	"duration": {durationExpected, parseDuration, 0, durationMax, timed, withUnit("ms", "s")},
-	asInstant:  {durationExpected, parseDuration, 0, durationMax, timed, withUnit("ms", "s")},
-	"jump":     {"a duration such as 3s or -200ms, up to 24h", parseDuration, -durationMax, durationMax, timed, withUnit("ms", "s")},
-	"share":    {"a share from 0% to 100%", parseMillionths, 0, OneMillion, perMillion, withUnit("%")},
-	"drift":    {"a drift such as 100ppm, -0.5% or 0, up to 50%", parseMillionths, -OneMillion / 2, OneMillion / 2, perMillion, withUnit("%")},
-	"decimal":  {"a number from 0 to 10 with at most 3 decimals", parseThousandths, 0, network.MaxSigma, thousandths, nil},
-	"rate":     {"a rate such as 20/s or 5/m, at most 1000/ms", parseRate, int64(time.Microsecond), durationMax, rate, nil},
-	"speed":    {"a bandwidth such as 10MB/s or 512KiB/s, or 0 for no limit", parseSpeed, 0, math.MaxInt64, speed, nil},
+// numberSyntaxes maps each value of the tag `as` that denotes a number to its syntax.
+var numberSyntaxes = map[string]numberSyntax{
+	"whole":    {"a whole number", parseInteger, 0, math.MaxInt32, newInteger, hintRemoveQuotes},
+	"duration": {durationExpected, parseDuration, 0, maxDuration, newDuration, hintAddUnit("ms", "s")},
+	asInstant:  {durationExpected, parseDuration, 0, maxDuration, newDuration, hintAddUnit("ms", "s")},
+	"jump":     {"a duration such as 3s or -200ms, up to 24h", parseDuration, -maxDuration, maxDuration, newDuration, hintAddUnit("ms", "s")},
+	"share":    {"a share from 0% to 100%", parseMillionths, 0, OneMillion, newMillionths, hintAddUnit("%")},
+	"drift":    {"a drift such as 100ppm, -0.5% or 0, up to 50%", parseMillionths, -OneMillion / 2, OneMillion / 2, newMillionths, hintAddUnit("%")},
+	"decimal":  {"a number from 0 to 10 with at most 3 decimals", parseThousandths, 0, network.MaxSigma, newThousandths, nil},
+	"rate":     {"a rate such as 20/s or 5/m, at most 1000/ms", parseRate, int64(time.Microsecond), maxDuration, newRate, nil},
+	"speed":    {"a bandwidth such as 10MB/s or 512KiB/s, or 0 for no limit", parseBandwidth, 0, math.MaxInt64, newBandwidth, nil},
 }
 
+// durationExpected describes the syntax of a duration in error messages.
 const durationExpected = "a duration such as 5ms, 2s or 1m30s, from 0 to 24h"
 
-// read reads a scalar; it returns false if that is not such a number.
-func (s syntax) read(t *tree) (int64, bool) {
+// read parses a scalar and reports whether it is a number of this syntax within the limits.
+func (s numberSyntax) read(t *tree) (int64, bool) {
 	if t.kind >= kindSequence {
 		return 0, false
 	}
 	n, ok := s.parse(t)
-	return n, ok && n >= s.least && n <= s.most
+	return n, ok && n >= s.lowest && n <= s.highest
 }
 
-// usualSyntax is how a number of a Go type is written where no tag says otherwise.
-func usualSyntax(t reflect.Type) string {
+// defaultSyntax returns the key in numberSyntaxes for a field of type t that has no tag `as`.
+func defaultSyntax(t reflect.Type) string {
 	switch t {
 	case reflect.TypeFor[time.Duration]():
 		return "duration"
@@ -62,14 +64,16 @@ func usualSyntax(t reflect.Type) string {
 	return "whole"
 }
 
-func withoutQuotes(t *tree) string {
+// hintRemoveQuotes returns a hint if t is a number in quotes, and "" otherwise.
+func hintRemoveQuotes(t *tree) string {
 	if t.kind == kindText && isNumber(t.text+"0") {
 		return "write the number without quotes"
 	}
 	return ""
 }
 
-func withUnit(units ...string) func(*tree) string {
+// hintAddUnit returns a hint function that suggests the given units for a bare number.
+func hintAddUnit(units ...string) func(*tree) string {
 	return func(t *tree) string {
 		if t.kind != kindNumber {
 			return ""
@@ -78,19 +82,23 @@ func withUnit(units ...string) func(*tree) string {
 	}
 }
 
-// durationMax bounds every time of a scenario, in nanoseconds, so that no sum overflows.
-const durationMax = int64(24 * time.Hour)
+// maxDuration is the maximum of every time in a scenario, in nanoseconds. It keeps sums of times
+// from overflowing.
+const maxDuration = int64(24 * time.Hour)
 
+// namePattern matches valid names of nodes, clients and note kinds.
 var namePattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,39}$`)
 
-func parseWhole(t *tree) (int64, bool) {
+// parseInteger parses an unquoted decimal integer.
+func parseInteger(t *tree) (int64, bool) {
 	n, err := strconv.ParseInt(t.text, 10, 64)
 	return n, err == nil && t.kind == kindNumber
 }
 
-func number(n int64) *tree { return &tree{kind: kindNumber, text: strconv.FormatInt(n, 10)} }
+// newInteger returns a scalar that holds n.
+func newInteger(n int64) *tree { return &tree{kind: kindNumber, text: strconv.FormatInt(n, 10)} }
 
-// parseDuration reads a duration with a unit; 0 needs none.
+// parseDuration parses a duration such as 5ms and returns nanoseconds. Only 0 may lack a unit.
 func parseDuration(t *tree) (int64, bool) {
 	if t.kind != kindText && t.text != "0" {
 		return 0, false
@@ -99,18 +107,23 @@ func parseDuration(t *tree) (int64, bool) {
 	return int64(d), err == nil
 }
 
-func timed(n int64) *tree { return textual(time.Duration(n).String()) }
+// newDuration returns a scalar for a duration of n nanoseconds.
+func newDuration(n int64) *tree { return newText(time.Duration(n).String()) }
 
+// parseThousandths parses a decimal number and returns it multiplied by 1000.
 func parseThousandths(t *tree) (int64, bool) { return parseDecimal(t.text, 1000) }
 
-func thousandths(n int64) *tree {
+// newThousandths returns a scalar for the decimal number n/1000.
+func newThousandths(n int64) *tree {
 	return &tree{kind: kindNumber, text: strconv.FormatFloat(float64(n)/1000, 'f', 3, 64)}
 }
 
-// ParseShare reads a share from 0% to 100%, as scenarios write it, in parts per million.
-func ParseShare(text string) (int64, bool) { return numbers["share"].read(textual(text)) }
+// ParseShare parses a share from 0% to 100%, such as "2.5%" or "100ppm", and returns it in parts
+// per million.
+func ParseShare(text string) (int64, bool) { return numberSyntaxes["share"].read(newText(text)) }
 
-// parseMillionths reads a percentage, parts per million, or 0.
+// parseMillionths parses a percentage, a number with the suffix ppm, or 0, and returns parts per
+// million.
 func parseMillionths(t *tree) (int64, bool) {
 	if percent, ok := strings.CutSuffix(t.text, "%"); ok {
 		return parseDecimal(percent, OneMillion/100)
@@ -121,10 +134,11 @@ func parseMillionths(t *tree) (int64, bool) {
 	return 0, t.text == "0"
 }
 
-func perMillion(n int64) *tree { return textual(strconv.FormatInt(n, 10) + "ppm") }
+// newMillionths returns a scalar for n parts per million.
+func newMillionths(n int64) *tree { return newText(strconv.FormatInt(n, 10) + "ppm") }
 
-// parseDecimal reads a decimal fraction times unit (a power of ten), exactly:
-// digits that unit cannot hold are an error, and so is more than a million.
+// parseDecimal parses a decimal number and returns it multiplied by unit, which is a power of ten.
+// It fails if the result would need rounding or if the integer part exceeds 20 bits.
 func parseDecimal(text string, unit int64) (int64, bool) {
 	text = strings.TrimSpace(text)
 	digits, negative := strings.CutPrefix(text, "-")
@@ -147,7 +161,7 @@ func parseDecimal(text string, unit int64) (int64, bool) {
 	return value, !strings.HasSuffix(digits, ".")
 }
 
-// parseRate reads a rate as the time between two events.
+// parseRate parses a rate such as 20/s and returns the time between two events in nanoseconds.
 func parseRate(t *tree) (int64, bool) {
 	count, per, ok := strings.Cut(t.text, "/")
 	n, err := strconv.ParseUint(strings.TrimSpace(count), 10, 20)
@@ -159,13 +173,14 @@ func parseRate(t *tree) (int64, bool) {
 	}
 	unit, err := time.ParseDuration(strings.TrimSpace(per))
 	gap := unit / time.Duration(n)
-	return int64(gap), err == nil && int64(unit) <= durationMax
+	return int64(gap), err == nil && int64(unit) <= maxDuration
 }
 
-func rate(gap int64) *tree { return textual("1/" + time.Duration(gap).String()) }
+// newRate returns a scalar for the rate of one event every gap nanoseconds.
+func newRate(gap int64) *tree { return newText("1/" + time.Duration(gap).String()) }
 
-// parseSpeed reads bytes per second, 0 for no limit.
-func parseSpeed(t *tree) (int64, bool) {
+// parseBandwidth parses a bandwidth such as 10MB/s and returns bytes per second. 0 means no limit.
+func parseBandwidth(t *tree) (int64, bool) {
 	if t.text == "0" {
 		return 0, true
 	}
@@ -177,20 +192,21 @@ func parseSpeed(t *tree) (int64, bool) {
 	return n * unit, err == nil && unit > 0 && n > 0 && n <= math.MaxInt64/unit
 }
 
-func speed(bytes int64) *tree {
+// newBandwidth returns a scalar for a bandwidth in bytes per second.
+func newBandwidth(bytes int64) *tree {
 	if bytes == 0 {
-		return number(bytes)
+		return newInteger(bytes)
 	}
-	return textual(strconv.FormatInt(bytes, 10) + "B/s")
+	return newText(strconv.FormatInt(bytes, 10) + "B/s")
 }
 
-// choice is a text that is one of a few words.
-type choice interface{ choices() []string }
+// enumeration is implemented by string types that allow only a fixed set of values.
+type enumeration interface{ choices() []string }
 
-// wordsOf returns the words allowed for a value, given as a pointer, or nil if it is not a
-// choice. For a bool they are false and true.
-func wordsOf(target any, syntax string) []string {
-	if c, ok := target.(choice); ok {
+// allowedWords returns the words that a file may use for the value that target points to, or nil if
+// the value is not an enumeration. For a bool, the first word means false and the second true.
+func allowedWords(target any, syntax string) []string {
+	if c, ok := target.(enumeration); ok {
 		return c.choices()
 	}
 	if strings.Contains(syntax, "|") {
@@ -199,7 +215,8 @@ func wordsOf(target any, syntax string) []string {
 	return nil
 }
 
-func texts[T ~string](values ...T) []string {
+// toStrings converts values of a string type to plain strings.
+func toStrings[T ~string](values ...T) []string {
 	out := make([]string, len(values))
 	for i, v := range values {
 		out[i] = string(v)
@@ -207,9 +224,9 @@ func texts[T ~string](values ...T) []string {
 	return out
 }
 
-// scalar fills a text, a bool or a number.
-func (d *decoder) scalar(t *tree, v reflect.Value, syntax string) {
-	words := wordsOf(v.Addr().Interface(), syntax)
+// decodeScalar fills the string, bool or integer v from t.
+func (d *decoder) decodeScalar(t *tree, v reflect.Value, syntax string) {
+	words := allowedWords(v.Addr().Interface(), syntax)
 	switch {
 	case v.Kind() == reflect.String && words != nil:
 		v.SetString(d.word(t, words))
@@ -219,17 +236,17 @@ func (d *decoder) scalar(t *tree, v reflect.Value, syntax string) {
 		v.SetBool(d.word(t, words) == words[1])
 	case v.Kind() == reflect.Bool:
 		if t.kind != kindBool {
-			d.fail(t.place, t.describe(), "true or false", "")
+			d.fail(t.position, t.describe(), "true or false", "")
 		}
 		v.SetBool(t.text == "true")
 	case v.CanInt():
-		v.SetInt(d.number(t, cmp.Or(syntax, usualSyntax(v.Type()))))
+		v.SetInt(d.number(t, cmp.Or(syntax, defaultSyntax(v.Type()))))
 	default:
-		v.SetUint(uint64(d.number(t, cmp.Or(syntax, usualSyntax(v.Type())))))
+		v.SetUint(uint64(d.number(t, cmp.Or(syntax, defaultSyntax(v.Type())))))
 	}
 }
 
-// text reads a text; with asName it is the name of a node, a client, …
+// text decodes a string. If syntax is asName, the string must match namePattern.
 func (d *decoder) text(t *tree, syntax string) string {
 	expected, ok := "a text", t.kind < kindSequence && t.kind != kindNull
 	if syntax == asName {
@@ -243,22 +260,22 @@ func (d *decoder) text(t *tree, syntax string) string {
 	if t.kind == kindNull {
 		hint = "write a value after the colon"
 	}
-	d.fail(t.place, t.describe(), expected, hint)
+	d.fail(t.position, t.describe(), expected, hint)
 	return ""
 }
 
-// word reads one of a few words.
+// word decodes a string that must be one of known. It returns "" after reporting any other value.
 func (d *decoder) word(t *tree, known []string) string {
 	if t.kind != kindText || !slices.Contains(known, t.text) {
-		d.fail(t.place, t.describe(), "one of "+list(known), nearest(t.text, known))
+		d.fail(t.position, t.describe(), "one of "+joinNames(known), didYouMean(t.text, known))
 		return ""
 	}
 	return t.text
 }
 
-// number reads a number in one of the syntaxes of numbers.
+// number decodes a number. as is the key of its syntax in numberSyntaxes.
 func (d *decoder) number(t *tree, as string) int64 {
-	s := numbers[as]
+	s := numberSyntaxes[as]
 	if n, ok := s.read(t); ok {
 		return n
 	}
@@ -266,6 +283,6 @@ func (d *decoder) number(t *tree, as string) int64 {
 	if s.hint != nil {
 		hint = s.hint(t)
 	}
-	d.fail(t.place, t.describe(), s.expects, hint)
+	d.fail(t.position, t.describe(), s.expects, hint)
 	return 0
 }

@@ -1,118 +1,122 @@
 package spec
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"quorumlab/protocols/i18n"
 )
 
-// Scenario is one scenario file, checked. Everything that the file leaves out has its
-// default, names of nodes and clients are resolved to ids, and every run is self-contained.
+// Scenario is a parsed and validated scenario file. Omitted keys have their defaults, the names of
+// nodes and clients are resolved to IDs, and every run is self-contained.
 type Scenario struct {
+	// Heading holds the scenario's name and description.
 	Heading
-	// Runs are in the order of the file; a file without `runs` has one run,
-	// named MainRun.
+	// Runs holds the runs in file order. A file without `runs` has one run, named MainRun.
 	Runs []Run
 	// Text is the file as it was read.
 	Text string
-	// Canonical is the document after all overrides, as JSON on one line.
-	// Since JSON is YAML, Parse reads it back to an equal Scenario (Text
-	// apart): a trace that embeds it is replayed without the file.
+	// Canonical is the document after all overrides, as JSON on one line. JSON is a subset of YAML,
+	// so Parse turns Canonical back into an equal Scenario, except for Text. Traces embed Canonical
+	// and can therefore be replayed without the scenario file.
 	Canonical string
 }
 
-// HasSwarm reports whether a sweep may add faults to some run.
+// HasSwarm reports whether a sweep may add random faults to at least one run.
 func (s *Scenario) HasSwarm() bool {
 	return slices.ContainsFunc(s.Runs, func(r Run) bool { return r.HasSwarm() })
 }
 
-// Heading is a scenario's description of itself.
+// Heading holds the keys that name and describe a scenario.
 type Heading struct {
-	// The scenario's name, in-kebab-case; in the library that of the file.
+	// Name identifies the scenario, in-kebab-case. In the library it equals the file name.
 	Name string `yaml:"name" jsonschema:"required"`
-	// One line: what it shows.
+	// Title says in one line what the scenario shows.
 	Title string `yaml:"title,omitempty"`
-	// An explanation for the reader.
+	// About explains the scenario to the reader.
 	About string `yaml:"about,omitempty"`
-	// The source of what it shows.
+	// Source cites the paper, book or incident that the scenario is based on.
 	Source string `yaml:"source,omitempty"`
 }
 
-// document is a scenario file as it is written.
+// document is the top level of a scenario file, before each run is merged with it.
 type document struct {
 	Heading
 	Run
-	// Runs of the scenario by name. Each overrides the top level: a section that is a
-	// mapping key by key, any other as a whole. Without runs there is one, named main.
+	// Runs lists the scenario's runs by name. Each run overrides the top level: mappings are merged
+	// key by key, and other values are replaced. Default: one run, named main.
 	Runs map[string]Run `yaml:"runs"`
-	// What each run must show, by the run's name; `all` stands for every run.
+	// Expect holds the expected results by run name. The name `all` stands for every run.
 	Expect map[string]Expectation `yaml:"expect"`
 }
 
 // MainRun names the only run of a scenario that has no `runs`.
 const MainRun = "main"
 
-// Run is one run of a scenario: the file's top level with the run's own
-// section laid over it (mappings merge, everything else is replaced).
-//
-// Parameters holds only what the file sets; the rest are the protocol's defaults. Initial
-// is not an operation: the runner puts it into every node's fresh state machine and into
-// the model that judges the history. Script and Timeline are ordered by At, then by the
-// file's order. Deadline is the time limit for the availability figure; clients wait their
-// own Timeout.
+// Run is one run of a scenario: the file's top level, overridden by the run's own section. Mappings
+// are merged, and all other values are replaced.
 type Run struct {
+	// Name is the run's key in `runs`, or MainRun.
 	Name string
-	// One line: what this run shows.
+	// Title says in one line what this run shows.
 	Title string `yaml:"title,omitempty"`
-	// The protocol that the nodes run; `quorumlab list protocols` lists them. `none`:
-	// there are only applications. Or your own program: {program: node.wasm}.
-	Protocol string   `yaml:"protocol" as:"protocol"`
-	Program  *Program // nil if the nodes run none
-	// Parameters of the protocol; see `quorumlab list protocols`.
+	// Protocol names the protocol that the nodes run; `quorumlab list protocols` lists the names.
+	// `none` means that there are only applications. {program: node.wasm} runs your own program.
+	Protocol string `yaml:"protocol" as:"protocol"`
+	// Program describes the external program that the nodes run, or is nil.
+	Program *Program
+	// Parameters sets parameters of the protocol; see `quorumlab list protocols`. All other
+	// parameters keep their defaults.
 	Parameters map[string]string `yaml:"parameters"`
-	// Nodes that use the others, by kind (see `quorumlab list applications`): a name, a
-	// list of names, or how many. Their parameters are given with the protocol's.
+	// Applications adds nodes that use the cluster as a service, by kind (see `quorumlab list
+	// applications`). Each kind takes a name, a list of names or a count. Their parameters go under
+	// `parameters`.
 	Applications Applications `yaml:"applications,omitempty"`
-	// The machines. Default: three nodes, n1 to n3.
+	// Cluster describes the machines. Default: three nodes, n1 to n3.
 	Cluster Cluster `yaml:"cluster"`
-	// The network between the nodes.
+	// Links describes the network between the nodes.
 	Links Links `yaml:"links"`
-	// The client sessions. Default: one at each node.
+	// Clients lists the client sessions. Default: one client at each node.
 	Clients []Client `yaml:"clients"`
-	// Values that keys have before the run begins.
+	// Initial holds the values that keys have before the run begins. They are loaded into every
+	// node's state machine and do not appear as operations in the history.
 	Initial map[string]string `yaml:"initial"`
-	// What the clients do.
+	// Workload describes the operations that the clients perform.
 	Workload `yaml:"workload"`
-	// Faults and narration.
+	// Timeline lists faults and narration. Entries take effect in order of time, and in file order
+	// at equal times.
 	Timeline []Entry `yaml:"timeline"`
-	// Virtual time at which the run ends. Default 30s.
+	// Until is the virtual time at which the run ends. Default 30s.
 	Until time.Duration `yaml:"until" above0:"the end of the run"`
-	// An operation answered later than this counts as unavailable. Default 1s.
+	// Deadline is the latency above which an operation counts as unavailable. It does not change
+	// how long clients wait. Default 1s.
 	Deadline time.Duration `yaml:"deadline" above0:"the deadline"`
-	// What is required once all faults are over.
+	// Recovery says how soon the cluster must recover after the last fault.
 	Recovery `yaml:"liveness,omitempty"`
-	// Faults that `quorumlab sweep` may add, chosen by the seed.
+	// Swarm describes the random faults that `quorumlab sweep` may add.
 	Swarm Swarm `yaml:"swarm"`
-	// Bounds within which `quorumlab check` explores the run, such as {from: 5s, crashes:
-	// 1}, and the protocol's parameters that differ there; `quorumlab check SCENARIO`
-	// prints them all.
+	// Check sets the bounds within which `quorumlab check` explores the run, such as {from: 5s,
+	// crashes: 1}, and may override protocol parameters for the exploration. `quorumlab check
+	// SCENARIO` prints all bounds.
 	Check map[string]string `yaml:"check"`
-	// What it teaches about the systems and claims in the project's original lecture notes,
-	// keyed by name; `quorumlab list rows` lists them.
+	// Topics says what the run teaches about systems and claims of the course, by topic name;
+	// `quorumlab list rows` lists the names.
 	Topics Topics `yaml:"topics,omitempty"`
 
+	// Expect holds the expected results: the section `expect.all`, overridden by the run's own.
 	Expect Expectation
-	// Sometimes holds conditions that are counted but not required of this run: a sweep
-	// must reach them. They appear in no file: see scenarios.Swarm.
+	// Sometimes holds conditions that need not occur in this run but must occur in some run of a
+	// sweep. The swarm sets the field; it has no key in a file.
 	Sometimes []Condition
-	// Required describes the expectations that were given on the command line. It appears in
-	// no file: see scenarios.Require.
+	// Required describes the expectations that were given on the command line. The field has no key
+	// in a file.
 	Required []string
-	// Unchecked lists the expectations that were taken out of the run. It appears in no file.
+	// Unchecked lists the expectations that were removed from the run, with the reasons. The field
+	// has no key in a file.
 	Unchecked []Unchecked
-	// Episodic is true if the faults are drawn with pauses for recovery. It appears in no
-	// file: see scenarios.SwarmInEpisodes.
+	// Episodic reports whether random faults come in episodes, with pauses for recovery between
+	// them. The field has no key in a file.
 	Episodic bool
 }
 
@@ -126,17 +130,79 @@ type Unchecked struct {
 	Reason i18n.Message `json:"reason"`
 }
 
-// has leaves out a swarm that draws nothing.
-func (r *Run) has(key string) bool { return key != "swarm" || r.HasSwarm() }
+// writesKey implements keyFilter. It omits `swarm` if no faults may be added.
+func (r *Run) writesKey(key string) bool { return key != "swarm" || r.HasSwarm() }
 
-// HasSwarm reports whether faults may be drawn for the run.
+// HasSwarm reports whether a sweep may add random faults to the run.
 func (r *Run) HasSwarm() bool { return len(r.Swarm.Faults) > 0 }
 
-// Recovery is what is demanded once all faults are over.
+// Recovery is the liveness requirement that applies after the last fault has ended.
 type Recovery struct {
-	// How long after the end of the last fault operations must succeed again.
+	// Liveness is the time after the end of the last fault within which operations must succeed
+	// again.
 	Liveness time.Duration `yaml:"within" jsonschema:"required" above0:"the bound of liveness"`
 }
 
-// OneMillion is 100% in parts per million.
+// OneMillion is 100% in parts per million, the unit of shares and clock drifts.
 const OneMillion = 1_000_000
+
+// Topics maps names from TopicNames to one sentence on what a run teaches about that topic.
+type Topics map[string]string
+
+// TopicNames returns the systems and claims that the course covers, in the order in which it
+// presents them.
+func TopicNames() []string {
+	return []string{
+		"from one application to distributed services",
+		"sticky sessions", "session replication", "central session cache",
+		"configuration centre", "disconf", "diamond", "doozer", "etcd", "zookeeper",
+		"transfer from A to B", "XA", "TCC and Saga", "messages", "compensation",
+		"lock by MySQL", "lock by Redis or memcached", "lock by ZooKeeper", "local mutex",
+		"strong, weak and eventual consistency", "availability", "an unstable tier", "partition tolerance and scaling",
+		"CAP proof, no partition", "CAP proof, stale answer", "CAP proof, no answer", "at most two of three",
+		"CA without P", "Spanner", "CP without A", "Redis, HBase and ZooKeeper are CP", "AP without C",
+		"BASE, basically available", "BASE, soft state", "BASE, eventual consistency", "2PC, 3PC, Paxos and Zab come out of BASE",
+		"2PC", "3PC", "Paxos", "Zab",
+		"crontab", "distributed scheduler", "Quartz", "Elastic-Job", "ZooKeeper solves data consistency",
+	}
+}
+
+func (l *Topics) decode(d *decoder, t *tree) {
+	if d.decodeInto(t, (*map[string]string)(l)); t.kind == kindMapping {
+		d.validateKeys(t, "topic", TopicNames())
+	}
+}
+
+// Translation holds a scenario's text in another language. The key of a line of narration, or of
+// the phrase of an expectation, is its English text. The other keys are "title", "about", and
+// "run NAME" for the title of a run.
+type Translation map[string]string
+
+// Line returns the translation of a line of narration, or the line itself if there is none.
+func (t Translation) Line(text string) string { return cmp.Or(t[text], text) }
+
+// Translate returns a copy of s with translated titles, introduction and narration. The copy runs
+// identically and produces the same traces.
+func (t Translation) Translate(s *Scenario) *Scenario {
+	translated := *s
+	translated.Title, translated.About = cmp.Or(t["title"], s.Title), cmp.Or(t["about"], s.About)
+	translated.Runs = slices.Clone(s.Runs)
+	for i := range translated.Runs {
+		run := &translated.Runs[i]
+		run.Title, run.Timeline = cmp.Or(t["run "+run.Name], run.Title), slices.Clone(run.Timeline)
+		run.Expect.Happens = slices.Clone(run.Expect.Happens)
+		for k := range run.Expect.Happens {
+			run.Expect.Happens[k].Phrase = t.Line(run.Expect.Happens[k].Phrase)
+		}
+		for k := range run.Timeline {
+			entry := &run.Timeline[k]
+			switch a := entry.Action.(type) {
+			case Say:
+				entry.Action = Say{t.Line(a.Text)}
+			case Ask:
+				entry.Action = Ask{t.Line(a.Question), t.Line(a.Answer)}
+			}
+		}
+	}
+	return &translated
+}

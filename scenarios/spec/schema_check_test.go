@@ -32,7 +32,7 @@ func TestSchemaAccepts(t *testing.T) {
 	}
 }
 
-// TestSchemaRefuses checks that the schema is not one that accepts all.
+// TestSchemaRefuses checks that the schema rejects invalid documents.
 func TestSchemaRefuses(t *testing.T) {
 	for change, want := range map[string]string{
 		"until: 5":                                     "until",
@@ -60,7 +60,7 @@ func TestSchemaRefuses(t *testing.T) {
 	}
 }
 
-// checkSchema returns what the schema has against a document, "" if nothing.
+// checkSchema returns the schema violations of a document, or "" if there are none.
 func checkSchema(t *testing.T, document string) string {
 	t.Helper()
 	data, err := os.ReadFile(schemaFile)
@@ -147,7 +147,7 @@ func (v validator) keyword(schema map[string]any, keyword string, argument, valu
 	return ""
 }
 
-// patterns are those that were compiled: it takes longer than to match.
+// patterns caches compiled regular expressions, because compiling is slower than matching.
 var patterns = map[string]*regexp.Regexp{}
 
 func pattern(text string) *regexp.Regexp {

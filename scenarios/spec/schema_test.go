@@ -49,16 +49,16 @@ func TestSchemaIsShipped(t *testing.T) {
 	}
 }
 
-// schemaMaker makes schemas of the exported types as the decoder reads them. What has a
-// syntax of its own there is told here.
+// schemaMaker builds the JSON Schema from the same struct tags that the decoder follows. Types with
+// a syntax of their own are handled in the method special.
 type schemaMaker struct {
-	notation
-	comments map[string]string // of a field, by its name and that of its struct
+	fieldCache
+	comments map[string]string // field comments, keyed by "Field of Struct"
 	defs     jsonschema.Definitions
 }
 
 func newSchemaMaker(t *testing.T) *schemaMaker {
-	return &schemaMaker{notation{}, fieldComments(t), jsonschema.Definitions{}}
+	return &schemaMaker{fieldCache{}, fieldComments(t), jsonschema.Definitions{}}
 }
 
 func (m *schemaMaker) schema() *jsonschema.Schema {
@@ -79,9 +79,12 @@ func (m *schemaMaker) structure(parts ...any) *jsonschema.Schema {
 				owner = t.FieldByIndex(f.index[:last]).Type
 			}
 			property := *m.of(goField.Type, f.syntax)
-			if property.Description = m.comments[goField.Name+" of "+owner.Name()]; property.Description == "" {
-				panic("no comment for " + goField.Name + " of " + owner.Name())
+			comment := m.comments[goField.Name+" of "+owner.Name()]
+			predicate, ok := strings.CutPrefix(strings.Join(strings.Fields(comment), " "), goField.Name+" ")
+			if !ok {
+				panic("the comment of " + owner.Name() + "." + goField.Name + " must begin with the field's name")
 			}
+			property.Description = "`" + f.key + "` " + predicate
 			s.Properties.Set(f.key, &property)
 			if f.required {
 				s.Required = append(s.Required, f.key)
@@ -114,7 +117,7 @@ func (m *schemaMaker) of(t reflect.Type, syntax string) *jsonschema.Schema {
 	if s := m.special(reflect.New(t).Elem().Interface(), syntax); s != nil {
 		return s
 	}
-	if words := wordsOf(reflect.New(t).Interface(), syntax); words != nil {
+	if words := allowedWords(reflect.New(t).Interface(), syntax); words != nil {
 		return enumerated(words)
 	}
 	switch t.Kind() {
@@ -134,7 +137,7 @@ func (m *schemaMaker) of(t reflect.Type, syntax string) *jsonschema.Schema {
 	case reflect.Bool:
 		return m.scalar("boolean")
 	}
-	return m.scalar(cmp.Or(syntax, usualSyntax(t)))
+	return m.scalar(cmp.Or(syntax, defaultSyntax(t)))
 }
 
 // special returns the schema of a type that has a syntax of its own, nil if it has none.
@@ -175,16 +178,16 @@ func (m *schemaMaker) special(value any, syntax string) *jsonschema.Schema {
 			return several(m.scalar("arrow"))
 		}
 		return m.scalar("arrow")
-	case spares:
+	case joiningNodes:
 		return several(name)
 	case Heal:
 		return several(m.scalar("text"))
-	case keys:
+	case keyList:
 		return anyOf(integer, arrayOf(m.scalar("text")))
-	case mix:
+	case operationMix:
 		return &jsonschema.Schema{Type: "object", AdditionalProperties: integer}
 	case Rot:
-		return anyOf(integer, enumerated(texts(RotMeta, RotSnapshot)))
+		return anyOf(integer, enumerated(toStrings(RotMeta, RotSnapshot)))
 	case Keep:
 		return anyOf(integer, enumerated([]string{"all", "none", "random"}))
 	case Reordering:
@@ -208,7 +211,7 @@ func (m *schemaMaker) special(value any, syntax string) *jsonschema.Schema {
 		long := m.ref(cutForm{})
 		m.defs["cutForm"].MinProperties, m.defs["cutForm"].MaxProperties = &one, &one
 		return anyOf(arrayOf(arrayOf(name)), enumerated([]string{"ring"}), long)
-	case availability:
+	case availabilityBounds:
 		bound := m.scalar("shareBound")
 		return &jsonschema.Schema{Type: "object", AdditionalProperties: anyOf(bound, &jsonschema.Schema{Type: "object", AdditionalProperties: bound})}
 	case Expectation:
@@ -223,7 +226,7 @@ func (m *schemaMaker) forms(forms []form, base ...any) *jsonschema.Schema {
 	s := &jsonschema.Schema{}
 	for _, form := range forms {
 		if parts := append(slices.Clone(base), form.fields); form.key == "crash" {
-			s.OneOf = append(s.OneOf, m.ref(laterEntry{}, form.fields))
+			s.OneOf = append(s.OneOf, m.ref(crashEntry{}, form.fields))
 		} else {
 			s.OneOf = append(s.OneOf, m.ref(parts...))
 		}

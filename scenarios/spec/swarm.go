@@ -6,25 +6,34 @@ import (
 	"time"
 )
 
-// Swarm is what a sweep may add to the timeline: a random subset per seed.
+// Swarm describes the random faults that a sweep may add to the timeline. Each seed enables a
+// random subset of the kinds, as in swarm testing (Groce et al., 2012).
 type Swarm struct {
-	// Kinds of fault that may occur; each seed uses a random subset of them. With crash, a quarter of the seeds add edit, and a quarter add handover if the protocol has it.
+	// Faults lists the kinds of fault that may occur. Each seed uses a random subset. If the list
+	// has crash, a quarter of the seeds add edit, and a quarter add handover if the protocol
+	// supports it.
 	Faults []FaultKind `yaml:"faults"`
-	// Gray failures that may occur too, each on a minority of the servers: hung-disk, and mtu (links lose messages above 1500 bytes). If `liveness` allows at least 60 ticks, then for most seeds one of them lasts to the end of the run, and the other servers must make progress meanwhile. Default: none.
+	// Gray lists the gray failures that may affect a minority of the servers: hung-disk, and mtu
+	// (links lose messages above 1500 bytes). If `liveness` allows at least 60 ticks, most seeds
+	// let one gray failure last until the run ends, and the other servers must make progress
+	// meanwhile. Default: none.
 	Gray []GrayFailure `yaml:"gray,omitempty"`
-	// When the faults begin; for half of the seeds, at the very start. Default 1s.
+	// From is the time at which faults begin. Half of the seeds begin at time 0 instead. Default
+	// 1s.
 	From time.Duration `yaml:"from" as:"instant"`
-	// When the faults end: from then on a majority is healthy. Default: two thirds of the
-	// run.
+	// Until is the time at which faults end. From then on a majority is healthy. Default: two
+	// thirds of the run.
 	Until time.Duration `yaml:"until" as:"instant"`
-	// Time between two faults: a duration or [shortest, longest]; for some seeds it is up to 8 times shorter, and some faults follow at once. Default [200ms, 3s].
+	// Every is the time between two faults: a duration or [shortest, longest]. Some seeds make it
+	// up to 8 times shorter, and some faults follow each other at once. Default [200ms, 3s].
 	Every Span `yaml:"every"`
-	// How long one lasts: a duration or [shortest, longest]; some are much shorter, or twice as long. Default [200ms, 3s].
+	// Length is the length of a fault: a duration or [shortest, longest]. Some faults are much
+	// shorter, or twice as long. Default [200ms, 3s].
 	Length Span `yaml:"last"`
-	// How many nodes may be down at a time. Default: a minority.
+	// MaxDown is the maximum number of nodes that are down at the same time. Default: a minority.
 	MaxDown int `yaml:"down"`
-	// Maximum number of nodes that the seed may give the cluster. Default: as many as it
-	// has.
+	// MaxNodes is the maximum size to which a seed may grow the cluster. Default: the cluster's
+	// size.
 	MaxNodes int `yaml:"nodes"`
 }
 
@@ -37,44 +46,45 @@ const (
 	GrayMTU      GrayFailure = "mtu"
 )
 
-func (GrayFailure) choices() []string { return texts(GrayHungDisk, GrayMTU) }
+func (GrayFailure) choices() []string { return toStrings(GrayHungDisk, GrayMTU) }
 
 func (s *Swarm) decode(d *decoder, t *tree) {
 	nodes := len(d.run.Cluster.Nodes)
 	span := Span{200 * time.Millisecond, 3 * time.Second}
-	*s = Swarm{From: time.Second, Until: min(d.run.Until*2/3, d.busyUntil()), Every: span, Length: span, MaxDown: (nodes - 1) / 2, MaxNodes: nodes}
-	if !d.structure(t, s) {
+	*s = Swarm{From: time.Second, Until: min(d.run.Until*2/3, d.defaultWorkloadEnd()), Every: span, Length: span, MaxDown: (nodes - 1) / 2, MaxNodes: nodes}
+	if !d.decodeStructs(t, s) {
 		return
 	}
 	if len(s.Faults) == 0 {
-		d.fail(t.place, "no `faults`", "a list of kinds of fault: "+list(texts(FaultKinds()...)), "")
+		d.fail(t.position, "no `faults`", "a list of kinds of fault: "+joinNames(toStrings(FaultKinds()...)), "")
 	} else {
 		items := child(t, "faults").items
-		d.once(items, "%s a second time", "each kind once")
+		d.rejectDuplicates(items, "%s a second time", "each kind once")
 		if at := slices.Index(s.Faults, FaultMembership); at >= 0 {
-			d.changeable(items[at].place, "changes of the members")
+			d.requireReconfigure(items[at].position, "membership changes")
 		}
 		if at := slices.Index(s.Faults, FaultHandover); at >= 0 {
-			d.changeable(items[at].place, "handovers")
+			d.requireReconfigure(items[at].position, "leadership transfers")
 		}
 	}
 	if len(s.Gray) > 0 {
-		d.once(child(t, "gray").items, "%s a second time", "each gray failure once")
+		d.rejectDuplicates(child(t, "gray").items, "%s a second time", "each gray failure once")
 	}
 	if s.From >= s.Until {
-		d.fail(t.place, "faults from "+s.From.String()+" until "+s.Until.String(), "`from` before `until`", "")
+		d.fail(t.position, "faults from "+s.From.String()+" until "+s.Until.String(), "`from` before `until`", "")
 	}
-	s.Every.check(d, t.at("every"))
-	s.Length.check(d, t.at("last"))
-	if s.MaxNodes < nodes || s.MaxNodes > nodesMax {
-		d.fail(t.at("nodes"), "up to "+plural(s.MaxNodes, "node"), strconv.Itoa(nodes)+" to "+strconv.Itoa(nodesMax)+", at least as many as the cluster has", "")
+	s.Every.validate(d, t.at("every"))
+	s.Length.validate(d, t.at("last"))
+	if s.MaxNodes < nodes || s.MaxNodes > maxNodes {
+		d.fail(t.at("nodes"), "up to "+plural(s.MaxNodes, "node"), strconv.Itoa(nodes)+" to "+strconv.Itoa(maxNodes)+", at least as many as the cluster has", "")
 	}
 	if s.MaxDown > nodes {
 		d.fail(t.at("down"), plural(s.MaxDown, "node")+" down", "at most "+strconv.Itoa(nodes), "")
 	}
 }
 
-func (s Span) check(d *decoder, where place) {
+// validate reports a span whose minimum is below one millisecond.
+func (s Span) validate(d *decoder, where position) {
 	if s.Min < time.Millisecond {
 		d.fail(where, s.Min.String(), "at least 1ms", "")
 	}

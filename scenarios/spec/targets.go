@@ -7,56 +7,64 @@ import (
 	"quorumlab/protocols"
 )
 
-// Target is a node of the timeline: known by id, or found at run time.
+// Target is the node to which a timeline entry applies. It is either a fixed node or a role.
 type Target struct {
-	Node protocols.NodeID // 0: see Role
+	// Node is the ID of the fixed node, or 0 if Role is set.
+	Node protocols.NodeID
+	// Role selects the node during the run. It is "" if Node is set.
 	Role Role
 }
 
-// Role is resolved to a node when its entry is due.
+// Role selects a node by its state at the time when a timeline entry is due.
 type Role string
 
 // The roles of a Target.
 const (
-	// Leader is the node that last noted Leading in the highest term. If there is none, the
-	// entry waits until there is.
+	// Leader is the node that most recently reported leadership in the highest term. If there is no
+	// leader, the entry is delayed until there is one.
 	Leader Role = "leader"
-	// Follower is a node that is up and neither the Leader nor an application, drawn by the seed.
+	// Follower is a random running node that is neither the leader nor an application.
 	Follower Role = "a-follower"
-	// AnyNode is a node that is up, drawn by the seed.
+	// AnyNode is a random running node.
 	AnyNode Role = "any"
-	// Spare, valid only in the `add` of a Reconfigure, is a non-member that is up, drawn by
-	// the seed.
+	// Spare is a random running non-member. It is valid only in Reconfigure.Add.
 	Spare Role = "a-spare"
-	// Rest, in groups only, is all nodes that no other target there names.
+	// Rest stands for all nodes that no other target names. It is valid only in Cut.Groups.
 	Rest Role = "rest"
 )
 
-// TargetPair is an ordered pair of nodes: messages From → To.
-type TargetPair struct{ From, To Target }
+// TargetPair is a one-way link between two targets.
+type TargetPair struct {
+	// From is the sender.
+	From Target
+	// To is the receiver.
+	To Target
+}
 
-// target reads a node's name or a role.
-func (d *decoder) target(t *tree) Target { return d.targetNamed(t.place, d.text(t, asName)) }
+// target decodes a node name or a role.
+func (d *decoder) target(t *tree) Target { return d.targetNamed(t.position, d.text(t, asName)) }
 
-func (d *decoder) targetNamed(where place, name string) Target {
-	if slices.Contains(texts(Leader, Follower, AnyNode), name) {
+// targetNamed returns the target for a node name or a role, and reports roles that are not valid
+// here.
+func (d *decoder) targetNamed(where position, name string) Target {
+	if slices.Contains(toStrings(Leader, Follower, AnyNode), name) {
 		if name == string(Leader) && d.protocol.Name != "" && !d.protocol.HasLeader() {
-			d.refuse(where, quote(name), "a node or `any`, for with "+d.protocol.Name+" no node leads", "")
+			d.failIfResolving(where, quote(name), "a node or `any`, because "+d.protocol.Name+" has no leader", "")
 		}
 		return Target{Role: Role(name)}
 	}
 	if name == string(Rest) {
-		d.refuse(where, "rest", "a node; only groups of a partition have a rest", "")
+		d.failIfResolving(where, "rest", "a node", "`rest` is allowed only in the groups of a partition")
 		return Target{}
 	}
 	return Target{Node: d.nodeNamed(where, name)}
 }
 
-// targets reads nodes, roles (where they make sense) and `all`. If several is set, a single
-// target may stand for a one-element list.
+// targets decodes a list of node names, or `all`. If several is true, a single name may replace the
+// list. If roles is true, the list may contain roles.
 func (d *decoder) targets(t *tree, several, roles bool) []Target {
 	items := d.items(t, several)
-	if len(items) == 1 && items[0].text == "all" && d.meaning {
+	if len(items) == 1 && items[0].text == "all" && d.resolving {
 		all := make([]Target, len(d.run.Cluster.Nodes))
 		for i, node := range d.run.Cluster.Nodes {
 			all[i] = Target{Node: node.ID}
@@ -68,10 +76,10 @@ func (d *decoder) targets(t *tree, several, roles bool) []Target {
 	for i, item := range items {
 		target := d.target(item)
 		if target.Role != "" && !roles {
-			d.refuse(item.place, string(target.Role), "a node by name, or `all`", "a node that is down has no role")
+			d.failIfResolving(item.position, string(target.Role), "a node by name, or `all`", "a node that is down has no role")
 		}
 		if named[target.Node] && target.Node != 0 {
-			d.refuse(item.place, "the node "+quote(item.text)+" a second time", "each node once", "")
+			d.failIfResolving(item.position, "the node "+quote(item.text)+" a second time", "each node once", "")
 		}
 		targets[i], named[target.Node] = target, true
 	}
@@ -80,24 +88,25 @@ func (d *decoder) targets(t *tree, several, roles bool) []Target {
 
 func (t *Target) encode(e encoder) *tree {
 	if t.Role != "" {
-		return textual(string(t.Role))
+		return newText(string(t.Role))
 	}
-	return textual(e.run.Cluster.Nodes[t.Node-1].Name)
+	return newText(e.run.Cluster.Nodes[t.Node-1].Name)
 }
 
-// pairs reads arrows, some of which stand for two pairs.
+// pairs decodes a list of links such as "n1 -> n2". A two-way arrow yields two pairs. If several is
+// true, a single link may replace the list.
 func (d *decoder) pairs(t *tree, several bool) []TargetPair {
 	items := d.items(t, several)
 	pairs := make([]TargetPair, 0, len(items))
 	for _, item := range items {
 		from, to, both, ok := cutArrow(item.text)
 		if !ok || item.kind != kindText {
-			d.fail(item.place, item.describe(), arrowExpected, "")
+			d.fail(item.position, item.describe(), arrowExpected, "")
 			continue
 		}
-		pair := TargetPair{d.targetNamed(item.place, from), d.targetNamed(item.place, to)}
+		pair := TargetPair{d.targetNamed(item.position, from), d.targetNamed(item.position, to)}
 		if pair.From == pair.To && pair.From.Node != 0 {
-			d.fail(item.place, "a link of a node with itself", "two different nodes", "")
+			d.fail(item.position, "a link of a node with itself", "two different nodes", "")
 		}
 		pairs = append(pairs, pair)
 		if both {
@@ -107,9 +116,11 @@ func (d *decoder) pairs(t *tree, several bool) []TargetPair {
 	return pairs
 }
 
+// arrowExpected describes the syntax of a link in error messages.
 const arrowExpected = "an ordered pair of nodes such as n1 -> n2"
 
-// cutArrow splits a one-way or two-way arrow into its nodes.
+// cutArrow splits "a -> b" or "a <-> b" into its two names. both reports whether the arrow is
+// two-way, and ok whether the text has this syntax.
 func cutArrow(text string) (from, to string, both, ok bool) {
 	for _, sign := range []string{"<->", "↔", "->", "→"} {
 		if from, to, ok := strings.Cut(text, sign); ok {
@@ -121,5 +132,5 @@ func cutArrow(text string) (from, to string, both, ok bool) {
 }
 
 func (p *TargetPair) encode(e encoder) *tree {
-	return textual(p.From.encode(e).text + " -> " + p.To.encode(e).text)
+	return newText(p.From.encode(e).text + " -> " + p.To.encode(e).text)
 }

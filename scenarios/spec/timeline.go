@@ -4,205 +4,218 @@ import (
 	"time"
 )
 
-// Entry is one line of the timeline.
+// Entry is one item of the timeline: an action and its time.
 type Entry struct {
-	// When it happens.
-	At     time.Duration `yaml:"at" jsonschema:"required" as:"instant"`
+	// At is the virtual time of the action.
+	At time.Duration `yaml:"at" jsonschema:"required" as:"instant"`
+	// Action is the fault, repair or narration that takes place.
 	Action Action
 }
 
-// Action is what an Entry does: one of the types of this package that have a method Kind.
+// Action is a fault, a repair, a scheduling decision or narration in the timeline. Only types of
+// this package implement it.
 type Action interface {
-	// Kind returns the kind of fault that the action is, "" if it is none.
+	// Kind returns the action's kind of fault, or "" if the action is not a fault.
 	Kind() FaultKind
 }
 
-// Say is narration.
+// Say is an action that shows a line of narration.
 type Say struct {
-	// Narration.
+	// Text is a line of narration for the reader.
 	Text string `yaml:"say" jsonschema:"required"`
 }
 
-// Ask is a question to the learner and what happens then.
+// Ask is an action that puts a question to the learner and then shows the answer.
 type Ask struct {
-	// A question for the learner to answer before going on.
+	// Question is a question for the learner to answer before the run continues.
 	Question string `yaml:"ask" jsonschema:"required"`
-	// What actually happens, and why.
+	// Answer explains what actually happens, and why.
 	Answer string `yaml:"answer" jsonschema:"required"`
 }
 
-// Narration returns what an entry says or asks, and the answer; ok is false if it does something.
+// Narration returns the text of a Say, or the question and answer of an Ask. For other actions ok
+// is false.
 func (e *Entry) Narration() (text, answer string, ok bool) {
 	say, says := e.Action.(Say)
 	ask, asks := e.Action.(Ask)
 	return say.Text + ask.Question, ask.Answer, says || asks
 }
 
-// IsNarration reports whether an entry only says or asks something.
+// IsNarration reports whether the entry's action is a Say or an Ask.
 func (e *Entry) IsNarration() bool {
 	_, _, ok := e.Narration()
 	return ok
 }
 
-// Crash stops a node; its disk keeps a prefix of the unsynced writes.
+// Crash is an action that stops a node. The node's disk keeps a prefix of the unsynced writes.
 type Crash struct {
-	// The node that crashes, a list, `all`, `leader`, `a-follower` or `any`.
+	// Node selects the nodes that crash: a name, a list, `all`, `leader`, `a-follower` or `any`.
 	Node Target `yaml:"crash" jsonschema:"required" as:"each"`
-	// How many of the writes that were not yet forced survive: a number, all, none or random. Default random.
+	// Keep is how many unsynced writes survive: a number, all, none or random. Default random.
 	Keep Keep `yaml:"keep"`
-	// Whether the write after them is left half written. Default false.
+	// Torn leaves the first lost write partly written. Default false.
 	Torn bool `yaml:"torn"`
-	// Whether the whole machine loses power: its peers are not notified. Default false.
+	// Power makes the whole machine lose power, so that its peers are not notified. Default false.
 	Power bool `yaml:"power"`
-	// Crash at this fsync of the node, counted from 1.
+	// OnFsync delays the crash until the node's nth fsync, counted from 1.
 	OnFsync int `yaml:"on-fsync,omitempty"`
-	// Just before the fsync completes, or just after. Default before.
+	// AfterFsync selects whether the crash comes just before or just after that fsync completes.
+	// Default before.
 	AfterFsync bool `yaml:"when" as:"before|after"`
 }
 
-// has leaves out `when` if the crash waits for no fsync.
-func (c *Crash) has(key string) bool { return key != "when" || c.OnFsync > 0 }
+// writesKey implements keyFilter. It omits `when` unless the crash waits for an fsync.
+func (c *Crash) writesKey(key string) bool { return key != "when" || c.OnFsync > 0 }
 
-// Keep is how many unsynced writes a crash keeps: a non-negative number, or one of the
-// constants.
+// Keep is the number of unsynced writes that survive a crash, or KeepAll or KeepRandom.
 type Keep int
 
-// Values of Keep beside numbers.
+// These are the values of Keep that a file writes as none, all and random.
 const (
 	KeepNone   Keep = 0
 	KeepAll    Keep = -1
 	KeepRandom Keep = -2
 )
 
-// Restart boots a node that is down; a node that is up is left alone.
+// Restart is an action that boots a node that is down. It has no effect on a running node.
 type Restart struct {
-	// The node that boots again, a list, or `all` that are down.
+	// Node selects the nodes that restart: a name, a list, or `all` nodes that are down.
 	Node Target `yaml:"restart" jsonschema:"required" as:"each"`
 }
 
-// Pause stops a node and holds its input; For 0: until the run ends.
+// Pause is an action that suspends a node and queues its input, like a long garbage collection.
 type Pause struct {
-	// The node that pauses, a list, or a role.
+	// Node selects the nodes that pause: a name, a list or a role.
 	Node Target `yaml:"pause" jsonschema:"required" as:"each"`
-	// How long. Default: to the end.
+	// For is the length of the pause. Default: until the run ends.
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
-// Slow delays every step of a node by By; For 0: until the run ends.
+// Slow is an action that delays every step of a node.
 type Slow struct {
-	// The node that becomes slow, a list, or a role.
+	// Node selects the nodes that become slow: a name, a list or a role.
 	Node Target `yaml:"slow" jsonschema:"required" as:"each"`
-	// Additional time for every step.
+	// By is the time that is added to every step.
 	By time.Duration `yaml:"by" jsonschema:"required"`
-	// How long. Default: to the end.
+	// For is how long the node stays slow. Default: until the run ends.
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
-// ClockFault makes a clock jump or changes its drift (parts per million); the other is nil.
+// ClockFault is an action that makes a node's clock jump or changes its drift. Exactly one of Jump
+// and Drift is set. Drift is stored in parts per million.
 type ClockFault struct {
-	// The node whose clock goes wrong, a list, or a role.
+	// Node selects the nodes whose clocks change: a name, a list or a role.
 	Node Target `yaml:"clock" jsonschema:"required" as:"each"`
-	// By how much the clock jumps.
+	// Jump is the amount by which the clock jumps. A negative amount sets it back.
 	Jump *time.Duration `yaml:"jump,omitempty" as:"jump"`
-	// By how much it runs too fast from now on, such as 500ppm or -1%.
+	// Drift is the rate at which the clock runs fast from now on, such as 500ppm, or slow, such as
+	// -1%.
 	Drift *int64 `yaml:"drift,omitempty" as:"drift"`
 }
 
-// DiskFault is exactly one of the faults of a disk. Other nodes notice that an older copy has
-// forgotten something (protocols.Disk.Serial).
+// DiskFault is an action that injects a fault into a node's disk. Exactly one of Slow, Hung, Full,
+// FailFsync, Rot, Lost, Older and Exchanged is set.
 type DiskFault struct {
-	// The node whose disk goes wrong, a list, or a role.
+	// Node selects the nodes whose disks fail: a name, a list or a role.
 	Node Target `yaml:"disk" jsonschema:"required" as:"each"`
-	// Additional time for every fsync.
+	// Slow is the time that is added to every fsync.
 	Slow *time.Duration `yaml:"slow,omitempty"`
-	// No fsync returns while the fault lasts, even after a restart. The node keeps running.
+	// Hung blocks every fsync while the fault lasts, even after a restart. The node keeps running.
 	Hung bool `yaml:"hung,omitempty"`
-	// No space is left: the next fsync fails, and the node stops.
+	// Full fills the disk, so that the next fsync fails and the node stops.
 	Full bool `yaml:"full,omitempty"`
-	// The next fsync fails, and the node stops.
+	// FailFsync makes the next fsync fail, which stops the node.
 	FailFsync bool `yaml:"fail-fsync,omitempty"`
-	// What becomes unreadable: a number of log records, `meta` or `snapshot`.
+	// Rot makes data unreadable: a number of log records, `meta` or `snapshot`.
 	Rot Rot `yaml:"rot,omitempty"`
-	// The disk breaks and is replaced: the node stops, and will boot with an
-	// empty disk.
+	// Lost stops the node and replaces its disk by an empty one.
 	Lost bool `yaml:"lost,omitempty"`
-	// The disk is replaced by an older copy of the given age, such as a backup or the
-	// snapshot of a virtual machine: the node stops, and will boot with that.
+	// Older stops the node and rolls its disk back by the given time, as restoring a backup or a
+	// virtual machine's snapshot does.
 	Older time.Duration `yaml:"older,omitempty" above0:"an age"`
-	// The node whose disk is swapped with this one's: both stop, and neither boots with
-	// the other's disk. Swapped again, each has its own back.
+	// Exchanged names another node with which this node swaps disks. Both nodes stop and refuse to
+	// boot from the wrong disk. A second swap undoes the first.
 	Exchanged Target `yaml:"exchanged,omitempty"`
-	// The disk is damaged or lost only if the other nodes can do without it: enough of
-	// them have recovered what their disks lost earlier.
+	// IfRecoverable skips the damage or loss unless the other nodes can tolerate it, that is,
+	// unless enough of them have recovered from their own earlier disk faults.
 	IfRecoverable bool `yaml:"if-recoverable,omitempty"`
-	// How long it stays slow, hung or full. Default: to the end.
+	// For is how long the disk stays slow, hung or full. Default: until the run ends.
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
-// ReplacesDisk reports whether the disk is replaced, by an empty one or an older copy.
+// ReplacesDisk reports whether the fault replaces the disk by an empty one or by an older copy.
 func (f DiskFault) ReplacesDisk() bool { return f.Lost || f.Older > 0 }
 
-// CorruptsData reports whether something on the disk becomes unreadable.
+// CorruptsData reports whether the fault makes data on the disk unreadable.
 func (f DiskFault) CorruptsData() bool { return f.Rot != Rot{} }
 
-// Edit changes a node's configuration, as an operator does by hand. The node reads it at its next
-// boot, and refuses to boot if it disagrees with its cluster about a fixed setting. An edit
-// replaces all earlier ones of the node, so one without settings undoes them.
+// Edit is an action that changes a node's configuration file, as an operator would by hand. The
+// node reads the file at its next boot, and refuses to start if a fixed setting differs from the
+// cluster's. An edit replaces all earlier edits of that node, so an edit without settings undoes
+// them.
 type Edit struct {
-	// The node whose configuration is edited, a list, or a role. It takes effect at the next restart.
+	// Node selects the nodes whose configuration is edited: a name, a list or a role. The edit
+	// takes effect at the next restart.
 	Node Target `yaml:"edit" jsonschema:"required" as:"each"`
-	// The node's new tick. Default: the cluster's.
+	// Tick is the node's new tick. Default: the cluster's tick.
 	Tick time.Duration `yaml:"tick,omitempty" above0:"a length"`
-	// Parameters that differ from the cluster's from now on. Default: none.
+	// Parameters lists the protocol parameters in which the node differs from the cluster. Default:
+	// none.
 	Parameters map[string]string `yaml:"parameters,omitempty"`
-	// The nodes that its file names from now on. Its links to all others are cut at once, as after a reload; who votes does not change. Default: all.
+	// Peers lists the nodes that the edited file names. The links to all other nodes are cut at
+	// once, as after a reload. The voters do not change. Default: all nodes.
 	Peers []Target `yaml:"peers,omitempty" as:"several"`
-	// Whether it runs a newer version of the program, whose messages have one more field and one more kind. Default false.
+	// Newer makes the node run a newer version of the software, with one more message field and one
+	// more message type. Default false.
 	Newer bool `yaml:"newer,omitempty"`
 }
 
-// Deliver, Fire and Fsync make a pending event happen now. If no such event is pending,
-// they do nothing.
+// Deliver is an action that delivers the oldest message on a link now. It has no effect if no
+// message is in flight.
 type Deliver struct {
-	// Ordered pairs such as n1 -> n3: on each, the oldest message in flight arrives now.
+	// Link selects one-way links such as n1 -> n3. On each link the oldest message in flight
+	// arrives now.
 	Link TargetPair `yaml:"deliver" jsonschema:"required" as:"each"`
 }
 
-// Fire has a timer run out.
+// Fire is an action that fires a node's timer now. It has no effect if the timer is not set.
 type Fire struct {
-	// The node whose timer fires now, a list, or a role.
+	// Node selects the nodes whose timer fires now: a name, a list or a role.
 	Node Target `yaml:"fire" jsonschema:"required" as:"each"`
-	// The timer's name, such as tick; each protocol has its own.
+	// Timer is the name of one of the protocol's timers, such as tick.
 	Timer string `yaml:"timer" jsonschema:"required"`
 }
 
-// Fsync completes the fsync that is under way.
+// Fsync is an action that completes a node's pending fsync now. It has no effect if none is
+// pending.
 type Fsync struct {
-	// The node whose current fsync completes now, a list, or a role.
+	// Node selects the nodes whose pending fsync completes now: a name, a list or a role.
 	Node Target `yaml:"fsync" jsonschema:"required" as:"each"`
 }
 
-// Rot is what rots: a number of records of the log, drawn by the seed, or else Part.
+// Rot selects the data that bit rot makes unreadable. At most one field is set.
 type Rot struct {
+	// Records is the number of log records to corrupt. The seed selects the records.
 	Records int
-	Part    string
+	// Part is RotMeta, RotSnapshot or "".
+	Part string
 }
 
-// The parts of a disk besides its log.
+// These are the values of Rot.Part: the node's metadata and its snapshot.
 const (
 	RotMeta     = "meta"
 	RotSnapshot = "snapshot"
 )
 
-// LinksChange changes link conditions; For 0: until the run ends. Afterwards the links
-// return to the conditions they had before any change.
+// LinksChange is an action that changes the conditions of links. When the change ends, the links
+// return to their initial conditions.
 type LinksChange struct {
-	// Conditions that change; others stay as they are. While any are worse than at first,
-	// it is a fault.
+	// Change lists the conditions that change. The entry counts as a fault while any condition is
+	// worse than at the start.
 	Change ConditionsChange `yaml:"links" jsonschema:"required"`
-	// Ordered pairs such as n1 -> n2. Default: all links.
+	// Pairs lists the one-way links that change, such as n1 -> n2. Default: all links.
 	Pairs []TargetPair `yaml:"between,omitempty"`
-	// How long. Default: to the end.
+	// For is how long the change lasts. Default: until the run ends.
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
@@ -231,7 +244,7 @@ func FaultKinds() []FaultKind {
 	}
 }
 
-func (k FaultKind) choices() []string { return texts(FaultKinds()...) }
+func (k FaultKind) choices() []string { return toStrings(FaultKinds()...) }
 
 func (Say) Kind() FaultKind         { return "" }
 func (Ask) Kind() FaultKind         { return "" }
@@ -251,7 +264,7 @@ func (Edit) Kind() FaultKind        { return FaultEdit }
 func (Reconfigure) Kind() FaultKind { return FaultMembership }
 func (Handover) Kind() FaultKind    { return FaultHandover }
 
-// Kind returns the kind of fault that the nodes outside the core suffer.
+// Kind implements Action. It returns the kind of fault that affects the nodes outside the core.
 func (c Core) Kind() FaultKind {
 	if c.Crash {
 		return FaultCrash
@@ -259,9 +272,8 @@ func (c Core) Kind() FaultKind {
 	return FaultPartition
 }
 
-// entryForms are the keys of each action, with their defaults. `disk` comes before
-// `slow`, which is a key of it too. An action has a form of its own below where its fields
-// are not what the document says.
+// entryForms lists the YAML keys and defaults of each timeline action. The first form whose key
+// occurs in an entry is chosen, so `disk` must precede `slow`, which is also a key of DiskFault.
 var entryForms = []form{
 	{"say", Say{}},
 	{"ask", Ask{}},

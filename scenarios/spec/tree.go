@@ -16,7 +16,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// kind is the kind of a tree's node.
+// kind is the YAML type of a tree node.
 type kind uint8
 
 const (
@@ -28,31 +28,31 @@ const (
 	kindMapping
 )
 
-// tree is a YAML document without the tricks: no anchors, aliases, tags or merge keys, and
-// every key is a unique string.
+// tree is a node of a simplified YAML document, which has no anchors, aliases, tags or merge keys,
+// and in which the keys of a mapping are distinct strings.
 type tree struct {
-	kind    kind
-	text    string   // scalars: as written, without quotes
-	items   []*tree  // kindSequence
-	entries []*entry // kindMapping, in the order of the source
-	place   place
+	kind     kind
+	text     string   // scalars: as written, without quotes
+	items    []*tree  // kindSequence
+	entries  []*entry // kindMapping, in the order of the source
+	position position
 }
 
-// entry is one entry of a mapping.
+// entry is a key and its value in a mapping.
 type entry struct {
-	key   string
-	place place // of the key
-	value *tree
+	key      string
+	position position // of the key
+	value    *tree
 }
 
-// depthMax is how deep a document may be nested. The language needs 7 levels.
-const depthMax = 32
+// maxDepth is the maximum nesting depth of a document. The language needs 7 levels.
+const maxDepth = 32
 
-// blockKeysMax bounds the keys outside of braces: the YAML parser's time grows
-// with the square of their number in one mapping.
-const blockKeysMax = 20_000
+// maxBlockKeys is the maximum number of keys in block-style mappings. The YAML parser takes time
+// quadratic in the number of keys of such a mapping.
+const maxBlockKeys = 20_000
 
-// entry returns the entry with a key, nil if there is none.
+// entry returns the mapping's entry with the given key, or nil if there is none.
 func (t *tree) entry(key string) *entry {
 	for _, e := range t.entries {
 		if e.key == key {
@@ -62,9 +62,9 @@ func (t *tree) entry(key string) *entry {
 	return nil
 }
 
-// at returns the place of the value at a path of keys, or of the last mapping on the way
-// that exists.
-func (t *tree) at(path ...string) place {
+// at returns the position of the value at a path of keys. If a key is missing, it returns the
+// position of the mapping that lacks the key.
+func (t *tree) at(path ...string) position {
 	for _, key := range path {
 		e := t.entry(key)
 		if e == nil {
@@ -72,10 +72,11 @@ func (t *tree) at(path ...string) place {
 		}
 		t = e.value
 	}
-	return t.place
+	return t.position
 }
 
-// describe says what the node is, for "found …".
+// describe returns a phrase for the node, such as "the number 3", to follow "found" in an error
+// message.
 func (t *tree) describe() string {
 	switch t.kind {
 	case kindNull:
@@ -93,13 +94,13 @@ func (t *tree) describe() string {
 	}
 }
 
-// parseTree reads one YAML document.
+// parseTree parses one YAML document. name is the file name to use in error messages.
 func parseTree(name, text string) (*tree, *Problem) {
 	text = strings.TrimPrefix(text, "\ufeff")
 	return newSource(name, text).parse(text)
 }
 
-// parse reads one YAML document, whose text has the same positions as in the source.
+// parse parses text as one YAML document. Lines and columns in text must match those in src.
 func (src *source) parse(text string) (*tree, *Problem) {
 	if p := checkCharacters(src); p != nil {
 		return nil, p
@@ -116,13 +117,14 @@ func (src *source) parse(text string) (*tree, *Problem) {
 	if p != nil {
 		return nil, p
 	}
-	b := builder{source: src}
+	b := treeBuilder{source: src}
 	t := b.build(body)
 	return t, b.problem
 }
 
-// emptyMax bounds consecutive empty lines: the YAML library is quadratic in their number.
-const emptyMax = 1000
+// maxEmptyLines is the maximum number of consecutive empty lines. The YAML library takes time
+// quadratic in their number.
+const maxEmptyLines = 1000
 
 // checkCharacters rejects non-text input: invalid UTF-8, control characters, and too many
 // empty lines.
@@ -132,13 +134,13 @@ func checkCharacters(src *source) *Problem {
 		if empty++; strings.TrimSpace(line) != "" {
 			empty = 0
 		}
-		if empty > emptyMax {
-			return (&place{source: src, line: i + 1, column: 1}).problem(fmt.Sprintf("more than %d empty lines in a row", emptyMax), "a scenario", "is this a YAML file?")
+		if empty > maxEmptyLines {
+			return (&position{source: src, line: i + 1, column: 1}).problem(fmt.Sprintf("more than %d empty lines in a row", maxEmptyLines), "a scenario", "is this a YAML file?")
 		}
 		column := 0
 		for at, r := range line {
 			column++
-			where := place{source: src, line: i + 1, column: column}
+			where := position{source: src, line: i + 1, column: column}
 			if r == utf8.RuneError && !strings.HasPrefix(line[at:], string(utf8.RuneError)) {
 				return where.problem(fmt.Sprintf("the byte %#02x", line[at]), "a text in UTF-8", "save the file as UTF-8")
 			}
@@ -154,12 +156,13 @@ func isControl(r rune) bool {
 	return (r < ' ' && r != '\t') || (r >= 0x7f && r < 0xa0)
 }
 
-// refused names the parts of YAML that a scenario does not need. Without aliases no
-// document is bigger than its file.
-func refused(t token.Type) (what, hint string) {
+// unsupportedToken returns a description and a hint if the token belongs to a YAML feature that
+// scenarios may not use, and empty strings otherwise. Forbidding aliases ensures that no document
+// expands beyond the size of its file.
+func unsupportedToken(t token.Type) (what, hint string) {
 	switch t {
 	case token.AnchorType, token.AliasType, token.MergeKeyType:
-		return "an anchor, alias or merge key", "`runs` lay their sections over the top level; if it is a text, put it in quotes"
+		return "an anchor, alias or merge key", "use `runs` to share sections; if this is text, put it in quotes"
 	case token.TagType:
 		return "a tag", "if it is a text, put it in quotes"
 	case token.DirectiveType:
@@ -176,8 +179,8 @@ func checkTokens(src *source, tokens token.Tokens) *Problem {
 	flow, blockKeys := 0, 0
 	var columns []int // where the open block collections begin
 	for _, t := range tokens {
-		where := tokenPlace(src, t)
-		if what, hint := refused(t.Type); what != "" {
+		where := tokenPosition(src, t)
+		if what, hint := unsupportedToken(t.Type); what != "" {
 			return where.problem(what, "plain YAML: keys, values and lists", hint)
 		}
 		column := 0
@@ -203,19 +206,19 @@ func checkTokens(src *source, tokens token.Tokens) *Problem {
 			}
 			columns = append(columns, column)
 		}
-		if blockKeys > blockKeysMax {
-			return where.problem("more than "+strconv.Itoa(blockKeysMax)+" keys", "a scenario", "a generated scenario of this size is written in JSON")
+		if blockKeys > maxBlockKeys {
+			return where.problem("more than "+strconv.Itoa(maxBlockKeys)+" keys", "a scenario", "a generated scenario of this size is written in JSON")
 		}
-		if flow+len(columns) > depthMax {
-			return where.problem("more than "+strconv.Itoa(depthMax)+" levels of nesting", "a scenario", "a scenario is nested about 7 levels deep")
+		if flow+len(columns) > maxDepth {
+			return where.problem("more than "+strconv.Itoa(maxDepth)+" levels of nesting", "a scenario", "a scenario is nested about 7 levels deep")
 		}
 	}
 	return nil
 }
 
-// tokenPlace is the place of a token, moved to where the source has text.
-func tokenPlace(src *source, t *token.Token) place {
-	p := place{source: src, line: 1, column: 1}
+// tokenPosition returns the position of a token, clamped to the lines of the source.
+func tokenPosition(src *source, t *token.Token) position {
+	p := position{source: src, line: 1, column: 1}
 	if t != nil && t.Position != nil {
 		p.line = min(max(t.Position.Line, 1), len(src.lines))
 		p.column = max(t.Position.Column, 1)
@@ -227,9 +230,9 @@ func tokenPlace(src *source, t *token.Token) place {
 func syntaxProblem(src *source, err error) *Problem {
 	var syntax *yaml.SyntaxError
 	if !errors.As(err, &syntax) {
-		return place{source: src, line: 1, column: 1}.problem(err.Error(), "YAML", "")
+		return position{source: src, line: 1, column: 1}.problem(err.Error(), "YAML", "")
 	}
-	where := tokenPlace(src, syntax.Token)
+	where := tokenPosition(src, syntax.Token)
 	hint := ""
 	switch message := syntax.Message; {
 	case strings.Contains(message, "tab") || strings.Contains(message, "'\t'"):
@@ -245,43 +248,45 @@ func syntaxProblem(src *source, err error) *Problem {
 	return where.problem("broken YAML ("+message+")", "a YAML document", hint)
 }
 
-// onlyDocument returns the body of the one document of a file.
+// onlyDocument returns the body of the file's YAML document, or a problem unless there is exactly
+// one.
 func onlyDocument(src *source, file *ast.File) (ast.Node, *Problem) {
 	if len(file.Docs) > 1 {
 		second := file.Docs[1]
-		where := tokenPlace(src, second.Start)
+		where := tokenPosition(src, second.Start)
 		if second.Start == nil && second.Body != nil {
-			where = tokenPlace(src, second.Body.GetToken())
+			where = tokenPosition(src, second.Body.GetToken())
 		}
 		return nil, where.problem("a second YAML document", "one scenario per file", "split the file at `---`; several runs of one scenario go under `runs`")
 	}
 	if len(file.Docs) == 0 || file.Docs[0].Body == nil {
-		return nil, place{source: src, line: 1, column: 1}.problem("nothing", "a scenario", "the smallest one has `name`, `protocol` and a `workload`")
+		return nil, position{source: src, line: 1, column: 1}.problem("nothing", "a scenario", "the smallest one has `name`, `protocol` and a `workload`")
 	}
 	return file.Docs[0].Body, nil
 }
 
-// builder turns the YAML library's nodes into a tree; problem is the first
-// that it met.
-type builder struct {
+// treeBuilder converts the YAML library's syntax tree to a tree. It keeps only the first problem
+// that it finds.
+type treeBuilder struct {
 	source  *source
 	problem *Problem
 }
 
-func (b *builder) fail(where place, found, expected string) {
+func (b *treeBuilder) fail(where position, found, expected string) {
 	if b.problem == nil {
 		b.problem = where.problem(found, expected, "")
 	}
 }
 
-func (b *builder) build(n ast.Node) *tree {
-	t := &tree{place: tokenPlace(b.source, n.GetToken())}
+// build converts the YAML node n and its descendants.
+func (b *treeBuilder) build(n ast.Node) *tree {
+	t := &tree{position: tokenPosition(b.source, n.GetToken())}
 	switch n := n.(type) {
 	case *ast.MappingNode:
 		t.kind = kindMapping
 		b.addEntries(t, n.Values)
 		if len(t.entries) > 0 && !n.IsFlowStyle {
-			t.place = t.entries[0].place
+			t.position = t.entries[0].position
 		}
 	case *ast.MappingValueNode:
 		t.kind = kindMapping
@@ -303,24 +308,25 @@ func (b *builder) build(n ast.Node) *tree {
 		t.text = n.GetToken().Value
 		t.kind = classify(t.text)
 	default:
-		b.fail(t.place, "an unusual YAML construct", "keys, values and lists")
+		b.fail(t.position, "an unusual YAML construct", "keys, values and lists")
 	}
-	b.checkText(t.place, t.text)
+	b.checkText(t.position, t.text)
 	return t
 }
 
-func (b *builder) addEntries(t *tree, values []*ast.MappingValueNode) {
+// addEntries adds key-value pairs to the mapping t and reports duplicate keys.
+func (b *treeBuilder) addEntries(t *tree, values []*ast.MappingValueNode) {
 	seen := make(map[string]bool, len(values))
 	for _, n := range values {
 		if n.Key == nil || n.Value == nil {
-			b.fail(t.place, "a broken mapping", "`key: value`")
+			b.fail(t.position, "a broken mapping", "`key: value`")
 			return
 		}
 		token := n.Key.GetToken()
-		e := &entry{key: token.Value, place: tokenPlace(b.source, token)}
-		b.checkText(e.place, e.key)
+		e := &entry{key: token.Value, position: tokenPosition(b.source, token)}
+		b.checkText(e.position, e.key)
 		if seen[e.key] {
-			b.fail(e.place, "the key "+quote(e.key)+" a second time", "each key once")
+			b.fail(e.position, "the key "+quote(e.key)+" a second time", "each key once")
 		}
 		seen[e.key] = true
 		e.value = b.build(n.Value)
@@ -328,15 +334,16 @@ func (b *builder) addEntries(t *tree, values []*ast.MappingValueNode) {
 	}
 }
 
-// checkText refuses what escapes such as "\0" can put into a text.
-func (b *builder) checkText(where place, text string) {
+// checkText reports invalid UTF-8 and control characters, which escapes such as "\0" can put into a
+// string.
+func (b *treeBuilder) checkText(where position, text string) {
 	control := func(r rune) bool { return isControl(r) && r != '\n' }
 	if !utf8.ValidString(text) || strings.IndexFunc(text, control) >= 0 {
 		b.fail(where, "a text with control characters", "printable text")
 	}
 }
 
-// classify tells what a scalar without quotes is.
+// classify returns the YAML type of an unquoted scalar.
 func classify(text string) kind {
 	switch {
 	case slices.Contains([]string{"", "~", "null"}, text):
@@ -349,7 +356,7 @@ func classify(text string) kind {
 	return kindText
 }
 
-// isNumber reports whether JSON would write a number so.
+// isNumber reports whether the non-empty text is a JSON number.
 func isNumber(text string) bool {
 	return strings.IndexByte("-0123456789", text[0]) >= 0 && strings.TrimSpace(text) == text && json.Valid([]byte(text))
 }

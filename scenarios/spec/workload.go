@@ -11,15 +11,16 @@ import (
 	"quorumlab/protocols"
 )
 
-// Workload is what the clients do.
+// Workload describes the operations that the clients perform.
 type Workload struct {
-	// Single operations.
+	// Script lists individual operations. They start in order of time, and in file order at equal
+	// times.
 	Script []Operation `yaml:"script"`
-	// Random operations: one generator, or a list.
+	// Random adds random operations: one generator or a list of generators.
 	Random []Generator `yaml:"random" as:"several"`
 }
 
-// OperationKind is what a client does.
+// OperationKind is the type of a client operation, such as read or write.
 type OperationKind string
 
 // The kinds of operation.
@@ -39,14 +40,15 @@ const (
 // AnyOperation in Condition.Operation stands for every kind.
 const AnyOperation OperationKind = "any"
 
-// operationKinds lists the kinds.
+// operationKinds returns the names of all kinds of operation, without AnyOperation.
 func operationKinds() []string {
-	return texts(Read, Write, CAS, Delete, Transfer, Transaction, Request)
+	return toStrings(Read, Write, CAS, Delete, Transfer, Transaction, Request)
 }
 
 func (k OperationKind) choices() []string { return append(operationKinds(), string(AnyOperation)) }
 
-// Plural returns the plural name of the kind; "" means any kind.
+// Plural returns the English plural of the kind, such as "reads". For the empty kind it returns
+// "operations".
 func (k OperationKind) Plural() string {
 	switch k {
 	case "":
@@ -57,32 +59,37 @@ func (k OperationKind) Plural() string {
 	return string(k) + "s"
 }
 
-// Operation is one scripted operation. If its client still has one open, it starts when
-// that one ends. Its kind selects its form in operationForms.
+// Operation is one scripted client operation. If the client's previous operation is still pending
+// at time At, this one starts when that one ends.
 type Operation struct {
-	// When the operation starts.
+	// At is the virtual time at which the operation starts.
 	At time.Duration `yaml:"at" jsonschema:"required" as:"instant"`
-	// The client that starts it. Default: the only client.
+	// Client names the client that performs the operation. It may be omitted if there is only one
+	// client.
 	Client protocols.ClientID `yaml:"client"`
-	Kind   OperationKind
-	Key    string
-	// Value is what Write writes, and what CAS stores if it finds Expect or, with Absent,
-	// no value.
-	Value  string
-	Expect string // CAS only
-	Absent bool   // CAS only
-	// To and Amount describe a Transfer: it moves Amount from Key to To.
-	To     string
+	// Kind is the type of the operation. It selects the operation's keys in operationForms.
+	Kind OperationKind
+	// Key is the key that is read or changed, or the source of a Transfer.
+	Key string
+	// Value is the new value of a Write or a CAS.
+	Value string
+	// Expect is the value that a CAS requires the key to have.
+	Expect string
+	// Absent makes a CAS require that the key has no value.
+	Absent bool
+	// To is the key to which a Transfer adds Amount.
+	To string
+	// Amount is the number that a Transfer moves from Key to To.
 	Amount int64
-	// Lists is what a Transaction does, in order.
+	// Lists holds the appends and reads of a Transaction, in order.
 	Lists []ListStep
-	// AlsoRead is a third key that a Transfer reads, "" if none.
+	// AlsoRead is a third key that a Transfer reads, or "".
 	AlsoRead string
 	// Body is the JSON of a Request.
 	Body Body
 }
 
-// operationForms are the keys that each kind of operation has for the fields of Operation.
+// operationForms lists the YAML keys of each kind of operation.
 var operationForms = []form{
 	{"read", readForm{}},
 	{"write", writeForm{}},
@@ -93,84 +100,95 @@ var operationForms = []form{
 	{"request", requestForm{}},
 }
 
+// requestForm holds the YAML keys of a request to an external program.
 type requestForm struct {
-	// The body of a message to a program, without msg_id, such as {type: broadcast, message: 7}. A poll or a commit_offsets with `keys` in place of `offsets` goes on from where the client's last poll ended.
+	// Body is the body of a message to a program, without msg_id, such as {type: broadcast,
+	// message: 7}. A poll or commit_offsets with `keys` in place of `offsets` continues where the
+	// client's last poll ended.
 	Body Body `yaml:"request" jsonschema:"required"`
 }
 
+// readForm holds the YAML key of a read.
 type readForm struct {
-	// The key to read.
+	// Key is the key to read.
 	Key string `yaml:"read" jsonschema:"required"`
 }
 
+// writeForm holds the YAML keys of a write.
 type writeForm struct {
-	// The key to write.
+	// Key is the key to write.
 	Key string `yaml:"write" jsonschema:"required"`
-	// The value to write.
+	// Value is the value to write.
 	Value string `yaml:"value" jsonschema:"required"`
 }
 
+// casForm holds the YAML keys of a compare-and-swap.
 type casForm struct {
-	// The key to compare and swap.
+	// Key is the key to compare and swap.
 	Key string `yaml:"cas" jsonschema:"required"`
-	// The value that the key must have. Default: none, the key must be absent.
+	// Expect is the value that the key must have. Default: the key must be absent.
 	Expect string `yaml:"from"`
-	// The new value.
+	// Value is the new value.
 	Value string `yaml:"to" jsonschema:"required"`
 }
 
+// deleteForm holds the YAML key of a delete.
 type deleteForm struct {
-	// The key to delete.
+	// Key is the key to delete.
 	Key string `yaml:"delete" jsonschema:"required"`
 }
 
+// transferForm holds the YAML key of a transfer.
 type transferForm struct {
-	// Moves an amount from one key to another: both keys change, or neither.
-	Transfer movement `yaml:"transfer" jsonschema:"required"`
+	// Transfer atomically moves an amount from one key to another.
+	Transfer transferArguments `yaml:"transfer" jsonschema:"required"`
 }
 
-type movement struct {
-	// The key that it is taken from; it holds a whole number, which never falls below 0.
+// transferArguments holds the keys of the mapping under `transfer`.
+type transferArguments struct {
+	// Key is the source key. Its value is an integer that never falls below 0.
 	Key string `yaml:"from" jsonschema:"required"`
-	// The key that it is added to.
+	// To is the destination key.
 	To string `yaml:"to" jsonschema:"required"`
-	// A whole number above 0.
+	// Amount is the positive integer to move.
 	Amount int64 `yaml:"amount" jsonschema:"required"`
-	// A third key that it reads at the same time. Default: none.
+	// AlsoRead is a third key that the transfer reads in the same transaction. Default: none.
 	AlsoRead string `yaml:"also-read,omitempty"`
 }
 
+// transactionForm holds the YAML key of a list-append transaction.
 type transactionForm struct {
-	// What it does, all or nothing: appends elements to lists, and reads them. Only
-	// transactions touch a list, and each of its elements is appended once.
+	// Lists is a sequence of appends to lists and reads of lists that execute atomically. Only
+	// transactions may access a list, and each element may be appended only once.
 	Lists []ListStep `yaml:"transaction" jsonschema:"required"`
 }
 
 func (o *Operation) decode(d *decoder, t *tree) {
-	o.Kind = OperationKind(d.oneOf(t, operationForms, o))
-	if !d.meaning {
+	o.Kind = OperationKind(d.decodeVariant(t, operationForms, o))
+	if !d.resolving {
 		return
 	}
 	o.Absent = o.Kind == CAS && t.entry("from") == nil
 	if t.entry("client") == nil {
 		if len(d.run.Clients) != 1 {
-			d.fail(t.place, "no `client`", "the key \"client\", as there are several clients", "")
+			d.fail(t.position, "no `client`", "the key \"client\", as there are several clients", "")
 		}
 		o.Client = 1
 	}
 	switch o.Kind {
 	case Transfer:
-		o.checkTransfer(d, child(t, "transfer"))
+		o.validateTransfer(d, child(t, "transfer"))
 	case Transaction:
 		if len(o.Lists) == 0 {
-			d.fail(t.place, "a transaction of nothing", "at least an append or a read", "")
+			d.fail(t.position, "an empty transaction", "at least one append or read", "")
 		}
 	}
 }
 
-func (o *Operation) checkTransfer(d *decoder, t *tree) {
+// validateTransfer reports a transfer whose keys are not distinct or whose amount is not positive.
+func (o *Operation) validateTransfer(d *decoder, t *tree) {
 	if t.entry("also-read") != nil && (o.AlsoRead == o.Key || o.AlsoRead == o.To || o.AlsoRead == "") {
-		d.fail(t.at("also-read"), "a transfer that looks at "+quote(o.AlsoRead), "a third key", "a transfer sees the keys that it changes anyway")
+		d.fail(t.at("also-read"), "a transfer that also reads "+quote(o.AlsoRead), "a third key", "a transfer always reads the two keys that it changes")
 	}
 	if o.Key == o.To {
 		d.fail(t.at("to"), "a transfer from "+quote(o.Key)+" to itself", "another key", "")
@@ -181,149 +199,165 @@ func (o *Operation) checkTransfer(d *decoder, t *tree) {
 }
 
 func (o *Operation) encode(e encoder) *tree {
-	t := e.oneOf(string(o.Kind), operationForms, o)
+	t := e.encodeVariant(string(o.Kind), operationForms, o)
 	if o.Absent {
 		t.entries = slices.DeleteFunc(t.entries, func(e *entry) bool { return e.key == "from" })
 	}
 	return t
 }
 
-// ListStep is a part of a Transaction: it appends Element to the list at Key or, without an
-// Element, reads the list. Only transactions touch lists, and each element of a list is
-// appended once per run.
-type ListStep struct{ Key, Element string }
+// ListStep is one append or read in a Transaction. Only transactions access lists, and each
+// element of a list is appended once per run.
+type ListStep struct {
+	// Key names the list.
+	Key string
+	// Element is the element to append. If it is "", the step reads the list.
+	Element string
+}
 
+// listStepForms lists the YAML keys of the two kinds of ListStep.
 var listStepForms = []form{{"append", appendForm{}}, {"read", readListForm{}}}
 
+// appendForm holds the YAML keys of an append in a transaction.
 type appendForm struct {
-	// The list to append to.
+	// Key names the list to append to.
 	Key string `yaml:"append" jsonschema:"required"`
-	// The element: a word that is appended to that list only once.
+	// Element is a word that is appended to this list only once in the run.
 	Element string `yaml:"element" jsonschema:"required"`
 }
 
+// readListForm holds the YAML key of a read in a transaction.
 type readListForm struct {
-	// The list to read.
+	// Key names the list to read.
 	Key string `yaml:"read" jsonschema:"required"`
 }
 
 func (s *ListStep) decode(d *decoder, t *tree) {
-	key := d.oneOf(t, listStepForms, s)
-	if d.meaning && key == "append" && (s.Element == "" || strings.ContainsAny(s.Element, " \t\n")) {
+	key := d.decodeVariant(t, listStepForms, s)
+	if d.resolving && key == "append" && (s.Element == "" || strings.ContainsAny(s.Element, " \t\n")) {
 		d.fail(t.at("element"), "the element "+quote(s.Element), "a word without spaces", "")
 	}
 }
 
 func (s *ListStep) encode(e encoder) *tree {
 	if s.Element == "" {
-		return e.oneOf("read", listStepForms, s)
+		return e.encodeVariant("read", listStepForms, s)
 	}
-	return e.oneOf("append", listStepForms, s)
+	return e.encodeVariant("append", listStepForms, s)
 }
 
-// Generator makes random operations for each of its clients independently, open loop: the
-// intended starts do not wait for answers. Every value written is unique in the run. Gap is
-// the mean time between two starts of one client.
+// Generator produces random operations for each of its clients independently. It is an open loop:
+// start times do not depend on replies. Every value written is unique in the run. Interval stores
+// the rate as the mean time between two starts of one client.
 type Generator struct {
-	// When it begins. Default 0s.
+	// From is the time at which the generator starts. Default 0s.
 	From time.Duration `yaml:"from" as:"instant"`
-	// When it ends. Default: when the run ends.
+	// Until is the time at which the generator stops. Default: when the run ends.
 	Until time.Duration `yaml:"until" as:"instant"`
-	// Operations of each client, such as 20/s. They start whether or not earlier ones were answered.
+	// Interval sets the rate of operations per client, such as 20/s. Operations are due whether or
+	// not earlier ones have completed.
 	Interval time.Duration `yaml:"rate" jsonschema:"required" as:"rate"`
-	// How many keys (named k1, k2, …), or a list of their names. Default 3.
-	Keys keys `yaml:"keys"`
-	// Weights of the kinds of operation, such as {read: 50, write: 40, cas: 10}. Default {read: 1, write: 1}. A transfer moves 1 to 9 between two of the keys, which should hold numbers (`initial`) and not be written otherwise. A transaction appends to the keys, which are then lists, and reads them, 1 to 4 times in all. With a program, write stands for whatever its workload does besides reading.
-	Mix mix `yaml:"mix"`
-	// How many of the transfers also read a third key. Default 0%.
+	// Keys is the number of keys (named k1, k2, …) or a list of their names. Default 3.
+	Keys keyList `yaml:"keys"`
+	// Mix holds the weights of the kinds of operation, such as {read: 50, write: 40, cas: 10}.
+	// Default {read: 1, write: 1}. A transfer moves 1 to 9 between two keys, which should hold
+	// numbers (see `initial`) and not be written otherwise. A transaction makes 1 to 4 appends and
+	// reads, and treats the keys as lists. With a program, write stands for all operations of its
+	// workload other than reads.
+	Mix operationMix `yaml:"mix"`
+	// AlsoRead is the share of transfers that also read a third key. Default 0%.
 	AlsoRead network.Probability `yaml:"also-read,omitempty"`
-	// Size in bytes to which the values of writes are padded, up to 1048576. Default: a few bytes.
+	// Size is the size in bytes to which written values are padded, up to 1048576. Default: no
+	// padding.
 	Size int `yaml:"size,omitempty"`
-	// The clients that start them, by name. Default: all.
+	// Clients names the clients that perform the operations. Default: all.
 	Clients []protocols.ClientID `yaml:"clients" as:"several"`
 }
 
-// Weight is the relative frequency of a kind of operation; it is above 0.
+// Weight is one item of a Generator's mix of operations.
 type Weight struct {
-	Kind   OperationKind
+	// Kind is the kind of operation.
+	Kind OperationKind
+	// Weight is the relative frequency of Kind. It is positive.
 	Weight int
 }
 
+// These constants limit the size of a run's random workload.
 const (
-	keysMax       = 10_000
-	operationsMax = 500_000
-	sizeMax       = 1 << 20  // of a value
-	bytesMax      = 16 << 20 // of all padded values of a run
+	maxKeys           = 10_000
+	maxOperations     = 500_000
+	maxValueSize      = 1 << 20  // bytes in one value
+	maxTotalValueSize = 16 << 20 // bytes in all padded values of a run
 )
 
 func (g *Generator) decode(d *decoder, t *tree) {
-	*g = Generator{Until: d.busyUntil(), Keys: d.numberedKeys(3), Mix: mix{{Read, 1}, {Write, 1}}}
-	if !d.structure(t, g) {
+	*g = Generator{Until: d.defaultWorkloadEnd(), Keys: d.numberedKeys(3), Mix: operationMix{{Read, 1}, {Write, 1}}}
+	if !d.decodeStructs(t, g) {
 		return
 	}
 	if g.AlsoRead > 0 && len(g.Keys) < 3 {
-		d.fail(t.at("also-read"), "transfers that look at a third of "+plural(len(g.Keys), "key"), "at least three keys", "")
+		d.report(t.at("also-read"), "`also-read` needs at least three keys, but the generator has "+strconv.Itoa(len(g.Keys)), "")
 	}
-	if g.Size > sizeMax {
-		d.fail(t.at("size"), "values of "+plural(g.Size, "byte"), "at most "+strconv.Itoa(sizeMax), "")
+	if g.Size > maxValueSize {
+		d.fail(t.at("size"), "values of "+plural(g.Size, "byte"), "at most "+strconv.Itoa(maxValueSize), "")
 	}
 	if g.From >= g.Until {
-		d.fail(t.place, "a workload that ends before it begins", "`from` before `until`", "")
+		d.fail(t.position, "a workload that ends before it begins", "`from` before `until`", "")
 	}
 	if len(g.Mix) == 0 {
-		d.fail(t.place, "a mix of nothing", "one weight above 0", "")
+		d.fail(t.position, "an empty mix", "at least one weight above 0", "")
 	}
 	if len(g.Keys) == 1 && slices.ContainsFunc(g.Mix, func(w Weight) bool { return w.Kind == Transfer }) {
-		d.fail(t.at("keys"), "transfers between 1 key", "at least two keys", "")
+		d.report(t.at("keys"), "transfers need at least two keys", "")
 	}
 	if len(g.Clients) == 0 {
 		for _, client := range d.run.Clients {
 			g.Clients = append(g.Clients, client.ID)
 		}
 	} else {
-		d.once(d.items(child(t, "clients"), true), "the client %s a second time", "each client once")
+		d.rejectDuplicates(d.items(child(t, "clients"), true), "the client %s a second time", "each client once")
 	}
 }
 
-// keys are written as a number of keys or their names.
-type keys []string
+// keyList holds the keys of a Generator. A file gives either their number or their names.
+type keyList []string
 
-func (k *keys) decode(d *decoder, t *tree) {
+func (k *keyList) decode(d *decoder, t *tree) {
 	if t.kind == kindSequence {
-		*k = make(keys, len(t.items))
+		*k = make(keyList, len(t.items))
 		for i, item := range t.items {
 			(*k)[i] = d.text(item, "")
 		}
 		if len(*k) == 0 {
-			d.refuse(t.place, "no keys", "at least one key", "")
+			d.failIfResolving(t.position, "no keys", "at least one key", "")
 		}
 		return
 	}
 	count := int(d.number(t, "whole"))
-	if d.meaning && (count < 1 || count > keysMax) {
-		d.fail(t.place, plural(count, "key"), "1 to "+strconv.Itoa(keysMax)+" keys", "")
+	if d.resolving && (count < 1 || count > maxKeys) {
+		d.fail(t.position, plural(count, "key"), "1 to "+strconv.Itoa(maxKeys)+" keys", "")
 		return
 	}
-	*k = d.numberedKeys(min(count, keysMax))
+	*k = d.numberedKeys(min(count, maxKeys))
 }
 
-// numberedKeys returns k1, k2, …; a program expects plain numbers.
-func (d *decoder) numberedKeys(count int) keys {
+// numberedKeys returns the keys k1, k2, …, or 1, 2, … if the nodes run an external program.
+func (d *decoder) numberedKeys(count int) keyList {
 	if d.run.Program != nil {
-		return numbered("", count)
+		return numberedNames("", count)
 	}
-	return numbered("k", count)
+	return numberedNames("k", count)
 }
 
-// mix is written as a mapping from kinds to weights.
-type mix []Weight
+// operationMix holds the weights of a Generator. A file gives a mapping from kind to weight.
+type operationMix []Weight
 
-func (m *mix) decode(d *decoder, t *tree) {
-	if !d.isMapping(t) || len(t.entries) == 0 {
+func (m *operationMix) decode(d *decoder, t *tree) {
+	if !d.requireMapping(t) || len(t.entries) == 0 {
 		return
 	}
 	*m = nil
-	d.checkKeys(t, "operation", operationKinds())
+	d.validateKeys(t, "operation", operationKinds())
 	for _, e := range t.entries {
 		if weight := int(d.number(e.value, "whole")); weight > 0 {
 			*m = append(*m, Weight{OperationKind(e.key), weight})
@@ -331,31 +365,112 @@ func (m *mix) decode(d *decoder, t *tree) {
 	}
 }
 
-func (m *mix) encode(encoder) *tree {
-	t := object()
+func (m *operationMix) encode(encoder) *tree {
+	t := newMapping()
 	for _, w := range *m {
-		t.put(string(w.Kind), number(int64(w.Weight)))
+		t.put(string(w.Kind), newInteger(int64(w.Weight)))
 	}
 	return t
 }
 
-// checkWorkload checks the operations of a run together, and puts them in order.
-func (d *decoder) checkWorkload() {
+// validateWorkload checks the limits that apply to all operations of a run together, and sorts the
+// script by time.
+func (d *decoder) validateWorkload() {
 	operations, bytes := 0, int64(0)
 	for i, g := range d.run.Random {
-		count := int(min((g.Until-g.From)/max(1, g.Interval), operationsMax)) * len(g.Clients)
+		count := int(min((g.Until-g.From)/max(1, g.Interval), maxOperations)) * len(g.Clients)
 		operations += count
-		if bytes += int64(count+len(g.Clients)) * int64(g.Size); bytes > bytesMax {
-			where := d.items(d.workload("random"), true)[i].at("size")
-			d.fail(where, "values of "+strconv.FormatInt(bytes, 10)+" bytes in all", "at most "+strconv.Itoa(bytesMax), "lower the size or the rate, or end it sooner with `until`")
+		if bytes += int64(count+len(g.Clients)) * int64(g.Size); bytes > maxTotalValueSize {
+			where := d.items(d.workloadSection("random"), true)[i].at("size")
+			d.fail(where, "values of "+strconv.FormatInt(bytes, 10)+" bytes in all", "at most "+strconv.Itoa(maxTotalValueSize), "lower the size or the rate, or end it sooner with `until`")
 			break
 		}
-		if operations > operationsMax {
-			where := d.items(d.workload("random"), true)[i].at("rate")
-			d.fail(where, "a workload of "+strconv.Itoa(operations)+" operations or more", "at most "+strconv.Itoa(operationsMax), "lower the rate, or end it sooner with `until`")
+		if operations > maxOperations {
+			where := d.items(d.workloadSection("random"), true)[i].at("rate")
+			d.fail(where, "a workload of "+strconv.Itoa(operations)+" operations or more", "at most "+strconv.Itoa(maxOperations), "lower the rate, or end it sooner with `until`")
 			break
 		}
 	}
-	d.checkLists()
+	d.validateLists()
 	slices.SortStableFunc(d.run.Script, func(a, b Operation) int { return cmp.Compare(a.At, b.At) })
+}
+
+// workloadSection returns the value of a key under `workload`, or nil if the key is absent.
+func (d *decoder) workloadSection(key string) *tree {
+	if workload := child(d.document, "workload"); workload != nil {
+		return child(workload, key)
+	}
+	return nil
+}
+
+// validateLists checks that only transactions access lists and that each element is appended once,
+// which lets the isolation checker identify the writer of every element. It must be called before
+// the script is sorted.
+func (d *decoder) validateLists() {
+	lists := map[string]bool{} // The value is true if random transactions append to the list.
+	for _, o := range d.run.Script {
+		for _, step := range o.Lists {
+			lists[step.Key] = false
+		}
+	}
+	for _, g := range d.run.Random {
+		if slices.ContainsFunc(g.Mix, func(w Weight) bool { return w.Kind == Transaction }) {
+			for _, key := range g.Keys {
+				lists[key] = true
+			}
+		}
+	}
+	if len(lists) == 0 {
+		return
+	}
+	d.rejectOtherListAccess(lists)
+	appended := map[ListStep]bool{}
+	for i, o := range d.run.Script {
+		for k, step := range o.Lists {
+			if step.Element == "" {
+				continue
+			}
+			where := child(d.workloadSection("script").items[i], "transaction").items[k].at("element")
+			switch {
+			case appended[step]:
+				d.fail(where, quote(step.Element)+" a second time in "+quote(step.Key), "each element of a list once", "")
+			case lists[step.Key] && strings.Contains(step.Element, "."):
+				d.fail(where, quote(step.Element)+" in a list of random transactions", "an element without a dot", "random elements look like 1.0.1")
+			}
+			appended[step] = true
+		}
+	}
+}
+
+// rejectOtherListAccess reports initial values and non-transactional operations for any key in
+// lists.
+func (d *decoder) rejectOtherListAccess(lists map[string]bool) {
+	const alone = "a key that only transactions touch"
+	isList := func(key string) bool { _, is := lists[key]; return is }
+	if initial := child(d.document, "initial"); initial != nil {
+		for _, e := range initial.entries {
+			if isList(e.key) {
+				d.fail(e.position, "a value for "+quote(e.key)+", which transactions append to", "no value: a list is empty at the start", "")
+			}
+		}
+	}
+	for i, o := range d.run.Script {
+		if o.Kind == Transaction {
+			continue
+		}
+		touched := child(d.workloadSection("script").items[i], string(o.Kind))
+		if isList(o.Key) {
+			d.fail(touched.at("from"), quote(o.Key)+", which transactions append to", alone, "")
+		}
+		if o.Kind == Transfer && isList(o.To) {
+			d.fail(touched.at("to"), quote(o.To)+", which transactions append to", alone, "")
+		}
+	}
+	for i, g := range d.run.Random {
+		others := slices.ContainsFunc(g.Mix, func(w Weight) bool { return w.Kind != Transaction })
+		if at := slices.IndexFunc(g.Keys, isList); others && at >= 0 {
+			where := d.items(d.workloadSection("random"), true)[i].position
+			d.fail(where, "other operations on "+quote(g.Keys[at])+", which transactions append to", alone, "give them a generator and `keys` of their own")
+		}
+	}
 }

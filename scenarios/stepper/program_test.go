@@ -74,7 +74,7 @@ func TestForeignNodesStepBackAndBranch(t *testing.T) {
 	history := branch.Result().History
 	for i := len(history) - 1; i >= 0; i -= 7 {
 		tree.GoTo(stepper.Position{Branch: branch, Step: int(branch.Result().OperationSteps[i].Return)})
-		if history[i].Out.Present && fmt.Sprint(tree.LastStep().Client.Result) != fmt.Sprint(external.Answer{Asked: history[i].In.Text, Body: history[i].Out.Text}) {
+		if history[i].Out.Present && fmt.Sprint(tree.LastStep().Client.Result) != fmt.Sprint(external.Answer{Request: history[i].In.Text, Body: history[i].Out.Text}) {
 			t.Fatalf("step %d shows %v, but the run had %v", tree.Step(), tree.LastStep().Client.Result, history[i].Out)
 		}
 	}

@@ -12,17 +12,18 @@ import (
 	"quorumlab/sim"
 )
 
-// clientNamed returns the named client, 0 if there is none.
+// clientNamed returns the ID of the named client, or 0 if there is none.
 func (p *player) clientNamed(name string) protocols.ClientID {
 	return protocols.ClientID(1 + slices.IndexFunc(p.setup.Clients, func(c sim.Client) bool { return c.Name == name }))
 }
 
-// clientDoes: asks NODE [then NODE]…: COMMAND, or gives up.
-func (p *player) clientDoes(id protocols.ClientID, words []string) {
+// clientCommand executes the rest of a line that begins with a client's name: "asks NODE [then
+// NODE]…: COMMAND" or "gives up".
+func (p *player) clientCommand(id protocols.ClientID, words []string) {
 	client := &p.sim.World.Clients[id-1]
 	if strings.Join(words, " ") == "gives up" {
 		if !client.Open {
-			fail("%s waits for nothing", client.Name)
+			fail("%s has no pending request", client.Name)
 		}
 		p.choose(sim.Choice{Kind: sim.Expire, Client: id, ID: client.Call})
 		return
@@ -34,50 +35,51 @@ func (p *player) clientDoes(id protocols.ClientID, words []string) {
 	if client.Open {
 		fail("%s still waits for its answer", client.Name)
 	}
-	asked := slices.Clone(words[1 : end+1])
-	asked[len(asked)-1] = strings.TrimSuffix(asked[len(asked)-1], ":")
-	contacts := p.nodes(slices.DeleteFunc(asked, func(w string) bool { return w == "then" }))
-	command := p.commandOf(words[end+1:])
+	targets := slices.Clone(words[1 : end+1])
+	targets[len(targets)-1] = strings.TrimSuffix(targets[len(targets)-1], ":")
+	contacts := p.nodes(slices.DeleteFunc(targets, func(w string) bool { return w == "then" }))
+	command := p.parseRequest(words[end+1:])
 	delete(p.answers, id)
 	client.Contacts, client.Place = contacts, contacts[0]
 	client.Script = append(client.Script, sim.Operation{Number: len(client.Script) + 1, Command: command})
 	p.choose(sim.Choice{Kind: sim.Invoke, Client: id})
 }
 
-// each: CLIENT to CLIENT asks …: the clients ask in turn, in setup order, and each is
-// served as by settle. Their answers are summarized.
+// each executes "each CLIENT to CLIENT asks …". The clients send the request in setup order, the
+// cluster settles after each one, and the output counts the distinct replies.
 func (p *player) each(words []string) {
 	if len(words) < 4 || words[1] != "to" {
 		fail(`write "each CLIENT to CLIENT asks NODE: COMMAND"`)
 	}
 	first, last := p.clientNamed(words[0]), p.clientNamed(words[2])
 	if first == 0 || last < first {
-		fail("%s to %s are no clients in their order", words[0], words[2])
+		fail("%s to %s is not a range of clients in setup order", words[0], words[2])
 	}
 	p.muted = true
-	told := map[string]int{}
+	replyCounts := map[string]int{}
 	for id := first; id <= last; id++ {
-		p.clientDoes(id, words[3:])
+		p.clientCommand(id, words[3:])
 		p.settle(nil)
-		told[cmp.Or(p.answers[id], "no answer")]++
+		replyCounts[cmp.Or(p.answers[id], "no answer")]++
 	}
 	p.muted = false
-	for _, answer := range slices.Sorted(maps.Keys(told)) {
-		p.say("  %d of them have: %s", told[answer], answer)
+	for _, answer := range slices.Sorted(maps.Keys(replyCounts)) {
+		p.printLine("  %d of them have: %s", replyCounts[answer], answer)
 	}
 }
 
-// commandOf reads what a client asks for.
-func (p *player) commandOf(words []string) protocols.Command {
+// parseRequest parses the words after a client's colon: a reconfiguration, a transfer, or key-value
+// commands separated by semicolons.
+func (p *player) parseRequest(words []string) protocols.Command {
 	if words[0] == "reconfigure" {
 		return protocols.Reconfigure{Members: slices.Sorted(slices.Values(p.nodes(words[1:])))}
 	}
 	if words[0] == "transfer" && len(words) == 4 {
-		return kv.Transfer(words[1], words[2], int64(number(words[3])))
+		return kv.Transfer(words[1], words[2], int64(parseNumber(words[3])))
 	}
 	var transaction kv.Transaction
 	for part := range strings.SplitSeq(strings.Join(words, " "), ";") {
-		transaction.Commands = append(transaction.Commands, simple(strings.Fields(part)))
+		transaction.Commands = append(transaction.Commands, parseKVCommand(strings.Fields(part)))
 	}
 	if len(transaction.Commands) == 1 {
 		return transaction.Commands[0]
@@ -85,8 +87,8 @@ func (p *player) commandOf(words []string) protocols.Command {
 	return transaction
 }
 
-// forms are the commands of a kv.KV, with the words that follow each.
-var forms = map[string]struct {
+// kvCommandForms maps the name of each key-value command in scripts to its operation and arguments.
+var kvCommandForms = map[string]struct {
 	op    kv.Op
 	words string
 }{
@@ -94,15 +96,15 @@ var forms = map[string]struct {
 	"create": {kv.CAS, "KEY VALUE"}, "delete": {kv.Delete, "KEY"}, "add": {kv.Add, "KEY VALUE"},
 }
 
-// simple reads one of them.
-func simple(words []string) kv.Command {
+// parseKVCommand parses one key-value command, such as "put x 1".
+func parseKVCommand(words []string) kv.Command {
 	if len(words) == 0 {
 		fail("an empty command")
 	}
-	form, known := forms[words[0]]
+	form, known := kvCommandForms[words[0]]
 	if !known {
-		verbs := append(slices.Sorted(maps.Keys(forms)), "reconfigure", "transfer")
-		fail("a client cannot ask to %q: %s", words[0], hint.For(words[0], verbs))
+		commandNames := append(slices.Sorted(maps.Keys(kvCommandForms)), "reconfigure", "transfer")
+		fail("a client cannot ask to %q: %s", words[0], hint.For(words[0], commandNames))
 	}
 	names, given := strings.Fields(form.words), map[string]string{}
 	if len(words) != 1+len(names) {

@@ -16,7 +16,7 @@ import (
 	"quorumlab/sim/render"
 )
 
-// expect checks what must hold now.
+// expect executes "expect …" by dispatching on the form of the expectation.
 func (p *player) expect(words []string) {
 	no := len(words) > 0 && words[0] == "no"
 	rest := words
@@ -24,15 +24,15 @@ func (p *player) expect(words []string) {
 		rest = words[1:]
 	}
 	if len(rest) < 2 {
-		fail("expect what? The documentation of package story lists the forms")
+		fail("expect what? The documentation of package simtest lists the forms")
 	}
 	switch {
 	case rest[0] == "note":
 		p.expectNote(no, rest[1:])
 	case rest[0] == "timer":
-		what, id := p.at(rest[1:])
-		if _, err := p.timer(what, id); (err == nil) == no {
-			unmet("that is not the case: %v", err)
+		what, id := p.cutAtNode(rest[1:])
+		if _, err := p.findTimer(what, id); (err == nil) == no {
+			failExpectation("that is not the case: %v", err)
 		}
 	case slices.Contains(rest, "sent") || strings.Contains(strings.Join(rest, " "), "in flight"):
 		p.expectMessages(words)
@@ -45,17 +45,17 @@ func (p *player) expect(words []string) {
 	}
 }
 
-// expectNote: PHRASE [at NODE] [once | N times].
+// expectNote executes "expect [no] note PHRASE [at NODE] [once | N times]".
 func (p *player) expectNote(no bool, words []string) {
 	want := -1
 	if last := len(words) - 1; words[last] == "once" {
 		want, words = 1, words[:last]
 	} else if words[last] == "times" && last > 1 {
-		want, words = number(words[last-1]), words[:last-1]
+		want, words = parseNumber(words[last-1]), words[:last-1]
 	}
 	at := protocols.NodeID(0)
 	if slices.Contains(words, "at") {
-		words, at = p.at(words)
+		words, at = p.cutAtNode(words)
 	}
 	n := p.countNotes(0, strings.Join(words, " "), at)
 	if no && n == 0 || !no && (n == want || n > 0 && want < 0) {
@@ -65,14 +65,14 @@ func (p *player) expectNote(no bool, words []string) {
 	for _, noted := range p.notes[max(0, len(p.notes)-8):] {
 		made = append(made, p.name(noted.node)+" "+strings.TrimSpace(string(noted.note.Kind)+" "+noted.note.Text))
 	}
-	unmet("noted %d times; the last notes are: %s", n, strings.Join(made, ", "))
+	failExpectation("noted %d times; the last notes are: %s", n, strings.Join(made, ", "))
 }
 
-// expectMessages: N|no TYPE sent|in flight [LINKS].
+// expectMessages executes "expect N|no TYPE sent|in flight [LINKS]".
 func (p *player) expectMessages(words []string) {
 	want := 0
 	if words[0] != "no" {
-		want = number(words[0])
+		want = parseNumber(words[0])
 	}
 	kind, where := words[1], strings.Join(words[2:], " ")
 	links, sent := strings.CutPrefix(where, "sent")
@@ -82,10 +82,10 @@ func (p *player) expectMessages(words []string) {
 			fail(`write "expect N|no TYPE sent|in flight [LINKS]"`)
 		}
 	}
-	pairs := p.links(strings.Fields(links))
+	pairs := p.parseLinks(strings.Fields(links))
 	n, among := 0, p.sent
 	if !sent {
-		among = p.flying(pairs)
+		among = p.packetsInFlight(pairs)
 	}
 	for _, m := range among {
 		if m.kind == kind && slices.ContainsFunc(pairs, func(q network.Pair) bool { return q.From == m.from && q.To == m.to }) {
@@ -93,13 +93,13 @@ func (p *player) expectMessages(words []string) {
 		}
 	}
 	if n != want {
-		unmet("there were %d", n)
+		failExpectation("there were %d", n)
 	}
-	p.knownKind(kind)
+	p.requireMessageType(kind)
 }
 
-// number reads how many times something is expected.
-func number(word string) int {
+// parseNumber parses an integer, or aborts the script.
+func parseNumber(word string) int {
 	n, err := strconv.Atoi(word)
 	if err != nil {
 		fail("%q is not a number", word)
@@ -107,8 +107,9 @@ func number(word string) int {
 	return n
 }
 
-// knownKind fails for a type that the protocol does not have.
-func (p *player) knownKind(kind string) {
+// requireMessageType aborts the script if the protocol has no type with this name, so that a
+// misspelled "expect no …" cannot pass.
+func (p *player) requireMessageType(kind string) {
 	known := []string{breakKind}
 	for _, v := range p.setup.Protocol.Types.Values() {
 		known = append(known, narrate.TypeName(v))
@@ -118,7 +119,7 @@ func (p *player) knownKind(kind string) {
 	}
 }
 
-// expectClient: got TEXT, or waits.
+// expectClient executes "expect CLIENT got TEXT" or "expect CLIENT waits".
 func (p *player) expectClient(id protocols.ClientID, words []string) {
 	answer, answered := p.answers[id]
 	state := "was told: " + answer
@@ -128,22 +129,23 @@ func (p *player) expectClient(id protocols.ClientID, words []string) {
 	switch {
 	case words[0] == "waits" && len(words) == 1:
 		if !p.sim.World.Clients[id-1].Open {
-			unmet("it does not wait, it %s", state)
+			failExpectation("it does not wait, it %s", state)
 		}
 	case words[0] == "got" && len(words) > 1:
 		if want := strings.Join(words[1:], " "); !answered || answer != want {
-			unmet("it %s", state)
+			failExpectation("it %s", state)
 		}
 	default:
 		fail(`write "expect CLIENT got TEXT" or "expect CLIENT waits"`)
 	}
 }
 
-// expectNodes: NODES hold KEY = VALUE, hold no KEY, agree.
+// expectNodes executes "expect NODES hold KEY = VALUE", "expect NODES hold no KEY" or "expect NODES
+// agree".
 func (p *player) expectNodes(words []string) {
 	at := slices.IndexFunc(words, func(w string) bool { return w == "hold" || w == "holds" || w == "agree" })
 	if at < 1 {
-		fail("%q is nothing to expect: the documentation of package story lists the forms", strings.Join(words, " "))
+		fail("%q is nothing to expect: the documentation of package simtest lists the forms", strings.Join(words, " "))
 	}
 	ids, rest := p.nodes(words[:at]), words[at+1:]
 	if words[at] == "agree" {
@@ -162,51 +164,55 @@ func (p *player) expectNodes(words []string) {
 	}
 }
 
-// machineOf returns a node's state machine.
-func (p *player) machineOf(id protocols.NodeID) protocols.StateMachine {
-	if !p.cell(id).Up {
-		unmet("%s is down", p.name(id))
+// stateMachine returns a node's state machine. The current line fails if the node is down or is not
+// a protocols.Replica.
+func (p *player) stateMachine(id protocols.NodeID) protocols.StateMachine {
+	if !p.machine(id).Up {
+		failExpectation("%s is down", p.name(id))
 	}
-	replica, is := protocols.As[protocols.Replica](p.cell(id).Node)
+	replica, is := protocols.As[protocols.Replica](p.machine(id).Node)
 	if !is {
 		fail("the protocol's nodes show no state machine")
 	}
 	return replica.StateMachine()
 }
 
+// expectValue checks the value of a key in a node's state machine. want is "nothing" for an absent
+// key.
 func (p *player) expectValue(id protocols.NodeID, key, want string) {
 	get := kv.Command{Op: kv.Get, Key: key}
-	result, is := p.machineOf(id).Query(get)
+	result, is := p.stateMachine(id).Query(get)
 	if !is {
 		fail("the state machine is not a kv.KV")
 	}
 	if holds := render.English(p.narrator.Outcome(&sim.ClientStep{Outcome: sim.OK, Command: get, Result: result})); holds != want {
-		unmet("%s holds %s = %s", p.name(id), key, holds)
+		failExpectation("%s holds %s = %s", p.name(id), key, holds)
 	}
 }
 
+// expectAgree checks that the nodes' state machines have equal snapshots.
 func (p *player) expectAgree(ids []protocols.NodeID) {
 	codec := p.setup.Codec
-	first := codec.Canonical(p.machineOf(ids[0]).Snapshot())
+	first := codec.Canonical(p.stateMachine(ids[0]).Snapshot())
 	for _, id := range ids[1:] {
-		if !bytes.Equal(first, codec.Canonical(p.machineOf(id).Snapshot())) {
-			unmet("%s differs from %s", p.name(id), p.name(ids[0]))
+		if !bytes.Equal(first, codec.Canonical(p.stateMachine(id).Snapshot())) {
+			failExpectation("%s differs from %s", p.name(id), p.name(ids[0]))
 		}
 	}
 }
 
-// expectField: NODE.PATH is [not] VALUE, or has N.
+// expectField executes "expect NODE.PATH is [not] VALUE" or "expect NODE.PATH has N".
 func (p *player) expectField(words []string) {
 	if len(words) < 3 {
 		fail(`write "NODE.PATH is [not] VALUE" or "NODE.PATH has N"`)
 	}
 	name, path, _ := strings.Cut(words[0], ".")
 	id := p.node(name)
-	var root any = p.cell(id).Node
+	var root any = p.machine(id).Node
 	if below, disk := strings.CutPrefix(path, "disk."); disk {
-		root, path = p.cell(id).Disk.AfterCrash(true), below
-	} else if !p.cell(id).Up {
-		unmet("%s is down", name)
+		root, path = p.machine(id).Disk.AfterCrash(true), below
+	} else if !p.machine(id).Up {
+		failExpectation("%s is down", name)
 	}
 	v, err := narrate.FieldByPath(root, path)
 	must(err)
@@ -214,8 +220,8 @@ func (p *player) expectField(words []string) {
 		if k := v.Kind(); k != reflect.Slice && k != reflect.Map {
 			fail("%s is not a list", words[0])
 		}
-		if number(words[2]) != v.Len() {
-			unmet("it has %d", v.Len())
+		if parseNumber(words[2]) != v.Len() {
+			failExpectation("it has %d", v.Len())
 		}
 		return
 	}
@@ -225,6 +231,6 @@ func (p *player) expectField(words []string) {
 		want = strings.Join(words[3:], " ")
 	}
 	if is := p.narrator.Value(v.Interface()); words[1] != "is" || (is == want) == not {
-		unmet("it is %s", is)
+		failExpectation("it is %s", is)
 	}
 }

@@ -12,17 +12,18 @@ import (
 	"quorumlab/sim"
 )
 
-// strike returns the command that lets a fault strike NODES, which must be in a condition.
-func (p *player) strike(kind sim.FaultKind, from string) func([]string) {
+// faultCommand returns a command that injects a fault of the given kind into the nodes it names.
+// Each node must be in the state from: "up", "down" or "paused".
+func (p *player) faultCommand(kind sim.FaultKind, from string) func([]string) {
 	return func(words []string) {
 		for _, id := range p.nodes(words) {
-			p.require(id, from)
+			p.requireState(id, from)
 			p.injectFault(sim.Fault{Kind: kind, Node: id})
 		}
 	}
 }
 
-// crash: NODES [keeping all|none|N].
+// crash executes "crash NODES [keeping all|none|N]".
 func (p *player) crash(words []string) {
 	f := sim.Fault{Kind: sim.CrashNode}
 	if last := len(words) - 1; last > 1 && words[last-1] == "keeping" {
@@ -31,29 +32,29 @@ func (p *player) crash(words []string) {
 			f.Keep = -1
 		case "none":
 		default:
-			f.Keep = number(words[last])
+			f.Keep = parseNumber(words[last])
 		}
 		words = words[:last-1]
 	}
 	for _, id := range p.nodes(words) {
-		unforced := p.cell(id).Disk.Unsynced()
+		unsynced := p.machine(id).Disk.Unsynced()
 		switch {
-		case !p.cell(id).Up:
+		case !p.machine(id).Up:
 			fail("%s is down already", p.name(id))
-		case f.Keep > unforced:
-			fail("%s has %d unforced writes", p.name(id), unforced)
+		case f.Keep > unsynced:
+			fail("%s has only %d unsynced writes", p.name(id), unsynced)
 		}
 		f.Node = id
 		p.injectFault(f)
 	}
 }
 
-// require fails unless a node is down, paused or up, as wanted.
-func (p *player) require(id protocols.NodeID, want string) {
+// requireState aborts the script unless the node is in the state want: "up", "down" or "paused".
+func (p *player) requireState(id protocols.NodeID, want string) {
 	is := "up"
-	if !p.cell(id).Up {
+	if !p.machine(id).Up {
 		is = "down"
-	} else if p.cell(id).Paused {
+	} else if p.machine(id).Paused {
 		is = "paused"
 	}
 	if is != want {
@@ -61,34 +62,35 @@ func (p *player) require(id protocols.NodeID, want string) {
 	}
 }
 
-// sync: NODES, or all nodes with a force in progress.
+// sync executes "sync NODES", which completes their pending fsyncs. "sync all" skips nodes that
+// have none.
 func (p *player) sync(words []string) {
 	done := 0
 	for _, id := range p.nodes(words) {
-		if p.cell(id).Disk.Syncing == 0 && words[0] == "all" {
+		if p.machine(id).Disk.Syncing == 0 && words[0] == "all" {
 			continue
 		}
-		if p.require(id, "up"); !p.choose(sim.Choice{Kind: sim.Sync, Node: id}) {
-			fail("nothing is being forced at %s", p.name(id))
+		if p.requireState(id, "up"); !p.choose(sim.Choice{Kind: sim.Sync, Node: id}) {
+			fail("no fsync is pending at %s", p.name(id))
 		}
 		done++
 	}
 	if done == 0 {
-		fail("nothing is being forced anywhere")
+		fail("no fsync is pending at any node")
 	}
 }
 
-// fire: TIMER [KEY] at NODE.
+// fire executes "fire TIMER [KEY] at NODE".
 func (p *player) fire(words []string) {
-	what, id := p.at(words)
-	armed, err := p.timer(what, id)
+	what, id := p.cutAtNode(words)
+	armed, err := p.findTimer(what, id)
 	must(err)
-	p.require(id, "up")
+	p.requireState(id, "up")
 	p.choose(sim.Choice{Kind: sim.Fire, Node: id, ID: armed.ID})
 }
 
-// at splits words that end in "at NODE".
-func (p *player) at(words []string) (what []string, id protocols.NodeID) {
+// cutAtNode removes the final "at NODE" from words, and returns the other words and the node's ID.
+func (p *player) cutAtNode(words []string) (what []string, id protocols.NodeID) {
 	last := len(words) - 1
 	if last < 2 || words[last-1] != "at" {
 		fail(`write "WHAT at NODE"`)
@@ -96,11 +98,12 @@ func (p *player) at(words []string) (what []string, id protocols.NodeID) {
 	return words[:last-1], p.node(words[last])
 }
 
-// timer returns the named armed timer, with the key if one is given.
-func (p *player) timer(what []string, id protocols.NodeID) (sim.PendingTimer, error) {
+// findTimer returns the node's pending timer that the words identify by name, or by name and key.
+// It returns an error unless exactly one timer matches.
+func (p *player) findTimer(what []string, id protocols.NodeID) (sim.PendingTimer, error) {
 	var found, set []string
 	var armed sim.PendingTimer
-	for _, t := range p.cell(id).Timers {
+	for _, t := range p.machine(id).Timers {
 		withKey := display.Timer(t.Timer)
 		set = append(set, withKey)
 		if wanted := strings.Join(what, " "); wanted == withKey || wanted == t.Timer.Name {
@@ -116,14 +119,14 @@ func (p *player) timer(what []string, id protocols.NodeID) (sim.PendingTimer, er
 	return armed, nil
 }
 
-// rot: record N of NODE, meta of NODE or snapshot of NODE.
+// rot executes "rot record N of NODE", "rot meta of NODE" or "rot snapshot of NODE".
 func (p *player) rot(words []string) {
 	last := len(words) - 1
 	if last < 2 || words[last-1] != "of" {
 		fail(`write "rot record N of NODE", "rot meta of NODE" or "rot snapshot of NODE"`)
 	}
 	f := sim.Fault{Node: p.node(words[last])}
-	disk := &p.cell(f.Node).Disk.Durable
+	disk := &p.machine(f.Node).Disk.Durable
 	switch {
 	case words[0] == "meta" && disk.Meta != nil:
 		f.Kind = sim.CorruptMeta
@@ -141,34 +144,39 @@ func (p *player) rot(words []string) {
 	p.injectFault(f)
 }
 
+// copyDisk executes "copy disk NODE", which saves the disk for a later "restore disk NODE".
 func (p *player) copyDisk(words []string) {
-	id := p.ofDisk(words)
-	p.copies[id] = p.cell(id).Disk.Copy()
+	id := p.parseDiskNode(words)
+	p.copies[id] = p.machine(id).Disk.Copy()
 }
 
-// replaceDisk returns the command that gives a node its disk among the copies, or else an empty one.
+// replaceDisk returns a command that replaces the disk of a stopped node by the node's entry in
+// copies, or by an empty disk if there is no entry.
 func (p *player) replaceDisk(copies map[protocols.NodeID]protocols.Disk) func([]string) {
 	return func(words []string) {
-		id := p.ofDisk(words)
-		p.require(id, "down")
+		id := p.parseDiskNode(words)
+		p.requireState(id, "down")
 		p.injectFault(sim.Fault{Kind: sim.LoseDisk, Node: id, Disk: copies[id]})
 	}
 }
 
-// hangDisk returns the command that makes a node's disk hang, or work again.
+// hangDisk returns a command that blocks a node's fsyncs if hung is true, and unblocks them
+// otherwise.
 func (p *player) hangDisk(hung bool) func([]string) {
-	return func(words []string) { p.injectFault(sim.Fault{Kind: sim.HangDisk, Node: p.ofDisk(words), On: hung}) }
+	return func(words []string) {
+		p.injectFault(sim.Fault{Kind: sim.HangDisk, Node: p.parseDiskNode(words), On: hung})
+	}
 }
 
-// ofDisk returns the node whose disk a command is about.
-func (p *player) ofDisk(words []string) protocols.NodeID {
+// parseDiskNode parses the words "disk NODE" and returns the node's ID.
+func (p *player) parseDiskNode(words []string) protocols.NodeID {
 	if len(words) != 2 || words[0] != "disk" {
 		fail(`write "disk NODE" after the command`)
 	}
 	return p.node(words[1])
 }
 
-// jump: clock NODE by DURATION.
+// jump executes "jump clock NODE by DURATION".
 func (p *player) jump(words []string) {
 	if len(words) != 4 || words[0] != "clock" || words[2] != "by" {
 		fail(`write "jump clock NODE by 5s"`)

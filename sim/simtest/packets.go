@@ -12,18 +12,19 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// packet is a message in flight, or the notice of a broken stream.
+// packet identifies a message in flight, or the notification of a broken stream. kind is the name
+// of the message's type, or breakKind.
 type packet struct {
 	from, to protocols.NodeID
 	id       uint64
 	kind     string
 }
 
-// breakKind is the kind of a broken-stream notice.
+// breakKind is the name by which scripts refer to the notification of a broken stream.
 const breakKind = "break"
 
-// flying returns what is in flight on some links, in the order sent.
-func (p *player) flying(pairs []network.Pair) (packets []packet) {
+// packetsInFlight returns the packets on the given links, in the order in which they were sent.
+func (p *player) packetsInFlight(pairs []network.Pair) (packets []packet) {
 	for _, pair := range pairs {
 		for _, q := range p.sim.World.Network.Link(pair.From, pair.To).Queue {
 			kind := breakKind
@@ -37,8 +38,9 @@ func (p *player) flying(pairs []network.Pair) (packets []packet) {
 	return packets
 }
 
-// pick reads which packets are meant: [next|last|all] [TYPE] [LINKS].
-func (p *player) pick(words []string) (picked []packet, all bool) {
+// selectPackets returns the packets in flight that the words "[next|last|all] [TYPE] [LINKS]"
+// select, and whether the words say "all". It aborts the script if no packet matches.
+func (p *player) selectPackets(words []string) (picked []packet, all bool) {
 	which := "next"
 	if len(words) > 0 && slices.Contains([]string{"next", "last", "all"}, words[0]) {
 		which, words = words[0], words[1:]
@@ -48,8 +50,8 @@ func (p *player) pick(words []string) (picked []packet, all bool) {
 		kind, words = words[0], words[1:]
 	}
 	var there []string
-	for _, q := range p.flying(p.links(words)) {
-		if there = append(there, q.kind+" "+p.way(q)); kind == "" || q.kind == kind {
+	for _, q := range p.packetsInFlight(p.parseLinks(words)) {
+		if there = append(there, q.kind+" "+p.linkName(q)); kind == "" || q.kind == kind {
 			picked = append(picked, q)
 		}
 	}
@@ -64,16 +66,18 @@ func (p *player) pick(words []string) (picked []packet, all bool) {
 	return picked, which == "all"
 }
 
-func (p *player) way(q packet) string { return p.name(q.from) + "→" + p.name(q.to) }
+// linkName returns the link of a packet in the form "n1→n2".
+func (p *player) linkName(q packet) string { return p.name(q.from) + "→" + p.name(q.to) }
 
-// isLinks reports whether words name links.
+// isLinks reports whether words begins with a description of links instead of a message type.
 func isLinks(words []string) bool {
 	return strings.ContainsAny(words[0], "→↔") ||
 		len(words) > 1 && slices.Contains([]string{"from", "to", "around"}, words[0])
 }
 
-// links reads LINKS; an empty list means all.
-func (p *player) links(words []string) (pairs []network.Pair) {
+// parseLinks parses links such as "n1→n2", "n1↔n2", "from n1", "to n1" or "around n1". Without
+// words it returns all links.
+func (p *player) parseLinks(words []string) (pairs []network.Pair) {
 	n := len(p.sim.World.Nodes)
 	if len(words) == 0 {
 		return network.All(n)
@@ -107,29 +111,31 @@ func (p *player) links(words []string) (pairs []network.Pair) {
 	return pairs
 }
 
-// move makes a choice about a packet.
-func (p *player) move(kind sim.Kind, q packet) (done bool) {
-	p.moved = q
-	defer func() { p.moved = packet{} }()
+// applyToPacket delivers, drops or duplicates a packet, depending on kind, and reports whether that
+// was possible.
+func (p *player) applyToPacket(kind sim.Kind, q packet) (done bool) {
+	p.currentPacket = q
+	defer func() { p.currentPacket = packet{} }()
 	return p.choose(sim.Choice{Kind: kind, Node: q.from, Peer: q.to, ID: q.id})
 }
 
-// handle returns the command that makes a choice about the packets that its words name.
-func (p *player) handle(kind sim.Kind) func([]string) {
+// packetCommand returns a command that delivers, drops or duplicates the packets that its words
+// select, depending on kind.
+func (p *player) packetCommand(kind sim.Kind) func([]string) {
 	return func(words []string) {
-		picked, all := p.pick(words)
+		picked, all := p.selectPackets(words)
 		moved := false
 		for _, q := range picked {
-			moved = !(all && p.sim.Held(q.from, q.to)) && p.move(kind, q) || moved
+			moved = !(all && p.sim.Held(q.from, q.to)) && p.applyToPacket(kind, q) || moved
 		}
 		if !moved {
-			fail("%s", p.stuck(kind, picked[0]))
+			fail("%s", p.whyStuck(kind, picked[0]))
 		}
 	}
 }
 
-// stuck says why a packet cannot be moved that way.
-func (p *player) stuck(kind sim.Kind, q packet) string {
+// whyStuck explains why a packet cannot be delivered, dropped or duplicated.
+func (p *player) whyStuck(kind sim.Kind, q packet) string {
 	link := p.sim.World.Network.Link(q.from, q.to)
 	at, flying := link.Index(q.id)
 	switch {
@@ -138,33 +144,35 @@ func (p *player) stuck(kind sim.Kind, q packet) string {
 	case kind != sim.Deliver && link.Kind == protocols.Stream:
 		return "a stream neither loses nor doubles a packet: break it"
 	case p.sim.Held(q.from, q.to):
-		return p.way(q) + " is held"
-	case p.cell(q.to).Paused:
+		return p.linkName(q) + " is held"
+	case p.machine(q.to).Paused:
 		return p.name(q.to) + " is paused"
 	case at > 0 && link.Kind == protocols.Stream:
-		return fmt.Sprintf("on the stream %s %s comes before it", p.way(q), p.flying([]network.Pair{{From: q.from, To: q.to}})[0].kind)
+		return fmt.Sprintf("on the stream %s %s comes before it", p.linkName(q), p.packetsInFlight([]network.Pair{{From: q.from, To: q.to}})[0].kind)
 	case !p.sim.World.Network.Reachable(q.from, q.to):
-		return p.way(q) + " is cut"
+		return p.linkName(q) + " is cut"
 	}
 	return "that is not possible"
 }
 
-func (p *player) hold(words []string)    { p.sim.Hold(p.links(words)) }
-func (p *player) release(words []string) { p.sim.Release(p.links(words)) }
+func (p *player) hold(words []string)    { p.sim.Hold(p.parseLinks(words)) }
+func (p *player) release(words []string) { p.sim.Release(p.parseLinks(words)) }
 
+// cut executes "cut LINKS".
 func (p *player) cut(words []string) {
 	if len(words) == 0 {
 		fail("name the links to cut")
 	}
-	p.cutAll(p.links(words))
+	p.cutLinks(p.parseLinks(words))
 }
 
-func (p *player) cutAll(pairs []network.Pair) {
+// cutLinks injects a new partition of the given links.
+func (p *player) cutLinks(pairs []network.Pair) {
 	p.cuts++
 	p.injectFault(sim.Fault{Kind: sim.CutLinks, Cut: fmt.Sprintf("cut %d", p.cuts), Pairs: pairs})
 }
 
-// split: n1 n2 | n3 n4 n5.
+// split executes a command such as "split n1 n2 | n3 n4 n5".
 func (p *player) split(words []string) {
 	var groups [][]protocols.NodeID
 	for names := range strings.SplitSeq(strings.Join(words, " "), "|") {
@@ -173,23 +181,24 @@ func (p *player) split(words []string) {
 	if len(groups) < 2 {
 		fail("write the groups with | between them")
 	}
-	p.cutAll(network.Split(groups...))
+	p.cutLinks(network.Split(groups...))
 }
 
+// heal executes "heal [LINKS]". Without links it heals all partitions.
 func (p *player) heal(words []string) {
 	f := sim.Fault{Kind: sim.HealLinks}
 	if len(words) > 0 {
-		f.Pairs = p.links(words)
+		f.Pairs = p.parseLinks(words)
 	}
 	p.injectFault(f)
 }
 
-// breakStream: n1↔n2.
+// breakStream executes "break n1↔n2".
 func (p *player) breakStream(words []string) {
 	if len(words) != 1 {
 		fail(`write "break n1↔n2"`)
 	}
-	pair := p.links(words)[0]
+	pair := p.parseLinks(words)[0]
 	if !p.choose(sim.Choice{Kind: sim.Break, Node: pair.From, Peer: pair.To}) {
 		fail("there is no stream between them")
 	}

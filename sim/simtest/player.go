@@ -12,75 +12,85 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// player plays one story.
+// player executes one script on a simulator and collects the output.
 type player struct {
 	setup    sim.Setup
 	seed     uint64
 	sim      *sim.Simulator
-	text     strings.Builder
+	text     strings.Builder // the output so far
 	narrator *narrate.Narrator
-	// brief: only the notes and answers of steps are shown. asked is what a line asked for,
-	// "" if nothing.
+	// brief limits the output of steps to notes and replies.
 	brief bool
-	asked string
-	// muted: nothing is told.
+	// verbosity is the current line's prefix "closely" or "quietly", or "" if it has none.
+	verbosity string
+	// muted suppresses all output.
 	muted bool
-	// notes and sent are what nodes noted and sent since the start or the last
-	// "from here on"; answers is what each client was last told.
-	notes   []noted
-	sent    []packet
+	// notes holds the notes since the start or since the last "from here on".
+	notes []nodeNote
+	// sent holds the messages sent in the same period.
+	sent []packet
+	// answers holds the last reply to each client, as the output shows it.
 	answers map[protocols.ClientID]string
-	// copies are the latest copies made of disks.
+	// copies holds the latest copy that "copy disk" made of each node's disk.
 	copies map[protocols.NodeID]protocols.Disk
-	// moved is the packet that is being moved by hand, if its kind is not "".
-	moved packet
-	cuts  int
-	count struct{ delivered, lost, forces int }
+	// currentPacket is the packet that a command is acting on. Its kind is "" if there is none.
+	currentPacket packet
+	// cuts counts the partitions so far, to give each a unique name.
+	cuts int
+	// count holds the totals for the summary that the command run prints.
+	count struct{ delivered, lost, fsyncs int }
 }
 
-// noted is a note that a node made.
-type noted struct {
+// nodeNote is a note together with the node that emitted it.
+type nodeNote struct {
 	node protocols.NodeID
 	note protocols.Note
 }
 
-// problem is an error in a line of a script. Code that finds one throws it, and play
-// catches it, so the code that plays a line needs no error handling.
-type problem struct {
+// scriptError is an error in one line of a script. Commands panic with it and executeScript
+// recovers, so that commands need not return errors.
+type scriptError struct {
 	error
-	unmet bool // an expectation does not hold: the story goes on
+	canContinue bool // An expectation failed, and the script can continue.
 }
 
-func fail(format string, args ...any)  { panic(problem{fmt.Errorf(format, args...), false}) }
-func unmet(format string, args ...any) { panic(problem{fmt.Errorf(format, args...), true}) }
+// fail aborts the whole script with an error.
+func fail(format string, args ...any) { panic(scriptError{fmt.Errorf(format, args...), false}) }
 
+// failExpectation aborts the current line with an error, and lets the script continue.
+func failExpectation(format string, args ...any) {
+	panic(scriptError{fmt.Errorf(format, args...), true})
+}
+
+// must aborts the script if err is not nil.
 func must(err error) {
 	if err != nil {
-		panic(problem{err, false})
+		panic(scriptError{err, false})
 	}
 }
 
-// commands lists the verbs of a script, except client actions.
+// commands returns the script's commands by their first word. Lines that begin with a client's name
+// are handled separately.
 func (p *player) commands() map[string]func(words []string) {
 	return map[string]func([]string){
-		"boot": p.strike(sim.RestartNode, "down"), "restart": p.strike(sim.RestartNode, "down"), "crash": p.crash,
-		"pause": p.strike(sim.PauseNode, "up"), "resume": p.strike(sim.ResumeNode, "paused"),
+		"boot": p.faultCommand(sim.RestartNode, "down"), "restart": p.faultCommand(sim.RestartNode, "down"), "crash": p.crash,
+		"pause": p.faultCommand(sim.PauseNode, "up"), "resume": p.faultCommand(sim.ResumeNode, "paused"),
 		"sync": p.sync, "fire": p.fire, "jump": p.jump,
 		"rot": p.rot, "lose": p.replaceDisk(nil), "copy": p.copyDisk, "restore": p.replaceDisk(p.copies),
 		"hang": p.hangDisk(true), "repair": p.hangDisk(false),
-		"deliver": p.handle(sim.Deliver), "drop": p.handle(sim.Drop), "duplicate": p.handle(sim.Duplicate),
+		"deliver": p.packetCommand(sim.Deliver), "drop": p.packetCommand(sim.Drop), "duplicate": p.packetCommand(sim.Duplicate),
 		"hold": p.hold, "release": p.release, "cut": p.cut, "split": p.split, "heal": p.heal, "break": p.breakStream,
 		"settle": p.settle, "run": p.run, "from": p.fromHere, "expect": p.expect, "each": p.each,
 	}
 }
 
-// catch calls a function, and returns the problem that it throws, nil if none.
-func catch(do func()) (wrong *problem) {
+// catch calls do and returns the scriptError with which it panics, or nil. Other panics propagate.
+func catch(do func()) (failure *scriptError) {
 	defer func() {
 		switch thrown := recover().(type) {
 		case nil:
-		case problem:
-			wrong = &thrown
+		case scriptError:
+			failure = &thrown
 		default:
 			panic(thrown)
 		}
@@ -89,23 +99,23 @@ func catch(do func()) (wrong *problem) {
 	return nil
 }
 
-// perform plays one line of a script.
-func (p *player) perform(text string) {
+// executeLine copies one line of the script to the output and executes it.
+func (p *player) executeLine(text string) {
 	comment := strings.HasPrefix(text, "#")
 	if comment && p.text.Len() > 0 {
-		p.say("")
+		p.printLine("")
 	}
-	if p.say("%s", text); comment {
+	if p.printLine("%s", text); comment {
 		return
 	}
 	words := strings.Fields(strings.NewReplacer("<->", "↔", "->", "→").Replace(text))
-	p.brief, p.asked = false, ""
+	p.brief, p.verbosity = false, ""
 	if first := words[0]; (first == "closely" || first == "quietly") && len(words) > 1 {
-		p.brief, p.asked = first == "quietly", first
+		p.brief, p.verbosity = first == "quietly", first
 		words = words[1:]
 	}
 	if id := p.clientNamed(words[0]); id != 0 {
-		p.clientDoes(id, words[1:])
+		p.clientCommand(id, words[1:])
 	} else if do := p.commands()[words[0]]; do != nil {
 		do(words[1:])
 	} else {
@@ -113,7 +123,8 @@ func (p *player) perform(text string) {
 	}
 }
 
-func (p *player) say(format string, args ...any) {
+// printLine appends a formatted line to the output, unless the player is muted.
+func (p *player) printLine(format string, args ...any) {
 	if !p.muted {
 		fmt.Fprintf(&p.text, format+"\n", args...)
 	}
@@ -121,9 +132,10 @@ func (p *player) say(format string, args ...any) {
 
 func (p *player) name(id protocols.NodeID) string { return p.narrator.NodeName(id) }
 
-func (p *player) cell(id protocols.NodeID) *sim.Machine { return &p.sim.World.Nodes[id-1] }
+// machine returns the simulated machine of a node.
+func (p *player) machine(id protocols.NodeID) *sim.Machine { return &p.sim.World.Nodes[id-1] }
 
-// node returns the node of a name.
+// node returns the ID of the named node, and aborts the script if there is none.
 func (p *player) node(name string) protocols.NodeID {
 	known := p.setup.Names
 	at := slices.Index(known, name)
@@ -133,7 +145,7 @@ func (p *player) node(name string) protocols.NodeID {
 	return protocols.NodeID(at + 1)
 }
 
-// nodes returns the named nodes, or all.
+// nodes returns the IDs of the named nodes, or of every node if the only name is "all".
 func (p *player) nodes(names []string) (ids []protocols.NodeID) {
 	if len(names) == 0 {
 		fail("name the nodes")
@@ -147,23 +159,24 @@ func (p *player) nodes(names []string) (ids []protocols.NodeID) {
 	return ids
 }
 
-// choose makes a choice, and delivers messages between co-located clients and nodes at
-// once.
+// choose applies a scheduling choice and reports whether it was possible. It then delivers pending
+// client requests and replies.
 func (p *player) choose(c sim.Choice) (done bool) {
 	done, err := p.sim.Choose(c)
 	must(err)
-	p.carry()
+	p.deliverClientCalls()
 	return done
 }
 
-// injectFault has a fault strike.
+// injectFault injects a fault and then delivers pending client requests and replies.
 func (p *player) injectFault(f sim.Fault) {
 	must(p.sim.InjectFault(f))
-	p.carry()
+	p.deliverClientCalls()
 }
 
-// carry delivers requests and answers.
-func (p *player) carry() {
+// deliverClientCalls delivers requests and replies between clients and nodes until no more can be
+// delivered. In scripts they have no delay.
+func (p *player) deliverClientCalls() {
 	for again := true; again; {
 		again = false
 		for _, call := range slices.Clone(p.sim.World.Calls) {

@@ -17,7 +17,7 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// newPlayer returns a player with the setup of a story that says nothing about it.
+// newPlayer returns a player with the default setup.
 func newPlayer(protocol protocols.Protocol) *player {
 	p := &player{seed: 1, answers: map[protocols.ClientID]string{}, copies: map[protocols.NodeID]protocols.Disk{}}
 	p.setup = sim.Setup{Protocol: protocol, Tick: 100 * time.Millisecond, Parameters: map[string]string{}, NewStateMachine: kv.Factory(protocol, nil)}
@@ -25,27 +25,27 @@ func newPlayer(protocol protocols.Protocol) *player {
 		p.setup.Parameters[parameter.Name] = parameter.Default
 	}
 	p.narrator = narrate.Of(&p.setup)
-	p.set("nodes: 3")
-	p.set("clients: 3")
+	p.applySetting("nodes: 3")
+	p.applySetting("clients: 3")
 	return p
 }
 
-// set takes one line of a setup.
-func (p *player) set(line string) {
+// applySetting applies one "key: value" line of the part setup.
+func (p *player) applySetting(line string) {
 	key, value, found := strings.Cut(line, ":")
 	_, parameter := p.setup.Parameters[key]
 	switch words := strings.Fields(value); {
 	case !found:
 		fail(`write "key: value"`)
 	case key == "nodes":
-		p.setup.Names = names(words, "n")
+		p.setup.Names = parseNames(words, "n")
 	case key == "members":
 		p.setup.Members = slices.Sorted(slices.Values(p.nodes(words)))
 	case key == "seed":
-		p.seed = uint64(number(strings.TrimSpace(value)))
+		p.seed = uint64(parseNumber(strings.TrimSpace(value)))
 	case key == "clients":
 		p.setup.Clients = nil
-		for i, name := range names(words, "c") {
+		for i, name := range parseNames(words, "c") {
 			p.setup.Clients = append(p.setup.Clients, sim.Client{
 				ID: protocols.ClientID(i + 1), Name: name, Place: 1, Contacts: []protocols.NodeID{1}, Timeout: 10 * time.Second,
 			})
@@ -58,12 +58,13 @@ func (p *player) set(line string) {
 	}
 }
 
-// names reads a number, or names.
-func names(words []string, letter string) []string {
+// parseNames returns the given names or, if words is a single count, that many names of the form
+// prefix1, prefix2, ….
+func parseNames(words []string, prefix string) []string {
 	if n, err := strconv.Atoi(strings.Join(words, " ")); err == nil {
 		words = nil
 		for i := range n {
-			words = append(words, fmt.Sprint(letter, i+1))
+			words = append(words, fmt.Sprint(prefix, i+1))
 		}
 	}
 	if len(words) == 0 || len(slices.Compact(slices.Sorted(slices.Values(words)))) != len(words) {
@@ -72,8 +73,8 @@ func names(words []string, letter string) []string {
 	return words
 }
 
-// begin makes the world of the setup, in which nothing runs yet.
-func (p *player) begin() {
+// startSimulator creates the simulator from the setup. All nodes are still down.
+func (p *player) startSimulator() {
 	var err error
 	p.setup.Codec, err = codec.NewCodec(p.setup.Protocol.Types, kv.Types(), sim.Types())
 	must(err)
@@ -84,7 +85,7 @@ func (p *player) begin() {
 		Seed:        p.seed,
 		Conditions:  func(_, _ protocols.NodeID) network.Conditions { return network.Conditions{Delay: delay} },
 		DiskLatency: func(protocols.NodeID) network.Distribution { return fsync },
-		// A client sits beside whom it asks.
+		// A client is located at the node that it sends its request to.
 		ClientDelay:   network.ConstantDelay(0),
 		StreamTimeout: 15 * time.Second, DialTimeout: 10 * time.Millisecond, AuditEvery: 1,
 	})

@@ -10,17 +10,17 @@ import (
 	"quorumlab/sim"
 )
 
-// settleMax is the number of choices after which settle gives up on a cluster that does not
+// maxSettleSteps is the number of steps after which settle gives up on a cluster that does not
 // quiesce.
-const settleMax = 10_000
+const maxSettleSteps = 10_000
 
-// settle lets all packets arrive and all forces complete, and what follows
-// from them, without a timer.
+// settle executes "settle". It delivers packets and completes fsyncs until none is pending, without
+// firing timers.
 func (p *player) settle(words []string) {
 	if len(words) > 0 {
 		fail("settle stands alone")
 	}
-	for range settleMax {
+	for range maxSettleSteps {
 		if !p.settleOne() {
 			return
 		}
@@ -28,10 +28,11 @@ func (p *player) settle(words []string) {
 	fail("the cluster does not settle: messages keep causing messages")
 }
 
-// settleOne moves the oldest movable packet, or else completes a force.
+// settleOne delivers the oldest deliverable packet or else completes one fsync. It reports whether
+// it did either.
 func (p *player) settleOne() (moved bool) {
-	for _, q := range p.flying(p.links(nil)) {
-		if !p.sim.Held(q.from, q.to) && p.move(sim.Deliver, q) {
+	for _, q := range p.packetsInFlight(p.parseLinks(nil)) {
+		if !p.sim.Held(q.from, q.to) && p.applyToPacket(sim.Deliver, q) {
 			return true
 		}
 	}
@@ -44,29 +45,29 @@ func (p *player) settleOne() (moved bool) {
 	return false
 }
 
-// untilMax is the default time limit of "run until".
-const untilMax = time.Minute
+// defaultRunLimit is the time limit of "run until" without "within".
+const defaultRunLimit = time.Minute
 
-// run lets time pass: DURATION, or until CONDITION [within DURATION].
+// run executes "run DURATION" or "run until CONDITION [within DURATION]".
 func (p *player) run(words []string) {
 	if len(words) == 0 {
 		fail(`write "run DURATION" or "run until CONDITION"`)
 	}
-	p.brief = p.asked != "closely"
-	p.count.delivered, p.count.lost, p.count.forces = 0, 0, 0
+	p.brief = p.verbosity != "closely"
+	p.count.delivered, p.count.lost, p.count.fsyncs = 0, 0, 0
 	start := p.sim.World.Now
 	if words[0] != "until" {
-		_, err := p.sim.RunUntil(start+duration(words), nil)
+		_, err := p.sim.RunUntil(start+parseDuration(words), nil)
 		must(err)
 		p.summarize("")
 		return
 	}
-	limit := untilMax
+	limit := defaultRunLimit
 	words = words[1:]
 	if at := slices.Index(words, "within"); at >= 0 {
-		limit, words = duration(words[at+1:]), words[:at]
+		limit, words = parseDuration(words[at+1:]), words[:at]
 	}
-	holds := p.condition(words)
+	holds := p.parseCondition(words)
 	stopped := holds()
 	if !stopped {
 		var err error
@@ -75,11 +76,12 @@ func (p *player) run(words []string) {
 	}
 	p.summarize(fmt.Sprintf("after %v: ", (p.sim.World.Now - start).Round(time.Millisecond)))
 	if !stopped {
-		fail("it did not come to that within %v", limit)
+		fail("the condition did not become true within %v", limit)
 	}
 }
 
-func duration(words []string) time.Duration {
+// parseDuration parses a positive duration, or aborts the script.
+func parseDuration(words []string) time.Duration {
 	d, err := time.ParseDuration(strings.Join(words, " "))
 	if err != nil || d <= 0 {
 		fail("%q is not a duration", strings.Join(words, " "))
@@ -87,17 +89,19 @@ func duration(words []string) time.Duration {
 	return d
 }
 
+// summarize prints the numbers of packets and fsyncs during a "run" command, after the prefix when.
 func (p *player) summarize(when string) {
-	p.say("  (%sarrived %d, lost %d, forced %d)", when, p.count.delivered, p.count.lost, p.count.forces)
+	p.printLine("  (%sarrived %d, lost %d, forced %d)", when, p.count.delivered, p.count.lost, p.count.fsyncs)
 }
 
-// condition returns a test of whether the words have since come true.
-func (p *player) condition(words []string) func() bool {
+// parseCondition parses the condition of "run until" and returns a function that evaluates it. A
+// condition on notes counts only notes emitted after this call.
+func (p *player) parseCondition(words []string) func() bool {
 	switch {
 	case len(words) == 0:
 		fail("until what?")
 	case len(words) == 1 && words[0] == "quiet":
-		return p.quiet
+		return p.isQuiet
 	case len(words) == 3 && strings.Join(words[1:], " ") == "is answered":
 		client := p.clientNamed(words[0])
 		if client == 0 {
@@ -110,22 +114,23 @@ func (p *player) condition(words []string) func() bool {
 	}
 	what, at := words, protocols.NodeID(0)
 	if slices.Contains(words, "at") {
-		what, at = p.at(words)
+		what, at = p.cutAtNode(words)
 	}
 	from, phrase := len(p.notes), strings.Join(what, " ")
 	return func() bool { return p.countNotes(from, phrase, at) > 0 }
 }
 
-// quiet reports whether nothing moves but timers.
-func (p *player) quiet() bool {
+// isQuiet reports whether no packet, fsync or client call is pending. Timers and held links do not
+// count.
+func (p *player) isQuiet() bool {
 	w := p.sim.World
-	return !slices.ContainsFunc(p.flying(p.links(nil)), func(q packet) bool { return !p.sim.Held(q.from, q.to) }) &&
+	return !slices.ContainsFunc(p.packetsInFlight(p.parseLinks(nil)), func(q packet) bool { return !p.sim.Held(q.from, q.to) }) &&
 		!slices.ContainsFunc(w.Nodes, func(c sim.Machine) bool { return c.Up && c.Disk.Syncing > 0 }) &&
 		!slices.ContainsFunc(w.Calls, func(c sim.Call) bool { return !c.Waiting || c.Answered })
 }
 
-// countNotes counts the notes that match a kind, a quoted text, or both (the text then
-// unquoted), from a position on; at a node, or anywhere if that is 0.
+// countNotes counts the notes in p.notes[from:] that match phrase, which is a kind, a quoted text,
+// or a kind and an unquoted text. If at is not 0, only notes of that node count.
 func (p *player) countNotes(from int, phrase string, at protocols.NodeID) (n int) {
 	for _, noted := range p.notes[from:] {
 		kind, text := string(noted.note.Kind), noted.note.Text
@@ -136,7 +141,7 @@ func (p *player) countNotes(from int, phrase string, at protocols.NodeID) (n int
 	return n
 }
 
-// fromHere: here on.
+// fromHere executes "from here on", which forgets the notes and messages recorded so far.
 func (p *player) fromHere(words []string) {
 	if strings.Join(words, " ") != "here on" {
 		fail(`write "from here on"`)

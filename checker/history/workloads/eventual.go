@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
-	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
 )
 
@@ -66,7 +66,7 @@ func setChecker(add, field, contents string) func(*checker) {
 			if !c.hasType(add) || c.Outcome == history.Fail {
 				continue
 			}
-			value := external.Canonical(c.request[field])
+			value := maelstrom.CanonicalJSON(c.request[field])
 			if byValue[value] == nil {
 				byValue[value] = &element{value: value, add: c}
 				all = append(all, byValue[value])
@@ -81,7 +81,7 @@ func setChecker(add, field, contents string) func(*checker) {
 				continue
 			}
 			for _, raw := range values {
-				e := byValue[external.Canonical(raw)]
+				e := byValue[maelstrom.CanonicalJSON(raw)]
 				if e == nil || e.add.Invoke > read.Return {
 					ch.reportViolation(read, "maelstrom.unexpected-element", "Value", abbreviate(string(raw)))
 					break

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/history"
-	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
 )
 
@@ -149,7 +149,7 @@ func (kc kafkaChecker) checkSends() {
 		if !c.hasType("send") || c.Outcome == history.Fail {
 			continue
 		}
-		key, e := fromJSON(c.request["key"]).Text, entry{message: external.Canonical(c.request["msg"]), source: c}
+		key, e := fromJSON(c.request["key"]).Text, entry{message: maelstrom.CanonicalJSON(c.request["msg"]), source: c}
 		key = strings.Trim(key, `"`) // A poll's maps have string keys, so use the same form.
 		kc.partition(key).sent[e.message] = true
 		if c.Outcome != history.OK || !kc.decodeReply(c, "offset", &e.offset, "maelstrom.type.integer") {
@@ -174,7 +174,7 @@ func (kc kafkaChecker) checkPolls() (runs []pollBatch) {
 		for _, key := range slices.Sorted(maps.Keys(polled)) {
 			r := pollBatch{key: key, from: requestedOffsets(c)[key]}
 			for _, pair := range polled[key] {
-				e := entry{message: external.Canonical(pair[1]), source: c}
+				e := entry{message: maelstrom.CanonicalJSON(pair[1]), source: c}
 				if json.Unmarshal(pair[0], &e.offset) != nil {
 					kc.reportViolation(c, "maelstrom.kafka.malformed-offset", "Reply", c.DescribeResponse())
 					break

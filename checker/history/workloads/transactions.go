@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/history"
-	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/maelstrom"
 )
 
 const (
@@ -44,7 +44,7 @@ func (m microOperation) isRead() bool { return string(m[0]) == `"r"` }
 // matchesRequest reports whether m, which is from a reply, equals the requested micro-operation,
 // apart from the result of a read.
 func (m microOperation) matchesRequest(requested microOperation) bool {
-	same := func(i int) bool { return external.Canonical(m[i]) == external.Canonical(requested[i]) }
+	same := func(i int) bool { return maelstrom.CanonicalJSON(m[i]) == maelstrom.CanonicalJSON(requested[i]) }
 	return same(0) && same(1) && (m.isRead() || same(2))
 }
 
@@ -53,7 +53,7 @@ func (m microOperation) matchesRequest(requested microOperation) bool {
 // transactions for history.Check.
 func transactionChecker(lists bool) func(*checker) {
 	misshapen := func(m microOperation) bool {
-		value := external.Canonical(m[2])
+		value := maelstrom.CanonicalJSON(m[2])
 		return m.isRead() && m[2] != nil && value != "null" && strings.HasPrefix(value, "[") != lists
 	}
 	return func(ch *checker) {

@@ -27,6 +27,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
 )
 
@@ -236,7 +237,7 @@ func (ch *checker) decodeReply(c call, field string, into any, expected string) 
 func checkEcho(ch *checker) {
 	for _, c := range ch.successfulCalls("echo") {
 		ch.exercised++
-		if external.Canonical(parseObject(c.Out.Text)["echo"]) != external.Canonical(c.request["echo"]) {
+		if maelstrom.CanonicalJSON(parseObject(c.Out.Text)["echo"]) != maelstrom.CanonicalJSON(c.request["echo"]) {
 			ch.reportViolation(c, "maelstrom.wrong-echo", "Reply", c.DescribeResponse())
 		}
 	}
@@ -250,7 +251,7 @@ func checkUniqueIDs(ch *checker) {
 		if !ch.decodeReply(c, "id", &raw, "maelstrom.type.any") {
 			continue
 		}
-		id := external.Canonical(raw)
+		id := maelstrom.CanonicalJSON(raw)
 		if other, taken := first[id]; taken {
 			ch.reportViolation(c, "maelstrom.duplicate-id", "Value", abbreviate(id), "Earlier", other.describe())
 		} else {
@@ -261,7 +262,7 @@ func checkUniqueIDs(ch *checker) {
 }
 
 // abbreviate shortens a long JSON value for use in an explanation.
-func abbreviate(value string) string { return external.Abridged(value, 60) }
+func abbreviate(value string) string { return maelstrom.Abridge(value, 60) }
 
 // RegisterRequest returns the lin-kv request for a read, write or CAS. It sends texts that are
 // integers as JSON numbers, as Maelstrom does.
@@ -289,7 +290,7 @@ func toJSON(text string) string {
 // fromJSON is the inverse of toJSON. It converts null to the absent value, and keeps any value that
 // toJSON does not produce as JSON text.
 func fromJSON(raw json.RawMessage) history.Value {
-	value, text := external.Canonical(raw), ""
+	value, text := maelstrom.CanonicalJSON(raw), ""
 	switch {
 	case value == "null":
 		return history.Value{}
@@ -320,7 +321,7 @@ func SetRequest(op *history.Operation, request external.Request) {
 func SetResponse(op *history.Operation, answer external.Answer) {
 	switch op.Kind {
 	case history.Request:
-		op.In, op.Out = history.Some(answer.Asked), history.Some(answer.Body)
+		op.In, op.Out = history.Some(answer.Request), history.Some(answer.Body)
 	case history.Read, history.CAS:
 		f := parseObject(answer.Body)
 		failed := string(f["type"]) == `"error"`

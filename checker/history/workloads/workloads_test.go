@@ -31,7 +31,7 @@ func recordedHistory(text string) (h history.History) {
 		case "!":
 			op.Outcome = history.Fail
 		default:
-			SetResponse(&op, external.Answer{Asked: request, Body: "{" + reply + "}"})
+			SetResponse(&op, external.Answer{Request: request, Body: "{" + reply + "}"})
 		}
 		h = append(h, op)
 	}

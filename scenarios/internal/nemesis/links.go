@@ -2,7 +2,6 @@ package nemesis
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"time"
 
@@ -49,22 +48,21 @@ type cutTrigger struct{ *Nemesis }
 
 // Observe schedules the partitions that wait for the message delivered in the step. The time that
 // a partition has waited counts towards its duration.
-func (n cutTrigger) Observe(settings *sim.World, step *sim.Step) {
+func (n cutTrigger) Observe(w *sim.World, step *sim.Step) {
 	received, ok := step.Event.(protocols.Received)
 	if len(n.waitingCuts) == 0 || !ok {
 		return
 	}
-	messageType := reflect.TypeOf(received.Message).Name()
 	n.waitingCuts = slices.DeleteFunc(n.waitingCuts, func(cut waitingCut) bool {
-		waited := settings.Now - cut.since
+		waited := w.Now - cut.since
 		if cut.For > 0 && waited >= cut.For {
 			n.expiredCuts = append(n.expiredCuts, cut)
 			return true
 		}
-		if cut.After != messageType {
+		if !cut.IsTriggeredBy(received.Message, w.Setup().Protocol.Types) {
 			return false
 		}
-		n.schedule(task{at: settings.Now, do: func() error {
+		n.schedule(task{at: w.Now, do: func() error {
 			return n.partition(spec.Partition{Cut: cut.Cut, For: max(cut.For-waited, 0)})
 		}})
 		n.cutIsDue = true

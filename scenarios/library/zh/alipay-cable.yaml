@@ -1,6 +1,6 @@
 # The narration of alipay-cable in Chinese, by the English line.
 title: "两个数据中心之间的光缆断了：有没有第三个站点"
-about: "2015 年 5 月，杭州的道路施工挖断了支付宝使用的光缆，许多用户约两小时无法付款。讲义把它当作 CP 的例子：涉及钱的时候，宁可停下也不能出错。两个数据中心分量相同时，断开后哪边都没有多数派，两边都停下。第三个地点的见证者可以打破平局：多一票的一边经过短暂选举后继续服务。两种情况都不丢数据。今天的支付系统就是这样建的。支付宝自己的数据库 OceanBase 把副本放在三个或更多地点，用 Paxos 达成一致。"
+about: "2015 年 5 月，杭州的道路施工挖断了支付宝使用的光缆，许多用户约两小时无法付款。人们常把它当作 CP 的例子：涉及钱的时候，宁可停下也不能出错。两个数据中心分量相同时，断开后哪边都没有多数派，两边都停下。第三个地点的见证者可以打破平局：多一票的一边经过短暂选举后继续服务。两种情况都不丢数据。今天的支付系统就是这样建的。支付宝自己的数据库 OceanBase 把副本放在三个或更多地点，用 Paxos 达成一致。"
 run two-centres: "两个数据中心，各有两台服务器"
 run witness: "同样的两个数据中心，加上第三个地点的见证者"
 "Two data centres, east and west, have two servers each. A payment counts once three of the four servers have it.":

@@ -1,6 +1,6 @@
 # The narration of called-cp in Chinese, by the English line.
 title: "Redis 和 ZooKeeper 都叫 CP，但各自放弃了 C 的不同部分"
-about: "讲义把 Redis、HBase 和 ZooKeeper 归为牺牲可用性换取一致性的系统。Redis 在副本收到之前就确认写入：如果主节点随后出故障，已确认的写入就会丢失。这不是 C。ZooKeeper 不丢写入，但服务器用自己的副本回答读请求，而远处观察者的副本是旧的。每个客户端按顺序看到所有写入（会话保证成立），读到的却可能是旧值（不是线性一致的）。需要最新值的客户端要先请求 sync。这些系统都还在使用。如果不做 sync 也要线性一致的读，今天的选择是 etcd。HBase 见 paused-owners：它能承诺什么，取决于谁被隔离。"
+about: "人们常把 Redis、HBase 和 ZooKeeper 归为牺牲可用性换取一致性的系统。Redis 在副本收到之前就确认写入：如果主节点随后出故障，已确认的写入就会丢失。这不是 C。ZooKeeper 不丢写入，但服务器用自己的副本回答读请求，而远处观察者的副本是旧的。每个客户端按顺序看到所有写入（会话保证成立），读到的却可能是旧值（不是线性一致的）。需要最新值的客户端要先请求 sync。这些系统都还在使用。如果不做 sync 也要线性一致的读，今天的选择是 etcd。HBase 见 paused-owners：它能承诺什么，取决于谁被隔离。"
 run redis: "主节点先确认，后复制"
 run sentinel: "网络分区，Redis Sentinel 提升另一个主节点"
 run zookeeper: "不丢写入，但观察者用自己的副本回答"

@@ -22,7 +22,7 @@ run fail-over: "数据库发生故障转移"
   "两人都回来了。下一个拿到锁的是谁？"
 "Nobody, ever. The row is still there, and its owner no longer knows that it was its own. Somebody has to delete it by hand.":
   "谁也拿不到，永远拿不到。那一行还在，而它的主人已经不记得那是自己的。只能由人动手删掉。"
-"Now the lock expires when its owner gives no sign of life for two seconds.":
+"Now the lock expires when its owner sends no heartbeat for two seconds.":
   "现在，主人两秒钟没有动静，锁就失效。"
 "Both have crashed again, and are back. Who gets the lock now?":
   "两人又崩溃过一次，现在都回来了。这回谁拿到锁？"

@@ -1,6 +1,6 @@
 # The narration of one-application in Chinese, by the English line.
 title: "同一个应用：先放一台服务器，再放三台"
-about: "讲义从一台服务器上的一个应用讲起，到多台服务器上的多个服务结束。第二步带来了什么？这里，同样的客户端做同样的工作，同一台服务器宕机六秒。只有一台服务器时，它宕机多久，服务就中断多久。有三台复制数据的服务器时，客户端转向下一台，几乎察觉不到。今天这叫单体和微服务。光是服务多并没有用：只跑在一台服务器上的服务，仍然是单点故障。"
+about: "系统往往从一台服务器上的一个应用起步，最终变成多台服务器上的多个服务。第二步带来了什么？这里，同样的客户端做同样的工作，同一台服务器宕机六秒。只有一台服务器时，它宕机多久，服务就中断多久。有三台复制数据的服务器时，客户端转向下一台，几乎察觉不到。今天这叫单体和微服务。光是服务多并没有用：只跑在一台服务器上的服务，仍然是单点故障。"
 run one-server: "一台服务器运行应用并保存数据"
 run three-servers: "三台服务器运行应用，每台都保存数据"
 "n1 runs the whole application. Two clients read and write the keys k1 and k2. The table shows their values: labels such as 2.0.5, a new one for each write. Whenever a word is new to you, i explains it.":

@@ -1,6 +1,6 @@
 # The narration of out-of-base in Chinese, by the English line.
 title: "2PC、3PC、Paxos 和 Zab 来自 BASE 吗？"
-about: "讲义是这么说的。BASE 指基本可用、软状态、最终一致。要检验这个说法，就把一个节点与另外两个隔开，看每种协议在那里怎么做。如果是 BASE，这个节点会尽力回答，差异以后再解决。没有一种协议这样做。2PC（1978）比 BASE 这个词（1997）早二十年，而且四种协议都宁可放弃可用性，也不放弃一致性。真正源于 BASE 的是 Dynamo 和 Cassandra（见 quorum-sloppy），在事务方面则是 TCC 和 saga（见 tcc 和 transfer）。"
+about: "有些入门材料是这么说的。BASE 指基本可用、软状态、最终一致。要检验这个说法，就把一个节点与另外两个隔开，看每种协议在那里怎么做。如果是 BASE，这个节点会尽力回答，差异以后再解决。没有一种协议这样做。2PC（1978）比 BASE 这个词（1997）早二十年，而且四种协议都宁可放弃可用性，也不放弃一致性。真正源于 BASE 的是 Dynamo 和 Cassandra（见 quorum-sloppy），在事务方面则是 TCC 和 saga（见 tcc 和 transfer）。"
 run two-phase: "两阶段提交"
 run three-phase: "三阶段提交，由法定人数替沉默的节点作决定"
 run paxos: "每笔转账占 Multi-Paxos 的一个槽位"

@@ -1,6 +1,6 @@
 # The narration of sharded-jobs in Chinese, by the English line.
 title: "四个分片、三个工作者，其中一个与服务断开了"
-about: "ElasticJob 把任务分成若干分片，由 ZooKeeper 记录哪个工作节点负责哪个分片。讲义最后说，ZooKeeper 解决了数据一致性问题。对 ZooKeeper 里的数据确实如此：与它断开的工作节点在那里失去自己的分片。但工作节点并未察觉，它做完手头的分片，写入一个它仍然连得上的数据库。"
+about: "ElasticJob 把任务分成若干分片，由 ZooKeeper 记录哪个工作节点负责哪个分片。常有人说，ZooKeeper 解决了数据一致性问题。对 ZooKeeper 里的数据确实如此：与它断开的工作节点在那里失去自己的分片。但工作节点并未察觉，它做完手头的分片，写入一个它仍然连得上的数据库。"
 run repeated: "数据库接受所有写入"
 run fenced: "每次运行的每个分片，数据库只接受一次"
 "Every two seconds four shards are due. Each free worker takes the next one.":

@@ -11,8 +11,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// scribe is a small protocol: a node that is asked writes the command to its
-// disk, and then tells the others, who apply it, and answers.
+// scribe is a node of a minimal test protocol. It writes each request to its disk, then sends the
+// command to the other nodes, which apply it, and replies to the client.
 type scribe struct {
 	Self    protocols.NodeID
 	Nodes   []protocols.NodeID
@@ -54,7 +54,7 @@ func (s *scribe) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 		for _, asked := range s.Waiting {
 			result := s.Store.Apply(asked.Command)
 			out.Note(protocols.Note{Kind: protocols.Delivered, Slot: s.Mark, Value: asked.Command})
-			s.tell(copyOf{s.Self, asked.Command}, out)
+			s.broadcast(copyOf{s.Self, asked.Command}, out)
 			out.Reply(asked.Client, asked.Request, result)
 		}
 		s.Waiting = nil
@@ -66,12 +66,12 @@ func (s *scribe) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 			s.Beats[fmt.Sprint(e.From)] += m.Number
 		}
 	case protocols.TimerFired:
-		s.tell(beat{1}, out)
+		s.broadcast(beat{1}, out)
 		out.SetTimer(e.Timer, time.Second, time.Second)
 	}
 }
 
-func (s *scribe) tell(m protocols.Message, out *protocols.Effects) {
+func (s *scribe) broadcast(m protocols.Message, out *protocols.Effects) {
 	for _, id := range s.Nodes {
 		if id != s.Self {
 			out.Send(id, m)
@@ -95,19 +95,19 @@ func scribes(links protocols.LinkKind) protocols.Protocol {
 	}
 }
 
-// tell plays a script and returns its golden text; it must have no problems.
-func tell(t *testing.T, s protocols.Protocol, setup, script string) string {
+// outputOf plays a script and returns its golden text; it must have no problems.
+func outputOf(t *testing.T, s protocols.Protocol, setup, script string) string {
 	t.Helper()
-	told, problems := check(s, "test", []byte("Prose.\n-- setup --\n"+setup+"-- script --\n"+script), true)
+	updated, problems := checkScript(s, "test", []byte("Prose.\n-- setup --\n"+setup+"-- script --\n"+script), true)
 	for _, problem := range problems {
 		t.Error(problem)
 	}
-	_, text, _ := strings.Cut(string(told), "-- output --\n")
+	_, text, _ := strings.Cut(string(updated), "-- output --\n")
 	return text
 }
 
-func TestAStoryReadsLikeProse(t *testing.T) {
-	got := tell(t, scribes(protocols.Datagram), "nodes: 2\n", `
+func TestOutputNarratesEveryStep(t *testing.T) {
+	got := outputOf(t, scribes(protocols.Datagram), "nodes: 2\n", `
 boot n1 n2
 # A write.
 c1 asks n1: put x 1
@@ -144,8 +144,7 @@ crash n1
 	}
 }
 
-// TestScripts: the commands do what they say; that is what their expectations
-// are for.
+// TestScripts runs one script per command. The expectations in each script check the effect.
 func TestScripts(t *testing.T) {
 	for name, c := range map[string]struct {
 		links         protocols.LinkKind
@@ -174,7 +173,7 @@ boot all
 each c2 to c20 asks n1: add x 2
 expect n1 n2 n3 hold x = 38
 expect c20 got ok`},
-		"a crash keeps what it is told to": {protocols.Stream, "", `
+		"a crash keeps the given writes": {protocols.Stream, "", `
 boot n1
 c1 asks n1 then n2: put x 1
 c2 asks n1: put y 2
@@ -253,13 +252,13 @@ expect c2 got not done, there was nothing
 expect n1 n3 agree`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			tell(t, scribes(c.links), c.setup, c.script)
+			outputOf(t, scribes(c.links), c.setup, c.script)
 		})
 	}
 }
 
-// TestWhatIsWrongIsSaid: where, what and, where there is one, a hint.
-func TestWhatIsWrongIsSaid(t *testing.T) {
+// TestErrorsInScripts checks the position, message and hint of the error for an invalid script.
+func TestErrorsInScripts(t *testing.T) {
 	for _, c := range []struct{ setup, script, want string }{
 		{"", "boot n1\ncrash n2", `test:5: "crash n2": n2 is down already`},
 		{"", "boot n4", "no node \"n4\""},
@@ -282,44 +281,44 @@ func TestWhatIsWrongIsSaid(t *testing.T) {
 		{"", "boot n1\ndeliver beat n1→n2", "no such packet is in flight: there is nothing"},
 		{"", "boot n1 n2\nc1 asks n1: put x 1\nfire beat at n1\nsync n1\ndeliver copyOf n1→n2", "on the stream n1→n2 beat comes before it"},
 		{"", "boot n1 n2\nhold\nfire beat at n1\ndeliver all", "n1→n2 is held"},
-		{"", "boot n1\nsync n1", "nothing is being forced at n1"},
-		{"", "boot n1\nrun until leading at n1 within 3s", "it did not come to that within 3s"},
+		{"", "boot n1\nsync n1", "no fsync is pending at n1"},
+		{"", "boot n1\nrun until leading at n1 within 3s", "the condition did not become true within 3s"},
 		{"", "boot n1\nc1 asks n1: putt x 1", `a client cannot ask to "putt": did you mean "put"?`},
-		{"", "boot n1\nc1 gives up", "c1 waits for nothing"},
-		{"", "boot n1\neach c2 to c1 asks n1: get x", "no clients in their order"},
+		{"", "boot n1\nc1 gives up", "c1 has no pending request"},
+		{"", "boot n1\neach c2 to c1 asks n1: get x", "not a range of clients"},
 		{"", "boot n1\neach c1 asks n1: get x", "each CLIENT to CLIENT"},
 		{"", "boot n1\nc1 asks n1: put x 1\nc1 asks n1: put x 2", "c1 still waits for its answer"},
 		{"", "", "there is no script"},
 	} {
 		content := "Prose.\n-- setup --\n" + c.setup + "-- script --\n" + c.script + "\n"
-		_, problems := check(scribes(protocols.Stream), "test", []byte(content), true)
+		_, problems := checkScript(scribes(protocols.Stream), "test", []byte(content), true)
 		if len(problems) != 1 || !strings.Contains(problems[0].Error(), c.want) {
 			t.Errorf("%s%s: says %v, want %q", c.setup, c.script, problems, c.want)
 		}
 	}
 }
 
-func TestAGoldenTextMustBeEqual(t *testing.T) {
+func TestOutputMustMatchTheFile(t *testing.T) {
 	s := scribes(protocols.Stream)
 	script := "Prose.\n-- script --\nboot n1\n-- output --\n"
-	told, problems := check(s, "test", []byte(script), true)
+	updated, problems := checkScript(s, "test", []byte(script), true)
 	if len(problems) > 0 {
 		t.Fatal(problems)
 	}
-	if _, problems = check(s, "test", told, false); len(problems) > 0 {
+	if _, problems = checkScript(s, "test", updated, false); len(problems) > 0 {
 		t.Errorf("what was written is not accepted: %v", problems)
 	}
-	spoilt := strings.Replace(string(told), "now scribe", "now scribbler", 1)
-	if _, problems = check(s, "test", []byte(spoilt), false); len(problems) != 1 ||
+	spoilt := strings.Replace(string(updated), "now scribe", "now scribbler", 1)
+	if _, problems = checkScript(s, "test", []byte(spoilt), false); len(problems) != 1 ||
 		!strings.Contains(problems[0].Error(), "-    is now scribbler") {
 		t.Errorf("another text is accepted: %v", problems)
 	}
-	if _, problems = check(s, "test", []byte("-- script --\nboot n1\n"), true); len(problems) != 1 {
-		t.Errorf("a story without prose is accepted")
+	if _, problems = checkScript(s, "test", []byte("-- script --\nboot n1\n"), true); len(problems) != 1 {
+		t.Errorf("a script without a comment is accepted")
 	}
 }
 
-func TestAStoryIsPlayedTwice(t *testing.T) {
+func TestNondeterminismIsDetected(t *testing.T) {
 	made := 0
 	s := scribes(protocols.Stream)
 	newNode := s.New
@@ -329,8 +328,8 @@ func TestAStoryIsPlayedTwice(t *testing.T) {
 		made++
 		return n, err
 	}
-	_, problems := check(s, "test", []byte("Prose.\n-- script --\nboot n1\n"), true)
-	if len(problems) != 1 || !strings.Contains(problems[0].Error(), "played again the story differs") {
+	_, problems := checkScript(s, "test", []byte("Prose.\n-- script --\nboot n1\n"), true)
+	if len(problems) != 1 || !strings.Contains(problems[0].Error(), "two runs of the script differ") {
 		t.Errorf("a protocol that is not deterministic passes: %v", problems)
 	}
 }

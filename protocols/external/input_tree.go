@@ -1,0 +1,127 @@
+package external
+
+import (
+	"slices"
+	"strings"
+
+	"quorumlab/protocols/external/maelstrom"
+)
+
+// inputTree records every sequence of inputs that a node and its clones have given to their
+// program, with the outputs. At most one process per tree is running.
+type inputTree struct {
+	program Program
+	seed    uint64
+	root    recordedStep
+	process Process       // nil if no process is running
+	at      *recordedStep // the last step that process executed
+}
+
+// recordedStep is one step of a process in an inputTree. The inputs on its path from the root
+// determine the state of the process.
+type recordedStep struct {
+	parent   *recordedStep
+	children []*recordedStep
+	input    Input
+	output   Output // without Stderr
+	log      []string
+}
+
+// treePosition identifies the state of a node's process as a step in one of the cluster's input
+// trees.
+type treePosition struct {
+	cluster *Cluster
+	at      *recordedStep
+}
+
+// step returns the child of from for the given input. It runs the program only if that child is not
+// recorded yet.
+func (h *inputTree) step(from *recordedStep, input Input) *recordedStep {
+	for _, known := range from.children {
+		if known.input == input {
+			return known
+		}
+	}
+	if h.process == nil || h.at != from {
+		h.replay(from, input)
+	}
+	next := &recordedStep{parent: from, input: input, output: h.process.Step(input)}
+	next.log, next.output.Stderr = excerpt(next.output.Stderr), ""
+	from.children, h.at = append(from.children, next), next
+	if next.output.Failure != "" {
+		h.stop()
+	}
+	return next
+}
+
+// replay starts a new process and repeats the inputs on the path to the step to. nextInput is the
+// input that will follow; its clock seeds the process if the path is empty.
+func (h *inputTree) replay(to *recordedStep, nextInput Input) {
+	h.stop()
+	first := nextInput
+	var path []*recordedStep
+	for m := to; m.parent != nil; m = m.parent {
+		path, first = append(path, m), m.input
+	}
+	// Mix in the start time, so that a restarted node draws different random numbers.
+	h.process = h.program.Start(splitMix64(h.seed + uint64(first.Clock)))
+	for _, m := range slices.Backward(path) {
+		if failure := h.process.Step(m.input).Failure; failure != "" {
+			h.stop()
+			h.process = failedProcess(failure) // Only a nondeterministic program can fail during a replay.
+			return
+		}
+	}
+}
+
+// stop ends the running process, if there is one.
+func (h *inputTree) stop() {
+	if h.process != nil {
+		h.process.Stop()
+	}
+	h.process = nil
+}
+
+// failedProcess is a Process whose every step returns this string as its Failure.
+type failedProcess string
+
+func (f failedProcess) Step(Input) Output { return Output{Failure: string(f)} }
+func (failedProcess) Stop()               {}
+
+// These constants limit the log that is kept for one step, in lines and in bytes per line.
+const (
+	maxLogLines     = 40
+	maxLogLineBytes = 240
+)
+
+// excerpt splits a log into non-empty lines, and drops the middle if there are more than
+// maxLogLines.
+func excerpt(log string) []string {
+	var lines []string
+	for line := range strings.Lines(log) {
+		if line = strings.TrimSpace(line); line != "" {
+			lines = append(lines, line)
+		}
+	}
+	if len(lines) > maxLogLines {
+		lines = slices.Concat(lines[:maxLogLines/2], []string{"…"}, lines[len(lines)-maxLogLines/2:])
+	}
+	for i := range lines {
+		lines[i] = strings.Clone(maelstrom.Abridge(lines[i], maxLogLineBytes)) // Cloning releases the memory of the full log.
+	}
+	return lines
+}
+
+// crashMessage returns the part of a non-empty log that best explains why the program ended: the
+// message of a Go or Rust panic, or else the last line.
+func crashMessage(log []string) string {
+	for i, line := range log {
+		switch {
+		case strings.Contains(line, "panicked at") && i+1 < len(log): // Rust has the message on the next line
+			return line + " " + log[i+1]
+		case strings.HasPrefix(line, "panic: "), strings.HasPrefix(line, "fatal error: "):
+			return line
+		}
+	}
+	return log[len(log)-1]
+}

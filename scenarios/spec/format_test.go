@@ -1,0 +1,65 @@
+package spec
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+
+	"quorumlab/protocols"
+)
+
+// fieldsWithoutKey lists, by struct, the fields that have no YAML key of their own. They are
+// either written by a hand-written encode method or are not part of a document.
+var fieldsWithoutKey = map[string][]string{
+	"Run":       {"Name", "Program", "Expect", "Sometimes", "Required", "Unchecked", "Episodic"},
+	"Links":     {"Default"},
+	"Client":    {"ID", "Nodes", "Outside"},
+	"Entry":     {"Action"},
+	"Operation": {"Kind", "Key", "Value", "Expect", "Absent", "To", "Amount", "Lists", "AlsoRead", "Body"},
+	"Partition": {"Every"},
+	"flap":      {"After"},
+
+	"Expectation": {"Properties"},
+}
+
+// TestEveryFieldHasAnExplicitKey protects the format of traces, which embed a scenario. The encoder
+// never derives a key from a field's name, so it would silently drop a new field without a tag.
+func TestEveryFieldHasAnExplicitKey(t *testing.T) {
+	var check func(typ reflect.Type)
+	check = func(typ reflect.Type) {
+		switch typ.Kind() {
+		case reflect.Pointer, reflect.Slice, reflect.Map:
+			check(typ.Elem())
+		case reflect.Struct:
+			if len(appendFields(nil, typ, nil)) == 0 {
+				return // The type has a syntax of its own, which TestRenderEverything covers.
+			}
+			for i := range typ.NumField() {
+				f := typ.Field(i)
+				if f.Tag.Get("yaml") == "" && !f.Anonymous && !slices.Contains(fieldsWithoutKey[typ.Name()], f.Name) {
+					t.Errorf("%s.%s has no yaml tag", typ.Name(), f.Name)
+				}
+				check(f.Type)
+			}
+		}
+	}
+	for _, value := range []any{document{}, clientForm{}, pairForm{}, cutForm{}, distributionForm{}} {
+		check(reflect.TypeOf(value))
+	}
+	for _, f := range slices.Concat(entryForms, operationForms, listStepForms, conditionForms) {
+		check(reflect.TypeOf(f.fields))
+	}
+}
+
+func TestPartitionsUseStableMessageNames(t *testing.T) {
+	type renamedInGo struct{}
+	protocol := protocols.Protocol{Types: protocols.Types{"mine.Vote": renamedInGo{}}}
+	if got := MessageNames(protocol); !slices.Equal(got, []string{"Vote"}) {
+		t.Errorf("MessageNames = %q, want Vote", got)
+	}
+	for after, want := range map[string]bool{"Vote": true, "renamedInGo": false} {
+		if got := (Partition{After: after}).IsTriggeredBy(renamedInGo{}, protocol.Types); got != want {
+			t.Errorf("after: %s: IsTriggeredBy = %v, want %v", after, got, want)
+		}
+	}
+}

@@ -1,0 +1,118 @@
+package spec
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// The exported types of this package define the scenario language. A field with the tag
+// `yaml:"key"` is a key of the document. Its comment becomes the key's description in the JSON
+// Schema, with the key in place of the leading field name, so it is written for scenario authors.
+// The decoder and the encoder also follow these tags:
+//
+//   - `yaml:"key,omitempty"` makes the encoder omit the key if the field is zero.
+//   - `jsonschema:"required"` makes the key mandatory.
+//   - `as:"…"` selects the syntax of the value.
+//   - `above0:"a tick"` rejects zero. The text names the value in the error message.
+//
+// Where the keys of the document differ from the fields of the Go type, a separate struct, called
+// a form, declares the keys. See form and forEachFormField.
+
+// These are values of the tag `as`. The tag may also hold a key of numberSyntaxes, or the allowed
+// words joined by |. Without the tag, a string is any scalar, a bool is true or false, and a number
+// follows defaultSyntax.
+const (
+	asName    = "name"    // a string that matches namePattern
+	asInstant = "instant" // a time no later than the end of the run
+	asSeveral = "several" // a list, or a single item in place of the list
+	asEach    = "each"    // like asSeveral, but each item yields its own timeline entry
+)
+
+// field holds the parsed tags of a struct field that is a key of the document.
+type field struct {
+	key      string
+	index    []int
+	syntax   string // of the tag `as`
+	above0   string
+	required bool
+	optional bool // omitempty
+}
+
+// fieldCache holds the tagged fields of each struct type, in declaration order.
+type fieldCache map[reflect.Type][]field
+
+// fields returns the tagged fields of the struct type t.
+func (n fieldCache) fields(t reflect.Type) []field {
+	fields, known := n[t]
+	if !known {
+		fields = appendFields(nil, t, nil)
+		n[t] = fields
+	}
+	return fields
+}
+
+// appendFields appends the tagged fields of the struct type t, whose index path is within. It
+// includes the fields of untagged embedded structs, except those whose key is already present.
+func appendFields(fields []field, t reflect.Type, within []int) []field {
+	for i := range t.NumField() {
+		f, index := t.Field(i), append(slices.Clone(within), i)
+		key, options, _ := strings.Cut(f.Tag.Get("yaml"), ",")
+		switch {
+		case key == "" && f.Anonymous:
+			fields = appendFields(fields, f.Type, index)
+		case key != "" && !slices.ContainsFunc(fields, func(other field) bool { return other.key == key }):
+			fields = append(fields, field{
+				key: key, index: index, syntax: f.Tag.Get("as"), above0: f.Tag.Get("above0"),
+				required: f.Tag.Get("jsonschema") == "required", optional: options == "omitempty",
+			})
+		}
+	}
+	return fields
+}
+
+// keys returns the YAML keys of the structs that parts point to.
+func (n fieldCache) keys(parts ...any) []string {
+	var keys []string
+	for _, part := range parts {
+		for _, f := range n.fields(reflect.TypeOf(part).Elem()) {
+			keys = append(keys, f.key)
+		}
+	}
+	return keys
+}
+
+// form is one variant of a mapping, such as the `crash` variant of a timeline entry. The presence
+// of key selects the variant.
+type form struct {
+	key    string
+	fields any // a struct value that declares the variant's keys and holds their defaults
+}
+
+// new returns a pointer to a fresh copy of the form's struct, with its defaults.
+func (f form) new() any { return pointerTo(f.fields) }
+
+// pointerTo returns a pointer to a copy of value.
+func pointerTo(value any) any {
+	pointer := reflect.New(reflect.TypeOf(value))
+	pointer.Elem().Set(reflect.ValueOf(value))
+	return pointer.Interface()
+}
+
+// forEachFormField calls do with each field of a form and the field of the same name in target.
+// Both formStruct and target are pointers to structs.
+func forEachFormField(formStruct, target any, do func(inForm, inTarget reflect.Value)) {
+	matchFields(reflect.ValueOf(formStruct).Elem(), reflect.ValueOf(target).Elem(), do)
+}
+
+// matchFields calls do with each pair of fields that have the same name in two structs. A field of
+// formStruct that target lacks must be a struct, and its fields are matched in turn.
+func matchFields(formStruct, target reflect.Value, do func(inForm, inTarget reflect.Value)) {
+	for i := range formStruct.NumField() {
+		if f := target.FieldByName(formStruct.Type().Field(i).Name); f.IsValid() {
+			do(formStruct.Field(i), f)
+		} else {
+			matchFields(formStruct.Field(i), target, do)
+		}
+	}
+}

@@ -1,0 +1,1 @@
+external.halted: "{{.Node}} was halted at {{.Time}}: {{.Reason}}"

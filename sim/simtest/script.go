@@ -1,0 +1,111 @@
+package simtest
+
+import (
+	"bytes"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/diff"
+
+	"quorumlab/protocols"
+)
+
+// update is the flag that makes Run rewrite the expected output in place of comparing it.
+var update = flag.Bool("update", false, "rewrite the expected output of script tests")
+
+// Run executes every *.txtar file in folder as a subtest of t, with nodes of the given protocol. It
+// fails the test if the folder has no such file.
+func Run(t *testing.T, protocol protocols.Protocol, folder string) {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(folder, "*.txtar"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no *.txtar script in %s: %v", folder, err)
+	}
+	for _, file := range files {
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
+			content, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			updated, problems := checkScript(protocol, file, content, *update)
+			for _, problem := range problems {
+				t.Error(problem)
+			}
+			if *update && len(problems) == 0 {
+				if err := os.WriteFile(file, updated, 0o644); err != nil {
+					t.Fatal(err)
+				}
+			}
+		})
+	}
+}
+
+// Output executes the content of one script file and returns its output, without comparing it with
+// the file's part "output". The error lists the commands and expectations that failed.
+func Output(protocol protocols.Protocol, content string) (string, error) {
+	text, _, problems := executeScript(protocol, "script", []byte(content))
+	return text, errors.Join(problems...)
+}
+
+// checkScript executes a script file twice and returns the file's content with the actual output in
+// it. It returns problems if a command fails, if the two runs differ or, unless renew is true, if
+// the output differs from the file's.
+func checkScript(protocol protocols.Protocol, file string, content []byte, renew bool) (updated []byte, problems []error) {
+	text, end, problems := executeScript(protocol, file, content)
+	if problems != nil {
+		return nil, problems
+	}
+	if again, endAgain, _ := executeScript(protocol, file, content); text != again || end != endAgain {
+		return nil, []error{fmt.Errorf("%s: two runs of the script differ, so the protocol is not deterministic:\n%s", file, diff.Diff("first", []byte(text), "second", []byte(again)))}
+	}
+	script, _, _ := strings.Cut(string(content), outputMarker+"\n")
+	if updated = []byte(script + outputMarker + "\n" + text); !renew && !bytes.Equal(updated, content) {
+		return nil, []error{fmt.Errorf("the output has changed (run with -update to accept it):\n%s", diff.Diff(file, content, "now", updated))}
+	}
+	return updated, nil
+}
+
+// These lines begin the parts of a script file.
+const setupMarker, scriptMarker, outputMarker = "-- setup --", "-- script --", "-- output --"
+
+// executeScript executes a script file once. It returns the output, the canonical encoding of the
+// final cluster state, and the problems of failed lines.
+func executeScript(protocol protocols.Protocol, file string, content []byte) (text, end string, problems []error) {
+	if prose := bytes.TrimSpace(content); bytes.HasPrefix(prose, []byte("-- ")) {
+		return "", "", []error{fmt.Errorf("%s: a script file must begin with a comment that explains what happens and why it matters", file)}
+	}
+	p, read := newPlayer(protocol), func(string) {} // Skip the comment before the first part.
+	for i, line := range strings.Split(string(content), "\n") {
+		if line = strings.TrimSpace(line); line == outputMarker {
+			break
+		}
+		failure := catch(func() {
+			switch {
+			case line == setupMarker:
+				read = p.applySetting
+			case line == scriptMarker:
+				p.startSimulator()
+				read = p.executeLine
+			case line != "":
+				read(line)
+			}
+		})
+		if failure == nil {
+			continue
+		}
+		lines := strings.SplitAfter(p.text.String(), "\n")
+		problems = append(problems, fmt.Errorf("%s:%d: %q: %w\n%s", file, i+1, line, failure, strings.Join(lines[max(0, len(lines)-13):], "")))
+		if !failure.canContinue {
+			return "", "", problems
+		}
+	}
+	if p.text.Len() == 0 {
+		return "", "", []error{fmt.Errorf("%s: there is no script", file)}
+	}
+	return p.text.String(), string(p.setup.Codec.Canonical(p.sim.World.State)), problems
+}
