@@ -58,7 +58,7 @@ runs:
     protocol: primarybackup
     parameters: {dump: 10, poll: 2, publish: 10, changes: 16}
     applications: {publisher: admin, dump: 2, subscriber: 1}
-    check: {idle: 7}
+    check: {from: 90ms, idle: 7}
     timeline:
       - {at: 1s, say: "Two servers read the database at least once a second. A machine asks them in turn, at least five times a second."}
       - at: 2s
@@ -72,6 +72,7 @@ runs:
     protocol: primarybackup
     parameters: {dump: 2, long_poll: 300, publish: 400, changes: 2}
     applications: {publisher: admin, dump: 2, subscriber: 4}
+    check: {from: 90ms}
     timeline:
       - {at: 1s, say: "Now a machine says which version it has, and the server does not answer until it has a newer one, or 30 seconds have passed. Then the machine asks again."}
       - at: 39s

@@ -35,7 +35,7 @@ runs:
       distributed scheduler: "XXL-JOB and ElasticJob 3 keep a history, raise alerts, and let an operator pause a job or trigger it again."
     parameters: {fails: 20}
     clients: [{name: olga, at: bob}]
-    check: {clients: 0, crashes: 0} # her trigger repairs the failed run only if neither comes at another time
+    check: {from: 90ms, clients: 0, crashes: 0} # her trigger repairs the failed run only if neither comes at another time
     timeline:
       - {at: 0s, say: "Now Ann and Bob take turns running the job. Olga operates it: she tells Bob what she wants, and he writes it into the row."}
       - {at: 5100ms, crash: ann}

@@ -53,7 +53,7 @@ runs:
     topics:
       crontab: "The same crontab on two machines runs everything twice."
     parameters: {schedule: alone}
-    check: {every: 1, ticks: 1, idle: 4, endings: 0}
+    check: {from: 90ms, every: 1, ticks: 1, idle: 4, endings: 0}
     until: 8s
     timeline:
       - {at: 0s, say: "So that no job is missed, Bob gets the same crontab."}
@@ -81,7 +81,7 @@ runs:
     topics:
       distributed scheduler: "A paused worker finishes a job that another one has already run. A scheduler that never misses a job sometimes repeats one."
     parameters: {takes: 6}
-    check: {every: 1, ticks: 1, fires: "poll,run,stale", hints: all, idle: 6, endings: 0} # no worker keeps up with a job that is due every tick
+    check: {from: 90ms, every: 1, ticks: 1, fires: "poll,run,stale", hints: all, idle: 6, endings: 0} # no worker keeps up with a job that is due every tick
     until: 40s
     timeline:
       - {at: 0s, say: "Both take turns, as before. Then one machine after the other pauses for a while."}
@@ -107,7 +107,7 @@ runs:
       distributed scheduler: "With idempotent jobs this does no harm: each takes effect once."
     parameters: {once: on}
     until: 50s # after a swarm the workers may be 13 runs behind, and gain only a few in ten seconds
-    check: {every: 1, ticks: 1, fires: "poll,run,stale", hints: all, idle: 6, endings: 0} # no worker keeps up with a job that is due every tick
+    check: {from: 90ms, every: 1, ticks: 1, fires: "poll,run,stale", hints: all, idle: 6, endings: 0} # no worker keeps up with a job that is due every tick
     timeline:
       - {at: 0s, say: "This time the job writes its result under its scheduled time: a second run changes nothing."}
       - {at: 2900ms, say: "Bob's machine pauses for a moment, so Ann takes the run that is due at 3s. In the middle of it, her machine pauses for four seconds."}
@@ -123,7 +123,7 @@ runs:
     topics:
       Quartz: "Quartz, today often XXL-JOB: schedulers compare clocks, and if one is ahead a job runs twice."
     parameters: {timeout_clock: worker}
-    check: {every: 1, job_timeout: 1, ticks: 2, fires: "poll,run", hints: all, idle: 5, endings: 0} # time passes while one works, as if the other's clock were ahead
+    check: {from: 90ms, every: 1, job_timeout: 1, ticks: 2, fires: "poll,run", hints: all, idle: 5, endings: 0} # time passes while one works, as if the other's clock were ahead
     timeline:
       - {at: 0s, say: "The machine that runs a job writes the time into the row. The others compare it with their own clocks."}
       - {at: 6200ms, clock: bob, jump: 5s}

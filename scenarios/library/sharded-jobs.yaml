@@ -23,7 +23,7 @@ timeline:
   - {at: 20400ms, partition: {cut: [kim <-> z1, kim <-> z2, kim <-> z3]}, for: 5s}
   - {at: 26s, say: "What ZooKeeper stores is always consistent. It has no control over what the workers do elsewhere."}
 until: 40s
-check: {every: 1, shards: 1, ticks: 1, cuts: 0, fires: "poll,run,stale", hints: all, idle: 6, endings: 0} # one shard, due once; no worker would keep up with one every tick
+check: {from: 90ms, every: 1, shards: 1, ticks: 1, cuts: 0, fires: "poll,run,stale", hints: all, idle: 6, endings: 0} # one shard, due once; no worker would keep up with one every tick
 
 runs:
   repeated:

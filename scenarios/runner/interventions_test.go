@@ -18,8 +18,9 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// answering returns the run of cap-partition in which N2 answers what it has.
-func answering(t *testing.T, interventions ...trace.Intervention) (*Runner, *Result, []byte) {
+// runCAPScenario executes the run of cap-partition in which N2 answers from its own copy. It
+// returns the runner, the result and the trace.
+func runCAPScenario(t *testing.T, interventions ...trace.Intervention) (*Runner, *Result, []byte) {
 	t.Helper()
 	lab, err := New(catalog.All())
 	if err != nil {
@@ -41,25 +42,25 @@ func answering(t *testing.T, interventions ...trace.Intervention) (*Runner, *Res
 	return lab, result, file.Bytes()
 }
 
-// TestVerdictNamesTheOperation: the stale read of B at N2 is the one that was
-// asked for at 7 s.
+// TestVerdictNamesTheOperation checks that the verdict on a stale read refers to that read, which B
+// invoked at 7 s.
 func TestVerdictNamesTheOperation(t *testing.T) {
-	_, result, _ := answering(t)
+	_, result, _ := runCAPScenario(t)
 	v := findVerdict(t, result, property.Linearizable, "")
 	if v.Operation != 4 || v.Step == 0 || result.OperationSteps[3].Return != v.Step || result.History[3].ID != 4 {
 		t.Errorf("found %+v, moments %v", v, result.OperationSteps)
 	}
 }
 
-// TestInterventionCancelsAPartition: without it N2 answers the new value, and what is
-// written of that run replays.
+// TestInterventionCancelsAPartition checks that N2 returns the new value once the partition is
+// canceled, and that the trace of that run replays.
 func TestInterventionCancelsAPartition(t *testing.T) {
-	_, plain, _ := answering(t)
+	_, plain, _ := runCAPScenario(t)
 	cut := 1 + slices.IndexFunc(plain.Run.Timeline, func(e spec.Entry) bool {
 		_, is := e.Action.(spec.Partition)
 		return is
 	})
-	lab, result, file := answering(t, trace.Intervention{After: 10, Cancel: cut})
+	lab, result, file := runCAPScenario(t, trace.Intervention{After: 10, Cancel: cut})
 	if v := findVerdict(t, result, property.Linearizable, ""); v.Status != verdict.Holds {
 		t.Errorf("found %+v", v)
 	}
@@ -73,12 +74,12 @@ func TestInterventionCancelsAPartition(t *testing.T) {
 	}
 }
 
-// TestInterventionsStrikeAndDelay: a node is crashed by hand and never comes back, a
-// client's first request is made to come a second later.
-func TestInterventionsStrikeAndDelay(t *testing.T) {
-	_, plain, _ := answering(t)
+// TestInterventionsCrashAndDelay crashes a node by hand and delays a client's first request by one
+// second.
+func TestInterventionsCrashAndDelay(t *testing.T) {
+	_, plain, _ := runCAPScenario(t)
 	first := plain.OperationSteps[0].Invoke
-	lab, result, file := answering(
+	lab, result, file := runCAPScenario(
 		t,
 		trace.Intervention{After: first - 1, Delay: &trace.Delay{Choice: sim.Choice{Kind: sim.Invoke, Client: 1}, By: time.Second}},
 		trace.Intervention{After: first + 20, InjectFault: &sim.Fault{Kind: sim.CrashNode, Node: 2, Keep: -1}},
@@ -95,8 +96,8 @@ func TestInterventionsStrikeAndDelay(t *testing.T) {
 	}
 }
 
-func TestInterventionsThatCannotBe(t *testing.T) {
-	lab, result, _ := answering(t)
+func TestInvalidInterventions(t *testing.T) {
+	lab, result, _ := runCAPScenario(t)
 	scenario, err := lab.LoadBuiltin("cap-partition")
 	if err != nil {
 		t.Fatal(err)
@@ -106,9 +107,9 @@ func TestInterventionsThatCannotBe(t *testing.T) {
 		"found 2 of them":                           {{Cancel: 1, Choose: &sim.Choice{Kind: sim.Sync, Node: 1}}},
 		"no such choice":                            {{Choose: &sim.Choice{Kind: sim.Sync, Node: 3}}},
 		"no such fault":                             {{InjectFault: &sim.Fault{Kind: sim.CrashNode}}},
-		`nobody injects "links" by hand`:            {{InjectFault: &sim.Fault{Kind: sim.SetLinks}}},
+		"cannot be injected by hand":                {{InjectFault: &sim.Fault{Kind: sim.SetLinks}}},
 		"has no entry 99":                           {{Cancel: 99}},
-		"nothing can be delayed like this":          {{Delay: &trace.Delay{Choice: sim.Choice{Kind: sim.Sync, Node: 1}}}},
+		"cannot delay":                              {{Delay: &trace.Delay{Choice: sim.Choice{Kind: sim.Sync, Node: 1}}}},
 		"intervention 2 comes after step 1, but th": {{After: 2, Cancel: 1}, {After: 1, Cancel: 1}},
 		"no link from node 1 to node 1":             {{InjectFault: &sim.Fault{Kind: sim.CutLinks, Pairs: []network.Pair{{From: 1, To: 1}}}}},
 	} {

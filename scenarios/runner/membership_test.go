@@ -18,12 +18,11 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
-	"quorumlab/sim/render"
 )
 
-// council is a protocol that is enough to change members with: node 1 decides
-// all alone, tells the others, and answers. Others refuse.
-type council struct {
+// trivialNode is a node of the simplest protocol with membership changes. Node 1 decides alone,
+// informs the others and replies. All other nodes refuse requests.
+type trivialNode struct {
 	Self     protocols.NodeID
 	Nodes    []protocols.NodeID
 	Members  []protocols.NodeID
@@ -32,21 +31,22 @@ type council struct {
 	Stubborn bool // refuses all changes
 }
 
-type decree struct {
+// membersUpdate is the message in which node 1 announces a new membership.
+type membersUpdate struct {
 	Slot    uint64
 	Members []protocols.NodeID
 }
 
-func (c *council) StateMachine() protocols.StateMachine { return &c.Store }
+func (c *trivialNode) StateMachine() protocols.StateMachine { return &c.Store }
 
-func (c *council) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+func (c *trivialNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Recovered:
 		if c.Self == 1 {
 			out.Note(protocols.Note{Kind: protocols.Leading, Term: 1})
 		}
 	case protocols.Received:
-		if d := e.Message.(decree); d.Slot > c.Slot {
+		if d := e.Message.(membersUpdate); d.Slot > c.Slot {
 			c.adopt(d, out)
 		}
 	case protocols.Requested:
@@ -57,9 +57,9 @@ func (c *council) Step(_ time.Duration, event protocols.Event, out *protocols.Ef
 		case is && c.Stubborn:
 			out.Refuse(e.Client, e.Request, protocols.Conflict)
 		case is:
-			c.adopt(decree{c.Slot + 1, change.Members}, out)
+			c.adopt(membersUpdate{c.Slot + 1, change.Members}, out)
 			for _, id := range c.Nodes[1:] {
-				out.Send(id, decree{c.Slot, c.Members})
+				out.Send(id, membersUpdate{c.Slot, c.Members})
 			}
 			out.Reply(e.Client, e.Request, nil)
 		default:
@@ -68,13 +68,14 @@ func (c *council) Step(_ time.Duration, event protocols.Event, out *protocols.Ef
 	}
 }
 
-func (c *council) adopt(d decree, out *protocols.Effects) {
+func (c *trivialNode) adopt(d membersUpdate, out *protocols.Effects) {
 	c.Slot, c.Members = d.Slot, d.Members
 	out.Note(protocols.Note{Kind: protocols.MembershipChanged, Slot: d.Slot, Value: protocols.Reconfigure{Members: d.Members}})
 }
 
-// councils returns a lab that knows this protocol too.
-func councils(t testing.TB) *Runner {
+// newTrivialRunner returns a runner that also knows the protocol of trivialNode, under the name
+// "council".
+func newTrivialRunner(t testing.TB) *Runner {
 	t.Helper()
 	lab, err := New(catalog.All())
 	if err != nil {
@@ -86,9 +87,9 @@ func councils(t testing.TB) *Runner {
 		SupportsLearners:    true,
 		SupportsReconfigure: true,
 		Parameters:          []protocols.Parameter{{Name: "stubborn", Default: "no"}},
-		Types:               kv.Types().With(codec.ByGoName((*council)(nil), decree{})),
+		Types:               kv.Types().With(codec.ByGoName((*trivialNode)(nil), membersUpdate{})),
 		New: func(c protocols.Config) (protocols.Node, error) {
-			return &council{
+			return &trivialNode{
 				Self: c.Self, Nodes: c.Nodes, Members: c.Members, Store: *kv.NewKV(),
 				Stubborn: c.Parameters["stubborn"] == "yes",
 			}, nil
@@ -105,10 +106,10 @@ func councils(t testing.TB) *Runner {
 	return lab
 }
 
-// council plays a scenario of councils of five, the first three members.
-func playCouncil(t *testing.T, text string) *Result {
+// runTrivialProtocol runs a scenario on five trivialNodes, of which the first three are members.
+func runTrivialProtocol(t *testing.T, text string) *Result {
 	t.Helper()
-	lab := councils(t)
+	lab := newTrivialRunner(t)
 	scenario, err := lab.Parse("council.yaml", strings.NewReader(
 		"{name: council, protocol: council, cluster: {nodes: 5, members: 3, tick: 100ms}, until: 10s, "+text+"}"))
 	if err != nil {
@@ -121,36 +122,25 @@ func playCouncil(t *testing.T, text string) *Result {
 	return result
 }
 
-// told returns what a story says of members.
-func told(result *Result) string {
-	var lines []string
-	for _, line := range result.Events {
-		if strings.Contains(render.English(line.Text), "operator") {
-			lines = append(lines, fmt.Sprintf("%v %s", line.At.Truncate(100*time.Millisecond), line.Text))
-		}
-	}
-	return strings.Join(lines, "\n")
-}
-
 func TestReconfigureIsCarriedOut(t *testing.T) {
-	result := playCouncil(t, `workload: {script: [{at: 5s, client: c1, read: x}]}, clients: [{at: n1}], timeline: [
+	result := runTrivialProtocol(t, `workload: {script: [{at: 5s, client: c1, read: x}]}, clients: [{at: n1}], timeline: [
 		{at: 1s, reconfigure: {members: [n4, n1, n2]}},
 		{at: 2s, reconfigure: {remove: leader, add: a-spare}},
 		{at: 3s, reconfigure: {remove: [n2, n4], min-members: 2}},
 		{at: 4s, reconfigure: {add: [n1, n2]}}],
 		expect: {all: {happens: [
 			{note: configured, node: n5, count: 3}, {fault: membership, count: 3}, {operation: any, count: 1}]}}`)
-	got := told(result)
-	for _, want := range []string{ // that fewer than two be left is not even asked
-		"1s the operator asks for the members n1 n2 n4", "1s the operator gets the answer: the members are n1 n2 n4",
-		"2s the operator asks for the members n2", "4s the operator asks for the members n1 n2",
+	got := operatorEvents(result)
+	for _, want := range []string{ // The change that would leave fewer than two members is never requested.
+		"1s nemesis.members.requested(Members=list.comma(n1, n2, n4))", "1s nemesis.members.confirmed(Members=list.comma(n1, n2, n4))",
+		"2s nemesis.members.requested(Members=list.comma(n2", "4s nemesis.members.requested(Members=list.comma(n1, n2",
 	} {
 		if strings.Count(got, want) != 1 {
-			t.Errorf("the story does not tell once %q:\n%s", want, got)
+			t.Errorf("the event log does not have %q exactly once:\n%s", want, got)
 		}
 	}
-	if strings.Count(got, "asks for") != 3 || strings.Count(got, "gets the answer") != 3 {
-		t.Errorf("the story tells\n%s", got)
+	if strings.Count(got, "nemesis.members.requested") != 3 || strings.Count(got, "nemesis.members.confirmed") != 3 {
+		t.Errorf("the event log is\n%s", got)
 	}
 	for _, v := range result.Verdicts {
 		if !v.AsExpected {
@@ -162,28 +152,28 @@ func TestReconfigureIsCarriedOut(t *testing.T) {
 	}
 }
 
-// TestTheOperatorInsists: until it is answered, or wants something newer.
-func TestTheOperatorInsists(t *testing.T) {
-	result := playCouncil(t, `timeline: [
+// TestOperatorRetries checks that the operator retries a membership change until it succeeds or a
+// newer one replaces it.
+func TestOperatorRetries(t *testing.T) {
+	result := runTrivialProtocol(t, `timeline: [
 		{at: 1s, crash: n1}, {at: 1500ms, reconfigure: {members: [n1, n2]}}, {at: 3s, restart: n1}]`)
-	got := told(result)
-	for _, want := range []string{"1.5s the operator asks for the members n1 n2", "gets no answer", "gets the answer: the members are n1 n2"} {
+	got := operatorEvents(result)
+	for _, want := range []string{"1.5s nemesis.members.requested(Members=list.comma(n1, n2))", "nemesis.members.retried", "nemesis.members.confirmed(Members=list.comma(n1, n2))"} {
 		if strings.Count(got, want) != 1 {
-			t.Errorf("the story does not tell once %q:\n%s", want, got)
+			t.Errorf("the event log does not have %q exactly once:\n%s", want, got)
 		}
 	}
-	result = playCouncil(t, `parameters: {stubborn: "yes"}, timeline: [
+	result = runTrivialProtocol(t, `parameters: {stubborn: "yes"}, timeline: [
 		{at: 1s, reconfigure: {members: [n1, n2]}}, {at: 2s, reconfigure: {members: [n3]}}]`)
-	if got := told(result); strings.Count(got, "gets no answer") != 2 || strings.Contains(got, "gets the answer") {
-		t.Errorf("the story tells\n%s", got)
+	if got := operatorEvents(result); strings.Count(got, "nemesis.members.retried") != 2 || strings.Contains(got, "nemesis.members.confirmed") {
+		t.Errorf("the event log is\n%s", got)
 	}
 }
 
-// TestCoreFollowsTheMembers: the core is found when it is needed, among those
-// who are members by then, may become some, and are sound. Who is down is restarted if the others
-// cannot do without it.
+// TestCoreFollowsTheMembers checks that the core is chosen when its entry is due, among the intact
+// nodes that are or may become members. A crashed node is restarted if the core needs it.
 func TestCoreFollowsTheMembers(t *testing.T) {
-	lab := councils(t)
+	lab := newTrivialRunner(t)
 	for _, c := range []struct{ before, core, want string }{
 		{"", "core: [n4, n5, n1, n2, n3], size: 1", "1245 | 3"},
 		{"{at: 2s, reconfigure: {members: [n4, n5, n1]}},", "core: [n4, n5, n1, n2, n3], size: 1", "45 | 123"},
@@ -222,10 +212,10 @@ func TestCoreFollowsTheMembers(t *testing.T) {
 	}
 }
 
-// TestSwarmsChangeMembers: they replace, add and remove, never below three, and
-// what they draw can be written out and read again.
+// TestSwarmsChangeMembers checks that swarms replace, add and remove members but keep at least
+// three, and that the drawn runs survive being written as YAML and parsed again.
 func TestSwarmsChangeMembers(t *testing.T) {
-	lab := councils(t)
+	lab := newTrivialRunner(t)
 	scenario, err := lab.Parse("council.yaml", strings.NewReader("{name: council, title: t, protocol: council, "+
 		"cluster: {nodes: 5, members: 3, tick: 100ms}, until: 10s, swarm: {faults: [membership, crash, partition], from: 1s, until: 7s}}"))
 	if err != nil {
@@ -239,7 +229,7 @@ func TestSwarmsChangeMembers(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, document.Canonical)
 		}
-		if !reflect.DeepEqual(plain(again.Runs[0]), plain(run)) {
+		if !reflect.DeepEqual(normalizeRun(again.Runs[0]), normalizeRun(run)) {
 			t.Fatalf("read again it is\n%+v\nnot\n%+v", again.Runs[0], run)
 		}
 		for _, entry := range run.Timeline {
@@ -254,7 +244,7 @@ func TestSwarmsChangeMembers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		seen["answers"] += strings.Count(told(result), "gets the answer")
+		seen["answers"] += strings.Count(operatorEvents(result), "nemesis.members.confirmed")
 	}
 	for _, want := range []string{"remove 0 add 1 least 3", "remove 1 add 0 least 3", "remove 1 add 1 least 3", "answers"} {
 		if seen[want] == 0 {
@@ -263,10 +253,10 @@ func TestSwarmsChangeMembers(t *testing.T) {
 	}
 }
 
-// TestATraceWithAnOperatorReplays: what the operator does follows from scenario
-// and seed, too.
+// TestATraceWithAnOperatorReplays checks that the operator's requests depend only on the scenario
+// and the seed.
 func TestATraceWithAnOperatorReplays(t *testing.T) {
-	lab := councils(t)
+	lab := newTrivialRunner(t)
 	scenario, err := lab.Parse("council.yaml", strings.NewReader("{name: council, title: t, protocol: council, "+
 		"cluster: {nodes: 5, members: 3, tick: 100ms}, until: 10s, workload: {random: {rate: 5/s}}, timeline: ["+
 		"{at: 2s, crash: n1}, {at: 3s, reconfigure: {remove: a-follower, add: a-spare}}, {at: 4s, restart: n1}]}"))
@@ -287,8 +277,8 @@ func TestATraceWithAnOperatorReplays(t *testing.T) {
 	}
 }
 
-// A change of members names the disk of the node that joins. If that one and one more of the four
-// are lost before it is committed, no majority is left: the cluster has to wait.
+// TestAJoinersLostDiskCounts checks a membership change in which the joining node and one other of
+// four lose their disks before the commit. No majority is left, so the cluster must wait.
 func TestAJoinersLostDiskCounts(t *testing.T) {
 	result := runScenario(t, `
 name: joiner
@@ -311,9 +301,9 @@ liveness: {within: 8s}
 	}
 }
 
-// TestHandover: the leader that the operator names takes over, also beside a change of the members.
-// A handover to a node that is down is refused or abandoned, and the cluster goes on.
-func TestHandover(t *testing.T) {
+// TestLeadershipTransfer checks that the named node becomes leader, even during a membership
+// change, and that the cluster continues after a transfer to a crashed node.
+func TestLeadershipTransfer(t *testing.T) {
 	lab, err := New(catalog.All())
 	if err != nil {
 		t.Fatal(err)
@@ -333,8 +323,8 @@ func TestHandover(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want := "6s the operator asks n2 to hand over to n3"; !strings.Contains(told(result), want) {
-			t.Errorf("%s: the story does not tell %q:\n%s", protocol, want, told(result))
+		if want := "6s nemesis.transfer.requested(Leader=n2, Node=n3)"; !strings.Contains(operatorEvents(result), want) {
+			t.Errorf("%s: the event log lacks %q:\n%s", protocol, want, operatorEvents(result))
 		}
 		for _, v := range result.Verdicts {
 			if !v.AsExpected {
@@ -349,4 +339,15 @@ func TestHandover(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "these can: ") {
 		t.Errorf("a handover in a protocol without one: %v", err)
 	}
+}
+
+// operatorEvents returns the time and the message, in its ID form, of each event about the operator.
+func operatorEvents(result *Result) string {
+	var lines []string
+	for _, event := range result.Events {
+		if strings.HasPrefix(event.Text.ID, "nemesis.") {
+			lines = append(lines, fmt.Sprintf("%v %s", event.At.Truncate(100*time.Millisecond), event.Text))
+		}
+	}
+	return strings.Join(lines, "\n")
 }

@@ -172,7 +172,7 @@ func TestCheckRefusesStatesItCannotRepresent(t *testing.T) {
 			t.Errorf("%s: the error is %v, want a refusal", timeline, err)
 		}
 	}
-	_, err := around(t, "protocol: zab", map[string]string{"from": "1h"})
+	_, err := parseModel(t, "protocol: zab", map[string]string{"from": "1h"})
 	if err == nil {
 		t.Error("a start after the end of the run is accepted")
 	}

@@ -16,6 +16,7 @@ import (
 
 // What TestTimeline looks at, in words.
 
+// disk describes the state of a disk as text, for TestTimeline to compare.
 func (s *testRun) disk() string {
 	d := &s.sim.World.Nodes[1].Disk
 	return fmt.Sprintf("full %t failing %t rotten %d", d.Full, d.Failing, len(d.Durable.Damaged))
@@ -40,8 +41,8 @@ func (s *testRun) links() string {
 	return fmt.Sprintf("%v %v %d", c.Delay.Min, back.Delay.Min, c.Bandwidth)
 }
 
-// TestTimeline: each action does to the world what it says, at the instant it
-// says, and ends when it says.
+// TestTimeline checks that each kind of timeline entry has its effect on the world at the stated
+// time, and ends at the stated time.
 func TestTimeline(t *testing.T) {
 	const all = "12 13 14 15 21 23 24 25 31 32 34 35 41 42 43 45 51 52 53 54"
 	tests := []struct {
@@ -154,7 +155,7 @@ func TestTimeline(t *testing.T) {
 	}
 }
 
-// TestSlowNode: no two steps of a slow node are nearer to each other than that.
+// TestSlowNode checks that the steps of a slow node are at least the added delay apart.
 func TestSlowNode(t *testing.T) {
 	const text = "workload: {random: {from: 1s, rate: 100/s}}, timeline: [{at: 5s, slow: n2, by: 30ms, for: 2s}, {at: 6s, slow: n2, by: 9ms, for: 500ms}]}"
 	s := newTestRun(t, scenarioHead("zab", 3)+text, Options{Seed: 1})
@@ -180,7 +181,8 @@ func TestSlowNode(t *testing.T) {
 	}
 }
 
-// TestCrashKeeps: what a crash keeps and tears, and at which fsync it comes.
+// TestCrashKeeps checks which unsynced writes survive a crash or are torn, and at which fsync a
+// delayed crash happens.
 func TestCrashKeeps(t *testing.T) {
 	tests := []struct {
 		crash      string
@@ -227,7 +229,8 @@ func TestCrashKeeps(t *testing.T) {
 	}
 }
 
-// TestRandomKeepVaries: `keep: random` draws, and draws the same again.
+// TestRandomKeepVaries checks that `keep: random` differs between seeds and is the same for equal
+// seeds.
 func TestRandomKeepVaries(t *testing.T) {
 	for _, crash := range []string{"{at: 6s, crash: n1}", "{at: 6s, crash: n1, on-fsync: 1}"} {
 		seen := map[uint32]bool{}
@@ -247,7 +250,8 @@ func TestRandomKeepVaries(t *testing.T) {
 	}
 }
 
-// TestRoles: a role is resolved when its entry is due, and a leader waited for.
+// TestRoles checks that a role is resolved when its entry is due, and that an entry for the leader
+// waits for one.
 func TestRoles(t *testing.T) {
 	var led []protocols.NodeID
 	struckAs := func(role string, want func(apart protocols.NodeID) bool) {
@@ -293,8 +297,9 @@ func TestRoles(t *testing.T) {
 	}
 }
 
-// TestNobodyIsStruck: a role that nobody has leaves the world as it is.
-func TestNobodyIsStruck(t *testing.T) {
+// TestUnfilledRoleHasNoEffect checks that a fault at a role which no node has leaves the world
+// unchanged.
+func TestUnfilledRoleHasNoEffect(t *testing.T) {
 	const text = "timeline: [{at: 1s, crash: all}, {at: 2s, pause: any}, {at: 2s, disk: any, rot: 3}, {at: 2s, crash: a-follower}, " +
 		"{at: 2s, links: {delay: 1ms}, between: [any -> a-follower], for: 1s}, {at: 2s, partition: {isolate: any}}]}"
 	s := newTestRun(t, scenarioHead("zab", 3)+text, Options{Seed: 1})
@@ -326,8 +331,9 @@ func TestEndOfTheContextEndsARun(t *testing.T) {
 	}
 }
 
-// TestChangedLinksComeBack: whatever overlaps, in the end all is as it was.
-func TestChangedLinksComeBack(t *testing.T) {
+// TestLinkChangesEnd checks that links have their initial conditions again after overlapping
+// changes have ended.
+func TestLinkChangesEnd(t *testing.T) {
 	s := newTestRun(t, scenarioHead("zab", 3)+"links: {between: [{from: n1, to: n2, delay: 3ms}]}, timeline: ["+
 		"{at: 1s, links: {delay: 9ms}, for: 3s}, {at: 2s, links: {bandwidth: 9kB/s}, for: 5s}, "+
 		"{at: 3s, links: {delay: 1ms, corrupt: 1%}, between: [n1 <-> n2, n2 -> n3], for: 2s}]}", Options{Seed: 1})
@@ -353,8 +359,8 @@ func TestChangedLinksComeBack(t *testing.T) {
 	}
 }
 
-// TestCutAfterAMessage: the cut is the very next step after its message, ends when it would have
-// ended without waiting, and does not come at all if the message does not come in time.
+// TestCutAfterAMessage checks that a partition with `after` starts in the step after its message,
+// ends at its original time, and is skipped if the message comes too late.
 func TestCutAfterAMessage(t *testing.T) {
 	const text = "timeline: [{at: 0s, partition: {isolate: n1}, after: LeaderInfo, for: 2s}, " +
 		"{at: 0s, partition: {isolate: n2}, after: AckEpoch, for: 1ms}]}"

@@ -9,11 +9,9 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// TestSwarmsStrikeEveryProtocol: the swarms of the library, those of each protocol
-// together, draw every shape of partition, crashes before and after a force, torn
-// writes, clocks that are wrong, what disks do, disks that are lost or replaced by older
-// copies, and changes of the members where the protocol has them.
-func TestSwarmsStrikeEveryProtocol(t *testing.T) {
+// TestSwarmsCoverEveryProtocol checks that the built-in swarms of each protocol together draw every
+// variant of fault that requiredVariants lists.
+func TestSwarmsCoverEveryProtocol(t *testing.T) {
 	lab, err := New(catalog.All())
 	if err != nil {
 		t.Fatal(err)
@@ -25,7 +23,7 @@ func TestSwarmsStrikeEveryProtocol(t *testing.T) {
 	drawn := map[string]map[string]bool{}
 	missing := map[string][]string{} // those of each protocol that were not drawn yet
 	for _, protocol := range catalog.All() {
-		drawn[protocol.Name], missing[protocol.Name] = map[string]bool{}, strikes(protocol)
+		drawn[protocol.Name], missing[protocol.Name] = map[string]bool{}, requiredVariants(protocol)
 	}
 	delete(missing, "zookeeper-primarybackup") // it shows what a lock is worth there; what strikes the two parts of it is drawn for each
 	for _, entry := range entries {
@@ -41,7 +39,7 @@ func TestSwarmsStrikeEveryProtocol(t *testing.T) {
 			run.Script, run.Random = nil, nil // drawing them takes most of the time
 			for seed := uint64(0); seed < 100 && len(missing[run.Protocol]) > 0; seed++ {
 				for _, e := range lab.Swarm(run, seed).Timeline {
-					drawn[run.Protocol][kindOfShape(e.Action)] = true
+					drawn[run.Protocol][describeCoarseVariant(e.Action)] = true
 				}
 				missing[run.Protocol] = slices.DeleteFunc(missing[run.Protocol], func(kind string) bool { return drawn[run.Protocol][kind] })
 			}
@@ -54,8 +52,8 @@ func TestSwarmsStrikeEveryProtocol(t *testing.T) {
 	}
 }
 
-// strikes returns what a swarm does to a protocol.
-func strikes(protocol protocols.Protocol) []string {
+// requiredVariants returns the variants of fault that the swarms of a protocol must draw.
+func requiredVariants(protocol protocols.Protocol) []string {
 	kinds := []string{
 		"bridge", "groups", "cut one way", "cut both ways", "flap", "crash before fsync", "crash after fsync", "crash torn",
 		"crash torn by a power loss", "pause", "slow", "clock back", "clock forward", "drift back", "drift forward",
@@ -68,8 +66,9 @@ func strikes(protocol protocols.Protocol) []string {
 	return kinds
 }
 
-// kindOfShape is shape without the size of groups.
-func kindOfShape(action spec.Action) string {
+// describeCoarseVariant is like describeVariant, but ignores the sizes of the groups in a
+// partition.
+func describeCoarseVariant(action spec.Action) string {
 	switch a := action.(type) {
 	case spec.Reconfigure:
 		return "membership"
@@ -78,5 +77,5 @@ func kindOfShape(action spec.Action) string {
 			return "groups"
 		}
 	}
-	return shape(action)
+	return describeVariant(action)
 }

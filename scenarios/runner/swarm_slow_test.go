@@ -28,7 +28,7 @@ func TestSlowClustersAreStable(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			run, seed := slowest(t, lab, scenario.Runs[0])
+			run, seed := findSlowestRun(t, lab, scenario.Runs[0])
 			written, err := lab.Parse("slow.yaml", strings.NewReader(SingleRun(scenario, run).Canonical))
 			if err != nil {
 				t.Fatal(err)
@@ -53,8 +53,9 @@ func TestSlowClustersAreStable(t *testing.T) {
 	}
 }
 
-// slowest returns the first slow run that reaches the limits of both round trips and fsyncs.
-func slowest(t *testing.T, lab *Runner, written spec.Run) (spec.Run, uint64) {
+// findSlowestRun returns the first slow run, and its seed, that reaches the limits of both round
+// trips and fsyncs.
+func findSlowestRun(t *testing.T, lab *Runner, written spec.Run) (spec.Run, uint64) {
 	t.Helper()
 	for seed := range uint64(1000) {
 		run, drawn := lab.SlowSwarm(written, seed)

@@ -16,8 +16,7 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// swarmRuns returns all runs of the library, and some whose clusters and limits
-// are at the edge.
+// swarmRuns returns all built-in runs, and some more with extreme cluster sizes and limits.
 func swarmRuns(t testing.TB, lab *Runner) []spec.Run {
 	t.Helper()
 	var runs []spec.Run
@@ -55,8 +54,8 @@ func swarmRuns(t testing.TB, lab *Runner) []spec.Run {
 	return runs
 }
 
-// TestSwarmsRender: what a swarm draws is a scenario like any other: written
-// out and read again it is the same. And it keeps to its limits.
+// TestSwarmsRender checks that a drawn run is unchanged after being written as YAML and parsed
+// again, and that it respects the swarm's limits.
 func TestSwarmsRender(t *testing.T) {
 	lab, err := New(catalog.All())
 	if err != nil {
@@ -74,15 +73,16 @@ func TestSwarmsRender(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, document.Canonical)
 		}
-		if got, want := plain(again.Runs[0]), plain(run); !reflect.DeepEqual(got, want) {
+		if got, want := normalizeRun(again.Runs[0]), normalizeRun(run); !reflect.DeepEqual(got, want) {
 			t.Fatalf("read again it is\n%+v\nnot\n%+v", got, want)
 		}
-		keepsItsLimits(t, limits, run)
+		checkSwarmLimits(t, limits, run)
 	})
 }
 
-// plain makes runs comparable that differ only in how nothing is written.
-func plain(run spec.Run) spec.Run {
+// normalizeRun removes the differences between empty and absent fields of a run, so that runs can
+// be compared.
+func normalizeRun(run spec.Run) spec.Run {
 	run.Sometimes, run.Unchecked = nil, nil // no file has them
 	if len(run.Script) == 0 {
 		run.Script = nil
@@ -99,10 +99,9 @@ func plain(run spec.Run) spec.Run {
 	return run
 }
 
-// keepsItsLimits follows a timeline: not too many nodes may be down at a time,
-// nothing is drawn that was not allowed, and at the end a majority is whole, of
-// nodes whose records did not rot.
-func keepsItsLimits(t *rapid.T, limits, run spec.Run) {
+// checkSwarmLimits fails the test if a drawn timeline has too many nodes down at once or a kind of
+// fault that is not allowed, or if it ends without a healthy majority of nodes with intact disks.
+func checkSwarmLimits(t *rapid.T, limits, run spec.Run) {
 	s := limits.Swarm
 	nodes := len(run.Cluster.Nodes)
 	if nodes > len(limits.Cluster.Nodes) && run.Cluster.Members == nil {
@@ -227,8 +226,8 @@ func countDown(down []time.Duration, at time.Duration) int {
 	return n
 }
 
-// TestSwarmsDrawEverything: within some hundred seeds each kind of fault and
-// each shape is drawn, with and without the things that it may have.
+// TestSwarmsDrawEverything checks that a few hundred seeds produce every kind of fault in each of
+// its variants.
 func TestSwarmsDrawEverything(t *testing.T) {
 	lab, err := New(catalog.All())
 	if err != nil {
@@ -258,7 +257,7 @@ func TestSwarmsDrawEverything(t *testing.T) {
 		}
 		returned := 0
 		for i, entry := range run.Timeline {
-			seen[shape(entry.Action)]++
+			seen[describeVariant(entry.Action)]++
 			if i > 0 && entry.At > run.Timeline[i-1].At && entry.At < run.Timeline[i-1].At+time.Millisecond {
 				seen["right after another"]++
 			}
@@ -272,8 +271,8 @@ func TestSwarmsDrawEverything(t *testing.T) {
 				}
 			}
 			if entry.At == 11*time.Second {
-				seen["in the end "+shape(entry.Action)]++
-				returned += map[bool]int{true: 1}[shape(entry.Action) == "restart"]
+				seen["in the end "+describeVariant(entry.Action)]++
+				returned += map[bool]int{true: 1}[describeVariant(entry.Action) == "restart"]
 			}
 		}
 		seen[fmt.Sprintf("%d nodes return", returned)]++
@@ -298,8 +297,8 @@ func TestSwarmsDrawEverything(t *testing.T) {
 	}
 }
 
-// shape names what an action does.
-func shape(action spec.Action) string {
+// describeVariant returns a name for the kind and the options of a timeline action.
+func describeVariant(action spec.Action) string {
 	sign := func(n int64) string { return map[bool]string{true: " back", false: " forward"}[n < 0] }
 	switch a := action.(type) {
 	case spec.Partition:
@@ -376,9 +375,9 @@ func shape(action spec.Action) string {
 	return names[reflect.TypeOf(action).Name()]
 }
 
-// TestSwarmForgives: what was expected to fail may hold under other faults; all
-// else is demanded as before.
-func TestSwarmForgives(t *testing.T) {
+// TestSwarmWaivesExpectedViolations checks that a swarm does not demand a violation that the
+// scenario expects, but still demands the properties that should hold.
+func TestSwarmWaivesExpectedViolations(t *testing.T) {
 	s := newTestRun(t, scenarioHead("zab", 3)+"swarm: {faults: [crash]}, expect: {all: {linearizable: violated, durability: holds, prefix: any, "+
 		"happens: [{note: leading}], availability: {n1: 100%}}}}", Options{})
 	before := s.scenario.Runs[0].Expect.Properties[property.Linearizable]

@@ -10,9 +10,9 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// TestParametersOpenSteps: with some parameters a kind of step is never taken, and with
-// another value of one of them it is.
-func TestParametersOpenSteps(t *testing.T) {
+// TestSettingsEnableSteps checks that certain kinds of step occur only when the matching setting
+// allows them.
+func TestSettingsEnableSteps(t *testing.T) {
 	type set = map[string]string
 	small := map[string]set{
 		"quorumstore": {"nodes": "2", "n": "2", "idle": "1"}, "twopc": {"nodes": "2", "idle": "1", "crashes": "1"},
@@ -50,20 +50,20 @@ func TestParametersOpenSteps(t *testing.T) {
 	} {
 		closed := maps.Clone(small[test.protocol])
 		maps.Copy(closed, test.closed)
-		if steps := stepsOf(t, test.protocol, test.kind, closed); steps > 0 {
+		if steps := countSteps(t, test.protocol, test.kind, closed); steps > 0 {
 			t.Errorf("%s %v: %d times %s, want none", test.protocol, closed, steps, test.kind)
 		}
 		maps.Copy(closed, test.open)
-		if stepsOf(t, test.protocol, test.kind, closed) == 0 {
+		if countSteps(t, test.protocol, test.kind, closed) == 0 {
 			t.Errorf("%s %v: never %s", test.protocol, closed, test.kind)
 		}
 	}
 }
 
-// stepsOf returns how many steps of a kind a world has.
-func stepsOf(t *testing.T, protocol, kind string, set map[string]string) uint64 {
+// countSteps searches a model and returns how many steps of the named kind it took.
+func countSteps(t *testing.T, protocol, kind string, set map[string]string) uint64 {
 	t.Helper()
-	model := limitedWorld(t, protocol, set)
+	model := defaultModel(t, protocol, set)
 	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, StatesMax: 100_000})
 	if err != nil {
 		t.Fatal(err)
@@ -71,12 +71,12 @@ func stepsOf(t *testing.T, protocol, kind string, set map[string]string) uint64 
 	return r.Kinds[slices.Index(model.Kinds(), kind)]
 }
 
-// TestCoverageOfWorkers: two workers may compute the same step of a node at once, which
-// counts as one.
+// TestCoverageOfWorkers checks that a node step counts once even if two workers compute it at the
+// same time.
 func TestCoverageOfWorkers(t *testing.T) {
 	states := uint64(effort.Of(10_000, 100_000, 100_000))
 	covered := func(workers int) []explore.Branch {
-		model := limitedWorld(t, "zab", nil)
+		model := defaultModel(t, "zab", nil)
 		if _, err := explore.Run(context.Background(), model, explore.Options{Workers: workers, StatesMax: states}); err != nil {
 			t.Fatal(err)
 		}

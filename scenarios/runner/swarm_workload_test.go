@@ -9,9 +9,9 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// TestSwarmsKeepClientsAtWork: clients that a script has ask now and then ask more of the
-// same as long as there may be faults, and nothing that is not like it but deletes.
-func TestSwarmsKeepClientsAtWork(t *testing.T) {
+// TestSwarmsExtendTheWorkload checks that scripted clients keep issuing operations like their own
+// during the fault phase, and no others except deletes.
+func TestSwarmsExtendTheWorkload(t *testing.T) {
 	lab, err := New(catalog.All())
 	if err != nil {
 		t.Fatal(err)

@@ -13,11 +13,10 @@ import (
 	"quorumlab/protocols/catalog"
 )
 
-// TestWorldsShowMutants: each mutant is found, by a run of
-// the recorded length that the simulator makes too, and as deep as that its twin
-// breaks nothing. The usual run looks at one mutant in four; .ci/run has them all in its
-// phase mutants, too.
-func TestWorldsShowMutants(t *testing.T) {
+// TestSearchFindsMutants checks that each mutant is found with a counterexample of the recorded
+// length, which the simulator can repeat, and that the control run violates nothing up to that
+// depth. It covers one mutant in four unless QUORUMLAB_LARGE=1 is set.
+func TestSearchFindsMutants(t *testing.T) {
 	for i, m := range catalog.All().Mutants() {
 		if m.Check.Violates == "" {
 			if m.Check.SkipReason == "" {
@@ -28,7 +27,7 @@ func TestWorldsShowMutants(t *testing.T) {
 		if i%effort.Of(16, 4, 1) != 0 {
 			continue
 		}
-		model := mutantWorld(t, m, m.Name)
+		model := mutantModel(t, m, m.Name)
 		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, Stop: true, StatesMax: 2_000_000})
 		if err != nil {
 			t.Fatal(err)
@@ -45,7 +44,7 @@ func TestWorldsShowMutants(t *testing.T) {
 		if err := model.Replay(path); err != nil {
 			t.Errorf("%s: %v", m.Name, err)
 		}
-		twin := mutantWorld(t, m, "")
+		twin := mutantModel(t, m, "")
 		r, err = explore.Run(context.Background(), twin, explore.Options{Workers: 1, DepthMax: m.Check.Steps + 1})
 		if err != nil {
 			t.Fatal(err)
@@ -58,7 +57,9 @@ func TestWorldsShowMutants(t *testing.T) {
 	}
 }
 
-func mutantWorld(t *testing.T, m protocols.Mutant, name string) *nodes.Model {
+// mutantModel returns the model with the recorded bounds of a mutant. The bug is planted unless
+// name is empty.
+func mutantModel(t *testing.T, m protocols.Mutant, name string) *nodes.Model {
 	t.Helper()
 	protocol, err := catalog.All().Lookup(m.CheckedProtocol())
 	if err != nil {
@@ -78,9 +79,9 @@ func mutantWorld(t *testing.T, m protocols.Mutant, name string) *nodes.Model {
 	return model.(*nodes.Model)
 }
 
-// TestWorldsAskResources: who has voted YES on a record that is not on its disk has
-// no locks when it restarts.
-func TestWorldsAskResources(t *testing.T) {
+// TestSearchChecksLocks checks that the search notices a participant which voted YES before its
+// fsync, and therefore has no locks after a restart.
+func TestSearchChecksLocks(t *testing.T) {
 	for mutant, want := range map[string]verdict.Status{"2pc-yes-before-prepared": verdict.Violated, "": verdict.Unknown} {
 		entries, err := newTestLab(t).ProtocolModels(mutant)
 		if err != nil {

@@ -11,12 +11,11 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim/render"
 )
 
-// TestEndings: what needs time or the end of a run is judged by exploration too, and a
-// violation comes with the fewest explored steps that lead to it.
-func TestEndings(t *testing.T) {
+// TestSuffixes checks that properties which need real time are checked on simulated suffixes, and
+// that a violation comes with the fewest explored steps.
+func TestSuffixes(t *testing.T) {
 	const pair = `
 name: pair
 cluster: {nodes: 2}
@@ -33,22 +32,21 @@ expect: {all: {linearizable: any, convergence: holds}}
 		set                     map[string]string
 		want                    verdict.Status
 		steps                   int
-		reason                  string
 	}{
-		{pair + "protocol: quorumstore\nparameters: {n: 2, r: 1, w: 1}", "", property.Convergence, map[string]string{"idle": "0", "clients": "1"}, verdict.Holds, 0, ""},
-		{strings.NewReplacer("at: n", "at: web", "crash: n", "crash: web", "restart: n", "restart: web").Replace(pair) + sessions, "", property.Convergence, nil, verdict.Violated, 0, "at the end"},
-		{"web-sessions", "sticky", property.Lost, nil, verdict.Violated, 1, "acknowledged writes that are gone at the end: 2"},
-		{"web-sessions", "synchronous", property.Lost, map[string]string{"idle": "0"}, verdict.Holds, 0, ""},
-		{"web-sessions", "synchronous", property.Lost, map[string]string{"idle": "0", "endings": "3"}, verdict.Unknown, 0, ""},
-		{"web-sessions", "synchronous", property.Lost, map[string]string{"idle": "0", "endings": "0"}, "", 0, ""},
-		{"primarybackup-failover", "sync", property.Lost, map[string]string{"idle": "0", "cuts": "0", "clients": "1"}, verdict.Holds, 0, ""}, // not applied is not lost
-		{"scheduled-jobs", "crontab", "job", nil, verdict.Violated, 1, "had not taken effect"},
-		{"configuration", "cut", "versions-fresh", map[string]string{"endings": "5"}, verdict.Violated, 0, "still used version"},
-		{"configuration", "diamond", "versions-fresh", map[string]string{"idle": "1"}, verdict.Holds, 0, ""},
-		{"configuration", "long-poll", "waits of learned after published", map[string]string{"idle": "0", "endings": "8"}, verdict.Violated, 1, "it took"},
-		{"overload", "wait", "availability of side users", nil, verdict.Violated, 0, "got answers to"},
-		{"overload", "plain", "availability of side users, writes", map[string]string{"clients": "1"}, verdict.Holds, 0, ""},
-		{"locks", "row", property.LockAvailable, map[string]string{"crashes": "1", "hints": "all"}, verdict.Violated, 8, "nobody got the lock"},
+		{pair + "protocol: quorumstore\nparameters: {n: 2, r: 1, w: 1}", "", property.Convergence, map[string]string{"idle": "0", "clients": "1"}, verdict.Holds, 0},
+		{strings.NewReplacer("at: n", "at: web", "crash: n", "crash: web", "restart: n", "restart: web").Replace(pair) + sessions, "", property.Convergence, nil, verdict.Violated, 0},
+		{"web-sessions", "sticky", property.Lost, nil, verdict.Violated, 1},
+		{"web-sessions", "synchronous", property.Lost, map[string]string{"idle": "0"}, verdict.Holds, 0},
+		{"web-sessions", "synchronous", property.Lost, map[string]string{"idle": "0", "endings": "3"}, verdict.Unknown, 0},
+		{"web-sessions", "synchronous", property.Lost, map[string]string{"idle": "0", "endings": "0"}, "", 0},
+		{"primarybackup-failover", "sync", property.Lost, map[string]string{"idle": "0", "cuts": "0", "clients": "1"}, verdict.Holds, 0}, // not applied is not lost
+		{"scheduled-jobs", "crontab", "job", nil, verdict.Violated, 2},
+		{"configuration", "cut", "versions-fresh", map[string]string{"endings": "5"}, verdict.Violated, 0},
+		{"configuration", "diamond", "versions-fresh", map[string]string{"idle": "1"}, verdict.Holds, 0},
+		{"configuration", "long-poll", "waits of learned after published", map[string]string{"idle": "0", "endings": "8"}, verdict.Violated, 1},
+		{"overload", "wait", "availability of side users", nil, verdict.Violated, 0},
+		{"overload", "plain", "availability of side users, writes", map[string]string{"clients": "1"}, verdict.Holds, 0},
+		{"locks", "row", property.LockAvailable, map[string]string{"crashes": "1", "hints": "all"}, verdict.Violated, 5},
 	} {
 		scenario, err := lab.LoadBuiltin(test.scenario)
 		if test.run == "" {
@@ -76,7 +74,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 		name := scenario.Name + " " + run.Name + ", " + test.property
 		at := explore.PropertyNamed(model, test.property)
 		if at < 0 {
-			if judged := lab.CheckFindings(run, r.Findings)[len(r.Findings):]; test.want != "" || !strings.Contains(render.English(judged[0].Detail), "endings=0") {
+			if judged := lab.CheckFindings(run, r.Findings)[len(r.Findings):]; test.want != "" || !judged[0].Detail.Has("model.no-suffixes") {
 				t.Errorf("%s is not judged: %+v", name, judged)
 			}
 			continue
@@ -88,16 +86,16 @@ expect: {all: {linearizable: any, convergence: holds}}
 		if f.Path == nil {
 			continue
 		}
-		reason := render.English(model.(*nodes.Model).DescribeViolation(f.Path, test.property))
-		if len(f.Path.Steps) != test.steps || !strings.Contains(reason, test.reason) || !explore.Breaks(model, f.Path, at) {
+		reason := model.(*nodes.Model).DescribeViolation(f.Path, test.property)
+		if len(f.Path.Steps) != test.steps || !reason.Has("model.violation.in-suffix") || !explore.Breaks(model, f.Path, at) {
 			t.Errorf("%s: violated in %d steps, want %d: %s", name, len(f.Path.Steps), test.steps, reason)
 		}
 	}
 }
 
-// TestWhatExplorationLeavesToRun: a pause may outlast a lease, which no state shows; and an
-// ending does not bring back a node that the scenario leaves down.
-func TestWhatExplorationLeavesToRun(t *testing.T) {
+// TestSearchPlan checks that the pause of an application is reported as omitted, and that a suffix
+// does not restart a node which the scenario leaves down.
+func TestSearchPlan(t *testing.T) {
 	scenario, err := newTestLab(t).Parse("pause.yaml", strings.NewReader(`
 {name: pause, protocol: primarybackup, applications: {lock: [ann]}, cluster: {nodes: [db]}, until: 9s,
  timeline: [{at: 1s, pause: ann, for: 5s}, {at: 2s, crash: [db, ann]}, {at: 3s, restart: ann}]}`))

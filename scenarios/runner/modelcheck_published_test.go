@@ -13,12 +13,11 @@ import (
 	"quorumlab/protocols/catalog"
 )
 
-// published are the lengths of the shortest runs that were published for errors of
-// ZooKeeper, found in specifications whose steps are larger than ours: an election with
-// its discovery is one, and so is what a node does with a message, its disk included;
-// who loses touch with a leader knows it at once. They begin with a leader, a
-// transaction that is committed and one that is under way, all of it one step.
-var published = map[string]int{
+// publishedLengths holds the lengths of the shortest published counterexamples for ZooKeeper's bugs.
+// Their specifications have coarser steps than our model: an election with its discovery is one
+// step, and so is handling a message together with its fsync. Each begins with one step that
+// establishes a leader, a committed transaction and a pending one.
+var publishedLengths = map[string]int{
 	"zab-memory-kept":              9,  // ZOOKEEPER-2845
 	"zab-newleader-before-durable": 14, // 3911; 21 for 4646
 	"zab-epoch-before-history":     21, // 4643
@@ -27,24 +26,24 @@ var published = map[string]int{
 	"zab-commit-unmatched":         20, // 4394
 }
 
-// parts are what in the published runs is no step by itself: votes, what discovery
-// exchanges before ACKEPOCH, the round of a read that ours needs as a witness.
-var parts = regexp.MustCompile(`^\S+ receives from \S+: (Notification|FollowerInfo|LeaderInfo|Request|ReadIndex|ReadIndexReply|Ping|Pong)\b` +
+// minorSteps matches the steps that the published counterexamples do not count, such as votes,
+// discovery before ACKEPOCH, fsyncs, and the round trip of the read that reveals the bug.
+var minorSteps = regexp.MustCompile(`^\S+ receives from \S+: (Notification|FollowerInfo|LeaderInfo|Request|ReadIndex|ReadIndexReply|Ping|Pong)\b` +
 	`|fsync completes$|: disconnected from |timer fires: finalize$|receives the request of`)
 
-// TestRunsAreNoLongerThanPublished: counted in steps as large as theirs, the runs that
-// worlds find are no longer than the published ones. The acts that lead to where
-// exploration begins are counted, too, as the first step of those.
+// TestRunsAreNoLongerThanPublished checks that the counterexamples for ZooKeeper's bugs are no
+// longer than the published ones, when counted in equally coarse steps. Everything before the start
+// of the search counts as one step.
 func TestRunsAreNoLongerThanPublished(t *testing.T) {
 	if !effort.Long() {
-		t.Skip("set QUORUMLAB_LARGE=1; TestWorldsShowMutants has the lengths of these runs")
+		t.Skip("set QUORUMLAB_LARGE=1; TestSearchFindsMutants has the lengths of these runs")
 	}
 	for _, m := range catalog.All().Mutants() {
-		most, known := published[m.Name]
+		most, known := publishedLengths[m.Name]
 		if !known {
 			continue
 		}
-		model := mutantWorld(t, m, m.Name)
+		model := mutantModel(t, m, m.Name)
 		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, Stop: true, StatesMax: 2_000_000})
 		if err != nil {
 			t.Fatal(err)
@@ -58,7 +57,7 @@ func TestRunsAreNoLongerThanPublished(t *testing.T) {
 		var counted []string
 		for _, label := range r.Findings[at].Path.Steps {
 			step := model.Explain(label)
-			if parts.MatchString(step) {
+			if minorSteps.MatchString(step) {
 				continue
 			}
 			count++

@@ -15,7 +15,9 @@ import (
 	"quorumlab/sim"
 )
 
-func worldOf(t *testing.T, protocol, mutant string, set map[string]string) *nodes.Model {
+// unlimitedModel returns the model of a protocol with only the given settings, without the
+// protocol's default bounds and limits.
+func unlimitedModel(t *testing.T, protocol, mutant string, set map[string]string) *nodes.Model {
 	t.Helper()
 	entries, err := newTestLab(t).ProtocolModels(mutant)
 	if err != nil {
@@ -38,9 +40,9 @@ func worldOf(t *testing.T, protocol, mutant string, set map[string]string) *node
 	return model.(*nodes.Model)
 }
 
-// TestWorlds explores small worlds as a whole. What is violated is shown by a run
-// that the simulator makes too.
-func TestWorlds(t *testing.T) {
+// TestSmallModels searches small models completely, and checks that the simulator can repeat each
+// counterexample.
+func TestSmallModels(t *testing.T) {
 	for _, test := range []struct {
 		protocol, mutant string
 		set              map[string]string
@@ -58,7 +60,7 @@ func TestWorlds(t *testing.T) {
 		{protocol: "twopc", set: map[string]string{"nodes": "2", "crashes": "1"}},
 		{protocol: "primarybackup", set: map[string]string{"nodes": "2", "clients": "2", "breaks": "1", "cuts": "1"}},
 	} {
-		model := worldOf(t, test.protocol, test.mutant, test.set)
+		model := unlimitedModel(t, test.protocol, test.mutant, test.set)
 		for workers := 1; workers <= 2; workers++ {
 			r, err := explore.Run(context.Background(), model, explore.Options{Workers: workers, Audit: workers == 1})
 			if err != nil {
@@ -75,7 +77,7 @@ func TestWorlds(t *testing.T) {
 				case f.Property.Expectation == explore.Sometimes:
 					want = verdict.Reachable
 				}
-				if f.Verdict != want && !(want == verdict.Holds && sound(f)) {
+				if f.Verdict != want && !(want == verdict.Holds && isClean(f)) {
 					t.Errorf("%s %v: %s %s, want %s", test.protocol, test.set, f.Property.Name, f.Verdict, want)
 				}
 				if f.Path != nil {
@@ -88,8 +90,8 @@ func TestWorlds(t *testing.T) {
 	}
 }
 
-// sound tells that a search found nothing wrong with a property, and left nothing out.
-func sound(f explore.Finding) bool {
+// isClean reports whether a complete search found no problem with a property.
+func isClean(f explore.Finding) bool {
 	switch f.Verdict {
 	case verdict.Holds, verdict.Vacuous, verdict.Reachable:
 		return true
@@ -97,9 +99,9 @@ func sound(f explore.Finding) bool {
 	return false
 }
 
-// TestWorldsAreTheSimulators walks at random through the world of every
-// protocol, and has the simulator make the same steps.
-func TestWorldsAreTheSimulators(t *testing.T) {
+// TestModelsMatchTheSimulator takes random walks through the model of every protocol, and repeats
+// them in the simulator.
+func TestModelsMatchTheSimulator(t *testing.T) {
 	for _, protocol := range catalog.All() {
 		set := map[string]string{
 			"nodes": "3", "clients": "2", "operations": "2", "timers": "15", "crashes": "3", "losses": "2", "edits": "2", "expirations": "2", "cuts": "3",
@@ -118,7 +120,7 @@ func TestWorldsAreTheSimulators(t *testing.T) {
 		for _, budget := range budgets {
 			set[budget] = "3"
 		}
-		model := worldOf(t, protocol.Name, "", set)
+		model := unlimitedModel(t, protocol.Name, "", set)
 		stepper := explore.NewStepper(model)
 		kinds := make([]int, len(model.Kinds()))
 		for walk := range effort.Of(4, 6, 30) {
@@ -145,10 +147,9 @@ func TestWorldsAreTheSimulators(t *testing.T) {
 	}
 }
 
-// TestLeadersAnswerAfterTheyLead: what is answered by the very step by which a leader
-// is established is answered in its term; a leader of a lower one, who comes later, need
-// not have delivered it.
-func TestLeadersAnswerAfterTheyLead(t *testing.T) {
+// TestReplyCountsForTheNewTerm checks a reply in the very step that establishes a leader. The reply
+// belongs to that term, so a later leader of a lower term need not have delivered the request.
+func TestReplyCountsForTheNewTerm(t *testing.T) {
 	entries, err := newTestLab(t).ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)

@@ -22,10 +22,10 @@ import (
 	"quorumlab/sim"
 )
 
-// TestWorldsLiveness asks what comes at last: two-phase commit blocks when its
-// coordinator stays down or has lost its disk, three-phase commit and Paxos Commit do not; clients of a
-// protocol that chooses a new leader are served, of one that does not they are not.
-func TestWorldsLiveness(t *testing.T) {
+// TestModelLiveness checks the liveness verdicts. Two-phase commit blocks if its coordinator stays
+// down or loses its disk, whereas three-phase commit and Paxos Commit do not. After the leader's
+// crash, clients are served only if the protocol elects a new one.
+func TestModelLiveness(t *testing.T) {
 	for _, test := range []struct {
 		protocol string
 		set      map[string]string
@@ -69,14 +69,15 @@ func TestWorldsLiveness(t *testing.T) {
 			replayLiveness(t, test.protocol, model, values, f)
 		}
 		for _, other := range r.Findings {
-			if other.Property.Expectation == explore.Never && !sound(other) {
+			if other.Property.Expectation == explore.Never && !isClean(other) {
 				t.Errorf("%s %v: %s %s", test.protocol, set, other.Property.Name, other.Verdict)
 			}
 		}
 	}
 }
 
-// replayLiveness has the simulator make a run with a loop, and its trace be read again.
+// replayLiveness repeats a counterexample with a loop in the simulator, and checks that its trace
+// can be written and read back.
 func replayLiveness(t *testing.T, protocol string, model explore.Model, values explore.Values, f explore.Finding) {
 	t.Helper()
 	if f.Path.Loop == 0 {
@@ -107,11 +108,11 @@ func replayLiveness(t *testing.T, protocol string, model explore.Model, values e
 	}
 }
 
-// Turncoat says that it aborts what it commits.
-type Turncoat struct{ Inner protocols.Node }
+// FalseAborter is a mutant that reports an abort for each transaction that it commits.
+type FalseAborter struct{ Inner protocols.Node }
 
 // Step implements protocols.Node.
-func (n *Turncoat) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+func (n *FalseAborter) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Inner.Step(now, event, out)
 	for i, effect := range *out {
 		if note, ok := effect.(protocols.Note); ok && note.Kind == notes.Decided && note.Text == notes.Commit {
@@ -122,12 +123,12 @@ func (n *Turncoat) Step(now time.Duration, event protocols.Event, out *protocols
 }
 
 // Unwrap returns the node that would commit.
-func (n *Turncoat) Unwrap() protocols.Node { return n.Inner }
+func (n *FalseAborter) Unwrap() protocols.Node { return n.Inner }
 
-// TestWorldsAskReasons: who aborts what all have voted for needs a fault or a time-out
-// (ac4).
-func TestWorldsAskReasons(t *testing.T) {
-	codec, err := codec.NewCodec(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), codec.ByGoName(&Turncoat{}))
+// TestAbortNeedsAReason checks that the model finds a violation of ac4, which allows an abort after
+// all have voted YES only if there was a fault or a timeout.
+func TestAbortNeedsAReason(t *testing.T) {
+	codec, err := codec.NewCodec(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), codec.ByGoName(&FalseAborter{}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +136,7 @@ func TestWorldsAskReasons(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wrap := func(n protocols.Node) protocols.Node { return &Turncoat{n} }
+	wrap := func(n protocols.Node) protocols.Node { return &FalseAborter{n} }
 	for _, test := range []struct {
 		wrap    func(protocols.Node) protocols.Node
 		set     map[string]string
@@ -177,8 +178,8 @@ func TestWorldsAskReasons(t *testing.T) {
 	}
 }
 
-// TestWorldsLivenessNeedClients: without clients nothing is to come.
-func TestWorldsLivenessNeedClients(t *testing.T) {
+// TestLivenessNeedsClients checks that a liveness check without clients is refused.
+func TestLivenessNeedsClients(t *testing.T) {
 	entries, err := newTestLab(t).ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)

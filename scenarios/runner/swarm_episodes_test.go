@@ -7,10 +7,10 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// Whatever the seed, a good part of a minute of torture is free of faults, in pieces that are long
-// enough for an election and for clients to come back.
+// TestEpisodesLeaveTimeToRecover checks that with any seed a good part of an episodic swarm is free
+// of faults, in intervals long enough for an election and for clients to reconnect.
 func TestEpisodesLeaveTimeToRecover(t *testing.T) {
-	lab, _ := longTorture(t)
+	lab, _ := loadLongSwarm(t)
 	for _, name := range []string{"torture", "zookeeper-torture"} {
 		scenario, err := lab.LoadBuiltin(name, "workload.random=[]")
 		if err != nil {

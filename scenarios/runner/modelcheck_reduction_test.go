@@ -13,10 +13,10 @@ import (
 	"quorumlab/sim"
 )
 
-// visits is an expander that writes down what was visited: the states of each
-// node, and what the clients saw. A state begins with a word a node; the third
-// word from its end is the history.
-type visits struct {
+// recordingExpander is an expander that records the node states and client histories that a search
+// visits. It relies on the layout of a state, in which the nodes come first and the history is the
+// third word from the end.
+type recordingExpander struct {
 	explore.Divided
 	nodes int
 	parts map[[2]int]bool
@@ -25,18 +25,18 @@ type visits struct {
 	heedless bool
 }
 
-// visited is a world for one worker that does so.
-type visited struct {
+// recordingModel is a model whose only worker uses a recordingExpander.
+type recordingModel struct {
 	*nodes.Model
-	visits
+	recordingExpander
 }
 
-func (v *visited) Expander() explore.Expander {
+func (v *recordingModel) Expander() explore.Expander {
 	v.Divided = v.Model.Expander().(explore.Divided)
-	return &v.visits
+	return &v.recordingExpander
 }
 
-func (v *visits) Hits(words []uint32) uint64 {
+func (v *recordingExpander) Hits(words []uint32) uint64 {
 	for i, word := range words[:v.nodes] {
 		v.parts[[2]int{i, int(word)}] = true
 	}
@@ -44,13 +44,15 @@ func (v *visits) Hits(words []uint32) uint64 {
 	return v.Divided.Hits(words)
 }
 
-func (v *visits) Meanwhile(words []uint32, actor int, b *explore.Batch) bool {
+func (v *recordingExpander) Meanwhile(words []uint32, actor int, b *explore.Batch) bool {
 	return (!v.heedless || actor < v.nodes) && v.Divided.Meanwhile(words, actor, b)
 }
 
-func visit(t *testing.T, m *nodes.Model, nodes int, heedless, reduced bool) (*explore.Result, map[[2]int]bool) {
+// searchAndRecord searches a model, with partial-order reduction if reduced is true, and returns
+// the result and the visited parts of states.
+func searchAndRecord(t *testing.T, m *nodes.Model, nodes int, heedless, reduced bool) (*explore.Result, map[[2]int]bool) {
 	t.Helper()
-	v := &visited{m, visits{nodes: nodes, parts: map[[2]int]bool{}, heedless: heedless}}
+	v := &recordingModel{m, recordingExpander{nodes: nodes, parts: map[[2]int]bool{}, heedless: heedless}}
 	r, err := explore.Run(context.Background(), v, explore.Options{Workers: 1, PartialOrder: reduced, Audit: true})
 	if err != nil {
 		t.Fatal(err)
@@ -58,7 +60,7 @@ func visit(t *testing.T, m *nodes.Model, nodes int, heedless, reduced bool) (*ex
 	return r, v.parts
 }
 
-var reducedWorlds = []struct {
+var reductionCases = []struct {
 	protocol string
 	set      map[string]string
 }{
@@ -81,17 +83,16 @@ var reducedWorlds = []struct {
 	{"twopc", map[string]string{"nodes": "3", "crashes": "1", "idle": "2", "disks": "prompt", "calls": "prompt", "effectless": "skipped"}},
 }
 
-// TestWorldsPartialOrder holds worlds with partial-order reduction against
-// those without.
-func TestWorldsPartialOrder(t *testing.T) {
-	for i, test := range reducedWorlds {
+// TestPartialOrderReduction compares searches with and without partial-order reduction.
+func TestPartialOrderReduction(t *testing.T) {
+	for i, test := range reductionCases {
 		if i%effort.Of(3, 2, 1) != 0 {
 			continue
 		}
-		model := worldOf(t, test.protocol, "", test.set)
+		model := unlimitedModel(t, test.protocol, "", test.set)
 		nodes := int(test.set["nodes"][0] - '0')
-		whole, parts := visit(t, model, nodes, false, false)
-		less, fewer := visit(t, model, nodes, false, true)
+		whole, parts := searchAndRecord(t, model, nodes, false, false)
+		less, fewer := searchAndRecord(t, model, nodes, false, true)
 		if !maps.Equal(parts, fewer) {
 			t.Errorf("%s %v: %d states of nodes and histories, reduced %d", test.protocol, test.set, len(parts), len(fewer))
 		}
@@ -118,15 +119,14 @@ func TestWorldsPartialOrder(t *testing.T) {
 	}
 }
 
-// TestPartialOrderTrap: a write that was answered, and a read elsewhere after it
-// that does not see it. If only steps at the same node depended on each other,
-// the client that reads could always be taken to have begun before the other's
-// answer came, and the violation would be missed.
+// TestPartialOrderTrap checks that the reduction still finds a stale read after an acknowledged
+// write. If only steps at the same node counted as dependent, the read could always start before
+// the write's reply, which would hide the violation.
 func TestPartialOrderTrap(t *testing.T) {
 	set := map[string]string{"nodes": "2", "clients": "2", "reads": "local", "replication": "async"}
-	model := worldOf(t, "primarybackup", "", set)
+	model := unlimitedModel(t, "primarybackup", "", set)
 	for heedless, want := range map[bool]verdict.Status{false: verdict.Violated, true: verdict.Holds} {
-		r, _ := visit(t, model, 2, heedless, true)
+		r, _ := searchAndRecord(t, model, 2, heedless, true)
 		for _, f := range r.Findings {
 			if f.Property.Name == "linearizable" && f.Verdict != want {
 				t.Errorf("heedless %t: %s, want %s", heedless, f.Verdict, want)
@@ -135,12 +135,12 @@ func TestPartialOrderTrap(t *testing.T) {
 	}
 }
 
-// TestDiamonds: of the steps that are pending at two actors and may be explored
-// ahead, neither disables the other, and both orders lead to the same state.
-// Two clients are not asked: what they see depends on the order.
+// TestDiamonds checks that two steps of different actors which may both go first are independent:
+// neither disables the other, and both orders lead to the same state. Pairs of clients are exempt,
+// because the history depends on their order.
 func TestDiamonds(t *testing.T) {
-	for _, test := range reducedWorlds {
-		model := worldOf(t, test.protocol, "", test.set)
+	for _, test := range reductionCases {
+		model := unlimitedModel(t, test.protocol, "", test.set)
 		nodes := int(test.set["nodes"][0] - '0')
 		actors := model.Expander().(explore.Divided).Actors()
 		stepper := explore.NewStepper(model)

@@ -24,15 +24,15 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Safety is a watcher such as Raft's for its elections, its log and its state machines: in
-// one place there is one thing.
-type Safety struct {
+// OneValuePerSlot is a protocol's own invariant, which says that all notes about one slot have the
+// same text.
+type OneValuePerSlot struct {
 	Known map[uint64]protocols.NoteEvent
 	Never string // what nobody may say, "" for nothing
 }
 
 // Observe implements protocols.Watcher.
-func (w *Safety) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
+func (w *OneValuePerSlot) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	before, known := w.Known[said.Slot]
 	switch {
 	case said.Text == w.Never:
@@ -45,9 +45,9 @@ func (w *Safety) Observe(said protocols.NoteEvent) (tested bool, violation i18n.
 	return known, i18n.Message{}
 }
 
-// TestWorldsJudgeOwnInvariants: what stands in a protocol's folder is explored as what the
-// checker knows is.
-func TestWorldsJudgeOwnInvariants(t *testing.T) {
+// TestSearchChecksOwnInvariants checks that an invariant which a protocol defines itself is checked
+// like a standard one.
+func TestSearchChecksOwnInvariants(t *testing.T) {
 	p, err := catalog.All().Lookup("twopc")
 	if err != nil {
 		t.Fatal(err)
@@ -55,10 +55,10 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 	for _, never := range []string{"", notes.Commit} {
 		p.Lab.Invariants = append(p.Lab.Invariants, protocols.Invariant{
 			Name: "never " + never, Statement: "In one place there is one thing.", Notes: []protocols.NoteKind{notes.Decided},
-			NewWatcher: func() protocols.Watcher { return &Safety{map[uint64]protocols.NoteEvent{}, never} },
+			NewWatcher: func() protocols.Watcher { return &OneValuePerSlot{map[uint64]protocols.NoteEvent{}, never} },
 		})
 	}
-	codec, err := codec.NewCodec(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), codec.ByGoName(&Safety{}))
+	codec, err := codec.NewCodec(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), codec.ByGoName(&OneValuePerSlot{}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,9 +90,9 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 	}
 }
 
-// TestWorldsAskAtRest: what is owed once all is well is asked where nothing more happens by itself.
-// Without such a state it was not put to the test, however the search is made.
-func TestWorldsAskAtRest(t *testing.T) {
+// TestLivenessInvariantsNeedAFinalState checks that a liveness invariant is checked in states where
+// nothing more can happen, and is vacuous if there is no such state.
+func TestLivenessInvariantsNeedAFinalState(t *testing.T) {
 	lab := newTestLab(t)
 	for _, test := range []struct {
 		scenario, run string

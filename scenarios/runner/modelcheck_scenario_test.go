@@ -13,8 +13,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// around returns what is explored around the only run of a document.
-func around(t *testing.T, document string, set map[string]string) (*nodes.Model, error) {
+// parseModel returns the model for the only run of a scenario document, with the given settings.
+func parseModel(t *testing.T, document string, set map[string]string) (*nodes.Model, error) {
 	t.Helper()
 	lab := newTestLab(t)
 	scenario, err := lab.Parse("test.yaml", strings.NewReader("name: test\n"+document))
@@ -32,8 +32,9 @@ func around(t *testing.T, document string, set map[string]string) (*nodes.Model,
 	return model.(*nodes.Model), nil
 }
 
-// exploreAround explores the world around a run, and returns it with what was found.
-func exploreAround(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec.Run) (explore.Model, *explore.Result) {
+// searchScenario searches the model of a run with its default settings, and returns the model and
+// the result.
+func searchScenario(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec.Run) (explore.Model, *explore.Result) {
 	t.Helper()
 	entry, err := lab.ScenarioModel(scenario, run, "")
 	if err != nil {
@@ -50,9 +51,9 @@ func exploreAround(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec
 	return model, r
 }
 
-// TestAround explores around shipped scenarios. What is violated is shown by a run that
-// the simulator makes too, from the same course on.
-func TestAround(t *testing.T) {
+// TestCheckBuiltinScenarios checks the verdicts and counterexample lengths for some built-in
+// scenarios, and that the simulator can repeat each counterexample.
+func TestCheckBuiltinScenarios(t *testing.T) {
 	lab := newTestLab(t)
 	for _, test := range []struct {
 		scenario, run string
@@ -74,14 +75,14 @@ func TestAround(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		model, r := exploreAround(t, lab, scenario, run)
+		model, r := searchScenario(t, lab, scenario, run)
 		if !r.Complete() {
 			t.Errorf("%s %s: not all was explored", test.scenario, test.run)
 		}
 		for i, judged := range lab.CheckFindings(run, r.Findings)[:len(r.Findings)] {
 			f := &r.Findings[i]
 			if f.Property.AtEnd && judged.AsExpected {
-				continue // TestEndings
+				continue // TestSuffixes
 			}
 			if !judged.AsExpected || (f.Verdict == verdict.Violated) != (f.Property.Name == test.violated) {
 				t.Errorf("%s %s: %+v", test.scenario, test.run, judged)
@@ -99,15 +100,16 @@ func TestAround(t *testing.T) {
 	}
 }
 
-// TestConservedWithoutAccounts: the sum of all balances is judged although not every node has accounts.
-func TestConservedWithoutAccounts(t *testing.T) {
+// TestConservationWithoutAccounts checks that the sum of all balances is checked although some
+// nodes have no accounts.
+func TestConservationWithoutAccounts(t *testing.T) {
 	lab := newTestLab(t)
 	scenario, err := lab.LoadBuiltin("tcc")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i, want := range []verdict.Status{verdict.Violated, verdict.Holds} {
-		_, r := exploreAround(t, lab, scenario, &scenario.Runs[i])
+		_, r := searchScenario(t, lab, scenario, &scenario.Runs[i])
 		found := func(f explore.Finding) bool { return f.Property.Name == "conservation" && f.Verdict == want }
 		if !slices.ContainsFunc(r.Findings, found) {
 			t.Errorf("%s: conservation is not %s: %+v", scenario.Runs[i].Name, want, r.Findings)
@@ -115,9 +117,9 @@ func TestConservedWithoutAccounts(t *testing.T) {
 	}
 }
 
-// TestExploredExpectations: what clients see is held against all that a run expects of it,
-// and what exploration cannot tell is unknown, and not left out.
-func TestExploredExpectations(t *testing.T) {
+// TestCheckUsesExpectedModels checks that the history is checked against the models that the run
+// expects, and that a property which the search cannot check gets the verdict unknown.
+func TestCheckUsesExpectedModels(t *testing.T) {
 	const document = `
 name: test
 protocol: primarybackup
@@ -136,7 +138,7 @@ expect: {all: {read-uncommitted: violated, sequential: holds}}
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, r := exploreAround(t, lab, scenario, &scenario.Runs[0])
+	_, r := searchScenario(t, lab, scenario, &scenario.Runs[0])
 	want := map[string]verdict.Status{"read-uncommitted": verdict.Violated, "sequential": verdict.Unknown}
 	for _, v := range lab.CheckFindings(&scenario.Runs[0], r.Findings) {
 		if v.Property == property.Linearizable {
@@ -151,15 +153,15 @@ expect: {all: {read-uncommitted: violated, sequential: holds}}
 	}
 }
 
-// TestStartsAfterFaults: a node that is down when exploration begins may restart, a cut
-// may heal, and ac4 is not asked where something has been wrong already.
+// TestStartsAfterFaults checks that a node which is down at the start may restart, that a partition
+// may heal, and that ac4 is not checked after a fault.
 func TestStartsAfterFaults(t *testing.T) {
 	for _, test := range []struct{ document, kind string }{
 		{"protocol: quorumstore\ntimeline: [{at: 1s, crash: n1}]\ncheck: {from: 1s}", "restart"},
 		{"protocol: quorumstore\ntimeline: [{at: 1s, partition: {isolate: n1}}]\ncheck: {from: 1s}", "heal"},
 		{"protocol: twopc\ntimeline: [{at: 1s, crash: n2}]\ncheck: {from: 1s}", "restart"},
 	} {
-		model, err := around(t, test.document, nil)
+		model, err := parseModel(t, test.document, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -176,10 +178,10 @@ func TestStartsAfterFaults(t *testing.T) {
 	}
 }
 
-// TestStartsWithDisksAtWork: where no crash can come any more, what the course left to the
-// disks is done when exploration begins, as the simulator has it.
-func TestStartsWithDisksAtWork(t *testing.T) {
-	model, err := around(t, `
+// TestStartsWithRequestInFlight checks that the simulator can repeat a path that starts while a
+// request is in flight.
+func TestStartsWithRequestInFlight(t *testing.T) {
+	model, err := parseModel(t, `
 protocol: zab
 clients: [{at: n3, retry: all}]
 workload: {script: [{at: 5s, write: x, value: a}]}
@@ -201,9 +203,9 @@ check: {from: 5s}
 	}
 }
 
-// TestChoices: on links that take half a minute a write is done in time if its messages
-// are delivered, and the disks are.
-func TestChoices(t *testing.T) {
+// TestTimelineControlsDeliveries checks that `deliver` and `fsync` entries complete a write in time
+// although links and disks take half a minute.
+func TestTimelineControlsDeliveries(t *testing.T) {
 	lab := newTestLab(t)
 	scenario, err := lab.Parse("test.yaml", strings.NewReader(`
 name: test

@@ -8,19 +8,18 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// TestPowerTakesWhatIsUnderWay: a leader that forces a proposal which never left it has
-// what no other node has, and is told to truncate its log when it is back. Without a loss
-// of power its crash leaves the streams whole, and no follower of the next leader has such
-// a log.
-func TestPowerTakesWhatIsUnderWay(t *testing.T) {
+// TestPowerLossDropsSentMessages checks that a leader can sync a proposal that never left its
+// machine, so that it must truncate its log after the restart. Without power loss that cannot
+// happen.
+func TestPowerLossDropsSentMessages(t *testing.T) {
 	for power, want := range map[string]bool{"on": true, "off": false} {
-		model := limitedWorld(t, "zab", map[string]string{"operations": "1", "breaks": "0", "power": power})
+		model := defaultModel(t, "zab", map[string]string{"operations": "1", "breaks": "0", "power": power})
 		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2})
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, f := range r.Findings {
-			if !sound(f) {
+			if !isClean(f) {
 				t.Errorf("power=%s: %s %s", power, f.Property.Name, f.Verdict)
 			}
 		}

@@ -11,9 +11,9 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// leases is a world in which c2 reads at a leader that holds a lease, while c1 has
-// another node lead and write.
-func leases(more map[string]string) map[string]string {
+// leaseSettings returns the settings in which c2 reads at a leader that holds a lease, while c1
+// makes another node lead and write.
+func leaseSettings(more map[string]string) map[string]string {
 	set := map[string]string{
 		"reads": "lease", "start": "leader", "asks": "parts", "contacts": "back", "crashes": "0", "ticks": "2",
 	}
@@ -23,26 +23,26 @@ func leases(more map[string]string) map[string]string {
 	return set
 }
 
-// TestChosenClocks: a lease is broken by clocks that are worse than it allows for, and by
-// no others; whoever asks before he reads needs no clocks. Who changes the members
-// breaks nothing.
-func TestChosenClocks(t *testing.T) {
+// TestClockSkewAndMembershipSettings checks that a lease is violated exactly when the skew exceeds
+// what it allows for, that quorum reads need no clocks, and that membership changes violate
+// nothing.
+func TestClockSkewAndMembershipSettings(t *testing.T) {
 	type set = map[string]string
 	for _, test := range []struct {
 		protocol string
 		set      set
 		steps    int // to what is not linearizable, 0 if all holds
 	}{
-		{"paxos", leases(set{"skew": "0%"}), 0},
-		{"paxos", leases(set{"skew": "1%"}), 0},
-		{"paxos", leases(set{"skew": "1.1%"}), 10},
-		{"paxos", leases(set{"skew": "20%", "drift": "20%"}), 0},
-		{"paxos", leases(set{"skew": "21%", "drift": "20%"}), 10},
-		{"paxos", leases(set{"skew": "100%", "reads": "index"}), 0},
+		{"paxos", leaseSettings(set{"skew": "0%"}), 0},
+		{"paxos", leaseSettings(set{"skew": "1%"}), 0},
+		{"paxos", leaseSettings(set{"skew": "1.1%"}), 10},
+		{"paxos", leaseSettings(set{"skew": "20%", "drift": "20%"}), 0},
+		{"paxos", leaseSettings(set{"skew": "21%", "drift": "20%"}), 10},
+		{"paxos", leaseSettings(set{"skew": "100%", "reads": "index"}), 0},
 		{"paxos", set{"crashes": "0", "clients": "1", "members": "2", "changes": "2", "alpha": "1"}, 0},
 		{"zab", set{"crashes": "0", "breaks": "0", "operations": "1", "start": "leader", "members": "2", "changes": "1"}, 0},
 	} {
-		model := limitedWorld(t, test.protocol, test.set)
+		model := defaultModel(t, test.protocol, test.set)
 		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, Stop: true})
 		if err != nil {
 			t.Fatal(err)
@@ -62,8 +62,8 @@ func TestChosenClocks(t *testing.T) {
 	}
 }
 
-// limitedWorld is a world as `check` has it.
-func limitedWorld(t *testing.T, protocol string, set map[string]string) *nodes.Model {
+// defaultModel returns the model of a protocol with the defaults of `check` and the given settings.
+func defaultModel(t *testing.T, protocol string, set map[string]string) *nodes.Model {
 	t.Helper()
 	entries, err := newTestLab(t).ProtocolModels("")
 	if err != nil {
@@ -77,8 +77,8 @@ func limitedWorld(t *testing.T, protocol string, set map[string]string) *nodes.M
 	return model.(*nodes.Model)
 }
 
-// TestWrongChoices: what a world cannot do is refused with the reason.
-func TestWrongChoices(t *testing.T) {
+// TestInvalidSettings checks that settings which a model cannot have are refused with the reason.
+func TestInvalidSettings(t *testing.T) {
 	entries, err := newTestLab(t).ProtocolModels("")
 	if err != nil {
 		t.Fatal(err)

@@ -12,8 +12,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// longTorture returns the scenario whose swarms last as long as anybody likes.
-func longTorture(t *testing.T) (*Runner, *spec.Scenario) {
+// loadLongSwarm returns a runner and a scenario whose swarm can be stretched to any length.
+func loadLongSwarm(t *testing.T) (*Runner, *spec.Scenario) {
 	t.Helper()
 	lab, err := New(catalog.All())
 	if err != nil {
@@ -26,10 +26,10 @@ func longTorture(t *testing.T) (*Runner, *spec.Scenario) {
 	return lab, torture
 }
 
-// TestLongSwarmsMaintain: whatever its seed, ten minutes of torture have at least ten of each
-// job of an operator, and one disk at a time is lost.
-func TestLongSwarmsMaintain(t *testing.T) {
-	lab, torture := longTorture(t)
+// TestLongSwarmsIncludeMaintenance checks that a ten-minute swarm has each maintenance job at least
+// ten times, and never loses two disks at once.
+func TestLongSwarmsIncludeMaintenance(t *testing.T) {
+	lab, torture := loadLongSwarm(t)
 	for seed := range uint64(effort.Of(2, 8, 40)) {
 		run := lab.Swarm(WithDuration(torture.Runs[0], 10*time.Minute), seed)
 		jobs := map[string]int{}
@@ -77,10 +77,10 @@ func TestLongSwarmsMaintain(t *testing.T) {
 	}
 }
 
-// TestLongSwarmsServe: what strikes in one part of a long swarm does not keep the clients of
-// the next ones from being served, so that each has something to lose.
-func TestLongSwarmsServe(t *testing.T) {
-	lab, torture := longTorture(t)
+// TestLongSwarmsServeClients checks that the faults of one phase do not keep clients from being
+// served in the later phases.
+func TestLongSwarmsServeClients(t *testing.T) {
+	lab, torture := loadLongSwarm(t)
 	for seed := range uint64(effort.Of(1, 3, 10)) {
 		run := lab.Swarm(WithDuration(torture.Runs[0], 2*time.Minute), seed)
 		result, err := lab.Execute(context.Background(), torture, &run, Options{Seed: seed, SkipHash: true})

@@ -15,10 +15,9 @@ import (
 	"quorumlab/sim"
 )
 
-// TestLimitsHideNothing holds worlds with the limits that are said to hide
-// nothing against those without: the verdicts are the same, and the states that
-// nodes come to; but for prompt calls, which leave out the histories that are
-// easier to explain.
+// TestLimitsHideNothing compares searches with and without the limits that should hide no
+// violation. The verdicts and the reachable node states must be equal. Only instant calls may leave
+// out some client histories.
 func TestLimitsHideNothing(t *testing.T) {
 	for _, test := range []struct {
 		protocol string
@@ -41,9 +40,9 @@ func TestLimitsHideNothing(t *testing.T) {
 		}
 		limited := maps.Clone(test.set)
 		maps.Copy(limited, test.limit)
-		whole, parts := visit(t, worldOf(t, test.protocol, "", test.set), nodes, false, false)
-		model := worldOf(t, test.protocol, "", limited)
-		less, fewer := visit(t, model, nodes, false, false)
+		whole, parts := searchAndRecord(t, unlimitedModel(t, test.protocol, "", test.set), nodes, false, false)
+		model := unlimitedModel(t, test.protocol, "", limited)
+		less, fewer := searchAndRecord(t, model, nodes, false, false)
 		if less.Distinct >= whole.Distinct {
 			t.Errorf("%s %v %v: %d states, without limits %d", test.protocol, test.set, test.limit, less.Distinct, whole.Distinct)
 		}
@@ -75,9 +74,9 @@ func countNodes(parts map[[2]int]bool) int {
 	return count
 }
 
-// TestLimitedWorldsAreTheSimulators walks at random through worlds with all
-// limits, and has the simulator make the same steps.
-func TestLimitedWorldsAreTheSimulators(t *testing.T) {
+// TestLimitedModelsMatchTheSimulator takes random walks through models with all limits, and repeats
+// them in the simulator.
+func TestLimitedModelsMatchTheSimulator(t *testing.T) {
 	for _, protocol := range catalog.All() {
 		for _, start := range []string{"boot", "rest", "leader"} {
 			if start == "leader" && protocol.Name != "zab" && protocol.Name != "paxos" {
@@ -92,7 +91,7 @@ func TestLimitedWorldsAreTheSimulators(t *testing.T) {
 			} else {
 				set["drops"], set["duplicates"] = "2", "2"
 			}
-			model := worldOf(t, protocol.Name, "", set)
+			model := unlimitedModel(t, protocol.Name, "", set)
 			stepper := explore.NewStepper(model)
 			for walk := range effort.Of(2, 3, 20) {
 				random := sim.Stream(uint64(walk), "limited walk", 0)
@@ -113,10 +112,9 @@ func TestLimitedWorldsAreTheSimulators(t *testing.T) {
 	}
 }
 
-// TestDefaultWorlds explores what `check` does unless it is told otherwise. What
-// is violated is shown by a run that the simulator makes too. The long run has those of
-// more than half a million states.
-func TestDefaultWorlds(t *testing.T) {
+// TestDefaultModels searches the default model of each protocol, and repeats each counterexample in
+// the simulator. Models with more than half a million states need QUORUMLAB_LARGE=1.
+func TestDefaultModels(t *testing.T) {
 	for _, test := range []struct {
 		protocol string
 		set      map[string]string
@@ -165,26 +163,26 @@ func TestDefaultWorlds(t *testing.T) {
 	}
 }
 
-// TestBytesOfWorlds: a world takes about as much memory as it says.
-func TestBytesOfWorlds(t *testing.T) {
+// TestModelMemoryEstimate checks that a search uses about as much memory as it reports.
+func TestModelMemoryEstimate(t *testing.T) {
 	if testing.Short() {
 		t.Skip("under the race detector all takes more memory")
 	}
 	for _, protocol := range []string{"zab", "twopc"} {
-		before := heap()
-		model := limitedWorld(t, protocol, nil)
+		before := heapBytes()
+		model := defaultModel(t, protocol, nil)
 		if _, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, StatesMax: 200_000}); err != nil {
 			t.Fatal(err)
 		}
-		taken, said := float64(heap()-before), float64(model.Bytes())
+		taken, said := float64(heapBytes()-before), float64(model.Bytes())
 		if said < 0.7*taken || said > 1.2*taken {
 			t.Errorf("%s says %.1f MB and takes %.1f", protocol, said/1e6, taken/1e6)
 		}
 	}
 }
 
-// heap returns how many bytes are in use.
-func heap() uint64 {
+// heapBytes returns the number of bytes that are in use on the heap.
+func heapBytes() uint64 {
 	runtime.GC()
 	runtime.GC() // what pools hold is collected the second time
 	var now runtime.MemStats
