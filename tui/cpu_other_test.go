@@ -6,5 +6,5 @@ import "time"
 
 var started = time.Now()
 
-// processorTime is the clock's, where nobody tells more.
+// processorTime returns the elapsed time, because this system does not report CPU time.
 func processorTime() time.Duration { return time.Since(started) }

@@ -3,11 +3,13 @@ package tui
 import (
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
 	tea "charm.land/bubbletea/v2"
 
+	"quorumlab/reports/site"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
@@ -316,6 +318,20 @@ func TestSave(t *testing.T) {
 	defer trace.Close()
 	if _, err := made.Replay(t.Context(), trace); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestExportFormats exports a run and a branch of it in every format.
+func TestExportFormats(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s := show(t, "cap-partition", 1, 80, 24).to(8)
+	for range 2 {
+		for i, format := range site.Formats() {
+			if s.press("e", strconv.Itoa(i+2), "enter"); !s.controller.Notice.Has("terminal.export.written") {
+				t.Errorf("%s: %s", format.Name, s.notice())
+			}
+		}
+		s.press("c", "1")
 	}
 }
 

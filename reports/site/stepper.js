@@ -303,11 +303,11 @@ const drawCluster = () => {
 
 // linkShapes returns a line for each pair of nodes at the given points. Clicking it cuts or heals the link.
 const linkShapes = (points, onlyCut) => {
-  const isCut = (i, j) => view.Cut.some((p) => p.From === i + 1 && p.To === j + 1), shapes = [];
+  const isCut = (i, j) => view.Cut.some((p) => p.from === i + 1 && p.to === j + 1), shapes = [];
   for (let i = 0; i < points.length; i++) for (let j = i + 1; j < points.length; j++) {
     const [a, b, broken] = [points[i], points[j], isCut(i, j) || isCut(j, i)];
     if (onlyCut && !broken) continue;
-    const ends = { x1: a[0], y1: a[1], x2: b[0], y2: b[1] }, links = [{ From: i + 1, To: j + 1 }, { From: j + 1, To: i + 1 }];
+    const ends = { x1: a[0], y1: a[1], x2: b[0], y2: b[1] }, links = [{ from: i + 1, to: j + 1 }, { from: j + 1, to: i + 1 }];
     const name = `${label(broken ? "page.heal" : "page.cut")} ${view.Nodes[i].Name} – ${view.Nodes[j].Name}`;
     const cross = isCut(i, j) && isCut(j, i) ? "✕" : isCut(i, j) === (a[0] < b[0]) ? "✕→" : "←✕";
     shapes.push(element(":g", { class: broken ? "link cut" : "link", ...clickable(name, { do: broken ? "heal" : "cut", links }) },

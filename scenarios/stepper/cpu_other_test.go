@@ -1,10 +1,10 @@
 //go:build !unix
 
-package timeline_test
+package stepper_test
 
 import "time"
 
 var started = time.Now()
 
-// processorTime is the clock's, where nobody tells more.
+// processorTime returns the elapsed time, because this system does not report CPU time.
 func processorTime() time.Duration { return time.Since(started) }

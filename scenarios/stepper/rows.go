@@ -136,7 +136,11 @@ func (t *Tree) CloneCurrent() *Tree {
 	if b.Parent != nil {
 		b.Parent = b.Parent.clone()
 	}
-	return &Tree{Source: t.Source, at: Position{b, t.at.Step}}
+	clone := &Tree{Source: t.Source, at: Position{b, t.at.Step}, branches: []*Branch{b}, plannedRuns: make([]*Branch, len(t.plannedRuns))}
+	if b.Parent == nil {
+		clone.plannedRuns[b.runIndex] = b
+	}
+	return clone
 }
 
 // Search returns the steps of the current branch that match every word of a query, in ascending

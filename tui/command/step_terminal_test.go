@@ -81,9 +81,9 @@ func (t *terminal) shows(texts ...string) {
 // otherwise.
 func (t *terminal) until(otherwise string, holds func() bool) {
 	t.Helper()
-	const patience = 30 * time.Second
+	const timeout = 30 * time.Second
 	for start := time.Now(); !holds(); {
-		if time.Since(start) > patience {
+		if time.Since(start) > timeout {
 			t.Fatalf("%s:\n%s", otherwise, t.tmux("capture-pane", "-p"))
 		}
 	}
