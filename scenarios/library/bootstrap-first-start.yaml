@@ -40,10 +40,12 @@ runs:
     title: a disk is wiped after the first start
     timeline:
       - {at: 5s, disk: n3, lost: true}
+      - {at: 5s, say: "The cluster is running, and the disk of n3 is wiped."}
       - {at: 6s, restart: n3}
       - at: 6s
         ask: "n3 starts with an empty disk, exactly as it did six seconds ago. How does it know that the cluster is not new?"
         answer: "Its peers show it the list of the initial disks. Its new disk is not on it, so it has no vote until the leader admits it."
+      - {at: 18s, say: "The cluster was bootstrapped only once, and no acknowledged write was lost."}
 
 expect:
   all:

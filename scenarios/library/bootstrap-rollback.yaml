@@ -29,6 +29,8 @@ runs:
       - at: 7s
         ask: "n3 restarts from a copy of its disk that is three seconds old. Nothing on that disk is damaged. Does n3 vote?"
         answer: "No. A peer has seen more writes than the disk holds. n3 joins as a new server, and the leader admits it again."
+      - {at: 7s, say: "Before it starts Raft, n3 compares its count of writes with the counts that its peers have seen."}
+      - {at: 18s, say: "n1 and n2 kept their disks, so no acknowledged write was lost."}
     until: 18s
   late:
     title: n3 is rolled back while it is cut off
@@ -38,6 +40,9 @@ runs:
       - {at: 6s, partition: {isolate: n3}, for: 6s}
       - {at: 7s, restart: n3}
       - {at: 7s, say: "n3 reaches nobody, so it starts Raft with the older copy. Alone it can do no harm."}
+      - at: 7s
+        ask: "What happens when n3 reaches its peers again?"
+        answer: "A peer shows that it has seen more writes than the disk holds, and n3 halts."
       - {at: 12s, say: "The partition heals. Before any message of Raft passes, n3 sees the evidence and halts."}
       - {at: 15s, crash: n3}
       - {at: 15500ms, restart: n3}
@@ -58,6 +63,7 @@ runs:
       - at: 11s
         ask: "n3 is back with a copy from before that write. n2 has missed it too, and n1 is down. Can n2 and n3 notice?"
         answer: "No. To them it looks as if n1 had crashed at 5 s, and they must be able to go on after that. The write is lost."
+      - {at: 16s, say: "A rollback is detected only if a reachable peer has seen the missing writes."}
     until: 16s
 
 expect:
