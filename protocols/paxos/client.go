@@ -120,11 +120,11 @@ func (n *Node) hand(now time.Duration, w *Wait, out *protocols.Effects) {
 		if kv.SizeOf(w.Command) >= batchBytes {
 			w.To = n.Leader
 		}
-		out.Send(n.Leader, Submit{Client: w.Client, Request: w.Request, Command: w.Command})
+		out.Send(n.Leader, Forward{Client: w.Client, Request: w.Request, Command: w.Command})
 	}
 }
 
-func (m Submit) arrive(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
+func (m Forward) arrive(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
 	if !n.leads() || len(n.Leading.Queue) >= queueMost {
 		return
 	}

@@ -100,7 +100,7 @@ func (n *Node) votes(slot uint64) bool {
 
 // Repaired implements protocols.Repairable.
 func (n *Node) Repaired() bool {
-	return n.unsure() == Bound{} && n.Disks[n.Position] == n.Life.Disk && (n.votes(n.Chosen+1) || !n.member(n.Position, n.Chosen+1))
+	return n.unsure() == VoteBound{} && n.Disks[n.Position] == n.Life.Disk && (n.votes(n.Chosen+1) || !n.member(n.Position, n.Chosen+1))
 }
 
 // member reports whether a node is among those who vote on a slot, with whatever disk.

@@ -368,7 +368,7 @@ func (w *ward) whole() {
 		for range 3 { // a write that waits goes with the next
 			w.sync(p)
 		}
-		if damage := w.disks[p].Image().DescribeDamage(); damage != "" && n.unsure() == (Bound{}) {
+		if damage := w.disks[p].Image().DescribeDamage(); damage != "" && n.unsure() == (VoteBound{}) {
 			w.t.Errorf("seed %d: node %d goes on, and on its disk %s", w.seed, n.Self, damage)
 		}
 	}

@@ -35,13 +35,13 @@ func (n *Node) diverges(from int, slot uint64, lineage protocols.Nonce, out *pro
 	n.disarm(out)
 	out.Note(protocols.Note{Kind: protocols.Diverged, Slot: slot})
 	n.Leader, n.Apart, n.Receiving = 0, n.Nodes[from], Receiving{From: from}
-	out.Send(n.Apart, Ask{})
+	out.Send(n.Apart, LearnRequest{})
 	return true
 }
 
 // heeds reports whether the node processes a message.
 func (n *Node) heeds(e protocols.Received) bool {
-	_, part := e.Message.(Part)
+	_, part := e.Message.(SnapshotPart)
 	return n.Apart == 0 || part && e.From == n.Apart
 }
 
@@ -54,9 +54,9 @@ func (n *Node) apartOnTick(out *protocols.Effects) {
 	case r.Age > n.Options.Election:
 		n.Apart, n.Receiving = 0, Receiving{}
 	case r.Age > 1 && r.Slot == 0:
-		out.Send(n.Apart, Ask{})
+		out.Send(n.Apart, LearnRequest{})
 	case r.Age > 1:
-		out.Send(n.Apart, Fetch{Slot: r.Slot, Part: r.Assembly.Next()})
+		out.Send(n.Apart, SnapshotRequest{Slot: r.Slot, Part: r.Assembly.Next()})
 	}
 }
 
@@ -65,7 +65,7 @@ func (n *Node) apartOnTick(out *protocols.Effects) {
 func (n *Node) rejoin() {
 	first, entries := n.Log.First, n.Log.Entries
 	if first > n.Chosen+1 {
-		n.Unsure = n.Unsure.and(Bound{first - 1, n.Limit.Ballot})
+		n.Unsure = n.Unsure.and(VoteBound{first - 1, n.Limit.Ballot})
 	}
 	n.Log.Entries, n.Log.First = nil, n.Chosen+1
 	n.Apart, n.Settled, n.Doubt = 0, 0, 0

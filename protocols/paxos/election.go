@@ -82,7 +82,7 @@ func (n *Node) transfer(e protocols.Requested, to protocols.NodeID, out *protoco
 		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
 	default:
 		out.Reply(e.Client, e.Request, nil)
-		n.depose("hands over", out)
+		n.depose("handed over to a successor", out)
 	}
 }
 
@@ -100,11 +100,11 @@ func (n *Node) handOver(to protocols.NodeID, out *protocols.Effects) bool {
 	if best < 0 {
 		return false
 	}
-	out.Send(n.Nodes[best], Succeed{Ballot: g.Ballot})
+	out.Send(n.Nodes[best], Handover{Ballot: g.Ballot})
 	return true
 }
 
-func (m Succeed) arrive(n *Node, now time.Duration, _ int, out *protocols.Effects) {
+func (m Handover) arrive(n *Node, now time.Duration, _ int, out *protocols.Effects) {
 	if m.Ballot >= n.Promised && n.Leading.Stage < Preparing && n.votes(n.Chosen+1) {
 		n.disarm(out)
 		n.prepare(now, out)
@@ -213,7 +213,7 @@ func (n *Node) onElection(now time.Duration, out *protocols.Effects) {
 	}
 	n.Leading = Leading{
 		Stage: Canvassing, Ballot: max(n.Seen, n.Promised).After(n.Self),
-		Answered: bit(n.Position), Disks: make([]uint64, len(n.Nodes)), Unsure: make([]Bound, len(n.Nodes)),
+		Answered: bit(n.Position), Disks: make([]uint64, len(n.Nodes)), Unsure: make([]VoteBound, len(n.Nodes)),
 		Patience: n.endurance(),
 	}
 	n.Leading.Disks[n.Position] = n.Life.Disk
@@ -222,7 +222,7 @@ func (n *Node) onElection(now time.Duration, out *protocols.Effects) {
 }
 
 func (n *Node) sendCanvass(out *protocols.Effects) {
-	n.tell(everybody&^n.Leading.Answered, Canvass{Ballot: n.Leading.Ballot}, out)
+	n.tell(everybody&^n.Leading.Answered, PreVote{Ballot: n.Leading.Ballot}, out)
 }
 
 // canvassed begins an attempt if a quorum would welcome it. A member whose disk has no vote
@@ -234,21 +234,21 @@ func (n *Node) canvassed(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-func (m Canvass) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects) {
+func (m PreVote) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects) {
 	n.see(m.Ballot)
-	out.Send(n.Nodes[from], CanvassReply{
+	out.Send(n.Nodes[from], PreVoteReply{
 		Ballot: m.Ballot, Disk: n.Life.Disk, Promised: n.Promised, Chosen: n.Chosen,
-		Welcome: m.Ballot > n.Promised && n.Leading.Stage < Preparing && n.Silence >= n.Options.Election,
+		Granted: m.Ballot > n.Promised && n.Leading.Stage < Preparing && n.Silence >= n.Options.Election,
 	})
 }
 
-func (m CanvassReply) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
+func (m PreVoteReply) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	n.see(m.Promised)
 	if m.Chosen > n.Chosen {
 		n.ask(from, out)
 	}
 	g := &n.Leading
-	if g.Stage != Canvassing || m.Ballot != g.Ballot || !m.Welcome {
+	if g.Stage != Canvassing || m.Ballot != g.Ballot || !m.Granted {
 		return
 	}
 	g.Answered |= bit(from)

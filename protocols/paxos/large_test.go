@@ -41,7 +41,7 @@ func TestLargeCommandsAreRepeatedSeldom(t *testing.T) {
 			for _, l := range c.queue {
 				received, _ := l.event.(protocols.Received)
 				switch received.Message.(type) {
-				case Submit:
+				case Forward:
 					submits++
 				case Accept:
 					accepts++
@@ -116,12 +116,12 @@ func TestAttemptTakesTheTimeOfLargeValues(t *testing.T) {
 func TestSnapshotThatHelpsNobodyIsLetGo(t *testing.T) {
 	c := newCluster(t, map[string]string{"snapshot": "1", "retain": "0"})
 	served := func(first uint64) uint64 {
-		c.step(1, protocols.Received{From: 3, Message: Ask{From: first}})
+		c.step(1, protocols.Received{From: 3, Message: LearnRequest{From: first}})
 		defer c.drain()
 		if len(c.queue) == 0 {
 			return 0
 		}
-		return c.queue[0].event.(protocols.Received).Message.(Part).Slot
+		return c.queue[0].event.(protocols.Received).Message.(SnapshotPart).Slot
 	}
 	for slot := uint64(1); slot <= 3; slot++ {
 		c.step(1, protocols.Requested{Client: 1, Request: slot, Command: kv.Command{Op: kv.Put, Key: "k"}})

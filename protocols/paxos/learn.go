@@ -50,7 +50,7 @@ func (n *Node) hear(from int, m Commit, out *protocols.Effects) {
 func (n *Node) ask(from int, out *protocols.Effects) {
 	if c := &n.Catching; c.From != n.Chosen+1 && !n.receiving() {
 		*c = Catching{From: n.Chosen + 1}
-		out.Send(n.Nodes[from], Ask{From: c.From})
+		out.Send(n.Nodes[from], LearnRequest{From: c.From})
 	}
 }
 
@@ -66,7 +66,7 @@ func (n *Node) learnerOnTick(out *protocols.Effects) {
 	n.receivingOnTick(out)
 }
 
-func (m Ask) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects) {
+func (m LearnRequest) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects) {
 	switch {
 	case m.From == 0:
 		if n.Snapshot == nil {
@@ -114,7 +114,7 @@ func (m Learn) arrive(n *Node, now time.Duration, from int, out *protocols.Effec
 		if slices.Max(m.Ballots) <= g.Ballot {
 			return
 		}
-		n.depose("a higher ballot has chosen", out)
+		n.depose("a value was chosen in a higher ballot", out)
 	}
 	out.Note(protocols.Note{Kind: protocols.Synchronized, Slot: last, Text: fromLog})
 	for slot := n.Chosen + 1; slot <= last; slot++ {

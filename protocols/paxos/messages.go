@@ -22,8 +22,8 @@ type Vote struct {
 	Value protocols.Record
 	// Chosen: all slots up to it hold, in the writer's log, what was chosen.
 	Chosen uint64
-	// Before: the writer's earlier votes are within it.
-	Before Bound
+	// EarlierVotes: the writer's earlier votes are within it.
+	EarlierVotes VoteBound
 }
 
 // Command is a client's command, the value of a slot.
@@ -44,8 +44,8 @@ func (c Command) ClientCommand() protocols.Command { return c.Command }
 // Noop is a value that does nothing: it fills a slot that would stay a hole.
 type Noop struct{}
 
-// Succeed has a member lead next: the leader of Ballot hands over to it.
-type Succeed struct{ Ballot Ballot }
+// Handover has a member lead next: the leader of Ballot hands over to it.
+type Handover struct{ Ballot Ballot }
 
 // Prepare (1a) asks for a promise.
 type Prepare struct {
@@ -61,8 +61,8 @@ type Promise struct {
 	// Chosen: all slots up to it are chosen, whether or not the sender still has them. The
 	// receiver must learn them and must not propose in them.
 	Chosen uint64
-	// Unsure: within this bound the sender may have cast votes it no longer knows.
-	Unsure Bound
+	// LostVotes: within this bound the sender may have cast votes it no longer knows.
+	LostVotes VoteBound
 	// Accepted are the sender's votes for the slots after Chosen.
 	Accepted []Vote
 }
@@ -73,13 +73,13 @@ type PromisePart struct {
 	Ballot      Ballot
 	Disk        uint64
 	Chosen      uint64
-	Unsure      Bound
+	LostVotes   VoteBound
 	First, Next uint64
 	Accepted    []Vote
 }
 
-// Continue (1a) asks for the part of a promise that begins with a slot.
-type Continue Prepare
+// ContinuePrepare (1a) asks for the part of a promise that begins with a slot.
+type ContinuePrepare Prepare
 
 // Reject answers a message whose ballot is too low.
 type Reject struct {
@@ -124,10 +124,10 @@ type Heartbeat struct {
 // HeartbeatReply reports that the sender got a heartbeat while it had promised nothing
 // above Ballot. With leases it grants one.
 type HeartbeatReply struct {
-	Ballot Ballot
-	Round  uint64
-	Unsure uint64
-	Disk   uint64
+	Ballot       Ballot
+	Round        uint64
+	LastLostSlot uint64
+	Disk         uint64
 	// StarvedBytes is the size from which on the writes that the sender forwards to this leader
 	// are lost, or 0 if it has no such loss to report.
 	StarvedBytes int
@@ -135,20 +135,20 @@ type HeartbeatReply struct {
 	Padding grayfailure.Padding
 }
 
-// Canvass (pre-vote) asks whether a Prepare would be welcome.
-type Canvass struct{ Ballot Ballot }
+// PreVote (pre-vote) asks whether a Prepare would be welcome.
+type PreVote struct{ Ballot Ballot }
 
-// CanvassReply answers it.
-type CanvassReply struct {
+// PreVoteReply answers it.
+type PreVoteReply struct {
 	Ballot   Ballot
 	Disk     uint64
-	Welcome  bool
+	Granted  bool
 	Promised Ballot
 	Chosen   uint64
 }
 
-// Ask asks for what was chosen from a slot on; 0: for a snapshot, whatever the sender has.
-type Ask struct{ From uint64 }
+// LearnRequest asks for what was chosen from a slot on; 0: for a snapshot, whatever the sender has.
+type LearnRequest struct{ From uint64 }
 
 // Learn tells what was chosen.
 type Learn struct {
@@ -162,14 +162,14 @@ type Learn struct {
 	Chosen uint64
 }
 
-// Fetch asks for a part of the snapshot after Slot: the Part'th, from 1.
-type Fetch struct {
+// SnapshotRequest asks for a part of the snapshot after Slot: the Part'th, from 1.
+type SnapshotRequest struct {
 	Slot uint64
 	Part uint32
 }
 
-// Part is a part of a snapshot. The last also has who votes.
-type Part struct {
+// SnapshotPart is a part of a snapshot. The last also has who votes.
+type SnapshotPart struct {
 	Slot           uint64
 	Lineage        protocols.Nonce
 	Chunk          kv.Chunk
@@ -178,23 +178,23 @@ type Part struct {
 }
 
 // SnapshotChunk implements kv.ChunkCarrier.
-func (m Part) SnapshotChunk() kv.Chunk { return m.Chunk }
+func (m SnapshotPart) SnapshotChunk() kv.Chunk { return m.Chunk }
 
-// Submit hands a client's command to the leader.
-type Submit Command
+// Forward hands a client's command to the leader.
+type Forward Command
 
-// ReadIndex asks the leader how far to execute before the reads up to Number. Life is the
+// ReadIndexReply asks the leader how far to execute before the reads up to Number. Life is the
 // sender's: its numbers restart with each life.
 type ReadIndex struct {
-	Life   Life
-	Number uint64
+	Incarnation Incarnation
+	Number      uint64
 }
 
 // ReadIndexReply answers it.
 type ReadIndexReply struct {
-	Life   Life
-	Number uint64
-	Index  uint64
+	Incarnation Incarnation
+	Number      uint64
+	Index       uint64
 }
 
 // Meta is the metadata on disk.
@@ -204,23 +204,23 @@ type Meta struct {
 	// counts the boots with it.
 	Disk  uint64
 	Boots uint32
-	// Limit: all votes are within it, and no snapshot is of the state after a later slot.
-	Limit Bound
-	// Unsure: votes within it may be missing, for records were damaged.
-	Unsure Bound
-	// Settled: all slots up to it are chosen, so that what the log has there is final.
-	Settled uint64
+	// VoteLimit: all votes are within it, and no snapshot is of the state after a later slot.
+	VoteLimit VoteBound
+	// LostVotes: votes within it may be missing, for records were damaged.
+	LostVotes VoteBound
+	// DurableChosen: all slots up to it are chosen, so that what the log has there is final.
+	DurableChosen uint64
 }
 
-// Bound is an upper limit on the slots and ballots of votes.
-type Bound struct {
+// VoteBound is an upper limit on the slots and ballots of votes.
+type VoteBound struct {
 	Slot   uint64
 	Ballot Ballot
 }
 
 // and returns the least bound that includes another.
-func (b Bound) and(other Bound) Bound {
-	return Bound{Slot: max(b.Slot, other.Slot), Ballot: max(b.Ballot, other.Ballot)}
+func (b VoteBound) and(other VoteBound) VoteBound {
+	return VoteBound{Slot: max(b.Slot, other.Slot), Ballot: max(b.Ballot, other.Ballot)}
 }
 
 // CheckDurable implements protocols.DurableClaim: a ballot is used when it is on its maker's disk.
@@ -239,7 +239,7 @@ func (m PromisePart) CheckDurable(durable protocols.Disk) i18n.Message {
 }
 
 // CheckDurable implements protocols.DurableClaim.
-func (m Continue) CheckDurable(durable protocols.Disk) i18n.Message {
+func (m ContinuePrepare) CheckDurable(durable protocols.Disk) i18n.Message {
 	return promiseKept(durable, m.Ballot)
 }
 
@@ -275,7 +275,7 @@ func voteKept(durable protocols.Disk, slot uint64, ballot Ballot) string {
 	meta, _ := durable.Meta.(Meta)
 	for i := len(durable.Log) - 1; i >= 0; i-- {
 		if v, ok := durable.Log[i].(Vote); ok && v.Slot == slot {
-			if v.Ballot >= ballot || slot <= meta.Settled {
+			if v.Ballot >= ballot || slot <= meta.DurableChosen {
 				return ""
 			}
 			break
@@ -291,6 +291,6 @@ type Ballot = protocols.Ballot
 // These implement protocols.Advisory. Canvassing before an attempt and notifying a node that tries
 // in vain only stabilize elections (election.go): acceptors rely on ballots alone.
 
-func (Canvass) IsAdvisory()      {}
-func (CanvassReply) IsAdvisory() {}
+func (PreVote) IsAdvisory()      {}
+func (PreVoteReply) IsAdvisory() {}
 func (Reject) IsAdvisory()       {}

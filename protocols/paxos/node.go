@@ -13,8 +13,8 @@ const Deposed protocols.NoteKind = "deposed"
 
 // The Texts of Proposed that give the reason, unless it is a client request.
 const (
-	noOp = "no-op" // the slot would stay a hole, or a new configuration is to come into force
-	anew = "anew"  // another leader left it open
+	noOp = "no-op"       // the slot would stay a hole, or a new configuration is to come into force
+	anew = "re-proposed" // another leader left it open
 )
 
 // The Texts of Synchronized, that say how a node got what it lacked.

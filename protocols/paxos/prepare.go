@@ -31,7 +31,7 @@ func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 	}
 	ballot := protocols.NewBallot(max(n.Seen, n.Promised).Count()+1, n.Self)
 	n.Leading = Leading{
-		Stage: Preparing, Ballot: ballot, Nonce: protocols.Nonce(now), Disks: make([]uint64, len(n.Nodes)), Unsure: make([]Bound, len(n.Nodes)),
+		Stage: Preparing, Ballot: ballot, Nonce: protocols.Nonce(now), Disks: make([]uint64, len(n.Nodes)), Unsure: make([]VoteBound, len(n.Nodes)),
 		Fill:  n.unsure().Slot,
 		Acked: make([]uint64, len(n.Nodes)), AckedAs: make([]uint64, len(n.Nodes)), Heard: make([]uint64, len(n.Nodes)),
 		Pending: map[protocols.ClientID]uint64{}, OpenBytes: n.openBytes(), Patience: n.endurance(),
@@ -65,7 +65,7 @@ func (m Prepare) arrive(n *Node, now time.Duration, from int, out *protocols.Eff
 	if promise := n.promise(m); fits(promise.Accepted) {
 		n.vow(from, promise, nil, out)
 	} else {
-		n.vow(from, n.part(Continue(m)), nil, out)
+		n.vow(from, n.part(ContinuePrepare(m)), nil, out)
 	}
 	if n.Options.AllPropose && len(n.Waits) > 0 {
 		n.again(out)
@@ -89,7 +89,7 @@ func (n *Node) mayPromise(now time.Duration, from int, ballot Ballot, out *proto
 
 // promise builds the promise for the currently promised ballot.
 func (n *Node) promise(m Prepare) Promise {
-	p := Promise{Ballot: m.Ballot, Disk: n.Life.Disk, Chosen: n.Chosen, Unsure: n.unsure()}
+	p := Promise{Ballot: m.Ballot, Disk: n.Life.Disk, Chosen: n.Chosen, LostVotes: n.unsure()}
 	p.Accepted, _ = n.accepted(m.From, math.MaxInt, 0)
 	return p
 }
@@ -100,11 +100,11 @@ func (m Promise) arrive(n *Node, now time.Duration, from int, out *protocols.Eff
 		return
 	}
 	n.takeUpVotes(from, m.Chosen, m.Accepted, out)
-	n.count(now, from, m.Disk, m.Unsure, out)
+	n.count(now, from, m.Disk, m.LostVotes, out)
 }
 
 // count counts a promise whose votes have all been processed.
-func (n *Node) count(now time.Duration, from int, disk uint64, unsure Bound, out *protocols.Effects) {
+func (n *Node) count(now time.Duration, from int, disk uint64, unsure VoteBound, out *protocols.Effects) {
 	g := &n.Leading
 	g.Answered |= bit(from)
 	g.Disks[from], g.Unsure[from] = disk, unsure
@@ -113,9 +113,9 @@ func (n *Node) count(now time.Duration, from int, disk uint64, unsure Bound, out
 
 // unsure returns the bound within which the node may have cast votes it does not know, or
 // nothing if all slots up to there are chosen.
-func (n *Node) unsure() Bound {
+func (n *Node) unsure() VoteBound {
 	if n.Unsure.Slot <= n.Chosen {
-		return Bound{}
+		return VoteBound{}
 	}
 	return n.Unsure
 }
@@ -132,7 +132,7 @@ func (n *Node) reassure() {
 			}
 		}
 		if slot > unsure.Slot {
-			g.Unsure[p] = Bound{}
+			g.Unsure[p] = VoteBound{}
 		}
 	}
 }
@@ -145,7 +145,7 @@ func (n *Node) resignsIfBehind(chosen uint64, out *protocols.Effects) bool {
 	if n.Leading.Stage != Established || chosen <= n.Chosen {
 		return false
 	}
-	n.depose("its quorum did not know all that was chosen", out)
+	n.depose("a late promise reports more chosen slots", out)
 	return true
 }
 
@@ -280,8 +280,8 @@ func fits(votes []Vote) bool {
 
 // part builds the part, starting at a slot, of the promise for the currently promised
 // ballot. It omits votes in that ballot: the requester proposed them.
-func (n *Node) part(m Continue) PromisePart {
-	p := PromisePart{Ballot: m.Ballot, Disk: n.Life.Disk, Chosen: n.Chosen, Unsure: n.unsure(), First: m.From}
+func (n *Node) part(m ContinuePrepare) PromisePart {
+	p := PromisePart{Ballot: m.Ballot, Disk: n.Life.Disk, Chosen: n.Chosen, LostVotes: n.unsure(), First: m.From}
 	p.Accepted, p.Next = n.accepted(m.From, batchBytes, m.Ballot)
 	return p
 }
@@ -308,7 +308,7 @@ func (n *Node) accepted(from uint64, most int, but Ballot) (votes []Vote, next u
 
 // arrive: the node sends the next part. It sends a part even if that is the whole promise
 // of an acceptor other than the one that sent the first: only a part states its first slot.
-func (m Continue) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
+func (m ContinuePrepare) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	if n.mayPromise(now, from, m.Ballot, out) {
 		n.vow(from, n.part(m), nil, out)
 	}
@@ -334,11 +334,11 @@ func (m PromisePart) arrive(n *Node, now time.Duration, from int, out *protocols
 	switch {
 	case m.Next == 0:
 		*told = Told{}
-		n.count(now, from, m.Disk, m.Unsure, out)
+		n.count(now, from, m.Disk, m.LostVotes, out)
 	case m.Next > told.Next:
 		// The attempt lasts as long as there is more to report.
 		told.Next, told.Age, g.Age = m.Next, 0, 0
-		out.Send(n.Nodes[from], Continue{Ballot: g.Ballot, From: m.Next})
+		out.Send(n.Nodes[from], ContinuePrepare{Ballot: g.Ballot, From: m.Next})
 	}
 }
 
@@ -352,7 +352,7 @@ func (n *Node) continues(position int, out *protocols.Effects) bool {
 	told := &g.Told[position]
 	if told.Age++; told.Age > 1 {
 		told.Age = 0
-		out.Send(n.Nodes[position], Continue{Ballot: g.Ballot, From: max(told.Next, n.Chosen+1)})
+		out.Send(n.Nodes[position], ContinuePrepare{Ballot: g.Ballot, From: max(told.Next, n.Chosen+1)})
 	}
 	return true
 }

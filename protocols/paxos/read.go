@@ -38,7 +38,7 @@ type Read struct {
 type ReadWaiting struct {
 	// From is the position of the node that asked, Number its number.
 	From   int
-	Life   Life
+	Life   Incarnation
 	Number uint64
 	// Index had been applied when the request arrived; Round will confirm it.
 	Index uint64
@@ -72,10 +72,10 @@ func (n *Node) askIndex(now time.Duration, out *protocols.Effects) {
 	switch {
 	case n.leads():
 		n.ReadAsked = number
-		ReadIndex{Life: n.Life, Number: number}.arrive(n, now, n.Position, out)
+		ReadIndex{Incarnation: n.Life, Number: number}.arrive(n, now, n.Position, out)
 	case n.Leader != 0 && n.Leader != n.Self:
 		n.ReadAsked = number
-		out.Send(n.Leader, ReadIndex{Life: n.Life, Number: number})
+		out.Send(n.Leader, ReadIndex{Incarnation: n.Life, Number: number})
 	}
 }
 
@@ -85,11 +85,11 @@ func (m ReadIndex) arrive(n *Node, now time.Duration, from int, out *protocols.E
 		return
 	}
 	if n.leased(now) {
-		n.release(ReadWaiting{From: from, Life: m.Life, Number: m.Number, Index: n.Chosen}, out)
+		n.release(ReadWaiting{From: from, Life: m.Incarnation, Number: m.Number, Index: n.Chosen}, out)
 		return
 	}
 	idle := len(g.Reads) == 0
-	g.Reads = append(g.Reads, ReadWaiting{From: from, Life: m.Life, Number: m.Number, Index: n.Chosen, Round: g.Round + 1})
+	g.Reads = append(g.Reads, ReadWaiting{From: from, Life: m.Incarnation, Number: m.Number, Index: n.Chosen, Round: g.Round + 1})
 	if idle {
 		n.beat(now, out)
 	}
@@ -135,7 +135,7 @@ func (n *Node) confirmed(r *ReadWaiting) bool {
 func (n *Node) intersecting(c *Configuration) int { return len(c.Members) - n.q1(c) + 1 }
 
 func (n *Node) release(r ReadWaiting, out *protocols.Effects) {
-	reply := ReadIndexReply{Life: r.Life, Number: r.Number, Index: r.Index}
+	reply := ReadIndexReply{Incarnation: r.Life, Number: r.Number, Index: r.Index}
 	if r.From == n.Position {
 		n.index(reply, out)
 	} else {
@@ -144,7 +144,7 @@ func (n *Node) release(r ReadWaiting, out *protocols.Effects) {
 }
 
 func (m ReadIndexReply) arrive(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
-	if n.Options.Reads != ReadLog && m.Life == n.Life && m.Number <= n.ReadsAsked {
+	if n.Options.Reads != ReadLog && m.Incarnation == n.Life && m.Number <= n.ReadsAsked {
 		n.index(m, out)
 	}
 }
@@ -211,7 +211,7 @@ func (m Heartbeat) arrive(n *Node, now time.Duration, from int, out *protocols.E
 	n.grant(now, n.Nodes[from])
 	n.Starvation.OnHeartbeat(m.Padding)
 	out.Send(n.Nodes[from], HeartbeatReply{
-		Ballot: m.Ballot, Round: m.Round, Disk: n.Life.Disk, Unsure: n.unsure().Slot,
+		Ballot: m.Ballot, Round: m.Round, Disk: n.Life.Disk, LastLostSlot: n.unsure().Slot,
 		StarvedBytes: n.starvedBytes(), Padding: m.Padding,
 	})
 	n.hear(from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
@@ -224,7 +224,7 @@ func (m HeartbeatReply) arrive(n *Node, now time.Duration, from int, out *protoc
 	}
 	g.Heard[from] = 0
 	n.probeLargeMessages(from, &m)
-	g.Fill = max(g.Fill, m.Unsure)
+	g.Fill = max(g.Fill, m.LastLostSlot)
 	if g.Disks[from] != m.Disk && n.at(n.Chosen+1).has(n.Nodes[from], m.Disk) {
 		g.Answered &^= bit(from) // what the lost disk promised the new one did not
 	}
@@ -253,7 +253,7 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 		}
 	}
 	if heard < n.q2(c) {
-		n.loseQuorum("no contact to a quorum", out)
+		n.loseQuorum("no contact with a quorum", out)
 		return
 	}
 	n.proposeReadmissions(out)

@@ -13,12 +13,12 @@ import (
 //
 // A voter is a disk, not a name. A replacement disk has none of the old one's promises, and
 // quorums that relied on them might not intersect. So with a new disk a node is another
-// acceptor (Life.Disk): it follows, but has no vote until its readmission has gone through
+// acceptor (Incarnation.Disk): it follows, but has no vote until its readmission has gone through
 // the log (configuration.go). No configuration contains both.
 //
 // If a vote cannot be read any more the acceptor keeps its promise and its other votes, but
 // is unsure: it may have voted in any slot, and any ballot, that the damaged record may be
-// about. The next record has a Bound for them (Vote.Before), or Meta.Limit if there is none, and
+// about. The next record has a Bound for them (Vote.EarlierVotes), or Meta.VoteLimit if there is none, and
 // its promise tells it (Unsure). A candidate takes its votes, and counts it in quorums only if
 // those that are missing cannot matter (reassure). That is so
 //
@@ -50,8 +50,8 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	n.Stable.Next = disk.NextIndex()
 	n.Log.First = 1
 	meta, known := disk.Meta.(Meta)
-	n.Promised, n.Limit, n.Unsure = meta.Promised, meta.Limit, meta.Unsure
-	n.Life = Life{Disk: disk.Serial, Boots: meta.Boots + 1}
+	n.Promised, n.Limit, n.Unsure = meta.Promised, meta.VoteLimit, meta.LostVotes
+	n.Life = Incarnation{Disk: disk.Serial, Boots: meta.Boots + 1}
 	lost := disk.Serial != meta.Disk
 	if lost {
 		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "the disk was replaced: no vote until the others accept it"})
@@ -68,8 +68,8 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	n.Torn = disk.DescribeDamage() != ""
 	sure := n.load(disk)
 	if !n.Torn {
-		n.Stable.Settled = meta.Settled
-		n.Settled = max(n.Settled, meta.Settled)
+		n.Stable.Settled = meta.DurableChosen
+		n.Settled = max(n.Settled, meta.DurableChosen)
 	}
 	n.Seen = n.Promised
 	n.writeMeta()
@@ -92,7 +92,7 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 // the log has the chosen values, as far as they are known.
 func (n *Node) load(disk protocols.Disk) (sure uint64) {
 	sure = math.MaxUint64
-	damaged, doubt := disk.SnapshotDamaged, Bound{} // that stood for what was before the log
+	damaged, doubt := disk.SnapshotDamaged, VoteBound{} // that stood for what was before the log
 	for i, record := range disk.Log {
 		vote, whole := record.(Vote)
 		if !whole {
@@ -100,9 +100,9 @@ func (n *Node) load(disk protocols.Disk) (sure uint64) {
 			continue
 		}
 		if damaged {
-			doubt, damaged = doubt.and(vote.Before), false
+			doubt, damaged = doubt.and(vote.EarlierVotes), false
 		}
-		n.Limit = n.Limit.and(Bound{vote.Slot, vote.Ballot})
+		n.Limit = n.Limit.and(VoteBound{vote.Slot, vote.Ballot})
 		n.Settled = max(n.Settled, vote.Chosen)
 		if disk.Meta == nil {
 			n.Promised = max(n.Promised, vote.Ballot)

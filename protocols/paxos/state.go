@@ -23,11 +23,11 @@ type Node struct {
 	Promised Ballot
 	Seen     Ballot
 	// Limit and Unsure are those of Meta. Torn: something on the disk is damaged.
-	Limit, Unsure Bound
+	Limit, Unsure VoteBound
 	Torn          bool
 	// Life names the disk (protocols.Disk.Serial), and with it the acceptor that
 	// the node is.
-	Life   Life
+	Life   Incarnation
 	Stable Stable
 
 	// The learner. All slots up to Chosen are chosen and applied; Log holds those not yet
@@ -129,8 +129,8 @@ type Options struct {
 	Session uint64
 }
 
-// Life is one life of a node: the disk that it has, and how often it booted with it.
-type Life struct {
+// Incarnation is one life of a node: the disk that it has, and how often it booted with it.
+type Incarnation struct {
 	Disk  uint64
 	Boots uint32
 }
@@ -179,8 +179,8 @@ type Leading struct {
 	// Disks.
 	Answered uint64
 	Disks    []uint64
-	// Unsure holds, by node, the bounds that the promises reported (Meta.Unsure).
-	Unsure []Bound
+	// Unsure holds, by node, the bounds that the promises reported (Meta.LostVotes).
+	Unsure []VoteBound
 	// Fill is the slot up to which the leader fills the log with no-ops, for unsure nodes.
 	Fill uint64
 	// Settled: some node knew that all slots up to it are chosen.

@@ -66,7 +66,7 @@ type Stable struct {
 	// all of that is done.
 	First, Next uint64
 	// Limit and Settled are those of the metadata.
-	Limit   Bound
+	Limit   VoteBound
 	Settled uint64
 	// Held are messages that wait for a write, in the order of the writes.
 	Held []Held
@@ -86,7 +86,7 @@ type Held struct {
 func (n *Node) writeMeta() {
 	n.Stable.Limit = n.Limit
 	n.Stable.Queue(protocols.SetMeta{Meta: Meta{
-		Promised: n.Promised, Disk: n.Life.Disk, Boots: n.Life.Boots, Limit: n.Limit, Unsure: n.Unsure, Settled: n.Stable.Settled,
+		Promised: n.Promised, Disk: n.Life.Disk, Boots: n.Life.Boots, VoteLimit: n.Limit, LostVotes: n.Unsure, DurableChosen: n.Stable.Settled,
 	}})
 }
 
@@ -94,9 +94,9 @@ func (n *Node) writeMeta() {
 // sure that the slot is neither gone nor too far ahead.
 func (n *Node) record(slot uint64, ballot Ballot, value protocols.Record) {
 	n.Log.put(slot, Entry{Ballot: ballot, Value: value, Index: n.Stable.Next})
-	n.Stable.Queue(protocols.Append{Record: Vote{Slot: slot, Ballot: ballot, Value: value, Chosen: n.Chosen, Before: n.Limit}})
+	n.Stable.Queue(protocols.Append{Record: Vote{Slot: slot, Ballot: ballot, Value: value, Chosen: n.Chosen, EarlierVotes: n.Limit}})
 	n.Stable.Next++
-	n.Limit = n.Limit.and(Bound{slot, ballot})
+	n.Limit = n.Limit.and(VoteBound{slot, ballot})
 }
 
 // hold sends a message once all writes so far are on disk.
@@ -155,9 +155,9 @@ type Receiving struct {
 // compact takes a snapshot if one is due. One is also due when the node has recovered all that its disk
 // lacked: the snapshot replaces the damaged data, which would otherwise be missing again at the next start.
 func (n *Node) compact() {
-	if n.Torn && n.unsure() == (Bound{}) {
+	if n.Torn && n.unsure() == (VoteBound{}) {
 		n.save(n.snapshot(), n.Chosen+1, false)
-		n.Torn, n.Unsure = false, Bound{}
+		n.Torn, n.Unsure = false, VoteBound{}
 		n.writeMeta()
 		return
 	}
@@ -242,14 +242,14 @@ func (n *Node) sendPart(from int, part uint32, out *protocols.Effects) {
 		return
 	}
 	v.Idle = 0
-	m := Part{Slot: v.Slot, Lineage: v.Lineage, Chunk: v.Chunks[part]}
+	m := SnapshotPart{Slot: v.Slot, Lineage: v.Lineage, Chunk: v.Chunks[part]}
 	if int(part) == len(v.Chunks)-1 {
 		m.Configurations, m.Disks = v.Configurations, v.Disks
 	}
 	out.Send(n.Nodes[from], m)
 }
 
-func (m Fetch) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects) {
+func (m SnapshotRequest) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects) {
 	switch {
 	case m.Slot == n.Serving.Slot && m.Part > 0:
 		n.sendPart(from, m.Part-1, out)
@@ -258,7 +258,7 @@ func (m Fetch) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects
 	}
 }
 
-func (m Part) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
+func (m SnapshotPart) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	r := &n.Receiving
 	if n.Apart == 0 && (m.Slot <= n.Chosen || n.Leading.Stage >= Recovering) {
 		return
@@ -279,7 +279,7 @@ func (m Part) arrive(n *Node, now time.Duration, from int, out *protocols.Effect
 	}
 	r.Age, r.From = 0, from
 	if !complete {
-		out.Send(n.Nodes[from], Fetch{Slot: r.Slot, Part: r.Assembly.Next()})
+		out.Send(n.Nodes[from], SnapshotRequest{Slot: r.Slot, Part: r.Assembly.Next()})
 		return
 	}
 	if len(m.Configurations) == 0 {
@@ -345,7 +345,7 @@ func (n *Node) receivingOnTick(out *protocols.Effects) {
 		case r.Slot <= n.Chosen || r.Age > n.Options.Election:
 			*r = Receiving{}
 		case r.Age > 1:
-			out.Send(n.Nodes[r.From], Fetch{Slot: r.Slot, Part: r.Assembly.Next()})
+			out.Send(n.Nodes[r.From], SnapshotRequest{Slot: r.Slot, Part: r.Assembly.Next()})
 		}
 	}
 	if v := &n.Serving; v.Slot != 0 {

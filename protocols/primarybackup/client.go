@@ -75,14 +75,14 @@ func (n *Node) ask(client protocols.ClientID, out *protocols.Effects) {
 		n.Reads[client] = read
 		n.serveReads(out)
 	case n.Following:
-		out.Send(primary, ReadAsk{Term: n.Term, Client: client, Request: read.Request})
+		out.Send(primary, ReadIndexRequest{Term: n.Term, Client: client, Request: read.Request})
 	}
 }
 
 // serves reports whether the node can do what a backup asks. Until it has settled it
 // keeps the message.
 func (n *Node) serves(from protocols.NodeID, m message) bool {
-	if n.Role == RoleSettling {
+	if n.Role == RoleRecovering {
 		n.Held = append(n.Held, protocols.Received{From: from, Message: m})
 	}
 	return n.Role == RolePrimary
@@ -94,9 +94,9 @@ func (m Forward) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	}
 }
 
-func (m ReadAsk) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+func (m ReadIndexRequest) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if n.serves(from, m) {
-		out.Send(from, ReadIndex{Term: n.Term, Client: m.Client, Request: m.Request, Index: n.Commit})
+		out.Send(from, ReadIndexReply{Term: n.Term, Client: m.Client, Request: m.Request, Index: n.Commit})
 	}
 }
 
@@ -126,7 +126,7 @@ func (n *Node) propose(client protocols.ClientID, request uint64, command protoc
 	}
 	end := n.last()
 	entry := Entry{
-		Index: end.Index + 1, Term: n.Term, Prev: end.Term, Commit: n.Commit,
+		Index: end.Index + 1, Term: n.Term, PrevTerm: end.Term, Commit: n.Commit,
 		Client: client, Request: request, Command: command,
 	}
 	n.extend([]Entry{entry}, out)
@@ -148,7 +148,7 @@ func (n *Node) answer(entry Entry, result protocols.Result, fresh bool, out *pro
 	delete(n.Writes, entry.Client)
 }
 
-func (message ReadIndex) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
+func (message ReadIndexReply) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	read, open := n.Reads[message.Client]
 	if !open || read.Request != message.Request || read.Known || n.Role != RoleBackup {
 		return

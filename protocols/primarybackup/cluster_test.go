@@ -32,9 +32,9 @@ type cluster struct {
 	notes      []noted
 	// delivered holds what each node's state machine has been through.
 	delivered map[protocols.NodeID][]Entry
-	snapshots map[End][]Entry // what each snapshot stands for
-	saved     map[protocols.NodeID]End
-	broadcast map[End]Entry
+	snapshots map[EntryID][]Entry // what each snapshot stands for
+	saved     map[protocols.NodeID]EntryID
+	broadcast map[EntryID]Entry
 }
 
 // failer is what *testing.T and *rapid.T share.
@@ -70,9 +70,9 @@ func newCluster(t failer, nodes int, parameters map[string]string) *cluster {
 		cuts:      map[link]bool{},
 		timers:    map[protocols.NodeID]map[protocols.Timer]bool{},
 		delivered: map[protocols.NodeID][]Entry{},
-		snapshots: map[End][]Entry{},
-		saved:     map[protocols.NodeID]End{},
-		broadcast: map[End]Entry{},
+		snapshots: map[EntryID][]Entry{},
+		saved:     map[protocols.NodeID]EntryID{},
+		broadcast: map[EntryID]Entry{},
 	}
 	for _, p := range Protocol().Parameters {
 		c.parameters[p.Name] = p.Default
@@ -97,7 +97,7 @@ func (c *cluster) start(id protocols.NodeID) {
 	}
 	c.nodes[id] = node.(*Node)
 	c.timers[id] = map[protocols.Timer]bool{}
-	c.saved[id] = snapshotOf(c.disks[id].stable).End
+	c.saved[id] = snapshotOf(c.disks[id].stable).Last
 	c.step(id, protocols.Recovered{Disk: c.codec.Clone(c.disks[id].stable).(protocols.Disk)})
 }
 
@@ -165,7 +165,7 @@ func (c *cluster) step(id protocols.NodeID, event protocols.Event) {
 	if !bytes.Equal(c.codec.Canonical(node), c.codec.Canonical(twin)) || !reflect.DeepEqual(effects, again) {
 		c.t.Fatalf("node %d and its clone part on %T: %v", id, event, codec.Diff(node, twin))
 	}
-	if applied := max(node.Durable, node.Snapshot.End.Index); node.Applied > min(node.Commit, applied) {
+	if applied := max(node.Durable, node.Snapshot.Last.Index); node.Applied > min(node.Commit, applied) {
 		c.t.Fatalf("node %d applied %d, committed are %d, durable %d", id, node.Applied, node.Commit, applied)
 	}
 	for _, effect := range effects {
@@ -181,7 +181,7 @@ func (c *cluster) do(id protocols.NodeID, effect protocols.Effect) {
 		c.disks[id].pending = append(c.disks[id].pending, effect)
 		for _, write := range effect.Writes {
 			if save, ok := write.(protocols.SaveSnapshot); ok {
-				c.onSnapshot(id, save.Snapshot.(Snapshot).End)
+				c.onSnapshot(id, save.Snapshot.(Snapshot).Last)
 			}
 		}
 	case protocols.SetTimer:
@@ -212,7 +212,7 @@ func (c *cluster) send(id protocols.NodeID, send protocols.Send) {
 }
 
 // onSnapshot takes note of what a snapshot stands for, when it is made.
-func (c *cluster) onSnapshot(id protocols.NodeID, end End) {
+func (c *cluster) onSnapshot(id protocols.NodeID, end EntryID) {
 	c.saved[id] = end
 	if _, known := c.snapshots[end]; !known {
 		c.snapshots[end] = slices.Clone(c.delivered[id][:end.Index])
@@ -232,12 +232,12 @@ func (c *cluster) onNote(id protocols.NodeID, note protocols.Note) {
 			c.t.Fatalf("node %d delivered %d after %d", id, note.Slot, len(done))
 		}
 		entry := note.Value.(Entry)
-		if sent, found := c.broadcast[End{note.Slot, note.Term}]; !found || !reflect.DeepEqual(sent, entry) {
+		if sent, found := c.broadcast[EntryID{note.Slot, note.Term}]; !found || !reflect.DeepEqual(sent, entry) {
 			c.t.Fatalf("integrity: node %d delivered %+v, broadcast was %+v", id, entry, sent)
 		}
 		c.delivered[id] = append(done, entry)
 	case protocols.Broadcast:
-		end := End{note.Slot, note.Term}
+		end := EntryID{note.Slot, note.Term}
 		if other, found := c.broadcast[end]; found {
 			c.t.Fatalf("node %d broadcast %+v, and earlier at the same place %+v", id, note.Value, other)
 		}

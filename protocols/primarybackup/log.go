@@ -12,24 +12,24 @@ import (
 // crash between any two writes.
 
 // last returns the log's end.
-func (n *Node) last() End { return n.endAt(n.Snapshot.End.Index + uint64(len(n.Log))) }
+func (n *Node) last() EntryID { return n.endAt(n.Snapshot.Last.Index + uint64(len(n.Log))) }
 
 // has reports whether the named entry is in the log or is its snapshot's end.
-func (n *Node) has(end End) bool {
-	return end.Index >= n.Snapshot.End.Index && end.Index <= n.last().Index && n.endAt(end.Index) == end
+func (n *Node) has(end EntryID) bool {
+	return end.Index >= n.Snapshot.Last.Index && end.Index <= n.last().Index && n.endAt(end.Index) == end
 }
 
 // endAt returns the entry's name. The index lies between the snapshot's and
 // the log's end, both included.
-func (n *Node) endAt(index uint64) End {
-	if index == n.Snapshot.End.Index {
-		return n.Snapshot.End
+func (n *Node) endAt(index uint64) EntryID {
+	if index == n.Snapshot.Last.Index {
+		return n.Snapshot.Last
 	}
-	return End{Index: index, Term: n.Log[n.at(index)].Term}
+	return EntryID{Index: index, Term: n.Log[n.at(index)].Term}
 }
 
 // at returns the place of an entry in n.Log.
-func (n *Node) at(index uint64) int { return int(index - n.Snapshot.End.Index - 1) }
+func (n *Node) at(index uint64) int { return int(index - n.Snapshot.Last.Index - 1) }
 
 // between returns the entries after one index up to another. The slice may go
 // into a message: the array below is never written to again.
@@ -63,9 +63,9 @@ func (n *Node) written(mark uint64) {
 func (n *Node) extend(entries []Entry, out *protocols.Effects) {
 	writes := make([]protocols.Write, 0, len(entries))
 	for _, entry := range entries {
-		if end := n.last(); entry.Index != end.Index+1 || entry.Prev != end.Term {
+		if end := n.last(); entry.Index != end.Index+1 || entry.PrevTerm != end.Term {
 			panic(fmt.Sprintf("primarybackup: entry %d after term %d does not follow entry %d of term %d",
-				entry.Index, entry.Prev, end.Index, end.Term))
+				entry.Index, entry.PrevTerm, end.Index, end.Term))
 		}
 		n.Log = append(n.Log, entry)
 		n.DiskNext++
@@ -80,9 +80,9 @@ func (n *Node) truncate(after uint64, out *protocols.Effects) {
 		return
 	}
 	for _, entry := range n.Log[n.at(after+1):] {
-		text := "entry given up"
+		text := "entry discarded"
 		if entry.Index <= n.Applied {
-			text = "applied entry given up"
+			text = "applied entry discarded"
 		}
 		out.Note(protocols.Note{Kind: Discarded, Term: entry.Term, Slot: entry.Index, Value: entry, Text: text})
 	}
@@ -113,7 +113,7 @@ func (n *Node) forgetDurable(after uint64) {
 // rebuild rolls the state machine back to its state after an earlier index.
 func (n *Node) rebuild(index uint64, out *protocols.Effects) {
 	n.Sessions.Restore(n.Snapshot.Machine)
-	for _, entry := range n.between(n.Snapshot.End.Index, index) {
+	for _, entry := range n.between(n.Snapshot.Last.Index, index) {
 		n.Sessions.Apply(entry.Client, entry.Request, entry.Command)
 	}
 	n.Applied = index
@@ -131,7 +131,7 @@ func (n *Node) replace(snapshot Snapshot, out *protocols.Effects) {
 	n.Log, n.Snapshot = nil, snapshot
 	n.forgetDurable(0)
 	n.persist(out, protocols.SaveSnapshot{Snapshot: snapshot, Before: n.DiskNext})
-	n.Commit, n.Applied = snapshot.End.Index, snapshot.End.Index
+	n.Commit, n.Applied = snapshot.Last.Index, snapshot.Last.Index
 	n.Sessions.Restore(snapshot.Machine)
 	n.restored("snapshot received", out)
 }
@@ -140,10 +140,10 @@ func (n *Node) replace(snapshot Snapshot, out *protocols.Effects) {
 // a step: by then, what following backups still need has been shipped.
 func (n *Node) compact(out *protocols.Effects) {
 	every := n.Settings.SnapshotEvery
-	if every == 0 || n.Applied-n.Snapshot.End.Index < every {
+	if every == 0 || n.Applied-n.Snapshot.Last.Index < every {
 		return
 	}
-	snapshot := Snapshot{End: n.endAt(n.Applied), Machine: n.Sessions.Snapshot()}
+	snapshot := Snapshot{Last: n.endAt(n.Applied), Machine: n.Sessions.Snapshot()}
 	before := n.onDisk(n.Applied + 1)
 	n.Log = slices.Clone(n.Log[n.at(n.Applied+1):])
 	n.Snapshot = snapshot
@@ -152,10 +152,10 @@ func (n *Node) compact(out *protocols.Effects) {
 
 // ends returns the last entry of each term in the log, oldest first, beginning
 // with the snapshot's.
-func (n *Node) ends() []End {
-	ends := []End{n.Snapshot.End}
+func (n *Node) ends() []EntryID {
+	ends := []EntryID{n.Snapshot.Last}
 	for _, entry := range n.Log {
-		end := End{Index: entry.Index, Term: entry.Term}
+		end := EntryID{Index: entry.Index, Term: entry.Term}
 		if ends[len(ends)-1].Term == end.Term {
 			ends[len(ends)-1] = end
 		} else {
@@ -168,16 +168,16 @@ func (n *Node) ends() []End {
 // match returns the last entry common to this log and the one described by a Follow, or
 // false if there is none that both still hold. In their highest common term, both hold the
 // entries up to the lower of the two ends.
-func (n *Node) match(follow Follow) (End, bool) {
+func (n *Node) match(follow Follow) (EntryID, bool) {
 	own := n.ends()
 	for i := len(own) - 1; i >= 0; i-- {
-		for _, theirs := range follow.Ends {
+		for _, theirs := range follow.TermEnds {
 			if theirs.Term != own[i].Term {
 				continue
 			}
-			common := End{Index: min(theirs.Index, own[i].Index), Term: theirs.Term}
-			return common, common.Index >= follow.Base && n.has(common)
+			common := EntryID{Index: min(theirs.Index, own[i].Index), Term: theirs.Term}
+			return common, common.Index >= follow.SnapshotIndex && n.has(common)
 		}
 	}
-	return End{}, false
+	return EntryID{}, false
 }

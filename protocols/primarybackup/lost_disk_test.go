@@ -113,7 +113,7 @@ func TestMostDisksAreLost(t *testing.T) {
 			c.wantRead(2, 1, "kept")
 		} else {
 			c.wantRead(2, 1, "")
-			c.wantNote(1, protocols.VotesLost, "all nodes have lost something, and what only lost disks had is gone")
+			c.wantNote(1, protocols.VotesLost, "every log is incomplete: entries that were only on lost disks are gone")
 		}
 		c.wantConverged()
 	}

@@ -17,9 +17,9 @@ type message interface {
 // Ends holds the last entry of each term in the sender's log, oldest first; the log has no
 // entries before Base.
 type Follow struct {
-	Term uint64
-	Base uint64
-	Ends []End
+	Term          uint64
+	SnapshotIndex uint64
+	TermEnds      []EntryID
 }
 
 // Sync answers Follow: the receiver keeps its log up to Match, gives up what
@@ -28,16 +28,16 @@ type Follow struct {
 // Parts. Last is the last index of the sender's log.
 type Sync struct {
 	Term     uint64
-	Match    End
+	Match    EntryID
 	Replace  bool
 	Snapshot Snapshot
 	Last     uint64
 	Commit   uint64
 }
 
-// Part is one of the messages that stand for a Sync with Replace: a chunk of its
+// SnapshotPart is one of the messages that stand for a Sync with Replace: a chunk of its
 // snapshot's machine, which the Sync in it leaves out.
-type Part struct {
+type SnapshotPart struct {
 	Sync  Sync
 	Chunk kv.Chunk
 }
@@ -60,13 +60,13 @@ type Heartbeat struct {
 // with it Term, so that the backup will not follow an earlier one again.
 type Ack struct {
 	Term uint64
-	End  End
+	Last EntryID
 }
 
-// Newer tells a node that there is a higher term than its own.
-type Newer struct{ Term uint64 }
+// NewerTerm tells a node that there is a higher term than its own.
+type NewerTerm struct{ Term uint64 }
 
-func (Newer) arrive(*Node, protocols.NodeID, *protocols.Effects) {}
+func (NewerTerm) arrive(*Node, protocols.NodeID, *protocols.Effects) {}
 
 // Forward hands a client's write to the primary.
 type Forward struct {
@@ -76,32 +76,32 @@ type Forward struct {
 	Command protocols.Command
 }
 
-// ReadAsk asks the primary how far the log is committed, for a client's read.
-type ReadAsk struct {
+// ReadIndexRequest asks the primary how far the log is committed, for a client's read.
+type ReadIndexRequest struct {
 	Term    uint64
 	Client  protocols.ClientID
 	Request uint64
 }
 
-// ReadIndex answers ReadAsk.
-type ReadIndex struct {
+// ReadIndexReply answers ReadIndexRequest.
+type ReadIndexReply struct {
 	Term    uint64
 	Client  protocols.ClientID
 	Request uint64
 	Index   uint64
 }
 
-// Bereft reports that the sender's log is incomplete, and where it ends. Ask: the receiver
+// IncompleteLog reports that the sender's log is incomplete, and where it ends. Ask: the receiver
 // should reply likewise if its own log is too.
-type Bereft struct {
-	Term uint64
-	End  End
-	Ask  bool
+type IncompleteLog struct {
+	Term       uint64
+	Last       EntryID
+	WantsReply bool
 }
 
 // CheckDurable reports whether the sender's disk supports the acknowledgement.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
-	return i18n.First(keptTerm(durable, m.Term), protocols.Unless(holds(durable, m.End), "entry %d of term %d is not on disk", m.End.Index, m.End.Term))
+	return i18n.First(keptTerm(durable, m.Term), protocols.Unless(holds(durable, m.Last), "entry %d of term %d is not on disk", m.Last.Index, m.Last.Term))
 }
 
 // CheckDurable reports whether the sender's claim to the term is on its disk.
@@ -110,7 +110,9 @@ func (m Sync) CheckDurable(durable protocols.Disk) i18n.Message {
 }
 
 // CheckDurable is as for Sync.
-func (m Part) CheckDurable(durable protocols.Disk) i18n.Message { return m.Sync.CheckDurable(durable) }
+func (m SnapshotPart) CheckDurable(durable protocols.Disk) i18n.Message {
+	return m.Sync.CheckDurable(durable)
+}
 
 // CheckDurable reports whether the claim to the term, and what is said to be committed,
 // are on the sender's disk.
@@ -124,7 +126,7 @@ func (m Heartbeat) CheckDurable(durable protocols.Disk) i18n.Message {
 }
 
 // CheckDurable is as for Append.
-func (m ReadIndex) CheckDurable(durable protocols.Disk) i18n.Message {
+func (m ReadIndexReply) CheckDurable(durable protocols.Disk) i18n.Message {
 	return keptCommit(durable, m.Term, m.Index)
 }
 
@@ -134,7 +136,7 @@ func keptTerm(disk protocols.Disk, term uint64) i18n.Message {
 }
 
 func keptCommit(disk protocols.Disk, term, commit uint64) i18n.Message {
-	last := snapshotOf(disk).End.Index
+	last := snapshotOf(disk).Last.Index
 	if len(disk.Log) > 0 {
 		if entry, readable := disk.Log[len(disk.Log)-1].(Entry); readable {
 			last = max(last, entry.Index)
@@ -144,8 +146,8 @@ func keptCommit(disk protocols.Disk, term, commit uint64) i18n.Message {
 }
 
 // holds reports whether an entry is on disk, by itself or in the snapshot.
-func holds(disk protocols.Disk, end End) bool {
-	if snapshot := snapshotOf(disk).End; snapshot.Index >= end.Index {
+func holds(disk protocols.Disk, end EntryID) bool {
+	if snapshot := snapshotOf(disk).Last; snapshot.Index >= end.Index {
 		return snapshot.Index > end.Index || snapshot == end
 	}
 	for i := len(disk.Log) - 1; i >= 0; i-- {
@@ -170,14 +172,14 @@ func snapshotOf(disk protocols.Disk) Snapshot {
 	return snapshot
 }
 
-func (m Follow) term() uint64    { return m.Term }
-func (m Sync) term() uint64      { return m.Term }
-func (m Part) term() uint64      { return m.Sync.Term }
-func (m Append) term() uint64    { return m.Term }
-func (m Heartbeat) term() uint64 { return m.Term }
-func (m Ack) term() uint64       { return m.Term }
-func (m Newer) term() uint64     { return m.Term }
-func (m Forward) term() uint64   { return m.Term }
-func (m ReadAsk) term() uint64   { return m.Term }
-func (m ReadIndex) term() uint64 { return m.Term }
-func (m Bereft) term() uint64    { return m.Term }
+func (m Follow) term() uint64           { return m.Term }
+func (m Sync) term() uint64             { return m.Term }
+func (m SnapshotPart) term() uint64     { return m.Sync.Term }
+func (m Append) term() uint64           { return m.Term }
+func (m Heartbeat) term() uint64        { return m.Term }
+func (m Ack) term() uint64              { return m.Term }
+func (m NewerTerm) term() uint64        { return m.Term }
+func (m Forward) term() uint64          { return m.Term }
+func (m ReadIndexRequest) term() uint64 { return m.Term }
+func (m ReadIndexReply) term() uint64   { return m.Term }
+func (m IncompleteLog) term() uint64    { return m.Term }

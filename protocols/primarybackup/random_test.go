@@ -82,7 +82,7 @@ func (r *run) act() {
 func (r *run) whole() bool {
 	return !slices.ContainsFunc(r.ids, func(id protocols.NodeID) bool {
 		disk := r.disks[id].stable
-		return disk.Serial != 0 && (disk.Meta == nil || metaOf(disk).Lost > 0)
+		return disk.Serial != 0 && (disk.Meta == nil || metaOf(disk).LostUpTo > 0)
 	})
 }
 

@@ -18,7 +18,7 @@ func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 	}
 	meta := metaOf(disk)
 	n.Disk = disk.Serial
-	n.Term, n.Lost, n.TermsLost, n.DurableTerm = meta.Term, meta.Lost, meta.TermsLost, meta.Term
+	n.Term, n.Lost, n.TermsLost, n.DurableTerm = meta.Term, meta.LostUpTo, meta.TermsLost, meta.Term
 	n.Snapshot, n.DiskNext = snapshotOf(disk), disk.NextIndex()
 	if disk.Snapshot == nil {
 		n.Snapshot.Machine = n.Sessions.Snapshot() // as it was given
@@ -34,7 +34,7 @@ func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 		n.note(out, protocols.VotesLost, 0, "the disk has lost acknowledged data: the node must recover it first")
 	}
 	n.Durable = n.last().Index
-	n.Commit, n.Applied = n.committed(), n.Snapshot.End.Index
+	n.Commit, n.Applied = n.committed(), n.Snapshot.Last.Index
 	n.Writes = map[protocols.ClientID]Write{}
 	n.Reads = map[protocols.ClientID]Read{}
 	n.Sessions.Restore(n.Snapshot.Machine)
@@ -52,7 +52,7 @@ func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 func (n *Node) recoverLog(disk protocols.Disk, out *protocols.Effects) {
 	for i, record := range disk.Log {
 		entry, readable := record.(Entry)
-		if end := n.last(); !readable || entry.Index != end.Index+1 || entry.Prev != end.Term {
+		if end := n.last(); !readable || entry.Index != end.Index+1 || entry.PrevTerm != end.Term {
 			var writes []protocols.Write
 			if len(disk.Damaged) > 0 {
 				n.Lost = max(n.Lost, end.Index+uint64(len(disk.Log)-i))
@@ -74,9 +74,9 @@ func (n *Node) committed() uint64 {
 		return n.last().Index
 	}
 	if len(n.Log) == 0 {
-		return n.Snapshot.End.Index
+		return n.Snapshot.Last.Index
 	}
-	return max(n.Snapshot.End.Index, n.Log[len(n.Log)-1].Commit)
+	return max(n.Snapshot.Last.Index, n.Log[len(n.Log)-1].Commit)
 }
 
 // resume takes the role that the term implies.
@@ -87,7 +87,7 @@ func (n *Node) resume(out *protocols.Effects) {
 		n.claim(n.nextOwn(n.Term), out)
 	case own && n.Settings.Takeover == takeoverOff:
 		n.take(RoleHalted, out)
-		n.note(out, protocols.Halted, n.Lost, "the log is incomplete, and nobody takes over")
+		n.note(out, protocols.Halted, n.Lost, "the log is incomplete, and takeover is off")
 	default:
 		n.take(RoleBackup, out)
 		n.follow(out)
@@ -131,12 +131,12 @@ func (n *Node) nextOwn(term uint64) uint64 {
 
 // askBereft asks all others whether their logs are whole.
 func (n *Node) askBereft(out *protocols.Effects) {
-	n.Bereft = map[protocols.NodeID]End{}
-	out.SendOthers(n.Settings.Self, n.Settings.Nodes, Bereft{Term: n.Term, End: n.last(), Ask: true})
+	n.Bereft = map[protocols.NodeID]EntryID{}
+	out.SendOthers(n.Settings.Self, n.Settings.Nodes, IncompleteLog{Term: n.Term, Last: n.last(), WantsReply: true})
 }
 
 // arrive: if all nodes have lost something, the one with the best log leads; the first wins a tie.
-func (m Bereft) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+func (m IncompleteLog) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.Role != RoleBackup:
 		return
@@ -145,13 +145,13 @@ func (m Bereft) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 			n.takeOverLater(n.Settings.nextOwn(n.Term)-n.Term-1, out)
 		}
 		return
-	case m.Ask:
-		out.Send(from, Bereft{Term: n.Term, End: n.last()})
+	case m.WantsReply:
+		out.Send(from, IncompleteLog{Term: n.Term, Last: n.last()})
 		return
 	case n.Bereft == nil:
 		return // nobody asked
 	}
-	n.Bereft[from] = m.End
+	n.Bereft[from] = m.Last
 	if len(n.Bereft) < len(n.Settings.Nodes)-1 {
 		return
 	}
@@ -162,7 +162,7 @@ func (m Bereft) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 			return
 		}
 	}
-	n.note(out, protocols.VotesLost, n.last().Index, "all nodes have lost something, and what only lost disks had is gone")
+	n.note(out, protocols.VotesLost, n.last().Index, "every log is incomplete: entries that were only on lost disks are gone")
 	n.Lost = 0
 	n.claim(n.nextOwn(n.Term), out)
 }
@@ -172,5 +172,5 @@ func (n *Node) Repaired() bool { return n.Lost == 0 }
 
 // meta is what the metadata on disk must say now.
 func (n *Node) meta() Meta {
-	return Meta{Term: n.Term, Lost: n.Lost, TermsLost: n.TermsLost, Disk: n.Disk}
+	return Meta{Term: n.Term, LostUpTo: n.Lost, TermsLost: n.TermsLost, Disk: n.Disk}
 }

@@ -24,7 +24,7 @@ func (n *Node) onReceived(from protocols.NodeID, received protocols.Message, out
 	if term > n.Term {
 		n.adopt(term, out)
 		switch m.(type) {
-		case Sync, Part, Heartbeat: // these lead to following by themselves
+		case Sync, SnapshotPart, Heartbeat: // these lead to following by themselves
 		default:
 			n.follow(out)
 		}
@@ -48,7 +48,7 @@ func (n *Node) onOutdated(from protocols.NodeID, m message, out *protocols.Effec
 	case following && n.Role == RoleClaiming:
 		m.arrive(n, from, out)
 	case n.Role != RoleClaiming: // a claim that is not yet on disk is not told
-		out.Send(from, Newer{Term: n.Term})
+		out.Send(from, NewerTerm{Term: n.Term})
 	}
 }
 
@@ -62,13 +62,13 @@ func (n *Node) follow(out *protocols.Effects) {
 	if n.Role != RoleBackup || primary == n.Settings.Self || n.Settings.Replication == replicationNone {
 		return
 	}
-	out.Send(primary, Follow{Term: n.Term, Base: n.Snapshot.End.Index, Ends: n.ends()})
+	out.Send(primary, Follow{Term: n.Term, SnapshotIndex: n.Snapshot.Last.Index, TermEnds: n.ends()})
 	n.Asked = true
 }
 
 // arrive: the backup assembles a snapshot. The stream keeps the parts in order, and if it
 // breaks, another Follow asks for what is missing.
-func (part Part) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+func (part SnapshotPart) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return
 	}
@@ -91,7 +91,7 @@ func (sync Sync) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 		return
 	}
 	switch {
-	case sync.Replace && (!n.Synced || sync.Snapshot.End.Index > n.last().Index):
+	case sync.Replace && (!n.Synced || sync.Snapshot.Last.Index > n.last().Index):
 		n.replace(sync.Snapshot, out)
 		n.note(out, protocols.Synchronized, n.last().Index, "SNAP")
 	case n.Synced:
@@ -163,10 +163,10 @@ func (message Heartbeat) arrive(n *Node, _ protocols.NodeID, out *protocols.Effe
 // acknowledge tells the primary what is on disk, if it waits for that.
 func (n *Node) acknowledge(out *protocols.Effects) {
 	if n.Settings.Replication != replicationSync || n.Role != RoleBackup || !n.Synced ||
-		n.DurableTerm != n.Term || n.Durable < n.Snapshot.End.Index {
+		n.DurableTerm != n.Term || n.Durable < n.Snapshot.Last.Index {
 		return
 	}
-	out.Send(n.Settings.owner(n.Term), Ack{Term: n.Term, End: n.endAt(n.Durable)})
+	out.Send(n.Settings.owner(n.Term), Ack{Term: n.Term, Last: n.endAt(n.Durable)})
 }
 
 // The primary's side.
@@ -177,7 +177,7 @@ func (follow Follow) arrive(n *Node, from protocols.NodeID, out *protocols.Effec
 		n.Held = append(n.Held, protocols.Received{From: from, Message: follow})
 	}
 	if n.Lost > 0 && n.Settings.owner(n.Term) == n.Settings.Self {
-		out.Send(from, Bereft{Term: n.Term, End: n.last()})
+		out.Send(from, IncompleteLog{Term: n.Term, Last: n.last()})
 	}
 	if !n.leads() || n.Settings.Replication == replicationNone {
 		return
@@ -190,9 +190,9 @@ func (follow Follow) arrive(n *Node, from protocols.NodeID, out *protocols.Effec
 		sync.Match, backup.Sent = match, match.Index
 		out.Send(from, sync)
 	} else {
-		sync.Replace, sync.Snapshot.End, backup.Sent = true, n.Snapshot.End, n.Snapshot.End.Index
+		sync.Replace, sync.Snapshot.Last, backup.Sent = true, n.Snapshot.Last, n.Snapshot.Last.Index
 		for _, chunk := range n.Sessions.Split(n.Snapshot.Machine, chunkMax) {
-			out.Send(from, Part{Sync: sync, Chunk: chunk})
+			out.Send(from, SnapshotPart{Sync: sync, Chunk: chunk})
 		}
 	}
 	n.ship(out)
@@ -227,7 +227,7 @@ func (ack Ack) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 		return
 	}
 	backup := n.backup(from)
-	backup.Acked = max(backup.Acked, ack.End.Index)
+	backup.Acked = max(backup.Acked, ack.Last.Index)
 	n.advance(out)
 }
 

@@ -29,7 +29,7 @@ func TestSnapshotIsShippedInParts(t *testing.T) {
 	parts := 0
 	for _, event := range c.links[link{1, 2}] {
 		if received, ok := event.(protocols.Received); ok {
-			if part, ok := received.Message.(Part); ok {
+			if part, ok := received.Message.(SnapshotPart); ok {
 				parts++
 				if size := len(c.codec.Canonical(part)); size > 2*chunkMax {
 					t.Errorf("a part of %d bytes", size)

@@ -23,7 +23,7 @@ type Node struct {
 	Disk uint64
 	// Bereft are the other nodes that have reported, since they were last asked, that their
 	// logs are incomplete too, with the ends of those logs.
-	Bereft map[protocols.NodeID]End
+	Bereft map[protocols.NodeID]EntryID
 
 	// The log: a snapshot, and the entries after it.
 	Snapshot Snapshot
@@ -53,7 +53,7 @@ type Node struct {
 	Barrier uint64
 	Backups []Backup // in growing order of Node
 	// Held are messages of backups that came too early: Follow before the
-	// claim was on disk, Forward and ReadAsk before the node had settled.
+	// claim was on disk, Forward and ReadIndexRequest before the node had settled.
 	Held []protocols.Received
 
 	// Writes and Reads are the unanswered requests that clients made to this node, one per
@@ -88,9 +88,9 @@ const (
 	RoleBackup Role = "backup"
 	// RoleClaiming waits until its claim to a term is on disk.
 	RoleClaiming Role = "claiming"
-	// RoleSettling leads its term but has not yet delivered all that it
+	// RoleRecovering leads its term but has not yet delivered all that it
 	// inherited: it accepts backups, and makes clients wait.
-	RoleSettling Role = "settling"
+	RoleRecovering Role = "recovering"
 	// RolePrimary leads its term.
 	RolePrimary Role = "primary"
 	// RoleHalted can neither lead, because its disk is damaged, nor follow: nobody takes
@@ -98,14 +98,14 @@ const (
 	RoleHalted Role = "halted"
 )
 
-// End names an entry, and with it the whole log up to there: two logs that
+// EntryID names an entry, and with it the whole log up to there: two logs that
 // both hold the entry are equal up to it.
-type End struct{ Index, Term uint64 }
+type EntryID struct{ Index, Term uint64 }
 
 // Entry is one record of the log. Index counts from 1. Prev is the term of the
 // entry before it (0: there is none), which chains the log together.
 type Entry struct {
-	Index, Term, Prev uint64
+	Index, Term, PrevTerm uint64
 	// Commit is what was committed when the entry was made, so that a node
 	// that restarts knows what it may deliver.
 	Commit  uint64
@@ -122,15 +122,15 @@ func (e Entry) ClientCommand() protocols.Command { return e.Command }
 
 // Snapshot stands for the log up to End. If that is 0, it is the machine's initial state.
 type Snapshot struct {
-	End     End
+	Last    EntryID
 	Machine protocols.Record
 }
 
 // Meta is the metadata on disk; see Node for the fields.
 type Meta struct {
-	Term, Lost uint64
-	TermsLost  bool
-	Disk       uint64
+	Term, LostUpTo uint64
+	TermsLost      bool
+	Disk           uint64
 }
 
 // Writing is a Persist in progress: once Mark is done, the log up to Last and Term are on
@@ -210,7 +210,7 @@ func (n *Node) onTimer(timer protocols.Timer, out *protocols.Effects) {
 }
 
 // leads reports whether the node acts as the primary of its term.
-func (n *Node) leads() bool { return n.Role == RoleSettling || n.Role == RolePrimary }
+func (n *Node) leads() bool { return n.Role == RoleRecovering || n.Role == RolePrimary }
 
 // owner returns the node that a term belongs to.
 func (s Settings) owner(term uint64) protocols.NodeID {

@@ -126,7 +126,7 @@ func TestAsyncFailoverLosesAnAcknowledgedWrite(t *testing.T) {
 	if kept := c.nodes[1].Sessions.Machine.(*kv.KV).Values["v"]; kept != "lost" {
 		t.Fatalf("the restarted primary claimed term 3, so its log wins, but v is %q", kept)
 	}
-	c.wantNote(2, Discarded, "applied entry given up")
+	c.wantNote(2, Discarded, "applied entry discarded")
 }
 
 // The old primary is not dead but cut off: both lead, both acknowledge.
@@ -146,7 +146,7 @@ func TestSplitBrain(t *testing.T) {
 	c.wantWritten(2, 1)
 	c.recover()
 	c.wantRole(1, RoleBackup, 2)
-	c.wantNote(1, Discarded, "applied entry given up")
+	c.wantNote(1, Discarded, "applied entry discarded")
 	c.wantNote(1, protocols.Restored, "rolled back")
 	c.wantNote(1, protocols.Synchronized, "TRUNC")
 	c.wantConverged()
@@ -172,7 +172,7 @@ func TestSyncFailoverKeepsAcknowledgedWrites(t *testing.T) {
 		c.drain()
 		c.fireAt(2, protocols.Timer{Name: timerTakeover})
 		c.drain()
-		c.wantRole(2, RoleSettling, 2)
+		c.wantRole(2, RoleRecovering, 2)
 		c.request(3, 2, 1, get())
 		c.drain()
 		c.wantNoAnswer(2, 1)
@@ -306,7 +306,7 @@ func TestDamagedLog(t *testing.T) {
 		c.crash(1, 0) // it does not forget, and does not lead
 		c.recover()
 		c.wantRole(1, RoleHalted, 1)
-		c.wantNote(1, protocols.Halted, "the log is incomplete, and nobody takes over")
+		c.wantNote(1, protocols.Halted, "the log is incomplete, and takeover is off")
 	})
 	t.Run("of a primary that has a successor", func(t *testing.T) {
 		c := prepared("timeout")
@@ -341,7 +341,7 @@ func TestSecondSyncTakesNothingAway(t *testing.T) {
 	c.deliver(link{1, 2})
 	c.crash(2, 99)
 	c.deliver(link{2, 1})
-	if !holds(c.disks[2].stable, End{Index: 1, Term: 1}) {
+	if !holds(c.disks[2].stable, EntryID{Index: 1, Term: 1}) {
 		t.Error("what was acknowledged is not on disk any more")
 	}
 }

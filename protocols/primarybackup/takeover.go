@@ -55,7 +55,7 @@ func (n *Node) claim(term uint64, out *protocols.Effects) {
 
 // lead takes up the term: calls the backups, and inherits the whole log.
 func (n *Node) lead(out *protocols.Effects) {
-	n.take(RoleSettling, out)
+	n.take(RoleRecovering, out)
 	n.Barrier = n.last().Index
 	n.Backups = nil
 	for _, node := range n.Settings.Nodes {
@@ -73,7 +73,7 @@ func (n *Node) lead(out *protocols.Effects) {
 // inherited: only then is its state at least as new as anything ever acknowledged (as far
 // as its log goes).
 func (n *Node) settle(out *protocols.Effects) {
-	if n.Role != RoleSettling || n.Applied < n.Barrier {
+	if n.Role != RoleRecovering || n.Applied < n.Barrier {
 		return
 	}
 	n.take(RolePrimary, out)

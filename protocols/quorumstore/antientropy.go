@@ -16,7 +16,7 @@ import (
 // The Texts of Synchronized, that say how a node got what it lacked.
 const (
 	antiEntropy = "anti-entropy"
-	diskIsBack  = "what the disk had lost is back"
+	diskIsBack  = "lost data is restored"
 )
 
 // The tree has treeFan^treeDepth leaves; the upper treeBits bits of a key's position on the
@@ -148,10 +148,10 @@ func (digest Digest) arrive(n *Node, now time.Duration, from protocols.NodeID, o
 					o.Forgetful = append(o.Forgetful, from)
 				}
 			}
-			out.Send(from, Agreed{Round: digest.Round, Hash: own.at(0, 0), Damaged: n.Damaged})
+			out.Send(from, TreesEqual{Round: digest.Round, Hash: own.at(0, 0), Damaged: n.Damaged})
 		}
 	case digest.Level < treeDepth:
-		next := Digest{Round: digest.Round, Back: !digest.Back, Level: digest.Level + 1}
+		next := Digest{Round: digest.Round, ToInitiator: !digest.ToInitiator, Level: digest.Level + 1}
 		for _, index := range differ {
 			for child := index * treeFan; child < (index+1)*treeFan; child++ {
 				next.Ranges = append(next.Ranges, Range{Index: child, Hash: own.at(next.Level, child)})
@@ -168,14 +168,14 @@ func (digest Digest) arrive(n *Node, now time.Duration, from protocols.NodeID, o
 const contentsMax = 128
 
 // contents returns what the node holds in leaves that differ from a peer's.
-func (n *Node) contents(now time.Duration, peer protocols.NodeID, leaves []int) Contents {
+func (n *Node) contents(now time.Duration, peer protocols.NodeID, leaves []int) LeafContents {
 	found := make([][]Entry, treeLeaves)
 	for _, key := range sortedKeys(n.Cells) {
 		if cell := n.Cells[key]; slices.Contains(leaves, leafOf(key)) && n.shared(now, peer, key, cell) {
 			found[leafOf(key)] = append(found[leafOf(key)], Entry{Key: key, Versions: cell.Versions})
 		}
 	}
-	contents := Contents{Answer: true}
+	contents := LeafContents{WantsReply: true}
 	for _, leaf := range leaves {
 		if len(contents.Entries) > 0 && len(contents.Entries)+len(found[leaf]) > contentsMax {
 			break
@@ -187,7 +187,7 @@ func (n *Node) contents(now time.Duration, peer protocols.NodeID, leaves []int) 
 }
 
 // arrive: the node stores what it lacks, and ships back what the other lacks.
-func (contents Contents) arrive(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
+func (contents LeafContents) arrive(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	theirs := map[string][]Version{}
 	lacked := false
 	for _, entry := range contents.Entries {
@@ -200,11 +200,11 @@ func (contents Contents) arrive(n *Node, now time.Duration, from protocols.NodeI
 	if lacked {
 		out.Note(protocols.Note{Kind: protocols.Synchronized, Slot: uint64(from), Text: antiEntropy})
 	}
-	if !contents.Answer {
+	if !contents.WantsReply {
 		return
 	}
 	back := n.contents(now, from, contents.Leaves)
-	back.Answer = false
+	back.WantsReply = false
 	back.Entries = slices.DeleteFunc(back.Entries, func(e Entry) bool { return coversAll(theirs[e.Key], e.Versions) })
 	if len(back.Entries) > 0 {
 		out.Send(from, back)
@@ -228,7 +228,7 @@ func (contents Contents) arrive(n *Node, now time.Duration, from protocols.NodeI
 // DISC 2017, have a quorum report which memory each of its members has.)
 
 // arrive: the node takes note that another node holds the same.
-func (agreed Agreed) arrive(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
+func (agreed TreesEqual) arrive(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	if !n.Damaged || agreed.Round != n.Round || agreed.Hash != n.tree(now, from).at(0, 0) {
 		return
 	}
@@ -271,9 +271,9 @@ func (n *Node) mend(out *protocols.Effects) {
 		}
 	}
 	if lost {
-		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "what only lost disks had is gone"})
+		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "writes that were only on lost disks are gone"})
 	}
 	n.Damaged, n.Disowned, n.Synced = false, false, nil
 	out.Note(protocols.Note{Kind: protocols.Synchronized, Text: diskIsBack})
-	n.persist(Writing{}, out, protocols.SetMeta{Meta: Meta{Disk: n.Disk, Life: n.Life}})
+	n.persist(Writing{}, out, protocols.SetMeta{Meta: Meta{Disk: n.Disk, Incarnation: n.Life}})
 }

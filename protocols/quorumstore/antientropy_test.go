@@ -32,7 +32,7 @@ func TestOnlyWhatDiffersIsShipped(t *testing.T) {
 			switch m := received.Message.(type) {
 			case Digest:
 				ranges += len(m.Ranges)
-			case Contents:
+			case LeafContents:
 				entries += len(m.Entries)
 			}
 		}

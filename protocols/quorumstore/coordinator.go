@@ -177,7 +177,7 @@ func (n *Node) read(o *Operation, merged []Version, out *protocols.Effects) {
 func (n *Node) replyRead(o *Operation, out *protocols.Effects) {
 	answer, values := result(o.Versions)
 	if values > 1 {
-		out.Note(protocols.Note{Kind: SiblingsRead, Text: "siblings, none of which has seen the other"})
+		out.Note(protocols.Note{Kind: SiblingsRead, Text: "concurrent versions"})
 	}
 	n.reply(o, protocols.Reply{Result: answer}, out)
 	o.Phase = PhaseTidy
@@ -193,7 +193,7 @@ func (n *Node) write(now time.Duration, o *Operation, merged []Version, out *pro
 	}
 	if version.Deleted {
 		before, _ := result(merged)
-		o.Found, version.Value, version.At = before.Found, "", now
+		o.Found, version.Value, version.DeletedAt = before.Found, "", now
 	}
 	switch n.Settings.Conflicts {
 	case conflictsLWW:
@@ -203,7 +203,7 @@ func (n *Node) write(now time.Duration, o *Operation, merged []Version, out *pro
 	case conflictsSiblings:
 		version.Context = context(merged)
 		if o.Request > 1 {
-			version.Context = join(version.Context, []Seen{{o.Client, o.Request - 1}})
+			version.Context = join(version.Context, []VectorEntry{{o.Client, o.Request - 1}})
 		}
 	}
 	o.Versions = []Version{version}
@@ -246,7 +246,7 @@ func (n *Node) storeAll(operation *Operation, out *protocols.Effects) {
 func (n *Node) store(
 	node protocols.NodeID, number uint64, key string, versions []Version, owner protocols.NodeID, out *protocols.Effects,
 ) {
-	message := Store{Number: number, Key: key, Versions: versions, For: owner}
+	message := Store{Number: number, Key: key, Versions: versions, HintFor: owner}
 	if node == n.Settings.Self {
 		n.onStore(node, message, out)
 	} else {
@@ -300,7 +300,7 @@ func (n *Node) tidy(o *Operation, out *protocols.Effects) {
 	}
 	number, key, versions := o.Number, o.Command.Key, o.Versions
 	for _, node := range behind {
-		out.Note(protocols.Note{Kind: ReadRepaired, Slot: uint64(node), Text: "a replica lacked what was read"})
+		out.Note(protocols.Note{Kind: ReadRepaired, Slot: uint64(node), Text: "a replica was out of date"})
 		n.store(node, number, key, versions, 0, out)
 	}
 	if o := n.operation(number); o != nil {

@@ -15,13 +15,13 @@ type Fetch struct {
 	Key    string
 }
 
-// Fetched answers Fetch with what is on the sender's disk.
-type Fetched struct {
+// FetchReply answers Fetch with what is on the sender's disk.
+type FetchReply struct {
 	Number   uint64
 	Versions []Version
 }
 
-func (m Fetched) arrive(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
+func (m FetchReply) arrive(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	n.answered(now, from, m.Number, m.Versions, out)
 }
 
@@ -31,17 +31,17 @@ type Store struct {
 	Number   uint64
 	Key      string
 	Versions []Version
-	For      protocols.NodeID
+	HintFor  protocols.NodeID
 }
 
-// Stored answers Store: the versions, or ones that replace them, are on the sender's disk,
+// StoreReply answers Store: the versions, or ones that replace them, are on the sender's disk,
 // in the record At of its log or in the snapshot that replaced the record.
-type Stored struct {
-	Number   uint64
-	Key      string
-	Versions []Version
-	For      protocols.NodeID
-	At       uint64
+type StoreReply struct {
+	Number      uint64
+	Key         string
+	Versions    []Version
+	HintFor     protocols.NodeID
+	RecordIndex uint64
 }
 
 // Digest compares a level of the Merkle tree over the keys that sender and
@@ -49,10 +49,10 @@ type Stored struct {
 // the node that began the comparison, Back whether the receiver is that one, Damaged
 // whether that node has lost something.
 type Digest struct {
-	Round         uint64
-	Back, Damaged bool
-	Level         int
-	Ranges        []Range
+	Round                uint64
+	ToInitiator, Damaged bool
+	Level                int
+	Ranges               []Range
 }
 
 // Range is one node of a Merkle tree: the Index'th of its level.
@@ -61,19 +61,19 @@ type Range struct {
 	Hash  uint64
 }
 
-// Agreed answers the Digest that began Round: the trees are equal; Hash is that
+// TreesEqual answers the Digest that began Round: the trees are equal; Hash is that
 // of their root. Damaged: the sender itself may lack something.
-type Agreed struct {
+type TreesEqual struct {
 	Round, Hash uint64
 	Damaged     bool
 }
 
-// Contents ships what the sender holds in the leaves where the trees differ.
+// LeafContents ships what the sender holds in the leaves where the trees differ.
 // With Answer the receiver ships back what the sender lacks.
-type Contents struct {
-	Leaves  []int
-	Entries []Entry
-	Answer  bool
+type LeafContents struct {
+	Leaves     []int
+	Entries    []Entry
+	WantsReply bool
 }
 
 // Entry is a key with its versions.
@@ -83,8 +83,8 @@ type Entry struct {
 }
 
 // CheckDurable reports whether the sender's disk supports the acknowledgement.
-func (m Stored) CheckDurable(durable protocols.Disk) i18n.Message {
-	held := heldOnDisk(durable, m.At, m.Key, m.For)
+func (m StoreReply) CheckDurable(durable protocols.Disk) i18n.Message {
+	held := heldOnDisk(durable, m.RecordIndex, m.Key, m.HintFor)
 	for i := range m.Versions {
 		// The initial values of keys were never written.
 		if !m.Versions[i].Stamp.initial() && !covers(held, &m.Versions[i]) {
@@ -98,8 +98,8 @@ func (m Stored) CheckDurable(durable protocols.Disk) i18n.Message {
 // its place, has of a key.
 func heldOnDisk(disk protocols.Disk, at uint64, key string, owner protocols.NodeID) []Version {
 	if at >= disk.First && at < disk.NextIndex() {
-		record, is := disk.Log[at-disk.First].(Kept)
-		if !is || record.Key != key || record.For != owner {
+		record, is := disk.Log[at-disk.First].(KeyRecord)
+		if !is || record.Key != key || record.HintFor != owner {
 			return nil
 		}
 		return record.Versions

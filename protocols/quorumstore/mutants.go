@@ -39,7 +39,7 @@ workload: {script: [{at: 9s, client: c1, write: x, value: a}, {at: 9s, client: c
 timeline: [{at: 1s, crash: n1}]
 check: {from: 2s, clients: 2, timers: 1}
 `},
-		Rule: mutant.AlterReceived(func(stored *Stored) { stored.For = 0 }),
+		Rule: mutant.AlterReceived(func(stored *StoreReply) { stored.HintFor = 0 }),
 	},
 	{
 		Name: "quorumstore-numbers-reused", Property: "linearizable",

@@ -23,8 +23,8 @@ func (n *Node) onRecovered(_ time.Duration, disk protocols.Disk, out *protocols.
 		n.recoverRecord(record, disk.First+uint64(i))
 	}
 	n.DiskApplied = n.DiskNext
-	n.Life = meta.Life + 1
-	life := protocols.SetMeta{Meta: Meta{Disk: n.Disk, Life: n.Life, Damaged: n.Damaged}}
+	n.Life = meta.Incarnation + 1
+	life := protocols.SetMeta{Meta: Meta{Disk: n.Disk, Incarnation: n.Life, Damaged: n.Damaged}}
 	if n.Damaged {
 		// What cannot be read is of no use, and the damage is remembered in
 		// the metadata.
@@ -53,17 +53,17 @@ func (n *Node) recoverSnapshot(disk protocols.Disk) {
 
 func (n *Node) recoverRecord(record protocols.Record, index uint64) {
 	switch r := record.(type) {
-	case Kept:
-		held, _ := n.keptFor(r.For, r.Key)
+	case KeyRecord:
+		held, _ := n.keptFor(r.HintFor, r.Key)
 		versions := merge(held, r.Versions)
-		if r.For == 0 {
+		if r.HintFor == 0 {
 			n.Cells[r.Key] = Cell{Versions: versions, At: index}
 			return
 		}
-		n.dropHint(r.For, r.Key)
-		n.Hints = append(n.Hints, Hint{Owner: r.For, Key: r.Key, Versions: versions, At: index})
-	case Handed:
-		n.dropHint(r.For, r.Key)
+		n.dropHint(r.HintFor, r.Key)
+		n.Hints = append(n.Hints, Hint{Owner: r.HintFor, Key: r.Key, Versions: versions, RecordIndex: index})
+	case HintDeletion:
+		n.dropHint(r.Owner, r.Key)
 	}
 }
 

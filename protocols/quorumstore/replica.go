@@ -26,7 +26,7 @@ func (fetch Fetch) arrive(n *Node, _ time.Duration, from protocols.NodeID, out *
 	if n.Damaged {
 		return // it cannot tell what it has lost
 	}
-	out.Send(from, Fetched{Number: fetch.Number, Versions: n.held(fetch.Key)})
+	out.Send(from, FetchReply{Number: fetch.Number, Versions: n.held(fetch.Key)})
 }
 
 func (m Store) arrive(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
@@ -36,23 +36,23 @@ func (m Store) arrive(n *Node, _ time.Duration, from protocols.NodeID, out *prot
 // onStore stores versions and then acknowledges them. It keeps versions held for others
 // apart from its own.
 func (n *Node) onStore(from protocols.NodeID, store Store, out *protocols.Effects) {
-	if store.For == 0 && !n.OwnsKey(store.Key) || store.For == n.Settings.Self {
+	if store.HintFor == 0 && !n.OwnsKey(store.Key) || store.HintFor == n.Settings.Self {
 		return // from a node with another ring
 	}
-	held, at := n.keptFor(store.For, store.Key)
+	held, at := n.keptFor(store.HintFor, store.Key)
 	if coversAll(held, store.Versions) {
 		n.acknowledge(from, store, at, out)
 		return
 	}
 	again := func(w Writing) bool {
 		return w.At != 0 && w.To == from && w.Number == store.Number && w.Key == store.Key &&
-			w.For == store.For && coversAll(w.Asked, store.Versions)
+			w.For == store.HintFor && coversAll(w.Asked, store.Versions)
 	}
 	if slices.ContainsFunc(n.Writing, again) {
 		return // it will be told when that is on disk
 	}
 	n.keep(Writing{
-		Key: store.Key, For: store.For, Versions: store.Versions, Asked: store.Versions,
+		Key: store.Key, For: store.HintFor, Versions: store.Versions, Asked: store.Versions,
 		To: from, Number: store.Number,
 	}, out)
 }
@@ -65,7 +65,7 @@ func (n *Node) keptFor(owner protocols.NodeID, key string) ([]Version, uint64) {
 	}
 	for _, h := range n.Hints {
 		if h.Owner == owner && h.Key == key {
-			return h.Versions, h.At
+			return h.Versions, h.RecordIndex
 		}
 	}
 	return nil, 0
@@ -84,7 +84,7 @@ func (n *Node) keep(w Writing, out *protocols.Effects) {
 		}
 	}
 	w.Versions, w.At = merge(held, w.Versions), n.DiskNext
-	n.persist(w, out, protocols.Append{Record: Kept{Key: w.Key, For: w.For, Versions: w.Versions}})
+	n.persist(w, out, protocols.Append{Record: KeyRecord{Key: w.Key, HintFor: w.For, Versions: w.Versions}})
 }
 
 // persist writes to the disk; the write is applied once it is durable.
@@ -125,22 +125,22 @@ func (n *Node) take(w Writing, out *protocols.Effects) {
 		n.takeHint(w.For, w.Key, w.Versions, w.At, out)
 	}
 	if w.To != 0 {
-		n.acknowledge(w.To, Store{Number: w.Number, Key: w.Key, For: w.For, Versions: w.Asked}, w.At, out)
+		n.acknowledge(w.To, Store{Number: w.Number, Key: w.Key, HintFor: w.For, Versions: w.Asked}, w.At, out)
 	}
 }
 
 func (n *Node) acknowledge(to protocols.NodeID, store Store, at uint64, out *protocols.Effects) {
 	if to == n.Settings.Self {
-		n.stored(to, store.Number, store.For, out)
+		n.stored(to, store.Number, store.HintFor, out)
 		return
 	}
-	out.Send(to, Stored{Number: store.Number, Key: store.Key, Versions: store.Versions, For: store.For, At: at})
+	out.Send(to, StoreReply{Number: store.Number, Key: store.Key, Versions: store.Versions, HintFor: store.HintFor, RecordIndex: at})
 }
 
 // arrive: the node notes that another node has stored what it was asked to.
-func (message Stored) arrive(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
+func (message StoreReply) arrive(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	n.handed(from, message, out)
-	n.stored(from, message.Number, message.For, out)
+	n.stored(from, message.Number, message.HintFor, out)
 }
 
 // compact replaces the applied records by a snapshot, if there are enough. Old tombstones
@@ -177,10 +177,10 @@ func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys
 
 // The kinds of Notes for people.
 const (
-	// HintKept: the node keeps a write for an owner that did not answer.
-	HintKept protocols.NoteKind = "hint-kept"
-	// HintHanded: an owner has received its write.
-	HintHanded protocols.NoteKind = "hint-handed"
+	// HintStored: the node keeps a write for an owner that did not answer.
+	HintStored protocols.NoteKind = "hint-stored"
+	// HintDelivered: an owner has received its write.
+	HintDelivered protocols.NoteKind = "hint-delivered"
 	// ReadRepaired: a replica is sent what a read found it to lack.
 	ReadRepaired protocols.NoteKind = "read-repaired"
 	// SiblingsRead: a read found concurrent versions and returned all of them.
@@ -210,9 +210,9 @@ func (n *Node) hint(number uint64, out *protocols.Effects) {
 
 // takeHint applies a hint that is now on disk.
 func (n *Node) takeHint(owner protocols.NodeID, key string, versions []Version, record uint64, out *protocols.Effects) {
-	out.Note(protocols.Note{Kind: HintKept, Slot: uint64(owner), Text: "a write is kept for an owner"})
+	out.Note(protocols.Note{Kind: HintStored, Slot: uint64(owner), Text: "a write is stored for an unreachable owner"})
 	n.dropHint(owner, key) // what is under way of it no longer counts
-	n.Hints = append(n.Hints, Hint{Number: n.next(), Owner: owner, Key: key, Versions: versions, At: record})
+	n.Hints = append(n.Hints, Hint{Number: n.next(), Owner: owner, Key: key, Versions: versions, RecordIndex: record})
 	if len(n.Hints) == 1 {
 		n.handoffLater(out)
 	}
@@ -241,9 +241,9 @@ func (n *Node) onHandoffDue(out *protocols.Effects) {
 }
 
 // handed forgets the hint that an owner now has.
-func (n *Node) handed(from protocols.NodeID, message Stored, out *protocols.Effects) {
+func (n *Node) handed(from protocols.NodeID, message StoreReply, out *protocols.Effects) {
 	at := slices.IndexFunc(n.Hints, func(h Hint) bool { return h.Number == message.Number && h.Owner == from })
-	if at < 0 || message.For != 0 {
+	if at < 0 || message.HintFor != 0 {
 		return
 	}
 	hint := n.Hints[at]
@@ -252,8 +252,8 @@ func (n *Node) handed(from protocols.NodeID, message Stored, out *protocols.Effe
 		return // the record under way would come before the one that gives it up
 	}
 	n.Hints = slices.Delete(n.Hints, at, at+1)
-	out.Note(protocols.Note{Kind: HintHanded, Slot: uint64(from), Text: "an owner has received its write"})
-	n.persist(Writing{}, out, protocols.Append{Record: Handed{For: hint.Owner, Key: hint.Key}})
+	out.Note(protocols.Note{Kind: HintDelivered, Slot: uint64(from), Text: "an owner has received its write"})
+	n.persist(Writing{}, out, protocols.Append{Record: HintDeletion{Owner: hint.Owner, Key: hint.Key}})
 }
 
 // offerHints resumes, at boot, the hints that the disk kept.

@@ -83,11 +83,11 @@ type Cell struct {
 
 // Hint is what the node holds of a key for its owner, to be handed over.
 type Hint struct {
-	Number   uint64
-	Owner    protocols.NodeID
-	Key      string
-	Versions []Version
-	At       uint64 // as in Cell
+	Number      uint64
+	Owner       protocols.NodeID
+	Key         string
+	Versions    []Version
+	RecordIndex uint64 // as in Cell
 }
 
 // Writing is a Persist in progress. When it is done, Versions of Key are held for the owner
@@ -105,22 +105,22 @@ type Writing struct {
 
 // The records on disk.
 type (
-	// Kept says that these versions of a key are held, for an owner or, if
+	// KeyRecord says that these versions of a key are held, for an owner or, if
 	// For is 0, as one's own.
-	Kept struct {
+	KeyRecord struct {
 		Key      string
-		For      protocols.NodeID
+		HintFor  protocols.NodeID
 		Versions []Version
 	}
-	// Handed says that a hint is not needed any more: its owner has it.
-	Handed struct {
-		For protocols.NodeID
-		Key string
+	// HintDeletion says that a hint is not needed any more: its owner has it.
+	HintDeletion struct {
+		Owner protocols.NodeID
+		Key   string
 	}
 	// Meta is the metadata; see Node for the fields.
 	Meta struct {
-		Disk, Life uint64
-		Damaged    bool
+		Disk, Incarnation uint64
+		Damaged           bool
 	}
 	// Snapshot stands for all records before the log's first.
 	Snapshot struct {

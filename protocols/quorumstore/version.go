@@ -20,11 +20,11 @@ type Version struct {
 	Value string
 	// Deleted: the key was deleted. Such a tombstone is removed when it is old; At is the
 	// coordinator's clock at deletion.
-	Deleted bool
-	At      time.Duration
+	Deleted   bool
+	DeletedAt time.Duration
 	// Context holds, with conflicts=siblings, what the writer had seen: a version vector,
 	// sorted by client.
-	Context []Seen
+	Context []VectorEntry
 }
 
 // Stamp names a version. Client and Request are those of the write, so two
@@ -42,10 +42,10 @@ type Stamp struct {
 	Request uint64
 }
 
-// Seen says that all writes of a client to the key, up to a request, were seen.
+// VectorEntry says that all writes of a client to the key, up to a request, were seen.
 // Clients write one after another, so a client's next write replaces what it
 // wrote before, whether it has read that or not.
-type Seen struct {
+type VectorEntry struct {
 	Client  protocols.ClientID
 	Request uint64
 }
@@ -61,8 +61,8 @@ func (s Stamp) compare(other Stamp) int {
 func (s Stamp) initial() bool { return s == Stamp{} }
 
 // seen reports whether a version vector covers a write.
-func seen(context []Seen, stamp Stamp) bool {
-	at, found := slices.BinarySearchFunc(context, stamp.Client, func(s Seen, client protocols.ClientID) int {
+func seen(context []VectorEntry, stamp Stamp) bool {
+	at, found := slices.BinarySearchFunc(context, stamp.Client, func(s VectorEntry, client protocols.ClientID) int {
 		return cmp.Compare(s.Client, client)
 	})
 	return found && context[at].Request >= stamp.Request
@@ -96,8 +96,8 @@ func covers(held []Version, version *Version) bool {
 }
 
 // includes reports whether a version vector covers all that another one does.
-func includes(a, b []Seen) bool {
-	return !slices.ContainsFunc(b, func(s Seen) bool { return !seen(a, Stamp{Client: s.Client, Request: s.Request}) })
+func includes(a, b []VectorEntry) bool {
+	return !slices.ContainsFunc(b, func(s VectorEntry) bool { return !seen(a, Stamp{Client: s.Client, Request: s.Request}) })
 }
 
 // coversAll reports whether merging versions into those held changes nothing.
@@ -152,19 +152,21 @@ func absorb(all []Version) {
 }
 
 // join returns the version vector that covers both given ones.
-func join(a, b []Seen) []Seen {
-	all := append(append([]Seen{}, a...), b...)
-	slices.SortFunc(all, func(x, y Seen) int { return cmp.Or(cmp.Compare(x.Client, y.Client), cmp.Compare(y.Request, x.Request)) })
-	return slices.CompactFunc(all, func(x, y Seen) bool { return x.Client == y.Client }) // the latest request is first
+func join(a, b []VectorEntry) []VectorEntry {
+	all := append(append([]VectorEntry{}, a...), b...)
+	slices.SortFunc(all, func(x, y VectorEntry) int {
+		return cmp.Or(cmp.Compare(x.Client, y.Client), cmp.Compare(y.Request, x.Request))
+	})
+	return slices.CompactFunc(all, func(x, y VectorEntry) bool { return x.Client == y.Client }) // the latest request is first
 }
 
 // context returns the version vector that covers all versions held.
-func context(held []Version) []Seen {
-	var all []Seen
+func context(held []Version) []VectorEntry {
+	var all []VectorEntry
 	for i := range held {
 		all = join(all, held[i].Context)
 		if s := held[i].Stamp; !s.initial() {
-			all = join(all, []Seen{{s.Client, s.Request}})
+			all = join(all, []VectorEntry{{s.Client, s.Request}})
 		}
 	}
 	return all
@@ -195,5 +197,5 @@ func result(held []Version) (kv.Result, int) {
 // expired reports whether all that is left of a key is a tombstone older than an age, by
 // the caller's clock.
 func expired(held []Version, now, age time.Duration) bool {
-	return !slices.ContainsFunc(held, func(v Version) bool { return !v.Deleted || now-v.At < age })
+	return !slices.ContainsFunc(held, func(v Version) bool { return !v.Deleted || now-v.DeletedAt < age })
 }

@@ -39,7 +39,7 @@ func siblingReplicas(t *rapid.T) [][]Version {
 		v := Version{Stamp: Stamp{Client: client, Request: requests[client]}, Value: "w"}
 		v.Context = context(replicas[a])
 		if v.Stamp.Request > 1 {
-			v.Context = join(v.Context, []Seen{{client, v.Stamp.Request - 1}})
+			v.Context = join(v.Context, []VectorEntry{{client, v.Stamp.Request - 1}})
 		}
 		replicas[b] = merge(replicas[b], []Version{v})
 	}
@@ -112,7 +112,7 @@ func TestResultShowsSiblings(t *testing.T) {
 }
 
 func TestTombstonesExpire(t *testing.T) {
-	tombstone := []Version{{Deleted: true, At: time.Second}}
+	tombstone := []Version{{Deleted: true, DeletedAt: time.Second}}
 	if expired(tombstone, 2*time.Second, 2*time.Second) || !expired(tombstone, 3*time.Second, 2*time.Second) {
 		t.Error("the age of a tombstone is not what was given")
 	}

@@ -138,16 +138,16 @@ type Forward struct {
 	Command Command
 }
 
-// ReadIndex asks the leader up to which index the sender must apply the log before it answers its
+// ReadIndexReply asks the leader up to which index the sender must apply the log before it answers its
 // waiting reads.
 type ReadIndex struct {
 	// ID identifies the last of those reads.
 	ID ReadID
 }
 
-// ReadIndexReply answers a ReadIndex.
+// ReadIndexReply answers a ReadIndexReply.
 type ReadIndexReply struct {
-	// ID repeats ReadIndex.ID.
+	// ID repeats ReadIndexReply.ID.
 	ID ReadID
 	// Index is the read index: the reads may be answered once this entry is applied.
 	Index uint64

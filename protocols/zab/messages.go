@@ -272,7 +272,7 @@ type RequestRefused struct {
 	Refusal string
 }
 
-// ReadIndex (SYNC, sent to the leader) asks up to which zxid the sender must apply transactions
+// ReadIndexReply (SYNC, sent to the leader) asks up to which zxid the sender must apply transactions
 // before it answers a read.
 type ReadIndex struct {
 	// Epoch is the leader's epoch.
@@ -283,13 +283,13 @@ type ReadIndex struct {
 	Number uint64
 }
 
-// ReadIndexReply (SYNC, sent to the learner) answers a ReadIndex and all earlier ones.
+// ReadIndexReply (SYNC, sent to the learner) answers a ReadIndexReply and all earlier ones.
 type ReadIndexReply struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch
 	// Number is the sequence number of the last read that may be answered.
 	Number uint64
-	// Zxid is the last zxid that was committed when the leader received the ReadIndex.
+	// Zxid is the last zxid that was committed when the leader received the ReadIndexReply.
 	Zxid Zxid
 }
 

@@ -44,6 +44,6 @@ expect:
     linearizable: holds
     convergence: holds
     happens:
-      - {note: hint-kept, node: n4, phrase: n4 keeps a write for n3}
-      - {note: hint-handed, node: n4, phrase: and hands it over}
+      - {note: hint-stored, node: n4, phrase: n4 keeps a write for n3}
+      - {note: hint-delivered, node: n4, phrase: and hands it over}
       - {lost: 0, phrase: no acknowledged write is lost}

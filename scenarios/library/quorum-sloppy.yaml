@@ -86,7 +86,7 @@ expect:
     convergence: holds
     happens:
       - {lost: 0, phrase: no acknowledged write is lost}
-      - {note: hint-handed, phrase: a hint is handed over}
+      - {note: hint-delivered, phrase: a hint is handed over}
       - {operation: write, side: left, during: partition, value: milk, outcome: ok, phrase: the left side accepts its write}
       - {operation: read, side: right, during: after, value: milk and bread, outcome: ok, phrase: in the end all read the last write}
   sloppy:
@@ -102,5 +102,5 @@ expect:
     availability: {right: "< 100%"}
     happens:
       - {operation: write, side: right, during: partition, value: bread, outcome: fail, phrase: the right side refuses its write}
-      - {note: hint-kept, during: partition, phrase: "hints are kept, but do not count"}
+      - {note: hint-stored, during: partition, phrase: "hints are kept, but do not count"}
       - {operation: write, side: right, value: eggs, outcome: info, phrase: nobody knows the outcome of the write that the partition interrupted}

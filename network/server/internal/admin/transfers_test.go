@@ -20,7 +20,7 @@ import (
 func TestSnapshotTransfers(t *testing.T) {
 	for name, carry := range map[string]func(kv.Chunk) protocols.Message{
 		"zab":   func(c kv.Chunk) protocols.Message { return zab.SnapPart{Chunk: c} },
-		"paxos": func(c kv.Chunk) protocols.Message { return paxos.Part{Chunk: c} },
+		"paxos": func(c kv.Chunk) protocols.Message { return paxos.SnapshotPart{Chunk: c} },
 		"raft":  func(c kv.Chunk) protocols.Message { return raft.InstallSnapshot{Chunk: c} },
 	} {
 		var log strings.Builder
