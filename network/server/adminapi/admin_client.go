@@ -86,13 +86,15 @@ func Reload(ctx context.Context, address string) error {
 	return request{method: http.MethodPost, path: "/reload"}.sendIfAlive(ctx, address, "/healthz")
 }
 
-// AppendMark appends a mark to the log through any of the nodes, each of which gets the given time.
+// AppendMark appends a mark, a log entry at which every node computes a digest of its data. It
+// tries one address after another, and gives each node the time timeout.
 func AppendMark(ctx context.Context, addresses []string, timeout time.Duration) (mark Mark, err error) {
 	err = request{method: http.MethodPost, path: "/mark?timeout=" + timeout.String(), response: &mark}.sendToAny(ctx, addresses)
 	return mark, err
 }
 
-// GetDigests returns each node's digest at a mark, and each node's error, in the order of the addresses.
+// GetDigests returns the digest that each node computed at a mark from AppendMark, and each node's
+// error, in the order of the addresses.
 func GetDigests(ctx context.Context, addresses []string, mark Mark) ([]Digest, []error) {
 	return getFromEach[Digest](ctx, addresses, "/digest?mark="+mark.Name)
 }

@@ -43,9 +43,12 @@ type Application struct {
 	stopped bool
 	// deadlines holds the time at which each of the node's timers fires.
 	deadlines map[protocols.Timer]time.Time
-	// wakeup fires at the earliest of the deadlines.
+	// wakeup fires at nextWakeup, which is the earliest of the deadlines.
+	nextWakeup  time.Time
 	wakeup      *time.Timer
 	connections map[protocols.NodeID]*connection
+	// queued is true if the current call of runLocked has queued a request.
+	queued bool
 	// effects is reused by every step.
 	effects protocols.Effects
 }
@@ -55,14 +58,15 @@ type Application struct {
 type connection struct {
 	// close closes the connection, or cancels the dial.
 	close context.CancelFunc
-	// established is true once the server has answered the session handshake.
-	established bool
+	// socket is nil until the server has answered the session handshake.
+	socket net.Conn
 	// pendingOps holds the operations of the unanswered calls, in order. A response can be decoded only
 	// if its operation is known.
 	pendingOps []tree.Op
-	// unsent holds the bytes that wait for the writer goroutine, and hasUnsent wakes that goroutine.
-	unsent    []byte
-	hasUnsent chan struct{}
+	// unsent holds the encoded requests that wait to be written, and spare is the buffer that replaces it then.
+	unsent, spare []byte
+	// isWriting is true while a goroutine is writing to the socket.
+	isWriting bool
 }
 
 // closeTimeout is how long an Application that stops waits for the server to close its session.
@@ -115,7 +119,7 @@ func (a *Application) Run(ctx context.Context) {
 		clear(a.deadlines)
 		for server, c := range a.connections {
 			a.send(server, zookeeper.Request{Operation: tree.Operation{Op: tree.CloseSession}}) // The server then disconnects.
-			if !c.established {
+			if c.socket == nil {
 				c.close()
 			}
 			time.AfterFunc(closeTimeout, c.close)
@@ -131,20 +135,56 @@ func (a *Application) Do(f func(now time.Duration, out *protocols.Effects)) {
 	a.withLock(func() { a.apply(f) })
 }
 
-// withLock calls f with a.mu held, unless the Application has stopped. Overdue timers fire first, so a
-// process that was paused learns that its session may be over before it handles new events.
+// withLock calls f as runLocked does, and then writes the requests that this has queued.
 func (a *Application) withLock(f func()) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if !a.stopped {
-		a.fireDueTimers()
-		f()
-		a.wakeup.Reset(a.fireDueTimers())
+	if a.runLocked(f) {
+		a.flush()
 	}
 }
 
-// fireDueTimers fires all timers that are due, in order, and returns the time until the next one.
-func (a *Application) fireDueTimers() time.Duration {
+// runLocked calls f with a.mu held, unless the Application has stopped, and reports whether requests were
+// queued meanwhile. Overdue timers fire first, so a process that was paused learns that its session may be
+// over before it handles new events.
+func (a *Application) runLocked(f func()) (needsFlush bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.stopped {
+		return false
+	}
+	a.queued = false
+	a.fireDueTimers()
+	f()
+	if next := a.fireDueTimers(); !next.Equal(a.nextWakeup) {
+		a.nextWakeup = next
+		a.wakeup.Reset(time.Until(next))
+	}
+	return a.queued
+}
+
+// flush writes the queued requests to their sockets. It does not hold a.mu while it writes, so that a server
+// which reads slowly cannot block responses and timers. If another goroutine is writing to a connection
+// already, that goroutine also takes the new requests.
+func (a *Application) flush() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, c := range a.connections {
+		if c.isWriting {
+			continue
+		}
+		for c.isWriting = true; len(c.unsent) > 0; {
+			batch := c.unsent
+			c.unsent = c.spare[:0]
+			a.mu.Unlock()
+			c.socket.Write(batch) // After a write error the reader fails, too.
+			a.mu.Lock()
+			c.spare = batch
+		}
+		c.isWriting = false
+	}
+}
+
+// fireDueTimers fires all timers that are due, in order, and returns the deadline of the next one.
+func (a *Application) fireDueTimers() time.Time {
 	for {
 		var first protocols.Timer
 		now := time.Now()
@@ -155,7 +195,7 @@ func (a *Application) fireDueTimers() time.Duration {
 			}
 		}
 		if earliest.After(now) {
-			return earliest.Sub(now)
+			return earliest
 		}
 		delete(a.deadlines, first)
 		a.step(protocols.TimerFired{Timer: first})
@@ -198,22 +238,19 @@ func (a *Application) send(server protocols.NodeID, message protocols.Message) {
 		a.disconnect(server)
 		if address := a.addressOf(server); address != "" {
 			ctx, cancel := context.WithCancel(context.Background())
-			c := &connection{close: cancel, hasUnsent: make(chan struct{}, 1)}
+			c := &connection{close: cancel}
 			a.connections[server] = c
 			a.goroutines.Go(func() { a.runConnection(ctx, server, address, c, m) })
 		}
 	case zookeeper.CloseConnection:
 		a.disconnect(server)
 	case zookeeper.Request:
-		if c := a.connections[server]; c != nil && c.established {
+		if c := a.connections[server]; c != nil && c.socket != nil {
 			if m.Xid != zookeeper.HeartbeatXid { // The response to a ping may overtake other responses.
 				c.pendingOps = append(c.pendingOps, m.Operation.Op)
 			}
 			c.unsent = jute.AppendRequest(c.unsent, &m)
-			select {
-			case c.hasUnsent <- struct{}{}:
-			default:
-			}
+			a.queued = true
 		}
 	}
 }
@@ -242,17 +279,16 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 	}
 	context.AfterFunc(ctx, func() { socket.Close() })
 	socket.Write(jute.AppendConnectRequest(nil, hello)) // After a write error the next read fails, too.
-	a.goroutines.Go(func() { a.writeCalls(ctx, c, socket) })
 	for reader := bufio.NewReader(socket); ; {
 		packet, err := jute.ReadPacket(reader, maxResponseBytes)
 		if err != nil {
 			return
 		}
-		a.withLock(func() {
+		needsFlush := a.runLocked(func() {
 			if a.connections[server] != c {
 				return
 			}
-			message, err := c.decode(packet, hello.Secret)
+			message, err := c.decode(socket, packet, hello.Secret)
 			if err != nil {
 				c.close()
 				return
@@ -264,31 +300,17 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 				a.step(protocols.TimerFired{Timer: sessionTimer})
 			}
 		})
-	}
-}
-
-// writeCalls writes the queued calls of a connection to its socket until ctx is canceled. It writes
-// without holding a.mu, so that a server which reads slowly cannot block responses and timers.
-func (a *Application) writeCalls(ctx context.Context, c *connection, socket net.Conn) {
-	var buffer []byte
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-c.hasUnsent:
+		if needsFlush {
+			a.goroutines.Go(a.flush) // The reader must not block on a write.
 		}
-		a.mu.Lock()
-		buffer, c.unsent = c.unsent, buffer[:0]
-		a.mu.Unlock()
-		socket.Write(buffer) // After a write error the reader fails, too.
 	}
 }
 
 // decode returns the message in a packet from the server. The first packet is the Welcome. The wire
 // format lacks the secret by which the session matches that to its Hello, so decode fills it in.
-func (c *connection) decode(packet []byte, secret string) (protocols.Message, error) {
-	if !c.established {
-		c.established = true
+func (c *connection) decode(socket net.Conn, packet []byte, secret string) (protocols.Message, error) {
+	if c.socket == nil {
+		c.socket = socket
 		welcome, err := jute.DecodeConnectResponse(packet)
 		welcome.Secret = secret
 		return welcome, err

@@ -11,7 +11,7 @@ import (
 func CPUTime(pids ...int) (used time.Duration) {
 	for _, pid := range pids {
 		if process, err := procfs.NewProc(pid); err == nil {
-			stat, _ := process.Stat() // zeros, if it has just ended
+			stat, _ := process.Stat() // A process that has just ended counts as 0.
 			used += time.Duration(stat.CPUTime() * float64(time.Second))
 		}
 	}

@@ -18,7 +18,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// pendingDigest is the digest of the node's data at a mark, which a goroutine may still be computing.
+// pendingDigest is the digest of the node's data at one log position, which a goroutine may still
+// be computing.
 type pendingDigest struct {
 	adminapi.Digest
 	// done is closed when SHA256 and duration are set.
@@ -34,7 +35,8 @@ func (s *Service) serveMark(r *request) (any, error) {
 	return mark, err
 }
 
-// newMarkName returns a name that no other mark has.
+// newMarkName returns a unique name for a mark, which is a log entry at which every node computes a
+// digest.
 func (s *Service) newMarkName() string { return strconv.FormatUint(s.lastRequest.Add(1), 36) }
 
 // markCommand returns the command that appends a mark to the log. The text is the mark's name,
@@ -65,7 +67,8 @@ func (s *Service) CompareReplicas(ctx context.Context, interval time.Duration) {
 	}
 }
 
-// digestNewMark starts computing a digest if the state machine has applied a mark since the last call.
+// digestNewMark starts computing a digest of the node's data if the state machine has applied a new
+// mark (the log entry that requests a digest) since the last call.
 func (s *Service) digestNewMark(machine protocols.StateMachine) {
 	switch m := machine.(type) {
 	case *kv.Journal:

@@ -39,7 +39,7 @@ func FuzzCommandEndpoint(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	gateway := admin.New(admin.Config{ID: 1, Store: admin.JournalStore})
+	service := admin.New(admin.Config{ID: 1, Store: admin.JournalStore})
 	driver, err := tcp.Start(tcp.Config{
 		Cluster: "test", Self: 1, Links: protocols.Stream, Node: &instantNode{kv.NewJournal()}, Codec: codec,
 		Disk: wal.New(f.TempDir(), wal.Options{Codec: codec}),
@@ -48,10 +48,10 @@ func FuzzCommandEndpoint(f *testing.F) {
 		f.Fatal(err)
 	}
 	defer driver.Close()
-	gateway.SetDriver(driver)
+	service.SetDriver(driver)
 	ask := func(r *http.Request) *httptest.ResponseRecorder {
 		w := httptest.NewRecorder()
-		gateway.ClientHandler().ServeHTTP(w, r)
+		service.ClientHandler().ServeHTTP(w, r)
 		return w
 	}
 	revision := func() (now uint64) { // when all that was asked before is done

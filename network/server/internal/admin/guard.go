@@ -57,9 +57,9 @@ const (
 	OperationRestore = "restore"
 )
 
-// GuardAdmin protects the handlers of the admin address. Health and metrics are answered under any
-// host name and without a login. Every other path, including those added later, is subject to
-// access and is audited.
+// GuardAdmin protects the handlers of the admin address. Health and metrics are served under any
+// host name and without a login. A request for any other path, including one added later, must
+// satisfy the rules in access, and is audited.
 func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		login, path := loginOf(r), r.URL.Path

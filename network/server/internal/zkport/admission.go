@@ -28,8 +28,8 @@ const (
 	maxLargeInFlightBytes = 4 << 20
 	// minReadSlots is the smallest number of large requests that may be read ahead of the node.
 	minReadSlots = 4
-	// readSlotTimeout is how long a connection may keep a read slot while its client is slow to
-	// send the request, or to read earlier responses.
+	// readSlotTimeout is how long a connection may keep its token for reading a large request
+	// (Port.readSlots) while the client is slow to send that request, or to read earlier responses.
 	readSlotTimeout = time.Second
 )
 
@@ -230,8 +230,8 @@ func (c *connection) awaitRoom() {
 	c.releaseReadSlot()
 }
 
-// acquireReadSlot waits until the reader may read a large request, and reports false if the
-// connection is over first.
+// acquireReadSlot waits for a token of Port.readSlots, which allows the connection to read one
+// large request. It reports false if the connection is closed first.
 func (c *connection) acquireReadSlot() bool {
 	c.awaitsReadSlot.Store(true)
 	defer c.awaitsReadSlot.Store(false)
@@ -246,7 +246,8 @@ func (c *connection) acquireReadSlot() bool {
 	}
 }
 
-// releaseReadSlot frees the connection's read slot, if it has one. The caller holds mu.
+// releaseReadSlot returns the connection's token for reading a large request to Port.readSlots, if
+// it has one. The caller holds c.mu.
 func (c *connection) releaseReadSlot() {
 	if !c.readSlotSince.IsZero() {
 		c.readSlotSince = time.Time{}

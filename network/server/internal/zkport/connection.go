@@ -290,7 +290,8 @@ func (c *connection) handshake() error {
 	return nil
 }
 
-// readPacket reads a request. For a large one it first waits for a read slot.
+// readPacket reads one request from the client. Before it reads a large request, it waits for a
+// token of Port.readSlots, which bounds the memory of such requests.
 func (c *connection) readPacket() ([]byte, error) {
 	limit := c.port.config.Limits.Packet
 	switch length, err := jute.PeekLength(c.reader); {

@@ -46,10 +46,9 @@ func (p *Port) runHousekeeping() {
 	}
 }
 
-// checkBacklog tells the node to keep a session alive if the client's pings are stuck behind
-// requests that are held back, unless the client has stopped reading, and reports whether it did.
-// It also takes the read slot from a client that is slow to send its request, or to read earlier
-// responses.
+// checkBacklog reports whether the client's pings are stuck behind requests that the server is
+// holding back. If so, it tells the node to keep the session alive. A client that has stopped
+// reading gets no such help. checkBacklog also enforces readSlotTimeout.
 func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 	interval := c.port.config.Limits.checkInterval()
 	c.mu.Lock()

@@ -264,7 +264,8 @@ func (p *Port) remove(c *connection) {
 	p.unregister(c)
 }
 
-// unregister stops counting a connection, unless it was displaced already. The caller holds mu.
+// unregister removes a connection from the port's counts. It does nothing if register has already
+// evicted the connection to make room. The caller holds p.mu.
 func (p *Port) unregister(c *connection) {
 	if _, counted := p.conns[c]; !counted {
 		return

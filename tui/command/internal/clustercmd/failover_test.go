@@ -18,7 +18,7 @@ func TestFailover(t *testing.T) {
 	for _, protocol := range protocolsToTest("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
 			c := startCluster(t, "--protocol", protocol)
-			client := c.gateway(door.ClientOptions{AttemptTimeout: 300 * time.Millisecond})
+			client := c.commandClient(adminapi.RetryOptions{AttemptTimeout: 300 * time.Millisecond})
 			put := func(value string) {
 				if _, err := client.Do(t.Context(), kv.Command{Op: kv.Put, Key: "k", Value: value}); err != nil {
 					t.Fatal(err)

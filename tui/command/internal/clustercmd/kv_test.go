@@ -48,9 +48,9 @@ func TestKVWithoutZnodes(t *testing.T) {
 	if got := c.get("b") + c.get("c"); got != "23" {
 		t.Errorf("b and c are %q", got)
 	}
-	gateway := c.status().Nodes[0].Clients
-	if code, _, errText := c.run("kv", "get", "a", "--servers", gateway); code != cli.ExitUsage || !strings.Contains(errText, "curl http://"+gateway+"/v1/command") {
-		t.Errorf("a gateway among ZooKeeper's servers: code %d, %s", code, errText)
+	address := c.status().Nodes[0].Clients
+	if code, _, errText := c.run("kv", "get", "a", "--servers", address); code != cli.ExitUsage || !strings.Contains(errText, "curl http://"+address+"/v1/command") {
+		t.Errorf("a Paxos node among ZooKeeper's servers: code %d, %s", code, errText)
 	}
 }
 
