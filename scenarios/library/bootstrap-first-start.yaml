@@ -20,7 +20,7 @@ workload: {random: {from: 1s, until: 16s, rate: 2/s, keys: 2, mix: {read: 50, wr
 until: 18s
 deadline: 2s
 liveness: {within: 8s}
-swarm: {faults: [partition, crash, pause, slow, clock, links], from: 0s, until: 6s, every: [10ms, 500ms], last: [10ms, 1s], nodes: 5}
+swarm: {faults: [partition, crash, pause, slow, clock, links, membership], from: 0s, until: 6s, every: [10ms, 500ms], last: [10ms, 1s], nodes: 5}
 
 runs:
   interrupted:

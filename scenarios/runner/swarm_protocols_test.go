@@ -63,6 +63,10 @@ func requiredVariants(protocol protocols.Protocol) []string {
 	if protocol.SupportsReconfigure {
 		kinds = append(kinds, "membership", "muted leader", "ring") // of three nodes each reaches the others: no ring
 	}
+	if protocol.Name == "bootstrap" {
+		// Swapping disks needs two nodes to be down, and then a rollback of a disk may go undetected.
+		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return kind == "disks exchanged" })
+	}
 	return kinds
 }
 
