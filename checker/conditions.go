@@ -44,10 +44,7 @@ func (c *runChecker) checkConditions() {
 
 // describeCondition returns the author's phrase for a condition, or else a description of its events.
 func describeCondition(condition expect.Condition) i18n.Message {
-	if condition.Phrase != "" {
-		return i18n.Plain(condition.Phrase)
-	}
-	return condition.Describe()
+	return i18n.First(expect.DescribePhrase(condition.Phrase), condition.Describe())
 }
 
 // conditionVerdict compares the number of a condition's events with its bound.
@@ -56,11 +53,11 @@ func conditionVerdict(condition expect.Condition, count int64) Verdict {
 	if !v.AsExpected {
 		v.Status = verdict.Violated
 	}
-	switch phrase := condition.Phrase; {
-	case phrase == "":
+	switch phrase := expect.DescribePhrase(condition.Phrase); {
+	case phrase.IsZero():
 		v.Measured = withTolerance(describeCount(condition, count), condition.Count, count)
 	case condition.Count.Allows(0) && v.AsExpected: // The phrase denies the event, as in "nothing is lost".
-		v.Measured = i18n.Plain(phrase)
+		v.Measured = phrase
 	case condition.Count.Allows(0):
 		v.Measured = i18n.New("check.happens.refuted", "Phrase", phrase, "Counted", describeCount(condition, count))
 	case count == 0:

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -95,7 +96,7 @@ func TestConditionMessages(t *testing.T) {
 	} {
 		assessment := Check(t.Context(), recording, Expectations{Happens: []expect.Condition{test.condition}})
 		v := findVerdict(t, assessment, property.Happens, test.condition.Subject())
-		if v.Status != test.status || v.Measured.ID+v.Detail.ID != test.message {
+		if v.Status != test.status || v.Measured.ID+v.Detail.ID != cmp.Or(test.message, expect.DescribePhrase(test.condition.Phrase).ID) {
 			t.Errorf("%+v, want %s with %q", v, test.status, test.message)
 		}
 	}

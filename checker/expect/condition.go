@@ -106,6 +106,22 @@ func (c Condition) Subject() string {
 	return strings.Join(parts, " ")
 }
 
+// DescribePhrase returns the phrase of a condition as a message. The catalogues translate the phrases
+// of the built-in lessons, under IDs that are derived from the English text. Other phrases are shown
+// as they are.
+func DescribePhrase(phrase string) i18n.Message {
+	if phrase == "" {
+		return i18n.Message{}
+	}
+	key := strings.Map(func(r rune) rune {
+		if 'a' <= r && r <= 'z' || '0' <= r && r <= '9' {
+			return r
+		}
+		return '-'
+	}, strings.ToLower(phrase))
+	return i18n.Lookup("phrase."+key, phrase)
+}
+
 // Describe returns a plural noun phrase for the selected events, such as "successful writes during
 // a partition".
 func (c Condition) Describe() i18n.Message {

@@ -1,6 +1,7 @@
 package course
 
 import (
+	"bytes"
 	"errors"
 	"io/fs"
 	"slices"
@@ -8,9 +9,11 @@ import (
 	"testing"
 	"unicode"
 
+	"quorumlab/checker/expect"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 // selfStudyLessons lists the scenarios that a student must be able to follow without a teacher.
@@ -57,8 +60,8 @@ func TestTranslations(t *testing.T) {
 				lines = append(lines, "run "+run.Name)
 			}
 			for _, condition := range run.Expect.Happens {
-				if condition.Phrase != "" {
-					lines = append(lines, condition.Phrase)
+				if phrase := condition.Phrase; phrase != "" && render.In("zh", expect.DescribePhrase(phrase)) == phrase {
+					t.Errorf("%s: sim/render/zh/phrase.yaml lacks %q", name, phrase)
 				}
 			}
 		}
@@ -179,5 +182,27 @@ func TestEveryTermIsDefined(t *testing.T) {
 		} else if err != nil {
 			t.Error(err)
 		}
+	}
+}
+
+// A trace does not depend on the language in which its scenario was shown, so it can be replayed.
+func TestTraceOfTranslatedScenarioReplays(t *testing.T) {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	scenario, err := lab.Load("cap-partition")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if scenario, err = Translate(scenario, "zh"); err != nil {
+		t.Fatal(err)
+	}
+	var trace bytes.Buffer
+	if _, err := lab.Run(t.Context(), scenario, scenarios.RunOptions{Seed: 1, Trace: &trace}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := lab.Replay(t.Context(), &trace); err != nil {
+		t.Error(err)
 	}
 }

@@ -173,9 +173,9 @@ func (l *Topics) decode(d *decoder, t *tree) {
 	}
 }
 
-// Translation holds a scenario's text in another language. The key of a line of narration, or of
-// the phrase of an expectation, is its English text. The other keys are "title", "about", and
-// "run NAME" for the title of a run.
+// Translation is a scenario's text in another language. The key of a line of narration is its
+// English text. The keys of the title and the introduction are "title" and "about", and the key of
+// the title of a run is "run NAME".
 type Translation map[string]string
 
 // Line returns the translation of a line of narration, or the line itself if there is none.
@@ -190,10 +190,6 @@ func (t Translation) Translate(s *Scenario) *Scenario {
 	for i := range translated.Runs {
 		run := &translated.Runs[i]
 		run.Title, run.Timeline = cmp.Or(t["run "+run.Name], run.Title), slices.Clone(run.Timeline)
-		run.Expect.Happens = slices.Clone(run.Expect.Happens)
-		for k := range run.Expect.Happens {
-			run.Expect.Happens[k].Phrase = t.Line(run.Expect.Happens[k].Phrase)
-		}
 		for k := range run.Timeline {
 			entry := &run.Timeline[k]
 			switch a := entry.Action.(type) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
@@ -37,7 +38,7 @@ func (p PropertyProgress) Line() i18n.Message {
 	if p.IsFinal {
 		return p.Verdict.Line()
 	}
-	name := i18n.New("stepper.property.name", "Property", verdict.PropertyName(p.Property), "Subject", p.Subject)
+	name := i18n.New("stepper.property.name", "Property", verdict.PropertyName(p.Property), "Subject", expect.DescribePhrase(p.Subject))
 	switch {
 	case p.State == Open:
 		return i18n.New("stepper.property.open", "Property", name)

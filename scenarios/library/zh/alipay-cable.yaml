@@ -23,7 +23,3 @@ run witness: "同样的两个数据中心，加上第三个地点的见证者"
   "东边，因为加上见证者是五台里的三台。如果领导者原来在西边，东边的用户要等一两秒的选举。"
 "Why: a single cut cannot split an odd number of sites evenly. In the west nobody could pay; its users have to be sent to the east.":
   "原因：地点的数目是奇数，断一处就不会平分成两半。西边仍然付不了款，要把那里的用户引到东边。"
-"both sides are served before the cut": "断网之前两侧都得到服务"
-"no acknowledged payment is lost": "没有已确认的付款丢失"
-"the west is served again after the cut": "断网结束后西部重新得到服务"
-"the east elects a leader": "东部选出领导者"

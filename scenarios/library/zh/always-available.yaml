@@ -34,8 +34,3 @@ run every-node: "每个节点都及时应答，但不总是正确"
   "一致性：n1 听不到别人的写入，别人也听不到它的。Ann 在 n1 改了标题，Bob 在 n2 读到的还是旧的。"
 "Why: a node that must answer alone can only say what it knows. This is what the CAP theorem says.":
   "原因：必须独自回答的节点，只能说它知道的事。这就是 CAP 定理的意思。"
-"no request is refused": "没有请求被拒绝"
-"no request stays without an answer": "没有请求得不到应答"
-"n1 is up and answers nothing": "n1 在运行，但不作任何应答"
-"n1 answers alone": "n1 独自应答"
-"Bob reads the old headline": "Bob 读到旧标题"

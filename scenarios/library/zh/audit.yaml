@@ -9,4 +9,3 @@ about: "箱子分简单的两步从库存转到发货，商店三次在两步之
   "对账就能发现。转移的每一半都写明了另一半，所以落单的一半很容易看出来。"
 "The job acts only when it has seen the same gap twice, because a transfer may still be in progress. So a repair takes between two and four seconds here.":
   "对账任务要两次看到同一个缺口才动手，因为转移可能正在进行。所以这里的修复需要两到四秒。"
-"the job finds a lost half": "对账任务发现丢失的一半"

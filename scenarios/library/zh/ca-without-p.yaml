@@ -28,8 +28,3 @@ run diverges: "链路断开，两边各自继续"
   "链路恢复。其中一边必须放弃它独自做的事，一个已经确认的预订也随之作废。"
 "Why: partitions are not optional. If you do not choose between C and A beforehand, your configuration has chosen for you.":
   "原因：没有人能选择不发生分区。如果事先没有在 C 和 A 之间做决定，你的配置就已经替你决定了。"
-"both are answered": "两者都得到应答"
-"neither booking is answered": "两个预订都没有得到应答"
-"B declares A dead and takes over": "B 宣布 A 已失效并接管"
-"both bookings are confirmed": "两个预订都被确认"
-"after the partition even A says that the seat is Ben's": "分区之后连 A 也说座位是 Ben 的"

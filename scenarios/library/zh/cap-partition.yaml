@@ -34,7 +34,3 @@ run figure-3-block: "链路断开，N2 等到链路恢复"
   "在 `step` 里试试：退回 6 秒按 X，链路就不会断开。"
 "Either answer the old V0, or wait until the link is healed; there is no third way. Here N2 answers V0.":
   "要么回答旧的 V0，要么等到链路恢复再回答，没有第三条路。这里 N2 回答 V0。"
-"N2 answers V1": "N2 回答 V1"
-"N2 answers the old V0 during the partition": "分区期间 N2 回答旧值 V0"
-"N2 answers V1 once healed": "分区恢复后 N2 回答 V1"
-"the read that waited answers V1": "等待的那次读取得到 V1"

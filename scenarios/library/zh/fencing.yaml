@@ -11,5 +11,3 @@ run fenced: "账户检查防护令牌"
   "停顿的人手里有锁。恢复之后，他做的第一件事是什么？"
 "It writes, as it was about to. Only the next reply from the service tells it that somebody else now holds the lock.":
   "写账户，因为他正要写。要等服务的下一次应答，他才知道锁已经是别人的了。"
-"the account is written to": "账户被写入"
-"the account refuses an old token": "账户拒绝旧令牌"

@@ -13,5 +13,3 @@ about: "Ann、Bob 和 Kim 都能运行某个服务，但同一时间只允许一
   "不会。Bob 两秒没有收到回答就主动退位，比他的会话最早可能过期的时刻还早一秒。"
 "There was a leader most of the time, and never two.":
   "大部分时间都有领导者，而且从未同时有两个。"
-"each of the three becomes the leader once": "三者各当一次领导者"
-"Bob steps down while he is cut off": "Bob 在被隔离期间退位"

@@ -9,5 +9,3 @@ about: "如果所有等锁的客户端都监听同一个节点，每次释放都
   "一个，就是节点排在下一位的那个。此外只有放锁的人自己收到一条：它盯着自己的节点，以防被人删掉。"
 "All ten have held the lock, with 19 notifications. If all had watched the same node, there would have been 55.":
   "十个都拿到过锁，总共 19 条通知。要是大家盯着同一个节点，就会是 55 条。"
-"each client gets the lock once": "每个客户端各获得一次锁"
-"a release notifies only the next client and the one that released": "释放锁时只通知下一个客户端和释放者本人"

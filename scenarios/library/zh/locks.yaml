@@ -48,8 +48,3 @@ run fail-over: "数据库发生故障转移"
   "想看到那种情形，请加上 --mutant delete-without-owner-check 再运行一次。"
 "Bob's machine is down for the first half second, so Ann gets the lock first.":
   "Bob 的机器在最初半秒处于宕机状态，所以 Ann 先拿到锁。"
-"both get the lock": "两者都获得锁"
-"the lock is never free again": "锁再也不会被释放"
-"the lock keeps changing hands": "锁不断易手"
-"Bob takes over the expired key": "Bob 接管已过期的键"
-"the lock changes hands": "锁易手"

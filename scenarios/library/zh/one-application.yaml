@@ -19,7 +19,3 @@ run three-servers: "三台服务器运行应用，每台都保存数据"
   "大约半秒的停顿。随后另外两台选出新领导者，带着全部数据继续服务。"
 "Why: the service is down only while no majority of its servers is up. The server that failed is back, and has caught up.":
   "原因：只有当多数服务器都停了，服务才会停。崩溃的那台已经回来，并补齐了数据。"
-"a server crashes": "一台服务器崩溃"
-"no acknowledged write is lost": "没有已确认的写入丢失"
-"writes succeed when it is back": "它恢复后写入成功"
-"the others elect a new leader": "其他节点选出新的领导者"

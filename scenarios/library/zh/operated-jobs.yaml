@@ -21,7 +21,3 @@ run scheduler: "任务失败，运维人员重新运行它"
   "第 20 秒的任务失败了。和 crontab 有什么不同？"
 "The machine that records the failure in the row raises an alert. Olga sees which run failed, and triggers it again.":
   "谁把失败写进那一行，谁就报警。Olga 看得到是哪一次失败了，并让它重做一遍。"
-"jobs are run": "任务得到执行"
-"nobody raises an alert": "没有人发出告警"
-"alerts are raised": "发出告警"
-"the operator's commands are carried out": "运维人员的命令得到执行"

@@ -13,5 +13,3 @@ run zab: "每笔转账由 Zab 广播"
   "“已经办好了。”节点先记下来，以后再与其他节点对账。可在这里，她得不到回答，或者被告知不行。"
 "All accounts are correct at all times: consistency was kept, and availability given up. That is the opposite of BASE.":
   "所有账户自始至终都是对的：保住了一致性，放弃了可用性。这正好与 BASE 相反。"
-"Zoe is served before the partition": "分区之前 Zoe 得到服务"
-"and after it": "分区之后也是如此"

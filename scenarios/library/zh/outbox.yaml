@@ -40,8 +40,3 @@ run once: "发件箱，服务识别重复的消息"
   "没有。队列先把消息写入磁盘，然后才确认；它会反复投递，直到积分服务回答为止。"
 "The points arrived four seconds late, and once.":
   "积分晚了四秒到账，而且只记了一次。"
-"only the first message arrives": "只有第一条消息到达"
-"only the first payment is taken": "只收取了第一笔付款"
-"the loyalty service credits points": "积分服务记入积分"
-"the customer pays while the loyalty service is down": "积分服务宕机期间顾客付款"
-"the points are credited when it is back": "它恢复后积分被记入"

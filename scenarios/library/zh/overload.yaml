@@ -19,5 +19,3 @@ run plain: "只浏览的用户得到简易页面"
   "那十个订单。处理它们绰绰有余，还能再服务十个浏览的人。"
 "Every order succeeds, and every reader gets an answer, though for most it is the plain page: wrong, but knowingly so.":
   "每个订单都成功，每个浏览的人也都有答复，尽管多数看到的是简单页面。内容不对，但大家都知道这一点。"
-"nobody gets a plain page": "没有人得到简化页面"
-"most readers get a plain page": "多数读者得到简化页面"

@@ -64,7 +64,3 @@ run redis-deleted: "持有者删除了已不属于自己的键"
   "是第二个人的，他才刚开始。于是第三个人发现锁空着。"
 "From then on each client releases the next one's lock, and two of them work at the same time nearly always.":
   "从此每个人都放掉下一个人的锁，几乎一直有两个人同时在干活。"
-"a second owner gets the lock": "第二个持有者获得锁"
-"the account refuses Ann's token": "账户拒绝 Ann 的令牌"
-"the region refuses server1": "该 region 拒绝 server1"
-"the lock keeps changing hands": "锁不断易手"

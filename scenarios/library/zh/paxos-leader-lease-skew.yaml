@@ -28,8 +28,3 @@ run read-index: "时钟仍然很慢，但读请求询问法定人数"
   "能。旧领导者得不到多数派的回应，所以无论它的时钟显示什么，它都不回答读取。"
 "The old leader has not noticed yet. Its readers wait, and are refused.":
   "旧领导者还没有察觉。向它读取的客户端先等待，然后被拒绝。"
-"the leader is cut off": "领导者被隔离"
-"another leader is established meanwhile": "其间另一个领导者确立"
-"and accepts writes": "并接受写入"
-"leases are held": "持有租约"
-"no lease is needed": "不需要租约"

@@ -16,6 +16,3 @@ run seven: "七个节点中允许三个出故障"
   "3 个节点时，两次故障都让用户这边没有多数派。5 个节点经得起隔离，经不起三个节点崩溃。7 个节点两样都经得起。"
 "Why: a majority of 2f + 1 nodes is f + 1, so f nodes may be missing: 1 of 3, 2 of 5, 3 of 7.":
   "原因：2f + 1 个节点的多数派是 f + 1 个，所以可以缺 f 个：3 个里缺 1 个，5 个里缺 2 个，7 个里缺 3 个。"
-"no acknowledged write is lost": "没有已确认的写入丢失"
-"writes succeed while n1 is down": "n1 宕机期间写入成功"
-"the users are served during the partition": "分区期间用户得到服务"

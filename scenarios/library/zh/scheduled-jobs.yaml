@@ -68,8 +68,3 @@ run fifty-jobs: "一台机器上的五十个任务，机器宕机两分钟"
   "机器恢复了，从下一分钟开始执行。"
 "A hundred: all fifty jobs, twice. Nothing records which ones.":
   "一百次：五十个任务各两次。没有任何记录说明漏掉了哪些。"
-"jobs are run": "任务得到执行"
-"a run is due every second": "每秒有一次运行到期"
-"all take effect except the five that were due while the machine was down": "除机器宕机期间到期的五次外，全部生效"
-"fifty runs are due every minute": "每分钟有五十次执行到期"
-"only those take effect that were due while the machine was up": "只有机器运行期间到期的那些生效"

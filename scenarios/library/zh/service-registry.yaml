@@ -37,7 +37,3 @@ run no-quorum: "注册中心自己宕机"
   "什么都能做。人们向注册中心问的是服务在哪里，而不是服务本身。"
 "Only new instances had to wait.":
   "只有新的实例需要等一等。"
-"the balancer finds the new instances": "负载均衡器发现新实例"
-"and learns that one is gone": "并得知有一个已经下线"
-"the list is empty": "列表为空"
-"the registry loses its quorum": "注册中心失去法定人数"

@@ -11,4 +11,3 @@ run fenced: "每次运行的每个分片，数据库只接受一次"
   "会做两遍：他自己做一遍，因为没人能通知他停下；两秒后接手的人又做一遍。"
 "What ZooKeeper stores is always consistent. It has no control over what the workers do elsewhere.":
   "ZooKeeper 里保存的内容始终一致。工作者在别处做了什么，它管不着。"
-"shards are processed": "分片得到处理"

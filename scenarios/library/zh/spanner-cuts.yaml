@@ -28,4 +28,3 @@ run four-cuts: "分区次数为四倍"
   "可用的时间不到这一分钟的五分之四。没有丢数据，也没有答错，但 CP 软件的可用性取决于它的网络。所以 Google 花钱建自己的电缆。"
 "Why: nobody can buy a network without partitions, only one in which they are rare and short.":
   "原因：没有分区的网络是买不到的，能买到的是分区又少又短的网络。"
-"no acknowledged write is lost": "没有已确认的写入丢失"

@@ -17,6 +17,3 @@ run guarded: "数据库对照已知情况检查每个请求"
   "它又从货架上扣掉 20 箱。"
 "Now the try arrives, after the cancel. The stock reserves the boxes, and nobody will ever confirm or cancel that.":
   "Try 现在才到，比 Cancel 还晚。库存照样预留，却再也不会有人来确认或取消。"
-"the stock applies one transfer twice": "库存把一笔转账执行了两次"
-"the stock applies a transfer": "库存执行一笔转账"
-"the stock cancels one": "库存取消一笔"

@@ -20,6 +20,3 @@ run ninety-nine: "每层一个节点，各有 99% 的时间在运行"
   "97%。每一层都从用户那里拿走自己的百分之一。"
 "So a promise to users cannot be better than the product of everything behind it.":
   "所以对用户的承诺，不可能好过背后各层的乘积。"
-"users are served now and then": "用户时而得到服务"
-"each tier is down once": "每一层各宕机一次"
-"the same nodes fail": "相同的节点出故障"

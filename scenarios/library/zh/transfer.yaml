@@ -23,5 +23,3 @@ run saga: "分两步，每一步都可以撤销"
   "它会像上次一样崩溃，但最后一箱也不会少。总数有没有不对的时候？"
 "Yes, for two seconds, and briefly in the first transfer as well. A saga is all or nothing in the end, but everybody can see the states in between.":
   "错过，错了两秒钟；第一笔转移时也错了一瞬间。Saga 最终要么全做、要么全不做，但中间状态人人都看得到。"
-"only the first transfer reaches shipping": "只有第一笔转账到达发货方"
-"the shop undoes a transfer": "商店撤销一笔转账"

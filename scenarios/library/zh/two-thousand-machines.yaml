@@ -19,5 +19,3 @@ run asks: "每台机器每五分钟轮询一次"
   "四分多钟以后。有的马上就去看，但最后的百分之一刚刚看过。"
 "Polling every second would be faster, but would mean two thousand requests a second, nearly all in vain.":
   "每秒看一次会更快，可那意味着每秒两千次请求都白白浪费。"
-"all machines learn of a change": "所有机器都得知变更"
-"the leader stays": "领导者保持不变"

@@ -15,5 +15,3 @@ about: "应当由参与过最新纪元的服务器来领导，其中又以日志
   "n3。n1 知道自己日志的末尾丢了，只凭剩下内容的 epoch 参选。"
 "Why: n1 knew that its log was lost, so it did not stand for election with its epoch. n3 won, and every node has \"new\" again.":
   "原因：n1 知道自己的日志丢了，所以没有凭它的 epoch 参选。n3 获胜，每个节点又都有了 new。"
-"n3 is elected": "n3 当选"
-"the acknowledged value is there": "已确认的值还在"

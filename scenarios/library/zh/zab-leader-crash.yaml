@@ -19,8 +19,3 @@ about: "领导者在提议和提交之间崩溃。法定人数已写入磁盘的
   "再来一次：这回新领导者崩溃，不久又回来。"
 "Try in `step`: crash another node (c) while the leader is down. What can the last one do, and why not more?":
   "在 `step` 里试试：领导者停机时再让一个节点崩溃（c）。最后一个能做什么？为什么不能更多？"
-"the leader crashes twice": "领导者崩溃两次"
-"another leader is established": "另一个领导者确立"
-"a node that returns is brought up to date": "回来的节点被同步到最新"
-"writes succeed while a node is down": "一个节点宕机期间写入成功"
-"operations succeed when all have returned": "全部节点回来后操作成功"
