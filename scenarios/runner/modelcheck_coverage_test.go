@@ -20,10 +20,10 @@ func TestSettingsEnableSteps(t *testing.T) {
 	for _, test := range []struct {
 		protocol, kind string
 		closed         set
-		open           set // beside what is closed
+		open           set // the settings that are added to enable the step
 	}{
 		{"quorumstore", "invoke", set{"clients": "0"}, set{"clients": "1"}},
-		{"quorumstore", "learn of a break", set{"crashes": "1"}, set{"links": "stream"}},
+		{"quorumstore", "disconnect", set{"crashes": "1"}, set{"links": "stream"}},
 		{"quorumstore", "break", set{}, set{"links": "stream", "breaks": "1"}},
 		{"quorumstore", "drop", set{"links": "stream"}, set{"links": "datagram", "drops": "1"}},
 		{"quorumstore", "drop", set{}, set{"drops": "1"}},
@@ -42,7 +42,7 @@ func TestSettingsEnableSteps(t *testing.T) {
 		{"quorumstore", "late request", set{}, set{"expirations": "1"}},
 		{"quorumstore", "cut", set{}, set{"cuts": "1"}},
 		{"quorumstore", "lose to a cut", set{"cuts": "1"}, set{"effectless": "delivered"}},
-		{"quorumstore", "pass of time", set{}, set{"ticks": "1"}},
+		{"quorumstore", "time passes", set{}, set{"ticks": "1"}},
 		{"twopc", "lose to a crash", set{}, set{"eventually": "on"}},
 		{"twopc", "tick", set{}, set{"eventually": "turns"}},
 		{"twopc", "tick", set{"eventually": "on"}, set{"eventually": "turns"}},

@@ -28,7 +28,7 @@ import (
 // same text.
 type OneValuePerSlot struct {
 	Known map[uint64]protocols.NoteEvent
-	Never string // what nobody may say, "" for nothing
+	Never string // a text that no note may have, or ""
 }
 
 // Observe implements protocols.Watcher.
@@ -100,7 +100,7 @@ func TestLivenessInvariantsNeedAFinalState(t *testing.T) {
 	}{
 		{"outbox", "once", verdict.Holds},
 		{"outbox", "lost", verdict.Violated},
-		{"audit", "main", verdict.Vacuous}, // the auditor compares the books for ever
+		{"audit", "main", verdict.Vacuous}, // The auditor never stops, so no state is final.
 	} {
 		scenario, err := lab.LoadBuiltin(test.scenario)
 		if err != nil {
@@ -115,7 +115,7 @@ func TestLivenessInvariantsNeedAFinalState(t *testing.T) {
 			t.Fatal(err)
 		}
 		search := func(o explore.Options, from io.Reader) (depth int) {
-			model, _, err := entry.Make(map[string]string{"endings": "0"}) // which would put it to the test in any case
+			model, _, err := entry.Make(map[string]string{"endings": "0"}) // A suffix would exercise the invariant.
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -46,7 +46,7 @@ func TestLimitsHideNothing(t *testing.T) {
 		if less.Distinct >= whole.Distinct {
 			t.Errorf("%s %v %v: %d states, without limits %d", test.protocol, test.set, test.limit, less.Distinct, whole.Distinct)
 		}
-		// Numbers of one model are not those of another: how many there are must do.
+		// Interned numbers differ between models, so only the counts can be compared.
 		if count := countNodes(fewer); count != countNodes(parts) {
 			t.Errorf("%s %v %v: %d states of nodes, without limits %d", test.protocol, test.set, test.limit, count, countNodes(parts))
 		}
@@ -184,7 +184,7 @@ func TestModelMemoryEstimate(t *testing.T) {
 // heapBytes returns the number of bytes that are in use on the heap.
 func heapBytes() uint64 {
 	runtime.GC()
-	runtime.GC() // what pools hold is collected the second time
+	runtime.GC() // The second collection frees the contents of sync.Pools.
 	var now runtime.MemStats
 	runtime.ReadMemStats(&now)
 	return now.HeapAlloc

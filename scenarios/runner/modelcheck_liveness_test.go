@@ -34,7 +34,7 @@ func TestModelLiveness(t *testing.T) {
 	}{
 		{"twopc", map[string]string{"contacts": "own", "restarts": "never"}, "ac5", verdict.Violated},
 		{"twopc", map[string]string{"contacts": "own", "restarts": "never", "eventually": "turns"}, "ac5", verdict.Violated},
-		{"twopc", map[string]string{"contacts": "own"}, "ac5", verdict.Violated}, // its disk is lost
+		{"twopc", map[string]string{"contacts": "own"}, "ac5", verdict.Violated}, // The coordinator may lose its disk.
 		{"twopc", map[string]string{"contacts": "own", "losses": "0"}, "ac5", verdict.Holds},
 		{"twopc", map[string]string{"nodes": "2", "crashes": "0", "drops": "2"}, "ac5", verdict.Holds},
 		{"twopc", map[string]string{"nodes": "2", "crashes": "0", "cuts": "1"}, "ac5", verdict.Holds},
@@ -186,7 +186,7 @@ func TestLivenessNeedsClients(t *testing.T) {
 	}
 	for _, entry := range entries {
 		_, _, err := entry.Make(map[string]string{"eventually": "on", "clients": "0"})
-		if err == nil || !strings.Contains(err.Error(), "eventually goes with a client or more") {
+		if err == nil || !strings.Contains(err.Error(), "eventually needs at least one client") {
 			t.Errorf("%s: %v", entry.Name, err)
 		}
 	}

@@ -65,7 +65,7 @@ func mutantModel(t *testing.T, m protocols.Mutant, name string) *nodes.Model {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if name == "" { // its twin
+	if name == "" { // the control run
 		m.Wrap = nil
 	}
 	entry, err := newTestLab(t).protocolModel(protocol, m)

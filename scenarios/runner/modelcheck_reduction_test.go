@@ -20,8 +20,8 @@ type recordingExpander struct {
 	explore.Divided
 	nodes int
 	parts map[[2]int]bool
-	// heedless: what one client sees is taken to be independent of what
-	// another does, because they are not the same actor.
+	// If this is set, the steps of different clients are wrongly treated as independent,
+	// because the clients are different actors.
 	heedless bool
 }
 

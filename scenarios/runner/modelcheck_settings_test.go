@@ -31,7 +31,7 @@ func TestClockSkewAndMembershipSettings(t *testing.T) {
 	for _, test := range []struct {
 		protocol string
 		set      set
-		steps    int // to what is not linearizable, 0 if all holds
+		steps    int // the length of the counterexample to linearizability, or 0 if there is none
 	}{
 		{"paxos", leaseSettings(set{"skew": "0%"}), 0},
 		{"paxos", leaseSettings(set{"skew": "1%"}), 0},
@@ -91,7 +91,7 @@ func TestInvalidSettings(t *testing.T) {
 		{"paxos", map[string]string{"skew": "101%"}, `skew=101%: found "101%", expected a share from 0% to 100%`},
 		{"paxos", map[string]string{"skew": "3"}, `skew=3: found "3", expected a share`},
 		{"paxos", map[string]string{"members": "4"}, `members=4: found "4", expected no more than the nodes`},
-		{"zab", map[string]string{"changes": "1", "eventually": "on"}, "eventually goes with changes=0"},
+		{"zab", map[string]string{"changes": "1", "eventually": "on"}, "set changes=0 or eventually=off"},
 		{"twopc", map[string]string{"changes": "1"}, `found the unknown parameter "changes"`},
 	} {
 		at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == test.protocol })

@@ -39,7 +39,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 		{"web-sessions", "synchronous", property.Lost, map[string]string{"idle": "0"}, verdict.Holds, 0},
 		{"web-sessions", "synchronous", property.Lost, map[string]string{"idle": "0", "endings": "3"}, verdict.Unknown, 0},
 		{"web-sessions", "synchronous", property.Lost, map[string]string{"idle": "0", "endings": "0"}, "", 0},
-		{"primarybackup-failover", "sync", property.Lost, map[string]string{"idle": "0", "cuts": "0", "clients": "1"}, verdict.Holds, 0}, // not applied is not lost
+		{"primarybackup-failover", "sync", property.Lost, map[string]string{"idle": "0", "cuts": "0", "clients": "1"}, verdict.Holds, 0}, // A write that is not yet applied does not count as lost.
 		{"scheduled-jobs", "crontab", "job", nil, verdict.Violated, 2},
 		{"configuration", "cut", "versions-fresh", map[string]string{"endings": "5"}, verdict.Violated, 0},
 		{"configuration", "diamond", "versions-fresh", map[string]string{"idle": "1"}, verdict.Holds, 0},

@@ -24,7 +24,7 @@ func unlimitedModel(t *testing.T, protocol, mutant string, set map[string]string
 		t.Fatal(err)
 	}
 	at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == protocol })
-	all := map[string]string{} // not the defaults of check: nothing is limited
+	all := map[string]string{} // Override the defaults of check, so that no limit applies.
 	p, err := catalog.All().Lookup(protocol)
 	if err != nil {
 		t.Fatal(err)

@@ -186,7 +186,7 @@ func TestSlowNode(t *testing.T) {
 func TestCrashKeeps(t *testing.T) {
 	tests := []struct {
 		crash      string
-		keep, torn string // of what was unforced
+		keep, torn string // the unsynced writes that survive, and whether one is torn
 	}{
 		{"keep: none", "none", "no"},
 		{"keep: 1", "1", "no"},
@@ -197,7 +197,7 @@ func TestCrashKeeps(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.crash, func(t *testing.T) {
-			// The disk is so slow that there is always something unforced.
+			// The disk is so slow that there is always an unsynced write.
 			s := newTestRun(t, scenarioHead("zab", 3)+"workload: {random: {from: 1s, rate: 50/s, mix: {write: 1}}}, timeline: "+
 				"[{at: 4s, disk: leader, slow: 200ms}, {at: 6s, crash: leader, "+test.crash+"}]}", Options{Seed: 1})
 			crashes, syncs, unforced, forced := 0, 0, 0, 0
@@ -349,7 +349,7 @@ func TestLinkChangesEnd(t *testing.T) {
 	if from, to := s.recording().FaultInterval(); from != time.Second || to != 7*time.Second || s.recording().CountFaults("links") != 1 {
 		t.Errorf("faults from %v to %v, %d of links", from, to, s.recording().CountFaults("links"))
 	}
-	// By hand they come back to what is no worse than before.
+	// A later change that is no worse than the initial conditions also ends the fault.
 	for delay, want := range map[string]time.Duration{"2ms": 2 * time.Second, "{uniform: [1ms, 9ms]}": sim.Forever} {
 		s := newTestRun(t, scenarioHead("zab", 3)+"timeline: [{at: 1s, links: {delay: 3s}}, {at: 2s, links: {delay: "+delay+"}}]}", Options{Seed: 1})
 		s.play()

@@ -46,7 +46,7 @@ func TestLongSwarmsIncludeMaintenance(t *testing.T) {
 				}
 				jobs[map[bool]string{true: "older disk", false: "empty disk"}[a.Older > 0]]++
 				if a.IfRecoverable {
-					break // it waits until the nodes can do without
+					break // The nemesis injects this fault only if the data is recoverable.
 				}
 				if a.Node.Node != lost && lost != 0 && entry.At-lostAt < 5*time.Second {
 					t.Errorf("seed %d: at %v the disk of n%d is lost, and that of n%d was %v before", seed, entry.At, a.Node.Node, lost, entry.At-lostAt)

@@ -21,11 +21,11 @@ func TestSwarmsCoverEveryProtocol(t *testing.T) {
 		t.Fatal(err)
 	}
 	drawn := map[string]map[string]bool{}
-	missing := map[string][]string{} // those of each protocol that were not drawn yet
+	missing := map[string][]string{} // the variants that have not been drawn yet, by protocol
 	for _, protocol := range catalog.All() {
 		drawn[protocol.Name], missing[protocol.Name] = map[string]bool{}, requiredVariants(protocol)
 	}
-	delete(missing, "zookeeper-primarybackup") // it shows what a lock is worth there; what strikes the two parts of it is drawn for each
+	delete(missing, "zookeeper-primarybackup") // Its two parts have swarms of their own.
 	for _, entry := range entries {
 		scenario, err := lab.LoadBuiltin(entry.Name)
 		if err != nil {
@@ -61,7 +61,7 @@ func requiredVariants(protocol protocols.Protocol) []string {
 		"edit", "edited peers", "newer version",
 	}
 	if protocol.SupportsReconfigure {
-		kinds = append(kinds, "membership", "muted leader", "ring") // of three nodes each reaches the others: no ring
+		kinds = append(kinds, "membership", "muted leader", "ring") // A ring needs more than three nodes.
 	}
 	if protocol.Name == "bootstrap" {
 		// Swapping disks needs two nodes to be down, and then a rollback of a disk may go undetected.

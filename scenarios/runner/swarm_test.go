@@ -83,7 +83,7 @@ func TestSwarmsRender(t *testing.T) {
 // normalizeRun removes the differences between empty and absent fields of a run, so that runs can
 // be compared.
 func normalizeRun(run spec.Run) spec.Run {
-	run.Sometimes, run.Unchecked = nil, nil // no file has them
+	run.Sometimes, run.Unchecked = nil, nil // These fields are not written to YAML.
 	if len(run.Script) == 0 {
 		run.Script = nil
 	}
@@ -107,13 +107,13 @@ func checkSwarmLimits(t *rapid.T, limits, run spec.Run) {
 	if nodes > len(limits.Cluster.Nodes) && run.Cluster.Members == nil {
 		s.MaxDown = max(s.MaxDown, (nodes-1)/2)
 	}
-	down := make([]time.Duration, nodes+1) // until when; 0: it runs
+	down := make([]time.Duration, nodes+1) // the time until which each node is down, or 0 if it is up
 	rotten := map[protocols.NodeID]bool{}
-	disks := make([]protocols.NodeID, nodes+1) // whose each node has
+	disks := make([]protocols.NodeID, nodes+1) // the owner of the disk that each node has
 	for id := range disks {
 		disks[id] = protocols.NodeID(id)
 	}
-	var parts [][]spec.Target // at the end
+	var parts [][]spec.Target // the groups of the final partition
 	// Rot and edits show when a node boots.
 	restarts := slices.Contains(s.Faults, spec.FaultDisk) || slices.Contains(s.Faults, spec.FaultEdit)
 	for _, entry := range run.Timeline {
