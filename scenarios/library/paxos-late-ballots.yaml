@@ -31,7 +31,7 @@ timeline:
   - {at: 12s, links: {loss: 0%, reorder: 0%, delay: {uniform: [1ms, 10ms]}}, for: 8s}
   - {at: 12s, say: "The network calms down, and a leader is established at last."}
 until: 20s
-check: {from: 0s, idle: 2} # later, too many delayed messages are in flight to explore all their orders
+check: {from: 15999ms} # earlier, too many delayed messages are in flight to explore all their orders
 swarm: {faults: [partition, crash], from: 1s, until: 12s, every: [200ms, 2s], last: [200ms, 2s]}
 
 expect:
