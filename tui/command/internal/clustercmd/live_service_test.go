@@ -12,7 +12,7 @@ import (
 	"quorumlab/sim/render"
 )
 
-// TestServiceReplays: what ZooKeeper's clients did at a real cluster is told in words, and what
+// TestServiceReplays: what ZooKeeper's clients did at a real cluster is output in words, and what
 // they saw is judged, though one of the servers was killed.
 func TestServiceReplays(t *testing.T) {
 	t.Parallel()
@@ -47,13 +47,13 @@ func TestServiceReplays(t *testing.T) {
 			t.Errorf("nothing put %s to the test", property)
 		}
 	}
-	told := c.mustRun("step", c.dir)
+	output := c.mustRun("step", c.dir)
 	for _, words := range []string{
 		"n2 crashes",
-		"receives from client 1: create /jobs/lock-, ephemeral and numbered", "sends to client 1: created " + lock,
+		"receives from client 1: create /jobs/lock-, ephemeral and sequential", "sends to client 1: created " + lock,
 		"receives from client 1: read " + lock + ", and watch it", "sends to client 1: " + lock + " has changed",
 	} {
-		if !strings.Contains(told, words) {
+		if !strings.Contains(output, words) {
 			t.Errorf("step does not say %q", words)
 		}
 	}

@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,46 +24,33 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// upgradeEdits turn the source of this program into that of a later version, by the compatibility
-// rules of package codec: they add a message that leaders send, and fields at the end of a message,
-// a log record and a part of snapshots. Each old text must occur exactly once in its file.
-var upgradeEdits = []struct{ file, old, new string }{
-	{
-		"protocols/kv/sessions.go", "	Result  protocols.Result\n}\n\n// Ended is what",
-		"	Result  protocols.Result\n	Added   string\n}\n\n// Ended is what",
-	},
-	{"protocols/kv/sessions.go", "Result: result})\n", "Result: result, Added: `of a later version`})\n"},
+// upgradeEdits turn the source of this program into that of a later version, by the compatibility rules of
+// package codec: they add a message that leaders send, and fields at the end of a message, a log record and
+// a part of snapshots. Each pattern must match exactly once in the non-test files of its package.
+var upgradeEdits = []struct{ dir, pattern, replacement string }{
+	{"protocols/kv", `(?s)(type Session struct \{.*?)\n\}`, "$1\nAdded string\n}"},
+	{"protocols/kv", `(append\(s.Open, Session\{.*)\}`, `$1, Added: "of a later version"}`},
 
-	{"protocols/zab/history.go", "	Command protocols.Command\n}\n", "	Command protocols.Command\n	Added any\n}\n"},
-	{"protocols/zab/broadcast.go", "Request: request, Command: command}\n", "Request: request, Command: command, Added: Novelty{Text: novelty}}\n"},
-	{"protocols/zab/protocol.go", "Ping{}, Pong{}, ", "Ping{}, Pong{}, Novelty{}, "},
-	{"protocols/zab/read.go", "	n.sendLearners(false, Ping{", "	n.sendLearners(false, Novelty{g.Epoch, novelty}, out)\n	n.sendLearners(false, Ping{"},
-	{"protocols/zab/read.go", "func (m Ping) atLearner(", `const novelty = "of a later version"
+	{"protocols/zab", `(?s)(type Transaction struct \{.*?)\n\}`, "$1\nAdded any\n}"},
+	{"protocols/zab", `(Transaction\{Zxid: .*Command: command)\}`, "$1, Added: Novelty{Text: novelty}}"},
+	{"protocols/zab", `"zab.Ping":`, `"zab.Novelty": Novelty{}, $0`},
+	{"protocols/zab", `(\tn\.\w+\(\w+, )Ping\{Epoch: ([\w.]+)`, "${1}Novelty{$2, novelty}, out)\n$0"},
+	{"protocols/zab", `func \(m Ping\) (\w+\(\) \(Epoch.*)`, "$0\nfunc (m Novelty) $1"},
+	{"protocols/zab", `func \(m Ping\) (\w+\(n \*Node.*\)) \{`, noveltyHandler + "type Novelty struct { Epoch Epoch; Text string }\n$0"},
 
-type Novelty struct {
-	Epoch Epoch
-	Text  string
+	{"protocols/paxos", `(?s)(type Vote struct \{.*?)\n\}`, "$1\nAdded any\n}"},
+	{"protocols/paxos", `(Append\{Record: Vote\{.*)\}\}`, "$1, Added: Novelty{Text: novelty}}}"},
+	{"protocols/paxos", `"paxos.Heartbeat":`, `"paxos.Novelty": Novelty{}, $0`},
+	{"protocols/paxos", `(\tn\.\w+\(\w+, )Heartbeat\{`, "${1}Novelty{novelty}, out)\n$0"},
+	{"protocols/paxos", `func \(m Heartbeat\) (\w+\(n \*Node.*\)) \{`, noveltyHandler + "type Novelty struct{ Text string }\n$0"},
 }
 
-func (m Novelty) of() (Epoch, uint64)                 { return m.Epoch, 0 }
-func (m Novelty) atLearner(*Node, *protocols.Effects) { println("received", m.Text) }
+// noveltyHandler is the source of the new message's handler, whose signature is the pattern's first group.
+const noveltyHandler = `const novelty = "of a later version"
+func (m Novelty) $1 { println("received", m.Text) }
+`
 
-func (m Ping) atLearner(`},
-
-	{"protocols/paxos/messages.go", "	Before Bound\n}\n", "	Before Bound\n	Added any\n}\n"},
-	{"protocols/paxos/storage.go", "Before: n.Limit}", "Before: n.Limit, Added: Novelty{Text: novelty}}"},
-	{"protocols/paxos/protocol.go", "Heartbeat{}, ", "Heartbeat{}, Novelty{}, "},
-	{"protocols/paxos/read.go", "	n.tell(everybody, Heartbeat{", "	n.tell(everybody, Novelty{novelty}, out)\n	n.tell(everybody, Heartbeat{"},
-	{"protocols/paxos/read.go", "func (m Heartbeat) arrive(", `const novelty = "of a later version"
-
-type Novelty struct{ Text string }
-
-func (m Novelty) arrive(*Node, time.Duration, int, *protocols.Effects) { println("received", m.Text) }
-
-func (m Heartbeat) arrive(`},
-}
-
-// buildLater returns the name of a program of the later version.
+// buildLater builds the program with upgradeEdits applied, and returns the path of the executable.
 func buildLater(t *testing.T) string {
 	t.Helper()
 	root, err := filepath.Abs("../../../..")
@@ -69,20 +58,25 @@ func buildLater(t *testing.T) string {
 		t.Fatal(err)
 	}
 	dir, overlay := t.TempDir(), map[string]string{}
-	for i, change := range upgradeEdits {
-		name := filepath.Join(root, change.file)
-		if overlay[name] == "" {
+	for i, edit := range upgradeEdits {
+		pattern, matches := regexp.MustCompile(edit.pattern), 0
+		names, _ := filepath.Glob(filepath.Join(root, edit.dir, "*.go"))
+		for _, name := range names {
+			text, err := os.ReadFile(cmp.Or(overlay[name], name))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if strings.HasSuffix(name, "_test.go") || !pattern.Match(text) {
+				continue
+			}
+			matches += len(pattern.FindAll(text, -1))
 			overlay[name] = filepath.Join(dir, fmt.Sprint(i, ".go"))
-			if err := copyProgram(name, overlay[name]); err != nil {
+			if err := os.WriteFile(overlay[name], pattern.ReplaceAll(text, []byte(edit.replacement)), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
-		text, err := os.ReadFile(overlay[name])
-		if err != nil || bytes.Count(text, []byte(change.old)) != 1 {
-			t.Fatalf("%s has %q %d times, %v", change.file, change.old, bytes.Count(text, []byte(change.old)), err)
-		}
-		if err := os.WriteFile(overlay[name], bytes.Replace(text, []byte(change.old), []byte(change.new), 1), 0o600); err != nil {
-			t.Fatal(err)
+		if matches != 1 {
+			t.Fatalf("%s matches %d times in %s", edit.pattern, matches, edit.dir)
 		}
 	}
 	list, err := json.Marshal(map[string]any{"Replace": overlay})
