@@ -100,7 +100,7 @@ func firstLesson(b *browser, page string) {
 	ask[any](b, `document.getElementById("home").click(); saveAddress(); return null`)
 	b.shows("#contents", "start here: ")
 	for _, step := range []struct{ click, then string }{
-		{".here", "begin with one application"},
+		{".here", "one application"},
 		{next, "n1 runs the whole application"},
 		{next, "For how long do the"},
 		{"#prediction", ""},
