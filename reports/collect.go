@@ -15,8 +15,8 @@ import (
 	"quorumlab/scenarios/runner"
 )
 
-// Collected holds the measurements for the rows of a report.
-type Collected struct {
+// Measurements holds the measurements for the rows of a report.
+type Measurements struct {
 	rows    []Row
 	models  []Model
 	seeds   []uint64
@@ -27,8 +27,8 @@ type Collected struct {
 // complete seeds are returned with its error. progress, if not nil, is told how many runs
 // are done, by one goroutine at a time. Equal rows and seeds give equal results, whatever
 // the number of cores.
-func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64, progress func(done, of int)) (*Collected, error) {
-	c := &Collected{rows: slices.Clone(rows), models: ladderOf(slices.ContainsFunc(rows, Row.transacts))}
+func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64, progress func(done, of int)) (*Measurements, error) {
+	c := &Measurements{rows: slices.Clone(rows), models: ladderOf(slices.ContainsFunc(rows, Row.transacts))}
 	type job struct {
 		row   *Row
 		phase int
@@ -77,7 +77,7 @@ func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64
 }
 
 // Seeds returns the seeds with which everything was run.
-func (c *Collected) Seeds() []uint64 { return c.seeds }
+func (c *Measurements) Seeds() []uint64 { return c.seeds }
 
 // costs reports whether a row's costs are counted in a phase.
 func (r *Row) costs(phase string) bool { return phase == costAt || len(r.Phases) == 1 }
@@ -87,22 +87,22 @@ type Recording struct {
 	Name    string // of its file
 	History history.History
 	// Transactions on lists are judged by the levels of isolation instead.
-	Transactions history.History
-	Registers    bool // they write registers, and append to no lists
+	Transactions    history.History
+	HasRegisterTxns bool // they write registers, and append to no lists
 	// Initial holds the keys' initial values, Faults the faults that struck.
 	Initial map[string]history.Value
 	Faults  []history.Fault
 	Clock   history.Clock
 }
 
-// Recorded measures histories, one row each. Anything only an observer could know stays
+// MeasureRecordings measures histories, one row each. Anything only an observer could know stays
 // unknown, as do all timings if a history has no times.
-func Recorded(ctx context.Context, recordings []Recording) (*Collected, error) {
+func MeasureRecordings(ctx context.Context, recordings []Recording) (*Measurements, error) {
 	transact := slices.ContainsFunc(recordings, func(r Recording) bool { return r.Transactions != nil })
-	c := &Collected{models: ladderOf(transact), history: true}
+	c := &Measurements{models: ladderOf(transact), history: true}
 	for _, recording := range recordings {
 		c.rows = append(c.rows, Row{
-			Contender: Contender{ID: recording.Name, Title: recording.Name}, Phases: []string{"recorded"},
+			Configuration: Configuration{ID: recording.Name, Title: recording.Name}, Phases: []string{"recorded"},
 			samples: [][]sample{{recordedSample(ctx, &recording, c.models)}},
 		})
 	}
@@ -141,7 +141,7 @@ func recordedSample(ctx context.Context, r *Recording, models []Model) sample {
 	}
 	s.ops = ops
 	model := history.ListAppend()
-	if r.Registers {
+	if r.HasRegisterTxns {
 		model = history.RWRegister()
 	}
 	h := newJudged(ctx, r.History, r.Transactions, model, r.Initial, r.Clock)

@@ -14,9 +14,9 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// Contender is a protocol, with parameters, that takes part in the contest: all suffer the
+// Configuration is a protocol, with parameters, that takes part in the contest: all suffer the
 // same faults while doing the same work.
-type Contender struct {
+type Configuration struct {
 	ID         string `json:"id"`
 	Title      string `json:"title"`
 	Protocol   string `json:"protocol"`
@@ -33,8 +33,8 @@ type Contender struct {
 
 // contenders lists the contenders of all protocols, in catalog order. Faults strike the
 // leader if there is one, otherwise a coordinator.
-func contenders(lab *scenarios.Lab) []Contender {
-	var all []Contender
+func contenders(lab *scenarios.Lab) []Configuration {
+	var all []Configuration
 	for _, p := range lab.Catalog {
 		struck, target, data := "n1, which coordinates the requests of the clients next to it", "n1", "every node holds all keys"
 		if p.HasLeader() {
@@ -47,7 +47,7 @@ func contenders(lab *scenarios.Lab) []Contender {
 			p.Lab.Variants = []protocols.Variant{{ID: p.Name, Title: p.Name, Description: p.Summary}}
 		}
 		for _, c := range p.Lab.Variants {
-			all = append(all, Contender{
+			all = append(all, Configuration{
 				ID: c.ID, Title: c.Title, Protocol: p.Name, Parameters: c.Parameters, About: c.Description,
 				Struck: struck, Target: target, Data: cmp.Or(c.Placement, data),
 			})
@@ -145,7 +145,7 @@ const (
 
 // setting holds the values that fill in the contest's template.
 type setting struct {
-	Contender
+	Configuration
 	Clients []client
 	Items   []item
 	Cross   []item // reads, while a fault lasts
@@ -187,7 +187,7 @@ func (s setting) Names(letter string) string {
 
 // Row is one line of a report's tables: something that is run in some phases.
 type Row struct {
-	Contender
+	Configuration
 	// Scenario is nil for a recorded history.
 	Scenario *spec.Scenario
 	Phases   []string // the names of its runs
@@ -199,9 +199,9 @@ func (r *Row) run(phase string) *spec.Run {
 	return find(r.Scenario.Runs, func(run *spec.Run) bool { return run.Name == phase })
 }
 
-// Contest returns the rows of the contest: of all contenders, or of those that
+// ComparisonRows returns the rows of the contest: of all contenders, or of those that
 // are named, by their own name or by that of their protocol.
-func Contest(lab *scenarios.Lab, names []string) ([]Row, error) {
+func ComparisonRows(lab *scenarios.Lab, names []string) ([]Row, error) {
 	var rows []Row
 	for _, c := range contenders(lab) {
 		if len(names) > 0 && !slices.Contains(names, c.ID) && !slices.Contains(names, c.Protocol) {
@@ -213,7 +213,7 @@ func Contest(lab *scenarios.Lab, names []string) ([]Row, error) {
 		if err = cmp.Or(err, invalid); err != nil {
 			return nil, fmt.Errorf("reports: the contest: %w", err)
 		}
-		row := Row{Contender: c, Scenario: scenario}
+		row := Row{Configuration: c, Scenario: scenario}
 		for i := range scenario.Runs {
 			row.Phases = append(row.Phases, scenario.Runs[i].Name)
 		}
@@ -222,9 +222,9 @@ func Contest(lab *scenarios.Lab, names []string) ([]Row, error) {
 	return rows, nil
 }
 
-// RunsOf returns a row for each run of a scenario, or for those of the protocols
+// ScenarioRows returns a row for each run of a scenario, or for those of the protocols
 // that are named.
-func RunsOf(scenario *spec.Scenario, protocols []string) []Row {
+func ScenarioRows(scenario *spec.Scenario, protocols []string) []Row {
 	var rows []Row
 	for i := range scenario.Runs {
 		run := &scenario.Runs[i]
@@ -237,15 +237,15 @@ func RunsOf(scenario *spec.Scenario, protocols []string) []Row {
 		}
 		slices.Sort(parameters)
 		rows = append(rows, Row{
-			Contender: Contender{ID: run.Name, Title: cmp.Or(run.Title, run.Name), Protocol: run.Protocol, Parameters: strings.Join(parameters, ", ")},
-			Scenario:  scenario, Phases: []string{run.Name},
+			Configuration: Configuration{ID: run.Name, Title: cmp.Or(run.Title, run.Name), Protocol: run.Protocol, Parameters: strings.Join(parameters, ", ")},
+			Scenario:      scenario, Phases: []string{run.Name},
 		})
 	}
 	return rows
 }
 
-// Names returns the names that Contest accepts.
-func Names(lab *scenarios.Lab) []string {
+// ConfigurationNames returns the names that Contest accepts.
+func ConfigurationNames(lab *scenarios.Lab) []string {
 	var names []string
 	for _, c := range contenders(lab) {
 		names = append(names, c.ID)

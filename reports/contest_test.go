@@ -46,7 +46,7 @@ func makeReport(t *testing.T, names []string, seeds ...uint64) made {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows, err := reports.Contest(lab, names)
+	rows, err := reports.ComparisonRows(lab, names)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +54,7 @@ func makeReport(t *testing.T, names []string, seeds ...uint64) made {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := made{collected.Summary("quorumlab report", ""), files{}}
+	m := made{collected.Summarize("quorumlab report", ""), files{}}
 	if err := collected.Write(context.Background(), lab, m.report, m.files.create); err != nil {
 		t.Fatal(err)
 	}
@@ -138,16 +138,16 @@ func TestContestHasTheShapeOfTheory(t *testing.T) {
 		}
 		minority, majority := sideOf(t, cut, reports.SideMinority), sideOf(t, cut, reports.SideMajority)
 		if row.ID == "async-primary-backup" || row.ID == "sloppy-quorum" {
-			if row.Verdicts[0].Verdict != verdict.Violated || row.Label.P != "A" {
-				t.Errorf("%s is %s, %s", row.ID, row.Verdicts[0].Verdict, row.Label.Text)
+			if row.Verdicts[0].Verdict != verdict.Violated || row.PACELC.P != "A" {
+				t.Errorf("%s is %s, %s", row.ID, row.Verdicts[0].Verdict, row.PACELC.Label)
 			}
 			if minority[history.Write] < 0.95 || majority[history.Write] < 0.95 || minority[history.Read] < 0.95 {
 				t.Errorf("%s answers %v | %v, want all on both sides", row.ID, minority, majority)
 			}
 			continue
 		}
-		if row.Verdicts[0].Verdict != verdict.Holds || row.Label.P != "C" {
-			t.Errorf("%s is %s, %s: %s", row.ID, row.Verdicts[0].Verdict, row.Label.Text, row.Verdicts[0].Why)
+		if row.Verdicts[0].Verdict != verdict.Holds || row.PACELC.P != "C" {
+			t.Errorf("%s is %s, %s: %s", row.ID, row.Verdicts[0].Verdict, row.PACELC.Label, row.Verdicts[0].Why)
 		}
 		if minority[history.Write] > 0.4 {
 			t.Errorf("%s answers %v on the minority side", row.ID, minority)
@@ -306,7 +306,7 @@ func TestFaultsStrikeWhereItHurts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows, err := reports.Contest(lab, nil)
+	rows, err := reports.ComparisonRows(lab, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,8 +36,8 @@ func (r *Report) sections(plots []Plot) []section {
 	why := []section{{Level: 2, Title: "Why"}}
 	for i := range r.Rows {
 		row := &r.Rows[i]
-		sentences.Items = append(sentences.Items, fmt.Sprintf("%s (%s): %s", row.Title, row.Label.Text, row.GaveUp))
-		why = append(why, section{Level: 3, Title: row.Title, Text: row.About, Items: append([]string{row.Label.Text + ": " + row.Label.Why + "."}, row.Why...)})
+		sentences.Items = append(sentences.Items, fmt.Sprintf("%s (%s): %s", row.Title, row.PACELC.Label, row.Tradeoff))
+		why = append(why, section{Level: 3, Title: row.Title, Text: row.About, Items: append([]string{row.PACELC.Label + ": " + row.PACELC.Why + "."}, row.Why...)})
 	}
 	all = append(all, r.headline(), section{Note: legend}, sentences)
 	all = append(append(all, r.violations()...), why...)

@@ -31,7 +31,7 @@ const (
 var svgText = regexp.MustCompile(`>[^<]*</text>`)
 
 // Plots draws the plots of what was collected.
-func (c *Collected) Plots(r *Report) (plots []Plot) {
+func (c *Measurements) Plots(r *Report) (plots []Plot) {
 	add := func(file, title string, panels []charts.Panel, note string) {
 		if len(panels) > 0 {
 			plots = append(plots, Plot{Title: title, Note: note, File: file, SVG: r.draw(panels)})
@@ -66,7 +66,7 @@ func (r *Report) draw(panels []charts.Panel) []byte {
 }
 
 // shown is the phase that is plotted: the partition, or the first.
-func (c *Collected) shown() string {
+func (c *Measurements) shown() string {
 	if slices.Contains(c.rows[0].Phases, PhasePartition) {
 		return PhasePartition
 	}
@@ -74,13 +74,13 @@ func (c *Collected) shown() string {
 }
 
 // of returns the samples of a row in the phase that is shown.
-func (c *Collected) of(row int) []sample {
+func (c *Measurements) of(row int) []sample {
 	return c.rows[row].samples[max(0, slices.Index(c.rows[row].Phases, c.shown()))]
 }
 
 // overTime draws a panel for each row, with the faults of its first run as bands. The panel of a
 // row without series is left out.
-func (c *Collected) overTime(panel charts.Panel, series func([]sample) []charts.Series) (panels []charts.Panel) {
+func (c *Measurements) overTime(panel charts.Panel, series func([]sample) []charts.Series) (panels []charts.Panel) {
 	for i, row := range c.rows {
 		panel.Title, panel.X, panel.Series, panel.Bands = row.Title, "s", series(c.of(i)), nil
 		for _, f := range c.of(i)[0].faults {
@@ -183,7 +183,7 @@ func (r *RowReport) strongest() (int, string) {
 }
 
 // staleness draws the age distribution of the values read.
-func (c *Collected) staleness() []charts.Panel {
+func (c *Measurements) staleness() []charts.Panel {
 	panel := charts.Panel{X: "age of what was read, ms", Y: "share of reads", LogX: true, Low: 0, High: 1.02, Legend: true}
 	for i := range c.rows {
 		var ages []int64

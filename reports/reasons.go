@@ -43,8 +43,8 @@ func (r *RowReport) cut() *PhaseReport {
 // foremost returns the phase that summarizes the row: the one with a cut, or else the first.
 func (r *RowReport) foremost() *PhaseReport { return cmp.Or(r.cut(), &r.Phases[0]) }
 
-// Tested reports whether anything that clients asked shows what the row gives up.
-func (r *RowReport) Tested() bool {
+// HasEvidence reports whether anything that clients asked shows what the row gives up.
+func (r *RowReport) HasEvidence() bool {
 	return slices.ContainsFunc(r.Verdicts, func(v VerdictReport) bool { return v.Runs > 0 }) ||
 		slices.ContainsFunc(r.Phases, func(p PhaseReport) bool { return len(p.Sides) > 0 })
 }
@@ -99,14 +99,14 @@ func (s *SideReport) full() bool { return s != nil && s.All.AllAnswered() }
 
 // explain derives a row's label and commentary from the figures.
 func (r *Report) explain(row *RowReport) {
-	row.Label, row.GaveUp = r.label(row), r.gaveUp(row)
+	row.PACELC, row.Tradeoff = r.label(row), r.gaveUp(row)
 	r.explainFigures(row)
 	r.Bugs = append(r.Bugs, r.impossible(row)...)
 }
 
 // label derives the PACELC label.
-func (r *Report) label(row *RowReport) Label {
-	l := Label{P: "?", Why: "it is not known how the minority side of a partition was served, so nothing is known about P"}
+func (r *Report) label(row *RowReport) PACELC {
+	l := PACELC{P: "?", Why: "it is not known how the minority side of a partition was served, so nothing is known about P"}
 	if cut := row.cut(); cut != nil && cut.side(SideMinority).available() && cut.side(SideMajority).available() {
 		l.P, l.Why = "A", fmt.Sprintf("during the partition, all sides that were asked answer (at least %.0f %% of each kind)", 100*availableFrom)
 	} else if cut != nil {
@@ -121,7 +121,7 @@ func (r *Report) label(row *RowReport) Label {
 		}
 	}
 	e, because := r.elseLabel(row)
-	l.E, l.Text, l.Why = e, "P"+l.P+"/E"+e, l.Why+"; "+because
+	l.E, l.Label, l.Why = e, "P"+l.P+"/E"+e, l.Why+"; "+because
 	return l
 }
 
@@ -204,7 +204,7 @@ func (r *Report) gaveUp(row *RowReport) string {
 	switch {
 	case len(gave) > 0:
 		return "Gave up " + strings.Join(gave, "; ") + "."
-	case !row.Tested():
+	case !row.HasEvidence():
 		return "What it gave up is not known: no client request put anything to the test."
 	case lin.Runs > 0 && lin.Verdict == verdict.Unknown:
 		return "What it gave up is not known: it was not decided whether its histories are linearizable."

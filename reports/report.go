@@ -38,12 +38,12 @@ type Seeds struct {
 
 // RowReport holds the findings for a row.
 type RowReport struct {
-	Contender
+	Configuration
 	// File is where its scenario is, beside the report; "" if it was recorded.
 	File     string          `json:"scenario_file,omitempty"`
 	Scenario string          `json:"scenario,omitempty"`
-	Label    Label           `json:"pacelc"`
-	GaveUp   string          `json:"gave_up"`
+	PACELC   PACELC          `json:"pacelc"`
+	Tradeoff string          `json:"gave_up"`
 	Why      []string        `json:"why"` // what may surprise, and its reason
 	Phases   []PhaseReport   `json:"phases"`
 	Verdicts []VerdictReport `json:"verdicts"`
@@ -58,15 +58,15 @@ type RowReport struct {
 	Failing []string `json:"invariants_violated"`
 }
 
-// Label is where a row stands in PACELC (Abadi, "Consistency Tradeoffs in Modern
+// PACELC is where a row stands in PACELC (Abadi, "Consistency Tradeoffs in Modern
 // Distributed Database System Design", 2012): if there is a Partition, Availability or
 // Consistency; Else Latency or Consistency. It is derived from the figures, and says from
 // which.
-type Label struct {
-	Text string `json:"text"`
-	P    string `json:"partition"`
-	E    string `json:"else"`
-	Why  string `json:"why"`
+type PACELC struct {
+	Label string `json:"text"`
+	P     string `json:"partition"`
+	E     string `json:"else"`
+	Why   string `json:"why"`
 }
 
 // PhaseReport is what was found in one phase.

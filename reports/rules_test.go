@@ -25,7 +25,7 @@ func sketch(minority, majority [2]int, verdicts ...verdict.Status) (*Report, *Ro
 	}
 	r := &Report{Models: []Model{{Name: linearizable}, {Name: "read-your-writes", Sticky: true}}}
 	row := RowReport{
-		Contender: Contender{ID: "sketch", Title: "Sketch"},
+		Configuration: Configuration{ID: "sketch", Title: "Sketch"},
 		Phases: []PhaseReport{{
 			Name: PhasePartition, Runs: 3, Struck: 3, Verdicts: verdicts,
 			Sides: []SideReport{side(SideMinority, minority), side(SideMajority, majority)},
@@ -63,8 +63,8 @@ func TestLabelIsDerived(t *testing.T) {
 		if c.change != nil {
 			c.change(row)
 		}
-		if got := r.label(row); got.Text != c.want || got.Why == "" {
-			t.Errorf("%s: %s (%s), want %s", c.name, got.Text, got.Why, c.want)
+		if got := r.label(row); got.Label != c.want || got.Why == "" {
+			t.Errorf("%s: %s (%s), want %s", c.name, got.Label, got.Why, c.want)
 		}
 	}
 }
@@ -99,8 +99,8 @@ func TestSentencesFollowFigures(t *testing.T) {
 	r, row := sketch([2]int{90, 3}, [2]int{91, 4}, verdict.Holds, verdict.Holds)
 	r.explain(row)
 	for _, want := range []string{"on the minority side of a cut (answered in time: only 90 % of reads, 3 % of writes)", "on the majority side"} {
-		if !strings.Contains(row.GaveUp, want) {
-			t.Errorf("given up: %q, want %q in it", row.GaveUp, want)
+		if !strings.Contains(row.Tradeoff, want) {
+			t.Errorf("given up: %q, want %q in it", row.Tradeoff, want)
 		}
 	}
 	why := strings.Join(row.Why, "\n")
@@ -111,8 +111,8 @@ func TestSentencesFollowFigures(t *testing.T) {
 	row.Verdicts[0].Where = []PhaseCount{{PhasePartition, 2, 3}}
 	row.Phases[0].Lost = LostReport{Acknowledged: 50, Lost: 7, Runs: 3}
 	r.explain(row)
-	if want := "Gave up consistency: not linearizable in 2 of 3 partition runs; acknowledged writes that were lost: 7 of 50 in the partition runs."; row.GaveUp != want {
-		t.Errorf("given up: %q, want %q", row.GaveUp, want)
+	if want := "Gave up consistency: not linearizable in 2 of 3 partition runs; acknowledged writes that were lost: 7 of 50 in the partition runs."; row.Tradeoff != want {
+		t.Errorf("given up: %q, want %q", row.Tradeoff, want)
 	}
 }
 
@@ -151,11 +151,11 @@ func TestRecordedHistories(t *testing.T) {
 		op(1, 1, history.Write, "a", 0, 1e6), op(2, 1, history.Write, "b", 2e6, 3e6), op(3, 2, history.Read, "a", 4e6, 5e6),
 	}
 	for _, clock := range []history.Clock{history.Nanoseconds, history.LineNumbers} {
-		c, err := Recorded(context.Background(), []Recording{{Name: "h", History: stale, Clock: clock}})
+		c, err := MeasureRecordings(context.Background(), []Recording{{Name: "h", History: stale, Clock: clock}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := c.Summary("quorumlab report --history h", "")
+		r := c.Summarize("quorumlab report --history h", "")
 		row := &r.Rows[0]
 		if !r.Recorded || row.Verdicts[0].Verdict != verdict.Violated || row.Verdicts[0].Witness == nil {
 			t.Errorf("the verdict is %+v", row.Verdicts[0])
@@ -173,7 +173,7 @@ func TestRecordedHistories(t *testing.T) {
 			t.Errorf("the page: %v", err)
 		}
 	}
-	if _, err := Recorded(context.Background(), []Recording{{Name: "empty"}}); err != nil {
+	if _, err := MeasureRecordings(context.Background(), []Recording{{Name: "empty"}}); err != nil {
 		t.Error(err)
 	}
 }
@@ -188,11 +188,11 @@ func TestRecordedTransactions(t *testing.T) {
 		{ID: 2, Session: 2, Kind: history.Txn, MicroOps: []history.MicroOp{reads("x"), reads("y", "1")}, Invoke: 2, Return: 8, Outcome: history.OK},
 		{ID: 3, Session: 3, Kind: history.Txn, MicroOps: []history.MicroOp{reads("x", "1"), reads("y", "1")}, Invoke: 10, Return: 11, Outcome: history.OK},
 	}
-	c, err := Recorded(context.Background(), []Recording{{Name: "skew", Transactions: skew}})
+	c, err := MeasureRecordings(context.Background(), []Recording{{Name: "skew", Transactions: skew}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := c.Summary("quorumlab report", "").Rows[0]
+	row := c.Summarize("quorumlab report", "").Rows[0]
 	want := map[string]verdict.Status{
 		"strict-serializable": verdict.Violated, "serializable": verdict.Violated, "consistent-view": verdict.Violated,
 		"read-committed": verdict.Holds, "read-uncommitted": verdict.Holds, linearizable: verdict.Unknown,
@@ -206,8 +206,8 @@ func TestRecordedTransactions(t *testing.T) {
 			t.Errorf("%s has the witness %+v", v.Model, v.Witness)
 		}
 	}
-	if len(want) > 0 || row.GaveUp != "Gave up isolation: its transactions violate the level consistent-view." {
-		t.Errorf("not judged: %v; given up: %q", want, row.GaveUp)
+	if len(want) > 0 || row.Tradeoff != "Gave up isolation: its transactions violate the level consistent-view." {
+		t.Errorf("not judged: %v; given up: %q", want, row.Tradeoff)
 	}
 }
 

@@ -24,7 +24,7 @@ func reportOf(t *testing.T, text string) (*reports.Report, [][]string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	collected, err := reports.Collect(context.Background(), lab, reports.RunsOf(scenario, nil), []uint64{1}, nil)
+	collected, err := reports.Collect(context.Background(), lab, reports.ScenarioRows(scenario, nil), []uint64{1}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func reportOf(t *testing.T, text string) (*reports.Report, [][]string) {
 		}
 		givenUp = append(givenUp, strings.Split(render.English(i18n.Clauses(result.Tradeoffs(0)...)), "; "))
 	}
-	report := collected.Summary("quorumlab report", "")
+	report := collected.Summarize("quorumlab report", "")
 	if err := collected.Write(context.Background(), lab, report, files{}.create); err != nil {
 		t.Fatal(err)
 	}
@@ -70,11 +70,11 @@ func TestReportNamesWhatARunGaveUp(t *testing.T) {
 		if len(want) == 0 {
 			sentence = "Among the properties judged, it gave up none."
 		}
-		if !strings.HasPrefix(row.GaveUp, sentence) || slices.Equal(givenUp[i], []string{"nothing"}) != (len(want) == 0) {
-			t.Errorf("%s: the report says %q, the run %q; want %q", row.ID, row.GaveUp, givenUp[i], sentence)
+		if !strings.HasPrefix(row.Tradeoff, sentence) || slices.Equal(givenUp[i], []string{"nothing"}) != (len(want) == 0) {
+			t.Errorf("%s: the report says %q, the run %q; want %q", row.ID, row.Tradeoff, givenUp[i], sentence)
 		}
-		if cut := strings.HasPrefix(row.ID, "cut"); cut != (row.Label.P == "C") {
-			t.Errorf("%s is %s: %s", row.ID, row.Label.Text, row.Label.Why)
+		if cut := strings.HasPrefix(row.ID, "cut"); cut != (row.PACELC.P == "C") {
+			t.Errorf("%s is %s: %s", row.ID, row.PACELC.Label, row.PACELC.Why)
 		}
 	}
 }
@@ -87,8 +87,8 @@ func TestReportTellsWhatNobodyAsked(t *testing.T) {
 `)
 	for i := range report.Rows {
 		row := &report.Rows[i]
-		if why := row.Label.Why; row.Label.Text != "P?/E?" || strings.Contains(why, "no partition") || strings.Contains(why, "nothing was run") {
-			t.Errorf("%s is %s: %s", row.ID, row.Label.Text, why)
+		if why := row.PACELC.Why; row.PACELC.Label != "P?/E?" || strings.Contains(why, "no partition") || strings.Contains(why, "nothing was run") {
+			t.Errorf("%s is %s: %s", row.ID, row.PACELC.Label, why)
 		}
 	}
 }

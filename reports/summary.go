@@ -11,8 +11,8 @@ import (
 	"quorumlab/scenarios/runner"
 )
 
-// Summary summarizes the collected data; witnesses are not yet traced.
-func (c *Collected) Summary(command, lang string) *Report {
+// Summarize summarizes the collected data; witnesses are not yet traced.
+func (c *Measurements) Summarize(command, lang string) *Report {
 	r := &Report{Schema: Version, Command: command, Code: runner.CodeVersion(), Lang: lang, Recorded: c.history, Models: c.models, Bugs: []string{}}
 	if len(c.seeds) > 0 {
 		r.Seeds = Seeds{c.seeds[0], c.seeds[len(c.seeds)-1], len(c.seeds)}
@@ -31,7 +31,7 @@ func (c *Collected) Summary(command, lang string) *Report {
 
 // report sums up all samples of a row.
 func (r *Row) report(models []Model) RowReport {
-	row := RowReport{Contender: r.Contender, Failing: []string{}, Cost: []CostReport{}, Steady: r.steady(), Why: []string{}, Normal: map[history.Kind]Timing{}}
+	row := RowReport{Configuration: r.Configuration, Failing: []string{}, Cost: []CostReport{}, Steady: r.steady(), Why: []string{}, Normal: map[history.Kind]Timing{}}
 	if r.Scenario != nil {
 		row.Scenario = r.Scenario.Name
 	}

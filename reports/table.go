@@ -30,7 +30,7 @@ func (r *Report) headline() section {
 		t.Rows = append(t.Rows, []string{
 			row.Title, row.Verdicts[0].short(), kindsShort(cut.side(SideMinority)), kindsShort(cut.side(SideMajority)),
 			kindsShort(row.named(PhaseOwner).side(SideOthers)), row.normal(history.Read), row.normal(history.Write),
-			cut.Failover.orNever(cut.Broken), cut.Recovery.orNever(cut.Struck), row.crashDoubt().LockSeconds.short(), row.Label.Text,
+			cut.Failover.orNever(cut.Broken), cut.Recovery.orNever(cut.Struck), row.crashDoubt().LockSeconds.short(), row.PACELC.Label,
 		})
 	}
 	return t

@@ -32,7 +32,7 @@ type Create func(name string, write func(io.Writer) error) error
 // are executed again. Each row gets its scenario and a history; each witness gets the
 // trace, a page that opens at it, and porcupine's page for each non-linearizable key. It
 // fills in where the witnesses can be viewed.
-func (c *Collected) Write(ctx context.Context, lab *scenarios.Lab, r *Report, create Create) error {
+func (c *Measurements) Write(ctx context.Context, lab *scenarios.Lab, r *Report, create Create) error {
 	for i := range r.Rows {
 		if c.rows[i].Scenario == nil {
 			continue
@@ -75,7 +75,7 @@ func content(text string) func(io.Writer) error {
 	}
 }
 
-func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, report *RowReport, lang string, create Create) (err error) {
+func (c *Measurements) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, report *RowReport, lang string, create Create) (err error) {
 	report.File = path.Join(row.ID, "scenario.yaml")
 	if err := create(report.File, content(row.Scenario.Text)); err != nil {
 		return err

@@ -110,7 +110,7 @@ func (l *lab) checkNewName(name, pkg string) error {
 		return cli.UsageError("for example my-raft", "the name %q must be lower-case letters and digits, with hyphens between words", name)
 	case token.IsKeyword(pkg) || doc.IsPredeclared(pkg) || slices.Contains(imported, pkg):
 		return cli.UsageError("try my-"+name, "a package cannot be called %s here", pkg)
-	case name == spec.NoProtocol || slices.Contains(slices.Concat(l.BuiltinNames(), reports.Names(l.Lab), l.checkedNames()), name):
+	case name == spec.NoProtocol || slices.Contains(slices.Concat(l.BuiltinNames(), reports.ConfigurationNames(l.Lab), l.checkedNames()), name):
 		return cli.UsageError("try my-"+name, "the lab has a protocol, model or scenario called %s", name)
 	}
 	return nil

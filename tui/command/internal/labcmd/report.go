@@ -59,7 +59,7 @@ func newReport(l *lab) *cobra.Command {
 	f.StringVar(&flags.seeds, "seeds", "1..30", "the seeds, as `A..B`, both included, or one")
 	f.StringVar(&flags.out, "out", "report", "the `folder` to write to")
 	l.AddLanguageFlag(cmd)
-	cli.CompleteFlag(cmd, "protocols", func() []string { return reports.Names(l.Lab) })
+	cli.CompleteFlag(cmd, "protocols", func() []string { return reports.ConfigurationNames(l.Lab) })
 	cli.CompleteFlag(cmd, "scenario", l.BuiltinNames)
 	return l.WithJSONFlag(cmd)
 }
@@ -80,7 +80,7 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 		return err
 	}
 	again := l.ChangedFlags("protocols", "scenario", "history", "initial", "seeds", "lang") // without the folder
-	report := collected.Summary(cli.CommandLine(append([]string{"report"}, again...)...), l.Lang)
+	report := collected.Summarize(cli.CommandLine(append([]string{"report"}, again...)...), l.Lang)
 	if report.Unchecked, err = l.uncheckedByReport(flags); err != nil {
 		return err
 	}
@@ -103,13 +103,13 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	if len(report.Bugs) > 0 {
 		return cli.InternalError(errors.New(strings.Join(report.Bugs, "; ")))
 	}
-	if slices.ContainsFunc(report.Rows, func(row reports.RowReport) bool { return !row.Tested() }) {
+	if slices.ContainsFunc(report.Rows, func(row reports.RowReport) bool { return !row.HasEvidence() }) {
 		return cli.ExitWith(cli.ExitInconclusive)
 	}
 	return nil
 }
 
-func (l *lab) collect(ctx context.Context, flags reportFlags) (*reports.Collected, error) {
+func (l *lab) collect(ctx context.Context, flags reportFlags) (*reports.Measurements, error) {
 	if len(flags.histories) > 0 {
 		var recordings []reports.Recording
 		for _, name := range flags.histories {
@@ -119,7 +119,7 @@ func (l *lab) collect(ctx context.Context, flags reportFlags) (*reports.Collecte
 			}
 			recordings = append(recordings, recording)
 		}
-		return reports.Recorded(ctx, recordings)
+		return reports.MeasureRecordings(ctx, recordings)
 	}
 	from, to, err := parseSeeds(flags.seeds, reportSeedsMax)
 	if err != nil {
@@ -150,18 +150,18 @@ func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
 		if err != nil {
 			return nil, err
 		}
-		rows := reports.RunsOf(scenario, flags.protocols)
+		rows := reports.ScenarioRows(scenario, flags.protocols)
 		if len(rows) == 0 {
 			return nil, cli.UsageError("", "no run of %s is one of %s", scenario.Name, strings.Join(flags.protocols, ", "))
 		}
 		return rows, nil
 	}
 	for _, name := range flags.protocols {
-		if !slices.Contains(reports.Names(l.Lab), name) {
-			return nil, cli.UsageError("", "no protocol %q in the report; %s", name, hint.For(name, reports.Names(l.Lab)))
+		if !slices.Contains(reports.ConfigurationNames(l.Lab), name) {
+			return nil, cli.UsageError("", "no protocol %q in the report; %s", name, hint.For(name, reports.ConfigurationNames(l.Lab)))
 		}
 	}
-	return reports.Contest(l.Lab, flags.protocols)
+	return reports.ComparisonRows(l.Lab, flags.protocols)
 }
 
 // readRecording reads a history of operations, transactions or both.
@@ -175,7 +175,7 @@ func readRecording(name, initial string) (reports.Recording, error) {
 	}) {
 		return reports.Recording{}, cli.UsageError("quorumlab linearize --model bank "+cli.QuoteArgument(name), "%s: its reads return all accounts, which a report cannot judge", name)
 	}
-	r := reports.Recording{Name: filepath.Base(name), Registers: report.HasRegisterTxns, Clock: report.Clock, Faults: report.Faults}
+	r := reports.Recording{Name: filepath.Base(name), HasRegisterTxns: report.HasRegisterTxns, Clock: report.Clock, Faults: report.Faults}
 	r.History, r.Transactions = ops.SplitTransactions()
 	if initial != "" {
 		if r.Initial, err = historyfile.ParseInitial(initial, history.KV(), ops); err != nil {
@@ -203,7 +203,7 @@ func writable(folder string) (undo func(), err error) {
 func (l *lab) printSummaryOf(report *reports.Report) {
 	for i := range report.Rows {
 		row := &report.Rows[i]
-		cli.PrintParagraph(l.Out, l.Paint.Strong(l.Say(row.Title))+" ("+row.Label.Text+"): ", "    ", l.Say(row.GaveUp))
+		cli.PrintParagraph(l.Out, l.Paint.Strong(l.Say(row.Title))+" ("+row.PACELC.Label+"): ", "    ", l.Say(row.Tradeoff))
 	}
 	for _, bug := range report.Bugs {
 		cli.PrintParagraph(l.Out, l.Paint.Violated("✗ bug of the lab: "), "    ", bug)
