@@ -281,7 +281,7 @@ func callItem(narrator *narrate.Narrator, call *sim.Call) InboxItem {
 	switch {
 	case call.Answered:
 		item.Kind, item.Label = ItemResponse, i18n.New("stepper.inbox.response-to", "Client", client)
-		item.Detail = i18n.First(narrate.Phrase(call.Refusal), narrator.Outcome(&sim.ClientStep{Outcome: sim.OK, Command: call.Command, Result: call.Result}))
+		item.Detail = i18n.First(narrate.Reason(call.Refusal), narrator.Outcome(&sim.ClientStep{Outcome: sim.OK, Command: call.Command, Result: call.Result}))
 	case call.Waiting:
 		item.Detail = i18n.New("stepper.inbox.unanswered", "Node", narrator.NodeName(call.Node))
 		item.refuse(item.Detail, Deliver, Drop, Delay)

@@ -167,11 +167,20 @@ func (n *Narrator) Client(c *sim.ClientStep) i18n.Message {
 func (n *Narrator) Outcome(c *sim.ClientStep) i18n.Message {
 	switch c.Outcome {
 	case sim.Fail:
-		return i18n.New("narrate.outcome.refused", "Reason", Phrase(c.Reason))
+		return i18n.New("narrate.outcome.refused", "Reason", Reason(c.Reason))
 	case sim.Info:
-		return i18n.New("narrate.outcome.unknown", "Reason", Phrase(c.Reason))
+		return i18n.New("narrate.outcome.unknown", "Reason", Reason(c.Reason))
 	}
 	return n.describeResult(c.Command, c.Result)
+}
+
+// Reason returns the message for the reason why a request did not succeed, such as "no-quorum".
+// In English it is the reason as the protocol or the simulator wrote it.
+func Reason(reason string) i18n.Message {
+	if reason == "" {
+		return i18n.Message{}
+	}
+	return i18n.Lookup("narrate.reason."+reason, reason)
 }
 
 // Effects returns one clause, without the node as its subject, for each effect except timers.
@@ -198,7 +207,7 @@ func (n *Narrator) Effects(effects protocols.Effects) []i18n.Message {
 			clauses = append(clauses, i18n.New("narrate.effect.persists", "Write", e.Mark, "Content", i18n.List(writes...)))
 		case protocols.Reply:
 			if e.Refusal != "" {
-				clauses = append(clauses, i18n.New("narrate.effect.refuses", "Client", n.ClientName(e.Client), "Reason", Phrase(e.Refusal)))
+				clauses = append(clauses, i18n.New("narrate.effect.refuses", "Client", n.ClientName(e.Client), "Reason", Reason(e.Refusal)))
 			} else {
 				clauses = append(clauses, i18n.New("narrate.effect.replies", "Client", n.ClientName(e.Client), "Result", n.describeResult(nil, e.Result)))
 			}

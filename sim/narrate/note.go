@@ -111,10 +111,10 @@ func withSlot(action i18n.Message, note *protocols.Note) i18n.Message {
 	return i18n.New("narrate.note.with-slot", "Action", action, "Slot", display.Slot(note.Slot))
 }
 
-// Phrase returns the message for a short English phrase that a protocol defines, such as the
-// text of a note, a role or the reason for a refusal. Its ID is "note.text." followed by the
-// phrase in lower case, with a hyphen for each run of characters other than a-z and 0-9. A
-// phrase that is not in the catalogues is shown as it is.
+// Phrase returns the message for a short English phrase that a protocol defines, such as the text
+// of a note. Its ID is "note.text." followed by the phrase in lower case, with a hyphen for each
+// run of characters other than a-z and 0-9. A phrase that is not in the catalogues is shown as it
+// is.
 func Phrase(english string) i18n.Message {
 	if english == "" {
 		return i18n.Message{}

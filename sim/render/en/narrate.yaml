@@ -136,3 +136,10 @@ narrate.note.with-subject: "{{.Node}} {{.Action}}"
 narrate.posting.reserved: "reserves {{.Amount}} on {{.Account}} for transfer {{.Transfer}}"
 narrate.posting.booked: "books {{.Amount}} on {{.Account}} for transfer {{.Transfer}}"
 narrate.posting.cancelled: "cancels {{.Amount}} on {{.Account}} for transfer {{.Transfer}}"
+
+# Why a client's request did not succeed
+narrate.reason.timeout: "timeout"
+narrate.reason.crashed: "crashed"
+narrate.reason.conflict: "conflict"
+narrate.reason.not-leader: "not-leader"
+narrate.reason.no-quorum: "no-quorum"

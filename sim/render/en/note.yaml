@@ -121,8 +121,3 @@ note.text.the-job-is-late: "the job is late"
 note.text.the-job-failed: "the job failed"
 note.text.lock: "lock"
 note.text.resource: "resource"
-
-# Why a client's request did not succeed
-note.text.timeout: "timeout"
-note.text.crashed: "crashed"
-note.text.conflict: "conflict"

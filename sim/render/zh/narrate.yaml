@@ -136,3 +136,10 @@ narrate.note.with-subject: "{{.Node}} {{.Action}}"
 narrate.posting.reserved: "为转账 {{.Transfer}} 在 {{.Account}} 上预留 {{.Amount}}"
 narrate.posting.booked: "为转账 {{.Transfer}} 在 {{.Account}} 上记账 {{.Amount}}"
 narrate.posting.cancelled: "为转账 {{.Transfer}} 在 {{.Account}} 上撤销 {{.Amount}}"
+
+# Why a client's request did not succeed
+narrate.reason.timeout: "超时"
+narrate.reason.crashed: "节点崩溃"
+narrate.reason.conflict: "冲突"
+narrate.reason.not-leader: "不是领导者"
+narrate.reason.no-quorum: "没有法定人数"

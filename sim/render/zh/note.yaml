@@ -121,8 +121,3 @@ note.text.the-job-is-late: "任务已延误"
 note.text.the-job-failed: "任务失败"
 note.text.lock: "锁"
 note.text.resource: "资源"
-
-# Why a client's request did not succeed
-note.text.timeout: "超时"
-note.text.crashed: "节点崩溃"
-note.text.conflict: "冲突"
