@@ -133,18 +133,18 @@ func CheckPath(p Path) []Verdict {
 			v.Status, v.Step, v.Detail = verdict.Violated, uint64(p.StepNumbers[state]), detail
 		}
 		switch {
-		case definition.Expectation == explore.Never:
+		case definition.Expectation == explore.Always:
 			for state := 0; state < len(p.Path.States) && v.Status == verdict.Holds; state++ {
-				if expander.Hits(p.Path.States[state])>>i&1 != 0 {
-					violate(state, i18n.New("check.path.violates", "Statement", definition.Sentence))
+				if expander.Matches(p.Path.States[state])>>i&1 != 0 {
+					violate(state, i18n.New("check.path.violates", "Statement", definition.Statement))
 				}
 			}
-		case definition.Expectation != explore.Again || !explore.Breaks(p.Model, p.Path, i):
+		case definition.Expectation != explore.Eventually || !explore.Demonstrates(p.Model, p.Path, i):
 			continue
 		case p.Path.Loop > 0:
-			violate(len(p.Path.Steps), i18n.New("check.path.loops", "From", p.StepNumbers[p.Path.Loop-1]+1, "Statement", definition.Sentence))
+			violate(len(p.Path.Steps), i18n.New("check.path.loops", "From", p.StepNumbers[p.Path.Loop-1]+1, "Statement", definition.Statement))
 		default:
-			violate(len(p.Path.Steps), i18n.New("check.path.deadlocks", "Statement", definition.Sentence))
+			violate(len(p.Path.Steps), i18n.New("check.path.deadlocks", "Statement", definition.Statement))
 		}
 		if v.Property == property.Linearizable && v.Status == verdict.Violated {
 			result, _ := history.Check(context.Background(), p.History, history.KV(), history.Options{}) // A malformed history names no operation.

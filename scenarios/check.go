@@ -64,7 +64,7 @@ func (l *Lab) Check(ctx context.Context, scenario *Scenario, options CheckOption
 	if err != nil {
 		return nil, err
 	}
-	model, values, err := entry.Make(options.Settings)
+	model, values, err := entry.Build(options.Settings)
 	if err != nil {
 		return nil, err
 	}

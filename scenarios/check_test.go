@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
@@ -102,7 +103,7 @@ func TestCheckShowsTheStackOfAPanic(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		finding := result.Search.Findings[explore.PropertyNamed(result.Model, property.NoFailure)]
+		finding := result.Search.Findings[explore.PropertyIndex(result.Model, property.NoFailure)]
 		if finding.Path == nil {
 			t.Fatalf("from %s: the search does not find the panic", from)
 		}
@@ -116,15 +117,15 @@ func TestTemplateBoundsLetTimersFire(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	model, _, err := entries[slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == "skeleton" })].Make(nil)
+	model, _, err := entries[slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == "skeleton" })].Build(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := explore.Run(t.Context(), model, explore.Options{Stop: true})
+	result, err := explore.Run(t.Context(), model, explore.Options{StopAtViolation: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if result.Findings[explore.PropertyNamed(model, property.NoFailure)].Path == nil {
+	if result.Findings[explore.PropertyIndex(model, property.NoFailure)].Path == nil {
 		t.Error("the default check of the template misses a panic in its timer")
 	}
 }

@@ -99,7 +99,7 @@ func TestModelsRejectInvalidSettings(t *testing.T) {
 			continue
 		}
 		delete(wrong, worlds[i].Name)
-		_, _, err := worlds[i].Make(set)
+		_, _, err := worlds[i].Build(set)
 		if err == nil || strings.Count(err.Error(), worlds[i].Name+": ") != 1 {
 			t.Errorf("%s with %v: %v", worlds[i].Name, set, err)
 		}

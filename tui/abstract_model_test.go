@@ -9,14 +9,14 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/reference"
+	"quorumlab/checker/explore/tracefile"
 	"quorumlab/scenarios/stepper"
 )
 
 // brokenRegister is a counterexample for a register of which each server keeps its own copy.
-var brokenRegister = explore.Trace{
-	Check: explore.TraceVersion, Model: "register-single", Property: "linearizable", Steps: []string{
+var brokenRegister = tracefile.Trace{
+	Version: tracefile.Version, Model: "register-single", Property: "linearizable", Steps: []string{
 		"client 3 → server 1: Put(3, B)", "server 1 → client 3: PutOk(3)",
 		"client 3 → server 0: Get(6)", "server 0 → client 3: GetOk(6, nothing)",
 	},
@@ -30,7 +30,7 @@ func showModel(t *testing.T, width, height int) *screen {
 		if entry.Name != brokenRegister.Model {
 			continue
 		}
-		model, values, err := entry.Make(map[string]string{"servers": "2"})
+		model, values, err := entry.Build(map[string]string{"servers": "2"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -75,7 +75,7 @@ func TestModelWithoutNodes(t *testing.T) {
 	s.press("esc", "e", "1").overlay.(*prompt).input.SetValue(file)
 	s.press("enter").shows("Wrote ")
 	data, err := os.ReadFile(file)
-	if err != nil || !explore.IsTrace(string(data)) {
+	if err != nil || !tracefile.HasHeader(string(data)) {
 		t.Errorf("saved: %v", err)
 	}
 	if s.press("q"); s.exitText != "again check 2" {

@@ -1,6 +1,10 @@
 package explore
 
-import "slices"
+import (
+	"slices"
+
+	"quorumlab/checker/explore/internal/fingerprint"
+)
 
 // Batch collects the successors of states. An Expander fills it: Next returns space for
 // one, and Done adds it.
@@ -9,21 +13,21 @@ type Batch struct {
 	seed      uint64
 	canonical func(state []uint32)
 
-	words   []uint32 // the successors, one after the other
-	prints  []uint64 // their fingerprints
-	second  []uint64 // and 64 bits more, if wide
-	origins []uint64 // of each: the parent's place, and how many of its siblings came before it
-	parents []uint32 // of each: its parent's number in the block, if it matters
-	labels  []Label  // if they are kept
-	owners  []Owner  // likewise
-	served  []uint64 // likewise: the classes of what is owed that it serves
+	words   []uint32    // the successors, one after the other
+	prints  []uint64    // their fingerprints
+	second  []uint64    // and 64 bits more, if wide
+	origins []uint64    // of each: the parent's place, and how many of its siblings came before it
+	parents []uint32    // of each: its parent's number in the block, if it matters
+	labels  []Label     // if they are kept
+	owners  []footprint // likewise
+	served  []uint64    // likewise: the classes of what is owed that it serves
 
 	// For sleep sets: the actors to expand and those asleep in the parent; those asleep in
 	// each successor; and the actor of the next successor, and the actors it touches.
 	sleepy       bool
 	todo, asleep uint32
 	sleeps       []uint32
-	next         Owner
+	next         footprint
 	serves       uint64 // what the next one serves
 
 	wide, keepLabels bool
@@ -57,7 +61,7 @@ const batchFirst = 64
 // newBatch returns a batch for states of a width.
 func newBatch(width int, o *Options, canonical func([]uint32)) *Batch {
 	return &Batch{
-		width: width, seed: o.Seed, wide: o.Wide, canonical: canonical, next: nobodys, todo: allActors,
+		width: width, seed: o.Seed, wide: o.WideFingerprints, canonical: canonical, next: nobodys, todo: allActors,
 		words: make([]uint32, 0, batchFirst*width), prints: make([]uint64, 0, batchFirst),
 		origins: make([]uint64, 0, batchFirst), reducible: o.PartialOrder,
 	}
@@ -75,9 +79,9 @@ func (b *Batch) reset() {
 // from says whose successors come now.
 func (b *Batch) from(parent int) { b.parent, b.siblings = uint32(parent), 0 }
 
-// Next returns the room for one more successor. The caller sets every word of
+// Reserve returns the room for one more successor. The caller sets every word of
 // it and calls Done.
-func (b *Batch) Next() []uint32 {
+func (b *Batch) Reserve() []uint32 {
 	end := len(b.words) + b.width
 	if end > cap(b.words) {
 		grown := make([]uint32, len(b.words), max(end+end/2, batchFirst*b.width))
@@ -87,13 +91,13 @@ func (b *Batch) Next() []uint32 {
 	return b.words[end-b.width : end : end]
 }
 
-// Done adds the successor that was written into the room.
-func (b *Batch) Done(label Label) {
+// Add adds the successor that was written into the room.
+func (b *Batch) Add(label Label) {
 	room := b.words[len(b.words) : len(b.words)+b.width]
 	if b.canonical != nil {
 		b.canonical(room)
 	}
-	print := fingerprint(room, b.seed)
+	print := fingerprint.Hash(room, b.seed)
 	if print == 0 {
 		print = 1 // 0 marks an empty slot
 	}
@@ -106,7 +110,7 @@ func (b *Batch) Done(label Label) {
 		return
 	}
 	if b.wide {
-		b.second = append(b.second, secondPrint(room, b.seed))
+		b.second = append(b.second, fingerprint.SecondHash(room, b.seed))
 	}
 	if b.keepLabels {
 		b.labels, b.owners, b.served = append(b.labels, label), append(b.owners, owner), append(b.served, b.serves)
@@ -121,15 +125,6 @@ func (b *Batch) Done(label Label) {
 	b.siblings++
 	b.count++
 	b.kinds[label&0xff]++
-}
-
-// secondPrint returns 64 bits that are independent of the fingerprint.
-func secondPrint(state []uint32, seed uint64) uint64 {
-	h := seed ^ keyC
-	for _, word := range state {
-		h = mix(h*keyB + uint64(word) + keyA)
-	}
-	return h
 }
 
 // state returns the i'th successor.
@@ -173,8 +168,8 @@ func (b *Batch) initial(e Expander) {
 // Len returns the number of successors.
 func (b *Batch) Len() int { return b.count }
 
-// Changes reports whether any successor from this index on differs from the state.
-func (b *Batch) Changes(from int, state []uint32) bool {
+// HasChange reports whether any successor from this index on differs from the state.
+func (b *Batch) HasChange(from int, state []uint32) bool {
 	for i := from; i < b.count; i++ {
 		if !slices.Equal(b.state(i), state) {
 			return true
@@ -188,5 +183,5 @@ func (b *Batch) bytes() uint64 {
 		8*(cap(b.prints)+cap(b.origins)+cap(b.second)+cap(b.sorted)+cap(b.comes)+cap(b.labels)))
 }
 
-// Attributing reports whether calls to By matter.
-func (b *Batch) Attributing() bool { return b.attributing }
+// NeedsActors reports whether calls to By matter.
+func (b *Batch) NeedsActors() bool { return b.attributing }

@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -10,12 +9,14 @@ import (
 	"runtime"
 	"slices"
 	"time"
+
+	"quorumlab/checker/explore/intern"
 )
 
-// Checkpointing says when and where a search is saved, so that it can be resumed.
-type Checkpointing struct {
-	// Due is asked now and then.
-	Due func() bool
+// CheckpointOptions says when and where a search is saved, so that it can be resumed.
+type CheckpointOptions struct {
+	// IsDue is asked now and then.
+	IsDue func() bool
 	// Write keeps what write writes, whole or not at all.
 	Write func(write func(io.Writer) error) error
 	// Subject identifies what is explored: resuming a search requires the same subject.
@@ -36,9 +37,9 @@ func (s *search) header() []string {
 		"model: " + o.Checkpoint.Subject,
 		"symmetry: " + on[o.Symmetry],
 		"partial-order reduction: " + on[o.PartialOrder],
-		"partial-order reduction without sleep sets: " + on[o.Awake],
-		"partial-order reduction without persistent sets: " + on[o.Insistent],
-		"fingerprints of 128 bits: " + on[o.Wide],
+		"partial-order reduction without sleep sets: " + on[o.NoSleepSets],
+		"partial-order reduction without persistent sets: " + on[o.NoPersistentSets],
+		"fingerprints of 128 bits: " + on[o.WideFingerprints],
 		fmt.Sprint("the seed: ", o.Seed),
 		fmt.Sprint("the words of a state: ", s.width),
 	}
@@ -49,7 +50,7 @@ func (s *search) keepable() error {
 	if s.options.Audit {
 		return errors.New("explore: with an audit there are no checkpoints")
 	}
-	if _, ok := s.model.(Kept); !ok && s.model.Bytes() > 0 {
+	if _, ok := s.model.(intern.Archivable); !ok && s.model.Bytes() > 0 {
 		return errors.New("explore: this model cannot be kept in a file")
 	}
 	return nil
@@ -59,7 +60,7 @@ func (s *search) keepable() error {
 // are the rest of the level, or of the re-expansion; there are none between levels.
 func (s *search) checkpoint(rest []*block) {
 	c := s.options.Checkpoint
-	if c == nil || s.failed != nil || s.bound == Unbounded && !c.Due() {
+	if c == nil || s.failed != nil || s.bound == Unbounded && !c.IsDue() {
 		return
 	}
 	anew := s.anew
@@ -68,24 +69,18 @@ func (s *search) checkpoint(rest []*block) {
 		rest = nil
 	}
 	s.failed = c.Write(func(to io.Writer) error {
-		a := writeArchive(to)
-		a.bytes([]byte(checkpointBegins))
+		a := intern.NewArchiveWriter(to)
+		a.Bytes([]byte(checkpointBegins))
 		a.Value(new(s.header()))
 		s.keep(a, &rest, &anew)
-		if a.err == nil {
-			a.err = a.to.Flush()
-		}
-		if a.err == nil {
-			_, a.err = to.Write(a.sum.Sum(nil))
-		}
-		return a.err
+		return a.Finish()
 	})
 }
 
 // keep saves or restores the model and all known about it, including the rest of the level.
-func (s *search) keep(a *Archive, rest *[]*block, anew *anew) {
-	if kept, ok := s.model.(Kept); ok {
-		kept.Keep(a)
+func (s *search) keep(a *intern.Archive, rest *[]*block, anew *anew) {
+	if kept, ok := s.model.(intern.Archivable); ok {
+		kept.Archive(a)
 	}
 	elapsed, kinds := time.Since(s.started), s.kinds()
 	for _, value := range []any{
@@ -108,14 +103,14 @@ func (s *search) keep(a *Archive, rest *[]*block, anew *anew) {
 		a.Value(&s.lanes[i].blocks)
 		a.Value(&s.lanes[i].full)
 	}
-	if a.reads() {
+	if a.IsReading() {
 		s.started, s.kindsBefore = time.Now().Add(-elapsed), kinds
 	}
 }
 
-// Continue resumes a saved search on a newly built model. The options must have a
+// Resume resumes a saved search on a newly built model. The options must have a
 // Checkpoint that names the subject.
-func Continue(ctx context.Context, model Model, options Options, from io.Reader) (*Result, error) {
+func Resume(ctx context.Context, model Model, options Options, from io.Reader) (*Result, error) {
 	s, err := newSearch(model, options)
 	if err != nil {
 		return nil, err
@@ -129,15 +124,15 @@ func Continue(ctx context.Context, model Model, options Options, from io.Reader)
 }
 
 func (s *search) restore(from io.Reader) error {
-	a := readArchive(from)
+	a := intern.NewArchiveReader(from)
 	begins := make([]byte, len(checkpointBegins))
-	if a.bytes(begins); string(begins) != checkpointBegins {
+	if a.Bytes(begins); string(begins) != checkpointBegins {
 		return errors.New("it is no checkpoint")
 	}
 	var header []string
 	a.Value(&header)
 	for i, wanted := range s.header() {
-		if a.err != nil || i >= len(header) {
+		if a.Err() != nil || i >= len(header) {
 			return errors.New("its header cannot be read: it is damaged, or of another version")
 		}
 		if header[i] != wanted {
@@ -148,16 +143,8 @@ func (s *search) restore(from io.Reader) error {
 	for _, b := range s.level {
 		s.levelBytes += b.bytes()
 	}
-	sum := a.sum.Sum(nil)
-	found := make([]byte, len(sum))
-	if a.bytes(found); a.err == nil && !bytes.Equal(sum, found) {
-		a.err = errors.New("its checksum is wrong")
-	}
-	if _, err := a.from.ReadByte(); a.err == nil && err != io.EOF {
-		a.err = errors.New("there is something behind its end")
-	}
-	if a.err != nil {
-		return fmt.Errorf("it is damaged: %w", a.err)
+	if err := a.Finish(); err != nil {
+		return fmt.Errorf("it is damaged: %w", err)
 	}
 	return nil
 }

@@ -23,17 +23,17 @@ func TestContinue(t *testing.T) {
 		mysqlAB, "primarybackup nodes=2", "zab nodes=2 timers=2" + plain, "zab nodes=2 timers=1 crashes=0", "twopc nodes=2 crashes=1" + plain,
 		"paxos nodes=2 timers=1" + plain, "paxos nodes=2 crashes=0 drops=0", "paxos nodes=2 clients=1 crashes=0 start=leader changes=1 alpha=1 ticks=1 skew=2%", "quorumstore" + plain, "threepc nodes=2", "paxoscommit nodes=2 faults=0" + plain,
 	} {
-		for i, o := range []explore.Options{{}, {Wide: true, Seed: 3}, {PartialOrder: true}, {Symmetry: true}, {PartialOrder: true, Awake: true}} {
+		for i, o := range []explore.Options{{}, {WideFingerprints: true, Seed: 3}, {PartialOrder: true}, {Symmetry: true}, {PartialOrder: true, NoSleepSets: true}} {
 			m := makeModel(t, told)
-			_, divided := m.Expander().(explore.Divided)
+			_, divided := m.Expander().(explore.Reducible)
 			_, symmetric := m.Expander().(explore.Symmetric)
 			if o.PartialOrder && !divided || o.Symmetry && !symmetric || i >= effort.Of(1, 5, 5) || i > 0 && i != 1+at%4 && !effort.Long() {
 				continue
 			}
 			whole, kept := keptSearches(t, told, o)
 			for i, at := range kept {
-				o.Workers, o.Checkpoint = 1+i%2, &explore.Checkpointing{Subject: told, Due: never}
-				r, err := explore.Continue(context.Background(), makeModel(t, told), o, bytes.NewReader(at))
+				o.Workers, o.Checkpoint = 1+i%2, &explore.CheckpointOptions{Subject: told, IsDue: never}
+				r, err := explore.Resume(context.Background(), makeModel(t, told), o, bytes.NewReader(at))
 				if err != nil {
 					t.Fatalf("%s, %+v: %v", told, o, err)
 				}
@@ -53,9 +53,9 @@ func never() bool { return false }
 func keptSearches(t *testing.T, told string, o explore.Options) (whole *explore.Result, kept [][]byte) {
 	t.Helper()
 	last, asked := -1, -1
-	o.Checkpoint = &explore.Checkpointing{Subject: told, Due: func() bool { last++; return false }}
+	o.Checkpoint = &explore.CheckpointOptions{Subject: told, IsDue: func() bool { last++; return false }}
 	whole = run(t, makeModel(t, told), o)
-	o.Checkpoint.Due = func() bool { asked++; return asked == 0 || asked == last/2 || asked == last }
+	o.Checkpoint.IsDue = func() bool { asked++; return asked == 0 || asked == last/2 || asked == last }
 	o.Checkpoint.Write = func(write func(io.Writer) error) error {
 		var b bytes.Buffer
 		err := write(&b)
@@ -73,14 +73,14 @@ func TestContinueStopped(t *testing.T) {
 	const told = "register-single servers=2"
 	whole := run(t, makeModel(t, told), explore.Options{})
 	var kept bytes.Buffer
-	stopped := run(t, makeModel(t, told), explore.Options{Stop: true, Checkpoint: &explore.Checkpointing{
-		Subject: told, Due: never, Write: func(write func(io.Writer) error) error { return write(&kept) },
+	stopped := run(t, makeModel(t, told), explore.Options{StopAtViolation: true, Checkpoint: &explore.CheckpointOptions{
+		Subject: told, IsDue: never, Write: func(write func(io.Writer) error) error { return write(&kept) },
 	}})
-	if stopped.Bound != explore.Stopped {
+	if stopped.Bound != explore.StoppedAtViolation {
 		t.Fatalf("the search ended by %q", stopped.Bound)
 	}
-	o := explore.Options{Workers: 1, Checkpoint: &explore.Checkpointing{Subject: told, Due: never}}
-	r, err := explore.Continue(t.Context(), makeModel(t, told), o, &kept)
+	o := explore.Options{Workers: 1, Checkpoint: &explore.CheckpointOptions{Subject: told, IsDue: never}}
+	r, err := explore.Resume(t.Context(), makeModel(t, told), o, &kept)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,8 +120,8 @@ func TestContinueRefuses(t *testing.T) {
 		{"too long", told, explore.Options{}, append(slices.Clone(kept), 0), "something behind its end"},
 	} {
 		o := test.options
-		o.Workers, o.Checkpoint = 1, &explore.Checkpointing{Subject: test.subject, Due: never}
-		_, err := explore.Continue(context.Background(), makeModel(t, told), o, bytes.NewReader(test.kept))
+		o.Workers, o.Checkpoint = 1, &explore.CheckpointOptions{Subject: test.subject, IsDue: never}
+		_, err := explore.Resume(context.Background(), makeModel(t, told), o, bytes.NewReader(test.kept))
 		if err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: %v, want %q", test.name, err, test.want)
 		}

@@ -3,6 +3,8 @@ package explore
 import (
 	"runtime"
 	"sync/atomic"
+
+	"quorumlab/checker/explore/intern"
 )
 
 // crew holds the goroutines that work for a search, besides the caller. Between two pieces
@@ -24,7 +26,7 @@ type crew struct {
 // its core's cache.
 type share struct {
 	begun atomic.Int64
-	_     Apart
+	_     intern.CacheLinePad
 }
 
 // helper is one of the goroutines.

@@ -28,19 +28,19 @@ func RunDepthFirst(ctx context.Context, model Model, options Options) (*Result, 
 	s.depth = d.deepest
 	result := s.result()
 	for _, f := range d.frames {
-		for kind := range result.Kinds {
-			result.Kinds[kind] += f.batch.kinds[kind]
+		for kind := range result.StepsByKind {
+			result.StepsByKind[kind] += f.batch.kinds[kind]
 		}
 	}
 	for i := range result.Findings {
 		if path := d.found[i]; path != nil {
 			f := &result.Findings[i]
-			f.Path, f.Verdict = path, f.Property.hit()
+			f.Path, f.Verdict = path, f.Property.Expectation.StatusOnMatch()
 		}
 	}
 	result.Distinct, result.Bytes, result.Frontier = d.distinct, s.bytesMax, d.waiting()
 	result.judgeLast(ctx, model, &options)
-	result.CollisionBound = collisionBound(d.distinct, options.Wide, s.width)
+	result.CollisionBound = collisionBound(d.distinct, options.WideFingerprints, s.width)
 	err = result.judgeEndings(ctx, model, &options)
 	result.Elapsed = time.Since(started)
 	return result, err
@@ -85,7 +85,7 @@ func (d *depthFirst) descend(ctx context.Context) {
 		d.distinct++
 		d.deepest = max(d.deepest, d.depth)
 		d.visit(top.batch.state(at))
-		if step%pace == 1 || d.options.StatesMax > 0 && d.distinct >= d.options.StatesMax {
+		if step%pace == 1 || d.options.MaxStates > 0 && d.distinct >= d.options.MaxStates {
 			d.look(ctx)
 		}
 	}
@@ -106,15 +106,15 @@ func (d *depthFirst) open() *frame {
 // visit judges a state and goes on to its successors.
 func (d *depthFirst) visit(state []uint32) {
 	for i := range d.found {
-		if d.found[i] == nil && d.wanted>>i&1 != 0 && d.expander.Hits(state)>>i&1 != 0 {
+		if d.found[i] == nil && d.wanted>>i&1 != 0 && d.expander.Matches(state)>>i&1 != 0 {
 			d.found[i] = d.way()
 			d.wanted &^= 1 << i
-			if d.options.Stop && d.model.Properties()[i].Expectation == Never {
-				d.bound = Stopped
+			if d.options.StopAtViolation && d.model.Properties()[i].Expectation == Always {
+				d.bound = StoppedAtViolation
 			}
 		}
 	}
-	if d.options.DepthMax > 0 && d.depth >= d.options.DepthMax {
+	if d.options.MaxDepth > 0 && d.depth >= d.options.MaxDepth {
 		d.cut++
 		return
 	}

@@ -34,7 +34,7 @@
 //
 // # Partial-order reduction
 //
-// In a [Divided] model, in which each step belongs to an actor, the search can leave out
+// In a [Reducible] model, in which each step belongs to an actor, the search can leave out
 // orders of steps that make no difference: in a state it explores only what is pending at
 // one actor, if no other can put anything new before it or make a step that this depends
 // on before the actor itself acts. Whether others can is determined by following them for
@@ -45,7 +45,7 @@
 // of the whole search; the runs shown need not be the shortest.
 //
 // Besides these persistent sets it keeps sleep sets with the states, if the model says
-// whose each step is and whom it affects ([Batch.By]): steps of an actor that have been
+// whose each step is and whom it affects ([Batch.SetActor]): steps of an actor that have been
 // explored are not explored again after steps of others that do not affect it. They save
 // steps, and together with persistent sets states as well.
 //
@@ -56,7 +56,7 @@
 // # Checkpoints
 //
 // A search can be saved to a file between two rounds, including everything that words
-// refer to if the model is [Kept], and continued by [Continue]: counts, verdicts and runs
+// refer to if the model is [Archivable], and continued by [Resume]: counts, verdicts and runs
 // are those of an uninterrupted search. The file has a version and a checksum and says
 // what it belongs to; anything else is refused.
 //
@@ -64,7 +64,7 @@
 //
 // A property that is expected eventually, again and again, is judged after the search. It is
 // violated if a state without it is final, or if there is a cycle of such states that is fair
-// to everything that the model declares owed ([Owing]). The cycle is shown as a run with a
+// to everything that the model declares owed ([Fair]). The cycle is shown as a run with a
 // loop. The states are kept whole for this, which takes more memory than the search.
 //
 // The models of other checkers, whose counts are known, are in reference.

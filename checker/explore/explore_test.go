@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 )
 
 // clocks is a model of some clocks, each of which can be advanced by one up to
@@ -16,12 +17,12 @@ import (
 // interchanged.
 type clocks struct{ n, limit int }
 
-func (m clocks) Width() int             { return m.n }
-func (m clocks) Expander() Expander     { return m }
-func (m clocks) Kinds() []string        { return []string{"tick", "never"} }
-func (m clocks) Bytes() uint64          { return 0 }
-func (m clocks) Actor(l Label) int      { return int(l >> 8) }
-func (m clocks) Explain(l Label) string { return fmt.Sprintf("tick %d", l>>8) }
+func (m clocks) Width() int                        { return m.n }
+func (m clocks) Expander() Expander                { return m }
+func (m clocks) Kinds() []string                   { return []string{"tick", "never"} }
+func (m clocks) Bytes() uint64                     { return 0 }
+func (m clocks) Actor(l Label) int                 { return int(l >> 8) }
+func (m clocks) DescribeStep(l Label) i18n.Message { return i18n.Plain(fmt.Sprintf("tick %d", l>>8)) }
 func (m clocks) Properties() []Property {
 	return []Property{
 		{Name: "sum below half"},
@@ -31,7 +32,7 @@ func (m clocks) Properties() []Property {
 	}
 }
 
-func (m clocks) Hits(state []uint32) uint64 {
+func (m clocks) Matches(state []uint32) uint64 {
 	sum, hits := 0, uint64(0)
 	for _, c := range state {
 		sum += int(c)
@@ -49,17 +50,17 @@ func (m clocks) Hits(state []uint32) uint64 {
 }
 
 func (m clocks) Initial(b *Batch) {
-	clear(b.Next())
-	b.Done(0)
+	clear(b.Reserve())
+	b.Add(0)
 }
 
 func (m clocks) Expand(state []uint32, b *Batch) {
 	for i, c := range state {
 		if int(c) < m.limit {
-			room := b.Next()
+			room := b.Reserve()
 			copy(room, state)
 			room[i]++
-			b.Done(Label(i) << 8)
+			b.Add(Label(i) << 8)
 		}
 	}
 }
@@ -80,10 +81,10 @@ func explored(t *testing.T, m Model, o Options) *Result {
 func TestRun(t *testing.T) {
 	m := clocks{n: 4, limit: 8}
 	for _, o := range []Options{
-		{Workers: 1}, {Workers: 2}, {Workers: 3}, {Workers: 2, Wide: true}, {Workers: 1, Audit: true}, {Workers: 2, Seed: 7},
+		{Workers: 1}, {Workers: 2}, {Workers: 3}, {Workers: 2, WideFingerprints: true}, {Workers: 1, Audit: true}, {Workers: 2, Seed: 7},
 	} {
 		r := explored(t, m, o)
-		if r.Distinct != 6561 || r.Generated != 1+4*8*729 || r.Depth != 33 || r.Terminal != 1 || !r.Complete() {
+		if r.Distinct != 6561 || r.Generated != 1+4*8*729 || r.Depth != 33 || r.Terminal != 1 || !r.IsComplete() {
 			t.Errorf("%+v: %d / %d / %d, %d without a successor, %v", o, r.Distinct, r.Generated, r.Depth, r.Terminal, r.Bound)
 		}
 		checkVerdicts(t, r)
@@ -93,8 +94,8 @@ func TestRun(t *testing.T) {
 		if r.CollisionBound <= 0 || r.CollisionBound > 1e-9 {
 			t.Errorf("%+v: collision bound %g", o, r.CollisionBound)
 		}
-		if r.Kinds[0] != r.Generated-1 || r.Kinds[1] != 0 {
-			t.Errorf("%+v: steps of kinds %d", o, r.Kinds)
+		if r.StepsByKind[0] != r.Generated-1 || r.StepsByKind[1] != 0 {
+			t.Errorf("%+v: steps of kinds %d", o, r.StepsByKind)
 		}
 	}
 }
@@ -146,7 +147,7 @@ func TestSymmetry(t *testing.T) {
 			checkPath(t, m, f.Path)
 		}
 	}
-	if _, err := Run(context.Background(), struct{ lopsided }{}, Options{Workers: 1, Symmetry: true}); err != ErrAsymmetric {
+	if _, err := Run(context.Background(), struct{ lopsided }{}, Options{Workers: 1, Symmetry: true}); err != ErrNotSymmetric {
 		t.Errorf("symmetry of a model without: %v", err)
 	}
 }
@@ -181,10 +182,10 @@ func TestBounds(t *testing.T) {
 		least   uint64 // distinct states
 		most    uint64
 	}{
-		{context.Background(), Options{Workers: 1, StatesMax: 10_000}, StatesBound, 10_000, 14_000},
-		{context.Background(), Options{Workers: 2, DepthMax: 3}, DepthBound, 1 + 6 + 21, 1 + 6 + 21},
-		{context.Background(), Options{Workers: 2, MemoryMax: 1 << 20}, MemoryBound, 1000, 100_000},
-		{context.Background(), Options{Workers: 1, Stop: true}, Stopped, 100_000, 531_440},
+		{context.Background(), Options{Workers: 1, MaxStates: 10_000}, StatesBound, 10_000, 14_000},
+		{context.Background(), Options{Workers: 2, MaxDepth: 3}, DepthBound, 1 + 6 + 21, 1 + 6 + 21},
+		{context.Background(), Options{Workers: 2, MaxMemory: 1 << 20}, MemoryBound, 1000, 100_000},
+		{context.Background(), Options{Workers: 1, StopAtViolation: true}, StoppedAtViolation, 100_000, 531_440},
 		{ended, Options{Workers: 1}, Interrupted, 1, 1},
 	} {
 		r, err := Run(test.ctx, m, test.options)
@@ -195,7 +196,7 @@ func TestBounds(t *testing.T) {
 			t.Errorf("%+v: bound %q, %d distinct, %d to expand", test.options, r.Bound, r.Distinct, r.Frontier)
 		}
 		for i, want := range []verdict.Status{verdict.Unknown, verdict.Unknown, verdict.Unknown, verdict.Unknown} {
-			if test.bound == Stopped && i == 0 {
+			if test.bound == StoppedAtViolation && i == 0 {
 				want = verdict.Violated
 			}
 			if r.Findings[i].Verdict != want {
@@ -222,15 +223,15 @@ func TestAudit(t *testing.T) {
 // are runs.
 func TestDepthFirst(t *testing.T) {
 	m := clocks{n: 4, limit: 8}
-	for _, o := range []Options{{}, {Wide: true}, {Symmetry: true}} {
+	for _, o := range []Options{{}, {WideFingerprints: true}, {Symmetry: true}} {
 		r, err := RunDepthFirst(context.Background(), m, o)
 		if err != nil {
 			t.Fatal(err)
 		}
 		o.Workers = 1
 		broad := explored(t, m, o)
-		if r.Distinct != broad.Distinct || r.Generated != broad.Generated || r.Terminal != broad.Terminal || !r.Complete() ||
-			r.Kinds[0] != r.Generated-1 || r.Depth != 33 || r.Bytes == 0 {
+		if r.Distinct != broad.Distinct || r.Generated != broad.Generated || r.Terminal != broad.Terminal || !r.IsComplete() ||
+			r.StepsByKind[0] != r.Generated-1 || r.Depth != 33 || r.Bytes == 0 {
 			t.Errorf("%+v: depth first %+v, breadth first %+v", o, r, broad)
 		}
 		for i, f := range r.Findings {
@@ -247,10 +248,10 @@ func TestDepthFirst(t *testing.T) {
 		options Options
 		bound   Bound
 	}{
-		{context.Background(), Options{StatesMax: 100}, StatesBound},
-		{context.Background(), Options{DepthMax: 5}, DepthBound},
-		{context.Background(), Options{MemoryMax: 1}, MemoryBound},
-		{context.Background(), Options{Stop: true}, Stopped},
+		{context.Background(), Options{MaxStates: 100}, StatesBound},
+		{context.Background(), Options{MaxDepth: 5}, DepthBound},
+		{context.Background(), Options{MaxMemory: 1}, MemoryBound},
+		{context.Background(), Options{StopAtViolation: true}, StoppedAtViolation},
 		{ended, Options{}, Interrupted},
 	} {
 		r, err := RunDepthFirst(test.ctx, m, test.options)
@@ -272,36 +273,5 @@ func TestOrigins(t *testing.T) {
 	}
 	if _, turn, inner := parent(noOrigin | 3); inner || turn != 3 {
 		t.Errorf("an initial state has turn %d, inner %t", turn, inner)
-	}
-}
-
-func TestMemo(t *testing.T) {
-	var m Memo
-	if _, ok := m.Get(0, 0); ok {
-		t.Error("an empty memo knows something")
-	}
-	const n = 3000
-	for i := range uint32(n) {
-		m.Put(i, i/2, 7*i)
-		m.Put(i, i/2, 7*i)
-	}
-	for i := range uint32(n) {
-		if got, ok := m.Get(i, i/2); !ok || got != 7*i {
-			t.Fatalf("%d is remembered as %d, %t", i, got, ok)
-		}
-		if _, ok := m.Get(i, i/2+1); ok {
-			t.Fatalf("%d is remembered for what it was not", i)
-		}
-	}
-	for i := range uint32(n) { // many for one first number, and none for it before
-		if _, ok := m.Get(n, i); ok {
-			t.Fatalf("%d is remembered before it is put", i)
-		}
-		m.Put(n, i, 5*i)
-	}
-	for i := range uint32(n) {
-		if got, ok := m.Get(n, i); !ok || got != 5*i {
-			t.Fatalf("%d is remembered as %d, %t", i, got, ok)
-		}
 	}
 }

@@ -1,5 +1,7 @@
 package explore
 
+import "quorumlab/checker/explore/intern"
+
 // block is a run of states of one level that are yet to be expanded.
 type block struct {
 	words  []uint32
@@ -19,7 +21,7 @@ type lane struct {
 	blocks []*block
 	spare  []*block // that have been expanded
 	full   uint64   // bytes of all blocks but the last
-	_      Apart
+	_      intern.CacheLinePad
 }
 
 // at returns the n'th block, or nil.

@@ -11,8 +11,11 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/explain"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/explore/reference"
+	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 )
@@ -21,7 +24,7 @@ import (
 // up to a million states looked at.
 var gatesMax = flag.Uint64("gates", 2000, "most distinct states of a model that the soundness gates look at")
 
-var worlds = sync.OnceValues(func() ([]explore.Entry, error) {
+var worlds = sync.OnceValues(func() ([]modeldef.Definition, error) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
 		return nil, err
@@ -86,7 +89,7 @@ const plain = " start=boot disks=any hints=any calls=any effectless=delivered as
 // clients see depends on who was asked first.
 const mysqlAB = "primarybackup nodes=2 clients=2 operations=2 reads=local replication=async" + plain
 
-func entries(t *testing.T) []explore.Entry {
+func entries(t *testing.T) []modeldef.Definition {
 	t.Helper()
 	all, err := worlds()
 	if err != nil {
@@ -100,7 +103,7 @@ func makeModel(t *testing.T, told string) explore.Model {
 	t.Helper()
 	fields := strings.Fields(told)
 	all := entries(t)
-	at := slices.IndexFunc(all, func(e explore.Entry) bool { return e.Name == fields[0] })
+	at := slices.IndexFunc(all, func(e modeldef.Definition) bool { return e.Name == fields[0] })
 	if at < 0 {
 		t.Fatalf("no model %s", fields[0])
 	}
@@ -111,7 +114,7 @@ func makeModel(t *testing.T, told string) explore.Model {
 			set[name] = value
 		}
 	}
-	model, _, err := all[at].Make(set)
+	model, _, err := all[at].Build(set)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -142,7 +145,7 @@ func eachGated(t *testing.T, look func(t *testing.T, told string, m explore.Mode
 	for _, told := range gated() {
 		t.Run(strings.ReplaceAll(strings.Replace(told, plain, " plain", 1), " ", ","), func(t *testing.T) {
 			m := makeModel(t, told)
-			if r := run(t, m, explore.Options{StatesMax: *gatesMax}); !r.Complete() {
+			if r := run(t, m, explore.Options{MaxStates: *gatesMax}); !r.IsComplete() {
 				t.Skipf("more than %d states", *gatesMax)
 			}
 			look(t, told, m)
@@ -157,15 +160,15 @@ func TestGateReductions(t *testing.T) {
 	eachGated(t, func(t *testing.T, told string, m explore.Model) {
 		parts := map[string]bool{}
 		whole := run(t, m, explore.Options{Audit: true, Visit: local(m, parts)})
-		if again := run(t, m, explore.Options{Workers: 2, Wide: true, Seed: 1}); counts(again) != counts(whole) {
+		if again := run(t, m, explore.Options{Workers: 2, WideFingerprints: true, Seed: 1}); counts(again) != counts(whole) {
 			t.Errorf("two workers count %s, one %s", counts(again), counts(whole))
 		}
-		_, divided := m.Expander().(explore.Divided)
+		_, divided := m.Expander().(explore.Reducible)
 		_, symmetric := m.Expander().(explore.Symmetric)
 		for name, o := range map[string]explore.Options{
 			"both":       {PartialOrder: true},
-			"persistent": {PartialOrder: true, Awake: true},
-			"sleep":      {PartialOrder: true, Insistent: true},
+			"persistent": {PartialOrder: true, NoSleepSets: true},
+			"sleep":      {PartialOrder: true, NoPersistentSets: true},
 			"symmetry":   {Symmetry: true},
 			"all":        {PartialOrder: true, Symmetry: true},
 		} {
@@ -175,7 +178,7 @@ func TestGateReductions(t *testing.T) {
 			reached := map[string]bool{}
 			o.Visit = local(m, reached)
 			less := run(t, m, o)
-			if verdicts(less) != verdicts(whole) || less.Distinct > whole.Distinct || !less.Complete() {
+			if verdicts(less) != verdicts(whole) || less.Distinct > whole.Distinct || !less.IsComplete() {
 				t.Errorf("%s: %s, without: %s", name, verdicts(less), verdicts(whole))
 			}
 			if !o.Symmetry && (!maps.Equal(parts, reached) || less.Terminal != whole.Terminal) {
@@ -195,7 +198,7 @@ func TestGateReductions(t *testing.T) {
 }
 
 func counts(r *explore.Result) string {
-	return fmt.Sprint(r.Distinct, "/", r.Generated, "/", r.Depth, " final ", r.Terminal, " ", r.Kinds)
+	return fmt.Sprint(r.Distinct, "/", r.Generated, "/", r.Depth, " final ", r.Terminal, " ", r.StepsByKind)
 }
 
 func verdicts(r *explore.Result) string {
@@ -213,12 +216,12 @@ func checkRun(t *testing.T, m explore.Model, f explore.Finding) {
 	if f.Path == nil {
 		return
 	}
-	path, err := explore.Retrace(m, explore.NewTrace("", m, nil, "", f.Property.Name, f.Path))
+	path, err := tracefile.Replay(m, tracefile.New("", m, nil, "", f.Property.Name, f.Path))
 	if err != nil {
 		t.Errorf("%s: %v", f.Property.Name, err)
 		return
 	}
-	if !explore.Breaks(m, path, explore.PropertyNamed(m, f.Property.Name)) {
+	if !explore.Demonstrates(m, path, explore.PropertyIndex(m, f.Property.Name)) {
 		t.Errorf("%s: the run made again does not hit it", f.Property.Name)
 	}
 	if w, ok := m.(*nodes.Model); ok {
@@ -230,9 +233,9 @@ func checkRun(t *testing.T, m explore.Model, f explore.Finding) {
 
 // local returns what takes down the local states and histories that are visited.
 func local(m explore.Model, parts map[string]bool) func([]uint32) {
-	if m, ok := m.(explore.Abstract); ok {
+	if m, ok := m.(explain.StateDescriber); ok {
 		return func(state []uint32) {
-			for _, line := range m.Describe(state) {
+			for _, line := range m.DescribeState(state) {
 				if !strings.HasPrefix(line, "under way") && !strings.HasPrefix(line, "msgs") {
 					parts[line] = true
 				}
@@ -240,7 +243,7 @@ func local(m explore.Model, parts map[string]bool) func([]uint32) {
 		}
 	}
 	// A word a node, a pair of nodes, a client, and the history; two more.
-	actors := m.Expander().(explore.Divided).Actors()
+	actors := m.Expander().(explore.Reducible).ActorCount()
 	nodes, pairs := 1, m.Width()-3-actors
 	for nodes*(nodes-1)/2 < pairs {
 		nodes++
@@ -273,17 +276,17 @@ type orderedExpander struct {
 // orderedDivided is one whose steps are divided.
 type orderedDivided struct {
 	orderedExpander
-	explore.Divided
+	explore.Reducible
 }
 
-func (m ordered) Untested(property string) bool {
-	testing, tells := m.Model.(explore.Testing)
-	return tells && testing.Untested(property)
+func (m ordered) IsVacuous(property string) bool {
+	testing, tells := m.Model.(explore.VacuityReporter)
+	return tells && testing.IsVacuous(property)
 }
 
 func (m ordered) Expander() explore.Expander {
 	x := orderedExpander{m.Model.Expander(), explore.NewStepper(m.Model), m.order}
-	if divided, ok := x.Expander.(explore.Divided); ok {
+	if divided, ok := x.Expander.(explore.Reducible); ok {
 		return orderedDivided{x, divided}
 	}
 	return x
@@ -292,27 +295,27 @@ func (m ordered) Expander() explore.Expander {
 func (x orderedDivided) Initial(b *explore.Batch)                { x.orderedExpander.Initial(b) }
 func (x orderedDivided) Expand(state []uint32, b *explore.Batch) { x.orderedExpander.Expand(state, b) }
 
-func (x orderedDivided) Hits(state []uint32) uint64 { return x.orderedExpander.Hits(state) }
+func (x orderedDivided) Matches(state []uint32) uint64 { return x.orderedExpander.Matches(state) }
 
-func (x orderedDivided) Pending(state []uint32, actor int, b *explore.Batch) bool {
-	states, labels, ok := x.stepper.Pending(state, actor)
+func (x orderedDivided) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
+	states, labels, ok := x.stepper.ActorSuccessors(state, actor)
 	x.emit(states, labels, b)
 	return ok
 }
 
 func (x orderedExpander) Expand(state []uint32, b *explore.Batch) {
-	states, labels := x.stepper.Next(state)
+	states, labels := x.stepper.Successors(state)
 	x.emit(states, labels, b)
 }
 
 func (x orderedExpander) emit(states [][]uint32, labels []explore.Label, b *explore.Batch) {
 	owners := x.stepper.Owners()
 	for _, i := range x.order(len(states)) {
-		copy(b.Next(), states[i])
+		copy(b.Reserve(), states[i])
 		if !owners[i].Nobodys() {
-			b.By(owners[i].Actor, owners[i].Touched)
+			b.SetActor(owners[i].Actor, owners[i].Touched)
 		}
-		b.Done(labels[i])
+		b.Add(labels[i])
 	}
 }
 
@@ -351,9 +354,9 @@ func TestGateOrders(t *testing.T) {
 
 // reducible reports whether partial-order reduction does anything in a model.
 func reducible(m explore.Model) bool {
-	_, divided := m.Expander().(explore.Divided)
-	inseparable, may := m.(explore.Inseparable)
-	return divided && (!may || inseparable.Inseparable() == "")
+	_, divided := m.Expander().(explore.Reducible)
+	inseparable, may := m.(explore.Irreducible)
+	return divided && (!may || inseparable.WhyIrreducible().IsZero())
 }
 
 // TestGateDiamonds: two steps of which neither touches the other's actor can be
@@ -364,11 +367,11 @@ func TestGateDiamonds(t *testing.T) {
 			t.Skip("its steps are not divided")
 		}
 		s, diamonds, seen := explore.NewStepper(m), 0, 0
-		run(t, m, explore.Options{StatesMax: 20_000, Visit: func(state []uint32) {
+		run(t, m, explore.Options{MaxStates: 20_000, Visit: func(state []uint32) {
 			if seen++; seen > 20_000 {
 				return
 			}
-			states, labels := s.Next(state)
+			states, labels := s.Successors(state)
 			owners := s.Owners()
 			for i := range states {
 				for j := range i {
@@ -379,7 +382,7 @@ func TestGateDiamonds(t *testing.T) {
 					diamonds++
 					ab, ba := after(s, states[i], labels[j]), after(s, states[j], labels[i])
 					if ab == nil || !slices.Equal(ab, ba) {
-						t.Fatalf("%s and %s do not commute: %v, %v", m.Explain(labels[i]), m.Explain(labels[j]), ab, ba)
+						t.Fatalf("%s and %s do not commute: %v, %v", m.DescribeStep(labels[i]), m.DescribeStep(labels[j]), ab, ba)
 					}
 				}
 			}
@@ -390,7 +393,7 @@ func TestGateDiamonds(t *testing.T) {
 
 // after returns the state after a step, nil if it cannot be made.
 func after(s *explore.Stepper, state []uint32, label explore.Label) []uint32 {
-	states, labels := s.Next(state)
+	states, labels := s.Successors(state)
 	at := slices.Index(labels, label)
 	if at < 0 {
 		return nil
@@ -403,7 +406,7 @@ func after(s *explore.Stepper, state []uint32, label explore.Label) []uint32 {
 // places: then it does not matter which of two operations was over first.
 func TestMySQLAB(t *testing.T) {
 	for _, o := range []explore.Options{
-		{}, {PartialOrder: true}, {PartialOrder: true, Awake: true}, {PartialOrder: true, Insistent: true},
+		{}, {PartialOrder: true}, {PartialOrder: true, NoSleepSets: true}, {PartialOrder: true, NoPersistentSets: true},
 	} {
 		for o.Workers = 1; o.Workers <= 2; o.Workers++ {
 			m := makeModel(t, mysqlAB)
@@ -415,7 +418,7 @@ func TestMySQLAB(t *testing.T) {
 		}
 	}
 	m := forgetful{makeModel(t, mysqlAB)}
-	if f := linearizable(run(t, m, explore.Options{PartialOrder: true, Awake: true})); f.Verdict != verdict.Holds {
+	if f := linearizable(run(t, m, explore.Options{PartialOrder: true, NoSleepSets: true})); f.Verdict != verdict.Holds {
 		t.Errorf("with dependence at one place alone: linearizable %s; the trap is none", f.Verdict)
 	}
 }
@@ -429,15 +432,15 @@ func linearizable(r *explore.Result) explore.Finding {
 // other.
 type forgetful struct{ explore.Model }
 
-type forgetfulExpander struct{ explore.Divided }
+type forgetfulExpander struct{ explore.Reducible }
 
 const placesMask = 3 // the nodes
 
 func (m forgetful) Expander() explore.Expander {
-	return forgetfulExpander{m.Model.Expander().(explore.Divided)}
+	return forgetfulExpander{m.Model.Expander().(explore.Reducible)}
 }
 
-// Meanwhile implements explore.Divided.
-func (x forgetfulExpander) Meanwhile(state []uint32, actor int, b *explore.Batch) bool {
-	return placesMask>>actor&1 != 0 && x.Divided.Meanwhile(state, actor, b)
+// ExpandOthers implements explore.Reducible.
+func (x forgetfulExpander) ExpandOthers(state []uint32, actor int, b *explore.Batch) bool {
+	return placesMask>>actor&1 != 0 && x.Reducible.ExpandOthers(state, actor, b)
 }

@@ -5,13 +5,14 @@ import (
 	"math"
 	"slices"
 
+	"quorumlab/checker/explore/internal/fingerprint"
 	"quorumlab/checker/verdict"
 )
 
 // graph holds whole states, and the steps between those that lack a property.
 type graph struct {
 	stepper  *Stepper
-	owing    Owing // nil if the model tells nothing
+	owing    Fair // nil if the model tells nothing
 	property int
 	width    int
 
@@ -47,7 +48,7 @@ func newGraph(m Model) *graph {
 func comesEventually(ctx context.Context, m Model, property int, o *Options) (verdict.Status, *Path, Bound) {
 	g := newGraph(m)
 	g.property = property
-	g.owing, _ = g.stepper.expander.(Owing)
+	g.owing, _ = g.stepper.expander.(Fair)
 	if bound := g.explore(ctx, o, m); bound != Unbounded && g.final < 0 {
 		return verdict.Unknown, nil, bound
 	}
@@ -60,7 +61,9 @@ func comesEventually(ctx context.Context, m Model, property int, o *Options) (ve
 	return verdict.Holds, nil, Unbounded
 }
 
-func (g *graph) hits(state []uint32) bool { return g.stepper.expander.Hits(state)>>g.property&1 != 0 }
+func (g *graph) hits(state []uint32) bool {
+	return g.stepper.expander.Matches(state)>>g.property&1 != 0
+}
 
 // explore visits the states breadth first, up to the first final one.
 func (g *graph) explore(ctx context.Context, o *Options, m Model) Bound {
@@ -69,9 +72,9 @@ func (g *graph) explore(ctx context.Context, o *Options, m Model) Bound {
 		switch {
 		case at%pace == 0 && ctx.Err() != nil:
 			return Interrupted
-		case o.StatesMax > 0 && uint64(at) >= o.StatesMax:
+		case o.MaxStates > 0 && uint64(at) >= o.MaxStates:
 			return StatesBound
-		case o.MemoryMax > 0 && g.bytes()+m.Bytes() > o.MemoryMax || uint64(g.count()) >= math.MaxUint32 || uint64(len(g.steps)) >= math.MaxUint32:
+		case o.MaxMemory > 0 && g.bytes()+m.Bytes() > o.MaxMemory || uint64(g.count()) >= math.MaxUint32 || uint64(len(g.steps)) >= math.MaxUint32:
 			return MemoryBound
 		}
 		if g.expand(at) {
@@ -89,9 +92,9 @@ func (g *graph) expand(at uint32) (final bool) {
 	here := g.state(at)
 	without := !g.hits(here)
 	g.starts = append(g.starts, uint32(len(g.steps)))
-	next, labels := g.stepper.Next(here)
+	next, labels := g.stepper.Successors(here)
 	if g.owing != nil {
-		g.owed[at] = g.owing.Owes(here)
+		g.owed[at] = g.owing.Obligations(here)
 	}
 	for i, state := range next {
 		to := g.number(state, at, labels[i])
@@ -116,7 +119,7 @@ func (g *graph) bytes() uint64 {
 
 // number returns the number of a state, a new one if it is new.
 func (g *graph) number(state []uint32, parent uint32, label Label) uint32 {
-	slot, fresh := g.known.insert(max(fingerprint(state, 0), 1), secondPrint(state, 0))
+	slot, fresh := g.known.insert(max(fingerprint.Hash(state, 0), 1), fingerprint.SecondHash(state, 0))
 	number := in(g.known.number, slot)
 	if fresh {
 		*number = uint64(g.count())

@@ -38,7 +38,7 @@ func (s *search) insertGroup(number int, batches []*Batch) {
 	if len(s.workers) > 1 {
 		g.touch(number, batches)
 	}
-	plain := !s.options.Wide && !s.options.PartialOrder && g.audit == nil
+	plain := !s.options.WideFingerprints && !s.options.PartialOrder && g.audit == nil
 	for _, batch := range batches {
 		from, to := batch.start[number], batch.start[number+1]
 		prints, origins := batch.sorted[from:to], batch.comes[from:to]

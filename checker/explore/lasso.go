@@ -8,20 +8,20 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// Owing is an Expander of a model that says what cannot be postponed forever. It reports
-// which classes of steps are owed in a state and, through Batch.Serves, which of them each
+// Fair is an Expander of a model that says what cannot be postponed forever. It reports
+// which classes of steps are owed in a state and, through Batch.SetDischarged, which of them each
 // step serves. Liveness is required only of fair behaviours: those in which no class stays
 // owed from some point on without being served. For weak fairness a class is owed while one
 // of its steps is enabled; but a timer that fires only when nothing else can happen is owed
-// as long as it is set. Without Owing, the only assumption is that a run goes on while it can.
-type Owing interface {
+// as long as it is set. Without Fair, the only assumption is that a run goes on while it can.
+type Fair interface {
 	Expander
-	// Owes returns the classes of what is owed in a state, class i as bit i.
-	Owes(state []uint32) uint64
+	// Obligations returns the classes of what is owed in a state, class i as bit i.
+	Obligations(state []uint32) uint64
 }
 
-// Serves declares which owed classes the next successor added serves, class i as bit i.
-func (b *Batch) Serves(classes uint64) { b.serves = classes }
+// SetDischarged declares which owed classes the next successor added serves, class i as bit i.
+func (b *Batch) SetDischarged(classes uint64) { b.serves = classes }
 
 // A behaviour in which a property never holds again ends in a final state or cycles forever
 // through states that lack the property. So all states are stored in full, with the steps
@@ -77,7 +77,7 @@ func (g *graph) around(out [][]edge, first uint32, owed uint64) *Path {
 func (r *Result) judgeLast(ctx context.Context, m Model, o *Options) {
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		if f.Property.Expectation != Again {
+		if f.Property.Expectation != Eventually {
 			continue
 		}
 		f.Verdict = verdict.Unknown

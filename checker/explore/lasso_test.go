@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 )
 
 // places is a model of one word: steps lead from place to place. goal is
@@ -22,17 +23,17 @@ type places struct {
 // fault.
 type road struct{ from, to, class int }
 
-func (m places) Width() int             { return 1 }
-func (m places) Expander() Expander     { return m }
-func (m places) Kinds() []string        { return []string{"go"} }
-func (m places) Bytes() uint64          { return 0 }
-func (m places) Actor(Label) int        { return 0 }
-func (m places) Explain(l Label) string { return fmt.Sprintf("step %d", l>>8) }
+func (m places) Width() int                        { return 1 }
+func (m places) Expander() Expander                { return m }
+func (m places) Kinds() []string                   { return []string{"go"} }
+func (m places) Bytes() uint64                     { return 0 }
+func (m places) Actor(Label) int                   { return 0 }
+func (m places) DescribeStep(l Label) i18n.Message { return i18n.Plain(fmt.Sprintf("step %d", l>>8)) }
 func (m places) Properties() []Property {
-	return []Property{{Name: "goal", Expectation: Again}, {Name: "goal seen", Expectation: Sometimes}}
+	return []Property{{Name: "goal", Expectation: Eventually}, {Name: "goal seen", Expectation: Sometimes}}
 }
 
-func (m places) Hits(state []uint32) uint64 {
+func (m places) Matches(state []uint32) uint64 {
 	if state[0] == m.goal {
 		return 3
 	}
@@ -40,16 +41,16 @@ func (m places) Hits(state []uint32) uint64 {
 }
 
 func (m places) Initial(b *Batch) {
-	b.Next()[0] = 0
-	b.Done(0)
+	b.Reserve()[0] = 0
+	b.Add(0)
 }
 
 func (m places) Expand(state []uint32, b *Batch) {
 	for i, s := range m.steps {
 		if s.from == int(state[0]) {
-			b.Next()[0] = uint32(s.to)
-			b.Serves(m.class(i))
-			b.Done(Label(i) << 8)
+			b.Reserve()[0] = uint32(s.to)
+			b.SetDischarged(m.class(i))
+			b.Add(Label(i) << 8)
 		}
 	}
 }
@@ -62,8 +63,8 @@ func (m places) class(step int) uint64 {
 	return 1 << m.steps[step].class
 }
 
-// Owes is weak fairness: a class is owed while one of its steps is enabled.
-func (m places) Owes(state []uint32) (owed uint64) {
+// Obligations is weak fairness: a class is owed while one of its steps is enabled.
+func (m places) Obligations(state []uint32) (owed uint64) {
 	for i, s := range m.steps {
 		if s.from == int(state[0]) {
 			owed |= m.class(i)
@@ -141,7 +142,7 @@ func TestAgain(t *testing.T) {
 		if f.Path == nil {
 			continue
 		}
-		if len(f.Path.Steps) != test.steps || f.Path.Loop != test.loop || !Breaks(test.m, f.Path, 0) {
+		if len(f.Path.Steps) != test.steps || f.Path.Loop != test.loop || !Demonstrates(test.m, f.Path, 0) {
 			t.Errorf("%s: %d steps, loop %d, want %d and %d", test.name, len(f.Path.Steps), f.Path.Loop, test.steps, test.loop)
 		}
 	}
@@ -155,14 +156,14 @@ type owing struct {
 
 func (m owing) Expander() Expander { return m }
 
-func (m owing) Owes(state []uint32) uint64 { return 1 }
+func (m owing) Obligations(state []uint32) uint64 { return 1 }
 
 func (m owing) Expand(state []uint32, b *Batch) {
 	for i, s := range m.steps {
 		if s.from == int(state[0]) {
-			b.Next()[0] = uint32(s.to)
-			b.Serves(m.serves[i])
-			b.Done(Label(i) << 8)
+			b.Reserve()[0] = uint32(s.to)
+			b.SetDischarged(m.serves[i])
+			b.Add(Label(i) << 8)
 		}
 	}
 }
@@ -220,9 +221,9 @@ func TestEventuallyBounds(t *testing.T) {
 	for i := range 50 {
 		m.steps = append(m.steps, road{i, (i + 1) % 50, 0})
 	}
-	for _, o := range []Options{{Workers: 1, StatesMax: 10}, {Workers: 1, DepthMax: 10}, {Workers: 1, MemoryMax: 100}} {
+	for _, o := range []Options{{Workers: 1, MaxStates: 10}, {Workers: 1, MaxDepth: 10}, {Workers: 1, MaxMemory: 100}} {
 		r := explored(t, m, o)
-		if r.Findings[0].Verdict != verdict.Unknown || r.Complete() {
+		if r.Findings[0].Verdict != verdict.Unknown || r.IsComplete() {
 			t.Errorf("%+v: %s", o, r.Findings[0].Verdict)
 		}
 	}

@@ -1,5 +1,11 @@
 package explore
 
+import (
+	"slices"
+
+	"quorumlab/protocols/i18n"
+)
+
 // Model is a system that can be explored. Its states are vectors of words, all of the same
 // length and free of pointers: the model interns anything bigger than a word, and the word
 // names it.
@@ -14,8 +20,8 @@ type Model interface {
 	Properties() []Property
 	// Kinds names the kinds of step, at most 256 of them.
 	Kinds() []string
-	// Explain describes the step that a label stands for.
-	Explain(label Label) string
+	// DescribeStep describes the step that a label stands for.
+	DescribeStep(label Label) i18n.Message
 	// Actor returns the number, from 0, of whoever makes the step.
 	Actor(label Label) int
 	// Bytes returns the size of what the model has interned.
@@ -29,8 +35,8 @@ type Expander interface {
 	// Expand adds every successor of a state. Their number and order depend
 	// on the state alone.
 	Expand(state []uint32, batch *Batch)
-	// Hits returns the properties that a state hits, property i as bit i.
-	Hits(state []uint32) uint64
+	// Matches returns the properties that a state hits, property i as bit i.
+	Matches(state []uint32) uint64
 }
 
 // Symmetric is an Expander of a model with interchangeable parts.
@@ -39,30 +45,6 @@ type Symmetric interface {
 	// Canonical replaces a state with the representative of all states obtained from it by
 	// interchanging such parts.
 	Canonical(state []uint32)
-}
-
-// Change describes a part of a state that a step changes; one side is "" if there was
-// nothing before or nothing is left.
-type Change struct {
-	Before string `json:"before"`
-	After  string `json:"after"`
-}
-
-// Differ is a model that reports a step's changes itself, because its states are too big to
-// describe in full.
-type Differ interface {
-	Model
-	Differences(before, after []uint32) []Change
-}
-
-// Abstract is a model of processes whose states are small enough to describe in full.
-type Abstract interface {
-	Model
-	// Processes names the actors, in the order of their numbers.
-	Processes() []string
-	// Describe renders a state as text, one line per part: "name: value". All states have the
-	// same parts.
-	Describe(state []uint32) []string
 }
 
 // Label tells apart the steps of a model: the lowest byte is the kind of the
@@ -77,21 +59,34 @@ type Expectation uint8
 
 // The expectations.
 const (
-	// Never: no reachable state may hit it.
-	Never Expectation = iota
+	// Always: no reachable state may hit it.
+	Always Expectation = iota
 	// Sometimes: some reachable state must hit it, so that no property holds merely because
 	// nothing happens.
 	Sometimes
-	// Again: from every state on, every fair behaviour (Owing) must eventually hit it.
-	Again
+	// Eventually: from every state on, every fair behaviour (Owing) must eventually hit it.
+	Eventually
 )
 
 // Property is a question about the states of a model.
 type Property struct {
 	Name string
-	// Sentence is what holds, in words.
-	Sentence    string
+	// Statement is what holds, in words.
+	Statement   i18n.Message
 	Expectation Expectation
 	// IsCheckedAtEnd: it is also judged on the runs that an Ending model plays on to their end.
-	AtEnd bool
+	CheckedOnSuffixes bool
+}
+
+// VacuityReporter is a model that reports which properties it never puts to the test.
+type VacuityReporter interface {
+	Model
+	// IsVacuous reports this for a property that no state hit; call it after a search.
+	IsVacuous(property string) bool
+}
+
+// PropertyIndex returns the number of a property of a model, -1 if it has none of
+// that name.
+func PropertyIndex(m Model, name string) int {
+	return slices.IndexFunc(m.Properties(), func(p Property) bool { return p.Name == name })
 }

@@ -10,29 +10,29 @@ import (
 // no bound.
 type Options struct {
 	Workers   int    // at least 1
-	StatesMax uint64 // distinct states
-	DepthMax  int    // levels; the initial states are level 1
-	MemoryMax uint64 // bytes
+	MaxStates uint64 // distinct states
+	MaxDepth  int    // levels; the initial states are level 1
+	MaxMemory uint64 // bytes
 	// Symmetry keeps one of each set of states that differ only by interchanging equal
 	// parts. The model's expanders must be Symmetric.
 	Symmetry bool
 	// PartialOrder skips equivalent orders of steps, using persistent sets and sleep sets.
 	// The expanders must be Divided. The runs found are valid, but may not be the shortest.
 	PartialOrder bool
-	// Awake leaves out the sleep sets, Insistent the persistent ones.
-	Awake, Insistent bool
-	// Stop ends the search at the level of the first violation; otherwise it continues, for
+	// NoSleepSets leaves out the sleep sets, NoPersistentSets the persistent ones.
+	NoSleepSets, NoPersistentSets bool
+	// StopAtViolation ends the search at the level of the first violation; otherwise it continues, for
 	// the counts and the other properties.
-	Stop bool
-	// Wide makes fingerprints of 128 bits.
-	Wide bool
+	StopAtViolation bool
+	// WideFingerprints makes fingerprints of 128 bits.
+	WideFingerprints bool
 	// Audit keeps whole states and panics if two of them share a fingerprint.
 	Audit bool
 	// Seed selects the fingerprints: states that collide under one seed do not under
 	// another.
 	Seed uint64
 	// Checkpoint, if not nil, saves the search periodically.
-	Checkpoint *Checkpointing
+	Checkpoint *CheckpointOptions
 	// Visit, if not nil, is called with every state that is judged, by all
 	// workers at once.
 	Visit func(state []uint32)
@@ -53,12 +53,12 @@ type Bound string
 
 // The bounds. Interrupted means the caller ended the context.
 const (
-	Unbounded   Bound = ""
-	StatesBound Bound = "states"
-	DepthBound  Bound = "depth"
-	MemoryBound Bound = "memory"
-	Stopped     Bound = "violation"
-	Interrupted Bound = "interrupted"
+	Unbounded          Bound = ""
+	StatesBound        Bound = "states"
+	DepthBound         Bound = "depth"
+	MemoryBound        Bound = "memory"
+	StoppedAtViolation Bound = "violation"
+	Interrupted        Bound = "interrupted"
 )
 
 // Finding is the verdict on a property. "Holds" and "missed" are reported only after a
@@ -72,8 +72,8 @@ type Finding struct {
 }
 
 // hit returns the verdict on a property that a state has hit.
-func (p *Property) hit() verdict.Status {
-	if p.Expectation == Sometimes {
+func (e Expectation) StatusOnMatch() verdict.Status {
+	if e == Sometimes {
 		return verdict.Reachable
 	}
 	return verdict.Violated
@@ -90,20 +90,20 @@ type Path struct {
 
 // Result is what a search found.
 type Result struct {
-	// Endings counts the runs that were played on to their end (Ending). EndingsLeft: a bound
+	// Suffixes counts the runs that were played on to their end (Ending). SuffixesTruncated: a bound
 	// left others out.
-	Endings     int    `json:"endings,omitempty"`
-	EndingsLeft bool   `json:"-"`
-	Generated   uint64 `json:"generated"` // initial states and duplicates included
-	Distinct    uint64 `json:"distinct"`
-	Depth       int    `json:"depth"` // levels that have states
+	Suffixes          int    `json:"suffixes,omitempty"`
+	SuffixesTruncated bool   `json:"-"`
+	Generated         uint64 `json:"generated"` // initial states and duplicates included
+	Distinct          uint64 `json:"distinct"`
+	Depth             int    `json:"depth"` // levels that have states
 	// Bound is what ended the search early; it is Unbounded if every
 	// reachable state was explored.
 	Bound    Bound     `json:"bound,omitempty"`
 	Frontier uint64    `json:"frontier"` // states that were reached and not expanded
 	Findings []Finding `json:"-"`
-	// Kinds counts the steps of each kind.
-	Kinds []uint64 `json:"-"`
+	// StepsByKind counts the steps of each kind.
+	StepsByKind []uint64 `json:"-"`
 	// Terminal counts the states without a successor.
 	Terminal uint64 `json:"terminal"`
 	// CollisionBound is an upper bound on the probability that two distinct states shared a
@@ -117,14 +117,14 @@ type Result struct {
 	Actors int `json:"-"`
 }
 
-// Complete reports whether every reachable state was explored.
-func (r *Result) Complete() bool { return r.Bound == Unbounded }
+// IsComplete reports whether every reachable state was explored.
+func (r *Result) IsComplete() bool { return r.Bound == Unbounded }
 
-// Broken reports whether a property is known not to hold.
-func (r *Result) Broken() bool { return len(r.BrokenNames()) > 0 }
+// HasFailure reports whether a property is known not to hold.
+func (r *Result) HasFailure() bool { return len(r.FailedProperties()) > 0 }
 
-// BrokenNames names the properties that are known not to hold; it is never nil.
-func (r *Result) BrokenNames() []string {
+// FailedProperties names the properties that are known not to hold; it is never nil.
+func (r *Result) FailedProperties() []string {
 	names := []string{}
 	for _, f := range r.Findings {
 		if f.Verdict == verdict.Violated || f.Verdict == verdict.Unreachable {

@@ -32,7 +32,7 @@ func (s *search) again(turns []int) *Path {
 	}
 	path := &Path{States: r.Initial()[turns[0]:][:1:1]}
 	for i, at := range turns[1:] {
-		states, labels := r.Next(path.States[i])
+		states, labels := r.Successors(path.States[i])
 		if s.options.Symmetry || at&reducedTurn != 0 {
 			kept := canon(r.successor(canon(path.States[i]), at))
 			at = slices.IndexFunc(states, func(state []uint32) bool { return slices.Equal(canon(state), kept) })
@@ -48,9 +48,26 @@ func (s *search) again(turns []int) *Path {
 // successor returns the one with this turn.
 func (s *Stepper) successor(state []uint32, turn int) []uint32 {
 	if turn&reducedTurn == 0 {
-		next, _ := s.Next(state)
+		next, _ := s.Successors(state)
 		return next[turn]
 	}
-	next, _, _ := s.Pending(state, turn&^reducedTurn>>reducedActor)
+	next, _, _ := s.ActorSuccessors(state, turn&^reducedTurn>>reducedActor)
 	return next[turn&(1<<reducedActor-1)]
+}
+
+// Demonstrates reports whether a run violates the property with this index: its last state or its
+// ending hits a forbidden property, or a liveness property is never reached and nothing else can happen.
+// For a reachability property, it reports whether the last state reaches it.
+func Demonstrates(m Model, path *Path, property int) bool {
+	expander := m.Expander()
+	hits := func(state []uint32) bool { return expander.Matches(state)>>property&1 != 0 }
+	last := path.States[len(path.States)-1]
+	if p := m.Properties()[property]; p.Expectation != Eventually {
+		return hits(last) || !SuffixViolation(m, path, p.Name).IsZero()
+	}
+	if path.Loop > 0 {
+		return !slices.ContainsFunc(path.States[path.Loop-1:], hits)
+	}
+	next, _ := NewStepper(m).Successors(last)
+	return !hits(last) && len(next) == 0
 }

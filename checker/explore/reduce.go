@@ -5,47 +5,49 @@ import (
 	"errors"
 	"sync/atomic"
 	"unsafe"
+
+	"quorumlab/protocols/i18n"
 )
 
-// Divided is an Expander of a model whose steps are made by actors, so that the order of
+// Reducible is an Expander of a model whose steps are made by actors, so that the order of
 // different actors' steps often does not matter. Where it can, partial-order reduction
 // explores only the steps pending at one actor. They form a persistent set if, until that
 // actor moves, no other actor can give it a new step or make a step that its pending steps
 // depend on.
 //
-// For sleep sets, Expand and Pending declare with Batch.By each step's actor and the actors it
+// For sleep sets, Expand and Pending declare with Batch.SetActor each step's actor and the actors it
 // touches. Steps without this declaration depend on all others.
 //
 // A property's hits must be stable: a state that hits it is followed by states that do, or
 // the step that led to it hits it wherever it is taken.
-type Divided interface {
+type Reducible interface {
 	Expander
-	// Actors returns the number of actors.
-	Actors() int
-	// Pending adds every step that is pending at an actor. It reports false if one of them
+	// ActorCount returns the number of actors.
+	ActorCount() int
+	// ExpandActor adds every step that is pending at an actor. It reports false if one of them
 	// may not be taken ahead of other actors' steps, for example because it uses up a
 	// shared budget or disables their steps.
-	Pending(state []uint32, actor int, batch *Batch) bool
-	// Aside replaces the parts of a state that do not affect other actors while one actor
+	ExpandActor(state []uint32, actor int, batch *Batch) bool
+	// Project replaces the parts of a state that do not affect other actors while one actor
 	// is idle.
-	Aside(state []uint32, actor int)
-	// Meanwhile adds the states, as Aside leaves them, that other actors' steps reach while
+	Project(state []uint32, actor int)
+	// ExpandOthers adds the states, as Aside leaves them, that other actors' steps reach while
 	// one actor is idle. It reports whether any of these steps touches the actor, that is,
 	// gives it a new step or is a step that its pending steps depend on.
-	Meanwhile(state []uint32, actor int, batch *Batch) (touched bool)
+	ExpandOthers(state []uint32, actor int, batch *Batch) (touched bool)
 }
 
-// Inseparable is a model in which every step may depend on every other. It is then searched
+// Irreducible is a model in which every step may depend on every other. It is then searched
 // in full, whatever Options.PartialOrder says, and need not be Divided.
-type Inseparable interface {
+type Irreducible interface {
 	Model
-	// Inseparable explains why nothing is omitted, or returns "" otherwise.
-	Inseparable() string
+	// WhyIrreducible explains why nothing is omitted, or returns "" otherwise.
+	WhyIrreducible() i18n.Message
 }
 
-// ErrIndivisible is returned when partial-order reduction is requested for a model that
+// ErrNotReducible is returned when partial-order reduction is requested for a model that
 // does not attribute its steps to actors.
-var ErrIndivisible = errors.New("explore: the steps of this model are not divided among actors")
+var ErrNotReducible = errors.New("explore: the steps of this model are not divided among actors")
 
 // reducedTurn marks the turn of a successor found among one actor's pending steps; the turn
 // also holds that actor's number.
@@ -59,7 +61,7 @@ const reducedActorsMax = 1 << (turnBits - 1 - reducedActor)
 
 // reducer finds persistent sets, for one worker.
 type reducer struct {
-	Divided
+	Reducible
 	pending   *Batch
 	meanwhile *Batch
 	// known caches, per actor and state of the others, whether they can still touch it.
@@ -76,12 +78,12 @@ const (
 	knownMax     = 1 << 14
 )
 
-func newReducer(d Divided, width int) *reducer {
+func newReducer(d Reducible, width int) *reducer {
 	r := &reducer{
-		Divided: d, pending: newBatch(width, &Options{}, nil), meanwhile: newBatch(width, &Options{}, nil),
+		Reducible: d, pending: newBatch(width, &Options{}, nil), meanwhile: newBatch(width, &Options{}, nil),
 		seen: map[string]bool{},
 	}
-	for range d.Actors() {
+	for range d.ActorCount() {
 		r.known = append(r.known, map[string]bool{})
 	}
 	return r
@@ -96,7 +98,7 @@ func (r *reducer) best(state []uint32, asleep uint32) int {
 			continue
 		}
 		r.pending.reset()
-		free := r.Pending(state, actor, r.pending)
+		free := r.ExpandActor(state, actor, r.pending)
 		if n := r.pending.count; !free || n == 0 || best >= 0 && n >= least || r.touchable(state, actor) {
 			continue
 		}
@@ -120,13 +122,13 @@ func (r *reducer) expand(state []uint32, batch *Batch) (reduced bool) {
 // add adds what is pending at an actor.
 func (r *reducer) add(state []uint32, actor int, batch *Batch) {
 	batch.siblings = reducedTurn | uint32(actor)<<reducedActor
-	r.Pending(state, actor, batch)
+	r.ExpandActor(state, actor, batch)
 }
 
 // touchable reports whether others can touch an actor before it makes a step.
 func (r *reducer) touchable(state []uint32, actor int) bool {
 	r.words = append(r.words[:0], state...)
-	r.Aside(r.words, actor)
+	r.Project(r.words, actor)
 	var buffer [keyMax]byte
 	key := appendKey(buffer[:0], r.words)
 	if found, known := r.known[actor][string(key)]; known {
@@ -151,7 +153,7 @@ func (r *reducer) follow(actor, width int) (touched bool) {
 		copy(state, r.words[rest:])
 		r.words = r.words[:rest]
 		r.meanwhile.reset()
-		if r.Meanwhile(state, actor, r.meanwhile) {
+		if r.ExpandOthers(state, actor, r.meanwhile) {
 			return true
 		}
 		for i := range r.meanwhile.count {

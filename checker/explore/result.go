@@ -13,21 +13,21 @@ func (s *search) result() *Result {
 	r := &Result{
 		Generated: s.generated, Distinct: distinct, Depth: s.depth, Bound: s.bound,
 		Terminal: s.terminal, Bytes: max(bytes, s.bytesMax),
-		Kinds: s.kinds(),
+		StepsByKind: s.kinds(),
 	}
 	if s.bound != Unbounded {
 		r.Frontier = s.frontier
 	}
-	r.CollisionBound = collisionBound(distinct, s.options.Wide, s.width)
+	r.CollisionBound = collisionBound(distinct, s.options.WideFingerprints, s.width)
 	for i, p := range s.model.Properties() {
 		finding := Finding{Property: p, Verdict: verdict.Unknown}
 		switch at := slices.IndexFunc(s.hits, func(h hit) bool { return h.properties>>i&1 != 0 }); {
 		case at >= 0:
-			finding.Verdict = p.hit()
+			finding.Verdict = p.Expectation.StatusOnMatch()
 			finding.Path = s.path(s.hits[at].place)
-		case s.bound == Unbounded && p.Expectation == Never:
+		case s.bound == Unbounded && p.Expectation == Always:
 			finding.Verdict = verdict.Holds
-			if testing, tells := s.model.(Testing); tells && testing.Untested(p.Name) {
+			if testing, tells := s.model.(VacuityReporter); tells && testing.IsVacuous(p.Name) {
 				finding.Verdict = verdict.Vacuous
 			}
 		case s.bound == Unbounded:

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync/atomic"
 	"time"
+
+	"quorumlab/checker/explore/intern"
 )
 
 // search is one breadth-first search.
@@ -64,7 +66,7 @@ type group struct {
 	notes   origins // if sleep sets are kept, a note of each state
 	// young has, with partial-order reduction, those that come next.
 	young map[uint64]struct{}
-	_     Apart
+	_     intern.CacheLinePad
 }
 
 // worker is what one goroutine works with.
@@ -114,35 +116,35 @@ func newSearch(model Model, options Options) (*search, error) {
 	if options.Workers < 1 {
 		return nil, errors.New("explore: no worker")
 	}
-	if m, ok := model.(Inseparable); ok && m.Inseparable() != "" {
+	if m, ok := model.(Irreducible); ok && !m.WhyIrreducible().IsZero() {
 		options.PartialOrder = false
 	}
 	s := &search{model: model, options: options, width: model.Width(), started: time.Now()}
-	if options.DepthMax < 0 {
+	if options.MaxDepth < 0 {
 		return nil, errors.New("explore: a negative depth")
 	}
 	for i, p := range model.Properties() {
-		if p.Expectation != Again { // that is judged afterwards
+		if p.Expectation != Eventually { // that is judged afterwards
 			s.wanted |= 1 << i
 		}
 	}
 	for range options.Workers {
 		expander := model.Expander()
 		if _, ok := expander.(Symmetric); options.Symmetry && !ok {
-			return nil, ErrAsymmetric
+			return nil, ErrNotSymmetric
 		}
 		w := worker{expander: expander}
 		if options.PartialOrder {
-			divided, ok := expander.(Divided)
+			divided, ok := expander.(Reducible)
 			if !ok {
-				return nil, ErrIndivisible
+				return nil, ErrNotReducible
 			}
-			if divided.Actors() > reducedActorsMax {
+			if divided.ActorCount() > reducedActorsMax {
 				return nil, fmt.Errorf("explore: steps divided among more than %d actors", reducedActorsMax)
 			}
 			w.reducer = newReducer(divided, s.width)
 			// Under symmetry the sleeping actors would have to be permuted too.
-			s.sleepy = !options.Awake && !options.Symmetry && divided.Actors() <= sleepActorsMax
+			s.sleepy = !options.NoSleepSets && !options.Symmetry && divided.ActorCount() <= sleepActorsMax
 		}
 		s.workers = append(s.workers, w)
 	}
@@ -153,7 +155,7 @@ func newSearch(model Model, options Options) (*search, error) {
 	}
 	for g := range s.groups {
 		group := &s.groups[g]
-		group.table.wide, group.table.numbered = options.Wide, s.sleepy
+		group.table.wide, group.table.numbered = options.WideFingerprints, s.sleepy
 		if options.PartialOrder {
 			group.young = map[uint64]struct{}{}
 		}
@@ -164,8 +166,8 @@ func newSearch(model Model, options Options) (*search, error) {
 	return s, nil
 }
 
-// ErrAsymmetric is returned when symmetry is requested for a model that has none.
-var ErrAsymmetric = errors.New("explore: no parts of this model can be interchanged")
+// ErrNotSymmetric is returned when symmetry is requested for a model that has none.
+var ErrNotSymmetric = errors.New("explore: no parts of this model can be interchanged")
 
 // roundBlocks is the number of blocks per round. Their successors stay in the caches of two
 // cores.
@@ -203,12 +205,12 @@ func (s *search) begin() {
 // expandLevel expands the level, or as much of it as the bounds allow. Every
 // state of it is judged in any case.
 func (s *search) expandLevel(ctx context.Context) {
-	s.expandBlocks(ctx, s.level, s.options.PartialOrder && !s.options.Insistent)
+	s.expandBlocks(ctx, s.level, s.options.PartialOrder && !s.options.NoPersistentSets)
 	if s.bound == Unbounded {
 		s.expandBlocks(ctx, s.anew.blocks(s.width), false)
 	}
-	if s.bound == Unbounded && s.options.Stop && s.broken() {
-		s.bound = Stopped
+	if s.bound == Unbounded && s.options.StopAtViolation && s.broken() {
+		s.bound = StoppedAtViolation
 		s.nextFrontier()
 		s.checkpoint(nil)
 	}
@@ -266,11 +268,11 @@ func (s *search) checkBounds(ctx context.Context, p Progress, levelled bool) {
 	switch {
 	case ctx.Err() != nil:
 		s.bound = Interrupted
-	case o.DepthMax > 0 && p.Depth >= o.DepthMax && levelled:
+	case o.MaxDepth > 0 && p.Depth >= o.MaxDepth && levelled:
 		s.bound = DepthBound
-	case o.StatesMax > 0 && p.Distinct >= o.StatesMax:
+	case o.MaxStates > 0 && p.Distinct >= o.MaxStates:
 		s.bound = StatesBound
-	case o.MemoryMax > 0 && p.Bytes > o.MemoryMax:
+	case o.MaxMemory > 0 && p.Bytes > o.MaxMemory:
 		s.bound = MemoryBound
 	}
 	if o.Progress != nil {
@@ -344,7 +346,7 @@ func (s *search) expand(number int, batch *Batch, b *block, reduce bool) {
 		if s.options.Visit != nil {
 			s.options.Visit(state)
 		}
-		if hits := w.expander.Hits(state) & s.wanted; hits != 0 {
+		if hits := w.expander.Matches(state) & s.wanted; hits != 0 {
 			batch.hits = append(batch.hits, hit{hits, b.places[i]})
 		}
 		if s.bound != Unbounded {
@@ -382,7 +384,7 @@ func (s *search) expand(number int, batch *Batch, b *block, reduce bool) {
 // broken reports whether a forbidden state was reached.
 func (s *search) broken() bool {
 	for i, p := range s.model.Properties() {
-		if p.Expectation == Never && s.wanted>>i&1 == 0 {
+		if p.Expectation == Always && s.wanted>>i&1 == 0 {
 			return true
 		}
 	}

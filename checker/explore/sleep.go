@@ -16,24 +16,21 @@ const (
 	allActors      = 1<<(sleepActorsMax+1) - 1
 )
 
-// Owner gives a step's actor, as a number from 0, and the actors it touches, as bits: those
+// footprint gives a step's actor, as a number from 0, and the actors it touches, as bits: those
 // whose pending steps it adds to, removes or changes, or that have a pending step that
 // depends on it. This must hold both ways. A step with no actor depends on all.
-type Owner struct {
+type footprint struct {
 	Actor   int
 	Touched uint32
 }
 
-var nobodys = Owner{everybody, allActors}
+var nobodys = footprint{everybody, allActors}
 
-// Nobodys reports whether the step has no actor.
-func (o Owner) Nobodys() bool { return o.Actor == everybody }
-
-// By sets the next successor's actor and the actors it touches.
-func (b *Batch) By(actor int, touched uint32) { b.next = Owner{actor, touched} }
+// SetActor sets the next successor's actor and the actors it touches.
+func (b *Batch) SetActor(actor int, touched uint32) { b.next = footprint{actor, touched} }
 
 // owner returns the Owner declared for the successor being added.
-func (b *Batch) owner() Owner {
+func (b *Batch) owner() footprint {
 	owner := b.next
 	b.next = nobodys
 	return owner
@@ -41,7 +38,7 @@ func (b *Batch) owner() Owner {
 
 // awake reports whether the successor is one to explore, and notes who is asleep
 // in it.
-func (b *Batch) awake(o Owner) bool {
+func (b *Batch) awake(o footprint) bool {
 	if b.todo>>o.Actor&1 == 0 {
 		return false
 	}

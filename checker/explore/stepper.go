@@ -22,25 +22,22 @@ func (s *Stepper) Initial() [][]uint32 {
 	return s.states()
 }
 
-// Next returns the successors of a state, with the labels of the steps.
-func (s *Stepper) Next(state []uint32) ([][]uint32, []Label) {
+// Successors returns the successors of a state, with the labels of the steps.
+func (s *Stepper) Successors(state []uint32) ([][]uint32, []Label) {
 	s.batch.reset()
 	s.expander.Expand(state, s.batch)
 	return s.states(), slices.Clone(s.batch.labels)
 }
 
-// Owners returns the owners of the steps last returned by Next.
-func (s *Stepper) Owners() []Owner { return slices.Clone(s.batch.owners) }
-
-// Pending returns the successors and labels of one actor's pending steps; ok is false if
+// ActorSuccessors returns the successors and labels of one actor's pending steps; ok is false if
 // these may not be explored ahead of other actors' steps, or the model is not divided.
-func (s *Stepper) Pending(state []uint32, actor int) (states [][]uint32, labels []Label, ok bool) {
-	divided, ok := s.expander.(Divided)
+func (s *Stepper) ActorSuccessors(state []uint32, actor int) (states [][]uint32, labels []Label, ok bool) {
+	divided, ok := s.expander.(Reducible)
 	if !ok {
 		return nil, nil, false
 	}
 	s.batch.reset()
-	ok = divided.Pending(state, actor, s.batch)
+	ok = divided.ExpandActor(state, actor, s.batch)
 	return s.states(), slices.Clone(s.batch.labels), ok
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
@@ -80,12 +81,12 @@ func TestRowsExplored(t *testing.T) {
 // findMissedViolations explores at most the given number of states. It returns those of the given
 // properties for which there is neither a violation nor an explanation, and whether the search was
 // complete.
-func findMissedViolations(t *testing.T, lab *scenarios.Lab, entry *explore.Entry, run *spec.Run, properties []string, states int) (missed []string, complete bool) {
-	model, _, err := entry.Make(nil)
+func findMissedViolations(t *testing.T, lab *scenarios.Lab, entry *modeldef.Definition, run *spec.Run, properties []string, states int) (missed []string, complete bool) {
+	model, _, err := entry.Build(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := explore.Run(t.Context(), model, explore.Options{Workers: 2, StatesMax: uint64(states)})
+	r, err := explore.Run(t.Context(), model, explore.Options{Workers: 2, MaxStates: uint64(states)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +101,7 @@ func findMissedViolations(t *testing.T, lab *scenarios.Lab, entry *explore.Entry
 			missed = append(missed, property)
 		}
 	}
-	return missed, r.Complete()
+	return missed, r.IsComplete()
 }
 
 // libraryRows returns the rows of the built-in scenarios. Parsing those takes seconds, so the tests

@@ -64,13 +64,13 @@ func Explore(t rapid.TB, protocol protocols.Protocol, bounds ...string) *explore
 	t.Helper()
 	worlds, err := newLab(t, protocol).ProtocolModels("")
 	must(t, err)
-	model, _, err := worlds[len(worlds)-1].Make(protocols.ParseSettings(strings.Join(bounds, " ")))
+	model, _, err := worlds[len(worlds)-1].Build(protocols.ParseSettings(strings.Join(bounds, " ")))
 	must(t, err)
-	result, err := explore.Run(context.Background(), model, explore.Options{Workers: runtime.GOMAXPROCS(0), Stop: true})
+	result, err := explore.Run(context.Background(), model, explore.Options{Workers: runtime.GOMAXPROCS(0), StopAtViolation: true})
 	must(t, err)
-	if result.Broken() {
+	if result.HasFailure() {
 		command := strings.Join(append([]string{"check " + protocol.Name}, bounds...), " --set ")
-		t.Fatalf("violated: %s\nto see a shortest counterexample, run: %s", strings.Join(result.BrokenNames(), ", "), command)
+		t.Fatalf("violated: %s\nto see a shortest counterexample, run: %s", strings.Join(result.FailedProperties(), ", "), command)
 	}
 	return result
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
@@ -23,7 +24,7 @@ import (
 
 // ProtocolModels returns a model for each protocol, for `quorumlab check PROTOCOL`. Unless mutant is "",
 // all nodes have that mutant's bug, and the model of its protocol has the bounds that expose it.
-func (l *Runner) ProtocolModels(mutant string) ([]explore.Entry, error) {
+func (l *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
 	var m protocols.Mutant
 	if mutant != "" {
 		var err error
@@ -31,7 +32,7 @@ func (l *Runner) ProtocolModels(mutant string) ([]explore.Entry, error) {
 			return nil, err
 		}
 	}
-	var entries []explore.Entry
+	var entries []modeldef.Definition
 	for _, protocol := range l.Catalog {
 		entry, err := l.protocolModel(protocol, m)
 		if err != nil {
@@ -44,7 +45,7 @@ func (l *Runner) ProtocolModels(mutant string) ([]explore.Entry, error) {
 
 // protocolModel returns the model of one protocol, with the mutant's scenario or bounds if the
 // mutant belongs to that protocol. The bug is planted unless m.Wrap is nil.
-func (l *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) (*explore.Entry, error) {
+func (l *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) (*modeldef.Definition, error) {
 	if m.Check.Scenario == "" || m.CheckedProtocol() != protocol.Name {
 		codec, err := l.modelCodec()
 		if err != nil {
@@ -69,7 +70,7 @@ func (l *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) 
 // ScenarioModel returns the model for one run of a scenario, for `quorumlab check SCENARIO`. The
 // search starts from the state that the run has with seed 1 at the time in the setting from. Unless
 // mutant is "", all nodes have that mutant's bug.
-func (l *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant string) (*explore.Entry, error) {
+func (l *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant string) (*modeldef.Definition, error) {
 	if run.Program != nil {
 		return nil, errProgram
 	}
@@ -97,7 +98,7 @@ func (l *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant st
 
 // ParseScenarioModel is like Around, but takes the text of the scenario and the name of
 // the run, as a trace file records them.
-func (l *Runner) ParseScenarioModel(document, run, mutant string) (*explore.Entry, error) {
+func (l *Runner) ParseScenarioModel(document, run, mutant string) (*modeldef.Definition, error) {
 	scenario, err := l.Parse("scenario", strings.NewReader(document))
 	if err != nil {
 		return nil, err
@@ -185,7 +186,7 @@ func (x *Execution) takeExploredSteps(takeSteps nodes.StepTaker) (stepErr error)
 
 // SettingToInclude returns a setting, such as "crashes=1", with which a search would include an event
 // that it missed with the given values. It returns "" if no such setting is known.
-func SettingToInclude(gap nodes.Gap, values explore.Values) string {
+func SettingToInclude(gap nodes.Gap, values modeldef.Values) string {
 	current, exists := values[gap.Budget]
 	if !exists {
 		return ""

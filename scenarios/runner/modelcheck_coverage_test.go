@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/explain"
 )
 
 // TestSettingsEnableSteps checks that certain kinds of step occur only when the matching setting
@@ -64,20 +65,20 @@ func TestSettingsEnableSteps(t *testing.T) {
 func countSteps(t *testing.T, protocol, kind string, set map[string]string) uint64 {
 	t.Helper()
 	model := defaultModel(t, protocol, set)
-	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, StatesMax: 100_000})
+	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, MaxStates: 100_000})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r.Kinds[slices.Index(model.Kinds(), kind)]
+	return r.StepsByKind[slices.Index(model.Kinds(), kind)]
 }
 
 // TestCoverageOfWorkers checks that a node step counts once even if two workers compute it at the
 // same time.
 func TestCoverageOfWorkers(t *testing.T) {
 	states := uint64(effort.Of(10_000, 100_000, 100_000))
-	covered := func(workers int) []explore.Branch {
+	covered := func(workers int) []explain.Branch {
 		model := defaultModel(t, "zab", nil)
-		if _, err := explore.Run(context.Background(), model, explore.Options{Workers: workers, StatesMax: states}); err != nil {
+		if _, err := explore.Run(context.Background(), model, explore.Options{Workers: workers, MaxStates: states}); err != nil {
 			t.Fatal(err)
 		}
 		return model.Coverage()

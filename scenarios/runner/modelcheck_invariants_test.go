@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
@@ -66,7 +67,7 @@ func TestSearchChecksOwnInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, values, err := entries[slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == "twopc" })].Make(map[string]string{"nodes": "2"})
+	_, values, err := entries[slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == "twopc" })].Build(map[string]string{"nodes": "2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,10 +79,10 @@ func TestSearchChecksOwnInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if f := r.Findings[explore.PropertyNamed(model, "never ")]; f.Verdict != verdict.Holds {
+	if f := r.Findings[explore.PropertyIndex(model, "never ")]; f.Verdict != verdict.Holds {
 		t.Errorf("%+v", f)
 	}
-	f := r.Findings[explore.PropertyNamed(model, "never commit")]
+	f := r.Findings[explore.PropertyIndex(model, "never commit")]
 	if f.Verdict != verdict.Violated {
 		t.Fatalf("%+v", f)
 	}
@@ -115,7 +116,7 @@ func TestLivenessInvariantsNeedAFinalState(t *testing.T) {
 			t.Fatal(err)
 		}
 		search := func(o explore.Options, from io.Reader) (depth int) {
-			model, _, err := entry.Make(map[string]string{"endings": "0"}) // A suffix would exercise the invariant.
+			model, _, err := entry.Build(map[string]string{"endings": "0"}) // A suffix would exercise the invariant.
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -123,13 +124,13 @@ func TestLivenessInvariantsNeedAFinalState(t *testing.T) {
 			if from == nil {
 				r, err = explore.Run(t.Context(), model, o)
 			} else {
-				r, err = explore.Continue(t.Context(), model, o, from)
+				r, err = explore.Resume(t.Context(), model, o, from)
 			}
 			if err != nil {
 				t.Fatal(err)
 			}
-			f := r.Findings[explore.PropertyNamed(model, "settled")]
-			if r.Complete() && f.Verdict != test.want {
+			f := r.Findings[explore.PropertyIndex(model, "settled")]
+			if r.IsComplete() && f.Verdict != test.want {
 				t.Errorf("%s, %s, %+v: settled is %s, want %s", test.scenario, test.run, o, f.Verdict, test.want)
 			}
 			if told := model.(*nodes.Model).WhyVacuous("settled"); told.IsZero() {
@@ -141,9 +142,9 @@ func TestLivenessInvariantsNeedAFinalState(t *testing.T) {
 		search(explore.Options{Workers: 2}, nil)
 		search(explore.Options{Workers: 2, PartialOrder: true}, nil)
 		var kept bytes.Buffer
-		search(explore.Options{Workers: 1, DepthMax: depth - 1, Checkpoint: &explore.Checkpointing{
-			Due: func() bool { return false }, Write: func(write func(io.Writer) error) error { return write(&kept) },
+		search(explore.Options{Workers: 1, MaxDepth: depth - 1, Checkpoint: &explore.CheckpointOptions{
+			IsDue: func() bool { return false }, Write: func(write func(io.Writer) error) error { return write(&kept) },
 		}}, nil)
-		search(explore.Options{Workers: 2, Checkpoint: &explore.Checkpointing{Due: func() bool { return false }}}, &kept)
+		search(explore.Options{Workers: 2, Checkpoint: &explore.CheckpointOptions{IsDue: func() bool { return false }}}, &kept)
 	}
 }

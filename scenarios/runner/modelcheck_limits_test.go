@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -97,7 +98,7 @@ func TestLimitedModelsMatchTheSimulator(t *testing.T) {
 				random := sim.Stream(uint64(walk), "limited walk", 0)
 				path := &explore.Path{States: stepper.Initial()}
 				for range 100 {
-					states, labels := stepper.Next(path.States[len(path.States)-1])
+					states, labels := stepper.Successors(path.States[len(path.States)-1])
 					if len(states) == 0 {
 						break
 					}
@@ -139,8 +140,8 @@ func TestDefaultModels(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == test.protocol })
-		model, _, err := entries[at].Make(test.set)
+		at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == test.protocol })
+		model, _, err := entries[at].Build(test.set)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -148,7 +149,7 @@ func TestDefaultModels(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !r.Complete() {
+		if !r.IsComplete() {
 			t.Errorf("%s %v: not all was explored", test.protocol, test.set)
 		}
 		for _, f := range r.Findings {
@@ -171,7 +172,7 @@ func TestModelMemoryEstimate(t *testing.T) {
 	for _, protocol := range []string{"zab", "twopc"} {
 		before := heapBytes()
 		model := defaultModel(t, protocol, nil)
-		if _, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, StatesMax: 200_000}); err != nil {
+		if _, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, MaxStates: 200_000}); err != nil {
 			t.Fatal(err)
 		}
 		taken, said := float64(heapBytes()-before), float64(model.Bytes())

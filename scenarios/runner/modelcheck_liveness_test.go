@@ -11,7 +11,9 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -51,16 +53,16 @@ func TestModelLiveness(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == test.protocol })
-		model, values, err := entries[at].Make(set)
+		at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == test.protocol })
+		model, values, err := entries[at].Build(set)
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, StatesMax: 300_000})
+		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, MaxStates: 300_000})
 		if err != nil {
 			t.Fatal(err)
 		}
-		f := r.Findings[explore.PropertyNamed(model, test.property)]
+		f := r.Findings[explore.PropertyIndex(model, test.property)]
 		t.Logf("%s %v: %s %s, %d states, %v", test.protocol, set, test.property, f.Verdict, r.Distinct, r.Elapsed)
 		if f.Verdict != test.verdict {
 			t.Errorf("%s %v: %s %s, want %s", test.protocol, set, test.property, f.Verdict, test.verdict)
@@ -69,7 +71,7 @@ func TestModelLiveness(t *testing.T) {
 			replayLiveness(t, test.protocol, model, values, f)
 		}
 		for _, other := range r.Findings {
-			if other.Property.Expectation == explore.Never && !isClean(other) {
+			if other.Property.Expectation == explore.Always && !isClean(other) {
 				t.Errorf("%s %v: %s %s", test.protocol, set, other.Property.Name, other.Verdict)
 			}
 		}
@@ -78,7 +80,7 @@ func TestModelLiveness(t *testing.T) {
 
 // replayLiveness repeats a counterexample with a loop in the simulator, and checks that its trace
 // can be written and read back.
-func replayLiveness(t *testing.T, protocol string, model explore.Model, values explore.Values, f explore.Finding) {
+func replayLiveness(t *testing.T, protocol string, model explore.Model, values modeldef.Values, f explore.Finding) {
 	t.Helper()
 	if f.Path.Loop == 0 {
 		t.Errorf("%s: the run has no loop", protocol)
@@ -87,23 +89,23 @@ func replayLiveness(t *testing.T, protocol string, model explore.Model, values e
 		t.Errorf("%s: %v", protocol, err)
 	}
 	var file bytes.Buffer
-	if err := explore.NewTrace(protocol, model, values, "", f.Property.Name, f.Path).Write(&file); err != nil {
+	if err := tracefile.New(protocol, model, values, "", f.Property.Name, f.Path).Write(&file); err != nil {
 		t.Fatal(err)
 	}
-	kept, err := explore.ReadTrace(&file)
+	kept, err := tracefile.Read(&file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	path, err := explore.Retrace(model, kept)
+	path, err := tracefile.Replay(model, kept)
 	if err != nil {
 		t.Fatalf("%s: %v", protocol, err)
 	}
-	number := explore.PropertyNamed(model, f.Property.Name)
-	if !explore.Breaks(model, path, number) {
+	number := explore.PropertyIndex(model, f.Property.Name)
+	if !explore.Demonstrates(model, path, number) {
 		t.Errorf("%s: the run that was kept does not break %s", protocol, f.Property.Name)
 	}
 	path.Loop = 0
-	if explore.Breaks(model, path, number) {
+	if explore.Demonstrates(model, path, number) {
 		t.Errorf("%s: the run without its loop breaks %s", protocol, f.Property.Name)
 	}
 }
@@ -154,8 +156,8 @@ func TestAbortNeedsAReason(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == protocol })
-			_, values, err := entries[at].Make(test.set)
+			at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == protocol })
+			_, values, err := entries[at].Build(test.set)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -163,7 +165,7 @@ func TestAbortNeedsAReason(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			number := explore.PropertyNamed(model, "ac4")
+			number := explore.PropertyIndex(model, "ac4")
 			if number < 0 {
 				t.Fatalf("%s %v: it is not asked", protocol, test.set)
 			}
@@ -185,7 +187,7 @@ func TestLivenessNeedsClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, entry := range entries {
-		_, _, err := entry.Make(map[string]string{"eventually": "on", "clients": "0"})
+		_, _, err := entry.Build(map[string]string{"eventually": "on", "clients": "0"})
 		if err == nil || !strings.Contains(err.Error(), "eventually needs at least one client") {
 			t.Errorf("%s: %v", entry.Name, err)
 		}

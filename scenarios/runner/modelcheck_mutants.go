@@ -72,7 +72,7 @@ const maxControlStates = 5_000_000
 // repeat a counterexample.
 func (l *Runner) CheckMutant(ctx context.Context, m *protocols.Mutant, options explore.Options, controls map[string]*ControlCheck) (*MutantCheck, error) {
 	e := &MutantCheck{Mutant: m.Name, Protocol: m.CheckedProtocol(), Parameters: m.Check.Bounds}
-	options.Stop = true
+	options.StopAtViolation = true
 	model, result, err := l.searchMutant(ctx, *m, options)
 	if err != nil {
 		return nil, err
@@ -93,8 +93,8 @@ func (l *Runner) CheckMutant(ctx context.Context, m *protocols.Mutant, options e
 	if e.Control = controls[key]; e.Control != nil {
 		return e, nil
 	}
-	if options.Stop = false; options.StatesMax == 0 {
-		options.StatesMax = maxControlStates
+	if options.StopAtViolation = false; options.MaxStates == 0 {
+		options.MaxStates = maxControlStates
 	}
 	withoutBug := *m
 	withoutBug.Wrap = nil
@@ -103,7 +103,7 @@ func (l *Runner) CheckMutant(ctx context.Context, m *protocols.Mutant, options e
 	}
 	e.Control = &ControlCheck{
 		Distinct: result.Distinct, Generated: result.Generated, Depth: result.Depth, Seconds: result.Elapsed.Seconds(),
-		Complete: result.Complete(), Violated: result.BrokenNames(),
+		Complete: result.IsComplete(), Violated: result.FailedProperties(),
 	}
 	controls[key] = e.Control
 	return e, nil
@@ -119,7 +119,7 @@ func (l *Runner) searchMutant(ctx context.Context, m protocols.Mutant, options e
 	if err != nil {
 		return nil, nil, err
 	}
-	model, _, err := entry.Make(nil)
+	model, _, err := entry.Build(nil)
 	if err != nil {
 		return nil, nil, err
 	}

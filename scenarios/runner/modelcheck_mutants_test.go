@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -28,7 +29,7 @@ func TestSearchFindsMutants(t *testing.T) {
 			continue
 		}
 		model := mutantModel(t, m, m.Name)
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, Stop: true, StatesMax: 2_000_000})
+		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, StopAtViolation: true, MaxStates: 2_000_000})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -45,7 +46,7 @@ func TestSearchFindsMutants(t *testing.T) {
 			t.Errorf("%s: %v", m.Name, err)
 		}
 		twin := mutantModel(t, m, "")
-		r, err = explore.Run(context.Background(), twin, explore.Options{Workers: 1, DepthMax: m.Check.Steps + 1})
+		r, err = explore.Run(context.Background(), twin, explore.Options{Workers: 1, MaxDepth: m.Check.Steps + 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -72,7 +73,7 @@ func mutantModel(t *testing.T, m protocols.Mutant, name string) *nodes.Model {
 	if err != nil {
 		t.Fatal(err)
 	}
-	model, _, err := entry.Make(nil)
+	model, _, err := entry.Build(nil)
 	if err != nil {
 		t.Fatalf("%s: %v", m.Name, err)
 	}
@@ -87,12 +88,12 @@ func TestSearchChecksLocks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == "twopc" })
-		model, _, err := entries[at].Make(nil)
+		at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == "twopc" })
+		model, _, err := entries[at].Build(nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, DepthMax: 8})
+		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, MaxDepth: 8})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/explain"
 )
 
 // TestPowerLossDropsSentMessages checks that a leader can sync a proposal that never left its
@@ -23,8 +24,8 @@ func TestPowerLossDropsSentMessages(t *testing.T) {
 				t.Errorf("power=%s: %s %s", power, f.Property.Name, f.Verdict)
 			}
 		}
-		truncated := slices.ContainsFunc(model.Coverage(), func(b explore.Branch) bool {
-			return b.Of == "milestone" && b.Name == "synchronized TRUNC" && b.Taken > 0
+		truncated := slices.ContainsFunc(model.Coverage(), func(b explain.Branch) bool {
+			return b.Category == "milestone" && b.Name == "synchronized TRUNC" && b.Taken > 0
 		})
 		if truncated != want {
 			t.Errorf("power=%s: a log is truncated: %t", power, truncated)

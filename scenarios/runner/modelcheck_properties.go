@@ -15,7 +15,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim/render"
 )
 
 // historyChecks returns the consistency models and isolation levels against which the model checker
@@ -55,7 +54,7 @@ func historyChecks(run *spec.Run) *nodes.HistoryChecks {
 // name must be among the descriptions.
 func findProperty(descriptions []invariant.Description, name string) explore.Property {
 	at := slices.IndexFunc(descriptions, func(d invariant.Description) bool { return d.Name == name })
-	return explore.Property{Name: name, Sentence: descriptions[at].Statement}
+	return explore.Property{Name: name, Statement: i18n.Plain(descriptions[at].Statement)}
 }
 
 // suffixProperties returns the properties of a run that the model checker can check only by
@@ -72,7 +71,7 @@ func (l *Runner) suffixProperties(run *spec.Run) (properties []explore.Property)
 	}
 	expected := Expectations(run)
 	for _, bound := range expected.BoundProperties(run.Deadline) {
-		properties = append(properties, explore.Property{Name: bound.Name, Sentence: render.English(bound.Statement)})
+		properties = append(properties, explore.Property{Name: bound.Name, Statement: bound.Statement})
 	}
 	return properties
 }

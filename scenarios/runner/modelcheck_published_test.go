@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
+	"quorumlab/sim/render"
 )
 
 // publishedLengths holds the lengths of the shortest published counterexamples for ZooKeeper's bugs.
@@ -44,7 +45,7 @@ func TestRunsAreNoLongerThanPublished(t *testing.T) {
 			continue
 		}
 		model := mutantModel(t, m, m.Name)
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, Stop: true, StatesMax: 2_000_000})
+		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, StopAtViolation: true, MaxStates: 2_000_000})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,7 +57,7 @@ func TestRunsAreNoLongerThanPublished(t *testing.T) {
 		count, epochs := 1, map[string]bool{}
 		var counted []string
 		for _, label := range r.Findings[at].Path.Steps {
-			step := model.Explain(label)
+			step := render.English(model.DescribeStep(label))
 			if minorSteps.MatchString(step) {
 				continue
 			}

@@ -17,7 +17,7 @@ import (
 // visits. It relies on the layout of a state, in which the nodes come first and the history is the
 // third word from the end.
 type recordingExpander struct {
-	explore.Divided
+	explore.Reducible
 	nodes int
 	parts map[[2]int]bool
 	// If this is set, the steps of different clients are wrongly treated as independent,
@@ -32,20 +32,20 @@ type recordingModel struct {
 }
 
 func (v *recordingModel) Expander() explore.Expander {
-	v.Divided = v.Model.Expander().(explore.Divided)
+	v.Reducible = v.Model.Expander().(explore.Reducible)
 	return &v.recordingExpander
 }
 
-func (v *recordingExpander) Hits(words []uint32) uint64 {
+func (v *recordingExpander) Matches(words []uint32) uint64 {
 	for i, word := range words[:v.nodes] {
 		v.parts[[2]int{i, int(word)}] = true
 	}
 	v.parts[[2]int{-1, int(words[len(words)-3])}] = true
-	return v.Divided.Hits(words)
+	return v.Reducible.Matches(words)
 }
 
-func (v *recordingExpander) Meanwhile(words []uint32, actor int, b *explore.Batch) bool {
-	return (!v.heedless || actor < v.nodes) && v.Divided.Meanwhile(words, actor, b)
+func (v *recordingExpander) ExpandOthers(words []uint32, actor int, b *explore.Batch) bool {
+	return (!v.heedless || actor < v.nodes) && v.Reducible.ExpandOthers(words, actor, b)
 }
 
 // searchAndRecord searches a model, with partial-order reduction if reduced is true, and returns
@@ -142,7 +142,7 @@ func TestDiamonds(t *testing.T) {
 	for _, test := range reductionCases {
 		model := unlimitedModel(t, test.protocol, "", test.set)
 		nodes := int(test.set["nodes"][0] - '0')
-		actors := model.Expander().(explore.Divided).Actors()
+		actors := model.Expander().(explore.Reducible).ActorCount()
 		stepper := explore.NewStepper(model)
 		diamonds := 0
 		for walk := range effort.Of(5, 5, 20) {
@@ -154,7 +154,7 @@ func TestDiamonds(t *testing.T) {
 						diamonds += diamondsOf(t, stepper, state, a, b)
 					}
 				}
-				states, _ := stepper.Next(state)
+				states, _ := stepper.Successors(state)
 				if len(states) == 0 {
 					break
 				}
@@ -169,13 +169,13 @@ func TestDiamonds(t *testing.T) {
 
 func diamondsOf(t *testing.T, s *explore.Stepper, state []uint32, a, b int) int {
 	t.Helper()
-	first, byFirst, freeFirst := s.Pending(state, a)
-	second, bySecond, freeSecond := s.Pending(state, b)
+	first, byFirst, freeFirst := s.ActorSuccessors(state, a)
+	second, bySecond, freeSecond := s.ActorSuccessors(state, b)
 	if !freeFirst || !freeSecond {
 		return 0
 	}
 	after := func(state []uint32, label explore.Label) []uint32 {
-		states, labels := s.Next(state)
+		states, labels := s.Successors(state)
 		at := slices.Index(labels, label)
 		if at < 0 {
 			t.Fatalf("step %#x of actor %d or %d is disabled by one of the other", label, a, b)

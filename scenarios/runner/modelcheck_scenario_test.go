@@ -25,7 +25,7 @@ func parseModel(t *testing.T, document string, set map[string]string) (*nodes.Mo
 	if err != nil {
 		t.Fatal(err)
 	}
-	model, _, err := entry.Make(set)
+	model, _, err := entry.Build(set)
 	if err != nil {
 		return nil, err
 	}
@@ -40,11 +40,11 @@ func searchScenario(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spe
 	if err != nil {
 		t.Fatal(err)
 	}
-	model, _, err := entry.Make(nil)
+	model, _, err := entry.Build(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, StatesMax: 200_000})
+	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, MaxStates: 200_000})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,12 +76,12 @@ func TestCheckBuiltinScenarios(t *testing.T) {
 			t.Fatal(err)
 		}
 		model, r := searchScenario(t, lab, scenario, run)
-		if !r.Complete() {
+		if !r.IsComplete() {
 			t.Errorf("%s %s: not all was explored", test.scenario, test.run)
 		}
 		for i, judged := range lab.CheckFindings(run, r.Findings)[:len(r.Findings)] {
 			f := &r.Findings[i]
-			if f.Property.AtEnd && judged.AsExpected {
+			if f.Property.CheckedOnSuffixes && judged.AsExpected {
 				continue // TestSuffixes
 			}
 			if !judged.AsExpected || (f.Verdict == verdict.Violated) != (f.Property.Name == test.violated) {
@@ -165,14 +165,14 @@ func TestStartsAfterFaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, StatesMax: 1000})
+		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, MaxStates: 1000})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if at := slices.Index(model.Kinds(), test.kind); r.Kinds[at] == 0 {
-			t.Errorf("%s: %d times %s", test.document, r.Kinds[at], test.kind)
+		if at := slices.Index(model.Kinds(), test.kind); r.StepsByKind[at] == 0 {
+			t.Errorf("%s: %d times %s", test.document, r.StepsByKind[at], test.kind)
 		}
-		if explore.PropertyNamed(model, "ac4") >= 0 {
+		if explore.PropertyIndex(model, "ac4") >= 0 {
 			t.Errorf("%s: ac4 is asked", test.document)
 		}
 	}

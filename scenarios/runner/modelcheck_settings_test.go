@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 )
@@ -43,7 +44,7 @@ func TestClockSkewAndMembershipSettings(t *testing.T) {
 		{"zab", set{"crashes": "0", "breaks": "0", "operations": "1", "start": "leader", "members": "2", "changes": "1"}, 0},
 	} {
 		model := defaultModel(t, test.protocol, test.set)
-		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, Stop: true})
+		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, StopAtViolation: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -69,8 +70,8 @@ func defaultModel(t *testing.T, protocol string, set map[string]string) *nodes.M
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == protocol })
-	model, _, err := entries[at].Make(set)
+	at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == protocol })
+	model, _, err := entries[at].Build(set)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,8 +95,8 @@ func TestInvalidSettings(t *testing.T) {
 		{"zab", map[string]string{"changes": "1", "eventually": "on"}, "set changes=0 or eventually=off"},
 		{"twopc", map[string]string{"changes": "1"}, `found the unknown parameter "changes"`},
 	} {
-		at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == test.protocol })
-		if _, _, err := entries[at].Make(test.set); err == nil || !strings.Contains(err.Error(), test.want) {
+		at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == test.protocol })
+		if _, _, err := entries[at].Build(test.set); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s %v: %v, want %q", test.protocol, test.set, err, test.want)
 		}
 	}

@@ -36,7 +36,7 @@ func startWorlds(t interface{ Fatal(...any) }, lab *Runner, document string, fro
 	if err != nil {
 		t.Fatal(err)
 	}
-	model, _, err := entry.Make(map[string]string{
+	model, _, err := entry.Build(map[string]string{
 		"from": from.String(), "disks": "any", "calls": "any", "crashes": "1", "losses": "1", "timers": "1", "expirations": "1", "ticks": "1",
 	})
 	if err != nil {
@@ -101,7 +101,7 @@ func TestCheckStartsWhereRunIs(t *testing.T) {
 		stepper := explore.NewStepper(model)
 		path := &explore.Path{States: stepper.Initial()}
 		for i := range 20 {
-			next, labels := stepper.Next(path.States[i])
+			next, labels := stepper.Successors(path.States[i])
 			if len(next) == 0 {
 				break
 			}

@@ -63,16 +63,16 @@ expect: {all: {linearizable: any, convergence: holds}}
 		if err != nil {
 			t.Fatal(err)
 		}
-		model, _, err := entry.Make(test.set)
+		model, _, err := entry.Build(test.set)
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := explore.Run(t.Context(), model, explore.Options{Workers: 1, StatesMax: 50_000})
+		r, err := explore.Run(t.Context(), model, explore.Options{Workers: 1, MaxStates: 50_000})
 		if err != nil {
 			t.Fatal(err)
 		}
 		name := scenario.Name + " " + run.Name + ", " + test.property
-		at := explore.PropertyNamed(model, test.property)
+		at := explore.PropertyIndex(model, test.property)
 		if at < 0 {
 			if judged := lab.CheckFindings(run, r.Findings)[len(r.Findings):]; test.want != "" || !judged[0].Detail.Has("model.no-suffixes") {
 				t.Errorf("%s is not judged: %+v", name, judged)
@@ -81,13 +81,13 @@ expect: {all: {linearizable: any, convergence: holds}}
 		}
 		f := r.Findings[at]
 		if f.Verdict != test.want {
-			t.Errorf("%s: %s after %d endings, want %s", name, f.Verdict, r.Endings, test.want)
+			t.Errorf("%s: %s after %d endings, want %s", name, f.Verdict, r.Suffixes, test.want)
 		}
 		if f.Path == nil {
 			continue
 		}
 		reason := model.(*nodes.Model).DescribeViolation(f.Path, test.property)
-		if len(f.Path.Steps) != test.steps || !reason.Has("model.violation.in-suffix") || !explore.Breaks(model, f.Path, at) {
+		if len(f.Path.Steps) != test.steps || !reason.Has("model.violation.in-suffix") || !explore.Demonstrates(model, f.Path, at) {
 			t.Errorf("%s: violated in %d steps, want %d: %s", name, len(f.Path.Steps), test.steps, reason)
 		}
 	}

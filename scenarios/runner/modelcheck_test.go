@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
@@ -23,7 +24,7 @@ func unlimitedModel(t *testing.T, protocol, mutant string, set map[string]string
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == protocol })
+	at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == protocol })
 	all := map[string]string{} // Override the defaults of check, so that no limit applies.
 	p, err := catalog.All().Lookup(protocol)
 	if err != nil {
@@ -33,7 +34,7 @@ func unlimitedModel(t *testing.T, protocol, mutant string, set map[string]string
 		all[parameter.Name] = parameter.Default
 	}
 	maps.Copy(all, set)
-	model, _, err := entries[at].Make(all)
+	model, _, err := entries[at].Build(all)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +128,7 @@ func TestModelsMatchTheSimulator(t *testing.T) {
 			random := sim.Stream(uint64(walk), "walk", 0)
 			path := &explore.Path{States: stepper.Initial()}
 			for range 120 {
-				states, labels := stepper.Next(path.States[len(path.States)-1])
+				states, labels := stepper.Successors(path.States[len(path.States)-1])
 				if len(states) == 0 {
 					break
 				}
@@ -154,12 +155,12 @@ func TestReplyCountsForTheNewTerm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == "paxos" })
-	model, _, err := entries[at].Make(map[string]string{"contacts": "all"})
+	at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == "paxos" })
+	model, _, err := entries[at].Build(map[string]string{"contacts": "all"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, DepthMax: effort.Of(16, 16, 22)})
+	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, MaxDepth: effort.Of(16, 16, 22)})
 	if err != nil {
 		t.Fatal(err)
 	}

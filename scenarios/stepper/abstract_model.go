@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/explain"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
 
-// This file presents a run of an abstract model (explore.Abstract), such as the translation of a
+// This file presents a run of an abstract model (explore.StateDescriber), such as the translation of a
 // TLA+ specification, as a run in a simulated world.
 
 // abstractState is the state of an abstract model, disguised as a node. It is stored as the
@@ -34,7 +35,7 @@ func (c *ModelRun) initialWorld() (*sim.World, error) {
 	if err != nil {
 		return nil, err
 	}
-	w, err := sim.NewWorld(&sim.Setup{Names: c.model.(explore.Abstract).Processes(), Codec: codec, Protocol: protocols.Protocol{
+	w, err := sim.NewWorld(&sim.Setup{Names: c.model.(explain.StateDescriber).Processes(), Codec: codec, Protocol: protocols.Protocol{
 		Name: c.trace.Model, Links: protocols.Datagram,
 		New: func(protocols.Config) (protocols.Node, error) { return &abstractState{}, nil },
 	}})
@@ -51,7 +52,7 @@ func (c *ModelRun) initialWorld() (*sim.World, error) {
 // setAbstractState stores the model's description of a state as the first node of w.
 func (c *ModelRun) setAbstractState(w *sim.World, words []uint32) {
 	all := map[string]string{}
-	for _, line := range c.model.(explore.Abstract).Describe(words) {
+	for _, line := range c.model.(explain.StateDescriber).DescribeState(words) {
 		place, value, _ := strings.Cut(line, ": ")
 		all[place] = value
 	}
@@ -64,7 +65,7 @@ func (c *ModelRun) abstractReplayer(path *explore.Path) func(*sim.World, int, *s
 		label := path.Steps[number-1]
 		node := protocols.NodeID(1 + c.model.Actor(label))
 		*result = sim.Step{
-			Number: uint64(number), Choice: sim.Choice{Kind: sim.Deliver, Peer: node}, Done: true, Node: node, Words: c.model.Explain(label),
+			Number: uint64(number), Choice: sim.Choice{Kind: sim.Deliver, Peer: node}, Done: true, Node: node, Words: c.model.DescribeStep(label).String(),
 		}
 		c.setAbstractState(w, path.States[number])
 	}
@@ -77,9 +78,9 @@ func abstractChoice(i int) sim.Choice { return sim.Choice{Kind: sim.Deliver, ID:
 // abstractInbox returns an inbox item for each step that the model enables after the given step of
 // b.
 func (c *ModelRun) abstractInbox(b *Branch, at int) (items []InboxItem) {
-	states, labels := explore.NewStepper(c.model).Next(b.path.States[at])
+	states, labels := explore.NewStepper(c.model).Successors(b.path.States[at])
 	for i, label := range labels {
-		item := InboxItem{Kind: ItemModelStep, Label: i18n.Plain(c.model.Explain(label)), choice: abstractChoice(i)}
+		item := InboxItem{Kind: ItemModelStep, Label: c.model.DescribeStep(label), choice: abstractChoice(i)}
 		item.refuse(i18n.New("stepper.refusal.model-step"), Drop, Duplicate, Delay)
 		if at < b.Len() && label == b.path.Steps[at] && slices.Equal(states[i], b.path.States[at+1]) {
 			item.NextStep = at + 1

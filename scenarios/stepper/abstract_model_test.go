@@ -8,17 +8,19 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/reference"
+	"quorumlab/checker/explore/tracefile"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
 
 // findTrace returns a reference model and the trace that violates or reaches one of its properties.
-func findTrace(t *testing.T, name string, set map[string]string, property string) (explore.Model, *explore.Trace) {
+func findTrace(t *testing.T, name string, set map[string]string, property string) (explore.Model, *tracefile.Trace) {
 	t.Helper()
 	all := reference.All()
-	entry := &all[slices.IndexFunc(all, func(e explore.Entry) bool { return e.Name == name })]
-	model, values, err := entry.Make(set)
+	entry := &all[slices.IndexFunc(all, func(e modeldef.Definition) bool { return e.Name == name })]
+	model, values, err := entry.Build(set)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,14 +28,14 @@ func findTrace(t *testing.T, name string, set map[string]string, property string
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := explore.PropertyNamed(model, property)
+	at := explore.PropertyIndex(model, property)
 	if at < 0 || result.Findings[at].Path == nil {
 		t.Fatalf("%s: no run shows %s", name, property)
 	}
-	return model, explore.NewTrace(name, model, values, "", property, result.Findings[at].Path)
+	return model, tracefile.New(name, model, values, "", property, result.Findings[at].Path)
 }
 
-func openModel(t *testing.T, model explore.Model, trace *explore.Trace) *stepper.Tree {
+func openModel(t *testing.T, model explore.Model, trace *tracefile.Trace) *stepper.Tree {
 	t.Helper()
 	source, err := stepper.NewModelSource(nil, model, trace)
 	if err != nil {
@@ -107,7 +109,7 @@ func tryNext(t *testing.T, tree *stepper.Tree, model explore.Model) {
 		if err := tree.Save(context.Background(), tree.Branch(), &file); err != nil {
 			t.Fatal(err)
 		}
-		read, err := explore.ReadTrace(&file)
+		read, err := tracefile.Read(&file)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -125,11 +127,11 @@ func tryNext(t *testing.T, tree *stepper.Tree, model explore.Model) {
 // names the step.
 func TestInvalidTraceIsRejected(t *testing.T) {
 	model, read := findTrace(t, "twophase", nil, "commit")
-	for _, change := range []func(*explore.Trace){
-		func(t *explore.Trace) { t.Steps[1] = "TMCommit" },
-		func(t *explore.Trace) { t.Loop = 1 },
-		func(t *explore.Trace) { t.Loop = 99 },
-		func(t *explore.Trace) { t.Loop = -1 },
+	for _, change := range []func(*tracefile.Trace){
+		func(t *tracefile.Trace) { t.Steps[1] = "TMCommit" },
+		func(t *tracefile.Trace) { t.Loop = 1 },
+		func(t *tracefile.Trace) { t.Loop = 99 },
+		func(t *tracefile.Trace) { t.Loop = -1 },
 	} {
 		other := *read
 		other.Steps = slices.Clone(read.Steps)

@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/history"
 	"quorumlab/checker/record"
 	"quorumlab/network"
@@ -27,16 +28,16 @@ import (
 type ModelRun struct {
 	model explore.Model
 	nodes *nodes.Model // nodes is model if that consists of real nodes, and nil if it is abstract.
-	trace explore.Trace
+	trace tracefile.Trace
 	path  *explore.Path
 }
 
 // NewModelSource returns the Source for a trace of the model checker. It returns an error if the
 // trace is not a run of the model, or if the simulator executes it differently.
-func NewModelSource(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (*Source, error) {
+func NewModelSource(lab *scenarios.Lab, model explore.Model, t *tracefile.Trace) (*Source, error) {
 	c := &ModelRun{model: model, trace: *t}
 	var err error
-	if c.path, err = explore.Retrace(model, t); err != nil {
+	if c.path, err = tracefile.Replay(model, t); err != nil {
 		return nil, err
 	}
 	if c.nodes, _ = model.(*nodes.Model); c.nodes != nil {
@@ -154,7 +155,7 @@ func (c *ModelRun) executeStep(b *Branch, w *sim.World, i int, recorder *branchR
 // step that matches the intervention. It returns errOutsideModel if the model has no such step in
 // that state.
 func (c *ModelRun) extendPath(w *sim.World, path *explore.Path, upTo int, intervention *trace.Intervention) (*explore.Path, error) {
-	states, labels := explore.NewStepper(c.model).Next(path.States[upTo])
+	states, labels := explore.NewStepper(c.model).Successors(path.States[upTo])
 	for i, label := range labels {
 		choice, fault, err := abstractChoice(i), (*sim.Fault)(nil), error(nil)
 		if c.nodes != nil {
@@ -197,7 +198,7 @@ func samePairs(a, b []network.Pair) bool {
 // save writes branch b as a trace of the model checker.
 func (c *ModelRun) save(b *Branch, w io.Writer) error {
 	t := &c.trace
-	return explore.NewTrace(t.Model, c.model, t.Parameters, t.Mutant, t.Property, b.path).Write(w)
+	return tracefile.New(t.Model, c.model, t.Parameters, t.Mutant, t.Property, b.path).Write(w)
 }
 
 // describeParameters lists the model's parameters as name=value.

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/stepper"
@@ -29,19 +30,19 @@ func openCounterexample(t *testing.T, prompt string) (*nodes.Model, *stepper.Tre
 		if entry.Name != "primarybackup" {
 			continue
 		}
-		model, values, err := entry.Make(map[string]string{
+		model, values, err := entry.Build(map[string]string{
 			"nodes": "2", "clients": "2", "operations": "2", "reads": "local", "replication": "async", "crashes": "1", "cuts": "1", "breaks": "0", "calls": prompt, "disks": prompt, "start": "boot",
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		result, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, Stop: true})
+		result, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, StopAtViolation: true})
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, f := range result.Findings {
 			if f.Verdict == verdict.Violated {
-				found := explore.NewTrace(entry.Name, model, values, "", f.Property.Name, f.Path)
+				found := tracefile.New(entry.Name, model, values, "", f.Property.Name, f.Path)
 				source, err := stepper.NewModelSource(nil, model.(*nodes.Model), found)
 				if err != nil {
 					t.Fatal(err)
@@ -119,11 +120,11 @@ func testModelRun(t *testing.T, prompt string) {
 	if err := tree.Save(context.Background(), tree.Branch(), &file); err != nil {
 		t.Fatal(err)
 	}
-	again, err := explore.ReadTrace(&file)
+	again, err := tracefile.Read(&file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	path, err := explore.Retrace(model, again)
+	path, err := tracefile.Replay(model, again)
 	if err != nil || len(path.Steps) > tree.Branch().Len() || prompt == "any" && len(path.Steps) < tree.Branch().Len() || acts == 0 {
 		t.Errorf("saved and read again: %v, %d acts", err, acts)
 	}

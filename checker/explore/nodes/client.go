@@ -66,7 +66,7 @@ func (m *Model) contact(client int, c *clientState) protocols.NodeID {
 // invoke starts the client's next command, and puts the request in flight.
 func (m *Model) invoke(s *mutableState, client int) {
 	c := m.clients.At(s.client(client))
-	s.setClient(client, m.clients.Number(clientState{invoked: c.invoked + 1, isOpen: true, attempt: 1, phase: phaseRequestInFlight, late: c.late, members: c.members}))
+	s.setClient(client, m.clients.Intern(clientState{invoked: c.invoked + 1, isOpen: true, attempt: 1, phase: phaseRequestInFlight, late: c.late, members: c.members}))
 	s.recordEntry(historyEntry{client: uint8(client), invoked: true})
 }
 
@@ -81,7 +81,7 @@ func (m *Model) deliverRequest(s *mutableState, client int) {
 		return
 	}
 	c.phase = phaseAwaitingReply
-	s.setClient(client, m.clients.Number(c))
+	s.setClient(client, m.clients.Intern(c))
 	s.apply(node, s.transitionOf(node, input{
 		kind: inputRequest, client: protocols.ClientID(client + 1), request: uint64(c.invoked), members: c.members.wanted,
 	}))
@@ -103,7 +103,7 @@ func (m *Model) deliverReply(s *mutableState, client int) {
 		if client == m.operator {
 			c.members.current = c.members.wanted
 		}
-		s.setClient(client, m.clients.Number(clientState{invoked: c.invoked, late: c.late, members: c.members.withoutRequest()}))
+		s.setClient(client, m.clients.Intern(clientState{invoked: c.invoked, late: c.late, members: c.members.withoutRequest()}))
 		s.recordEntry(historyEntry{client: uint8(client), outcome: okOutcome, result: c.result})
 		if m.checksDurability && client != m.operator && !m.contactsApplication(client, c.attempt) {
 			s.observeAcknowledgement(client, c.invoked)
@@ -136,7 +136,7 @@ func (m *Model) deliverLateRequest(s *mutableState, client, at int) {
 	late := c.late[at]
 	copy(c.late[at:], c.late[at+1:])
 	c.late[maxLateRequests-1] = lateRequest{}
-	s.setClient(client, m.clients.Number(c))
+	s.setClient(client, m.clients.Intern(c))
 	if node := protocols.NodeID(late.node); s.isUp(node) {
 		s.apply(node, s.transitionOf(node, input{
 			kind: inputRequest, client: protocols.ClientID(client + 1), request: uint64(late.request),
@@ -148,18 +148,18 @@ func (m *Model) deliverLateRequest(s *mutableState, client, at int) {
 // model checks that clients are eventually served; then the client backs off and starts over.
 func (m *Model) retry(s *mutableState, client int, c clientState) {
 	if int(c.attempt) < len(m.config.Clients[client].Contacts) {
-		s.setClient(client, m.clients.Number(clientState{
+		s.setClient(client, m.clients.Intern(clientState{
 			invoked: c.invoked, isOpen: true, attempt: c.attempt + 1, mayHaveExecuted: c.mayHaveExecuted, phase: phaseRequestInFlight, late: c.late, members: c.members,
 		}))
 		return
 	}
 	if m.checksService {
-		s.setClient(client, m.clients.Number(clientState{
+		s.setClient(client, m.clients.Intern(clientState{
 			invoked: c.invoked, isOpen: true, attempt: c.attempt, mayHaveExecuted: c.mayHaveExecuted, phase: phaseBackingOff, late: c.late,
 		}))
 		return
 	}
-	s.setClient(client, m.clients.Number(clientState{invoked: c.invoked, late: c.late, members: c.members.withoutRequest()}))
+	s.setClient(client, m.clients.Intern(clientState{invoked: c.invoked, late: c.late, members: c.members.withoutRequest()}))
 	outcome := failOutcome
 	if c.mayHaveExecuted {
 		outcome = infoOutcome
@@ -184,7 +184,7 @@ func (m *Model) reply(s *mutableState, node protocols.NodeID, r reply) {
 // sendReply stores a client state that has a reply in flight. With Limits.InstantCalls it delivers
 // the reply at once.
 func (m *Model) sendReply(s *mutableState, client int, c clientState) {
-	s.setClient(client, m.clients.Number(c))
+	s.setClient(client, m.clients.Intern(c))
 	if m.config.Limits.InstantCalls {
 		m.deliverReply(s, client)
 	}

@@ -98,7 +98,7 @@ func (x *expander) expandClockTick() bool {
 		for client := range x.config.Clients {
 			if c := x.clients.At(s.client(client)); x.checksService && c.phase == phaseAwaitingReply {
 				c.ticksWaited++
-				s.setClient(client, x.clients.Number(c))
+				s.setClient(client, x.clients.Intern(c))
 			}
 		}
 		if len(x.node(id).dueTimers()) > 0 {
@@ -163,7 +163,7 @@ func (m *Model) afterTick(cell uint32, lags bool) uint32 {
 	if lags {
 		how = 1
 	}
-	return m.tickCache.Of(cell, how, func() uint32 {
+	return m.tickCache.GetOrCompute(cell, how, func() uint32 {
 		older := *m.nodeOf(cell)
 		older.Ticks++
 		older.SlowTicks += how

@@ -19,7 +19,7 @@ import (
 // search is step 0. It returns the zero Message if there is nothing to add to the path itself.
 func (m *Model) DescribeViolation(path *explore.Path, property string) i18n.Message {
 	last := path.States[len(path.Steps)]
-	if m.Endings() > 0 && m.Expander().Hits(last)>>explore.PropertyNamed(m, property)&1 == 0 {
+	if m.MaxSuffixes() > 0 && m.Expander().Matches(last)>>explore.PropertyIndex(m, property)&1 == 0 {
 		return m.describeSuffixViolation(path, property)
 	}
 	if checks := m.config.History; checks != nil {
@@ -53,7 +53,7 @@ func (m *Model) Failure(path *explore.Path) *sim.Failure {
 
 // describeSuffixViolation simulates the suffix of a path, and explains how it violates a property.
 func (m *Model) describeSuffixViolation(path *explore.Path, property string) i18n.Message {
-	verdicts, _ := m.End(context.Background(), path) // The search has already reported any error.
+	verdicts, _ := m.SimulateSuffix(context.Background(), path) // The search has already reported any error.
 	for _, v := range verdicts {
 		if v.Property == property && v.Status == verdict.Violated {
 			return i18n.New("model.violation.in-suffix", "Reason", v.Detail)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/explain"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 )
@@ -147,7 +148,7 @@ func typeName(value any) string {
 // Coverage returns how often the nodes handled each kind of event, message and timer, emitted each
 // kind of note, and reached each milestone. It also lists the protocol's types that were never sent
 // or written. Call it only while no worker is running.
-func (m *Model) Coverage() []explore.Branch {
+func (m *Model) Coverage() []explain.Branch {
 	c := &m.coverage
 	all := map[branch]uint64{}
 	for _, event := range []protocols.Event{
@@ -168,12 +169,12 @@ func (m *Model) Coverage() []explore.Branch {
 		}
 	}
 	maps.Copy(all, c.taken)
-	var branches []explore.Branch
+	var branches []explain.Branch
 	for b, taken := range all {
-		branches = append(branches, explore.Branch{Of: b.category, Name: strings.TrimSpace(b.action + " " + b.name), Taken: taken})
+		branches = append(branches, explain.Branch{Category: b.category, Name: strings.TrimSpace(b.action + " " + b.name), Taken: taken})
 	}
-	slices.SortFunc(branches, func(a, b explore.Branch) int {
-		return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(a.Name, b.Name))
+	slices.SortFunc(branches, func(a, b explain.Branch) int {
+		return cmp.Or(cmp.Compare(a.Category, b.Category), cmp.Compare(a.Name, b.Name))
 	})
 	return branches
 }
@@ -215,7 +216,7 @@ type Gap struct {
 func (m *Model) Unexplored(r *explore.Result) []Gap {
 	config, b := &m.config, &m.config.Budgets
 	gaps := m.timerGaps(r)
-	never := func(kind int) bool { return r.Kinds[kind] == 0 }
+	never := func(kind int) bool { return r.StepsByKind[kind] == 0 }
 	streams, canRestart := config.Protocol.Links == protocols.Stream, !never(kindRestart)
 	for _, event := range []struct {
 		isMissing    bool
@@ -240,7 +241,7 @@ func (m *Model) Unexplored(r *explore.Result) []Gap {
 	}
 	var types []string
 	for _, branch := range m.Coverage() {
-		if branch.Taken == 0 && branch.Of == ofType {
+		if branch.Taken == 0 && branch.Category == ofType {
 			types = append(types, unqualified(branch.Name))
 		}
 	}
@@ -258,7 +259,7 @@ func (m *Model) Unexplored(r *explore.Result) []Gap {
 // timerGaps returns a gap if nodes set timers of which none, or only some, fired in the search.
 func (m *Model) timerGaps(r *explore.Result) []Gap {
 	names := m.TimerNames()
-	if len(names) > 0 && r.Kinds[kindFire]+r.Kinds[kindClockTick] == 0 {
+	if len(names) > 0 && r.StepsByKind[kindFire]+r.StepsByKind[kindClockTick] == 0 {
 		return []Gap{{"timer", i18n.New("model.gap.no-timer"), "timers"}}
 	}
 	only := m.config.Limits.TimerNames

@@ -78,7 +78,7 @@ func (s *mutableState) recordEntry(e historyEntry) {
 	}
 	s.isOrderDependent = s.isOrderDependent || s.m.config.Limits.InstantCalls && s.m.clientCount() > 1
 	before := *s.history()
-	*s.history() = s.m.historyCache.Of(before, s.m.entries.Number(e), func() uint32 { return s.m.appendEntry(before, e) })
+	*s.history() = s.m.historyCache.GetOrCompute(before, s.m.entries.Intern(e), func() uint32 { return s.m.appendEntry(before, e) })
 }
 
 // upPair reports for each of two nodes whether it is running.
@@ -163,8 +163,8 @@ type expander struct {
 	hasRoutineStep bool
 }
 
-// Hits returns the properties that a state violates or reaches, with property i as bit i.
-func (x *expander) Hits(words []uint32) uint64 {
+// Matches returns the properties that a state violates or reaches, with property i as bit i.
+func (x *expander) Matches(words []uint32) uint64 {
 	n := len(words)
 	checked := x.monitors.At(words[n-2])
 	found := x.histories.At(words[n-3]).hits | checked.hits
@@ -193,7 +193,7 @@ func (x *expander) Hits(words []uint32) uint64 {
 
 // beginStep starts a new successor as a copy of the current state, and returns the copy.
 func (x *expander) beginStep() *mutableState {
-	x.next = mutableState{m: x.Model, words: x.batch.Next(), skipChecks: x.frozenNode != 0, instantFsync: x.fsyncsAreInstant(), upNodes: x.upNodes}
+	x.next = mutableState{m: x.Model, words: x.batch.Reserve(), skipChecks: x.frozenNode != 0, instantFsync: x.fsyncsAreInstant(), upNodes: x.upNodes}
 	copy(x.next.words, x.current)
 	return &x.next
 }
@@ -210,9 +210,9 @@ func (x *expander) finishStep(kind, a, b int, c uint32) {
 	}
 	x.attribute(kind, a, b)
 	if x.config.CheckLiveness {
-		x.batch.Serves(x.next.timerClasses | x.classOf(kind, a, b))
+		x.batch.SetDischarged(x.next.timerClasses | x.classOf(kind, a, b))
 	}
-	x.batch.Done(explore.Label(kind) | explore.Label(a)<<8 | explore.Label(b)<<16 | explore.Label(c)<<24)
+	x.batch.Add(explore.Label(kind) | explore.Label(a)<<8 | explore.Label(b)<<16 | explore.Label(c)<<24)
 }
 
 // hasBudget reports whether the budget in the given field has been used fewer than limit times.

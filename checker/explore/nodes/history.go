@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/intern"
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
 )
@@ -59,7 +60,7 @@ func (m *Model) internHistory(entries []historyEntry) uint32 {
 		key = append(key, e.client, byte(e.outcome))
 		key = binary.LittleEndian.AppendUint32(key, e.result)
 	}
-	return explore.NumberBytes(&m.histories, key, len(key), func() *checkedHistory { return m.checkHistory(entries) })
+	return intern.Bytes(&m.histories, key, len(key), func() *checkedHistory { return m.checkHistory(entries) })
 }
 
 // checkHistory checks the history of the Prefix, continued by the given entries, against each

@@ -6,7 +6,7 @@ import (
 	"time"
 	"unsafe"
 
-	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/intern"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -170,7 +170,7 @@ func (m *Model) newObservation(c *nodeState, event protocols.Event, notes []prot
 
 // internObservation returns 1 plus the interned number of an observation.
 func (m *Model) internObservation(o *observation) uint32 {
-	return 1 + intern(m, &m.observations, o, func() *observation { return o })
+	return 1 + internEncoded(m, &m.observations, o, func() *observation { return o })
 }
 
 // advanceMonitor returns the monitor that results when the monitor id sees an interned observation.
@@ -248,7 +248,7 @@ func (m *Model) internMonitor(set *invariant.Set, o *monitor) uint32 {
 	key = set.AppendState(key, m.appendInterned)
 	*buffer = key
 	size := int(unsafe.Sizeof(*o)) + 2*len(key) // A vote takes about twice as much memory as its encoding.
-	return explore.NumberBytes(&m.monitors, key, size, func() *monitor {
+	return intern.Bytes(&m.monitors, key, size, func() *monitor {
 		o.yesVotes, o.committed = set.YesVotes(), set.CommittedTxns()
 		for i := range m.invariants {
 			waits, missing := set.Pending(i)
@@ -263,9 +263,9 @@ func (m *Model) internMonitor(set *invariant.Set, o *monitor) uint32 {
 	})
 }
 
-// Untested reports whether the search has met no state that could have violated the property. Call
+// IsVacuous reports whether the search has met no state that could have violated the property. Call
 // it after the search.
-func (m *Model) Untested(property string) bool {
+func (m *Model) IsVacuous(property string) bool {
 	query := m.checkedProperties()
 	bit := query[slices.IndexFunc(query, func(q checkedProperty) bool { return q.Name == property })].bit
 	return bit == 0 || bit >= bitFirstInvariant && m.exercised.Load()&bit == 0
@@ -286,7 +286,7 @@ func (m *Model) WhyVacuous(property string) i18n.Message {
 // appendInterned appends the interned number of a value to dst. It keeps the keys of monitors
 // short.
 func (m *Model) appendInterned(dst []byte, value any) []byte {
-	return binary.AppendUvarint(dst, uint64(intern(m, &m.values, value, func() struct{} { return struct{}{} })))
+	return binary.AppendUvarint(dst, uint64(internEncoded(m, &m.values, value, func() struct{} { return struct{}{} })))
 }
 
 // addViolation returns a monitor like the given one in which the properties in hits are violated,

@@ -128,7 +128,7 @@ func (x *expander) expandNodeTimers(id protocols.NodeID, field int) {
 		if only := x.config.Limits.TimerNames; len(only) > 0 && !slices.Contains(only, timer.Name) && !x.inWarmUp {
 			continue
 		}
-		s, number := x.beginStep(), x.timers.Number(timer)
+		s, number := x.beginStep(), x.timers.Intern(timer)
 		s.apply(id, s.transitionOf(id, input{kind: inputTimer, timer: number}))
 		if !x.inWarmUp {
 			x.useBudget(field)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/intern"
 	"quorumlab/network"
 	"quorumlab/protocols"
 )
@@ -84,7 +84,7 @@ func (m *Model) internLink(p *linkState) uint32 {
 			key = binary.LittleEndian.AppendUint32(key, item)
 		}
 	}
-	word := shiftNumber(explore.NumberBytes(&m.linkStates, key, int(unsafe.Sizeof(*p))+2*len(key), func() *linkState { return p }), linkFlagBits)
+	word := shiftNumber(intern.Bytes(&m.linkStates, key, int(unsafe.Sizeof(*p))+2*len(key), func() *linkState { return p }), linkFlagBits)
 	if p.established {
 		word |= linkEstablished
 	}

@@ -112,8 +112,8 @@ func (m *Model) classOf(kind, a, b int) uint64 {
 	return 0
 }
 
-// Owes returns the fairness classes that are enabled in a state, or 0 if liveness is not checked.
-func (x *expander) Owes(words []uint32) (owed uint64) {
+// Obligations returns the fairness classes that are enabled in a state, or 0 if liveness is not checked.
+func (x *expander) Obligations(words []uint32) (owed uint64) {
 	if !x.config.CheckLiveness {
 		return 0
 	}
@@ -183,7 +183,7 @@ func (x *expander) expandIdle() {
 // expandIdleTimers adds the firing of each timer of a node, without using a budget.
 func (x *expander) expandIdleTimers(id protocols.NodeID) {
 	for at, timer := range x.node(id).Timers {
-		s, number := x.beginStep(), x.timers.Number(timer)
+		s, number := x.beginStep(), x.timers.Intern(timer)
 		x.wakeClients(s)
 		s.apply(id, s.transitionOf(id, input{kind: inputTimer, timer: number}))
 		x.setIdleField(1) // The state records only that some timer has fired, so that cycles can close.
@@ -210,7 +210,7 @@ func (x *expander) wakeClients(s *mutableState) {
 // restartAttempts makes a client that is backing off send its request to its first contact again.
 func (x *expander) restartAttempts(s *mutableState, client int) {
 	c := x.clients.At(s.client(client))
-	s.setClient(client, x.clients.Number(clientState{
+	s.setClient(client, x.clients.Intern(clientState{
 		invoked: c.invoked, isOpen: true, attempt: 1, mayHaveExecuted: c.mayHaveExecuted, phase: phaseRequestInFlight, late: c.late,
 	}))
 }
@@ -257,4 +257,4 @@ func (x *expander) noneInDoubt(words []uint32) bool {
 	return true
 }
 
-var _ explore.Owing = (*expander)(nil)
+var _ explore.Fair = (*expander)(nil)

@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/intern"
 	"quorumlab/checker/invariant"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )
@@ -48,31 +50,31 @@ type Model struct {
 	operator int
 
 	// The interners map the numbers in states, labels and cache keys to values.
-	nodeStates   explore.Interner[string, *nodeState]
-	disks        explore.Interner[string, protocols.Disk]
-	timers       explore.Set[protocols.Timer]
-	messages     explore.Interner[string, protocols.Message]
-	replies      explore.Interner[string, protocols.Reply]
-	linkStates   explore.Interner[string, *linkState]
-	clients      explore.Set[clientState]
-	entries      explore.Set[historyEntry]
-	histories    explore.Interner[string, *checkedHistory]
-	monitors     explore.Interner[string, *monitor]
-	observations explore.Interner[string, *observation]
-	values       explore.Interner[string, struct{}]
-	transactions explore.Set[uint64]
+	nodeStates   intern.Interner[string, *nodeState]
+	disks        intern.Interner[string, protocols.Disk]
+	timers       intern.Set[protocols.Timer]
+	messages     intern.Interner[string, protocols.Message]
+	replies      intern.Interner[string, protocols.Reply]
+	linkStates   intern.Interner[string, *linkState]
+	clients      intern.Set[clientState]
+	entries      intern.Set[historyEntry]
+	histories    intern.Interner[string, *checkedHistory]
+	monitors     intern.Interner[string, *monitor]
+	observations intern.Interner[string, *observation]
+	values       intern.Interner[string, struct{}]
+	transactions intern.Set[uint64]
 
 	arenaMu          sync.Mutex // guards additions to the two arenas, and coverage
-	transitions      explore.Arena[transition]
-	linkTransitions  explore.Arena[linkTransition]
-	transitionCache  explore.Memo // node, input → transition
-	linkCache        explore.Memo // link, link event → link transition
-	sendCache        explore.Memo // link, send event → link
-	monitorCache     explore.Memo // monitor, observation → monitor
-	abstractionCache explore.Memo // link, direction → link with a placeholder for the packets
-	historyCache     explore.Memo // history, entry → history
-	resourceCache    explore.Memo // node, query → result from the node's resource
-	tickCache        explore.Memo // node, whether its clock runs slow → node after a tick
+	transitions      intern.Arena[transition]
+	linkTransitions  intern.Arena[linkTransition]
+	transitionCache  intern.Memo // node, input → transition
+	linkCache        intern.Memo // link, link event → link transition
+	sendCache        intern.Memo // link, send event → link
+	monitorCache     intern.Memo // monitor, observation → monitor
+	abstractionCache intern.Memo // link, direction → link with a placeholder for the packets
+	historyCache     intern.Memo // history, entry → history
+	resourceCache    intern.Memo // node, query → result from the node's resource
+	tickCache        intern.Memo // node, whether its clock runs slow → node after a tick
 
 	// invariants are those of the protocol that an invariant.Set checks.
 	invariants []protocols.Invariant
@@ -231,14 +233,14 @@ type checkedProperty struct {
 // protocol's invariants, those of simulated suffixes, and the built-in ones.
 func (m *Model) checkedProperties() (all []checkedProperty) {
 	hasRequests := m.clientCount() > 0 || len(m.prefixHistory) > 0
-	add := func(bit uint64, name, sentence string, expectation explore.Expectation, query bool) {
-		if query {
-			all = append(all, checkedProperty{explore.Property{Name: name, Sentence: sentence, Expectation: expectation, AtEnd: m.isCheckedOnSuffixes(name)}, bit})
+	add := func(bit uint64, name string, statement i18n.Message, expectation explore.Expectation, applies bool) {
+		if applies {
+			all = append(all, checkedProperty{explore.Property{Name: name, Statement: statement, Expectation: expectation, CheckedOnSuffixes: m.isCheckedOnSuffixes(name)}, bit})
 		}
 	}
 	if m.config.History != nil {
 		for i, p := range m.config.History.Properties {
-			add(m.firstHistoryBit()<<i, p.Name, p.Sentence, explore.Never, hasRequests)
+			add(m.firstHistoryBit()<<i, p.Name, p.Statement, explore.Always, hasRequests)
 		}
 	}
 	for _, d := range invariant.All(m.config.Protocol) {
@@ -247,18 +249,18 @@ func (m *Model) checkedProperties() (all []checkedProperty) {
 		if at >= 0 {
 			bit = bitFirstInvariant << at
 		}
-		add(bit, d.Name, d.Statement, explore.Never, bit != 0 && m.config.Protocol.HasInvariant(d.Name) &&
+		add(bit, d.Name, i18n.Plain(d.Statement), explore.Always, bit != 0 && m.config.Protocol.HasInvariant(d.Name) &&
 			(hasRequests || !slices.Contains(requestInvariants, d.Name)) &&
 			(bit != bitConservation || m.checksBalances) && (d.Name != faultFreeInvariant || !m.startsAfterFault))
 	}
 	for _, p := range m.config.Suffixes.Properties { // The loop above has added those that are also invariants.
-		add(0, p.Name, p.Sentence, explore.Never, protocols.IndexOfInvariant(m.invariants, p.Name) < 0)
+		add(0, p.Name, p.Statement, explore.Always, protocols.IndexOfInvariant(m.invariants, p.Name) < 0)
 	}
-	add(bitRefinement, "refines-zab-spec", "Every step of a node is a step of the specification, or leaves the specification's state unchanged.", explore.Never, m.config.NewSpec != nil)
-	add(bitPanic, noFailure, "No node panics or fails an assertion.", explore.Never, true)
-	add(bitAnswered, "answered", "Some request of a client succeeds.", explore.Sometimes, hasRequests)
-	add(bitNoneInDoubt, "ac5", "Every participant that votes YES eventually decides and releases its locks, unless it stays down.", explore.Again, m.config.CheckLiveness && m.isCommitProtocol)
-	add(bitServed, "served", "Every request of a client is eventually answered.", explore.Again, m.checksService)
+	add(bitRefinement, "refines-zab-spec", i18n.New("explore.property.refinement"), explore.Always, m.config.NewSpec != nil)
+	add(bitPanic, noFailure, i18n.New("explore.property.no-failure"), explore.Always, true)
+	add(bitAnswered, "answered", i18n.New("explore.property.answered"), explore.Sometimes, hasRequests)
+	add(bitNoneInDoubt, "ac5", i18n.New("explore.property.ac5"), explore.Eventually, m.config.CheckLiveness && m.isCommitProtocol)
+	add(bitServed, "served", i18n.New("explore.property.served"), explore.Eventually, m.checksService)
 	return all
 }
 
@@ -294,20 +296,20 @@ func (m *Model) Expander() explore.Expander {
 
 func (m *Model) name(id protocols.NodeID) string { return m.config.Names[id-1] }
 
-// Keep writes the model's interned values to a checkpoint, or reads them back. Node states and
+// Archive writes the model's interned values to a checkpoint, or reads them back. Node states and
 // messages are stored in their canonical encoding. Transitions are not stored, because they can be
 // recomputed.
-func (m *Model) Keep(a *explore.Archive) {
-	m.values.Keep(a)
-	m.messages.KeepKeys(a, decoder[protocols.Message](m))
-	m.replies.KeepKeys(a, decoder[protocols.Reply](m))
-	m.nodeStates.KeepKeys(a, decoder[*nodeState](m))
-	m.disks.KeepKeys(a, decoder[protocols.Disk](m))
-	m.linkStates.Keep(a)
-	m.clients.Keep(a)
-	m.histories.Keep(a)
-	m.observations.KeepKeys(a, decoder[*observation](m))
-	m.monitors.Keep(a)
+func (m *Model) Archive(a *intern.Archive) {
+	m.values.Archive(a)
+	m.messages.ArchiveKeys(a, decoder[protocols.Message](m))
+	m.replies.ArchiveKeys(a, decoder[protocols.Reply](m))
+	m.nodeStates.ArchiveKeys(a, decoder[*nodeState](m))
+	m.disks.ArchiveKeys(a, decoder[protocols.Disk](m))
+	m.linkStates.Archive(a)
+	m.clients.Archive(a)
+	m.histories.Archive(a)
+	m.observations.ArchiveKeys(a, decoder[*observation](m))
+	m.monitors.Archive(a)
 	a.Value(&m.exercised)
 }
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"sync"
 
-	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/intern"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
@@ -149,7 +149,7 @@ const (
 // internNode returns the state word for a node state. The caller must not change the state
 // afterwards.
 func (m *Model) internNode(c *nodeState) uint32 {
-	word := shiftNumber(intern(m, &m.nodeStates, c, func() *nodeState { return c }), nodeFlagBits)
+	word := shiftNumber(internEncoded(m, &m.nodeStates, c, func() *nodeState { return c }), nodeFlagBits)
 	if c.Up {
 		word |= nodeUp
 	}
@@ -279,7 +279,7 @@ func (m *Model) computeTransition(before *nodeState, a input) *transition {
 func (m *Model) completeFsync(c *nodeState) protocols.Event {
 	if m.config.Budgets.DiskLosses > m.diskLosses(c) {
 		disk := c.Disk.Copy()
-		c.OlderDisk = 1 + intern(m, &m.disks, disk, func() protocols.Disk { return disk })
+		c.OlderDisk = 1 + internEncoded(m, &m.disks, disk, func() protocols.Disk { return disk })
 	}
 	mark := c.Disk.CompleteSync()
 	c.Disk.StartSync()
@@ -393,14 +393,14 @@ func (m *Model) newNode(c *nodeState) protocols.Node {
 
 // internMessage returns the number that stands for a message in states and labels.
 func (m *Model) internMessage(message protocols.Message) uint32 {
-	return intern(m, &m.messages, message, func() protocols.Message { return message })
+	return internEncoded(m, &m.messages, message, func() protocols.Message { return message })
 }
 
 // internReply returns the number that stands for the result or refusal in a reply, regardless of
 // the client and the request.
 func (m *Model) internReply(e protocols.Reply) uint32 {
 	e.Client, e.Request = 0, 0
-	return intern(m, &m.replies, e, func() protocols.Reply { return e })
+	return internEncoded(m, &m.replies, e, func() protocols.Reply { return e })
 }
 
 // keyBuffers holds scratch buffers for canonical encodings, most of which are only looked up and
@@ -411,9 +411,9 @@ var keyBuffers = sync.Pool{New: func() any { return new([]byte) }}
 // encoding.
 const memoryPerKeyByte = 5
 
-// intern returns the number of a value in an interner, using the value's canonical encoding as the
+// internEncoded returns the number of a value in an interner, using the value's canonical encoding as the
 // key. If the value is new, the interner stores the result of keep.
-func intern[T any](m *Model, n *explore.Interner[string, T], value any, keep func() T) uint32 {
+func internEncoded[T any](m *Model, n *intern.Interner[string, T], value any, keep func() T) uint32 {
 	buffer := keyBuffers.Get().(*[]byte)
 	defer keyBuffers.Put(buffer)
 	key, err := m.codec.AppendCanonical((*buffer)[:0], value)
@@ -421,5 +421,5 @@ func intern[T any](m *Model, n *explore.Interner[string, T], value any, keep fun
 		panic(err)
 	}
 	*buffer = key
-	return explore.NumberBytes(n, key, memoryPerKeyByte*len(key), keep)
+	return intern.Bytes(n, key, memoryPerKeyByte*len(key), keep)
 }

@@ -124,7 +124,7 @@ func (x *expander) expandOperator(c clientState) {
 		x.invoke(s, x.operator)
 		asks := x.clients.At(s.client(x.operator))
 		asks.members.wanted = wanted
-		s.setClient(x.operator, x.clients.Number(asks))
+		s.setClient(x.operator, x.clients.Intern(asks))
 		if x.requestsArriveAtOnce(x.current[len(x.current)-1]) {
 			x.deliverRequest(s, x.operator)
 		}

@@ -227,7 +227,7 @@ func (p *prefixImporter) observeNode(cell *sim.Machine, step *sim.Step) {
 	c.ID, c.Node, c.Disk = cell.ID, cell.Node, cell.Disk
 	if kind := step.Choice.Kind; p.config.Budgets.DiskLosses > 0 && (kind == sim.Sync || kind == sim.Restart) {
 		if older := p.lastDurable[cell.ID-1]; kind == sim.Sync {
-			c.OlderDisk = 1 + intern(p.Model, &p.disks, older, func() protocols.Disk { return older })
+			c.OlderDisk = 1 + internEncoded(p.Model, &p.disks, older, func() protocols.Disk { return older })
 		}
 		p.lastDurable[cell.ID-1] = cell.Disk.Copy()
 	}
@@ -335,7 +335,7 @@ func (p *prefixImporter) importLinks(w *sim.World, s *mutableState) (err error) 
 func (p *prefixImporter) importClients(w *sim.World, s *mutableState) (err error) {
 	for i, client := range p.config.Clients {
 		if i == p.operator {
-			s.setClient(i, p.clients.Number(clientState{members: operatorView{current: p.memberBits(p.members)}}))
+			s.setClient(i, p.clients.Intern(clientState{members: operatorView{current: p.memberBits(p.members)}}))
 			continue
 		}
 		simulated := p.simClient(w, i)
@@ -352,7 +352,7 @@ func (p *prefixImporter) importClients(w *sim.World, s *mutableState) (err error
 		for n, call := range late {
 			c.late[n] = lateRequest{node: uint8(call.Node), request: uint8(int(call.Request) - client.earlierRequests)}
 		}
-		s.setClient(i, p.clients.Number(c))
+		s.setClient(i, p.clients.Intern(c))
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 )
 
 // This file supports partial-order reduction. The actors are the nodes and the clients. The search
@@ -23,22 +24,22 @@ import (
 // goes first only when all other clients have finished. The same holds for a node's step in which
 // an operation begins or ends, as happens with Limits.InstantCalls.
 
-// Inseparable explains why partial-order reduction cannot skip any step of this model. It returns
-// "" if the reduction can have an effect.
-func (m *Model) Inseparable() string {
+// WhyIrreducible explains why partial-order reduction cannot skip any step of this model. It returns
+// the zero Message if the reduction can have an effect.
+func (m *Model) WhyIrreducible() i18n.Message {
 	if m.config.Limits.AdvisoryFirst {
-		return "advisory messages, such as votes in an election, arrive before all others, so any step may depend on any other; try --set hints=any"
+		return i18n.New("explore.irreducible.advisory-first")
 	}
-	return ""
+	return i18n.Message{}
 }
 
-// Actors returns the number of actors for partial-order reduction. The nodes come first, then the
+// ActorCount returns the number of actors for partial-order reduction. The nodes come first, then the
 // clients.
-func (x *expander) Actors() int { return x.nodeCount + len(x.config.Clients) }
+func (x *expander) ActorCount() int { return x.nodeCount + len(x.config.Clients) }
 
-// Pending adds the enabled steps of one actor to the batch, and reports whether these steps may be
+// ExpandActor adds the enabled steps of one actor to the batch, and reports whether these steps may be
 // explored before those of all other actors.
-func (x *expander) Pending(words []uint32, actor int, b *explore.Batch) bool {
+func (x *expander) ExpandActor(words []uint32, actor int, b *explore.Batch) bool {
 	x.load(words, b)
 	x.affectsActor = false
 	n := len(words)
@@ -123,10 +124,10 @@ func directionTo(node, peer protocols.NodeID) int {
 	return 1
 }
 
-// Aside erases from a state everything that cannot influence the steps of the other actors while
+// Project erases from a state everything that cannot influence the steps of the other actors while
 // the given actor stands still. For a node, that is its own state, the packets behind the first in
 // each queue to it, the history and the monitor.
-func (x *expander) Aside(words []uint32, actor int) {
+func (x *expander) Project(words []uint32, actor int) {
 	if actor >= x.nodeCount { // For a client, only the client states matter.
 		clear(words[:x.clientWordIndex(0)])
 		clear(words[x.clientWordIndex(len(x.config.Clients)):])
@@ -147,7 +148,7 @@ func (x *expander) Aside(words []uint32, actor int) {
 // that states which differ only in these packets become equal.
 func (x *expander) abstractIncoming(words []uint32, id, peer protocols.NodeID) {
 	at, direction := x.linkIndex(min(id, peer), max(id, peer)), directionTo(id, peer)
-	words[at] = x.abstractionCache.Of(words[at], uint32(direction), func() uint32 {
+	words[at] = x.abstractionCache.GetOrCompute(words[at], uint32(direction), func() uint32 {
 		blurred := *x.linkOf(words[at])
 		if len(blurred.queues[direction]) > 0 {
 			blurred.queues[direction] = []uint32{1}
@@ -156,9 +157,9 @@ func (x *expander) abstractIncoming(words []uint32, id, peer protocols.NodeID) {
 	})
 }
 
-// Meanwhile adds the steps that the other actors can take while the given actor stands still, and
+// ExpandOthers adds the steps that the other actors can take while the given actor stands still, and
 // reports whether any of these steps affects that actor.
-func (x *expander) Meanwhile(words []uint32, actor int, b *explore.Batch) (touched bool) {
+func (x *expander) ExpandOthers(words []uint32, actor int, b *explore.Batch) (touched bool) {
 	x.load(words, b)
 	x.affectsActor = false
 	if actor >= x.nodeCount {
@@ -243,7 +244,7 @@ func (x *expander) checkAffectsFrozen() {
 // affects. Deliveries, fsyncs and requests belong to their node. Invocations and replies belong to
 // their client. Any other step gets no actor, so the search treats it as dependent on every step.
 func (x *expander) attribute(kind, a, b int) {
-	if !x.batch.Attributing() {
+	if !x.batch.NeedsActors() {
 		return
 	}
 	var actor int
@@ -266,7 +267,7 @@ func (x *expander) attribute(kind, a, b int) {
 	}
 	touched, own := x.affectedActors(actor)
 	if own {
-		x.batch.By(actor, touched)
+		x.batch.SetActor(actor, touched)
 	}
 }
 

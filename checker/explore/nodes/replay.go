@@ -220,7 +220,7 @@ func (m *Model) replayPath(w *sim.World, path *explore.Path, observe observerFun
 			err = m.compareWithWorld(w, path.States[i+1])
 		}
 		if err != nil {
-			return nil, fmt.Errorf("the model and the simulator disagree at step %d (%s): %w", i+1, m.Explain(label), err)
+			return nil, fmt.Errorf("the model and the simulator disagree at step %d (%s): %w", i+1, m.DescribeStep(label), err)
 		}
 	}
 	return nil, nil

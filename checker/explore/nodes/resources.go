@@ -43,7 +43,7 @@ func (m *Model) resourceOf(cell uint32) commit.Resource {
 // queryResource returns the result of calling ask on a node's resource, and caches it under the
 // question and the transaction. The transaction is 0 for queryBalance.
 func (m *Model) queryResource(cell uint32, question uint32, transaction uint64, ask func(commit.Resource) int64) int64 {
-	return int64(int32(m.resourceCache.Of(cell, m.transactions.Number(transaction)<<2|question, func() uint32 {
+	return int64(int32(m.resourceCache.GetOrCompute(cell, m.transactions.Intern(transaction)<<2|question, func() uint32 {
 		value := ask(m.resourceOf(cell))
 		if value != int64(int32(value)) {
 			panic("nodes: a balance does not fit into 32 bits")

@@ -68,7 +68,7 @@ func (m *Model) hasLeader() bool {
 func (m *Model) electLeader(stepper *explore.Stepper) error {
 	lastNode, before := 0, *m.warmUp
 	for i := 0; i < maxElectionTimers && !m.hasLeader(); i++ {
-		next, labels := stepper.Next(m.startState())
+		next, labels := stepper.Successors(m.startState())
 		at := nextTimer(labels, lastNode)
 		if at < 0 {
 			break
@@ -104,7 +104,7 @@ func nextTimer(labels []explore.Label, afterNode int) int {
 // first possible step. It returns an error after maxWarmUpSteps.
 func (m *Model) completeInFlight(stepper *explore.Stepper) error {
 	for len(m.warmUp.Steps) < maxWarmUpSteps {
-		next, labels := stepper.Next(m.startState())
+		next, labels := stepper.Successors(m.startState())
 		at := slices.IndexFunc(labels, completesInFlight)
 		if at < 0 {
 			return nil
@@ -135,7 +135,7 @@ func (x *expander) writeBootState(s *mutableState) {
 		if client == x.operator {
 			c.members.current = x.memberBits(x.config.Members)
 		}
-		s.setClient(client, x.clients.Number(c))
+		s.setClient(client, x.clients.Intern(c))
 	}
 	s.upNodes = 1<<x.nodeCount - 1
 	for _, id := range x.ids {
@@ -146,7 +146,7 @@ func (x *expander) writeBootState(s *mutableState) {
 // Initial adds the only initial state to the batch.
 func (x *expander) Initial(b *explore.Batch) {
 	x.batch = b
-	words := b.Next()
+	words := b.Reserve()
 	if x.warmUp != nil && !x.inWarmUp {
 		copy(words, x.startState())
 	} else {
@@ -154,5 +154,5 @@ func (x *expander) Initial(b *explore.Batch) {
 		x.current = words
 		x.writeBootState(&mutableState{m: x.Model, words: words, instantFsync: x.fsyncsAreInstant()})
 	}
-	b.Done(0)
+	b.Add(0)
 }

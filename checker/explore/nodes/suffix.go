@@ -28,12 +28,12 @@ type Suffixes struct {
 // choice or fault on the way. do must apply its argument to the world.
 type StepTaker func(w *sim.World, do func(sim.Choice, *sim.Fault)) error
 
-// Endings returns the largest number of suffixes to simulate.
-func (m *Model) Endings() int { return m.config.Suffixes.MaxCount }
+// MaxSuffixes returns the largest number of suffixes to simulate.
+func (m *Model) MaxSuffixes() int { return m.config.Suffixes.MaxCount }
 
-// Quiet reports whether no message, fsync or request is in flight in a state that allows the given
+// IsQuiescent reports whether no message, fsync or request is in flight in a state that allows the given
 // steps. Faults may be active in such a state, and clients may have commands left.
-func (m *Model) Quiet(steps []explore.Label) bool {
+func (m *Model) IsQuiescent(steps []explore.Label) bool {
 	return !slices.ContainsFunc(steps, completesInFlight)
 }
 
@@ -42,9 +42,9 @@ func completesInFlight(l explore.Label) bool {
 	return kinds[l.Kind()].isRoutine && l.Kind() != kindInvoke
 }
 
-// End simulates the suffix that follows a path, and returns the verdicts on the whole run. It
+// SimulateSuffix simulates the suffix that follows a path, and returns the verdicts on the whole run. It
 // returns no verdicts if the path ends with a panic.
-func (m *Model) End(ctx context.Context, path *explore.Path) ([]verdict.Verdict, error) {
+func (m *Model) SimulateSuffix(ctx context.Context, path *explore.Path) ([]verdict.Verdict, error) {
 	if m.hasPanicked(path.States[len(path.Steps)]) {
 		return nil, nil
 	}
@@ -73,4 +73,4 @@ func (m *Model) isCheckedOnSuffixes(property string) bool {
 	return slices.ContainsFunc(m.config.Suffixes.Properties, func(p explore.Property) bool { return p.Name == property })
 }
 
-var _ explore.Ending = (*Model)(nil)
+var _ explore.SuffixSimulator = (*Model)(nil)

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
+	"quorumlab/protocols/i18n"
 )
 
 // CapStrategies enumerates everything two nodes could do in the figures of the CAP proof
@@ -51,7 +53,7 @@ var capTable = [capSituations]capSituation{
 	capHeard: {"N2 gets M while a read waits", []int{answerOld, answerNew, wait}},
 }
 
-func newCapStrategies(explore.Values) (explore.Model, error) {
+func newCapStrategies(modeldef.Values) (explore.Model, error) {
 	return &CapStrategies{specification{width: capSituations}}, nil
 }
 
@@ -61,9 +63,9 @@ func (m *CapStrategies) Expander() explore.Expander { return m }
 // Properties implements explore.Model.
 func (*CapStrategies) Properties() []explore.Property {
 	return []explore.Property{
-		{Name: "cap", Sentence: "No strategy is linearizable, and available while the link is cut."},
-		{Name: "linearizable", Sentence: "A strategy is linearizable.", Expectation: explore.Sometimes},
-		{Name: "available", Sentence: "A strategy is available while the link is cut.", Expectation: explore.Sometimes},
+		{Name: "cap", Statement: i18n.New("explore.cap.theorem")},
+		{Name: "linearizable", Statement: i18n.New("explore.cap.linearizable"), Expectation: explore.Sometimes},
+		{Name: "available", Statement: i18n.New("explore.cap.available"), Expectation: explore.Sometimes},
 	}
 }
 
@@ -73,8 +75,8 @@ func (m *CapStrategies) Initial(b *explore.Batch) { m.choose(b, nil) }
 // choose adds every strategy that begins with some decisions.
 func (m *CapStrategies) choose(b *explore.Batch, decided []uint32) {
 	if len(decided) == capSituations {
-		copy(b.Next(), decided)
-		b.Done(0)
+		copy(b.Reserve(), decided)
+		b.Add(0)
 		return
 	}
 	for _, answer := range capTable[len(decided)].answers {
@@ -93,8 +95,8 @@ type capRun struct {
 	read              int // what the read returned; wait: nothing yet
 }
 
-// Hits implements explore.Expander.
-func (m *CapStrategies) Hits(strategy []uint32) uint64 {
+// Matches implements explore.Expander.
+func (m *CapStrategies) Matches(strategy []uint32) uint64 {
 	linearizable, available := m.follow(strategy, capRun{read: wait})
 	var hits uint64
 	if linearizable && available {
@@ -147,8 +149,8 @@ func (m *CapStrategies) follow(strategy []uint32, r capRun) (linearizable, avail
 	return linearizable, available
 }
 
-// Describe implements explore.Abstract.
-func (m *CapStrategies) Describe(strategy []uint32) []string {
+// DescribeState implements explore.StateDescriber.
+func (m *CapStrategies) DescribeState(strategy []uint32) []string {
 	var lines []string
 	for i, decision := range strategy {
 		words := [...]string{answerOld: "answers V0", answerNew: "answers V1", wait: "waits"}[decision]
@@ -161,11 +163,11 @@ func (m *CapStrategies) Describe(strategy []uint32) []string {
 	return lines
 }
 
-// Processes implements explore.Abstract.
+// Processes implements explore.StateDescriber.
 func (*CapStrategies) Processes() []string { return []string{"cap-strategies"} }
 
 // Actor implements explore.Model.
 func (*CapStrategies) Actor(explore.Label) int { return 0 }
 
-// Explain implements explore.Model.
-func (*CapStrategies) Explain(explore.Label) string { return "strategy" }
+// DescribeStep implements explore.Model.
+func (*CapStrategies) DescribeStep(explore.Label) i18n.Message { return i18n.Plain("strategy") }

@@ -11,7 +11,7 @@ import (
 // they are said to be.
 func TestCapStrategies(t *testing.T) {
 	r := explored(t, "cap-strategies", nil, explore.Options{Workers: 1})
-	if r.Distinct != 72 || !r.Complete() || r.Broken() {
+	if r.Distinct != 72 || !r.IsComplete() || r.HasFailure() {
 		t.Errorf("%d strategies, %+v", r.Distinct, r.Findings)
 	}
 	for _, test := range []struct {
@@ -26,7 +26,7 @@ func TestCapStrategies(t *testing.T) {
 		{"N2 answers V0 for ever", []uint32{answerNew, answerNew, answerOld, answerOld, answerOld}, 4},
 		{"N1 waits, N2 answers V0 though it knows better", []uint32{wait, answerNew, answerOld, answerOld, answerOld}, 0},
 	} {
-		if got := (&CapStrategies{}).Hits(test.strategy); got != test.want {
+		if got := (&CapStrategies{}).Matches(test.strategy); got != test.want {
 			t.Errorf("%s: hits %03b, want %03b", test.name, got, test.want)
 		}
 	}

@@ -9,16 +9,17 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/verdict"
 )
 
 func explored(t testing.TB, name string, set map[string]string, o explore.Options) *explore.Result {
 	t.Helper()
-	at := slices.IndexFunc(All(), func(e explore.Entry) bool { return e.Name == name })
+	at := slices.IndexFunc(All(), func(e modeldef.Definition) bool { return e.Name == name })
 	if at < 0 {
 		t.Fatalf("no model %q", name)
 	}
-	model, _, err := All()[at].Make(set)
+	model, _, err := All()[at].Build(set)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,8 +140,8 @@ func TestStateright(t *testing.T) {
 func TestShallow(t *testing.T) {
 	for i, test := range shallow {
 		set := map[string]string{"clients": test.clients, "servers": test.servers, "network": test.network}
-		r := explored(t, test.model, set, explore.Options{Workers: 1 + i%2, DepthMax: test.depth})
-		if r.Distinct != test.distinct || r.Generated != test.generated || r.Depth != test.depth || r.Complete() ||
+		r := explored(t, test.model, set, explore.Options{Workers: 1 + i%2, MaxDepth: test.depth})
+		if r.Distinct != test.distinct || r.Generated != test.generated || r.Depth != test.depth || r.IsComplete() ||
 			(r.Findings[0].Verdict == verdict.Violated) != test.violated {
 			t.Errorf("%+v: %d / %d / %d, %s", test, r.Distinct, r.Generated, r.Depth, r.Findings[0].Verdict)
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 )
 
 // TestCoverage: a search counts as taken the steps out of each state that is
@@ -29,14 +30,14 @@ func TestCoverage(t *testing.T) {
 		tests = append(tests, test{entry.Name, small})
 	}
 	for _, test := range tests {
-		at := slices.IndexFunc(All(), func(e explore.Entry) bool { return e.Name == test.name })
-		model, _, err := All()[at].Make(test.set)
+		at := slices.IndexFunc(All(), func(e modeldef.Definition) bool { return e.Name == test.name })
+		model, _, err := All()[at].Build(test.set)
 		if err != nil {
 			t.Fatal(err)
 		}
 		stepper, want := explore.NewStepper(model), make([]uint64, len(model.Kinds()))
 		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, Visit: func(state []uint32) {
-			_, labels := stepper.Next(state)
+			_, labels := stepper.Successors(state)
 			for _, label := range labels {
 				want[label.Kind()]++
 			}
@@ -44,8 +45,8 @@ func TestCoverage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !slices.Equal(r.Kinds, want) {
-			t.Errorf("%s %v: steps of kinds %v are said to be taken: %d, want %d", test.name, test.set, model.Kinds(), r.Kinds, want)
+		if !slices.Equal(r.StepsByKind, want) {
+			t.Errorf("%s %v: steps of kinds %v are said to be taken: %d, want %d", test.name, test.set, model.Kinds(), r.StepsByKind, want)
 		}
 	}
 }

@@ -28,16 +28,16 @@ func (m reordered) Expander() explore.Expander {
 
 func (x reorderedExpander) Initial(b *explore.Batch) {
 	for _, state := range x.stepper.Initial() {
-		copy(b.Next(), state)
-		b.Done(0)
+		copy(b.Reserve(), state)
+		b.Add(0)
 	}
 }
 
 func (x reorderedExpander) Expand(state []uint32, b *explore.Batch) {
-	states, labels := x.stepper.Next(state)
+	states, labels := x.stepper.Successors(state)
 	for _, i := range x.order(len(states)) {
-		copy(b.Next(), states[i])
-		b.Done(labels[i])
+		copy(b.Reserve(), states[i])
+		b.Add(labels[i])
 	}
 }
 
@@ -57,7 +57,7 @@ func TestOrders(t *testing.T) {
 		if entry.Name == "paxoscommit-spec" {
 			set["acceptors"] = "1"
 		}
-		model, _, err := entry.Make(set)
+		model, _, err := entry.Build(set)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -75,7 +75,7 @@ func TestOrders(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.Depth = explored(t, entry.Name, set, explore.Options{Workers: 2, Wide: true}).Depth
+		r.Depth = explored(t, entry.Name, set, explore.Options{Workers: 2, WideFingerprints: true}).Depth
 		if got := sum(r); got != want {
 			t.Errorf("%s, depth first: %s, want %s", entry.Name, got, want)
 		}
@@ -88,5 +88,5 @@ func sum(r *explore.Result) string {
 	for _, f := range r.Findings {
 		verdicts = append(verdicts, f.Verdict)
 	}
-	return fmt.Sprint(r.Distinct, r.Generated, r.Depth, r.Terminal, slices.Clone(r.Kinds), verdicts)
+	return fmt.Sprint(r.Distinct, r.Generated, r.Depth, r.Terminal, slices.Clone(r.StepsByKind), verdicts)
 }

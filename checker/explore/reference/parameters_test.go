@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 )
 
 // TestParameters gives every model odd values, which it must refuse by name and with a
@@ -27,14 +28,14 @@ func TestParameters(t *testing.T) {
 			}
 			for _, value := range odd {
 				set := map[string]string{p.Name: value}
-				_, _, err := e.Make(set)
-				if wrong, ok := errors.AsType[*explore.WrongParameter](err); !ok || !strings.Contains(err.Error(), p.Name+"="+value) || wrong.Hint == "" {
+				_, _, err := e.Build(set)
+				if wrong, ok := errors.AsType[*modeldef.ParameterError](err); !ok || !strings.Contains(err.Error(), p.Name+"="+value) || wrong.Hint == "" {
 					t.Errorf("%s %s=%q: %v", e.Name, p.Name, value, err)
 				}
 			}
 		}
 		for _, set := range []map[string]string{least, most} {
-			model, values, err := e.Make(set)
+			model, values, err := e.Build(set)
 			if err != nil {
 				t.Fatalf("%s %v: %v", e.Name, set, err)
 			}
@@ -43,7 +44,7 @@ func TestParameters(t *testing.T) {
 					t.Errorf("%s: %s is told as %s", e.Name, name, value)
 				}
 			}
-			r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, StatesMax: states})
+			r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, MaxStates: states})
 			if err != nil || r.Distinct == 0 || r.Generated < r.Distinct {
 				t.Errorf("%s %v: %v, %+v", e.Name, set, err, r)
 			}

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
+	"quorumlab/protocols/i18n"
 )
 
 // PaxosCommit is the TLA+ specification PaxosCommit of the transaction_commit examples
@@ -12,7 +14,7 @@ import (
 //
 // A state has a word for each resource manager and acceptor (column acceptor, row resource
 // manager), then one per resource manager, which is that of its synod's leaders too, then
-// one for the decision. The actors (explore.Divided) are those of these words but the last,
+// one for the decision. The actors (explore.Reducible) are those of these words but the last,
 // then the leaders of each synod, then the decider: 2b enables the announcement of the
 // decision, and that goes to the resource managers.
 type PaxosCommit struct {
@@ -52,9 +54,9 @@ var paxosCommitKinds = slices.Concat(synodKinds, []string{
 	"RMPrepare", "RMChooseToAbort", "RMRcvCommitMsg", "RMRcvAbortMsg", "Decide (commit)", "Decide (abort)",
 })
 
-func newPaxosCommit(p explore.Values) (explore.Model, error) {
+func newPaxosCommit(p modeldef.Values) (explore.Model, error) {
 	s := newSynod(p, []string{pcPrepared: "prepared", pcAborted: "aborted"})
-	m := &PaxosCommit{managers: p.Number("rms"), acceptors: s.acceptors, ballots: s.ballots}
+	m := &PaxosCommit{managers: p.Int("rms"), acceptors: s.acceptors, ballots: s.ballots}
 	s.synods, s.learners, s.commits = m.managers, 1<<m.decider(), true
 	for i := range m.managers {
 		s.number, s.leaders, s.leading = i, m.manager(i), m.decision()+i*(m.ballots-1)-1
@@ -79,8 +81,8 @@ func (m *PaxosCommit) decision() int { return m.managers*m.acceptors + m.manager
 
 func (m *PaxosCommit) decider() int { return m.managers * (m.acceptors + m.ballots) }
 
-// Hits implements explore.Expander.
-func (m *PaxosCommit) Hits(state []uint32) uint64 {
+// Matches implements explore.Expander.
+func (m *PaxosCommit) Matches(state []uint32) uint64 {
 	var of [4]int
 	for i := range m.managers {
 		of[state[m.manager(i)]>>pcState&3]++
@@ -113,7 +115,7 @@ func (m *PaxosCommit) working(state []uint32, i int) bool {
 func (m *PaxosCommit) expandManager(state []uint32, i int, b *explore.Batch) {
 	at, decision := m.manager(i), state[m.decision()]
 	become := func(kind int, now, touched uint32) {
-		b.By(at, touched)
+		b.SetActor(at, touched)
 		replace(b, state, at, state[at]&^(3<<pcState)|now, step(kind, i))
 	}
 	if m.working(state, i) {
@@ -146,8 +148,8 @@ func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 	}
 	announce := func(kind, times int, decision uint32) {
 		for range times {
-			if b.By(m.decider(), 0); state[m.decision()]&decision == 0 {
-				b.By(m.decider(), (1<<m.managers-1)<<m.manager(0))
+			if b.SetActor(m.decider(), 0); state[m.decision()]&decision == 0 {
+				b.SetActor(m.decider(), (1<<m.managers-1)<<m.manager(0))
 			}
 			replace(b, state, m.decision(), state[m.decision()]|decision, step(kind, 0))
 		}
@@ -156,8 +158,8 @@ func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 	announce(pcDecideAbort, aborts, pcAbort)
 }
 
-// Actors implements explore.Divided.
-func (m *PaxosCommit) Actors() int { return m.decider() + 1 }
+// ActorCount implements explore.Reducible.
+func (m *PaxosCommit) ActorCount() int { return m.decider() + 1 }
 
 // leader returns the synod and the ballot of an actor that leads one.
 func (m *PaxosCommit) leader(actor int) (*synod, int) {
@@ -165,9 +167,9 @@ func (m *PaxosCommit) leader(actor int) (*synod, int) {
 	return s, actor - s.leading
 }
 
-// Pending implements explore.Divided. An actor that can only resend messages must not be
+// ExpandActor implements explore.Reducible. An actor that can only resend messages must not be
 // explored on its own.
-func (m *PaxosCommit) Pending(state []uint32, actor int, b *explore.Batch) bool {
+func (m *PaxosCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	switch {
 	case actor < m.manager(0):
@@ -180,11 +182,11 @@ func (m *PaxosCommit) Pending(state []uint32, actor int, b *explore.Batch) bool 
 	default:
 		m.decide(state, b)
 	}
-	return b.Changes(before, state)
+	return b.HasChange(before, state)
 }
 
-// Meanwhile implements explore.Divided. Nothing needs to be followed.
-func (m *PaxosCommit) Meanwhile(state []uint32, actor int, _ *explore.Batch) (touched bool) {
+// ExpandOthers implements explore.Reducible. Nothing needs to be followed.
+func (m *PaxosCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (touched bool) {
 	switch {
 	case actor < m.manager(0):
 		s, a := &m.synods[actor%m.managers], actor/m.managers
@@ -258,8 +260,8 @@ func (m *PaxosCommit) Canonical(state []uint32) {
 	copy(state, best[:])
 }
 
-// Describe implements explore.Abstract.
-func (m *PaxosCommit) Describe(state []uint32) (lines []string) {
+// DescribeState implements explore.StateDescriber.
+func (m *PaxosCommit) DescribeState(state []uint32) (lines []string) {
 	for i, s := range m.synods {
 		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, managerStates[state[m.manager(i)]>>pcState&3]))
 		for ballot := range m.ballots {
@@ -273,19 +275,19 @@ func (m *PaxosCommit) Describe(state []uint32) (lines []string) {
 	return append(lines, "decision: "+decided)
 }
 
-// Explain implements explore.Model.
-func (m *PaxosCommit) Explain(label explore.Label) string {
+// DescribeStep implements explore.Model.
+func (m *PaxosCommit) DescribeStep(label explore.Label) i18n.Message {
 	i, ballot, which := parts(label)
 	name := paxosCommitKinds[label.Kind()]
 	switch label.Kind() {
 	case pcDecideCommit, pcDecideAbort:
-		return name
+		return i18n.Plain(name)
 	case pxPhase1a:
-		return fmt.Sprintf("%s(%d, r%d)", name, ballot, i+1)
+		return i18n.Plain(fmt.Sprintf("%s(%d, r%d)", name, ballot, i+1))
 	case pxPhase2a: // quorums that know different things propose different values
-		return fmt.Sprintf("%s(%d, r%d): %s", name, ballot, i+1, m.synods[i].values[which])
+		return i18n.Plain(fmt.Sprintf("%s(%d, r%d): %s", name, ballot, i+1, m.synods[i].values[which]))
 	case pxPhase1b, pxPhase2b:
-		return fmt.Sprintf("%s(a%d) for r%d, ballot %d", name, which+1, i+1, ballot)
+		return i18n.Plain(fmt.Sprintf("%s(a%d) for r%d, ballot %d", name, which+1, i+1, ballot))
 	}
-	return fmt.Sprintf("%s(r%d)", name, i+1)
+	return i18n.Plain(fmt.Sprintf("%s(r%d)", name, i+1))
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
+	"quorumlab/protocols/i18n"
 )
 
 // PaxosSpec is the TLA+ specification Paxos of the TLA+ examples (Lamport): one synod. The
@@ -21,8 +23,8 @@ const (
 	specValuesMax    = 4
 )
 
-func newPaxosSpec(p explore.Values) (explore.Model, error) {
-	s := newSynod(p, numbered("v", p.Number("values")))
+func newPaxosSpec(p modeldef.Values) (explore.Model, error) {
+	s := newSynod(p, numbered("v", p.Int("values")))
 	s.synods, s.leaders, s.leading = 1, s.acceptors, s.acceptors
 	return &PaxosSpec{specification{s.acceptors + 1, synodKinds}, s, permutations(len(s.values))}, nil
 }
@@ -33,13 +35,13 @@ func (m *PaxosSpec) Expander() explore.Expander { return m }
 // Properties implements explore.Model.
 func (m *PaxosSpec) Properties() []explore.Property {
 	return []explore.Property{
-		{Name: "agreement", Sentence: "At most one value is chosen, over all ballots."},
-		{Name: "chosen", Sentence: "A value is chosen.", Expectation: explore.Sometimes},
+		{Name: "agreement", Statement: i18n.New("explore.paxos.agreement")},
+		{Name: "chosen", Statement: i18n.New("explore.paxos.chosen"), Expectation: explore.Sometimes},
 	}
 }
 
-// Hits implements explore.Expander.
-func (m *PaxosSpec) Hits(state []uint32) uint64 {
+// Matches implements explore.Expander.
+func (m *PaxosSpec) Matches(state []uint32) uint64 {
 	var chosen uint32
 	for ballot := range m.ballots {
 		if value := m.proposed(state, ballot); value != 0 && m.majority(m.voted(state, ballot)) {
@@ -61,23 +63,23 @@ func (m *PaxosSpec) Expand(state []uint32, b *explore.Batch) {
 	}
 }
 
-// Actors implements explore.Divided.
-func (m *PaxosSpec) Actors() int { return m.acceptors + m.ballots }
+// ActorCount implements explore.Reducible.
+func (m *PaxosSpec) ActorCount() int { return m.acceptors + m.ballots }
 
-// Pending implements explore.Divided. An actor that can only resend messages must not be
+// ExpandActor implements explore.Reducible. An actor that can only resend messages must not be
 // explored on its own.
-func (m *PaxosSpec) Pending(state []uint32, actor int, b *explore.Batch) bool {
+func (m *PaxosSpec) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	if actor < m.acceptors {
 		m.expandAcceptor(state, actor, b)
 	} else {
 		m.expandLeader(state, actor-m.acceptors, b)
 	}
-	return b.Changes(before, state)
+	return b.HasChange(before, state)
 }
 
-// Meanwhile implements explore.Divided. Nothing needs to be followed.
-func (m *PaxosSpec) Meanwhile(state []uint32, actor int, _ *explore.Batch) (touched bool) {
+// ExpandOthers implements explore.Reducible. Nothing needs to be followed.
+func (m *PaxosSpec) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (touched bool) {
 	if actor < m.acceptors {
 		return m.acceptorTouched(state, actor, 0)
 	}
@@ -127,8 +129,8 @@ func (m *PaxosSpec) renamed(into, state []uint32, order []int) {
 	into[m.acceptors] = leaders
 }
 
-// Describe implements explore.Abstract.
-func (m *PaxosSpec) Describe(state []uint32) (lines []string) {
+// DescribeState implements explore.StateDescriber.
+func (m *PaxosSpec) DescribeState(state []uint32) (lines []string) {
 	for a := range m.acceptors {
 		lines = append(lines, fmt.Sprintf("a%d: %s", a+1, m.tellAcceptor(state, a)))
 	}
@@ -138,14 +140,14 @@ func (m *PaxosSpec) Describe(state []uint32) (lines []string) {
 	return lines
 }
 
-// Explain implements explore.Model.
-func (m *PaxosSpec) Explain(label explore.Label) string {
+// DescribeStep implements explore.Model.
+func (m *PaxosSpec) DescribeStep(label explore.Label) i18n.Message {
 	_, ballot, which := parts(label)
 	switch label.Kind() {
 	case pxPhase1a:
-		return fmt.Sprintf("Phase1a(%d)", ballot)
+		return i18n.Plain(fmt.Sprintf("Phase1a(%d)", ballot))
 	case pxPhase2a:
-		return fmt.Sprintf("Phase2a(%d, %s)", ballot, m.values[which])
+		return i18n.Plain(fmt.Sprintf("Phase2a(%d, %s)", ballot, m.values[which]))
 	}
-	return fmt.Sprintf("%s(a%d), ballot %d", m.kinds[label.Kind()], which+1, ballot)
+	return i18n.Plain(fmt.Sprintf("%s(a%d), ballot %d", m.kinds[label.Kind()], which+1, ballot))
 }

@@ -9,7 +9,7 @@ import (
 // This file attributes steps to processes, for drawing a run with one lane per process, and
 // for walks that give processes turns.
 
-// Processes implements explore.Abstract: the transaction manager and the resource
+// Processes implements explore.StateDescriber: the transaction manager and the resource
 // managers.
 func (m *TwoPhase) Processes() []string { return append([]string{"tm"}, numbered("r", m.managers)...) }
 
@@ -22,13 +22,13 @@ func (m *TwoPhase) Actor(label explore.Label) int {
 	return 1 + int(label>>8)
 }
 
-// Processes implements explore.Abstract: the resource managers.
+// Processes implements explore.StateDescriber: the resource managers.
 func (m *TCommit) Processes() []string { return numbered("r", m.managers) }
 
 // Actor implements explore.Model.
 func (m *TCommit) Actor(label explore.Label) int { return int(label >> 8) }
 
-// Processes implements explore.Abstract: the leaders, taken as one, and the acceptors.
+// Processes implements explore.StateDescriber: the leaders, taken as one, and the acceptors.
 func (m *PaxosSpec) Processes() []string {
 	return append([]string{"leaders"}, numbered("a", m.acceptors)...)
 }
@@ -42,7 +42,7 @@ func (m *PaxosSpec) Actor(label explore.Label) int {
 	return 1 + int(label>>24)
 }
 
-// Processes implements explore.Abstract: the leaders, taken as one, the acceptors and
+// Processes implements explore.StateDescriber: the leaders, taken as one, the acceptors and
 // the resource managers.
 func (m *PaxosCommit) Processes() []string {
 	return append(append([]string{"leaders"}, numbered("a", m.acceptors)...), numbered("r", m.managers)...)
@@ -59,13 +59,13 @@ func (m *PaxosCommit) Actor(label explore.Label) int {
 	return 1 + m.acceptors + int(label>>8&0xff)
 }
 
-// Processes implements explore.Abstract: the servers.
+// Processes implements explore.StateDescriber: the servers.
 func (m *ZabSpec) Processes() []string { return numbered("s", m.n) }
 
 // Actor implements explore.Model.
 func (m *ZabSpec) Actor(label explore.Label) int { return int(label >> 8 & 0xff) }
 
-// Processes implements explore.Abstract: the servers and the clients.
+// Processes implements explore.StateDescriber: the servers and the clients.
 func (m *Register) Processes() []string {
 	var names []string
 	for actor := range m.servers + m.clients {

@@ -3,7 +3,7 @@ package reference
 import (
 	"math/bits"
 
-	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 )
 
 // quorums returns the sets of acceptors that are quorums, as masks: all majorities, or only
@@ -33,8 +33,8 @@ func within(quorums []uint32, set uint32) (n int) {
 var quorumNames = []string{"majorities", "minimal"}
 
 // quorumParameter is the parameter that selects them.
-func quorumParameter(standard string) explore.Parameter {
-	return explore.Parameter{
+func quorumParameter(standard string) modeldef.Parameter {
+	return modeldef.Parameter{
 		Name: "quorums", Default: standard, Choices: quorumNames,
 		Help: "all majorities, or only the minimal ones: each satisfied quorum generates a state",
 	}

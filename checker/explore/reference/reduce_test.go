@@ -7,15 +7,16 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 )
 
 func TestPartialOrderOfWhom(t *testing.T) {
-	at := slices.IndexFunc(All(), func(e explore.Entry) bool { return e.Name == "cap-strategies" })
-	model, _, err := All()[at].Make(nil)
+	at := slices.IndexFunc(All(), func(e modeldef.Definition) bool { return e.Name == "cap-strategies" })
+	model, _, err := All()[at].Build(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, PartialOrder: true}); !errors.Is(err, explore.ErrIndivisible) {
+	if _, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, PartialOrder: true}); !errors.Is(err, explore.ErrNotReducible) {
 		t.Errorf("what has no steps is divided: %v", err)
 	}
 }

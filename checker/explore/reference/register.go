@@ -5,6 +5,9 @@ import (
 	"sync/atomic"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/intern"
+	"quorumlab/checker/explore/modeldef"
+	"quorumlab/protocols/i18n"
 )
 
 // Register is a system of servers that keep a register and of clients that each write a
@@ -20,17 +23,17 @@ type Register struct {
 	servers, clients int
 	network          networkKind
 
-	envelopes explore.Set[envelope]
-	cells     explore.Set[cell]
-	inboxes   explore.Interner[string, []envelope]
-	sites     explore.Interner[site, atomic.Uint64] // 0, or where its moves begin and how many there are
-	outcomes  explore.Interner[delivery, outcome]
-	histories explore.Interner[history, bool] // whether it is linearizable
-	added     explore.Memo                    // site, envelope → site
-	recorded  explore.Memo                    // history, event → history
+	envelopes intern.Set[envelope]
+	cells     intern.Set[cell]
+	inboxes   intern.Interner[string, []envelope]
+	sites     intern.Interner[site, atomic.Uint64] // 0, or where its moves begin and how many there are
+	outcomes  intern.Interner[delivery, outcome]
+	histories intern.Interner[history, bool] // whether it is linearizable
+	added     intern.Memo                    // site, envelope → site
+	recorded  intern.Memo                    // history, event → history
 
-	moving explore.Lock // for adding to moves
-	moves  explore.Arena[move]
+	moving intern.SpinLock // for adding to moves
+	moves  intern.Arena[move]
 }
 
 // protocol is what the servers do.
@@ -77,9 +80,9 @@ type outcome struct {
 // letterTo is an interned envelope with its receiver.
 type letterTo struct{ to, letter uint32 }
 
-func newRegister(p explore.Values, protocol protocol) *Register {
+func newRegister(p modeldef.Values, protocol protocol) *Register {
 	network := networkKind(slices.Index(networkNames, p["network"]))
-	return &Register{protocol: protocol, servers: p.Number("servers"), clients: p.Number("clients"), network: network}
+	return &Register{protocol: protocol, servers: p.Int("servers"), clients: p.Int("clients"), network: network}
 }
 
 // Width implements explore.Model.
@@ -99,28 +102,28 @@ func (m *Register) Bytes() uint64 {
 		m.histories.Bytes() + m.added.Bytes() + m.recorded.Bytes() + m.moves.Bytes()
 }
 
-// Keep implements explore.Kept.
-func (m *Register) Keep(a *explore.Archive) {
-	m.envelopes.Keep(a)
-	m.cells.Keep(a)
-	m.inboxes.Keep(a)
-	m.sites.KeepKeys(a, func(site) (moves atomic.Uint64, err error) { return })
-	m.histories.Keep(a)
+// Archive implements explore.Archivable.
+func (m *Register) Archive(a *intern.Archive) {
+	m.envelopes.Archive(a)
+	m.cells.Archive(a)
+	m.inboxes.Archive(a)
+	m.sites.ArchiveKeys(a, func(site) (moves atomic.Uint64, err error) { return })
+	m.histories.Archive(a)
 }
 
 // Properties implements explore.Model.
 func (m *Register) Properties() []explore.Property {
 	return []explore.Property{
-		{Name: "linearizable", Sentence: "What the clients saw is linearizable."},
+		{Name: "linearizable", Statement: i18n.New("explore.register.linearizable")},
 		{
-			Name: "value chosen", Sentence: "A read finds a value that was written.",
+			Name: "value chosen", Statement: i18n.New("explore.register.chosen"),
 			Expectation: explore.Sometimes,
 		},
 	}
 }
 
-// Hits implements explore.Expander.
-func (m *Register) Hits(state []uint32) uint64 {
+// Matches implements explore.Expander.
+func (m *Register) Matches(state []uint32) uint64 {
 	actors := m.servers + m.clients
 	var hits uint64
 	if !m.histories.At(state[actors]) {
@@ -136,7 +139,7 @@ func (m *Register) Hits(state []uint32) uint64 {
 
 // Initial implements explore.Expander: the actors start in their order.
 func (m *Register) Initial(b *explore.Batch) {
-	state := b.Next()
+	state := b.Reserve()
 	actors := m.servers + m.clients
 	boxes := make([]inbox, actors)
 	var h history
@@ -152,13 +155,13 @@ func (m *Register) Initial(b *explore.Batch) {
 		if actor < m.servers {
 			start = m.protocol.start(actor)
 		}
-		state[actor] = m.site(m.cells.Number(start), boxes[actor])
+		state[actor] = m.site(m.cells.Intern(start), boxes[actor])
 	}
 	state[actors] = m.history(h)
 	if m.network == dup {
-		state[actors+1] = m.envelopes.Number(0) // which stands for none
+		state[actors+1] = m.envelopes.Intern(0) // which stands for none
 	}
-	b.Done(0)
+	b.Add(0)
 }
 
 // Expand implements explore.Expander: every delivery that is a step.
@@ -175,7 +178,7 @@ func (m *Register) expandActor(state []uint32, actor int, b *explore.Batch) {
 	for i := range moves {
 		v := m.moves.At(first + i)
 		o := m.outcomes.Ref(v.outcome)
-		room := b.Next()
+		room := b.Reserve()
 		copy(room, state)
 		room[actor] = v.site
 		for _, s := range o.sent {
@@ -187,10 +190,10 @@ func (m *Register) expandActor(state []uint32, actor int, b *explore.Batch) {
 		if m.network == dup {
 			room[actors+1] = o.letter
 		}
-		if b.Attributing() {
-			b.By(actor, m.touched(o))
+		if b.NeedsActors() {
+			b.SetActor(actor, m.touched(o))
 		}
-		b.Done(explore.Label(o.kind) | explore.Label(o.letter)<<8)
+		b.Add(explore.Label(o.kind) | explore.Label(o.letter)<<8)
 	}
 }
 
@@ -200,7 +203,7 @@ func (m *Register) site(cell uint32, box inbox) uint32 {
 	if slices.ContainsFunc(box, func(e envelope) bool { return e.kind() == getOkMessage && e.value() != 0 }) {
 		s.inbox |= siteChosen
 	}
-	return m.sites.Number(s, 0, func() (moves atomic.Uint64) { return })
+	return m.sites.Intern(s, 0, func() (moves atomic.Uint64) { return })
 }
 
 // movesAt returns the number of the first move at a site, and how many follow.
@@ -239,9 +242,9 @@ func (m *Register) findMoves(at site) uint64 {
 
 // outcome computes what handling an envelope does.
 func (m *Register) outcome(cell uint32, e envelope) uint32 {
-	letter := m.envelopes.Number(e)
+	letter := m.envelopes.Intern(e)
 	const sentAbout = 16 // bytes
-	return m.outcomes.Number(delivery{cell, letter}, sentAbout, func() outcome {
+	return m.outcomes.Intern(delivery{cell, letter}, sentAbout, func() outcome {
 		o := outcome{letter: letter, kind: uint8(e.kind())}
 		c, out := m.cells.At(cell), outbox{self: e.to()}
 		var touched bool
@@ -250,9 +253,9 @@ func (m *Register) outcome(cell uint32, e envelope) uint32 {
 		} else {
 			touched, o.event = m.handleClient(out.self, &c, e, &out)
 		}
-		o.noop, o.cell = !touched && len(out.sent) == 0, m.cells.Number(c)
+		o.noop, o.cell = !touched && len(out.sent) == 0, m.cells.Intern(c)
 		for _, e := range out.sent {
-			o.sent = append(o.sent, letterTo{uint32(e.to()), m.envelopes.Number(e)})
+			o.sent = append(o.sent, letterTo{uint32(e.to()), m.envelopes.Intern(e)})
 		}
 		return o
 	})
@@ -271,12 +274,12 @@ func (m *Register) add(id, letter uint32) uint32 {
 
 // history interns a history.
 func (m *Register) history(h history) uint32 {
-	return m.histories.Number(h, 0, h.linearizable)
+	return m.histories.Intern(h, 0, h.linearizable)
 }
 
 // record returns the history extended by an event.
 func (m *Register) record(id, event uint32) uint32 {
-	return m.recorded.Of(id, event, func() uint32 {
+	return m.recorded.GetOrCompute(id, event, func() uint32 {
 		h, client := m.histories.Key(id), int(event&0xff)
 		h.answer(client, uint8(event>>8))
 		if event&invokesRead != 0 {

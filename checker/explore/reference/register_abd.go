@@ -5,6 +5,7 @@ import (
 	"math/bits"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 )
 
 // abd is the register of Attiya, Bar-Noy and Dolev ("Sharing memory robustly in
@@ -12,8 +13,8 @@ import (
 // for its sequence number and value, then has a majority record the newest.
 type abd struct{ servers int }
 
-func newABD(p explore.Values) (explore.Model, error) {
-	return newRegister(p, abd{p.Number("servers")}), nil
+func newABD(p modeldef.Values) (explore.Model, error) {
+	return newRegister(p, abd{p.Int("servers")}), nil
 }
 
 // The messages between servers.

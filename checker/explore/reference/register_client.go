@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/explore"
+	"quorumlab/protocols/i18n"
 )
 
 // An event is what a delivery to a client records in the history: the client,
@@ -42,10 +43,10 @@ func (m *Register) Kinds() []string {
 	return append([]string{"Put", "Get", "PutOk", "GetOk"}, m.protocol.kinds()...)
 }
 
-// Explain implements explore.Model.
-func (m *Register) Explain(label explore.Label) string {
+// DescribeStep implements explore.Model.
+func (m *Register) DescribeStep(label explore.Label) i18n.Message {
 	e := m.envelopes.At(uint32(label >> 8))
-	return fmt.Sprintf("%s → %s: %s", m.actor(e.from()), m.actor(e.to()), m.tellEnvelope(e))
+	return i18n.Plain(fmt.Sprintf("%s → %s: %s", m.actor(e.from()), m.actor(e.to()), m.tellEnvelope(e)))
 }
 
 func (m *Register) actor(number int) string {
@@ -77,8 +78,8 @@ func (m *Register) tellEnvelope(e envelope) string {
 	return m.protocol.tellMessage(e)
 }
 
-// Describe implements explore.Abstract.
-func (m *Register) Describe(state []uint32) []string {
+// DescribeState implements explore.StateDescriber.
+func (m *Register) DescribeState(state []uint32) []string {
 	actors := m.servers + m.clients
 	var lines []string
 	for actor, id := range state[:actors] {

@@ -4,24 +4,25 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
+	"quorumlab/protocols/i18n"
 )
 
-// Each delivery is a step of its receiver (explore.Divided). Steps of different actors are
+// Each delivery is a step of its receiver (explore.Reducible). Steps of different actors are
 // independent, with two exceptions. Steps in which clients record something are dependent:
 // the history shows which operations were over when another began. And on a duplicating
 // network the state holds the envelope delivered last, so every step depends on every
 // other, and nothing is reduced.
 
-// Inseparable implements explore.Inseparable.
-func (m *Register) Inseparable() string {
+// WhyIrreducible implements explore.Irreducible.
+func (m *Register) WhyIrreducible() i18n.Message {
 	if m.network != dup {
-		return ""
+		return i18n.Message{}
 	}
-	return "on a network that duplicates, the state has the envelope delivered last: no two deliveries lead to the same state in either order"
+	return i18n.New("explore.irreducible.duplicating-network")
 }
 
-// Actors implements explore.Divided.
-func (m *Register) Actors() int { return m.servers + m.clients }
+// ActorCount implements explore.Reducible.
+func (m *Register) ActorCount() int { return m.servers + m.clients }
 
 // touched returns the actors an outcome touches: the receivers of its messages and, if a client
 // records something, the other clients.
@@ -36,23 +37,23 @@ func (m *Register) touched(o *outcome) uint32 {
 	return mask
 }
 
-// Pending implements explore.Divided.
-func (m *Register) Pending(state []uint32, actor int, b *explore.Batch) bool {
+// ExpandActor implements explore.Reducible.
+func (m *Register) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	m.expandActor(state, actor, b)
 	return true
 }
 
-// Aside implements explore.Divided: the history affects nobody, nor do the messages in
+// Project implements explore.Reducible: the history affects nobody, nor do the messages in
 // flight to the idle actor, except whether a sender has any.
-func (m *Register) Aside(state []uint32, actor int) {
+func (m *Register) Project(state []uint32, actor int) {
 	state[m.servers+m.clients] = 0
 	if m.network == nondup {
 		state[actor] = 0
 	}
 }
 
-// Meanwhile implements explore.Divided.
-func (m *Register) Meanwhile(state []uint32, actor int, b *explore.Batch) (touched bool) {
+// ExpandOthers implements explore.Reducible.
+func (m *Register) ExpandOthers(state []uint32, actor int, b *explore.Batch) (touched bool) {
 	for other, id := range state[:m.servers+m.clients] {
 		if other == actor {
 			continue
@@ -64,7 +65,7 @@ func (m *Register) Meanwhile(state []uint32, actor int, b *explore.Batch) (touch
 			if o.event != 0 && actor >= m.servers {
 				return true
 			}
-			room := b.Next()
+			room := b.Reserve()
 			copy(room, state)
 			room[other] = v.site
 			for _, s := range o.sent {
@@ -75,7 +76,7 @@ func (m *Register) Meanwhile(state []uint32, actor int, b *explore.Batch) (touch
 					return true
 				}
 			}
-			b.Done(0)
+			b.Add(0)
 		}
 	}
 	return false

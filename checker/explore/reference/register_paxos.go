@@ -5,6 +5,7 @@ import (
 	"math/bits"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 )
 
 // paxos is single-decree Paxos (Lamport, "The part-time parliament", 1998):
@@ -12,8 +13,8 @@ import (
 // own. What a server sends to itself is done at once.
 type paxos struct{ servers int }
 
-func newPaxos(p explore.Values) (explore.Model, error) {
-	return newRegister(p, paxos{p.Number("servers")}), nil
+func newPaxos(p modeldef.Values) (explore.Model, error) {
+	return newRegister(p, paxos{p.Int("servers")}), nil
 }
 
 // The messages between servers.

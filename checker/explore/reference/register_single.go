@@ -1,12 +1,15 @@
 package reference
 
-import "quorumlab/checker/explore"
+import (
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
+)
 
 // single is a server that keeps a copy of its own, first come, first served:
 // with more servers than one the register is not linearizable.
 type single struct{}
 
-func newSingle(p explore.Values) (explore.Model, error) { return newRegister(p, single{}), nil }
+func newSingle(p modeldef.Values) (explore.Model, error) { return newRegister(p, single{}), nil }
 
 func (single) start(int) cell { return cell{} }
 

@@ -1,6 +1,9 @@
 package reference
 
-import "quorumlab/checker/explore"
+import (
+	"quorumlab/checker/explore"
+	"quorumlab/protocols/i18n"
+)
 
 // specification is the common part of models whose words mean the same in every run: they
 // intern nothing. All start from zeros and name the actor of each step.
@@ -20,19 +23,19 @@ func (s *specification) Bytes() uint64 { return 0 }
 
 // Initial implements explore.Expander.
 func (s *specification) Initial(b *explore.Batch) {
-	clear(b.Next())
-	b.Done(0)
+	clear(b.Reserve())
+	b.Add(0)
 }
 
-// Aside implements explore.Divided: the full state shows what can touch an actor.
-func (s *specification) Aside([]uint32, int) {}
+// Project implements explore.Reducible: the full state shows what can touch an actor.
+func (s *specification) Project([]uint32, int) {}
 
 // decisionProperties are those of models in which transactions commit.
 func decisionProperties() []explore.Property {
 	return []explore.Property{
-		{Name: "consistent", Sentence: "No resource manager has committed while another has aborted."},
-		{Name: "commit", Sentence: "All resource managers commit.", Expectation: explore.Sometimes},
-		{Name: "abort", Sentence: "All resource managers abort.", Expectation: explore.Sometimes},
+		{Name: "consistent", Statement: i18n.New("explore.commit.consistent")},
+		{Name: "commit", Statement: i18n.New("explore.commit.all-commit"), Expectation: explore.Sometimes},
+		{Name: "abort", Statement: i18n.New("explore.commit.all-abort"), Expectation: explore.Sometimes},
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 )
 
 // TestCanonical visits every state of small models and holds the symmetry
@@ -27,8 +28,8 @@ func TestCanonical(t *testing.T) {
 		{"zab-spec", nil},
 		{"zab-spec", map[string]string{"servers": "2", "txns": "2", "timeouts": "1", "restarts": "1"}},
 	} {
-		at := slices.IndexFunc(All(), func(e explore.Entry) bool { return e.Name == test.name })
-		model, _, err := All()[at].Make(test.set)
+		at := slices.IndexFunc(All(), func(e modeldef.Definition) bool { return e.Name == test.name })
+		model, _, err := All()[at].Build(test.set)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,11 +57,11 @@ func visitOrbits(t *testing.T, name string, model explore.Model) int {
 		if again := s.Canonical(stands); !slices.Equal(again, stands) {
 			t.Fatalf("%s: for %v stands %v, but for that %v", name, state, stands, again)
 		}
-		if hits.Hits(state) != hits.Hits(stands) {
+		if hits.Matches(state) != hits.Matches(stands) {
 			t.Fatalf("%s: %v hits other properties than what stands for it", name, state)
 		}
-		next, _ := s.Next(state)
-		if a, b := standing(s, next), standing(s, second(s.Next(stands))); !slices.Equal(a, b) {
+		next, _ := s.Successors(state)
+		if a, b := standing(s, next), standing(s, second(s.Successors(stands))); !slices.Equal(a, b) {
 			t.Fatalf("%s: %v leads to %v, what stands for it to %v", name, state, a, b)
 		}
 		todo = append(todo, next...)

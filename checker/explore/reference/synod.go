@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 )
 
 // synod is single-decree Paxos as the specifications Paxos and PaxosCommit have it:
@@ -15,7 +16,7 @@ import (
 // has sent), and one for the leaders' messages. An acceptor sends one 1b per ballot, and a
 // ballot has one value, so numbers can identify them.
 //
-// Acceptors and leaders are actors (explore.Divided); an acceptor has the number of its word.
+// Acceptors and leaders are actors (explore.Reducible); an acceptor has the number of its word.
 // An actor affects others only through its messages: 1a and 2a enable acceptors that have
 // promised no later ballot, 1b enables a leader that has not yet proposed, and 2b enables
 // the learners.
@@ -72,9 +73,9 @@ func parts(label explore.Label) (number, ballot, which int) {
 }
 
 // newSynod returns one that is not yet placed in a state.
-func newSynod(p explore.Values, values []string) synod {
-	acceptors := p.Number("acceptors")
-	return synod{acceptors: acceptors, ballots: p.Number("ballots"), values: values, quorums: quorums(acceptors, p["quorums"] == "minimal")}
+func newSynod(p modeldef.Values, values []string) synod {
+	acceptors := p.Int("acceptors")
+	return synod{acceptors: acceptors, ballots: p.Int("ballots"), values: values, quorums: quorums(acceptors, p["quorums"] == "minimal")}
 }
 
 func (s *synod) word(acceptor int) int { return s.number + acceptor*s.synods }
@@ -120,28 +121,28 @@ func (s *synod) below(state []uint32, ballot int) (set, actors uint32) {
 
 // replace adds the successor in which one word is replaced.
 func replace(b *explore.Batch, state []uint32, at int, word uint32, label explore.Label) {
-	room := b.Next()
+	room := b.Reserve()
 	copy(room, state)
 	room[at] = word
-	b.Done(label)
+	b.Add(label)
 }
 
 // expandLeader adds the steps of whoever leads a ballot.
 func (s *synod) expandLeader(state []uint32, ballot int, b *explore.Batch) {
 	var asks, proposes uint32 // whom these touch
-	if b.Attributing() {
+	if b.NeedsActors() {
 		if _, proposes = s.below(state, ballot+1); !s.asked(state, ballot) {
 			_, asks = s.below(state, ballot)
 		}
 	}
-	b.By(s.leading+ballot, asks)
+	b.SetActor(s.leading+ballot, asks)
 	replace(b, state, s.leaders, state[s.leaders]|1<<(px1a+ballot), s.label(pxPhase1a, ballot, 0))
 	if s.proposed(state, ballot) != 0 {
 		return
 	}
 	for value, ways := range s.ways(state, ballot) {
 		for range ways {
-			b.By(s.leading+ballot, proposes)
+			b.SetActor(s.leading+ballot, proposes)
 			replace(b, state, s.leaders, state[s.leaders]|uint32(1+value)<<(px2a+3*ballot), s.label(pxPhase2a, ballot, value))
 		}
 	}
@@ -183,8 +184,8 @@ func (s *synod) expandAcceptor(state []uint32, a int, b *explore.Batch) {
 		if !s.asked(state, ballot) {
 			continue
 		}
-		if b.By(at, 0); s.proposed(state, ballot) == 0 {
-			b.By(at, 1<<(s.leading+ballot))
+		if b.SetActor(at, 0); s.proposed(state, ballot) == 0 {
+			b.SetActor(at, 1<<(s.leading+ballot))
 		}
 		replace(b, state, at, word|uint32(1+ballot)<<pxPromised|(1+word>>pxVote&31)<<(px1b+5*ballot), s.label(pxPhase1b, ballot, a))
 	}
@@ -193,8 +194,8 @@ func (s *synod) expandAcceptor(state []uint32, a int, b *explore.Batch) {
 		if value == 0 {
 			continue
 		}
-		if b.By(at, 0); b.Attributing() && word>>(px2b+ballot)&1 == 0 && s.majority(s.voted(state, ballot)|1<<a) {
-			b.By(at, s.learners)
+		if b.SetActor(at, 0); b.NeedsActors() && word>>(px2b+ballot)&1 == 0 && s.majority(s.voted(state, ballot)|1<<a) {
+			b.SetActor(at, s.learners)
 		}
 		vote := uint32(ballot*len(s.values)) + value
 		replace(b, state, at, word&^(31<<pxVote)|uint32(1+ballot)<<pxPromised|vote<<pxVote|1<<(px2b+ballot), s.label(pxPhase2b, ballot, a))

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
+	"quorumlab/protocols/i18n"
 )
 
 // TCommit is the TLA+ specification TCommit: what committing a transaction
@@ -24,8 +26,8 @@ var tcommitKinds = []string{tcPrepare: "Prepare", tcDecide: "Decide (commit)", t
 
 const tcommitMax = 16
 
-func newTCommit(p explore.Values) (explore.Model, error) {
-	return &TCommit{specification{1, tcommitKinds}, p.Number("rms")}, nil
+func newTCommit(p modeldef.Values) (explore.Model, error) {
+	return &TCommit{specification{1, tcommitKinds}, p.Int("rms")}, nil
 }
 
 // Expander implements explore.Model.
@@ -44,8 +46,10 @@ func countManagers(state []uint32, managers int) (of [4]int) {
 	return of
 }
 
-// Hits implements explore.Expander.
-func (m *TCommit) Hits(state []uint32) uint64 { return decisionHits(countManagers(state, m.managers)) }
+// Matches implements explore.Expander.
+func (m *TCommit) Matches(state []uint32) uint64 {
+	return decisionHits(countManagers(state, m.managers))
+}
 
 // Expand implements explore.Expander.
 func (m *TCommit) Expand(state []uint32, b *explore.Batch) {
@@ -60,11 +64,11 @@ func (m *TCommit) Expand(state []uint32, b *explore.Batch) {
 func (m *TCommit) expandManager(state []uint32, i int, of [4]int, b *explore.Batch) {
 	now := managerState(state, i)
 	become := func(next uint32, kind int) {
-		b.Next()[0] = state[0]&^(3<<(2*i)) | next<<(2*i)
-		if b.Attributing() {
-			b.By(i, m.touched(of, i, int(now), kind))
+		b.Reserve()[0] = state[0]&^(3<<(2*i)) | next<<(2*i)
+		if b.NeedsActors() {
+			b.SetActor(i, m.touched(of, i, int(now), kind))
 		}
-		b.Done(step(kind, i))
+		b.Add(step(kind, i))
 	}
 	if now == working {
 		become(prepared, tcPrepare)
@@ -90,8 +94,8 @@ func (m *TCommit) Canonical(state []uint32) {
 	}
 }
 
-// Describe implements explore.Abstract.
-func (m *TCommit) Describe(state []uint32) []string { return describeManagers(state, m.managers) }
+// DescribeState implements explore.StateDescriber.
+func (m *TCommit) DescribeState(state []uint32) []string { return describeManagers(state, m.managers) }
 
 func describeManagers(state []uint32, managers int) (lines []string) {
 	for i := range managers {
@@ -100,17 +104,17 @@ func describeManagers(state []uint32, managers int) (lines []string) {
 	return lines
 }
 
-// Explain implements explore.Model.
-func (m *TCommit) Explain(label explore.Label) string {
-	return fmt.Sprintf("%s(r%d)", tcommitKinds[label.Kind()], label>>8+1)
+// DescribeStep implements explore.Model.
+func (m *TCommit) DescribeStep(label explore.Label) i18n.Message {
+	return i18n.Plain(fmt.Sprintf("%s(r%d)", tcommitKinds[label.Kind()], label>>8+1))
 }
 
-// Each resource manager is an actor (explore.Divided). What one may do depends on
+// Each resource manager is an actor (explore.Reducible). What one may do depends on
 // the others: it may commit when all have prepared, and abort while nobody has
 // committed.
 
-// Actors implements explore.Divided.
-func (m *TCommit) Actors() int { return m.managers }
+// ActorCount implements explore.Reducible.
+func (m *TCommit) ActorCount() int { return m.managers }
 
 // touched returns whom a step touches: all others, if it lets them commit, or
 // keeps them from committing or from aborting.
@@ -130,16 +134,16 @@ func (m *TCommit) touched(of [4]int, i, now, kind int) uint32 {
 	return (1<<m.managers - 1) &^ (1 << i)
 }
 
-// Pending implements explore.Divided.
-func (m *TCommit) Pending(state []uint32, actor int, b *explore.Batch) bool {
+// ExpandActor implements explore.Reducible.
+func (m *TCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	m.expandManager(state, actor, countManagers(state, m.managers), b)
 	return true
 }
 
-// Meanwhile implements explore.Divided. Nothing needs to be followed: while one is working,
+// ExpandOthers implements explore.Reducible. Nothing needs to be followed: while one is working,
 // nobody can commit; a prepared one is touched if the last of the others prepares, or if
 // another commits or aborts when none has yet.
-func (m *TCommit) Meanwhile(state []uint32, actor int, _ *explore.Batch) (touched bool) {
+func (m *TCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (touched bool) {
 	of := countManagers(state, m.managers)
 	return managerState(state, actor) == prepared && of[committed] == 0 && of[aborted] == 0
 }

@@ -263,7 +263,7 @@ func TestTLC(t *testing.T) {
 				t.Errorf("%s %s, reduced: %s %s, want %s", test.model, test.set, f.Property.Name, f.Verdict, r.Findings[i].Verdict)
 			}
 		}
-		if less.Distinct > r.Distinct || less.Generated > r.Generated || !less.Complete() {
+		if less.Distinct > r.Distinct || less.Generated > r.Generated || !less.IsComplete() {
 			t.Errorf("%s %s, reduced: %d states of %d, %d steps of %d", test.model, test.set, less.Distinct, r.Distinct, less.Generated, r.Generated)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
+	"quorumlab/protocols/i18n"
 )
 
 // The states of a resource manager.
@@ -63,8 +65,8 @@ var twoPhaseKinds = []string{
 	rmChooseToAbort: "RMChooseToAbort", rmRcvCommit: "RMRcvCommitMsg", rmRcvAbort: "RMRcvAbortMsg",
 }
 
-func newTwoPhase(p explore.Values) (explore.Model, error) {
-	return &TwoPhase{specification{2, twoPhaseKinds}, p.Number("rms")}, nil
+func newTwoPhase(p modeldef.Values) (explore.Model, error) {
+	return &TwoPhase{specification{2, twoPhaseKinds}, p.Int("rms")}, nil
 }
 
 // Expander implements explore.Model.
@@ -73,8 +75,8 @@ func (m *TwoPhase) Expander() explore.Expander { return m }
 // Properties implements explore.Model.
 func (m *TwoPhase) Properties() []explore.Property { return decisionProperties() }
 
-// Hits implements explore.Expander.
-func (m *TwoPhase) Hits(state []uint32) uint64 {
+// Matches implements explore.Expander.
+func (m *TwoPhase) Matches(state []uint32) uint64 {
 	return decisionHits(countManagers(state, m.managers))
 }
 
@@ -82,12 +84,12 @@ func step(kind int, argument int) explore.Label {
 	return explore.Label(kind) | explore.Label(argument)<<8
 }
 
-// put adds a successor. The actor's step touches others, see explore.Owner.
+// put adds a successor. The actor's step touches others, see explore.footprint.
 func (m *TwoPhase) put(b *explore.Batch, first, second uint32, kind, argument, actor int, touched uint32) {
-	room := b.Next()
+	room := b.Reserve()
 	room[0], room[1] = first, second
-	b.By(actor, touched)
-	b.Done(step(kind, argument))
+	b.SetActor(actor, touched)
+	b.Add(step(kind, argument))
 }
 
 // Expand implements explore.Expander.
@@ -149,8 +151,8 @@ func (m *TwoPhase) Canonical(state []uint32) {
 	state[0], state[1] = first, second
 }
 
-// Describe implements explore.Abstract.
-func (m *TwoPhase) Describe(state []uint32) []string {
+// DescribeState implements explore.StateDescriber.
+func (m *TwoPhase) DescribeState(state []uint32) []string {
 	s, t := state[0], state[1]
 	lines := append(describeManagers(state, m.managers),
 		"tm: "+coordinatorStates[t>>tmState&3],
@@ -170,13 +172,13 @@ func (m *TwoPhase) Describe(state []uint32) []string {
 	return append(lines, "msgs: {"+strings.Join(sent, ", ")+"}")
 }
 
-// Explain implements explore.Model.
-func (m *TwoPhase) Explain(label explore.Label) string {
+// DescribeStep implements explore.Model.
+func (m *TwoPhase) DescribeStep(label explore.Label) i18n.Message {
 	switch label.Kind() {
 	case tmCommit, tmAbort:
-		return twoPhaseKinds[label.Kind()]
+		return i18n.Plain(twoPhaseKinds[label.Kind()])
 	}
-	return fmt.Sprintf("%s(r%d)", twoPhaseKinds[label.Kind()], label>>8+1)
+	return i18n.Plain(fmt.Sprintf("%s(r%d)", twoPhaseKinds[label.Kind()], label>>8+1))
 }
 
 // setOf names the members of a set of numbered things.
@@ -191,28 +193,28 @@ func setOf(prefix string, mask uint32) string {
 }
 
 // The actors are the resource managers and, last, the transaction manager
-// (explore.Divided). Their steps depend on each other only through messages: Prepared
+// (explore.Reducible). Their steps depend on each other only through messages: Prepared
 // enables the transaction manager, Commit and Abort enable the resource managers.
 
-// Actors implements explore.Divided.
-func (m *TwoPhase) Actors() int { return m.managers + 1 }
+// ActorCount implements explore.Reducible.
+func (m *TwoPhase) ActorCount() int { return m.managers + 1 }
 
-// Pending implements explore.Divided. An actor that can only receive a message again must
+// ExpandActor implements explore.Reducible. An actor that can only receive a message again must
 // not be explored on its own.
-func (m *TwoPhase) Pending(state []uint32, actor int, b *explore.Batch) bool {
+func (m *TwoPhase) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	if actor == m.managers {
 		m.expandCoordinator(state, b)
 	} else {
 		m.expandManager(state, actor, b)
 	}
-	return b.Changes(before, state)
+	return b.HasChange(before, state)
 }
 
-// Meanwhile implements explore.Divided. Nothing needs to be followed: a resource
+// ExpandOthers implements explore.Reducible. Nothing needs to be followed: a resource
 // manager that has not prepared may do so, whatever others do, and a transaction
 // manager that has not decided may decide.
-func (m *TwoPhase) Meanwhile(state []uint32, actor int, _ *explore.Batch) (touched bool) {
+func (m *TwoPhase) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (touched bool) {
 	if actor < m.managers {
 		return state[1]>>tmState&3 == 0
 	}

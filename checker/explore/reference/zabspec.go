@@ -4,6 +4,9 @@ import (
 	"math/bits"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/intern"
+	"quorumlab/checker/explore/modeldef"
+	"quorumlab/protocols/i18n"
 )
 
 // ZabSpec is the TLA+ specification of Zab in the ZooKeeper repository
@@ -26,7 +29,7 @@ type ZabSpec struct {
 	permutations [][]int // of the servers
 	// renamed remembers, for each kind of word, what it becomes under a
 	// permutation.
-	renamedServers, renamedChannels, renamedGlobals, renamedHistories explore.Memo
+	renamedServers, renamedChannels, renamedGlobals, renamedHistories intern.Memo
 }
 
 // The actions, in the order of the specification's Next.
@@ -62,10 +65,10 @@ var zbActions = []string{
 
 var zbEditions = []string{"protocol-spec", "high-level-spec"}
 
-func newZabSpec(p explore.Values) (explore.Model, error) {
+func newZabSpec(p modeldef.Values) (explore.Model, error) {
 	m := &ZabSpec{
-		n: p.Number("servers"), txnsMax: uint8(p.Number("txns")), timeoutsMax: uint8(p.Number("timeouts")),
-		restartsMax: uint8(p.Number("restarts")), epochMax: uint8(p.Number("epochs")),
+		n: p.Int("servers"), txnsMax: uint8(p.Int("txns")), timeoutsMax: uint8(p.Int("timeouts")),
+		restartsMax: uint8(p.Int("restarts")), epochMax: uint8(p.Int("epochs")),
 	}
 	if p["edition"] == zbEditions[1] {
 		m.settled = 1
@@ -89,9 +92,9 @@ func (m *ZabSpec) Bytes() uint64 {
 // Kinds implements explore.Model.
 func (m *ZabSpec) Kinds() []string { return zbActions }
 
-// Inseparable implements explore.Inseparable.
-func (m *ZabSpec) Inseparable() string {
-	return "the specification's recorder takes down which action was the last, and whose: no two steps lead to the same state in either order"
+// WhyIrreducible implements explore.Irreducible.
+func (m *ZabSpec) WhyIrreducible() i18n.Message {
+	return i18n.New("explore.irreducible.recorder")
 }
 
 // Expander implements explore.Model.
@@ -132,11 +135,11 @@ func (m *ZabSpec) encode(s, before *zbState, beforeWords, words []uint32) {
 			if i != j {
 				words[m.channelAt(i, j)] = s.channels[i][j]
 			} else if s.servers[i] != before.servers[i] {
-				words[m.channelAt(i, i)] = m.servers.Number(s.servers[i])
+				words[m.channelAt(i, i)] = m.servers.Intern(s.servers[i])
 			}
 		}
 	}
-	words[m.n*m.n] = m.globals.Number(s.zbGlobal)
+	words[m.n*m.n] = m.globals.Intern(s.zbGlobal)
 }
 
 // Initial implements explore.Expander.
@@ -145,15 +148,15 @@ func (x *zbExpander) Initial(b *explore.Batch) {
 	if x.settled > 0 {
 		x.settle(&s)
 	}
-	words := b.Next()
+	words := b.Reserve()
 	for i := range x.n {
 		for j := range x.n {
 			words[x.channelAt(i, j)] = 0
 		}
-		words[x.channelAt(i, i)] = x.servers.Number(s.servers[i])
+		words[x.channelAt(i, i)] = x.servers.Intern(s.servers[i])
 	}
-	words[x.n*x.n] = x.globals.Number(s.zbGlobal)
-	b.Done(0)
+	words[x.n*x.n] = x.globals.Intern(s.zbGlobal)
+	b.Add(0)
 }
 
 // settle starts all servers with one committed transaction.
@@ -232,9 +235,9 @@ func (x *zbExpander) step(action, i, j int) {
 	if action != zbFilter {
 		s.pc = [3]uint8{uint8(1 + action), uint8(1 + i), uint8(1 + j)}
 	}
-	room := x.batch.Next()
+	room := x.batch.Reserve()
 	x.encode(s, &x.now, x.words, room)
-	x.batch.Done(explore.Label(action) | explore.Label(i)<<8 | explore.Label(1+j)<<16)
+	x.batch.Add(explore.Label(action) | explore.Label(i)<<8 | explore.Label(1+j)<<16)
 }
 
 func (m *ZabSpec) quorum(set uint8) bool { return 2*bits.OnesCount8(set) > m.n }

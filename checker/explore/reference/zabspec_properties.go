@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
+	"quorumlab/protocols/i18n"
 )
 
 // Properties implements explore.Model: those of the specification. Its local primary order
@@ -12,21 +13,21 @@ import (
 // ours requires it of all pairs.
 func (m *ZabSpec) Properties() []explore.Property {
 	return []explore.Property{
-		{Name: "should not be triggered", Sentence: "No server meets what it takes for impossible."},
-		{Name: "leadership", Sentence: "An epoch has one established leader at most, now and over all time."},
-		{Name: "prefix consistency", Sentence: "What two servers have committed is equal as far as both have."},
-		{Name: "integrity", Sentence: "What a follower delivers, some primary has broadcast."},
-		{Name: "agreement", Sentence: "If one follower delivers a and another b, then the one delivers b or the other a."},
-		{Name: "total order", Sentence: "If a server delivers a before b, who delivers b delivered a before."},
-		{Name: "local primary order", Sentence: "If a primary broadcasts a before b, who delivers b delivered a before."},
-		{Name: "global primary order", Sentence: "Who delivers a of one epoch and b of a later one, delivers a first."},
-		{Name: "primary integrity", Sentence: "A primary has delivered what its followers have of earlier epochs."},
-		{Name: "committed", Sentence: "A follower commits a transaction.", Expectation: explore.Sometimes},
+		{Name: "should not be triggered", Statement: i18n.New("explore.zab.not-triggered")},
+		{Name: "leadership", Statement: i18n.New("explore.zab.leadership")},
+		{Name: "prefix consistency", Statement: i18n.New("explore.zab.prefix")},
+		{Name: "integrity", Statement: i18n.New("explore.zab.integrity")},
+		{Name: "agreement", Statement: i18n.New("explore.zab.agreement")},
+		{Name: "total order", Statement: i18n.New("explore.zab.total-order")},
+		{Name: "local primary order", Statement: i18n.New("explore.zab.local-order")},
+		{Name: "global primary order", Statement: i18n.New("explore.zab.global-order")},
+		{Name: "primary integrity", Statement: i18n.New("explore.zab.primary-integrity")},
+		{Name: "committed", Statement: i18n.New("explore.zab.committed"), Expectation: explore.Sometimes},
 	}
 }
 
-// Hits implements explore.Expander.
-func (x *zbExpander) Hits(words []uint32) (hits uint64) {
+// Matches implements explore.Expander.
+func (x *zbExpander) Matches(words []uint32) (hits uint64) {
 	s := &x.now
 	x.decode(words, s)
 	v := zbView{servers: s.servers[:x.n], proposals: x.proposals.At(s.zbGlobal.proposals)}

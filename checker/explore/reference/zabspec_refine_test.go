@@ -66,7 +66,7 @@ func newPlaying(t *testing.T, servers int, queues [][]refine.TakenAction) *playi
 
 // do makes one action, if it is enabled.
 func (p *playing) do(action, i, j int) bool {
-	next, labels := p.stepper.Next(p.words)
+	next, labels := p.stepper.Successors(p.words)
 	want := explore.Label(action) | explore.Label(i)<<8 | explore.Label(1+j)<<16
 	for at, label := range labels {
 		if label != want {
@@ -76,7 +76,7 @@ func (p *playing) do(action, i, j int) bool {
 		p.model.decode(p.words, &p.state)
 		p.steps++
 		if p.state.violated != 0 {
-			p.t.Fatalf("%s counts as impossible: %05b", p.model.Explain(label), p.state.violated)
+			p.t.Fatalf("%s counts as impossible: %05b", p.model.DescribeStep(label), p.state.violated)
 		}
 		return true
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/intern"
 )
 
 // The states and phases of a server.
@@ -119,11 +119,11 @@ type zbState struct {
 
 // zbTables holds the components of ZabSpec states.
 type zbTables struct {
-	histories explore.Interner[string, []txn]
-	channels  explore.Interner[string, []zbMessage]
-	proposals explore.Interner[string, []zbProposal]
-	servers   explore.Set[zbServer]
-	globals   explore.Set[zbGlobal]
+	histories intern.Interner[string, []txn]
+	channels  intern.Interner[string, []zbMessage]
+	proposals intern.Interner[string, []zbProposal]
+	servers   intern.Set[zbServer]
+	globals   intern.Set[zbGlobal]
 }
 
 func (t *zbTables) bytes() uint64 {
@@ -132,9 +132,9 @@ func (t *zbTables) bytes() uint64 {
 }
 
 // number interns items that are plain bytes without padding; the bytes are the key.
-func number[T txn | zbProposal | envelope](n *explore.Interner[string, []T], items []T) uint32 {
+func number[T txn | zbProposal | envelope](n *intern.Interner[string, []T], items []T) uint32 {
 	data := unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(items))), len(items)*int(unsafe.Sizeof(*new(T))))
-	return explore.NumberBytes(n, data, len(data), func() []T { return slices.Clone(items) })
+	return intern.Bytes(n, data, len(data), func() []T { return slices.Clone(items) })
 }
 
 func (t *zbTables) history(h []txn) uint32 { return number(&t.histories, h) }
@@ -146,14 +146,14 @@ func (t *zbTables) channel(c []zbMessage) uint32 {
 	for _, m := range c {
 		data = binary.LittleEndian.AppendUint32(append(data, m.kind, m.epoch, m.zxid.epoch, m.zxid.counter, m.value), m.history)
 	}
-	return explore.NumberBytes(&t.channels, data, 2*len(data), func() []zbMessage { return slices.Clone(c) })
+	return intern.Bytes(&t.channels, data, 2*len(data), func() []zbMessage { return slices.Clone(c) })
 }
 
-// Keep implements explore.Kept.
-func (m *ZabSpec) Keep(a *explore.Archive) {
-	m.histories.Keep(a)
-	m.channels.Keep(a)
-	m.proposals.Keep(a)
-	m.servers.Keep(a)
-	m.globals.Keep(a)
+// Archive implements explore.Archivable.
+func (m *ZabSpec) Archive(a *intern.Archive) {
+	m.histories.Archive(a)
+	m.channels.Archive(a)
+	m.proposals.Archive(a)
+	m.servers.Archive(a)
+	m.globals.Archive(a)
 }

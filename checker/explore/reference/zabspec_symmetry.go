@@ -52,7 +52,7 @@ func (m *ZabSpec) permuteName(k int, name uint8) uint8 {
 }
 
 func (m *ZabSpec) renamedHistory(k int, id uint32) uint32 {
-	return m.renamedHistories.Of(id, uint32(k), func() uint32 {
+	return m.renamedHistories.GetOrCompute(id, uint32(k), func() uint32 {
 		h := slices.Clone(m.histories.At(id))
 		for i := range h {
 			h[i].acks = m.permuteMask(k, h[i].acks)
@@ -62,7 +62,7 @@ func (m *ZabSpec) renamedHistory(k int, id uint32) uint32 {
 }
 
 func (m *ZabSpec) renamedChannel(k int, id uint32) uint32 {
-	return m.renamedChannels.Of(id, uint32(k), func() uint32 {
+	return m.renamedChannels.GetOrCompute(id, uint32(k), func() uint32 {
 		c := slices.Clone(m.channels.At(id))
 		for i := range c {
 			c[i].history = m.renamedHistory(k, c[i].history)
@@ -72,7 +72,7 @@ func (m *ZabSpec) renamedChannel(k int, id uint32) uint32 {
 }
 
 func (m *ZabSpec) renamedServer(k int, id uint32) uint32 {
-	return m.renamedServers.Of(id, uint32(k), func() uint32 {
+	return m.renamedServers.GetOrCompute(id, uint32(k), func() uint32 {
 		s := m.servers.At(id)
 		s.history = m.renamedHistory(k, s.history)
 		s.learners = m.permuteMask(k, s.learners)
@@ -85,12 +85,12 @@ func (m *ZabSpec) renamedServer(k int, id uint32) uint32 {
 				set[to] = r
 			}
 		}
-		return m.servers.Number(s)
+		return m.servers.Intern(s)
 	})
 }
 
 func (m *ZabSpec) renamedGlobal(k int, id uint32) uint32 {
-	return m.renamedGlobals.Of(id, uint32(k), func() uint32 {
+	return m.renamedGlobals.GetOrCompute(id, uint32(k), func() uint32 {
 		g := m.globals.At(id)
 		g.oracle = m.permuteName(k, g.oracle)
 		g.pc[1], g.pc[2] = m.permuteName(k, g.pc[1]), m.permuteName(k, g.pc[2])
@@ -103,6 +103,6 @@ func (m *ZabSpec) renamedGlobal(k int, id uint32) uint32 {
 		}
 		slices.SortFunc(set, compareProposals)
 		g.proposals = m.proposalSet(set)
-		return m.globals.Number(g)
+		return m.globals.Intern(g)
 	})
 }

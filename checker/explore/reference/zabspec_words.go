@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/explore"
+	"quorumlab/protocols/i18n"
 )
 
 var (
@@ -46,8 +47,8 @@ func (m *ZabSpec) tellMessage(msg zbMessage) string {
 	}
 }
 
-// Describe implements explore.Abstract.
-func (m *ZabSpec) Describe(words []uint32) []string {
+// DescribeState implements explore.StateDescriber.
+func (m *ZabSpec) DescribeState(words []uint32) []string {
 	var s zbState
 	m.decode(words, &s)
 	var lines []string
@@ -80,11 +81,11 @@ func (m *ZabSpec) Describe(words []uint32) []string {
 		fmt.Sprintf("counted: %d timeouts, %d restarts, %d transactions, impossible: %05b", s.timeouts, s.restarts, s.txns, s.violated))
 }
 
-// Explain implements explore.Model.
-func (m *ZabSpec) Explain(label explore.Label) string {
+// DescribeStep implements explore.Model.
+func (m *ZabSpec) DescribeStep(label explore.Label) i18n.Message {
 	name, i, j := zbActions[label.Kind()], label>>8&0xff, label>>16
 	if j == 0 {
-		return fmt.Sprintf("%s(s%d)", name, i+1)
+		return i18n.Plain(fmt.Sprintf("%s(s%d)", name, i+1))
 	}
-	return fmt.Sprintf("%s(s%d, s%d)", name, i+1, j)
+	return i18n.Plain(fmt.Sprintf("%s(s%d, s%d)", name, i+1, j))
 }

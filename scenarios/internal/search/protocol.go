@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -48,7 +49,7 @@ func (s *Subject) mutantDefaults() map[string]string {
 
 // ProtocolModel returns the model of a small cluster with generated clients. Its default settings
 // are the protocol's CheckBounds and, if the mutant belongs to that protocol, the mutant's bounds.
-func ProtocolModel(s Subject) *explore.Entry {
+func ProtocolModel(s Subject) *modeldef.Definition {
 	name := s.Protocol.Name
 	if s.Protocol.NewMachine != nil { // A coordination service does nothing unless applications use it.
 		s.Protocol = recipes.WithApplications(s.Protocol, map[string]int{"lock": 2})
@@ -59,9 +60,9 @@ func ProtocolModel(s Subject) *explore.Entry {
 		// Edits double the number of states, and few bugs need them.
 		defaults = append(defaults, map[string]string{"edits": "0"}, s.mutantDefaults(), s.Mutant.Check.Bounds)
 	}
-	return &explore.Entry{
+	return &modeldef.Definition{
 		Name: name, Summary: s.Protocol.Summary, Parameters: withDefaults(AllSettings(s.Protocol), defaults...),
-		New: func(values explore.Values) (explore.Model, error) { return newClusterModel(s.config(), values) },
+		New: func(values modeldef.Values) (explore.Model, error) { return newClusterModel(s.config(), values) },
 	}
 }
 
@@ -70,8 +71,8 @@ var starts = map[string]nodes.Start{"boot": nodes.StartAtBoot, "rest": nodes.Sta
 
 // newClusterModel completes a Config with the cluster and the clients that values describe, and
 // returns its model.
-func newClusterModel(config nodes.Config, values explore.Values) (explore.Model, error) {
-	protocol, nodeCount, given := config.Protocol, values.Number("nodes"), map[string]string{}
+func newClusterModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
+	protocol, nodeCount, given := config.Protocol, values.Int("nodes"), map[string]string{}
 	for _, p := range protocolSettings(protocol) {
 		given[p.Name] = values[p.Name]
 	}
@@ -86,7 +87,7 @@ func newClusterModel(config nodes.Config, values explore.Values) (explore.Model,
 	config.Protocol.Links, config.Tick = protocols.LinkKind(values["links"]), 200*time.Millisecond
 	config.NewStateMachine, config.Start = kv.Factory(protocol, nil), starts[values["start"]]
 	if protocol.SupportsLearners {
-		servers, voters := nodeCount-protocol.Lab.Applications, values.Number("members")
+		servers, voters := nodeCount-protocol.Lab.Applications, values.Int("members")
 		if voters > servers {
 			return nil, &protocols.ParameterError{Name: "members", Value: values["members"], Must: fmt.Sprintf("no more than the nodes that can vote, of which there are %d", servers)}
 		}
@@ -97,7 +98,7 @@ func newClusterModel(config nodes.Config, values explore.Values) (explore.Model,
 	for i := range nodeCount {
 		config.Names = append(config.Names, "n"+strconv.Itoa(i+1))
 	}
-	for i := range values.Number("clients") {
+	for i := range values.Int("clients") {
 		config.Clients = append(config.Clients, newClient(i, values))
 	}
 	if protocol.HasInvariant("ac1") {
@@ -125,8 +126,8 @@ func oneKeyPerNode(nodeCount int) string {
 func keyName(i int) string { return "k" + strconv.Itoa(i+1) }
 
 // newClient returns the client with index i, with the contacts and the workload that values select.
-func newClient(i int, values explore.Values) nodes.Client {
-	c, nodeCount := nodes.Client{Name: "c" + strconv.Itoa(i+1)}, values.Number("nodes")
+func newClient(i int, values modeldef.Values) nodes.Client {
+	c, nodeCount := nodes.Client{Name: "c" + strconv.Itoa(i+1)}, values.Int("nodes")
 	for n := range nodeCount {
 		if n == 0 || values["contacts"] != "own" {
 			c.Contacts = append(c.Contacts, protocols.NodeID((i+n)%nodeCount+1))
@@ -135,7 +136,7 @@ func newClient(i int, values explore.Values) nodes.Client {
 	if values["contacts"] == "back" {
 		slices.Reverse(c.Contacts)
 	}
-	operations := values.Number("operations")
+	operations := values.Int("operations")
 	if values["asks"] == "sides" && i%2 == 0 {
 		operations = 1
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -46,7 +47,7 @@ type Scenario struct {
 // ScenarioModel returns the model for one run of a scenario. The simulator plays the run up to the
 // time in the setting from. Starting from that state, the model has every order of events, and each
 // later fault of the timeline may occur at any time and at any node.
-func ScenarioModel(subject Subject, s Scenario) *explore.Entry {
+func ScenarioModel(subject Subject, s Scenario) *modeldef.Definition {
 	run, protocol := s.Run, &subject.Protocol
 	protocol.Links = run.Links.Kind
 	if len(run.Applications) > 0 {
@@ -56,16 +57,16 @@ func ScenarioModel(subject Subject, s Scenario) *explore.Entry {
 	if given, err := time.ParseDuration(run.Check["from"]); err == nil {
 		from = given
 	}
-	overridden := slices.DeleteFunc(protocolSettings(*protocol), func(p explore.Parameter) bool { return run.Check[p.Name] == "" })
-	settings := slices.Concat([]explore.Parameter{
-		{Name: "scenario", Free: true, Default: s.Scenario.Canonical, Help: "the scenario, which is given in place of a model"},
-		{Name: "run", Free: true, Default: run.Name, Help: "the run of the scenario, which --run selects"},
+	overridden := slices.DeleteFunc(protocolSettings(*protocol), func(p modeldef.Parameter) bool { return run.Check[p.Name] == "" })
+	settings := slices.Concat([]modeldef.Parameter{
+		{Name: "scenario", IsFreeForm: true, Default: s.Scenario.Canonical, Help: "the scenario, which is given in place of a model"},
+		{Name: "run", IsFreeForm: true, Default: run.Name, Help: "the run of the scenario, which --run selects"},
 	}, scenarioSettings(from), boundSettings(*protocol), overridden)
-	return &explore.Entry{
+	return &modeldef.Definition{
 		Name: s.Scenario.Name, Summary: cmp.Or(run.Title, s.Scenario.Title),
 		Parameters: withDefaults(settings, defaultLimits, map[string]string{"idle": "1", "endings": strconv.Itoa(defaultSuffixCount(run))},
 			protocol.Lab.CheckBounds, subject.mutantDefaults(), timelineDefaults(run, from), run.Check),
-		New: func(values explore.Values) (explore.Model, error) {
+		New: func(values modeldef.Values) (explore.Model, error) {
 			if values["scenario"] != s.Scenario.Canonical || values["run"] != run.Name {
 				return nil, errors.New("to check another scenario or run, name it instead of using --set")
 			}
@@ -80,7 +81,7 @@ func ScenarioModel(subject Subject, s Scenario) *explore.Entry {
 }
 
 // newModel completes a Config with the scenario's cluster, prefix and suffixes, and returns its model.
-func (s *Scenario) newModel(config nodes.Config, values explore.Values) (explore.Model, error) {
+func (s *Scenario) newModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
 	from, err := time.ParseDuration(values["from"])
 	if err != nil || from < 0 || from > s.Run.Until {
 		return nil, &protocols.ParameterError{Name: "from", Value: values["from"], Must: "a time in the run, from 0s to " + s.Run.Until.String()}
@@ -89,10 +90,10 @@ func (s *Scenario) newModel(config nodes.Config, values explore.Values) (explore
 	run.Parameters = config.Parameters
 	config.Tick, config.Names, config.Members, config.NewStateMachine = s.Setup.Tick, s.Setup.Names, s.Setup.Members, s.Setup.NewStateMachine
 	config.Prefix = &nodes.Prefix{
-		MaxClients: values.Number("clients"), MaxOperations: values.Number("operations"),
+		MaxClients: values.Int("clients"), MaxOperations: values.Int("operations"),
 		Simulate: func(observer sim.Observer) (*sim.World, error) { return s.Simulator.RunPrefix(&run, from, observer) },
 	}
-	if count := values.Number("endings"); s.SuffixProperties != nil && count > 0 && values["eventually"] == "off" && cmp.Or(values["changes"], "0") == "0" {
+	if count := values.Int("endings"); s.SuffixProperties != nil && count > 0 && values["eventually"] == "off" && cmp.Or(values["changes"], "0") == "0" {
 		withSteps := run
 		withSteps.Timeline = nemesis.PlanSearch(&run, from).Timeline
 		config.Suffixes = nodes.Suffixes{

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
@@ -36,56 +37,58 @@ var defaultLimits = map[string]string{
 }
 
 // clusterSettings returns the settings that describe the cluster and the clients of a check without a scenario.
-func clusterSettings(protocol protocols.Protocol) []explore.Parameter {
+func clusterSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	linkKinds := []string{string(protocols.Datagram), string(protocols.Stream)}
 	if protocol.Links == protocols.Stream { // A protocol that needs streams cannot run on datagrams.
 		linkKinds = linkKinds[1:]
 	}
-	settings := []explore.Parameter{
-		explore.Count("nodes", 3, 1, maxNodes, "number of nodes"),
-		explore.Count("clients", 1, 0, maxClients, "number of clients; client i contacts node i first"),
-		explore.Count("operations", 1, 1, maxOperations, "operations per client, all on one key; for commit protocols, transactions that write to all nodes"),
+	settings := []modeldef.Parameter{
+		modeldef.IntParameter("nodes", 3, 1, maxNodes, "number of nodes"),
+		modeldef.IntParameter("clients", 1, 0, maxClients, "number of clients; client i contacts node i first"),
+		modeldef.IntParameter("operations", 1, 1, maxOperations, "operations per client, all on one key; for commit protocols, transactions that write to all nodes"),
 		{Name: "asks", Default: "turns", Choices: []string{"turns", "writes", "sides", "parts", "swaps"}, Help: "the workload; turns: each client alternates writes and reads, and even clients read first; writes: only writes; sides: odd clients write once, even clients read; parts: odd clients write, even clients read; swaps: write if the key is absent"},
 		{Name: "contacts", Default: "all", Choices: []string{"all", "back", "own"}, Help: "the nodes that a client tries; all: each in turn until one accepts; back: the same in reverse order; own: only its first node"},
 		{Name: "start", Default: "boot", Choices: []string{"boot", "rest", "leader"}, Help: "where the search starts; boot: before any message arrives; rest: after the messages of the boot have arrived in one order; leader: after a leader has also been elected"},
 		{Name: "links", Default: string(protocol.Links), Choices: linkKinds, Help: "datagram: messages arrive in any order; stream: in the order sent"},
 	}
 	if protocol.SupportsLearners {
-		settings = append(settings, explore.Count("members", 0, 0, maxNodes, "number of initial voters, which are the first nodes; 0: all nodes"))
+		settings = append(settings, modeldef.IntParameter("members", 0, 0, maxNodes, "number of initial voters, which are the first nodes; 0: all nodes"))
 	}
 	return settings
 }
 
 // scenarioSettings returns the settings that select the part of a scenario to explore.
-func scenarioSettings(from time.Duration) []explore.Parameter {
-	return []explore.Parameter{
-		{Name: "from", Free: true, Default: from.String(), Help: "the time up to which the scenario is simulated; the search starts from the state at that time"},
-		explore.Count("clients", 2, 0, maxClients, "how many clients invoke further operations; the first ones that have any are taken"),
-		explore.Count("operations", 1, 0, maxOperations, "how many further operations each of these clients invokes"),
-		explore.Count("endings", 0, 0, maxSuffixes, "from how many quiet states, nearest first, the rest of the scenario is simulated to check properties that need real time"),
+func scenarioSettings(from time.Duration) []modeldef.Parameter {
+	return []modeldef.Parameter{
+		{Name: "from", IsFreeForm: true, Default: from.String(), Help: "the time up to which the scenario is simulated; the search starts from the state at that time"},
+		modeldef.IntParameter("clients", 2, 0, maxClients, "how many clients invoke further operations; the first ones that have any are taken"),
+		modeldef.IntParameter("operations", 1, 0, maxOperations, "how many further operations each of these clients invokes"),
+		modeldef.IntParameter("endings", 0, 0, maxSuffixes, "from how many quiet states, nearest first, the rest of the scenario is simulated to check properties that need real time"),
 	}
 }
 
 // boundSettings returns the budgets and limits that apply to every check of a protocol.
-func boundSettings(protocol protocols.Protocol) []explore.Parameter {
-	budget := func(name, help string) explore.Parameter { return explore.Count(name, 0, 0, nodes.MaxBudget, help) }
-	settings := []explore.Parameter{
+func boundSettings(protocol protocols.Protocol) []modeldef.Parameter {
+	budget := func(name, help string) modeldef.Parameter {
+		return modeldef.IntParameter(name, 0, 0, nodes.MaxBudget, help)
+	}
+	settings := []modeldef.Parameter{
 		{Name: "disks", Default: "any", Choices: []string{"any", "prompt"}, Help: "prompt: a node handles no event during its fsync"},
 		{Name: "hints", Default: "any", Choices: []string{"any", "prompt", "all"}, Help: "prompt: messages that do not affect safety (votes in an election) arrive before all others, in one order; all: every message does, so only timers and faults are explored"},
 		{Name: "calls", Default: "any", Choices: []string{"any", "prompt"}, Help: "prompt: client requests and replies arrive at once, which hides no violation of linearizability"},
 		budget("timers", "how many timers may fire at any time"),
 		budget("idle", "how many timers may fire while nothing is in flight"),
-		{Name: "fires", Free: true, Help: "the names of the timers that may fire, separated by commas, such as finalize (the end of a zab election); default: all"},
+		{Name: "fires", IsFreeForm: true, Help: "the names of the timers that may fire, separated by commas, such as finalize (the end of a zab election); default: all"},
 		budget("crashes", "how many times a node may crash"),
 		budget("losses", "how many times a node may restart with an empty disk, or with a copy from before its last fsync"),
 		budget("edits", "how many nodes may restart with a newer version, and with other values for the parameters that may differ between nodes"),
 		{Name: "power", Default: "on", Choices: []string{"on", "off"}, Help: "on: a crash may lose the last messages that the node sent on a stream; off: they all arrive"},
 		{Name: "restarts", Default: "any", Choices: []string{"any", "never"}, Help: "whether a crashed node restarts at any time, or never"},
 		{Name: "eventually", Default: "off", Choices: []string{"off", "on", "turns"}, Help: "on: also check liveness in infinite fair runs, namely that participants in doubt decide (ac5) or that clients are served; any number of timers fire while nothing is in flight, clients of replication protocols keep retrying, and idle and effectless are ignored; turns: the same, but the nodes' clocks tick in turn and timer durations count"},
-		explore.Count("ticks", 0, 0, nodes.MaxTicks, "how many ticks may pass on the nodes' clocks, for protocols that read them (reads=lease, conflicts=lww); timers have their own budgets"),
-		{Name: "skew", Default: "0%", Free: true, Help: "the largest error in a clock's rate, such as 2% or 500ppm; in each tick one clock may fall behind by as much as two such clocks can diverge"},
+		modeldef.IntParameter("ticks", 0, 0, nodes.MaxTicks, "how many ticks may pass on the nodes' clocks, for protocols that read them (reads=lease, conflicts=lww); timers have their own budgets"),
+		{Name: "skew", Default: "0%", IsFreeForm: true, Help: "the largest error in a clock's rate, such as 2% or 500ppm; in each tick one clock may fall behind by as much as two such clocks can diverge"},
 		budget("cuts", "how many times one node may be cut off from all others"),
-		explore.Count("expirations", 0, 0, nodes.MaxClientTimeouts, "how many times a client may time out"),
+		modeldef.IntParameter("expirations", 0, 0, nodes.MaxClientTimeouts, "how many times a client may time out"),
 		budget("breaks", "how many times a stream may break, losing any number of its last messages"),
 		{Name: "effectless", Default: "delivered", Choices: []string{"delivered", "skipped"}, Help: "skipped: a datagram stays in flight for as long as its delivery would change nothing"},
 		budget("drops", "how many datagrams may be lost"),
@@ -95,7 +98,7 @@ func boundSettings(protocol protocols.Protocol) []explore.Parameter {
 		settings = append(settings, budget("changes", "how many times an operator may add or remove one member"))
 	}
 	if refine.HasSpec(protocol.Name) {
-		settings = append(settings, explore.Parameter{
+		settings = append(settings, modeldef.Parameter{
 			Name: "refine", Default: "on", Choices: []string{"on", "off"},
 			Help: "on: check every step of a node against the specification zab-spec; off by default for mutants, so that the counterexample shows the effect of the bug rather than its first deviation",
 		})
@@ -105,9 +108,9 @@ func boundSettings(protocol protocols.Protocol) []explore.Parameter {
 
 // protocolSettings returns a protocol's own parameters as settings of a check. It leaves out any
 // parameter whose name is taken by another setting.
-func protocolSettings(protocol protocols.Protocol) []explore.Parameter {
+func protocolSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	taken := slices.Concat(clusterSettings(protocol), boundSettings(protocol))
-	var settings []explore.Parameter
+	var settings []modeldef.Parameter
 	for _, p := range protocol.Parameters {
 		if hasSetting(taken, p.Name) {
 			continue
@@ -115,28 +118,28 @@ func protocolSettings(protocol protocols.Protocol) []explore.Parameter {
 		if p.Name == "ranges" {
 			p.Help += "; " + onePerNode + ": node i owns the key ki"
 		}
-		settings = append(settings, explore.Parameter{Name: p.Name, Default: p.Default, Help: p.Help, Choices: p.Choices, Free: p.Choices == nil})
+		settings = append(settings, modeldef.Parameter{Name: p.Name, Default: p.Default, Help: p.Help, Choices: p.Choices, IsFreeForm: p.Choices == nil})
 	}
 	return settings
 }
 
 // AllSettings returns the settings for checking a protocol without a scenario, including the
 // protocol's own parameters. Their defaults allow no faults and leave out no order of events.
-func AllSettings(protocol protocols.Protocol) []explore.Parameter {
+func AllSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	return slices.Concat(clusterSettings(protocol), boundSettings(protocol), protocolSettings(protocol))
 }
 
 // ScenarioSettings returns all settings that the `check` section of a scenario may have with any
 // protocol, apart from the protocol's own parameters.
-func ScenarioSettings() []explore.Parameter {
+func ScenarioSettings() []modeldef.Parameter {
 	return append(scenarioSettings(0), boundSettings(protocols.Protocol{Name: "zab", SupportsReconfigure: true})...)
 }
 
 // IsScenarioSetting reports whether ScenarioSettings contains a setting with the given name.
 func IsScenarioSetting(name string) bool { return hasSetting(ScenarioSettings(), name) }
 
-func hasSetting(settings []explore.Parameter, name string) bool {
-	return slices.ContainsFunc(settings, func(p explore.Parameter) bool { return p.Name == name })
+func hasSetting(settings []modeldef.Parameter, name string) bool {
+	return slices.ContainsFunc(settings, func(p modeldef.Parameter) bool { return p.Name == name })
 }
 
 // ValidateCheckBounds returns an error if a protocol's Lab.CheckBounds names an unknown setting.
@@ -155,7 +158,7 @@ func ValidateCheckBounds(protocol protocols.Protocol) error {
 
 // withDefaults overwrites the default values of the settings and returns the settings. If several
 // maps have a value for one setting, the last map wins.
-func withDefaults(settings []explore.Parameter, defaults ...map[string]string) []explore.Parameter {
+func withDefaults(settings []modeldef.Parameter, defaults ...map[string]string) []modeldef.Parameter {
 	for i := range settings {
 		for _, values := range defaults {
 			if value, ok := values[settings[i].Name]; ok {
@@ -167,14 +170,14 @@ func withDefaults(settings []explore.Parameter, defaults ...map[string]string) [
 }
 
 // newBoundedModel completes a Config with the budgets and limits in values, and returns its model.
-func newBoundedModel(config nodes.Config, values explore.Values) (explore.Model, error) {
+func newBoundedModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
 	config.Budgets = nodes.Budgets{
-		Timers: values.Number("timers"), IdleTimers: values.Number("idle"), Ticks: values.Number("ticks"), ClientTimeouts: values.Number("expirations"),
-		Crashes: values.Number("crashes"), DiskLosses: values.Number("losses"), Edits: values.Number("edits"),
-		Partitions: values.Number("cuts"), Breaks: values.Number("breaks"), Drops: values.Number("drops"), Duplicates: values.Number("duplicates"),
+		Timers: values.Int("timers"), IdleTimers: values.Int("idle"), Ticks: values.Int("ticks"), ClientTimeouts: values.Int("expirations"),
+		Crashes: values.Int("crashes"), DiskLosses: values.Int("losses"), Edits: values.Int("edits"),
+		Partitions: values.Int("cuts"), Breaks: values.Int("breaks"), Drops: values.Int("drops"), Duplicates: values.Int("duplicates"),
 	}
 	if config.Protocol.SupportsReconfigure {
-		config.Budgets.MembershipChanges = values.Number("changes")
+		config.Budgets.MembershipChanges = values.Int("changes")
 	}
 	var ok bool
 	if config.Skew, ok = spec.ParseShare(values["skew"]); !ok {

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/reference"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -211,7 +212,7 @@ func (b *bench) explored(title string, times int) {
 	entry, err := b.checkedEntry(name, "")
 	b.err = cmp.Or(b.err, err)
 	model := func() (explore.Model, error) {
-		model, _, err := entry.Make(protocols.ParseSettings(set))
+		model, _, err := entry.Build(protocols.ParseSettings(set))
 		return model, err
 	}
 	figures := []figure{
@@ -227,7 +228,7 @@ func (b *bench) explored(title string, times int) {
 	b.measure(func(round int) ([]float64, error) {
 		var bytes [3]float64
 		speed, err := inTurn(round, len(turns), func(i int) (speed float64, err error) {
-			speed, bytes[i], err = explore.Speed(b.ctx, model, turns[i].copies, turns[i].workers, times)
+			speed, bytes[i], err = reference.MeasureSpeed(b.ctx, model, turns[i].copies, turns[i].workers, times)
 			return speed, err
 		})
 		return []float64{speed[0], bytes[0], speed[1] / speed[0], speed[2] / speed[0]}, err

@@ -16,7 +16,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/explore/randomwalk"
+	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios/runner"
@@ -27,7 +30,7 @@ import (
 // checkFlags are the flags of `check`.
 type checkFlags struct {
 	explore.Options
-	walk      explore.WalkOptions
+	walk      randomwalk.Options
 	sets      []string
 	run       string
 	mutant    string
@@ -85,20 +88,20 @@ func newCheck(l *lab) *cobra.Command {
 	f.BoolVar(&flags.Symmetry, "symmetry", false, "treat states that differ only by swapping equivalent parts as one (symmetry reduction)")
 	f.StringVar(&flags.por, "por", "", "skip orders of steps that make no difference (partial-order reduction), by persistent sets, sleep sets or, without a `way`, both; the runs shown may not be the shortest")
 	f.Lookup("por").NoOptDefVal = porBoth
-	f.BoolVar(&flags.Stop, "stop", false, "stop after the level, or the walk, that has the first violation")
+	f.BoolVar(&flags.StopAtViolation, "stop", false, "stop after the level, or the walk, that has the first violation")
 	f.BoolVar(&flags.dfs, "dfs", false, "search depth first: needs less memory, but only one worker, and the runs shown are not the shortest")
-	f.BoolVar(&flags.Wide, "wide", false, "use fingerprints of 128 bits instead of 64")
+	f.BoolVar(&flags.WideFingerprints, "wide", false, "use fingerprints of 128 bits instead of 64")
 	f.BoolVar(&flags.Audit, "audit", false, "keep whole states and prove that no two share a fingerprint (for small models)")
 	cli.CountFlag(cmd, &flags.Workers, "workers", runtime.GOMAXPROCS(0), 1, jobsMax, "number of cores to use")
-	f.Uint64Var(&flags.StatesMax, "max-states", 0, "maximum number of distinct states; 0: unlimited")
-	cli.CountFlag(cmd, &flags.DepthMax, "max-depth", 0, 0, math.MaxInt, "maximum depth; 0: unlimited")
+	f.Uint64Var(&flags.MaxStates, "max-states", 0, "maximum number of distinct states; 0: unlimited")
+	cli.CountFlag(cmd, &flags.MaxDepth, "max-depth", 0, 0, math.MaxInt, "maximum depth; 0: unlimited")
 	f.StringVar(&flags.memory, "memory", "", "maximum memory, a `size` such as 512MB or 4GB; without it, most of what is free")
 	f.Uint64Var(&flags.Seed, "seed", 0, "selects the fingerprint function")
 	f.BoolVar(&flags.details, "details", false, "around a scenario, too, list every property, and every step of a violation with what it changes")
 	f.BoolVar(&flags.coverage, "coverage", false, "report how often each kind of step was taken, and which never")
-	f.StringVar(&flags.scheduler, "walk", "", "take random walks instead, with a `scheduler`: "+strings.Join(explore.Schedulers(), ", "))
+	f.StringVar(&flags.scheduler, "walk", "", "take random walks instead, with a `scheduler`: "+strings.Join(randomwalk.Schedulers(), ", "))
 	cli.CountFlag(cmd, &flags.walk.Walks, "walks", 1000, 1, math.MaxInt, "number of walks")
-	cli.CountFlag(cmd, &flags.walk.StepsMax, "walk-steps", 200, 1, math.MaxInt, "maximum number of steps in a walk")
+	cli.CountFlag(cmd, &flags.walk.MaxSteps, "walk-steps", 200, 1, math.MaxInt, "maximum number of steps in a walk")
 	cli.CountFlag(cmd, &flags.walk.Depth, "walk-depth", 3, 1, math.MaxInt, "depth of the bugs that pct looks for, or number of delays for delay")
 	f.StringVar(&flags.trace, "trace", "", "write the first run that violates a property to a `file`, for replay")
 	f.StringVar(&flags.checkpoint, "checkpoint", "", "save the search to a `file` regularly, and when it stops at a bound or is interrupted")
@@ -106,7 +109,7 @@ func newCheck(l *lab) *cobra.Command {
 	f.StringVar(&flags.resume, "continue", "", "continue a search that --checkpoint saved in a `file`")
 	cli.RestrictFlag(cmd, "por", "way", porWays)
 	cli.CompleteFlag(cmd, "mutant", l.mutantNames)
-	cli.RestrictFlag(cmd, "walk", "scheduler", explore.Schedulers)
+	cli.RestrictFlag(cmd, "walk", "scheduler", randomwalk.Schedulers)
 	return l.WithJSONFlag(cmd)
 }
 
@@ -116,7 +119,7 @@ type checking struct {
 	name   string
 	run    *spec.Run // nil: it is no scenario that is explored around
 	model  explore.Model
-	values explore.Values
+	values modeldef.Values
 	flags  checkFlags
 }
 
@@ -140,21 +143,21 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	var err error
 	switch {
 	case flags.scheduler != "":
-		flags.walk.Scheduler, flags.walk.Seed = explore.Scheduler(flags.scheduler), flags.Seed
-		flags.walk.Stop, flags.walk.MemoryMax = flags.Stop, options.MemoryMax
-		result, err = explore.Walk(ctx, c.model, flags.walk)
+		flags.walk.Scheduler, flags.walk.Seed = randomwalk.Scheduler(flags.scheduler), flags.Seed
+		flags.walk.StopAtViolation, flags.walk.MaxMemory = flags.StopAtViolation, options.MaxMemory
+		result, err = randomwalk.Run(ctx, c.model, flags.walk)
 	case flags.dfs:
 		c.flags.Workers = 1
 		result, err = explore.RunDepthFirst(ctx, c.model, options)
 	case flags.resume != "":
-		result, err = cli.ReadFile(flags.resume, func(r io.Reader) (*explore.Result, error) { return explore.Continue(ctx, c.model, options, r) })
+		result, err = cli.ReadFile(flags.resume, func(r io.Reader) (*explore.Result, error) { return explore.Resume(ctx, c.model, options, r) })
 	default:
 		result, err = explore.Run(ctx, c.model, options)
 	}
 	switch {
-	case errors.Is(err, explore.ErrIndivisible):
+	case errors.Is(err, explore.ErrNotReducible):
 		return cli.UsageError("what has steps has it", "--por: %s has no steps to put in order", name)
-	case errors.Is(err, explore.ErrAsymmetric):
+	case errors.Is(err, explore.ErrNotSymmetric):
 		return cli.UsageError("possible for tcommit, twophase, paxos-spec, paxoscommit-spec and zab-spec", "--symmetry: %s has no equivalent parts to swap", name)
 	case err != nil:
 		return cli.UsageError("", "%s: %v", name, err)
@@ -179,7 +182,7 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 // prepare completes the options, and makes the model.
 func (c *checking) prepare(name string) error {
 	f := &c.flags
-	f.PartialOrder, f.Awake, f.Insistent = f.por != "", f.por == porPersistent, f.por == porSleep
+	f.PartialOrder, f.NoSleepSets, f.NoPersistentSets = f.por != "", f.por == porPersistent, f.por == porSleep
 	set, err := parameters(f.sets)
 	if err := cmp.Or(err, f.limitMemory(), cli.CheckWritable(f.trace), cli.CheckWritable(f.checkpoint)); err != nil {
 		return err
@@ -187,7 +190,7 @@ func (c *checking) prepare(name string) error {
 	entry, err := c.subject(name, set)
 	if err == nil {
 		c.name = entry.Name
-		c.model, c.values, err = entry.Make(set)
+		c.model, c.values, err = entry.Build(set)
 	}
 	return wrongModel("--set ", err)
 }
@@ -211,9 +214,9 @@ func (c *checking) code(r *explore.Result) int {
 		return code
 	}
 	switch {
-	case r.Broken():
+	case r.HasFailure():
 		return cli.ExitViolated
-	case !r.Complete():
+	case !r.IsComplete():
 		return cli.ExitInconclusive
 	}
 	return cli.ExitOK
@@ -250,7 +253,7 @@ func (c *checking) keep(l *lab, r *explore.Result) (kept bool, err error) {
 		if f.Verdict != verdict.Violated {
 			continue
 		}
-		t := explore.NewTrace(c.name, c.model, c.values, c.flags.mutant, f.Property.Name, f.Path)
+		t := tracefile.New(c.name, c.model, c.values, c.flags.mutant, f.Property.Name, f.Path)
 		return true, cli.CreateFile(c.flags.trace, t.Write)
 	}
 	l.Hint("nothing is violated, so no trace is written")
@@ -269,15 +272,15 @@ func settings(values map[string]string) string {
 }
 
 // checkpointing says how the search is saved.
-func (c *checking) checkpointing() *explore.Checkpointing {
+func (c *checking) checkpointing() *explore.CheckpointOptions {
 	last := time.Now()
 	subject := c.name + ": " + settings(c.values) + c.values["scenario"]
 	if c.flags.mutant != "" {
 		subject += "; mutant " + c.flags.mutant
 	}
-	return &explore.Checkpointing{
+	return &explore.CheckpointOptions{
 		Subject: subject,
-		Due: func() bool {
+		IsDue: func() bool {
 			due := c.flags.checkpoint != "" && time.Since(last) >= c.flags.every
 			if due {
 				last = time.Now()

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/reference"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios/runner"
@@ -52,23 +52,23 @@ func (f *checkFlags) together(cmd *cobra.Command, args []string) error {
 func porWays() []string { return []string{porBoth, porPersistent, porSleep} }
 
 // checked lists what there is to check: the protocols and the reference models.
-func (l *lab) checked() ([]explore.Entry, error) {
+func (l *lab) checked() ([]modeldef.Definition, error) {
 	worlds, err := l.ProtocolModels("")
 	return append(worlds, reference.All()...), err
 }
 
 func (l *lab) checkedNames() []string {
 	all, _ := l.checked() // whoever looks one up is told the error
-	return cli.Map(all, func(e explore.Entry) string { return e.Name })
+	return cli.Map(all, func(e modeldef.Definition) string { return e.Name })
 }
 
 // checkedEntry finds one by name, perhaps with a mutant.
-func (l *lab) checkedEntry(name, mutant string) (*explore.Entry, error) {
+func (l *lab) checkedEntry(name, mutant string) (*modeldef.Definition, error) {
 	all, err := l.checked()
 	if mutant != "" {
 		all, err = l.ProtocolModels(mutant)
 	}
-	at := slices.IndexFunc(all, func(e explore.Entry) bool { return e.Name == name })
+	at := slices.IndexFunc(all, func(e modeldef.Definition) bool { return e.Name == name })
 	switch m, _ := l.Catalog.Mutant(mutant); {
 	case err != nil:
 		return nil, err
@@ -86,7 +86,7 @@ func (l *lab) checkedEntry(name, mutant string) (*explore.Entry, error) {
 // wrongModel adds to the error of a model's parameter what was found and what is allowed, and a
 // hint. It begins with the flag that the value comes from, if any. Other errors stay as they are.
 func wrongModel(flag string, err error) error {
-	if wrong, ok := errors.AsType[*explore.WrongParameter](err); ok {
+	if wrong, ok := errors.AsType[*modeldef.ParameterError](err); ok {
 		return cli.UsageError(wrong.Hint, "%s%s=%s: found %s, expected %s", flag, wrong.Name, wrong.Value, wrong.Found, wrong.Expected)
 	}
 	return err
@@ -102,7 +102,7 @@ const (
 // subject returns what to explore: a model or, if no model has the name, the states around
 // a run of a scenario. It leaves in set the parameters of the model, and takes out the paths
 // into the scenario.
-func (c *checking) subject(name string, set map[string]string) (*explore.Entry, error) {
+func (c *checking) subject(name string, set map[string]string) (*modeldef.Definition, error) {
 	l, f := c.lab, &c.flags
 	if !isPath(name) && (slices.Contains(l.checkedNames(), name) || !slices.Contains(l.BuiltinNames(), name)) {
 		if f.run != "" {
@@ -128,7 +128,7 @@ func (c *checking) subject(name string, set map[string]string) (*explore.Entry, 
 	if names := runNames(scenario); f.run == "" && len(names) > 1 {
 		l.Hint("this is the run %s, but --run names another: %s", names[0], strings.Join(names[1:], ", "))
 	}
-	c.run, f.StatesMax = &scenario.Runs[at], cmp.Or(f.StatesMax, aroundStatesMax)
+	c.run, f.MaxStates = &scenario.Runs[at], cmp.Or(f.MaxStates, aroundStatesMax)
 	if err := refuseUnplayedExpectations(scenario.Runs, []spec.Run{*c.run}); err != nil {
 		return nil, err
 	}
@@ -167,11 +167,11 @@ func parameters(sets []string) (map[string]string, error) {
 // grow in place, so there is little garbage: collecting more often would take time and gain
 // next to nothing.
 func (f *checkFlags) limitMemory() (err error) {
-	if f.MemoryMax = freeMemory() / 4 * 3; f.memory != "" {
-		f.MemoryMax, err = parseSize(f.memory)
+	if f.MaxMemory = freeMemory() / 4 * 3; f.memory != "" {
+		f.MaxMemory, err = parseSize(f.memory)
 	}
-	if f.MemoryMax > 0 && os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(int64(f.MemoryMax + f.MemoryMax/3))
+	if f.MaxMemory > 0 && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(int64(f.MaxMemory + f.MaxMemory/3))
 	}
 	return err
 }

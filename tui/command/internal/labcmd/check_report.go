@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/explain"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/explore/randomwalk"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
@@ -38,14 +40,14 @@ type CheckReport struct {
 	POR    bool   `json:"por"`
 	PORWay string `json:"por_way,omitempty"` // both, persistent or sleep
 	// PORNothing says why the reduction prunes nothing in this model, if so.
-	PORNothing string           `json:"por_nothing,omitempty"`
-	Search     string           `json:"search"` // breadth, depth or walk
-	Walk       string           `json:"walk,omitempty"`
-	Complete   bool             `json:"complete"`
-	Seed       uint64           `json:"seed"`
-	Verdicts   []checkVerdict   `json:"verdicts"`
-	Coverage   []explore.Taken  `json:"coverage"`
-	Branches   []explore.Branch `json:"branches,omitempty"` // of a protocol
+	PORNothing string              `json:"por_nothing,omitempty"`
+	Search     string              `json:"search"` // breadth, depth or walk
+	Walk       string              `json:"walk,omitempty"`
+	Complete   bool                `json:"complete"`
+	Seed       uint64              `json:"seed"`
+	Verdicts   []checkVerdict      `json:"verdicts"`
+	Coverage   []explain.KindCount `json:"coverage"`
+	Branches   []explain.Branch    `json:"branches,omitempty"` // of a protocol
 	// Ended are the properties that were judged on endings.
 	Ended []string `json:"ended,omitempty"`
 	// Unplayed are faults of the scenario that are not explored.
@@ -70,21 +72,21 @@ type checkVerdict struct {
 	Loop *int `json:"loop,omitempty"`
 	// Reason says what the nodes' steps violate at the end of the run, or why the property was never tested.
 	Reason string         `json:"reason,omitempty"`
-	Run    []explore.Told `json:"run,omitempty"`
+	Run    []explain.Step `json:"run,omitempty"`
 	// Outline has the events of the run that matter to the property.
 	Outline []string `json:"outline,omitempty"`
 	// Stack holds the calls that led to the panic of a node, innermost first.
 	Stack []sim.StackFrame `json:"stack,omitempty"`
 }
 
-var expectations = [...]string{explore.Never: "always", explore.Sometimes: "sometimes", explore.Again: "again and again"}
+var expectations = [...]string{explore.Always: "always", explore.Sometimes: "sometimes", explore.Eventually: "again and again"}
 
 func (c *checking) report(r *explore.Result) *CheckReport {
 	report := &CheckReport{
 		Schema: 1, Model: c.name, Parameters: c.values, Result: r, Seconds: r.Elapsed.Seconds(),
 		PerSecond: float64(r.Generated) / max(r.Elapsed.Seconds(), 1e-9),
 		Workers:   c.flags.Workers, Mutant: c.flags.mutant, Symmetry: c.flags.Symmetry, POR: c.flags.por != "", PORWay: c.flags.por,
-		Search: "breadth", Walk: c.flags.scheduler, Complete: r.Complete(), Seed: c.flags.Seed, Verdicts: []checkVerdict{},
+		Search: "breadth", Walk: c.flags.scheduler, Complete: r.IsComplete(), Seed: c.flags.Seed, Verdicts: []checkVerdict{},
 	}
 	if r.Distinct > 0 { // walks keep none
 		report.BytesPerState = float64(r.Bytes) / float64(r.Distinct)
@@ -101,8 +103,8 @@ func (c *checking) report(r *explore.Result) *CheckReport {
 			report.Unexplored = append(report.Unexplored, checkGap{gap.Kind, render.English(gap.Text), runner.SettingToInclude(gap, c.values)})
 		}
 	}
-	if model, ok := c.model.(explore.Inseparable); ok && report.POR {
-		report.PORNothing = model.Inseparable()
+	if model, ok := c.model.(explore.Irreducible); ok && report.POR {
+		report.PORNothing = render.English(model.WhyIrreducible())
 	}
 	if c.run != nil {
 		report.Unplayed = inEnglish(runner.UnexploredFaults(c.run, c.values["from"]))
@@ -111,7 +113,7 @@ func (c *checking) report(r *explore.Result) *CheckReport {
 	judged := c.judge(r)
 	for i, f := range r.Findings {
 		v := c.verdict(f)
-		if f.Property.AtEnd {
+		if f.Property.CheckedOnSuffixes {
 			report.Ended = append(report.Ended, v.Property)
 		}
 		if f.Verdict == verdict.Holds && judged[i].Status == verdict.Unknown {
@@ -120,9 +122,9 @@ func (c *checking) report(r *explore.Result) *CheckReport {
 		report.Verdicts = append(report.Verdicts, v)
 	}
 	for _, v := range judged[len(r.Findings):] {
-		report.Verdicts = append(report.Verdicts, checkVerdict{Property: v.Property, Expected: expectations[explore.Never], Verdict: string(verdict.Vacuous), Reason: render.English(v.Detail)})
+		report.Verdicts = append(report.Verdicts, checkVerdict{Property: v.Property, Expected: expectations[explore.Always], Verdict: string(verdict.Vacuous), Reason: render.English(v.Detail)})
 	}
-	report.Coverage, report.Branches, report.NeverTaken = r.Coverage(c.model)
+	report.Coverage, report.Branches, report.NeverTaken = explain.Coverage(r, c.model)
 	return report
 }
 
@@ -136,7 +138,7 @@ func (c *checking) judge(r *explore.Result) []verdict.Verdict {
 
 func (c *checking) verdict(f explore.Finding) checkVerdict {
 	v := checkVerdict{
-		Property: f.Property.Name, Sentence: f.Property.Sentence,
+		Property: f.Property.Name, Sentence: render.English(f.Property.Statement),
 		Expected: expectations[f.Property.Expectation], Verdict: string(f.Verdict),
 	}
 	w, ok := c.model.(*nodes.Model)
@@ -146,7 +148,7 @@ func (c *checking) verdict(f explore.Finding) checkVerdict {
 	if f.Path == nil {
 		return v
 	}
-	v.Run = explore.Tell(c.model, f.Path)
+	v.Run = explain.Path(c.model, f.Path)
 	v.Length = len(v.Run)
 	if ok && f.Verdict == verdict.Violated {
 		v.Reason = render.English(w.DescribeViolation(f.Path, f.Property.Name))
@@ -187,7 +189,7 @@ func (c *checking) print(l *lab, r *explore.Result, report *CheckReport) {
 	}
 	judged, minor := c.judge(r), []verdict.Verdict(nil)
 	for i, f := range r.Findings {
-		if c.brief() && f.Verdict != verdict.Violated && !f.Property.AtEnd && c.run.Expect.Properties[f.Property.Name] == "" {
+		if c.brief() && f.Verdict != verdict.Violated && !f.Property.CheckedOnSuffixes && c.run.Expect.Properties[f.Property.Name] == "" {
 			minor = append(minor, judged[i])
 		} else {
 			c.printFinding(l, r, i, &report.Verdicts[i])
@@ -218,17 +220,17 @@ func (c *checking) brief() bool { return c.run != nil && !c.flags.details }
 // printWalks prints how far a model was walked.
 func (c *checking) printWalks(l *lab, r *explore.Result) {
 	how, ended := c.flags.scheduler, ""
-	if how != string(explore.Uniform) {
+	if how != string(randomwalk.Uniform) {
 		how += fmt.Sprintf(", depth %d", c.flags.walk.Depth)
 	}
 	if r.Walks < c.flags.walk.Walks {
 		ended = fmt.Sprintf(" (%s)", r.Bound)
 	}
 	fmt.Fprintf(l.Out, "  inconclusive: random walks (%s, seed %d), %s of up to %s%s; they prove nothing\n",
-		how, c.flags.Seed, cli.Plural(r.Walks, "walk"), cli.Plural(c.flags.walk.StepsMax, "step"), ended)
+		how, c.flags.Seed, cli.Plural(r.Walks, "walk"), cli.Plural(c.flags.walk.MaxSteps, "step"), ended)
 	if how := &c.flags.walk; r.Actors > 0 {
 		cli.PrintParagraph(l.Out, "  ", "      ", fmt.Sprintf("a bug of depth %d (that many steps in one order) is found by at least 1 in %s walks, if each of the %d participants has only one possible step at a time",
-			how.Depth, cli.GroupDigits(uint64(min(1e18, float64(r.Actors)*math.Pow(float64(how.StepsMax), float64(how.Depth-1))))), r.Actors))
+			how.Depth, cli.GroupDigits(uint64(min(1e18, float64(r.Actors)*math.Pow(float64(how.MaxSteps), float64(how.Depth-1))))), r.Actors))
 	}
 	fmt.Fprintf(l.Out, "  %s states visited, including repeats, in %.3f s; %s ended where nothing more could happen\n",
 		cli.GroupDigits(r.Generated), r.Elapsed.Seconds(), cli.Plural(r.Terminal, "walk"))
@@ -237,7 +239,7 @@ func (c *checking) printWalks(l *lab, r *explore.Result) {
 // printSearch prints how much of a model was explored.
 func (c *checking) printSearch(l *lab, r *explore.Result, report *CheckReport) {
 	what := "every reachable state was explored"
-	if !r.Complete() {
+	if !r.IsComplete() {
 		what = fmt.Sprintf("inconclusive: bound reached after %s (%s); %s still to be expanded",
 			cli.Plural(r.Distinct, "state"), r.Bound, cli.GroupDigits(r.Frontier))
 	}
@@ -248,10 +250,10 @@ func (c *checking) printSearch(l *lab, r *explore.Result, report *CheckReport) {
 		cli.GroupDigits(uint64(report.PerSecond)), cli.Plural(report.Workers, "worker"), float64(r.Bytes)/1e6, report.BytesPerState)
 	fmt.Fprintf(l.Out, "  %s first; reductions: %s; fingerprint collisions: %s (seed %d)\n",
 		report.Search, c.reductions(), c.collisions(r.CollisionBound), report.Seed)
-	if r.Endings > 0 {
-		left := map[bool]string{true: " (the nearest ones: a bound leaves out others)"}[r.EndingsLeft]
+	if r.Suffixes > 0 {
+		left := map[bool]string{true: " (the nearest ones: a bound leaves out others)"}[r.SuffixesTruncated]
 		cli.PrintParagraph(l.Out, "  ", "      ", fmt.Sprintf("states have no time, so from %s%s the rest of the scenario was simulated (one seed; the explored crashes and cuts replace its own) to judge: %s",
-			cli.Plural(r.Endings, "quiet state"), left, strings.Join(report.Ended, "; ")))
+			cli.Plural(r.Suffixes, "quiet state"), left, strings.Join(report.Ended, "; ")))
 	}
 	if report.PORNothing != "" {
 		cli.PrintParagraph(l.Out, "  --por skips nothing in this model: ", "      ", report.PORNothing)
@@ -304,8 +306,8 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 	if f.Path != nil {
 		told += " in " + cli.Plural(v.Length, "step")
 	}
-	if v.Verdict == string(verdict.Unknown) && f.Property.AtEnd {
-		told += fmt.Sprintf(" (not in the %s played on)", cli.Plural(r.Endings, "run"))
+	if v.Verdict == string(verdict.Unknown) && f.Property.CheckedOnSuffixes {
+		told += fmt.Sprintf(" (not in the %s played on)", cli.Plural(r.Suffixes, "run"))
 	} else if v.Verdict == string(verdict.Unknown) {
 		told += fmt.Sprintf(" (not in the %s reached)", cli.Plural(cmp.Or(r.Distinct, r.Generated), "state"))
 	}
@@ -343,11 +345,11 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 }
 
 // printSteps prints a run step by step.
-func (l *lab) printSteps(run []explore.Told, loop int) {
+func (l *lab) printSteps(run []explain.Step, loop int) {
 	for i, step := range run {
-		fmt.Fprintf(l.Out, "    %3d  %s\n", i+1, tui.Clip(step.Step, lineMax))
+		fmt.Fprintf(l.Out, "    %3d  %s\n", i+1, tui.Clip(render.English(step.Description), lineMax))
 		for _, change := range step.Changes {
-			if change.After == "" && change.Before == step.Step {
+			if render.English(change.After) == "" && render.English(change.Before) == render.English(step.Description) {
 				continue // what arrives is no longer under way
 			}
 			for _, line := range changeLines(change) {
@@ -367,18 +369,18 @@ const lineMax = 200
 const changeShort = 30
 
 // changeLines shows a change: the new and the old value on one line, if both are short.
-func changeLines(c explore.Change) []string {
-	where, before, named := strings.Cut(c.Before, ": ")
-	after, same := strings.CutPrefix(c.After, where+": ")
+func changeLines(c explain.Change) []string {
+	where, before, named := strings.Cut(render.English(c.Before), ": ")
+	after, same := strings.CutPrefix(render.English(c.After), where+": ")
 	switch {
-	case c.Before == "":
-		return []string{"+ " + c.After}
-	case c.After == "":
-		return []string{"- " + c.Before}
+	case render.English(c.Before) == "":
+		return []string{"+ " + render.English(c.After)}
+	case render.English(c.After) == "":
+		return []string{"- " + render.English(c.Before)}
 	case named && same && max(len(before), len(after)) <= changeShort && !strings.Contains(before+after, "→"):
 		return []string{fmt.Sprintf("~ %s: %s → %s", where, before, after)}
 	}
-	return []string{"- " + c.Before, "+ " + c.After}
+	return []string{"- " + render.English(c.Before), "+ " + render.English(c.After)}
 }
 
 func (r *CheckReport) printCoverage(l *lab) {
@@ -392,8 +394,8 @@ func (r *CheckReport) printCoverage(l *lab) {
 	}
 	of := ""
 	for _, b := range r.Branches {
-		if b.Of != of {
-			of = b.Of
+		if b.Category != of {
+			of = b.Category
 			fmt.Fprintf(l.Out, "  %ss, in how many distinct situations of a node:\n", strings.ReplaceAll(of, " or ", "s and "))
 		}
 		fmt.Fprintf(l.Out, "    %-40s %s\n", b.Name, timesTaken(b.Taken))

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
@@ -138,10 +138,10 @@ func (l *lab) entries(kind string) ([]listed, error) {
 	return cli.Map(rows, func(r course.Row) listed { return listed{r.Topic, l.rowText(r), r} }), err
 }
 
-func listChecked(entry explore.Entry) listed {
+func listChecked(entry modeldef.Definition) listed {
 	text, parameters := entry.Summary+" (check", []protocols.Parameter{}
 	for _, p := range entry.Parameters {
-		if p.Choices == nil && !p.Free {
+		if p.Choices == nil && !p.IsFreeForm {
 			p.Help += fmt.Sprintf(" (%d to %d)", p.Min, p.Max)
 		}
 		text += " " + p.Name + "=" + p.Default

@@ -18,7 +18,9 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/explain"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/recorded"
@@ -118,7 +120,7 @@ func (l *lab) openTrace(name string) (*traceFile, error) {
 	buffered, kind := bufio.NewReaderSize(file, 64<<10), ofNothing // a node's header is much shorter
 	beginning, _ := buffered.Peek(buffered.Size())
 	switch header, err := trace.NewReader(bytes.NewReader(beginning)).Next(); {
-	case explore.IsTrace(string(beginning)):
+	case tracefile.HasHeader(string(beginning)):
 		kind = ofCheck
 	case err == nil && header.Live() != nil:
 		kind = ofNode
@@ -136,13 +138,13 @@ type checkReplay struct {
 	Mutant     string            `json:"mutant,omitempty"`
 	Property   string            `json:"property"`
 	Hit        bool              `json:"hit"`
-	Run        []explore.Told    `json:"run"`
+	Run        []explain.Step    `json:"run"`
 }
 
 // replayCheck replays the run of a check; a run of a world is also replayed in the
 // simulator's world.
 func (l *lab) replayCheck(file *traceFile) error {
-	t, err := explore.ReadTrace(file)
+	t, err := tracefile.Read(file)
 	if err != nil {
 		return cli.WithFileName(file.name, err)
 	}
@@ -150,19 +152,19 @@ func (l *lab) replayCheck(file *traceFile) error {
 	if err != nil {
 		return err
 	}
-	path, err := explore.Retrace(model, t)
+	path, err := tracefile.Replay(model, t)
 	if w, ok := model.(*nodes.Model); ok && err == nil {
 		err = w.Replay(path)
 	}
 	if err != nil {
 		return cli.InternalError(cli.WithFileName(file.name, err))
 	}
-	property := explore.PropertyNamed(model, t.Property)
+	property := explore.PropertyIndex(model, t.Property)
 	if property < 0 {
 		names := cli.Map(model.Properties(), func(p explore.Property) string { return p.Name })
 		return cli.UsageError("", "%s: %s has no property %q; %s", file.name, t.Model, t.Property, hint.For(t.Property, names))
 	}
-	hit, run := explore.Breaks(model, path, property), explore.Tell(model, path)
+	hit, run := explore.Demonstrates(model, path, property), explain.Path(model, path)
 	l.PrintResult(checkReplay{1, t.Model, t.Parameters, t.Mutant, t.Property, hit, run}, func() {
 		fmt.Fprintf(l.Out, "%s: a run of %s\n", l.Paint.Strong(t.Model), cli.Plural(len(run), "step"))
 		l.printSteps(run, path.Loop)

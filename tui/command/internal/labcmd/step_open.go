@@ -11,6 +11,8 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
+	"quorumlab/checker/explore/tracefile"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
@@ -45,7 +47,7 @@ func (l *lab) openSource(argument string, p *played) (s openedSource, err error)
 	case hasTraceExtension:
 		return s, cmp.Or(err, cli.UsageError("run … --trace FILE writes one", "%s is not the trace of a scenario", argument))
 	case !slices.Contains(l.BuiltinNames(), argument) && slices.Contains(l.checkedNames(), argument):
-		t := &explore.Trace{Check: explore.TraceVersion, Model: argument, Mutant: p.mutant, Steps: []string{}}
+		t := &tracefile.Trace{Version: tracefile.Version, Model: argument, Mutant: p.mutant, Steps: []string{}}
 		if t.Parameters, err = parameters(p.sets); err != nil {
 			return s, err
 		}
@@ -58,7 +60,7 @@ func (l *lab) openSource(argument string, p *played) (s openedSource, err error)
 // openTraceSource opens a trace of the simulator, of the model checker or of a real node.
 func (l *lab) openTraceSource(file *traceFile) (s openedSource, err error) {
 	if file.kind == ofCheck {
-		t, err := explore.ReadTrace(file)
+		t, err := tracefile.Read(file)
 		if err != nil {
 			return s, cli.WithFileName(file.name, err)
 		}
@@ -107,7 +109,7 @@ func (l *lab) openRecordedSource(traces []string) (s openedSource, err error) {
 }
 
 // openModelSource opens a trace of the model checker. name identifies the trace in errors.
-func (l *lab) openModelSource(name string, t *explore.Trace) (s openedSource, err error) {
+func (l *lab) openModelSource(name string, t *tracefile.Trace) (s openedSource, err error) {
 	model, err := l.modelOf(name, t)
 	if err != nil {
 		return s, err
@@ -117,15 +119,15 @@ func (l *lab) openModelSource(name string, t *explore.Trace) (s openedSource, er
 }
 
 // modelOf builds the model that a trace belongs to, and adds the default parameters to the trace.
-func (l *lab) modelOf(name string, t *explore.Trace) (model explore.Model, err error) {
-	var entry *explore.Entry
+func (l *lab) modelOf(name string, t *tracefile.Trace) (model explore.Model, err error) {
+	var entry *modeldef.Definition
 	if document := t.Parameters["scenario"]; document != "" {
 		entry, err = l.ParseScenarioModel(document, t.Parameters["run"], t.Mutant)
 	} else {
 		entry, err = l.checkedEntry(t.Model, t.Mutant)
 	}
 	if err == nil {
-		model, t.Parameters, err = entry.Make(t.Parameters)
+		model, t.Parameters, err = entry.Build(t.Parameters)
 	}
 	return model, cli.WithFileName(name, wrongModel("", err))
 }

@@ -1,9 +1,11 @@
-package explore
+package intern
 
 import (
 	"math/bits"
 	"sync/atomic"
 	"unsafe"
+
+	"quorumlab/checker/explore/internal/fingerprint"
 )
 
 // Memo remembers a number for a pair of numbers. Reading it takes no lock, so
@@ -11,14 +13,11 @@ import (
 // value is empty.
 type Memo struct {
 	current atomic.Pointer[memoTable]
-	_       Apart
-	writing Lock
+	_       CacheLinePad
+	writing SpinLock
 	used    int
-	_       Apart
+	_       CacheLinePad
 }
-
-// Apart keeps often-written data out of the cache line of often-read data.
-type Apart [64]byte
 
 // memoTable is open addressing.
 type memoTable []memoSlot
@@ -41,7 +40,7 @@ const memoLine = 4
 // first number are usually read together, so as many as fit share a line chosen by that
 // number; the rest go anywhere.
 func (t memoTable) find(key uint64) (slot *memoSlot, known bool) {
-	at := int(fold(key>>32, keyB)) & (len(t) - memoLine)
+	at := int(fingerprint.Fold(key>>32, fingerprint.KeyB)) & (len(t) - memoLine)
 	for probed := 1; ; probed++ {
 		slot := &t[at]
 		switch slot.key.Load() {
@@ -52,7 +51,7 @@ func (t memoTable) find(key uint64) (slot *memoSlot, known bool) {
 		}
 		at = (at + 1) & (len(t) - 1)
 		if probed == memoLine {
-			at = int(fold(key, keyB)) & (len(t) - 1)
+			at = int(fingerprint.Fold(key, fingerprint.KeyB)) & (len(t) - 1)
 		}
 	}
 }
@@ -88,8 +87,8 @@ func (m *Memo) Put(a, b, value uint32) {
 	}
 }
 
-// Of returns what is remembered for a pair; if nothing is, it is computed and remembered.
-func (m *Memo) Of(a, b uint32, compute func() uint32) uint32 {
+// GetOrCompute returns what is remembered for a pair; if nothing is, it is computed and remembered.
+func (m *Memo) GetOrCompute(a, b uint32, compute func() uint32) uint32 {
 	value, known := m.Get(a, b)
 	if !known {
 		value = compute()
@@ -131,9 +130,9 @@ func (m *Memo) Bytes() uint64 {
 // a big one has few pieces.
 type Arena[T any] struct {
 	pieces [arenaPieces][]T
-	_      Apart
+	_      CacheLinePad
 	count  int
-	_      Apart
+	_      CacheLinePad
 }
 
 const (

@@ -1,4 +1,4 @@
-package explore
+package modeldef
 
 import (
 	"errors"
@@ -8,16 +8,17 @@ import (
 	"strconv"
 	"strings"
 
+	"quorumlab/checker/explore"
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
 )
 
-// Entry is a model by name, with parameters.
-type Entry struct {
+// Definition is a model by name, with parameters.
+type Definition struct {
 	Name, Summary string
 	Parameters    []Parameter
 	// New builds the model from validated values for all parameters.
-	New func(Values) (Model, error)
+	New func(Values) (explore.Model, error)
 }
 
 // Parameter is a parameter of a model: a number from Min to Max, or one of the
@@ -26,15 +27,15 @@ type Parameter struct {
 	Name, Default, Help string
 	Min, Max            int
 	Choices             []string
-	// Free: the model itself judges the value.
-	Free bool
+	// IsFreeForm: the model itself judges the value.
+	IsFreeForm bool
 }
 
 // Values holds the value of each parameter by name.
 type Values map[string]string
 
-// Number returns the value of a parameter that is a number.
-func (v Values) Number(name string) int {
+// Int returns the value of a parameter that is a number.
+func (v Values) Int(name string) int {
 	n, err := strconv.Atoi(v[name])
 	if err != nil {
 		panic("explore: the parameter " + name + " was not checked")
@@ -42,14 +43,14 @@ func (v Values) Number(name string) int {
 	return n
 }
 
-// Count returns a parameter that is a number.
-func Count(name string, standard, least, most int, help string) Parameter {
+// IntParameter returns a parameter that is a number.
+func IntParameter(name string, standard, least, most int, help string) Parameter {
 	return Parameter{Name: name, Default: strconv.Itoa(standard), Min: least, Max: most, Help: help}
 }
 
-// Make builds the model with the given parameters and returns the values of all parameters.
-// If one is unknown or has a value that it cannot take, the error is a *WrongParameter.
-func (e *Entry) Make(set map[string]string) (Model, Values, error) {
+// Build builds the model with the given parameters and returns the values of all parameters.
+// If one is unknown or has a value that it cannot take, the error is a *ParameterError.
+func (e *Definition) Build(set map[string]string) (explore.Model, Values, error) {
 	values, about := Values{}, map[string]Parameter{}
 	var names []string
 	for _, p := range e.Parameters {
@@ -58,7 +59,7 @@ func (e *Entry) Make(set map[string]string) (Model, Values, error) {
 	for _, name := range slices.Sorted(maps.Keys(set)) {
 		p, known := about[name]
 		value := set[name]
-		wrong := &WrongParameter{Model: e.Name, Name: name, Value: value, Found: strconv.Quote(value), Hint: p.about()}
+		wrong := &ParameterError{Model: e.Name, Name: name, Value: value, Found: strconv.Quote(value), Hint: p.about()}
 		if strings.Contains(value, "=") {
 			wrong.Hint = "each parameter has a --set of its own"
 		}
@@ -66,7 +67,7 @@ func (e *Entry) Make(set map[string]string) (Model, Values, error) {
 		case !known:
 			wrong.Found, wrong.Hint = fmt.Sprintf("the unknown parameter %q", name), ""
 			return nil, nil, wrong.among(name, names)
-		case p.Free || slices.Contains(p.Choices, value):
+		case p.IsFreeForm || slices.Contains(p.Choices, value):
 			values[name] = value
 		case p.Choices != nil:
 			return nil, nil, wrong.among(value, p.Choices)
@@ -79,7 +80,7 @@ func (e *Entry) Make(set map[string]string) (Model, Values, error) {
 	}
 	model, err := e.New(values)
 	if refused, ok := errors.AsType[*protocols.ParameterError](err); ok {
-		return nil, nil, &WrongParameter{
+		return nil, nil, &ParameterError{
 			Model: e.Name, Name: refused.Name, Value: refused.Value,
 			Found: strconv.Quote(refused.Value), Expected: refused.Must, Hint: about[refused.Name].about(),
 		}
@@ -89,8 +90,8 @@ func (e *Entry) Make(set map[string]string) (Model, Values, error) {
 	return model, values, nil
 }
 
-// WrongParameter reports an unknown parameter name or an invalid value for a model.
-type WrongParameter struct {
+// ParameterError reports an unknown parameter name or an invalid value for a model.
+type ParameterError struct {
 	Model, Name, Value string
 	// Found says what was found, Expected what is allowed there; Hint suggests a fix, or is
 	// "".
@@ -98,12 +99,12 @@ type WrongParameter struct {
 }
 
 // Error implements error.
-func (w *WrongParameter) Error() string {
+func (w *ParameterError) Error() string {
 	return fmt.Sprintf("%s: %s=%s: found %s, expected %s", w.Model, w.Name, w.Value, w.Found, w.Expected)
 }
 
 // among completes the error for a word that is none of the allowed ones.
-func (w *WrongParameter) among(word string, allowed []string) error {
+func (w *ParameterError) among(word string, allowed []string) error {
 	if w.Expected = "one of " + strings.Join(allowed, ", "); len(allowed) == 0 {
 		w.Expected = "none, for it has none"
 	}

@@ -1,4 +1,4 @@
-package explore
+package randomwalk
 
 import (
 	"context"
@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/internal/fingerprint"
 	"quorumlab/checker/verdict"
 )
 
@@ -31,47 +33,47 @@ const (
 // Schedulers lists them.
 func Schedulers() []string { return []string{string(Uniform), string(PCT), string(Delay)} }
 
-// WalkOptions say how a model is walked.
-type WalkOptions struct {
+// Options say how a model is walked.
+type Options struct {
 	Scheduler Scheduler
 	Depth     int
 	Walks     int
-	StepsMax  int // of a walk
+	MaxSteps  int // of a walk
 	Seed      uint64
-	// Stop ends with the first walk that breaks a property.
-	Stop bool
-	// MemoryMax bounds what the model interns, in bytes; 0: no bound.
-	MemoryMax uint64
+	// StopAtViolation ends with the first walk that breaks a property.
+	StopAtViolation bool
+	// MaxMemory bounds what the model interns, in bytes; 0: no bound.
+	MaxMemory uint64
 	// Progress, if not nil, is called after each walk.
 	Progress func(walks int, steps uint64)
 }
 
-// Walk walks a model at random. Random walks find violations but prove nothing,
+// Run walks a model at random. Random walks find violations but prove nothing,
 // so a property that no walk hits is Unknown. Distinct is 0, since nothing is
 // remembered.
-func Walk(ctx context.Context, model Model, o WalkOptions) (*Result, error) {
+func Run(ctx context.Context, model explore.Model, o Options) (*explore.Result, error) {
 	started := time.Now()
-	w := walker{options: o, model: model, stepper: NewStepper(model), hits: model.Expander()}
-	if o.Walks < 1 || o.StepsMax < 1 || o.Depth < 1 {
-		return nil, fmt.Errorf("explore: %d walks of %d steps, depth %d", o.Walks, o.StepsMax, o.Depth)
+	w := walker{options: o, model: model, stepper: explore.NewStepper(model), hits: model.Expander()}
+	if o.Walks < 1 || o.MaxSteps < 1 || o.Depth < 1 {
+		return nil, fmt.Errorf("explore: %d walks of %d steps, depth %d", o.Walks, o.MaxSteps, o.Depth)
 	}
-	r := &Result{Bound: StatesBound, Kinds: make([]uint64, len(model.Kinds()))}
+	r := &explore.Result{Bound: explore.StatesBound, StepsByKind: make([]uint64, len(model.Kinds()))}
 	for _, p := range model.Properties() {
-		r.Findings = append(r.Findings, Finding{Property: p, Verdict: verdict.Unknown})
+		r.Findings = append(r.Findings, explore.Finding{Property: p, Verdict: verdict.Unknown})
 	}
-	for r.Bound == StatesBound && r.Walks < o.Walks {
-		w.random = mix(o.Seed) + mix(uint64(r.Walks)+keyA)
+	for r.Bound == explore.StatesBound && r.Walks < o.Walks {
+		w.random = fingerprint.Mix(o.Seed) + fingerprint.Mix(uint64(r.Walks)+fingerprint.KeyA)
 		w.walk(r)
 		r.Walks++
 		r.Actors = max(r.Actors, len(w.priorities))
 		r.Bytes = model.Bytes()
 		switch {
 		case ctx.Err() != nil:
-			r.Bound = Interrupted
-		case o.Stop && r.Broken():
-			r.Bound = Stopped
-		case o.MemoryMax > 0 && r.Bytes > o.MemoryMax:
-			r.Bound = MemoryBound
+			r.Bound = explore.Interrupted
+		case o.StopAtViolation && r.HasFailure():
+			r.Bound = explore.StoppedAtViolation
+		case o.MaxMemory > 0 && r.Bytes > o.MaxMemory:
+			r.Bound = explore.MemoryBound
 		}
 		if o.Progress != nil {
 			o.Progress(r.Walks, r.Generated)
@@ -83,10 +85,10 @@ func Walk(ctx context.Context, model Model, o WalkOptions) (*Result, error) {
 
 // walker is at work on walks.
 type walker struct {
-	options WalkOptions
-	stepper *Stepper
-	hits    Expander
-	model   Model
+	options Options
+	stepper *explore.Stepper
+	hits    explore.Expander
+	model   explore.Model
 	random  uint64
 
 	priorities []int // of the actors; the highest steps
@@ -97,56 +99,56 @@ type walker struct {
 
 // below returns a number from 0 to n-1.
 func (w *walker) below(n int) int {
-	w.random += keyB
-	return int(mix(w.random) % uint64(n))
+	w.random += fingerprint.KeyB
+	return int(fingerprint.Mix(w.random) % uint64(n))
 }
 
 // walk makes one walk and records what it finds for the first time.
-func (w *walker) walk(r *Result) {
+func (w *walker) walk(r *explore.Result) {
 	initial := w.stepper.Initial()
-	path := &Path{States: initial[w.below(len(initial)):][:1]}
+	path := &explore.Path{States: initial[w.below(len(initial)):][:1]}
 	w.priorities, w.lowest, w.turn, w.changes = nil, 0, 0, map[int]bool{}
 	places := w.options.Depth
 	if w.options.Scheduler == PCT {
 		places--
 	}
 	for range places {
-		w.changes[w.below(w.options.StepsMax)] = true
+		w.changes[w.below(w.options.MaxSteps)] = true
 	}
 	for step := 0; ; step++ {
 		now := path.States[len(path.States)-1]
 		r.Generated++
 		w.judge(r, path, now)
-		if step == w.options.StepsMax {
+		if step == w.options.MaxSteps {
 			return
 		}
-		states, labels := w.stepper.Next(now)
+		states, labels := w.stepper.Successors(now)
 		if len(states) == 0 {
 			r.Terminal++
 			return
 		}
 		at := w.pick(labels, w.changes[step])
-		r.Kinds[labels[at].Kind()]++
+		r.StepsByKind[labels[at].Kind()]++
 		path.States, path.Steps = append(path.States, states[at]), append(path.Steps, labels[at])
 		r.Depth = max(r.Depth, len(path.States))
 	}
 }
 
 // judge records the properties that a state hits for the first time, or by a shorter walk.
-func (w *walker) judge(r *Result, path *Path, now []uint32) {
-	hits := w.hits.Hits(now)
+func (w *walker) judge(r *explore.Result, path *explore.Path, now []uint32) {
+	hits := w.hits.Matches(now)
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		if hits>>i&1 == 0 || f.Property.Expectation == Again || f.Path != nil && len(f.Path.Steps) <= len(path.Steps) {
+		if hits>>i&1 == 0 || f.Property.Expectation == explore.Eventually || f.Path != nil && len(f.Path.Steps) <= len(path.Steps) {
 			continue
 		}
-		f.Verdict = f.Property.hit()
-		f.Path = &Path{States: slices.Clone(path.States), Steps: slices.Clone(path.Steps)}
+		f.Verdict = f.Property.Expectation.StatusOnMatch()
+		f.Path = &explore.Path{States: slices.Clone(path.States), Steps: slices.Clone(path.Steps)}
 	}
 }
 
 // pick picks one of the steps: any, or any of the actor that comes first.
-func (w *walker) pick(labels []Label, change bool) int {
+func (w *walker) pick(labels []explore.Label, change bool) int {
 	if w.options.Scheduler == Uniform {
 		return w.below(len(labels))
 	}
@@ -170,7 +172,7 @@ func (w *walker) pick(labels []Label, change bool) int {
 }
 
 // first returns the actor of the highest rank that has a step.
-func (w *walker) first(labels []Label) int {
+func (w *walker) first(labels []explore.Label) int {
 	first, highest := -1, math.MinInt
 	for _, label := range labels {
 		actor := w.model.Actor(label)

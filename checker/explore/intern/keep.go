@@ -1,7 +1,8 @@
-package explore
+package intern
 
 import (
 	"bufio"
+	"bytes"
 	"crypto/sha256"
 	"errors"
 	"hash"
@@ -10,13 +11,12 @@ import (
 	"unsafe"
 )
 
-// Kept is a model whose interned contents can be saved to a file, so that words name the
+// Archivable is a model whose interned contents can be saved to a file, so that words name the
 // same contents when the search is resumed.
-type Kept interface {
-	Model
-	// Keep saves everything that words can name, or restores it into a model that has
+type Archivable interface {
+	// Archive saves everything that words can name, or restores it into a model that has
 	// interned no more than a new one. No worker is running.
-	Keep(a *Archive)
+	Archive(a *Archive)
 }
 
 // Archive writes values to a file or reads them back, so one listing of the data serves
@@ -30,22 +30,48 @@ type Archive struct {
 
 const archiveBuffer = 1 << 16
 
-func writeArchive(w io.Writer) *Archive {
+func NewArchiveWriter(w io.Writer) *Archive {
 	sum := sha256.New()
 	return &Archive{to: bufio.NewWriterSize(io.MultiWriter(w, sum), archiveBuffer), sum: sum}
 }
 
-func readArchive(r io.Reader) *Archive {
+func NewArchiveReader(r io.Reader) *Archive {
 	return &Archive{from: bufio.NewReaderSize(r, archiveBuffer), sum: sha256.New()}
 }
 
-func (a *Archive) reads() bool { return a.from != nil }
+// Err returns the first error that occurred, or nil.
+func (a *Archive) Err() error { return a.err }
 
-// bytes transfers the whole slice, unless there has been an error.
-func (a *Archive) bytes(b []byte) {
+// Finish ends the file and returns the first error that occurred. When writing, it appends the
+// checksum. When reading, it verifies the checksum and that no data follows it.
+func (a *Archive) Finish() error {
+	if !a.IsReading() {
+		if a.err == nil {
+			a.err = a.to.Flush() // The checksum covers only flushed bytes.
+		}
+		if a.Bytes(a.sum.Sum(nil)); a.err == nil {
+			a.err = a.to.Flush()
+		}
+		return a.err
+	}
+	sum := a.sum.Sum(nil)
+	found := make([]byte, len(sum))
+	if a.Bytes(found); a.err == nil && !bytes.Equal(sum, found) {
+		a.err = errors.New("its checksum is wrong")
+	}
+	if _, err := a.from.ReadByte(); a.err == nil && err != io.EOF {
+		a.err = errors.New("there is something behind its end")
+	}
+	return a.err
+}
+
+func (a *Archive) IsReading() bool { return a.from != nil }
+
+// Bytes transfers the whole slice, unless there has been an error.
+func (a *Archive) Bytes(b []byte) {
 	switch {
 	case a.err != nil:
-	case !a.reads():
+	case !a.IsReading():
 		_, a.err = a.to.Write(b)
 	default:
 		if _, err := io.ReadFull(a.from, b); err != nil {
@@ -62,7 +88,7 @@ func (a *Archive) Value(pointer any) { a.value(reflect.ValueOf(pointer).Elem()) 
 func (a *Archive) value(v reflect.Value) {
 	at := unsafe.Pointer(v.UnsafeAddr())
 	if plain(v.Type()) {
-		a.bytes(unsafe.Slice((*byte)(at), v.Type().Size()))
+		a.Bytes(unsafe.Slice((*byte)(at), v.Type().Size()))
 		return
 	}
 	v = reflect.NewAt(v.Type(), at).Elem() // fields that are not exported too
@@ -82,7 +108,7 @@ func (a *Archive) value(v reflect.Value) {
 			a.value(v.Field(i))
 		}
 	case reflect.Pointer:
-		if a.reads() {
+		if a.IsReading() {
 			v.Set(reflect.New(v.Type().Elem()))
 		}
 		a.value(v.Elem())
@@ -101,7 +127,7 @@ func plain(t reflect.Type) bool {
 // memory.
 func (a *Archive) slice(v reflect.Value) {
 	length := v.Len()
-	if a.Value(&length); a.reads() {
+	if a.Value(&length); a.IsReading() {
 		v.SetZero()
 	}
 	element, piece := v.Type().Elem(), 1
@@ -109,39 +135,39 @@ func (a *Archive) slice(v reflect.Value) {
 		if plain(element) {
 			piece = min(length-i, archiveBuffer)
 		}
-		if a.reads() {
+		if a.IsReading() {
 			v.Grow(piece)
 			v.SetLen(i + piece)
 		}
 		if piece == 1 {
 			a.value(v.Index(i))
 		} else {
-			a.bytes(unsafe.Slice((*byte)(v.Index(i).Addr().UnsafePointer()), uintptr(piece)*element.Size()))
+			a.Bytes(unsafe.Slice((*byte)(v.Index(i).Addr().UnsafePointer()), uintptr(piece)*element.Size()))
 		}
 	}
 }
 
-// Keep keeps the keys and contents.
-func (n *Interner[K, T]) Keep(a *Archive) { n.KeepKeys(a, nil) }
+// Archive keeps the keys and contents.
+func (n *Interner[K, T]) Archive(a *Archive) { n.ArchiveKeys(a, nil) }
 
-// KeepKeys keeps the keys, in the order of their numbers. content returns the data for a key;
+// ArchiveKeys keeps the keys, in the order of their numbers. content returns the data for a key;
 // if it is nil, the data are kept too.
-func (n *Interner[K, T]) KeepKeys(a *Archive, content func(K) (T, error)) {
+func (n *Interner[K, T]) ArchiveKeys(a *Archive, content func(K) (T, error)) {
 	count := n.items.Len()
 	a.Value(&n.bytes)
 	a.Value(&count)
 	for id := uint32(0); int(id) < count && a.err == nil; id++ {
 		item := new(interned[K, T])
-		if !a.reads() {
+		if !a.IsReading() {
 			item = n.items.At(id)
 		}
 		a.Value(&item.key)
 		if content == nil {
 			a.Value(&item.content)
-		} else if a.reads() && a.err == nil {
+		} else if a.IsReading() && a.err == nil {
 			item.content, a.err = content(item.key)
 		}
-		if a.reads() && a.err == nil && n.Number(item.key, 0, func() T { return item.content }) != id {
+		if a.IsReading() && a.err == nil && n.Intern(item.key, 0, func() T { return item.content }) != id {
 			a.err = errors.New("two contents are one")
 		}
 	}

@@ -1,4 +1,4 @@
-package explore
+package intern
 
 import (
 	"hash/maphash"
@@ -12,9 +12,9 @@ import (
 type Interner[K comparable, T any] struct {
 	current atomic.Pointer[internerTable]
 	items   Arena[interned[K, T]]
-	adding  Lock
+	adding  SpinLock
 	bytes   atomic.Uint64 // of keys and contents, beside the items
-	_       Apart
+	_       CacheLinePad
 }
 
 // internerTable uses open addressing. A slot is 0 if free; otherwise its lower half is 1 +
@@ -73,9 +73,9 @@ func (n *Interner[K, T]) grown(t *internerTable) *internerTable {
 	return next
 }
 
-// Number returns the number of a content, which takes size bytes besides key and content.
+// Intern returns the number of a content, which takes size bytes besides key and content.
 // If it is new, make is called to build the stored data.
-func (n *Interner[K, T]) Number(key K, size int, make func() T) uint32 {
+func (n *Interner[K, T]) Intern(key K, size int, make func() T) uint32 {
 	t := n.current.Load()
 	var hash uint64
 	if t != nil {
@@ -101,16 +101,16 @@ func (n *Interner[K, T]) Number(key K, size int, make func() T) uint32 {
 	return id
 }
 
-// NumberBytes is Number for a key that is copied only if the content is new. Here too, it
+// Bytes is Number for a key that is copied only if the content is new. Here too, it
 // takes size bytes in addition.
-func NumberBytes[T any](n *Interner[string, T], key []byte, size int, make func() T) uint32 {
+func Bytes[T any](n *Interner[string, T], key []byte, size int, make func() T) uint32 {
 	if t := n.current.Load(); t != nil {
 		view := unsafe.String(unsafe.SliceData(key), len(key))
 		if id, known := n.find(t, view, maphash.Comparable(t.seed, view)); known {
 			return id
 		}
 	}
-	return n.Number(string(key), len(key)+size, make)
+	return n.Intern(string(key), len(key)+size, make)
 }
 
 // At returns the content of a number.
@@ -134,9 +134,9 @@ func (n *Interner[K, T]) Bytes() uint64 {
 // Set is an Interner whose keys are the entire contents.
 type Set[K comparable] struct{ Interner[K, struct{}] }
 
-// Number numbers a value.
-func (s *Set[K]) Number(value K) uint32 {
-	return s.Interner.Number(value, 0, func() struct{} { return struct{}{} })
+// Intern numbers a value.
+func (s *Set[K]) Intern(value K) uint32 {
+	return s.Interner.Intern(value, 0, func() struct{} { return struct{}{} })
 }
 
 // At returns the value of a number.

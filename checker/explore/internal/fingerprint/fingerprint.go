@@ -1,0 +1,55 @@
+package fingerprint
+
+import "math/bits"
+
+// Odd constants without structure: the first digits of e and of the golden ratio.
+const (
+	KeyA = 0xadf85458a2bb4a9b
+	KeyB = 0x9e3779b97f4a7c15
+	keyC = 0xd8b7fd33f1c2b8a5
+)
+
+// fold multiplies two words and folds the product into one.
+func Fold(a, b uint64) uint64 {
+	high, low := bits.Mul64(a, b)
+	return high ^ low
+}
+
+// mix is a one-to-one function in which every output bit depends on every bit of x.
+func Mix(x uint64) uint64 {
+	x ^= x >> 32
+	x *= KeyA
+	x ^= x >> 29
+	x *= KeyB
+	return x ^ x>>32
+}
+
+// fingerprint hashes a state. For up to two words it is one-to-one, so such states never
+// collide.
+func Hash(state []uint32, seed uint64) uint64 {
+	switch len(state) {
+	case 1:
+		return Mix(uint64(state[0]) ^ seed)
+	case 2:
+		return Mix(uint64(state[0]) | uint64(state[1])<<32 ^ seed)
+	}
+	h := seed
+	for len(state) >= 2 {
+		h = Fold(h^(uint64(state[0])|uint64(state[1])<<32), KeyA)
+		h ^= h << 7
+		state = state[2:]
+	}
+	if len(state) == 1 {
+		h = Fold(h^uint64(state[0]), keyC)
+	}
+	return Mix(h)
+}
+
+// secondPrint returns 64 bits that are independent of the fingerprint.
+func SecondHash(state []uint32, seed uint64) uint64 {
+	h := seed ^ keyC
+	for _, word := range state {
+		h = Mix(h*KeyB + uint64(word) + KeyA)
+	}
+	return h
+}
