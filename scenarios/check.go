@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 
 	"quorumlab/checker/explore"
@@ -23,7 +24,8 @@ type CheckOptions struct {
 	Mutant string
 	// Settings overrides the run's `check` section, with entries such as "crashes": "1".
 	Settings map[string]string
-	// Search sets the number of workers and the limits on states and memory.
+	// Search sets the number of workers and the limits on states and memory. The zero value
+	// uses all processors and has no limits.
 	Search explore.Options
 }
 
@@ -68,6 +70,7 @@ func (l *Lab) Check(ctx context.Context, scenario *Scenario, options CheckOption
 	if err != nil {
 		return nil, err
 	}
+	options.Search.Workers = cmp.Or(options.Search.Workers, runtime.GOMAXPROCS(0))
 	search, err := explore.Run(ctx, model, options.Search)
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err

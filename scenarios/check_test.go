@@ -40,7 +40,7 @@ func ExampleLab_Check() {
 // TimerBug is the template's node with a bug that panics whenever a timer fires.
 type TimerBug struct {
 	// Node is the correct node.
-	Node *skeleton.Node
+	Node skeleton.Node
 }
 
 func (n *TimerBug) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
@@ -64,7 +64,7 @@ func newTimerBugLab(t *testing.T) (*scenarios.Lab, *scenarios.Scenario) {
 		if err != nil {
 			return nil, err
 		}
-		return &TimerBug{node.(*skeleton.Node)}, nil
+		return &TimerBug{*node.(*skeleton.Node)}, nil
 	}
 	lab, err := scenarios.NewLab(protocol)
 	if err != nil {
@@ -121,7 +121,7 @@ func TestTemplateBoundsLetTimersFire(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := explore.Run(t.Context(), model, explore.Options{StopAtViolation: true})
+	result, err := explore.Run(t.Context(), model, explore.Options{Workers: 1, StopAtViolation: true})
 	if err != nil {
 		t.Fatal(err)
 	}

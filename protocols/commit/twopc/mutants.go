@@ -88,8 +88,8 @@ workload:
   script:
     - {at: 1s, client: c1, write: k1, value: 2}
     - {at: 2s, client: c2, write: k2, value: 2}
-    - {at: 9s, client: c1, transfer: {from: k1, to: k1b, amount: 1, look: k2}}
-    - {at: 9s, client: c2, transfer: {from: k2, to: k2b, amount: 1, look: k1}}
+    - {at: 9s, client: c1, transfer: {from: k1, to: k1b, amount: 1, also-read: k2}}
+    - {at: 9s, client: c2, transfer: {from: k2, to: k2b, amount: 1, also-read: k1}}
 check: {from: 3s, clients: 2, idle: 0}
 `},
 		Rule: mutant.After(voteBeforeLocks),
