@@ -1,10 +1,6 @@
 package protocols
 
-import (
-	"fmt"
-
-	"quorumlab/protocols/i18n"
-)
+import "quorumlab/protocols/i18n"
 
 // This file holds the optional interfaces of nodes, messages, commands and the values of notes.
 // A protocol works without any of them; each one enables further checks or features.
@@ -113,12 +109,4 @@ type CommandCarrier interface {
 	ClientRequest
 	// ClientCommand returns the command.
 	ClientCommand() Command
-}
-
-// Unless returns the formatted text if ok is false, and the empty message otherwise.
-func Unless(ok bool, format string, args ...any) i18n.Message {
-	if ok {
-		return i18n.Message{}
-	}
-	return i18n.Plain(fmt.Sprintf(format, args...))
 }

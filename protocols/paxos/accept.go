@@ -10,26 +10,25 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// The second phase must let a value be chosen only if a quorum of the slot's
-// configuration has it on disk in one ballot, and must propose in a slot only
-// what the promises leave free: the inherited value, if there is one; a no-op,
-// if a later slot has one and this has none; else what clients ask. In steady
-// state a command costs two message delays: ACCEPT, ACCEPTED.
+// Phase 2 must let a value be chosen only if a quorum of the slot's configuration has it on disk in
+// one ballot. In each slot the leader proposes the inherited value if there is one, a no-op if only
+// a later slot has one, and otherwise a client's command. In steady state a command costs two
+// message delays: Accept and Accepted.
 //
-// Commands travel in batches, up to Window of them in flight: while there is room a command
-// is sent at once, otherwise it waits to be batched.
+// Commands travel in batches, up to MaxBatchesInFlight at a time. Below that limit a command is
+// sent at once; at the limit it waits for the next batch.
 
-// propose fills the slots that may be proposed now. It reports whether it sent
-// anything.
+// propose sends Accept messages for all slots that the leader may propose now. It reports whether
+// it sent any.
 func (n *Node) propose(out *protocols.Effects) (sent bool) {
-	g := &n.Leading
-	for g.Stage >= Recovering && n.Chosen >= g.Known && g.OpenBytes < openMost {
-		c := n.at(g.Next)
-		last := n.lastOf(c)
-		if g.Next > last || !n.promised(c) || !n.ready(c) {
+	proposer := &n.Proposer
+	for proposer.Stage >= Recovering && n.Chosen >= proposer.MaxPromiseChosen && proposer.OpenBytes < maxOpenBytes {
+		c := n.configurationAt(proposer.Next)
+		last := n.lastProposableSlot(c)
+		if proposer.Next > last || !n.hasPhase1Quorum(c) || !n.hasReached(c) {
 			break
 		}
-		values := n.fill(last)
+		values := n.takeBatch(last)
 		if len(values) == 0 {
 			break
 		}
@@ -39,38 +38,40 @@ func (n *Node) propose(out *protocols.Effects) (sent bool) {
 	return sent
 }
 
-// lastOf returns the last slot that may be proposed in a configuration now.
-func (n *Node) lastOf(c *Configuration) uint64 {
+// lastProposableSlot returns the last slot that the leader may propose now in configuration c.
+func (n *Node) lastProposableSlot(c *Configuration) uint64 {
 	last := n.Chosen + n.Options.Alpha
-	if later := n.from(c.From)[1:]; len(later) > 0 {
+	if later := n.configurationsFrom(c.From)[1:]; len(later) > 0 {
 		last = min(last, later[0].From-1)
 	}
-	if n.Options.Slots > 0 {
-		last = min(last, n.Options.Slots)
+	if n.Options.MaxSlot > 0 {
+		last = min(last, n.Options.MaxSlot)
 	}
 	return last
 }
 
-// fill returns what to propose in the slots from Next on.
-func (n *Node) fill(last uint64) []protocols.Record {
-	g := &n.Leading
+// takeBatch returns the values to propose from the slot Proposer.Next up to at most last. It
+// removes them from the inherited votes and from the queue.
+func (n *Node) takeBatch(last uint64) []protocols.Record {
+	proposer := &n.Proposer
 	var values []protocols.Record
-	for slot, bytes := g.Next, 0; slot <= last && len(values) < n.Options.Batch && bytes < batchBytes; slot++ {
+	for slot, bytes := proposer.Next, 0; slot <= last && len(values) < n.Options.MaxBatchSize && bytes < maxBatchBytes; slot++ {
 		switch {
-		case len(g.Inherited) > 0 && g.Inherited[0].Slot == slot:
-			values = append(values, g.Inherited[0].Value)
-			g.Inherited = g.Inherited[1:]
-		case len(g.Inherited) > 0 && slot <= g.Settled:
-			return values // what is chosen there is nowhere whole: nothing else may take its place
-		case len(g.Inherited) > 0:
+		case len(proposer.Inherited) > 0 && proposer.Inherited[0].Slot == slot:
+			values = append(values, proposer.Inherited[0].Value)
+			proposer.Inherited = proposer.Inherited[1:]
+		case len(proposer.Inherited) > 0 && slot <= proposer.MaxVoteChosen:
+			return values // The chosen value of this slot is on no intact disk, and no other value may replace it.
+		case len(proposer.Inherited) > 0:
 			values = append(values, Noop{})
-		case g.Stage != Established:
+		case proposer.Stage != Established:
 			return values
-		case len(g.Queue) > 0 && (len(values) > 0 || len(g.Batches) < n.Options.Window):
-			values = append(values, g.Queue[0])
-			g.Queue = g.Queue[1:]
-		case len(g.Queue) == 0 && (slot <= n.latest().From && n.latest().Decided > 0 || slot <= g.Fill && n.Options.Slots == 0):
-			// A new configuration needs to take effect, or a node needs to be sure of its votes again.
+		case len(proposer.Queue) > 0 && (len(values) > 0 || len(proposer.Batches) < n.Options.MaxBatchesInFlight):
+			values = append(values, proposer.Queue[0])
+			proposer.Queue = proposer.Queue[1:]
+		case len(proposer.Queue) == 0 && (slot <= n.latestConfiguration().From && n.latestConfiguration().DecidedIn > 0 || slot <= proposer.FillUpTo && n.Options.MaxSlot == 0):
+			// No-ops bring a new configuration into force, or close the slots in which a node has
+			// lost votes.
 			values = append(values, Noop{})
 		default:
 			return values
@@ -80,11 +81,11 @@ func (n *Node) fill(last uint64) []protocols.Record {
 	return values
 }
 
-// batchBytes is the number of command bytes at which a message takes no more commands: it
-// must fit in a driver's frame.
-const batchBytes = 256 << 10
+// maxBatchBytes is the total size of commands at which a message takes no more of them, so that it
+// fits in a transport frame.
+const maxBatchBytes = 256 << 10
 
-// sizeOf returns the size of a value, to within a few bytes.
+// sizeOf returns the approximate size of a value in bytes.
 func sizeOf(value protocols.Record) int {
 	if carrier, ok := value.(protocols.CommandCarrier); ok {
 		return kv.SizeOf(carrier.ClientCommand())
@@ -92,76 +93,80 @@ func sizeOf(value protocols.Record) int {
 	return 0
 }
 
-// why says in a word why the leader proposes a value, unless it is for a client.
-func (g *Leading) why(value protocols.Record) string {
+// proposalReason returns the text of the Proposed note for a value. It is empty for a client's new
+// command.
+func (proposer *Proposer) proposalReason(value protocols.Record) string {
 	switch _, noop := value.(Noop); {
 	case noop:
-		return noOp
-	case g.Stage == Recovering:
-		return anew
+		return textNoop
+	case proposer.Stage == Recovering:
+		return textReproposed
 	}
 	return ""
 }
 
-// sendAccept proposes values for the slots from Next on. The leader also writes them to its
-// own log; its configuration determines whether that is a vote.
+// sendAccept proposes values for the slots from Proposer.Next on. The leader also writes them to
+// its own log, which counts as a vote only if the leader is an acceptor of those slots.
 func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *protocols.Effects) {
-	g := &n.Leading
-	first := g.Next
+	proposer := &n.Proposer
+	first := proposer.Next
 	for i, value := range values {
 		slot := first + uint64(i)
 		out.Note(protocols.Note{
-			Kind: notes.Proposed, Term: uint64(g.Ballot), Slot: slot, Value: value, Text: g.why(value),
+			Kind: notes.Proposed, Term: uint64(proposer.Ballot), Slot: slot, Value: value, Text: proposer.proposalReason(value),
 		})
 		out.Note(protocols.Note{Kind: protocols.Broadcast, Slot: slot, Value: value})
-		n.record(slot, g.Ballot, value)
-		g.Open = append(g.Open, Open{})
-		g.OpenBytes += sizeOf(value)
+		n.appendVote(slot, proposer.Ballot, value)
+		proposer.Open = append(proposer.Open, OpenSlot{})
+		proposer.OpenBytes += sizeOf(value)
 	}
-	g.Next += uint64(len(values))
-	g.Batches = append(g.Batches, g.Next-1)
-	n.tell(c.Voters, n.accept(first, values), out)
-	if n.votes(first) {
-		n.hold(n.Position, Accepted{
-			Ballot: g.Ballot, Disk: n.Life.Disk, First: first, Last: g.Next - 1,
+	proposer.Next += uint64(len(values))
+	proposer.Batches = append(proposer.Batches, proposer.Next-1)
+	n.broadcast(c.Voters, n.newAccept(first, values), out)
+	if n.isAcceptor(first) {
+		n.deferMessage(n.Position, Accepted{
+			Ballot: proposer.Ballot, Disk: n.Incarnation.Disk, First: first, Last: proposer.Next - 1,
 		}, values)
 	}
 }
 
-// accept builds the message that proposes values for the slots from first on.
-func (n *Node) accept(first uint64, values []protocols.Record) Accept {
+// newAccept returns the Accept message that proposes values for the slots from first on.
+func (n *Node) newAccept(first uint64, values []protocols.Record) Accept {
 	return Accept{
-		Ballot: n.Leading.Ballot, First: first, Values: values, Chosen: n.Chosen, Lineage: n.Lineage,
+		Ballot: n.Proposer.Ballot, First: first, Values: values, Chosen: n.Chosen, Lineage: n.Lineage,
 	}
 }
 
-// lag is how many slots beyond what it has applied a node accepts, so that its
-// log is bounded. One that is further behind has to catch up first.
-func (n *Node) lag() uint64 { return 4*n.Options.Alpha + 1024 }
+// maxAcceptAhead returns how many slots beyond its last applied slot an acceptor accepts, which
+// bounds its log. A node that is further behind has to catch up first.
+func (n *Node) maxAcceptAhead() uint64 { return 4*n.Options.Alpha + 1024 }
 
-func (m Accept) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects) {
-	if n.refuses(from, m.Ballot, out) {
+// handle accepts the proposed values unless a higher ballot is promised. The reply Accepted is sent
+// once the votes are on disk.
+func (m Accept) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {
+	if n.rejectIfStale(from, m.Ballot, out) {
 		return
 	}
 	n.follow(from, m.Ballot, out)
-	n.hear(from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
+	n.learnCommit(from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
 	last := m.First + uint64(len(m.Values)) - 1
-	if len(m.Values) > 0 && last <= n.Chosen+n.lag() && n.votes(m.First) && n.ready(n.at(m.First)) {
-		n.raise(m.Ballot)
+	if len(m.Values) > 0 && last <= n.Chosen+n.maxAcceptAhead() && n.isAcceptor(m.First) && n.hasReached(n.configurationAt(m.First)) {
+		n.raisePromise(m.Ballot)
 		for i, value := range m.Values {
 			slot := m.First + uint64(i)
-			// What is gone from the log is in the snapshot.
-			if e := n.Log.at(slot); slot >= min(n.Log.First, n.Chosen+1) && (e == nil || e.Ballot < m.Ballot) {
-				n.record(slot, m.Ballot, value)
+			// A slot that was compacted is covered by the snapshot.
+			if e := n.Log.entryAt(slot); slot >= min(n.Log.First, n.Chosen+1) && (e == nil || e.Ballot < m.Ballot) {
+				n.appendVote(slot, m.Ballot, value)
 			}
 		}
-		n.vow(from, Accepted{Ballot: m.Ballot, Disk: n.Life.Disk, First: m.First, Last: last}, m.Values, out)
+		n.sendWhenDurable(from, Accepted{Ballot: m.Ballot, Disk: n.Incarnation.Disk, First: m.First, Last: last}, m.Values, out)
 	}
 }
 
-// refuses rejects a message whose ballot is below the promise.
-func (n *Node) refuses(from int, ballot Ballot, out *protocols.Effects) bool {
-	n.see(ballot)
+// rejectIfStale sends Reject if ballot is lower than the promised ballot, and reports whether it
+// did.
+func (n *Node) rejectIfStale(from int, ballot Ballot, out *protocols.Effects) bool {
+	n.observeBallot(ballot)
 	if ballot >= n.Promised {
 		return false
 	}
@@ -169,30 +174,33 @@ func (n *Node) refuses(from int, ballot Ballot, out *protocols.Effects) bool {
 	return true
 }
 
-// raise makes a ballot the promised one, if it is higher. To accept in a ballot
-// is to promise it.
-func (n *Node) raise(ballot Ballot) {
-	n.see(ballot)
+// raisePromise promises ballot if it is higher than the promised ballot, and queues the promise for
+// the disk. Accepting a value in a ballot also promises that ballot.
+func (n *Node) raisePromise(ballot Ballot) {
+	n.observeBallot(ballot)
 	if ballot > n.Promised {
 		n.Promised = ballot
 		n.writeMeta()
 	}
 }
 
-func (n *Node) see(ballot Ballot) { n.Seen = max(n.Seen, ballot) }
+// observeBallot raises HighestSeen to ballot, so that the node's next own ballot is higher.
+func (n *Node) observeBallot(ballot Ballot) { n.HighestSeen = max(n.HighestSeen, ballot) }
 
-// vow sends a message that becomes true once all writes so far are on disk.
-func (n *Node) vow(to int, message protocols.Message, values []protocols.Record, out *protocols.Effects) {
-	if n.Stable.Durable < n.Stable.Queued {
-		n.hold(to, message, values)
+// sendWhenDurable sends a promise or an Accepted as soon as all writes queued so far are on disk.
+// The argument values holds the values to which an Accepted refers.
+func (n *Node) sendWhenDurable(to int, message protocols.Message, values []protocols.Record, out *protocols.Effects) {
+	if n.Storage.Durable < n.Storage.Queued {
+		n.deferMessage(to, message, values)
 		return
 	}
-	n.noteVow(message, values, out)
+	n.noteDurable(message, values, out)
 	out.Send(n.Nodes[to], message)
 }
 
-// noteVow reports a vow that is now on disk.
-func (n *Node) noteVow(message protocols.Message, values []protocols.Record, out *protocols.Effects) {
+// noteDurable emits the Promised or Accepted notes for a message whose content has reached the
+// disk.
+func (n *Node) noteDurable(message protocols.Message, values []protocols.Record, out *protocols.Effects) {
 	switch m := message.(type) {
 	case PromisePart:
 		out.Note(protocols.Note{Kind: notes.Promised, Term: uint64(m.Ballot)})
@@ -207,156 +215,161 @@ func (n *Node) noteVow(message protocols.Message, values []protocols.Record, out
 	}
 }
 
+// onPersisted handles a completed disk write, and releases the messages that were waiting for it.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
-	s := &n.Stable
+	s := &n.Storage
 	if !s.Done(mark) {
 		return
 	}
 	n.DiskHealth.OnPersisted(out)
-	for len(s.Held) > 0 && s.Held[0].Write <= s.Durable {
-		held := s.Held[0]
-		s.Held = s.Held[1:]
-		n.noteVow(held.Message, held.Values, out)
-		held.Message = n.merge(held, out)
-		if m, ok := held.Message.(Prepare); ok && m.Ballot != n.Leading.Ballot {
-			continue // given up meanwhile
+	for len(s.Deferred) > 0 && s.Deferred[0].Write <= s.Durable {
+		held := s.Deferred[0]
+		s.Deferred = s.Deferred[1:]
+		n.noteDurable(held.Message, held.Values, out)
+		held.Message = n.coalesceAccepted(held, out)
+		if m, ok := held.Message.(Prepare); ok && m.Ballot != n.Proposer.Ballot {
+			continue // The node has abandoned that ballot meanwhile.
 		}
 		if held.To == n.Position {
-			held.Message.(message).arrive(n, now, held.To, out)
+			held.Message.(message).handle(n, now, held.To, out)
 		} else {
 			out.Send(n.Nodes[held.To], held.Message)
 		}
 	}
 }
 
-// merge adds to a message the votes for the slots that follow it, if they go to the same
-// node at the same time.
-func (n *Node) merge(held Held, out *protocols.Effects) protocols.Message {
+// coalesceAccepted returns the message of held. If that is an Accepted, it is extended by the
+// deferred Accepted messages for the following slots that are ready for the same node.
+func (n *Node) coalesceAccepted(held DeferredMessage, out *protocols.Effects) protocols.Message {
 	accepted, ok := held.Message.(Accepted)
 	if !ok {
 		return held.Message
 	}
-	s := &n.Stable
-	for len(s.Held) > 0 && s.Held[0].Write <= s.Durable && s.Held[0].To == held.To {
-		next, ok := s.Held[0].Message.(Accepted)
+	s := &n.Storage
+	for len(s.Deferred) > 0 && s.Deferred[0].Write <= s.Durable && s.Deferred[0].To == held.To {
+		next, ok := s.Deferred[0].Message.(Accepted)
 		if !ok || next.Ballot != accepted.Ballot || next.First != accepted.Last+1 {
 			break
 		}
-		n.noteVow(next, s.Held[0].Values, out)
+		n.noteDurable(next, s.Deferred[0].Values, out)
 		accepted.Last = next.Last
-		s.Held = s.Held[1:]
+		s.Deferred = s.Deferred[1:]
 		held.Message = accepted
 	}
 	return held.Message
 }
 
-func (m Accepted) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	g := &n.Leading
-	if g.Stage < Recovering || m.Ballot != g.Ballot {
+// handle counts an acceptor's votes at the leader, and applies the slots that are now chosen.
+func (m Accepted) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	proposer := &n.Proposer
+	if proposer.Stage < Recovering || m.Ballot != proposer.Ballot {
 		return
 	}
-	for slot := max(m.First, n.Chosen+1); slot <= m.Last && slot < g.Next; slot++ {
-		c := n.at(slot)
-		open := &g.Open[slot-n.Chosen-1]
-		if open.Chosen || !c.has(n.Nodes[from], m.Disk) {
+	for slot := max(m.First, n.Chosen+1); slot <= m.Last && slot < proposer.Next; slot++ {
+		c := n.configurationAt(slot)
+		open := &proposer.Open[slot-n.Chosen-1]
+		if open.Chosen || !c.hasAcceptor(n.Nodes[from], m.Disk) {
 			continue
 		}
 		open.Votes |= bit(from)
-		if bits.OnesCount64(open.Votes&c.Voters) >= n.q2(c) {
+		if bits.OnesCount64(open.Votes&c.Voters) >= n.phase2Quorum(c) {
 			open.Chosen = true
 			out.Note(protocols.Note{
-				Kind: notes.Chosen, Term: uint64(g.Ballot), Slot: slot, Value: n.Log.at(slot).Value,
+				Kind: notes.Chosen, Term: uint64(proposer.Ballot), Slot: slot, Value: n.Log.entryAt(slot).Value,
 			})
 		}
 	}
-	if len(g.Open) > 0 && g.Open[0].Chosen {
-		n.advance(now, out)
+	if len(proposer.Open) > 0 && proposer.Open[0].Chosen {
+		n.advanceChosen(now, out)
 	}
 }
 
-// advance applies the slots that are chosen without a hole before them, tells
-// the others, and goes on.
-func (n *Node) advance(now time.Duration, out *protocols.Effects) {
-	g := &n.Leading
+// advanceChosen applies the leader's chosen slots up to the first open slot, announces them, and
+// proposes further values. A leader that is no longer a member steps down.
+func (n *Node) advanceChosen(now time.Duration, out *protocols.Effects) {
+	proposer := &n.Proposer
 	first := n.Chosen + 1
-	g.Progress = grayfailure.Watchdog{}
+	proposer.Progress = grayfailure.Watchdog{}
 	n.Candidacy.OnLeaderWorks()
-	for len(g.Open) > 0 && g.Open[0].Chosen {
-		g.Open = g.Open[1:]
-		n.apply(out)
-		n.progress(n.Log.at(n.Chosen).Value)
+	for len(proposer.Open) > 0 && proposer.Open[0].Chosen {
+		proposer.Open = proposer.Open[1:]
+		n.applyNext(out)
+		n.onValueApplied(n.Log.entryAt(n.Chosen).Value)
 	}
-	for len(g.Batches) > 0 && g.Batches[0] <= n.Chosen {
-		g.Batches = g.Batches[1:]
+	for len(proposer.Batches) > 0 && proposer.Batches[0] <= n.Chosen {
+		proposer.Batches = proposer.Batches[1:]
 	}
 	n.afterApply(out)
-	n.teach(first, out)
-	if !n.member(n.Position, n.Chosen+1) {
-		n.tellChosen(out)
+	n.informLearners(first, out)
+	if !n.isMember(n.Position, n.Chosen+1) {
+		n.broadcastCommit(out)
 		n.handOver(0, out)
-		n.depose("is no longer a member", out)
+		n.stepDown("is no longer a member", out)
 		return
 	}
 	if !n.propose(out) {
-		n.tellChosen(out)
+		n.broadcastCommit(out)
 	}
 	n.establish(now, out)
 }
 
-// teach sends the values chosen from a slot on to the nodes that did not vote.
-func (n *Node) teach(first uint64, out *protocols.Effects) {
-	if learners := (bit(len(n.Nodes)) - 1) &^ n.at(first).Voters &^ bit(n.Position); learners != 0 && first >= n.Log.First {
-		n.tell(learners, n.learn(first), out)
+// informLearners sends the values chosen from the slot first on to the nodes that are not acceptors
+// of that slot.
+func (n *Node) informLearners(first uint64, out *protocols.Effects) {
+	if learners := (bit(len(n.Nodes)) - 1) &^ n.configurationAt(first).Voters &^ bit(n.Position); learners != 0 && first >= n.Log.First {
+		n.broadcast(learners, n.newLearn(first), out)
 	}
 }
 
-// tellChosen tells the voters how far the log is chosen. An Accept does so too.
-func (n *Node) tellChosen(out *protocols.Effects) {
-	n.tell(n.electorate(), Commit{Ballot: n.Leading.Ballot, Chosen: n.Chosen, Lineage: n.Lineage}, out)
+// broadcastCommit tells the voters how far the log is chosen. It is not needed after an Accept,
+// which carries the same information.
+func (n *Node) broadcastCommit(out *protocols.Effects) {
+	n.broadcast(n.openSlotVoters(), Commit{Ballot: n.Proposer.Ballot, Chosen: n.Chosen, Lineage: n.Lineage}, out)
 }
 
-// everybody is the set of all positions.
-const everybody = ^uint64(0)
+// allNodes is the bit set of all positions.
+const allNodes = ^uint64(0)
 
-// tell sends a message to the others that are in a set of positions.
-func (n *Node) tell(whom uint64, message protocols.Message, out *protocols.Effects) {
+// broadcast sends a message to every node in a bit set of positions, except this node.
+func (n *Node) broadcast(receivers uint64, message protocols.Message, out *protocols.Effects) {
 	for p, id := range n.Nodes {
-		if p != n.Position && whom&bit(p) != 0 {
+		if p != n.Position && receivers&bit(p) != 0 {
 			out.Send(id, message)
 		}
 	}
 }
 
-// repeat resends messages that were not answered within a half tick.
-func (n *Node) repeat(out *protocols.Effects) {
-	g := &n.Leading
-	for i := range g.Open {
-		g.Open[i].Age++
+// resendAccepts proposes open slots again to the acceptors that have not voted for them within a
+// half tick.
+func (n *Node) resendAccepts(out *protocols.Effects) {
+	proposer := &n.Proposer
+	for i := range proposer.Open {
+		proposer.Open[i].Age++
 	}
 	for p, id := range n.Nodes {
 		if p == n.Position {
 			continue
 		}
-		for i := 0; i < len(g.Open); i++ {
+		for i := 0; i < len(proposer.Open); i++ {
 			first := i
 			var values []protocols.Record
-			for bytes := 0; i < len(g.Open) && len(values) < n.Options.Batch && bytes < batchBytes &&
-				n.lacks(p, &g.Open[i], n.Chosen+1+uint64(i)); i++ {
-				values = append(values, n.Log.at(n.Chosen+1+uint64(i)).Value)
+			for bytes := 0; i < len(proposer.Open) && len(values) < n.Options.MaxBatchSize && bytes < maxBatchBytes &&
+				n.needsResend(p, &proposer.Open[i], n.Chosen+1+uint64(i)); i++ {
+				values = append(values, n.Log.entryAt(n.Chosen+1+uint64(i)).Value)
 				bytes += sizeOf(values[len(values)-1])
 			}
 			if len(values) > 0 {
 				i--
-				out.Send(id, n.accept(n.Chosen+1+uint64(first), values))
+				out.Send(id, n.newAccept(n.Chosen+1+uint64(first), values))
 			}
 		}
 	}
 }
 
-// lacks reports whether a node should have voted for a slot by now.
-func (n *Node) lacks(position int, open *Open, slot uint64) bool {
-	return open.Age > 1 && !open.Chosen && open.Votes&bit(position) == 0 && n.at(slot).Voters&bit(position) != 0 &&
-		open.Age%pause(sizeOf(n.Log.at(slot).Value)) == 0
+// needsResend reports whether it is time to propose an open slot again to the acceptor at position.
+func (n *Node) needsResend(position int, open *OpenSlot, slot uint64) bool {
+	return open.Age > 1 && !open.Chosen && open.Votes&bit(position) == 0 && n.configurationAt(slot).Voters&bit(position) != 0 &&
+		open.Age%resendInterval(sizeOf(n.Log.entryAt(slot).Value)) == 0
 }
 
 // A few large commands can keep links and disks busy for seconds. If they were resent as
@@ -367,50 +380,55 @@ func (n *Node) lacks(position int, open *Open, slot uint64) bool {
 // given the time it needs.
 
 const (
-	// openMost is the number of bytes in open slots at which proposing stops.
-	openMost = 16 << 20
-	// slowBytes is how much disks and links can surely handle in a half tick.
-	slowBytes = 64 << 10
+	// maxOpenBytes is the total size of the values in open slots at which the leader stops
+	// proposing.
+	maxOpenBytes = 16 << 20
+	// minBytesPerHalfTick is the throughput that disks and links are assumed to reach in the worst
+	// case.
+	minBytesPerHalfTick = 64 << 10
 )
 
-// pause returns the half ticks between resends of this many bytes.
-func pause(bytes int) uint64 { return 1 + uint64(bytes/batchBytes) }
+// resendInterval returns the number of half ticks between retransmissions of a value of the given
+// size.
+func resendInterval(bytes int) uint64 { return 1 + uint64(bytes/maxBatchBytes) }
 
-// dueAgain reports whether a waiting command should be forwarded now: for the first time,
-// or periodically in case it was lost. An anonymous command would be executed every time it
-// arrives.
-func (n *Node) dueAgain(w *Wait) bool {
-	if !w.Handed {
+// shouldForward reports whether a pending write should be forwarded now, for the first time or as a
+// retransmission. A command without a session is never retransmitted, because every copy would be
+// executed.
+func (n *Node) shouldForward(w *PendingWrite) bool {
+	if !w.Submitted {
 		return true
 	}
 	if n.starvedBytes() > 0 {
 		return false // On a stream the command would block the report of its loss.
 	}
-	pause := pause(kv.SizeOf(w.Command))
-	return w.Client != 0 && (w.Age%pause == 0 || pause > 1 && w.To != n.Leader)
+	pause := resendInterval(kv.SizeOf(w.Command))
+	return w.Client != 0 && (w.Age%pause == 0 || pause > 1 && w.ForwardedTo != n.Leader)
 }
 
-// openBytes returns how many bytes the values of open slots have in this node's log.
+// openBytes returns the total size of the values that this node's log holds for open slots.
 func (n *Node) openBytes() (bytes int) {
-	for slot := max(n.Chosen+1, n.Log.First); slot < n.Log.next(); slot++ {
-		if e := n.Log.at(slot); e != nil {
+	for slot := max(n.Chosen+1, n.Log.First); slot < n.Log.nextSlot(); slot++ {
+		if e := n.Log.entryAt(slot); e != nil {
 			bytes += sizeOf(e.Value)
 		}
 	}
 	return bytes
 }
 
-// attempt returns for how many half ticks a stage of an attempt to lead may last.
-func (n *Node) attempt() uint64 {
-	return n.Leading.Patience + uint64(n.Leading.OpenBytes/slowBytes)
+// stageTimeout returns the number of half ticks that a stage of an attempt to lead may last. It
+// grows with the size of the open values.
+func (n *Node) stageTimeout() uint64 {
+	return n.Proposer.Timeout + uint64(n.Proposer.OpenBytes/minBytesPerHalfTick)
 }
 
-// progress gives an attempt to lead more time when a large value was applied.
-func (n *Node) progress(value protocols.Record) {
-	g := &n.Leading
+// onValueApplied subtracts an applied value from OpenBytes. If the value is large, the timeout of
+// the current stage starts again.
+func (n *Node) onValueApplied(value protocols.Record) {
+	proposer := &n.Proposer
 	bytes := sizeOf(value)
-	g.OpenBytes -= bytes
-	if bytes >= slowBytes {
-		g.Age = 0
+	proposer.OpenBytes -= bytes
+	if bytes >= minBytesPerHalfTick {
+		proposer.Age = 0
 	}
 }

@@ -12,13 +12,13 @@ import (
 // take no time.
 type cluster struct {
 	nodes [4]*Node
-	queue []letter
+	queue []envelope
 	out   protocols.Effects
 	steps int
 	now   time.Duration
 }
 
-type letter struct {
+type envelope struct {
 	to    protocols.NodeID
 	event protocols.Event
 }
@@ -52,7 +52,7 @@ func newClusterAt(b testing.TB, now time.Duration, sets map[string]string) *clus
 	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
 	c.drain()
-	if !c.nodes[1].leads() {
+	if !c.nodes[1].isLeader() {
 		b.Fatal("no leader")
 	}
 	return c
@@ -65,9 +65,9 @@ func (c *cluster) step(id protocols.NodeID, event protocols.Event) {
 	for _, effect := range c.out {
 		switch x := effect.(type) {
 		case protocols.Send:
-			c.queue = append(c.queue, letter{x.To, protocols.Received{From: id, Message: x.Message}})
+			c.queue = append(c.queue, envelope{x.To, protocols.Received{From: id, Message: x.Message}})
 		case protocols.Persist:
-			c.queue = append(c.queue, letter{id, protocols.Persisted{Mark: x.Mark}})
+			c.queue = append(c.queue, envelope{id, protocols.Persisted{Mark: x.Mark}})
 		}
 	}
 }

@@ -14,34 +14,42 @@ import (
 // sessions execute it once. A node refuses only commands that it never forwarded; if it
 // forwarded one and then lost track of it, it does not answer.
 
-// Wait is a client's command that waits to be applied here. A client has one.
-type Wait struct {
-	Client  protocols.ClientID
+// PendingWrite is a client's command that waits at this node to be applied. A client with a
+// session has at most one.
+type PendingWrite struct {
+	// Client is the client that sent the command.
+	Client protocols.ClientID
+	// Request is the client's number for the request.
 	Request uint64
+	// Command is the command for the state machine.
 	Command protocols.Command
-	// Handed: it was proposed, or given to a leader. Age counts half ticks.
-	Handed bool
-	Age    uint64
-	// To is the node it was sent to, if it is large.
-	To protocols.NodeID
-	// Force is the slot that must be applied before the answer: a change of
-	// members is answered when the new ones have chosen something.
-	Force uint64
+	// Submitted is true once the command was queued or forwarded, so that it may take effect.
+	Submitted bool
+	// Age counts the half ticks since the client last sent the request.
+	Age uint64
+	// ForwardedTo is the leader to which a large command was last forwarded. It is 0 for a small one.
+	ForwardedTo protocols.NodeID
+	// ReplyAfter is nonzero for an applied membership change. It is the first slot of the new
+	// configuration, which must be chosen before the client gets its reply.
+	ReplyAfter uint64
 }
 
-// queueMost bounds the commands that a leader has not yet proposed: it drops any further
-// ones, and they are forwarded again.
-const queueMost = 4096
+// maxQueueLength bounds the commands that a leader has not yet proposed. The leader drops further
+// forwarded commands, and their senders retransmit them.
+const maxQueueLength = 4096
 
-// patience is how many half ticks a node keeps a command it cannot forward.
-func (n *Node) patience() uint64 { return n.Options.Election }
+// requestTimeout returns the number of half ticks for which a node keeps a request that it cannot
+// pass to a leader.
+func (n *Node) requestTimeout() uint64 { return n.Options.ElectionTimeout }
 
+// onRequested handles a client's request. It answers a retry from the session's cached result, and
+// otherwise starts a read, a write or a leadership transfer.
 func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protocols.Effects) {
-	if n.Apart != 0 {
-		return // it could only tell what is not true any more
+	if n.DivergedFrom != 0 {
+		return // The node's log has diverged, so any reply could be wrong.
 	}
 	if transfer, ok := e.Command.(protocols.TransferLeadership); ok {
-		n.transfer(e, transfer.To, out)
+		n.transferLeadership(e, transfer.To, out)
 		return
 	}
 	if n.Options.Reads != ReadLog {
@@ -51,86 +59,90 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 		}
 	}
 	_, change := e.Command.(protocols.Reconfigure)
-	result, answered, over := n.Sessions.CachedResult(e.Client, e.Request)
+	result, answered, obsolete := n.Sessions.CachedResult(e.Client, e.Request)
 	switch {
-	case over:
-		if !n.waits(e) && n.Sessions.SessionEnded(e.Client, e.Request) {
+	case obsolete:
+		if !n.isPending(e) && n.Sessions.SessionEnded(e.Client, e.Request) {
 			out.Refuse(e.Client, e.Request, protocols.SessionExpired)
 		}
 		return
 	case answered && !change:
 		out.Reply(e.Client, e.Request, result)
 		return
-	case change && !n.fits(e.Command.(protocols.Reconfigure).Members):
+	case change && !n.isValidMembership(e.Command.(protocols.Reconfigure).Members):
 		out.Refuse(e.Client, e.Request, protocols.Aborted)
 		return
 	case n.outOfSlots():
 		out.Refuse(e.Client, e.Request, protocols.Conflict)
 		return
 	}
-	w := n.wait(e)
+	w := n.addPendingWrite(e)
 	if answered {
-		w.Handed, w.Force = true, n.latest().From
-		n.answerForced(out)
+		w.Submitted, w.ReplyAfter = true, n.latestConfiguration().From
+		n.finishWrites(out)
 		return
 	}
-	n.hand(now, w, out)
-	n.proposeQueue(out)
+	n.submit(now, w, out)
+	n.proposeIfLeader(out)
 }
 
 // outOfSlots reports whether the final slot has been chosen.
-func (n *Node) outOfSlots() bool { return n.Options.Slots > 0 && n.Chosen >= n.Options.Slots }
+func (n *Node) outOfSlots() bool { return n.Options.MaxSlot > 0 && n.Chosen >= n.Options.MaxSlot }
 
-// waits reports whether a request waits here already.
-func (n *Node) waits(e protocols.Requested) bool {
-	return slices.ContainsFunc(n.Waits, func(w Wait) bool { return w.Client == e.Client && w.Request == e.Request })
+// isPending reports whether the request is already among the node's pending writes.
+func (n *Node) isPending(e protocols.Requested) bool {
+	return slices.ContainsFunc(n.Writes, func(w PendingWrite) bool { return w.Client == e.Client && w.Request == e.Request })
 }
 
-// wait records that a client is waiting. It has abandoned any earlier request.
-func (n *Node) wait(e protocols.Requested) *Wait {
-	at := slices.IndexFunc(n.Waits, func(w Wait) bool { return w.Client == e.Client && e.Client != 0 })
+// addPendingWrite records a request and returns its entry. The entry replaces an earlier request of
+// the same client, which the client has abandoned.
+func (n *Node) addPendingWrite(e protocols.Requested) *PendingWrite {
+	at := slices.IndexFunc(n.Writes, func(w PendingWrite) bool { return w.Client == e.Client && e.Client != 0 })
 	if at < 0 {
-		n.Waits = append(n.Waits, Wait{})
-		at = len(n.Waits) - 1
+		n.Writes = append(n.Writes, PendingWrite{})
+		at = len(n.Writes) - 1
 	}
-	w := &n.Waits[at]
+	w := &n.Writes[at]
 	if w.Client == e.Client && w.Request == e.Request {
 		w.Age = 0
 		return w
 	}
-	*w = Wait{Client: e.Client, Request: e.Request, Command: e.Command}
+	*w = PendingWrite{Client: e.Client, Request: e.Request, Command: e.Command}
 	return w
 }
 
-// hand gives a command to whoever can propose it.
-func (n *Node) hand(now time.Duration, w *Wait, out *protocols.Effects) {
+// submit queues a pending write if this node leads, and otherwise forwards it to the leader. With
+// proposers=all the node starts a ballot of its own instead of forwarding.
+func (n *Node) submit(now time.Duration, w *PendingWrite, out *protocols.Effects) {
 	switch {
-	case w.Force > 0:
-	case n.leads():
-		w.Handed = true
+	case w.ReplyAfter > 0:
+	case n.isLeader():
+		w.Submitted = true
 		n.enqueue(Command{Client: w.Client, Request: w.Request, Command: w.Command})
 	case n.Options.AllPropose:
 		// If the timer runs although nothing has failed, it is only waiting for a leader.
-		if n.Leading.Stage == 0 && (!n.Armed || n.Failures == 0) && n.votes(n.Chosen+1) && !n.DiskHealth.Stalled {
-			n.disarm(out)
+		if n.Proposer.Stage == 0 && (!n.ElectionTimerSet || n.FailedAttempts == 0) && n.isAcceptor(n.Chosen+1) && !n.DiskHealth.Stalled {
+			n.resetElectionTimer(out)
 			n.prepare(now, out)
 		}
 	case n.Leader != 0 && n.Leader != n.Self:
-		w.Handed = true
-		if kv.SizeOf(w.Command) >= batchBytes {
-			w.To = n.Leader
+		w.Submitted = true
+		if kv.SizeOf(w.Command) >= maxBatchBytes {
+			w.ForwardedTo = n.Leader
 		}
 		out.Send(n.Leader, Forward{Client: w.Client, Request: w.Request, Command: w.Command})
 	}
 }
 
-func (m Forward) arrive(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
-	if !n.leads() || len(n.Leading.Queue) >= queueMost {
+// handle queues a forwarded command at the leader, unless the command was already executed or the
+// queue is full.
+func (m Forward) handle(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
+	if !n.isLeader() || len(n.Proposer.Queue) >= maxQueueLength {
 		return
 	}
-	if _, answered, over := n.Sessions.CachedResult(m.Client, m.Request); !answered && !over {
+	if _, answered, obsolete := n.Sessions.CachedResult(m.Client, m.Request); !answered && !obsolete {
 		n.enqueue(Command(m))
-		n.proposeQueue(out)
+		n.proposeIfLeader(out)
 	}
 }
 
@@ -140,75 +152,78 @@ func (m Forward) arrive(n *Node, _ time.Duration, _ int, out *protocols.Effects)
 // clients give up in turn (Bronson, Aghayev, Charapko, Zhu, "Metastable failures in
 // distributed systems", HotOS 2021).
 func (n *Node) enqueue(c Command) {
-	g := &n.Leading
-	c.Nonce = g.Nonce
+	proposer := &n.Proposer
+	c.Nonce = proposer.Nonce
 	if c.Client == 0 {
-		g.Queue = append(g.Queue, c)
+		proposer.Queue = append(proposer.Queue, c)
 		return
 	}
-	before := g.Pending[c.Client]
+	before := proposer.Pending[c.Client]
 	if before >= c.Request {
 		return
 	}
-	g.Pending[c.Client] = c.Request
-	g.Activity.Touch(&n.Sessions, c.Client)
+	proposer.Pending[c.Client] = c.Request
+	proposer.Activity.Touch(&n.Sessions, c.Client)
 	at := -1
 	if before > 0 {
-		at = slices.IndexFunc(g.Queue, func(waiting protocols.Record) bool {
+		at = slices.IndexFunc(proposer.Queue, func(waiting protocols.Record) bool {
 			w, ok := waiting.(Command)
 			return ok && w.Client == c.Client
 		})
 	}
 	if at >= 0 {
-		g.Queue[at] = c
+		proposer.Queue[at] = c
 	} else {
-		g.Queue = append(g.Queue, c)
+		proposer.Queue = append(proposer.Queue, c)
 	}
 }
 
-func (n *Node) proposeQueue(out *protocols.Effects) {
-	if n.leads() {
+// proposeIfLeader proposes the queued commands if this node is the established leader.
+func (n *Node) proposeIfLeader(out *protocols.Effects) {
+	if n.isLeader() {
 		n.propose(out)
 	}
 }
 
-// takeUp lets an established leader serve the clients waiting for a leader.
-func (n *Node) takeUp(now time.Duration, out *protocols.Effects) {
-	for i := range n.Waits {
-		if w := &n.Waits[i]; !w.Handed || w.Client != 0 {
-			n.hand(now, w, out)
+// serveWaitingClients submits the writes and reads that arrived before this node became the
+// established leader.
+func (n *Node) serveWaitingClients(now time.Duration, out *protocols.Effects) {
+	for i := range n.Writes {
+		if w := &n.Writes[i]; !w.Submitted || w.Client != 0 {
+			n.submit(now, w, out)
 		}
 	}
 	n.propose(out)
-	n.askIndex(now, out)
+	n.requestReadIndex(now, out)
 }
 
-// answerWait answers the client of a command that was applied, if it waits here.
-func (n *Node) answerWait(c *Command, result protocols.Result, fresh bool, out *protocols.Effects) {
-	at := slices.IndexFunc(n.Waits, func(w Wait) bool { return w.Client == c.Client && w.Request == c.Request })
+// replyToWrite sends the result of an applied command to its client, if the client waits at this
+// node. The argument fresh is false if the command was a duplicate.
+func (n *Node) replyToWrite(c *Command, result protocols.Result, fresh bool, out *protocols.Effects) {
+	at := slices.IndexFunc(n.Writes, func(w PendingWrite) bool { return w.Client == c.Client && w.Request == c.Request })
 	if at < 0 {
 		return
 	}
-	w := &n.Waits[at]
+	w := &n.Writes[at]
 	n.Starvation.OnApplied(kv.SizeOf(c.Command))
 	if _, change := c.Command.(protocols.Reconfigure); change {
-		w.Handed, w.Force = true, n.latest().From
+		w.Submitted, w.ReplyAfter = true, n.latestConfiguration().From
 		return
 	}
-	n.Waits = slices.Delete(n.Waits, at, at+1)
-	if _, answered, _ := n.Sessions.CachedResult(c.Client, c.Request); fresh || answered { // else a later request was executed before
+	n.Writes = slices.Delete(n.Writes, at, at+1)
+	if _, answered, _ := n.Sessions.CachedResult(c.Client, c.Request); fresh || answered { // Otherwise the client has moved on to a later request.
 		out.Reply(c.Client, c.Request, result)
 	}
 }
 
-// answerForced answers membership changes that are in force, and refuses commands for which
-// no slot is left.
-func (n *Node) answerForced(out *protocols.Effects) {
-	n.Waits = slices.DeleteFunc(n.Waits, func(w Wait) bool {
+// finishWrites replies to membership changes that have come into force, and refuses commands for
+// which no slot is left.
+func (n *Node) finishWrites(out *protocols.Effects) {
+	n.Writes = slices.DeleteFunc(n.Writes, func(w PendingWrite) bool {
 		switch {
-		case w.Force > 0 && n.Chosen >= w.Force:
+		case w.ReplyAfter > 0 && n.Chosen >= w.ReplyAfter:
 			out.Reply(w.Client, w.Request, nil)
-		case w.Force == 0 && n.outOfSlots():
+		case w.ReplyAfter == 0 && n.outOfSlots():
 			out.Refuse(w.Client, w.Request, protocols.Conflict)
 		default:
 			return false
@@ -217,31 +232,33 @@ func (n *Node) answerForced(out *protocols.Effects) {
 	})
 }
 
-// clientsOnTick forwards waiting commands and drops those that waited too long.
+// clientsOnTick forwards pending requests again and drops those that have timed out. The leader
+// also proposes the expiry of idle sessions.
 func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
-	for i := 0; i < len(n.Waits); i++ {
-		w := &n.Waits[i]
+	for i := 0; i < len(n.Writes); i++ {
+		w := &n.Writes[i]
 		w.Age++
 		switch {
-		case !w.Handed && w.Age > n.patience():
+		case !w.Submitted && w.Age > n.requestTimeout():
 			out.Refuse(w.Client, w.Request, protocols.NoQuorum)
-		case w.Age > 8*n.patience():
+		case w.Age > 8*n.requestTimeout():
 			// The client has given up long ago.
 		default:
-			if n.dueAgain(w) {
-				n.hand(now, w, out)
+			if n.shouldForward(w) {
+				n.submit(now, w, out)
 			}
 			continue
 		}
-		n.Waits = slices.Delete(n.Waits, i, i+1)
+		n.Writes = slices.Delete(n.Writes, i, i+1)
 		i--
 	}
 	n.readsOnTick(now, out)
-	if n.leads() && n.Options.Session > 0 {
-		if expire, some := n.Leading.Activity.Tick(&n.Sessions, n.Options.Session); some {
-			// Through the log: a deposed leader must decide nothing (etcd #12528, #15247).
+	if n.isLeader() && n.Options.SessionTimeout > 0 {
+		if expire, some := n.Proposer.Activity.Tick(&n.Sessions, n.Options.SessionTimeout); some {
+			// The expiry goes through the log, because a deposed leader must decide nothing (etcd
+			// #12528, #15247).
 			n.enqueue(Command{Command: expire})
 		}
 	}
-	n.proposeQueue(out)
+	n.proposeIfLeader(out)
 }

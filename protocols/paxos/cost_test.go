@@ -11,9 +11,9 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// alone is one operation after the other, long after the election and away from
+// sequentialOperations is one operation after the other, long after the election and away from
 // the heartbeats.
-const alone = `
+const sequentialOperations = `
 name: alone
 title: one operation at a time
 protocol: paxos
@@ -31,9 +31,9 @@ workload:
 until: 10s
 `
 
-// delays checks how many message delays operations took, and returns how many of
+// checkDelays checks how many message delays operations took, and returns how many of
 // them were asked of nodes that do not lead.
-func delays(t *testing.T, c cost.Operations, leading, following int) (handed int64) {
+func checkDelays(t *testing.T, c cost.Operations, leading, following int) (handed int64) {
 	t.Helper()
 	total := int64(0)
 	for _, d := range c.Delays {
@@ -61,8 +61,8 @@ func delays(t *testing.T, c cost.Operations, leading, following int) (handed int
 // forced writes one at each acceptor.
 func TestCostOfACommand(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
-		c := costtest.Cost(t, fmt.Sprintf(alone, nodes, "write: x, value: v")).Of(cost.Write)
-		handed := delays(t, c, 2, 4)
+		c := costtest.Cost(t, fmt.Sprintf(sequentialOperations, nodes, "write: x, value: v")).Of(cost.Write)
+		handed := checkDelays(t, c, 2, 4)
 		if sent, want := c.MessageCount(), int64(3*3*(nodes-1))+handed; sent != want {
 			t.Errorf("%d nodes: three commands take %d messages, want %d: %+v", nodes, sent, want, c.Messages)
 		}
@@ -82,23 +82,23 @@ func TestCostOfACommand(t *testing.T) {
 // A read by read index takes a round of heartbeats and no forced write, one by
 // lease nothing at the leader, one through the log what a write takes.
 func TestCostOfARead(t *testing.T) {
-	document := fmt.Sprintf(alone, 3, "read: x")
+	document := fmt.Sprintf(sequentialOperations, 3, "read: x")
 	c := costtest.Cost(t, document).Of(cost.Read)
-	if handed := delays(t, c, 2, 4); handed != 2 || c.MessageCount() != 3*4+2*2 || len(c.Fsyncs) != 0 {
+	if handed := checkDelays(t, c, 2, 4); handed != 2 || c.MessageCount() != 3*4+2*2 || len(c.Fsyncs) != 0 {
 		t.Errorf("index: %d messages %+v, forces %+v", c.MessageCount(), c.Messages, c.Fsyncs)
 	}
 	c = costtest.Cost(t, document, "parameters.reads=lease").Of(cost.Read)
-	delays(t, c, 0, 2)
+	checkDelays(t, c, 0, 2)
 	if sent := c.MessageCount(); sent != 2*2 || len(c.Fsyncs) != 0 {
 		t.Errorf("lease: %d messages %+v, forces %+v", sent, c.Messages, c.Fsyncs)
 	}
 	c = costtest.Cost(t, document, "parameters.reads=log").Of(cost.Read)
-	delays(t, c, 2, 4)
+	checkDelays(t, c, 2, 4)
 	if len(c.Fsyncs) != 3 {
 		t.Errorf("log: forces %+v", c.Fsyncs)
 	}
 	c = costtest.Cost(t, document, "parameters.reads=local").Of(cost.Read)
-	delays(t, c, 0, 0)
+	checkDelays(t, c, 0, 0)
 	if c.MessageCount() != 0 || len(c.Fsyncs) != 0 {
 		t.Errorf("local: messages %+v, forces %+v", c.Messages, c.Fsyncs)
 	}
@@ -110,8 +110,8 @@ func TestCostOfARead(t *testing.T) {
 // phases, 2(n-1) for the first heartbeats of the ballot, and n-1 for the news.
 func TestCostOfTheSynod(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
-		c := costtest.Cost(t, fmt.Sprintf(alone, nodes, "write: x, value: v"), "parameters.proposers=all").Of(cost.Write)
-		delays(t, c, 4, 4)
+		c := costtest.Cost(t, fmt.Sprintf(sequentialOperations, nodes, "write: x, value: v"), "parameters.proposers=all").Of(cost.Write)
+		checkDelays(t, c, 4, 4)
 		forced := map[string]int64{}
 		for _, f := range c.Fsyncs {
 			forced[f.Node] += f.Count

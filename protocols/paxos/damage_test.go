@@ -13,33 +13,33 @@ import (
 	"quorumlab/sim"
 )
 
-// TestDisksInTrouble: nodes crash, records of any number of disks are damaged, and disks
+// TestRandomDiskDamage: nodes crash, records of any number of disks are damaged, and disks
 // are lost, each when the others agreed to the one before. Nothing that was executed is ever
 // contradicted. As long as every vote is whole somewhere nodes go on once all are up; every other
 // seed does not care for that.
-func TestDisksInTrouble(t *testing.T) {
+func TestRandomDiskDamage(t *testing.T) {
 	var seen struct{ rots, most, snapshots, losses int }
 	for seed := range uint64(effort.Of(100, 400, 10_000)) {
-		w := newWard(t, seed)
+		w := newDamagedCluster(t, seed)
 		for range 1500 {
-			w.stir()
+			w.randomStep()
 		}
-		w.recover()
+		w.healAndCheck()
 		seen.rots, seen.most, seen.snapshots = seen.rots+w.rots, seen.most+w.most, seen.snapshots+w.snapshots
 		seen.losses += w.losses
 	}
 	t.Logf("%+v", seen)
 }
 
-// ward is a cluster whose disks are in trouble.
-type ward struct {
+// damagedCluster is a cluster whose disks are in trouble.
+type damagedCluster struct {
 	t      *testing.T
 	seed   uint64
 	random *rand.Rand
 	config protocols.Config
 	nodes  []*Node // nil: down
 	disks  []sim.Disk
-	flying []letter
+	flying []envelope
 	out    protocols.Effects
 	asked  uint64
 	// careless: what is damaged or lost may be nowhere else.
@@ -50,8 +50,8 @@ type ward struct {
 	rots, most, snapshots, losses int
 }
 
-func newWard(t *testing.T, seed uint64) *ward {
-	w := &ward{t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 2)), executed: map[uint64]protocols.Record{}}
+func newDamagedCluster(t *testing.T, seed uint64) *damagedCluster {
+	w := &damagedCluster{t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 2)), executed: map[uint64]protocols.Record{}}
 	w.careless = seed%2 == 1
 	size := 3 + 2*w.random.IntN(2)
 	w.config = protocols.Config{Tick: 100, Parameters: map[string]string{}}
@@ -72,7 +72,7 @@ func newWard(t *testing.T, seed uint64) *ward {
 	return w
 }
 
-func (w *ward) boot(p int) {
+func (w *damagedCluster) boot(p int) {
 	w.config.Self, w.config.Machine = w.config.Nodes[p], kv.NewKV()
 	node, err := Protocol().New(w.config)
 	if err != nil {
@@ -82,7 +82,7 @@ func (w *ward) boot(p int) {
 	w.step(p, protocols.Recovered{Disk: w.disks[p].Image()})
 }
 
-func (w *ward) step(p int, event protocols.Event) {
+func (w *damagedCluster) step(p int, event protocols.Event) {
 	n := w.nodes[p]
 	if n == nil {
 		return
@@ -97,17 +97,17 @@ func (w *ward) step(p int, event protocols.Event) {
 					w.t.Fatalf("seed %d: node %d says %T: %s", w.seed, n.Self, x.Message, missing)
 				}
 			}
-			w.flying = append(w.flying, letter{x.To, protocols.Received{From: n.Self, Message: x.Message}})
+			w.flying = append(w.flying, envelope{x.To, protocols.Received{From: n.Self, Message: x.Message}})
 		case protocols.Persist:
 			w.disks[p].Pending = append(w.disks[p].Pending, x)
 		case protocols.Note:
-			w.hear(n, &x)
+			w.checkDelivery(n, &x)
 		}
 	}
 }
 
-// hear holds what nodes execute against what any did before.
-func (w *ward) hear(n *Node, note *protocols.Note) {
+// checkDelivery holds what nodes execute against what any did before.
+func (w *damagedCluster) checkDelivery(n *Node, note *protocols.Note) {
 	if note.Kind == protocols.Delivered {
 		if before, known := w.executed[note.Slot]; known && !equal(before, note.Value) {
 			w.t.Fatalf("seed %d: in slot %d node %d executes %v, and before %v was", w.seed, note.Slot, n.Self, note.Value, before)
@@ -118,8 +118,8 @@ func (w *ward) hear(n *Node, note *protocols.Note) {
 
 func equal(a, b protocols.Record) bool { return fmt.Sprintf("%+v", a) == fmt.Sprintf("%+v", b) }
 
-// stir lets one thing happen.
-func (w *ward) stir() {
+// randomStep lets one thing happen.
+func (w *damagedCluster) randomStep() {
 	p := w.random.IntN(len(w.nodes))
 	switch w.random.IntN(60) {
 	case 0:
@@ -130,12 +130,12 @@ func (w *ward) stir() {
 		}
 	case 3:
 		if w.nodes[p] == nil {
-			w.rot(p)
+			w.corruptRecord(p)
 		}
 	case 4:
-		w.lose(p)
+		w.loseDisk(p)
 	case 5, 6, 7:
-		w.ask(p)
+		w.sendRequest(p)
 	case 8, 9, 10, 11:
 		w.tick(p)
 	case 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23:
@@ -145,25 +145,25 @@ func (w *ward) stir() {
 	}
 }
 
-func (w *ward) ask(p int) {
+func (w *damagedCluster) sendRequest(p int) {
 	w.asked++
 	w.step(p, protocols.Requested{Client: 1, Request: w.asked, Command: kv.Command{Op: kv.Put, Key: "k", Value: strconv.FormatUint(w.asked, 10)}})
 }
 
-func (w *ward) crash(p int) {
+func (w *damagedCluster) crash(p int) {
 	if w.nodes[p] != nil {
 		w.nodes[p] = nil
 		w.disks[p].Crash(w.random.IntN(w.disks[p].Unsynced()+1), w.random.IntN(2) == 0)
 	}
 }
 
-// rot damages a record of a node that is down, or its snapshot, if another disk has what it
+// corruptRecord damages a record of a node that is down, or its snapshot, if another disk has what it
 // says.
-func (w *ward) rot(p int) {
+func (w *damagedCluster) corruptRecord(p int) {
 	disk := &w.disks[p]
 	if s, ok := disk.Durable.Snapshot.(Snapshot); ok && w.random.IntN(4) == 0 {
-		if !disk.Durable.SnapshotDamaged && w.elsewhere(p, s.Slot, math48) && disk.CorruptSnapshot() {
-			if disk.Durable.SnapshotDamaged = w.sound(-1); disk.Durable.SnapshotDamaged {
+		if !disk.Durable.SnapshotDamaged && w.hasCopyElsewhere(p, s.Slot, maxBallot) && disk.CorruptSnapshot() {
+			if disk.Durable.SnapshotDamaged = w.hasUsableQuorum(-1); disk.Durable.SnapshotDamaged {
 				w.snapshots++
 			}
 		}
@@ -176,10 +176,10 @@ func (w *ward) rot(p int) {
 	position := uint64(len(disk.Durable.Log) - 1 - w.random.IntN(min(len(disk.Durable.Log), 1+w.random.IntN(20))))
 	vote := disk.Durable.Log[position].(Vote)
 	before := slices.Clone(disk.Durable.Damaged)
-	if !w.elsewhere(p, vote.Slot, vote.Ballot) || disk.CorruptRecord(position) == 0 {
+	if !w.hasCopyElsewhere(p, vote.Slot, vote.Ballot) || disk.CorruptRecord(position) == 0 {
 		return
 	}
-	if !w.sound(-1) {
+	if !w.hasUsableQuorum(-1) {
 		disk.Durable.Damaged = before
 		return
 	}
@@ -193,10 +193,10 @@ func (w *ward) rot(p int) {
 	}
 }
 
-// sound tells whether, if all nodes but one started now, most would have the disks with which
+// hasUsableQuorum tells whether, if all nodes but one started now, most would have the disks with which
 // they vote, and could do without what they do not know of their votes: all of that is for slots
 // that some node knows to be chosen, or for which some has a vote in a ballot as high.
-func (w *ward) sound(without int) bool {
+func (w *damagedCluster) hasUsableQuorum(without int) bool {
 	if w.careless {
 		return true
 	}
@@ -217,15 +217,15 @@ func (w *ward) sound(without int) bool {
 	for p, n := range restarted {
 		known := restarted[best].Chosen
 		for q := 0; q < len(restarted); q++ {
-			if e := restarted[q].Log.at(known + 1); q != without && e != nil && e.Ballot >= n.Unsure.Ballot {
+			if e := restarted[q].Log.entryAt(known + 1); q != without && e != nil && e.Ballot >= n.LostVotes.Ballot {
 				known, q = known+1, -1
 			}
 		}
-		if b := restarted[best]; p != without && n.Unsure.Slot <= known {
-			if b.at(b.Chosen+1).has(n.Self, n.Life.Disk) {
+		if b := restarted[best]; p != without && n.LostVotes.Slot <= known {
+			if b.configurationAt(b.Chosen+1).hasAcceptor(n.Self, n.Incarnation.Disk) {
 				now++
 			}
-			if b.latest().has(n.Self, n.Life.Disk) {
+			if b.latestConfiguration().hasAcceptor(n.Self, n.Incarnation.Disk) {
 				later++
 			}
 		}
@@ -233,12 +233,12 @@ func (w *ward) sound(without int) bool {
 	return min(now, later) > len(restarted)/2
 }
 
-// math48 is more than any ballot.
-const math48 = Ballot(1<<64 - 1)
+// maxBallot is more than any ballot.
+const maxBallot = Ballot(1<<64 - 1)
 
-// elsewhere tells whether the disk of another node has a vote for a slot, in a ballot at least
+// hasCopyElsewhere tells whether the disk of another node has a vote for a slot, in a ballot at least
 // as high, or a snapshot of the state after it.
-func (w *ward) elsewhere(p int, slot uint64, ballot Ballot) bool {
+func (w *damagedCluster) hasCopyElsewhere(p int, slot uint64, ballot Ballot) bool {
 	if w.careless {
 		return true
 	}
@@ -260,8 +260,8 @@ func (w *ward) elsewhere(p int, slot uint64, ballot Ballot) bool {
 	return false
 }
 
-// lose takes a disk, if the others are whole, and agreed to all that are there.
-func (w *ward) lose(p int) {
+// loseDisk takes a disk, if the others are whole, and agreed to all that are there.
+func (w *damagedCluster) loseDisk(p int) {
 	var latest *Node
 	for q, n := range w.nodes {
 		if q == p {
@@ -274,15 +274,15 @@ func (w *ward) lose(p int) {
 			latest = n
 		}
 	}
-	if len(latest.Configurations) > 1 && latest.latest().From > latest.Chosen {
+	if len(latest.Configurations) > 1 && latest.latestConfiguration().From > latest.Chosen {
 		return
 	}
 	for q, id := range w.config.Nodes {
-		if !latest.latest().has(id, w.disks[q].Durable.Serial) {
+		if !latest.latestConfiguration().hasAcceptor(id, w.disks[q].Durable.Serial) {
 			return
 		}
 	}
-	if !w.sound(p) {
+	if !w.hasUsableQuorum(p) {
 		return // others are sure of their votes, but their disks do not say so yet
 	}
 	w.crash(p)
@@ -290,20 +290,20 @@ func (w *ward) lose(p int) {
 	w.losses++
 }
 
-func (w *ward) sync(p int) {
+func (w *damagedCluster) sync(p int) {
 	if w.nodes[p] != nil && w.disks[p].StartSync() {
 		w.step(p, protocols.Persisted{Mark: w.disks[p].CompleteSync()})
 	}
 }
 
-func (w *ward) tick(p int) {
+func (w *damagedCluster) tick(p int) {
 	w.step(p, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
-	if n := w.nodes[p]; n != nil && n.Armed && w.random.IntN(3) == 0 {
+	if n := w.nodes[p]; n != nil && n.ElectionTimerSet && w.random.IntN(3) == 0 {
 		w.step(p, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
 	}
 }
 
-func (w *ward) deliver(arrives, again bool) {
+func (w *damagedCluster) deliver(arrives, again bool) {
 	if len(w.flying) == 0 {
 		return
 	}
@@ -317,9 +317,9 @@ func (w *ward) deliver(arrives, again bool) {
 	}
 }
 
-// recover has all nodes up and connected, until they have executed all that any did, and
+// healAndCheck has all nodes up and connected, until they have executed all that any did, and
 // something new.
-func (w *ward) recover() {
+func (w *damagedCluster) healAndCheck() {
 	for p := range w.nodes {
 		if w.nodes[p] == nil {
 			w.boot(p)
@@ -339,7 +339,7 @@ func (w *ward) recover() {
 			w.tick(p)
 		}
 		if behind == 0 {
-			w.whole()
+			w.checkRepaired()
 			return
 		}
 		if w.careless && round == 300 {
@@ -347,13 +347,13 @@ func (w *ward) recover() {
 		}
 		if round == 3000 {
 			for _, n := range w.nodes {
-				w.t.Logf("node %d: chosen %d, unsure %d, settled %d, doubt %d, log from %d to %d, %v %v, life %v, disks %v", n.Self, n.Chosen, n.Unsure, n.Settled, n.Doubt,
-					n.Log.First, n.Log.next(), n.Leading.Stage, n.Leading.Ballot, n.Life, n.Disks)
+				w.t.Logf("node %d: chosen %d, unsure %d, settled %d, doubt %d, log from %d to %d, %v %v, life %v, disks %v", n.Self, n.Chosen, n.LostVotes, n.DurableChosen, n.LastDamagedSlot,
+					n.Log.First, n.Log.nextSlot(), n.Proposer.Stage, n.Proposer.Ballot, n.Incarnation, n.Disks)
 			}
 			w.t.Fatalf("seed %d: %d nodes do not get beyond slot %d", w.seed, behind, last)
 		}
 		if round%20 == 0 {
-			w.ask(w.random.IntN(len(w.nodes)))
+			w.sendRequest(w.random.IntN(len(w.nodes)))
 		}
 		for range len(w.flying) {
 			w.deliver(true, false)
@@ -361,14 +361,14 @@ func (w *ward) recover() {
 	}
 }
 
-// whole checks that the disks have back what they lacked, unless it may matter still: at the next start
+// checkRepaired checks that the disks have back what they lacked, unless it may matter still: at the next start
 // nobody may miss it again.
-func (w *ward) whole() {
+func (w *damagedCluster) checkRepaired() {
 	for p, n := range w.nodes {
 		for range 3 { // a write that waits goes with the next
 			w.sync(p)
 		}
-		if damage := w.disks[p].Image().DescribeDamage(); damage != "" && n.unsure() == (VoteBound{}) {
+		if damage := w.disks[p].Image().DescribeDamage(); damage != "" && n.openLostVotes() == (VoteBound{}) {
 			w.t.Errorf("seed %d: node %d goes on, and on its disk %s", w.seed, n.Self, damage)
 		}
 	}

@@ -14,38 +14,37 @@
 //     (pre-vote), and then tries to lead. This only selects a candidate: safety rests on
 //     ballots. After several failed attempts the next ones last longer, too, so that
 //     timeouts shorter than a round trip delay an election but do not prevent it.
-//   - Phase 1 (prepare.go): PREPARE → PROMISE, once for all open slots. A promise says up
-//     to where the acceptor knows the log to be chosen, and lists its votes after that.
-//     The candidate learns what is chosen; it proposes again what was accepted, in each
-//     slot the vote of the highest ballot; and it fills holes with no-ops. When all that
-//     is applied, it is established as leader. Votes that do not fit into one message are
-//     sent in parts.
-//   - Phase 2 (accept.go): ACCEPT → ACCEPTED. In steady state that is all: two message
-//     delays, and one forced write per acceptor, for a batch of commands.
+//   - Phase 1 (prepare.go): Prepare → Promise, once for all open slots. A promise says up
+//     to which slot the acceptor knows the log to be chosen, and lists its later votes.
+//     The candidate learns the chosen values, proposes again the vote of the highest ballot
+//     in each open slot, and fills holes with no-ops. When it has applied all those slots, it
+//     is established as leader. Votes that do not fit into one message are sent in parts.
+//   - Phase 2 (accept.go): Accept → Accepted. In steady state a batch of commands costs only
+//     these two message delays and one fsync per acceptor.
 //   - Learning (learn.go): the leader announces how far the log is chosen. A node that
-//     voted in its ballot knows the values; others ask for them, and those far behind
-//     fetch a snapshot in parts (storage.go).
-//   - Clients (client.go): every node forwards commands to the leader, and answers when
-//     they have come back through the log. Sessions make sure that each is executed once.
+//     voted in the leader's ballot knows the values. Other nodes request them, and nodes that
+//     are far behind fetch a snapshot in parts (storage.go).
+//   - Clients (client.go): every node forwards commands to the leader, and replies when it
+//     has applied them. Sessions make sure that each command is executed once.
 //   - Reads (read.go): by a round of heartbeats (read index), by the
 //     leader's lease, as a command in the log, or locally.
-//   - Members (configuration.go): a command in slot i that changes the members takes
+//   - Members (membership.go): a command in slot i that changes the members takes
 //     effect from slot i+alpha on. Other nodes follow as learners.
-//   - Gray failures (gray.go): a node whose disk has stalled is silent, and a leader that is
-//     heard but gets nothing chosen gives way.
-//   - Recovery (recovery.go): a node continues with what its disk kept. With another
+//   - Gray failures (gray_failure.go): a node whose disk has stalled is silent, and a leader
+//     that is heard but gets no value chosen steps down.
+//   - Recovery (recovery.go): a node continues with the contents of its disk. With another
 //     disk, even an older copy of its own, it comes back as a new acceptor, without a
 //     vote until a readmission has gone through the log. If its votes are damaged, it
 //     reports within which slots and ballots they were; it counts again once others have
-//     votes there that are at least as late. If most disks have damaged votes that nobody
-//     else has, the nodes wait for them, even if all are up.
+//     votes there in ballots at least as high. If most disks have damaged votes that no other
+//     disk has, the nodes wait for those disks, even if all nodes are up.
 //
 // # Lost disks
 //
 // No acknowledged write is lost as long as the disks that are left form both quorums: with
 // majorities, any minority of the disks may be lost or replaced by older copies, and the next
 // one once these have been readmitted ("Paxos made live", section 5.1; "Reconfiguring a state
-// machine"). An older copy is noticed only when a peer that knows better is up; diverged.go
+// machine"). An older copy is noticed only when a peer that saw the newer disk is up; divergence.go
 // says what happens if that is too late.
 //
 // If a majority of the disks is lost, that promise ends, and the nodes wait for the disks or for an
@@ -59,10 +58,10 @@
 //
 // # Durable order
 //
-// promise → PROMISE; own promise of a ballot → PREPARE in it; vote → ACCEPTED; snapshot →
-// cut of the log. Each arrow is a wait for [protocols.Persisted]; the messages are
-// [protocols.DurableClaim]s. Only one write is in progress at a time, and whatever accumulates
-// meanwhile shares the next.
+// A promise is on disk before its Promise is sent, a candidate's own promise before its Prepare, a
+// vote before its Accepted, and a snapshot before the log is truncated. In each case the node waits
+// for [protocols.Persisted]; the messages are [protocols.DurableClaim]s. Only one write is in
+// flight at a time, and the changes made meanwhile share the next write.
 //
 // # What it assumes
 //
@@ -77,12 +76,12 @@
 // # Invariants
 //
 //   - agreement, validity: one value per slot is chosen, and it was proposed.
-//   - one-value-a-ballot, p2c, promise: what the proof of agreement rests on.
+//   - one-value-a-ballot, p2c, promise: the lemmas of the proof of agreement.
 //   - configuration: slot i is chosen by the members decided at or below i-alpha.
 //   - lease: no two nodes hold a lease at the same time.
 //   - prefix: of any two applied logs, one is a prefix of the other.
 //   - durability: every later leader has applied every acknowledged write.
-//   - force-order: no vow leaves a node before its content is on disk.
+//   - force-order: no promise or vote is sent before it is on disk.
 //   - one-leader-an-epoch, epoch-established-once: ballots are unique.
 //
 // # Sources

@@ -15,66 +15,69 @@ import (
 // with each failed attempt: otherwise two nodes that keep deposing each other would never
 // finish (the duel of Lamport's "Paxos Made Simple", section 2.4).
 
-// backoffMost bounds how often the range is doubled.
-const backoffMost = 6
+// maxBackoffDoublings bounds how often the range of the election timer is doubled after rejected
+// attempts.
+const maxBackoffDoublings = 6
 
-// endurance returns how many half ticks the next attempt may wait for a quorum. After
-// several failures, a round trip may be longer than the timeout: a node that always gives
-// up equally early would never hear a quorum (Dwork, Lynch and Stockmeyer, "Consensus in
-// the presence of partial synchrony", JACM 1988).
-func (n *Node) endurance() uint64 {
+// attemptTimeout returns the number of half ticks that the next attempt to lead may wait for a
+// quorum. It doubles after several failures, because a round trip may be longer than the election
+// timeout (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial synchrony", JACM
+// 1988).
+func (n *Node) attemptTimeout() uint64 {
 	const enough = 3
-	return n.Options.Election << (max(min(n.Failures, backoffMost), enough) - enough)
+	return n.Options.ElectionTimeout << (max(min(n.FailedAttempts, maxBackoffDoublings), enough) - enough)
 }
 
-// follow accepts as leader the sender of a message whose ballot is not below the promise.
+// follow makes the node at position from the leader. The caller has checked that its ballot is not
+// lower than the promised ballot.
 func (n *Node) follow(from int, ballot Ballot, out *protocols.Effects) {
-	if n.Leading.Stage == Canvassing || n.Leading.Stage != 0 && n.Leading.Ballot < ballot {
-		n.depose("heard another leader", out)
+	if n.Proposer.Stage == PreVoting || n.Proposer.Stage != 0 && n.Proposer.Ballot < ballot {
+		n.stepDown("heard another leader", out)
 	}
 	n.Leader = n.Nodes[from]
-	n.Failures, n.Bereft, n.Unhelpful = 0, false, 0
+	n.FailedAttempts, n.QuorumLossReported, n.IgnoredPromisers = 0, false, 0
 	n.Candidacy.OnLeaderWorks()
-	n.disarm(out)
+	n.resetElectionTimer(out)
 }
 
-// disarm gives the node just heard from more time.
-func (n *Node) disarm(out *protocols.Effects) {
+// resetElectionTimer restarts the election timeout, because a leader or candidate was heard.
+func (n *Node) resetElectionTimer(out *protocols.Effects) {
 	n.Silence = 0
-	if n.Armed {
-		n.Armed = false
+	if n.ElectionTimerSet {
+		n.ElectionTimerSet = false
 		out.CancelTimer(protocols.Timer{Name: timerElection})
 	}
 }
 
-// depose ends the node's attempt to lead, or its reign. What it handed on may
-// still be chosen, so its clients hear nothing.
-func (n *Node) depose(why string, out *protocols.Effects) {
-	g := &n.Leading
-	if g.Stage == 0 {
+// stepDown ends the node's attempt to lead, or its leadership, for the given reason. Its pending
+// commands may still be chosen, so their clients get no refusal.
+func (n *Node) stepDown(reason string, out *protocols.Effects) {
+	proposer := &n.Proposer
+	if proposer.Stage == 0 {
 		return
 	}
-	if g.Stage > Canvassing {
-		out.Note(protocols.Note{Kind: Deposed, Term: uint64(g.Ballot), Text: why})
+	if proposer.Stage > PreVoting {
+		out.Note(protocols.Note{Kind: Deposed, Term: uint64(proposer.Ballot), Text: reason})
 	}
-	if g.Stage >= Recovering {
+	if proposer.Stage >= Recovering {
 		out.Note(protocols.Note{Kind: protocols.Role, Text: "following"})
-		if g.Leased != 0 { // it is given up before its time
-			out.Note(protocols.Note{Kind: notes.LeaseExpired, Term: uint64(g.Ballot)})
+		if proposer.LeaseExpiry != 0 { // The lease is given up before it expires.
+			out.Note(protocols.Note{Kind: notes.LeaseExpired, Term: uint64(proposer.Ballot)})
 		}
 	}
 	if n.Leader == n.Self {
 		n.Leader = 0
 	}
-	n.askAnew()
+	n.resetCatchUp()
 	n.Silence = 0
-	n.Leading = Leading{}
+	n.Proposer = Proposer{}
 }
 
-// transfer hands over to the member that an operator names, or to any other.
-func (n *Node) transfer(e protocols.Requested, to protocols.NodeID, out *protocols.Effects) {
+// transferLeadership handles an operator's request to hand over to the member to, or to any member
+// if to is 0.
+func (n *Node) transferLeadership(e protocols.Requested, to protocols.NodeID, out *protocols.Effects) {
 	switch {
-	case !n.leads():
+	case !n.isLeader():
 		out.Refuse(e.Client, e.Request, protocols.NotLeader)
 	case to == n.Self:
 		out.Reply(e.Client, e.Request, nil)
@@ -82,176 +85,186 @@ func (n *Node) transfer(e protocols.Requested, to protocols.NodeID, out *protoco
 		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
 	default:
 		out.Reply(e.Client, e.Request, nil)
-		n.depose("handed over to a successor", out)
+		n.stepDown("handed over to a successor", out)
 	}
 }
 
-// handOver makes a member the next leader: if to is 0, the one heard from last. It returns
-// false if there is none. That member prepares a ballot at once and, like any candidate,
-// finds what this leader left open. If the message is lost, the others hold an election.
+// handOver sends Handover to the member to or, if to is 0, to the member heard most recently. It
+// returns false if no such member is responsive. The successor runs phase 1 like any candidate. If
+// the message is lost, the others hold an election.
 func (n *Node) handOver(to protocols.NodeID, out *protocols.Effects) bool {
-	g, best := &n.Leading, -1
+	proposer, best := &n.Proposer, -1
 	for p, id := range n.Nodes {
-		if p != n.Position && g.Acked[p] > 0 && g.Heard[p] <= n.Options.Election && n.at(n.Chosen+1).has(id, g.AckedAs[p]) &&
-			(to == 0 || to == id) && (best < 0 || g.Heard[p] < g.Heard[best]) {
+		if p != n.Position && proposer.AckedRound[p] > 0 && proposer.Silence[p] <= n.Options.ElectionTimeout && n.configurationAt(n.Chosen+1).hasAcceptor(id, proposer.AckedDisk[p]) &&
+			(to == 0 || to == id) && (best < 0 || proposer.Silence[p] < proposer.Silence[best]) {
 			best = p
 		}
 	}
 	if best < 0 {
 		return false
 	}
-	out.Send(n.Nodes[best], Handover{Ballot: g.Ballot})
+	out.Send(n.Nodes[best], Handover{Ballot: proposer.Ballot})
 	return true
 }
 
-func (m Handover) arrive(n *Node, now time.Duration, _ int, out *protocols.Effects) {
-	if m.Ballot >= n.Promised && n.Leading.Stage < Preparing && n.votes(n.Chosen+1) {
-		n.disarm(out)
+// handle starts phase 1 at once, without a pre-vote, if the receiver is an acceptor and has
+// promised no higher ballot.
+func (m Handover) handle(n *Node, now time.Duration, _ int, out *protocols.Effects) {
+	if m.Ballot >= n.Promised && n.Proposer.Stage < Preparing && n.isAcceptor(n.Chosen+1) {
+		n.resetElectionTimer(out)
 		n.prepare(now, out)
 	}
 }
 
-// arrive: the ballot is too low for somebody.
-func (m Reject) arrive(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
-	n.see(m.Promised)
-	if n.Leading.Stage < Preparing || m.Ballot != n.Leading.Ballot || m.Promised <= m.Ballot {
+// handle ends the attempt to lead whose ballot was rejected, and schedules another.
+func (m Reject) handle(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
+	n.observeBallot(m.Promised)
+	if n.Proposer.Stage < Preparing || m.Ballot != n.Proposer.Ballot || m.Promised <= m.Ballot {
 		return
 	}
-	n.depose("was rejected", out)
-	n.again(out)
+	n.stepDown("was rejected", out)
+	n.retryElection(out)
 }
 
-// again makes the node retry soon after a failed attempt.
-func (n *Node) again(out *protocols.Effects) {
-	n.Failures++
-	n.Armed = true
+// retryElection counts a failed attempt to lead, and sets the election timer with exponential
+// backoff.
+func (n *Node) retryElection(out *protocols.Effects) {
+	n.FailedAttempts++
+	n.ElectionTimerSet = true
 	var longest time.Duration
 	if n.Options.Backoff {
-		longest = n.Options.Tick << min(n.Failures, backoffMost)
+		longest = n.Options.Tick << min(n.FailedAttempts, maxBackoffDoublings)
 	}
 	n.setElectionTimer(longest, out)
 }
 
-// electionOnTick counts the silence, and the time that an attempt takes.
+// electionOnTick repeats or times out the current attempt to lead. If there is no attempt and the
+// leader has been silent for the election timeout, it sets the election timer.
 func (n *Node) electionOnTick(out *protocols.Effects) {
-	g := &n.Leading
-	if g.Stage != 0 && g.Stage != Established {
-		if g.Age++; g.Age > n.attempt() {
-			n.tellLost(out)
-			n.loseQuorum("no quorum answered in time", out)
-			n.Silence = n.Options.Election
-			n.Failures++
+	proposer := &n.Proposer
+	if proposer.Stage != 0 && proposer.Stage != Established {
+		if proposer.Age++; proposer.Age > n.stageTimeout() {
+			n.reportQuorumLoss(out)
+			n.stepDownWithoutQuorum("no quorum answered in time", out)
+			n.Silence = n.Options.ElectionTimeout
+			n.FailedAttempts++
 		} else {
 			n.repeatAttempt(out)
 		}
 	}
-	if g.Stage != 0 {
+	if proposer.Stage != 0 {
 		return
 	}
-	if n.Silence = min(n.Silence+1, n.Options.Election); n.Silence < n.Options.Election {
+	if n.Silence = min(n.Silence+1, n.Options.ElectionTimeout); n.Silence < n.Options.ElectionTimeout {
 		return
 	}
 	n.Leader = 0
-	n.askAround(out)
-	if !n.Armed && n.member(n.Position, n.Chosen+1) {
-		n.arm(out)
+	n.requestChosenFromAll(out)
+	if !n.ElectionTimerSet && n.isMember(n.Position, n.Chosen+1) {
+		n.scheduleElection(out)
 	}
 }
 
-// askAround asks all nodes what was chosen. Without a leader to tell them, the nodes that
-// could elect one may not know that they are members: that was decided in slots that only
-// other nodes know to be chosen.
-func (n *Node) askAround(out *protocols.Effects) {
+// requestChosenFromAll asks all other nodes for chosen slots. Without a leader, the nodes that
+// could elect one may not know that they are members, because only other nodes have learned the
+// membership change.
+func (n *Node) requestChosenFromAll(out *protocols.Effects) {
 	for p := range n.Nodes {
 		if p != n.Position {
-			n.askAnew()
-			n.ask(p, out)
+			n.resetCatchUp()
+			n.requestChosen(p, out)
 		}
 	}
 }
 
-// silentMost bounds how often a node that hears no leader doubles its election timer's
-// range. Attempts fail as long as there is no quorum, and once it is back nobody should
-// have to wait half a minute.
-const silentMost = 3
+// maxLeaderlessDoublings bounds how often a node that hears no leader doubles the range of its
+// election timer. The bound is low so that a leader is elected soon after a long outage ends.
+const maxLeaderlessDoublings = 3
 
-// arm sets the timer at which the node tries to lead.
-func (n *Node) arm(out *protocols.Effects) {
-	n.Armed = true
-	longest := n.Options.Tick / 2 * time.Duration(n.Options.Election)
+// scheduleElection sets the election timer to a random delay, after which the node tries to lead.
+func (n *Node) scheduleElection(out *protocols.Effects) {
+	n.ElectionTimerSet = true
+	longest := n.Options.Tick / 2 * time.Duration(n.Options.ElectionTimeout)
 	if n.Options.Backoff {
-		longest <<= min(n.Failures, silentMost)
+		longest <<= min(n.FailedAttempts, maxLeaderlessDoublings)
 	}
 	n.setElectionTimer(longest, out)
 }
 
-// repeatAttempt asks the nodes that have not answered again, and re-requests the chosen
-// slots that the candidate still lacks.
+// repeatAttempt sends PreVote or Prepare again to the nodes that have not replied, and requests
+// again the chosen slots that the candidate still lacks.
 func (n *Node) repeatAttempt(out *protocols.Effects) {
-	g := &n.Leading
-	if n.Chosen < g.Known && n.Catching.From == 0 {
-		n.askAround(out)
+	proposer := &n.Proposer
+	if n.Chosen < proposer.MaxPromiseChosen && n.CatchUp.From == 0 {
+		n.requestChosenFromAll(out)
 	}
 	switch {
-	case g.Stage == Canvassing:
-		n.sendCanvass(out)
-	case g.Ballot <= n.Promised && g.Answered&bit(n.Position) != 0: // the ballot is on disk, no Prepare is held
-		n.invite(out)
+	case proposer.Stage == PreVoting:
+		n.sendPreVotes(out)
+	case proposer.Ballot <= n.Promised && proposer.Responders&bit(n.Position) != 0: // The ballot is on disk.
+		n.requestPromises(out)
 	}
 }
 
-func (n *Node) onElection(now time.Duration, out *protocols.Effects) {
-	n.Armed = false
-	votes := n.votes(n.Chosen + 1)
-	wanted := votes && n.Options.AllPropose && len(n.Waits) > 0
-	if n.Leading.Stage != 0 || n.Leader != 0 && !wanted || !n.member(n.Position, n.Chosen+1) || n.DiskHealth.Stalled {
+// onElectionTimer starts an attempt to lead, with a pre-vote if one is required, unless the node
+// has found a leader meanwhile or cannot lead.
+func (n *Node) onElectionTimer(now time.Duration, out *protocols.Effects) {
+	n.ElectionTimerSet = false
+	votes := n.isAcceptor(n.Chosen + 1)
+	wanted := votes && n.Options.AllPropose && len(n.Writes) > 0
+	if n.Proposer.Stage != 0 || n.Leader != 0 && !wanted || !n.isMember(n.Position, n.Chosen+1) || n.DiskHealth.Stalled {
 		return
 	}
-	if votes && !n.Bereft && (!n.Options.Canvass || n.Options.AllPropose) {
+	if votes && !n.QuorumLossReported && (!n.Options.PreVote || n.Options.AllPropose) {
 		n.prepare(now, out)
 		return
 	}
-	n.Leading = Leading{
-		Stage: Canvassing, Ballot: max(n.Seen, n.Promised).After(n.Self),
-		Answered: bit(n.Position), Disks: make([]uint64, len(n.Nodes)), Unsure: make([]VoteBound, len(n.Nodes)),
-		Patience: n.endurance(),
+	n.Proposer = Proposer{
+		Stage: PreVoting, Ballot: max(n.HighestSeen, n.Promised).After(n.Self),
+		Responders: bit(n.Position), Disks: make([]uint64, len(n.Nodes)), LostVotes: make([]VoteBound, len(n.Nodes)),
+		Timeout: n.attemptTimeout(),
 	}
-	n.Leading.Disks[n.Position] = n.Life.Disk
-	n.sendCanvass(out)
-	n.canvassed(now, out)
+	n.Proposer.Disks[n.Position] = n.Incarnation.Disk
+	n.sendPreVotes(out)
+	n.prepareIfPreVoteWon(now, out)
 }
 
-func (n *Node) sendCanvass(out *protocols.Effects) {
-	n.tell(everybody&^n.Leading.Answered, PreVote{Ballot: n.Leading.Ballot}, out)
+// sendPreVotes sends PreVote to all nodes that have not granted it yet.
+func (n *Node) sendPreVotes(out *protocols.Effects) {
+	n.broadcast(allNodes&^n.Proposer.Responders, PreVote{Ballot: n.Proposer.Ballot}, out)
 }
 
-// canvassed begins an attempt if a quorum would welcome it. A member whose disk has no vote
-// does not begin one: it may have used the ballot with its lost disk. It asks only to learn
-// whether a quorum is possible.
-func (n *Node) canvassed(now time.Duration, out *protocols.Effects) {
-	if n.votes(n.Chosen+1) && n.promised(n.at(n.Chosen+1)) {
+// prepareIfPreVoteWon starts phase 1 if a quorum has granted the pre-vote. A member whose disk has
+// no vote never starts phase 1, because it may have used the ballot with its lost disk. It runs the
+// pre-vote only to learn whether a quorum is possible.
+func (n *Node) prepareIfPreVoteWon(now time.Duration, out *protocols.Effects) {
+	if n.isAcceptor(n.Chosen+1) && n.hasPhase1Quorum(n.configurationAt(n.Chosen+1)) {
 		n.prepare(now, out)
 	}
 }
 
-func (m PreVote) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects) {
-	n.see(m.Ballot)
+// handle replies to a PreVote. The receiver grants it if it has not heard a leader for an election
+// timeout and could promise the ballot.
+func (m PreVote) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {
+	n.observeBallot(m.Ballot)
 	out.Send(n.Nodes[from], PreVoteReply{
-		Ballot: m.Ballot, Disk: n.Life.Disk, Promised: n.Promised, Chosen: n.Chosen,
-		Granted: m.Ballot > n.Promised && n.Leading.Stage < Preparing && n.Silence >= n.Options.Election,
+		Ballot: m.Ballot, Disk: n.Incarnation.Disk, Promised: n.Promised, Chosen: n.Chosen,
+		Granted: m.Ballot > n.Promised && n.Proposer.Stage < Preparing && n.Silence >= n.Options.ElectionTimeout,
 	})
 }
 
-func (m PreVoteReply) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	n.see(m.Promised)
+// handle counts a granted pre-vote, and requests any chosen slots that the sender has and the
+// receiver lacks.
+func (m PreVoteReply) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	n.observeBallot(m.Promised)
 	if m.Chosen > n.Chosen {
-		n.ask(from, out)
+		n.requestChosen(from, out)
 	}
-	g := &n.Leading
-	if g.Stage != Canvassing || m.Ballot != g.Ballot || !m.Granted {
+	proposer := &n.Proposer
+	if proposer.Stage != PreVoting || m.Ballot != proposer.Ballot || !m.Granted {
 		return
 	}
-	g.Answered |= bit(from)
-	g.Disks[from] = m.Disk
-	n.canvassed(now, out)
+	proposer.Responders |= bit(from)
+	proposer.Disks[from] = m.Disk
+	n.prepareIfPreVoteWon(now, out)
 }

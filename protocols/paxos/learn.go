@@ -12,86 +12,94 @@ import (
 // the leader reports as chosen: a leader proposes one value per slot. For every other slot
 // it asks what was chosen. All nodes are learners, members or not.
 
-// Catching is a node's request for the slots it lacks.
-type Catching struct {
-	// From is the first slot asked for, 0 if nothing is; Age counts half ticks.
+// CatchUp is a node's outstanding LearnRequest.
+type CatchUp struct {
+	// From is the first requested slot, or 0 if no request is outstanding.
 	From uint64
-	Age  uint64
+	// Age counts the half ticks since the request was sent.
+	Age uint64
 }
 
-func (m Commit) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects) {
-	if !n.refuses(from, m.Ballot, out) {
+// handle applies the slots that the leader reports as chosen, unless the leader's ballot is stale.
+func (m Commit) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {
+	if !n.rejectIfStale(from, m.Ballot, out) {
 		n.follow(from, m.Ballot, out)
-		n.hear(from, m, out)
+		n.learnCommit(from, m, out)
 	}
 }
 
-// hear learns from the leader how far the log is chosen, and applies the part that it has.
-func (n *Node) hear(from int, m Commit, out *protocols.Effects) {
-	if n.Leading.Stage >= Recovering || n.diverges(from, m.Chosen, m.Lineage, out) || n.Chosen >= m.Chosen {
+// learnCommit applies the slots that the leader reports as chosen, as far as this node voted for
+// them in the leader's ballot. It requests the remaining slots from the leader.
+func (n *Node) learnCommit(from int, m Commit, out *protocols.Effects) {
+	if n.Proposer.Stage >= Recovering || n.detectDivergence(from, m.Chosen, m.Lineage, out) || n.Chosen >= m.Chosen {
 		return
 	}
 	for n.Chosen < m.Chosen {
-		if e := n.Log.at(n.Chosen + 1); e == nil || e.Ballot != m.Ballot {
+		if e := n.Log.entryAt(n.Chosen + 1); e == nil || e.Ballot != m.Ballot {
 			break
 		}
-		n.apply(out)
+		n.applyNext(out)
 	}
-	if n.diverges(from, m.Chosen, m.Lineage, out) {
+	if n.detectDivergence(from, m.Chosen, m.Lineage, out) {
 		return
 	}
 	n.afterApply(out)
 	if n.Chosen < m.Chosen {
-		n.ask(from, out)
+		n.requestChosen(from, out)
 	}
 }
 
-// ask asks a node for the chosen slots beyond this node's, unless it has just done so.
-func (n *Node) ask(from int, out *protocols.Effects) {
-	if c := &n.Catching; c.From != n.Chosen+1 && !n.receiving() {
-		*c = Catching{From: n.Chosen + 1}
+// requestChosen asks the node at position from for the chosen slots that this node lacks, unless
+// such a request or a snapshot transfer is in progress.
+func (n *Node) requestChosen(from int, out *protocols.Effects) {
+	if c := &n.CatchUp; c.From != n.Chosen+1 && !n.isFetchingSnapshot() {
+		*c = CatchUp{From: n.Chosen + 1}
 		out.Send(n.Nodes[from], LearnRequest{From: c.From})
 	}
 }
 
-// askAnew makes the node ask again at the next chance: the answer may be lost.
-func (n *Node) askAnew() { n.Catching = Catching{} }
+// resetCatchUp forgets the outstanding LearnRequest, so that requestChosen sends a new one.
+func (n *Node) resetCatchUp() { n.CatchUp = CatchUp{} }
 
+// learnerOnTick times out requests for chosen slots and for snapshot parts. It runs every half
+// tick.
 func (n *Node) learnerOnTick(out *protocols.Effects) {
-	if c := &n.Catching; c.From != 0 {
+	if c := &n.CatchUp; c.From != 0 {
 		if c.Age++; c.Age > 1 {
-			n.askAnew()
+			n.resetCatchUp()
 		}
 	}
-	n.receivingOnTick(out)
+	n.snapshotsOnTick(out)
 }
 
-func (m LearnRequest) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects) {
+// handle replies with the requested chosen values, or with the first part of a snapshot if they
+// have been compacted.
+func (m LearnRequest) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {
 	switch {
 	case m.From == 0:
 		if n.Snapshot == nil {
-			n.save(n.snapshot(), n.retained(), !n.Torn)
+			n.saveSnapshot(n.takeSnapshot(), n.firstRetainedSlot(), !n.DiskDamaged)
 		}
-		n.serve(from, 0, out)
+		n.offerSnapshot(from, 0, out)
 	case m.From > n.Chosen:
 	case m.From >= n.Log.First:
-		out.Send(n.Nodes[from], n.learn(m.From))
+		out.Send(n.Nodes[from], n.newLearn(m.From))
 	default:
-		n.serve(from, m.From, out)
+		n.offerSnapshot(from, m.From, out)
 	}
 }
 
-// learnLeast is how many slots a lagging node gets at once, whatever the batch size: one
-// batch per round trip may be no more than is chosen meanwhile, and if a quorum needs new
-// members, they block everything until they have caught up.
-const learnLeast = 64
+// minLearnBatch is the number of slots that a Learn may carry even if the batch size is smaller. A
+// lagging node must receive slots faster than new ones are chosen, or it never catches up.
+const minLearnBatch = 64
 
-// learn reports the chosen values, starting at a slot that is in the log.
-func (n *Node) learn(first uint64) Learn {
-	m := Learn{First: first, Chosen: n.Chosen, Lineage: n.lineage(first - 1)}
-	most := max(n.Options.Batch, learnLeast)
-	for slot, bytes := first, 0; slot <= n.Chosen && len(m.Values) < most && bytes < batchBytes; slot++ {
-		e := n.Log.at(slot)
+// newLearn returns a Learn message with the chosen values from the slot first on, which must be in
+// the log.
+func (n *Node) newLearn(first uint64) Learn {
+	m := Learn{First: first, Chosen: n.Chosen, Lineage: n.lineageAt(first - 1)}
+	maxValues := max(n.Options.MaxBatchSize, minLearnBatch)
+	for slot, bytes := first, 0; slot <= n.Chosen && len(m.Values) < maxValues && bytes < maxBatchBytes; slot++ {
+		e := n.Log.entryAt(slot)
 		m.Ballots = append(m.Ballots, e.Ballot)
 		m.Values = append(m.Values, e.Value)
 		bytes += sizeOf(e.Value)
@@ -99,46 +107,48 @@ func (n *Node) learn(first uint64) Learn {
 	return m
 }
 
-func (m Learn) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
+// handle writes the chosen values to the log and applies them, and requests more if the sender has
+// more.
+func (m Learn) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	last := m.First + uint64(len(m.Values)) - 1
 	if m.First > n.Chosen+1 {
-		n.ask(from, out)
+		n.requestChosen(from, out)
 		return
 	}
-	if len(m.Values) == 0 || last <= n.Chosen || n.diverges(from, m.First-1, m.Lineage, out) {
+	if len(m.Values) == 0 || last <= n.Chosen || n.detectDivergence(from, m.First-1, m.Lineage, out) {
 		return
 	}
-	if g := &n.Leading; g.Stage >= Recovering {
+	if proposer := &n.Proposer; proposer.Stage >= Recovering {
 		// An established leader has everything chosen below its ballot: a node with a
 		// higher ballot has chosen more.
-		if slices.Max(m.Ballots) <= g.Ballot {
+		if slices.Max(m.Ballots) <= proposer.Ballot {
 			return
 		}
-		n.depose("a value was chosen in a higher ballot", out)
+		n.stepDown("a value was chosen in a higher ballot", out)
 	}
-	out.Note(protocols.Note{Kind: protocols.Synchronized, Slot: last, Text: fromLog})
+	out.Note(protocols.Note{Kind: protocols.Synchronized, Slot: last, Text: textFromLog})
 	for slot := n.Chosen + 1; slot <= last; slot++ {
 		ballot, value := m.Ballots[slot-m.First], m.Values[slot-m.First]
-		if e := n.Log.at(slot); e == nil || e.Ballot < ballot {
-			n.raise(ballot)
-			n.record(slot, ballot, value)
+		if e := n.Log.entryAt(slot); e == nil || e.Ballot < ballot {
+			n.raisePromise(ballot)
+			n.appendVote(slot, ballot, value)
 		} else {
-			e.Value = value // which it has already if it voted in a ballot as high
+			e.Value = value // A vote in a ballot at least as high is already for this value.
 		}
-		n.apply(out)
+		n.applyNext(out)
 	}
-	n.settleRest(out)
+	n.applyRecoveredSlots(out)
 	n.afterApply(out)
 	if n.Chosen < m.Chosen {
-		n.ask(from, out)
+		n.requestChosen(from, out)
 	}
-	n.lead(now, out)
+	n.continueAttempt(now, out)
 }
 
-// apply applies the next slot, which is chosen and in the log.
-func (n *Node) apply(out *protocols.Effects) {
+// applyNext applies the slot after n.Chosen, which must be chosen and in the log.
+func (n *Node) applyNext(out *protocols.Effects) {
 	n.Chosen++
-	entry := n.Log.at(n.Chosen)
+	entry := n.Log.entryAt(n.Chosen)
 	value := entry.Value
 	out.Note(protocols.Note{Kind: protocols.Delivered, Slot: n.Chosen, Value: value})
 	switch v := value.(type) {
@@ -157,23 +167,23 @@ func (n *Node) apply(out *protocols.Effects) {
 func (n *Node) execute(c *Command, out *protocols.Effects) {
 	members, change := c.Command.(protocols.Reconfigure)
 	result, fresh := n.Sessions.Apply(c.Client, c.Request, c.Command)
-	if n.Leading.Pending[c.Client] == c.Request {
-		delete(n.Leading.Pending, c.Client)
+	if n.Proposer.Pending[c.Client] == c.Request {
+		delete(n.Proposer.Pending, c.Client)
 	}
 	if change && fresh {
 		n.reconfigure(members.Members, out)
 	}
-	n.answerWait(c, result, fresh, out)
+	n.replyToWrite(c, result, fresh, out)
 }
 
 // afterApply answers the clients that were waiting for a newly applied slot, and takes a
 // snapshot if one is due.
 func (n *Node) afterApply(out *protocols.Effects) {
-	if position, ok := n.lookup(n.Leader); ok && n.Leader != n.Self && n.at(n.Chosen+1).Voters&bit(position) == 0 {
+	if position, ok := n.positionOf(n.Leader); ok && n.Leader != n.Self && n.configurationAt(n.Chosen+1).Voters&bit(position) == 0 {
 		// A leader that is no longer a member proposes nothing, and is not waited for.
-		n.Leader, n.Silence = 0, n.Options.Election
+		n.Leader, n.Silence = 0, n.Options.ElectionTimeout
 	}
-	n.answerForced(out)
+	n.finishWrites(out)
 	n.answerReads(out)
 	n.compact()
 }

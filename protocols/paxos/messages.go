@@ -1,37 +1,41 @@
 package paxos
 
 import (
-	"fmt"
-
 	"quorumlab/protocols"
 	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 )
 
-// Messages may be lost, duplicated, delayed and reordered. So each says what it belongs to
-// (a ballot, a slot, a number), and a node waiting for an answer asks again.
+// Messages may be lost, duplicated, delayed and reordered. Each message therefore names its ballot,
+// slot or request number, and a node that waits for a reply repeats its request.
 
-// Vote is what an acceptor accepted in a slot: a record of the log on disk, and
+// Vote records that an acceptor accepted a value in a slot. It is a record of the log on disk, and
 // part of a Promise.
 type Vote struct {
-	Slot   uint64
+	// Slot is the position of the value in the log.
+	Slot uint64
+	// Ballot is the ballot in which the value was accepted.
 	Ballot Ballot
 	// Value is a Command, a Noop or a Readmission. It is an interface so
 	// that one copy serves the log, the disk, all peers and all notes.
 	Value protocols.Record
-	// Chosen: all slots up to it hold, in the writer's log, what was chosen.
+	// Chosen is the slot up to which the acceptor's log is known to hold chosen values.
 	Chosen uint64
-	// EarlierVotes: the writer's earlier votes are within it.
+	// EarlierVotes bounds all votes that the acceptor wrote before this one.
 	EarlierVotes VoteBound
 }
 
-// Command is a client's command, the value of a slot.
+// Command is a client's command as the value of a slot.
 type Command struct {
-	Client  protocols.ClientID
+	// Client is the client that sent the command, or 0 if the command has no session.
+	Client protocols.ClientID
+	// Request is the client's number for the request.
 	Request uint64
+	// Command is the command for the state machine.
 	Command protocols.Command
-	// Nonce identifies the attempt to lead in which it was first proposed; see diverged.go.
+	// Nonce identifies the attempt to lead in which the command was first proposed; see
+	// divergence.go.
 	Nonce protocols.Nonce
 }
 
@@ -44,253 +48,326 @@ func (c Command) ClientCommand() protocols.Command { return c.Command }
 // Noop is a value that does nothing: it fills a slot that would stay a hole.
 type Noop struct{}
 
-// Handover has a member lead next: the leader of Ballot hands over to it.
-type Handover struct{ Ballot Ballot }
+// Handover tells a member to start phase 1 at once, because the leader is stepping down.
+type Handover struct {
+	// Ballot is the ballot of the leader that steps down.
+	Ballot Ballot
+}
 
-// Prepare (1a) asks for a promise.
+// Prepare (phase 1a) asks an acceptor to promise a ballot.
 type Prepare struct {
+	// Ballot is the candidate's ballot.
 	Ballot Ballot
 	// From is the first slot that the sender does not know to be chosen.
 	From uint64
 }
 
-// Promise (1b): the sender accepts nothing below Ballot any more.
+// Promise (phase 1b) tells a candidate that the sender will accept no value in a lower ballot.
 type Promise struct {
+	// Ballot is the promised ballot.
 	Ballot Ballot
-	Disk   uint64
-	// Chosen: all slots up to it are chosen, whether or not the sender still has them. The
-	// receiver must learn them and must not propose in them.
+	// Disk is the serial number of the sender's disk, which identifies the acceptor.
+	Disk uint64
+	// Chosen is the slot up to which all slots are chosen, even if the sender has compacted them.
+	// The receiver must learn those slots and must not propose in them.
 	Chosen uint64
-	// LostVotes: within this bound the sender may have cast votes it no longer knows.
+	// LostVotes bounds the votes that the sender may have lost to disk damage.
 	LostVotes VoteBound
 	// Accepted are the sender's votes for the slots after Chosen.
 	Accepted []Vote
 }
 
-// PromisePart (1b) is part of a promise whose votes do not fit in one message: the votes
-// for the slots from First up to but excluding Next. A part whose Next is 0 is the last.
+// PromisePart (phase 1b) is one part of a promise whose votes do not fit in one message.
 type PromisePart struct {
-	Ballot      Ballot
-	Disk        uint64
-	Chosen      uint64
-	LostVotes   VoteBound
-	First, Next uint64
-	Accepted    []Vote
+	// Ballot is the promised ballot.
+	Ballot Ballot
+	// Disk is the serial number of the sender's disk, which identifies the acceptor.
+	Disk uint64
+	// Chosen is the slot up to which the sender knows all slots to be chosen.
+	Chosen uint64
+	// LostVotes bounds the votes that the sender may have lost to disk damage.
+	LostVotes VoteBound
+	// First is the first slot that this part covers.
+	First uint64
+	// Next is the first slot of the next part, or 0 if this part is the last.
+	Next uint64
+	// Accepted are the sender's votes for the slots that this part covers.
+	Accepted []Vote
 }
 
-// ContinuePrepare (1a) asks for the part of a promise that begins with a slot.
+// ContinuePrepare (phase 1a) requests the PromisePart that begins at the slot From.
 type ContinuePrepare Prepare
 
-// Reject answers a message whose ballot is too low.
+// Reject is an acceptor's reply to a message whose ballot is lower than the promised ballot.
 type Reject struct {
-	Ballot   Ballot
+	// Ballot is the rejected ballot.
+	Ballot Ballot
+	// Promised is the ballot that the sender has promised.
 	Promised Ballot
 }
 
-// Accept (2a) asks acceptors to accept values for consecutive slots.
+// Accept (phase 2a) asks acceptors to accept values for consecutive slots.
 type Accept struct {
-	Ballot  Ballot
-	First   uint64
-	Values  []protocols.Record
-	Chosen  uint64
-	Lineage protocols.Nonce // see Commit
-}
-
-// Accepted (2b): the sender has accepted what was proposed in Ballot for the
-// slots from First to Last.
-type Accepted struct {
-	Ballot      Ballot
-	Disk        uint64
-	First, Last uint64
-}
-
-// Commit reports that all slots up to Chosen are chosen, and the lineage of the sender's log there.
-type Commit struct {
-	Ballot  Ballot
-	Chosen  uint64
+	// Ballot is the leader's ballot.
+	Ballot Ballot
+	// First is the slot of Values[0].
+	First uint64
+	// Values are the proposed values, in slot order.
+	Values []protocols.Record
+	// Chosen is the slot up to which the leader knows all slots to be chosen.
+	Chosen uint64
+	// Lineage is the checksum of the leader's log up to Chosen; see divergence.go.
 	Lineage protocols.Nonce
 }
 
-// Heartbeat is a leader's sign of life, and asks for one.
+// Accepted (phase 2b) tells the leader that the sender has the proposed values for a range of
+// slots on disk.
+type Accepted struct {
+	// Ballot is the ballot in which the values were proposed.
+	Ballot Ballot
+	// Disk is the serial number of the sender's disk, which identifies the acceptor.
+	Disk uint64
+	// First is the first accepted slot.
+	First uint64
+	// Last is the last accepted slot.
+	Last uint64
+}
+
+// Commit tells followers how far the log is chosen.
+type Commit struct {
+	// Ballot is the leader's ballot.
+	Ballot Ballot
+	// Chosen is the slot up to which all slots are chosen.
+	Chosen uint64
+	// Lineage is the checksum of the leader's log up to Chosen; see divergence.go.
+	Lineage protocols.Nonce
+}
+
+// Heartbeat tells a node that the leader is alive, and requests a HeartbeatReply.
 type Heartbeat struct {
-	Ballot  Ballot
-	Round   uint64
-	Chosen  uint64
-	Lineage protocols.Nonce // see Commit
-	// Padding is empty unless the leader tests large messages (gray.go).
+	// Ballot is the leader's ballot.
+	Ballot Ballot
+	// Round numbers the leader's rounds of heartbeats, from 1.
+	Round uint64
+	// Chosen is the slot up to which all slots are chosen.
+	Chosen uint64
+	// Lineage is the checksum of the leader's log up to Chosen; see divergence.go.
+	Lineage protocols.Nonce
+	// Padding is empty unless the leader tests whether large messages arrive (gray_failure.go).
 	Padding grayfailure.Padding
 }
 
-// HeartbeatReply reports that the sender got a heartbeat while it had promised nothing
-// above Ballot. With leases it grants one.
+// HeartbeatReply reports that the sender received a Heartbeat while it had promised no higher
+// ballot. With reads=lease it also grants the leader a lease.
 type HeartbeatReply struct {
-	Ballot       Ballot
-	Round        uint64
+	// Ballot is the ballot of the Heartbeat.
+	Ballot Ballot
+	// Round is the round of the Heartbeat.
+	Round uint64
+	// LastLostSlot is the last open slot for which the sender may have lost a vote, or 0.
 	LastLostSlot uint64
-	Disk         uint64
+	// Disk is the serial number of the sender's disk, which identifies the acceptor.
+	Disk uint64
 	// StarvedBytes is the size from which on the writes that the sender forwards to this leader
 	// are lost, or 0 if it has no such loss to report.
 	StarvedBytes int
-	// Padding is that of the message which this one answers.
+	// Padding echoes the padding of the Heartbeat.
 	Padding grayfailure.Padding
 }
 
-// PreVote (pre-vote) asks whether a Prepare would be welcome.
-type PreVote struct{ Ballot Ballot }
-
-// PreVoteReply answers it.
-type PreVoteReply struct {
-	Ballot   Ballot
-	Disk     uint64
-	Granted  bool
-	Promised Ballot
-	Chosen   uint64
+// PreVote asks whether the receiver would promise a ballot. It changes no durable state.
+type PreVote struct {
+	// Ballot is the ballot that the sender would prepare.
+	Ballot Ballot
 }
 
-// LearnRequest asks for what was chosen from a slot on; 0: for a snapshot, whatever the sender has.
-type LearnRequest struct{ From uint64 }
-
-// Learn tells what was chosen.
-type Learn struct {
-	First uint64
-	// Lineage is that of the sender's log before First.
-	Lineage protocols.Nonce
-	// Ballots and Values of the slots from First on.
-	Ballots []Ballot
-	Values  []protocols.Record
-	// Chosen is how far the sender knows.
+// PreVoteReply is the reply to a PreVote.
+type PreVoteReply struct {
+	// Ballot is the ballot of the PreVote.
+	Ballot Ballot
+	// Disk is the serial number of the sender's disk, which identifies the acceptor.
+	Disk uint64
+	// Granted is true if the sender has no leader and would promise the ballot.
+	Granted bool
+	// Promised is the ballot that the sender has promised.
+	Promised Ballot
+	// Chosen is the slot up to which the sender knows all slots to be chosen.
 	Chosen uint64
 }
 
-// SnapshotRequest asks for a part of the snapshot after Slot: the Part'th, from 1.
+// LearnRequest requests chosen values. The reply is a Learn or a SnapshotPart.
+type LearnRequest struct {
+	// From is the first slot that the sender lacks. The value 0 requests a snapshot in any case.
+	From uint64
+}
+
+// Learn carries the chosen values of consecutive slots.
+type Learn struct {
+	// First is the slot of Values[0].
+	First uint64
+	// Lineage is the checksum of the sender's log before First; see divergence.go.
+	Lineage protocols.Nonce
+	// Ballots holds the ballot of each value.
+	Ballots []Ballot
+	// Values are the chosen values, in slot order.
+	Values []protocols.Record
+	// Chosen is the slot up to which the sender knows all slots to be chosen.
+	Chosen uint64
+}
+
+// SnapshotRequest requests one part of a snapshot.
 type SnapshotRequest struct {
+	// Slot is the last slot that the snapshot covers.
 	Slot uint64
+	// Part is the number of the requested part, from 1.
 	Part uint32
 }
 
-// SnapshotPart is a part of a snapshot. The last also has who votes.
+// SnapshotPart carries one part of a Snapshot to a node that lags behind the sender's log.
 type SnapshotPart struct {
-	Slot           uint64
-	Lineage        protocols.Nonce
-	Chunk          kv.Chunk
+	// Slot is the last slot that the snapshot covers.
+	Slot uint64
+	// Lineage is the checksum of the log up to Slot; see divergence.go.
+	Lineage protocols.Nonce
+	// Chunk is a piece of the encoded state machine and sessions.
+	Chunk kv.Chunk
+	// Configurations is Snapshot.Configurations. Only the last part carries it.
 	Configurations []Configuration
-	Disks          []Member
+	// Disks is Snapshot.Disks. Only the last part carries it.
+	Disks []Member
 }
 
 // SnapshotChunk implements kv.ChunkCarrier.
 func (m SnapshotPart) SnapshotChunk() kv.Chunk { return m.Chunk }
 
-// Forward hands a client's command to the leader.
+// Forward carries a client's command from a follower to the leader.
 type Forward Command
 
-// ReadIndexReply asks the leader how far to execute before the reads up to Number. Life is the
-// sender's: its numbers restart with each life.
+// ReadIndex asks the leader which slot the sender must apply before it answers its pending reads.
 type ReadIndex struct {
+	// Incarnation is the sender's incarnation. Read numbers start again at 1 after a restart.
 	Incarnation Incarnation
-	Number      uint64
+	// Number is the number of the last read that the request covers.
+	Number uint64
 }
 
-// ReadIndexReply answers it.
+// ReadIndexReply is the leader's reply to a ReadIndex.
 type ReadIndexReply struct {
+	// Incarnation is copied from the request.
 	Incarnation Incarnation
-	Number      uint64
-	Index       uint64
+	// Number is copied from the request.
+	Number uint64
+	// Index is the slot that the receiver must apply before it answers the reads.
+	Index uint64
 }
 
-// Meta is the metadata on disk.
+// Meta is the metadata record on an acceptor's disk.
 type Meta struct {
+	// Promised is the highest ballot that the acceptor has promised.
 	Promised Ballot
-	// Disk is the serial of this disk: an older copy holds that of another disk. Boots
-	// counts the boots with it.
-	Disk  uint64
+	// Disk is the serial number of the disk when the record was written. If it differs from the
+	// current serial number, the disk is an older copy.
+	Disk uint64
+	// Boots is the number of times that the node has started with this disk.
 	Boots uint32
-	// VoteLimit: all votes are within it, and no snapshot is of the state after a later slot.
+	// VoteLimit bounds all votes on the disk, and the slot of the snapshot.
 	VoteLimit VoteBound
-	// LostVotes: votes within it may be missing, for records were damaged.
+	// LostVotes bounds the votes that may be missing because records were damaged.
 	LostVotes VoteBound
-	// DurableChosen: all slots up to it are chosen, so that what the log has there is final.
+	// DurableChosen is the slot up to which the values in the log on disk are chosen.
 	DurableChosen uint64
 }
 
-// VoteBound is an upper limit on the slots and ballots of votes.
+// VoteBound is an upper limit on the slots and ballots of a set of votes.
 type VoteBound struct {
-	Slot   uint64
+	// Slot is at least the slot of every vote.
+	Slot uint64
+	// Ballot is at least the ballot of every vote.
 	Ballot Ballot
 }
 
-// and returns the least bound that includes another.
-func (b VoteBound) and(other VoteBound) VoteBound {
+// union returns the lowest bound that includes both b and other.
+func (b VoteBound) union(other VoteBound) VoteBound {
 	return VoteBound{Slot: max(b.Slot, other.Slot), Ballot: max(b.Ballot, other.Ballot)}
 }
 
-// CheckDurable implements protocols.DurableClaim: a ballot is used when it is on its maker's disk.
+// CheckDurable implements protocols.DurableClaim. A candidate must have its own promise of a ballot
+// on disk before it uses the ballot.
 func (m Prepare) CheckDurable(durable protocols.Disk) i18n.Message {
-	return promiseKept(durable, m.Ballot)
+	return checkPromiseDurable(durable, m.Ballot)
 }
 
 // CheckDurable implements protocols.DurableClaim.
 func (m Promise) CheckDurable(durable protocols.Disk) i18n.Message {
-	return i18n.First(promiseKept(durable, m.Ballot), votesKept(durable, m.Accepted))
+	return i18n.First(checkPromiseDurable(durable, m.Ballot), checkVotesDurable(durable, m.Accepted))
 }
 
 // CheckDurable implements protocols.DurableClaim.
 func (m PromisePart) CheckDurable(durable protocols.Disk) i18n.Message {
-	return i18n.First(promiseKept(durable, m.Ballot), votesKept(durable, m.Accepted))
+	return i18n.First(checkPromiseDurable(durable, m.Ballot), checkVotesDurable(durable, m.Accepted))
 }
 
 // CheckDurable implements protocols.DurableClaim.
 func (m ContinuePrepare) CheckDurable(durable protocols.Disk) i18n.Message {
-	return promiseKept(durable, m.Ballot)
+	return checkPromiseDurable(durable, m.Ballot)
 }
 
 // CheckDurable implements protocols.DurableClaim.
 func (m Accepted) CheckDurable(durable protocols.Disk) i18n.Message {
 	for slot := m.First; slot <= m.Last; slot++ {
-		if missing := voteKept(durable, slot, m.Ballot); missing != "" {
-			return i18n.Plain(missing)
+		if missing := checkVoteDurable(durable, slot, m.Ballot); !missing.IsZero() {
+			return missing
 		}
 	}
 	return i18n.Message{}
 }
 
-func promiseKept(durable protocols.Disk, ballot Ballot) i18n.Message {
-	meta, _ := durable.Meta.(Meta)
-	return protocols.Unless(meta.Promised >= ballot, "the promise of ballot %v is not on disk", ballot)
+// checkPromiseDurable returns a violation unless the disk holds a promise of ballot or of a higher
+// ballot.
+func checkPromiseDurable(durable protocols.Disk, ballot Ballot) i18n.Message {
+	if meta, _ := durable.Meta.(Meta); meta.Promised < ballot {
+		return i18n.New("paxos.not-durable.promise", "Ballot", ballot.String())
+	}
+	return i18n.Message{}
 }
 
-func votesKept(durable protocols.Disk, votes []Vote) i18n.Message {
+// checkVotesDurable returns a violation for the first vote that is not on the disk, if any.
+func checkVotesDurable(durable protocols.Disk, votes []Vote) i18n.Message {
 	for _, v := range votes {
-		if missing := voteKept(durable, v.Slot, v.Ballot); missing != "" {
-			return i18n.Plain(missing)
+		if missing := checkVoteDurable(durable, v.Slot, v.Ballot); !missing.IsZero() {
+			return missing
 		}
 	}
 	return i18n.Message{}
 }
 
-// voteKept looks for a vote of this ballot or a later one, from the log's end.
-func voteKept(durable protocols.Disk, slot uint64, ballot Ballot) string {
+// checkVoteDurable returns a violation unless the disk holds a vote for slot in ballot or in a
+// higher ballot, or holds the slot's chosen value in its log or snapshot.
+func checkVoteDurable(durable protocols.Disk, slot uint64, ballot Ballot) i18n.Message {
 	if s, ok := durable.Snapshot.(Snapshot); ok && slot <= s.Slot {
-		return ""
+		return i18n.Message{}
 	}
 	meta, _ := durable.Meta.(Meta)
 	for i := len(durable.Log) - 1; i >= 0; i-- {
 		if v, ok := durable.Log[i].(Vote); ok && v.Slot == slot {
 			if v.Ballot >= ballot || slot <= meta.DurableChosen {
-				return ""
+				return i18n.Message{}
 			}
 			break
 		}
 	}
-	return fmt.Sprintf("the vote for slot %d in ballot %v is not on disk", slot, ballot)
+	return i18n.New("paxos.not-durable.vote", "Slot", slot, "Ballot", ballot.String())
 }
 
-// Ballot numbers an attempt to lead. A node never makes one twice: before it uses a ballot
-// its own promise of it is on its disk.
+// Ballot numbers an attempt to lead. A node never uses a ballot twice, because it writes its own
+// promise of the ballot to disk before it sends Prepare.
 type Ballot = protocols.Ballot
 
-// These implement protocols.Advisory. Canvassing before an attempt and notifying a node that tries
-// in vain only stabilize elections (election.go): acceptors rely on ballots alone.
+// IsAdvisory implements protocols.Advisory. Pre-votes only stabilize elections.
+func (PreVote) IsAdvisory() {}
 
-func (PreVote) IsAdvisory()      {}
+// IsAdvisory implements protocols.Advisory. Pre-votes only stabilize elections.
 func (PreVoteReply) IsAdvisory() {}
-func (Reject) IsAdvisory()       {}
+
+// IsAdvisory implements protocols.Advisory. A Reject only ends a hopeless attempt to lead sooner.
+func (Reject) IsAdvisory() {}

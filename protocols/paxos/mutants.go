@@ -8,13 +8,15 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// zoo has the known bugs of this package (see package mutant).
-type zoo struct{}
+// mutantList lists the deliberately buggy variants of Paxos (see package mutant).
+type mutantList struct{}
 
-func (zoo) Mutants() []protocols.Mutant { return mutants }
+// Mutants returns the mutants of Paxos.
+func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
+// mutants are the known Paxos bugs that the checkers must detect.
 var mutants = []protocols.Mutant{
-	// These err in what was promised, accepted and learned.
+	// Bugs of acceptors and learners.
 	{
 		Name: "paxos-promise-not-persisted", Property: "promise",
 		Bug:      "an acceptor promises a ballot that is not on its disk, and forgets it in a crash",
@@ -30,14 +32,14 @@ var mutants = []protocols.Mutant{
 		Scenario: "paxos-late-ballots", Seeds: 1000, Seed: 7,
 		TortureScenario: "paxos-lost-prepares",
 		Check:           protocols.MutantCheck{Violates: "promise", Steps: 12, Bounds: protocols.ParseSettings("losses=0")},
-		Rule:            mutant.Around(keepPromise),
+		Rule:            mutant.Around(acceptWithoutPromising),
 	},
 	{
 		Name: "paxos-failed-fsync-believed", Property: "force-order",
 		Bug:      "a failed fsync is retried, succeeds, and is trusted, although the pages are lost",
 		Source:   "PostgreSQL before 11.2 (fsyncgate, 2018); Rebello et al.: Can Applications Recover from fsync Failures? (USENIX ATC 2020)",
 		Scenario: "paxos-rough-links", Seeds: 1000, Seed: 1,
-		// The next force at each node is one that fails.
+		// The next fsync at each node fails.
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3, Scenario: `
 workload:
   script:
@@ -82,17 +84,17 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 	{
 		Name: "paxos-executes-past-hole", Property: "prefix",
 		Bug:      "a learner that lacks a slot continues with the next",
-		Source:   "van Renesse, Altinbuken: Paxos Made Moderately Complex (2015), section 2.1: what slot_out is there to forbid",
+		Source:   "van Renesse, Altinbuken: Paxos Made Moderately Complex (2015), section 2.1: slot_out forbids this",
 		Scenario: "paxos-rough-links", Seeds: 1000, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "prefix", Steps: 14, Bounds: protocols.ParseSettings("contacts=all losses=0")},
 		Rule:  mutant.Before(fillHoles),
 	},
 
-	// These err in what is proposed.
+	// Bugs of proposers.
 	{
 		Name: "paxos-own-value-proposed", Property: "agreement",
 		Bug:      "a candidate proposes its own value, ignoring what the promises report",
-		Source:   "Lamport: Paxos Made Simple (2001), section 2.2: what P2c is there to forbid",
+		Source:   "Lamport: Paxos Made Simple (2001), section 2.2: invariant P2c forbids this",
 		Scenario: "paxos-rough-links", Seeds: 1000, Seed: 3,
 		Check: protocols.MutantCheck{Violates: "p2c", Steps: 8, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:  mutant.AlterReceived(func(p *Promise) { p.Accepted = nil }),
@@ -114,7 +116,7 @@ workload:
 timeline: [{at: 2s, partition: {isolate: n1}}, {at: 4s, crash: n1}, {at: 5s, heal: all}]
 check: {from: 5500ms, clients: 2, operations: 2}
 `},
-		Rule: mutant.AlterReceived(preferTheLowest),
+		Rule: mutant.AlterReceived(invertVoteBallots),
 	},
 	{
 		Name: "paxos-quorum-too-small", Property: "agreement",
@@ -122,7 +124,7 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		Source:   "a classic of student solutions: 2*acks >= n-1",
 		Scenario: "paxos-duelling-proposers", Seeds: 1000, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "p2c", Steps: 1, Bounds: protocols.ParseSettings("crashes=0")},
-		Rule:  mutant.AlterState(countBadly),
+		Rule:  mutant.AlterState(shrinkQuorums),
 	},
 	{
 		Name: "paxos-ballots-not-unique", Property: "one-value-a-ballot",
@@ -142,7 +144,7 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		Rule:            mutant.After(assumePromises),
 	},
 
-	// These err in what a leader may do by itself: with reads, leases and sessions.
+	// Bugs in reads, leases and sessions.
 	{
 		Name: "paxos-lease-without-drift", Property: "lease",
 		Bug:      "a leader relies on its lease for as long as it was granted, ignoring clock drift",
@@ -151,7 +153,7 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		TortureScenario: "paxos-drifting-clocks",
 		// The clocks are no worse than the lease allows for.
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 10, Bounds: protocols.ParseSettings("reads=lease start=leader asks=parts contacts=back crashes=0 ticks=2 skew=1%")},
-		Rule:  mutant.AlterState(func(n *Node) { n.Options.LeaseHeld = n.Options.Lease }),
+		Rule:  mutant.AlterState(func(n *Node) { n.Options.HolderLease = n.Options.GranterLease }),
 	},
 	{
 		Name: "paxos-lease-forgotten", Property: "lease",
@@ -165,7 +167,7 @@ check: {from: 5500ms, clients: 2, operations: 2}
 	{
 		Name: "paxos-lease-overridden", Property: "lease",
 		Bug:      "a candidate counts its own promise, although the lease it granted the leader has not expired",
-		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 2: who grants a lease is bound by it",
+		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 2: a lease binds the node that grants it",
 		Scenario: "paxos-granted-lease", Seeds: 1000, Seed: 1,
 		TortureScenario: "paxos-granted-lease",
 		// n3 leads. The lease that n2 granted expires during its pause, so only the grant of n1 protects n3.
@@ -203,12 +205,13 @@ check: {from: 5100ms, clients: 2, timers: 1}
 		Scenario: "paxos-gray-failures", Seeds: 20, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.AlterState(func(n *Node) {
-			n.Candidacy, n.Starvation, n.Leading.Progress = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}
+			n.Candidacy, n.Starvation, n.Proposer.Progress = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}
 		}),
 	},
 }
 
-// forgetPromises keeps promises made to others off the disk.
+// forgetPromises is a mutation that writes only the node's own ballots to disk, and not its
+// promises to other nodes.
 func forgetPromises(n *Node, s mutant.Step) {
 	own := &s.Numbers[0] // the last ballot of its own that the node has on its disk
 	if e, boots := s.Event.(protocols.Recovered); boots {
@@ -223,8 +226,9 @@ func forgetPromises(n *Node, s mutant.Step) {
 	})
 }
 
-// keepPromise undoes what an Accept does to the promise.
-func keepPromise(n *Node, s mutant.Step) {
+// acceptWithoutPromising is a mutation in which an Accept does not raise the acceptor's promised
+// ballot.
+func acceptWithoutPromising(n *Node, s mutant.Step) {
 	promised := n.Promised
 	effects := s.Run()
 	if _, accepts := mutant.ReceivedMessage[Accept](s.Event); accepts {
@@ -233,31 +237,32 @@ func keepPromise(n *Node, s mutant.Step) {
 	mutant.RewriteMeta(effects, func(meta *Meta) { meta.Promised = min(meta.Promised, n.Promised) })
 }
 
-// fillHoles treats the chosen slots that a node lacks as no-ops.
+// fillHoles is a mutation in which a learner treats the chosen slots that it lacks as no-ops.
 func fillHoles(n *Node, event protocols.Event) protocols.Event {
-	told, _ := mutant.ReceivedMessage[Commit](event)
+	partial, _ := mutant.ReceivedMessage[Commit](event)
 	if beat, ok := mutant.ReceivedMessage[Heartbeat](event); ok {
-		told = Commit{Ballot: beat.Ballot, Chosen: beat.Chosen}
+		partial = Commit{Ballot: beat.Ballot, Chosen: beat.Chosen}
 	}
 	l := &n.Log
-	for slot := max(n.Chosen+1, l.First); slot <= told.Chosen && slot < l.next(); slot++ {
-		if entry := &l.Entries[slot-l.First]; entry.Ballot != told.Ballot {
-			*entry = Entry{Ballot: told.Ballot, Value: Noop{}, Index: n.Stable.Next}
+	for slot := max(n.Chosen+1, l.First); slot <= partial.Chosen && slot < l.nextSlot(); slot++ {
+		if entry := &l.Entries[slot-l.First]; entry.Ballot != partial.Ballot {
+			*entry = Entry{Ballot: partial.Ballot, Value: Noop{}, Index: n.Storage.Next}
 		}
 	}
 	return event
 }
 
-// preferTheLowest reverses the order of the votes' ballots.
-func preferTheLowest(p *Promise) {
+// invertVoteBallots is a mutation that inverts the ballots of a promise's votes, so that the
+// candidate adopts the vote with the lowest ballot.
+func invertVoteBallots(p *Promise) {
 	p.Accepted = slices.Clone(p.Accepted)
 	for i := range p.Accepted {
 		p.Accepted[i].Ballot = ^p.Accepted[i].Ballot
 	}
 }
 
-// countBadly treats a count as a quorum if twice it is at least n-1.
-func countBadly(n *Node) {
+// shrinkQuorums is a mutation that makes half of the nodes, rounded down, a quorum in both phases.
+func shrinkQuorums(n *Node) {
 	n.Options.Q1 = max(1, len(n.Nodes)/2)
 	n.Options.Q2 = n.Options.Q1
 }
@@ -266,8 +271,8 @@ func countBadly(n *Node) {
 // answer to any ballot with the same number as an answer to the node's own.
 func shareBallots(n *Node, s mutant.Step) {
 	own := func(b *Ballot) {
-		if *b == nameless(n.Leading.Ballot) {
-			*b = n.Leading.Ballot
+		if *b == withoutProposer(n.Proposer.Ballot) {
+			*b = n.Proposer.Ballot
 		}
 	}
 	s.Event = mutant.ForgeReceived(s.Event, func(x *Promise) { own(&x.Ballot) })
@@ -275,65 +280,68 @@ func shareBallots(n *Node, s mutant.Step) {
 	s.Event = mutant.ForgeReceived(s.Event, func(x *HeartbeatReply) { own(&x.Ballot) })
 	s.Event = mutant.ForgeReceived(s.Event, func(x *Reject) { own(&x.Ballot) })
 	effects := s.Run()
-	mutant.ForgeSent(effects, func(x *Prepare) { x.Ballot = nameless(x.Ballot) })
-	mutant.ForgeSent(effects, func(x *Accept) { x.Ballot = nameless(x.Ballot) })
-	mutant.ForgeSent(effects, func(x *Commit) { x.Ballot = nameless(x.Ballot) })
-	mutant.ForgeSent(effects, func(x *Heartbeat) { x.Ballot = nameless(x.Ballot) })
+	mutant.ForgeSent(effects, func(x *Prepare) { x.Ballot = withoutProposer(x.Ballot) })
+	mutant.ForgeSent(effects, func(x *Accept) { x.Ballot = withoutProposer(x.Ballot) })
+	mutant.ForgeSent(effects, func(x *Commit) { x.Ballot = withoutProposer(x.Ballot) })
+	mutant.ForgeSent(effects, func(x *Heartbeat) { x.Ballot = withoutProposer(x.Ballot) })
 	for i := range effects {
 		if note, ok := effects[i].(protocols.Note); ok && note.Kind != protocols.MembershipChanged {
-			note.Term = uint64(nameless(Ballot(note.Term)))
+			note.Term = uint64(withoutProposer(Ballot(note.Term)))
 			effects[i] = note
 		}
 	}
 }
 
-// nameless is a ballot without the node that made it.
-func nameless(b Ballot) Ballot { return b &^ 0xffff }
+// withoutProposer returns the ballot b with the node ID cleared, so that only its counter remains.
+func withoutProposer(b Ballot) Ballot { return b &^ 0xffff }
 
 // assumePromises assumes that the members of a future configuration have promised, and does
 // not ask them.
 func assumePromises(n *Node, _ protocols.Event, effects *protocols.Effects) {
-	g := &n.Leading
-	if g.Stage < Recovering || len(n.Configurations) < 2 {
+	proposer := &n.Proposer
+	if proposer.Stage < Recovering || len(n.Configurations) < 2 {
 		return
 	}
 	for i, effect := range *effects {
 		send, _ := effect.(protocols.Send)
 		if _, asks := send.Message.(Prepare); asks {
-			(*effects)[i] = protocols.CancelTimer{} // of no timer
+			(*effects)[i] = protocols.CancelTimer{} // cancels no timer, so it has no effect
 		}
 	}
-	latest := n.latest()
-	g.Answered |= latest.Voters
+	latest := n.latestConfiguration()
+	proposer.Responders |= latest.Voters
 	for _, member := range latest.Members {
-		g.Disks[slices.Index(n.Nodes, member.Node)] = member.Disk
+		proposer.Disks[slices.Index(n.Nodes, member.Node)] = member.Disk
 	}
 }
 
-// forgetGrants lets a node that restarts promise a ballot to anybody at once.
+// forgetGrants is a mutation in which a restarted node promises ballots without waiting for its
+// earlier lease to expire.
 func forgetGrants(n *Node, event protocols.Event, _ *protocols.Effects) {
 	if _, recovered := event.(protocols.Recovered); recovered {
-		n.Lease = Grant{}
+		n.Lease = LeaseGrant{}
 	}
 }
 
 // overrideGrant makes a candidate treat a lease it has granted as granted to itself.
 func overrideGrant(n *Node, event protocols.Event) protocols.Event {
 	e, _ := event.(protocols.TimerFired)
-	if e.Timer.Name == timerElection || n.Leading.Stage == Canvassing {
+	if e.Timer.Name == timerElection || n.Proposer.Stage == PreVoting {
 		n.Lease.To = n.Self
 	}
 	return event
 }
 
-// reuseIndex also gives an index to reads that arrived after it was requested.
+// reuseIndex is a mutation that also uses a read index for reads that arrived after the index was
+// requested.
 func reuseIndex(n *Node, event protocols.Event) protocols.Event {
-	return mutant.ForgeReceived(event, func(reply *ReadIndexReply) { reply.Number = n.ReadsAsked })
+	return mutant.ForgeReceived(event, func(reply *ReadIndexReply) { reply.Number = n.LastRead })
 }
 
-// endSession has a leader end the oldest session on every tick, by itself.
+// endSession is a mutation in which the leader ends the oldest session on every tick, without going
+// through the log.
 func endSession(n *Node, event protocols.Event, _ *protocols.Effects) {
-	if e, _ := event.(protocols.TimerFired); e.Timer.Name == timerTick && n.leads() && len(n.Sessions.Open) > 0 {
+	if e, _ := event.(protocols.TimerFired); e.Timer.Name == timerTick && n.isLeader() && len(n.Sessions.Open) > 0 {
 		n.Sessions.Open = n.Sessions.Open[1:]
 	}
 }

@@ -7,35 +7,35 @@ import (
 	"quorumlab/protocols/grayfailure"
 )
 
-// Deposed is the kind of note of a leader or candidate that gives up; Text says
-// why.
+// Deposed is the kind of note that a leader or candidate emits when it steps down. The note's text
+// gives the reason.
 const Deposed protocols.NoteKind = "deposed"
 
-// The Texts of Proposed that give the reason, unless it is a client request.
+// The texts of a Proposed note for a value that does not come from a client's request.
 const (
-	noOp = "no-op"       // the slot would stay a hole, or a new configuration is to come into force
-	anew = "re-proposed" // another leader left it open
+	textNoop       = "no-op"       // the slot would stay a hole, or a new configuration is to come into force
+	textReproposed = "re-proposed" // an earlier leader left the slot open
 )
 
-// The Texts of Synchronized, that say how a node got what it lacked.
+// The texts of a Synchronized note, which say how a lagging node caught up.
 const (
-	fromLog      = "log"
-	fromSnapshot = "snapshot"
+	textFromLog      = "log"
+	textFromSnapshot = "snapshot"
 )
 
-// The timers.
+// The names of the timers.
 const (
-	timerTick     = "tick"     // heartbeats, repetitions and time-outs, every half tick
-	timerElection = "election" // who tries first to lead is chosen by its range
+	timerTick     = "tick"     // fires every half tick, for heartbeats, retransmissions and timeouts
+	timerElection = "election" // fires after a random delay, and starts an attempt to lead
 )
 
 // Step implements protocols.Node. The clock is read for leases, nonces and gray failures.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Received:
-		position, known := n.lookup(e.From)
-		if m, ok := e.Message.(message); ok && known && e.From != n.Self && n.heeds(e) && !n.DiskHealth.Stalled {
-			m.arrive(n, now, position, out)
+		position, known := n.positionOf(e.From)
+		if m, ok := e.Message.(message); ok && known && e.From != n.Self && n.shouldHandle(e) && !n.DiskHealth.Stalled {
+			m.handle(n, now, position, out)
 		}
 	case protocols.Persisted:
 		n.onPersisted(now, e.Mark, out)
@@ -46,29 +46,30 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		case timerTick:
 			n.onTick(now, out)
 		case timerElection:
-			n.onElection(now, out)
+			n.onElectionTimer(now, out)
 		case grayfailure.ForgetFailuresTimer:
 			n.Candidacy = grayfailure.Candidacy{}
 		}
 	case protocols.Recovered:
 		n.onRecovered(now, e.Disk, out)
-	case protocols.Disconnected: // whatever was lost is asked for again
+	case protocols.Disconnected: // Lost messages are retransmitted on a later tick.
 	}
 	n.flush(out)
 	n.checkHealth(now, out)
 }
 
-// message is sent between nodes and defines how it is handled on arrival. From is the
-// sender's position; a node may send to itself.
+// message is implemented by every message between Paxos nodes. Its handle method processes the
+// message at the receiver n. The argument from is the sender's position, which may be n's own.
 type message interface {
-	arrive(n *Node, now time.Duration, from int, out *protocols.Effects)
+	handle(n *Node, now time.Duration, from int, out *protocols.Effects)
 }
 
-// onTick is called every half tick.
+// onTick runs the periodic work of the learner, the clients, the leader and the election. It is
+// called every half tick.
 func (n *Node) onTick(now time.Duration, out *protocols.Effects) {
-	n.tick(out)
-	if n.Apart != 0 {
-		n.apartOnTick(out)
+	n.setTickTimer(out)
+	if n.DivergedFrom != 0 {
+		n.divergedOnTick(out)
 		return
 	}
 	n.learnerOnTick(out)
@@ -81,8 +82,8 @@ func (n *Node) onTick(now time.Duration, out *protocols.Effects) {
 	n.electionOnTick(out)
 }
 
-// tick sets the timer of the next half tick.
-func (n *Node) tick(out *protocols.Effects) {
+// setTickTimer schedules the next half tick.
+func (n *Node) setTickTimer(out *protocols.Effects) {
 	half := n.Options.Tick / 2
 	out.SetTimer(protocols.Timer{Name: timerTick}, half, half)
 }

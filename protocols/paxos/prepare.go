@@ -9,192 +9,203 @@ import (
 	"quorumlab/protocols/grayfailure"
 )
 
-// The first phase must find whatever may have been chosen in lower ballots, in any slot,
-// and ensure that nothing more is chosen in them. A promise covers all slots at once. Those
-// up to the promiser's Chosen are chosen, whether or not it still has them, and the
-// candidate must learn them and propose nothing there; for later slots it gives its votes.
+// Phase 1 must find every value that may have been chosen in a lower ballot, and ensure that no
+// more values are chosen in lower ballots. A promise covers all slots at once. The slots up to
+// Promise.Chosen are chosen, so the candidate must learn them and propose nothing there. For later
+// slots the promise lists the acceptor's votes.
 //
-// A slot may be proposed once a phase 1 quorum of the slot's own configuration has
-// promised. For a configuration that takes effect later, the same ballot is prepared with
-// its members once it is known.
+// A slot may be proposed once a phase 1 quorum of the slot's own configuration has promised. For a
+// configuration that takes effect later, the same ballot is prepared with its members once it is
+// known.
 //
-// A leader is established when all that it inherited is applied, and no known
-// configuration can hold more: then it has every command that was ever answered.
+// A leader is established when it has applied all inherited values and has promises from every
+// known configuration. It then has every command that was ever acknowledged.
 
-// prepare begins an attempt with a ballot above all that were ever seen, unless
-// the node has granted a lease: its own promise would count like any other.
+// prepare starts phase 1 with a ballot higher than any that the node has seen. If the node has
+// granted a lease that is still valid, it may not promise its own ballot either, and tries again
+// later.
 func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
-	if n.bound(now, n.Self) {
-		n.Leading = Leading{}
-		n.arm(out)
+	if n.leaseForbids(now, n.Self) {
+		n.Proposer = Proposer{}
+		n.scheduleElection(out)
 		return
 	}
-	ballot := protocols.NewBallot(max(n.Seen, n.Promised).Count()+1, n.Self)
-	n.Leading = Leading{
-		Stage: Preparing, Ballot: ballot, Nonce: protocols.Nonce(now), Disks: make([]uint64, len(n.Nodes)), Unsure: make([]VoteBound, len(n.Nodes)),
-		Fill:  n.unsure().Slot,
-		Acked: make([]uint64, len(n.Nodes)), AckedAs: make([]uint64, len(n.Nodes)), Heard: make([]uint64, len(n.Nodes)),
-		Pending: map[protocols.ClientID]uint64{}, OpenBytes: n.openBytes(), Patience: n.endurance(),
+	ballot := protocols.NewBallot(max(n.HighestSeen, n.Promised).Count()+1, n.Self)
+	n.Proposer = Proposer{
+		Stage: Preparing, Ballot: ballot, Nonce: protocols.Nonce(now), Disks: make([]uint64, len(n.Nodes)), LostVotes: make([]VoteBound, len(n.Nodes)),
+		FillUpTo:   n.openLostVotes().Slot,
+		AckedRound: make([]uint64, len(n.Nodes)), AckedDisk: make([]uint64, len(n.Nodes)), Silence: make([]uint64, len(n.Nodes)),
+		Pending: map[protocols.ClientID]uint64{}, OpenBytes: n.openBytes(), Timeout: n.attemptTimeout(),
 	}
 	n.Leader = 0
-	n.raise(ballot)
-	n.hold(n.Position, n.promise(Prepare{Ballot: ballot, From: n.Chosen + 1}), nil)
-	voters := n.electorate()
+	n.raisePromise(ballot)
+	n.deferMessage(n.Position, n.newPromise(Prepare{Ballot: ballot, From: n.Chosen + 1}), nil)
+	voters := n.openSlotVoters()
 	for p := range n.Nodes {
 		if p != n.Position && voters&bit(p) != 0 {
-			n.hold(p, Prepare{Ballot: ballot, From: n.Chosen + 1}, nil)
+			n.deferMessage(p, Prepare{Ballot: ballot, From: n.Chosen + 1}, nil)
 		}
 	}
 }
 
-// invite requests a promise from voters on future slots that have not given one.
-func (n *Node) invite(out *protocols.Effects) {
-	g := &n.Leading
-	missing := n.electorate() &^ g.Answered
+// requestPromises sends Prepare to the voters of open slots that have not yet promised the ballot.
+func (n *Node) requestPromises(out *protocols.Effects) {
+	proposer := &n.Proposer
+	missing := n.openSlotVoters() &^ proposer.Responders
 	for p, id := range n.Nodes {
-		if p != n.Position && missing&bit(p) != 0 && !n.continues(p, out) {
-			out.Send(id, Prepare{Ballot: g.Ballot, From: n.Chosen + 1})
+		if p != n.Position && missing&bit(p) != 0 && !n.requestNextPart(p, out) {
+			out.Send(id, Prepare{Ballot: proposer.Ballot, From: n.Chosen + 1})
 		}
 	}
 }
 
-func (m Prepare) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	if !n.mayPromise(now, from, m.Ballot, out) {
+// handle promises the ballot if the acceptor may, and replies with its votes once the promise is on
+// disk.
+func (m Prepare) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	if !n.tryPromise(now, from, m.Ballot, out) {
 		return
 	}
-	if promise := n.promise(m); fits(promise.Accepted) {
-		n.vow(from, promise, nil, out)
+	if promise := n.newPromise(m); fitsInMessage(promise.Accepted) {
+		n.sendWhenDurable(from, promise, nil, out)
 	} else {
-		n.vow(from, n.part(ContinuePrepare(m)), nil, out)
+		n.sendWhenDurable(from, n.newPromisePart(ContinuePrepare(m)), nil, out)
 	}
-	if n.Options.AllPropose && len(n.Waits) > 0 {
-		n.again(out)
+	if n.Options.AllPropose && len(n.Writes) > 0 {
+		n.retryElection(out)
 	}
 }
 
-// mayPromise reports whether the node may promise a ballot, and if so makes it the
-// promised one.
-func (n *Node) mayPromise(now time.Duration, from int, ballot Ballot, out *protocols.Effects) bool {
-	if n.bound(now, n.Nodes[from]) || n.refuses(from, ballot, out) {
+// tryPromise promises a ballot unless a lease or a higher promise forbids that, and reports whether
+// it did.
+func (n *Node) tryPromise(now time.Duration, from int, ballot Ballot, out *protocols.Effects) bool {
+	if n.leaseForbids(now, n.Nodes[from]) || n.rejectIfStale(from, ballot, out) {
 		return false
 	}
 	if ballot > n.Promised {
-		n.depose("promised a higher ballot", out)
+		n.stepDown("promised a higher ballot", out)
 		n.Leader = 0
-		n.raise(ballot)
+		n.raisePromise(ballot)
 	}
-	n.disarm(out)
+	n.resetElectionTimer(out)
 	return true
 }
 
-// promise builds the promise for the currently promised ballot.
-func (n *Node) promise(m Prepare) Promise {
-	p := Promise{Ballot: m.Ballot, Disk: n.Life.Disk, Chosen: n.Chosen, LostVotes: n.unsure()}
-	p.Accepted, _ = n.accepted(m.From, math.MaxInt, 0)
+// newPromise returns the Promise that answers m, with all of the node's votes from the slot m.From
+// on.
+func (n *Node) newPromise(m Prepare) Promise {
+	p := Promise{Ballot: m.Ballot, Disk: n.Incarnation.Disk, Chosen: n.Chosen, LostVotes: n.openLostVotes()}
+	p.Accepted, _ = n.votesFrom(m.From, math.MaxInt, 0)
 	return p
 }
 
-func (m Promise) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	g := &n.Leading
-	if g.Stage < Preparing || m.Ballot != g.Ballot || n.ignoresPromise(from, m.Chosen) || n.resignsIfBehind(m.Chosen, out) {
+// handle merges the votes of a promise into the candidate's inherited votes, and counts the
+// promise.
+func (m Promise) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	proposer := &n.Proposer
+	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || n.ignoresPromise(from, m.Chosen) || n.stepDownIfBehind(m.Chosen, out) {
 		return
 	}
-	n.takeUpVotes(from, m.Chosen, m.Accepted, out)
-	n.count(now, from, m.Disk, m.LostVotes, out)
+	n.mergeVotes(from, m.Chosen, m.Accepted, out)
+	n.countPromise(now, from, m.Disk, m.LostVotes, out)
 }
 
-// count counts a promise whose votes have all been processed.
-func (n *Node) count(now time.Duration, from int, disk uint64, unsure VoteBound, out *protocols.Effects) {
-	g := &n.Leading
-	g.Answered |= bit(from)
-	g.Disks[from], g.Unsure[from] = disk, unsure
-	n.lead(now, out)
+// countPromise counts the promise of the node at position from, after all its votes have been
+// merged, and continues the attempt to lead.
+func (n *Node) countPromise(now time.Duration, from int, disk uint64, lostVotes VoteBound, out *protocols.Effects) {
+	proposer := &n.Proposer
+	proposer.Responders |= bit(from)
+	proposer.Disks[from], proposer.LostVotes[from] = disk, lostVotes
+	n.continueAttempt(now, out)
 }
 
-// unsure returns the bound within which the node may have cast votes it does not know, or
-// nothing if all slots up to there are chosen.
-func (n *Node) unsure() VoteBound {
-	if n.Unsure.Slot <= n.Chosen {
+// openLostVotes returns the bound on the votes that the node may have lost to disk damage. It
+// returns the zero bound if all affected slots are chosen.
+func (n *Node) openLostVotes() VoteBound {
+	if n.LostVotes.Slot <= n.Chosen {
 		return VoteBound{}
 	}
-	return n.Unsure
+	return n.LostVotes
 }
 
-// reassure counts the nodes whose missing votes do not matter (recovery.go): for each slot
-// those votes may be for, the candidate knows a vote in a ballot at least as high.
-func (n *Node) reassure() {
-	g := &n.Leading
-	for p, unsure := range g.Unsure {
+// dismissLostVotes lets an acceptor with lost votes count in quorums if those votes cannot matter
+// (recovery.go). That is so if the candidate knows, for every affected slot, a vote in a ballot at
+// least as high.
+func (n *Node) dismissLostVotes() {
+	proposer := &n.Proposer
+	for p, lostVotes := range proposer.LostVotes {
 		slot := n.Chosen + 1
-		for _, vote := range g.Inherited {
-			if vote.Slot == slot && vote.Ballot >= unsure.Ballot {
+		for _, vote := range proposer.Inherited {
+			if vote.Slot == slot && vote.Ballot >= lostVotes.Ballot {
 				slot++
 			}
 		}
-		if slot > unsure.Slot {
-			g.Unsure[p] = VoteBound{}
+		if slot > lostVotes.Slot {
+			proposer.LostVotes[p] = VoteBound{}
 		}
 	}
 }
 
-// resignsIfBehind deposes an established leader, and reports true, if a late promise knows of more chosen
-// slots than it has. That cannot happen unless its quorum included an older copy of a disk that nobody
-// could notice. As a follower it learns those slots, or that its log diverges; as the leader it would
-// wait for ever.
-func (n *Node) resignsIfBehind(chosen uint64, out *protocols.Effects) bool {
-	if n.Leading.Stage != Established || chosen <= n.Chosen {
+// stepDownIfBehind makes an established leader step down, and returns true, if a late promise
+// reports more chosen slots than the leader has. That happens only if the leader's quorum included
+// an undetected older copy of a disk. As a follower the node learns those slots or detects that its
+// log diverges; as the leader it would wait forever.
+func (n *Node) stepDownIfBehind(chosen uint64, out *protocols.Effects) bool {
+	if n.Proposer.Stage != Established || chosen <= n.Chosen {
 		return false
 	}
-	n.depose("a late promise reports more chosen slots", out)
+	n.stepDown("a late promise reports more chosen slots", out)
 	return true
 }
 
-// takeUpVotes processes the contents of a promise, or of a part of one.
-func (n *Node) takeUpVotes(from int, chosen uint64, votes []Vote, out *protocols.Effects) {
-	g := &n.Leading
-	if chosen > max(g.Known, n.Chosen) {
-		g.Ahead = bit(from)
+// mergeVotes adds the votes of a Promise or PromisePart to the inherited votes, and requests the
+// chosen slots that the candidate lacks.
+func (n *Node) mergeVotes(from int, chosen uint64, votes []Vote, out *protocols.Effects) {
+	proposer := &n.Proposer
+	if chosen > max(proposer.MaxPromiseChosen, n.Chosen) {
+		proposer.Ahead = bit(from)
 	}
-	g.Known = max(g.Known, chosen)
+	proposer.MaxPromiseChosen = max(proposer.MaxPromiseChosen, chosen)
 	for _, vote := range votes {
-		g.Settled = max(g.Settled, vote.Chosen)
-		if vote.Slot > n.Chosen && (g.Stage == Preparing || vote.Slot >= g.Next) {
-			n.inherit(vote)
+		proposer.MaxVoteChosen = max(proposer.MaxVoteChosen, vote.Chosen)
+		if vote.Slot > n.Chosen && (proposer.Stage == Preparing || vote.Slot >= proposer.Next) {
+			n.inheritVote(vote)
 		}
 	}
 	if chosen > n.Chosen {
-		n.ask(from, out)
+		n.requestChosen(from, out)
 	}
 }
 
-// inherit records a vote, keeping the one with the highest ballot for each slot.
-func (n *Node) inherit(vote Vote) {
-	g := &n.Leading
-	at, found := slices.BinarySearchFunc(g.Inherited, vote.Slot, func(v Vote, slot uint64) int {
+// inheritVote adds a vote to Proposer.Inherited, which keeps the vote with the highest ballot for
+// each slot.
+func (n *Node) inheritVote(vote Vote) {
+	proposer := &n.Proposer
+	at, found := slices.BinarySearchFunc(proposer.Inherited, vote.Slot, func(v Vote, slot uint64) int {
 		return int(int64(v.Slot - slot))
 	})
 	switch {
 	case !found:
-		g.Inherited = slices.Insert(g.Inherited, at, vote)
-	case g.Inherited[at].Ballot < vote.Ballot:
-		g.Inherited[at] = vote
+		proposer.Inherited = slices.Insert(proposer.Inherited, at, vote)
+	case proposer.Inherited[at].Ballot < vote.Ballot:
+		proposer.Inherited[at] = vote
 	}
 }
 
-// promised reports whether a phase 1 quorum has promised the ballot.
-func (n *Node) promised(c *Configuration) bool {
-	count, _ := n.answered(c)
-	return count >= n.q1(c)
+// hasPhase1Quorum reports whether a phase 1 quorum of configuration c has promised the ballot or,
+// during a pre-vote, has granted it.
+func (n *Node) hasPhase1Quorum(c *Configuration) bool {
+	count, _ := n.countResponders(c)
+	return count >= n.phase1Quorum(c)
 }
 
-// answered counts the members that answered with their voting disks and that know all their
-// votes in future slots. It also returns the others that answered.
-func (n *Node) answered(c *Configuration) (count int, lost []protocols.NodeID) {
-	g := &n.Leading
+// countResponders counts the members of c that replied with their voting disk and have lost no vote
+// in an open slot. It returns the other members that replied as lost.
+func (n *Node) countResponders(c *Configuration) (count int, lost []protocols.NodeID) {
+	proposer := &n.Proposer
 	for _, m := range c.Members {
-		switch p, ok := n.lookup(m.Node); {
-		case !ok || g.Answered&bit(p) == 0:
-		case g.Disks[p] == m.Disk && g.Unsure[p].Slot <= n.Chosen:
+		switch p, ok := n.positionOf(m.Node); {
+		case !ok || proposer.Responders&bit(p) == 0:
+		case proposer.Disks[p] == m.Disk && proposer.LostVotes[p].Slot <= n.Chosen:
 			count++
 		default:
 			lost = append(lost, m.Node)
@@ -203,52 +214,55 @@ func (n *Node) answered(c *Configuration) (count int, lost []protocols.NodeID) {
 	return count, lost
 }
 
-// tellLost reports once that no quorum is possible until lost disks are back, and whose they are.
-func (n *Node) tellLost(out *protocols.Effects) {
-	c := n.at(n.Chosen + 1)
-	if _, lost := n.answered(c); !n.Bereft && len(c.Members)-len(lost) < max(n.q1(c), n.q2(c)) {
-		n.Bereft = true
+// reportQuorumLoss emits a note, once, if so many members have lost their disks or votes that no
+// quorum is possible.
+func (n *Node) reportQuorumLoss(out *protocols.Effects) {
+	c := n.configurationAt(n.Chosen + 1)
+	if _, lost := n.countResponders(c); !n.QuorumLossReported && len(c.Members)-len(lost) < max(n.phase1Quorum(c), n.phase2Quorum(c)) {
+		n.QuorumLossReported = true
 		out.Note(protocols.QuorumLostNote(lost))
 	}
 }
 
-// lead goes on with the attempt when something that it waits for has come.
-func (n *Node) lead(now time.Duration, out *protocols.Effects) {
-	g := &n.Leading
-	if g.Stage < Preparing || n.Chosen < g.Known {
+// continueAttempt advances the attempt to lead after a promise or chosen slots have arrived. With a
+// phase 1 quorum it starts to propose the inherited values.
+func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
+	proposer := &n.Proposer
+	if proposer.Stage < Preparing || n.Chosen < proposer.MaxPromiseChosen {
 		return
 	}
-	if g.Stage == Preparing {
-		n.reassure()
-		if !n.promised(n.at(n.Chosen + 1)) {
+	if proposer.Stage == Preparing {
+		n.dismissLostVotes()
+		if !n.hasPhase1Quorum(n.configurationAt(n.Chosen + 1)) {
 			return
 		}
-		g.Stage, g.Age, g.OpenBytes = Recovering, 0, 0
-		g.Next, g.Progress = n.Chosen+1, grayfailure.Watchdog{}
-		g.Inherited = slices.DeleteFunc(g.Inherited, func(v Vote) bool { return v.Slot <= n.Chosen })
+		proposer.Stage, proposer.Age, proposer.OpenBytes = Recovering, 0, 0
+		proposer.Next, proposer.Progress = n.Chosen+1, grayfailure.Watchdog{}
+		proposer.Inherited = slices.DeleteFunc(proposer.Inherited, func(v Vote) bool { return v.Slot <= n.Chosen })
 		n.Leader = n.Self
-		out.Note(protocols.Note{Kind: protocols.Role, Term: uint64(g.Ballot), Text: "leading"})
-		n.beat(now, out)
+		out.Note(protocols.Note{Kind: protocols.Role, Term: uint64(proposer.Ballot), Text: "leading"})
+		n.sendHeartbeats(now, out)
 	}
 	n.propose(out)
 	n.establish(now, out)
 }
 
-// establish lets the leader serve once there can be nothing left for it to learn.
+// establish makes a recovering leader the established leader once it has applied all inherited
+// values and has promises from every known configuration.
 func (n *Node) establish(now time.Duration, out *protocols.Effects) {
-	g := &n.Leading
-	if g.Stage != Recovering || n.Chosen < g.Known || len(g.Inherited) > 0 || g.Next != n.Chosen+1 {
+	proposer := &n.Proposer
+	if proposer.Stage != Recovering || n.Chosen < proposer.MaxPromiseChosen || len(proposer.Inherited) > 0 || proposer.Next != n.Chosen+1 {
 		return
 	}
-	for _, c := range n.from(n.Chosen + 1) {
-		if !n.promised(&c) {
+	for _, c := range n.configurationsFrom(n.Chosen + 1) {
+		if !n.hasPhase1Quorum(&c) {
 			return
 		}
 	}
-	g.Stage = Established
-	n.Failures, n.Bereft, n.Unhelpful = 0, false, 0
-	out.Note(protocols.Note{Kind: protocols.Leading, Term: uint64(g.Ballot)})
-	n.takeUp(now, out)
+	proposer.Stage = Established
+	n.FailedAttempts, n.QuorumLossReported, n.IgnoredPromisers = 0, false, 0
+	out.Note(protocols.Note{Kind: protocols.Leading, Term: uint64(proposer.Ballot)})
+	n.serveWaitingClients(now, out)
 }
 
 // A promise carries the votes for all open slots, which may exceed a driver's frame: such a
@@ -269,36 +283,36 @@ func (n *Node) establish(now time.Duration, out *protocols.Effects) {
 // voteBytes is the approximate size of a vote without its value.
 const voteBytes = 64
 
-// fits reports whether these votes fit in one message.
-func fits(votes []Vote) bool {
+// fitsInMessage reports whether the votes fit in one Promise.
+func fitsInMessage(votes []Vote) bool {
 	bytes := 0
 	for i := range votes {
 		bytes += voteBytes + sizeOf(votes[i].Value)
 	}
-	return bytes < batchBytes
+	return bytes < maxBatchBytes
 }
 
-// part builds the part, starting at a slot, of the promise for the currently promised
-// ballot. It omits votes in that ballot: the requester proposed them.
-func (n *Node) part(m ContinuePrepare) PromisePart {
-	p := PromisePart{Ballot: m.Ballot, Disk: n.Life.Disk, Chosen: n.Chosen, LostVotes: n.unsure(), First: m.From}
-	p.Accepted, p.Next = n.accepted(m.From, batchBytes, m.Ballot)
+// newPromisePart returns the part of the node's promise that begins at the slot m.From. It omits
+// votes in the promised ballot, because the candidate itself proposed those.
+func (n *Node) newPromisePart(m ContinuePrepare) PromisePart {
+	p := PromisePart{Ballot: m.Ballot, Disk: n.Incarnation.Disk, Chosen: n.Chosen, LostVotes: n.openLostVotes(), First: m.From}
+	p.Accepted, p.Next = n.votesFrom(m.From, maxBatchBytes, m.Ballot)
 	return p
 }
 
-// accepted returns the node's votes from a slot on, except those in one ballot, up to a
-// byte limit; next is the slot where it stopped, 0 if none are left.
-func (n *Node) accepted(from uint64, most int, but Ballot) (votes []Vote, next uint64) {
+// votesFrom returns the node's votes from the slot from on, except those in the ballot skip. It
+// stops at maxBytes and returns the first omitted slot as next, or 0 if it omitted none.
+func (n *Node) votesFrom(from uint64, maxBytes int, skip Ballot) (votes []Vote, next uint64) {
 	bytes := 0
-	settled := n.Settled
+	settled := n.DurableChosen
 	if settled <= n.Chosen {
-		settled = 0 // that is told already
+		settled = 0 // Promise.Chosen already says as much.
 	}
-	for slot := max(n.Chosen+1, from, n.Log.First); slot < n.Log.next(); slot++ {
-		if bytes >= most {
+	for slot := max(n.Chosen+1, from, n.Log.First); slot < n.Log.nextSlot(); slot++ {
+		if bytes >= maxBytes {
 			return votes, slot
 		}
-		if e := n.Log.at(slot); e != nil && e.Ballot != but {
+		if e := n.Log.entryAt(slot); e != nil && e.Ballot != skip {
 			votes = append(votes, Vote{Slot: slot, Ballot: e.Ballot, Value: e.Value, Chosen: settled})
 			bytes += voteBytes + sizeOf(e.Value)
 		}
@@ -306,53 +320,55 @@ func (n *Node) accepted(from uint64, most int, but Ballot) (votes []Vote, next u
 	return votes, 0
 }
 
-// arrive: the node sends the next part. It sends a part even if that is the whole promise
-// of an acceptor other than the one that sent the first: only a part states its first slot.
-func (m ContinuePrepare) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	if n.mayPromise(now, from, m.Ballot, out) {
-		n.vow(from, n.part(m), nil, out)
+// handle replies with the requested part of the promise. It sends a PromisePart even if all votes
+// would fit in a Promise, because only a part states its first slot.
+func (m ContinuePrepare) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	if n.tryPromise(now, from, m.Ballot, out) {
+		n.sendWhenDurable(from, n.newPromisePart(m), nil, out)
 	}
 }
 
-func (m PromisePart) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	g := &n.Leading
-	if g.Stage < Preparing || m.Ballot != g.Ballot || g.Answered&bit(from) != 0 && g.Disks[from] == m.Disk ||
-		n.ignoresPromise(from, m.Chosen) || n.resignsIfBehind(m.Chosen, out) {
+// handle merges one part of a promise and requests the next. The promise counts once its last part
+// has arrived and no earlier part is missing.
+func (m PromisePart) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	proposer := &n.Proposer
+	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || proposer.Responders&bit(from) != 0 && proposer.Disks[from] == m.Disk ||
+		n.ignoresPromise(from, m.Chosen) || n.stepDownIfBehind(m.Chosen, out) {
 		return
 	}
-	if g.Told == nil {
-		g.Told = make([]Told, len(n.Nodes))
+	if proposer.PartialPromises == nil {
+		proposer.PartialPromises = make([]PartialPromise, len(n.Nodes))
 	}
-	told := &g.Told[from]
-	if told.Disk != m.Disk {
-		*told = Told{Disk: m.Disk}
+	partial := &proposer.PartialPromises[from]
+	if partial.Disk != m.Disk {
+		*partial = PartialPromise{Disk: m.Disk}
 	}
-	if m.First > max(told.Next, n.Chosen+1) {
-		return // one before it is missing
+	if m.First > max(partial.Next, n.Chosen+1) {
+		return // An earlier part is missing.
 	}
-	n.takeUpVotes(from, m.Chosen, m.Accepted, out)
+	n.mergeVotes(from, m.Chosen, m.Accepted, out)
 	switch {
 	case m.Next == 0:
-		*told = Told{}
-		n.count(now, from, m.Disk, m.LostVotes, out)
-	case m.Next > told.Next:
-		// The attempt lasts as long as there is more to report.
-		told.Next, told.Age, g.Age = m.Next, 0, 0
-		out.Send(n.Nodes[from], ContinuePrepare{Ballot: g.Ballot, From: m.Next})
+		*partial = PartialPromise{}
+		n.countPromise(now, from, m.Disk, m.LostVotes, out)
+	case m.Next > partial.Next:
+		// The attempt does not time out as long as parts keep arriving.
+		partial.Next, partial.Age, proposer.Age = m.Next, 0, 0
+		out.Send(n.Nodes[from], ContinuePrepare{Ballot: proposer.Ballot, From: m.Next})
 	}
 }
 
-// continues asks for the next part of a multipart promise, once every two half ticks,
-// because parts are large. It reports whether the promise is multipart.
-func (n *Node) continues(position int, out *protocols.Effects) bool {
-	g := &n.Leading
-	if g.Told == nil || g.Told[position].Next == 0 {
+// requestNextPart reports whether the node at position is in the middle of a multipart promise. If
+// so, it requests the next part again, but only every second half tick because parts are large.
+func (n *Node) requestNextPart(position int, out *protocols.Effects) bool {
+	proposer := &n.Proposer
+	if proposer.PartialPromises == nil || proposer.PartialPromises[position].Next == 0 {
 		return false
 	}
-	told := &g.Told[position]
-	if told.Age++; told.Age > 1 {
-		told.Age = 0
-		out.Send(n.Nodes[position], ContinuePrepare{Ballot: g.Ballot, From: max(told.Next, n.Chosen+1)})
+	partial := &proposer.PartialPromises[position]
+	if partial.Age++; partial.Age > 1 {
+		partial.Age = 0
+		out.Send(n.Nodes[position], ContinuePrepare{Ballot: proposer.Ballot, From: max(partial.Next, n.Chosen+1)})
 	}
 	return true
 }

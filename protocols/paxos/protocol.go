@@ -14,7 +14,8 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// Protocol describes Paxos to the drivers.
+// Protocol returns the description of Multi-Paxos that the simulator, the model checker and the
+// server use.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
 		Name:       "paxos",
@@ -55,7 +56,7 @@ func Protocol() protocols.Protocol {
 		SupportsReconfigure: true,
 		Timeouts:            protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
 		Lab: protocols.Lab{
-			CanProgress: suffices,
+			CanProgress: canProgress,
 			Invariants: protocols.StandardInvariants(
 				"agreement", "validity", "one-value-a-ballot", "p2c", "promise", "configuration", "lease",
 				"prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
@@ -66,7 +67,7 @@ func Protocol() protocols.Protocol {
 			Milestones:    milestones(),
 			// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.
 			CheckBounds: protocols.ParseSettings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
-			Mutants:     mutant.Of[zoo](),
+			Mutants:     mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "paxos", Title: "Multi-Paxos",
 				Description: "Reads are confirmed by a round of heartbeats (read index).",
@@ -75,20 +76,21 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// milestones are the phases of a ballot, the ways to learn and to recover, and the reasons
-// why a leader gives up. One reason is omitted because no sweep has reached it yet: the
-// leader hears what a higher ballot has chosen before it hears of the ballot itself.
+// milestones returns the notes that a sweep of seeds should reach: the phases of a ballot, the ways
+// to catch up and recover, and the reasons to step down. It omits stepping down for a value chosen
+// in a higher ballot, which no sweep has reached yet.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
-		protocols.Milestones(notes.Promised), protocols.Role.Milestones("leading", "following"), notes.Proposed.Milestones(anew, noOp),
+		protocols.Milestones(notes.Promised), protocols.Role.Milestones("leading", "following"), notes.Proposed.Milestones(textReproposed, textNoop),
 		protocols.Milestones(protocols.Leading, notes.Accepted, notes.Chosen, protocols.Delivered),
-		protocols.Synchronized.Milestones(fromLog, fromSnapshot),
+		protocols.Synchronized.Milestones(textFromLog, textFromSnapshot),
 		protocols.Milestones(protocols.Restored, protocols.VotesLost, protocols.MembershipChanged, notes.LeaseAcquired, notes.LeaseExpired),
 		Deposed.Milestones("heard another leader", "was rejected", "promised a higher ballot", "no quorum answered in time",
 			"no contact with a quorum", "is no longer a member"),
 	)
 }
 
+// parameters returns the parameters of Paxos with their defaults and help texts.
 func parameters() []protocols.Parameter {
 	onOff := []string{"on", "off"}
 	return []protocols.Parameter{
@@ -118,12 +120,12 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// suffices reports whether the intact members form a quorum of each kind, and the slots
-// never run out.
-func suffices(parameters map[string]string, members, whole []protocols.NodeID) bool {
+// canProgress implements protocols.Lab.CanProgress. It reports whether the healthy members form a
+// quorum for both phases and the number of slots is unlimited.
+func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
 	r := &protocols.ParameterReader{Config: protocols.Config{Parameters: parameters}}
 	n := len(members)
-	return parameters["slots"] == "0" && len(whole) >= max(quorumOf(quorum(r, "q1"), n), quorumOf(quorum(r, "q2"), n))
+	return parameters["slots"] == "0" && len(healthy) >= max(quorumSize(readQuorumSize(r, "q1"), n), quorumSize(readQuorumSize(r, "q2"), n))
 }
 
 // latencies implements protocols.Timeouts.Latencies. A ballot is written to the candidate's disk and
@@ -140,33 +142,34 @@ func latencies(parameters map[string]string) map[string]int {
 	return all
 }
 
-// nodesMost is how many nodes a set of bits can hold.
-const nodesMost = 64
+// maxNodes is the largest cluster size, because sets of nodes are 64-bit bit sets.
+const maxNodes = 64
 
+// newNode returns a Paxos node for config, or an error if a parameter is invalid.
 func newNode(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	r.Require(r.Tick >= 2, "tick is %v, which cannot be halved", r.Tick)
-	r.Require(len(r.Nodes) <= nodesMost, "%d nodes are more than %d", len(r.Nodes), nodesMost)
+	r.Require(len(r.Nodes) <= maxNodes, "%d nodes are more than %d", len(r.Nodes), maxNodes)
 	n := &Node{
-		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: optionsOf(r),
+		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: readOptions(r),
 		Disks: make([]uint64, len(r.Nodes)), Sessions: kv.SessionsFromConfig(r),
 	}
-	if wrong := n.Options.quorumsFit(len(r.Voters())); wrong != "" {
+	if problem := n.Options.quorumProblem(len(r.Voters())); problem != "" {
 		name, other := "q1", "q2"
 		if n.Options.Q1 == 0 { // a majority alone fits
 			name, other = other, name
 		}
-		r.Fail(name, fmt.Sprintf("a size that fits %s=%s and the members %v: %s", other, r.Parameters[other], r.Voters(), wrong), other)
+		r.Fail(name, fmt.Sprintf("a size that fits %s=%s and the members %v: %s", other, r.Parameters[other], r.Voters(), problem), other)
 	}
 	if r.Err != nil {
 		return nil, r.Err
 	}
-	n.Configurations = []Configuration{n.configuration(1, 0, r.Voters())}
+	n.Configurations = []Configuration{n.newConfiguration(1, 0, r.Voters())}
 	return n, nil
 }
 
-// quorum reads the size of a quorum, 0 for a majority.
-func quorum(r *protocols.ParameterReader, name string) int {
+// readQuorumSize parses the parameter q1 or q2. It returns 0 for "majority".
+func readQuorumSize(r *protocols.ParameterReader, name string) int {
 	if r.Parameters[name] == "majority" {
 		return 0
 	}
@@ -177,30 +180,31 @@ func quorum(r *protocols.ParameterReader, name string) int {
 	return int(value)
 }
 
-func optionsOf(r *protocols.ParameterReader) Options {
+// readOptions parses the parameters into Options. Errors are recorded in r.
+func readOptions(r *protocols.ParameterReader) Options {
 	value := r.Parameters
 	const many = 1 << 30
 	o := Options{
-		Tick:       r.Tick,
-		Election:   2 * r.Between("electionTimeout", 1, 65535),
-		Canvass:    value["prevote"] == "on",
-		Backoff:    value["backoff"] == "on",
-		AllPropose: value["proposers"] == "all",
-		Slots:      r.Between("slots", 0, many),
-		Alpha:      r.Between("alpha", 1, many),
-		Batch:      int(r.Between("batch", 1, many)),
-		Window:     int(r.Between("pipeline", 1, many)),
-		Q1:         quorum(r, "q1"),
-		Q2:         quorum(r, "q2"),
-		Reads:      map[string]ReadMode{"log": ReadLog, "index": ReadRound, "lease": ReadLease, "local": ReadLocal}[value["reads"]],
-		Lease:      r.Tick * time.Duration(r.Between("lease", 1, 65535)),
-		Compact:    r.Between("snapshot", 1, many),
-		Retain:     r.Between("retain", 0, many),
-		Part:       int(r.Between("part", 64, many)),
-		Session:    2 * r.Between("session", 0, many),
+		Tick:               r.Tick,
+		ElectionTimeout:    2 * r.Between("electionTimeout", 1, 65535),
+		PreVote:            value["prevote"] == "on",
+		Backoff:            value["backoff"] == "on",
+		AllPropose:         value["proposers"] == "all",
+		MaxSlot:            r.Between("slots", 0, many),
+		Alpha:              r.Between("alpha", 1, many),
+		MaxBatchSize:       int(r.Between("batch", 1, many)),
+		MaxBatchesInFlight: int(r.Between("pipeline", 1, many)),
+		Q1:                 readQuorumSize(r, "q1"),
+		Q2:                 readQuorumSize(r, "q2"),
+		Reads:              map[string]ReadMode{"log": ReadLog, "index": ReadByIndex, "lease": ReadLease, "local": ReadLocal}[value["reads"]],
+		GranterLease:       r.Tick * time.Duration(r.Between("lease", 1, 65535)),
+		SnapshotInterval:   r.Between("snapshot", 1, many),
+		RetainedSlots:      r.Between("retain", 0, many),
+		SnapshotPartBytes:  int(r.Between("part", 64, many)),
+		SessionTimeout:     2 * r.Between("session", 0, many),
 	}
 	const million = 1_000_000
-	wrong := time.Duration(math.Round(float64(r.Percent("drift") * 10_000)))
-	o.LeaseHeld = o.Lease / (million + wrong) * (million - wrong)
+	driftPPM := time.Duration(math.Round(float64(r.Percent("drift") * 10_000)))
+	o.HolderLease = o.GranterLease / (million + driftPPM) * (million - driftPPM)
 	return o
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // What cannot work is refused at the start, by the name of what is wrong.
-func TestParametersThatCannotWork(t *testing.T) {
+func TestInvalidParameters(t *testing.T) {
 	five := []protocols.NodeID{1, 2, 3, 4, 5}
 	for _, test := range []struct {
 		name    string

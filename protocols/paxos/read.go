@@ -8,164 +8,181 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// A read must see every write that was answered before the read was asked. The
-// leader notes how far it has applied when the read reaches it, and then makes
-// sure that no other was established by that time: a round of heartbeats, begun
-// after the read came, is answered by so many members that no later leader can
-// have a quorum of promises without one of them. The node that was asked answers
-// when it has applied that far (read index: Ongaro's thesis, section 6.4). With
-// reads=lease the leader need not ask.
+// A read must see every write that was acknowledged before the read began. The leader records its
+// last applied slot when the read reaches it, and then confirms that no other leader was
+// established by that time: a new round of heartbeats must be answered by enough members to
+// intersect every phase 1 quorum. The node that received the read replies when it has applied that
+// slot (read index: Ongaro's thesis, section 6.4). With reads=lease a valid lease replaces the
+// round of heartbeats.
 //
 // A node asks for one index at a time, for all reads that arrived earlier; reads that
 // arrive while it waits go into the next request, under a new number. An answer is never
 // used for a read that arrived after the request (etcd #20418), nor after a restart, which
 // resets the numbers (a sweep found a late answer being used that way).
 
-// Read is a client's read that waits for its index.
-type Read struct {
-	Number  uint64
-	Client  protocols.ClientID
+// PendingRead is a client's read that waits for its read index to be known and applied.
+type PendingRead struct {
+	// Number counts the reads of this incarnation of the node, from 1.
+	Number uint64
+	// Client is the client that sent the read.
+	Client protocols.ClientID
+	// Request is the client's number for the request.
 	Request uint64
+	// Command is the read-only command.
 	Command protocols.Command
-	// Index is the slot that must be applied first; Indexed says whether it is known. Age
-	// counts half ticks.
-	Index   uint64
-	Indexed bool
-	Age     uint64
+	// Index is the slot that must be applied before the reply.
+	Index uint64
+	// HasIndex is true once the leader has supplied Index.
+	HasIndex bool
+	// Age counts the half ticks since the read arrived.
+	Age uint64
 }
 
-// ReadWaiting is a request for an index that waits for a round of heartbeats.
-type ReadWaiting struct {
-	// From is the position of the node that asked, Number its number.
-	From   int
-	Life   Incarnation
+// UnconfirmedRead is a ReadIndex request that waits at the leader for a round of heartbeats.
+type UnconfirmedRead struct {
+	// From is the position of the requesting node.
+	From int
+	// Incarnation is copied from the request.
+	Incarnation Incarnation
+	// Number is copied from the request.
 	Number uint64
-	// Index had been applied when the request arrived; Round will confirm it.
+	// Index is the leader's last applied slot when the request arrived.
 	Index uint64
+	// Round is the first round of heartbeats that can confirm Index.
 	Round uint64
 }
 
+// onRead answers a read at once if reads are local or the node holds a lease. Otherwise it queues
+// the read and requests a read index.
 func (n *Node) onRead(now time.Duration, e protocols.Requested, out *protocols.Effects) {
-	if n.Options.Reads == ReadLocal || n.leads() && n.leased(now) {
+	if n.Options.Reads == ReadLocal || n.isLeader() && n.holdsLease(now) {
 		if result, ok := n.Sessions.Query(e.Command); ok {
 			out.Reply(e.Client, e.Request, result)
 		}
 		return
 	}
-	n.ReadsAsked++
-	n.Reads = append(n.Reads, Read{Number: n.ReadsAsked, Client: e.Client, Request: e.Request, Command: e.Command})
-	if n.ReadAsked == 0 {
-		n.askIndex(now, out)
+	n.LastRead++
+	n.Reads = append(n.Reads, PendingRead{Number: n.LastRead, Client: e.Client, Request: e.Request, Command: e.Command})
+	if n.RequestedRead == 0 {
+		n.requestReadIndex(now, out)
 	}
 }
 
-// askIndex asks for the index of all reads that have none.
-func (n *Node) askIndex(now time.Duration, out *protocols.Effects) {
-	n.ReadAsked = 0
-	if len(n.Reads) == 0 || n.Reads[len(n.Reads)-1].Indexed {
+// requestReadIndex asks the leader, which may be this node, for one read index for all pending
+// reads that have none.
+func (n *Node) requestReadIndex(now time.Duration, out *protocols.Effects) {
+	n.RequestedRead = 0
+	if len(n.Reads) == 0 || n.Reads[len(n.Reads)-1].HasIndex {
 		return
 	}
-	if n.Stable.Durable == 0 {
-		return // the number of this life is not on disk yet
+	if n.Storage.Durable == 0 {
+		return // The incarnation is not on disk yet, so a crash could reuse it.
 	}
 	number := n.Reads[len(n.Reads)-1].Number
 	switch {
-	case n.leads():
-		n.ReadAsked = number
-		ReadIndex{Incarnation: n.Life, Number: number}.arrive(n, now, n.Position, out)
+	case n.isLeader():
+		n.RequestedRead = number
+		ReadIndex{Incarnation: n.Incarnation, Number: number}.handle(n, now, n.Position, out)
 	case n.Leader != 0 && n.Leader != n.Self:
-		n.ReadAsked = number
-		out.Send(n.Leader, ReadIndex{Incarnation: n.Life, Number: number})
+		n.RequestedRead = number
+		out.Send(n.Leader, ReadIndex{Incarnation: n.Incarnation, Number: number})
 	}
 }
 
-func (m ReadIndex) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	g := &n.Leading
-	if !n.leads() {
+// handle supplies a read index at once if the leader holds a lease, and otherwise after the next
+// round of heartbeats.
+func (m ReadIndex) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	proposer := &n.Proposer
+	if !n.isLeader() {
 		return
 	}
-	if n.leased(now) {
-		n.release(ReadWaiting{From: from, Life: m.Incarnation, Number: m.Number, Index: n.Chosen}, out)
+	if n.holdsLease(now) {
+		n.sendReadIndex(UnconfirmedRead{From: from, Incarnation: m.Incarnation, Number: m.Number, Index: n.Chosen}, out)
 		return
 	}
-	idle := len(g.Reads) == 0
-	g.Reads = append(g.Reads, ReadWaiting{From: from, Life: m.Incarnation, Number: m.Number, Index: n.Chosen, Round: g.Round + 1})
+	idle := len(proposer.Reads) == 0
+	proposer.Reads = append(proposer.Reads, UnconfirmedRead{From: from, Incarnation: m.Incarnation, Number: m.Number, Index: n.Chosen, Round: proposer.Round + 1})
 	if idle {
-		n.beat(now, out)
+		n.sendHeartbeats(now, out)
 	}
 }
 
-// confirmReads releases the reads whose round was answered. If others are waiting, it
-// begins the next round.
+// confirmReads replies to the ReadIndex requests whose round of heartbeats has been answered. If
+// other requests are waiting, it begins the next round.
 func (n *Node) confirmReads(now time.Duration, out *protocols.Effects) {
-	g := &n.Leading
-	if !n.leads() {
+	proposer := &n.Proposer
+	if !n.isLeader() {
 		return
 	}
-	for len(g.Reads) > 0 && n.confirmed(&g.Reads[0]) {
-		read := g.Reads[0]
-		g.Reads = g.Reads[1:]
-		n.release(read, out)
+	for len(proposer.Reads) > 0 && n.isConfirmed(&proposer.Reads[0]) {
+		read := proposer.Reads[0]
+		proposer.Reads = proposer.Reads[1:]
+		n.sendReadIndex(read, out)
 	}
-	if len(g.Reads) > 0 && g.Reads[0].Round > g.Round {
-		n.beat(now, out)
+	if len(proposer.Reads) > 0 && proposer.Reads[0].Round > proposer.Round {
+		n.sendHeartbeats(now, out)
 	}
 }
 
-// confirmed reports whether enough members of the next slot's configuration have answered
-// to intersect every quorum of promises.
-func (n *Node) confirmed(r *ReadWaiting) bool {
-	g := &n.Leading
+// isConfirmed reports whether enough members have answered r's round of heartbeats to intersect
+// every phase 1 quorum of the slot after r.Index.
+func (n *Node) isConfirmed(r *UnconfirmedRead) bool {
+	proposer := &n.Proposer
 	if r.Index+1 < n.Configurations[0].From {
-		// Nobody remembers who voted then: ask anew.
-		r.Index, r.Round = n.Chosen, g.Round+1
+		// The configuration of that slot has been compacted, so start again with a newer index.
+		r.Index, r.Round = n.Chosen, proposer.Round+1
 		return false
 	}
-	c := n.at(r.Index + 1)
+	c := n.configurationAt(r.Index + 1)
 	count := 0
 	for _, m := range c.Members {
-		if p, ok := n.lookup(m.Node); ok && g.Acked[p] >= r.Round && g.AckedAs[p] == m.Disk {
+		if p, ok := n.positionOf(m.Node); ok && proposer.AckedRound[p] >= r.Round && proposer.AckedDisk[p] == m.Disk {
 			count++
 		}
 	}
-	return count >= n.intersecting(c) || slices.Min(g.Acked) >= r.Round
+	return count >= n.intersectionSize(c) || slices.Min(proposer.AckedRound) >= r.Round
 }
 
-// intersecting is how many members it takes to intersect every phase 1 quorum.
-func (n *Node) intersecting(c *Configuration) int { return len(c.Members) - n.q1(c) + 1 }
+// intersectionSize returns the number of members of c that it takes to intersect every phase 1
+// quorum.
+func (n *Node) intersectionSize(c *Configuration) int { return len(c.Members) - n.phase1Quorum(c) + 1 }
 
-func (n *Node) release(r ReadWaiting, out *protocols.Effects) {
-	reply := ReadIndexReply{Incarnation: r.Life, Number: r.Number, Index: r.Index}
+// sendReadIndex delivers a confirmed read index to the requesting node, which may be the leader
+// itself.
+func (n *Node) sendReadIndex(r UnconfirmedRead, out *protocols.Effects) {
+	reply := ReadIndexReply{Incarnation: r.Incarnation, Number: r.Number, Index: r.Index}
 	if r.From == n.Position {
-		n.index(reply, out)
+		n.assignReadIndex(reply, out)
 	} else {
 		out.Send(n.Nodes[r.From], reply)
 	}
 }
 
-func (m ReadIndexReply) arrive(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
-	if n.Options.Reads != ReadLog && m.Incarnation == n.Life && m.Number <= n.ReadsAsked {
-		n.index(m, out)
+// handle assigns the read index to pending reads, unless the reply is for an earlier incarnation.
+func (m ReadIndexReply) handle(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
+	if n.Options.Reads != ReadLog && m.Incarnation == n.Incarnation && m.Number <= n.LastRead {
+		n.assignReadIndex(m, out)
 	}
 }
 
-// index assigns the index to all reads up to a number: those present when it was requested.
-func (n *Node) index(m ReadIndexReply, out *protocols.Effects) {
+// assignReadIndex gives m.Index to the pending reads that had arrived when the index was requested,
+// and answers those that are ready.
+func (n *Node) assignReadIndex(m ReadIndexReply, out *protocols.Effects) {
 	for i := range n.Reads {
-		if r := &n.Reads[i]; r.Number <= m.Number && !r.Indexed {
-			r.Index, r.Indexed = m.Index, true
+		if r := &n.Reads[i]; r.Number <= m.Number && !r.HasIndex {
+			r.Index, r.HasIndex = m.Index, true
 		}
 	}
-	if m.Number >= n.ReadAsked {
-		n.ReadAsked = 0
+	if m.Number >= n.RequestedRead {
+		n.RequestedRead = 0
 	}
 	n.answerReads(out)
 }
 
-// answerReads answers the reads whose index is applied.
+// answerReads answers the pending reads whose read index has been applied.
 func (n *Node) answerReads(out *protocols.Effects) {
-	n.Reads = slices.DeleteFunc(n.Reads, func(r Read) bool {
-		if !r.Indexed || r.Index > n.Chosen {
+	n.Reads = slices.DeleteFunc(n.Reads, func(r PendingRead) bool {
+		if !r.HasIndex || r.Index > n.Chosen {
 			return false
 		}
 		if result, ok := n.Sessions.Query(r.Command); ok {
@@ -175,10 +192,10 @@ func (n *Node) answerReads(out *protocols.Effects) {
 	})
 }
 
-// readsOnTick asks again, and refuses reads that waited too long: they had no effect.
+// readsOnTick refuses the reads that have timed out, and repeats the request for a read index.
 func (n *Node) readsOnTick(now time.Duration, out *protocols.Effects) {
-	n.Reads = slices.DeleteFunc(n.Reads, func(r Read) bool {
-		if r.Age <= n.patience() {
+	n.Reads = slices.DeleteFunc(n.Reads, func(r PendingRead) bool {
+		if r.Age <= n.requestTimeout() {
 			return false
 		}
 		out.Refuse(r.Client, r.Request, protocols.NoQuorum)
@@ -187,154 +204,163 @@ func (n *Node) readsOnTick(now time.Duration, out *protocols.Effects) {
 	for i := range n.Reads {
 		n.Reads[i].Age++
 	}
-	if !n.leads() || n.ReadAsked == 0 {
-		n.askIndex(now, out)
+	if !n.isLeader() || n.RequestedRead == 0 {
+		n.requestReadIndex(now, out)
 	}
 }
 
-// beat begins a round of heartbeats. The leader answers itself.
-func (n *Node) beat(now time.Duration, out *protocols.Effects) {
-	g := &n.Leading
-	g.Round++
-	g.Acked[n.Position], g.AckedAs[n.Position] = g.Round, n.Life.Disk
-	n.grantSelf(now)
-	n.tell(everybody, Heartbeat{Ballot: g.Ballot, Round: g.Round, Chosen: n.Chosen, Lineage: n.Lineage, Padding: g.Padding}, out)
-	n.renew(out)
+// sendHeartbeats begins a new round of heartbeats, and counts the leader's own reply.
+func (n *Node) sendHeartbeats(now time.Duration, out *protocols.Effects) {
+	proposer := &n.Proposer
+	proposer.Round++
+	proposer.AckedRound[n.Position], proposer.AckedDisk[n.Position] = proposer.Round, n.Incarnation.Disk
+	n.grantOwnLease(now)
+	n.broadcast(allNodes, Heartbeat{Ballot: proposer.Ballot, Round: proposer.Round, Chosen: n.Chosen, Lineage: n.Lineage, Padding: proposer.Padding}, out)
+	n.renewLease(out)
 	n.confirmReads(now, out)
 }
 
-func (m Heartbeat) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	if n.refuses(from, m.Ballot, out) {
+// handle follows the sender and replies, which grants a lease if leases are on. It also applies
+// newly chosen slots.
+func (m Heartbeat) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	if n.rejectIfStale(from, m.Ballot, out) {
 		return
 	}
 	n.follow(from, m.Ballot, out)
-	n.grant(now, n.Nodes[from])
+	n.grantLease(now, n.Nodes[from])
 	n.Starvation.OnHeartbeat(m.Padding)
 	out.Send(n.Nodes[from], HeartbeatReply{
-		Ballot: m.Ballot, Round: m.Round, Disk: n.Life.Disk, LastLostSlot: n.unsure().Slot,
+		Ballot: m.Ballot, Round: m.Round, Disk: n.Incarnation.Disk, LastLostSlot: n.openLostVotes().Slot,
 		StarvedBytes: n.starvedBytes(), Padding: m.Padding,
 	})
-	n.hear(from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
+	n.learnCommit(from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
 }
 
-func (m HeartbeatReply) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	g := &n.Leading
-	if g.Stage < Recovering || m.Ballot != g.Ballot || m.Round > g.Round {
+// handle records a follower's reply at the leader, which may extend the lease and confirm reads.
+func (m HeartbeatReply) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	proposer := &n.Proposer
+	if proposer.Stage < Recovering || m.Ballot != proposer.Ballot || m.Round > proposer.Round {
 		return
 	}
-	g.Heard[from] = 0
+	proposer.Silence[from] = 0
 	n.probeLargeMessages(from, &m)
-	g.Fill = max(g.Fill, m.LastLostSlot)
-	if g.Disks[from] != m.Disk && n.at(n.Chosen+1).has(n.Nodes[from], m.Disk) {
-		g.Answered &^= bit(from) // what the lost disk promised the new one did not
+	proposer.FillUpTo = max(proposer.FillUpTo, m.LastLostSlot)
+	if proposer.Disks[from] != m.Disk && n.configurationAt(n.Chosen+1).hasAcceptor(n.Nodes[from], m.Disk) {
+		proposer.Responders &^= bit(from) // The new disk does not have the promise of the lost disk.
 	}
-	if m.Round <= g.Acked[from] {
+	if m.Round <= proposer.AckedRound[from] {
 		return
 	}
-	g.Acked[from], g.AckedAs[from] = m.Round, m.Disk
-	n.granted(from, m.Round)
-	n.renew(out)
+	proposer.AckedRound[from], proposer.AckedDisk[from] = m.Round, m.Disk
+	n.recordGrant(from, m.Round)
+	n.renewLease(out)
 	n.confirmReads(now, out)
 }
 
-// leaderOnTick sends heartbeats, resends unanswered messages, and gives up when it has not
-// heard a quorum for as long as others wait for a leader.
+// leaderOnTick sends heartbeats and retransmits unanswered messages. The leader steps down if it
+// has not heard a phase 2 quorum within its timeout.
 func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
-	g := &n.Leading
-	if g.Stage < Recovering {
+	proposer := &n.Proposer
+	if proposer.Stage < Recovering {
 		return
 	}
-	c := n.at(n.Chosen + 1)
+	c := n.configurationAt(n.Chosen + 1)
 	heard := 0
 	for p := range n.Nodes {
-		g.Heard[p]++
-		if p == n.Position || g.Heard[p] <= g.Patience && (g.Acked[p] == 0 || c.has(n.Nodes[p], g.AckedAs[p])) {
+		proposer.Silence[p]++
+		if p == n.Position || proposer.Silence[p] <= proposer.Timeout && (proposer.AckedRound[p] == 0 || c.hasAcceptor(n.Nodes[p], proposer.AckedDisk[p])) {
 			heard += int(c.Voters >> uint(p) & 1)
 		}
 	}
-	if heard < n.q2(c) {
-		n.loseQuorum("no contact with a quorum", out)
+	if heard < n.phase2Quorum(c) {
+		n.stepDownWithoutQuorum("no contact with a quorum", out)
 		return
 	}
 	n.proposeReadmissions(out)
-	n.repeat(out)
-	n.invite(out)
-	n.beat(now, out)
+	n.resendAccepts(out)
+	n.requestPromises(out)
+	n.sendHeartbeats(now, out)
 }
 
-// A lease lets the leader answer reads without asking. A node grants it by answering a
-// heartbeat: for Lease by its own clock it promises no other node a ballot. The leader
-// relies on a grant for LeaseHeld by its own clock, from the instant it sent the heartbeat.
-// While it holds grants from enough members to intersect every quorum of promises, no other
+// A lease lets the leader answer reads without a round of heartbeats. A node grants a lease by
+// answering a heartbeat: for GranterLease on its own clock it promises no other node a ballot. The
+// leader relies on a grant for HolderLease on its own clock, from the instant it sent the
+// heartbeat. While it holds grants from enough members to intersect every phase 1 quorum, no other
 // leader can be established.
 //
-// The assumption: in true time t every clock advances by between (1-d)·t and
-// (1+d)·t, where d is the drift bound, and is never set while it runs (use the
-// monotonic clock). A grant then lasts at least Lease/(1+d) in true time, and is
-// relied on for at most LeaseHeld/(1-d); so LeaseHeld = Lease·(1-d)/(1+d). A
-// clock that breaks the assumption breaks the lease, and nothing else: reads may
-// be stale, what is chosen stays chosen.
+// Leases assume that in true time t every clock advances by between (1-d)·t and (1+d)·t, where d is
+// the drift bound, and is never set while it runs (use the monotonic clock). A grant then lasts at
+// least GranterLease/(1+d) in true time, and is relied on for at most HolderLease/(1-d); so
+// HolderLease = GranterLease·(1-d)/(1+d). A clock that breaks the assumption can cause stale reads,
+// but cannot change a chosen value.
 //
-// Grants are not on disk: a node that restarts makes no promises for Lease.
+// Grants are not on disk, so a node that restarts makes no promises for GranterLease.
 
-// Grant binds a node: until its clock reads Until it promises nobody but To.
-type Grant struct {
-	To    protocols.NodeID
+// LeaseGrant is a node's commitment to promise ballots only to one leader for a time.
+type LeaseGrant struct {
+	// To is the leader that holds the lease. It is 0 after a restart, when the holder is unknown.
+	To protocols.NodeID
+	// Until is the time on the granting node's clock at which the lease expires.
 	Until time.Duration
 }
 
-// sentMost is how many rounds of heartbeats are remembered.
-const sentMost = 8
+// maxTrackedRounds is the number of heartbeat rounds whose start times the leader remembers for its
+// lease.
+const maxTrackedRounds = 8
 
-// bound reports whether a grant forbids promising a node a ballot.
-func (n *Node) bound(now time.Duration, candidate protocols.NodeID) bool {
+// leaseForbids reports whether a lease that this node has granted forbids it to promise a ballot to
+// candidate.
+func (n *Node) leaseForbids(now time.Duration, candidate protocols.NodeID) bool {
 	return n.Options.Reads == ReadLease && n.Lease.To != candidate && now < n.Lease.Until
 }
 
-// grant binds this node to a leader.
-func (n *Node) grant(now time.Duration, leader protocols.NodeID) {
+// grantLease grants leader a lease that starts now, if leases are on.
+func (n *Node) grantLease(now time.Duration, leader protocols.NodeID) {
 	if n.Options.Reads == ReadLease {
-		n.Lease = Grant{To: leader, Until: now + n.Options.Lease}
+		n.Lease = LeaseGrant{To: leader, Until: now + n.Options.GranterLease}
 	}
 }
 
-// grantSelf binds the leader as it binds the others, at the start of a round.
-func (n *Node) grantSelf(now time.Duration) {
+// grantOwnLease records the start time of a round of heartbeats, and makes the leader grant itself
+// a lease like any other member.
+func (n *Node) grantOwnLease(now time.Duration) {
 	if n.Options.Reads != ReadLease {
 		return
 	}
-	n.grant(now, n.Self)
-	g := &n.Leading
-	if g.Until == nil {
-		g.SentAt = make([]time.Duration, sentMost)
-		g.Until = make([]time.Duration, len(n.Nodes))
-		for p := range g.Until {
-			g.Until[p] = now
+	n.grantLease(now, n.Self)
+	proposer := &n.Proposer
+	if proposer.GrantExpiry == nil {
+		proposer.SentAt = make([]time.Duration, maxTrackedRounds)
+		proposer.GrantExpiry = make([]time.Duration, len(n.Nodes))
+		for p := range proposer.GrantExpiry {
+			proposer.GrantExpiry[p] = now
 		}
 	}
-	g.SentAt[g.Round%sentMost] = now
-	g.Until[n.Position] = now + n.Options.LeaseHeld
+	proposer.SentAt[proposer.Round%maxTrackedRounds] = now
+	proposer.GrantExpiry[n.Position] = now + n.Options.HolderLease
 }
 
-// granted notes the grant of a node that answered a round.
-func (n *Node) granted(from int, round uint64) {
-	g := &n.Leading
-	if n.Options.Reads == ReadLease && round+sentMost > g.Round {
-		g.Until[from] = max(g.Until[from], g.SentAt[round%sentMost]+n.Options.LeaseHeld)
+// recordGrant extends the lease from the node at position from, which has answered a round of
+// heartbeats.
+func (n *Node) recordGrant(from int, round uint64) {
+	proposer := &n.Proposer
+	if n.Options.Reads == ReadLease && round+maxTrackedRounds > proposer.Round {
+		proposer.GrantExpiry[from] = max(proposer.GrantExpiry[from], proposer.SentAt[round%maxTrackedRounds]+n.Options.HolderLease)
 	}
 }
 
-// held returns until when the leader holds the lease, on its own clock.
-func (n *Node) held() time.Duration {
-	g := &n.Leading
-	c := n.at(n.Chosen + 1)
+// quorumLeaseExpiry returns the local time up to which the leader has grants from enough members to
+// intersect every phase 1 quorum. It returns 0 if it has too few.
+func (n *Node) quorumLeaseExpiry() time.Duration {
+	proposer := &n.Proposer
+	c := n.configurationAt(n.Chosen + 1)
 	var until []time.Duration
 	for _, m := range c.Members {
-		if p, ok := n.lookup(m.Node); ok && g.AckedAs[p] == m.Disk {
-			until = append(until, g.Until[p])
+		if p, ok := n.positionOf(m.Node); ok && proposer.AckedDisk[p] == m.Disk {
+			until = append(until, proposer.GrantExpiry[p])
 		}
 	}
-	wanted := n.intersecting(c)
+	wanted := n.intersectionSize(c)
 	if len(until) < wanted {
 		return 0
 	}
@@ -342,19 +368,21 @@ func (n *Node) held() time.Duration {
 	return until[len(until)-wanted]
 }
 
-// leased reports whether the leader may answer reads by itself now.
-func (n *Node) leased(now time.Duration) bool {
-	return n.Options.Reads == ReadLease && n.Leading.Leased != 0 && now < n.Leading.Leased && now < n.held()
+// holdsLease reports whether the leader has a valid lease, and so may answer reads from its own
+// state.
+func (n *Node) holdsLease(now time.Duration) bool {
+	return n.Options.Reads == ReadLease && n.Proposer.LeaseExpiry != 0 && now < n.Proposer.LeaseExpiry && now < n.quorumLeaseExpiry()
 }
 
-// renew reports a lease that now lasts longer than previously reported.
-func (n *Node) renew(out *protocols.Effects) {
-	g := &n.Leading
-	if n.Options.Reads != ReadLease || !n.leads() {
+// renewLease updates Proposer.LeaseExpiry and emits a LeaseAcquired note if new grants have
+// extended the lease.
+func (n *Node) renewLease(out *protocols.Effects) {
+	proposer := &n.Proposer
+	if n.Options.Reads != ReadLease || !n.isLeader() {
 		return
 	}
-	if until := n.held(); until > g.Leased {
-		g.Leased = until
-		out.Note(protocols.Note{Kind: notes.LeaseAcquired, Term: uint64(g.Ballot), Value: int64(until)})
+	if until := n.quorumLeaseExpiry(); until > proposer.LeaseExpiry {
+		proposer.LeaseExpiry = until
+		out.Note(protocols.Note{Kind: notes.LeaseAcquired, Term: uint64(proposer.Ballot), Value: int64(until)})
 	}
 }

@@ -10,76 +10,94 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Node is one replica: acceptor, learner and, at times, the leader (proposer). Per-node
-// slices and bit sets are indexed by position in Nodes.
+// Node is one Multi-Paxos replica: an acceptor, a learner and, at times, the leader (proposer).
+// Per-node slices and bit sets are indexed by position in Nodes.
 type Node struct {
-	Self     protocols.NodeID
-	Nodes    []protocols.NodeID
+	// Self is the ID of this node.
+	Self protocols.NodeID
+	// Nodes lists all nodes of the cluster, whether they vote or not.
+	Nodes []protocols.NodeID
+	// Position is the index of Self in Nodes.
 	Position int
-	Options  Options
+	// Options holds the parsed parameters.
+	Options Options
 
-	// The acceptor. Promised is on disk when Stable says so; Seen is the
-	// highest ballot ever heard of.
+	// Promised is the highest ballot that the acceptor has promised. It may not be on disk yet.
 	Promised Ballot
-	Seen     Ballot
-	// Limit and Unsure are those of Meta. Torn: something on the disk is damaged.
-	Limit, Unsure VoteBound
-	Torn          bool
-	// Life names the disk (protocols.Disk.Serial), and with it the acceptor that
-	// the node is.
-	Life   Incarnation
-	Stable Stable
+	// HighestSeen is the highest ballot that the node has seen in any message.
+	HighestSeen Ballot
+	// VoteLimit bounds all votes that the acceptor has cast.
+	VoteLimit VoteBound
+	// LostVotes bounds the votes that may be missing because records were damaged.
+	LostVotes VoteBound
+	// DiskDamaged is true until a snapshot has replaced the damaged data found at startup.
+	DiskDamaged bool
+	// Incarnation identifies the node's disk, and thereby the acceptor, and this run of the node.
+	Incarnation Incarnation
+	// Storage tracks the writes in flight and the messages that wait for them.
+	Storage Storage
 
-	// The learner. All slots up to Chosen are chosen and applied; Log holds those not yet
-	// dropped.
-	Log    Log
+	// Log holds the slots that have not been compacted.
+	Log Log
+	// Chosen is the slot up to which all slots are chosen and applied.
 	Chosen uint64
-	// Lineage is the log's lineage up to Chosen. Apart is the node whose differing log is
-	// to replace this node's, 0 if there is none (diverged.go).
-	Lineage  protocols.Nonce
-	Apart    protocols.NodeID
-	Catching Catching
-	// Settled is how far the log is chosen according to the disk. The log has the chosen
-	// values, except perhaps in slots up to Doubt, which a damaged record may concern.
-	Settled, Doubt uint64
-	// Configurations are in slot order; the first is that of slot Log.First or an earlier
-	// one. Disks are the disks that nodes vote with in future configurations.
+	// Lineage is the checksum of the log up to Chosen; see divergence.go.
+	Lineage protocols.Nonce
+	// DivergedFrom is the node whose snapshot is to replace this node's diverged log, or 0.
+	DivergedFrom protocols.NodeID
+	// CatchUp is the outstanding request for chosen slots.
+	CatchUp CatchUp
+	// DurableChosen is the slot up to which the log was chosen according to the disk at startup.
+	DurableChosen uint64
+	// LastDamagedSlot is the last slot to which a damaged record may refer. Up to this slot the log
+	// may lack the chosen values in spite of DurableChosen.
+	LastDamagedSlot uint64
+	// Configurations are in slot order. The first is in force at Log.First or earlier.
 	Configurations []Configuration
-	Disks          []uint64
+	// Disks holds the serial number of the disk with which each node votes in future configurations.
+	Disks []uint64
+	// Sessions is the state machine with its client sessions.
 	kv.Sessions
-	// Snapshot is the one on disk, a Snapshot; nil if there is none.
-	Snapshot  protocols.Record
-	Serving   Serving
-	Receiving Receiving
+	// Snapshot is the Snapshot on disk, or nil if there is none.
+	Snapshot protocols.Record
+	// Outgoing is the snapshot that other nodes are fetching from this node.
+	Outgoing OutgoingSnapshot
+	// Incoming is the snapshot that this node is fetching.
+	Incoming IncomingSnapshot
 
-	// The leader that this node follows, itself included; 0 if it knows none.
+	// Leader is the current leader, which may be this node, or 0 if the node knows of none.
 	Leader protocols.NodeID
-	// Silence counts half ticks since a leader or a candidate was heard, up
-	// to the timeout. Armed says that the election timer runs; Failures
-	// counts the attempts to lead that came to nothing.
-	Silence  uint64
-	Armed    bool
-	Failures uint64
-	// Bereft: the node has reported that most voting disks are lost.
-	Bereft  bool
-	Leading Leading
-	Lease   Grant
+	// Silence counts the half ticks since a leader or candidate was heard, up to the election timeout.
+	Silence uint64
+	// ElectionTimerSet is true while the election timer runs.
+	ElectionTimerSet bool
+	// FailedAttempts counts this node's attempts to lead since there last was a leader.
+	FailedAttempts uint64
+	// QuorumLossReported is true once the node has reported that most voting disks are lost.
+	QuorumLossReported bool
+	// Proposer is the state of this node's attempt to lead, or the zero value if it makes none.
+	Proposer Proposer
+	// Lease is the last lease that this node has granted.
+	Lease LeaseGrant
 
-	// DiskHealth detects a stalled disk (gray.go).
+	// DiskHealth detects a stalled disk (gray_failure.go).
 	DiskHealth grayfailure.DiskHealth
 	// Candidacy says whether the node gives way to other candidates.
 	Candidacy grayfailure.Candidacy
 	// Starvation detects forwarded writes that never reach the leader.
 	Starvation grayfailure.Starvation
-	// Unhelpful is the set of nodes whose promises made the last attempts wait in vain for chosen slots.
-	Unhelpful uint64
+	// IgnoredPromisers is the bit set of nodes that reported chosen slots in a promise and then
+	// failed to deliver them.
+	IgnoredPromisers uint64
 
-	// Waits are the commands that clients asked of this node, Reads the reads
-	// whose index it waits for, both in the order asked.
-	Waits      []Wait
-	Reads      []Read
-	ReadsAsked uint64
-	ReadAsked  uint64 // the last one that the leader was asked about
+	// Writes are the clients' commands that wait at this node to be applied, oldest first.
+	Writes []PendingWrite
+	// Reads are the clients' reads that wait at this node for a read index, oldest first.
+	Reads []PendingRead
+	// LastRead is the number of the latest read that this incarnation has received.
+	LastRead uint64
+	// RequestedRead is the read number in the outstanding ReadIndex, or 0 if there is none.
+	RequestedRead uint64
 }
 
 // CurrentLeader implements protocols.Replicator.
@@ -88,12 +106,12 @@ func (n *Node) CurrentLeader() protocols.NodeID { return n.Leader }
 // UncommittedEntries implements protocols.UncommittedLog. The epoch is that of the last vote.
 func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 	epoch = uint64(n.Promised) // if the log was cut behind a snapshot
-	if last := n.Log.at(n.Log.next() - 1); last != nil {
+	if last := n.Log.entryAt(n.Log.nextSlot() - 1); last != nil {
 		epoch = uint64(last.Ballot)
 	}
-	for slot := n.Chosen + 1; slot < n.Log.next(); slot++ {
+	for slot := n.Chosen + 1; slot < n.Log.nextSlot(); slot++ {
 		var value protocols.Record
-		if e := n.Log.at(slot); e != nil {
+		if e := n.Log.entryAt(slot); e != nil {
 			value = e.Value
 		}
 		log = append(log, value)
@@ -101,160 +119,182 @@ func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 	return log, epoch
 }
 
-// Options are the parameters of a Node, parsed.
+// Options holds the parsed parameters of a Node.
 type Options struct {
+	// Tick is the unit of the timeouts. The node's periodic timer fires every half tick.
 	Tick time.Duration
-	// Election is the timeout, in half ticks.
-	Election   uint64
-	Canvass    bool
-	Backoff    bool
+	// ElectionTimeout is the number of half ticks of silence after which a leader is presumed dead.
+	ElectionTimeout uint64
+	// PreVote is true if a node runs a pre-vote before it prepares a ballot.
+	PreVote bool
+	// Backoff is true if a node waits longer after each failed attempt to lead.
+	Backoff bool
+	// AllPropose is true if every node that receives a command tries to lead.
 	AllPropose bool
-	// Slots is the last slot, 0 if there is none.
-	Slots  uint64
-	Alpha  uint64
-	Batch  int
-	Window int // of batches under way
-	// Q1 and Q2 are the sizes of the quorums, 0 for a majority.
-	Q1, Q2 int
-	Reads  ReadMode
-	// Lease is how long a grant binds the granter, LeaseHeld how long the holder relies on
-	// it.
-	Lease, LeaseHeld time.Duration
-	// Compact is how many slots are executed between two snapshots, Retain
-	// how many executed ones are kept for those who lag.
-	Compact, Retain uint64
-	Part            int // size of a part of a snapshot
-	// Session is the number of half ticks after which the session of a silent
-	// client ends, 0: never.
-	Session uint64
+	// MaxSlot is the last slot of the log, or 0 if the log is unbounded.
+	MaxSlot uint64
+	// Alpha is the number of slots after which a membership change takes effect.
+	Alpha uint64
+	// MaxBatchSize is the maximum number of values in an Accept.
+	MaxBatchSize int
+	// MaxBatchesInFlight is the maximum number of batches of commands that are not chosen yet.
+	MaxBatchesInFlight int
+	// Q1 is the size of a phase 1 quorum, or 0 for a majority.
+	Q1 int
+	// Q2 is the size of a phase 2 quorum, or 0 for a majority.
+	Q2 int
+	// Reads selects how read-only commands are answered.
+	Reads ReadMode
+	// GranterLease is how long a lease binds the node that grants it.
+	GranterLease time.Duration
+	// HolderLease is how long the leader relies on a lease. It is shorter to allow for clock drift.
+	HolderLease time.Duration
+	// SnapshotInterval is the number of slots between two snapshots.
+	SnapshotInterval uint64
+	// RetainedSlots is the number of applied slots that compaction keeps for lagging nodes.
+	RetainedSlots uint64
+	// SnapshotPartBytes is the size of one part of a snapshot.
+	SnapshotPartBytes int
+	// SessionTimeout is the number of half ticks after which an idle session expires; 0 means never.
+	SessionTimeout uint64
 }
 
-// Incarnation is one life of a node: the disk that it has, and how often it booted with it.
+// Incarnation identifies one run of a node, from a start to the next crash.
 type Incarnation struct {
-	Disk  uint64
+	// Disk is the serial number of the node's disk (protocols.Disk.Serial).
+	Disk uint64
+	// Boots is the number of times that the node has started with this disk.
 	Boots uint32
 }
 
-// ReadMode is how commands that change nothing are answered.
+// ReadMode selects how read-only commands are answered.
 type ReadMode uint8
 
-// The ways to read.
+// The values of the parameter "reads".
 const (
-	ReadLog   ReadMode = iota + 1 // as a command in the log
-	ReadRound                     // confirmed by a round of heartbeats
-	ReadLease                     // by the leader's lease; without one as ReadRound
-	ReadLocal                     // from the node's own state, however stale
+	ReadLog     ReadMode = iota + 1 // as a command in the log
+	ReadByIndex                     // confirmed by a round of heartbeats
+	ReadLease                       // by the leader's lease; without one as ReadByIndex
+	ReadLocal                       // from the node's own state, however stale
 )
 
-// Stage is how far an attempt to lead has got.
+// Stage is the progress of a node's attempt to lead.
 type Stage uint8
 
-// The stages. A node that makes no attempt has 0.
+// The stages of an attempt to lead. The stage of a node that makes no attempt is 0.
 const (
-	// Canvassing: it asks whether an attempt would be welcome.
-	Canvassing Stage = iota + 1
-	// Preparing: it awaits a quorum of promises, or has yet to learn what they reported.
+	// PreVoting means that the node asks whether a quorum would promise its ballot.
+	PreVoting Stage = iota + 1
+	// Preparing means that the node waits for a quorum of promises, or for the chosen slots that
+	// the promises reported.
 	Preparing
-	// Recovering: the slots that others left open are proposed anew.
+	// Recovering means that the node proposes again the slots that earlier leaders left open.
 	Recovering
-	// Established: they are executed, and clients are served.
+	// Established means that the leader has applied all inherited slots and serves clients.
 	Established
 )
 
-// String names the stage.
+// String returns the name of the stage in lower case.
 func (s Stage) String() string {
-	return display.Enum(uint8(s), "none", "canvassing", "preparing", "recovering", "established")
+	return display.Enum(uint8(s), "none", "pre-voting", "preparing", "recovering", "established")
 }
 
-// Leading is what a candidate or leader knows of its attempt.
-type Leading struct {
-	Stage  Stage
+// Proposer is the state of a candidate or leader in one ballot.
+type Proposer struct {
+	// Stage is the progress of the attempt to lead.
+	Stage Stage
+	// Ballot is the ballot of the attempt.
 	Ballot Ballot
-	// Nonce is what the clock read when the ballot was made.
+	// Nonce is the clock reading at the start of the ballot; see divergence.go.
 	Nonce protocols.Nonce
-	// Age counts the half ticks of a stage before Established. Patience is how many a stage
-	// may last, and how many a leader waits for a quorum to answer.
-	Age, Patience uint64
-	// Answered are those that welcomed (Canvassing) or promised, with their
-	// Disks.
-	Answered uint64
-	Disks    []uint64
-	// Unsure holds, by node, the bounds that the promises reported (Meta.LostVotes).
-	Unsure []VoteBound
-	// Fill is the slot up to which the leader fills the log with no-ops, for unsure nodes.
-	Fill uint64
-	// Settled: some node knew that all slots up to it are chosen.
-	Settled uint64
-	// Told is, by node, the progress of each promise that comes in parts; nil if none does.
-	Told []Told
-	// Known is the highest Chosen that a promise reported.
-	Known uint64
-	// Ahead is the node that first reported Known, as a set, if that was more than this node had.
+	// Age counts the half ticks of the current stage, until the leader is established.
+	Age uint64
+	// Timeout is the number of half ticks that a stage may last, and that a leader waits for
+	// replies from a quorum.
+	Timeout uint64
+	// Responders is the bit set of nodes that granted the pre-vote or, later, promised the ballot.
+	Responders uint64
+	// Disks holds the serial number of the disk with which each of the Responders replied.
+	Disks []uint64
+	// LostVotes holds Promise.LostVotes for each node.
+	LostVotes []VoteBound
+	// FillUpTo is the slot up to which the leader proposes no-ops, so that lost votes stop mattering.
+	FillUpTo uint64
+	// MaxVoteChosen is the highest Vote.Chosen in any promise. No hole up to this slot may be filled
+	// with a no-op.
+	MaxVoteChosen uint64
+	// PartialPromises tracks each node's multipart promise. It is nil if no part has arrived.
+	PartialPromises []PartialPromise
+	// MaxPromiseChosen is the highest Promise.Chosen. The candidate must learn the slots up to it.
+	MaxPromiseChosen uint64
+	// Ahead has the bit of the node that first reported MaxPromiseChosen, if this node was behind.
 	Ahead uint64
 	// Progress measures how long the node has waited for promises, or for the next slot to be chosen.
 	Progress grayfailure.Watchdog
 	// Padding goes into every heartbeat until a quorum has echoed it. It is usually empty.
 	Padding grayfailure.Padding
-	// Echoed is the set of nodes that have echoed it.
-	Echoed uint64
-	// Inherited are the votes that promises reported, the highest for each slot, in slot
-	// order.
+	// PaddingEchoes is the bit set of nodes that have echoed Padding.
+	PaddingEchoes uint64
+	// Inherited holds the highest-ballot vote that promises reported for each slot, in slot order.
 	Inherited []Vote
-	// Next is the first slot that is not proposed in this ballot. Open are
-	// the slots from Chosen+1 to Next-1.
+	// Next is the first slot that is not proposed in this ballot.
 	Next uint64
-	Open []Open
-	// OpenBytes is the size of the values in open slots; before Recovering, of those this
-	// node has voted for.
+	// Open holds the slots from Node.Chosen+1 to Next-1.
+	Open []OpenSlot
+	// OpenBytes is the size of the values in open slots. Before the stage Recovering it counts this
+	// node's own votes.
 	OpenBytes int
-	// Batches are the last slots of the messages under way.
+	// Batches holds the last slot of each Accept in flight.
 	Batches []uint64
-	// Queue are commands not yet proposed; Pending is the last request of
-	// each client that is in Queue or proposed and not executed.
-	Queue    []protocols.Record
-	Pending  map[protocols.ClientID]uint64
+	// Queue holds the values that wait to be proposed.
+	Queue []protocols.Record
+	// Pending is the last request of each client that is queued or proposed, and not yet executed.
+	Pending map[protocols.ClientID]uint64
+	// Activity finds the client sessions that have been idle for too long.
 	Activity kv.IdleTracker
-	// Round numbers the heartbeats, SentAt is when the last ones were sent
-	// (own clock, with leases only), by round. Acked is the last round that
-	// each node answered, with the disk AckedAs; Heard is how many half
-	// ticks ago it last did.
-	Round   uint64
-	SentAt  []time.Duration
-	Acked   []uint64
-	AckedAs []uint64
-	Heard   []uint64
-	// Until is when each node's grant expires, on this node's clock; Leased is the last
-	// reported end of the lease.
-	Until  []time.Duration
-	Leased time.Duration
-	// Reads wait for a round of heartbeats, in the order asked.
-	Reads []ReadWaiting
+	// Round is the number of the latest round of heartbeats.
+	Round uint64
+	// SentAt is a ring buffer of the local times at which the last rounds began. Only leases use it.
+	SentAt []time.Duration
+	// AckedRound holds the last round of heartbeats that each node has answered.
+	AckedRound []uint64
+	// AckedDisk holds the serial number of the disk with which each node answered that round.
+	AckedDisk []uint64
+	// Silence holds the number of half ticks since each node last answered a heartbeat.
+	Silence []uint64
+	// GrantExpiry holds the local time up to which the leader relies on each node's lease grant.
+	GrantExpiry []time.Duration
+	// LeaseExpiry is the end of the lease as last reported in a note, or 0.
+	LeaseExpiry time.Duration
+	// Reads are the ReadIndex requests that wait for a round of heartbeats, oldest first.
+	Reads []UnconfirmedRead
 }
 
-// Told is what has arrived of a promise that comes in parts.
-type Told struct {
-	// Disk identifies the acceptor that sent the parts, Next the first slot whose votes are
-	// still to come; 0: nothing has arrived.
+// PartialPromise is a candidate's progress in receiving one acceptor's multipart promise.
+type PartialPromise struct {
+	// Disk is the serial number of the disk of the acceptor that sent the parts.
 	Disk uint64
+	// Next is the first slot whose votes have not arrived, or 0 if no part has arrived.
 	Next uint64
-	// Age counts the half ticks since the next part was asked for.
+	// Age counts the half ticks since the next part was requested.
 	Age uint64
 }
 
-// Open is a slot that is proposed and not applied.
-type Open struct {
-	// Votes are the nodes that accepted it; Chosen says they are enough.
-	Votes  uint64
+// OpenSlot is a slot that the leader has proposed and not yet applied.
+type OpenSlot struct {
+	// Votes is the bit set of nodes that have accepted the value.
+	Votes uint64
+	// Chosen is true once Votes is a phase 2 quorum.
 	Chosen bool
-	// Age counts the half ticks since it was last sent.
+	// Age counts the half ticks since the value was proposed.
 	Age uint64
 }
 
-// leads reports whether the node is the established leader.
-func (n *Node) leads() bool { return n.Leading.Stage == Established }
+// isLeader reports whether the node is the established leader.
+func (n *Node) isLeader() bool { return n.Proposer.Stage == Established }
 
-// lookup returns the position of a node.
-func (n *Node) lookup(id protocols.NodeID) (position int, ok bool) {
+// positionOf returns the index of a node in n.Nodes, and whether the node is listed there.
+func (n *Node) positionOf(id protocols.NodeID) (position int, ok bool) {
 	position = slices.Index(n.Nodes, id)
 	return position, position >= 0
 }

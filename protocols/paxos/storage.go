@@ -9,38 +9,41 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// This file keeps the log in memory and on disk. It must guarantee that the
-// disk gets every change in the order made, that one write is under way at a
-// time (later ones share the next: group commit), and that a message which is
-// true only if something is on disk waits until it is.
+// This file keeps the log in memory and on disk. The disk gets every change in the order made. One
+// write is in flight at a time, and later changes share the next write (group commit). A message
+// that makes a claim about the disk waits until the claim is true.
 //
-// The log on disk is a journal: votes in the order in which they were cast. A
-// slot may be in it several times, and the last time counts.
+// The log on disk is a journal of votes in the order in which they were cast. A slot may occur in
+// it several times, and the last record counts.
 
-// Log is what is kept of the slots from First on, in memory.
+// Log holds, in memory, the slots that have not been compacted.
 type Log struct {
-	First      uint64
-	Entries    []Entry
+	// First is the slot of Entries[0].
+	First uint64
+	// Entries holds consecutive slots. A hole is a zero Entry.
+	Entries []Entry
+	// Compaction decides when the log has grown enough for a snapshot.
 	Compaction compaction.Trigger
 }
 
-// Entry is a slot: what the node accepted there last, or learned. Ballot 0:
-// nothing.
+// Entry is the value that a node last accepted or learned in one slot.
 type Entry struct {
+	// Ballot is the ballot of the value, or 0 if the slot is empty.
 	Ballot Ballot
-	Value  protocols.Record
-	// Index is the disk's index of the record.
+	// Value is a Command, a Noop or a Readmission.
+	Value protocols.Record
+	// Index is the index of the entry's Vote in the log on disk.
 	Index uint64
-	// Lineage is that of the log up to the slot, if that is applied.
+	// Lineage is the checksum of the log up to this slot. It is set when the slot is applied.
 	Lineage protocols.Nonce
 }
 
-// next returns the first slot after the log.
-func (l *Log) next() uint64 { return l.First + uint64(len(l.Entries)) }
+// nextSlot returns the first slot after the log.
+func (l *Log) nextSlot() uint64 { return l.First + uint64(len(l.Entries)) }
 
-// at returns the entry of a slot, nil if there is none.
-func (l *Log) at(slot uint64) *Entry {
-	if slot < l.First || slot >= l.next() || l.Entries[slot-l.First].Ballot == 0 {
+// entryAt returns the entry of a slot, or nil if the slot is empty or outside the log.
+func (l *Log) entryAt(slot uint64) *Entry {
+	if slot < l.First || slot >= l.nextSlot() || l.Entries[slot-l.First].Ballot == 0 {
 		return nil
 	}
 	return &l.Entries[slot-l.First]
@@ -53,126 +56,140 @@ func (l *Log) put(slot uint64, e Entry) {
 		l.Entries = slices.Insert(l.Entries, 0, make([]Entry, l.First-slot)...)
 		l.First = slot
 	}
-	for l.next() <= slot {
+	for l.nextSlot() <= slot {
 		l.Entries = append(l.Entries, Entry{})
 	}
 	l.Entries[slot-l.First] = e
 }
 
-// Stable is what the node knows of its disk.
-type Stable struct {
+// Storage is the node's view of its disk, including the writes that are queued or in flight.
+type Storage struct {
+	// GroupCommit batches the queued writes.
 	protocols.GroupCommit
-	// First and Next are the first and the next index of the disk's log, when
-	// all of that is done.
-	First, Next uint64
-	// Limit and Settled are those of the metadata.
-	Limit   VoteBound
-	Settled uint64
-	// Held are messages that wait for a write, in the order of the writes.
-	Held []Held
+	// First is the index of the first record on disk once all queued writes are done.
+	First uint64
+	// Next is the index that the next appended record will have.
+	Next uint64
+	// VoteLimit is Meta.VoteLimit as last queued for writing.
+	VoteLimit VoteBound
+	// DurableChosen is Meta.DurableChosen as last queued for writing.
+	DurableChosen uint64
+	// Deferred holds the messages that wait for a write, in the order of the writes.
+	Deferred []DeferredMessage
 }
 
-// Held is a message that may go once a write is done. To may be the node
-// itself.
-type Held struct {
-	Write   uint64
-	To      int
+// DeferredMessage is a message that may be sent only when a disk write is durable.
+type DeferredMessage struct {
+	// Write is the sequence number of that write in the GroupCommit.
+	Write uint64
+	// To is the position of the receiver, which may be this node.
+	To int
+	// Message is the message to send.
 	Message protocols.Message
-	// Values are those that an Accepted is about.
+	// Values are the accepted values, if Message is an Accepted.
 	Values []protocols.Record
 }
 
-// writeMeta puts the promise and the rest of the metadata on disk.
+// writeMeta queues a write of the promised ballot and the rest of the metadata.
 func (n *Node) writeMeta() {
-	n.Stable.Limit = n.Limit
-	n.Stable.Queue(protocols.SetMeta{Meta: Meta{
-		Promised: n.Promised, Disk: n.Life.Disk, Boots: n.Life.Boots, VoteLimit: n.Limit, LostVotes: n.Unsure, DurableChosen: n.Stable.Settled,
+	n.Storage.VoteLimit = n.VoteLimit
+	n.Storage.Queue(protocols.SetMeta{Meta: Meta{
+		Promised: n.Promised, Disk: n.Incarnation.Disk, Boots: n.Incarnation.Boots, VoteLimit: n.VoteLimit, LostVotes: n.LostVotes, DurableChosen: n.Storage.DurableChosen,
 	}})
 }
 
-// record puts a vote, or what was learned, into the log. The caller has made
-// sure that the slot is neither gone nor too far ahead.
-func (n *Node) record(slot uint64, ballot Ballot, value protocols.Record) {
-	n.Log.put(slot, Entry{Ballot: ballot, Value: value, Index: n.Stable.Next})
-	n.Stable.Queue(protocols.Append{Record: Vote{Slot: slot, Ballot: ballot, Value: value, Chosen: n.Chosen, EarlierVotes: n.Limit}})
-	n.Stable.Next++
-	n.Limit = n.Limit.and(VoteBound{slot, ballot})
+// appendVote stores an accepted or learned value in the log, and queues its Vote for the disk. The
+// caller ensures that the slot is neither compacted nor too far ahead.
+func (n *Node) appendVote(slot uint64, ballot Ballot, value protocols.Record) {
+	n.Log.put(slot, Entry{Ballot: ballot, Value: value, Index: n.Storage.Next})
+	n.Storage.Queue(protocols.Append{Record: Vote{Slot: slot, Ballot: ballot, Value: value, Chosen: n.Chosen, EarlierVotes: n.VoteLimit}})
+	n.Storage.Next++
+	n.VoteLimit = n.VoteLimit.union(VoteBound{slot, ballot})
 }
 
-// hold sends a message once all writes so far are on disk.
-func (n *Node) hold(to int, message protocols.Message, values []protocols.Record) {
-	n.Stable.Held = append(n.Stable.Held, Held{Write: n.Stable.Queued, To: to, Message: message, Values: values})
+// deferMessage holds back a message to the node at position to until all writes queued so far are
+// on disk.
+func (n *Node) deferMessage(to int, message protocols.Message, values []protocols.Record) {
+	n.Storage.Deferred = append(n.Storage.Deferred, DeferredMessage{Write: n.Storage.Queued, To: to, Message: message, Values: values})
 }
 
-// flush gives the disk all waiting writes, unless it is still busy.
+// flush starts one disk write for all queued changes, unless a write is already in flight.
 func (n *Node) flush(out *protocols.Effects) {
-	if s := &n.Stable; s.Due() {
-		if s.Limit != n.Limit {
+	if s := &n.Storage; s.Due() {
+		if s.VoteLimit != n.VoteLimit {
 			n.writeMeta()
 		}
 		s.Flush(out)
 	}
 }
 
-// Memory and disk must stay bounded: every Compact slots a snapshot replaces the log,
-// except for the last Retain slots. It holds the client sessions (a retried command must
-// not be executed again) and the voters.
+// Memory and disk must stay bounded, so every SnapshotInterval slots a snapshot replaces the log,
+// except for the last RetainedSlots slots. The snapshot includes the configurations and the client
+// sessions, because a retried command must not be executed again.
 //
-// A node that lags behind the log gets a snapshot, in parts: it asks for one
-// after the other, so that a lost one costs a repetition and nothing else. The
-// old snapshot and log stay on its disk until the new one takes their place in
-// one write.
+// A node that lags behind the log gets a snapshot in parts. It requests one part after the other,
+// so that a lost part costs only one retransmission. The old snapshot and log stay on its disk
+// until one write replaces them.
 
-// Snapshot is the record of a snapshot: the state after Slot.
+// Snapshot is the disk record of the replicated state after a slot.
 type Snapshot struct {
-	Slot           uint64
-	Lineage        protocols.Nonce
-	Sessions       protocols.Record
+	// Slot is the last slot that the snapshot covers.
+	Slot uint64
+	// Lineage is the checksum of the log up to Slot; see divergence.go.
+	Lineage protocols.Nonce
+	// Sessions is the snapshot of the state machine and the client sessions.
+	Sessions protocols.Record
+	// Configurations is Node.Configurations at that slot.
 	Configurations []Configuration
-	// Disks are the disks that nodes vote with in future configurations, where these differ
-	// from their initial ones.
+	// Disks lists the nodes that were readmitted, each with its current voting disk.
 	Disks []Member
 }
 
-// Serving is a snapshot that others fetch. It stays the same as long as someone
-// does, though newer ones are made.
-type Serving struct {
-	Snapshot // its Slot is 0 if there is none; its Sessions are in Chunks
-	Chunks   []kv.Chunk
-	// Idle counts the half ticks since a part was asked for.
+// OutgoingSnapshot is a snapshot that other nodes are fetching. It stays the same during a
+// transfer, even if the node takes newer snapshots.
+type OutgoingSnapshot struct {
+	// Snapshot has the Slot 0 if no transfer is in progress. Its Sessions are moved to Chunks.
+	Snapshot
+	// Chunks holds the encoded state machine and sessions, one chunk for each part.
+	Chunks []kv.Chunk
+	// Idle counts the half ticks since a part was last requested.
 	Idle uint64
 }
 
-// Receiving is a snapshot that is being fetched.
-type Receiving struct {
-	Slot     uint64 // 0: none
-	From     int
+// IncomingSnapshot is a snapshot that this node is fetching from another node.
+type IncomingSnapshot struct {
+	// Slot is the last slot that the snapshot covers, or 0 if no transfer is in progress.
+	Slot uint64
+	// From is the position of the sender.
+	From int
+	// Assembly collects the parts that have arrived.
 	Assembly kv.Assembly
-	// Age counts the half ticks since the last part came.
+	// Age counts the half ticks since the last part arrived.
 	Age uint64
 }
 
-// compact takes a snapshot if one is due. One is also due when the node has recovered all that its disk
-// lacked: the snapshot replaces the damaged data, which would otherwise be missing again at the next start.
+// compact takes a snapshot if one is due. One is also due when the node has recovered from disk
+// damage: the snapshot replaces the damaged records, which would otherwise be found again at the
+// next start.
 func (n *Node) compact() {
-	if n.Torn && n.unsure() == (VoteBound{}) {
-		n.save(n.snapshot(), n.Chosen+1, false)
-		n.Torn, n.Unsure = false, VoteBound{}
+	if n.DiskDamaged && n.openLostVotes() == (VoteBound{}) {
+		n.saveSnapshot(n.takeSnapshot(), n.Chosen+1, false)
+		n.DiskDamaged, n.LostVotes = false, VoteBound{}
 		n.writeMeta()
 		return
 	}
 	last, _ := n.Snapshot.(Snapshot)
-	if !n.Log.Compaction.Due(n.Chosen >= last.Slot+n.Options.Compact) {
+	if !n.Log.Compaction.Due(n.Chosen >= last.Slot+n.Options.SnapshotInterval) {
 		return
 	}
-	n.save(n.snapshot(), n.retained(), !n.Torn)
+	n.saveSnapshot(n.takeSnapshot(), n.firstRetainedSlot(), !n.DiskDamaged)
 }
 
-// retained returns the first slot that is kept for those who lag.
-func (n *Node) retained() uint64 {
+// firstRetainedSlot returns the first slot that compaction keeps in the log for lagging nodes.
+func (n *Node) firstRetainedSlot() uint64 {
 	first := n.Chosen + 1
-	for bytes := 0; first > 1 && n.Chosen+1-first < n.Options.Retain; first-- {
-		if e := n.Log.at(first - 1); e != nil {
+	for bytes := 0; first > 1 && n.Chosen+1-first < n.Options.RetainedSlots; first-- {
+		if e := n.Log.entryAt(first - 1); e != nil {
 			bytes += sizeOf(e.Value)
 		}
 		if bytes > compaction.MaxRetainedBytes {
@@ -182,8 +199,8 @@ func (n *Node) retained() uint64 {
 	return first
 }
 
-// snapshot returns the state as it is.
-func (n *Node) snapshot() Snapshot {
+// takeSnapshot returns a snapshot of the state after the last applied slot.
+func (n *Node) takeSnapshot() Snapshot {
 	s := Snapshot{Slot: n.Chosen, Lineage: n.Lineage, Sessions: n.Sessions.Snapshot(), Configurations: slices.Clone(n.Configurations)}
 	for p, id := range n.Nodes {
 		if n.Disks[p] != 0 {
@@ -193,51 +210,55 @@ func (n *Node) snapshot() Snapshot {
 	return s
 }
 
-// save puts a snapshot on disk, in the place of the log before a slot.
-func (n *Node) save(s Snapshot, first uint64, redundant bool) {
+// saveSnapshot queues a snapshot for the disk and drops the slots before first from the log. The
+// argument redundant is true if the log on disk holds the chosen values that the snapshot covers.
+func (n *Node) saveSnapshot(s Snapshot, first uint64, redundant bool) {
 	n.Snapshot = s
 	n.Log.Compaction.Reset(s.Sessions)
-	n.Limit.Slot = max(n.Limit.Slot, s.Slot)
+	n.VoteLimit.Slot = max(n.VoteLimit.Slot, s.Slot)
 	l := &n.Log
-	if gone := min(max(first, l.First), l.next()) - l.First; gone > 0 {
-		l.Entries = slices.Delete(l.Entries, 0, int(gone))
-		l.First += gone
+	if dropped := min(max(first, l.First), l.nextSlot()) - l.First; dropped > 0 {
+		l.Entries = slices.Delete(l.Entries, 0, int(dropped))
+		l.First += dropped
 	}
 	l.First = max(l.First, first)
-	n.Configurations = n.from(min(l.First, n.Chosen+1))
-	before := n.Stable.Next
+	n.Configurations = n.configurationsFrom(min(l.First, n.Chosen+1))
+	before := n.Storage.Next
 	for i := range l.Entries {
 		if l.Entries[i].Ballot != 0 {
 			before = min(before, l.Entries[i].Index)
 		}
 	}
-	n.Stable.First = before
-	settled := uint64(0) // another's snapshot is not of what this log has
+	n.Storage.First = before
+	settled := uint64(0) // A received snapshot says nothing about the values in this log.
 	if redundant {
 		settled = s.Slot
 	}
-	if settled != n.Stable.Settled {
-		n.Stable.Settled = settled
+	if settled != n.Storage.DurableChosen {
+		n.Storage.DurableChosen = settled
 		n.writeMeta()
 	}
-	n.Stable.Queue(protocols.SaveSnapshot{Snapshot: s, Before: before, Redundant: redundant})
+	n.Storage.Queue(protocols.SaveSnapshot{Snapshot: s, Before: before, Redundant: redundant})
 }
 
-// serve sends the first part of a snapshot to a node that lacks the slots from first on.
-func (n *Node) serve(from int, first uint64, out *protocols.Effects) {
-	v := &n.Serving
-	// One that is being fetched is not taken away for a newer one.
+// offerSnapshot sends the first part of a snapshot to the node at position from, which lacks the
+// slots from first on.
+func (n *Node) offerSnapshot(from int, first uint64, out *protocols.Effects) {
+	v := &n.Outgoing
+	// A snapshot that is being fetched is not replaced by a newer one.
 	if s, ok := n.Snapshot.(Snapshot); ok && (v.Slot == 0 || v.Slot+1 < n.Log.First && v.Idle > 1) {
-		*v = Serving{Snapshot: s, Chunks: n.Sessions.Split(s.Sessions, n.Options.Part)}
+		*v = OutgoingSnapshot{Snapshot: s, Chunks: n.Sessions.Split(s.Sessions, n.Options.SnapshotPartBytes)}
 		v.Sessions = nil
 	}
-	if v.Slot >= first { // if not, who asks waits for a newer one, and does not keep this one from going
+	if v.Slot >= first { // Otherwise the snapshot is too old to help, and is left to become idle.
 		n.sendPart(from, 0, out)
 	}
 }
 
+// sendPart sends the part of the outgoing snapshot with the given index, counted from 0, to the
+// node at position from.
 func (n *Node) sendPart(from int, part uint32, out *protocols.Effects) {
-	v := &n.Serving
+	v := &n.Outgoing
 	if v.Slot == 0 || int(part) >= len(v.Chunks) {
 		return
 	}
@@ -249,33 +270,37 @@ func (n *Node) sendPart(from int, part uint32, out *protocols.Effects) {
 	out.Send(n.Nodes[from], m)
 }
 
-func (m SnapshotRequest) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects) {
+// handle sends the requested part, or the first part of the current snapshot if the requested
+// snapshot is no longer offered.
+func (m SnapshotRequest) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {
 	switch {
-	case m.Slot == n.Serving.Slot && m.Part > 0:
+	case m.Slot == n.Outgoing.Slot && m.Part > 0:
 		n.sendPart(from, m.Part-1, out)
 	case n.Snapshot != nil:
-		n.serve(from, 0, out)
+		n.offerSnapshot(from, 0, out)
 	}
 }
 
-func (m SnapshotPart) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
-	r := &n.Receiving
-	if n.Apart == 0 && (m.Slot <= n.Chosen || n.Leading.Stage >= Recovering) {
+// handle adds a part to the incoming snapshot and requests the next part. After the last part it
+// installs the snapshot.
+func (m SnapshotPart) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	r := &n.Incoming
+	if n.DivergedFrom == 0 && (m.Slot <= n.Chosen || n.Proposer.Stage >= Recovering) {
 		return
 	}
 	if r.Slot != m.Slot {
-		if m.Chunk.Position != 1 || n.receiving() {
+		if m.Chunk.Position != 1 || n.isFetchingSnapshot() {
 			return
 		}
-		*r = Receiving{Slot: m.Slot, From: from}
+		*r = IncomingSnapshot{Slot: m.Slot, From: from}
 	}
 	wanted := r.Assembly.Next()
 	complete, err := r.Assembly.Add(m.Chunk)
 	if err != nil {
-		return // late, or of another series
+		return // The part is late, or belongs to another transfer.
 	}
 	if !complete && r.Assembly.Next() == wanted {
-		return // it came twice, and what follows it is asked for
+		return // The part is a duplicate, and the next part is already requested.
 	}
 	r.Age, r.From = 0, from
 	if !complete {
@@ -283,74 +308,76 @@ func (m SnapshotPart) arrive(n *Node, now time.Duration, from int, out *protocol
 		return
 	}
 	if len(m.Configurations) == 0 {
-		return // an old one again: the last is still to come
+		return // The part is a duplicate, and only the last part has the configurations.
 	}
 	sessions, err := n.Sessions.Join(r.Assembly)
-	*r = Receiving{}
+	*r = IncomingSnapshot{}
 	if err != nil {
-		return // it will be asked for anew
+		return // The snapshot will be requested again.
 	}
-	n.install(Snapshot{
+	n.installSnapshot(Snapshot{
 		Slot: m.Slot, Lineage: m.Lineage, Sessions: sessions, Configurations: m.Configurations, Disks: m.Disks,
 	}, out)
-	n.askAnew()
-	n.ask(from, out)
-	n.lead(now, out)
+	n.resetCatchUp()
+	n.requestChosen(from, out)
+	n.continueAttempt(now, out)
 }
 
-// receiving reports whether a snapshot is being received: until it is complete or stops arriving,
-// no other is requested or accepted. If snapshots offered by different nodes could displace each
-// other, one that takes longer than the time between offers would never complete.
-func (n *Node) receiving() bool { return n.Receiving.Slot > n.Chosen && n.Receiving.Age <= 1 }
+// isFetchingSnapshot reports whether a snapshot is arriving. Until it is complete or stalls, no
+// other snapshot is requested or accepted. If snapshots from different nodes could displace each
+// other, a slow transfer might never complete.
+func (n *Node) isFetchingSnapshot() bool { return n.Incoming.Slot > n.Chosen && n.Incoming.Age <= 1 }
 
-// install makes a snapshot the node's state.
-func (n *Node) install(s Snapshot, out *protocols.Effects) {
-	out.Note(protocols.Note{Kind: protocols.Synchronized, Slot: s.Slot, Text: fromSnapshot})
-	n.restore(s, out)
-	if n.Apart != 0 {
+// installSnapshot replaces the node's state with a received snapshot, saves the snapshot, and
+// answers the clients that were waiting for its slots.
+func (n *Node) installSnapshot(s Snapshot, out *protocols.Effects) {
+	out.Note(protocols.Note{Kind: protocols.Synchronized, Slot: s.Slot, Text: textFromSnapshot})
+	n.restoreSnapshot(s, out)
+	if n.DivergedFrom != 0 {
 		n.rejoin()
 	}
-	n.save(s, s.Slot+1, false)
-	n.settleRest(out)
-	n.answerForced(out)
+	n.saveSnapshot(s, s.Slot+1, false)
+	n.applyRecoveredSlots(out)
+	n.finishWrites(out)
 	n.answerReads(out)
 }
 
-// restore takes over the state of a snapshot.
-func (n *Node) restore(s Snapshot, out *protocols.Effects) {
+// restoreSnapshot loads the state machine, the sessions and the configurations from a snapshot.
+func (n *Node) restoreSnapshot(s Snapshot, out *protocols.Effects) {
 	n.Sessions.Restore(s.Sessions)
 	n.Chosen, n.Lineage = s.Slot, s.Lineage
 	n.Configurations = slices.Clone(s.Configurations)
 	n.Disks = make([]uint64, len(n.Nodes))
 	for _, m := range s.Disks {
-		if p, known := n.lookup(m.Node); known {
+		if p, known := n.positionOf(m.Node); known {
 			n.Disks[p] = m.Disk
 		}
 	}
 	out.Note(protocols.Note{Kind: protocols.Restored, Slot: s.Slot})
 	for i := range n.Configurations {
 		c := &n.Configurations[i]
-		if c.Voters = n.voters(c.ids(), out); c.Voters == 0 { // who wrote it may know other nodes
+		if c.Voters = n.votersOrHalt(c.nodeIDs(), out); c.Voters == 0 { // The snapshot's author may number the nodes differently.
 			return
 		}
 		n.noteConfiguration(c, out)
 	}
 }
 
-// receivingOnTick asks again for a part that did not come.
-func (n *Node) receivingOnTick(out *protocols.Effects) {
-	if r := &n.Receiving; r.Slot != 0 {
+// snapshotsOnTick requests an overdue snapshot part again, and abandons transfers that have been
+// idle for an election timeout.
+func (n *Node) snapshotsOnTick(out *protocols.Effects) {
+	if r := &n.Incoming; r.Slot != 0 {
 		r.Age++
 		switch {
-		case r.Slot <= n.Chosen || r.Age > n.Options.Election:
-			*r = Receiving{}
+		case r.Slot <= n.Chosen || r.Age > n.Options.ElectionTimeout:
+			*r = IncomingSnapshot{}
 		case r.Age > 1:
 			out.Send(n.Nodes[r.From], SnapshotRequest{Slot: r.Slot, Part: r.Assembly.Next()})
 		}
 	}
-	if v := &n.Serving; v.Slot != 0 {
-		if v.Idle++; v.Idle > n.Options.Election {
-			*v = Serving{}
+	if v := &n.Outgoing; v.Slot != 0 {
+		if v.Idle++; v.Idle > n.Options.ElectionTimeout {
+			*v = OutgoingSnapshot{}
 		}
 	}
 }

@@ -11,53 +11,55 @@ import (
 // node they ask, and no answer while it is unknown. Each has one request in flight; a newer
 // one replaces the older.
 
+// onRequested handles a client's request. It answers retries and local reads at once, and passes
+// other requests to the primary.
 func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
-	result, answered, over := n.Sessions.CachedResult(r.Client, r.Request)
+	result, answered, obsolete := n.Sessions.CachedResult(r.Client, r.Request)
 	switch {
 	case answered:
 		out.Reply(r.Client, r.Request, result)
 	case n.Sessions.SessionEnded(r.Client, r.Request):
 		out.Refuse(r.Client, r.Request, protocols.SessionExpired)
 	}
-	if answered || over || r.Request < max(n.Writes[r.Client].Request, n.Reads[r.Client].Request) {
+	if answered || obsolete || r.Request < max(n.Writes[r.Client].Request, n.Reads[r.Client].Request) {
 		return
 	}
 	result, query := n.Sessions.Query(r.Command)
 	switch {
 	case query && n.Settings.Reads == readsLocal:
-		if n.Lost == 0 || n.Settings.Replication == replicationNone {
+		if n.LostUpTo == 0 || n.Settings.Replication == replicationNone {
 			out.Reply(r.Client, r.Request, result)
 		}
 	case query:
 		delete(n.Writes, r.Client)
-		n.Reads[r.Client] = Read{Request: r.Request, Command: r.Command}
-		n.ask(r.Client, out)
+		n.Reads[r.Client] = PendingRead{Request: r.Request, Command: r.Command}
+		n.submit(r.Client, out)
 	case n.Settings.Replication == replicationNone && n.Role == RoleBackup:
-		// The answer comes through the log, and the log never comes here.
+		// Without replication a backup never applies the write, so it could never reply.
 		out.Refuse(r.Client, r.Request, protocols.NotLeader)
 	default:
 		delete(n.Reads, r.Client)
-		n.Writes[r.Client] = Write{Request: r.Request, Command: r.Command}
-		n.ask(r.Client, out)
+		n.Writes[r.Client] = PendingWrite{Request: r.Request, Command: r.Command}
+		n.submit(r.Client, out)
 	}
 }
 
-// askAll submits all clients' open requests to the primary: the node has a new link to it,
+// submitAll submits all pending requests. It is called when the node has a new link to the primary,
 // or has become the primary.
-func (n *Node) askAll(out *protocols.Effects) {
+func (n *Node) submitAll(out *protocols.Effects) {
 	for _, client := range slices.Sorted(maps.Keys(n.Writes)) {
-		n.ask(client, out)
+		n.submit(client, out)
 	}
 	for _, client := range slices.Sorted(maps.Keys(n.Reads)) {
-		n.ask(client, out)
+		n.submit(client, out)
 	}
 	n.serveReads(out)
 }
 
-// ask submits a client's open request to the primary, if there is one; if not, askAll does
-// so later.
-func (n *Node) ask(client protocols.ClientID, out *protocols.Effects) {
-	primary := n.Settings.owner(n.Term)
+// submit passes a client's pending request to the primary, which may be this node. If there is no
+// primary, submitAll passes it on later.
+func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
+	primary := n.Settings.primaryOf(n.Term)
 	if write, open := n.Writes[client]; open {
 		switch {
 		case n.Role == RolePrimary:
@@ -69,9 +71,9 @@ func (n *Node) ask(client protocols.ClientID, out *protocols.Effects) {
 	}
 	read := n.Reads[client]
 	switch {
-	case read.Known:
+	case read.HasIndex:
 	case n.Role == RolePrimary:
-		read.Known, read.Index = true, n.Commit
+		read.HasIndex, read.Index = true, n.Commit
 		n.Reads[client] = read
 		n.serveReads(out)
 	case n.Following:
@@ -79,64 +81,69 @@ func (n *Node) ask(client protocols.ClientID, out *protocols.Effects) {
 	}
 }
 
-// serves reports whether the node can do what a backup asks. Until it has settled it
-// keeps the message.
-func (n *Node) serves(from protocols.NodeID, m message) bool {
+// serveOrDefer reports whether this node is the primary and can process a backup's request now. A
+// recovering primary defers the message until it has applied its inherited entries.
+func (n *Node) serveOrDefer(from protocols.NodeID, m message) bool {
 	if n.Role == RoleRecovering {
-		n.Held = append(n.Held, protocols.Received{From: from, Message: m})
+		n.Deferred = append(n.Deferred, protocols.Received{From: from, Message: m})
 	}
 	return n.Role == RolePrimary
 }
 
-func (m Forward) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
-	if n.serves(from, m) {
+// handle appends a forwarded write to the primary's log.
+func (m Forward) handle(n *Node, from protocols.NodeID, out *protocols.Effects) {
+	if n.serveOrDefer(from, m) {
 		n.propose(m.Client, m.Request, m.Command, out)
 	}
 }
 
-func (m ReadIndexRequest) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
-	if n.serves(from, m) {
+// handle replies with the primary's commit index.
+func (m ReadIndexRequest) handle(n *Node, from protocols.NodeID, out *protocols.Effects) {
+	if n.serveOrDefer(from, m) {
 		out.Send(from, ReadIndexReply{Term: n.Term, Client: m.Client, Request: m.Request, Index: n.Commit})
 	}
 }
 
-// takeUpHeld handles messages that came too early.
-func (n *Node) takeUpHeld(out *protocols.Effects) {
-	held := n.Held
-	n.Held = nil
-	for _, h := range held {
-		h.Message.(message).arrive(n, h.From, out)
+// handleDeferred processes the messages that arrived before this node was ready to serve them as
+// the primary.
+func (n *Node) handleDeferred(out *protocols.Effects) {
+	deferred := n.Deferred
+	n.Deferred = nil
+	for _, h := range deferred {
+		h.Message.(message).handle(n, h.From, out)
 	}
 }
 
-// dropHeld forgets what a backup asked on a link that broke: it will ask again.
-func (n *Node) dropHeld(from protocols.NodeID) {
-	n.Held = slices.DeleteFunc(n.Held, func(h protocols.Received) bool { return h.From == from })
+// dropDeferred discards the deferred messages of a backup whose link broke. The backup will send
+// them again.
+func (n *Node) dropDeferred(from protocols.NodeID) {
+	n.Deferred = slices.DeleteFunc(n.Deferred, func(h protocols.Received) bool { return h.From == from })
 }
 
-// propose appends a command to the log, unless it is there already.
+// propose appends a client's command to the primary's log and ships it, unless the command is
+// already in the log or was executed.
 func (n *Node) propose(client protocols.ClientID, request uint64, command protocols.Command, out *protocols.Effects) {
-	if _, answered, over := n.Sessions.CachedResult(client, request); answered || over {
+	if _, answered, obsolete := n.Sessions.CachedResult(client, request); answered || obsolete {
 		return
 	}
-	for _, entry := range n.Log[n.at(n.Applied+1):] {
-		if entry.Client == client && entry.Request >= request && client != 0 { // 0 stands for several
+	for _, entry := range n.Log[n.offsetOf(n.Applied+1):] {
+		if entry.Client == client && entry.Request >= request && client != 0 { // Client 0 has no session, so its commands are never duplicates.
 			return
 		}
 	}
-	end := n.last()
+	end := n.lastEntry()
 	entry := Entry{
 		Index: end.Index + 1, Term: n.Term, PrevTerm: end.Term, Commit: n.Commit,
 		Client: client, Request: request, Command: command,
 	}
-	n.extend([]Entry{entry}, out)
+	n.appendEntries([]Entry{entry}, out)
 	out.Note(protocols.Note{Kind: protocols.Broadcast, Term: n.Term, Slot: entry.Index, Value: entry})
-	n.ship(out)
+	n.shipEntries(out)
 }
 
-// answer gives a client the result of its write, if it asked this node. It does not answer
-// if the write was not executed now and its first result is lost.
-func (n *Node) answer(entry Entry, result protocols.Result, fresh bool, out *protocols.Effects) {
+// replyToWrite sends the result of an applied entry to its client, if the client waits at this
+// node. It sends nothing for a duplicate whose first result is no longer cached.
+func (n *Node) replyToWrite(entry Entry, result protocols.Result, fresh bool, out *protocols.Effects) {
 	write, open := n.Writes[entry.Client]
 	if !open || write.Request > entry.Request {
 		return
@@ -148,24 +155,26 @@ func (n *Node) answer(entry Entry, result protocols.Result, fresh bool, out *pro
 	delete(n.Writes, entry.Client)
 }
 
-func (message ReadIndexReply) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
+// handle records the read index of a backup's pending read, and answers the read if that index is
+// applied.
+func (message ReadIndexReply) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	read, open := n.Reads[message.Client]
-	if !open || read.Request != message.Request || read.Known || n.Role != RoleBackup {
+	if !open || read.Request != message.Request || read.HasIndex || n.Role != RoleBackup {
 		return
 	}
-	read.Known, read.Index = true, message.Index
+	read.HasIndex, read.Index = true, message.Index
 	n.Reads[message.Client] = read
 	n.serveReads(out)
 }
 
-// serveReads answers the queries whose index is applied.
+// serveReads answers the pending reads whose read index has been applied.
 func (n *Node) serveReads(out *protocols.Effects) {
 	if len(n.Reads) == 0 {
 		return
 	}
 	for _, client := range slices.Sorted(maps.Keys(n.Reads)) {
 		read := n.Reads[client]
-		if !read.Known || n.Applied < read.Index {
+		if !read.HasIndex || n.Applied < read.Index {
 			continue
 		}
 		delete(n.Reads, client)
@@ -174,10 +183,10 @@ func (n *Node) serveReads(out *protocols.Effects) {
 	}
 }
 
-// forgetReadIndices makes the reads ask anew: an index of an earlier term may lie beyond
-// the end of the new primary's log, and the read would wait for it.
+// forgetReadIndices makes the pending reads request a new read index. An index from an earlier term
+// may lie beyond the end of the new primary's log, where the read would wait for it indefinitely.
 func (n *Node) forgetReadIndices() {
 	for _, client := range slices.Sorted(maps.Keys(n.Reads)) {
-		n.Reads[client] = Read{Request: n.Reads[client].Request, Command: n.Reads[client].Command}
+		n.Reads[client] = PendingRead{Request: n.Reads[client].Request, Command: n.Reads[client].Command}
 	}
 }

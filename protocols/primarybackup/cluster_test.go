@@ -29,7 +29,7 @@ type cluster struct {
 	cuts       map[link]bool              // both directions are marked
 	timers     map[protocols.NodeID]map[protocols.Timer]bool
 	replies    []protocols.Reply
-	notes      []noted
+	notes      []nodeNote
 	// delivered holds what each node's state machine has been through.
 	delivered map[protocols.NodeID][]Entry
 	snapshots map[EntryID][]Entry // what each snapshot stands for
@@ -45,7 +45,7 @@ type failer interface {
 
 type link struct{ from, to protocols.NodeID }
 
-type noted struct {
+type nodeNote struct {
 	node protocols.NodeID
 	protocols.Note
 }
@@ -90,7 +90,7 @@ func newCluster(t failer, nodes int, parameters map[string]string) *cluster {
 
 func (c *cluster) start(id protocols.NodeID) {
 	node, err := Protocol().New(protocols.Config{
-		Self: id, Nodes: c.ids, Machine: initial(), Tick: time.Second, Parameters: c.parameters,
+		Self: id, Nodes: c.ids, Machine: initialState(), Tick: time.Second, Parameters: c.parameters,
 	})
 	if err != nil {
 		c.t.Fatalf("%v", err)
@@ -101,8 +101,8 @@ func (c *cluster) start(id protocols.NodeID) {
 	c.step(id, protocols.Recovered{Disk: c.codec.Clone(c.disks[id].stable).(protocols.Disk)})
 }
 
-// initial is the state that every machine is given with, and must never lose.
-func initial() *kv.KV { return &kv.KV{Values: map[string]string{"given": "kept"}} }
+// initialState is the state that every machine is given with, and must never lose.
+func initialState() *kv.KV { return &kv.KV{Values: map[string]string{"given": "kept"}} }
 
 // crash stops a node; of its writes under way the disk keeps the first few.
 func (c *cluster) crash(id protocols.NodeID, keep int) {
@@ -110,7 +110,7 @@ func (c *cluster) crash(id protocols.NodeID, keep int) {
 	for _, persist := range c.disks[id].pending {
 		for _, write := range persist.Writes {
 			if keep--; keep >= 0 {
-				c.disks[id].stable = written(c.disks[id].stable, write)
+				c.disks[id].stable = applyWrite(c.disks[id].stable, write)
 			}
 		}
 	}
@@ -118,7 +118,7 @@ func (c *cluster) crash(id protocols.NodeID, keep int) {
 	for _, peer := range c.ids {
 		if peer != id {
 			c.links[link{peer, id}] = nil
-			c.lose(link{id, peer}, 0)
+			c.breakLink(link{id, peer}, 0)
 		}
 	}
 }
@@ -136,14 +136,14 @@ func (c *cluster) replaceDisk(id protocols.NodeID) {
 // cut breaks the link between two nodes until it is healed.
 func (c *cluster) cut(a, b protocols.NodeID) {
 	c.cuts[link{a, b}], c.cuts[link{b, a}] = true, true
-	c.lose(link{a, b}, 0)
-	c.lose(link{b, a}, 0)
+	c.breakLink(link{a, b}, 0)
+	c.breakLink(link{b, a}, 0)
 }
 
 func (c *cluster) heal() { clear(c.cuts) }
 
-// lose takes all but the first few events off a link and breaks it.
-func (c *cluster) lose(l link, keep int) {
+// breakLink takes all but the first few events off a link and breaks it.
+func (c *cluster) breakLink(l link, keep int) {
 	queue := c.links[l]
 	c.links[l] = append(queue[:min(keep, len(queue)):min(keep, len(queue))], protocols.Disconnected{Peer: l.from})
 }
@@ -169,11 +169,11 @@ func (c *cluster) step(id protocols.NodeID, event protocols.Event) {
 		c.t.Fatalf("node %d applied %d, committed are %d, durable %d", id, node.Applied, node.Commit, applied)
 	}
 	for _, effect := range effects {
-		c.do(id, effect)
+		c.performEffect(id, effect)
 	}
 }
 
-func (c *cluster) do(id protocols.NodeID, effect protocols.Effect) {
+func (c *cluster) performEffect(id protocols.NodeID, effect protocols.Effect) {
 	switch effect := effect.(type) {
 	case protocols.Send:
 		c.send(id, effect)
@@ -191,7 +191,7 @@ func (c *cluster) do(id protocols.NodeID, effect protocols.Effect) {
 	case protocols.Reply:
 		c.replies = append(c.replies, effect)
 	case protocols.Note:
-		c.notes = append(c.notes, noted{id, effect})
+		c.notes = append(c.notes, nodeNote{id, effect})
 		c.onNote(id, effect)
 	}
 }
@@ -241,7 +241,7 @@ func (c *cluster) onNote(id protocols.NodeID, note protocols.Note) {
 		if other, found := c.broadcast[end]; found {
 			c.t.Fatalf("node %d broadcast %+v, and earlier at the same place %+v", id, note.Value, other)
 		}
-		if c.nodes[id].Settings.owner(note.Term) != id {
+		if c.nodes[id].Settings.primaryOf(note.Term) != id {
 			c.t.Fatalf("node %d broadcast in term %d", id, note.Term)
 		}
 		c.broadcast[end] = note.Value.(Entry)
@@ -268,13 +268,13 @@ func (c *cluster) sync(id protocols.NodeID) {
 	persist := d.pending[0]
 	d.pending = d.pending[1:]
 	for _, write := range persist.Writes {
-		d.stable = written(d.stable, write)
+		d.stable = applyWrite(d.stable, write)
 	}
 	c.step(id, protocols.Persisted{Mark: persist.Mark})
 }
 
-// busy returns the links that have something to deliver, in a fixed order.
-func (c *cluster) busy() []link {
+// busyLinks returns the links that have something to deliver, in a fixed order.
+func (c *cluster) busyLinks() []link {
 	var busy []link
 	for _, from := range c.ids {
 		for _, to := range c.ids {
@@ -297,7 +297,7 @@ func (c *cluster) drain() {
 				quiet = false
 			}
 		}
-		for _, l := range c.busy() {
+		for _, l := range c.busyLinks() {
 			c.deliver(l)
 			quiet = false
 		}
@@ -311,7 +311,7 @@ func (c *cluster) drain() {
 // fire fires all timers of a name that are set, at all nodes.
 func (c *cluster) fire(name string) {
 	for _, id := range c.ids {
-		for _, timer := range c.armed(id) {
+		for _, timer := range c.pendingTimers(id) {
 			if timer.Name == name {
 				c.fireAt(id, timer)
 			}
@@ -326,14 +326,14 @@ func (c *cluster) fireAt(id protocols.NodeID, timer protocols.Timer) {
 	}
 }
 
-func (c *cluster) armed(id protocols.NodeID) []protocols.Timer {
+func (c *cluster) pendingTimers(id protocols.NodeID) []protocols.Timer {
 	return slices.SortedFunc(maps.Keys(c.timers[id]), func(a, b protocols.Timer) int {
 		return bytes.Compare(fmt.Appendf(nil, "%s %d", a.Name, a.Key), fmt.Appendf(nil, "%s %d", b.Name, b.Key))
 	})
 }
 
-// recover heals and restarts everything and gives it time.
-func (c *cluster) recover() {
+// healAndRestart heals and restarts everything and gives it time.
+func (c *cluster) healAndRestart() {
 	c.heal()
 	for _, id := range c.ids {
 		if c.nodes[id] == nil {
@@ -351,8 +351,8 @@ func (c *cluster) recover() {
 	c.drain()
 }
 
-// written returns the disk after one write, as protocols.Disk says.
-func written(d protocols.Disk, write protocols.Write) protocols.Disk {
+// applyWrite returns the disk after one write, as protocols.Disk says.
+func applyWrite(d protocols.Disk, write protocols.Write) protocols.Disk {
 	if d.First == 0 {
 		d.First = 1
 	}

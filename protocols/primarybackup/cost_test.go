@@ -9,8 +9,8 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// alone is one write after the other, asked of the primary.
-const alone = `
+// sequentialWrites is one write after the other, asked of the primary.
+const sequentialWrites = `
 name: alone
 title: one write at a time
 protocol: primarybackup
@@ -36,7 +36,7 @@ func TestCostOfAWrite(t *testing.T) {
 	forces := map[string]int{"none": 0, "async": 1, "sync": 1}   // of each backup
 	for replication, delays := range map[string]int{"none": 0, "async": 0, "sync": 2} {
 		for _, nodes := range []int{2, 3, 5} {
-			c := costtest.Cost(t, alone, "parameters.replication="+replication, "parameters.reads=local", fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
+			c := costtest.Cost(t, sequentialWrites, "parameters.replication="+replication, "parameters.reads=local", fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
 			want := cost.Delays{Role: "primary", Delays: delays, Operations: 2}
 			if c.Answered != 2 || len(c.Delays) != 1 || c.Delays[0] != want {
 				t.Errorf("%s, %d nodes: delays %+v, want %+v", replication, nodes, c.Delays, want)
@@ -64,7 +64,7 @@ func TestCostOfARead(t *testing.T) {
 		{"local", "n1", "primary", 0, 0},
 		{"local", "n2", "backup", 0, 0},
 	} {
-		document := strings.NewReplacer("at: n1", "at: "+test.at, "write: x, value: a", "read: x", "write: x, value: b", "read: y").Replace(alone)
+		document := strings.NewReplacer("at: n1", "at: "+test.at, "write: x, value: a", "read: x", "write: x, value: b", "read: y").Replace(sequentialWrites)
 		for _, replication := range []string{"async", "sync"} {
 			c := costtest.Cost(t, document, "parameters.reads="+test.reads, "parameters.replication="+replication).Of(cost.Read)
 			want := cost.Delays{Role: test.asked, Delays: test.delays, Operations: 2}
@@ -83,15 +83,15 @@ func TestCostOfARead(t *testing.T) {
 // still, no force there (MySQL's semi-synchronous replication falls back in the same way
 // when rpl_semi_sync_source_timeout runs out), and the messages of one backup less. Only
 // the write that finds that out waits, for the time-out: with wait=all it waits for ever.
-func TestCostOfAWriteThatWaitsForTheLiving(t *testing.T) {
-	document := strings.Replace(alone, "workload:", "timeline: [{at: 1s, crash: n3}]\nworkload:", 1)
+func TestCostOfASemiSynchronousWrite(t *testing.T) {
+	document := strings.Replace(sequentialWrites, "workload:", "timeline: [{at: 1s, crash: n3}]\nworkload:", 1)
 	for _, test := range []struct {
 		wait, document          string
 		answered, delays        int
 		messages, forced, fsync int64
 	}{
-		{"all", alone, 2, 2, 12, 2, 4},
-		{"alive", alone, 2, 2, 16, 2, 4},
+		{"all", sequentialWrites, 2, 2, 12, 2, 4},
+		{"alive", sequentialWrites, 2, 2, 16, 2, 4},
 		{"all", document, 0, 0, 0, 0, 0},
 		{"alive", document, 2, 2, 8, 2, 2},
 	} {

@@ -10,13 +10,12 @@
 // primary, and discards whatever its own log has beyond the new primary's: with
 // replication=async this is where acknowledged writes are lost.
 //
-// A write: the primary appends an entry, forces it to disk and ships it; once it is
-// committed it is applied and answered. Committed means on the primary's disk (async,
-// none) or on the disks of all nodes that are waited for (sync). A backup that receives a
-// write forwards it, and answers when the entry, with the client's number in it, has come
-// back through the log.
+// For a write, the primary appends an entry, fsyncs it and ships it to the backups. Once the entry
+// is committed, it is applied and the client gets a reply. Committed means on the primary's disk
+// (async, none) or on the disks of all nodes that the primary waits for (sync). A backup that
+// receives a write forwards it, and replies when it has applied the entry.
 //
-// What the parameters choose:
+// The parameters select the mode:
 //
 //	replication  async: answer first, ship afterwards. sync: ship first.
 //	             none: never ship; the backups stay as they are.
@@ -27,30 +26,28 @@
 //	             committed, and answers when it has got as far.
 //	takeover     off: the primary stays the primary. timeout: a backup that
 //	             has not heard from it for takeover_after claims a term.
-//	empty_disk   ask: see below. new: a node whose disk was lost begins anew with the
-//	             empty one, and as the primary has the others do so, as Redis does.
+//	empty_disk   ask: see below. new: a node whose disk was lost starts again from the
+//	             empty disk and, if it is the primary, erases the backups, as Redis does.
 //
-// What holds: without takeover, confirmed reads are linearizable and no acknowledged
+// Guarantees: without takeover, confirmed reads are linearizable and no acknowledged
 // write is ever lost, in either mode, but while a link is cut a backup's reads (and with
 // sync all writes) wait. With local reads every node always answers, sometimes with
 // outdated values. With sync, wait=all and takeover, acknowledged writes still survive.
 // With async or wait=alive a takeover may lose them, and a primary that is cut off rather
 // than dead continues to lead: no timeout can tell the two apart.
 //
-// Always: every acknowledgement follows the disk write it refers to; there is one primary
-// per term; every log has a prefix of each term's entries.
+// In every mode, an acknowledgement follows the disk write that it refers to, each term has one
+// primary, and every log has a prefix of each term's entries.
 //
-// And a node whose disk was lost, or replaced by an older copy, neither leads nor
-// acknowledges nor answers before it has got its log back from a primary (recovery.go; Liskov
-// and Cowling, "Viewstamped Replication Revisited", 2012, section 4.3). So with sync and
-// wait=all an acknowledged write survives as long as one disk does; with async it may be lost
-// with the primary's.
-// Consensus (packages paxos, zab) goes on without waiting for the node that knows more:
-// there a quorum remembers.
+// A node whose disk was lost, or replaced by an older copy, neither leads nor acknowledges nor
+// answers before it has got its log back from a primary (recovery.go; Liskov and Cowling,
+// "Viewstamped Replication Revisited", 2012, section 4.3). So with sync and wait=all an
+// acknowledged write survives as long as one disk does; with async it may be lost with the
+// primary's disk.
 //
-// What it does not do: with takeover=off, a primary that has lost its disk does not get
-// its log back; it stops. And with sync and wait=all a takeover restores reads but not
-// writes, which wait for all nodes, including the dead one, until it is back.
+// Limits: with takeover=off, a primary that has lost its disk halts. With sync and wait=all a
+// takeover restores reads but not writes, which wait until the failed node is back. Consensus
+// protocols (packages paxos and zab) avoid that wait, because a quorum is enough for them.
 //
-// It needs stream links.
+// The protocol needs stream links.
 package primarybackup

@@ -11,59 +11,64 @@ import (
 // stay one chain (each entry names the term of the one before), also after a
 // crash between any two writes.
 
-// last returns the log's end.
-func (n *Node) last() EntryID { return n.endAt(n.Snapshot.Last.Index + uint64(len(n.Log))) }
+// lastEntry returns the ID of the last entry, which is the snapshot's last entry if the log is
+// empty.
+func (n *Node) lastEntry() EntryID { return n.entryIDAt(n.Snapshot.Last.Index + uint64(len(n.Log))) }
 
-// has reports whether the named entry is in the log or is its snapshot's end.
-func (n *Node) has(end EntryID) bool {
-	return end.Index >= n.Snapshot.Last.Index && end.Index <= n.last().Index && n.endAt(end.Index) == end
+// hasEntry reports whether an entry is in the log or is the last entry of the snapshot.
+func (n *Node) hasEntry(end EntryID) bool {
+	return end.Index >= n.Snapshot.Last.Index && end.Index <= n.lastEntry().Index && n.entryIDAt(end.Index) == end
 }
 
-// endAt returns the entry's name. The index lies between the snapshot's and
-// the log's end, both included.
-func (n *Node) endAt(index uint64) EntryID {
+// entryIDAt returns the ID of the entry at index, which must be in the log or be the last index of
+// the snapshot.
+func (n *Node) entryIDAt(index uint64) EntryID {
 	if index == n.Snapshot.Last.Index {
 		return n.Snapshot.Last
 	}
-	return EntryID{Index: index, Term: n.Log[n.at(index)].Term}
+	return EntryID{Index: index, Term: n.Log[n.offsetOf(index)].Term}
 }
 
-// at returns the place of an entry in n.Log.
-func (n *Node) at(index uint64) int { return int(index - n.Snapshot.Last.Index - 1) }
+// offsetOf returns the position in n.Log of the entry with the given index.
+func (n *Node) offsetOf(index uint64) int { return int(index - n.Snapshot.Last.Index - 1) }
 
-// between returns the entries after one index up to another. The slice may go
-// into a message: the array below is never written to again.
-func (n *Node) between(after, to uint64) []Entry {
-	from, end := n.at(after+1), n.at(to+1)
+// entriesBetween returns the entries with indexes in (after, to]. The slice may go into a message,
+// because those elements are never overwritten.
+func (n *Node) entriesBetween(after, to uint64) []Entry {
+	from, end := n.offsetOf(after+1), n.offsetOf(to+1)
 	return n.Log[from:end:end]
 }
 
-// onDisk returns the index that an entry's record has on disk; the entry after
-// the last has the next one.
-func (n *Node) onDisk(index uint64) uint64 { return n.DiskNext - (n.last().Index + 1 - index) }
+// recordIndexOf returns the index of the disk record that holds, or will hold, the entry with the
+// given index.
+func (n *Node) recordIndexOf(index uint64) uint64 {
+	return n.DiskNext - (n.lastEntry().Index + 1 - index)
+}
 
-// persist writes to the disk what the node's state now says.
+// persist starts a disk write, and remembers the last index and the term that are durable once it
+// completes.
 func (n *Node) persist(out *protocols.Effects, writes ...protocols.Write) {
 	n.Mark++
-	n.Writing = append(n.Writing, Writing{Mark: n.Mark, Last: n.last().Index, Term: n.Term})
+	n.DiskWrites = append(n.DiskWrites, DiskWrite{Mark: n.Mark, Last: n.lastEntry().Index, Term: n.Term})
 	out.Persist(n.Mark, writes...)
 }
 
-// written takes note of what is on disk.
-func (n *Node) written(mark uint64) {
+// markDurable advances Durable and DurableTerm for all writes up to mark, which have completed.
+func (n *Node) markDurable(mark uint64) {
 	done := 0
-	for done < len(n.Writing) && n.Writing[done].Mark <= mark {
-		n.Durable, n.DurableTerm = n.Writing[done].Last, n.Writing[done].Term
+	for done < len(n.DiskWrites) && n.DiskWrites[done].Mark <= mark {
+		n.Durable, n.DurableTerm = n.DiskWrites[done].Last, n.DiskWrites[done].Term
 		done++
 	}
-	n.Writing = slices.Delete(n.Writing, 0, done)
+	n.DiskWrites = slices.Delete(n.DiskWrites, 0, done)
 }
 
-// extend appends entries, which must follow the log's end.
-func (n *Node) extend(entries []Entry, out *protocols.Effects) {
+// appendEntries appends entries to the log in memory and on disk. It panics unless they continue
+// the log.
+func (n *Node) appendEntries(entries []Entry, out *protocols.Effects) {
 	writes := make([]protocols.Write, 0, len(entries))
 	for _, entry := range entries {
-		if end := n.last(); entry.Index != end.Index+1 || entry.PrevTerm != end.Term {
+		if end := n.lastEntry(); entry.Index != end.Index+1 || entry.PrevTerm != end.Term {
 			panic(fmt.Sprintf("primarybackup: entry %d after term %d does not follow entry %d of term %d",
 				entry.Index, entry.PrevTerm, end.Index, end.Term))
 		}
@@ -74,85 +79,87 @@ func (n *Node) extend(entries []Entry, out *protocols.Effects) {
 	n.persist(out, writes...)
 }
 
-// truncate gives up all entries after one that the log has.
+// truncate discards all entries with an index above after, and rolls the state machine back if it
+// has applied any of them.
 func (n *Node) truncate(after uint64, out *protocols.Effects) {
-	if after == n.last().Index {
+	if after == n.lastEntry().Index {
 		return
 	}
-	for _, entry := range n.Log[n.at(after+1):] {
+	for _, entry := range n.Log[n.offsetOf(after+1):] {
 		text := "entry discarded"
 		if entry.Index <= n.Applied {
 			text = "applied entry discarded"
 		}
 		out.Note(protocols.Note{Kind: Discarded, Term: entry.Term, Slot: entry.Index, Value: entry, Text: text})
 	}
-	cut := n.onDisk(after + 1)
+	cut := n.recordIndexOf(after + 1)
 	// Clipped because messages share the array: the next append makes a new one.
-	n.Log = slices.Clip(n.Log[:n.at(after+1)])
+	n.Log = slices.Clip(n.Log[:n.offsetOf(after+1)])
 	n.DiskNext = cut
-	n.forgetDurable(after)
+	n.lowerDurable(after)
 	n.persist(out, protocols.Truncate{From: cut})
 	n.Commit = min(n.Commit, after)
 	if n.Applied > after {
-		n.rebuild(after, out)
+		n.rollBack(after, out)
 	}
 }
 
-// Discarded is the kind of a Note that an entry was given up because the
+// Discarded is the kind of note that a node emits for each entry that it removes because the
 // primary of a later term does not have it.
 const Discarded protocols.NoteKind = "discarded"
 
-// forgetDurable lowers the durable index, and those of the pending writes.
-func (n *Node) forgetDurable(after uint64) {
+// lowerDurable lowers the durable index, and that of each write in flight, to at most after.
+func (n *Node) lowerDurable(after uint64) {
 	n.Durable = min(n.Durable, after)
-	for i := range n.Writing {
-		n.Writing[i].Last = min(n.Writing[i].Last, after)
+	for i := range n.DiskWrites {
+		n.DiskWrites[i].Last = min(n.DiskWrites[i].Last, after)
 	}
 }
 
-// rebuild rolls the state machine back to its state after an earlier index.
-func (n *Node) rebuild(index uint64, out *protocols.Effects) {
+// rollBack rebuilds the state machine from the snapshot and the entries up to index.
+func (n *Node) rollBack(index uint64, out *protocols.Effects) {
 	n.Sessions.Restore(n.Snapshot.Machine)
-	for _, entry := range n.between(n.Snapshot.Last.Index, index) {
+	for _, entry := range n.entriesBetween(n.Snapshot.Last.Index, index) {
 		n.Sessions.Apply(entry.Client, entry.Request, entry.Command)
 	}
 	n.Applied = index
-	n.restored("rolled back", out)
+	n.noteRestored("rolled back", out)
 }
 
-// restored reports which state the machine has been given.
-func (n *Node) restored(how string, out *protocols.Effects) {
-	end := n.endAt(n.Applied)
+// noteRestored emits a Restored note for the last applied entry. The argument how becomes the
+// note's text.
+func (n *Node) noteRestored(how string, out *protocols.Effects) {
+	end := n.entryIDAt(n.Applied)
 	out.Note(protocols.Note{Kind: protocols.Restored, Term: end.Term, Slot: end.Index, Text: how})
 }
 
-// replace replaces the whole log with a snapshot.
-func (n *Node) replace(snapshot Snapshot, out *protocols.Effects) {
+// installSnapshot replaces the whole log and the state machine with a snapshot from the primary.
+func (n *Node) installSnapshot(snapshot Snapshot, out *protocols.Effects) {
 	n.Log, n.Snapshot = nil, snapshot
-	n.forgetDurable(0)
+	n.lowerDurable(0)
 	n.persist(out, protocols.SaveSnapshot{Snapshot: snapshot, Before: n.DiskNext})
 	n.Commit, n.Applied = snapshot.Last.Index, snapshot.Last.Index
 	n.Sessions.Restore(snapshot.Machine)
-	n.restored("snapshot received", out)
+	n.noteRestored("snapshot received", out)
 }
 
-// compact replaces the applied entries by a snapshot, if there are enough. It comes last in
-// a step: by then, what following backups still need has been shipped.
+// compact replaces the applied entries with a snapshot once there are SnapshotEvery of them. It
+// runs last in a step, after the entries that backups need have been shipped.
 func (n *Node) compact(out *protocols.Effects) {
 	every := n.Settings.SnapshotEvery
 	if every == 0 || n.Applied-n.Snapshot.Last.Index < every {
 		return
 	}
-	snapshot := Snapshot{Last: n.endAt(n.Applied), Machine: n.Sessions.Snapshot()}
-	before := n.onDisk(n.Applied + 1)
-	n.Log = slices.Clone(n.Log[n.at(n.Applied+1):])
+	snapshot := Snapshot{Last: n.entryIDAt(n.Applied), Machine: n.Sessions.Snapshot()}
+	before := n.recordIndexOf(n.Applied + 1)
+	n.Log = slices.Clone(n.Log[n.offsetOf(n.Applied+1):])
 	n.Snapshot = snapshot
 	n.persist(out, protocols.SaveSnapshot{Snapshot: snapshot, Before: before, Redundant: true})
 }
 
-// ends returns the last entry of each term in the log, oldest first, beginning
-// with the snapshot's.
-func (n *Node) ends() []EntryID {
+// termEnds returns the last entry of each term in the log, oldest first, beginning with the
+// snapshot's term.
+func (n *Node) termEnds() []EntryID {
 	ends := []EntryID{n.Snapshot.Last}
 	for _, entry := range n.Log {
 		end := EntryID{Index: entry.Index, Term: entry.Term}
@@ -165,18 +172,18 @@ func (n *Node) ends() []EntryID {
 	return ends
 }
 
-// match returns the last entry common to this log and the one described by a Follow, or
-// false if there is none that both still hold. In their highest common term, both hold the
-// entries up to the lower of the two ends.
-func (n *Node) match(follow Follow) (EntryID, bool) {
-	own := n.ends()
+// lastCommonEntry returns the last entry that this log shares with the log described by follow. It
+// returns false if either node has compacted that entry, or there is none. In their highest common
+// term, both logs hold the entries up to the lower of the two last indexes.
+func (n *Node) lastCommonEntry(follow Follow) (EntryID, bool) {
+	own := n.termEnds()
 	for i := len(own) - 1; i >= 0; i-- {
 		for _, theirs := range follow.TermEnds {
 			if theirs.Term != own[i].Term {
 				continue
 			}
 			common := EntryID{Index: min(theirs.Index, own[i].Index), Term: theirs.Term}
-			return common, common.Index >= follow.SnapshotIndex && n.has(common)
+			return common, common.Index >= follow.SnapshotIndex && n.hasEntry(common)
 		}
 	}
 	return EntryID{}, false

@@ -20,27 +20,27 @@ func TestPrimaryWithoutItsDiskDoesNotLead(t *testing.T) {
 		c.start(1)
 		c.drain()
 		c.wantRole(1, RoleBackup, 1)
-		c.recover()
+		c.healAndRestart()
 		c.request(1, 3, 1, get())
 		c.drain()
 		c.wantRead(3, 1, "old")
 		c.wantConverged()
-		if n := c.nodes[1]; n.Lost != 0 {
+		if n := c.nodes[1]; n.LostUpTo != 0 {
 			t.Errorf("after %d writes it still lacks what it had", keep)
 		}
 	}
 }
 
-// Without a take-over nobody can give it its log back: it stops.
+// Without a takeover nobody can give it its log back: it stops.
 func TestPrimaryWithoutItsDiskStopsIfNobodyTakesOver(t *testing.T) {
 	c := newCluster(t, 3, set{})
 	c.drain()
 	c.request(1, 1, 1, put("old"))
 	c.drain()
 	c.replaceDisk(1)
-	c.recover()
+	c.healAndRestart()
 	c.wantRole(1, RoleHalted, 1)
-	if last := c.nodes[2].last().Index; last != 1 {
+	if last := c.nodes[2].lastEntry().Index; last != 1 {
 		t.Errorf("node 2 has %d entries", last)
 	}
 }
@@ -70,16 +70,16 @@ func TestTermOfALostDiskIsNotLedAgain(t *testing.T) {
 	c.crash(1, 99)
 	c.fireAt(2, protocols.Timer{Name: timerTakeover})
 	c.drain()
-	if n := c.nodes[2]; n.Role != RolePrimary || n.Term <= termsLost {
+	if n := c.nodes[2]; n.Role != RolePrimary || n.Term <= skippedTerms {
 		t.Fatalf("node 2 is a %s of term %d", n.Role, n.Term)
 	}
-	c.recover()
-	c.recover()
+	c.healAndRestart()
+	c.healAndRestart()
 	c.wantConverged()
 }
 
 // A new cluster begins without those that are not there yet.
-func TestClusterBeginsWithoutAll(t *testing.T) {
+func TestNewClusterStartsWithMissingNodes(t *testing.T) {
 	c := newCluster(t, 3, set{"wait": "alive"})
 	c.crash(3, 0)
 	c.drain()
@@ -106,9 +106,9 @@ func TestMostDisksAreLost(t *testing.T) {
 			c.wantRole(1, RoleBackup, 1)
 			c.wantRole(2, RoleBackup, 1)
 		}
-		c.recover()
+		c.healAndRestart()
 		c.request(1, 2, 1, get())
-		c.recover()
+		c.healAndRestart()
 		if lost == 2 {
 			c.wantRead(2, 1, "kept")
 		} else {

@@ -6,147 +6,192 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// message is sent between a primary and its backups: it names the sender's term, and
-// defines how it is handled if it arrives in time.
+// message is implemented by every message between a primary and its backups. Its term method
+// returns the sender's term, and its handle method processes the message at the receiver n.
 type message interface {
 	term() uint64
-	arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
+	handle(n *Node, from protocols.NodeID, out *protocols.Effects)
 }
 
-// Follow asks the primary to ship its log (backup to primary; also an answer to Heartbeat).
-// Ends holds the last entry of each term in the sender's log, oldest first; the log has no
-// entries before Base.
+// Follow asks the primary to ship its log to the sending backup. The reply is a Sync.
 type Follow struct {
-	Term          uint64
+	// Term is the sender's term.
+	Term uint64
+	// SnapshotIndex is the last index that the sender's snapshot covers.
 	SnapshotIndex uint64
-	TermEnds      []EntryID
+	// TermEnds holds the last entry of each term in the sender's log, oldest first.
+	TermEnds []EntryID
 }
 
-// Sync answers Follow: the receiver keeps its log up to Match, gives up what
-// lies beyond, and will be sent the entries after it. With Replace it takes
-// Snapshot instead of all its log; that is never sent as one message, but as
-// Parts. Last is the last index of the sender's log.
+// Sync is the primary's reply to Follow. It tells a backup how to make its log a prefix of the
+// primary's log.
 type Sync struct {
-	Term     uint64
-	Match    EntryID
-	Replace  bool
+	// Term is the primary's term.
+	Term uint64
+	// Match is the last entry that both logs have. The backup discards all later entries.
+	Match EntryID
+	// Replace is true if the backup must replace its whole log with Snapshot. Such a Sync is sent
+	// as a series of SnapshotPart messages.
+	Replace bool
+	// Snapshot is the primary's snapshot, if Replace is true.
 	Snapshot Snapshot
-	Last     uint64
-	Commit   uint64
+	// Last is the last index of the primary's log.
+	Last uint64
+	// Commit is the primary's commit index.
+	Commit uint64
 }
 
-// SnapshotPart is one of the messages that stand for a Sync with Replace: a chunk of its
-// snapshot's machine, which the Sync in it leaves out.
+// SnapshotPart carries one piece of a Sync that replaces a backup's log with a snapshot.
 type SnapshotPart struct {
-	Sync  Sync
+	// Sync is the complete message, except for the state machine of its snapshot.
+	Sync Sync
+	// Chunk is a piece of the encoded state machine.
 	Chunk kv.Chunk
 }
 
-// Append ships entries, each following the one before.
+// Append ships log entries from the primary to a backup.
 type Append struct {
-	Term    uint64
-	Entries []Entry
-	Commit  uint64
-}
-
-// Heartbeat says that the primary is alive, what is committed, and whether it is shipping
-// its log to the receiver.
-type Heartbeat struct {
-	Term, Commit uint64
-	Shipping     bool
-}
-
-// Ack tells the primary that the log up to End is on the backup's disk, and
-// with it Term, so that the backup will not follow an earlier one again.
-type Ack struct {
+	// Term is the primary's term.
 	Term uint64
+	// Entries are consecutive entries of the primary's log.
+	Entries []Entry
+	// Commit is the primary's commit index.
+	Commit uint64
+}
+
+// Heartbeat tells a backup that the primary is alive, and how far the log is committed.
+type Heartbeat struct {
+	// Term is the primary's term.
+	Term uint64
+	// Commit is the primary's commit index.
+	Commit uint64
+	// Shipping is true if the primary ships its log to the receiver. If not, the backup sends Follow.
+	Shipping bool
+}
+
+// Ack tells the primary how much of its log a backup has on disk.
+type Ack struct {
+	// Term is the backup's term. It is on disk too, so the backup will never follow an earlier term.
+	Term uint64
+	// Last is the last entry on the backup's disk.
 	Last EntryID
 }
 
-// NewerTerm tells a node that there is a higher term than its own.
-type NewerTerm struct{ Term uint64 }
+// NewerTerm is the reply to a message from an earlier term.
+type NewerTerm struct {
+	// Term is the sender's term, which is higher than the receiver's.
+	Term uint64
+}
 
-func (NewerTerm) arrive(*Node, protocols.NodeID, *protocols.Effects) {}
+// handle does nothing, because onReceived has already adopted the message's term.
+func (NewerTerm) handle(*Node, protocols.NodeID, *protocols.Effects) {}
 
-// Forward hands a client's write to the primary.
+// Forward carries a client's write from a backup to the primary.
 type Forward struct {
-	Term    uint64
-	Client  protocols.ClientID
+	// Term is the backup's term.
+	Term uint64
+	// Client is the client that sent the write.
+	Client protocols.ClientID
+	// Request is the client's number for the request.
 	Request uint64
+	// Command is the command for the state machine.
 	Command protocols.Command
 }
 
-// ReadIndexRequest asks the primary how far the log is committed, for a client's read.
+// ReadIndexRequest asks the primary for its commit index, so that a backup can answer a read.
 type ReadIndexRequest struct {
-	Term    uint64
-	Client  protocols.ClientID
+	// Term is the backup's term.
+	Term uint64
+	// Client is the client that sent the read.
+	Client protocols.ClientID
+	// Request is the client's number for the request.
 	Request uint64
 }
 
-// ReadIndexReply answers ReadIndexRequest.
+// ReadIndexReply is the primary's reply to a ReadIndexRequest.
 type ReadIndexReply struct {
-	Term    uint64
-	Client  protocols.ClientID
+	// Term is the primary's term.
+	Term uint64
+	// Client is copied from the request.
+	Client protocols.ClientID
+	// Request is copied from the request.
 	Request uint64
-	Index   uint64
+	// Index is the commit index, which the backup must apply before it answers the read.
+	Index uint64
 }
 
-// IncompleteLog reports that the sender's log is incomplete, and where it ends. Ask: the receiver
-// should reply likewise if its own log is too.
+// IncompleteLog reports that the sender has lost log entries with its disk, and so cannot lead.
 type IncompleteLog struct {
-	Term       uint64
-	Last       EntryID
+	// Term is the sender's term.
+	Term uint64
+	// Last is the last entry that the sender still has.
+	Last EntryID
+	// WantsReply is true if the receiver should reply in kind if its own log is incomplete too.
 	WantsReply bool
 }
 
-// CheckDurable reports whether the sender's disk supports the acknowledgement.
+// CheckDurable implements protocols.DurableClaim. The term and the acknowledged entry must be on
+// the backup's disk.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
-	return i18n.First(keptTerm(durable, m.Term), protocols.Unless(holds(durable, m.Last), "entry %d of term %d is not on disk", m.Last.Index, m.Last.Term))
+	if missing := checkTermDurable(durable, m.Term); !missing.IsZero() || diskHasEntry(durable, m.Last) {
+		return missing
+	}
+	return i18n.New("primarybackup.not-durable.entry", "Index", m.Last.Index, "Term", m.Last.Term)
 }
 
-// CheckDurable reports whether the sender's claim to the term is on its disk.
+// CheckDurable implements protocols.DurableClaim. The term must be on the primary's disk.
 func (m Sync) CheckDurable(durable protocols.Disk) i18n.Message {
-	return keptTerm(durable, m.Term)
+	return checkTermDurable(durable, m.Term)
 }
 
-// CheckDurable is as for Sync.
+// CheckDurable implements protocols.DurableClaim. The term must be on the primary's disk.
 func (m SnapshotPart) CheckDurable(durable protocols.Disk) i18n.Message {
 	return m.Sync.CheckDurable(durable)
 }
 
-// CheckDurable reports whether the claim to the term, and what is said to be committed,
-// are on the sender's disk.
+// CheckDurable implements protocols.DurableClaim. The term and the committed entries must be on
+// the primary's disk.
 func (m Append) CheckDurable(durable protocols.Disk) i18n.Message {
-	return keptCommit(durable, m.Term, m.Commit)
+	return checkCommitDurable(durable, m.Term, m.Commit)
 }
 
-// CheckDurable is as for Append.
+// CheckDurable implements protocols.DurableClaim. The term and the committed entries must be on
+// the primary's disk.
 func (m Heartbeat) CheckDurable(durable protocols.Disk) i18n.Message {
-	return keptCommit(durable, m.Term, m.Commit)
+	return checkCommitDurable(durable, m.Term, m.Commit)
 }
 
-// CheckDurable is as for Append.
+// CheckDurable implements protocols.DurableClaim. The term and the entries up to the read index
+// must be on the primary's disk.
 func (m ReadIndexReply) CheckDurable(durable protocols.Disk) i18n.Message {
-	return keptCommit(durable, m.Term, m.Index)
+	return checkCommitDurable(durable, m.Term, m.Index)
 }
 
-func keptTerm(disk protocols.Disk, term uint64) i18n.Message {
-	kept := metaOf(disk).Term
-	return protocols.Unless(kept >= term, "term %d is not on disk, only %d", term, kept)
+// checkTermDurable returns a violation unless the disk holds term or a higher term.
+func checkTermDurable(disk protocols.Disk, term uint64) i18n.Message {
+	if durable := metaOf(disk).Term; durable < term {
+		return i18n.New("primarybackup.not-durable.term", "Term", term, "Durable", durable)
+	}
+	return i18n.Message{}
 }
 
-func keptCommit(disk protocols.Disk, term, commit uint64) i18n.Message {
+// checkCommitDurable returns a violation unless the disk holds term and the log up to the index
+// commit.
+func checkCommitDurable(disk protocols.Disk, term, commit uint64) i18n.Message {
 	last := snapshotOf(disk).Last.Index
 	if len(disk.Log) > 0 {
 		if entry, readable := disk.Log[len(disk.Log)-1].(Entry); readable {
 			last = max(last, entry.Index)
 		}
 	}
-	return i18n.First(keptTerm(disk, term), protocols.Unless(last >= commit, "entry %d is said to be committed, the disk has %d", commit, last))
+	if missing := checkTermDurable(disk, term); !missing.IsZero() || last >= commit {
+		return missing
+	}
+	return i18n.New("primarybackup.not-durable.commit", "Commit", commit, "Last", last)
 }
 
-// holds reports whether an entry is on disk, by itself or in the snapshot.
-func holds(disk protocols.Disk, end EntryID) bool {
+// diskHasEntry reports whether an entry is in the log on disk, or is covered by the snapshot.
+func diskHasEntry(disk protocols.Disk, end EntryID) bool {
 	if snapshot := snapshotOf(disk).Last; snapshot.Index >= end.Index {
 		return snapshot.Index > end.Index || snapshot == end
 	}
@@ -159,7 +204,7 @@ func holds(disk protocols.Disk, end EntryID) bool {
 	return false
 }
 
-// metaOf returns the disk's metadata; before the first write it is term 1.
+// metaOf returns the disk's metadata. A disk without metadata is in term 1.
 func metaOf(disk protocols.Disk) Meta {
 	if meta, written := disk.Meta.(Meta); written {
 		return meta
@@ -167,6 +212,7 @@ func metaOf(disk protocols.Disk) Meta {
 	return Meta{Term: 1}
 }
 
+// snapshotOf returns the disk's snapshot, or the zero Snapshot if it has none.
 func snapshotOf(disk protocols.Disk) Snapshot {
 	snapshot, _ := disk.Snapshot.(Snapshot)
 	return snapshot

@@ -5,12 +5,13 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// zoo has the known bugs of this package (see package mutant).
-type zoo struct{}
+// mutantList lists the deliberately buggy variants of primary-backup (see package mutant).
+type mutantList struct{}
 
-func (zoo) Mutants() []protocols.Mutant { return mutants }
+// Mutants returns the mutants of primary-backup.
+func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
-// mutants are errors of primary-backup.
+// mutants are the known primary-backup bugs that the checkers must detect.
 var mutants = []protocols.Mutant{
 	{
 		Name: "primarybackup-end-believed", Property: "linearizable",
@@ -18,7 +19,7 @@ var mutants = []protocols.Mutant{
 		Source:   "MySQL and MariaDB with semi-synchronous replication, MDEV-21117",
 		Scenario: "primarybackup-restarts", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 10, Bounds: protocols.ParseSettings("crashes=2")},
-		Rule:  mutant.After(believeEnd),
+		Rule:  mutant.After(commitWholeLog),
 	},
 	{
 		Name: "primarybackup-empty-disk-leads", Property: "linearizable",
@@ -30,19 +31,19 @@ var mutants = []protocols.Mutant{
 	},
 	{
 		Name: "primarybackup-old-answer-counts", Property: "linearizable",
-		Bug:      "a primary counts an acknowledgement of an earlier term, which the backup has since given up",
+		Bug:      "a primary counts an acknowledgement from an earlier term, for entries that the backup has since discarded",
 		Source:   "Liskov and Cowling: Viewstamped Replication Revisited, 2012, section 4.1, where only messages of the present view are processed",
 		Scenario: "primarybackup-late-answers", Seeds: 10, Seed: 1,
-		Check: protocols.MutantCheck{SkipReason: "two take-overs and a link that is slower than both are too many steps together"},
+		Check: protocols.MutantCheck{SkipReason: "two takeovers and a message that is delayed past both take too many steps"},
 		Rule: mutant.Before(func(n *Node, event protocols.Event) protocols.Event {
 			return mutant.ForgeReceived(event, func(ack *Ack) { ack.Term = max(ack.Term, n.Term) })
 		}),
 	},
 }
 
-// believeEnd makes a restarting node treat its whole log as committed, though the backups
-// may lack the end of it.
-func believeEnd(n *Node, event protocols.Event, _ *protocols.Effects) {
+// commitWholeLog is a mutation in which a restarted node treats its whole log as committed,
+// although the backups may lack the last entries.
+func commitWholeLog(n *Node, event protocols.Event, _ *protocols.Effects) {
 	if _, recovered := event.(protocols.Recovered); recovered && len(n.Log) > 0 {
 		n.Commit = n.Log[len(n.Log)-1].Index
 	}

@@ -38,7 +38,7 @@ func TestPropertiesWithTakeover(t *testing.T) {
 	})
 }
 
-// TestPropertiesOfWaitingForAll: where every write waits for all nodes a take-over
+// TestPropertiesOfWaitingForAll: where every write waits for all nodes a takeover
 // loses nothing, and a primary that is cut off has nothing to answer that others do not
 // know.
 func TestPropertiesOfWaitingForAll(t *testing.T) {

@@ -28,7 +28,8 @@ const (
 	emptyNew = "new"
 )
 
-// Protocol describes primary-backup to the drivers.
+// Protocol returns the description of primary-backup replication that the simulator, the model
+// checker and the server use.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
 		Name:       "primarybackup",
@@ -55,8 +56,8 @@ func Protocol() protocols.Protocol {
 		}),
 		New: newFromConfig,
 		Lab: protocols.Lab{
-			CanProgress:   suffices,
-			CanRepair:     restores,
+			CanProgress:   canProgress,
+			CanRepair:     canRepair,
 			SummaryFields: []string{"role=Role", "term=Term", "committed=Commit", "log=Log"},
 			Milestones:    milestones(),
 			// These hold in all modes. Prefix, total order and durability do not: some modes
@@ -67,7 +68,7 @@ func Protocol() protocols.Protocol {
 				"snapshot", "exactly-once",
 			),
 			CheckBounds: protocols.ParseSettings("clients=2 operations=2 crashes=1 breaks=1 losses=1 edits=1"),
-			Mutants:     mutant.Of[zoo](),
+			Mutants:     mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "async-primary-backup", Title: "Primary-backup, asynchronous",
 				Parameters:  "replication: async, reads: local, takeover: timeout, takeover_after: 5",
@@ -81,8 +82,8 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// milestones are the roles, the ways of synchronization, and what take-overs and
-// damage do to a log.
+// milestones returns the notes that a sweep of seeds should reach: every role, every way to
+// synchronize a backup, and the effects of takeovers and disk damage on a log.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Halted, protocols.VotesLost, Discarded),
@@ -101,6 +102,7 @@ func latencies(parameters map[string]string) map[string]int {
 	return map[string]int{"takeover_after": 1}
 }
 
+// parameters returns the parameters of primary-backup with their defaults and help texts.
 func parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		{
@@ -134,37 +136,38 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// suffices reports whether all nodes that a write waits for are intact: every node if
-// silent ones are waited for too, otherwise the primary, which without takeover is always
-// the first node.
-func suffices(parameters map[string]string, members, whole []protocols.NodeID) bool {
+// canProgress implements protocols.Lab.CanProgress. With replication=sync and wait=all every node
+// must be healthy. Otherwise a primary is enough, which without takeover is always the first node.
+func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
 	if parameters["replication"] == replicationSync && parameters["wait"] == waitAll {
-		return len(whole) == len(members)
+		return len(healthy) == len(members)
 	}
-	return parameters["takeover"] == takeoverTimeout || slices.Contains(whole, members[0])
+	return parameters["takeover"] == takeoverTimeout || slices.Contains(healthy, members[0])
 }
 
-// restores reports whether there is a leader with a log to give: the primary, or a node that takes over.
-func restores(parameters map[string]string, members, up, whole []protocols.NodeID) bool {
+// canRepair implements protocols.Lab.CanRepair. It reports whether some node can be the primary,
+// and so can give its log to the nodes that have lost theirs.
+func canRepair(parameters map[string]string, members, up, healthy []protocols.NodeID) bool {
 	switch {
 	case parameters["replication"] == replicationNone:
 		return false
 	case parameters["takeover"] == takeoverOff:
-		return slices.Contains(whole, members[0])
+		return slices.Contains(healthy, members[0])
 	}
-	return len(whole) > 0 || len(up) == len(members)
+	return len(healthy) > 0 || len(up) == len(members)
 }
 
+// newFromConfig returns a primary-backup node for config, or an error if a parameter is invalid.
 func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	value := config.Parameters
 	settings := Settings{
 		Self: config.Self, Nodes: slices.Clone(config.Nodes), Tick: config.Tick,
 		Replication: value["replication"], Wait: value["wait"], Reads: value["reads"], Takeover: value["takeover"],
-		TakeoverAfter: r.Ticks("takeover_after", 2), TakesForNew: value["empty_disk"] == emptyNew, SnapshotEvery: r.Number("snapshot_every", 0),
+		TakeoverAfter: r.Ticks("takeover_after", 2), IgnoreDiskLoss: value["empty_disk"] == emptyNew, SnapshotEvery: r.Number("snapshot_every", 0),
 	}
 	if settings.Replication == replicationNone && settings.Reads == readsConfirmed {
-		r.Fail("reads", fmt.Sprintf("%q: without replication a backup never gets as far", readsLocal), "replication")
+		r.Fail("reads", fmt.Sprintf("%q: without replication a backup never catches up with the primary", readsLocal), "replication")
 	}
 	return r.Result(&Node{Settings: settings, Sessions: kv.SessionsFromConfig(r)})
 }

@@ -13,8 +13,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// run drives a cluster with random choices and records what its clients saw.
-type run struct {
+// randomRun drives a cluster with random choices and records what its clients saw.
+type randomRun struct {
 	*cluster
 	t       *rapid.T
 	clock   int64
@@ -27,7 +27,7 @@ type run struct {
 
 const clients = 3
 
-func (r *run) act() {
+func (r *randomRun) randomStep() {
 	r.clock++
 	id := rapid.SampledFrom(r.ids).Draw(r.t, "node")
 	switch rapid.SampledFrom([]string{
@@ -35,7 +35,7 @@ func (r *run) act() {
 		"request", "request", "request", "timer", "timer", "retry", "break", "cut", "heal", "heal", "crash", "restart", "replace",
 	}).Draw(r.t, "action") {
 	case "deliver":
-		if busy := r.busy(); len(busy) > 0 {
+		if busy := r.busyLinks(); len(busy) > 0 {
 			r.deliver(rapid.SampledFrom(busy).Draw(r.t, "link"))
 		}
 	case "sync":
@@ -45,7 +45,7 @@ func (r *run) act() {
 	case "request":
 		r.invoke(id)
 	case "timer":
-		if armed := r.armed(id); len(armed) > 0 {
+		if armed := r.pendingTimers(id); len(armed) > 0 {
 			r.fireAt(id, rapid.SampledFrom(armed).Draw(r.t, "timer"))
 		}
 	case "retry":
@@ -53,8 +53,8 @@ func (r *run) act() {
 	case "break": // a link breaks and is usable again at once
 		to := rapid.SampledFrom(r.ids).Draw(r.t, "to")
 		if to != id {
-			r.lose(link{id, to}, rapid.IntRange(0, 3).Draw(r.t, "keep"))
-			r.lose(link{to, id}, rapid.IntRange(0, 3).Draw(r.t, "keep"))
+			r.breakLink(link{id, to}, rapid.IntRange(0, 3).Draw(r.t, "keep"))
+			r.breakLink(link{to, id}, rapid.IntRange(0, 3).Draw(r.t, "keep"))
 		}
 	case "cut":
 		if to := rapid.SampledFrom(r.ids).Draw(r.t, "to"); to != id {
@@ -66,8 +66,8 @@ func (r *run) act() {
 		if r.nodes[id] != nil {
 			r.crash(id, rapid.IntRange(0, 5).Draw(r.t, "keep"))
 		}
-	case "replace": // without a take-over nobody gives the primary its log back
-		if r.parameters["takeover"] == takeoverTimeout && r.parameters["replication"] == replicationSync && r.whole() {
+	case "replace": // without a takeover nobody gives the primary its log back
+		if r.parameters["takeover"] == takeoverTimeout && r.parameters["replication"] == replicationSync && r.allRepaired() {
 			r.replaceDisk(id)
 		}
 	case "restart":
@@ -78,8 +78,8 @@ func (r *run) act() {
 	r.observe()
 }
 
-// whole reports whether no node lacks something that its disk has lost.
-func (r *run) whole() bool {
+// allRepaired reports whether no node lacks something that its disk has lost.
+func (r *randomRun) allRepaired() bool {
 	return !slices.ContainsFunc(r.ids, func(id protocols.NodeID) bool {
 		disk := r.disks[id].stable
 		return disk.Serial != 0 && (disk.Meta == nil || metaOf(disk).LostUpTo > 0)
@@ -87,7 +87,7 @@ func (r *run) whole() bool {
 }
 
 // invoke lets a client ask a node something new, or the same again.
-func (r *run) invoke(id protocols.NodeID) {
+func (r *randomRun) invoke(id protocols.NodeID) {
 	client := protocols.ClientID(rapid.IntRange(1, clients).Draw(r.t, "client"))
 	request := r.last[client]
 	if r.nodes[id] == nil {
@@ -106,7 +106,7 @@ func (r *run) invoke(id protocols.NodeID) {
 }
 
 // observe takes the replies since the last call into the history.
-func (r *run) observe() {
+func (r *randomRun) observe() {
 	r.clock++
 	for ; r.seen < len(r.replies); r.seen++ {
 		reply := r.replies[r.seen]
@@ -138,7 +138,7 @@ var register = porcupine.Model{
 	},
 }
 
-func (r *run) checkLinearizable() {
+func (r *randomRun) checkLinearizable() {
 	history := slices.Clone(r.history)
 	for _, client := range slices.Sorted(maps.Keys(r.open)) {
 		operation := *r.open[client]
@@ -152,7 +152,7 @@ func (r *run) checkLinearizable() {
 
 // checkPrefix: of any two state machines one has been through what the other
 // has, and then more.
-func (r *run) checkPrefix() {
+func (r *randomRun) checkPrefix() {
 	longest := r.delivered[1]
 	for _, id := range r.ids {
 		if len(r.delivered[id]) > len(longest) {
@@ -166,7 +166,7 @@ func (r *run) checkPrefix() {
 	}
 }
 
-func (r *run) checkNothingLost() {
+func (r *randomRun) checkNothingLost() {
 	for _, request := range r.acked {
 		for _, id := range r.ids {
 			if !slices.ContainsFunc(r.delivered[id], func(e Entry) bool {
@@ -179,7 +179,7 @@ func (r *run) checkNothingLost() {
 }
 
 // Every mode, under every fault, with the promises that doc.go makes for it.
-func TestModesKeepTheirPromises(t *testing.T) {
+func TestGuaranteesOfEachMode(t *testing.T) {
 	for _, test := range []struct {
 		mode                              set
 		linearizable, prefix, keeps, same bool
@@ -199,17 +199,17 @@ func TestModesKeepTheirPromises(t *testing.T) {
 		t.Run(fmt.Sprint(test.mode), rapid.MakeCheck(func(t *rapid.T) {
 			parameters := maps.Clone(test.mode)
 			parameters["snapshot_every"] = rapid.SampledFrom([]string{"0", "1", "3"}).Draw(t, "snapshot_every")
-			r := &run{
+			r := &randomRun{
 				t: t, open: map[protocols.ClientID]*porcupine.Operation{}, last: map[protocols.ClientID]protocols.Requested{},
 			}
 			r.cluster = newCluster(t, rapid.IntRange(2, 3).Draw(t, "nodes"), parameters)
 			for range rapid.IntRange(0, 150).Draw(t, "actions") {
-				r.act()
+				r.randomStep()
 				if test.prefix {
 					r.checkPrefix()
 				}
 			}
-			r.recover()
+			r.healAndRestart()
 			r.observe()
 			if test.linearizable {
 				r.checkLinearizable()
@@ -227,11 +227,11 @@ func TestModesKeepTheirPromises(t *testing.T) {
 
 // checkAnswered: once all is well every request is answered that was made at
 // a node which has not crashed since; here, every one made again.
-func (r *run) checkAnswered() {
+func (r *randomRun) checkAnswered() {
 	for _, client := range slices.Sorted(maps.Keys(r.open)) {
 		r.step(r.ids[len(r.ids)-1], r.last[client])
 	}
-	r.recover()
+	r.healAndRestart()
 	r.observe()
 	if len(r.open) > 0 {
 		r.t.Fatalf("after all faults are repaired %d clients wait for ever", len(r.open))

@@ -12,50 +12,52 @@ import (
 // Recovery must find the longest chain of entries on the disk, and deliver only those that
 // are surely committed.
 
+// onRecovered restores the node's state from its disk at startup, applies the entries that are
+// known to be committed, and resumes the role that its term implies.
 func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
-	if n.Settings.TakesForNew {
+	if n.Settings.IgnoreDiskLoss {
 		disk.Serial = 0
 	}
 	meta := metaOf(disk)
 	n.Disk = disk.Serial
-	n.Term, n.Lost, n.TermsLost, n.DurableTerm = meta.Term, meta.LostUpTo, meta.TermsLost, meta.Term
+	n.Term, n.LostUpTo, n.TermsLost, n.DurableTerm = meta.Term, meta.LostUpTo, meta.TermsLost, meta.Term
 	n.Snapshot, n.DiskNext = snapshotOf(disk), disk.NextIndex()
 	if disk.Snapshot == nil {
-		n.Snapshot.Machine = n.Sessions.Snapshot() // as it was given
+		n.Snapshot.Machine = n.Sessions.Snapshot() // the initial state
 	}
-	forgot := meta.Disk != disk.Serial
-	if forgot || disk.SnapshotDamaged {
-		n.Lost, n.TermsLost = anyIndex, n.TermsLost || forgot
+	diskReplaced := meta.Disk != disk.Serial
+	if diskReplaced || disk.SnapshotDamaged {
+		n.LostUpTo, n.TermsLost = unknownIndex, n.TermsLost || diskReplaced
 	}
 	n.recoverLog(disk, out)
-	n.Term = max(n.Term, n.last().Term)
-	if forgot || disk.SnapshotDamaged {
+	n.Term = max(n.Term, n.lastEntry().Term)
+	if diskReplaced || disk.SnapshotDamaged {
 		n.persist(out, protocols.SetMeta{Meta: n.meta()}, protocols.SaveSnapshot{Snapshot: n.Snapshot})
 		n.note(out, protocols.VotesLost, 0, "the disk has lost acknowledged data: the node must recover it first")
 	}
-	n.Durable = n.last().Index
-	n.Commit, n.Applied = n.committed(), n.Snapshot.Last.Index
-	n.Writes = map[protocols.ClientID]Write{}
-	n.Reads = map[protocols.ClientID]Read{}
+	n.Durable = n.lastEntry().Index
+	n.Commit, n.Applied = n.recoveredCommit(), n.Snapshot.Last.Index
+	n.Writes = map[protocols.ClientID]PendingWrite{}
+	n.Reads = map[protocols.ClientID]PendingRead{}
 	n.Sessions.Restore(n.Snapshot.Machine)
-	n.restored("recovered", out)
-	n.apply(out)
-	if n.Settings.owner(n.Term) == n.Settings.Self && disk.Serial == 0 && disk.IsEmpty() {
-		n.claim(n.Term, out)
+	n.noteRestored("recovered", out)
+	n.applyCommitted(out)
+	if n.Settings.primaryOf(n.Term) == n.Settings.Self && disk.Serial == 0 && disk.IsEmpty() {
+		n.claimTerm(n.Term, out)
 		return
 	}
-	n.resume(out)
+	n.resumeRole(out)
 }
 
-// recoverLog reads the chain of entries that continues the snapshot, and truncates the rest
-// from the disk: whatever follows damage.
+// recoverLog reads the chain of entries that continues the snapshot. It truncates the disk at the
+// first record that is damaged or does not continue the chain.
 func (n *Node) recoverLog(disk protocols.Disk, out *protocols.Effects) {
 	for i, record := range disk.Log {
 		entry, readable := record.(Entry)
-		if end := n.last(); !readable || entry.Index != end.Index+1 || entry.PrevTerm != end.Term {
+		if end := n.lastEntry(); !readable || entry.Index != end.Index+1 || entry.PrevTerm != end.Term {
 			var writes []protocols.Write
 			if len(disk.Damaged) > 0 {
-				n.Lost = max(n.Lost, end.Index+uint64(len(disk.Log)-i))
+				n.LostUpTo = max(n.LostUpTo, end.Index+uint64(len(disk.Log)-i))
 				writes = append(writes, protocols.SetMeta{Meta: n.meta()})
 			}
 			n.DiskNext = disk.First + uint64(i)
@@ -66,12 +68,12 @@ func (n *Node) recoverLog(disk protocols.Disk, out *protocols.Effects) {
 	}
 }
 
-// committed returns how much of the recovered log is surely committed. With async, whatever
-// left the primary's disk was committed there. With sync it is what the last entry says:
-// others may not have the rest.
-func (n *Node) committed() uint64 {
+// recoveredCommit returns the commit index of the log after a restart. With asynchronous
+// replication every entry on a disk is committed. With synchronous replication only Entry.Commit of
+// the last entry is certain, because other nodes may lack the later entries.
+func (n *Node) recoveredCommit() uint64 {
 	if n.Settings.Replication != replicationSync {
-		return n.last().Index
+		return n.lastEntry().Index
 	}
 	if len(n.Log) == 0 {
 		return n.Snapshot.Last.Index
@@ -79,27 +81,28 @@ func (n *Node) committed() uint64 {
 	return max(n.Snapshot.Last.Index, n.Log[len(n.Log)-1].Commit)
 }
 
-// resume takes the role that the term implies.
-func (n *Node) resume(out *protocols.Effects) {
-	own := n.Settings.owner(n.Term) == n.Settings.Self
+// resumeRole gives a restarted node its role. The owner of the term on disk claims a new term if
+// its log is complete. Any other node becomes a backup, or halts if no other node could ever lead.
+func (n *Node) resumeRole(out *protocols.Effects) {
+	own := n.Settings.primaryOf(n.Term) == n.Settings.Self
 	switch {
-	case own && n.Lost == 0:
-		n.claim(n.nextOwn(n.Term), out)
+	case own && n.LostUpTo == 0:
+		n.claimTerm(n.nextUnusedTerm(n.Term), out)
 	case own && n.Settings.Takeover == takeoverOff:
-		n.take(RoleHalted, out)
-		n.note(out, protocols.Halted, n.Lost, "the log is incomplete, and takeover is off")
+		n.setRole(RoleHalted, out)
+		n.note(out, protocols.Halted, n.LostUpTo, "the log is incomplete, and takeover is off")
 	default:
-		n.take(RoleBackup, out)
+		n.setRole(RoleBackup, out)
 		n.follow(out)
 		n.watchPrimary(out)
 	}
 }
 
-// recoverLost records on disk that the entries lost to damage have been recovered from a
-// primary.
-func (n *Node) recoverLost(out *protocols.Effects) {
-	if n.Lost > 0 && n.Synced && n.Durable >= n.Lost {
-		n.Lost = 0
+// finishRepair clears LostUpTo, in memory and on disk, once the lost entries have been recovered
+// from a primary.
+func (n *Node) finishRepair(out *protocols.Effects) {
+	if n.LostUpTo > 0 && n.Synced && n.Durable >= n.LostUpTo {
+		n.LostUpTo = 0
 		n.persist(out, protocols.SetMeta{Meta: n.meta()})
 	}
 }
@@ -112,65 +115,70 @@ func (n *Node) recoverLost(out *protocols.Effects) {
 // some of its own terms, because it may have led them. The same goes for an older copy of
 // the disk: its metadata name the original disk, but it now has another serial.
 //
-// If all nodes have lost something, none is left that knows more. Then the best remaining
+// If all logs are incomplete, no node can repair the others. The node with the most recent
+// remaining log then becomes the primary, and reports the loss.
 // log is used, and its node reports this.
 
-// anyIndex stands for the end of a log when it is unknown.
-const anyIndex = math.MaxUint64
+// unknownIndex is the value of Node.LostUpTo when the node does not know how long its lost log was.
+const unknownIndex = math.MaxUint64
 
-// termsLost is how many terms are skipped to cover those a lost disk knew.
-const termsLost = 10_000
+// skippedTerms is the number of terms that a node skips after losing its disk, so that it does not
+// lead a term twice.
+const skippedTerms = 10_000
 
-// nextOwn returns the node's next term after one, which it has surely never led.
-func (n *Node) nextOwn(term uint64) uint64 {
+// nextUnusedTerm returns a term after the given one that this node owns and has never led.
+func (n *Node) nextUnusedTerm(term uint64) uint64 {
 	if n.TermsLost {
-		term += termsLost
+		term += skippedTerms
 	}
-	return n.Settings.nextOwn(term)
+	return n.Settings.nextOwnTerm(term)
 }
 
-// askBereft asks all others whether their logs are whole.
-func (n *Node) askBereft(out *protocols.Effects) {
-	n.Bereft = map[protocols.NodeID]EntryID{}
-	out.SendOthers(n.Settings.Self, n.Settings.Nodes, IncompleteLog{Term: n.Term, Last: n.last(), WantsReply: true})
+// pollIncompleteLogs tells all other nodes that this node's log is incomplete, and asks whether
+// theirs are too.
+func (n *Node) pollIncompleteLogs(out *protocols.Effects) {
+	n.IncompletePeers = map[protocols.NodeID]EntryID{}
+	out.SendOthers(n.Settings.Self, n.Settings.Nodes, IncompleteLog{Term: n.Term, Last: n.lastEntry(), WantsReply: true})
 }
 
-// arrive: if all nodes have lost something, the one with the best log leads; the first wins a tie.
-func (m IncompleteLog) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// handle reacts to a node whose log is incomplete. If that node is the primary, an intact backup
+// takes over sooner. If all logs are incomplete, the node with the most recent log leads, and the
+// lowest ID wins a tie.
+func (m IncompleteLog) handle(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.Role != RoleBackup:
 		return
-	case n.Lost == 0:
-		if from == n.Settings.owner(n.Term) { // the primary is there, and will not lead
-			n.takeOverLater(n.Settings.nextOwn(n.Term)-n.Term-1, out)
+	case n.LostUpTo == 0:
+		if from == n.Settings.primaryOf(n.Term) { // The primary is up but cannot lead.
+			n.scheduleTakeover(n.Settings.nextOwnTerm(n.Term)-n.Term-1, out)
 		}
 		return
 	case m.WantsReply:
-		out.Send(from, IncompleteLog{Term: n.Term, Last: n.last()})
+		out.Send(from, IncompleteLog{Term: n.Term, Last: n.lastEntry()})
 		return
-	case n.Bereft == nil:
-		return // nobody asked
+	case n.IncompletePeers == nil:
+		return // This node has not polled the others.
 	}
-	n.Bereft[from] = m.Last
-	if len(n.Bereft) < len(n.Settings.Nodes)-1 {
+	n.IncompletePeers[from] = m.Last
+	if len(n.IncompletePeers) < len(n.Settings.Nodes)-1 {
 		return
 	}
-	for _, node := range slices.Sorted(maps.Keys(n.Bereft)) {
-		theirs, own := n.Bereft[node], n.last()
+	for _, node := range slices.Sorted(maps.Keys(n.IncompletePeers)) {
+		theirs, own := n.IncompletePeers[node], n.lastEntry()
 		order := cmp.Or(cmp.Compare(theirs.Term, own.Term), cmp.Compare(theirs.Index, own.Index))
 		if order > 0 || order == 0 && node < n.Settings.Self {
 			return
 		}
 	}
-	n.note(out, protocols.VotesLost, n.last().Index, "every log is incomplete: entries that were only on lost disks are gone")
-	n.Lost = 0
-	n.claim(n.nextOwn(n.Term), out)
+	n.note(out, protocols.VotesLost, n.lastEntry().Index, "every log is incomplete: entries that were only on lost disks are gone")
+	n.LostUpTo = 0
+	n.claimTerm(n.nextUnusedTerm(n.Term), out)
 }
 
 // Repaired implements protocols.Repairable.
-func (n *Node) Repaired() bool { return n.Lost == 0 }
+func (n *Node) Repaired() bool { return n.LostUpTo == 0 }
 
-// meta is what the metadata on disk must say now.
+// meta returns the metadata record for the node's current state.
 func (n *Node) meta() Meta {
-	return Meta{Term: n.Term, LostUpTo: n.Lost, TermsLost: n.TermsLost, Disk: n.Disk}
+	return Meta{Term: n.Term, LostUpTo: n.LostUpTo, TermsLost: n.TermsLost, Disk: n.Disk}
 }

@@ -7,10 +7,12 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Replication must keep every synced backup's log a prefix of the primary's, and treat as
-// committed only what the mode promises: entries on the primary's disk and, with
-// replication=sync, on the disk of every backup that is waited for.
+// Replication must keep the log of every synchronized backup a prefix of the primary's log. An
+// entry is committed once it is on the primary's disk and, with replication=sync, on the disk of
+// every backup that the primary waits for.
 
+// onReceived compares a message's term with the node's term, adopts a higher one, and dispatches
+// the message.
 func (n *Node) onReceived(from protocols.NodeID, received protocols.Message, out *protocols.Effects) {
 	m, known := received.(message)
 	if !known {
@@ -22,53 +24,53 @@ func (n *Node) onReceived(from protocols.NodeID, received protocols.Message, out
 		return
 	}
 	if term > n.Term {
-		n.adopt(term, out)
+		n.adoptTerm(term, out)
 		switch m.(type) {
-		case Sync, SnapshotPart, Heartbeat: // these lead to following by themselves
+		case Sync, SnapshotPart, Heartbeat: // Their handlers start following the primary.
 		default:
 			n.follow(out)
 		}
 	}
 	switch {
 	case n.leads():
-		n.heard(from, out)
-	case n.Role == RoleBackup && from == n.Settings.owner(n.Term):
+		n.markAlive(from, out)
+	case n.Role == RoleBackup && from == n.Settings.primaryOf(n.Term):
 		n.watchPrimary(out)
 	}
-	m.arrive(n, from, out)
+	m.handle(n, from, out)
 }
 
-// onOutdated handles a message from an earlier term: its sender does not know the current
-// one. Follow is accepted, because Sync will inform the sender.
+// onOutdated answers a message from an earlier term with NewerTerm. A primary accepts an outdated
+// Follow, because its Sync tells the sender the current term.
 func (n *Node) onOutdated(from protocols.NodeID, m message, out *protocols.Effects) {
 	switch _, following := m.(Follow); {
 	case following && n.leads():
-		n.heard(from, out)
-		m.arrive(n, from, out)
+		n.markAlive(from, out)
+		m.handle(n, from, out)
 	case following && n.Role == RoleClaiming:
-		m.arrive(n, from, out)
-	case n.Role != RoleClaiming: // a claim that is not yet on disk is not told
+		m.handle(n, from, out)
+	case n.Role != RoleClaiming: // A term must be on disk before it is announced.
 		out.Send(from, NewerTerm{Term: n.Term})
 	}
 }
 
 // The backup's side.
 
-// follow asks the term's primary to ship its log. The answer comes sooner or
-// later, unless the link breaks or a higher term begins.
+// follow sends Follow to the primary of the current term. A reply is certain unless the link breaks
+// or a higher term begins.
 func (n *Node) follow(out *protocols.Effects) {
-	n.Asked, n.Following, n.Incoming = false, false, kv.Assembly{}
-	primary := n.Settings.owner(n.Term)
+	n.AwaitingSync, n.Following, n.Incoming = false, false, kv.Assembly{}
+	primary := n.Settings.primaryOf(n.Term)
 	if n.Role != RoleBackup || primary == n.Settings.Self || n.Settings.Replication == replicationNone {
 		return
 	}
-	out.Send(primary, Follow{Term: n.Term, SnapshotIndex: n.Snapshot.Last.Index, TermEnds: n.ends()})
-	n.Asked = true
+	out.Send(primary, Follow{Term: n.Term, SnapshotIndex: n.Snapshot.Last.Index, TermEnds: n.termEnds()})
+	n.AwaitingSync = true
 }
 
-// arrive: the backup assembles a snapshot. The stream keeps the parts in order, and if it
-// breaks, another Follow asks for what is missing.
-func (part SnapshotPart) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// handle adds a part to the backup's incoming snapshot, and processes the Sync once the snapshot is
+// complete. The stream keeps the parts in order; if it breaks, the backup sends Follow again.
+func (part SnapshotPart) handle(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return
 	}
@@ -82,157 +84,167 @@ func (part SnapshotPart) arrive(n *Node, from protocols.NodeID, out *protocols.E
 		return
 	}
 	part.Sync.Snapshot.Machine = snapshot
-	part.Sync.arrive(n, from, out)
+	part.Sync.handle(n, from, out)
 }
 
-// arrive: the backup makes the log a prefix of the primary's.
-func (sync Sync) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
+// handle makes the backup's log a prefix of the primary's log, by truncating it or replacing it
+// with a snapshot.
+func (sync Sync) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return
 	}
 	switch {
-	case sync.Replace && (!n.Synced || sync.Snapshot.Last.Index > n.last().Index):
-		n.replace(sync.Snapshot, out)
-		n.note(out, protocols.Synchronized, n.last().Index, "SNAP")
+	case sync.Replace && (!n.Synced || sync.Snapshot.Last.Index > n.lastEntry().Index):
+		n.installSnapshot(sync.Snapshot, out)
+		n.note(out, protocols.Synchronized, n.lastEntry().Index, "SNAP")
 	case n.Synced:
 		// Once it is a prefix it stays one for the rest of the term. A second answer, to a
 		// Follow sent twice, must not remove entries acknowledged since.
-	case !n.has(sync.Match): // the log is another one since Follow
+	case !n.hasEntry(sync.Match): // The log has changed since Follow was sent.
 		n.follow(out)
 		return
-	case sync.Match == n.last():
-		n.note(out, protocols.Synchronized, n.last().Index, "DIFF")
+	case sync.Match == n.lastEntry():
+		n.note(out, protocols.Synchronized, n.lastEntry().Index, "DIFF")
 	default:
 		n.truncate(sync.Match.Index, out)
-		n.note(out, protocols.Synchronized, n.last().Index, "TRUNC")
+		n.note(out, protocols.Synchronized, n.lastEntry().Index, "TRUNC")
 	}
 	n.Synced = true
-	n.Asked, n.Following = false, true
-	if n.Lost > sync.Last { // what the primary has not is no loss
-		n.Lost = sync.Last
+	n.AwaitingSync, n.Following = false, true
+	if n.LostUpTo > sync.Last { // Entries that the primary lacks cannot be recovered.
+		n.LostUpTo = sync.Last
 		n.persist(out, protocols.SetMeta{Meta: n.meta()})
 	}
-	out.CancelTimer(retryOf(n.Settings.owner(n.Term)))
+	out.CancelTimer(retryTimer(n.Settings.primaryOf(n.Term)))
 	n.acknowledge(out)
-	n.recoverLost(out)
-	n.learn(sync.Commit, out)
-	n.askAll(out)
+	n.finishRepair(out)
+	n.learnCommit(sync.Commit, out)
+	n.submitAll(out)
 }
 
-func (message Append) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
+// handle appends the shipped entries to a synchronized backup's log. If earlier entries are
+// missing, the backup sends Follow again.
+func (message Append) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	if !n.Synced || n.Role != RoleBackup {
 		return
 	}
 	entries := message.Entries
-	for len(entries) > 0 && entries[0].Index <= n.last().Index {
-		entries = entries[1:] // had already
+	for len(entries) > 0 && entries[0].Index <= n.lastEntry().Index {
+		entries = entries[1:] // a duplicate
 	}
 	if len(entries) > 0 {
-		if entries[0].Index != n.last().Index+1 {
+		if entries[0].Index != n.lastEntry().Index+1 {
 			n.follow(out) // entries in between were lost with a link
 			return
 		}
-		n.extend(entries, out)
+		n.appendEntries(entries, out)
 	}
-	n.learn(message.Commit, out)
+	n.learnCommit(message.Commit, out)
 }
 
-// learn takes note of what the primary says is committed.
-func (n *Node) learn(commit uint64, out *protocols.Effects) {
+// learnCommit advances a synchronized backup's commit index to that of the primary, and applies the
+// committed entries.
+func (n *Node) learnCommit(commit uint64, out *protocols.Effects) {
 	if !n.Synced || n.Role != RoleBackup {
 		return
 	}
-	n.Commit = max(n.Commit, min(commit, n.last().Index))
-	n.apply(out)
+	n.Commit = max(n.Commit, min(commit, n.lastEntry().Index))
+	n.applyCommitted(out)
 }
 
-func (message Heartbeat) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
+// handle advances the backup's commit index, and sends Follow if the primary is not shipping its
+// log to this backup.
+func (message Heartbeat) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return
 	}
-	n.learn(message.Commit, out)
+	n.learnCommit(message.Commit, out)
 	switch {
-	case n.Asked:
-	case !n.Following, !message.Shipping: // the primary alone may know of a break
+	case n.AwaitingSync:
+	case !n.Following, !message.Shipping: // Only the primary may have noticed a broken link.
 		n.follow(out)
 	case n.Settings.waitsForAlive():
 		n.acknowledge(out) // shows that the backup is alive
 	}
 }
 
-// acknowledge tells the primary what is on disk, if it waits for that.
+// acknowledge sends the primary an Ack for the entries on this backup's disk, if replication is
+// synchronous.
 func (n *Node) acknowledge(out *protocols.Effects) {
 	if n.Settings.Replication != replicationSync || n.Role != RoleBackup || !n.Synced ||
 		n.DurableTerm != n.Term || n.Durable < n.Snapshot.Last.Index {
 		return
 	}
-	out.Send(n.Settings.owner(n.Term), Ack{Term: n.Term, Last: n.endAt(n.Durable)})
+	out.Send(n.Settings.primaryOf(n.Term), Ack{Term: n.Term, Last: n.entryIDAt(n.Durable)})
 }
 
 // The primary's side.
 
-// arrive: the primary begins to ship the log to a backup.
-func (follow Follow) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// handle starts shipping the log to a backup, from the last common entry or, if there is none, from
+// a snapshot.
+func (follow Follow) handle(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if n.Role == RoleClaiming {
-		n.Held = append(n.Held, protocols.Received{From: from, Message: follow})
+		n.Deferred = append(n.Deferred, protocols.Received{From: from, Message: follow})
 	}
-	if n.Lost > 0 && n.Settings.owner(n.Term) == n.Settings.Self {
-		out.Send(from, IncompleteLog{Term: n.Term, Last: n.last()})
+	if n.LostUpTo > 0 && n.Settings.primaryOf(n.Term) == n.Settings.Self {
+		out.Send(from, IncompleteLog{Term: n.Term, Last: n.lastEntry()})
 	}
 	if !n.leads() || n.Settings.Replication == replicationNone {
 		return
 	}
 	backup := n.backup(from)
 	backup.Following, backup.Acked = true, 0
-	out.CancelTimer(retryOf(from))
-	sync := Sync{Term: n.Term, Last: n.last().Index, Commit: n.Commit}
-	if match, found := n.match(follow); found {
+	out.CancelTimer(retryTimer(from))
+	sync := Sync{Term: n.Term, Last: n.lastEntry().Index, Commit: n.Commit}
+	if match, found := n.lastCommonEntry(follow); found {
 		sync.Match, backup.Sent = match, match.Index
 		out.Send(from, sync)
 	} else {
 		sync.Replace, sync.Snapshot.Last, backup.Sent = true, n.Snapshot.Last, n.Snapshot.Last.Index
-		for _, chunk := range n.Sessions.Split(n.Snapshot.Machine, chunkMax) {
+		for _, chunk := range n.Sessions.Split(n.Snapshot.Machine, maxChunkBytes) {
 			out.Send(from, SnapshotPart{Sync: sync, Chunk: chunk})
 		}
 	}
-	n.ship(out)
+	n.shipEntries(out)
 }
 
-// chunkMax bounds the bytes of a snapshot in one message.
-const chunkMax = 64 << 10
+// maxChunkBytes is the maximum number of snapshot bytes in one SnapshotPart.
+const maxChunkBytes = 64 << 10
 
-// shipMax bounds the entries in one message.
-const shipMax = 256
+// maxAppendEntries is the maximum number of entries in one Append.
+const maxAppendEntries = 256
 
-// ship sends the backups the entries not yet sent: with sync all of them, so that all disks
-// write at once; with async only those on the primary's disk, so that no backup ever has
-// more than a restarted primary.
-func (n *Node) ship(out *protocols.Effects) {
+// shipEntries sends each backup the entries that it has not been sent. With synchronous replication
+// it sends all entries, so that all disks write in parallel. With asynchronous replication it sends
+// only entries on the primary's disk, so that no backup is ever ahead of a restarted primary.
+func (n *Node) shipEntries(out *protocols.Effects) {
 	limit := n.Durable
 	if n.Settings.Replication == replicationSync {
-		limit = n.last().Index
+		limit = n.lastEntry().Index
 	}
 	for i := range n.Backups {
 		backup := &n.Backups[i]
 		for backup.Following && backup.Sent < limit {
-			to := min(limit, backup.Sent+shipMax)
-			out.Send(backup.Node, Append{Term: n.Term, Entries: n.between(backup.Sent, to), Commit: n.Commit})
+			to := min(limit, backup.Sent+maxAppendEntries)
+			out.Send(backup.Node, Append{Term: n.Term, Entries: n.entriesBetween(backup.Sent, to), Commit: n.Commit})
 			backup.Sent = to
 		}
 	}
 }
 
-func (ack Ack) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
+// handle records how much of the log a backup has on disk, and advances the primary's commit index.
+func (ack Ack) handle(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if !n.leads() {
 		return
 	}
 	backup := n.backup(from)
 	backup.Acked = max(backup.Acked, ack.Last.Index)
-	n.advance(out)
+	n.advanceCommit(out)
 }
 
-// advance commits as much as the mode allows.
-func (n *Node) advance(out *protocols.Effects) {
+// advanceCommit raises the primary's commit index as far as the replication mode allows, and
+// applies the newly committed entries.
+func (n *Node) advanceCommit(out *protocols.Effects) {
 	if !n.leads() {
 		return
 	}
@@ -244,21 +256,23 @@ func (n *Node) advance(out *protocols.Effects) {
 	}
 	if commit > n.Commit {
 		n.Commit = commit
-		n.apply(out)
+		n.applyCommitted(out)
 		for _, backup := range n.Backups {
 			if sync && backup.Following {
-				n.beat(backup, out)
+				n.sendHeartbeat(backup, out)
 			}
 		}
 	}
-	n.settle(out)
+	n.establish(out)
 }
 
-func (n *Node) beat(backup Backup, out *protocols.Effects) {
+// sendHeartbeat sends one backup a Heartbeat with the current commit index.
+func (n *Node) sendHeartbeat(backup Backup, out *protocols.Effects) {
 	out.Send(backup.Node, Heartbeat{Term: n.Term, Commit: n.Commit, Shipping: backup.Following})
 }
 
-// backup returns what is known of a backup, for modification.
+// backup returns the primary's record of a backup, which the caller may modify. It panics if node
+// is not a backup.
 func (n *Node) backup(node protocols.NodeID) *Backup {
 	for i := range n.Backups {
 		if n.Backups[i].Node == node {
@@ -270,68 +284,73 @@ func (n *Node) backup(node protocols.NodeID) *Backup {
 
 // Both sides.
 
+// onPersisted handles a completed disk write, which may let the node start its term, commit entries
+// or acknowledge them.
 func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
-	n.written(mark)
+	n.markDurable(mark)
 	switch {
-	case n.Role == RoleClaiming && mark >= n.Claim:
-		n.lead(out)
+	case n.Role == RoleClaiming && mark >= n.ClaimMark:
+		n.startTerm(out)
 	case n.leads():
-		n.advance(out)
-		n.ship(out)
+		n.advanceCommit(out)
+		n.shipEntries(out)
 	default:
 		n.acknowledge(out)
-		n.apply(out)
-		n.recoverLost(out)
+		n.applyCommitted(out)
+		n.finishRepair(out)
 	}
 }
 
-// apply delivers what is committed and on disk: a node that crashes and restarts never
-// shows an older state than before.
-func (n *Node) apply(out *protocols.Effects) {
+// applyCommitted applies the entries that are both committed and on this node's disk. Waiting for
+// the disk ensures that the node never shows an older state after a restart.
+func (n *Node) applyCommitted(out *protocols.Effects) {
 	for n.Applied < min(n.Commit, n.Durable) {
-		entry := n.Log[n.at(n.Applied+1)]
+		entry := n.Log[n.offsetOf(n.Applied+1)]
 		n.Applied++
 		result, fresh := n.Sessions.Apply(entry.Client, entry.Request, entry.Command)
 		out.Note(protocols.Note{
 			Kind: protocols.Delivered, Term: entry.Term, Slot: entry.Index, Value: entry,
 		})
-		n.answer(entry, result, fresh, out)
+		n.replyToWrite(entry, result, fresh, out)
 	}
 	n.serveReads(out)
 }
 
+// onDisconnected stops log shipping on the broken link to peer, and schedules a retry.
 func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.Role == RoleClaiming:
-		n.dropHeld(peer)
+		n.dropDeferred(peer)
 	case n.leads() && n.Settings.Replication != replicationNone:
 		n.backup(peer).Following = false
-		n.dropHeld(peer)
-		n.retryLater(peer, out)
-	case n.Role == RoleBackup && peer == n.Settings.owner(n.Term) && n.Settings.Replication != replicationNone:
-		n.Asked, n.Following, n.Incoming = false, false, kv.Assembly{}
-		n.retryLater(peer, out)
+		n.dropDeferred(peer)
+		n.scheduleRetry(peer, out)
+	case n.Role == RoleBackup && peer == n.Settings.primaryOf(n.Term) && n.Settings.Replication != replicationNone:
+		n.AwaitingSync, n.Following, n.Incoming = false, false, kv.Assembly{}
+		n.scheduleRetry(peer, out)
 	}
 }
 
-// Both ends retry a broken link after a while, until the log is shipped on it: the backup
-// asks to follow, the primary calls.
-
-func (n *Node) retryLater(peer protocols.NodeID, out *protocols.Effects) {
-	out.SetTimer(retryOf(peer), n.Settings.Tick, 2*n.Settings.Tick)
+// scheduleRetry sets the timer for retrying the broken link to peer. Both ends retry until the log
+// is shipped again: the backup sends Follow, and the primary sends a Heartbeat.
+func (n *Node) scheduleRetry(peer protocols.NodeID, out *protocols.Effects) {
+	out.SetTimer(retryTimer(peer), n.Settings.Tick, 2*n.Settings.Tick)
 }
 
-func retryOf(peer protocols.NodeID) protocols.Timer {
+// retryTimer returns the timer for retrying the link to peer.
+func retryTimer(peer protocols.NodeID) protocols.Timer {
 	return protocols.Timer{Name: timerRetry, Key: uint64(peer)}
 }
 
-func (n *Node) onRetryDue(peer protocols.NodeID, out *protocols.Effects) {
+// onRetryTimer tries to resume log shipping with peer: a primary sends a Heartbeat, and a backup
+// sends Follow.
+func (n *Node) onRetryTimer(peer protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.leads():
 		if backup := *n.backup(peer); !backup.Following {
-			n.beat(backup, out)
+			n.sendHeartbeat(backup, out)
 		}
-	case n.Role == RoleBackup && peer == n.Settings.owner(n.Term) && !n.Asked && !n.Following:
+	case n.Role == RoleBackup && peer == n.Settings.primaryOf(n.Term) && !n.AwaitingSync && !n.Following:
 		n.follow(out)
 	}
 }

@@ -17,7 +17,7 @@ func TestRetryAfterItsSessionIsGone(t *testing.T) {
 	c.wantWritten(5, 1)
 	c.request(1, 0, 1, kv.Expire{Clients: []kv.EndedSession{{Client: 5, Request: 1}}})
 	c.drain()
-	last := c.nodes[1].last()
+	last := c.nodes[1].lastEntry()
 	for _, node := range []protocols.NodeID{1, 2} {
 		c.request(node, 5, 1, put("once"))
 		c.drain()
@@ -26,8 +26,8 @@ func TestRetryAfterItsSessionIsGone(t *testing.T) {
 			t.Fatalf("node %d answers %+v", node, reply)
 		}
 	}
-	if c.nodes[1].last() != last {
-		t.Fatalf("the log grew from %v to %v", last, c.nodes[1].last())
+	if c.nodes[1].lastEntry() != last {
+		t.Fatalf("the log grew from %v to %v", last, c.nodes[1].lastEntry())
 	}
 	c.request(2, 5, 2, put("again"))
 	c.drain()
@@ -41,12 +41,12 @@ func TestCopyAfterItsSessionIsGone(t *testing.T) {
 	c.drain()
 	n := c.nodes[1]
 	n.Sessions.Forgotten = 5
-	n.Writes[5] = Write{Request: 1}
-	n.Writes[6] = Write{Request: 1}
+	n.Writes[5] = PendingWrite{Request: 1}
+	n.Writes[6] = PendingWrite{Request: 1}
 	var out protocols.Effects
 	for _, client := range []protocols.ClientID{5, 6} {
 		result, fresh := n.Sessions.Apply(client, 1, put("v"))
-		n.answer(Entry{Client: client, Request: 1}, result, fresh, &out)
+		n.replyToWrite(Entry{Client: client, Request: 1}, result, fresh, &out)
 	}
 	if want := (protocols.Reply{Client: 6, Request: 1, Result: kv.Result{}}); len(out) != 1 || out[0] != want {
 		t.Fatalf("%+v, want only %+v", out, want)

@@ -31,7 +31,7 @@ func TestSnapshotIsShippedInParts(t *testing.T) {
 		if received, ok := event.(protocols.Received); ok {
 			if part, ok := received.Message.(SnapshotPart); ok {
 				parts++
-				if size := len(c.codec.Canonical(part)); size > 2*chunkMax {
+				if size := len(c.codec.Canonical(part)); size > 2*maxChunkBytes {
 					t.Errorf("a part of %d bytes", size)
 				}
 			}
@@ -40,9 +40,9 @@ func TestSnapshotIsShippedInParts(t *testing.T) {
 	if parts < 5 {
 		t.Fatalf("%d parts", parts)
 	}
-	c.lose(link{1, 2}, parts/2)
-	c.lose(link{2, 1}, 0)
-	c.recover()
+	c.breakLink(link{1, 2}, parts/2)
+	c.breakLink(link{2, 1}, 0)
+	c.healAndRestart()
 	c.wantNote(2, protocols.Synchronized, "SNAP")
 	c.wantConverged()
 }

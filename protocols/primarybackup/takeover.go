@@ -7,7 +7,7 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Take-over must make terms increase and give each at most one primary. It cannot ensure
+// Takeover must make terms increase and give each at most one primary. It cannot ensure
 // that the old primary is dead: it may be cut off, and keep leading its own term until it
 // hears of the new one. Sync replication with wait=all pays for this by waiting; every
 // other mode takes the risk.
@@ -16,47 +16,50 @@ import (
 // for each node between the primary and them in the ring, so that normally the next in line
 // takes over and the others follow it.
 func (n *Node) watchPrimary(out *protocols.Effects) {
-	n.takeOverLater(n.Settings.nextOwn(n.Term)-n.Term, out)
+	n.scheduleTakeover(n.Settings.nextOwnTerm(n.Term)-n.Term, out)
 }
 
-// takeOverLater schedules a takeover after the given multiple of takeover_after, or a little later.
-func (n *Node) takeOverLater(times uint64, out *protocols.Effects) {
+// scheduleTakeover sets the takeover timer to the given multiple of takeover_after, plus a random
+// delay. It does nothing if takeover is off.
+func (n *Node) scheduleTakeover(times uint64, out *protocols.Effects) {
 	if s := n.Settings; s.Takeover == takeoverTimeout {
-		least := time.Duration(times) * s.TakeoverAfter
-		out.SetTimer(protocols.Timer{Name: timerTakeover}, least, least+s.TakeoverAfter/2)
+		delay := time.Duration(times) * s.TakeoverAfter
+		out.SetTimer(protocols.Timer{Name: timerTakeover}, delay, delay+s.TakeoverAfter/2)
 	}
 }
 
-// onPrimarySilent takes over, unless the node's own log is not whole.
+// onPrimarySilent claims a new term, because the primary has timed out. A backup with an incomplete
+// log polls the other nodes instead.
 func (n *Node) onPrimarySilent(out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return
 	}
-	if n.Lost > 0 {
+	if n.LostUpTo > 0 {
 		n.watchPrimary(out)
-		n.askBereft(out)
+		n.pollIncompleteLogs(out)
 		return
 	}
-	n.claim(n.nextOwn(n.Term), out)
+	n.claimTerm(n.nextUnusedTerm(n.Term), out)
 }
 
-// claim writes down that the node leads a term of its own. Until that is on
-// disk nobody may hear of it: after a crash it would claim the term again, and
-// fill it with other entries.
-func (n *Node) claim(term uint64, out *protocols.Effects) {
+// claimTerm writes to disk that this node leads term. The node must not announce the term before
+// the write completes, or after a crash it could claim the term again and fill it with different
+// entries.
+func (n *Node) claimTerm(term uint64, out *protocols.Effects) {
 	out.CancelTimer(protocols.Timer{Name: timerTakeover})
-	out.CancelTimer(retryOf(n.Settings.owner(n.Term)))
-	n.Term, n.Synced, n.Asked, n.Following, n.Incoming = term, false, false, false, kv.Assembly{}
+	out.CancelTimer(retryTimer(n.Settings.primaryOf(n.Term)))
+	n.Term, n.Synced, n.AwaitingSync, n.Following, n.Incoming = term, false, false, false, kv.Assembly{}
 	n.TermsLost = false
-	n.take(RoleClaiming, out)
+	n.setRole(RoleClaiming, out)
 	n.persist(out, protocols.SetMeta{Meta: n.meta()})
-	n.Claim = n.Mark
+	n.ClaimMark = n.Mark
 }
 
-// lead takes up the term: calls the backups, and inherits the whole log.
-func (n *Node) lead(out *protocols.Effects) {
-	n.take(RoleRecovering, out)
-	n.Barrier = n.last().Index
+// startTerm begins to lead the claimed term, which is now on disk. The node inherits its whole log
+// and sends heartbeats to the backups.
+func (n *Node) startTerm(out *protocols.Effects) {
+	n.setRole(RoleRecovering, out)
+	n.LastInherited = n.lastEntry().Index
 	n.Backups = nil
 	for _, node := range n.Settings.Nodes {
 		if node != n.Settings.Self {
@@ -64,87 +67,91 @@ func (n *Node) lead(out *protocols.Effects) {
 			n.watchBackup(node, out)
 		}
 	}
-	n.call(out)
-	n.takeUpHeld(out)
-	n.advance(out)
+	n.sendHeartbeats(out)
+	n.handleDeferred(out)
+	n.advanceCommit(out)
 }
 
-// settle makes the node the established primary once it has delivered all that it
-// inherited: only then is its state at least as new as anything ever acknowledged (as far
-// as its log goes).
-func (n *Node) settle(out *protocols.Effects) {
-	if n.Role != RoleRecovering || n.Applied < n.Barrier {
+// establish lets a recovering primary serve clients once it has applied all inherited entries. Only
+// then does its state include every acknowledged write in its log.
+func (n *Node) establish(out *protocols.Effects) {
+	if n.Role != RoleRecovering || n.Applied < n.LastInherited {
 		return
 	}
-	n.take(RolePrimary, out)
+	n.setRole(RolePrimary, out)
 	n.note(out, protocols.Leading, n.Applied, "")
-	n.askAll(out)
-	n.takeUpHeld(out)
+	n.submitAll(out)
+	n.handleDeferred(out)
 }
 
-// call sends all nodes a heartbeat, and keeps doing so if the nodes watch each other.
-func (n *Node) call(out *protocols.Effects) {
+// sendHeartbeats sends a Heartbeat to every backup. It schedules the next round if the mode detects
+// failures by timeout.
+func (n *Node) sendHeartbeats(out *protocols.Effects) {
 	for _, backup := range n.Backups {
-		n.beat(backup, out)
+		n.sendHeartbeat(backup, out)
 	}
 	if n.Settings.Takeover == takeoverTimeout || n.Settings.waitsForAlive() {
 		out.SetTimer(protocols.Timer{Name: timerHeartbeat}, n.Settings.Tick, n.Settings.Tick)
 	}
 }
 
-// waitsForAlive reports whether a backup that is silent is not waited for.
+// waitsForAlive reports whether replication is semi-synchronous, so that the primary stops waiting
+// for silent backups.
 func (s Settings) waitsForAlive() bool {
 	return s.Replication == replicationSync && s.Wait == waitAlive
 }
 
+// watchBackup restarts the timeout after which a semi-synchronous primary stops waiting for a
+// backup.
 func (n *Node) watchBackup(node protocols.NodeID, out *protocols.Effects) {
 	if s := n.Settings; s.waitsForAlive() {
 		out.SetTimer(protocols.Timer{Name: timerSilence, Key: uint64(node)}, s.TakeoverAfter, s.TakeoverAfter*3/2)
 	}
 }
 
-// heard takes note that a backup is alive: it is waited for again.
-func (n *Node) heard(from protocols.NodeID, out *protocols.Effects) {
+// markAlive records that a backup was heard, so that the primary waits for its acknowledgements
+// again.
+func (n *Node) markAlive(from protocols.NodeID, out *protocols.Effects) {
 	n.backup(from).Silent = false
 	n.watchBackup(from, out)
 }
 
-// onSilence stops waiting for a backup.
-func (n *Node) onSilence(node protocols.NodeID, out *protocols.Effects) {
+// onBackupSilent makes the primary stop waiting for a backup that has timed out.
+func (n *Node) onBackupSilent(node protocols.NodeID, out *protocols.Effects) {
 	if !n.leads() {
 		return
 	}
 	n.backup(node).Silent = true
-	n.advance(out)
+	n.advanceCommit(out)
 }
 
-// adopt enters a higher term as a backup of its primary. Nothing more is acknowledged to
-// clients based on the earlier term.
-func (n *Node) adopt(term uint64, out *protocols.Effects) {
-	if n.Settings.owner(term) == n.Settings.Self && n.Lost == 0 {
-		// Its own term, but its disk forgot it: it must not reuse it.
-		n.claim(n.nextOwn(term), out)
+// adoptTerm moves the node to a higher term, as a backup of that term's primary. A former primary
+// acknowledges no more writes of its own term.
+func (n *Node) adoptTerm(term uint64, out *protocols.Effects) {
+	if n.Settings.primaryOf(term) == n.Settings.Self && n.LostUpTo == 0 {
+		// The node owns this term but has no record of it, so it must not reuse it.
+		n.claimTerm(n.nextUnusedTerm(term), out)
 		return
 	}
-	n.leaveBackups(out)
-	n.Term, n.Synced, n.Asked, n.Following, n.Incoming = term, false, false, false, kv.Assembly{}
-	n.Backups, n.Held = nil, nil
+	n.cancelPrimaryTimers(out)
+	n.Term, n.Synced, n.AwaitingSync, n.Following, n.Incoming = term, false, false, false, kv.Assembly{}
+	n.Backups, n.Deferred = nil, nil
 	if n.Role != RoleBackup {
-		n.take(RoleBackup, out)
+		n.setRole(RoleBackup, out)
 	}
 	n.forgetReadIndices()
 	n.persist(out, protocols.SetMeta{Meta: n.meta()})
 	n.watchPrimary(out)
 }
 
-// leaveBackups stops the timers of a primary.
-func (n *Node) leaveBackups(out *protocols.Effects) {
+// cancelPrimaryTimers cancels the heartbeat, silence and retry timers, if this node leads.
+func (n *Node) cancelPrimaryTimers(out *protocols.Effects) {
 	if !n.leads() {
 		return
 	}
 	out.CancelTimer(protocols.Timer{Name: timerHeartbeat})
 	for _, backup := range n.Backups {
 		out.CancelTimer(protocols.Timer{Name: timerSilence, Key: uint64(backup.Node)})
-		out.CancelTimer(retryOf(backup.Node))
+		out.CancelTimer(retryTimer(backup.Node))
 	}
 }

@@ -10,12 +10,12 @@ import (
 // cluster is three nodes with links and disks that take no time.
 type cluster struct {
 	nodes [4]*Node
-	queue []letter
+	queue []envelope
 	out   protocols.Effects
 	steps int
 }
 
-type letter struct {
+type envelope struct {
 	to    protocols.NodeID
 	event protocols.Event
 }
@@ -42,9 +42,9 @@ func (c *cluster) step(id protocols.NodeID, event protocols.Event) {
 	for _, effect := range c.out {
 		switch x := effect.(type) {
 		case protocols.Send:
-			c.queue = append(c.queue, letter{x.To, protocols.Received{From: id, Message: x.Message}})
+			c.queue = append(c.queue, envelope{x.To, protocols.Received{From: id, Message: x.Message}})
 		case protocols.Persist:
-			c.queue = append(c.queue, letter{id, protocols.Persisted{Mark: x.Mark}})
+			c.queue = append(c.queue, envelope{id, protocols.Persisted{Mark: x.Mark}})
 		}
 	}
 }

@@ -8,59 +8,75 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// The node that a client asks coordinates the operation, whether it owns the key or not. It
-// must answer only what the quorums confirm, refuse only what surely has not happened, and
-// stay silent when it cannot know.
+// The node that receives a client's request coordinates the operation, whether it owns the key or
+// not. It replies with success only when the quorums confirm it, refuses only requests that
+// certainly had no effect, and otherwise does not reply.
 
-// Phase is what an operation is doing.
+// Phase is the current step of an operation at its coordinator.
 type Phase string
 
-// The phases. A read is PhaseFetch, with write-back also PhaseStore, and then PhaseTidy; a
-// write is PhaseFetch, unless the clock gives its version, and then PhaseStore. An answered
-// operation stays until all owners have replied, so that they get what they lack, or until
-// it times out.
+// The phases of an operation. A read goes through PhaseFetch, PhaseStore if it needs a write-back,
+// and PhaseRepair. A write goes through PhaseFetch, except with conflicts=lww, and PhaseStore.
+// After the reply an operation continues until all owners have responded or it times out.
 const (
-	PhaseFetch Phase = "fetch" // asks R replicas what they hold
-	PhaseStore Phase = "store" // has W replicas keep Versions
-	PhaseTidy  Phase = "tidy"  // the client has its answer: who lacks Versions gets them
+	PhaseFetch  Phase = "fetch"  // reads the versions of R replicas
+	PhaseStore  Phase = "store"  // writes Operation.Versions to W replicas
+	PhaseRepair Phase = "repair" // sends the result of a read to outdated owners
 )
 
-// Operation is one request under way.
+// Operation is the coordinator's state for one client request in flight.
 type Operation struct {
-	Number  uint64
-	Client  protocols.ClientID
+	// Number identifies the operation in messages and timers.
+	Number uint64
+	// Client is the client that sent the request.
+	Client protocols.ClientID
+	// Request is the client's number for the request.
 	Request uint64
+	// Command is a get, a put or a delete.
 	Command kv.Command
-	Phase   Phase
-	// Replied: the client has its answer.
+	// Phase is the current step of the operation.
+	Phase Phase
+	// Replied is true once the client has been sent its reply.
 	Replied bool
-	// Found, for a delete: there was a value. With lww this is not checked.
+	// Found is true if a delete found a value. It is always false with conflicts=lww.
 	Found bool
-	// Order is the preference list: N owners, then the stand-ins.
-	Order []protocols.NodeID
-	// Ticks counts how often it was asked again.
+	// PreferenceList holds the N owners of the key, followed by the fallback nodes.
+	PreferenceList []protocols.NodeID
+	// Ticks counts how often the resend timer has fired.
 	Ticks uint64
-	// Answers are the replies to PhaseFetch, one per node.
-	Answers []Answer
-	// Versions are to be stored; Sent says that all owners were told so. Stored are the
-	// owners that have them, Hinted the stand-ins that do, for one owner or several.
+	// Responses are the replies to Fetch, one per node.
+	Responses []Response
+	// Versions are the versions to store, or the result of a read.
 	Versions []Version
-	Sent     bool
-	Stored   []protocols.NodeID
-	Hinted   []HintedAt
-	// Forgetful are nodes that have since lost a disk: their replies about it do not count.
-	Forgetful []protocols.NodeID
+	// Sent is true once Versions were sent to all owners that may lack them.
+	Sent bool
+	// Stored lists the owners that are known to have Versions on disk.
+	Stored []protocols.NodeID
+	// Hinted lists the fallback nodes that have Versions on disk.
+	Hinted []HintLocation
+	// DamagedNodes lists the nodes that reported disk loss during the operation. Their
+	// acknowledgements do not count towards W.
+	DamagedNodes []protocols.NodeID
 }
 
-// Answer is what a replica holds.
-type Answer struct {
-	Node     protocols.NodeID
+// Response is one replica's reply to a Fetch, as recorded by the coordinator.
+type Response struct {
+	// Node is the replica that replied.
+	Node protocols.NodeID
+	// Versions are the replica's versions of the key.
 	Versions []Version
 }
 
-// HintedAt says that a stand-in holds a hint for an owner.
-type HintedAt struct{ Node, Owner protocols.NodeID }
+// HintLocation records that a fallback node stores a hint for an owner.
+type HintLocation struct {
+	// Node is the fallback node.
+	Node protocols.NodeID
+	// Owner is the owner for which the hint is meant, or 0 if a read found the hint.
+	Owner protocols.NodeID
+}
 
+// onRequested starts coordinating a client's get, put or delete. It refuses other commands, and
+// answers a retry with the cached reply.
 func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protocols.Effects) {
 	command, known := r.Command.(kv.Command)
 	if !known || command.Op != kv.Get && command.Op != kv.Put && command.Op != kv.Delete {
@@ -78,34 +94,35 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 		}
 		return
 	case !n.Ready:
-		n.Waiting = append(n.Waiting, r)
+		n.EarlyRequests = append(n.EarlyRequests, r)
 		return
 	}
 	n.Clients[r.Client] = protocols.Reply{Client: r.Client, Request: r.Request}
 	n.Operations = append(n.Operations, Operation{
-		Number: n.next(), Client: r.Client, Request: r.Request, Command: command,
-		Phase: PhaseFetch, Order: n.Settings.preference(command.Key),
+		Number: n.nextNumber(), Client: r.Client, Request: r.Request, Command: command,
+		Phase: PhaseFetch, PreferenceList: n.Settings.preferenceList(command.Key),
 	})
 	o := &n.Operations[len(n.Operations)-1]
-	n.wakeLater(o.Number, out)
+	n.scheduleResend(o.Number, out)
 	if command.Op != kv.Get && n.Settings.Conflicts == conflictsLWW {
-		n.write(now, o, nil, out)
+		n.startWrite(now, o, nil, out)
 		return
 	}
-	n.fetchAll(now, o, o.Order[:n.Settings.N], out)
+	n.fetchAll(now, o, o.PreferenceList[:n.Settings.N], out)
 }
 
-func (n *Node) wakeLater(number uint64, out *protocols.Effects) {
+// scheduleResend sets the timer at which an operation retransmits its unanswered messages.
+func (n *Node) scheduleResend(number uint64, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerResend, Key: number}, n.Settings.Tick, n.Settings.Tick*5/4)
 }
 
-// fetchAll asks the nodes that have not yet answered, possibly including this one, what
-// they hold. The others are asked first: the node's own answer may end the operation.
+// fetchAll sends Fetch to each of the nodes that has not replied yet. This node's own versions are
+// read last, because that may end the operation.
 func (n *Node) fetchAll(now time.Duration, o *Operation, nodes []protocols.NodeID, out *protocols.Effects) {
 	self := false
 	for _, node := range nodes {
 		switch {
-		case o.heard(node):
+		case o.hasResponseFrom(node):
 		case node == n.Settings.Self:
 			self = true
 		default:
@@ -113,59 +130,60 @@ func (n *Node) fetchAll(now time.Duration, o *Operation, nodes []protocols.NodeI
 		}
 	}
 	if self && !n.Damaged {
-		n.answered(now, n.Settings.Self, o.Number, n.held(o.Command.Key), out)
+		n.onFetchReply(now, n.Settings.Self, o.Number, n.localVersions(o.Command.Key), out)
 	}
 }
 
-// heard reports whether a node has said what it holds.
-func (o *Operation) heard(node protocols.NodeID) bool {
-	return slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Node == node })
+// hasResponseFrom reports whether a node has replied to the operation's Fetch.
+func (o *Operation) hasResponseFrom(node protocols.NodeID) bool {
+	return slices.ContainsFunc(o.Responses, func(a Response) bool { return a.Node == node })
 }
 
-// answered records what a replica holds.
-func (n *Node) answered(
+// onFetchReply records a replica's versions for the operation with the given number. With the Rth
+// reply the read or write continues.
+func (n *Node) onFetchReply(
 	now time.Duration, from protocols.NodeID, number uint64, versions []Version, out *protocols.Effects,
 ) {
 	o := n.operation(number)
-	if o == nil || o.heard(from) {
+	if o == nil || o.hasResponseFrom(from) {
 		return
 	}
-	o.Answers = append(o.Answers, Answer{Node: from, Versions: versions})
+	o.Responses = append(o.Responses, Response{Node: from, Versions: versions})
 	switch {
-	case o.Phase == PhaseTidy:
-		n.tidy(o, out)
+	case o.Phase == PhaseRepair:
+		n.readRepair(o, out)
 	case o.Phase == PhaseStore:
 		if n.isOwner(o, from) && coversAll(versions, o.Versions) {
-			n.stored(from, number, 0, out)
+			n.onStoreReply(from, number, 0, out)
 		}
-	case len(o.Answers) >= n.Settings.R:
+	case len(o.Responses) >= n.Settings.R:
 		var merged []Version
-		for _, answer := range o.Answers {
-			merged = merge(merged, answer.Versions)
+		for _, answer := range o.Responses {
+			merged = mergeVersions(merged, answer.Versions)
 		}
 		if o.Command.Op == kv.Get {
-			n.read(o, merged, out)
+			n.continueRead(o, merged, out)
 		} else {
-			n.write(now, o, merged, out)
+			n.startWrite(now, o, merged, out)
 		}
 	}
 }
 
-// read continues with what R replicas hold. Without write-back that is the answer. It is
-// not linearizable even if R+W > N: of two successive readers, the first may reach a
-// replica that has an unfinished write while the second does not. With write-back (Attiya,
-// Bar-Noy, Dolev 1995) a value is returned only when W replicas hold it, so every later
-// reader sees it or a newer one.
-func (n *Node) read(o *Operation, merged []Version, out *protocols.Effects) {
+// continueRead continues a read with the merged versions of R replicas. Without write-back it
+// replies at once, which is not linearizable even if R+W > N: of two successive readers, only the
+// first may reach a replica that has an unfinished write. With write-back (Attiya, Bar-Noy, Dolev
+// 1995) a value is returned only when W replicas hold it, so every later reader sees that value or
+// a newer one.
+func (n *Node) continueRead(o *Operation, merged []Version, out *protocols.Effects) {
 	o.Versions, o.Stored = merged, nil
-	for _, answer := range o.Answers {
+	for _, answer := range o.Responses {
 		if n.isOwner(o, answer.Node) && coversAll(answer.Versions, merged) {
 			o.Stored = append(o.Stored, answer.Node)
 		} else if n.Settings.Sloppy && coversAll(answer.Versions, merged) {
-			o.Hinted = append(o.Hinted, HintedAt{Node: answer.Node})
+			o.Hinted = append(o.Hinted, HintLocation{Node: answer.Node})
 		}
 	}
-	if !n.Settings.WriteBack || len(merged) == 0 || n.enough(o) {
+	if !n.Settings.WriteBack || len(merged) == 0 || n.hasWriteQuorum(o) {
 		n.replyRead(o, out)
 		return
 	}
@@ -173,77 +191,79 @@ func (n *Node) read(o *Operation, merged []Version, out *protocols.Effects) {
 	n.storeAll(o, out)
 }
 
-// replyRead answers a read, and then sends replicas what they lack.
+// replyRead sends the result of a read to the client, and then starts read repair.
 func (n *Node) replyRead(o *Operation, out *protocols.Effects) {
-	answer, values := result(o.Versions)
+	answer, values := readResult(o.Versions)
 	if values > 1 {
 		out.Note(protocols.Note{Kind: SiblingsRead, Text: "concurrent versions"})
 	}
 	n.reply(o, protocols.Reply{Result: answer}, out)
-	o.Phase = PhaseTidy
-	n.tidy(o, out)
+	o.Phase = PhaseRepair
+	n.readRepair(o, out)
 }
 
-// write creates the new version and has it stored.
-func (n *Node) write(now time.Duration, o *Operation, merged []Version, out *protocols.Effects) {
+// startWrite creates a new version that supersedes the fetched versions in merged, and sends it to
+// the owners.
+func (n *Node) startWrite(now time.Duration, o *Operation, merged []Version, out *protocols.Effects) {
 	o.Phase = PhaseStore
 	version := Version{
 		Stamp: Stamp{Client: o.Client, Request: o.Request}, Value: o.Command.Value,
 		Deleted: o.Command.Op == kv.Delete,
 	}
 	if version.Deleted {
-		before, _ := result(merged)
+		before, _ := readResult(merged)
 		o.Found, version.Value, version.DeletedAt = before.Found, "", now
 	}
 	switch n.Settings.Conflicts {
 	case conflictsLWW:
 		version.Stamp.Time, version.Stamp.Node = int64(now), n.Settings.Self
 	case conflictsLogical:
-		version.Stamp.Time, version.Stamp.Node = highest(merged)+1, n.Settings.Self
+		version.Stamp.Time, version.Stamp.Node = maxTimestamp(merged)+1, n.Settings.Self
 	case conflictsSiblings:
-		version.Context = context(merged)
+		version.Context = contextOf(merged)
 		if o.Request > 1 {
-			version.Context = join(version.Context, []VectorEntry{{o.Client, o.Request - 1}})
+			version.Context = joinVectors(version.Context, []VectorEntry{{o.Client, o.Request - 1}})
 		}
 	}
 	o.Versions = []Version{version}
-	if n.Settings.Conflicts == conflictsSiblings && seen(version.Context, version.Stamp) {
-		o.Versions = merged // the same request was carried out before, by way of another node
+	if n.Settings.Conflicts == conflictsSiblings && vectorCovers(version.Context, version.Stamp) {
+		o.Versions = merged // Another coordinator has already executed this request.
 	}
 	n.storeAll(o, out)
 }
 
-// enough reports whether as many nodes as W requires store the versions. Under the strict
-// rule they must be owners. Under the sloppy one stand-ins count too, so two quorums need
-// not intersect.
-func (n *Node) enough(o *Operation) bool {
-	keep := slices.Clone(o.Stored)
+// hasWriteQuorum reports whether W nodes have stored the operation's versions. A strict quorum
+// counts only owners. A sloppy quorum counts fallback nodes too, so two quorums need not intersect.
+func (n *Node) hasWriteQuorum(o *Operation) bool {
+	replicas := slices.Clone(o.Stored)
 	for _, h := range o.Hinted {
-		if n.Settings.Sloppy && !slices.Contains(keep, h.Node) {
-			keep = append(keep, h.Node)
+		if n.Settings.Sloppy && !slices.Contains(replicas, h.Node) {
+			replicas = append(replicas, h.Node)
 		}
 	}
-	keep = slices.DeleteFunc(keep, func(node protocols.NodeID) bool { return slices.Contains(o.Forgetful, node) })
-	return len(keep) >= n.Settings.W
+	replicas = slices.DeleteFunc(replicas, func(node protocols.NodeID) bool { return slices.Contains(o.DamagedNodes, node) })
+	return len(replicas) >= n.Settings.W
 }
 
+// isOwner reports whether node is one of the N owners of the operation's key.
 func (n *Node) isOwner(o *Operation, node protocols.NodeID) bool {
-	return slices.Contains(o.Order[:n.Settings.N], node)
+	return slices.Contains(o.PreferenceList[:n.Settings.N], node)
 }
 
 // storeAll sends the versions to all owners not known to store them.
 func (n *Node) storeAll(operation *Operation, out *protocols.Effects) {
 	operation.Sent = true
-	o := *operation // a copy: with an answer of this node's own it may be over
-	for _, owner := range o.Order[:n.Settings.N] {
+	o := *operation // A copy, because this node's own acknowledgement may end the operation.
+	for _, owner := range o.PreferenceList[:n.Settings.N] {
 		if !slices.Contains(o.Stored, owner) {
-			n.store(owner, o.Number, o.Command.Key, o.Versions, 0, out)
+			n.sendStore(owner, o.Number, o.Command.Key, o.Versions, 0, out)
 		}
 	}
 }
 
-// store has a node, which may be this one, keep versions.
-func (n *Node) store(
+// sendStore asks a node, which may be this one, to store versions of a key. A nonzero owner makes
+// them a hint for that owner.
+func (n *Node) sendStore(
 	node protocols.NodeID, number uint64, key string, versions []Version, owner protocols.NodeID, out *protocols.Effects,
 ) {
 	message := Store{Number: number, Key: key, Versions: versions, HintFor: owner}
@@ -254,113 +274,114 @@ func (n *Node) store(
 	}
 }
 
-// stored records that a node has stored an operation's versions, for an owner or, if that
-// is 0, as an owner.
-func (n *Node) stored(from protocols.NodeID, number uint64, owner protocols.NodeID, out *protocols.Effects) {
+// onStoreReply records that a node has stored an operation's versions, and replies to the client
+// once W nodes have. A nonzero owner means that the node stored a hint for that owner.
+func (n *Node) onStoreReply(from protocols.NodeID, number uint64, owner protocols.NodeID, out *protocols.Effects) {
 	o := n.operation(number)
 	if o == nil || o.Phase == PhaseFetch {
 		return
 	}
-	hinted := HintedAt{Node: from, Owner: owner}
+	hinted := HintLocation{Node: from, Owner: owner}
 	switch {
 	case owner == 0 && !slices.Contains(o.Stored, from):
 		o.Stored = append(o.Stored, from)
 	case owner != 0 && !slices.Contains(o.Hinted, hinted):
 		o.Hinted = append(o.Hinted, hinted)
 	}
-	if o.Phase == PhaseStore && !o.Replied && n.enough(o) {
+	if o.Phase == PhaseStore && !o.Replied && n.hasWriteQuorum(o) {
 		if o.Command.Op == kv.Get {
 			n.replyRead(o, out)
 			return
 		}
 		n.reply(o, protocols.Reply{Result: kv.Result{Found: o.Found}}, out)
 	}
-	n.finish(o, out)
+	n.endIfComplete(o, out)
 }
 
-// tidy sends the missing versions to owners that replied with less than was read (read
-// repair), and ends the operation when all have replied.
-func (n *Node) tidy(o *Operation, out *protocols.Effects) {
-	for i := range o.Answers {
-		if !coversAll(o.Versions, o.Answers[i].Versions) { // newer than what was answered
-			o.Versions, o.Stored, o.Sent = merge(o.Versions, o.Answers[i].Versions), nil, false
+// readRepair sends the newest versions to the owners that replied with older ones, and ends the
+// operation when all owners have replied.
+func (n *Node) readRepair(o *Operation, out *protocols.Effects) {
+	for i := range o.Responses {
+		if !coversAll(o.Versions, o.Responses[i].Versions) { // A late reply is newer than the client's result.
+			o.Versions, o.Stored, o.Sent = mergeVersions(o.Versions, o.Responses[i].Versions), nil, false
 		}
 	}
 	var behind []protocols.NodeID
-	for i := range o.Answers {
-		answer := &o.Answers[i]
+	for i := range o.Responses {
+		answer := &o.Responses[i]
 		switch {
 		case !n.isOwner(o, answer.Node) || slices.Contains(o.Stored, answer.Node):
 		case coversAll(answer.Versions, o.Versions):
 			o.Stored = append(o.Stored, answer.Node)
 		case n.Settings.ReadRepair && !o.Sent:
-			answer.Versions = o.Versions // sent once, as far as this operation goes
+			answer.Versions = o.Versions // Each owner is repaired only once per operation.
 			behind = append(behind, answer.Node)
 		}
 	}
 	number, key, versions := o.Number, o.Command.Key, o.Versions
 	for _, node := range behind {
 		out.Note(protocols.Note{Kind: ReadRepaired, Slot: uint64(node), Text: "a replica was out of date"})
-		n.store(node, number, key, versions, 0, out)
+		n.sendStore(node, number, key, versions, 0, out)
 	}
 	if o := n.operation(number); o != nil {
-		n.finish(o, out)
+		n.endIfComplete(o, out)
 	}
 }
 
-// finish ends an operation that was answered and that all owners have answered.
-func (n *Node) finish(o *Operation, out *protocols.Effects) {
+// endIfComplete ends an operation once the client has its reply and all owners have responded.
+func (n *Node) endIfComplete(o *Operation, out *protocols.Effects) {
 	all := len(o.Stored) >= n.Settings.N
-	if o.Phase == PhaseTidy {
-		all = !slices.ContainsFunc(o.Order[:n.Settings.N], func(owner protocols.NodeID) bool { return !o.heard(owner) })
+	if o.Phase == PhaseRepair {
+		all = !slices.ContainsFunc(o.PreferenceList[:n.Settings.N], func(owner protocols.NodeID) bool { return !o.hasResponseFrom(owner) })
 	}
 	if o.Replied && all {
-		n.end(o, out)
+		n.endOperation(o, out)
 	}
 }
 
-func (n *Node) end(o *Operation, out *protocols.Effects) {
+// endOperation removes an operation and cancels its timer.
+func (n *Node) endOperation(o *Operation, out *protocols.Effects) {
 	number := o.Number
 	out.CancelTimer(protocols.Timer{Name: timerResend, Key: number})
 	n.Operations = slices.DeleteFunc(n.Operations, func(o Operation) bool { return o.Number == number })
 }
 
-// onResendDue resends to nodes that have not answered: messages get lost. After a while it
-// asks stand-ins instead of owners, and in the end it gives up.
-func (n *Node) onResendDue(now time.Duration, number uint64, out *protocols.Effects) {
+// onResendTimer retransmits an operation's unanswered messages. After handoff_after ticks it also
+// turns to fallback nodes, and after timeout ticks it gives up.
+func (n *Node) onResendTimer(now time.Duration, number uint64, out *protocols.Effects) {
 	o := n.operation(number)
 	if o == nil {
 		return
 	}
 	o.Ticks++
-	if o.Ticks >= n.Settings.Patience {
-		n.giveUp(o, out)
+	if o.Ticks >= n.Settings.Timeout {
+		n.timeOut(o, out)
 		return
 	}
-	n.wakeLater(number, out)
+	n.scheduleResend(number, out)
 	if o.Phase == PhaseStore {
 		n.storeAll(o, out)
-		n.hint(number, out)
+		n.sendHints(number, out)
 		return
 	}
-	asked := o.Order[:n.Settings.N]
+	targets := o.PreferenceList[:n.Settings.N]
 	if n.Settings.Sloppy && o.Ticks >= n.Settings.HandoffAfter && o.Phase == PhaseFetch {
-		asked = o.Order
+		targets = o.PreferenceList
 	}
-	n.fetchAll(now, o, asked, out)
+	n.fetchAll(now, o, targets, out)
 }
 
-// giveUp ends an operation that has timed out. If it has only fetched, it has changed
-// nothing and is refused. Once it has asked any node to store, its write may surface at any
-// time; the outcome is unknown, so there is no answer.
-func (n *Node) giveUp(o *Operation, out *protocols.Effects) {
+// timeOut ends an operation that has timed out. A read, or a write that has only fetched, is
+// refused. A write that was sent to any node may still take effect, so it gets no reply.
+func (n *Node) timeOut(o *Operation, out *protocols.Effects) {
 	if !o.Replied && (o.Phase == PhaseFetch || o.Command.Op == kv.Get) {
 		n.reply(o, protocols.Reply{Refusal: protocols.NoQuorum}, out)
 	}
-	n.end(o, out)
+	n.endOperation(o, out)
 }
 
-// reply answers the client, if it still waits for this request.
+// reply sends and caches the reply to an operation, unless the client has since sent a newer
+// request.
 func (n *Node) reply(o *Operation, reply protocols.Reply, out *protocols.Effects) {
 	o.Replied = true
 	if n.Clients[o.Client].Request == o.Request {

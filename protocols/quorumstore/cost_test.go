@@ -10,9 +10,9 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// alone is three operations, one after the other, at an owner, between two
+// sequentialOperations is three operations, one after the other, at an owner, between two
 // comparisons of trees.
-const alone = `
+const sequentialOperations = `
 name: alone
 title: one operation at a time
 protocol: quorumstore
@@ -45,7 +45,7 @@ func TestCostOfOperations(t *testing.T) {
 		{"a read takes one round, though it would write back", "writeback: on", "n1", read, cost.Read, 4, 0, 2},
 		{"a read of one takes no delay, and asks all", "r: 1", "n1", read, cost.Read, 4, 0, 0},
 	} {
-		c := costtest.Cost(t, fmt.Sprintf(alone, test.parameters, test.at, test.operation)).Of(test.kind)
+		c := costtest.Cost(t, fmt.Sprintf(sequentialOperations, test.parameters, test.at, test.operation)).Of(test.kind)
 		var forced int64
 		for _, f := range c.Fsyncs {
 			forced += f.Count
@@ -92,14 +92,14 @@ until: 5s
 	}
 }
 
-// An owner of x is down. Its part is a stand-in's, which is asked once the owner has not
+// An owner of x is down. Its part is a fallback node's, which is asked once the owner has not
 // answered for handoff_after: a round has as many answers as before, those of the first N
 // healthy nodes (DeCandia et al., Dynamo, 2007, section 4.6), and costs the messages to the
 // owner that does not answer beside. With W=2 the two owners that are up suffice, and
 // nobody waits for the third; with W=3 a sloppy quorum waits one handoff_after, and a
 // strict one in vain.
 func TestCostOfASloppyQuorum(t *testing.T) {
-	document := strings.Replace(alone, "workload:", "timeline: [{at: 500ms, crash: n3}]\nworkload:", 1)
+	document := strings.Replace(sequentialOperations, "workload:", "timeline: [{at: 500ms, crash: n3}]\nworkload:", 1)
 	for _, test := range []struct {
 		parameters       string
 		answered         int64
@@ -109,7 +109,7 @@ func TestCostOfASloppyQuorum(t *testing.T) {
 		// The owner that is up: there and back; the other: there.
 		{"sloppy: on, w: 2, conflicts: lww", 3, 3, 2, 2},
 		{"sloppy: off, w: 2, conflicts: lww", 3, 3, 2, 2},
-		// The stand-in too: there and back, and the other once more. It keeps a hint
+		// The fallback node too: there and back, and the other once more. It keeps a hint
 		// on its disk.
 		{"sloppy: on, w: 3, conflicts: lww", 3, 6, 3, 2},
 		{"sloppy: off, w: 3, conflicts: lww", 0, 0, 0, 0},

@@ -4,20 +4,20 @@
 // for any client, so a node that is cut off with few owners, or none, may still serve.
 // The parameters determine what that costs.
 //
-// # The way of a request
+// # The path of a request
 //
-// A consistent ring gives each key its owners and, after them, stand-ins. The node that
-// is asked
+// Consistent hashing gives each key a preference list: its N owners, followed by the fallback
+// nodes. The node that receives a request coordinates it in up to two phases:
 //
-//	fetches   what the owners hold of the key, until R have answered; then, if
-//	stores    it is a write, it makes a new version and has the owners keep it,
-//	          until W say that it is on their disks.
+//	fetch   reads the key's versions from the owners, until R have replied;
+//	store   for a write, creates a new version and sends it to the owners, until W
+//	        have it on disk.
 //
-// With conflicts=lww a write needs no fetch. Owners that do not answer are asked again
-// every tick; after handoff_after ticks a stand-in is asked to keep a hint for an owner,
-// which it hands over when the owner is back. After timeout ticks the request is given
-// up: refused (no-quorum) if only fetches were sent, because then it certainly did not
-// happen; otherwise silently, since any replica that received it may bring it to light.
+// With conflicts=lww a write needs no fetch. The coordinator retransmits to silent owners every
+// tick. After handoff_after ticks it asks a fallback node to store a hint, which that node delivers
+// when the owner is back. After timeout ticks the request fails. If the coordinator has only
+// fetched, it refuses the request (no-quorum). Otherwise it does not reply, because the write may
+// still take effect.
 //
 // Three things make replicas converge: hints; read repair, in which a reader sends what
 // it found to owners that lack it; and anti-entropy, in which owners compare Merkle
@@ -43,9 +43,9 @@
 //
 // # Sloppy or strict
 //
-// A hint is on a stand-in's disk and will reach its owner. Whether it counts towards W is
+// A hint is on a fallback node's disk and will reach its owner. Whether it counts towards W is
 // a choice between formal availability and the meaning of a quorum. sloppy=on counts
-// stand-ins towards R and W, as Dynamo does: both sides of a partition accept writes, and
+// fallback nodes towards R and W, as Dynamo does: both sides of a partition accept writes, and
 // a read quorum need not overlap a write quorum (R+W > N does not help). sloppy=off also
 // keeps hints, because they restore owners sooner than anti-entropy does, but counts only
 // owners.

@@ -1,104 +1,132 @@
 package quorumstore
 
 import (
-	"fmt"
 	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 )
 
-// Fetch asks a replica what it holds for a key. Numbers are the sender's and are never
-// reused, even after a restart: a late answer cannot match another request.
+// Fetch asks a replica for its versions of a key.
 type Fetch struct {
+	// Number identifies the coordinator's operation. It is never reused, even after a restart, so a
+	// late reply cannot match another operation.
 	Number uint64
-	Key    string
+	// Key is the key to read.
+	Key string
 }
 
-// FetchReply answers Fetch with what is on the sender's disk.
+// FetchReply is a replica's reply to Fetch.
 type FetchReply struct {
-	Number   uint64
+	// Number is copied from the request.
+	Number uint64
+	// Versions are the versions of the key on the replica's disk.
 	Versions []Version
 }
 
-func (m FetchReply) arrive(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
-	n.answered(now, from, m.Number, m.Versions, out)
+// handle passes a replica's versions to the operation that requested them.
+func (m FetchReply) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
+	n.onFetchReply(now, from, m.Number, m.Versions, out)
 }
 
-// Store asks a replica to keep versions of a key: for itself or, as a hint, for
-// the owner in For.
+// Store asks a node to write versions of a key to its disk, as an owner or as a hint.
 type Store struct {
-	Number   uint64
-	Key      string
+	// Number identifies the sender's operation, or the hint that it is delivering.
+	Number uint64
+	// Key is the key to write.
+	Key string
+	// Versions are merged into the receiver's versions of the key.
 	Versions []Version
-	HintFor  protocols.NodeID
+	// HintFor is the unreachable owner for which the receiver stores a hint, or 0 if the receiver is
+	// an owner itself.
+	HintFor protocols.NodeID
 }
 
-// StoreReply answers Store: the versions, or ones that replace them, are on the sender's disk,
-// in the record At of its log or in the snapshot that replaced the record.
+// StoreReply acknowledges a Store. The versions, or versions that supersede them, are on the
+// sender's disk.
 type StoreReply struct {
-	Number      uint64
-	Key         string
-	Versions    []Version
-	HintFor     protocols.NodeID
+	// Number is copied from the request.
+	Number uint64
+	// Key is copied from the request.
+	Key string
+	// Versions is copied from the request.
+	Versions []Version
+	// HintFor is copied from the request.
+	HintFor protocols.NodeID
+	// RecordIndex is the index of the log record that holds the versions, unless a snapshot has
+	// replaced that record. CheckDurable uses it.
 	RecordIndex uint64
 }
 
-// Digest compares a level of the Merkle tree over the keys that sender and
-// receiver both own: it holds the hash of some ranges. Round is the number of
-// the node that began the comparison, Back whether the receiver is that one, Damaged
-// whether that node has lost something.
+// Digest carries hashes from one level of the Merkle tree over the keys that sender and receiver
+// both own.
 type Digest struct {
-	Round                uint64
-	ToInitiator, Damaged bool
-	Level                int
-	Ranges               []Range
+	// Round identifies the comparison. The node that started the comparison chose it.
+	Round uint64
+	// ToInitiator is true if the receiver is the node that started the comparison.
+	ToInitiator bool
+	// Damaged is true if the sender started the comparison because its disk has lost data.
+	Damaged bool
+	// Level is the depth in the tree. The root is at level 0.
+	Level int
+	// Ranges are the tree nodes to compare.
+	Ranges []Range
 }
 
-// Range is one node of a Merkle tree: the Index'th of its level.
+// Range is one node of a Merkle tree, which covers a range of the ring.
 type Range struct {
+	// Index is the position of the node within its level.
 	Index int
-	Hash  uint64
+	// Hash is the hash of all keys and versions in the range.
+	Hash uint64
 }
 
-// TreesEqual answers the Digest that began Round: the trees are equal; Hash is that
-// of their root. Damaged: the sender itself may lack something.
+// TreesEqual is the reply to a root Digest that matches the receiver's Merkle tree.
 type TreesEqual struct {
-	Round, Hash uint64
-	Damaged     bool
+	// Round is copied from the Digest.
+	Round uint64
+	// Hash is the root hash of both trees.
+	Hash uint64
+	// Damaged is true if the sender's own disk has lost data that is not yet repaired.
+	Damaged bool
 }
 
-// LeafContents ships what the sender holds in the leaves where the trees differ.
-// With Answer the receiver ships back what the sender lacks.
+// LeafContents ships the sender's keys in the leaves where two Merkle trees differ.
 type LeafContents struct {
-	Leaves     []int
-	Entries    []Entry
+	// Leaves are the indexes of the leaves that the message covers.
+	Leaves []int
+	// Entries are the keys in those leaves, with their versions.
+	Entries []Entry
+	// WantsReply is true if the receiver should ship back the versions that the sender lacks.
 	WantsReply bool
 }
 
-// Entry is a key with its versions.
+// Entry is a key with its versions, as shipped by anti-entropy.
 type Entry struct {
-	Key      string
+	// Key is the name of the key.
+	Key string
+	// Versions are the sender's versions of the key.
 	Versions []Version
 }
 
-// CheckDurable reports whether the sender's disk supports the acknowledgement.
+// CheckDurable implements protocols.DurableClaim. The acknowledged versions must be on the
+// sender's disk.
 func (m StoreReply) CheckDurable(durable protocols.Disk) i18n.Message {
-	held := heldOnDisk(durable, m.RecordIndex, m.Key, m.HintFor)
+	held := versionsOnDisk(durable, m.RecordIndex, m.Key, m.HintFor)
 	for i := range m.Versions {
 		// The initial values of keys were never written.
-		if !m.Versions[i].Stamp.initial() && !covers(held, &m.Versions[i]) {
-			return i18n.Plain(fmt.Sprintf("a version of key %q is not on disk", m.Key))
+		if !m.Versions[i].Stamp.isInitial() && !covers(held, &m.Versions[i]) {
+			return i18n.New("quorumstore.not-durable.version", "Key", m.Key)
 		}
 	}
 	return i18n.Message{}
 }
 
-// heldOnDisk returns the versions that a record of the log, or the snapshot in
-// its place, has of a key.
-func heldOnDisk(disk protocols.Disk, at uint64, key string, owner protocols.NodeID) []Version {
-	if at >= disk.First && at < disk.NextIndex() {
-		record, is := disk.Log[at-disk.First].(KeyRecord)
+// versionsOnDisk returns the versions of key in the log record with the given index, or in the
+// snapshot if that record was compacted. A nonzero owner selects the hint for that owner.
+func versionsOnDisk(disk protocols.Disk, index uint64, key string, owner protocols.NodeID) []Version {
+	if index >= disk.First && index < disk.NextIndex() {
+		record, is := disk.Log[index-disk.First].(KeyRecord)
 		if !is || record.Key != key || record.HintFor != owner {
 			return nil
 		}

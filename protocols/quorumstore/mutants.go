@@ -5,12 +5,13 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// zoo has the known bugs of this package (see package mutant).
-type zoo struct{}
+// mutantList lists the deliberately buggy variants of the quorum store (see package mutant).
+type mutantList struct{}
 
-func (zoo) Mutants() []protocols.Mutant { return mutants }
+// Mutants returns the mutants of the quorum store.
+func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
-// mutants are errors of the quorum store.
+// mutants are the known bugs of Dynamo-style stores that the checkers must detect.
 var mutants = []protocols.Mutant{
 	{
 		Name: "quorumstore-no-write-back", Property: "linearizable",
@@ -30,7 +31,7 @@ var mutants = []protocols.Mutant{
 	},
 	{
 		Name: "quorumstore-hint-counts", Property: "linearizable",
-		Bug:      "a hint on a stand-in counts for W although the quorum is strict",
+		Bug:      "a hint on a fallback node counts for W although the quorum is strict",
 		Source:   "Cassandra's consistency level ANY, where QUORUM is meant; DeCandia et al.: Dynamo, 2007, section 4.6",
 		Scenario: "quorum-sloppy", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 6, Scenario: `
@@ -59,13 +60,14 @@ check: {from: 2s, clients: 2, timers: 1}
 	},
 }
 
-// stampByClock stamps versions with the node's clock, though a counter is configured.
+// stampByClock is a mutation that stamps versions with the wall clock, although logical timestamps
+// are configured.
 func stampByClock(n *Node) {
 	if n.Settings.Conflicts == "logical" {
 		n.Settings.Conflicts = "lww"
 	}
 }
 
-// reuseNumbers restarts operation numbers from the same value at each boot, so a reply to a
-// request from before the crash is mistaken for a current one.
-func reuseNumbers(n *Node, _ protocols.Event, _ *protocols.Effects) { n.Life = 1 }
+// reuseNumbers is a mutation that restarts operation numbers from the same value at each boot, so
+// that a reply from before a crash can match a new operation.
+func reuseNumbers(n *Node, _ protocols.Event, _ *protocols.Effects) { n.Incarnation = 1 }

@@ -21,7 +21,8 @@ const (
 	off = "off"
 )
 
-// Protocol describes the store to the drivers.
+// Protocol returns the description of the quorum store that the simulator, the model checker and
+// the server use.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
 		Name:       "quorumstore",
@@ -45,26 +46,25 @@ func Protocol() protocols.Protocol {
 		}),
 		New: newFromConfig,
 		Lab: protocols.Lab{
-			CanProgress: suffices,
-			CanRepair:   restores,
-			// What clients may rely on depends on the parameters; scenarios say. No
-			// sequence is delivered, so there is none that a snapshot could replace.
+			CanProgress: canProgress,
+			CanRepair:   canRepair,
+			// The consistency guarantees depend on the parameters, so each scenario names its own.
+			// The store has no log order, so the invariants about logs do not apply.
 			Invariants: protocols.StandardInvariants("force-order"),
-			// Halting because neither metadata nor snapshot can be read is not among them: no
-			// sweep has reached it yet.
+			// Halted is not a milestone, because no sweep has reached it yet.
 			OtherNotes:    []protocols.NoteKind{protocols.Halted},
 			SummaryFields: []string{"coordinates=Operations", "hints=Hints"},
 			Milestones: append(protocols.Milestones(HintStored, HintDelivered, ReadRepaired, SiblingsRead, protocols.VotesLost),
-				protocols.Synchronized.Milestones(antiEntropy, diskIsBack)...),
-			// A write, and two reads in sequence while it is under way; without
-			// --set writeback=off the second sees what the first saw.
+				protocols.Synchronized.Milestones(textAntiEntropy, textDataRestored)...),
+			// The model checker runs a write and two successive reads that overlap it. With --set
+			// writeback=off the second read can return an older value than the first.
 			CheckBounds: protocols.ParseSettings("asks=sides contacts=own clients=2 operations=2 read_repair=off"),
-			Mutants:     mutant.Of[zoo](),
+			Mutants:     mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "sloppy-quorum", Title: "Quorum store, sloppy",
 				Parameters:  "n: 3, r: 2, w: 2, sloppy: on, conflicts: lww, writeback: off",
 				Placement:   "three of the five nodes hold a key",
-				Description: "Two answers are enough, and those of stand-ins count; of two writes, the one with the later wall-clock time wins. Transfers and transactions are not offered.",
+				Description: "Two answers are enough, and those of fallback nodes count; of two writes, the one with the later wall-clock time wins. Transfers and transactions are not offered.",
 			}, {
 				ID: "strict-quorum", Title: "Quorum store, strict",
 				Parameters:  "n: 3, r: 2, w: 2, sloppy: off, conflicts: logical, writeback: on",
@@ -79,6 +79,7 @@ func Protocol() protocols.Protocol {
 // coordinator may write to its own disk between them.
 func latencies(map[string]string) map[string]int { return map[string]int{"timeout": 3} }
 
+// parameters returns the parameters of the quorum store with their defaults and help texts.
 func parameters() []protocols.Parameter {
 	switches := []string{on, off}
 	return []protocols.Parameter{
@@ -99,9 +100,9 @@ func parameters() []protocols.Parameter {
 		},
 		{
 			Name: "sloppy", Default: off, Fixed: true, Choices: switches,
-			Help: "stand-ins count towards r and w when owners do not answer; off: they keep hints, which do not count",
+			Help: "fallback nodes count towards r and w when owners do not answer; off: they keep hints, which do not count",
 		},
-		{Name: "handoff_after", Default: "1", SwarmValues: []string{"5"}, Help: "ticks after which stand-ins are asked instead of owners, at least 1"},
+		{Name: "handoff_after", Default: "1", SwarmValues: []string{"5"}, Help: "ticks after which fallback nodes are asked instead of owners, at least 1"},
 		{Name: "handoff_every", Default: "10", Help: "ticks between two attempts to hand hints over, at least 1"},
 		{Name: "timeout", Default: "10", Help: "ticks after which an operation times out, more than handoff_after"},
 		{Name: "sync_every", Default: "20", SwarmValues: []string{"5"}, Help: "ticks between two comparisons of Merkle trees, 0 for never"},
@@ -110,23 +111,27 @@ func parameters() []protocols.Parameter {
 	}
 }
 
+// newFromConfig returns a quorum store node for config. It returns an error if a parameter is
+// invalid or the state machine is not a kv.KV.
 func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
-	settings := settingsOf(r, slices.Clone(r.Voters()))
+	settings := readSettings(r, slices.Clone(r.Voters()))
 	kv, ok := r.Machine.(*kv.KV)
-	if r.Require(ok, "versions of keys are kept: the state machine must be a kv.KV, not a %T", r.Machine); r.Err != nil {
+	if r.Require(ok, "the quorum store needs a kv.KV as its state machine, not a %T", r.Machine); r.Err != nil {
 		return nil, r.Err
 	}
 	return &Node{Settings: settings, Initial: maps.Clone(kv.Values)}, nil
 }
 
-func settingsOf(r *protocols.ParameterReader, members []protocols.NodeID) Settings {
+// readSettings parses and validates the parameters for a ring of the given members. Errors are
+// recorded in r.
+func readSettings(r *protocols.ParameterReader, members []protocols.NodeID) Settings {
 	value := r.Parameters
 	s := Settings{
 		Self: r.Self, Members: members, Ring: newRing(members), Tick: r.Tick,
 		N: int(r.Number("n", 1)), R: int(r.Number("r", 1)), W: int(r.Number("w", 1)),
 		Conflicts: value["conflicts"], WriteBack: value["writeback"] == on, ReadRepair: value["read_repair"] == on, Sloppy: value["sloppy"] == on,
-		HandoffAfter: r.Number("handoff_after", 1), Patience: r.Number("timeout", 1), HandoffEvery: r.Ticks("handoff_every", 1),
+		HandoffAfter: r.Number("handoff_after", 1), Timeout: r.Number("timeout", 1), HandoffEvery: r.Ticks("handoff_every", 1),
 		SyncEvery: r.Ticks("sync_every", 0), SnapshotEvery: r.Number("snapshot_every", 0), TombstoneAge: r.Ticks("tombstone_age", 0),
 	}
 	switch {
@@ -136,27 +141,28 @@ func settingsOf(r *protocols.ParameterReader, members []protocols.NodeID) Settin
 		r.Fail("r", fmt.Sprintf("at most n, which is %d", s.N), "n")
 	case s.W > s.N:
 		r.Fail("w", fmt.Sprintf("at most n, which is %d", s.N), "n")
-	case s.Patience <= s.HandoffAfter:
+	case s.Timeout <= s.HandoffAfter:
 		r.Fail("timeout", fmt.Sprintf("more than handoff_after, which is %d", s.HandoffAfter), "handoff_after")
 	}
 	return s
 }
 
-// suffices reports whether every key has enough owners among the intact nodes. Under the
-// sloppy rule any other nodes will do.
-func suffices(parameters map[string]string, members, whole []protocols.NodeID) bool {
+// canProgress implements protocols.Lab.CanProgress. It reports whether every key has R and W
+// healthy owners or, with sloppy quorums, whether that many nodes are healthy.
+func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
 	number := func(name string) int {
-		value, _ := strconv.Atoi(parameters[name]) // settingsOf has checked it
-		return value
+		value, _ := strconv.Atoi(parameters[name]) // readSettings has checked it
+		return value                               // readSettings has validated the number.
 	}
-	most := max(number("r"), number("w"))
+	quorum := max(number("r"), number("w"))
 	if parameters["sloppy"] == on {
-		return len(whole) >= most
+		return len(healthy) >= quorum
 	}
-	return len(whole) >= len(members)-number("n")+most
+	return len(healthy) >= len(members)-number("n")+quorum
 }
 
-// restores reports whether the replicas that lost data recover enough to count (mend).
-func restores(_ map[string]string, members, up, _ []protocols.NodeID) bool {
+// canRepair implements protocols.Lab.CanRepair. A replica that has lost data must hear from every
+// member, so all members must be up.
+func canRepair(_ map[string]string, members, up, _ []protocols.NodeID) bool {
 	return len(up) == len(members)
 }

@@ -180,7 +180,7 @@ func (r *run) wantConverged() {
 
 // Every mode, under lost, doubled and reordered messages and crashes at every
 // point of a force: what doc.go promises for it.
-func TestModesKeepTheirPromises(t *testing.T) {
+func TestGuaranteesOfEachMode(t *testing.T) {
 	for _, test := range []struct {
 		mode         map[string]string
 		linearizable bool

@@ -7,12 +7,13 @@ import (
 	"quorumlab/protocols"
 )
 
-// Recovery must restore what the node has vouched for, and know when it cannot: the node
-// has told others that it holds what was on a damaged or lost disk, so it must not be part
-// of a read quorum until it has that again. It can accept writes, and stores them like any
-// other node. The metadata identify the disk: an older copy, which has another serial, also
-// counts as lost.
+// Recovery must restore every version that the node has acknowledged, and detect when it cannot. A
+// node with a damaged or lost disk must not be part of a read quorum until anti-entropy has
+// repaired it, but it can store new writes. The metadata holds the disk's serial number, so an
+// older copy of the disk also counts as lost.
 
+// onRecovered restores the node's keys and hints from its disk at startup, and writes its new
+// incarnation number.
 func (n *Node) onRecovered(_ time.Duration, disk protocols.Disk, out *protocols.Effects) {
 	n.Disk, n.DiskNext, n.DiskFirst = disk.Serial, disk.NextIndex(), max(1, disk.First)
 	n.Cells, n.Clients = map[string]Cell{}, map[protocols.ClientID]protocols.Reply{}
@@ -23,19 +24,18 @@ func (n *Node) onRecovered(_ time.Duration, disk protocols.Disk, out *protocols.
 		n.recoverRecord(record, disk.First+uint64(i))
 	}
 	n.DiskApplied = n.DiskNext
-	n.Life = meta.Incarnation + 1
-	life := protocols.SetMeta{Meta: Meta{Disk: n.Disk, Incarnation: n.Life, Damaged: n.Damaged}}
+	n.Incarnation = meta.Incarnation + 1
+	setMeta := protocols.SetMeta{Meta: Meta{Disk: n.Disk, Incarnation: n.Incarnation, Damaged: n.Damaged}}
 	if n.Damaged {
-		// What cannot be read is of no use, and the damage is remembered in
-		// the metadata.
-		n.saveSnapshot(out, []protocols.Write{life})
+		// The snapshot replaces the unreadable records, and the metadata remembers the damage.
+		n.saveSnapshot(out, []protocols.Write{setMeta})
 	} else {
-		n.persist(Writing{}, out, life)
+		n.persist(DiskWrite{}, out, setMeta)
 	}
 }
 
-// recoverSnapshot loads the snapshot or, if there never was one, the keys' initial values.
-// On a replacement disk they may have been deleted long ago.
+// recoverSnapshot loads the snapshot or, if there never was one, the keys' initial values. A
+// replacement disk gets no initial values, because those keys may have been deleted since.
 func (n *Node) recoverSnapshot(disk protocols.Disk) {
 	snapshot, saved := disk.Snapshot.(Snapshot)
 	if !saved && !disk.SnapshotDamaged && (disk.Serial == 0 || disk.MetaDamaged) {
@@ -51,13 +51,15 @@ func (n *Node) recoverSnapshot(disk protocols.Disk) {
 	}
 }
 
+// recoverRecord replays the log record with the given index into the node's keys and hints. It
+// skips a damaged record.
 func (n *Node) recoverRecord(record protocols.Record, index uint64) {
 	switch r := record.(type) {
 	case KeyRecord:
-		held, _ := n.keptFor(r.HintFor, r.Key)
-		versions := merge(held, r.Versions)
+		held, _ := n.storedVersions(r.HintFor, r.Key)
+		versions := mergeVersions(held, r.Versions)
 		if r.HintFor == 0 {
-			n.Cells[r.Key] = Cell{Versions: versions, At: index}
+			n.Cells[r.Key] = Cell{Versions: versions, RecordIndex: index}
 			return
 		}
 		n.dropHint(r.HintFor, r.Key)
@@ -70,13 +72,14 @@ func (n *Node) recoverRecord(record protocols.Record, index uint64) {
 // Repaired implements protocols.Repairable.
 func (n *Node) Repaired() bool { return !n.Damaged }
 
-// begin starts coordinating, now that this life's number is unique.
-func (n *Node) begin(now time.Duration, out *protocols.Effects) {
+// startServing starts the background timers and the requests that were waiting for the node's
+// incarnation number to reach the disk.
+func (n *Node) startServing(now time.Duration, out *protocols.Effects) {
 	n.Ready = true
-	n.offerHints(out)
-	n.syncLater(out)
-	waiting := n.Waiting
-	n.Waiting = nil
+	n.resumeHandoff(out)
+	n.scheduleAntiEntropy(out)
+	waiting := n.EarlyRequests
+	n.EarlyRequests = nil
 	for _, request := range waiting {
 		n.onRequested(now, request, out)
 	}

@@ -8,60 +8,64 @@ import (
 	"quorumlab/protocols"
 )
 
-// A replica must report only what is on its disk: it holds exactly what it vouches for.
-// Writes still in progress do not count.
+// A replica must report only versions that are on its disk, and never those of a write in flight.
 
-// held returns what the node holds of a key, for any owner.
-func (n *Node) held(key string) []Version {
+// localVersions returns the merge of all versions of a key that this node stores, as an owner and
+// in hints.
+func (n *Node) localVersions(key string) []Version {
 	versions := n.Cells[key].Versions
 	for i := range n.Hints {
 		if n.Hints[i].Key == key {
-			versions = merge(versions, n.Hints[i].Versions)
+			versions = mergeVersions(versions, n.Hints[i].Versions)
 		}
 	}
 	return versions
 }
 
-func (fetch Fetch) arrive(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
+// handle replies with the replica's versions of the key. A replica with a damaged disk does not
+// reply.
+func (fetch Fetch) handle(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	if n.Damaged {
-		return // it cannot tell what it has lost
+		return // The replica may have lost the newest version.
 	}
-	out.Send(from, FetchReply{Number: fetch.Number, Versions: n.held(fetch.Key)})
+	out.Send(from, FetchReply{Number: fetch.Number, Versions: n.localVersions(fetch.Key)})
 }
 
-func (m Store) arrive(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
+// handle writes the versions to disk and then acknowledges them.
+func (m Store) handle(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	n.onStore(from, m, out)
 }
 
-// onStore stores versions and then acknowledges them. It keeps versions held for others
-// apart from its own.
+// onStore writes the versions of a Store to disk, unless they are there already, and acknowledges
+// them once they are durable.
 func (n *Node) onStore(from protocols.NodeID, store Store, out *protocols.Effects) {
 	if store.HintFor == 0 && !n.OwnsKey(store.Key) || store.HintFor == n.Settings.Self {
-		return // from a node with another ring
+		return // The sender has a different ring.
 	}
-	held, at := n.keptFor(store.HintFor, store.Key)
+	held, at := n.storedVersions(store.HintFor, store.Key)
 	if coversAll(held, store.Versions) {
 		n.acknowledge(from, store, at, out)
 		return
 	}
-	again := func(w Writing) bool {
-		return w.At != 0 && w.To == from && w.Number == store.Number && w.Key == store.Key &&
-			w.For == store.HintFor && coversAll(w.Asked, store.Versions)
+	isDuplicate := func(w DiskWrite) bool {
+		return w.RecordIndex != 0 && w.Requester == from && w.Number == store.Number && w.Key == store.Key &&
+			w.HintFor == store.HintFor && coversAll(w.Requested, store.Versions)
 	}
-	if slices.ContainsFunc(n.Writing, again) {
-		return // it will be told when that is on disk
+	if slices.ContainsFunc(n.DiskWrites, isDuplicate) {
+		return // The write in flight will be acknowledged.
 	}
-	n.keep(Writing{
-		Key: store.Key, For: store.HintFor, Versions: store.Versions, Asked: store.Versions,
-		To: from, Number: store.Number,
+	n.writeVersions(DiskWrite{
+		Key: store.Key, HintFor: store.HintFor, Versions: store.Versions, Requested: store.Versions,
+		Requester: from, Number: store.Number,
 	}, out)
 }
 
-// keptFor returns what is on disk of a key for an owner, and where.
-func (n *Node) keptFor(owner protocols.NodeID, key string) ([]Version, uint64) {
+// storedVersions returns the durable versions of a key and the index of their log record. A nonzero
+// owner selects the hint for that owner.
+func (n *Node) storedVersions(owner protocols.NodeID, key string) ([]Version, uint64) {
 	if owner == 0 {
 		cell := n.Cells[key]
-		return cell.Versions, cell.At
+		return cell.Versions, cell.RecordIndex
 	}
 	for _, h := range n.Hints {
 		if h.Owner == owner && h.Key == key {
@@ -71,24 +75,26 @@ func (n *Node) keptFor(owner protocols.NodeID, key string) ([]Version, uint64) {
 	return nil, 0
 }
 
+// dropHint removes the hint for the given owner and key from memory.
 func (n *Node) dropHint(owner protocols.NodeID, key string) {
 	n.Hints = slices.DeleteFunc(n.Hints, func(h Hint) bool { return h.Owner == owner && h.Key == key })
 }
 
-// keep writes a record with all that is then held of a key.
-func (n *Node) keep(w Writing, out *protocols.Effects) {
-	held, _ := n.keptFor(w.For, w.Key)
-	for i := range n.Writing {
-		if n.Writing[i].Key == w.Key && n.Writing[i].For == w.For && n.Writing[i].At != 0 {
-			held = merge(held, n.Writing[i].Versions)
+// writeVersions appends a KeyRecord that merges w.Versions with the key's versions on disk and in
+// flight.
+func (n *Node) writeVersions(w DiskWrite, out *protocols.Effects) {
+	held, _ := n.storedVersions(w.HintFor, w.Key)
+	for i := range n.DiskWrites {
+		if n.DiskWrites[i].Key == w.Key && n.DiskWrites[i].HintFor == w.HintFor && n.DiskWrites[i].RecordIndex != 0 {
+			held = mergeVersions(held, n.DiskWrites[i].Versions)
 		}
 	}
-	w.Versions, w.At = merge(held, w.Versions), n.DiskNext
-	n.persist(w, out, protocols.Append{Record: KeyRecord{Key: w.Key, HintFor: w.For, Versions: w.Versions}})
+	w.Versions, w.RecordIndex = mergeVersions(held, w.Versions), n.DiskNext
+	n.persist(w, out, protocols.Append{Record: KeyRecord{Key: w.Key, HintFor: w.HintFor, Versions: w.Versions}})
 }
 
-// persist writes to the disk; the write is applied once it is durable.
-func (n *Node) persist(w Writing, out *protocols.Effects, writes ...protocols.Write) {
+// persist starts a disk write, and queues w to be applied once the write is durable.
+func (n *Node) persist(w DiskWrite, out *protocols.Effects, writes ...protocols.Write) {
 	n.Mark++
 	w.Mark = n.Mark
 	for _, write := range writes {
@@ -96,172 +102,181 @@ func (n *Node) persist(w Writing, out *protocols.Effects, writes ...protocols.Wr
 			n.DiskNext++
 		}
 	}
-	n.Writing = append(n.Writing, w)
+	n.DiskWrites = append(n.DiskWrites, w)
 	out.Persist(n.Mark, writes...)
 }
 
+// onPersisted applies and acknowledges the disk writes up to mark. The first completed write also
+// lets the node start serving.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
-	for len(n.Writing) > 0 && n.Writing[0].Mark <= mark {
-		w := n.Writing[0]
-		n.Writing = n.Writing[1:]
-		if w.At != 0 {
-			n.take(w, out)
+	for len(n.DiskWrites) > 0 && n.DiskWrites[0].Mark <= mark {
+		w := n.DiskWrites[0]
+		n.DiskWrites = n.DiskWrites[1:]
+		if w.RecordIndex != 0 {
+			n.applyWrite(w, out)
 		}
 	}
 	n.DiskApplied = n.DiskNext
-	if at := slices.IndexFunc(n.Writing, func(w Writing) bool { return w.At != 0 }); at >= 0 {
-		n.DiskApplied = n.Writing[at].At // the first record that is under way
+	if at := slices.IndexFunc(n.DiskWrites, func(w DiskWrite) bool { return w.RecordIndex != 0 }); at >= 0 {
+		n.DiskApplied = n.DiskWrites[at].RecordIndex // the first record that is still in flight
 	}
 	if !n.Ready {
-		n.begin(now, out)
+		n.startServing(now, out)
 	}
 }
 
-// take applies a record that is now on disk.
-func (n *Node) take(w Writing, out *protocols.Effects) {
-	if w.For == 0 {
-		n.Cells[w.Key] = Cell{Versions: w.Versions, At: w.At}
+// applyWrite makes the versions of a completed disk write visible, and acknowledges them to the
+// requester.
+func (n *Node) applyWrite(w DiskWrite, out *protocols.Effects) {
+	if w.HintFor == 0 {
+		n.Cells[w.Key] = Cell{Versions: w.Versions, RecordIndex: w.RecordIndex}
 	} else {
-		n.takeHint(w.For, w.Key, w.Versions, w.At, out)
+		n.addHint(w.HintFor, w.Key, w.Versions, w.RecordIndex, out)
 	}
-	if w.To != 0 {
-		n.acknowledge(w.To, Store{Number: w.Number, Key: w.Key, HintFor: w.For, Versions: w.Asked}, w.At, out)
+	if w.Requester != 0 {
+		n.acknowledge(w.Requester, Store{Number: w.Number, Key: w.Key, HintFor: w.HintFor, Versions: w.Requested}, w.RecordIndex, out)
 	}
 }
 
-func (n *Node) acknowledge(to protocols.NodeID, store Store, at uint64, out *protocols.Effects) {
+// acknowledge tells the node to, which may be this one, that the versions of store are on disk in
+// the record with the given index.
+func (n *Node) acknowledge(to protocols.NodeID, store Store, index uint64, out *protocols.Effects) {
 	if to == n.Settings.Self {
-		n.stored(to, store.Number, store.HintFor, out)
+		n.onStoreReply(to, store.Number, store.HintFor, out)
 		return
 	}
-	out.Send(to, StoreReply{Number: store.Number, Key: store.Key, Versions: store.Versions, HintFor: store.HintFor, RecordIndex: at})
+	out.Send(to, StoreReply{Number: store.Number, Key: store.Key, Versions: store.Versions, HintFor: store.HintFor, RecordIndex: index})
 }
 
-// arrive: the node notes that another node has stored what it was asked to.
-func (message StoreReply) arrive(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
-	n.handed(from, message, out)
-	n.stored(from, message.Number, message.HintFor, out)
+// handle passes the acknowledgement to the hint or the operation that it belongs to.
+func (message StoreReply) handle(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
+	n.onHintDelivered(from, message, out)
+	n.onStoreReply(from, message.Number, message.HintFor, out)
 }
 
-// compact replaces the applied records by a snapshot, if there are enough. Old tombstones
-// are then gone for good.
+// compact replaces the applied records with a snapshot once there are SnapshotEvery of them. The
+// snapshot omits expired tombstones.
 func (n *Node) compact(now time.Duration, out *protocols.Effects) {
 	if every := n.Settings.SnapshotEvery; every == 0 || n.DiskApplied-n.DiskFirst < every {
 		return
 	}
 	for _, key := range sortedKeys(n.Cells) {
-		if expired(n.Cells[key].Versions, now, n.Settings.TombstoneAge) {
+		if isExpired(n.Cells[key].Versions, now, n.Settings.TombstoneAge) {
 			delete(n.Cells, key)
 		}
 	}
 	n.saveSnapshot(out, nil)
 }
 
-// saveSnapshot writes a snapshot of the applied state, after other writes.
+// saveSnapshot writes a snapshot of the node's keys and hints. The writes in before precede it in
+// the same disk operation.
 func (n *Node) saveSnapshot(out *protocols.Effects, before []protocols.Write) {
 	snapshot := Snapshot{Cells: make(map[string][]Version, len(n.Cells)), Hints: slices.Clone(n.Hints)}
 	for _, key := range sortedKeys(n.Cells) {
 		snapshot.Cells[key] = n.Cells[key].Versions
 	}
 	n.DiskFirst = n.DiskApplied
-	n.persist(Writing{}, out, append(before,
+	n.persist(DiskWrite{}, out, append(before,
 		protocols.SaveSnapshot{Snapshot: snapshot, Before: n.DiskApplied, Redundant: before == nil})...)
 }
 
+// sortedKeys returns the keys of m in increasing order, so that iteration is deterministic.
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // Hinted hand-off (DeCandia et al. 2007, section 4.6): if an owner does not acknowledge a
-// write, a stand-in keeps it on disk until the owner has it. A hint must not be dropped
+// write, a fallback node keeps it on disk until the owner has it. A hint must not be dropped
 // before that, and a newer one for the same key must not be dropped along with an older
 // one.
 
-// The kinds of Notes for people.
+// The kinds of note that the quorum store emits.
 const (
-	// HintStored: the node keeps a write for an owner that did not answer.
+	// HintStored reports that the node has stored a write for an unreachable owner.
 	HintStored protocols.NoteKind = "hint-stored"
-	// HintDelivered: an owner has received its write.
+	// HintDelivered reports that an owner has acknowledged a hinted write.
 	HintDelivered protocols.NoteKind = "hint-delivered"
-	// ReadRepaired: a replica is sent what a read found it to lack.
+	// ReadRepaired reports that the result of a read was sent to an outdated replica.
 	ReadRepaired protocols.NoteKind = "read-repaired"
-	// SiblingsRead: a read found concurrent versions and returned all of them.
+	// SiblingsRead reports that a read found concurrent versions and returned all of them.
 	SiblingsRead protocols.NoteKind = "siblings-read"
 )
 
-// hint has stand-ins store what owners have not acknowledged. Each tick it asks a different
-// stand-in, so that an unavailable one is skipped.
-func (n *Node) hint(number uint64, out *protocols.Effects) {
+// sendHints asks fallback nodes to store a hint for each owner that has not acknowledged an
+// operation. It picks different fallback nodes on each tick, so that an unavailable one is skipped.
+func (n *Node) sendHints(number uint64, out *protocols.Effects) {
 	o := n.operation(number)
-	if o == nil || o.Ticks < n.Settings.HandoffAfter || len(o.Order) == n.Settings.N {
+	if o == nil || o.Ticks < n.Settings.HandoffAfter || len(o.PreferenceList) == n.Settings.N {
 		return
 	}
-	standIns := o.Order[n.Settings.N:]
+	fallbacks := o.PreferenceList[n.Settings.N:]
 	key, versions, turn := o.Command.Key, o.Versions, int(o.Ticks-n.Settings.HandoffAfter)
 	var missing []protocols.NodeID
-	for _, owner := range o.Order[:n.Settings.N] {
-		kept := func(h HintedAt) bool { return h.Owner == owner }
+	for _, owner := range o.PreferenceList[:n.Settings.N] {
+		kept := func(h HintLocation) bool { return h.Owner == owner }
 		if !slices.Contains(o.Stored, owner) && !slices.ContainsFunc(o.Hinted, kept) {
 			missing = append(missing, owner)
 		}
 	}
 	for i, owner := range missing {
-		n.store(standIns[(i+turn)%len(standIns)], number, key, versions, owner, out)
+		n.sendStore(fallbacks[(i+turn)%len(fallbacks)], number, key, versions, owner, out)
 	}
 }
 
-// takeHint applies a hint that is now on disk.
-func (n *Node) takeHint(owner protocols.NodeID, key string, versions []Version, record uint64, out *protocols.Effects) {
+// addHint records a hint that has reached the disk, and schedules its delivery.
+func (n *Node) addHint(owner protocols.NodeID, key string, versions []Version, record uint64, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: HintStored, Slot: uint64(owner), Text: "a write is stored for an unreachable owner"})
-	n.dropHint(owner, key) // what is under way of it no longer counts
-	n.Hints = append(n.Hints, Hint{Number: n.next(), Owner: owner, Key: key, Versions: versions, RecordIndex: record})
+	n.dropHint(owner, key) // An acknowledgement of the older hint no longer counts.
+	n.Hints = append(n.Hints, Hint{Number: n.nextNumber(), Owner: owner, Key: key, Versions: versions, RecordIndex: record})
 	if len(n.Hints) == 1 {
-		n.handoffLater(out)
+		n.scheduleHandoff(out)
 	}
 }
 
-func (n *Node) handoffLater(out *protocols.Effects) {
+// scheduleHandoff sets the timer for the next attempt to deliver hints.
+func (n *Node) scheduleHandoff(out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerHandoff}, n.Settings.HandoffEvery, n.Settings.HandoffEvery*3/2)
 }
 
-// handoffMax bounds the hints that are offered at a time.
-const handoffMax = 64
+// maxHandoffBatch is the maximum number of hints that one attempt delivers.
+const maxHandoffBatch = 64
 
-// onHandoffDue offers hints to their owners, the oldest first.
-func (n *Node) onHandoffDue(out *protocols.Effects) {
+// onHandoffTimer sends up to maxHandoffBatch hints to their owners, oldest first.
+func (n *Node) onHandoffTimer(out *protocols.Effects) {
 	if len(n.Hints) == 0 {
 		return
 	}
-	for _, hint := range n.Hints[:min(len(n.Hints), handoffMax)] {
+	for _, hint := range n.Hints[:min(len(n.Hints), maxHandoffBatch)] {
 		out.Send(hint.Owner, Store{Number: hint.Number, Key: hint.Key, Versions: hint.Versions})
 	}
 	// Hints whose owner is away must not hold up the others.
-	if len(n.Hints) > handoffMax {
-		n.Hints = slices.Concat(n.Hints[handoffMax:], n.Hints[:handoffMax])
+	if len(n.Hints) > maxHandoffBatch {
+		n.Hints = slices.Concat(n.Hints[maxHandoffBatch:], n.Hints[:maxHandoffBatch])
 	}
-	n.handoffLater(out)
+	n.scheduleHandoff(out)
 }
 
-// handed forgets the hint that an owner now has.
-func (n *Node) handed(from protocols.NodeID, message StoreReply, out *protocols.Effects) {
+// onHintDelivered deletes the hint that a StoreReply from its owner acknowledges, if there is such
+// a hint.
+func (n *Node) onHintDelivered(from protocols.NodeID, message StoreReply, out *protocols.Effects) {
 	at := slices.IndexFunc(n.Hints, func(h Hint) bool { return h.Number == message.Number && h.Owner == from })
 	if at < 0 || message.HintFor != 0 {
 		return
 	}
 	hint := n.Hints[at]
-	newer := func(w Writing) bool { return w.At != 0 && w.For == hint.Owner && w.Key == hint.Key }
-	if slices.ContainsFunc(n.Writing, newer) {
-		return // the record under way would come before the one that gives it up
+	newer := func(w DiskWrite) bool { return w.RecordIndex != 0 && w.HintFor == hint.Owner && w.Key == hint.Key }
+	if slices.ContainsFunc(n.DiskWrites, newer) {
+		return // On replay, the deletion would also remove the newer hint that is being written.
 	}
 	n.Hints = slices.Delete(n.Hints, at, at+1)
 	out.Note(protocols.Note{Kind: HintDelivered, Slot: uint64(from), Text: "an owner has received its write"})
-	n.persist(Writing{}, out, protocols.Append{Record: HintDeletion{Owner: hint.Owner, Key: hint.Key}})
+	n.persist(DiskWrite{}, out, protocols.Append{Record: HintDeletion{Owner: hint.Owner, Key: hint.Key}})
 }
 
-// offerHints resumes, at boot, the hints that the disk kept.
-func (n *Node) offerHints(out *protocols.Effects) {
+// resumeHandoff numbers the hints that were recovered from disk, and schedules their delivery.
+func (n *Node) resumeHandoff(out *protocols.Effects) {
 	for i := range n.Hints {
-		n.Hints[i].Number = n.next()
+		n.Hints[i].Number = n.nextNumber()
 	}
 	if len(n.Hints) > 0 {
-		n.handoffLater(out)
+		n.scheduleHandoff(out)
 	}
 }

@@ -10,42 +10,46 @@ import (
 // The ring determines which nodes store a key: every node has several positions on a
 // circle, a key has one, and the first N distinct nodes clockwise from there are its owners
 // (Karger et al. 1997; DeCandia et al. 2007, section 4.2). The nodes after them, in the
-// same order, are its stand-ins. All nodes must compute the same ring.
+// same order, are its fallback nodes. All nodes must compute the same ring.
 
-// Token is one place of a node on the ring.
+// Token is one position of a node on the consistent hashing ring (a virtual node in Dynamo).
 type Token struct {
-	At   uint64
+	// Position is the token's position on the ring.
+	Position uint64
+	// Node is the node that owns the token.
 	Node protocols.NodeID
 }
 
-// tokensPerNode is how many places a node has: the more, the more evenly the
-// keys are spread.
+// tokensPerNode is the number of positions that each node has on the ring. More tokens spread the
+// keys more evenly.
 const tokensPerNode = 16
 
+// newRing returns the tokens of all nodes, sorted by position.
 func newRing(nodes []protocols.NodeID) []Token {
 	ring := make([]Token, 0, len(nodes)*tokensPerNode)
 	for _, node := range nodes {
 		for i := range uint64(tokensPerNode) {
-			ring = append(ring, Token{At: mixed(uint64(node)<<16 | i), Node: node})
+			ring = append(ring, Token{Position: mixBits(uint64(node)<<16 | i), Node: node})
 		}
 	}
 	slices.SortFunc(ring, func(a, b Token) int {
-		return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Node, b.Node))
+		return cmp.Or(cmp.Compare(a.Position, b.Position), cmp.Compare(a.Node, b.Node))
 	})
 	return ring
 }
 
-// preference returns all members in the order in which they are to keep a key:
-// the first N own it, the others stand in for them.
-func (s *Settings) preference(key string) []protocols.NodeID {
-	start, _ := slices.BinarySearchFunc(s.Ring, placeOf(key), func(t Token, at uint64) int {
-		return cmp.Compare(t.At, at)
+// preferenceList returns all members in ring order from a key's position. The first N are the key's
+// owners, and the others are its fallback nodes.
+func (s *Settings) preferenceList(key string) []protocols.NodeID {
+	start, _ := slices.BinarySearchFunc(s.Ring, ringPosition(key), func(t Token, at uint64) int {
+		return cmp.Compare(t.Position, at)
 	})
-	return s.from(start)
+	return s.walkRing(start)
 }
 
-// from returns all members in ring order, starting at a given position.
-func (s *Settings) from(start int) []protocols.NodeID {
+// walkRing returns all members in the order of their first token at or after the index start of
+// s.Ring.
+func (s *Settings) walkRing(start int) []protocols.NodeID {
 	order := make([]protocols.NodeID, 0, len(s.Members))
 	for i := 0; len(order) < len(s.Members); i++ {
 		if node := s.Ring[(start+i)%len(s.Ring)].Node; !slices.Contains(order, node) {
@@ -55,10 +59,10 @@ func (s *Settings) from(start int) []protocols.NodeID {
 	return order
 }
 
-// owners returns the nodes that keep a key.
-func (s *Settings) owners(key string) []protocols.NodeID { return s.preference(key)[:s.N] }
+// owners returns the N nodes that replicate a key.
+func (s *Settings) owners(key string) []protocols.NodeID { return s.preferenceList(key)[:s.N] }
 
-// owns reports whether a node stores a key.
+// owns reports whether node is one of the N owners of key.
 func (s *Settings) owns(node protocols.NodeID, key string) bool {
 	if s.N == len(s.Members) {
 		return slices.Contains(s.Members, node)
@@ -66,25 +70,25 @@ func (s *Settings) owns(node protocols.NodeID, key string) bool {
 	return slices.Contains(s.owners(key), node)
 }
 
-// placeOf returns a key's position on the ring.
-func placeOf(key string) uint64 { return mixed(hashed(hashStart, key)) }
+// ringPosition returns a key's position on the ring.
+func ringPosition(key string) uint64 { return mixBits(hashString(hashStart, key)) }
 
-// The hash is FNV-1a (Fowler, Noll, Vo), 64 bits.
+// The offset basis and the prime of the 64-bit FNV-1a hash (Fowler, Noll, Vo).
 const (
 	hashStart = 14695981039346656037
 	hashPrime = 1099511628211
 )
 
-// hashed extends a hash with a text and a terminator.
-func hashed(hash uint64, text string) uint64 {
+// hashString extends an FNV-1a hash with a string and its length.
+func hashString(hash uint64, text string) uint64 {
 	for i := range len(text) {
 		hash = (hash ^ uint64(text[i])) * hashPrime
 	}
-	return hashedNumber(hash, uint64(len(text)))
+	return hashNumber(hash, uint64(len(text)))
 }
 
-// hashedNumber extends a hash with a number.
-func hashedNumber(hash, number uint64) uint64 {
+// hashNumber extends an FNV-1a hash with the eight bytes of a number.
+func hashNumber(hash, number uint64) uint64 {
 	for range 8 {
 		hash = (hash ^ number&0xff) * hashPrime
 		number >>= 8
@@ -92,9 +96,9 @@ func hashedNumber(hash, number uint64) uint64 {
 	return hash
 }
 
-// mixed spreads a hash over all its bits (the finalizer of MurmurHash3): the
-// upper ones of an FNV hash of short texts differ too little.
-func mixed(hash uint64) uint64 {
+// mixBits applies the finalizer of MurmurHash3, because the upper bits of the FNV hashes of short
+// strings differ too little.
+func mixBits(hash uint64) uint64 {
 	hash = (hash ^ hash>>33) * 0xff51afd7ed558ccd
 	hash = (hash ^ hash>>33) * 0xc4ceb9fe1a85ec53
 	return hash ^ hash>>33

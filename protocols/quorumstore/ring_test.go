@@ -23,7 +23,7 @@ func TestRingSpreadsKeys(t *testing.T) {
 	s := ringOf(5, 3)
 	share := map[protocols.NodeID]int{}
 	for i := range keys {
-		order := s.preference(fmt.Sprint("key ", i))
+		order := s.preferenceList(fmt.Sprint("key ", i))
 		if sorted := slices.Sorted(slices.Values(order)); !slices.Equal(sorted, s.Members) {
 			t.Fatalf("preference list %v", order)
 		}

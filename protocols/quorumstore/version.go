@@ -16,40 +16,47 @@ import (
 
 // Version is one value that was written to a key.
 type Version struct {
+	// Stamp identifies the write that created the version.
 	Stamp Stamp
+	// Value is the written value. It is empty in a tombstone.
 	Value string
-	// Deleted: the key was deleted. Such a tombstone is removed when it is old; At is the
-	// coordinator's clock at deletion.
-	Deleted   bool
+	// Deleted is true if the version is a tombstone.
+	Deleted bool
+	// DeletedAt is the coordinator's clock reading at the delete. It decides when a tombstone expires.
 	DeletedAt time.Duration
-	// Context holds, with conflicts=siblings, what the writer had seen: a version vector,
-	// sorted by client.
+	// Context is, with conflicts=siblings, the version vector of the writes that this version
+	// supersedes, sorted by client.
 	Context []VectorEntry
 }
 
-// Stamp names a version. Client and Request are those of the write, so two
-// different writes never have the same.
+// Stamp identifies a version by the write that created it. Two different writes never have the same
+// stamp.
 //
 // With conflicts=logical and lww, versions of one key are ordered by Stamp, field by field,
 // and only the highest is kept. With conflicts=siblings Time and Node are 0. A key's
 // initial version has the zero Stamp.
 type Stamp struct {
-	// Time is a counter one above all that the coordinator has seen of the
-	// key (logical), or its clock (lww).
-	Time    int64
-	Node    protocols.NodeID // the coordinator
-	Client  protocols.ClientID
+	// Time is a counter above all that the coordinator has read for the key (conflicts=logical), or
+	// the coordinator's clock in nanoseconds (conflicts=lww).
+	Time int64
+	// Node is the coordinator of the write.
+	Node protocols.NodeID
+	// Client is the client that sent the write.
+	Client protocols.ClientID
+	// Request is the client's number for the write.
 	Request uint64
 }
 
-// VectorEntry says that all writes of a client to the key, up to a request, were seen.
-// Clients write one after another, so a client's next write replaces what it
-// wrote before, whether it has read that or not.
+// VectorEntry is one entry of a version vector. It covers all writes of one client to the key, up
+// to a request. A client writes sequentially, so each of its writes supersedes its earlier ones.
 type VectorEntry struct {
-	Client  protocols.ClientID
+	// Client is the client whose writes the entry covers.
+	Client protocols.ClientID
+	// Request is the number of the last covered request.
 	Request uint64
 }
 
+// compare orders two stamps field by field, and returns -1, 0 or +1 like cmp.Compare.
 func (s Stamp) compare(other Stamp) int {
 	return cmp.Or(
 		cmp.Compare(s.Time, other.Time), cmp.Compare(s.Node, other.Node),
@@ -57,37 +64,37 @@ func (s Stamp) compare(other Stamp) int {
 	)
 }
 
-// initial reports whether it is the stamp of a key's initial version.
-func (s Stamp) initial() bool { return s == Stamp{} }
+// isInitial reports whether s is the stamp of a key's initial value, which no client wrote.
+func (s Stamp) isInitial() bool { return s == Stamp{} }
 
-// seen reports whether a version vector covers a write.
-func seen(context []VectorEntry, stamp Stamp) bool {
+// vectorCovers reports whether a version vector covers the write with the given stamp.
+func vectorCovers(context []VectorEntry, stamp Stamp) bool {
 	at, found := slices.BinarySearchFunc(context, stamp.Client, func(s VectorEntry, client protocols.ClientID) int {
 		return cmp.Compare(s.Client, client)
 	})
 	return found && context[at].Request >= stamp.Request
 }
 
-// replaces reports whether a version supersedes that of another write.
-func (v *Version) replaces(other *Version) bool {
+// supersedes reports whether v makes the version other, from a different write, obsolete.
+func (v *Version) supersedes(other *Version) bool {
 	switch {
-	case other.Stamp.initial():
+	case other.Stamp.isInitial():
 		return true
-	case v.Stamp.Node != 0: // ordered
+	case v.Stamp.Node != 0: // With conflicts=logical or lww, stamps are totally ordered.
 		return v.Stamp.compare(other.Stamp) > 0
 	}
-	return seen(v.Context, other.Stamp)
+	return vectorCovers(v.Context, other.Stamp)
 }
 
-// covers reports whether merging a version into those held changes nothing: it is present
-// or replaced, and what it had seen is known too.
+// covers reports whether merging version into versions would change nothing. That is so if version
+// is present or superseded, and its version vector is included too.
 func covers(held []Version, version *Version) bool {
 	covered := false
 	for i := range held {
-		if held[i].Stamp != version.Stamp && !held[i].replaces(version) {
+		if held[i].Stamp != version.Stamp && !held[i].supersedes(version) {
 			continue
 		}
-		if !includes(held[i].Context, version.Context) {
+		if !vectorIncludes(held[i].Context, version.Context) {
 			return false
 		}
 		covered = true
@@ -95,19 +102,19 @@ func covers(held []Version, version *Version) bool {
 	return covered
 }
 
-// includes reports whether a version vector covers all that another one does.
-func includes(a, b []VectorEntry) bool {
-	return !slices.ContainsFunc(b, func(s VectorEntry) bool { return !seen(a, Stamp{Client: s.Client, Request: s.Request}) })
+// vectorIncludes reports whether the version vector a covers every write that b covers.
+func vectorIncludes(a, b []VectorEntry) bool {
+	return !slices.ContainsFunc(b, func(s VectorEntry) bool { return !vectorCovers(a, Stamp{Client: s.Client, Request: s.Request}) })
 }
 
-// coversAll reports whether merging versions into those held changes nothing.
-func coversAll(held, versions []Version) bool {
-	return !slices.ContainsFunc(versions, func(v Version) bool { return !covers(held, &v) })
+// coversAll reports whether merging others into versions would change nothing.
+func coversAll(held, others []Version) bool {
+	return !slices.ContainsFunc(others, func(v Version) bool { return !covers(held, &v) })
 }
 
-// merge returns what remains of two replicas' versions of a key. It changes
-// neither, and what it returns may share their arrays.
-func merge(a, b []Version) []Version {
+// mergeVersions returns the versions in a or b that no other version supersedes. It modifies
+// neither slice, and the result may share memory with them.
+func mergeVersions(a, b []Version) []Version {
 	switch {
 	case len(b) == 0 || len(a) > 0 && coversAll(a, b):
 		return a
@@ -120,13 +127,13 @@ func merge(a, b []Version) []Version {
 		if at < 0 {
 			all = append(all, b[i])
 		} else {
-			all[at].Context = join(all[at].Context, b[i].Context)
+			all[at].Context = joinVectors(all[at].Context, b[i].Context)
 		}
 	}
-	absorb(all)
+	propagateContexts(all)
 	kept := make([]Version, 0, len(all))
 	for i := range all {
-		if !slices.ContainsFunc(all, func(v Version) bool { return v.Stamp != all[i].Stamp && v.replaces(&all[i]) }) {
+		if !slices.ContainsFunc(all, func(v Version) bool { return v.Stamp != all[i].Stamp && v.supersedes(&all[i]) }) {
 			kept = append(kept, all[i])
 		}
 	}
@@ -134,16 +141,17 @@ func merge(a, b []Version) []Version {
 	return kept
 }
 
-// absorb makes versions inherit what the versions they replace had seen. Otherwise a
-// version could come back after its replacement was itself replaced: a client's write
-// replaces its previous one even if its coordinator had not read that.
-func absorb(all []Version) {
+// propagateContexts extends each version's vector with the vectors of the versions that it
+// supersedes. Otherwise an old version could reappear after its successor was itself superseded,
+// because a client's write supersedes its previous one even if the coordinator had not read that
+// one.
+func propagateContexts(all []Version) {
 	for again := true; again; {
 		again = false
 		for i := range all {
 			for k := range all {
-				if all[i].Stamp != all[k].Stamp && all[i].replaces(&all[k]) && !includes(all[i].Context, all[k].Context) {
-					all[i].Context = join(all[i].Context, all[k].Context)
+				if all[i].Stamp != all[k].Stamp && all[i].supersedes(&all[k]) && !vectorIncludes(all[i].Context, all[k].Context) {
+					all[i].Context = joinVectors(all[i].Context, all[k].Context)
 					again = true
 				}
 			}
@@ -151,8 +159,8 @@ func absorb(all []Version) {
 	}
 }
 
-// join returns the version vector that covers both given ones.
-func join(a, b []VectorEntry) []VectorEntry {
+// joinVectors returns the smallest version vector that covers both a and b.
+func joinVectors(a, b []VectorEntry) []VectorEntry {
 	all := append(append([]VectorEntry{}, a...), b...)
 	slices.SortFunc(all, func(x, y VectorEntry) int {
 		return cmp.Or(cmp.Compare(x.Client, y.Client), cmp.Compare(y.Request, x.Request))
@@ -160,20 +168,20 @@ func join(a, b []VectorEntry) []VectorEntry {
 	return slices.CompactFunc(all, func(x, y VectorEntry) bool { return x.Client == y.Client }) // the latest request is first
 }
 
-// context returns the version vector that covers all versions held.
-func context(held []Version) []VectorEntry {
+// contextOf returns the version vector that covers the given versions and all that they supersede.
+func contextOf(held []Version) []VectorEntry {
 	var all []VectorEntry
 	for i := range held {
-		all = join(all, held[i].Context)
-		if s := held[i].Stamp; !s.initial() {
-			all = join(all, []VectorEntry{{s.Client, s.Request}})
+		all = joinVectors(all, held[i].Context)
+		if s := held[i].Stamp; !s.isInitial() {
+			all = joinVectors(all, []VectorEntry{{s.Client, s.Request}})
 		}
 	}
 	return all
 }
 
-// highest returns the greatest Time of the versions held.
-func highest(held []Version) int64 {
+// maxTimestamp returns the greatest Stamp.Time of the versions, or 0 if there are none.
+func maxTimestamp(held []Version) int64 {
 	top := int64(0)
 	for i := range held {
 		top = max(top, held[i].Stamp.Time)
@@ -181,10 +189,10 @@ func highest(held []Version) int64 {
 	return top
 }
 
-// result returns the answer to a read of these versions, and how many values it has. All
-// siblings are returned, side by side: a register cannot show two values, and picking one
-// would hide that the other was accepted.
-func result(held []Version) (kv.Result, int) {
+// readResult returns the result of reading a key with these versions, and the number of values in
+// it. Siblings are joined with kv.SiblingSeparator, because picking one would hide that the others
+// were accepted.
+func readResult(held []Version) (kv.Result, int) {
 	var values []string
 	for i := range held {
 		if !held[i].Deleted {
@@ -194,8 +202,7 @@ func result(held []Version) (kv.Result, int) {
 	return kv.Result{Value: strings.Join(values, kv.SiblingSeparator), Found: len(values) > 0}, len(values)
 }
 
-// expired reports whether all that is left of a key is a tombstone older than an age, by
-// the caller's clock.
-func expired(held []Version, now, age time.Duration) bool {
+// isExpired reports whether all versions are tombstones that are at least age old at the time now.
+func isExpired(held []Version, now, age time.Duration) bool {
 	return !slices.ContainsFunc(held, func(v Version) bool { return !v.Deleted || now-v.DeletedAt < age })
 }

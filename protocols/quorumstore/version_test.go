@@ -11,8 +11,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// ordered draws what a replica may hold of a key that has ordered versions.
-func ordered(t *rapid.T) []Version {
+// drawOrderedVersions draws what a replica may hold of a key that has ordered versions.
+func drawOrderedVersions(t *rapid.T) []Version {
 	if rapid.IntRange(0, 4).Draw(t, "absent") == 0 {
 		return nil
 	}
@@ -31,17 +31,17 @@ func siblingReplicas(t *rapid.T) [][]Version {
 	for range rapid.IntRange(1, 8).Draw(t, "steps") {
 		a, b := rapid.IntRange(0, 2).Draw(t, "a"), rapid.IntRange(0, 2).Draw(t, "b")
 		if rapid.Bool().Draw(t, "merge") {
-			replicas[a] = merge(replicas[a], replicas[b])
+			replicas[a] = mergeVersions(replicas[a], replicas[b])
 			continue
 		}
 		client := protocols.ClientID(rapid.IntRange(1, 3).Draw(t, "client"))
 		requests[client]++
 		v := Version{Stamp: Stamp{Client: client, Request: requests[client]}, Value: "w"}
-		v.Context = context(replicas[a])
+		v.Context = contextOf(replicas[a])
 		if v.Stamp.Request > 1 {
-			v.Context = join(v.Context, []VectorEntry{{client, v.Stamp.Request - 1}})
+			v.Context = joinVectors(v.Context, []VectorEntry{{client, v.Stamp.Request - 1}})
 		}
-		replicas[b] = merge(replicas[b], []Version{v})
+		replicas[b] = mergeVersions(replicas[b], []Version{v})
 	}
 	return replicas
 }
@@ -53,24 +53,26 @@ func sameStamp(a, b Version) bool { return a.Stamp == b.Stamp }
 // depend on the order, until they meet.)
 func TestMergeIsAJoin(t *testing.T) {
 	for name, draw := range map[string]func(*rapid.T) [][]Version{
-		"ordered":  func(t *rapid.T) [][]Version { return [][]Version{ordered(t), ordered(t), ordered(t)} },
+		"ordered": func(t *rapid.T) [][]Version {
+			return [][]Version{drawOrderedVersions(t), drawOrderedVersions(t), drawOrderedVersions(t)}
+		},
 		"siblings": siblingReplicas,
 	} {
 		t.Run(name, rapid.MakeCheck(func(t *rapid.T) {
 			r := draw(t)
 			a, b, c := r[0], r[1], r[2]
-			ab := merge(a, b)
-			if !same(ab, merge(b, a)) {
-				t.Fatalf("%v and %v: %v, the other way %v", a, b, ab, merge(b, a))
+			ab := mergeVersions(a, b)
+			if !sameVersions(ab, mergeVersions(b, a)) {
+				t.Fatalf("%v and %v: %v, the other way %v", a, b, ab, mergeVersions(b, a))
 			}
-			left, right, third := merge(ab, c), merge(a, merge(b, c)), merge(merge(a, c), b)
+			left, right, third := mergeVersions(ab, c), mergeVersions(a, mergeVersions(b, c)), mergeVersions(mergeVersions(a, c), b)
 			if !slices.EqualFunc(left, right, sameStamp) || !slices.EqualFunc(left, third, sameStamp) {
 				t.Fatalf("%v, %v, %v: %v or %v or %v", a, b, c, left, right, third)
 			}
-			if met := merge(left, right); !same(met, merge(right, left)) || !slices.EqualFunc(left, met, sameStamp) {
+			if met := mergeVersions(left, right); !sameVersions(met, mergeVersions(right, left)) || !slices.EqualFunc(left, met, sameStamp) {
 				t.Fatalf("%v meets %v: %v", left, right, met)
 			}
-			if !same(merge(a, a), a) || !same(merge(ab, a), ab) || !coversAll(ab, a) || !coversAll(ab, b) {
+			if !sameVersions(mergeVersions(a, a), a) || !sameVersions(mergeVersions(ab, a), ab) || !coversAll(ab, a) || !coversAll(ab, b) {
 				t.Fatalf("%v and %v give %v", a, b, ab)
 			}
 		}))
@@ -82,14 +84,14 @@ func TestMergeIsAJoin(t *testing.T) {
 func TestSiblingsAreNotLost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := siblingReplicas(t)
-		merged := merge(merge(r[0], r[1]), r[2])
+		merged := mergeVersions(mergeVersions(r[0], r[1]), r[2])
 		for _, replica := range r {
 			for _, v := range replica {
-				if v.Stamp.initial() {
+				if v.Stamp.isInitial() {
 					continue
 				}
 				stays := slices.ContainsFunc(merged, func(m Version) bool { return m.Stamp == v.Stamp })
-				known := slices.ContainsFunc(merged, func(m Version) bool { return seen(m.Context, v.Stamp) })
+				known := slices.ContainsFunc(merged, func(m Version) bool { return vectorCovers(m.Context, v.Stamp) })
 				if !stays && !known {
 					t.Fatalf("%v is gone from %v", v, merged)
 				}
@@ -103,23 +105,23 @@ func TestSiblingsAreNotLost(t *testing.T) {
 
 func TestResultShowsSiblings(t *testing.T) {
 	held := []Version{{Value: "a"}, {Deleted: true}, {Value: "b"}}
-	if got, values := result(held); values != 2 || got != (kv.Result{Value: "a" + kv.SiblingSeparator + "b", Found: true}) {
+	if got, values := readResult(held); values != 2 || got != (kv.Result{Value: "a" + kv.SiblingSeparator + "b", Found: true}) {
 		t.Error(got, values)
 	}
-	if got, values := result(held[1:2]); values != 0 || got.Found {
+	if got, values := readResult(held[1:2]); values != 0 || got.Found {
 		t.Error(got, values)
 	}
 }
 
 func TestTombstonesExpire(t *testing.T) {
 	tombstone := []Version{{Deleted: true, DeletedAt: time.Second}}
-	if expired(tombstone, 2*time.Second, 2*time.Second) || !expired(tombstone, 3*time.Second, 2*time.Second) {
+	if isExpired(tombstone, 2*time.Second, 2*time.Second) || !isExpired(tombstone, 3*time.Second, 2*time.Second) {
 		t.Error("the age of a tombstone is not what was given")
 	}
-	if expired(append(tombstone, Version{Value: "x"}), time.Hour, time.Second) {
+	if isExpired(append(tombstone, Version{Value: "x"}), time.Hour, time.Second) {
 		t.Error("a value expires")
 	}
 }
 
-// same tells whether two replicas hold the same of a key.
-func same(a, b []Version) bool { return coversAll(a, b) && coversAll(b, a) }
+// sameVersions tells whether two replicas hold the same of a key.
+func sameVersions(a, b []Version) bool { return coversAll(a, b) && coversAll(b, a) }

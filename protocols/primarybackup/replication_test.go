@@ -42,7 +42,7 @@ func TestCapProofAnswersTheOldValue(t *testing.T) {
 	c.wantWritten(1, 2)
 	c.request(2, 2, 1, get())
 	c.wantRead(2, 1, "V0") // at once, and wrong
-	c.recover()
+	c.healAndRestart()
 	c.request(2, 2, 2, get())
 	c.wantRead(2, 2, "V1")
 	c.wantConverged()
@@ -68,7 +68,7 @@ func TestCapProofWaitsForTheMessage(t *testing.T) {
 		} else {
 			c.wantWritten(1, 2)
 		}
-		c.recover()
+		c.healAndRestart()
 		c.wantWritten(1, 2)
 		if replication == "sync" {
 			c.wantRead(2, 1, "V0") // while V1 was not yet acknowledged
@@ -87,7 +87,7 @@ func TestWeakReplicationNeverArrives(t *testing.T) {
 	c.request(1, 1, 1, put("2"))
 	c.drain()
 	c.wantWritten(1, 1)
-	c.recover()
+	c.healAndRestart()
 	c.request(2, 2, 1, get())
 	c.wantRead(2, 1, "")
 	c.request(2, 3, 1, put("3"))
@@ -121,7 +121,7 @@ func TestAsyncFailoverLosesAnAcknowledgedWrite(t *testing.T) {
 	c.request(1, 3, 1, get())
 	c.wantRead(3, 1, "lost")
 	c.drain()
-	c.recover()
+	c.healAndRestart()
 	c.wantConverged()
 	if kept := c.nodes[1].Sessions.Machine.(*kv.KV).Values["v"]; kept != "lost" {
 		t.Fatalf("the restarted primary claimed term 3, so its log wins, but v is %q", kept)
@@ -144,7 +144,7 @@ func TestSplitBrain(t *testing.T) {
 	c.drain()
 	c.wantWritten(1, 1)
 	c.wantWritten(2, 1)
-	c.recover()
+	c.healAndRestart()
 	c.wantRole(1, RoleBackup, 2)
 	c.wantNote(1, Discarded, "applied entry discarded")
 	c.wantNote(1, protocols.Restored, "rolled back")
@@ -183,16 +183,16 @@ func TestSyncFailoverKeepsAcknowledgedWrites(t *testing.T) {
 			c.fire(timerSilence)
 			c.drain()
 			c.wantNoAnswer(2, 1)
-			c.recover()
+			c.healAndRestart()
 		}
 		c.wantRead(2, 1, "kept")
-		c.recover()
+		c.healAndRestart()
 		c.wantConverged()
 	}
 }
 
 // A cut sync pair that waits for the living only: each side drops the other.
-func TestSyncPairThatDropsTheSilentDiverges(t *testing.T) {
+func TestPartitionedSemiSynchronousPairDiverges(t *testing.T) {
 	c := newCluster(t, 2, set{"wait": "alive", "takeover": "timeout"})
 	c.drain()
 	c.cut(1, 2)
@@ -207,7 +207,7 @@ func TestSyncPairThatDropsTheSilentDiverges(t *testing.T) {
 	c.fireAt(2, protocols.Timer{Name: timerSilence, Key: 1})
 	c.request(2, 2, 1, get())
 	c.wantRead(2, 1, "") // stale: the other side has "left"
-	c.recover()
+	c.healAndRestart()
 	c.wantRole(1, RoleBackup, 2)
 	c.wantConverged()
 }
@@ -221,7 +221,7 @@ func TestWriteAtABackupIsExecutedOnce(t *testing.T) {
 	c.cut(1, 2) // the primary has it, the backup waits
 	c.request(3, 1, 1, add)
 	c.drain()
-	c.recover()
+	c.healAndRestart()
 	replies := c.reply(1, 1)
 	if len(replies) == 0 {
 		t.Fatal("never answered")
@@ -231,7 +231,7 @@ func TestWriteAtABackupIsExecutedOnce(t *testing.T) {
 			t.Errorf("answer %+v", reply)
 		}
 	}
-	if last := c.nodes[1].last().Index; last != 1 {
+	if last := c.nodes[1].lastEntry().Index; last != 1 {
 		t.Errorf("the log has %d entries for one request", last)
 	}
 	c.request(2, 1, 1, add)
@@ -251,13 +251,13 @@ func TestBackupThatFellBehindGetsTheSnapshot(t *testing.T) {
 	if kept := len(c.disks[1].stable.Log); kept > 3 {
 		t.Errorf("%d records on disk, a snapshot is due every 3", kept)
 	}
-	c.recover()
+	c.healAndRestart()
 	c.wantNote(2, protocols.Synchronized, "SNAP")
 	c.wantConverged()
 	for _, id := range c.ids { // and the disks hold it all
 		c.crash(id, 0)
 	}
-	c.recover()
+	c.healAndRestart()
 	c.wantConverged()
 	c.request(2, 2, 1, get())
 	c.wantRead(2, 1, "j")
@@ -292,10 +292,10 @@ func TestDamagedLog(t *testing.T) {
 		c.fire(timerTakeover)
 		c.drain()
 		c.wantRole(2, RoleBackup, 1) // must not lead with a log that has lost entries
-		c.recover()
+		c.healAndRestart()
 		c.wantConverged()
-		if n := c.nodes[2]; n.Lost != 0 || n.Durable != 3 {
-			t.Errorf("lost %d, durable %d", n.Lost, n.Durable)
+		if n := c.nodes[2]; n.LostUpTo != 0 || n.Durable != 3 {
+			t.Errorf("lost %d, durable %d", n.LostUpTo, n.Durable)
 		}
 	})
 	t.Run("of the only primary", func(t *testing.T) {
@@ -304,7 +304,7 @@ func TestDamagedLog(t *testing.T) {
 		c.start(1)
 		c.drain()
 		c.crash(1, 0) // it does not forget, and does not lead
-		c.recover()
+		c.healAndRestart()
 		c.wantRole(1, RoleHalted, 1)
 		c.wantNote(1, protocols.Halted, "the log is incomplete, and takeover is off")
 	})
@@ -315,7 +315,7 @@ func TestDamagedLog(t *testing.T) {
 		c.drain()
 		c.wantRole(1, RoleBackup, 1)
 		c.fireAt(2, protocols.Timer{Name: timerTakeover})
-		c.recover()
+		c.healAndRestart()
 		c.wantRole(2, RolePrimary, 2)
 		c.wantConverged()
 	})
@@ -323,7 +323,7 @@ func TestDamagedLog(t *testing.T) {
 
 // A Follow that is sent twice is answered twice. The second answer is older than
 // what the backup has acknowledged since, and must not take it away.
-func TestSecondSyncTakesNothingAway(t *testing.T) {
+func TestDuplicateSyncKeepsAcknowledgedEntries(t *testing.T) {
 	c := newCluster(t, 2, nil)
 	c.links[link{2, 1}] = append(c.links[link{2, 1}], c.links[link{2, 1}]...)
 	c.sync(1)
@@ -331,7 +331,7 @@ func TestSecondSyncTakesNothingAway(t *testing.T) {
 	c.request(1, 1, 1, put("x"))
 	c.sync(1)
 	c.deliver(link{2, 1})
-	for c.nodes[2].last().Index == 0 {
+	for c.nodes[2].lastEntry().Index == 0 {
 		c.deliver(link{1, 2})
 	}
 	c.sync(2) // acknowledged
@@ -341,7 +341,7 @@ func TestSecondSyncTakesNothingAway(t *testing.T) {
 	c.deliver(link{1, 2})
 	c.crash(2, 99)
 	c.deliver(link{2, 1})
-	if !holds(c.disks[2].stable, EntryID{Index: 1, Term: 1}) {
+	if !diskHasEntry(c.disks[2].stable, EntryID{Index: 1, Term: 1}) {
 		t.Error("what was acknowledged is not on disk any more")
 	}
 }
@@ -368,7 +368,7 @@ func TestAckOfADamagedBackupDoesNotCount(t *testing.T) {
 	c.sync(3)
 	c.deliver(link{3, 1})
 	c.wantNoAnswer(1, 1)
-	c.recover()
+	c.healAndRestart()
 	c.wantWritten(1, 1)
 }
 
@@ -381,14 +381,14 @@ func TestReadOutlivesALostEntry(t *testing.T) {
 	c.drain()
 	c.request(1, 1, 1, put("lost"))
 	c.sync(1)
-	c.lose(link{1, 3}, 0) // the entry does not get to 3,
+	c.breakLink(link{1, 3}, 0) // the entry does not get to 3,
 	c.request(3, 2, 1, get())
 	c.deliver(link{3, 1})
 	c.deliver(link{1, 3})
 	for len(c.links[link{1, 3}]) > 0 {
 		c.deliver(link{1, 3}) // but how far it must wait does
 	}
-	if read := c.nodes[3].Reads[2]; !read.Known || read.Index != 1 {
+	if read := c.nodes[3].Reads[2]; !read.HasIndex || read.Index != 1 {
 		t.Fatalf("the read waits for %+v", read)
 	}
 	c.crash(1, 0)
@@ -408,7 +408,7 @@ func TestOneNodeAlone(t *testing.T) {
 	c.drain()
 	c.wantWritten(1, 1)
 	c.crash(1, 0)
-	c.recover()
+	c.healAndRestart()
 	c.request(1, 2, 1, get())
 	c.wantRead(2, 1, "x")
 }

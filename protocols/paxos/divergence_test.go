@@ -34,8 +34,8 @@ func TestDivergedLog(t *testing.T) {
 			}
 			write(here, c.here+20, "here")
 			one, three := here.nodes[1], here.nodes[3]
-			if three.Apart != 0 || three.Chosen != one.Chosen || three.Lineage != one.Lineage || !reflect.DeepEqual(three.Sessions.Snapshot(), one.Sessions.Snapshot()) {
-				t.Errorf("node 3 is apart from node %d, with %d slots chosen of %d", three.Apart, three.Chosen, one.Chosen)
+			if three.DivergedFrom != 0 || three.Chosen != one.Chosen || three.Lineage != one.Lineage || !reflect.DeepEqual(three.Sessions.Snapshot(), one.Sessions.Snapshot()) {
+				t.Errorf("node 3 is apart from node %d, with %d slots chosen of %d", three.DivergedFrom, three.Chosen, one.Chosen)
 			}
 		})
 	}

@@ -7,7 +7,7 @@ import (
 	"quorumlab/sim/simtest"
 )
 
-// TestStories plays what testdata tells.
-func TestStories(t *testing.T) {
+// TestScripts runs the scripts in testdata and compares their output.
+func TestScripts(t *testing.T) {
 	simtest.Run(t, quorumstore.Protocol(), "testdata")
 }

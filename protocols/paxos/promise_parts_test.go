@@ -11,8 +11,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// frame is what a driver's frame holds.
-const frame = 16 << 20
+// maxFrameBytes is what a driver's frame holds.
+const maxFrameBytes = 16 << 20
 
 // TestLeaderIsElectedAmongLargeVotes: a leader dies with three transactions of 8 MiB
 // under way, which the others have accepted. What does not go into a frame never
@@ -34,7 +34,7 @@ func TestLeaderIsElectedAmongLargeVotes(t *testing.T) {
 		for at := 0; at < len(c.queue); at++ {
 			if received, ok := c.queue[at].event.(protocols.Received); ok {
 				_, vote := received.Message.(Accepted)
-				if vote && silent == 0 || c.queue[at].to == silent || received.From == silent || len(codec.Canonical(received.Message)) > frame {
+				if vote && silent == 0 || c.queue[at].to == silent || received.From == silent || len(codec.Canonical(received.Message)) > maxFrameBytes {
 					continue
 				}
 			}
@@ -43,16 +43,16 @@ func TestLeaderIsElectedAmongLargeVotes(t *testing.T) {
 		c.queue = c.queue[:0]
 	}
 	deliver(0)
-	if c.nodes[1].Chosen != 0 || c.nodes[2].Log.next() != 4 || c.nodes[3].Log.next() != 4 {
-		t.Fatalf("%d are chosen, %d and %d accepted", c.nodes[1].Chosen, c.nodes[2].Log.next()-1, c.nodes[3].Log.next()-1)
+	if c.nodes[1].Chosen != 0 || c.nodes[2].Log.nextSlot() != 4 || c.nodes[3].Log.nextSlot() != 4 {
+		t.Fatalf("%d are chosen, %d and %d accepted", c.nodes[1].Chosen, c.nodes[2].Log.nextSlot()-1, c.nodes[3].Log.nextSlot()-1)
 	}
-	for round := 0; !c.nodes[2].leads(); round++ {
+	for round := 0; !c.nodes[2].isLeader(); round++ {
 		if round == 40 {
-			t.Fatalf("nobody is elected: node 2 is %v", c.nodes[2].Leading.Stage)
+			t.Fatalf("nobody is elected: node 2 is %v", c.nodes[2].Proposer.Stage)
 		}
 		c.step(2, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 		c.step(3, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
-		if c.nodes[2].Armed {
+		if c.nodes[2].ElectionTimerSet {
 			c.step(2, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
 		}
 		deliver(1)
@@ -68,15 +68,15 @@ func TestLeaderIsElectedAmongLargeVotes(t *testing.T) {
 func TestPromisesInParts(t *testing.T) {
 	var seen struct{ parts, restarts, losses int }
 	for seed := range uint64(300) {
-		s := newSoup(t, seed)
+		s := newPromiseCluster(t, seed)
 		for range 400 {
-			s.stir()
+			s.randomStep()
 		}
-		for round := 0; s.nodes[1].Leading.Stage != Established; round++ {
+		for round := 0; s.nodes[1].Proposer.Stage != Established; round++ {
 			if round == 2000 {
-				t.Fatalf("seed %d: node 1 is %v", seed, s.nodes[1].Leading.Stage)
+				t.Fatalf("seed %d: node 1 is %v", seed, s.nodes[1].Proposer.Stage)
 			}
-			s.calm()
+			s.runWithoutFaults()
 		}
 		seen.parts, seen.restarts, seen.losses = seen.parts+s.parts, seen.restarts+s.restarts, seen.losses+s.losses
 	}
@@ -85,9 +85,9 @@ func TestPromisesInParts(t *testing.T) {
 	}
 }
 
-// TestPartsThatCount: a promise counts when its last part has come and none before it
+// TestPromiseCountsWhenAllPartsArrived: a promise counts when its last part has come and none before it
 // is missing, all of one acceptor.
-func TestPartsThatCount(t *testing.T) {
+func TestPromiseCountsWhenAllPartsArrived(t *testing.T) {
 	type parts []PromisePart
 	for name, test := range map[string]struct {
 		parts  parts
@@ -108,8 +108,8 @@ func TestPartsThatCount(t *testing.T) {
 		"of another ballot": {parts{{First: 1, Next: 5}, {First: 5, Ballot: protocols.NewBallot(3, 1)}}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSoup(t, 1)
-			for s.nodes[1].Leading.Stage != Preparing {
+			s := newPromiseCluster(t, 1)
+			for s.nodes[1].Proposer.Stage != Preparing {
 				s.tick()
 			}
 			for len(s.writes[1]) > 0 {
@@ -117,54 +117,54 @@ func TestPartsThatCount(t *testing.T) {
 			}
 			for _, part := range test.parts {
 				if part.Ballot == 0 {
-					part.Ballot = s.nodes[1].Leading.Ballot
+					part.Ballot = s.nodes[1].Proposer.Ballot
 				}
 				s.step(1, protocols.Received{From: 2, Message: part})
 			}
-			if counts := s.nodes[1].Leading.Answered&bit(1) != 0; counts != test.counts {
+			if counts := s.nodes[1].Proposer.Responders&bit(1) != 0; counts != test.counts {
 				t.Errorf("it counts: %v, want %v", counts, test.counts)
 			}
 		})
 	}
 }
 
-// TestPartsTakeTheirTime: an attempt to lead goes on as long as parts come.
-func TestPartsTakeTheirTime(t *testing.T) {
-	s := newSoup(t, 1)
-	for s.nodes[1].Leading.Stage != Preparing {
+// TestArrivingPartsExtendTheAttempt: an attempt to lead goes on as long as parts come.
+func TestArrivingPartsExtendTheAttempt(t *testing.T) {
+	s := newPromiseCluster(t, 1)
+	for s.nodes[1].Proposer.Stage != Preparing {
 		s.tick()
 	}
-	ballot := s.nodes[1].Leading.Ballot
+	ballot := s.nodes[1].Proposer.Ballot
 	for len(s.writes[1]) > 0 {
 		s.sync(1)
 	}
 	for part := range uint64(5) {
-		for range s.nodes[1].attempt() - 1 {
+		for range s.nodes[1].stageTimeout() - 1 {
 			s.tick()
 		}
 		s.step(1, protocols.Received{From: 2, Message: PromisePart{Ballot: ballot, First: part + 1, Next: part + 2}})
 	}
-	if g := s.nodes[1].Leading; g.Ballot != ballot {
-		t.Errorf("ballot %v was given up for %v", ballot, g.Ballot)
+	if proposer := s.nodes[1].Proposer; proposer.Ballot != ballot {
+		t.Errorf("ballot %v was given up for %v", ballot, proposer.Ballot)
 	}
-	for range s.nodes[1].attempt() + 1 {
+	for range s.nodes[1].stageTimeout() + 1 {
 		s.tick()
 	}
-	if g := s.nodes[1].Leading; g.Ballot == ballot {
+	if proposer := s.nodes[1].Proposer; proposer.Ballot == ballot {
 		t.Errorf("ballot %v is not given up, though nothing comes any more", ballot)
 	}
 }
 
-// soup is five acceptors with votes on their disks, and what is on its way between
+// promiseCluster is five acceptors with votes on their disks, and what is on its way between
 // them. Only node 1 tries to lead.
-type soup struct {
+type promiseCluster struct {
 	t      *testing.T
 	random *rand.Rand
 	config protocols.Config
 	nodes  [6]*Node
 	disks  [6]protocols.Disk
 	writes [6][]protocols.Persist // under way
-	flying []letter
+	flying []envelope
 	out    protocols.Effects
 	// cast is what was ever voted for, by slot and ballot.
 	cast   map[uint64]map[Ballot]protocols.Record
@@ -174,8 +174,8 @@ type soup struct {
 	parts, restarts, losses int
 }
 
-func newSoup(t *testing.T, seed uint64) *soup {
-	s := &soup{t: t, random: rand.New(rand.NewPCG(seed, 1)), cast: map[uint64]map[Ballot]protocols.Record{}}
+func newPromiseCluster(t *testing.T, seed uint64) *promiseCluster {
+	s := &promiseCluster{t: t, random: rand.New(rand.NewPCG(seed, 1)), cast: map[uint64]map[Ballot]protocols.Record{}}
 	s.config = protocols.Config{Nodes: []protocols.NodeID{1, 2, 3, 4, 5}, Tick: 100, Parameters: map[string]string{}}
 	for _, p := range Protocol().Parameters {
 		s.config.Parameters[p.Name] = p.Default
@@ -197,7 +197,7 @@ func newSoup(t *testing.T, seed uint64) *soup {
 	return s
 }
 
-func (s *soup) boot(id protocols.NodeID) {
+func (s *promiseCluster) boot(id protocols.NodeID) {
 	s.config.Self, s.config.Machine = id, kv.NewKV()
 	node, err := Protocol().New(s.config)
 	if err != nil {
@@ -209,27 +209,27 @@ func (s *soup) boot(id protocols.NodeID) {
 	s.step(id, protocols.Recovered{Disk: disk})
 }
 
-func (s *soup) step(id protocols.NodeID, event protocols.Event) {
+func (s *promiseCluster) step(id protocols.NodeID, event protocols.Event) {
 	s.out = s.out[:0]
 	s.nodes[id].Step(0, event, &s.out)
 	for _, effect := range s.out {
 		switch x := effect.(type) {
 		case protocols.Send:
-			s.inspect(id, x.Message)
-			s.flying = append(s.flying, letter{x.To, protocols.Received{From: id, Message: x.Message}})
+			s.checkSent(id, x.Message)
+			s.flying = append(s.flying, envelope{x.To, protocols.Received{From: id, Message: x.Message}})
 		case protocols.Persist:
 			s.writes[id] = append(s.writes[id], x)
 		}
 	}
-	if g := &s.nodes[1].Leading; id == 1 && (g.Stage != s.stage || g.Ballot != s.ballot) {
-		if s.stage, s.ballot = g.Stage, g.Ballot; g.Stage >= Recovering {
-			s.judge()
+	if proposer := &s.nodes[1].Proposer; id == 1 && (proposer.Stage != s.stage || proposer.Ballot != s.ballot) {
+		if s.stage, s.ballot = proposer.Stage, proposer.Ballot; proposer.Stage >= Recovering {
+			s.checkP2c()
 		}
 	}
 }
 
-// inspect looks at what leaves a node.
-func (s *soup) inspect(id protocols.NodeID, message protocols.Message) {
+// checkSent looks at what leaves a node.
+func (s *promiseCluster) checkSent(id protocols.NodeID, message protocols.Message) {
 	if vow, ok := message.(protocols.DurableClaim); ok {
 		if missing := vow.CheckDurable(s.disks[id]); !missing.IsZero() {
 			s.t.Fatalf("node %d says %T: %s", id, message, missing)
@@ -243,30 +243,30 @@ func (s *soup) inspect(id protocols.NodeID, message protocols.Message) {
 		votes = m.Accepted
 		s.parts++
 	}
-	if len(votes) > 0 && !fits(votes[:len(votes)-1]) {
+	if len(votes) > 0 && !fitsInMessage(votes[:len(votes)-1]) {
 		s.t.Fatalf("node %d tells %d votes at once", id, len(votes))
 	}
 }
 
-// judge holds what a candidate that has its quorum proposes, or is about to, against
+// checkP2c holds what a candidate that has its quorum proposes, or is about to, against
 // the votes on the disks of the acceptors that it counts: in each slot the value of the
 // highest of them, or of one that is higher still (P2c).
-func (s *soup) judge() {
+func (s *promiseCluster) checkP2c() {
 	n := s.nodes[1]
 	proposed := map[uint64]protocols.Record{}
-	for _, vote := range n.Leading.Inherited {
+	for _, vote := range n.Proposer.Inherited {
 		proposed[vote.Slot] = vote.Value
 	}
-	for slot := n.Chosen + 1; slot < n.Leading.Next; slot++ {
-		proposed[slot] = n.Log.at(slot).Value
+	for slot := n.Chosen + 1; slot < n.Proposer.Next; slot++ {
+		proposed[slot] = n.Log.entryAt(slot).Value
 	}
 	highest := map[uint64]Ballot{}
 	for p := range n.Nodes {
-		if n.Leading.Answered&bit(p) == 0 || n.Leading.Disks[p] != 0 {
+		if n.Proposer.Responders&bit(p) == 0 || n.Proposer.Disks[p] != 0 {
 			continue
 		}
 		for _, record := range s.disks[p+1].Log {
-			if vote := record.(Vote); vote.Slot > n.Chosen && vote.Ballot < n.Leading.Ballot {
+			if vote := record.(Vote); vote.Slot > n.Chosen && vote.Ballot < n.Proposer.Ballot {
 				highest[vote.Slot] = max(highest[vote.Slot], vote.Ballot)
 			}
 		}
@@ -274,7 +274,7 @@ func (s *soup) judge() {
 	for slot, ballot := range highest {
 		allowed := false
 		for other, value := range s.cast[slot] {
-			allowed = allowed || other >= ballot && other < n.Leading.Ballot && value == proposed[slot]
+			allowed = allowed || other >= ballot && other < n.Proposer.Ballot && value == proposed[slot]
 		}
 		if !allowed {
 			s.t.Fatalf("in slot %d a vote in %v is the highest of the quorum, and node 1 proposes %.60v", slot, ballot, proposed[slot])
@@ -283,7 +283,7 @@ func (s *soup) judge() {
 }
 
 // apply makes a write, and remembers the vote that it is.
-func (s *soup) apply(id protocols.NodeID, write protocols.Write) {
+func (s *promiseCluster) apply(id protocols.NodeID, write protocols.Write) {
 	s.disks[id].Apply(write)
 	if a, ok := write.(protocols.Append); ok {
 		vote := a.Record.(Vote)
@@ -294,8 +294,8 @@ func (s *soup) apply(id protocols.NodeID, write protocols.Write) {
 	}
 }
 
-// stir lets one thing happen.
-func (s *soup) stir() {
+// randomStep lets one thing happen.
+func (s *promiseCluster) randomStep() {
 	id := protocols.NodeID(1 + s.random.IntN(5))
 	switch s.random.IntN(40) {
 	case 0:
@@ -306,7 +306,7 @@ func (s *soup) stir() {
 			s.restarts++
 		}
 	case 3:
-		if id == 5 && s.losses == 0 && s.nodes[1].Leading.Stage < Recovering {
+		if id == 5 && s.losses == 0 && s.nodes[1].Proposer.Stage < Recovering {
 			s.disks[id] = protocols.Disk{Serial: 1}
 			s.boot(id)
 			s.losses++
@@ -318,8 +318,8 @@ func (s *soup) stir() {
 	}
 }
 
-// calm lets all arrive and be written, and time pass.
-func (s *soup) calm() {
+// runWithoutFaults lets all arrive and be written, and time pass.
+func (s *promiseCluster) runWithoutFaults() {
 	for range len(s.flying) {
 		s.deliver(true, false)
 	}
@@ -329,16 +329,16 @@ func (s *soup) calm() {
 	s.tick()
 }
 
-func (s *soup) tick() {
+func (s *promiseCluster) tick() {
 	for id := range s.nodes[1:] {
 		s.step(protocols.NodeID(id+1), protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 	}
-	if s.nodes[1].Armed {
+	if s.nodes[1].ElectionTimerSet {
 		s.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerElection}})
 	}
 }
 
-func (s *soup) sync(id protocols.NodeID) {
+func (s *promiseCluster) sync(id protocols.NodeID) {
 	if len(s.writes[id]) == 0 {
 		return
 	}
@@ -350,7 +350,7 @@ func (s *soup) sync(id protocols.NodeID) {
 	s.step(id, protocols.Persisted{Mark: persist.Mark})
 }
 
-func (s *soup) deliver(arrives, again bool) {
+func (s *promiseCluster) deliver(arrives, again bool) {
 	if len(s.flying) == 0 {
 		return
 	}

@@ -23,8 +23,8 @@ func TestOnlyWhatDiffersIsShipped(t *testing.T) {
 	}
 	hold(1, "key 7", 5000) // newer at 1
 	hold(2, "only at 2", 6000)
-	c.nodes[1].Peer = 1 // the next is 2
-	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerSync}})
+	c.nodes[1].LastPeer = 1 // the next is 2
+	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
 	var messages, ranges, entries int
 	for at := 0; at < len(c.queue); at++ {
 		if received, is := c.queue[at].event.(protocols.Received); is {
@@ -63,7 +63,7 @@ func TestEqualReplicasAgreeAtTheRoot(t *testing.T) {
 	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "x", Value: "1"}})
 	c.drain()
 	c.steps = 0
-	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerSync}})
+	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
 	c.drain()
 	if c.steps != 3 { // the timer, Digest, Agreed
 		t.Errorf("%d steps", c.steps)
@@ -79,11 +79,11 @@ func TestManyDifferencesAreShippedInRounds(t *testing.T) {
 	}
 	rounds := 0
 	for len(c.nodes[2].Cells) < 3000 && rounds < 100 {
-		c.nodes[1].Peer = 1
-		c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerSync}})
+		c.nodes[1].LastPeer = 1
+		c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
 		before := len(c.nodes[2].Cells)
 		c.drain()
-		if got := len(c.nodes[2].Cells) - before; got > 2*contentsMax {
+		if got := len(c.nodes[2].Cells) - before; got > 2*maxShippedEntries {
 			t.Fatalf("%d keys in one round", got)
 		}
 		rounds++

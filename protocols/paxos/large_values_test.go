@@ -13,9 +13,9 @@ func (c *cluster) tick(id protocols.NodeID) {
 	c.step(id, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 }
 
-// TestCommandWithoutNameIsExecutedOnce: nobody can tell one that comes again from
+// TestCommandWithoutSessionIsExecutedOnce: nobody can tell one that comes again from
 // another, so whoever waits long for its leader, or for a vote, does not repeat it.
-func TestCommandWithoutNameIsExecutedOnce(t *testing.T) {
+func TestCommandWithoutSessionIsExecutedOnce(t *testing.T) {
 	for id := protocols.NodeID(1); id <= 2; id++ {
 		c := newCluster(t, nil)
 		c.step(id, protocols.Requested{Request: 7, Command: kv.Command{Op: kv.Add, Key: "k", Value: "1"}})
@@ -59,7 +59,7 @@ func TestLargeCommandsAreRepeatedSeldom(t *testing.T) {
 		c.queue = nil
 		c.step(1, protocols.Requested{Client: 1, Request: 1, Command: command})
 		for range 10 {
-			c.nodes[1].Leading.Heard = make([]uint64, 3)
+			c.nodes[1].Proposer.Silence = make([]uint64, 3)
 			c.tick(1)
 		}
 		if _, accepts := count(); accepts != test.accepts {
@@ -78,7 +78,7 @@ func TestLogOfLargeValuesIsCut(t *testing.T) {
 			Client: protocols.ClientID(i + 1), Request: 1, Command: kv.Command{Op: kv.Put, Key: "k", Value: value},
 		})
 	}
-	if open := len(c.nodes[1].Leading.Open); open != 8 {
+	if open := len(c.nodes[1].Proposer.Open); open != 8 {
 		t.Errorf("%d MiB are under way", open)
 	}
 	most := 0
@@ -98,22 +98,22 @@ func TestAttemptTakesTheTimeOfLargeValues(t *testing.T) {
 		c := newCluster(t, nil)
 		n := c.nodes[1]
 		c.step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "k", Value: strings.Repeat("v", bytes)}})
-		n.Leading.Stage = Recovering
+		n.Proposer.Stage = Recovering
 		ticks := uint64(0)
-		for ; n.Leading.Stage == Recovering && ticks < 1000; ticks++ {
-			n.Leading.Heard = make([]uint64, 3)
+		for ; n.Proposer.Stage == Recovering && ticks < 1000; ticks++ {
+			n.Proposer.Silence = make([]uint64, 3)
 			c.tick(1)
 		}
-		if want := n.Options.Election + uint64(bytes/slowBytes) + 1; ticks != want {
+		if want := n.Options.ElectionTimeout + uint64(bytes/minBytesPerHalfTick) + 1; ticks != want {
 			t.Errorf("with %d bytes it lasts %d half ticks, want %d", bytes, ticks, want)
 		}
 	}
 }
 
-// TestSnapshotThatHelpsNobodyIsLetGo: a node serves the snapshot that others fetch,
+// TestOutdatedSnapshotIsReleased: a node serves the snapshot that others fetch,
 // though newer ones are made. Those who have it, and ask for what comes after it at
 // every half tick, get a newer one: they do not keep the old one from going.
-func TestSnapshotThatHelpsNobodyIsLetGo(t *testing.T) {
+func TestOutdatedSnapshotIsReleased(t *testing.T) {
 	c := newCluster(t, map[string]string{"snapshot": "1", "retain": "0"})
 	served := func(first uint64) uint64 {
 		c.step(1, protocols.Received{From: 3, Message: LearnRequest{From: first}})
@@ -164,8 +164,8 @@ func TestTransfer(t *testing.T) {
 		t.Errorf("node 3 is to lead: %q", got)
 	}
 	c.drain()
-	if n := c.nodes[3]; !n.leads() || n.Chosen != 1 {
-		t.Errorf("node 3 is %v, and %d are chosen", n.Leading.Stage, n.Chosen)
+	if n := c.nodes[3]; !n.isLeader() || n.Chosen != 1 {
+		t.Errorf("node 3 is %v, and %d are chosen", n.Proposer.Stage, n.Chosen)
 	}
 }
 
@@ -180,15 +180,15 @@ func TestSnapshotOfFewerNodes(t *testing.T) {
 	for _, p := range Protocol().Parameters {
 		config.Parameters[p.Name] = p.Default
 	}
-	c.nodes[1].Configurations[0] = c.nodes[1].configuration(1, 0, []protocols.NodeID{2, 3})
-	snapshot := c.nodes[1].snapshot()
+	c.nodes[1].Configurations[0] = c.nodes[1].newConfiguration(1, 0, []protocols.NodeID{2, 3})
+	snapshot := c.nodes[1].takeSnapshot()
 	node, err := Protocol().New(config)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var out protocols.Effects
 	node.Step(0, protocols.Recovered{Disk: protocols.Disk{First: 2, Meta: Meta{Boots: 1}, Snapshot: snapshot}}, &out)
-	if n := node.(*Node); n.latest().Voters != 0b11 || !slices.Equal(n.Disks, []uint64{0, 7, 0, 0}) || !slices.Equal(n.latest().Members, []Member{{2, 0}, {3, 7}}) {
-		t.Errorf("voters %b, disks %v, members %v", n.latest().Voters, n.Disks, n.latest().Members)
+	if n := node.(*Node); n.latestConfiguration().Voters != 0b11 || !slices.Equal(n.Disks, []uint64{0, 7, 0, 0}) || !slices.Equal(n.latestConfiguration().Members, []Member{{2, 0}, {3, 7}}) {
+		t.Errorf("voters %b, disks %v, members %v", n.latestConfiguration().Voters, n.Disks, n.latestConfiguration().Members)
 	}
 }

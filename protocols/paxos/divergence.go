@@ -1,0 +1,80 @@
+package paxos
+
+import "quorumlab/protocols"
+
+// Two logs must never be considered equal just because they have the same slots. No run of
+// the protocol produces such logs as long as disks keep their data. But a node may get an
+// older copy of its disk back and form a quorum with a node that has been away: they cannot
+// detect this, and may choose another value in a slot that the third node has applied.
+//
+// Each command therefore has a nonce: the clock reading of the leader that first proposed it. The
+// lineage of a log up to a slot is a checksum of the nonces up to that slot. A node that reports
+// how far its log is chosen also reports the lineage. A follower whose lineage differs defers to
+// the leader: it requests a snapshot and ignores all other messages until it has one. It keeps its
+// promise and those votes that it has not compacted. If the follower has already compacted the
+// reported slot, it detects the divergence when the others reach a slot that it still has.
+
+// lineageAt returns the checksum of the log up to a slot, or 0 if the slot is compacted or not yet
+// applied.
+func (n *Node) lineageAt(slot uint64) protocols.Nonce {
+	switch e := n.Log.entryAt(slot); {
+	case slot == n.Chosen:
+		return n.Lineage
+	case slot < n.Chosen && e != nil:
+		return e.Lineage
+	}
+	return 0
+}
+
+// detectDivergence reports whether this node's log up to slot differs from the log of the node at
+// position from. If so, it requests that node's snapshot.
+func (n *Node) detectDivergence(from int, slot uint64, lineage protocols.Nonce, out *protocols.Effects) bool {
+	if own := n.lineageAt(slot); own == lineage || own == 0 || lineage == 0 {
+		return false
+	}
+	n.stepDown("its log diverges from the others'", out)
+	n.resetElectionTimer(out)
+	out.Note(protocols.Note{Kind: protocols.Diverged, Slot: slot})
+	n.Leader, n.DivergedFrom, n.Incoming = 0, n.Nodes[from], IncomingSnapshot{From: from}
+	out.Send(n.DivergedFrom, LearnRequest{})
+	return true
+}
+
+// shouldHandle reports whether the node processes a message. A node with a diverged log processes
+// only the parts of the snapshot that will replace the log.
+func (n *Node) shouldHandle(e protocols.Received) bool {
+	_, part := e.Message.(SnapshotPart)
+	return n.DivergedFrom == 0 || part && e.From == n.DivergedFrom
+}
+
+// divergedOnTick repeats the request for the snapshot that replaces a diverged log. After an
+// election timeout without progress the node resumes with its old log, and will detect the
+// divergence again.
+func (n *Node) divergedOnTick(out *protocols.Effects) {
+	r := &n.Incoming
+	r.Age++
+	switch {
+	case r.Age > n.Options.ElectionTimeout:
+		n.DivergedFrom, n.Incoming = 0, IncomingSnapshot{}
+	case r.Age > 1 && r.Slot == 0:
+		out.Send(n.DivergedFrom, LearnRequest{})
+	case r.Age > 1:
+		out.Send(n.DivergedFrom, SnapshotRequest{Slot: r.Slot, Part: r.Assembly.Next()})
+	}
+}
+
+// rejoin ends a divergence after a snapshot was restored. It rewrites the votes for the slots after
+// the snapshot, because the old records on disk claim that some of those slots are chosen.
+func (n *Node) rejoin() {
+	first, entries := n.Log.First, n.Log.Entries
+	if first > n.Chosen+1 {
+		n.LostVotes = n.LostVotes.union(VoteBound{first - 1, n.VoteLimit.Ballot})
+	}
+	n.Log.Entries, n.Log.First = nil, n.Chosen+1
+	n.DivergedFrom, n.DurableChosen, n.LastDamagedSlot = 0, 0, 0
+	for i, e := range entries {
+		if slot := first + uint64(i); slot > n.Chosen && e.Ballot != 0 {
+			n.appendVote(slot, e.Ballot, e.Value)
+		}
+	}
+}

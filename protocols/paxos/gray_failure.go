@@ -1,0 +1,130 @@
+package paxos
+
+import (
+	"math/bits"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/kv"
+)
+
+// A degraded minority must not stop a healthy majority. Heartbeats are small and need no disk, so
+// they
+// prove little:
+//
+//   - A node whose fsync takes longer than protocols.StallTimeout gives up its ballot, and ignores
+//     all messages until the fsync returns. It takes no values, so its memory is bounded.
+//   - A leader whose heartbeats are answered but whose values are not chosen gives way: its
+//     election timer runs longer. So does one that twice in a row gets no quorum of
+//     promises or votes: its PREPAREs keep the others from trying.
+// - If a follower reports lost writes, either it or the leader may be at fault. The leader pads its
+//     heartbeats, and gives way if no quorum answers those.
+//   - A candidate that could not learn what a promise called chosen makes its next attempt without
+//     that promise. The other acceptors have those values as votes.
+
+// electionTimeout returns the election timeout as a duration.
+func (o *Options) electionTimeout() time.Duration {
+	return time.Duration(o.ElectionTimeout) * o.Tick / 2
+}
+
+// commitTimeout is how long a leader waits for the next slot to be chosen. A vote may have to wait
+// for the fsync before its own, and for a retransmission.
+func (o *Options) commitTimeout() time.Duration {
+	return grayfailure.StallTimeout(o.electionTimeout()) + 2*o.electionTimeout()
+}
+
+// initialBackoff returns how long a failed leader first stays out of elections. By then the
+// election timers of the other nodes have fired.
+func (o *Options) initialBackoff() time.Duration { return 2 * o.electionTimeout() }
+
+// setElectionTimer sets the election timer to a random delay of up to longest, plus the backoff of
+// a node that gives way to other candidates.
+func (n *Node) setElectionTimer(longest time.Duration, out *protocols.Effects) {
+	backoff := n.Candidacy.Backoff(n.Options.initialBackoff())
+	out.SetTimer(protocols.Timer{Name: timerElection}, backoff, backoff+longest)
+}
+
+// checkHealth makes the node step down if its disk has stalled, or if it leads and gets no value
+// chosen in time. It runs at the end of every step.
+func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
+	if n.DiskHealth.Check(now, n.Storage.Writing, grayfailure.StallTimeout(n.Options.electionTimeout()), out) {
+		n.stepDown("an fsync has not returned in time", out)
+		n.Leader = 0
+	}
+	proposer := &n.Proposer
+	if proposer.Stage < Preparing {
+		return
+	}
+	timeout := n.Options.commitTimeout() + time.Duration(proposer.OpenBytes/minBytesPerHalfTick)*n.Options.Tick/2
+	if proposer.Progress.Check(now, proposer.Stage == Preparing || len(proposer.Open) > 0, timeout) && proposer.Stage != Preparing {
+		n.Candidacy.GiveWay(grayfailure.CannotCommit, n.Options.initialBackoff(), out)
+		n.stepDown(grayfailure.CannotCommit, out)
+	}
+}
+
+// stepDownWithoutQuorum ends an attempt to lead, or a leadership, that has timed out. The node
+// backs off from later elections only if it was waiting for promises, votes or the echo of its
+// padding.
+func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
+	proposer := &n.Proposer
+	switch {
+	case proposer.Padding != "":
+		n.Candidacy.GiveWay(grayfailure.LosesLargeMessages, n.Options.initialBackoff(), out)
+	case proposer.Stage == Preparing && (!n.Options.Backoff || n.Candidacy.Backoff(n.Options.initialBackoff()) > 0):
+		// With backoff=off a failed attempt costs nothing. And every node that is cut off fails
+		// like this, so the back-off does not grow.
+	case proposer.Progress.Waited > 0:
+		n.Candidacy.Fail(n.Options.initialBackoff(), out)
+	}
+	if n.Chosen < proposer.MaxPromiseChosen {
+		n.IgnoredPromisers |= proposer.Ahead
+	} else if proposer.Stage > PreVoting {
+		n.IgnoredPromisers = 0 // There may be no quorum without them.
+	}
+	n.stepDown(reason, out)
+}
+
+// ignoresPromise reports whether a promise would again make the attempt wait for slots that its
+// sender failed to deliver.
+func (n *Node) ignoresPromise(from int, chosen uint64) bool {
+	return n.IgnoredPromisers&bit(from) != 0 && chosen > n.Chosen
+}
+
+// ForwardedWrites implements protocols.StarvationReporter.
+func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
+
+// watchForwardedWrites tells the starvation detector the size of the largest write that this
+// follower has forwarded and not yet applied. It runs every half tick.
+func (n *Node) watchForwardedWrites() {
+	if n.Leader == 0 || n.Leader == n.Self {
+		return
+	}
+	largest := 0
+	for i := range n.Writes {
+		if w := &n.Writes[i]; w.Submitted {
+			largest = max(largest, kv.SizeOf(w.Command))
+		}
+	}
+	n.Starvation.OnTick(n.Leader, largest)
+}
+
+// starvedBytes returns the size from which writes forwarded to the leader are lost, or 0 if none
+// are lost.
+func (n *Node) starvedBytes() int {
+	return n.Starvation.Report(n.Leader, n.Options.ElectionTimeout)
+}
+
+// probeLargeMessages begins to pad heartbeats if a reply reports lost writes, and stops when a
+// quorum has echoed the padding.
+func (n *Node) probeLargeMessages(from int, m *HeartbeatReply) {
+	switch proposer := &n.Proposer; {
+	case proposer.Padding == "" && m.StarvedBytes > 0:
+		proposer.Padding, proposer.PaddingEchoes = grayfailure.NewPadding(m.StarvedBytes), bit(n.Position)
+	case proposer.Padding != "" && m.Padding == proposer.Padding:
+		proposer.PaddingEchoes |= bit(from)
+		if c := n.configurationAt(n.Chosen + 1); bits.OnesCount64(c.Voters&proposer.PaddingEchoes) >= n.phase2Quorum(c) {
+			proposer.Padding, proposer.PaddingEchoes = "", 0
+		}
+	}
+}

@@ -1,0 +1,229 @@
+package paxos
+
+import (
+	"fmt"
+	"slices"
+
+	"quorumlab/protocols"
+)
+
+// Configuration lists the voters for the slots from From up to the next configuration.
+type Configuration struct {
+	// From is the first slot on which this configuration votes.
+	From uint64
+	// DecidedIn is the slot of the command that created the configuration, or 0 for the initial one.
+	DecidedIn uint64
+	// Members are the acceptors, in increasing order of node ID.
+	Members []Member
+	// Voters is the bit set of the members' positions in Node.Nodes.
+	Voters uint64
+}
+
+// Member is one acceptor of a configuration: a node together with its disk (recovery.go). The same
+// node with another disk is another acceptor, because the promises of the lost disk must neither
+// bind it nor count for it.
+type Member struct {
+	// Node is the ID of the node.
+	Node protocols.NodeID
+	// Disk is the serial number of the disk with which the node votes.
+	Disk uint64
+}
+
+// bit returns the bit set that contains only the given position in Node.Nodes.
+func bit(position int) uint64 { return 1 << uint(position) }
+
+// newConfiguration returns a configuration of the given members, each with the disk recorded in
+// n.Disks. It votes from the slot from on, and was decided in the slot decided.
+func (n *Node) newConfiguration(from, decided uint64, members []protocols.NodeID) Configuration {
+	c := Configuration{From: from, DecidedIn: decided}
+	for _, id := range members {
+		position, _ := n.positionOf(id)
+		c.Members = append(c.Members, Member{id, n.Disks[position]})
+		c.Voters |= bit(position)
+	}
+	return c
+}
+
+// nodeIDs returns the node IDs of the members.
+func (c *Configuration) nodeIDs() []protocols.NodeID {
+	ids := make([]protocols.NodeID, len(c.Members))
+	for i, m := range c.Members {
+		ids[i] = m.Node
+	}
+	return ids
+}
+
+// hasAcceptor reports whether the node id, with the given disk, is an acceptor of the
+// configuration.
+func (c *Configuration) hasAcceptor(id protocols.NodeID, disk uint64) bool {
+	return slices.Contains(c.Members, Member{id, disk})
+}
+
+// configurationsFrom returns the configuration that votes on a slot, followed by the later ones.
+// The result is certain for slots up to Chosen+Alpha, and a guess beyond.
+func (n *Node) configurationsFrom(slot uint64) []Configuration {
+	i := len(n.Configurations) - 1
+	for i > 0 && n.Configurations[i].From > slot {
+		i--
+	}
+	return n.Configurations[i:]
+}
+
+// configurationAt returns the configuration that votes on a slot.
+func (n *Node) configurationAt(slot uint64) *Configuration { return &n.configurationsFrom(slot)[0] }
+
+// latestConfiguration returns the last configuration that the node knows of.
+func (n *Node) latestConfiguration() *Configuration {
+	return &n.Configurations[len(n.Configurations)-1]
+}
+
+// openSlotVoters returns the bit set of the nodes that vote on any slot that is not yet chosen.
+func (n *Node) openSlotVoters() uint64 {
+	var voters uint64
+	for _, c := range n.configurationsFrom(n.Chosen + 1) {
+		voters |= c.Voters
+	}
+	return voters
+}
+
+// quorumSize returns wanted, or a majority of members if wanted is 0.
+func quorumSize(wanted, members int) int {
+	if wanted == 0 {
+		return members/2 + 1
+	}
+	return wanted
+}
+
+// phase1Quorum returns the number of promises that a candidate needs from configuration c.
+func (n *Node) phase1Quorum(c *Configuration) int { return quorumSize(n.Options.Q1, len(c.Members)) }
+
+// phase2Quorum returns the number of votes that choose a value in configuration c.
+func (n *Node) phase2Quorum(c *Configuration) int { return quorumSize(n.Options.Q2, len(c.Members)) }
+
+// isAcceptor reports whether this node, with its current disk, votes on a slot. If the node does
+// not know the slot's configuration yet, it uses the latest one it knows. A wrong guess is
+// harmless, because the leader checks each vote against the true configuration.
+func (n *Node) isAcceptor(slot uint64) bool {
+	return n.configurationAt(slot).hasAcceptor(n.Self, n.Incarnation.Disk)
+}
+
+// Repaired implements protocols.Repairable.
+func (n *Node) Repaired() bool {
+	return n.openLostVotes() == VoteBound{} && n.Disks[n.Position] == n.Incarnation.Disk && (n.isAcceptor(n.Chosen+1) || !n.isMember(n.Position, n.Chosen+1))
+}
+
+// isMember reports whether the node at position belongs to the configuration of a slot, with any
+// disk.
+func (n *Node) isMember(position int, slot uint64) bool {
+	return n.configurationAt(slot).Voters&bit(position) != 0
+}
+
+// isValidMembership reports whether members is a valid set of known nodes for which the configured
+// quorums intersect.
+func (n *Node) isValidMembership(members []protocols.NodeID) bool {
+	return protocols.ValidMembers(members, n.Nodes) && n.Options.quorumProblem(len(members)) == ""
+}
+
+// quorumProblem explains why the configured quorum sizes do not work for the given number of
+// members. It returns "" if they do.
+func (o *Options) quorumProblem(members int) string {
+	first, second := quorumSize(o.Q1, members), quorumSize(o.Q2, members)
+	switch {
+	case first > members || second > members:
+		return "a quorum is larger than the number of members"
+	case first+second <= members:
+		return "q1 + q2 must be more than the number of members, or two quorums may miss each other"
+	}
+	return ""
+}
+
+// The voters for a slot must be known before anything is proposed in it. A membership
+// change in slot i takes effect from slot i+Alpha on, and no slot is proposed more than
+// Alpha beyond what the leader has applied (Lamport, "Paxos Made Simple", section 3;
+// Lamport, Malkhi, Zhou, "Reconfiguring a state machine", 2010). If there are no client
+// requests, the leader fills the slots up to there with no-ops. Any set of nodes may follow
+// any other: each slot is decided by one configuration, and a leader moves on to the next
+// only when a quorum of that one has also promised its ballot.
+
+// Readmission is the value of a slot that gives a node its vote back after its disk was replaced.
+type Readmission struct {
+	// Node is the readmitted node.
+	Node protocols.NodeID
+	// Disk is the serial number of the node's new disk.
+	Disk uint64
+}
+
+// reconfigure sets the members, starting Alpha slots after the one just applied.
+func (n *Node) reconfigure(members []protocols.NodeID, out *protocols.Effects) {
+	if n.votersOrHalt(members, out) == 0 || !n.isValidMembership(members) {
+		return // A leader never proposes an invalid membership.
+	}
+	c := n.newConfiguration(n.Chosen+n.Options.Alpha, n.Chosen, members)
+	n.Configurations = append(n.Configurations, c)
+	n.noteConfiguration(&c, out)
+	if n.Proposer.Stage >= Recovering {
+		n.requestPromises(out)
+	}
+}
+
+// votersOrHalt returns the bit set of the members' positions. If a member is unknown, it halts the
+// node and returns 0, because the node could neither reach that member nor count its votes.
+func (n *Node) votersOrHalt(members []protocols.NodeID, out *protocols.Effects) (voters uint64) {
+	for _, id := range members {
+		position, known := n.positionOf(id)
+		if !known {
+			out.Note(protocols.Note{Kind: protocols.Halted, Text: fmt.Sprintf(
+				"node %d is a member, but this node does not know its address: add it to the peers", id)})
+			return 0
+		}
+		voters |= bit(position)
+	}
+	return voters
+}
+
+// hasReached reports whether this node has applied all slots before the first slot of configuration
+// c.
+func (n *Node) hasReached(c *Configuration) bool { return c.DecidedIn == 0 || n.Chosen+1 >= c.From }
+
+// noteConfiguration emits the MembershipChanged note for configuration c.
+func (n *Node) noteConfiguration(c *Configuration, out *protocols.Effects) {
+	out.Note(protocols.Note{Kind: protocols.MembershipChanged, Term: c.DecidedIn, Slot: c.From, Value: protocols.Reconfigure{Members: c.nodeIDs()}})
+}
+
+// readmit applies a Readmission, which lets a node vote with its new disk Alpha slots later.
+func (n *Node) readmit(r Readmission, out *protocols.Effects) {
+	position, known := n.positionOf(r.Node)
+	if !known || n.Disks[position] == r.Disk {
+		return
+	}
+	n.Disks[position] = r.Disk
+	if latest := n.latestConfiguration(); latest.Voters&bit(position) != 0 {
+		n.reconfigure(latest.nodeIDs(), out)
+	}
+}
+
+// proposeReadmissions proposes a Readmission for every node that answers heartbeats with a disk
+// other than its voting disk.
+func (n *Node) proposeReadmissions(out *protocols.Effects) {
+	proposer := &n.Proposer
+	if !n.isLeader() {
+		return
+	}
+	for p, id := range n.Nodes {
+		r := Readmission{Node: id, Disk: proposer.AckedDisk[p]}
+		if proposer.AckedRound[p] > 0 && n.Disks[p] != r.Disk && !n.isProposing(r) {
+			proposer.Queue = append(proposer.Queue, r)
+		}
+	}
+	n.propose(out)
+}
+
+// isProposing reports whether the leader has a value in its queue or in an open slot.
+func (n *Node) isProposing(value protocols.Record) bool {
+	for slot := n.Chosen + 1; slot < n.Proposer.Next; slot++ {
+		if n.Log.entryAt(slot).Value == value {
+			return true
+		}
+	}
+	return slices.Contains(n.Proposer.Queue, value)
+}

@@ -1,0 +1,288 @@
+package quorumstore
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+)
+
+// Anti-entropy (Demers et al. 1987; with Merkle trees: DeCandia et al. 2007, section 4.7)
+// reconciles replicas that no write or read brings together. Periodically a node compares
+// the keys it shares with another node: first the hash of all of them, then, level by
+// level, the hashes of the ranges that differ. Only the contents of differing leaves are
+// shipped. Every message is self-contained, so any may be lost, duplicated or delayed.
+
+// The texts of a Synchronized note, which say how a node obtained missing versions.
+const (
+	textAntiEntropy  = "anti-entropy"
+	textDataRestored = "lost data is restored"
+)
+
+// The tree has treeFan^treeDepth leaves; the upper treeBits bits of a key's position on the
+// ring select its leaf.
+const (
+	treeFan    = 8
+	treeDepth  = 3
+	treeBits   = 9
+	treeLeaves = 1 << treeBits
+)
+
+// merkleTree holds the hashes of the leaves of a Merkle tree. Inner nodes are computed on demand.
+type merkleTree [treeLeaves]uint64
+
+// leafOf returns the index of the Merkle tree leaf that covers a key.
+func leafOf(key string) int { return int(ringPosition(key) >> (64 - treeBits)) }
+
+// buildTree returns the Merkle tree over the keys that this node and peer both own. Expired
+// tombstones are left out, so it does not matter when each node removes them.
+func (n *Node) buildTree(now time.Duration, peer protocols.NodeID) *merkleTree {
+	var t merkleTree
+	for _, key := range sortedKeys(n.Cells) {
+		if cell := n.Cells[key]; n.isSharedWith(now, peer, key, cell) {
+			leaf := leafOf(key)
+			t[leaf] = hashVersions(hashString(t[leaf], key), cell.Versions)
+		}
+	}
+	return &t
+}
+
+// isSharedWith reports whether anti-entropy compares a key with peer. That is so if peer owns the
+// key too, and the key is not an expired tombstone.
+func (n *Node) isSharedWith(now time.Duration, peer protocols.NodeID, key string, cell Cell) bool {
+	return n.Settings.owns(peer, key) && !isExpired(cell.Versions, now, n.Settings.TombstoneAge)
+}
+
+// hashVersions extends hash with the stamps and version vectors of a key's versions.
+func hashVersions(hash uint64, versions []Version) uint64 {
+	for i := range versions {
+		s := versions[i].Stamp
+		hash = hashNumber(hashNumber(hash, uint64(s.Time)), uint64(s.Node))
+		hash = hashNumber(hashNumber(hash, uint64(s.Client)), s.Request)
+		for _, seen := range versions[i].Context {
+			hash = hashNumber(hashNumber(hash, uint64(seen.Client)), seen.Request)
+		}
+	}
+	return mixBits(hash)
+}
+
+// levelWidth returns the number of nodes at a level of the Merkle tree. The root is at level 0.
+func levelWidth(level int) int { return 1 << (level * treeBits / treeDepth) }
+
+// rangeHash returns the hash of the tree node at the given level and index.
+func (t *merkleTree) rangeHash(level, index int) uint64 {
+	span := treeLeaves / levelWidth(level)
+	hash := uint64(hashStart)
+	for _, leaf := range t[index*span : (index+1)*span] {
+		hash = (hash ^ leaf) * hashPrime
+	}
+	return mixBits(hash)
+}
+
+// scheduleAntiEntropy sets the timer for the next comparison of Merkle trees. A node with a damaged
+// disk compares about every tick.
+func (n *Node) scheduleAntiEntropy(out *protocols.Effects) {
+	every := n.Settings.SyncEvery
+	if n.Damaged {
+		every = n.Settings.Tick
+	}
+	if every > 0 {
+		out.SetTimer(protocols.Timer{Name: timerAntiEntropy}, every, every*3/2)
+	}
+}
+
+// onAntiEntropyTimer starts a comparison with the next peer in rotation. A node with a damaged disk
+// compares with every peer that has not yet confirmed an intact, equal tree.
+func (n *Node) onAntiEntropyTimer(now time.Duration, out *protocols.Effects) {
+	n.scheduleAntiEntropy(out)
+	var peers []protocols.NodeID
+	for _, node := range n.Settings.Members {
+		if node != n.Settings.Self && (n.Damaged || n.Settings.sharesKeysWith(node)) {
+			peers = append(peers, node)
+		}
+	}
+	if len(peers) == 0 {
+		if n.Damaged {
+			n.advanceRepair(out) // No other node has a copy of the data.
+		}
+		return
+	}
+	n.Round = n.nextNumber()
+	if !n.Damaged {
+		next := max(0, slices.IndexFunc(peers, func(node protocols.NodeID) bool { return node > n.LastPeer }))
+		peers = peers[next : next+1]
+		n.LastPeer = peers[0]
+	}
+	for _, peer := range peers {
+		if !n.SyncedPeers[peer] {
+			root := Range{Hash: n.buildTree(now, peer).rangeHash(0, 0)}
+			out.Send(peer, Digest{Round: n.Round, Damaged: n.Damaged, Ranges: []Range{root}})
+		}
+	}
+}
+
+// sharesKeysWith reports whether this node and the given node are both owners of some range of the
+// ring.
+func (s *Settings) sharesKeysWith(node protocols.NodeID) bool {
+	for start := range s.Ring {
+		if owners := s.walkRing(start)[:s.N]; slices.Contains(owners, s.Self) && slices.Contains(owners, node) {
+			return true
+		}
+	}
+	return false
+}
+
+// handle compares the received hashes with the receiver's own tree. It replies with TreesEqual,
+// with the children of the ranges that differ, or with the contents of the leaves that differ.
+func (digest Digest) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
+	if digest.Level < 0 || digest.Level > treeDepth {
+		return
+	}
+	own := n.buildTree(now, from)
+	var differ []int
+	for _, r := range digest.Ranges {
+		if r.Index < 0 || r.Index >= levelWidth(digest.Level) {
+			return
+		}
+		if r.Hash != own.rangeHash(digest.Level, r.Index) {
+			differ = append(differ, r.Index)
+		}
+	}
+	switch {
+	case len(differ) == 0:
+		if digest.Level == 0 {
+			for i := range n.Operations {
+				if o := &n.Operations[i]; digest.Damaged && !slices.Contains(o.DamagedNodes, from) {
+					o.DamagedNodes = append(o.DamagedNodes, from)
+				}
+			}
+			out.Send(from, TreesEqual{Round: digest.Round, Hash: own.rangeHash(0, 0), Damaged: n.Damaged})
+		}
+	case digest.Level < treeDepth:
+		next := Digest{Round: digest.Round, ToInitiator: !digest.ToInitiator, Level: digest.Level + 1}
+		for _, index := range differ {
+			for child := index * treeFan; child < (index+1)*treeFan; child++ {
+				next.Ranges = append(next.Ranges, Range{Index: child, Hash: own.rangeHash(next.Level, child)})
+			}
+		}
+		out.Send(from, next)
+	default:
+		out.Send(from, n.newLeafContents(now, from, differ))
+	}
+}
+
+// maxShippedEntries is the maximum number of keys in a LeafContents, unless a single leaf has more.
+// The remaining leaves are shipped in later rounds.
+const maxShippedEntries = 128
+
+// newLeafContents returns a message with the keys in the given leaves that peer also owns, up to
+// maxShippedEntries.
+func (n *Node) newLeafContents(now time.Duration, peer protocols.NodeID, leaves []int) LeafContents {
+	found := make([][]Entry, treeLeaves)
+	for _, key := range sortedKeys(n.Cells) {
+		if cell := n.Cells[key]; slices.Contains(leaves, leafOf(key)) && n.isSharedWith(now, peer, key, cell) {
+			found[leafOf(key)] = append(found[leafOf(key)], Entry{Key: key, Versions: cell.Versions})
+		}
+	}
+	contents := LeafContents{WantsReply: true}
+	for _, leaf := range leaves {
+		if len(contents.Entries) > 0 && len(contents.Entries)+len(found[leaf]) > maxShippedEntries {
+			break
+		}
+		contents.Leaves = append(contents.Leaves, leaf)
+		contents.Entries = append(contents.Entries, found[leaf]...)
+	}
+	return contents
+}
+
+// handle stores the shipped versions that the receiver lacks and, if requested, ships back those
+// that the sender lacks.
+func (contents LeafContents) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
+	theirs := map[string][]Version{}
+	lacked := false
+	for _, entry := range contents.Entries {
+		theirs[entry.Key] = entry.Versions
+		if n.OwnsKey(entry.Key) && !coversAll(n.Cells[entry.Key].Versions, entry.Versions) {
+			lacked = true
+			n.writeVersions(DiskWrite{Key: entry.Key, Versions: entry.Versions}, out)
+		}
+	}
+	if lacked {
+		out.Note(protocols.Note{Kind: protocols.Synchronized, Slot: uint64(from), Text: textAntiEntropy})
+	}
+	if !contents.WantsReply {
+		return
+	}
+	back := n.newLeafContents(now, from, contents.Leaves)
+	back.WantsReply = false
+	back.Entries = slices.DeleteFunc(back.Entries, func(e Entry) bool { return coversAll(theirs[e.Key], e.Versions) })
+	if len(back.Entries) > 0 {
+		out.Send(from, back)
+	}
+}
+
+// A replica whose disk was lost or damaged must not answer reads, because it has forgotten writes
+// that it acknowledged. With its help R nodes could reply although none has a write that W nodes
+// had stored (Gifford, "Weighted voting for replicated data", 1979). So the replica answers again
+// only after it has synchronized with N-W+1 intact owners of each of its keys, one of which must
+// have each such write. If too few intact owners are left, it synchronizes with all other owners
+// and reports that writes may be lost.
+//
+// A write in flight may still count an acknowledgement from the lost disk, and complete long after
+// the comparison. So the trees are compared twice. Every node that agrees the first time stops
+// counting this replica in its operations in flight, and the second comparison finds the writes
+// that had completed by then (compare Michael, Ports, Sharma and Szekeres, "Recovering shared
+// objects without stable storage", DISC 2017).
+
+// handle records, at a node with a damaged disk, that the sender has the same data. This may
+// complete the repair.
+func (agreed TreesEqual) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
+	if !n.Damaged || agreed.Round != n.Round || agreed.Hash != n.buildTree(now, from).rangeHash(0, 0) {
+		return
+	}
+	if n.SyncedPeers == nil {
+		n.SyncedPeers = map[protocols.NodeID]bool{}
+	}
+	n.SyncedPeers[from] = n.SyncedPeers[from] || !agreed.Damaged
+	n.advanceRepair(out)
+}
+
+// advanceRepair moves a node with a damaged disk from the first comparison with its peers to the
+// second. After the second it lets the node answer reads again.
+func (n *Node) advanceRepair(out *protocols.Effects) {
+	if !n.DamageAnnounced {
+		if len(n.SyncedPeers) == len(n.Settings.Members)-1 {
+			n.DamageAnnounced, n.SyncedPeers, n.Round = true, nil, 0
+		}
+		return
+	}
+	lost := false
+	for start := range n.Settings.Ring {
+		owners := n.Settings.walkRing(start)[:n.Settings.N]
+		if !slices.Contains(owners, n.Settings.Self) {
+			continue
+		}
+		synced, intact := 0, 0
+		for _, owner := range owners {
+			wasIntact, ok := n.SyncedPeers[owner]
+			if ok {
+				synced++
+			}
+			if wasIntact {
+				intact++
+			}
+		}
+		if intact < n.Settings.N-n.Settings.W+1 {
+			if synced < n.Settings.N-1 {
+				return
+			}
+			lost = true
+		}
+	}
+	if lost {
+		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "writes that were only on lost disks are gone"})
+	}
+	n.Damaged, n.DamageAnnounced, n.SyncedPeers = false, false, nil
+	out.Note(protocols.Note{Kind: protocols.Synchronized, Text: textDataRestored})
+	n.persist(DiskWrite{}, out, protocols.SetMeta{Meta: Meta{Disk: n.Disk, Incarnation: n.Incarnation}})
+}
