@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"reflect"
 	"slices"
@@ -13,35 +14,38 @@ import (
 	"quorumlab/protocols/catalog"
 )
 
-// TestFormats: nodes of two versions of the program understand each other, and the disks that either wrote,
-// or refuse each other. So of what they send and store nothing may change but that fields follow at the end
-// and types are added (package state, section Versions), unless the versions of both formats change.
+// TestFormats compares the layout of everything that nodes send and store with a golden file. Two
+// versions of the program can read each other's data only if types are added and fields appended
+// (see "Versions" in package codec). Any other change needs new versions of both formats.
+//
+// The file holds registered names and positions, and no Go identifier, so renaming or moving a type
+// does not change it.
 func TestFormats(t *testing.T) {
 	const name = "testdata/formats.golden"
-	now := map[string]string{}
+	layouts := map[string]string{}
 	for _, p := range catalog.All() {
-		for _, value := range p.Types.Values() {
-			if of := reflect.TypeOf(value); of.Kind() != reflect.Pointer { // those are nodes
-				shape(now, of)
+		for typeName, value := range p.Types {
+			if typ := reflect.TypeOf(value); typ.Kind() != reflect.Pointer { // Pointers are nodes, which are never stored.
+				if layout := recordLayout(layouts, typeName, typ, nil); layout != "struct" {
+					layouts[typeName] = " " + layout
+				}
 			}
 		}
 	}
 	versions := fmt.Sprintf("messages %d, disks %d", tcp.ProtocolVersion, wal.FormatVersion)
-	lines := []string{}
-	for of, fields := range now {
-		lines = append(lines, of+":"+fields)
+	text := versions + "\n"
+	for _, path := range slices.Sorted(maps.Keys(layouts)) {
+		text += path + ":" + layouts[path] + "\n"
 	}
-	slices.Sort(lines)
-	text := versions + "\n" + strings.Join(lines, "\n") + "\n"
 	golden, err := os.ReadFile(name)
 	if err != nil && !*update {
 		t.Fatal(err)
 	}
-	before, known, _ := strings.Cut(string(golden), "\n")
-	for line := range strings.Lines(known) {
-		of, fields, _ := strings.Cut(strings.TrimSuffix(line, "\n"), ":")
-		if found, there := now[of]; before == versions && (!there || !strings.HasPrefix(found+" ", fields+" ")) {
-			t.Fatalf("%s had the fields%s\nand has now    %s\nraise tcp.ProtocolVersion and durable.FormatVersion, or add new fields at the end", of, fields, found)
+	goldenVersions, goldenLayouts, _ := strings.Cut(string(golden), "\n")
+	for line := range strings.Lines(goldenLayouts) {
+		path, fields, _ := strings.Cut(strings.TrimSuffix(line, "\n"), ":")
+		if now, exists := layouts[path]; goldenVersions == versions && (!exists || !strings.HasPrefix(now+" ", fields+" ")) {
+			t.Fatalf("%s had the fields%s\nand now has    %s\nadd new fields at the end, or raise tcp.ProtocolVersion and wal.FormatVersion", path, fields, now)
 		}
 	}
 	if *update {
@@ -53,23 +57,23 @@ func TestFormats(t *testing.T) {
 	}
 }
 
-// shape notes of which types the fields of a type are, and of theirs. It returns its name.
-func shape(all map[string]string, of reflect.Type) string {
-	switch of.Kind() {
+// recordLayout returns the kind of a type, and stores the kinds of the fields of every struct in it
+// under that struct's path. The path of a nested struct ends with the number of its field.
+func recordLayout(layouts map[string]string, path string, typ reflect.Type, enclosing []reflect.Type) string {
+	switch typ.Kind() {
 	case reflect.Slice, reflect.Array, reflect.Pointer:
-		return "[]" + shape(all, of.Elem())
+		return "[]" + recordLayout(layouts, path, typ.Elem(), enclosing)
 	case reflect.Map:
-		return "map[" + shape(all, of.Key()) + "]" + shape(all, of.Elem())
+		return "map[" + recordLayout(layouts, path+".key", typ.Key(), enclosing) + "]" + recordLayout(layouts, path, typ.Elem(), enclosing)
 	case reflect.Struct:
-		if _, known := all[of.String()]; !known {
-			all[of.String()] = ""
-			fields := ""
-			for field := range of.Fields() {
-				fields += " " + shape(all, field.Type)
-			}
-			all[of.String()] = fields
+		if slices.Contains(enclosing, typ) {
+			return "recursive"
 		}
-		return of.String()
+		fields := ""
+		for i := range typ.NumField() {
+			fields += " " + recordLayout(layouts, fmt.Sprint(path, ".", i+1), typ.Field(i).Type, append(enclosing, typ))
+		}
+		layouts[path] = fields
 	}
-	return of.Kind().String()
+	return typ.Kind().String()
 }

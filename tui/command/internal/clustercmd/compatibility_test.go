@@ -1,0 +1,121 @@
+package clustercmd
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"quorumlab/checker/recorded"
+	"quorumlab/protocols/catalog"
+	"quorumlab/sim/trace"
+)
+
+// keptData holds what the first build with stable formats wrote. Every later build must read it, so
+// these files are never regenerated; a new version of a format adds a folder beside this one.
+//
+// For each protocol, three nodes ran `kv put keyN valueN` for N from 1 to 7, with a snapshot after
+// every few writes. simulated.jsonl.gz is the trace of `run cap-partition`.
+const keptData = "testdata/format-6"
+
+var keptProtocols = []string{"zookeeper", "paxos", "raft"}
+
+func readGzip(t *testing.T, name string) []byte {
+	t.Helper()
+	file, err := os.Open(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	reader, err := gzip.NewReader(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	data, err := io.ReadAll(reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+func TestClusterStartsOnKeptDataFolders(t *testing.T) {
+	t.Parallel()
+	for _, protocol := range keptProtocols {
+		t.Run(protocol, func(t *testing.T) {
+			t.Parallel()
+			c := startCluster(t, "--protocol", protocol)
+			c.mustRun("cluster", "down")
+			for _, node := range []string{"n1", "n2", "n3"} {
+				data := filepath.Join(c.dir, node, "data")
+				if err := os.RemoveAll(data); err != nil {
+					t.Fatal(err)
+				}
+				if err := os.CopyFS(data, os.DirFS(filepath.Join(keptData, protocol, node))); err != nil {
+					t.Fatal(err)
+				}
+			}
+			c.mustRun("cluster", "up", "--dir", c.dir)
+			for i := 1; i <= 7; i++ {
+				if got, want := strings.TrimSpace(c.mustRun("kv", "get", fmt.Sprint("key", i))), fmt.Sprint("value", i); got != want {
+					t.Errorf("key%d is %q, want %q", i, got, want)
+				}
+			}
+			c.mustRun("kv", "put", "key8", "value8")
+		})
+	}
+}
+
+// The trace of a real node holds the bytes of every message that the node received, so this test
+// also covers the wire format. It does not replay the steps, because a protocol may be improved.
+func TestKeptTracesOfRealNodesAreRead(t *testing.T) {
+	t.Parallel()
+	codec, err := recorded.NewCodec(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, protocol := range keptProtocols {
+		data := readGzip(t, filepath.Join(keptData, protocol, "traces.jsonl.gz"))
+		reader := trace.NewReader(bytes.NewReader(data))
+		err := reader.Sections(func(header trace.Header) error {
+			if _, err := recorded.NewNode(catalog.All(), header.Live(), ""); err != nil {
+				return err
+			}
+			return reader.Skip()
+		})
+		if err != nil {
+			t.Fatalf("%s: %v", protocol, err)
+		}
+		events := 0
+		for line := range bytes.Lines(data) {
+			var step struct{ Bytes []byte }
+			if err := json.Unmarshal(line, &step); err != nil {
+				t.Fatal(err)
+			}
+			if step.Bytes == nil {
+				continue
+			}
+			events++
+			if _, err := codec.DecodeCompatible(step.Bytes); err != nil {
+				t.Fatalf("%s: %v in\n%s", protocol, err, line)
+			}
+		}
+		if events < 100 {
+			t.Errorf("%s: the traces hold only %d events", protocol, events)
+		}
+	}
+}
+
+func TestKeptSimulatedTraceReplays(t *testing.T) {
+	t.Parallel()
+	c := &testCluster{t: t, dir: t.TempDir(), cache: t.TempDir()}
+	name := filepath.Join(c.dir, "simulated.jsonl")
+	if err := os.WriteFile(name, readGzip(t, filepath.Join(keptData, "simulated.jsonl.gz")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c.mustRun("replay", name)
+}
