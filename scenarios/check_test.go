@@ -70,7 +70,7 @@ func newTimerBugLab(t *testing.T) (*scenarios.Lab, *scenarios.Scenario) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	scenario, err := lab.Parse("bug.yaml", strings.NewReader("{name: bug, protocol: skeleton, until: 2s, workload: {script: [{at: 50ms, write: x, value: a}]}}"))
+	scenario, err := lab.Parse("bug.yaml", strings.NewReader("{name: bug, protocol: skeleton, until: 2s, workload: {script: [{at: 50ms, client: c1, write: x, value: a}]}}"))
 	if err != nil {
 		t.Fatal(err)
 	}

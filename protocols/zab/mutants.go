@@ -263,10 +263,11 @@ check: {from: 7s}
 		Bug:      "a follower treats what is committed between NEWLEADER and UPTODATE as applied without applying it",
 		Source:   "ZOOKEEPER-4394",
 		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 4,
-		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 24, Scenario: `
-workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
-timeline: [{at: 5s, crash: n2}, {at: 6s, deliver: n1 -> n3}]
-check: {from: 6s}
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 22, Scenario: `
+links: {client-delay: 0s}
+workload: {script: [{at: 6050ms, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
+timeline: [{at: 5s, crash: n2}, {at: 6050ms, deliver: n1 -> n3}]
+check: {from: 6050ms}
 `},
 		Rule: mutant.Around(skipEarlyCommits),
 	},
@@ -275,11 +276,12 @@ check: {from: 6s}
 		Bug:      "a node keeps its state across an election, and does not apply the end of its log",
 		Source:   "ZOOKEEPER-2845",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 20, Scenario: `
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 16, Scenario: `
+links: {client-delay: 0s}
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
-workload: {script: [{at: 5s, client: c1, write: x, value: a}, {at: 5s, client: c2, write: x, value: b}]}
-timeline: [{at: 5s, deliver: [n1 -> n3, n3 -> n2]}]
-check: {from: 5s, breaks: 1}
+workload: {script: [{at: 5050ms, client: c1, write: x, value: a}, {at: 5050ms, client: c2, write: x, value: b}]}
+timeline: [{at: 5050ms, deliver: [n1 -> n3, n3 -> n2]}]
+check: {from: 5050ms, breaks: 1}
 `},
 		Rule: mutant.Around(treatLogAsApplied),
 	},
