@@ -138,7 +138,7 @@ func TestCheckListsWhatNeverOccurred(t *testing.T) {
 	}{
 		{map[string]string{"idle": "0"}, map[string]bool{"timer": true, "crash": true, "request": false}},
 		{map[string]string{"crashes": "1"}, map[string]bool{"timer": false, "crash": false, "disk-loss": true}},
-		{map[string]string{"idle": "0", "clients": "0"}, map[string]bool{"request": true, "types": true}},
+		{map[string]string{"idle": "0", "clients": "0"}, map[string]bool{"request": true}},
 	} {
 		result, err := lab.Check(t.Context(), scenario, scenarios.CheckOptions{Settings: test.settings})
 		if err != nil {
@@ -149,5 +149,24 @@ func TestCheckListsWhatNeverOccurred(t *testing.T) {
 				t.Errorf("%v: the gap %q is reported: %t, want %t", test.settings, kind, got, want)
 			}
 		}
+	}
+}
+
+func TestCheckListsUnusedMessageTypes(t *testing.T) {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	scenario, err := lab.Load("cap-partition")
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, err := lab.Check(t.Context(), scenario, scenarios.CheckOptions{Run: "figure-3-answer"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	// No node falls behind far enough to need a snapshot.
+	if !slices.ContainsFunc(result.Unexplored, func(gap nodes.Gap) bool { return gap.Text.Has("model.gap.types") }) {
+		t.Errorf("the gaps %v lack the unused message types", result.Unexplored)
 	}
 }

@@ -327,12 +327,12 @@ func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emi
 			failure = e.CheckAddress(c.ID, len(m.config.Names))
 		}
 	}
+	o.rareEffects.nodeSteps = append(o.rareEffects.nodeSteps, nodeStep{event, effects})
 	if failure != "" {
 		o.violation, o.hits = i18n.New("model.violation.panic", "Node", m.name(c.ID), "Value", failure), bitPanic
 		c.Up, c.Node, c.Timers, c.TimerTicks, c.Spec = false, nil, nil, nil, nil
 		return emitted
 	}
-	o.rareEffects.nodeSteps = append(o.rareEffects.nodeSteps, nodeStep{event, effects})
 	for _, effect := range sent {
 		switch e := effect.(type) {
 		case protocols.Send:
