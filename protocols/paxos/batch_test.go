@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// TestBatchesOfLargeValues: however large values are, what is put into one message
-// does not grow beyond what a frame holds; small ones go together all the same.
+// TestBatchesOfLargeValues checks that a batch of large values stays within a transport frame, and
+// that small values are still batched.
 func TestBatchesOfLargeValues(t *testing.T) {
 	for _, c := range []struct {
 		size, commands, batch int

@@ -18,6 +18,7 @@ type cluster struct {
 	now   time.Duration
 }
 
+// envelope is a message in flight between two nodes of a cluster.
 type envelope struct {
 	to    protocols.NodeID
 	event protocols.Event
@@ -79,8 +80,8 @@ func (c *cluster) drain() {
 	c.queue = c.queue[:0]
 }
 
-// BenchmarkWrite is one command through three replicas, asked of one that does
-// not lead: every step from the request to the last delivery, snapshots included.
+// BenchmarkWrite measures one write that is sent to a follower of three replicas, from the request
+// to the last delivery, snapshots included.
 func BenchmarkWrite(b *testing.B) {
 	c := newCluster(b, nil)
 	var command protocols.Command = kv.Command{Op: kv.Put, Key: "x", Value: "1"}
@@ -96,7 +97,7 @@ func BenchmarkWrite(b *testing.B) {
 	perStep(b, c)
 }
 
-// BenchmarkBatch is 32 commands at a time, asked of the leader.
+// BenchmarkBatch measures 32 concurrent writes that are sent to the leader.
 func BenchmarkBatch(b *testing.B) {
 	c := newCluster(b, map[string]string{"pipeline": "1"})
 	var command protocols.Command = kv.Command{Op: kv.Put, Key: "x", Value: "1"}
@@ -111,7 +112,7 @@ func BenchmarkBatch(b *testing.B) {
 	perStep(b, c)
 }
 
-// BenchmarkRead is one linearizable read, asked of a replica that does not lead.
+// BenchmarkRead measures one linearizable read that is sent to a follower.
 func BenchmarkRead(b *testing.B) {
 	for _, mode := range []string{"index", "lease"} {
 		b.Run(mode, func(b *testing.B) {

@@ -11,8 +11,8 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// sequentialOperations is one operation after the other, long after the election and away from
-// the heartbeats.
+// sequentialOperations is a scenario with one operation at a time, long after the election and
+// between heartbeats.
 const sequentialOperations = `
 name: alone
 title: one operation at a time
@@ -31,8 +31,8 @@ workload:
 until: 10s
 `
 
-// checkDelays checks how many message delays operations took, and returns how many of
-// them were asked of nodes that do not lead.
+// checkDelays checks the number of message delays of each operation, and returns how many
+// operations were sent to followers.
 func checkDelays(t *testing.T, c cost.Operations, leading, following int) (handed int64) {
 	t.Helper()
 	total := int64(0)
@@ -54,11 +54,10 @@ func checkDelays(t *testing.T, c cost.Operations, leading, following int) (hande
 	return handed
 }
 
-// In steady state a command is chosen two message delays after it reached the
-// leader (Lamport, "Paxos made simple", section 3). A node that does not lead adds
-// its hop to the leader and the news of the choice. Of messages it takes 2(n-1)
-// for the votes, n-1 for the news, and one from the node asked to the leader; of
-// forced writes one at each acceptor.
+// TestCostOfACommand checks that in steady state a command is chosen two message delays after it
+// reaches the leader (Lamport, "Paxos made simple", section 3). A follower adds one delay to
+// forward it and one for the Commit. A command takes 2(n-1) messages for the votes, n-1 for the
+// Commit, one Forward, and one fsync at each acceptor.
 func TestCostOfACommand(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
 		c := costtest.Cost(t, fmt.Sprintf(sequentialOperations, nodes, "write: x, value: v")).Of(cost.Write)
@@ -79,8 +78,8 @@ func TestCostOfACommand(t *testing.T) {
 	}
 }
 
-// A read by read index takes a round of heartbeats and no forced write, one by
-// lease nothing at the leader, one through the log what a write takes.
+// TestCostOfARead checks that a read by read index costs a round of heartbeats and no fsync, a read
+// by lease costs the leader nothing, and a read through the log costs as much as a write.
 func TestCostOfARead(t *testing.T) {
 	document := fmt.Sprintf(sequentialOperations, 3, "read: x")
 	c := costtest.Cost(t, document).Of(cost.Read)
@@ -104,10 +103,9 @@ func TestCostOfARead(t *testing.T) {
 	}
 }
 
-// Where every node proposes (the Synod protocol) a command costs both phases, four
-// message delays, whoever is asked, for the last ballot was another's; and each
-// acceptor forces its promise and its vote. Of messages it takes 4(n-1) for the two
-// phases, 2(n-1) for the first heartbeats of the ballot, and n-1 for the news.
+// TestCostOfTheSynod checks the cost of a command when every node proposes: four message delays for
+// both phases, and two fsyncs at each acceptor. It takes 4(n-1) messages for the phases, 2(n-1) for
+// the first heartbeats of the ballot, and n-1 for the Commit.
 func TestCostOfTheSynod(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
 		c := costtest.Cost(t, fmt.Sprintf(sequentialOperations, nodes, "write: x, value: v"), "parameters.proposers=all").Of(cost.Write)
@@ -127,9 +125,8 @@ func TestCostOfTheSynod(t *testing.T) {
 	}
 }
 
-// With many commands at once several share a message and a forced write; how
-// long a chain is at most does not change by that, but for those that wait for
-// company.
+// TestCostOfABatch checks that concurrent commands share messages and fsyncs, and that only
+// commands that wait for a batch take longer.
 func TestCostOfABatch(t *testing.T) {
 	document := `
 name: batch
@@ -168,9 +165,8 @@ until: 12s
 	}
 }
 
-// With pipeline=p and batch=1 p commands are under way at a time: of sixteen that are
-// asked at once the last is answered after sixteen rounds of two message delays and a
-// forced write, or after eight, or two.
+// TestCostOfAPipeline checks that with pipeline=p and batch=1, p commands are in flight at a time,
+// so that sixteen concurrent commands take 16/p rounds of two message delays and an fsync.
 func TestCostOfAPipeline(t *testing.T) {
 	const round = 12 * time.Millisecond // 2 × 5 ms and 2 ms
 	script := ""

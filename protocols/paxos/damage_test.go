@@ -13,10 +13,9 @@ import (
 	"quorumlab/sim"
 )
 
-// TestRandomDiskDamage: nodes crash, records of any number of disks are damaged, and disks
-// are lost, each when the others agreed to the one before. Nothing that was executed is ever
-// contradicted. As long as every vote is whole somewhere nodes go on once all are up; every other
-// seed does not care for that.
+// TestRandomDiskDamage crashes nodes, corrupts records and replaces disks at random, and checks
+// that no executed command is ever contradicted. On half of the seeds every vote stays intact on
+// some disk, and then the cluster must also recover once all nodes are up.
 func TestRandomDiskDamage(t *testing.T) {
 	var seen struct{ rots, most, snapshots, losses int }
 	for seed := range uint64(effort.Of(100, 400, 10_000)) {
@@ -31,7 +30,7 @@ func TestRandomDiskDamage(t *testing.T) {
 	t.Logf("%+v", seen)
 }
 
-// damagedCluster is a cluster whose disks are in trouble.
+// damagedCluster is a Paxos cluster whose disks the test corrupts and replaces.
 type damagedCluster struct {
 	t      *testing.T
 	seed   uint64
@@ -106,7 +105,8 @@ func (w *damagedCluster) step(p int, event protocols.Event) {
 	}
 }
 
-// checkDelivery holds what nodes execute against what any did before.
+// checkDelivery fails the test if a node executes a value that differs from the one that any node
+// executed in that slot.
 func (w *damagedCluster) checkDelivery(n *Node, note *protocols.Note) {
 	if note.Kind == protocols.Delivered {
 		if before, known := w.executed[note.Slot]; known && !equal(before, note.Value) {
@@ -157,8 +157,8 @@ func (w *damagedCluster) crash(p int) {
 	}
 }
 
-// corruptRecord damages a record of a node that is down, or its snapshot, if another disk has what it
-// says.
+// corruptRecord damages a log record or the snapshot of a crashed node. Unless the cluster is
+// careless, another disk must have the same data.
 func (w *damagedCluster) corruptRecord(p int) {
 	disk := &w.disks[p]
 	if s, ok := disk.Durable.Snapshot.(Snapshot); ok && w.random.IntN(4) == 0 {
@@ -193,9 +193,9 @@ func (w *damagedCluster) corruptRecord(p int) {
 	}
 }
 
-// hasUsableQuorum tells whether, if all nodes but one started now, most would have the disks with which
-// they vote, and could do without what they do not know of their votes: all of that is for slots
-// that some node knows to be chosen, or for which some has a vote in a ballot as high.
+// hasUsableQuorum reports whether, without the given node, a majority has its voting disks and has
+// lost only votes that cannot matter: votes for slots that some node knows to be chosen, or has
+// voted for in a ballot at least as high.
 func (w *damagedCluster) hasUsableQuorum(without int) bool {
 	if w.careless {
 		return true
@@ -233,11 +233,11 @@ func (w *damagedCluster) hasUsableQuorum(without int) bool {
 	return min(now, later) > len(restarted)/2
 }
 
-// maxBallot is more than any ballot.
+// maxBallot is higher than any ballot that a node uses.
 const maxBallot = Ballot(1<<64 - 1)
 
-// hasCopyElsewhere tells whether the disk of another node has a vote for a slot, in a ballot at least
-// as high, or a snapshot of the state after it.
+// hasCopyElsewhere reports whether the disk of a node other than p has a vote for slot in a ballot
+// at least as high, or a snapshot that covers the slot.
 func (w *damagedCluster) hasCopyElsewhere(p int, slot uint64, ballot Ballot) bool {
 	if w.careless {
 		return true
@@ -260,7 +260,8 @@ func (w *damagedCluster) hasCopyElsewhere(p int, slot uint64, ballot Ballot) boo
 	return false
 }
 
-// loseDisk takes a disk, if the others are whole, and agreed to all that are there.
+// loseDisk replaces the disk of node p, provided that the other disks are intact and all earlier
+// replacements have been readmitted.
 func (w *damagedCluster) loseDisk(p int) {
 	var latest *Node
 	for q, n := range w.nodes {
@@ -317,8 +318,8 @@ func (w *damagedCluster) deliver(arrives, again bool) {
 	}
 }
 
-// healAndCheck has all nodes up and connected, until they have executed all that any did, and
-// something new.
+// healAndCheck restarts and reconnects all nodes, and runs them until they have executed every
+// earlier command and a new one.
 func (w *damagedCluster) healAndCheck() {
 	for p := range w.nodes {
 		if w.nodes[p] == nil {
@@ -361,8 +362,8 @@ func (w *damagedCluster) healAndCheck() {
 	}
 }
 
-// checkRepaired checks that the disks have back what they lacked, unless it may matter still: at the next start
-// nobody may miss it again.
+// checkRepaired checks that each disk has recovered its damaged data, unless lost votes may still
+// matter, so that the next start finds no damage.
 func (w *damagedCluster) checkRepaired() {
 	for p, n := range w.nodes {
 		for range 3 { // a write that waits goes with the next

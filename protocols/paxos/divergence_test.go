@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// TestDivergedLog: a node comes back from another history, with the same ballots and slots, be it
-// longer, as long, or shorter. It takes over the leader's, and goes on with it.
+// TestDivergedLog checks that a node whose log has the same ballots and slots but other values
+// adopts the leader's log, whether its own is longer, equal or shorter.
 func TestDivergedLog(t *testing.T) {
 	for _, c := range []struct{ here, there int }{{2, 5}, {3, 3}, {5, 2}, {1, 20}} {
 		t.Run(fmt.Sprintf("%d to %d", c.here, c.there), func(t *testing.T) {

@@ -13,8 +13,8 @@ func (c *cluster) tick(id protocols.NodeID) {
 	c.step(id, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 }
 
-// TestCommandWithoutSessionIsExecutedOnce: nobody can tell one that comes again from
-// another, so whoever waits long for its leader, or for a vote, does not repeat it.
+// TestCommandWithoutSessionIsExecutedOnce checks that a command without a client session is never
+// forwarded twice, because the leader could not detect the duplicate.
 func TestCommandWithoutSessionIsExecutedOnce(t *testing.T) {
 	for id := protocols.NodeID(1); id <= 2; id++ {
 		c := newCluster(t, nil)
@@ -31,8 +31,8 @@ func TestCommandWithoutSessionIsExecutedOnce(t *testing.T) {
 	}
 }
 
-// TestLargeCommandsAreRepeatedSeldom: in ten half ticks without an answer a large
-// command is handed on once and proposed once to each; a small one is repeated.
+// TestLargeCommandsAreRepeatedSeldom checks that in ten half ticks without a reply a large command
+// is forwarded and proposed only once, while a small one is retransmitted.
 func TestLargeCommandsAreRepeatedSeldom(t *testing.T) {
 	for _, test := range []struct{ bytes, submits, accepts int }{{4 << 20, 1, 2}, {10, 11, 20}} {
 		c := newCluster(t, nil)
@@ -68,8 +68,8 @@ func TestLargeCommandsAreRepeatedSeldom(t *testing.T) {
 	}
 }
 
-// TestLogOfLargeValuesIsCut: the log in memory is bounded by bytes, too, and so is what
-// is under way.
+// TestLogOfLargeValuesIsCut checks that the log in memory and the values in flight are bounded in
+// bytes as well as in slots.
 func TestLogOfLargeValuesIsCut(t *testing.T) {
 	c := newCluster(t, nil)
 	value := strings.Repeat("v", 1<<20)
@@ -91,8 +91,8 @@ func TestLogOfLargeValuesIsCut(t *testing.T) {
 	}
 }
 
-// TestAttemptTakesTheTimeOfLargeValues: a leader that has large values to propose anew
-// is not given up while disks write them; one that has none is.
+// TestAttemptTakesTheTimeOfLargeValues checks that a new leader gets more time to recover when it
+// must propose large inherited values again.
 func TestAttemptTakesTheTimeOfLargeValues(t *testing.T) {
 	for _, bytes := range []int{10, 4 << 20} {
 		c := newCluster(t, nil)
@@ -110,9 +110,8 @@ func TestAttemptTakesTheTimeOfLargeValues(t *testing.T) {
 	}
 }
 
-// TestOutdatedSnapshotIsReleased: a node serves the snapshot that others fetch,
-// though newer ones are made. Those who have it, and ask for what comes after it at
-// every half tick, get a newer one: they do not keep the old one from going.
+// TestOutdatedSnapshotIsReleased checks that nodes which already have the offered snapshot, and
+// keep requesting later slots, do not prevent a newer snapshot from being offered.
 func TestOutdatedSnapshotIsReleased(t *testing.T) {
 	c := newCluster(t, map[string]string{"snapshot": "1", "retain": "0"})
 	served := func(first uint64) uint64 {
@@ -138,8 +137,8 @@ func TestOutdatedSnapshotIsReleased(t *testing.T) {
 	}
 }
 
-// TestTransfer: who an operator names leads next, with all that was under way; who does not
-// lead, or does not vote, hands nothing over.
+// TestTransfer checks that leadership passes to the requested member without losing commands in
+// flight, and that a transfer from a follower or to a non-voter is refused.
 func TestTransfer(t *testing.T) {
 	c := newCluster(t, nil)
 	refusal := func(at, to protocols.NodeID) string {
@@ -169,8 +168,8 @@ func TestTransfer(t *testing.T) {
 	}
 }
 
-// TestSnapshotOfFewerNodes: a snapshot stands on its own: who knows more nodes than the one
-// that made it reads the same members from it, and the same disks.
+// TestSnapshotOfFewerNodes checks that a node restores the same members and disks from a snapshot
+// whose author knew fewer nodes.
 func TestSnapshotOfFewerNodes(t *testing.T) {
 	c := newCluster(t, map[string]string{"snapshot": "1", "retain": "0"})
 	c.nodes[1].Disks[2] = 7

@@ -11,12 +11,11 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// maxFrameBytes is what a driver's frame holds.
+// maxFrameBytes is the size of the largest message that the TCP transport delivers.
 const maxFrameBytes = 16 << 20
 
-// TestLeaderIsElectedAmongLargeVotes: a leader dies with three transactions of 8 MiB
-// under way, which the others have accepted. What does not go into a frame never
-// arrives; somebody is elected all the same, and nothing is lost.
+// TestLeaderIsElectedAmongLargeVotes crashes a leader with three accepted transactions of 8 MiB in
+// flight. Although oversized messages are dropped, a new leader must be elected and keep all three.
 func TestLeaderIsElectedAmongLargeVotes(t *testing.T) {
 	codec, err := codec.NewCodec(Protocol().Types)
 	if err != nil {
@@ -62,9 +61,8 @@ func TestLeaderIsElectedAmongLargeVotes(t *testing.T) {
 	}
 }
 
-// TestPromisesInParts: whatever is lost, doubled or late of promises in parts, and
-// whoever restarts or loses its disk between two parts, no candidate proposes anything
-// but what the whole promises of a quorum leave it, and at last one leads.
+// TestPromisesInParts loses, duplicates and delays parts of promises, and restarts acceptors or
+// replaces their disks between parts. The candidate must obey P2c and eventually lead.
 func TestPromisesInParts(t *testing.T) {
 	var seen struct{ parts, restarts, losses int }
 	for seed := range uint64(300) {
@@ -85,8 +83,8 @@ func TestPromisesInParts(t *testing.T) {
 	}
 }
 
-// TestPromiseCountsWhenAllPartsArrived: a promise counts when its last part has come and none before it
-// is missing, all of one acceptor.
+// TestPromiseCountsWhenAllPartsArrived checks that a promise counts only when all its parts have
+// arrived from the same acceptor.
 func TestPromiseCountsWhenAllPartsArrived(t *testing.T) {
 	type parts []PromisePart
 	for name, test := range map[string]struct {
@@ -128,7 +126,8 @@ func TestPromiseCountsWhenAllPartsArrived(t *testing.T) {
 	}
 }
 
-// TestArrivingPartsExtendTheAttempt: an attempt to lead goes on as long as parts come.
+// TestArrivingPartsExtendTheAttempt checks that an attempt to lead does not time out while parts of
+// a promise keep arriving.
 func TestArrivingPartsExtendTheAttempt(t *testing.T) {
 	s := newPromiseCluster(t, 1)
 	for s.nodes[1].Proposer.Stage != Preparing {
@@ -155,7 +154,7 @@ func TestArrivingPartsExtendTheAttempt(t *testing.T) {
 	}
 }
 
-// promiseCluster is five acceptors with votes on their disks, and what is on its way between
+// promiseCluster is five acceptors with votes on their disks, and the messages in flight between
 // them. Only node 1 tries to lead.
 type promiseCluster struct {
 	t      *testing.T
@@ -228,7 +227,7 @@ func (s *promiseCluster) step(id protocols.NodeID, event protocols.Event) {
 	}
 }
 
-// checkSent looks at what leaves a node.
+// checkSent checks a message that a node sends.
 func (s *promiseCluster) checkSent(id protocols.NodeID, message protocols.Message) {
 	if vow, ok := message.(protocols.DurableClaim); ok {
 		if missing := vow.CheckDurable(s.disks[id]); !missing.IsZero() {
@@ -248,9 +247,8 @@ func (s *promiseCluster) checkSent(id protocols.NodeID, message protocols.Messag
 	}
 }
 
-// checkP2c holds what a candidate that has its quorum proposes, or is about to, against
-// the votes on the disks of the acceptors that it counts: in each slot the value of the
-// highest of them, or of one that is higher still (P2c).
+// checkP2c checks that in each slot a candidate with a quorum proposes the value of the highest
+// vote on the disks of that quorum, or of a higher vote (Lamport's invariant P2c).
 func (s *promiseCluster) checkP2c() {
 	n := s.nodes[1]
 	proposed := map[uint64]protocols.Record{}
@@ -318,7 +316,7 @@ func (s *promiseCluster) randomStep() {
 	}
 }
 
-// runWithoutFaults lets all arrive and be written, and time pass.
+// runWithoutFaults delivers all messages, completes all disk writes and advances time.
 func (s *promiseCluster) runWithoutFaults() {
 	for range len(s.flying) {
 		s.deliver(true, false)

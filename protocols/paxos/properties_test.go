@@ -12,7 +12,7 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// parameters are those that the property tests draw from.
+// parameters returns the parameter values that the property tests draw from.
 func parameters() map[string][]string {
 	return map[string][]string{
 		"reads": {"index", "log"}, "prevote": {"on", "off"}, "alpha": {"64", "1", "5"},
@@ -21,15 +21,15 @@ func parameters() map[string][]string {
 	}
 }
 
-// otherFaults are all kinds but changes of members.
+// otherFaults returns all kinds of fault except membership changes.
 func otherFaults() []spec.FaultKind {
 	return slices.DeleteFunc(spec.FaultKinds(), func(kind spec.FaultKind) bool {
 		return kind == spec.FaultMembership
 	})
 }
 
-// TestProperties: whatever strikes, Paxos is linearizable and breaks none of its
-// invariants, and once all is repaired it serves again.
+// TestProperties checks that under random faults Paxos is linearizable, keeps its invariants, and
+// serves again once the faults are repaired.
 func TestProperties(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 1, 2}, Faults: otherFaults(),
@@ -37,7 +37,7 @@ func TestProperties(t *testing.T) {
 	})
 }
 
-// TestPropertiesOfMembers: the same while members change.
+// TestPropertiesOfMembers checks the properties of TestProperties while the members change.
 func TestPropertiesOfMembers(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 2}, Faults: spec.FaultKinds(),
@@ -45,7 +45,8 @@ func TestPropertiesOfMembers(t *testing.T) {
 	})
 }
 
-// TestPropertiesOfLostDisks: the same while disks are often lost or damaged, and members change.
+// TestPropertiesOfLostDisks checks the properties of TestProperties while disks are often lost or
+// damaged, and the members change.
 func TestPropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4}, Liveness: 14 * time.Second,
@@ -53,9 +54,8 @@ func TestPropertiesOfLostDisks(t *testing.T) {
 	})
 }
 
-// TestPropertiesOfLeases: with clocks that are as wrong as the bound allows, and
-// change their rate at any time within it, a lease is as good as a quorum, while
-// nodes crash, disks are lost and members change.
+// TestPropertiesOfLeases checks that lease reads are linearizable when clock rates vary within the
+// drift bound, while nodes crash, disks are lost and members change.
 func TestPropertiesOfLeases(t *testing.T) {
 	parameters := parameters()
 	parameters["reads"] = []string{"lease"}
@@ -69,8 +69,8 @@ func TestPropertiesOfLeases(t *testing.T) {
 	})
 }
 
-// driftWithin has every clock run wrong by up to a share, in parts per million, and
-// change that now and then.
+// driftWithin adds faults that repeatedly change the rate of every clock, by at most the given
+// number of parts per million.
 func driftWithin(t *rapid.T, run *spec.Run, most int) {
 	for _, node := range run.Cluster.Nodes {
 		for _, at := range []time.Duration{0, 5 * time.Second, 8 * time.Second} {
@@ -88,8 +88,8 @@ func driftWithin(t *rapid.T, run *spec.Run, most int) {
 	}
 }
 
-// TestPropertiesOfFlexibleQuorums: quorums of the two phases may be of any size, if
-// only each of the first meets each of the second.
+// TestPropertiesOfFlexibleQuorums checks the properties of TestProperties for any quorum sizes in
+// which phase 1 and phase 2 quorums intersect.
 func TestPropertiesOfFlexibleQuorums(t *testing.T) {
 	for _, quorums := range [][2]string{{"4", "2"}, {"2", "4"}, {"5", "1"}, {"1", "5"}} {
 		t.Run("q1="+quorums[0]+" q2="+quorums[1], func(t *testing.T) {
@@ -104,8 +104,8 @@ func TestPropertiesOfFlexibleQuorums(t *testing.T) {
 	}
 }
 
-// TestPropertiesOfTheSynod: where every node proposes nothing is promised of
-// progress, but all else holds; with one slot, too.
+// TestPropertiesOfTheSynod checks safety, but not progress, when every node proposes, with one slot
+// or many.
 func TestPropertiesOfTheSynod(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: paxos.Protocol(),

@@ -11,7 +11,8 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// What cannot work is refused at the start, by the name of what is wrong.
+// TestInvalidParameters checks that a node refuses invalid parameters with an error that names the
+// parameter.
 func TestInvalidParameters(t *testing.T) {
 	five := []protocols.NodeID{1, 2, 3, 4, 5}
 	for _, test := range []struct {
@@ -52,7 +53,8 @@ func TestInvalidParameters(t *testing.T) {
 	}
 }
 
-// Streams, which break instead of losing, serve as well as datagrams.
+// TestOnStreams checks that Paxos also works on stream links, which break instead of losing
+// messages.
 func TestOnStreams(t *testing.T) {
 	report := costtest.Run(t, `
 name: streams

@@ -14,9 +14,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// cluster is a small world for the tests: nodes, disks and stream links, in
-// which nothing happens but what a test calls for. At every step it checks what
-// must hold in every mode.
+// cluster is a minimal simulator of nodes, disks and stream links, in which only the test causes
+// events. After every step it checks the invariants that hold in all modes.
 type cluster struct {
 	t          failer
 	codec      *codec.Codec
@@ -45,12 +44,13 @@ type failer interface {
 
 type link struct{ from, to protocols.NodeID }
 
+// nodeNote is a note together with the node that emitted it.
 type nodeNote struct {
 	node protocols.NodeID
 	protocols.Note
 }
 
-// disk is what is stable, and the Persists under way.
+// disk is a node's durable data and its writes in flight.
 type disk struct {
 	stable  protocols.Disk
 	pending []protocols.Persist
@@ -101,10 +101,11 @@ func (c *cluster) start(id protocols.NodeID) {
 	c.step(id, protocols.Recovered{Disk: c.codec.Clone(c.disks[id].stable).(protocols.Disk)})
 }
 
-// initialState is the state that every machine is given with, and must never lose.
+// initialState returns the state with which every state machine starts. Its key must survive every
+// fault.
 func initialState() *kv.KV { return &kv.KV{Values: map[string]string{"given": "kept"}} }
 
-// crash stops a node; of its writes under way the disk keeps the first few.
+// crash stops a node. The disk keeps the first keep of the writes in flight.
 func (c *cluster) crash(id protocols.NodeID, keep int) {
 	c.nodes[id], c.timers[id] = nil, nil
 	for _, persist := range c.disks[id].pending {
@@ -123,7 +124,7 @@ func (c *cluster) crash(id protocols.NodeID, keep int) {
 	}
 }
 
-// replaceDisk gives a node an empty disk in the place of the one that it had.
+// replaceDisk replaces a node's disk with an empty one.
 func (c *cluster) replaceDisk(id protocols.NodeID) {
 	if c.nodes[id] != nil {
 		c.crash(id, 0)
@@ -142,7 +143,7 @@ func (c *cluster) cut(a, b protocols.NodeID) {
 
 func (c *cluster) heal() { clear(c.cuts) }
 
-// breakLink takes all but the first few events off a link and breaks it.
+// breakLink drops all but the first keep events on a link, and breaks the link.
 func (c *cluster) breakLink(l link, keep int) {
 	queue := c.links[l]
 	c.links[l] = append(queue[:min(keep, len(queue)):min(keep, len(queue))], protocols.Disconnected{Peer: l.from})
@@ -211,7 +212,7 @@ func (c *cluster) send(id protocols.NodeID, send protocols.Send) {
 	c.sent[l] = append(c.sent[l], c.codec.Canonical(send.Message))
 }
 
-// onSnapshot takes note of what a snapshot stands for, when it is made.
+// onSnapshot records which entries a new snapshot covers.
 func (c *cluster) onSnapshot(id protocols.NodeID, end EntryID) {
 	c.saved[id] = end
 	if _, known := c.snapshots[end]; !known {
@@ -332,7 +333,7 @@ func (c *cluster) pendingTimers(id protocols.NodeID) []protocols.Timer {
 	})
 }
 
-// healAndRestart heals and restarts everything and gives it time.
+// healAndRestart heals all links, restarts all crashed nodes and lets the cluster settle.
 func (c *cluster) healAndRestart() {
 	c.heal()
 	for _, id := range c.ids {
@@ -390,7 +391,7 @@ func put(value string) kv.Command {
 
 func get() kv.Command { return kv.Command{Op: kv.Get, Key: "v"} }
 
-// wantRead fails the test unless a request got one answer: this value.
+// wantRead fails the test unless a request got exactly one reply, with the given value.
 func (c *cluster) wantRead(client protocols.ClientID, request uint64, value string) {
 	c.t.Helper()
 	want := kv.Result{Value: value, Found: value != ""}
@@ -420,7 +421,7 @@ func (c *cluster) wantRole(id protocols.NodeID, role Role, term uint64) {
 	}
 }
 
-// wantNote fails the test unless the node made this milestone known.
+// wantNote fails the test unless the node has emitted a note of the given kind and text.
 func (c *cluster) wantNote(id protocols.NodeID, kind protocols.NoteKind, text string) {
 	c.t.Helper()
 	for _, note := range c.notes {

@@ -9,7 +9,7 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// sequentialWrites is one write after the other, asked of the primary.
+// sequentialWrites is a scenario with one write at a time, sent to the primary.
 const sequentialWrites = `
 name: alone
 title: one write at a time
@@ -27,10 +27,9 @@ until: 10s
 expect: {all: {linearizable: any}}
 `
 
-// Asynchronous replication answers before it sends anything: no message delay,
-// the whole of its speed and of its losses. Synchronous replication waits for a
-// message to the backups and one back. Both force every write at every node. Without
-// replication one node forces it, and nobody else ever hears of it.
+// TestCostOfAWrite checks that an asynchronous write waits for no message, and a synchronous write
+// for one round trip to the backups. Both fsync at every node. Without replication only the primary
+// does.
 func TestCostOfAWrite(t *testing.T) {
 	messages := map[string]int{"none": 0, "async": 1, "sync": 3} // to or from each backup
 	forces := map[string]int{"none": 0, "async": 1, "sync": 1}   // of each backup
@@ -51,8 +50,8 @@ func TestCostOfAWrite(t *testing.T) {
 	}
 }
 
-// A read that the primary confirms costs a backup two messages, there and back,
-// and the primary nothing; a local one costs nobody anything. None is forced.
+// TestCostOfARead checks that a confirmed read costs two messages at a backup and none at the
+// primary, that a local read costs none, and that no read needs an fsync.
 func TestCostOfARead(t *testing.T) {
 	for _, test := range []struct {
 		reads, at, asked string
@@ -76,13 +75,10 @@ func TestCostOfARead(t *testing.T) {
 	}
 }
 
-// With wait=alive a write that finds all alive costs what it costs with wait=all, and one
-// message a backup: the heartbeat that says that it is committed is answered, so that the
-// primary hears who is alive. Once the
-// primary has not heard from a backup for long enough it waits for it no more: two delays
-// still, no force there (MySQL's semi-synchronous replication falls back in the same way
-// when rpl_semi_sync_source_timeout runs out), and the messages of one backup less. Only
-// the write that finds that out waits, for the time-out: with wait=all it waits for ever.
+// TestCostOfASemiSynchronousWrite checks that with wait=alive a write costs one more message per
+// backup than with wait=all, because backups answer heartbeats. When a backup fails, one write
+// waits for the timeout and later writes do not wait for that backup (as in MySQL after
+// rpl_semi_sync_source_timeout).
 func TestCostOfASemiSynchronousWrite(t *testing.T) {
 	document := strings.Replace(sequentialWrites, "workload:", "timeline: [{at: 1s, crash: n3}]\nworkload:", 1)
 	for _, test := range []struct {

@@ -6,8 +6,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// The disk of the primary is lost. It neither fills its old term anew nor leads before it
-// has the others' log, wherever it crashes once more.
+// TestPrimaryWithoutItsDiskDoesNotLead checks that a primary whose disk was lost neither reuses its
+// old term nor leads before it has recovered the log, even if it crashes again.
 func TestPrimaryWithoutItsDiskDoesNotLead(t *testing.T) {
 	for keep := range 4 {
 		c := newCluster(t, 3, set{"replication": "async", "takeover": "timeout"})
@@ -31,7 +31,8 @@ func TestPrimaryWithoutItsDiskDoesNotLead(t *testing.T) {
 	}
 }
 
-// Without a takeover nobody can give it its log back: it stops.
+// TestPrimaryWithoutItsDiskStopsIfNobodyTakesOver checks that with takeover=off a primary whose
+// disk was lost halts, because no node can give it the log.
 func TestPrimaryWithoutItsDiskStopsIfNobodyTakesOver(t *testing.T) {
 	c := newCluster(t, 3, set{})
 	c.drain()
@@ -45,9 +46,8 @@ func TestPrimaryWithoutItsDiskStopsIfNobodyTakesOver(t *testing.T) {
 	}
 }
 
-// A backup's disk is lost while another is away that knows of a term which it led once. The
-// primary, which leads on in an earlier one, gives it its log. When it takes over it must not
-// fill that term a second time.
+// TestTermOfALostDiskIsNotLedAgain checks that a backup which lost its disk does not reuse a term
+// that it once led, even if the only node that knows of that term is unreachable.
 func TestTermOfALostDiskIsNotLedAgain(t *testing.T) {
 	c := newCluster(t, 3, set{"replication": "async", "takeover": "timeout", "reads": "local"})
 	c.drain()
@@ -78,7 +78,8 @@ func TestTermOfALostDiskIsNotLedAgain(t *testing.T) {
 	c.wantConverged()
 }
 
-// A new cluster begins without those that are not there yet.
+// TestNewClusterStartsWithMissingNodes checks that the first primary of a new cluster does not wait
+// for all nodes to start.
 func TestNewClusterStartsWithMissingNodes(t *testing.T) {
 	c := newCluster(t, 3, set{"wait": "alive"})
 	c.crash(3, 0)
@@ -86,8 +87,8 @@ func TestNewClusterStartsWithMissingNodes(t *testing.T) {
 	c.wantRole(1, RolePrimary, 1)
 }
 
-// Two disks of three are lost at once: both nodes wait for the third, which has everything.
-// If all are lost there is nobody to wait for: the cluster begins again, and says so.
+// TestMostDisksAreLost checks that two nodes with lost disks wait for the intact third node, and
+// that after the loss of all disks the cluster starts again and reports the loss.
 func TestMostDisksAreLost(t *testing.T) {
 	for lost := protocols.NodeID(2); lost <= 3; lost++ {
 		c := newCluster(t, 3, set{"takeover": "timeout"})

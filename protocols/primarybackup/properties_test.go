@@ -10,9 +10,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// TestPropertiesWithoutTakeover: while nobody takes over, reads that ask the
-// primary are linearizable in either mode, whatever strikes, and the nodes serve
-// again once all is repaired.
+// TestPropertiesWithoutTakeover checks that without takeover confirmed reads are linearizable under
+// random faults, and that the nodes serve again once the faults are repaired.
 func TestPropertiesWithoutTakeover(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol:   primarybackup.Protocol(),
@@ -23,8 +22,8 @@ func TestPropertiesWithoutTakeover(t *testing.T) {
 	})
 }
 
-// TestPropertiesWithTakeover: whatever is lost when a node takes over, what
-// every mode promises holds.
+// TestPropertiesWithTakeover checks that the invariants common to all modes hold, even when a
+// takeover loses writes.
 func TestPropertiesWithTakeover(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: primarybackup.Protocol(),
@@ -38,15 +37,14 @@ func TestPropertiesWithTakeover(t *testing.T) {
 	})
 }
 
-// TestPropertiesOfWaitingForAll: where every write waits for all nodes a takeover
-// loses nothing, and a primary that is cut off has nothing to answer that others do not
-// know.
+// TestPropertiesOfWaitingForAll checks that with wait=all a takeover loses no acknowledged write,
+// and a partitioned primary returns no stale value.
 func TestPropertiesOfWaitingForAll(t *testing.T) {
 	labtest.Check(t, waitingForAll())
 }
 
-// TestPropertiesOfLostDisks: the same while one disk is lost, and an empty one or an
-// older copy takes its place.
+// TestPropertiesOfLostDisks checks the properties of TestPropertiesOfWaitingForAll while one disk
+// is replaced by an empty disk or an older copy.
 func TestPropertiesOfLostDisks(t *testing.T) {
 	space := waitingForAll()
 	space.Faults = []spec.FaultKind{spec.FaultDisk}

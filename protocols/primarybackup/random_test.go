@@ -78,7 +78,7 @@ func (r *randomRun) randomStep() {
 	r.observe()
 }
 
-// allRepaired reports whether no node lacks something that its disk has lost.
+// allRepaired reports whether every node has recovered the entries that its disk lost.
 func (r *randomRun) allRepaired() bool {
 	return !slices.ContainsFunc(r.ids, func(id protocols.NodeID) bool {
 		disk := r.disks[id].stable
@@ -86,7 +86,7 @@ func (r *randomRun) allRepaired() bool {
 	})
 }
 
-// invoke lets a client ask a node something new, or the same again.
+// invoke makes a client send a new request to a node, or retry its current one.
 func (r *randomRun) invoke(id protocols.NodeID) {
 	client := protocols.ClientID(rapid.IntRange(1, clients).Draw(r.t, "client"))
 	request := r.last[client]
@@ -105,7 +105,7 @@ func (r *randomRun) invoke(id protocols.NodeID) {
 	r.step(id, request)
 }
 
-// observe takes the replies since the last call into the history.
+// observe adds the replies since the last call to the history.
 func (r *randomRun) observe() {
 	r.clock++
 	for ; r.seen < len(r.replies); r.seen++ {
@@ -150,8 +150,8 @@ func (r *randomRun) checkLinearizable() {
 	}
 }
 
-// checkPrefix: of any two state machines one has been through what the other
-// has, and then more.
+// checkPrefix checks that, of any two nodes, the entries that one has applied are a prefix of the
+// other's.
 func (r *randomRun) checkPrefix() {
 	longest := r.delivered[1]
 	for _, id := range r.ids {
@@ -178,7 +178,8 @@ func (r *randomRun) checkNothingLost() {
 	}
 }
 
-// Every mode, under every fault, with the promises that doc.go makes for it.
+// TestGuaranteesOfEachMode runs every mode under random faults, and checks the guarantees that the
+// package comment states for it.
 func TestGuaranteesOfEachMode(t *testing.T) {
 	for _, test := range []struct {
 		mode                              set
@@ -225,8 +226,7 @@ func TestGuaranteesOfEachMode(t *testing.T) {
 	}
 }
 
-// checkAnswered: once all is well every request is answered that was made at
-// a node which has not crashed since; here, every one made again.
+// checkAnswered checks that, once all faults are repaired, every retried request gets a reply.
 func (r *randomRun) checkAnswered() {
 	for _, client := range slices.Sorted(maps.Keys(r.open)) {
 		r.step(r.ids[len(r.ids)-1], r.last[client])

@@ -11,8 +11,8 @@ import (
 
 type set = map[string]string
 
-// The three figures of the CAP proof: N1, N2, a value V and the message M that
-// carries it.
+// TestCapProof replays the proof of the CAP theorem with two nodes N1 and N2, a value V, and the
+// message M that replicates it.
 func TestCapProof(t *testing.T) {
 	for _, mode := range []set{
 		{"replication": "async", "reads": "local"},
@@ -96,9 +96,9 @@ func TestWeakReplicationNeverArrives(t *testing.T) {
 	}
 }
 
-// The primary answers, dies before it has shipped the entry, and a backup takes
-// over: the acknowledged write is gone, and when the old primary is back it
-// gives it up as well.
+// TestAsyncFailoverLosesAnAcknowledgedWrite crashes the primary after it has acknowledged a write
+// but before it has shipped it. After the takeover the write is lost, and the old primary discards
+// it too.
 func TestAsyncFailoverLosesAnAcknowledgedWrite(t *testing.T) {
 	c := newCluster(t, 2, set{"replication": "async", "reads": "local", "takeover": "timeout"})
 	c.drain()
@@ -129,7 +129,8 @@ func TestAsyncFailoverLosesAnAcknowledgedWrite(t *testing.T) {
 	c.wantNote(2, Discarded, "applied entry discarded")
 }
 
-// The old primary is not dead but cut off: both lead, both acknowledge.
+// TestSplitBrain checks that a partitioned primary and its successor both lead and both acknowledge
+// writes.
 func TestSplitBrain(t *testing.T) {
 	c := newCluster(t, 2, set{"replication": "async", "reads": "local", "takeover": "timeout"})
 	c.drain()
@@ -154,8 +155,9 @@ func TestSplitBrain(t *testing.T) {
 	c.wantRead(3, 1, "right")
 }
 
-// With sync the new primary has what was acknowledged, and answers nobody until
-// all are back; with wait=alive it does not wait for the dead.
+// TestSyncFailoverKeepsAcknowledgedWrites checks that with synchronous replication the new primary
+// has every acknowledged write. It waits for the failed node with wait=all, but not with
+// wait=alive.
 func TestSyncFailoverKeepsAcknowledgedWrites(t *testing.T) {
 	for _, wait := range []string{"all", "alive"} {
 		c := newCluster(t, 3, set{"wait": wait, "takeover": "timeout"})
@@ -191,7 +193,8 @@ func TestSyncFailoverKeepsAcknowledgedWrites(t *testing.T) {
 	}
 }
 
-// A cut sync pair that waits for the living only: each side drops the other.
+// TestPartitionedSemiSynchronousPairDiverges checks that with wait=alive each side of a partition
+// stops waiting for the other, so that their logs diverge.
 func TestPartitionedSemiSynchronousPairDiverges(t *testing.T) {
 	c := newCluster(t, 2, set{"wait": "alive", "takeover": "timeout"})
 	c.drain()
@@ -321,8 +324,8 @@ func TestDamagedLog(t *testing.T) {
 	})
 }
 
-// A Follow that is sent twice is answered twice. The second answer is older than
-// what the backup has acknowledged since, and must not take it away.
+// TestDuplicateSyncKeepsAcknowledgedEntries checks that the late reply to a duplicate Follow does
+// not remove entries that the backup has acknowledged since.
 func TestDuplicateSyncKeepsAcknowledgedEntries(t *testing.T) {
 	c := newCluster(t, 2, nil)
 	c.links[link{2, 1}] = append(c.links[link{2, 1}], c.links[link{2, 1}]...)
@@ -346,8 +349,8 @@ func TestDuplicateSyncKeepsAcknowledgedEntries(t *testing.T) {
 	}
 }
 
-// An acknowledgement counts only as long as the backup is known to have kept
-// what it spoke of.
+// TestAckOfADamagedBackupDoesNotCount checks that the primary forgets the acknowledgements of a
+// backup that may have lost the acknowledged entries.
 func TestAckOfADamagedBackupDoesNotCount(t *testing.T) {
 	c := newCluster(t, 3, nil)
 	c.drain()
@@ -372,8 +375,8 @@ func TestAckOfADamagedBackupDoesNotCount(t *testing.T) {
 	c.wantWritten(1, 1)
 }
 
-// A read that was told how far to wait by a primary since deposed, whose entry
-// is lost, must not wait for it.
+// TestReadOutlivesALostEntry checks that a read does not wait for a read index from a deposed
+// primary whose entry was lost.
 func TestReadOutlivesALostEntry(t *testing.T) {
 	c := newCluster(t, 3, set{"replication": "async", "takeover": "timeout"})
 	c.drain()

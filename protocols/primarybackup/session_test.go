@@ -7,8 +7,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// A session that ended: a retry is refused, and never executed, by all nodes;
-// the client's next request begins a new session.
+// TestRetryAfterItsSessionIsGone checks that every node refuses a retry whose session has ended,
+// and that the client's next request starts a new session.
 func TestRetryAfterItsSessionIsGone(t *testing.T) {
 	c := newCluster(t, 2, set{})
 	c.drain()
@@ -34,8 +34,8 @@ func TestRetryAfterItsSessionIsGone(t *testing.T) {
 	c.wantWritten(5, 2)
 }
 
-// A copy of a request that reaches the log after its session ended is neither
-// executed nor answered: it was handed on before anybody could know.
+// TestCopyAfterItsSessionIsGone checks that a forwarded duplicate which reaches the log after its
+// session has ended is neither executed nor answered.
 func TestCopyAfterItsSessionIsGone(t *testing.T) {
 	c := newCluster(t, 1, set{})
 	c.drain()

@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// A large snapshot is shipped in messages of bounded size, and a stream that breaks
-// among them is made good.
+// TestSnapshotIsShippedInParts checks that a large snapshot is shipped in messages of bounded size,
+// and that the transfer survives a broken link.
 func TestSnapshotIsShippedInParts(t *testing.T) {
 	c := newCluster(t, 2, set{"replication": "async", "reads": "local", "snapshot_every": "20"})
 	c.drain()

@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Two replicas of a thousand keys differ in two: of the tree four levels cross
-// the link, and of the keys those in the leaves that differ.
+// TestOnlyWhatDiffersIsShipped checks that two replicas which differ in two of a thousand keys
+// exchange four levels of hashes, and only the keys in the differing leaves.
 func TestOnlyWhatDiffersIsShipped(t *testing.T) {
 	c := newCluster(t, nil)
 	hold := func(node protocols.NodeID, key string, request uint64) {
@@ -57,7 +57,8 @@ func TestOnlyWhatDiffersIsShipped(t *testing.T) {
 	}
 }
 
-// Equal replicas cost one hash each way.
+// TestEqualReplicasAgreeAtTheRoot checks that comparing equal replicas costs one message in each
+// direction.
 func TestEqualReplicasAgreeAtTheRoot(t *testing.T) {
 	c := newCluster(t, nil)
 	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "x", Value: "1"}})
@@ -70,7 +71,8 @@ func TestEqualReplicasAgreeAtTheRoot(t *testing.T) {
 	}
 }
 
-// Replicas that differ in more than a message may hold become equal in rounds.
+// TestManyDifferencesAreShippedInRounds checks that replicas converge over several rounds when
+// their differences exceed one message.
 func TestManyDifferencesAreShippedInRounds(t *testing.T) {
 	c := newCluster(t, nil)
 	for i := range uint64(3000) {

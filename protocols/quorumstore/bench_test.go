@@ -15,6 +15,7 @@ type cluster struct {
 	steps int
 }
 
+// envelope is a message in flight between two nodes of a cluster.
 type envelope struct {
 	to    protocols.NodeID
 	event protocols.Event

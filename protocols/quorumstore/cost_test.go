@@ -10,8 +10,8 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// sequentialOperations is three operations, one after the other, at an owner, between two
-// comparisons of trees.
+// sequentialOperations is a scenario with three successive operations at an owner, between two
+// rounds of anti-entropy.
 const sequentialOperations = `
 name: alone
 title: one operation at a time
@@ -28,8 +28,9 @@ workload:
 until: 5s
 `
 
-// The owners of key x are n1, n2 and n3. A round is a message to each owner but
-// the coordinator, and its answer: two message delays.
+// TestCostOfOperations checks the message delays and messages of each operation. A phase costs two
+// delays, and a request and a reply for each owner other than the coordinator. The owners of key x
+// are n1, n2 and n3.
 func TestCostOfOperations(t *testing.T) {
 	const read, write = "read: x", "write: x, value: v"
 	for _, test := range []struct {
@@ -59,7 +60,8 @@ func TestCostOfOperations(t *testing.T) {
 	}
 }
 
-// A reader who meets a write under way pays for a second round: ABD's write-back.
+// TestCostOfAWriteBack checks that a read which overlaps a write needs a second phase, the write-
+// back of ABD.
 func TestCostOfAWriteBack(t *testing.T) {
 	c := costtest.Cost(t, `
 name: meeting
@@ -92,12 +94,9 @@ until: 5s
 	}
 }
 
-// An owner of x is down. Its part is a fallback node's, which is asked once the owner has not
-// answered for handoff_after: a round has as many answers as before, those of the first N
-// healthy nodes (DeCandia et al., Dynamo, 2007, section 4.6), and costs the messages to the
-// owner that does not answer beside. With W=2 the two owners that are up suffice, and
-// nobody waits for the third; with W=3 a sloppy quorum waits one handoff_after, and a
-// strict one in vain.
+// TestCostOfASloppyQuorum checks the cost of a write while one owner is down (DeCandia et al.,
+// Dynamo, 2007, section 4.6). With W=2 the other owners suffice. With W=3 a sloppy quorum waits
+// handoff_after for a fallback node, and a strict quorum times out.
 func TestCostOfASloppyQuorum(t *testing.T) {
 	document := strings.Replace(sequentialOperations, "workload:", "timeline: [{at: 500ms, crash: n3}]\nworkload:", 1)
 	for _, test := range []struct {

@@ -12,15 +12,15 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// TestPropertiesOfTheRegister: with write-back, quorums that meet and clients that
-// ask no second node, whatever strikes, every key is linearizable, and once all is
-// repaired the nodes serve again.
+// TestPropertiesOfTheRegister checks that with write-back, intersecting quorums and no retries at
+// other nodes, every key is linearizable under random faults, and the nodes serve again after
+// repair.
 func TestPropertiesOfTheRegister(t *testing.T) {
 	labtest.Check(t, register(spec.FaultKinds()...))
 }
 
-// TestPropertiesOfLostDisks: the same while one disk is lost, and an empty one or an
-// older copy takes its place.
+// TestPropertiesOfLostDisks checks the properties of TestPropertiesOfTheRegister while one disk is
+// replaced by an empty disk or an older copy.
 func TestPropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, register(spec.FaultDisk))
 }
@@ -44,8 +44,8 @@ func register(faults ...spec.FaultKind) labtest.Space {
 	}
 }
 
-// TestPropertiesOfOtherModes: whatever the quorums and whichever version wins, what
-// is acknowledged was forced, and the nodes serve again.
+// TestPropertiesOfOtherModes checks that for any quorum sizes and conflict rule, acknowledged
+// versions are on disk and the nodes serve again after repair.
 func TestPropertiesOfOtherModes(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: quorumstore.Protocol(),

@@ -12,7 +12,7 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// configOf is the configuration of a node with the defaults, but for some parameters.
+// configOf returns a node's configuration with default parameters, overridden by those in given.
 func configOf(self protocols.NodeID, nodes int, given map[string]string) protocols.Config {
 	config := protocols.Config{
 		Self: self, Machine: kv.NewKV(), Tick: 100 * time.Millisecond, Parameters: map[string]string{},
@@ -61,7 +61,7 @@ func TestWrongParametersAreNamed(t *testing.T) {
 	}
 }
 
-// Members are those who keep keys; the others coordinate only.
+// TestMembersKeepKeys checks that only members store keys, while other nodes only coordinate.
 func TestMembersKeepKeys(t *testing.T) {
 	config := configOf(1, 4, nil)
 	config.Members = []protocols.NodeID{2, 3, 4}
@@ -75,7 +75,8 @@ func TestMembersKeepKeys(t *testing.T) {
 	}
 }
 
-// What needs consensus is refused, with a reason, and changes nothing.
+// TestWhatNeedsConsensusIsRefused checks that commands which need consensus are refused as
+// unsupported, and change nothing.
 func TestWhatNeedsConsensusIsRefused(t *testing.T) {
 	made, err := Protocol().New(configOf(1, 3, nil))
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 	"quorumlab/sim/render"
 )
 
-// run is a world in which a random choice follows the other.
+// run is a simulated cluster that a test drives with random choices.
 type run struct {
 	t       *rapid.T
 	world   *sim.World
@@ -90,7 +90,7 @@ func (r *run) apply(c sim.Choice) {
 	r.record()
 }
 
-// record takes what clients saw into the history.
+// record adds the clients' requests and replies to the history.
 func (r *run) record() {
 	c := r.step.Client
 	switch {
@@ -114,8 +114,8 @@ func (r *run) record() {
 	}
 }
 
-// act makes one choice, a fault now and then. The disk loses nothing that was
-// forced; what a crash keeps of the rest is drawn.
+// act makes one random choice, which is occasionally a fault. A crash keeps all synced writes and a
+// random part of the others.
 func (r *run) act() {
 	choices := slices.DeleteFunc(r.world.Choices(), func(c sim.Choice) bool {
 		return c.Kind == sim.Corrupt || c.Kind == sim.Pause || c.Kind == sim.Expire || c.Kind == sim.FailSync
@@ -131,8 +131,8 @@ func (r *run) act() {
 	}
 }
 
-// recover restarts all, and lets everything happen that is due, timers too, for
-// long enough that anti-entropy gets around.
+// recover restarts all nodes and runs the cluster, with its timers, long enough for anti-entropy to
+// reach every pair of nodes.
 func (r *run) recover() {
 	for range 1000 {
 		choices := slices.DeleteFunc(r.world.Choices(), func(c sim.Choice) bool {
@@ -158,7 +158,7 @@ func order(c sim.Choice) int {
 	return 0
 }
 
-// wantConverged fails unless all owners of x hold the same.
+// wantConverged fails the test unless all owners of key x have the same versions.
 func (r *run) wantConverged() {
 	var first []quorumstore.Version
 	seen := false
@@ -178,8 +178,8 @@ func (r *run) wantConverged() {
 	}
 }
 
-// Every mode, under lost, doubled and reordered messages and crashes at every
-// point of a force: what doc.go promises for it.
+// TestGuaranteesOfEachMode runs every mode with lost, duplicated and reordered messages and with
+// crashes during fsync, and checks the guarantees that the package comment states for it.
 func TestGuaranteesOfEachMode(t *testing.T) {
 	for _, test := range []struct {
 		mode         map[string]string

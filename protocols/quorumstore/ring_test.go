@@ -17,7 +17,8 @@ func ringOf(nodes, n int) Settings {
 	return s
 }
 
-// Every node gets a fair part of the keys, and a key's owners are different.
+// TestRingSpreadsKeys checks that every node owns a fair share of the keys, and that a key's owners
+// are distinct.
 func TestRingSpreadsKeys(t *testing.T) {
 	const keys = 10_000
 	s := ringOf(5, 3)
@@ -38,7 +39,8 @@ func TestRingSpreadsKeys(t *testing.T) {
 	}
 }
 
-// A node more takes keys from the others and moves none between them.
+// TestRingIsConsistent checks that a new node takes keys from the other nodes, and that no key
+// moves between those.
 func TestRingIsConsistent(t *testing.T) {
 	few, many := ringOf(4, 1), ringOf(5, 1)
 	moved := 0

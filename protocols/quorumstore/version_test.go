@@ -11,7 +11,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// drawOrderedVersions draws what a replica may hold of a key that has ordered versions.
+// drawOrderedVersions draws a replica's versions of a key for the modes in which stamps are totally
+// ordered.
 func drawOrderedVersions(t *rapid.T) []Version {
 	if rapid.IntRange(0, 4).Draw(t, "absent") == 0 {
 		return nil
@@ -23,8 +24,8 @@ func drawOrderedVersions(t *rapid.T) []Version {
 	return []Version{{Stamp: s, Value: "v"}}
 }
 
-// siblingReplicas draws a small history of writes with siblings: each writer has merged what
-// some of the earlier replicas held.
+// siblingReplicas draws a short history of writes with conflicts=siblings, and returns each
+// replica's versions. Each writer has merged the versions of some earlier replicas.
 func siblingReplicas(t *rapid.T) [][]Version {
 	replicas := [][]Version{{{Value: "given"}}, nil, nil}
 	requests := map[protocols.ClientID]uint64{}
@@ -48,9 +49,8 @@ func siblingReplicas(t *rapid.T) [][]Version {
 
 func sameStamp(a, b Version) bool { return a.Stamp == b.Stamp }
 
-// Merging is the join of a semilattice: that is all that makes replicas converge.
-// (Of which of two versions that stay it is known that it replaced a third may
-// depend on the order, until they meet.)
+// TestMergeIsAJoin checks that mergeVersions is the join of a semilattice, which makes replicas
+// converge. Only the version vectors of surviving siblings may depend on the order of merges.
 func TestMergeIsAJoin(t *testing.T) {
 	for name, draw := range map[string]func(*rapid.T) [][]Version{
 		"ordered": func(t *rapid.T) [][]Version {
@@ -79,8 +79,8 @@ func TestMergeIsAJoin(t *testing.T) {
 	}
 }
 
-// A version is gone from a merge only if one that stays has seen it, or comes
-// from the same client later.
+// TestSiblingsAreNotLost checks that a merge drops a version only if a surviving version has seen
+// it, or is a later write of the same client.
 func TestSiblingsAreNotLost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := siblingReplicas(t)
@@ -123,5 +123,5 @@ func TestTombstonesExpire(t *testing.T) {
 	}
 }
 
-// sameVersions tells whether two replicas hold the same of a key.
+// sameVersions reports whether two replicas have equivalent versions of a key.
 func sameVersions(a, b []Version) bool { return coversAll(a, b) && coversAll(b, a) }
