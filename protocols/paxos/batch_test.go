@@ -34,7 +34,7 @@ func TestBatchesOfLargeValues(t *testing.T) {
 		}
 		learned := cluster.nodes[1].newLearn(cluster.nodes[1].Log.First)
 		if len(learned.Values) > max(c.batch, minLearnBatch) || c.size >= 100<<10 && len(learned.Values) > c.batch {
-			t.Errorf("%d values of %d bytes are told at once", len(learned.Values), c.size)
+			t.Errorf("%d values of %d bytes are in one Learn", len(learned.Values), c.size)
 		}
 	}
 }

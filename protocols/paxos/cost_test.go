@@ -69,7 +69,7 @@ func TestCostOfACommand(t *testing.T) {
 		for _, f := range c.Fsyncs {
 			forced += f.Count
 			if f.Count != 3 {
-				t.Errorf("%d nodes: %s forces %d writes for three commands", nodes, f.Node, f.Count)
+				t.Errorf("%d nodes: %s makes %d fsyncs for three commands", nodes, f.Node, f.Count)
 			}
 		}
 		if forced != int64(3*nodes) {
@@ -84,22 +84,22 @@ func TestCostOfARead(t *testing.T) {
 	document := fmt.Sprintf(sequentialOperations, 3, "read: x")
 	c := costtest.Cost(t, document).Of(cost.Read)
 	if handed := checkDelays(t, c, 2, 4); handed != 2 || c.MessageCount() != 3*4+2*2 || len(c.Fsyncs) != 0 {
-		t.Errorf("index: %d messages %+v, forces %+v", c.MessageCount(), c.Messages, c.Fsyncs)
+		t.Errorf("index: %d messages %+v, fsyncs %+v", c.MessageCount(), c.Messages, c.Fsyncs)
 	}
 	c = costtest.Cost(t, document, "parameters.reads=lease").Of(cost.Read)
 	checkDelays(t, c, 0, 2)
 	if sent := c.MessageCount(); sent != 2*2 || len(c.Fsyncs) != 0 {
-		t.Errorf("lease: %d messages %+v, forces %+v", sent, c.Messages, c.Fsyncs)
+		t.Errorf("lease: %d messages %+v, fsyncs %+v", sent, c.Messages, c.Fsyncs)
 	}
 	c = costtest.Cost(t, document, "parameters.reads=log").Of(cost.Read)
 	checkDelays(t, c, 2, 4)
 	if len(c.Fsyncs) != 3 {
-		t.Errorf("log: forces %+v", c.Fsyncs)
+		t.Errorf("log: fsyncs %+v", c.Fsyncs)
 	}
 	c = costtest.Cost(t, document, "parameters.reads=local").Of(cost.Read)
 	checkDelays(t, c, 0, 0)
 	if c.MessageCount() != 0 || len(c.Fsyncs) != 0 {
-		t.Errorf("local: messages %+v, forces %+v", c.Messages, c.Fsyncs)
+		t.Errorf("local: messages %+v, fsyncs %+v", c.Messages, c.Fsyncs)
 	}
 }
 
@@ -116,11 +116,11 @@ func TestCostOfTheSynod(t *testing.T) {
 		}
 		for node, count := range forced {
 			if count != 2*3 {
-				t.Errorf("%d nodes: %s forces %d writes for three commands", nodes, node, count)
+				t.Errorf("%d nodes: %s makes %d fsyncs for three commands", nodes, node, count)
 			}
 		}
 		if sent, want := c.MessageCount(), int64(3*7*(nodes-1)); sent != want || len(forced) != nodes {
-			t.Errorf("%d nodes: three commands take %d messages, want %d: %+v, forces %+v", nodes, sent, want, c.Messages, c.Fsyncs)
+			t.Errorf("%d nodes: three commands take %d messages, want %d: %+v, fsyncs %+v", nodes, sent, want, c.Messages, c.Fsyncs)
 		}
 	}
 }
@@ -151,7 +151,7 @@ until: 12s
 		forced = max(forced, f.Count)
 	}
 	if forced*2 > c.Answered {
-		t.Errorf("a node forces %d writes for %d commands", forced, c.Answered)
+		t.Errorf("a node makes %d fsyncs for %d commands", forced, c.Answered)
 	}
 	count := func(message string) (n int64) {
 		at := slices.IndexFunc(c.Messages, func(m cost.Messages) bool { return m.Type == message })

@@ -54,7 +54,7 @@ func TestLargeCommandsAreRepeatedSeldom(t *testing.T) {
 			c.tick(2)
 		}
 		if submits, _ := count(); submits != test.submits {
-			t.Errorf("%d bytes are handed on %d times, want %d", test.bytes, submits, test.submits)
+			t.Errorf("%d bytes are forwarded %d times, want %d", test.bytes, submits, test.submits)
 		}
 		c.queue = nil
 		c.step(1, protocols.Requested{Client: 1, Request: 1, Command: command})
@@ -79,7 +79,7 @@ func TestLogOfLargeValuesIsCut(t *testing.T) {
 		})
 	}
 	if open := len(c.nodes[1].Proposer.Open); open != 8 {
-		t.Errorf("%d MiB are under way", open)
+		t.Errorf("%d MiB are in flight", open)
 	}
 	most := 0
 	for at := 0; at < len(c.queue); at++ {

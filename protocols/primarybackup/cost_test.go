@@ -68,7 +68,7 @@ func TestCostOfARead(t *testing.T) {
 			c := costtest.Cost(t, document, "parameters.reads="+test.reads, "parameters.replication="+replication).Of(cost.Read)
 			want := cost.Delays{Role: test.asked, Delays: test.delays, Operations: 2}
 			if c.Answered != 2 || len(c.Delays) != 1 || c.Delays[0] != want || c.MessageCount() != test.messages || len(c.Fsyncs) != 0 {
-				t.Errorf("%s, %s at %s: %d messages %+v, delays %+v, forces %+v",
+				t.Errorf("%s, %s at %s: %d messages %+v, delays %+v, fsyncs %+v",
 					replication, test.reads, test.at, c.MessageCount(), c.Messages, c.Delays, c.Fsyncs)
 			}
 		}
@@ -103,7 +103,7 @@ func TestCostOfASemiSynchronousWrite(t *testing.T) {
 			t.Errorf("wait=%s: delays %+v", test.wait, c.Delays)
 		}
 		if c.MessageCount() != test.messages || c.FsyncCount("primary") != test.forced || c.FsyncCount("backup") != test.fsync {
-			t.Errorf("wait=%s: %d messages %+v, forces %+v", test.wait, c.MessageCount(), c.Messages, c.Fsyncs)
+			t.Errorf("wait=%s: %d messages %+v, fsyncs %+v", test.wait, c.MessageCount(), c.Messages, c.Fsyncs)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func TestCostOfOperations(t *testing.T) {
 			forced += f.Count
 		}
 		if c.Answered != 3 || c.MessageCount() != 3*test.messages || forced != 3*test.forces {
-			t.Errorf("%s: %d answered, %d messages %+v, forces %+v", test.name, c.Answered, c.MessageCount(), c.Messages, c.Fsyncs)
+			t.Errorf("%s: %d answered, %d messages %+v, fsyncs %+v", test.name, c.Answered, c.MessageCount(), c.Messages, c.Fsyncs)
 		}
 		if len(c.Delays) != 1 || c.Delays[0].Delays != test.delays || c.Delays[0].Operations != 3 {
 			t.Errorf("%s: delays %+v", test.name, c.Delays)
@@ -122,7 +122,7 @@ func TestCostOfASloppyQuorum(t *testing.T) {
 			continue // what it costs to try in vain depends on the patience
 		}
 		if c.Answered != test.answered || c.MessageCount() != 3*test.messages || forced != 3*test.forces {
-			t.Errorf("%s: %d answered, %d messages %+v, forces %+v", test.parameters, c.Answered, c.MessageCount(), c.Messages, c.Fsyncs)
+			t.Errorf("%s: %d answered, %d messages %+v, fsyncs %+v", test.parameters, c.Answered, c.MessageCount(), c.Messages, c.Fsyncs)
 		}
 		if len(c.Delays) != 1 || c.Delays[0].Delays != test.delays {
 			t.Errorf("%s: delays %+v", test.parameters, c.Delays)

@@ -1,10 +1,10 @@
 name: quorum-handoff
-title: A stand-in hands over a hint while the next one is being written
+title: A fallback node hands over a hint while the next one is being written
 about: |
-  A stand-in keeps the writes that did not reach an owner as hints, and drops a hint
+  A fallback node keeps the writes that did not reach an owner as hints, and drops a hint
   once the owner has it. Meanwhile the key is written again, and again the owner is
   unreachable: there is now a newer hint for the same owner and key, still on its way to
-  the disk. When the owner confirms the older one, the stand-in must not drop both.
+  the disk. When the owner confirms the older one, the fallback node must not drop both.
   Nothing else would bring the newer value to the owner here: replica synchronization
   and read repair are off.
 source: DeCandia et al., Dynamo (2007), section 4.6
