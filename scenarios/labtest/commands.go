@@ -52,8 +52,8 @@ func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint6
 		t.Fatalf("%s/%s, %s: %s is %s: %s\nto shrink it and keep its trace, run: sweep %s --seeds %d --keep failures",
 			scenario, f.Run, f.Mode, f.Property, f.Verdict.Status, render.English(f.Detail), scenario, f.Seed)
 	}
-	if why := report.Inconclusive(); why != "" {
-		t.Fatalf("the sweep of %s is inconclusive: %s", scenario, why)
+	if why := report.Inconclusive(); !why.IsZero() {
+		t.Fatalf("the sweep of %s is inconclusive: %s", scenario, render.English(why))
 	}
 }
 

@@ -27,6 +27,12 @@ type Event struct {
 	Answer string `json:"answer,omitempty"`
 	// Step is the number of the step that caused the event, or 0 if no single step did.
 	Step uint64 `json:"-"`
+	// IsDetail is true if the event is a routine step of the protocol that the run is not about: the
+	// scenario does not expect it, and no verdict cites it. Commands show it only with --verbose.
+	IsDetail bool `json:"-"`
+	// routineNote is the kind of the note behind the event if every healthy run has such notes, as
+	// it has a first election. It is empty for all other events.
+	routineNote protocols.NoteKind
 	// isLockHandoff is true if an application acquires or releases the lock.
 	isLockHandoff bool
 }
@@ -78,12 +84,16 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	switch note.Kind {
 	case protocols.Synchronized:
 		if w.Setup().Protocol.Lab.Applications == 0 { // Otherwise the run is about the applications, not the servers.
-			l.addOncePerFault(step, brief(0))
+			l.addOncePerFault(step, note.Kind, brief(0))
 		}
 	case notes.LockAcquired, notes.LockReleased:
 		l.events = append(l.events, Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: brief(0), isLockHandoff: true})
 	case protocols.Leading:
-		l.add(step, NoteEvent, brief(note.Term))
+		event := Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: brief(note.Term)}
+		if !slices.ContainsFunc(l.events, func(e Event) bool { return e.Kind == FaultEvent || e.routineNote == note.Kind }) {
+			event.routineNote = note.Kind
+		}
+		l.events = append(l.events, event)
 	case protocols.Halted:
 		l.add(step, NoteEvent, brief(0))
 	case notes.Heuristic, notes.HeuristicDamage:
@@ -104,8 +114,8 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	}
 }
 
-// addOncePerFault logs a recurring event unless an equal one has been logged since the last fault.
-func (l *eventLog) addOncePerFault(step *sim.Step, text i18n.Message) {
+// addOncePerFault logs a routine note unless an equal one has been logged since the last fault.
+func (l *eventLog) addOncePerFault(step *sim.Step, kind protocols.NoteKind, text i18n.Message) {
 	for _, event := range slices.Backward(l.events) {
 		if event.Kind == FaultEvent {
 			break
@@ -114,7 +124,7 @@ func (l *eventLog) addOncePerFault(step *sim.Step, text i18n.Message) {
 			return
 		}
 	}
-	l.add(step, NoteEvent, text)
+	l.events = append(l.events, Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: text, routineNote: kind})
 }
 
 // condensed returns the events with long sequences of lock handoffs shortened to the first four, an
@@ -147,10 +157,18 @@ func (x *Execution) events(cited []uint64) []Event {
 			events = append(events, Event{At: entry.At, Kind: QuestionEvent, Text: i18n.Plain(a.Question), Answer: a.Answer})
 		}
 	}
-	events = append(events, x.log.condensed(cited)...)
+	for _, event := range x.log.condensed(cited) {
+		event.IsDetail = event.routineNote != "" && !slices.Contains(cited, event.Step) && !x.expectsNote(event.routineNote)
+		events = append(events, event)
+	}
 	if x.applications != nil {
 		events = append(events, x.applications.summary(x.World().Now)...)
 	}
 	slices.SortStableFunc(events, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	return events
+}
+
+// expectsNote reports whether one of the run's conditions under `happens` is about notes of the given kind.
+func (x *Execution) expectsNote(kind protocols.NoteKind) bool {
+	return slices.ContainsFunc(x.run.Expect.Happens, func(c spec.Condition) bool { return c.Note == kind })
 }

@@ -127,7 +127,7 @@ func TestExportedPagesInABrowser(t *testing.T) {
 	sound(t, b, "model")
 	export("world", cli.ExitViolated, "check", "primarybackup", "--set", "nodes=2", "--set", "reads=local", "--set", "replication=async")
 	b.shows("#narration", "linearizable: violated")
-	recordLife(t, filepath.Join(folder, "life.jsonl"), "", &sim.Disk{}, 1)
+	recordIncarnation(t, filepath.Join(folder, "life.jsonl"), "", &sim.Disk{}, 1)
 	export("life", 0)
 	b.press("g", "G")
 	b.shows("#narration", "n1 crashes")

@@ -16,12 +16,12 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// Main runs the command line of the process and exits with its code. Every verb knows the
-// protocols that come with the lab, and those given.
+// Main runs the command line of the process and exits with the command's exit code. Every command
+// knows the built-in protocols and the given ones.
 func Main(own ...protocols.Protocol) {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetGCPercent(garbagePercent)
-		debug.SetMemoryLimit(memoryBytes)
+		debug.SetGCPercent(gcPercent)
+		debug.SetMemoryLimit(softMemoryLimit)
 	}
 	if len(own) > 0 {
 		cli.CalledAs = cli.QuoteArgument(os.Args[0])
@@ -32,28 +32,29 @@ func Main(own ...protocols.Protocol) {
 	os.Exit(execute(context.Background(), os.Args[1:], cli.ProcessStreams(), own...))
 }
 
-// garbagePercent lets the heap grow to 17 times the live data before it is collected: a run
-// makes much garbage and keeps a few megabytes. Collecting at each doubling took a sixth of
-// a sweep's time and kept two cores from being nearly twice as fast as one; this setting
-// uses 120 megabytes instead of 20. Near memoryBytes the heap is collected as often as
-// needed to stay below it.
-const (
-	garbagePercent = 1600
-	memoryBytes    = 2 << 30
-)
+// gcPercent lets the heap grow to 17 times the live data before it is collected, because a run
+// makes
+// much garbage and keeps only a few megabytes. With Go's default, collection took a sixth of a
+// sweep's time and limited its speedup on two cores. This setting uses 120 MB instead of 20 MB.
+const gcPercent = 1600
 
-// execute runs one command line and returns the code to exit with.
+// softMemoryLimit is the heap size in bytes near which garbage is collected regardless of
+// gcPercent.
+const softMemoryLimit = 2 << 30
+
+// execute runs one command line with the given streams and returns its exit code. The commands know
+// the built-in protocols and those in own.
 func execute(ctx context.Context, args []string, s cli.Streams, own ...protocols.Protocol) int {
 	s.Progress = cli.NewProgress(s.Err, s.ErrIsTerminal)
-	told := s
+	signalStreams := s
 	if len(args) > 0 && args[0] == "serve" {
-		told.Err = io.Discard // its log says that it stops
+		signalStreams.Err = io.Discard // A server reports the shutdown in its own log.
 	}
-	ctx, stop := interruptible(ctx, told)
+	ctx, stop := cancelOnInterrupt(ctx, signalStreams)
 	defer stop()
 	out := &cli.ErrorTrackingWriter{W: s.Out}
 	s.Out = out
-	return guard(s, args, func() int {
+	return runRecovering(s, args, func() int {
 		root, err := newRoot(s, own...)
 		if err == nil {
 			root.SetArgs(args)
@@ -70,10 +71,10 @@ func execute(ctx context.Context, args []string, s cli.Streams, own ...protocols
 	})
 }
 
-// interruptible returns a context that the first signal cancels; once that is announced,
-// the next signal kills the process as usual. timeout(1) and similar launchers signal both
-// a process and its group, so it gets the same signal twice.
-func interruptible(ctx context.Context, s cli.Streams) (context.Context, context.CancelFunc) {
+// cancelOnInterrupt returns a context that the first SIGINT or SIGTERM cancels. After
+// duplicateSignalWindow it tells the user so and restores the default handling, so that the next
+// signal kills the process.
+func cancelOnInterrupt(ctx context.Context, s cli.Streams) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
@@ -81,7 +82,7 @@ func interruptible(ctx context.Context, s cli.Streams) (context.Context, context
 		select {
 		case <-signals:
 			cancel()
-			time.Sleep(signalledTwice)
+			time.Sleep(duplicateSignalWindow)
 			signal.Stop(signals)
 			s.Hint("\ninterrupted: printing what is known; interrupt again to kill")
 		case <-ctx.Done():
@@ -91,11 +92,14 @@ func interruptible(ctx context.Context, s cli.Streams) (context.Context, context
 	return ctx, cancel
 }
 
-// signalledTwice is how long after the first signal another counts as the same.
-const signalledTwice = 500 * time.Millisecond
+// duplicateSignalWindow is the time after the first signal during which further signals are
+// ignored. Launchers such as timeout(1) signal both a process and its group, so one interrupt can
+// arrive twice.
+const duplicateSignalWindow = 500 * time.Millisecond
 
-// guard turns a panic into the code of an internal error, unless a protocol is to blame.
-func guard(s cli.Streams, args []string, work func() int) (code int) {
+// runRecovering calls work and returns its exit code. If work panics, it prints an explanation and
+// returns ExitUsage for a protocol that broke the contract, or else ExitInternal with the stack.
+func runRecovering(s cli.Streams, args []string, work func() int) (code int) {
 	defer func() {
 		if r := recover(); runner.AsContractError(r) != nil {
 			cli.PrintError(s, runner.AsContractError(r))

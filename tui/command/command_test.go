@@ -86,14 +86,14 @@ func field(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: field FILE PATH[=JSON]...")
 	}
 	decoder := json.NewDecoder(strings.NewReader(ts.ReadFile(args[0])))
-	var whole map[string]any
-	ts.Check(decoder.Decode(&whole))
+	var object map[string]any
+	ts.Check(decoder.Decode(&object))
 	if decoder.More() {
 		ts.Fatalf("%s: more than one object", args[0])
 	}
 	for _, arg := range args[1:] {
 		path, want, hasWant := strings.Cut(arg, "=")
-		found, err := follow(whole, path)
+		found, err := lookUpPath(object, path)
 		ts.Check(err)
 		if !hasWant {
 			continue
@@ -106,8 +106,8 @@ func field(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// follow walks a path of names and positions into a JSON value.
-func follow(value any, path string) (any, error) {
+// lookUpPath walks a path of names and positions into a JSON value.
+func lookUpPath(value any, path string) (any, error) {
 	for step := range strings.SplitSeq(path, ".") {
 		switch at := value.(type) {
 		case map[string]any:

@@ -5,7 +5,7 @@ import (
 	"quorumlab/tui/command"
 )
 
-// The whole main function of a program that has every verb for a protocol of its own.
+// This is the complete main function of a program that offers every command for its own protocol.
 // `quorumlab new protocol NAME` writes such a module.
 func ExampleMain() {
 	command.Main(skeleton.Protocol())

@@ -19,9 +19,9 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-func TestGuard(t *testing.T) {
+func TestPanicIsAnInternalError(t *testing.T) {
 	var stderr bytes.Buffer
-	code := guard(cli.Streams{Err: &stderr}, []string{"run", "it's mine"}, func() int { panic("no such state") })
+	code := runRecovering(cli.Streams{Err: &stderr}, []string{"run", "it's mine"}, func() int { panic("no such state") })
 	if code != cli.ExitInternal {
 		t.Errorf("exit code %d, want %d", code, cli.ExitInternal)
 	}
@@ -56,7 +56,7 @@ func TestReplayDiverges(t *testing.T) {
 	if _, stderr, code := quorumlab(t, "run", "mysql-ab", "--trace", sound); code != cli.ExitOK {
 		t.Fatal(stderr)
 	}
-	if err := os.WriteFile(forged, forge(t, sound), 0o666); err != nil {
+	if err := os.WriteFile(forged, forgeTrace(t, sound), 0o666); err != nil {
 		t.Fatal(err)
 	}
 	stdout, stderr, code := quorumlab(t, "replay", forged)
@@ -68,9 +68,9 @@ func TestReplayDiverges(t *testing.T) {
 	}
 }
 
-// forge returns a trace of one step that never happened, with the header of
+// forgeTrace returns a trace of one step that never happened, with the header of
 // another trace.
-func forge(t *testing.T, name string) []byte {
+func forgeTrace(t *testing.T, name string) []byte {
 	t.Helper()
 	file, err := os.Open(name)
 	if err != nil {
@@ -98,7 +98,7 @@ func forge(t *testing.T, name string) []byte {
 }
 
 // What a model is asked for must make sense; what has no end is said so.
-func TestCheckSays(t *testing.T) {
+func TestCheckExplainsInvalidParameters(t *testing.T) {
 	for _, test := range []struct {
 		args, want string
 		code       int
@@ -119,21 +119,21 @@ func TestCheckSays(t *testing.T) {
 	}
 }
 
-// careless is the skeleton's node with one of the mistakes that authors of protocols make first.
-type careless struct {
+// faultyNode is the skeleton's node with one of the mistakes that authors of protocols make first.
+type faultyNode struct {
 	skeleton.Node
 	Mistake string
 }
 
-type unlisted struct{}
+type unregisteredRecord struct{}
 
-func (n *careless) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+func (n *faultyNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	r, asked := event.(protocols.Requested)
 	switch {
 	case !asked:
 		n.Node.Step(now, event, out)
 	case n.Mistake == "type":
-		out.Persist(1, protocols.Append{Record: unlisted{}})
+		out.Persist(1, protocols.Append{Record: unregisteredRecord{}})
 	case n.Mistake == "result":
 		out.Reply(r.Client, r.Request, "ok")
 	case n.Mistake == "address":
@@ -155,10 +155,10 @@ func TestMistakesInAProtocolAreExplained(t *testing.T) {
 		{"crashs=1", "check skeleton", cli.ExitUsage, `did you mean "crashes"`},
 	} {
 		own := skeleton.Protocol()
-		own.Types = own.Types.With(codec.ByGoName((*careless)(nil)))
+		own.Types = own.Types.With(codec.ByGoName((*faultyNode)(nil)))
 		own.New = func(config protocols.Config) (protocols.Node, error) {
 			node, err := skeleton.Protocol().New(config)
-			return &careless{*node.(*skeleton.Node), test.mistake}, err
+			return &faultyNode{*node.(*skeleton.Node), test.mistake}, err
 		}
 		if strings.Contains(test.mistake, "=") {
 			own.Lab.CheckBounds = protocols.ParseSettings(test.mistake)

@@ -19,16 +19,16 @@ import (
 	"quorumlab/tui/command/internal/labcmd"
 )
 
-// started is a process of the program, and what it says on its error stream.
-type started struct {
+// process is a process of the program, and what it says on its error stream.
+type process struct {
 	*exec.Cmd
 	out    bytes.Buffer
 	stderr *bufio.Reader
 }
 
-func start(t *testing.T, stdin io.Reader, args ...string) *started {
+func startProcess(t *testing.T, stdin io.Reader, args ...string) *process {
 	t.Helper()
-	p := &started{Cmd: exec.Command(cli.ProgramName, args...)}
+	p := &process{Cmd: exec.Command(cli.ProgramName, args...)}
 	p.Stdin, p.Stdout = stdin, &p.out
 	stderr, err := p.StderrPipe()
 	if err != nil {
@@ -42,7 +42,7 @@ func start(t *testing.T, stdin io.Reader, args ...string) *started {
 }
 
 // await reads what the process says up to a line that contains a text.
-func (p *started) await(t *testing.T, text string) {
+func (p *process) await(t *testing.T, text string) {
 	t.Helper()
 	for {
 		line, err := p.stderr.ReadString('\n')
@@ -55,7 +55,7 @@ func (p *started) await(t *testing.T, text string) {
 	}
 }
 
-func (p *started) interrupt(t *testing.T) {
+func (p *process) interrupt(t *testing.T) {
 	t.Helper()
 	if err := p.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
@@ -63,7 +63,7 @@ func (p *started) interrupt(t *testing.T) {
 }
 
 // finish waits for the end and returns how the process ended.
-func (p *started) finish(t *testing.T) syscall.WaitStatus {
+func (p *process) finish(t *testing.T) syscall.WaitStatus {
 	t.Helper()
 	if _, err := io.Copy(io.Discard, p.stderr); err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func (p *started) finish(t *testing.T) syscall.WaitStatus {
 // TestInterrupt stops a sweep that would last for hours: what it has found is
 // printed all the same.
 func TestInterrupt(t *testing.T) {
-	p := start(t, nil, "sweep", "zab-partition", "--seeds", "1..1000000000", "--json")
+	p := startProcess(t, nil, "sweep", "zab-partition", "--seeds", "1..1000000000", "--json")
 	p.await(t, "sweep of zab-partition")
 	p.interrupt(t)
 	if status := p.finish(t); status.ExitStatus() != cli.ExitInterrupted {
@@ -90,10 +90,10 @@ func TestInterrupt(t *testing.T) {
 	}
 }
 
-// TestInterruptInOneGo: signals that come at the same time, as those of timeout(1) to a
+// TestSimultaneousInterruptsCountOnce: signals that come at the same time, as those of timeout(1) to a
 // process and to its group, are one, and what was found is printed.
-func TestInterruptInOneGo(t *testing.T) {
-	p := start(t, nil, "sweep", "zab-partition", "--seeds", "1..1000000000", "--json")
+func TestSimultaneousInterruptsCountOnce(t *testing.T) {
+	p := startProcess(t, nil, "sweep", "zab-partition", "--seeds", "1..1000000000", "--json")
 	p.await(t, "sweep of zab-partition")
 	for range 200 {
 		p.interrupt(t)
@@ -115,7 +115,7 @@ func TestInterruptTwice(t *testing.T) {
 	}
 	defer silent.Close()
 	defer never.Close()
-	p := start(t, silent, "replay", "-")
+	p := startProcess(t, silent, "replay", "-")
 	p.await(t, "reading the standard input")
 	p.interrupt(t)
 	p.await(t, "interrupt again to kill")
@@ -132,7 +132,7 @@ func TestCheckKilled(t *testing.T) {
 	folder := t.TempDir()
 	kept := filepath.Join(folder, "kept")
 	model := []string{"check", "register-paxos", "--set", "clients=3", "--json"}
-	p := start(t, nil, append(model, "--checkpoint", kept, "--every", "1ms")...)
+	p := startProcess(t, nil, append(model, "--checkpoint", kept, "--every", "1ms")...)
 	for !isFile(kept) && p.running() {
 		runtime.Gosched()
 	}
@@ -144,7 +144,7 @@ func TestCheckKilled(t *testing.T) {
 		t.Fatal("the check was over before it could be killed")
 	}
 	again := filepath.Join(folder, "again")
-	q := start(t, nil, append(model, "--continue", kept, "--checkpoint", again, "--every", "1ms")...)
+	q := startProcess(t, nil, append(model, "--continue", kept, "--checkpoint", again, "--every", "1ms")...)
 	for !isFile(again) && q.running() {
 		runtime.Gosched()
 	}
@@ -157,7 +157,7 @@ func TestCheckKilled(t *testing.T) {
 	if status.ExitStatus() == cli.ExitInterrupted && (report.Complete || report.Bound != "interrupted" || report.Distinct == 0) {
 		t.Errorf("interrupted: %+v", report)
 	}
-	r := start(t, nil, append(model, "--continue", again)...)
+	r := startProcess(t, nil, append(model, "--continue", again)...)
 	r.finish(t)
 	if err := json.Unmarshal(r.out.Bytes(), &report); err != nil {
 		t.Fatalf("%v in %s", err, r.out.String())
@@ -173,11 +173,11 @@ func isFile(name string) bool {
 }
 
 // running reports whether the process has not ended.
-func (p *started) running() bool { return p.Process.Signal(syscall.Signal(0)) == nil }
+func (p *process) running() bool { return p.Process.Signal(syscall.Signal(0)) == nil }
 
-// TestTraceForALeavingReader: whoever reads what a check prints, like head, may leave
+// TestTraceIsWrittenIfTheReaderExits: whoever reads what a check prints, like head, may leave
 // early. The trace is written all the same.
-func TestTraceForALeavingReader(t *testing.T) {
+func TestTraceIsWrittenIfTheReaderExits(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "trace")
 	reader, writer, err := os.Pipe()
 	if err != nil {

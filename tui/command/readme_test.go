@@ -103,7 +103,7 @@ func TestReadmePictures(t *testing.T) {
 		}
 		if written, err := os.ReadFile(filepath.Join(folder, filepath.Base(file))); err == nil {
 			made = string(written)
-			stepLinesOpen(t, folder) // a report takes seconds, so two tests share this one
+			checkStepCommands(t, folder) // a report takes seconds, so two tests share this one
 		}
 		if *update {
 			if err := os.WriteFile(file, []byte(made), 0o666); err != nil {

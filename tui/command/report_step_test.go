@@ -9,8 +9,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// stepLinesOpen checks that the commands under the violations of a report open where they say.
-func stepLinesOpen(t *testing.T, folder string) {
+// checkStepCommands checks that the commands under the violations of a report open where they say.
+func checkStepCommands(t *testing.T, folder string) {
 	text, err := os.ReadFile(filepath.Join(folder, "report.md"))
 	if err != nil {
 		t.Fatal(err)

@@ -38,7 +38,7 @@ type MutantResult struct {
 	Found bool `json:"found"`
 	// ViolatedProperty is Property if some seed violated it, and otherwise the first property that
 	// was violated unexpectedly.
-	ViolatedProperty string `json:"by"`
+	ViolatedProperty string `json:"violated_property"`
 	// Run is the name of the failing run.
 	Run string `json:"run"`
 	// Mode says where the faults of the failing run came from.

@@ -13,8 +13,10 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // Failure is an unexpected verdict, together with the scenario and the seed that reproduce it.
@@ -30,6 +32,8 @@ type Failure struct {
 	Mutant string `json:"mutant,omitempty"`
 	// Trace is the file in which the caller saved the run's trace, or "" if it did not.
 	Trace string `json:"trace"`
+	// Stack holds the calls that led to a node's panic, innermost first. It is nil if no node panicked.
+	Stack []sim.StackFrame `json:"stack,omitempty"`
 	// Document is a scenario that contains only the failing run, with its random faults and
 	// operations written out.
 	Document *spec.Scenario `json:"-"`
@@ -37,9 +41,13 @@ type Failure struct {
 
 // newFailure returns the failure for one verdict of a run's result.
 func newFailure(scenario *spec.Scenario, result *runner.Result, v verdict.Verdict, mode Mode, options runner.Options) Failure {
-	return Failure{
+	failure := Failure{
 		Scenario: scenario.Name, Verdict: v, Seed: options.Seed, Mode: mode, Mutant: options.Mutant, Document: runner.SingleRun(scenario, result.Run),
 	}
+	if result.Failure != nil {
+		failure.Stack = result.Failure.Stack
+	}
+	return failure
 }
 
 // NeedsRefine reports whether the failure is a deviation from the protocol's specification, which
@@ -104,10 +112,10 @@ type Report struct {
 	// scenarios, named "scenario/run: phrase", and the milestones of the protocols, named "protocol: note".
 	Reached map[string]uint64 `json:"reached"`
 	// NeverTested lists the keys of Tested whose count is 0.
-	NeverTested []string `json:"never_tested"`
+	NeverTested []string `json:"never_exercised"`
 	// Tested counts the runs that could have violated each invariant, named "protocol: invariant",
 	// and each other expectation, named "scenario/run: property".
-	Tested map[string]uint64 `json:"tested"`
+	Tested map[string]uint64 `json:"exercised"`
 	// Unchecked lists the expectations that were not checked under random faults, and why.
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 }
@@ -124,7 +132,9 @@ func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode 
 	r.VirtualSeconds += result.Duration.Seconds()
 	r.addUnchecked(scenario.Name+"/", result.Unchecked)
 	// Random faults may keep one seed from exercising anything. The sweep is inconclusive only if all do.
-	isIdle := slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == property.Happens && v.Subject == checker.NoOperations })
+	isIdle := slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
+		return v.Property == property.Happens && v.Subject == checker.NoOperations
+	})
 	if mode == Swarm && !isIdle {
 		r.Tested[expectationKey(scenario.Name, run.Name, property.Happens, checker.NoOperations)]++
 	}
@@ -190,7 +200,9 @@ func (r *Report) merge(other *Report) {
 func (r *Report) addUnchecked(prefix string, unchecked []spec.Unchecked) {
 	for _, u := range unchecked {
 		u.Run = prefix + u.Run
-		isSame := func(v spec.Unchecked) bool { return v.Run == u.Run && v.Expectation == u.Expectation && v.Reason.Equal(u.Reason) }
+		isSame := func(v spec.Unchecked) bool {
+			return v.Run == u.Run && v.Expectation == u.Expectation && v.Reason.Equal(u.Reason)
+		}
 		if !slices.ContainsFunc(r.Unchecked, isSame) {
 			r.Unchecked = append(r.Unchecked, u)
 		}
@@ -225,19 +237,17 @@ func keysWithZeroCount(counts map[string]uint64) []string {
 }
 
 // Inconclusive returns the reason why the absence of failures in the report proves little, such as
-// "no seed was run". It returns "" if the sweep is conclusive.
-func (r *Report) Inconclusive() string {
+// "no seed was run". It returns the empty message if the sweep is conclusive.
+func (r *Report) Inconclusive() i18n.Message {
 	switch {
 	case r.Done == 0:
-		return "no seed was run"
+		return i18n.New("run.sweep.no-seeds")
 	case r.Steps == 0:
-		return "nothing ran"
-	case r.Unknown == 1:
-		return "1 verdict unknown"
+		return i18n.New("run.sweep.no-steps")
 	case r.Unknown > 0:
-		return fmt.Sprintf("%d verdicts unknown", r.Unknown)
+		return i18n.New("run.sweep.unknown-verdicts", "Count", r.Unknown)
 	}
-	return ""
+	return i18n.Message{}
 }
 
 // Merge combines the reports of all shards of one sweep. It returns an error if they come from

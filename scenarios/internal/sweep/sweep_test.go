@@ -275,13 +275,13 @@ func TestNothingRan(t *testing.T) {
 		sweep        Options
 		inconclusive string
 	}{
-		{"no faults to draw", "workload: {random: {from: 2s, rate: 5/s}}", Options{Mode: Swarm}, "nothing ran"},
-		{"no seed in the shard", "deadline: 1s", Options{Shard: Shard{Index: 1, Of: 4}}, "no seed was run"},
-		{"no operation", "expect: {all: {linearizable: holds}}", Options{}, "1 verdict unknown"},
-		{"an invariant without an occasion", "expect: {all: {snapshot: holds}}", Options{}, "1 verdict unknown"},
-		{"nothing to lose", "expect: {all: {happens: [{lost: 0}]}}", Options{}, "1 verdict unknown"},
-		{"no phase", "expect: {all: {happens: [{note: leading, during: partition, count: 0}]}}", Options{}, "1 verdict unknown"},
-		{"nothing asked, nothing expected", "deadline: 1s", Options{}, "1 verdict unknown"},
+		{"no faults to draw", "workload: {random: {from: 2s, rate: 5/s}}", Options{Mode: Swarm}, "run.sweep.no-steps"},
+		{"no seed in the shard", "deadline: 1s", Options{Shard: Shard{Index: 1, Of: 4}}, "run.sweep.no-seeds"},
+		{"no operation", "expect: {all: {linearizable: holds}}", Options{}, "run.sweep.unknown-verdicts"},
+		{"an invariant without an occasion", "expect: {all: {snapshot: holds}}", Options{}, "run.sweep.unknown-verdicts"},
+		{"nothing to lose", "expect: {all: {happens: [{lost: 0}]}}", Options{}, "run.sweep.unknown-verdicts"},
+		{"no phase", "expect: {all: {happens: [{note: leading, during: partition, count: 0}]}}", Options{}, "run.sweep.unknown-verdicts"},
+		{"nothing asked, nothing expected", "deadline: 1s", Options{}, "run.sweep.unknown-verdicts"},
 		{"only elections", "expect: {all: {happens: [{note: leading}]}}", Options{}, ""},
 		{"operations", "workload: {random: {from: 2s, rate: 5/s}}, expect: {all: {linearizable: holds}}", Options{}, ""},
 		{"in some run", "workload: {random: {from: 2s, rate: 5/s}}, expect: {all: {happens: [{operation: any, outcome: fail, count: 0}]}}", Options{}, ""},
@@ -294,7 +294,7 @@ func TestNothingRan(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := report.Inconclusive(); got != test.inconclusive || len(report.Failed) > 0 {
+			if got := report.Inconclusive(); got.ID != test.inconclusive || len(report.Failed) > 0 {
 				t.Errorf("%q, want %q: failed %+v, undecided %+v", got, test.inconclusive, report.Failed, report.Undecided)
 			}
 		})

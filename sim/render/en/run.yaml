@@ -22,3 +22,8 @@ run.unchecked.shrunk: "a shrunk run only has to reproduce the failure"
 run.unchecked.no-swarm: "the run has no `swarm` section, so this mode skips it"
 run.sweep.failure: "{{.Scenario}}/{{.Run}}, seed {{.Seed}}, {{.Mode}}: {{.Verdict}}"
 run.sweep.no-swarm: "Nothing ran, because the scenario has no `swarm` section."
+run.sweep.no-seeds: "No seed was run."
+run.sweep.no-steps: "Nothing ran."
+run.sweep.unknown-verdicts:
+  one: "1 verdict is unknown."
+  other: "{{.Count}} verdicts are unknown."

@@ -9,15 +9,16 @@ import (
 	"github.com/spf13/pflag"
 
 	"quorumlab/protocols"
-	"quorumlab/reports"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
+	"quorumlab/sim/render"
 )
 
-// env is the state that all commands of one command line share.
+// Env is the state that all commands of one command line share.
 type Env struct {
 	Streams
-	// Lab knows the protocols and the shipped scenarios.
+	// Lab holds the protocols and the built-in scenarios.
 	*scenarios.Lab
 	// Command is the command that is running.
 	Command *cobra.Command
@@ -25,10 +26,12 @@ type Env struct {
 	JSON bool
 	// Lang is the value of --lang.
 	Lang string
+	// Verbose is the value of --verbose.
+	Verbose bool
 }
 
-// ChangedFlags returns the arguments that set some flags of the verb as they are now. Flags that it
-// does not have, or that have their default, are left out.
+// ChangedFlags returns command-line arguments that reproduce the current values of the named flags.
+// It leaves out flags that have their default value or that the running command lacks.
 func (l *Env) ChangedFlags(names ...string) (args []string) {
 	for _, name := range names {
 		switch f := l.Command.Flag(name); {
@@ -48,33 +51,42 @@ func (l *Env) ChangedFlags(names ...string) (args []string) {
 	return args
 }
 
-// WithJSONFlag gives a verb the flag --json: see show.
+// WithJSONFlag adds the flag --json to a command, and returns the command. See PrintResult.
 func (l *Env) WithJSONFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().BoolVar(&l.JSON, "json", false, "print one JSON object")
+	cmd.Flags().BoolVar(&l.JSON, "json", false, "print the result as JSON")
 	return cmd
 }
 
-// AddLanguageFlag adds the flag that says in which language a scenario tells its story.
+// AddLanguageFlag adds the flag --lang to a command. See Text.
 func (l *Env) AddLanguageFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&l.Lang, "lang", course.English,
-		"the `language` of narration, titles, verdicts and keys: "+strings.Join(course.Languages(), " or ")+"; what is not translated appears in English")
+		"the `language` of events and verdicts: "+strings.Join(course.Languages(), " or ")+"; untranslated text appears in English")
 	RestrictFlag(cmd, "lang", "language", course.Languages)
 }
 
-// say translates the program's own words into that language.
+// AddVerboseFlag adds the flag --verbose to a command. The argument completes the flag's help,
+// which begins with "also show".
+func (l *Env) AddVerboseFlag(cmd *cobra.Command, extraOutput string) {
+	cmd.Flags().BoolVarP(&l.Verbose, "verbose", "v", false, "also show "+extraOutput)
+}
+
+// Text returns the text of a message in the language of --lang.
+func (l *Env) Text(m i18n.Message) string { return render.In(l.Lang, m) }
+
 func (l *Env) Say(text string) string { return text }
 
-// PrintResult writes a result: with --json as one JSON object, else for people using print. Callers
-// need not check for write errors: see sink.
+// PrintResult writes result as JSON if --json is set, and otherwise calls print. Callers need not
+// check for write errors, because Out is an ErrorTrackingWriter.
 func (l *Env) PrintResult(result any, print func()) {
 	if l.Progress.Clear(); l.JSON {
-		_ = reports.WriteJSON(l.Out, result)
+		_ = render.WriteJSON(l.Out, result)
 	} else {
 		print()
 	}
 }
 
-// PrintRepeatCommand ends the output with a command that shows the result again. With --json it is a hint.
+// PrintRepeatCommand prints a command line that reproduces the result. With --json it goes to the
+// standard error, so that the standard output stays valid JSON.
 func (l *Env) PrintRepeatCommand(command string) {
 	if l.JSON {
 		l.Hint("%s", command)

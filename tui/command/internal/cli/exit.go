@@ -10,31 +10,40 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// The codes that the process exits with.
+// The exit codes of all commands.
 const (
-	ExitOK           = 0
-	ExitViolated     = 1
-	ExitUsage        = 2
+	// ExitOK means that every verdict is as expected.
+	ExitOK = 0
+	// ExitViolated means that a property is violated, or that a verdict is not as expected.
+	ExitViolated = 1
+	// ExitUsage means that the arguments or an input file are invalid.
+	ExitUsage = 2
+	// ExitInconclusive means that a limit was reached or that nothing was exercised.
 	ExitInconclusive = 3
-	ExitInternal     = 4
-	ExitInterrupted  = 130 // 128 + SIGINT, as shells count
+	// ExitInternal means that quorumlab has a bug, or that a node or a replay is not deterministic.
+	ExitInternal = 4
+	// ExitInterrupted is 128 + SIGINT, the code that shells report for an interrupted process.
+	ExitInterrupted = 130
 )
 
-// ExitCodesHelp explains them, for the help and the man pages.
+// ExitCodesHelp explains the exit codes in help texts and manual pages.
 const ExitCodesHelp = `Exit codes:
-    0  held: everything is as expected
-    1  violated, or not as expected
-    2  usage error, or bad input
-    3  inconclusive: stopped at a bound or a timeout, or nothing put it to the test
-    4  internal error, or a node or a replay that is not deterministic
-  130  interrupted; what was known by then is printed`
+    0  everything is as expected
+    1  a property is violated, or a result is not as expected
+    2  usage error, or invalid input
+    3  inconclusive: a limit was reached, or nothing was exercised
+    4  internal error, or a node or a replay is not deterministic
+  130  interrupted; the partial result is printed`
 
 // ExitError is an error that carries the code to exit with.
 type ExitError struct {
+	// Code is the exit code of the process.
 	Code int
-	Err  error // nil: the verb has said all there is to say
+	// Err is the error to print. It is nil if the command has already printed its result.
+	Err error
 }
 
+// Error returns the text of Err, or the exit code if Err is nil.
 func (e *ExitError) Error() string {
 	if e.Err == nil {
 		return fmt.Sprintf("exit code %d", e.Code)
@@ -42,9 +51,10 @@ func (e *ExitError) Error() string {
 	return e.Err.Error()
 }
 
+// Unwrap returns Err.
 func (e *ExitError) Unwrap() error { return e.Err }
 
-// ExitWith ends a verb that has printed its result; code 0 is no error.
+// ExitWith returns an error that sets the exit code and prints nothing. It returns nil for ExitOK.
 func ExitWith(code int) error {
 	if code == ExitOK {
 		return nil
@@ -52,15 +62,16 @@ func ExitWith(code int) error {
 	return &ExitError{Code: code}
 }
 
-// ViolatedUnless ends a verb that has printed whether something held.
-func ViolatedUnless(held bool) error {
-	if held {
+// ViolatedUnless returns nil if passed is true, and otherwise ExitWith(ExitViolated).
+func ViolatedUnless(passed bool) error {
+	if passed {
 		return nil
 	}
 	return ExitWith(ExitViolated)
 }
 
-// InternalError marks an error as a fault of the program itself.
+// InternalError wraps err so that the process exits with ExitInternal. It returns nil if err is
+// nil.
 func InternalError(err error) error {
 	if err == nil {
 		return nil
@@ -68,7 +79,8 @@ func InternalError(err error) error {
 	return &ExitError{Code: ExitInternal, Err: err}
 }
 
-// UsageError makes a usage error, with a hint if there is one.
+// UsageError returns an error with the exit code ExitUsage. The message is formatted as by
+// fmt.Errorf, and is followed by a line with the hint unless hint is empty.
 func UsageError(hint, format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
 	if hint != "" {
@@ -77,19 +89,20 @@ func UsageError(hint, format string, args ...any) error {
 	return &ExitError{Code: ExitUsage, Err: err}
 }
 
-// WorstExitCode returns the exit code for the worst of the verdicts.
-func WorstExitCode(verdicts []verdict.Status) int {
+// WorstExitCode returns ExitViolated if any status is Violated, else ExitInconclusive if any is
+// Unknown, and else ExitOK.
+func WorstExitCode(statuses []verdict.Status) int {
 	switch {
-	case slices.Contains(verdicts, verdict.Violated):
+	case slices.Contains(statuses, verdict.Violated):
 		return ExitViolated
-	case slices.Contains(verdicts, verdict.Unknown):
+	case slices.Contains(statuses, verdict.Unknown):
 		return ExitInconclusive
 	}
 	return ExitOK
 }
 
-// ExitCode returns the exit code for a verb's error. Errors without a code concern the input:
-// arguments, files, scenarios.
+// ExitCode returns the exit code for the error that a command returned. An error of no known kind
+// is taken to be about the input, and gives ExitUsage.
 func ExitCode(err error) int {
 	if e, ok := errors.AsType[*ExitError](err); ok {
 		return e.Code
@@ -101,13 +114,14 @@ func ExitCode(err error) int {
 		return ExitInterrupted
 	case errors.Is(err, context.DeadlineExceeded):
 		return ExitInconclusive
-	case inTrace && problem.Diverged: // a valid trace was not reproduced
+	case inTrace && problem.Diverged: // This build does not reproduce a valid trace.
 		return ExitInternal
 	}
 	return ExitUsage
 }
 
-// PrintError prints an error, unless it was already reported.
+// PrintError prints a command's error to the standard error. It prints nothing for an interrupt or
+// for an error from ExitWith.
 func PrintError(s Streams, err error) {
 	if e, ok := errors.AsType[*ExitError](err); ok && e.Err == nil || ExitCode(err) == ExitInterrupted {
 		return

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestReplace: what a search is kept in is written behind a link, as a whole or not at
-// all; a device is nothing to keep it in.
+// ReplaceFile follows a symbolic link, keeps the permissions, and leaves the old contents in place
+// if writing fails.
 func TestReplace(t *testing.T) {
 	if IsRegularFile(os.DevNull) || !IsRegularFile(filepath.Join(t.TempDir(), "none")) {
 		t.Error("a device can be replaced, or a new file cannot be made")
@@ -39,7 +39,7 @@ func TestReplace(t *testing.T) {
 		t.Errorf("who may read it has changed: %v, %v", info, err)
 	}
 	if info, err := os.Lstat(link); err != nil || info.Mode()&os.ModeSymlink == 0 {
-		t.Errorf("the link is one no more: %v", err)
+		t.Errorf("the link was replaced by a file: %v", err)
 	}
 	if entries, err := os.ReadDir(folder); err != nil || len(entries) != 2 {
 		t.Errorf("%d files, %v", len(entries), err)

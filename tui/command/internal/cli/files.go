@@ -15,7 +15,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// openFile opens a file to read. A folder is an error.
+// OpenFile opens a file for reading. It returns an error that begins with the name if the file
+// cannot be opened or is a folder.
 func OpenFile(name string) (*os.File, error) {
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
 		return nil, FileError(name, errors.New("is a folder, not a file"))
@@ -24,7 +25,8 @@ func OpenFile(name string) (*os.File, error) {
 	return file, FileError(name, err)
 }
 
-// fileError is an error that begins with the file's name, once; nil if err is.
+// FileError prefixes the error of a file operation with the file's name, and drops the path that an
+// fs.PathError would repeat. It returns nil if err is nil.
 func FileError(name string, err error) error {
 	if path, ok := errors.AsType[*fs.PathError](err); ok {
 		err = path.Err
@@ -32,7 +34,8 @@ func FileError(name string, err error) error {
 	return WithFileName(name, err)
 }
 
-// CreateFile writes a file using a function; on failure the file is removed, unless it is a device.
+// CreateFile creates the named file and calls write with it. If writing fails, it removes the file
+// unless the file is a device or a pipe.
 func CreateFile(name string, write func(io.Writer) error) error {
 	file, err := os.Create(name)
 	if err != nil {
@@ -44,8 +47,8 @@ func CreateFile(name string, write func(io.Writer) error) error {
 	return WithFileName(name, err)
 }
 
-// ReplaceFile writes a file atomically: the old contents stay until the new ones are complete and on
-// disk, and the permissions are kept. A link is followed. A device is written to directly.
+// ReplaceFile writes a file atomically: the old contents stay until the new ones are complete and
+// synced. It keeps the permissions and follows a symbolic link. A device is written to directly.
 func ReplaceFile(name string, write func(io.Writer) error) error {
 	if !IsRegularFile(name) {
 		return CreateFile(name, write)
@@ -53,8 +56,8 @@ func ReplaceFile(name string, write func(io.Writer) error) error {
 	if err := CheckWritable(name); err != nil {
 		return err
 	}
-	if behind, err := filepath.EvalSymlinks(name); err == nil {
-		name = behind
+	if target, err := filepath.EvalSymlinks(name); err == nil {
+		name = target
 	}
 	before, missing := os.Stat(name)
 	err := CreateFile(name+".new", func(w io.Writer) error {
@@ -72,15 +75,15 @@ func ReplaceFile(name string, write func(io.Writer) error) error {
 	return os.Rename(name+".new", name)
 }
 
-// IsRegularFile reports whether a file can be removed or replaced, or does not exist yet: it is
-// not a device or a pipe.
+// IsRegularFile reports whether name is a regular file or does not exist yet, so that it can safely
+// be replaced or removed.
 func IsRegularFile(name string) bool {
 	info, err := os.Stat(name)
 	return err != nil || info.Mode().IsRegular()
 }
 
-// CheckWritable checks, before a long search, that a file can be written afterwards. It changes
-// nothing.
+// CheckWritable returns an error if the named file could not be written, without changing it.
+// Commands call it before a long search. An empty name is accepted.
 func CheckWritable(name string) error {
 	if name == "" {
 		return nil
@@ -97,7 +100,8 @@ func CheckWritable(name string) error {
 	return errors.Join(file.Close(), os.Remove(file.Name()))
 }
 
-// InsertBeforeExtension returns a file's name with a word put before its extension.
+// InsertBeforeExtension inserts word into a file name before the extension. TraceExtension counts
+// as one extension.
 func InsertBeforeExtension(name, word string) string {
 	extension := filepath.Ext(name)
 	if strings.HasSuffix(name, TraceExtension) {
@@ -106,17 +110,19 @@ func InsertBeforeExtension(name, word string) string {
 	return strings.TrimSuffix(name, extension) + word + extension
 }
 
-// WithFileName prefixes an error about a file's contents, if there is one, with its name.
+// WithFileName prefixes an error about a file's contents with the file's name. It returns nil if
+// err is nil.
 func WithFileName(name string, err error) error {
 	if problem, ok := errors.AsType[*trace.Problem](err); ok {
-		err = problem // without what it went through on its way
+		err = problem // The wrapping errors add nothing to the problem's line and column.
 	} else if err == nil {
 		return nil
 	}
 	return fmt.Errorf("%s: %w", name, err)
 }
 
-// ReadFile reads a file using a function. Errors begin with the file's name.
+// ReadFile opens the named file and returns what decode reads from it. Errors begin with the file's
+// name.
 func ReadFile[T any](name string, decode func(io.Reader) (T, error)) (value T, err error) {
 	file, err := OpenFile(name)
 	if err != nil {
@@ -127,16 +133,17 @@ func ReadFile[T any](name string, decode func(io.Reader) (T, error)) (value T, e
 	return value, WithFileName(name, err)
 }
 
-// readHistory reads a history in any of the formats that linearize takes.
-func ReadHistory(name string, how historyfile.DecodeOptions) (ops history.History, report historyfile.Report, err error) {
+// ReadHistory reads the named history file, in any format that package historyfile knows.
+func ReadHistory(name string, options historyfile.DecodeOptions) (ops history.History, report historyfile.Report, err error) {
 	ops, err = ReadFile(name, func(r io.Reader) (ops history.History, err error) {
-		ops, report, err = historyfile.Decode(r, how)
+		ops, report, err = historyfile.Decode(r, options)
 		return ops, err
 	})
 	return ops, report, err
 }
 
-// writeFiles writes files, by their names below a folder, and makes the folders that they need.
+// WriteFiles writes files below a folder and creates the subfolders that they need. The map holds
+// the contents by relative path.
 func WriteFiles(folder string, files map[string][]byte) error {
 	for name, data := range files {
 		name = filepath.Join(folder, name)
@@ -147,5 +154,5 @@ func WriteFiles(folder string, files map[string][]byte) error {
 	return nil
 }
 
-// traceExtension is the suffix of trace file names.
+// TraceExtension is the suffix of the names of trace files.
 const TraceExtension = ".trace.jsonl"

@@ -15,12 +15,12 @@ import (
 	"quorumlab/protocols/hint"
 )
 
-// Group turns a command into a mere group of verbs. of, if not empty, names the group in
-// the error for an unknown verb.
-func Group(cmd *cobra.Command, of string, members ...*cobra.Command) *cobra.Command {
+// Group adds subcommands to cmd and returns cmd, which then only prints its help. The error for an
+// unknown subcommand has errorSuffix, such as " of cluster", after the unknown name.
+func Group(cmd *cobra.Command, errorSuffix string, members ...*cobra.Command) *cobra.Command {
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
-			return unknownCommand(cmd, of, args[0])
+			return unknownCommand(cmd, errorSuffix, args[0])
 		}
 		return nil
 	}
@@ -29,41 +29,48 @@ func Group(cmd *cobra.Command, of string, members ...*cobra.Command) *cobra.Comm
 	return cmd
 }
 
-func unknownCommand(cmd *cobra.Command, of, name string) error {
+// unknownCommand returns the usage error for a name that is not a subcommand of cmd. It suggests
+// the most similar subcommand.
+func unknownCommand(cmd *cobra.Command, errorSuffix, name string) error {
 	shown := slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.Hidden })
-	return UsageError("", "no verb %q%s; %s", name, of, hint.For(name, Map(shown, (*cobra.Command).Name)))
+	return UsageError("", "no command %q%s; %s", name, errorSuffix, hint.For(name, Map(shown, (*cobra.Command).Name)))
 }
 
-// flagError reports a mistake in the flags, with the nearest existing flag. If the verb is
-// unknown, that is the mistake: its flags were taken for the root's.
+// FlagError turns an error from parsing the flags of cmd into a usage error. For an unknown flag it
+// suggests the most similar one. If the subcommand is unknown too, it reports that instead.
 func FlagError(cmd *cobra.Command, err error) error {
-	if refused, ok := errors.AsType[*ExitError](err); ok {
-		return refused
+	if usage, ok := errors.AsType[*ExitError](err); ok {
+		return usage
 	}
-	if number, wrong := errors.AsType[*strconv.NumError](err); wrong {
-		flag, _, _ := strings.Cut(err.Error(), ": strconv.")
-		return UsageError(HelpHint(cmd), "%s: expected %s", flag, cmp.Or(parsedBy[number.Func], "a number"))
+	invalid, isInvalid := errors.AsType[*pflag.InvalidValueError](err)
+	if number, ok := errors.AsType[*strconv.NumError](err); ok && isInvalid {
+		return UsageError(HelpHint(cmd), "invalid argument %q for \"--%s\" flag: expected %s",
+			invalid.GetValue(), invalid.GetFlag().Name, cmp.Or(expectedInput[number.Func], "a number"))
 	}
-	switch unknown, ok := strings.CutPrefix(err.Error(), "unknown flag: "); {
-	case ok && !cmd.HasParent() && cmd.Flags().NArg() > 0:
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	switch {
+	case !ok || unknown.GetSpecifiedShortnames() != "":
+		return UsageError(HelpHint(cmd), "%v", err)
+	case !cmd.HasParent() && cmd.Flags().NArg() > 0:
 		return unknownCommand(cmd, "", cmd.Flags().Arg(0))
-	case ok:
-		var known []string
-		cmd.Flags().VisitAll(func(f *pflag.Flag) {
-			if !f.Hidden {
-				known = append(known, "--"+f.Name)
-			}
-		})
-		return UsageError(HelpHint(cmd), "%s has no flag %s; %s", cmd.CommandPath(), unknown, hint.For(unknown, known))
 	}
-	return UsageError(HelpHint(cmd), "%v", err)
+	var known []string
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			known = append(known, "--"+f.Name)
+		}
+	})
+	name := "--" + unknown.GetSpecifiedName()
+	return UsageError(HelpHint(cmd), "%s has no flag %s; %s", cmd.CommandPath(), name, hint.For(name, known))
 }
 
-// parsedBy says in words what the functions of strconv read.
-var parsedBy = map[string]string{"ParseUint": "a whole number from 0", "ParseInt": "a whole number", "ParseBool": "true or false"}
+// expectedInput maps the name of a function in package strconv to a description of the input that
+// it accepts.
+var expectedInput = map[string]string{"ParseUint": "a whole number from 0", "ParseInt": "a whole number", "ParseBool": "true or false"}
 
-// RejectTogether refuses a flag together with any of the others, and says why if there is a reason. The
-// flag's name may be followed by its value.
+// RejectTogether returns a usage error if flag was given together with any of the others. The error
+// ends with reason. The flag's name may be followed by a space and a value, which only appears in
+// the error.
 func RejectTogether(cmd *cobra.Command, flag, reason string, others ...string) error {
 	if at := slices.IndexFunc(others, cmd.Flags().Changed); at >= 0 && cmd.Flags().Changed(strings.Fields(flag)[0]) {
 		return UsageError("", "--%s cannot be combined with --%s%s", flag, others[at], reason)
@@ -71,7 +78,8 @@ func RejectTogether(cmd *cobra.Command, flag, reason string, others ...string) e
 	return nil
 }
 
-// RequireFlag refuses any of the others without a flag, since they would have no effect.
+// RequireFlag returns a usage error if any of the others was given without flag, on which they
+// depend.
 func RequireFlag(cmd *cobra.Command, flag string, others ...string) error {
 	if at := slices.IndexFunc(others, cmd.Flags().Changed); at >= 0 && !cmd.Flags().Changed(flag) {
 		return UsageError(HelpHint(cmd), "--%s needs --%s", others[at], flag)
@@ -79,11 +87,13 @@ func RequireFlag(cmd *cobra.Command, flag string, others ...string) error {
 	return nil
 }
 
+// HelpHint returns a hint that points to the help of cmd.
 func HelpHint(cmd *cobra.Command) string {
 	return fmt.Sprintf("see `%s --help`", cmd.CommandPath())
 }
 
-// MinArgs requires n or more arguments of a kind.
+// MinArgs returns a validator that requires at least n arguments. Its error says that the command
+// needs what, such as "a scenario".
 func MinArgs(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < n {
@@ -93,7 +103,8 @@ func MinArgs(n int, what string) cobra.PositionalArgs {
 	}
 }
 
-// OneArg requires one argument of a kind.
+// OneArg returns a validator that requires exactly one argument. Its error says that the command
+// needs what, such as "a trace".
 func OneArg(what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 {
@@ -103,7 +114,7 @@ func OneArg(what string) cobra.PositionalArgs {
 	}
 }
 
-// NoArgs allows none.
+// NoArgs is a validator that returns a usage error if the command has any arguments.
 func NoArgs(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return UsageError(HelpHint(cmd), "%s takes no arguments, found %q", cmd.CommandPath(), args[0])
@@ -111,7 +122,7 @@ func NoArgs(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// checkedValue is a value that is checked as it is set, so no verb has to.
+// checkedValue is a flag value that is validated whenever it is set.
 type checkedValue struct {
 	pflag.Value
 	check func(text string) error
@@ -120,7 +131,8 @@ type checkedValue struct {
 // Set implements pflag.Value.
 func (v checkedValue) Set(text string) error { return cmp.Or(v.Value.Set(text), v.check(text)) }
 
-// RestrictFlag restricts a flag to some names, and completes them; what says what they name.
+// RestrictFlag makes the named flag accept only the values that names returns, and offers them for
+// shell completion. The error for another value calls it a what, such as "language".
 func RestrictFlag(cmd *cobra.Command, name, what string, names func() []string) {
 	CompleteFlag(cmd, name, names)
 	f := cmd.Flag(name)
@@ -138,32 +150,34 @@ func RestrictFlag(cmd *cobra.Command, name, what string, names func() []string) 
 	}}
 }
 
-// countFlag adds a flag for a whole number from least to most.
-func CountFlag(cmd *cobra.Command, into *int, name string, usual, least, most int, help string) {
-	cmd.Flags().IntVar(into, name, usual, help)
+// CountFlag adds an integer flag that rejects values outside the range from minValue to maxValue,
+// both included.
+func CountFlag(cmd *cobra.Command, into *int, name string, defaultValue, minValue, maxValue int, help string) {
+	cmd.Flags().IntVar(into, name, defaultValue, help)
 	f := cmd.Flag(name)
 	f.Value = checkedValue{f.Value, func(text string) error {
 		switch {
-		case *into < least && most == math.MaxInt:
-			return UsageError("", "--%s %s: expected a number from %d", name, text, least)
-		case *into < least || *into > most:
-			return UsageError("", "--%s %s: expected %d to %d", name, text, least, most)
+		case *into < minValue && maxValue == math.MaxInt:
+			return UsageError("", "--%s %s: expected a number from %d", name, text, minValue)
+		case *into < minValue || *into > maxValue:
+			return UsageError("", "--%s %s: expected %d to %d", name, text, minValue, maxValue)
 		}
 		return nil
 	}}
 }
 
-// completeFlag completes a flag's value from names.
+// CompleteFlag makes the shell complete the value of a flag with the results of names.
 func CompleteFlag(cmd *cobra.Command, flag string, names func() []string) {
 	if err := cmd.RegisterFlagCompletionFunc(flag, CompleteFrom(names)); err != nil {
-		panic(err) // the flag is defined a line above
+		panic(err) // The caller has not defined the flag.
 	}
 }
 
-// CompleteFrom makes a completion for names that are computed on demand.
+// CompleteFrom returns a shell completion that offers file names, and the results of names that
+// begin with the typed text.
 func CompleteFrom(names func() []string) cobra.CompletionFunc {
-	return func(_ *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		matching := slices.DeleteFunc(names(), func(name string) bool { return !strings.HasPrefix(name, begun) })
-		return matching, cobra.ShellCompDirectiveDefault // files too
+	return func(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		matching := slices.DeleteFunc(names(), func(name string) bool { return !strings.HasPrefix(name, prefix) })
+		return matching, cobra.ShellCompDirectiveDefault
 	}
 }

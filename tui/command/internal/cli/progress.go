@@ -7,36 +7,38 @@ import (
 	"time"
 )
 
-// How often progress is shown: on a terminal, where the line is overwritten, and elsewhere.
+// The minimum times between two progress updates, on a terminal and in a pipe or file.
 const (
-	progressEveryLive = 200 * time.Millisecond
-	progressEvery     = 10 * time.Second
+	terminalUpdateInterval = 200 * time.Millisecond
+	logUpdateInterval      = 10 * time.Second
 )
 
-// progress is a line on the error stream that shows how far the work has got. One goroutine
-// at a time may show it; any may clear it.
-type progress struct {
+// ProgressLine shows the progress of a long command on the standard error. Only one goroutine at a
+// time may call Show and Update, but any goroutine may call Clear.
+type ProgressLine struct {
 	w     io.Writer
-	live  bool // w is a terminal, on which a line can be overwritten
-	now   func() time.Time
-	last  time.Time
-	shown atomic.Bool // on a terminal: something stands on the line
+	live  bool             // If w is a terminal, each update overwrites the previous one.
+	now   func() time.Time // Tests replace the clock.
+	last  time.Time        // This is the time of the latest update.
+	shown atomic.Bool      // It is true while the terminal shows a line that Clear must erase.
 }
 
-// Terminal controls: a line wider than the terminal would wrap to the next row, and only
-// that row would be overwritten.
+// ANSI control sequences for the progress line. Wrapping is turned off while it is written, because
+// only the last row of a wrapped line could be overwritten.
 const (
 	wrapOff   = "\x1b[?7l"
 	wrapOn    = "\x1b[?7h"
 	eraseRest = "\x1b[K"
 )
 
-func NewProgress(w io.Writer, live bool) *progress {
-	return &progress{w: w, live: live, now: time.Now, last: time.Now()} // what is quick needs no progress
+// NewProgress returns a progress line that writes to w. If isTerminal is true, each update
+// overwrites the previous one.
+func NewProgress(w io.Writer, isTerminal bool) *ProgressLine {
+	return &ProgressLine{w: w, live: isTerminal, now: time.Now, last: time.Now()} // A quick command shows no update.
 }
 
-// show writes a line at once.
-func (p *progress) Show(format string, args ...any) {
+// Show writes a progress line immediately. The arguments are those of fmt.Sprintf.
+func (p *ProgressLine) Show(format string, args ...any) {
 	p.last = p.now()
 	text := fmt.Sprintf(format, args...)
 	if !p.live {
@@ -47,15 +49,15 @@ func (p *progress) Show(format string, args ...any) {
 	p.shown.Store(true)
 }
 
-// update writes a line if one is due.
-func (p *progress) Update(format string, args ...any) {
-	if since := p.now().Sub(p.last); since >= progressEvery || p.live && since >= progressEveryLive {
+// Update is like Show, but does nothing if the previous line was written too recently.
+func (p *ProgressLine) Update(format string, args ...any) {
+	if since := p.now().Sub(p.last); since >= logUpdateInterval || p.live && since >= terminalUpdateInterval {
 		p.Show(format, args...)
 	}
 }
 
-// clear removes the line, so that something else can be written.
-func (p *progress) Clear() {
+// Clear erases the progress line from the terminal, so that other output can follow.
+func (p *ProgressLine) Clear() {
 	if p.shown.Swap(false) {
 		fmt.Fprint(p.w, "\r"+eraseRest)
 	}

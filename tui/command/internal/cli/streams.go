@@ -8,21 +8,27 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// streams is where a command reads and writes, and how it may decorate it.
+// Streams holds the standard streams of a command, and what the terminal behind them can do.
 type Streams struct {
-	In       io.Reader
-	Out, Err io.Writer
-	// Paint colours what goes to out, errPaint what goes to err.
-	Paint, errPaint Painter
-	// ErrIsTerminal: err is a terminal, on which a line can be overwritten.
+	// In is the standard input.
+	In io.Reader
+	// Out receives results.
+	Out io.Writer
+	// Err receives errors, hints and progress.
+	Err io.Writer
+	// Paint colours text for Out.
+	Paint Painter
+	// errPaint colours text for Err.
+	errPaint Painter
+	// ErrIsTerminal is true if Err is a terminal, on which a line can be overwritten.
 	ErrIsTerminal bool
-	// Progress shows progress on err; execute makes it. A hint or a result removes it.
-	Progress *progress
-	// Interactive: in and out are a terminal, to draw on and to type at.
+	// Progress is the progress line on Err. Printing a hint or a result erases it.
+	Progress *ProgressLine
+	// Interactive is true if both In and Out are a terminal, so that a full-screen program can run.
 	Interactive bool
 }
 
-// processStreams returns the process's streams.
+// ProcessStreams returns the standard streams of this process. The caller must set Progress.
 func ProcessStreams() Streams {
 	return Streams{
 		In: os.Stdin, Out: os.Stdout, Err: os.Stderr,
@@ -33,14 +39,13 @@ func ProcessStreams() Streams {
 	}
 }
 
-// Hint writes a line for the user that is not part of the result.
+// Hint writes a line of advice to the standard error. The arguments are those of fmt.Sprintf.
 func (s Streams) Hint(format string, args ...any) {
 	s.Progress.Clear()
 	fmt.Fprintf(s.Err, format+"\n", args...)
 }
 
-// isTerminal reports whether a file is a terminal: a character device other
-// than the null device.
+// IsTerminal reports whether a file is a character device other than the null device.
 func IsTerminal(file *os.File) bool {
 	info, err := file.Stat()
 	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
@@ -50,9 +55,9 @@ func IsTerminal(file *os.File) bool {
 	return err != nil || !os.SameFile(info, null)
 }
 
-// wantsColour decides on colour: NO_COLOR wins (no-color.org), then
-// CLICOLOR_FORCE asks for it (bixense.com/clicolors), then it is for terminals
-// that are not dumb.
+// wantsColour reports whether output to a file should be coloured. NO_COLOR turns colour off
+// (no-color.org), and otherwise CLICOLOR_FORCE turns it on (bixense.com/clicolors). Without either,
+// terminals get colour unless TERM is "dumb".
 func wantsColour(file *os.File, getenv func(string) string) bool {
 	switch {
 	case getenv("NO_COLOR") != "":
@@ -63,30 +68,43 @@ func wantsColour(file *os.File, getenv func(string) string) bool {
 	return getenv("TERM") != "dumb" && IsTerminal(file)
 }
 
-// Painter colours words, if it is on. People with red-green colour blindness can tell the
-// colours apart, and no meaning depends on them.
+// Painter adds ANSI colours to text. The zero Painter leaves text unchanged. People with red-green
+// colour blindness can tell its colours apart.
 type Painter struct{ on bool }
 
-func (p Painter) code(code, text string) string {
+// withStyle wraps text in the ANSI style with the given code, if colours are on.
+func (p Painter) withStyle(code, text string) string {
 	if !p.on {
 		return text
 	}
 	return "\x1b[" + code + "m" + text + "\x1b[0m"
 }
 
-func (p Painter) Strong(text string) string   { return p.code("1", text) }
-func (p Painter) Faint(text string) string    { return p.code("2", text) }
-func (p Painter) Holds(text string) string    { return p.code("36", text) }   // cyan
-func (p Painter) Violated(text string) string { return p.code("1;33", text) } // bold yellow
-func (p Painter) unknown(text string) string  { return p.code("35", text) }   // magenta
+// Strong returns text in bold.
+func (p Painter) Strong(text string) string { return p.withStyle("1", text) }
+
+// Faint returns text dimmed.
+func (p Painter) Faint(text string) string { return p.withStyle("2", text) }
+
+// Holds returns text in cyan, the colour of a property that holds.
+func (p Painter) Holds(text string) string { return p.withStyle("36", text) }
+
+// Violated returns text in bold yellow, the colour of violations, faults and errors.
+func (p Painter) Violated(text string) string { return p.withStyle("1;33", text) }
+
+// unknown returns text in magenta, the colour of an inconclusive verdict.
+func (p Painter) unknown(text string) string { return p.withStyle("35", text) }
 
 // ErrorTrackingWriter remembers the first error of a writer, so that results cannot get lost
 // unnoticed.
 type ErrorTrackingWriter struct {
-	W   io.Writer
+	// W is the underlying writer.
+	W io.Writer
+	// Err is the first error that W returned, or nil.
 	Err error
 }
 
+// Write writes to W, and records the error if it is the first.
 func (s *ErrorTrackingWriter) Write(b []byte) (int, error) {
 	n, err := s.W.Write(b)
 	if s.Err == nil {
@@ -95,16 +113,17 @@ func (s *ErrorTrackingWriter) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// JSONObject is a JSON object that is only written.
+// JSONObject is a JSON object for output that has no struct type of its own.
 type JSONObject = map[string]any
 
-// ForStatus shows a judgement as a glyph with a text, in colour.
-func (p Painter) ForStatus(judgement verdict.Status, text string) string {
-	return p.Glyph(judgement.Symbol(), judgement.Symbol()+" "+text)
+// ForStatus returns the symbol of a status followed by text, in the colour of that status.
+func (p Painter) ForStatus(status verdict.Status, text string) string {
+	return p.ForSymbol(status.Symbol(), status.Symbol()+" "+text)
 }
 
-// glyph colours a text in the style of a verdict's glyph.
-func (p Painter) Glyph(glyph, text string) string {
+// ForSymbol returns text in the colour that belongs to a verdict's symbol, such as
+// verdict.SymbolHolds.
+func (p Painter) ForSymbol(glyph, text string) string {
 	switch glyph {
 	case verdict.SymbolHolds:
 		return p.Holds(text)

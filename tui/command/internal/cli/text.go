@@ -11,20 +11,23 @@ import (
 	"quorumlab/tui"
 )
 
-// commandLine returns a command of this program that can be copied into a
+// CommandLine returns a command line that runs this program with the given arguments, quoted for a
 // POSIX shell.
 func CommandLine(args ...string) string {
 	return CalledAs + " " + strings.Join(Map(args, QuoteArgument), " ")
 }
 
+// ProgramName is the name of the program and of its Go module.
 const ProgramName = "quorumlab"
 
-// calledAs begins the commands that repeat a run. A program with protocols of its own must name itself.
+// CalledAs is the first word of the command lines that CommandLine returns. A program with its own
+// protocols sets it to its own name.
 var CalledAs = ProgramName
 
+// plainArgument matches an argument that a shell reads unchanged without quotes.
 var plainArgument = regexp.MustCompile(`^[-\w./:=,@%+]+$`)
 
-// quoteArgument quotes an argument that a shell would split.
+// QuoteArgument quotes an argument for a POSIX shell, unless it needs no quotes.
 func QuoteArgument(arg string) string {
 	if plainArgument.MatchString(arg) {
 		return arg
@@ -32,15 +35,17 @@ func QuoteArgument(arg string) string {
 	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
 }
 
-// Map applies a function to each element, to get its name, say.
-func Map[T, U any](all []T, of func(T) U) []U {
-	made := make([]U, len(all))
+// Map returns the results of calling convert on each element of a slice.
+func Map[T, U any](all []T, convert func(T) U) []U {
+	results := make([]U, len(all))
 	for i, one := range all {
-		made[i] = of(one)
+		results[i] = convert(one)
 	}
-	return made
+	return results
 }
 
+// Plural returns a number and an English noun, as in "1 seed" or "2,000 seeds". It is for hints and
+// progress lines, which are not translated.
 func Plural[N int | uint64](n N, noun string) string {
 	if n == 1 {
 		return "1 " + noun
@@ -48,7 +53,7 @@ func Plural[N int | uint64](n N, noun string) string {
 	return GroupDigits(uint64(n)) + " " + noun + "s"
 }
 
-// GroupDigits shows a number with its digits in groups of three.
+// GroupDigits formats a number with commas between groups of three digits.
 func GroupDigits(n uint64) string {
 	digits := strconv.FormatUint(n, 10)
 	for at := len(digits) - 3; at > 0; at -= 3 {
@@ -57,11 +62,11 @@ func GroupDigits(n uint64) string {
 	return digits
 }
 
-// textWidth is the width at which text for people is wrapped, in characters.
-const textWidth = 92
+// textWidth is the number of columns at which paragraphs are wrapped.
+const textWidth = 100
 
-// PrintParagraph prints a text wrapped, with a first line that begins with a lead,
-// and the others indented.
+// PrintParagraph prints text wrapped at textWidth. The first line begins with lead, and the others
+// with indent.
 func PrintParagraph(w io.Writer, lead, indent, text string) {
 	margin := utf8.RuneCountInString(indent)
 	for i, line := range tui.Wrap(text, textWidth-margin, tui.Columns(lead)-margin) {
@@ -72,7 +77,7 @@ func PrintParagraph(w io.Writer, lead, indent, text string) {
 	}
 }
 
-// FormatFloat shows a figure with only its significant digits.
+// FormatFloat formats a measurement with two decimals, or as a whole number if it is at least 100.
 func FormatFloat(x float64) string {
 	if x >= 100 {
 		return GroupDigits(uint64(x))

@@ -91,7 +91,7 @@ func TestWantsColour(t *testing.T) {
 	}
 }
 
-func TestCodeOf(t *testing.T) {
+func TestExitCode(t *testing.T) {
 	for _, test := range []struct {
 		err  error
 		want int

@@ -22,15 +22,14 @@ import (
 	"quorumlab/tui/command/internal/clustercmd"
 )
 
-// benchReport is the JSON form of `bench --json`.
+// benchReport is the output of `bench sim --json` and `bench explore --json`.
 type benchReport struct {
 	cli.Machine
-	Figures []figure `json:"figures"`
+	Figures []measurement `json:"figures"`
 }
 
-// figure is one measured number: the median of several rounds, and their
-// spread.
-type figure struct {
+// measurement holds the values of one quantity over several rounds, with their median and range.
+type measurement struct {
 	Name   string    `json:"name"`
 	Unit   string    `json:"unit"`
 	About  string    `json:"about"`
@@ -38,22 +37,23 @@ type figure struct {
 	Median float64   `json:"median"`
 	Min    float64   `json:"min"`
 	Max    float64   `json:"max"`
-	Values []float64 `json:"values"` // in the order measured
+	Values []float64 `json:"values"` // The values are in the order of the rounds.
 }
 
-// bench takes measurements. After the first error, or an interruption, it takes no more.
+// bench is the state of one benchmark command. After the first error or an interrupt, its methods
+// measure nothing more.
 type bench struct {
 	*lab
 	ctx                  context.Context
 	rounds, steps, seeds int
-	figures              []figure
+	figures              []measurement
 	err                  error
 }
 
-// newBench makes `bench`: the performance figures of this machine.
+// newBench returns the command `bench`, whose subcommands measure performance on this machine.
 func newBench(l *lab) *cobra.Command {
-	b := &bench{lab: l, figures: []figure{}}
-	sim := b.measuring(b.simulator, &cobra.Command{
+	b := &bench{lab: l, figures: []measurement{}}
+	sim := b.completeCommand(b.measureSimulator, &cobra.Command{
 		Use:   "sim",
 		Short: "Measure the simulator: steps per second, allocations, speed against real time, sweeps on all cores",
 		Long: "Bench sim measures how many steps per second one core simulates: for three Zab nodes under\n" +
@@ -64,9 +64,9 @@ func newBench(l *lab) *cobra.Command {
 	})
 	cli.CountFlag(sim, &b.steps, "steps", 500_000, 1, 20_000_000, "steps to simulate in each round")
 	cli.CountFlag(sim, &b.seeds, "seeds", 8, 1, 10_000, "seeds to sweep in each round")
-	explorer := b.measuring(b.explorer, &cobra.Command{
+	explorer := b.completeCommand(b.measureModelChecker, &cobra.Command{
 		Use:   "explore",
-		Short: "Measure the explorer: states per second on one core and on two, and bytes per state",
+		Short: "Measure the model checker: states per second on one core and on two, and bytes per state",
 		Long: "Bench explore explores whole reference models from scratch, alternately on one core and on\n" +
 			"two. For each it reports how many states it generates per second, how many bytes a\n" +
 			"distinct state takes (including what is needed to reconstruct the run that leads to it),\n" +
@@ -75,11 +75,12 @@ func newBench(l *lab) *cobra.Command {
 			"faster they are together than one alone. Models with few states finish before two workers\n" +
 			"can share them.",
 	})
-	return cli.Group(&cobra.Command{Use: "bench", Short: "Measure the speed of the simulator, the explorer or a real cluster"}, "", sim, explorer, clustercmd.NewBenchKV(l.Env))
+	return cli.Group(&cobra.Command{Use: "bench", Short: "Measure the speed of the simulator, the model checker or a real cluster"}, "", sim, explorer, clustercmd.NewBenchKV(l.Env))
 }
 
-// measuring completes a verb that takes measurements and prints their figures.
-func (b *bench) measuring(measure func(), cmd *cobra.Command) *cobra.Command {
+// completeCommand gives a subcommand of `bench` its common flags and help, makes it call measure
+// and print the results, and returns it.
+func (b *bench) completeCommand(measure func(), cmd *cobra.Command) *cobra.Command {
 	cmd.Long += "\n\nEach figure is the median of its rounds, with the smallest and the largest."
 	cmd.Example = "  quorumlab bench " + cmd.Use + " --rounds 11 --json"
 	cmd.Args = cli.NoArgs
@@ -96,8 +97,9 @@ func (b *bench) measuring(measure func(), cmd *cobra.Command) *cobra.Command {
 	return b.WithJSONFlag(cmd)
 }
 
-// measure adds figures, for which each round yields a value; further values are ignored.
-func (b *bench) measure(values func(round int) ([]float64, error), figures ...figure) {
+// measure calls values once per round and adds the given measurements to the results. The i-th
+// value of a round belongs to the i-th measurement, and surplus values are ignored.
+func (b *bench) measure(values func(round int) ([]float64, error), figures ...measurement) {
 	for round := 0; round < b.rounds && b.err == nil; round++ {
 		b.Progress.Update("measuring %s: round %d of %d", figures[0].Name, round+1, b.rounds)
 		measured, err := values(round)
@@ -112,9 +114,10 @@ func (b *bench) measure(values func(round int) ([]float64, error), figures ...fi
 	}
 }
 
-// inTurn takes n measurements that are to be compared, in reverse order every other round: the
-// speed of a shared machine varies within seconds.
-func inTurn(round, n int, measure func(i int) (float64, error)) (values [3]float64, err error) {
+// measureAlternating calls measure for the indices 0 to n-1, where n is at most 3, and returns the
+// values by index. It reverses the order in odd rounds, so that a drift in the machine's speed
+// favours no index.
+func measureAlternating(round, n int, measure func(i int) (float64, error)) (values [3]float64, err error) {
 	for k := 0; k < n && err == nil; k++ {
 		i := []int{k, n - 1 - k}[round%2]
 		values[i], err = measure(i)
@@ -122,34 +125,36 @@ func inTurn(round, n int, measure func(i int) (float64, error)) (values [3]float
 	return values, err
 }
 
-// simulator measures the bare worlds of all protocols, and then whole runs.
-func (b *bench) simulator() {
-	speed := func(protocol string, traced io.Writer, figures ...figure) {
+// measureSimulator measures the simulator without checks for every protocol, and then complete runs
+// and sweeps of zab-partition.
+func (b *bench) measureSimulator() {
+	speed := func(protocol string, traced io.Writer, figures ...measurement) {
 		b.measure(func(int) ([]float64, error) {
 			perSecond, allocations, err := b.Benchmark(b.ctx, protocol, uint64(b.steps), traced)
 			return []float64{perSecond, allocations}, err
 		}, figures...)
 	}
 	speed("zab", nil,
-		figure{Name: "world", Unit: "steps/s", About: "three Zab nodes under load, one core, no trace, no checks"},
-		figure{Name: "world allocations", Unit: "a step", About: "of the same"})
-	speed("zab", io.Discard, figure{Name: "world with trace", Unit: "steps/s", About: "the same, writing a trace"})
+		measurement{Name: "zab", Unit: "steps/s", About: "three Zab nodes under load, one core, no trace, no checks"},
+		measurement{Name: "zab allocations", Unit: "per step", About: "in the same run"})
+	speed("zab", io.Discard, measurement{Name: "zab with trace", Unit: "steps/s", About: "the same, writing a trace"})
 	for _, p := range b.Catalog {
 		if p.Name != "zab" {
 			speed(p.Name, nil,
-				figure{Name: p.Name, Unit: "steps/s", About: "three " + p.Name + " nodes under the same load as world, one core, no trace, no checks"},
-				figure{Name: p.Name + " allocations", Unit: "a step", About: "of the same"})
+				measurement{Name: p.Name, Unit: "steps/s", About: "three " + p.Name + " nodes under the same load, one core, no trace, no checks"},
+				measurement{Name: p.Name + " allocations", Unit: "per step", About: "in the same run"})
 		}
 	}
 	scenario, err := b.LoadBuiltin("zab-partition")
 	if b.err = cmp.Or(b.err, err); b.err == nil {
-		b.virtualTime(scenario)
-		b.scaling(scenario)
+		b.measureCheckedRun(scenario)
+		b.measureSweepScaling(scenario)
 	}
 }
 
-// virtualTime measures the run with most nodes as `sweep` does it, judges included.
-func (b *bench) virtualTime(scenario *spec.Scenario) {
+// measureCheckedRun measures how fast one core executes and checks the scenario's run with the most
+// nodes.
+func (b *bench) measureCheckedRun(scenario *spec.Scenario) {
 	run := slices.MaxFunc(scenario.Runs, func(a, b spec.Run) int { return len(a.Cluster.Nodes) - len(b.Cluster.Nodes) })
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	b.measure(func(int) ([]float64, error) {
@@ -164,24 +169,24 @@ func (b *bench) virtualTime(scenario *spec.Scenario) {
 		took := time.Since(started).Seconds()
 		return []float64{virtual / took, float64(steps) / took}, nil
 	},
-		figure{Name: "virtual time", Unit: "× real time", About: fmt.Sprintf("%s/%s with its own load, one core, with checks", scenario.Name, run.Name)},
-		figure{Name: "judged run", Unit: "steps/s", About: "of the same"})
+		measurement{Name: "virtual time", Unit: "× real time", About: fmt.Sprintf("%s/%s with its own load, one core, with checks", scenario.Name, run.Name)},
+		measurement{Name: "checked run", Unit: "steps/s", About: "in the same run"})
 }
 
-// scalingSeeds is the factor by which a sweep has more seeds than the other figures: with
-// few seeds, the last one, running alone, would dominate.
-const scalingSeeds = 8
+// scalingSeedFactor multiplies --seeds for measureSweepScaling. With few seeds, the last one would
+// run alone for much of the time.
+const scalingSeedFactor = 8
 
-// scaling measures a sweep on one core and on two, one job each. The garbage collector gets no
-// core of its own.
-func (b *bench) scaling(scenario *spec.Scenario) {
+// measureSweepScaling measures a sweep on one core and on two, with one job per core. The garbage
+// collector shares those cores.
+func (b *bench) measureSweepScaling(scenario *spec.Scenario) {
 	if runtime.GOMAXPROCS(0) < 2 {
 		b.Hint("only one core: the scaling of a sweep is not measured")
 		return
 	}
-	sweep := scenarios.SweepOptions{Scenarios: []*spec.Scenario{scenario}, From: 1, To: scalingSeeds * uint64(b.seeds), Mode: scenarios.BothModes}
+	sweep := scenarios.SweepOptions{Scenarios: []*spec.Scenario{scenario}, From: 1, To: scalingSeedFactor * uint64(b.seeds), Mode: scenarios.BothModes}
 	b.measure(func(round int) ([]float64, error) {
-		took, err := inTurn(round, 2, func(i int) (float64, error) {
+		took, err := measureAlternating(round, 2, func(i int) (float64, error) {
 			sweep.Jobs = i + 1
 			defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(sweep.Jobs))
 			report, err := b.Sweep(b.ctx, sweep)
@@ -192,30 +197,31 @@ func (b *bench) scaling(scenario *spec.Scenario) {
 		})
 		return []float64{took[0] / took[1], float64(sweep.To) / took[1] * time.Hour.Seconds()}, err
 	},
-		figure{Name: "sweep on two cores", Unit: "× one core", About: "zab-partition, scripted and swarm, one job per core"},
-		figure{Name: "sweep", Unit: "seeds/h", About: "the same on two cores"})
+		measurement{Name: "sweep on two cores", Unit: "× one core", About: "zab-partition, scripted and swarm, one job per core"},
+		measurement{Name: "sweep", Unit: "seeds/h", About: "the same on two cores"})
 }
 
-// explorer measures reference models.
-func (b *bench) explorer() {
-	b.explored("twophase rms=8", 1)
-	b.explored("paxoscommit-spec", 1)
-	b.explored("register-paxos clients=3", 1)
-	b.explored("register-abd network=ordered servers=3", 1)
-	b.explored("register-abd network=ordered", 500)
+// measureModelChecker measures the model checker on several reference models.
+func (b *bench) measureModelChecker() {
+	b.measureModel("twophase rms=8", 1)
+	b.measureModel("paxoscommit-spec", 1)
+	b.measureModel("register-paxos clients=3", 1)
+	b.measureModel("register-abd network=ordered servers=3", 1)
+	b.measureModel("register-abd network=ordered", 500)
 }
 
-// explored measures a model with one worker, with two, and twice at once. The title is its name
-// and its settings; it is explored from scratch the given number of times per round.
-func (b *bench) explored(title string, times int) {
+// measureModel measures the search of one model with one worker, with two workers, and as two
+// independent searches. The title is the model's name followed by its settings. Each round repeats
+// the search the given number of times.
+func (b *bench) measureModel(title string, times int) {
 	name, set, _ := strings.Cut(title, " ")
-	entry, err := b.checkedEntry(name, "")
+	entry, err := b.findModel(name, "")
 	b.err = cmp.Or(b.err, err)
 	model := func() (explore.Model, error) {
 		model, _, err := entry.Build(protocols.ParseSettings(set))
 		return model, err
 	}
-	figures := []figure{
+	figures := []measurement{
 		{Name: title, Unit: "states/s", About: "generated by one worker, breadth first, with traces"},
 		{Name: title + ", memory", Unit: "bytes", About: "per distinct state, with traces"},
 		{Name: title + ", two workers", Unit: "× one", About: "of the same"},
@@ -227,7 +233,7 @@ func (b *bench) explored(title string, times int) {
 	}
 	b.measure(func(round int) ([]float64, error) {
 		var bytes [3]float64
-		speed, err := inTurn(round, len(turns), func(i int) (speed float64, err error) {
+		speed, err := measureAlternating(round, len(turns), func(i int) (speed float64, err error) {
 			speed, bytes[i], err = reference.MeasureSpeed(b.ctx, model, turns[i].copies, turns[i].workers, times)
 			return speed, err
 		})
@@ -235,6 +241,7 @@ func (b *bench) explored(title string, times int) {
 	}, figures...)
 }
 
+// print writes the report as a table.
 func (r *benchReport) print(l *lab) {
 	fmt.Fprintf(l.Out, "%s, %s, %d cores; median of n (smallest to largest)\n", r.Go, r.System, r.Cores)
 	widest := 22
@@ -247,8 +254,8 @@ func (r *benchReport) print(l *lab) {
 	}
 }
 
-// sumUp summarizes the values; there is at least one.
-func (f *figure) sumUp() {
+// summarize computes N, Median, Min and Max from Values, which must not be empty.
+func (f *measurement) sumUp() {
 	sorted := slices.Sorted(slices.Values(f.Values))
 	f.N = len(sorted)
 	f.Min, f.Median, f.Max = sorted[0], (sorted[(f.N-1)/2]+sorted[f.N/2])/2, sorted[f.N-1]

@@ -27,104 +27,103 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// checkFlags are the flags of `check`.
+// checkFlags holds the flags of `check`.
 type checkFlags struct {
 	explore.Options
 	walk      randomwalk.Options
 	sets      []string
 	run       string
 	mutant    string
-	por       string
+	por       string // The method of partial-order reduction, or "" for none.
 	dfs       bool
 	memory    string
 	trace     string
-	scheduler string
+	scheduler string // The scheduler of random walks, or "" for an exhaustive search.
 	coverage  bool
-	details   bool
 
-	checkpoint, resume string
-	every              time.Duration
+	checkpoint string        // The file to save the search in.
+	resume     string        // The file of a saved search to continue.
+	every      time.Duration // The time between two checkpoints.
 }
 
-// newCheck makes `check`: a model explored exhaustively.
+// newCheck returns the command `check`, which runs the model checker.
 func newCheck(l *lab) *cobra.Command {
 	var flags checkFlags
 	cmd := &cobra.Command{
 		Use:   "check MODEL|SCENARIO|FILE.yaml",
-		Short: "Explore every reachable state of a model, or around a scenario, and judge its properties",
-		Long: "Check explores a model breadth first: every state that can be reached within the bounds,\n" +
-			"each once. It reports how many states were generated (including initial ones and\n" +
-			"duplicates), how many are distinct, and how deep they lie (the initial ones at depth 1),\n" +
-			"and gives a verdict for each property, with a shortest run that violates or reaches it.\n" +
-			"What holds, holds for the printed parameters and no others. `list models` shows what\n" +
-			"there is to check.\n\n" +
-			"Given a scenario, check plays it as written up to the first fault (--set from=TIME).\n" +
-			"From there on, each of its faults may come at any time and at any node, and the first\n" +
-			"operations of its clients meet every order of events. The bounds are printed, and --set\n" +
-			"changes them, or the scenario. The result is judged against what the scenario expects.\n" +
-			"Convergence, lost writes, waits, availability and whatever else needs time are judged\n" +
-			"on endings: from each quiet state, the rest of the scenario is simulated and judged as a run.\n" +
-			"A violation is told in short, without its messages; --details shows every step.\n\n" +
-			"With --mutant all it looks for every mutant, or for those of the named protocols, each\n" +
-			"in its own world, and also explores that world without the mutant.\n\n" + cli.ExitCodesHelp,
+		Short: "Model-check a protocol, a specification or a scenario",
+		Long: "Check explores every state of a model that is reachable within its bounds, breadth first. It\n" +
+			"gives a verdict for each property, with a shortest counterexample for a violation. A property\n" +
+			"that holds is only known to hold within the printed bounds, so check also names the kinds of\n" +
+			"event that never occurred. `list models` shows the models.\n\n" +
+			"Given a scenario, check simulates it up to the first fault (or to --set from=TIME). From that\n" +
+			"state it tries the scenario's faults at any time and at any node, and the clients' first\n" +
+			"operations in every order. --set changes the bounds or the scenario. The verdicts are compared\n" +
+			"with the scenario's expectations. States have no time, so properties such as convergence and\n" +
+			"availability are checked by simulating the rest of the scenario from each quiescent state.\n" +
+			"A counterexample is summarized; --verbose shows every step.\n\n" +
+			"With --mutant all it checks that each known bug is found, or each bug of the named protocols.\n" +
+			"As a control, it also searches the same bounds without the bug.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab check twophase --set rms=7\n" +
 			"  quorumlab check cap-partition --run figure-3-answer\n" +
 			"  quorumlab check register-paxos --set clients=3 --workers 2 --json\n" +
 			"  quorumlab check paxoscommit-spec --symmetry --coverage\n" +
 			"  quorumlab check --mutant all paxos zab",
-		Args:              flags.together,
-		ValidArgsFunction: cli.CompleteFrom(func() []string { return append(l.checkedNames(), l.BuiltinNames()...) }),
+		Args:              flags.validateArgs,
+		ValidArgsFunction: cli.CompleteFrom(func() []string { return append(l.modelNames(), l.BuiltinNames()...) }),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if flags.mutant == zooAll {
-				return l.zoo(cmd.Context(), args, flags)
+			if flags.mutant == allMutants {
+				return l.checkMutants(cmd.Context(), args, flags)
 			}
 			return l.check(cmd.Context(), args[0], flags)
 		},
 	}
 	f := cmd.Flags()
 	f.StringArrayVar(&flags.sets, "set", nil, "set a `parameter=value` of the model, or a path=value of the scenario")
-	f.StringVar(&flags.run, "run", "", "explore this `run` of the scenario instead of the first")
-	f.StringVar(&flags.mutant, "mutant", "", "wrap all nodes in a `mutant`, and explore a world that shows it; all: each in turn")
+	f.StringVar(&flags.run, "run", "", "check the run with this `name` instead of the scenario's first")
+	f.StringVar(&flags.mutant, "mutant", "", "plant the known bug with this `name`, and use bounds that reveal it; all: each in turn")
 	f.BoolVar(&flags.Symmetry, "symmetry", false, "treat states that differ only by swapping equivalent parts as one (symmetry reduction)")
-	f.StringVar(&flags.por, "por", "", "skip orders of steps that make no difference (partial-order reduction), by persistent sets, sleep sets or, without a `way`, both; the runs shown may not be the shortest")
+	f.StringVar(&flags.por, "por", "", "use partial-order reduction with the `method` persistent, sleep or both; counterexamples may not be the shortest")
 	f.Lookup("por").NoOptDefVal = porBoth
 	f.BoolVar(&flags.StopAtViolation, "stop", false, "stop after the level, or the walk, that has the first violation")
-	f.BoolVar(&flags.dfs, "dfs", false, "search depth first: needs less memory, but only one worker, and the runs shown are not the shortest")
+	f.BoolVar(&flags.dfs, "dfs", false, "search depth first: needs less memory, but uses one worker, and counterexamples are not the shortest")
 	f.BoolVar(&flags.WideFingerprints, "wide", false, "use fingerprints of 128 bits instead of 64")
-	f.BoolVar(&flags.Audit, "audit", false, "keep whole states and prove that no two share a fingerprint (for small models)")
-	cli.CountFlag(cmd, &flags.Workers, "workers", runtime.GOMAXPROCS(0), 1, jobsMax, "number of cores to use")
+	f.BoolVar(&flags.Audit, "audit", false, "store complete states and verify that no two share a fingerprint (for small models)")
+	cli.CountFlag(cmd, &flags.Workers, "workers", runtime.GOMAXPROCS(0), 1, maxJobs, "number of cores to use")
 	f.Uint64Var(&flags.MaxStates, "max-states", 0, "maximum number of distinct states; 0: unlimited")
 	cli.CountFlag(cmd, &flags.MaxDepth, "max-depth", 0, 0, math.MaxInt, "maximum depth; 0: unlimited")
 	f.StringVar(&flags.memory, "memory", "", "maximum memory, a `size` such as 512MB or 4GB; without it, most of what is free")
 	f.Uint64Var(&flags.Seed, "seed", 0, "selects the fingerprint function")
-	f.BoolVar(&flags.details, "details", false, "around a scenario, too, list every property, and every step of a violation with what it changes")
-	f.BoolVar(&flags.coverage, "coverage", false, "report how often each kind of step was taken, and which never")
+	l.AddVerboseFlag(cmd, "the search's speed and memory and, for a scenario, its settings, every property and every step")
+	l.AddLanguageFlag(cmd)
+	f.BoolVar(&flags.coverage, "coverage", false, "report how often each kind of step was taken")
 	f.StringVar(&flags.scheduler, "walk", "", "take random walks instead, with a `scheduler`: "+strings.Join(randomwalk.Schedulers(), ", "))
 	cli.CountFlag(cmd, &flags.walk.Walks, "walks", 1000, 1, math.MaxInt, "number of walks")
 	cli.CountFlag(cmd, &flags.walk.MaxSteps, "walk-steps", 200, 1, math.MaxInt, "maximum number of steps in a walk")
 	cli.CountFlag(cmd, &flags.walk.Depth, "walk-depth", 3, 1, math.MaxInt, "depth of the bugs that pct looks for, or number of delays for delay")
-	f.StringVar(&flags.trace, "trace", "", "write the first run that violates a property to a `file`, for replay")
-	f.StringVar(&flags.checkpoint, "checkpoint", "", "save the search to a `file` regularly, and when it stops at a bound or is interrupted")
-	f.DurationVar(&flags.every, "every", time.Minute, "how often --checkpoint saves it")
+	f.StringVar(&flags.trace, "trace", "", "write the first counterexample to a `file`, for replay and step")
+	f.StringVar(&flags.checkpoint, "checkpoint", "", "save the search to a `file` regularly, and when it stops at a limit or is interrupted")
+	f.DurationVar(&flags.every, "every", time.Minute, "the time between two saves of --checkpoint")
 	f.StringVar(&flags.resume, "continue", "", "continue a search that --checkpoint saved in a `file`")
-	cli.RestrictFlag(cmd, "por", "way", porWays)
+	cli.RestrictFlag(cmd, "por", "method", porMethods)
 	cli.CompleteFlag(cmd, "mutant", l.mutantNames)
 	cli.RestrictFlag(cmd, "walk", "scheduler", randomwalk.Schedulers)
 	return l.WithJSONFlag(cmd)
 }
 
-// checking is a check at work.
-type checking struct {
+// modelCheck is the state of one execution of the command `check`.
+type modelCheck struct {
 	lab    *lab
-	name   string
-	run    *spec.Run // nil: it is no scenario that is explored around
+	name   string    // The name of the model or the scenario.
+	run    *spec.Run // The scenario's run that is checked, or nil if the model is not from a scenario.
 	model  explore.Model
-	values modeldef.Values
+	values modeldef.Values // The values of all the model's parameters.
 	flags  checkFlags
 }
 
+// check executes the command `check` for the named model or scenario.
 func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
-	c := &checking{lab: l, flags: flags}
+	c := &modelCheck{lab: l, flags: flags}
 	if err := c.prepare(name); err != nil {
 		return err
 	}
@@ -156,7 +155,7 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	}
 	switch {
 	case errors.Is(err, explore.ErrNotReducible):
-		return cli.UsageError("what has steps has it", "--por: %s has no steps to put in order", name)
+		return cli.UsageError("check it without --por", "--por: %s has no steps to reorder", name)
 	case errors.Is(err, explore.ErrNotSymmetric):
 		return cli.UsageError("possible for tcommit, twophase, paxos-spec, paxoscommit-spec and zab-spec", "--symmetry: %s has no equivalent parts to swap", name)
 	case err != nil:
@@ -179,11 +178,11 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	return cmp.Or(err, cli.ExitWith(c.code(result)))
 }
 
-// prepare completes the options, and makes the model.
-func (c *checking) prepare(name string) error {
+// prepare completes the search options from the flags, and builds the named model.
+func (c *modelCheck) prepare(name string) error {
 	f := &c.flags
 	f.PartialOrder, f.NoSleepSets, f.NoPersistentSets = f.por != "", f.por == porPersistent, f.por == porSleep
-	set, err := parameters(f.sets)
+	set, err := parseSettings(f.sets)
 	if err := cmp.Or(err, f.limitMemory(), cli.CheckWritable(f.trace), cli.CheckWritable(f.checkpoint)); err != nil {
 		return err
 	}
@@ -192,11 +191,12 @@ func (c *checking) prepare(name string) error {
 		c.name = entry.Name
 		c.model, c.values, err = entry.Build(set)
 	}
-	return wrongModel("--set ", err)
+	return explainParameterError("--set ", err)
 }
 
-// warnUnset warns that no timer has the name given for the timers allowed to fire.
-func (c *checking) warnUnset(l *lab) {
+// warnOfUnknownTimers prints a hint for each name in the setting "fires" that matches no timer
+// which a node set during the search.
+func (c *modelCheck) warnUnset(l *lab) {
 	for only := range strings.SplitSeq(c.values["fires"], ",") {
 		if w, ok := c.model.(*nodes.Model); ok && only != "" && !slices.Contains(w.TimerNames(), only) {
 			l.Hint("fires=%s: no timer with that name was set; %s", only, hint.For(only, w.TimerNames()))
@@ -204,10 +204,11 @@ func (c *checking) warnUnset(l *lab) {
 	}
 }
 
-// code returns the code to exit with.
-func (c *checking) code(r *explore.Result) int {
+// exitCode returns the exit code for a search result. The check of a scenario is inconclusive if it
+// left out one of the scenario's faults.
+func (c *modelCheck) code(r *explore.Result) int {
 	if c.run != nil {
-		code := reportCode(&runner.Report{Verdicts: c.judge(r)})
+		code := exitCodeOf(&runner.Report{Verdicts: c.judge(r)})
 		if code == cli.ExitOK && runner.UnexploredFaults(c.run, c.values["from"]) != nil {
 			return cli.ExitInconclusive
 		}
@@ -222,15 +223,15 @@ func (c *checking) code(r *explore.Result) int {
 	return cli.ExitOK
 }
 
-// exploreProgress is the progress line of a search. It fits on a terminal of 80 columns.
+// exploreProgress returns the progress line of a search, which fits into 80 columns.
 func exploreProgress(p explore.Progress, elapsed time.Duration) string {
 	rate := uint64(float64(p.Generated) / max(elapsed.Seconds(), 1e-3))
 	return fmt.Sprintf("%s states, %s distinct, depth %d, %s to expand, %s/s, %sB, %s",
-		short(p.Generated), short(p.Distinct), p.Depth, short(p.Frontier), short(rate), short(p.Bytes), elapsed.Round(time.Second))
+		abbreviateNumber(p.Generated), abbreviateNumber(p.Distinct), p.Depth, abbreviateNumber(p.Frontier), abbreviateNumber(rate), abbreviateNumber(p.Bytes), elapsed.Round(time.Second))
 }
 
-// short shows a number by its first two or three digits, as 1.2M.
-func short(n uint64) string {
+// abbreviateNumber formats a number with two or three digits and a metric prefix, as in "1.2M".
+func abbreviateNumber(n uint64) string {
 	x := float64(n)
 	for _, unit := range []string{"", "k", "M", "G"} {
 		switch {
@@ -244,8 +245,9 @@ func short(n uint64) string {
 	return fmt.Sprintf("%.0fT", x)
 }
 
-// keep writes the first run that breaks a property into a file, if one is wanted.
-func (c *checking) keep(l *lab, r *explore.Result) (kept bool, err error) {
+// writeCounterexample writes the first counterexample to the file of --trace, if that flag is set.
+// It reports whether there was one to write.
+func (c *modelCheck) keep(l *lab, r *explore.Result) (kept bool, err error) {
 	if c.flags.trace == "" {
 		return false, nil
 	}
@@ -260,21 +262,24 @@ func (c *checking) keep(l *lab, r *explore.Result) (kept bool, err error) {
 	return false, nil
 }
 
-// settings formats the values of parameters. Empty ones are left out.
-func settings(values map[string]string) string {
+// formatSettings formats a model's parameters as "name=value, …", sorted by name. It leaves out
+// empty values and the text of the scenario.
+func formatSettings(values map[string]string) string {
 	var set []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if values[name] != "" && name != "scenario" { // whose name is there
+		if values[name] != "" && name != "scenario" {
 			set = append(set, name+"="+values[name])
 		}
 	}
 	return strings.Join(set, ", ")
 }
 
-// checkpointing says how the search is saved.
-func (c *checking) checkpointing() *explore.CheckpointOptions {
+// checkpointOptions returns the options that make a search save itself as --checkpoint and --every
+// ask. Their Subject identifies the model, so that --continue can reject the file of another
+// search.
+func (c *modelCheck) checkpointing() *explore.CheckpointOptions {
 	last := time.Now()
-	subject := c.name + ": " + settings(c.values) + c.values["scenario"]
+	subject := c.name + ": " + formatSettings(c.values) + c.values["scenario"]
 	if c.flags.mutant != "" {
 		subject += "; mutant " + c.flags.mutant
 	}

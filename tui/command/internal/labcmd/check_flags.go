@@ -22,12 +22,12 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// together checks that the flags make sense together, and that the arguments are one model; with
-// --mutant all they are any number of protocols.
-func (f *checkFlags) together(cmd *cobra.Command, args []string) error {
+// validateArgs returns a usage error if the flags of `check` conflict, or if there is not exactly
+// one argument. With --mutant all, any number of protocols may be named.
+func (f *checkFlags) validateArgs(cmd *cobra.Command, args []string) error {
 	switch {
-	case f.por == porBoth && len(args) > 1 && slices.Contains(porWays(), args[len(args)-1]):
-		return cli.UsageError("write --por="+args[len(args)-1], "--por and %s: a way is not an argument of its own", args[len(args)-1])
+	case f.por == porBoth && len(args) > 1 && slices.Contains(porMethods(), args[len(args)-1]):
+		return cli.UsageError("write --por="+args[len(args)-1], "--por %s: the method must follow an equals sign", args[len(args)-1])
 	case f.trace != "" && (f.trace == f.checkpoint || f.trace == f.resume):
 		return cli.UsageError("", "--trace %s: that file holds the saved search", f.trace)
 	case f.checkpoint != "" && !cli.IsRegularFile(f.checkpoint):
@@ -36,8 +36,8 @@ func (f *checkFlags) together(cmd *cobra.Command, args []string) error {
 		return cli.UsageError("", "--every %s: expected a time greater than 0, as 60s", f.every)
 	}
 	others := cli.OneArg("a model")(cmd, args)
-	if f.mutant == zooAll {
-		others = cli.RejectTogether(cmd, "mutant all", ": every mutant has its own world",
+	if f.mutant == allMutants {
+		others = cli.RejectTogether(cmd, "mutant all", ": every mutant has its own bounds",
 			"set", "symmetry", "por", "stop", "dfs", "audit", "max-depth", "trace", "walk", "coverage", "checkpoint", "continue")
 	}
 	return cmp.Or(
@@ -49,22 +49,26 @@ func (f *checkFlags) together(cmd *cobra.Command, args []string) error {
 	)
 }
 
-func porWays() []string { return []string{porBoth, porPersistent, porSleep} }
+// porMethods returns the values that --por accepts.
+func porMethods() []string { return []string{porBoth, porPersistent, porSleep} }
 
-// checked lists what there is to check: the protocols and the reference models.
-func (l *lab) checked() ([]modeldef.Definition, error) {
+// allModels returns the models that `check` knows by name: those of the protocols, and the
+// reference models.
+func (l *lab) allModels() ([]modeldef.Definition, error) {
 	worlds, err := l.ProtocolModels("")
 	return append(worlds, reference.All()...), err
 }
 
-func (l *lab) checkedNames() []string {
-	all, _ := l.checked() // whoever looks one up is told the error
+// modelNames returns the names of allModels.
+func (l *lab) modelNames() []string {
+	all, _ := l.allModels() // findModel reports the error.
 	return cli.Map(all, func(e modeldef.Definition) string { return e.Name })
 }
 
-// checkedEntry finds one by name, perhaps with a mutant.
-func (l *lab) checkedEntry(name, mutant string) (*modeldef.Definition, error) {
-	all, err := l.checked()
+// findModel returns the model with the given name, with the mutant planted in it unless mutant is
+// "". It returns a usage error if there is no such model or the mutant does not fit it.
+func (l *lab) findModel(name, mutant string) (*modeldef.Definition, error) {
+	all, err := l.allModels()
 	if mutant != "" {
 		all, err = l.ProtocolModels(mutant)
 	}
@@ -73,51 +77,51 @@ func (l *lab) checkedEntry(name, mutant string) (*modeldef.Definition, error) {
 	case err != nil:
 		return nil, err
 	case at >= 0 && m.Protocol != "" && m.Protocol != name:
-		return nil, cli.UsageError("`quorumlab check "+m.Protocol+" --mutant "+mutant+"` explores a world that shows it",
-			"mutant %s is one of %s, but the model is %s", mutant, m.Protocol, name)
+		return nil, cli.UsageError("try `quorumlab check "+m.Protocol+" --mutant "+mutant+"`",
+			"mutant %s belongs to %s, but the model is %s", mutant, m.Protocol, name)
 	case at >= 0:
 		return &all[at], nil
-	case slices.Contains(l.checkedNames(), name):
+	case slices.Contains(l.modelNames(), name):
 		return nil, cli.UsageError("", "%s is not a protocol, so it has no mutants", name)
 	}
-	return nil, cli.UsageError("see `quorumlab list models`", "no model %q; %s", name, hint.For(name, l.checkedNames()))
+	return nil, cli.UsageError("see `quorumlab list models`", "no model %q; %s", name, hint.For(name, l.modelNames()))
 }
 
-// wrongModel adds to the error of a model's parameter what was found and what is allowed, and a
-// hint. It begins with the flag that the value comes from, if any. Other errors stay as they are.
-func wrongModel(flag string, err error) error {
+// explainParameterError turns an error about a model's parameter into a usage error that says what
+// is allowed. The message begins with flag. Any other error is returned unchanged.
+func explainParameterError(flag string, err error) error {
 	if wrong, ok := errors.AsType[*modeldef.ParameterError](err); ok {
 		return cli.UsageError(wrong.Hint, "%s%s=%s: found %s, expected %s", flag, wrong.Name, wrong.Value, wrong.Found, wrong.Expected)
 	}
 	return err
 }
 
-// The modes of partial-order reduction.
+// The methods of partial-order reduction: persistent sets, sleep sets, or both.
 const (
 	porBoth       = "both"
 	porPersistent = "persistent"
 	porSleep      = "sleep"
 )
 
-// subject returns what to explore: a model or, if no model has the name, the states around
-// a run of a scenario. It leaves in set the parameters of the model, and takes out the paths
-// into the scenario.
-func (c *checking) subject(name string, set map[string]string) (*modeldef.Definition, error) {
+// selectModel returns the model with the given name or, if there is none, the model of a scenario's
+// run. For a scenario it applies the entries of set that are paths into the scenario, and deletes
+// them from set.
+func (c *modelCheck) subject(name string, set map[string]string) (*modeldef.Definition, error) {
 	l, f := c.lab, &c.flags
-	if !isPath(name) && (slices.Contains(l.checkedNames(), name) || !slices.Contains(l.BuiltinNames(), name)) {
+	if !isPath(name) && (slices.Contains(l.modelNames(), name) || !slices.Contains(l.BuiltinNames(), name)) {
 		if f.run != "" {
 			return nil, cli.UsageError("", "--run %s: %s is not a scenario, so it has no runs", f.run, name)
 		}
-		return l.checkedEntry(name, f.mutant)
+		return l.findModel(name, f.mutant)
 	}
-	var paths played
+	var paths scenarioFlags
 	for _, argument := range f.sets {
 		if parameter, _, _ := strings.Cut(argument, "="); !runner.IsCheckSetting(parameter) {
 			paths.sets = append(paths.sets, argument)
 			delete(set, parameter)
 		}
 	}
-	scenario, err := l.scenario(name, &paths)
+	scenario, err := l.loadScenario(name, &paths)
 	if err != nil {
 		return nil, err
 	}
@@ -126,18 +130,18 @@ func (c *checking) subject(name string, set map[string]string) (*modeldef.Defini
 		return nil, err
 	}
 	if names := runNames(scenario); f.run == "" && len(names) > 1 {
-		l.Hint("this is the run %s, but --run names another: %s", names[0], strings.Join(names[1:], ", "))
+		l.Hint("checking the run %s; --run selects another: %s", names[0], strings.Join(names[1:], ", "))
 	}
-	c.run, f.MaxStates = &scenario.Runs[at], cmp.Or(f.MaxStates, aroundStatesMax)
+	c.run, f.MaxStates = &scenario.Runs[at], cmp.Or(f.MaxStates, maxScenarioStates)
 	if err := refuseUnplayedExpectations(scenario.Runs, []spec.Run{*c.run}); err != nil {
 		return nil, err
 	}
 	for _, unchecked := range runner.UncheckedByExploration(*c.run) {
 		if slices.Contains(c.run.Required, unchecked.Expectation) {
-			return nil, cli.UsageError(render.English(unchecked.Reason), "--set expects %q, which check cannot demand", unchecked.Expectation)
+			return nil, cli.UsageError(render.English(unchecked.Reason), "--set expects %q, which the model checker cannot check", unchecked.Expectation)
 		}
 	}
-	if from, given := set["from"]; given { // of the faults before it no bound is made
+	if from, given := set["from"]; given { // Faults before this time must not count towards the default bounds.
 		if c.run.Check == nil {
 			c.run.Check = map[string]string{}
 		}
@@ -146,12 +150,12 @@ func (c *checking) subject(name string, set map[string]string) (*modeldef.Defini
 	return l.ScenarioModel(scenario, c.run, f.mutant)
 }
 
-// aroundStatesMax bounds the states around a scenario, unless --max-states does: a
-// scenario's bounds were not chosen to make the search end soon.
-const aroundStatesMax = 5_000_000
+// maxScenarioStates is the default of --max-states for a scenario, whose bounds were not chosen to
+// keep the search small.
+const maxScenarioStates = 5_000_000
 
-// parameters reads values in the format of --set.
-func parameters(sets []string) (map[string]string, error) {
+// parseSettings parses the values of --set, each of the form name=value, into a map.
+func parseSettings(sets []string) (map[string]string, error) {
 	set := map[string]string{}
 	for _, argument := range sets {
 		parameter, value, ok := strings.Cut(argument, "=")
@@ -163,9 +167,9 @@ func parameters(sets []string) (map[string]string, error) {
 	return set, nil
 }
 
-// limitMemory sets the memory limit, and makes the garbage collector keep to it. Tables
-// grow in place, so there is little garbage: collecting more often would take time and gain
-// next to nothing.
+// limitMemory sets the search's memory limit to --memory, or to three quarters of the free memory,
+// and sets the garbage collector's limit a third higher. The search makes little garbage, so a
+// tighter limit would only cost time.
 func (f *checkFlags) limitMemory() (err error) {
 	if f.MaxMemory = freeMemory() / 4 * 3; f.memory != "" {
 		f.MaxMemory, err = parseSize(f.memory)
@@ -176,7 +180,7 @@ func (f *checkFlags) limitMemory() (err error) {
 	return err
 }
 
-// freeMemory returns how much memory is available, 0 if the system does not say.
+// freeMemory returns the available memory in bytes, or 0 if the system has no /proc/meminfo.
 func freeMemory() uint64 {
 	text, _ := os.ReadFile("/proc/meminfo")
 	_, rest, _ := strings.Cut(string(text), "MemAvailable:")
@@ -185,7 +189,8 @@ func freeMemory() uint64 {
 	return kibibytes << 10
 }
 
-// parseSize reads a number of bytes, with a unit of 1000 (MB, M) or 1024 (MiB) or without.
+// parseSize parses a number of bytes with an optional unit. Units such as M and MB are powers of
+// 1000, and those such as MiB are powers of 1024.
 func parseSize(text string) (uint64, error) {
 	upper := strings.ToUpper(text)
 	for power, letter := range []string{"", "K", "M", "G", "T"} {

@@ -81,7 +81,7 @@ type checkVerdict struct {
 
 var expectations = [...]string{explore.Always: "always", explore.Sometimes: "sometimes", explore.Eventually: "again and again"}
 
-func (c *checking) report(r *explore.Result) *CheckReport {
+func (c *modelCheck) report(r *explore.Result) *CheckReport {
 	report := &CheckReport{
 		Schema: 1, Model: c.name, Parameters: c.values, Result: r, Seconds: r.Elapsed.Seconds(),
 		PerSecond: float64(r.Generated) / max(r.Elapsed.Seconds(), 1e-9),
@@ -129,14 +129,14 @@ func (c *checking) report(r *explore.Result) *CheckReport {
 }
 
 // judge compares the findings with what the scenario expects, if there is one.
-func (c *checking) judge(r *explore.Result) []verdict.Verdict {
+func (c *modelCheck) judge(r *explore.Result) []verdict.Verdict {
 	if c.run == nil {
 		return make([]verdict.Verdict, len(r.Findings))
 	}
 	return c.lab.CheckFindings(c.run, r.Findings)
 }
 
-func (c *checking) verdict(f explore.Finding) checkVerdict {
+func (c *modelCheck) verdict(f explore.Finding) checkVerdict {
 	v := checkVerdict{
 		Property: f.Property.Name, Sentence: render.English(f.Property.Statement),
 		Expected: expectations[f.Property.Expectation], Verdict: string(f.Verdict),
@@ -166,14 +166,14 @@ func (c *checking) verdict(f explore.Finding) checkVerdict {
 }
 
 // print tells the result to people.
-func (c *checking) print(l *lab, r *explore.Result, report *CheckReport) {
+func (c *modelCheck) print(l *lab, r *explore.Result, report *CheckReport) {
 	switch {
 	case c.run == nil:
-		fmt.Fprintln(l.Out, strings.TrimSuffix(l.Paint.Strong(c.name)+": "+settings(c.values), ": "))
+		fmt.Fprintln(l.Out, strings.TrimSuffix(l.Paint.Strong(c.name)+": "+formatSettings(c.values), ": "))
 	case c.brief():
 		cli.PrintParagraph(l.Out, l.Paint.Strong(c.name)+", ", "      ", strings.TrimSuffix("run "+c.run.Name+": "+c.run.Title, ": ")+" (--details shows the settings)")
 	default:
-		cli.PrintParagraph(l.Out, l.Paint.Strong(c.name)+": ", "      ", settings(c.values))
+		cli.PrintParagraph(l.Out, l.Paint.Strong(c.name)+": ", "      ", formatSettings(c.values))
 	}
 	if report.Bounds != nil {
 		cli.PrintParagraph(l.Out, "  bounds: ", "      ", strings.Join(report.Bounds, "; "))
@@ -200,7 +200,7 @@ func (c *checking) print(l *lab, r *explore.Result, report *CheckReport) {
 	}
 	for _, v := range report.Verdicts[len(r.Findings):] {
 		judged := verdict.Status(v.Verdict)
-		cli.PrintParagraph(l.Out, "  "+l.Paint.Glyph(judged.Symbol(), judged.Symbol()+" "+v.Property+": "+render.English(judged.Describe()))+" — ", "      ", v.Reason)
+		cli.PrintParagraph(l.Out, "  "+l.Paint.ForSymbol(judged.Symbol(), judged.Symbol()+" "+v.Property+": "+render.English(judged.Describe()))+" — ", "      ", v.Reason)
 	}
 	report.printUnexplored(l)
 	if c.flags.coverage {
@@ -215,10 +215,10 @@ func (c *checking) print(l *lab, r *explore.Result, report *CheckReport) {
 }
 
 // brief reports whether the result is for a student: what the scenario is about, and violations in short.
-func (c *checking) brief() bool { return c.run != nil && !c.flags.details }
+func (c *modelCheck) brief() bool { return c.run != nil && !c.lab.Verbose }
 
 // printWalks prints how far a model was walked.
-func (c *checking) printWalks(l *lab, r *explore.Result) {
+func (c *modelCheck) printWalks(l *lab, r *explore.Result) {
 	how, ended := c.flags.scheduler, ""
 	if how != string(randomwalk.Uniform) {
 		how += fmt.Sprintf(", depth %d", c.flags.walk.Depth)
@@ -237,7 +237,7 @@ func (c *checking) printWalks(l *lab, r *explore.Result) {
 }
 
 // printSearch prints how much of a model was explored.
-func (c *checking) printSearch(l *lab, r *explore.Result, report *CheckReport) {
+func (c *modelCheck) printSearch(l *lab, r *explore.Result, report *CheckReport) {
 	what := "every reachable state was explored"
 	if !r.IsComplete() {
 		what = fmt.Sprintf("inconclusive: bound reached after %s (%s); %s still to be expanded",
@@ -260,7 +260,7 @@ func (c *checking) printSearch(l *lab, r *explore.Result, report *CheckReport) {
 	}
 }
 
-func (c *checking) reductions() string {
+func (c *modelCheck) reductions() string {
 	var all []string
 	if c.flags.Symmetry {
 		all = append(all, "symmetry")
@@ -274,7 +274,7 @@ func (c *checking) reductions() string {
 	return cmp.Or(strings.Join(all, ", "), "none")
 }
 
-func (c *checking) collisions(bound float64) string {
+func (c *modelCheck) collisions(bound float64) string {
 	switch {
 	case bound == 0 && c.model.Width() > 2:
 		return "impossible (there is only one state)"
@@ -300,7 +300,7 @@ func sameRun(shown []explore.Finding, f *explore.Finding) string {
 
 // printFinding prints the verdict with the given number, and the run that violates the
 // property, unless it was already shown for another.
-func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkVerdict) {
+func (c *modelCheck) printFinding(l *lab, r *explore.Result, number int, v *checkVerdict) {
 	f := &r.Findings[number]
 	told, glyph := render.English(verdict.Status(v.Verdict).Describe()), verdict.Status(v.Verdict).Symbol()
 	if f.Path != nil {
@@ -319,7 +319,7 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 	case judged.Expected == string(spec.Any) && f.Verdict == verdict.Violated:
 		told += "; the scenario does not require it"
 	}
-	cli.PrintParagraph(l.Out, "  "+l.Paint.Glyph(glyph, glyph+" "+v.Property+": "+told)+" — ", "      ", v.Sentence)
+	cli.PrintParagraph(l.Out, "  "+l.Paint.ForSymbol(glyph, glyph+" "+v.Property+": "+told)+" — ", "      ", v.Sentence)
 	if f.Verdict == verdict.Vacuous && v.Reason != "" {
 		cli.PrintParagraph(l.Out, "      ", "      ", v.Reason)
 	}

@@ -7,12 +7,12 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// requireExpectations marks the expectations of a scenario that come from --set.
-func (l *lab) requireExpectations(scenario *spec.Scenario, p *played) {
+// markRequiredExpectations marks the expectations of a scenario that come from --set. A command
+// must check those or refuse to run.
+func (l *lab) markRequiredExpectations(scenario *spec.Scenario, p *scenarioFlags) {
 	if !slices.ContainsFunc(p.sets, runner.OverridesExpectation) {
 		return
 	}
@@ -21,8 +21,8 @@ func (l *lab) requireExpectations(scenario *spec.Scenario, p *played) {
 	runner.MarkRequired(scenario, original, p.sets)
 }
 
-// refuseUnplayedExpectations returns a usage error if --set gave an expectation only to runs that
-// are not among those played.
+// refuseUnplayedExpectations returns a usage error if an expectation from --set applies to some of
+// all runs, but to none of those that will be played.
 func refuseUnplayedExpectations(all, played []spec.Run) error {
 	for _, run := range all {
 		for _, expectation := range run.Required {
@@ -47,25 +47,26 @@ func (l *lab) printUnchecked(unchecked []spec.Unchecked, withRuns bool) {
 			}
 			return same
 		})
-		lead := ""
+		text := i18n.New("command.not-checked", "Expectations", i18n.Clauses(group...), "Reason", first.Reason)
 		if withRuns {
-			lead = first.Run + ": "
+			text = i18n.New("command.labelled", "Label", first.Run, "Text", text)
 		}
-		cli.PrintParagraph(l.Out, "  ", "      ", l.Say(lead+"not checked: "+strings.Join(group, "; ")+" — "+render.English(first.Reason)))
+		l.printParagraph(text)
 	}
 }
 
-// uncheckedByReport lists what the scenario of `report --scenario` expects.
+// uncheckedByReport returns all expectations of the scenario of `report --scenario`, none of which
+// a report checks.
 func (l *lab) uncheckedByReport(flags reportFlags) (unchecked []spec.Unchecked, err error) {
 	if flags.scenario == "" {
 		return nil, nil
 	}
-	scenario, err := l.scenario(flags.scenario, &played{})
+	scenario, err := l.loadScenario(flags.scenario, &scenarioFlags{})
 	if err != nil {
 		return nil, err
 	}
 	for _, run := range scenario.Runs {
-		unchecked = append(unchecked, runner.AllUnchecked(run, i18n.Plain("a report only measures; `quorumlab sweep` checks expectations"))...)
+		unchecked = append(unchecked, runner.AllUnchecked(run, i18n.New("command.report-only-measures"))...)
 	}
 	return unchecked, nil
 }

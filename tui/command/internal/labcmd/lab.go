@@ -13,11 +13,12 @@ type lab struct {
 	*cli.Env
 	// programs runs the nodes that are given with --node.
 	programs *wasi.Host
-	// native reports whether one of those programs is not WebAssembly.
-	native bool
+	// hasNativeProgram is true if one of those programs is a native executable, whose runs cannot
+	// be repeated.
+	hasNativeProgram bool
 }
 
-// labCommands returns the commands that work on simulations, models and traces.
+// Commands returns the commands that work on simulations, models and traces.
 func Commands(e *cli.Env) []*cobra.Command {
 	l := &lab{Env: e, programs: newHost()}
 	e.Lab = e.WithPrograms(l.programs.Open)

@@ -111,7 +111,7 @@ func (l *lab) entries(kind string) ([]listed, error) {
 		library, err := l.Library()
 		return cli.Map(library, func(e runner.LibraryEntry) listed { return listed{e.Name, e.Title, e} }), err
 	case "models":
-		checked, err := l.checked()
+		checked, err := l.allModels()
 		return append(cli.Map(history.Models(), func(m history.Model) listed {
 			return listed{m.Name, m.Summary + " (linearize)", cli.JSONObject{"name": m.Name, "summary": m.Summary, "verb": "linearize"}}
 		}), cli.Map(checked, listChecked)...), err

@@ -20,10 +20,10 @@ import (
 
 // This file has the two searches for all mutants: `sweep --mutants` and `check --mutant all`.
 
-// hunt does `sweep --mutants`.
-func (l *lab) hunt(ctx context.Context, flags sweepFlags) error {
+// sweepMutants does `sweep --mutants`.
+func (l *lab) sweepMutants(ctx context.Context, flags sweepFlags) error {
 	wanted := l.Catalog.Mutants()
-	if flags.mutants != zooAll {
+	if flags.mutants != allMutants {
 		wanted = nil
 		for name := range strings.SplitSeq(flags.mutants, ",") {
 			m, err := l.Catalog.Mutant(strings.TrimSpace(name))
@@ -76,8 +76,8 @@ func (l *lab) printHunt(report *scenarios.MutationReport) {
 	l.printFound(good, len(report.Mutants), cli.ExitCode(cli.ViolatedUnless(report.Passed())))
 }
 
-// zooAll is the value of --mutant that stands for all.
-const zooAll = "all"
+// allMutants is the value of --mutant that stands for all.
+const allMutants = "all"
 
 // zooReport is the JSON form of `check --mutant all`.
 type zooReport struct {
@@ -87,10 +87,10 @@ type zooReport struct {
 	Found int `json:"found"`
 }
 
-// zoo does `check --mutant all`.
-func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
+// checkMutants does `check --mutant all`.
+func (l *lab) checkMutants(ctx context.Context, names []string, flags checkFlags) error {
 	for _, name := range names {
-		if _, err := l.checkedEntry(name, ""); err != nil {
+		if _, err := l.findModel(name, ""); err != nil {
 			return err
 		}
 		if !slices.ContainsFunc(l.Catalog.Mutants(), func(m protocols.Mutant) bool { return m.CheckedProtocol() == name }) {

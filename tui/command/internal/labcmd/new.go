@@ -25,20 +25,20 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newNew makes `new`, which writes starter files.
+// newNew returns the command `new`, whose subcommand `protocol` writes a module to start from.
 func newNew(l *lab) *cobra.Command {
 	var dir, checkout string
 	protocol := &cobra.Command{
 		Use:   "protocol NAME",
 		Short: "Write a Go module with a small working protocol to start from",
-		Long: "It writes a module with a node, its messages, an invariant, a mutant, a story, a scenario and\n" +
-			"tests, all of which pass. Its main.go is this program with your protocol added, so every verb\n" +
-			"works on it. The comments in NAME/protocol.go lead on from there.\n\n" +
+		Long: "It writes a module with a node, its messages, an invariant, a mutant, a scenario and tests,\n" +
+			"all of which pass. Its main.go is this program with your protocol added, so every command\n" +
+			"works on it. Start by reading NAME/protocol.go.\n\n" +
 			"The module uses a checkout of quorumlab through a replace directive in its go.mod.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab new protocol mine && cd mine && go test ./... && go run . step mine",
 		Args:    cli.OneArg("a name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.newProtocol(cmd.Context(), args[0], dir, checkout)
+			return l.writeProtocolModule(cmd.Context(), args[0], dir, checkout)
 		},
 	}
 	protocol.Flags().StringVar(&dir, "dir", "", "the new or empty `folder` of the module (default: NAME)")
@@ -46,7 +46,9 @@ func newNew(l *lab) *cobra.Command {
 	return cli.Group(&cobra.Command{Use: "new", Short: "Start a protocol of your own"}, " of new", protocol)
 }
 
-const ownMain = `// This is quorumlab with one more protocol: try go run . step skeleton.
+// mainTemplate is the main.go of a new module, before "skeleton" is replaced by the protocol's
+// name.
+const mainTemplate = `// This is quorumlab with one more protocol: try go run . step skeleton.
 package main
 
 import (
@@ -57,7 +59,9 @@ import (
 func main() { command.Main(skeleton.Protocol()) }
 `
 
-func (l *lab) newProtocol(ctx context.Context, name, dir, checkout string) error {
+// writeProtocolModule writes a module with a renamed copy of package skeleton into dir. The module
+// depends on quorumlab's source in the folder checkout. Empty folder names select the defaults.
+func (l *lab) writeProtocolModule(ctx context.Context, name, dir, checkout string) error {
 	pkg := strings.ReplaceAll(name, "-", "")
 	if err := l.checkNewName(name, pkg); err != nil {
 		return err
@@ -66,14 +70,14 @@ func (l *lab) newProtocol(ctx context.Context, name, dir, checkout string) error
 	if there, _ := os.ReadDir(dir); len(there) > 0 {
 		return cli.UsageError("choose another name, or another folder with --dir", "%s is not empty", dir)
 	}
-	module := "example.com/" + name + "-lab" // go build names the program after it, and NAME is a folder
+	module := "example.com/" + name + "-lab" // The suffix keeps `go build` from naming the program like the package's folder.
 	files, err := moduleFiles(ctx, module, dir, checkout)
 	if err != nil {
 		return err
 	}
 	rename := strings.NewReplacer("quorumlab/protocols/skeleton", module+"/"+pkg,
 		"ackage skeleton", "ackage "+pkg, "skeleton.Protocol", pkg+".Protocol", "skeleton", name)
-	files["main.go"] = []byte(rename.Replace(ownMain))
+	files["main.go"] = []byte(rename.Replace(mainTemplate))
 	err = fs.WalkDir(skeleton.Source, ".", func(file string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() && file != "source.go" {
 			var text []byte
@@ -84,7 +88,7 @@ func (l *lab) newProtocol(ctx context.Context, name, dir, checkout string) error
 	})
 	for file, text := range files {
 		if err == nil && filepath.Ext(file) == ".go" {
-			files[file], err = format.Source(text) // a name changes the order of imports
+			files[file], err = format.Source(text) // The new name may change the order of imports.
 		}
 	}
 	if err != nil {
@@ -100,24 +104,27 @@ func (l *lab) newProtocol(ctx context.Context, name, dir, checkout string) error
 	return nil
 }
 
-var newName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+// validProtocolName matches lower-case words that are joined by hyphens.
+var validProtocolName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
-// checkNewName refuses a name that the lab already has, or that yields no valid package name.
+// checkNewName returns a usage error if a new protocol's name is malformed or taken, or if pkg
+// cannot be the name of its Go package.
 func (l *lab) checkNewName(name, pkg string) error {
-	imported := strings.Fields("main init testdata internal vendor command labtest language story testing t")
+	imported := strings.Fields("main init testdata internal vendor command labtest spec simtest testing t")
 	switch {
-	case !newName.MatchString(name):
+	case !validProtocolName.MatchString(name):
 		return cli.UsageError("for example my-raft", "the name %q must be lower-case letters and digits, with hyphens between words", name)
 	case token.IsKeyword(pkg) || doc.IsPredeclared(pkg) || slices.Contains(imported, pkg):
 		return cli.UsageError("try my-"+name, "a package cannot be called %s here", pkg)
-	case name == spec.NoProtocol || slices.Contains(slices.Concat(l.BuiltinNames(), reports.ConfigurationNames(l.Lab), l.checkedNames()), name):
+	case name == spec.NoProtocol || slices.Contains(slices.Concat(l.BuiltinNames(), reports.ConfigurationNames(l.Lab), l.modelNames()), name):
 		return cli.UsageError("try my-"+name, "the lab has a protocol, model or scenario called %s", name)
 	}
 	return nil
 }
 
-// moduleFiles returns the go.mod and go.sum of a module in dir that uses a checkout of the lab. They
-// require what the checkout requires, so that the module builds at once.
+// moduleFiles returns the go.mod and go.sum of a new module in dir that depends on quorumlab's
+// source in checkout. They copy the checkout's requirements, so that the module builds without `go
+// mod tidy`.
 func moduleFiles(ctx context.Context, module, dir, checkout string) (map[string][]byte, error) {
 	if checkout == "" {
 		checkout = findCheckout(ctx)
@@ -135,7 +142,7 @@ func moduleFiles(ctx context.Context, module, dir, checkout string) (map[string]
 	if err != nil {
 		return nil, err
 	}
-	if from, _ := filepath.Abs(dir); filepath.Dir(from) == to { // the two move together
+	if from, _ := filepath.Abs(dir); filepath.Dir(from) == to { // A relative path survives moving the checkout.
 		to = ".."
 	}
 	requires = regexp.MustCompile(`(?s)\ntool \(.*?\)\n`).ReplaceAllString(requires, "")
@@ -145,14 +152,14 @@ func moduleFiles(ctx context.Context, module, dir, checkout string) (map[string]
 	}, nil
 }
 
-// findCheckout returns the folder of the lab's source as the go command knows it here, else as the
-// compiler knew it; "" if neither did.
+// findCheckout returns the folder of quorumlab's source. It asks the go command first, and then
+// uses the path from which this file was compiled. It returns "" if neither is known.
 func findCheckout(ctx context.Context) string {
 	if out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", cli.ProgramName).Output(); err == nil {
 		return strings.TrimSpace(string(out))
 	}
 	if _, file, _, _ := runtime.Caller(0); filepath.IsAbs(file) {
-		return filepath.Join(file, "..", "..", "..")
+		return filepath.Join(filepath.Dir(file), "..", "..", "..", "..")
 	}
 	return ""
 }

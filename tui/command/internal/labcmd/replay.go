@@ -70,16 +70,16 @@ func (l *lab) replay(ctx context.Context, name string) error {
 	}
 	defer file.Close()
 	switch file.kind {
-	case ofCheck:
+	case counterexampleTrace:
 		return l.replayCheck(file)
-	case ofNode:
+	case nodeTrace:
 		return l.replayLives(ctx, []string{name})
 	}
 	report, err := l.Replay(ctx, file)
 	if err != nil {
 		return cli.WithFileName(name, err)
 	}
-	code := reportCode(report)
+	code := exitCodeOf(report)
 	l.PrintResult(report, func() {
 		fmt.Fprintln(l.Out, l.Paint.Strong(report.Scenario))
 		l.printRuns(report, math.MaxInt)
@@ -95,10 +95,10 @@ func (l *lab) replay(ctx context.Context, name string) error {
 type traceKind int
 
 const (
-	ofNothing traceKind = iota // it does not begin like a trace; the reader of scenarios' traces says what is wrong
-	ofScenario
-	ofCheck // the run of a model
-	ofNode  // a real one
+	unknownTrace traceKind = iota // it does not begin like a trace; the reader of scenarios' traces says what is wrong
+	scenarioTrace
+	counterexampleTrace // the run of a model
+	nodeTrace           // a real one
 )
 
 // traceFile is an open trace.
@@ -117,15 +117,15 @@ func (l *lab) openTrace(name string) (*traceFile, error) {
 	} else if file, err = cli.OpenFile(name); err != nil {
 		return nil, err
 	}
-	buffered, kind := bufio.NewReaderSize(file, 64<<10), ofNothing // a node's header is much shorter
+	buffered, kind := bufio.NewReaderSize(file, 64<<10), unknownTrace // a node's header is much shorter
 	beginning, _ := buffered.Peek(buffered.Size())
 	switch header, err := trace.NewReader(bytes.NewReader(beginning)).Next(); {
 	case tracefile.HasHeader(string(beginning)):
-		kind = ofCheck
+		kind = counterexampleTrace
 	case err == nil && header.Live() != nil:
-		kind = ofNode
+		kind = nodeTrace
 	case bytes.HasPrefix(beginning, []byte(`{"trace"`)):
-		kind = ofScenario
+		kind = scenarioTrace
 	}
 	return &traceFile{buffered, file, name, kind}, nil
 }
@@ -215,10 +215,10 @@ func clusterTraces(dir string) []string {
 	return names
 }
 
-// judgeLives re-executes and judges what a cluster's nodes recorded in these files. If
+// checkNodeTraces re-executes and judges what a cluster's nodes recorded in these files. If
 // there is anything to report, a report is returned even with an error. Each watcher is
 // shown every step.
-func (l *lab) judgeLives(ctx context.Context, names []string, watchers ...func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
+func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
 	var sources []recorded.Source
 	for _, name := range names {
 		file, err := cli.OpenFile(name)
@@ -231,13 +231,13 @@ func (l *lab) judgeLives(ctx context.Context, names []string, watchers ...func(*
 	return recorded.Check(ctx, l.Catalog, sources, watchers...)
 }
 
-// historyName is the file in a cluster's folder that holds what its clients saw.
-const historyName = "history.jsonl"
+// historyFileName is the file in a cluster's folder that holds what its clients saw.
+const historyFileName = "history.jsonl"
 
 // clientsOf judges what a cluster's clients saw, if that history is next to the node
 // folders, one of which holds the trace: `torture` writes it there.
 func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
-	name := filepath.Join(filepath.Dir(filepath.Dir(trace)), historyName)
+	name := filepath.Join(filepath.Dir(filepath.Dir(trace)), historyFileName)
 	ops, _, err := cli.ReadHistory(name, historyfile.DecodeOptions{Model: history.KV()})
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -250,7 +250,7 @@ func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
 
 // replayLives is `replay` of real nodes' traces.
 func (l *lab) replayLives(ctx context.Context, names []string) error {
-	found, err := l.judgeLives(ctx, names)
+	found, err := l.checkNodeTraces(ctx, names)
 	if err != nil {
 		return err
 	}
@@ -270,7 +270,7 @@ func (l *lab) replayLives(ctx context.Context, names []string) error {
 	if seen != nil {
 		l.Hint("not judged here: the scenario's other expectations, such as availability and `happens`; `quorumlab torture` judged them at the end")
 	}
-	return cli.ExitWith(reportCode(&runner.Report{Verdicts: report.Verdicts}))
+	return cli.ExitWith(exitCodeOf(&runner.Report{Verdicts: report.Verdicts}))
 }
 
 func (l *lab) printLives(report *liveReplay, found *recorded.Report) {

@@ -21,7 +21,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// reportFlags are the flags of `report`.
+// reportFlags holds the flags of `report`.
 type reportFlags struct {
 	protocols []string
 	scenario  string
@@ -31,19 +31,19 @@ type reportFlags struct {
 	out       string
 }
 
-// newReport makes `report`: what each protocol gives up, measured.
+// newReport returns the command `report`, which measures what each protocol gives up under faults.
 func newReport(l *lab) *cobra.Command {
 	var flags reportFlags
 	cmd := &cobra.Command{
 		Use:   "report",
 		Short: "Run every protocol through the same faults, and report what each gives up",
 		Long: "Report runs every protocol through the same partition, crash and slow network, with the\n" +
-			"same work and the same seeds, and measures what each gives up. With --scenario it does\n" +
-			"so with the runs of one scenario; with --history it measures recorded histories, in the\n" +
-			"formats that linearize reads, including list transactions. The folder will contain\n" +
-			"report.html (a single self-contained file), report.md with its plots, report.json and\n" +
-			"junit.xml, and for each row its scenario, a history, and for each violation its\n" +
-			"trace, a page that opens at it, and porcupine's page. The same seeds give the same bytes.\n\n" + cli.ExitCodesHelp,
+			"same workload and seeds, and measures what each gives up. With --scenario it compares the\n" +
+			"runs of one scenario instead. With --history it measures recorded histories, in the formats\n" +
+			"that linearize reads, including list transactions.\n\n" +
+			"The folder gets report.html (self-contained), report.md with its plots, report.json and\n" +
+			"junit.xml. Each row of the report comes with its scenario and a history, and each violation\n" +
+			"with a trace and pages that show it. The same seeds give the same bytes.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab report --out /tmp/report\n" +
 			"  quorumlab report --protocols zab,2pc --seeds 1..100\n" +
 			"  quorumlab report --scenario cap-partition\n" +
@@ -52,11 +52,11 @@ func newReport(l *lab) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return l.report(cmd.Context(), flags) },
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&flags.protocols, "protocols", nil, "only these, a comma-separated list of `names`")
+	f.StringSliceVar(&flags.protocols, "protocols", nil, "compare only the protocols in this comma-separated list of `names`")
 	f.StringVar(&flags.scenario, "scenario", "", "report on the runs of a `scenario`, from the library or a file")
 	f.StringArrayVar(&flags.histories, "history", nil, "report on a recorded history in a `file`; may be repeated")
-	f.StringVar(&flags.initial, "initial", "", "the `value` that every key of a history had at first, or KEY=VALUE,... for each its own")
-	f.StringVar(&flags.seeds, "seeds", "1..30", "the seeds, as `A..B`, both included, or one")
+	f.StringVar(&flags.initial, "initial", "", "the initial `value` of every key of a history, or KEY=VALUE,... for each key")
+	f.StringVar(&flags.seeds, "seeds", "1..30", "one seed, or the range `A..B` with both ends included")
 	f.StringVar(&flags.out, "out", "report", "the `folder` to write to")
 	l.AddLanguageFlag(cmd)
 	cli.CompleteFlag(cmd, "protocols", func() []string { return reports.ConfigurationNames(l.Lab) })
@@ -64,22 +64,23 @@ func newReport(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
+// report executes the command `report`.
 func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	if err := cli.RejectTogether(l.Command, "scenario", ": they make different reports", "history"); err != nil {
 		return err
 	}
 	started := time.Now()
-	undo, err := writable(flags.out)
+	undo, err := prepareReportFolder(flags.out)
 	if err != nil {
 		return err
 	}
 	defer undo()
-	collected, err := l.collect(ctx, flags)
+	collected, err := l.collectReportData(ctx, flags)
 	interrupted := err != nil && ctx.Err() != nil
 	if err != nil && (!interrupted || collected == nil || len(collected.Seeds()) == 0) {
 		return err
 	}
-	again := l.ChangedFlags("protocols", "scenario", "history", "initial", "seeds", "lang") // without the folder
+	again := l.ChangedFlags("protocols", "scenario", "history", "initial", "seeds", "lang") // --out is left out, so that the report does not depend on its folder.
 	report := collected.Summarize(cli.CommandLine(append([]string{"report"}, again...)...), l.Lang)
 	if report.Unchecked, err = l.uncheckedByReport(flags); err != nil {
 		return err
@@ -95,7 +96,7 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	if err != nil {
 		return err
 	}
-	l.PrintResult(report, func() { l.printSummaryOf(report) })
+	l.PrintResult(report, func() { l.printTradeoffs(report) })
 	l.Hint("%s, %.0f s", filepath.Join(flags.out, "report.html"), time.Since(started).Seconds())
 	if interrupted {
 		return ctx.Err()
@@ -109,7 +110,9 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	return nil
 }
 
-func (l *lab) collect(ctx context.Context, flags reportFlags) (*reports.Measurements, error) {
+// collectReportData reads the histories or executes the runs that the flags of `report` select.
+// After an interrupt it may return partial data together with the error.
+func (l *lab) collectReportData(ctx context.Context, flags reportFlags) (*reports.Measurements, error) {
 	if len(flags.histories) > 0 {
 		var recordings []reports.Recording
 		for _, name := range flags.histories {
@@ -121,7 +124,7 @@ func (l *lab) collect(ctx context.Context, flags reportFlags) (*reports.Measurem
 		}
 		return reports.MeasureRecordings(ctx, recordings)
 	}
-	from, to, err := parseSeeds(flags.seeds, reportSeedsMax)
+	from, to, err := parseSeeds(flags.seeds, maxReportSeeds)
 	if err != nil {
 		return nil, err
 	}
@@ -140,13 +143,13 @@ func (l *lab) collect(ctx context.Context, flags reportFlags) (*reports.Measurem
 	})
 }
 
-// reportSeedsMax bounds the memory held for all runs.
-const reportSeedsMax = 10_000
+// maxReportSeeds limits --seeds of `report`, which keeps the results of all runs in memory.
+const maxReportSeeds = 10_000
 
-// reportRows returns what is to be run.
+// reportRows returns the configurations to compare: the runs of --scenario, or else the protocols.
 func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
 	if flags.scenario != "" {
-		scenario, err := l.scenario(flags.scenario, &played{})
+		scenario, err := l.loadScenario(flags.scenario, &scenarioFlags{})
 		if err != nil {
 			return nil, err
 		}
@@ -173,7 +176,7 @@ func readRecording(name, initial string) (reports.Recording, error) {
 	if slices.ContainsFunc(ops, func(op history.Operation) bool {
 		return op.Kind == history.Read && op.Key == "" && strings.HasPrefix(op.Out.Text, "{")
 	}) {
-		return reports.Recording{}, cli.UsageError("quorumlab linearize --model bank "+cli.QuoteArgument(name), "%s: its reads return all accounts, which a report cannot judge", name)
+		return reports.Recording{}, cli.UsageError("quorumlab linearize --model bank "+cli.QuoteArgument(name), "%s: its reads return all accounts, which a report cannot check", name)
 	}
 	r := reports.Recording{Name: filepath.Base(name), HasRegisterTxns: report.HasRegisterTxns, Clock: report.Clock, Faults: report.Faults}
 	r.History, r.Transactions = ops.SplitTransactions()
@@ -185,13 +188,13 @@ func readRecording(name, initial string) (reports.Recording, error) {
 	return r, nil
 }
 
-// writable checks that a folder is writable, before minutes are spent on its contents. undo
-// removes it again if it is new and nothing was written.
-func writable(folder string) (undo func(), err error) {
+// prepareReportFolder creates the output folder and checks that it is writable, before minutes are
+// spent on the report. The function undo removes the folder if it was new and is still empty.
+func prepareReportFolder(folder string) (undo func(), err error) {
 	folder = cmp.Or(folder, ".")
 	undo = func() {}
 	if _, err := os.Stat(folder); err != nil {
-		undo = func() { _ = os.Remove(folder) } // fails if there is anything in it
+		undo = func() { _ = os.Remove(folder) } // Remove fails if the folder is not empty.
 	}
 	if err := os.MkdirAll(folder, 0o777); err != nil {
 		return nil, cli.FileError(folder, err)
@@ -199,14 +202,15 @@ func writable(folder string) (undo func(), err error) {
 	return undo, cli.CheckWritable(filepath.Join(folder, "report.html"))
 }
 
-// printSummaryOf prints what each row gave up, a line each.
-func (l *lab) printSummaryOf(report *reports.Report) {
+// printTradeoffs prints what each row of a report gave up, the impossible findings and the
+// expectations that were not checked.
+func (l *lab) printTradeoffs(report *reports.Report) {
 	for i := range report.Rows {
 		row := &report.Rows[i]
-		cli.PrintParagraph(l.Out, l.Paint.Strong(l.Say(row.Title))+" ("+row.PACELC.Label+"): ", "    ", l.Say(row.Tradeoff))
+		cli.PrintParagraph(l.Out, l.Paint.Strong(row.Title)+" ("+row.PACELC.Label+"): ", "    ", row.Tradeoff)
 	}
 	for _, bug := range report.Bugs {
-		cli.PrintParagraph(l.Out, l.Paint.Violated("✗ bug of the lab: "), "    ", bug)
+		cli.PrintParagraph(l.Out, l.Paint.Violated("✗ bug in quorumlab: "), "    ", bug)
 	}
 	l.printUnchecked(report.Unchecked, true)
 	fmt.Fprintln(l.Out, report.Command)

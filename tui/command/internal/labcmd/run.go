@@ -13,30 +13,32 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/history/workloads"
-	"quorumlab/reports"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// runFlags are the flags of `run`.
+// runFlags holds the flags of `run`.
 type runFlags struct {
-	played
+	scenarioFlags
 	trace   string
 	history string
 	save    bool
 }
 
-// newRun makes `run`: one simulation, and its verdicts against what the
-// scenario expects.
+// newRun returns the command `run`, which simulates a scenario with one seed and compares the
+// verdicts with the scenario's expectations.
 func newRun(l *lab) *cobra.Command {
 	var flags runFlags
 	cmd := &cobra.Command{
 		Use:   "run SCENARIO|FILE.yaml",
-		Short: "Run a scenario with one seed, and judge it against what it expects",
-		Long: "Run executes all runs of a scenario with one seed, tells the story of each, and judges\n" +
-			"it against the scenario's `expect`. The scenario is a shipped one (`quorumlab list\n" +
-			"scenarios`) or a file.\n\n" + foreignHelp + cli.ExitCodesHelp,
+		Short: "Simulate a scenario with one seed, and check the result",
+		Long: "Run simulates every run of a scenario with one seed, and compares the results with the\n" +
+			"scenario's `expect` section. The scenario is built in (`quorumlab list scenarios`) or a file.\n\n" +
+			"It shows the events and the checks that the scenario is about, and counts the other checks;\n" +
+			"--verbose shows everything. A check is \"not exercised\" if nothing in the run could have\n" +
+			"violated it, such as a check of snapshots in a run that takes none.\n\n" + programHelp + cli.ExitCodesHelp,
 		Example: "  quorumlab run cap-partition\n" +
 			"  quorumlab run paused-owners --run curator\n" +
 			"  quorumlab run zab-partition --seed 7 --trace zab.trace.jsonl\n" +
@@ -48,22 +50,23 @@ func newRun(l *lab) *cobra.Command {
 		},
 	}
 	flags.addOnce(l, cmd)
-	l.AddLanguageFlag(cmd)
+	l.addRunOutputFlags(cmd)
 	flags.foreign.add(cmd, noFaults)
 	f := cmd.Flags()
 	f.BoolVar(&flags.refine, "refine", false, refineHelp)
 	f.StringVar(&flags.trace, "trace", "", "write the trace to a `file`")
-	f.StringVar(&flags.history, "history", "", "write what the clients saw to a `file`, for linearize")
-	f.BoolVar(&flags.save, "save", false, "keep trace, histories and report in runs/SCENARIO/TIME-seedN, and point the link latest to it")
+	f.StringVar(&flags.history, "history", "", "write the client history to a `file`, for linearize")
+	f.BoolVar(&flags.save, "save", false, "save trace, histories and report in runs/SCENARIO/TIME-seedN, and link runs/SCENARIO/latest to it")
 	return l.WithJSONFlag(cmd)
 }
 
+// run executes the command `run` for the scenario that the argument names.
 func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
-	scenario, err := l.scenario(argument, &flags.played)
+	scenario, err := l.loadScenario(argument, &flags.scenarioFlags)
 	if err != nil {
 		return err
 	}
-	last := l.again("run", argument, "--seed", fmt.Sprint(flags.seed))
+	last := l.repeatCommand("run", argument, "--seed", fmt.Sprint(flags.seed))
 	if flags.run != "" {
 		at, err := runIndex(scenario, flags.run)
 		if err != nil {
@@ -87,9 +90,9 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 			return cli.FileError(folder, err)
 		}
 		flags.trace = cmp.Or(flags.trace, filepath.Join(folder, "run"+cli.TraceExtension))
-		flags.history = cmp.Or(flags.history, filepath.Join(folder, historyName))
+		flags.history = cmp.Or(flags.history, filepath.Join(folder, historyFileName))
 	}
-	report, err := l.record(ctx, scenario, runner.Options{Seed: flags.seed, Mutant: flags.mutant, Cost: true, Refine: flags.refine}, flags.trace)
+	report, err := l.runWithTrace(ctx, scenario, runner.Options{Seed: flags.seed, Mutant: flags.mutant, Cost: true, Refine: flags.refine}, flags.trace)
 	if err != nil && (report == nil || ctx.Err() == nil) {
 		return err
 	}
@@ -107,18 +110,19 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 		}
 		l.Hint("saved in %s", folder)
 	}
-	if flags.trace != "" && ctx.Err() == nil && !l.native {
+	if flags.trace != "" && ctx.Err() == nil && !l.hasNativeProgram {
 		last = cli.CommandLine("replay", flags.trace)
 	}
 	l.PrintResult(report, func() { l.printReport(scenario, report) })
 	if !l.JSON || !report.Passed() {
 		l.PrintRepeatCommand(last)
 	}
-	return cmp.Or(ctx.Err(), cli.ExitWith(reportCode(report)))
+	return cmp.Or(ctx.Err(), cli.ExitWith(exitCodeOf(report)))
 }
 
-// record runs a scenario and writes its trace to a file, if one is named.
-func (l *lab) record(ctx context.Context, scenario *spec.Scenario, options runner.Options, file string) (report *runner.Report, err error) {
+// runWithTrace executes a scenario and writes its trace to the named file. It writes no trace if
+// file is "".
+func (l *lab) runWithTrace(ctx context.Context, scenario *spec.Scenario, options runner.Options, file string) (report *runner.Report, err error) {
 	if file == "" {
 		return l.Run(ctx, scenario, options)
 	}
@@ -130,8 +134,9 @@ func (l *lab) record(ctx context.Context, scenario *spec.Scenario, options runne
 	return report, err
 }
 
-// reportCode returns the code to exit with after a report.
-func reportCode(report *runner.Report) int {
+// exitCodeOf returns the exit code for a report. A node that is not deterministic outranks a
+// violation, which outranks an unknown verdict.
+func exitCodeOf(report *runner.Report) int {
 	for _, result := range report.Runs {
 		if result.Failure != nil && !result.Failure.Deterministic {
 			return cli.ExitInternal
@@ -146,8 +151,8 @@ func reportCode(report *runner.Report) int {
 	return cli.ExitOK
 }
 
-// writeHistories writes the history of each run: to the file itself if there is only one,
-// else to one file per run, with its name before the extension.
+// writeHistories writes the client history of each run. A single run's goes to the named file. With
+// several runs, each file has the run's name inserted before the extension.
 func writeHistories(file string, report *runner.Report) error {
 	for i := range report.Runs {
 		name := file
@@ -161,17 +166,19 @@ func writeHistories(file string, report *runner.Report) error {
 	return nil
 }
 
+// writeHistory writes the client history of one run to the named file. List-append transactions go
+// to a second file, with ".transactions" before the extension.
 func writeHistory(name string, result *runner.Result) error {
 	return result.WriteHistory(cli.CreateFile, name, cli.InsertBeforeExtension(name, ".transactions"))
 }
 
-// saveReport writes the report of --save next to the trace and the history, and points the link
-// `latest` at their folder.
+// saveReport writes report.json into the folder of --save, and points the symbolic link `latest`
+// beside that folder at it.
 func saveReport(folder string, report *runner.Report) error {
-	if err := cli.CreateFile(filepath.Join(folder, "report.json"), func(w io.Writer) error { return reports.WriteJSON(w, report) }); err != nil {
+	if err := cli.CreateFile(filepath.Join(folder, "report.json"), func(w io.Writer) error { return render.WriteJSON(w, report) }); err != nil {
 		return err
 	}
 	link := filepath.Join(filepath.Dir(folder), "latest")
-	os.Remove(link) // if it stays, Symlink says so
+	os.Remove(link) // If this fails, Symlink reports the error.
 	return cli.FileError(link, os.Symlink(filepath.Base(folder), link))
 }

@@ -15,61 +15,65 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// played is how a scenario is played: the flags that several verbs have.
-type played struct {
+// scenarioFlags holds the flags that the commands which execute a scenario have in common.
+type scenarioFlags struct {
 	seed    uint64
-	run     string
-	sets    []string
+	run     string   // The name of the only run to execute, or "" for all runs.
+	sets    []string // The values of --set, each of the form path=value.
 	mutant  string
 	refine  bool
-	foreign foreignFlags
+	foreign programFlags
 }
 
-// add adds the flags of every verb that plays scenarios.
-func (p *played) add(l *lab, cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&p.sets, "set", nil, "set a value of the scenario, as `path=value`; may be repeated")
-	cmd.Flags().StringVar(&p.mutant, "mutant", "", "run every node with a known `error`")
+// register adds --set and --mutant to a command, and makes the shell complete the names of
+// scenarios.
+func (p *scenarioFlags) add(l *lab, cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&p.sets, "set", nil, "override a value of the scenario, as `path=value`; may be repeated")
+	cmd.Flags().StringVar(&p.mutant, "mutant", "", "plant the known bug with this `name` in every node; see \"list mutants\"")
 	cli.CompleteFlag(cmd, "mutant", l.mutantNames)
 	cmd.ValidArgsFunction = cli.CompleteFrom(l.BuiltinNames)
 }
 
-// addOnce adds the flags of a verb that plays a scenario with one seed.
-func (p *played) addOnce(l *lab, cmd *cobra.Command) {
+// registerWithSeed is like register, but also adds --seed and --run, for commands that use a single
+// seed.
+func (p *scenarioFlags) addOnce(l *lab, cmd *cobra.Command) {
 	p.add(l, cmd)
-	cmd.Flags().Uint64Var(&p.seed, "seed", 1, "the `seed` of everything random")
-	cmd.Flags().StringVar(&p.run, "run", "", "take only this `run` of the scenario")
+	cmd.Flags().Uint64Var(&p.seed, "seed", 1, "the `seed` of all random choices")
+	cmd.Flags().StringVar(&p.run, "run", "", "execute only the run with this `name`")
 }
 
+// refineHelp describes the flag --refine.
 const refineHelp = "check every step of Zab against the specification, zab-spec"
 
-// again returns a command that plays a scenario as the verb did: with some flags, followed by
-// those of the verb that change a run. The scenario is "" if --node stands for it.
-func (l *lab) again(verb, scenario string, flags ...string) string {
+// repeatCommand returns a command line that executes a scenario with the given flags, followed by
+// those flags of the running command that affect a run. The scenario is "" if --node replaces it.
+func (l *lab) repeatCommand(verb, scenario string, flags ...string) string {
 	if scenario != "" {
 		flags = append([]string{scenario}, flags...)
 	}
-	return cli.CommandLine(slices.Concat([]string{verb}, flags, l.ChangedFlags(foreignNames...), l.ChangedFlags("set", "mutant", "refine", "lang"))...)
+	return cli.CommandLine(slices.Concat([]string{verb}, flags, l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant", "refine", "lang"))...)
 }
 
-// scenario returns the scenario that an argument names, or the one around --node, in the language
-// of --lang, and opens its programs.
-func (l *lab) scenario(argument string, p *played) (*spec.Scenario, error) {
+// loadScenario returns the scenario that a command's argument names, or the one that --node and its
+// flags describe. It opens the scenario's programs and translates its narration for --lang.
+func (l *lab) loadScenario(argument string, p *scenarioFlags) (*spec.Scenario, error) {
 	scenario, err := l.readScenario(argument, p)
 	if err == nil {
-		err = l.admit(scenario)
+		err = l.openPrograms(scenario)
 	}
 	if err != nil {
 		return nil, err
 	}
-	l.requireExpectations(scenario, p)
+	l.markRequiredExpectations(scenario, p)
 	if p.foreign.node != "" && l.Command.Flag("seed") != nil && scenario.HasSwarm() {
-		scenario = l.SwarmScenario(scenario, p.seed) // the faults of --faults; a sweep draws them for each seed
+		scenario = l.SwarmScenario(scenario, p.seed) // This draws the faults of --faults. A sweep does so for each seed.
 	}
 	return course.Translate(scenario, l.Lang)
 }
 
-// readScenario reads a file if the argument looks like a path, else a scenario that is shipped.
-func (l *lab) readScenario(argument string, p *played) (*spec.Scenario, error) {
+// readScenario parses the scenario for --node if that flag is set, else a file if the argument
+// looks like a path, and else a built-in scenario.
+func (l *lab) readScenario(argument string, p *scenarioFlags) (*spec.Scenario, error) {
 	if p.foreign.node != "" {
 		return l.Parse("--node", strings.NewReader(p.foreign.document()), p.sets...)
 	}
@@ -87,11 +91,13 @@ func (l *lab) readScenario(argument string, p *played) (*spec.Scenario, error) {
 	return l.Parse(argument, file, p.sets...)
 }
 
+// runNames returns the names of a scenario's runs.
 func runNames(scenario *spec.Scenario) []string {
 	return cli.Map(scenario.Runs, func(r spec.Run) string { return r.Name })
 }
 
-// runIndex returns the index of the run that --run names, 0 if it names none.
+// runIndex returns the index of the named run in a scenario, or 0 if name is empty. It returns a
+// usage error if there is no such run.
 func runIndex(scenario *spec.Scenario, name string) (int, error) {
 	names := runNames(scenario)
 	at := slices.Index(names, name)
@@ -101,12 +107,14 @@ func runIndex(scenario *spec.Scenario, name string) (int, error) {
 	return max(at, 0), nil
 }
 
+// isPath reports whether an argument looks like the path of a file rather than the name of a
+// built-in scenario.
 func isPath(argument string) bool {
 	return strings.ContainsAny(argument, `/\`) ||
 		slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(argument))
 }
 
-// mutantNames are for completion.
+// mutantNames returns the names of all mutants.
 func (l *lab) mutantNames() []string {
 	return cli.Map(l.Catalog.Mutants(), func(m protocols.Mutant) string { return m.Name })
 }

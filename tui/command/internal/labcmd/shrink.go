@@ -58,9 +58,9 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 	}
 	defer file.Close()
 	switch file.kind {
-	case ofCheck:
+	case counterexampleTrace:
 		return cli.UsageError(cli.CommandLine("step", name)+" opens it", "%s is a run found by check: it has no plan to shrink; `check` without --dfs, --por and --walk finds a shortest run", name)
-	case ofNode:
+	case nodeTrace:
 		return cli.UsageError(cli.CommandLine("step", name)+" opens it", "%s is the trace of a real node: it has no plan to shrink", name)
 	}
 	failure, err := l.FailureInTrace(ctx, file)
@@ -90,12 +90,12 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 // seeds reproduce them.
 const keptMax = 10
 
-// keep shrinks failures, saves their traces in a folder, and records the file names in the
+// shrinkAndSave shrinks failures, saves their traces in a folder, and records the file names in the
 // failures. Canceling the context stops the shrinking but not the saving, so no finding is
 // lost.
-func (l *lab) keep(ctx context.Context, failed []scenarios.Failure, folder string) (map[int]*scenarios.ShrinkResult, error) {
+func (l *lab) shrinkAndSave(ctx context.Context, failed []scenarios.Failure, folder string) (map[int]*scenarios.ShrinkResult, error) {
 	kept := map[int]*scenarios.ShrinkResult{}
-	for _, i := range chosen(failed, keptMax) {
+	for _, i := range selectFailures(failed, keptMax) {
 		f := &failed[i]
 		document := f.Document
 		shrunk, err := l.Shrink(ctx, *f, func(text string) {
@@ -116,9 +116,9 @@ func (l *lab) keep(ctx context.Context, failed []scenarios.Failure, folder strin
 	return kept, nil
 }
 
-// chosen returns the positions of failures to keep: first one of each kind,
+// selectFailures returns the positions of failures to keep: first one of each kind,
 // then others, by seed.
-func chosen(failed []scenarios.Failure, most int) []int {
+func selectFailures(failed []scenarios.Failure, most int) []int {
 	var first, others []int
 	type kind struct{ scenario, run, mode, property string }
 	seen := map[kind]bool{}
@@ -138,7 +138,7 @@ func chosen(failed []scenarios.Failure, most int) []int {
 // saveFailure reruns a failure's document, writes the trace to a file, and checks that it
 // still shows the same failure.
 func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *spec.Scenario, name string) (*runner.Report, error) {
-	report, err := l.record(ctx, document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.NeedsRefine()}, name)
+	report, err := l.runWithTrace(ctx, document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.NeedsRefine()}, name)
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ import (
 
 // stepFlags holds the flags of the step command.
 type stepFlags struct {
-	played
+	scenarioFlags
 	at, branch string
 	svg        bool
 }
@@ -90,7 +90,7 @@ func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error
 		}
 		return l.showScreen(ctx, "", flags, tui.Options{Source: &stepper.Source{Lab: l.Lab, Seed: flags.seed, Mutant: flags.mutant}, Step: start})
 	}
-	opened, err := l.openSource(argument, &flags.played)
+	opened, err := l.openSource(argument, &flags.scenarioFlags)
 	if err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags *stepFlags,
 			interventions, _ := json.Marshal(branch.Interventions) // Interventions are plain data, so this cannot fail.
 			args = append(args, "--branch", string(interventions))
 		}
-		return l.again("step", name, append(args, "--at", strconv.Itoa(step))...)
+		return l.repeatCommand("step", name, append(args, "--at", strconv.Itoa(step))...)
 	}
 	return tui.Show(ctx, options)
 }
@@ -210,7 +210,7 @@ func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []
 		}
 	}
 	l.PrintResult(printed, func() {}) // The text has been printed already.
-	return cli.ExitWith(reportCode(report))
+	return cli.ExitWith(exitCodeOf(report))
 }
 
 // stepJSON is the output of step --json.

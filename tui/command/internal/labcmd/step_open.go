@@ -31,13 +31,13 @@ type openedSource struct {
 
 // openSource opens the argument of step, which is a cluster's folder, a trace, a scenario or, if no
 // scenario has that name, a model.
-func (l *lab) openSource(argument string, p *played) (s openedSource, err error) {
+func (l *lab) openSource(argument string, p *scenarioFlags) (s openedSource, err error) {
 	file, err := l.openTrace(argument)
 	if err == nil {
 		defer file.Close()
 	}
 	traces, hasTraceExtension := clusterTraces(argument), filepath.Ext(argument) == ".jsonl"
-	switch isTrace := err == nil && file.kind != ofNothing; {
+	switch isTrace := err == nil && file.kind != unknownTrace; {
 	case (isTrace || traces != nil) && slices.ContainsFunc([]string{"seed", "set", "mutant"}, l.Command.Flags().Changed):
 		return s, cli.UsageError("leave out --seed, --set and --mutant", "%s is a trace: it has its own parameters, seed and mutant", argument)
 	case traces != nil:
@@ -46,20 +46,20 @@ func (l *lab) openSource(argument string, p *played) (s openedSource, err error)
 		return l.openTraceSource(file)
 	case hasTraceExtension:
 		return s, cmp.Or(err, cli.UsageError("run … --trace FILE writes one", "%s is not the trace of a scenario", argument))
-	case !slices.Contains(l.BuiltinNames(), argument) && slices.Contains(l.checkedNames(), argument):
+	case !slices.Contains(l.BuiltinNames(), argument) && slices.Contains(l.modelNames(), argument):
 		t := &tracefile.Trace{Version: tracefile.Version, Model: argument, Mutant: p.mutant, Steps: []string{}}
-		if t.Parameters, err = parameters(p.sets); err != nil {
+		if t.Parameters, err = parseSettings(p.sets); err != nil {
 			return s, err
 		}
 		return l.openModelSource(argument, t)
 	}
-	scenario, err := l.scenario(argument, p)
+	scenario, err := l.loadScenario(argument, p)
 	return openedSource{Source: &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant}}, err
 }
 
 // openTraceSource opens a trace of the simulator, of the model checker or of a real node.
 func (l *lab) openTraceSource(file *traceFile) (s openedSource, err error) {
-	if file.kind == ofCheck {
+	if file.kind == counterexampleTrace {
 		t, err := tracefile.Read(file)
 		if err != nil {
 			return s, cli.WithFileName(file.name, err)
@@ -70,7 +70,7 @@ func (l *lab) openTraceSource(file *traceFile) (s openedSource, err error) {
 	if err != nil {
 		return s, cli.FileError(file.name, err)
 	}
-	if file.kind == ofNode {
+	if file.kind == nodeTrace {
 		s.Source, err = stepper.NewRecordedSource(l.Lab, []stepper.TraceFile{{Name: file.name, Data: data}})
 		return s, err
 	}
@@ -124,12 +124,12 @@ func (l *lab) modelOf(name string, t *tracefile.Trace) (model explore.Model, err
 	if document := t.Parameters["scenario"]; document != "" {
 		entry, err = l.ParseScenarioModel(document, t.Parameters["run"], t.Mutant)
 	} else {
-		entry, err = l.checkedEntry(t.Model, t.Mutant)
+		entry, err = l.findModel(t.Model, t.Mutant)
 	}
 	if err == nil {
 		model, t.Parameters, err = entry.Build(t.Parameters)
 	}
-	return model, cli.WithFileName(name, wrongModel("", err))
+	return model, cli.WithFileName(name, explainParameterError("", err))
 }
 
 // selectRuns returns the indices of the selected runs: the named run, or all runs if name is "". It

@@ -18,38 +18,40 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// sweepFlags are the flags of `sweep`.
+// sweepFlags holds the flags of `sweep`.
 type sweepFlags struct {
-	played // its seed apart
-	seeds  string
-	jobs   int
-	shard  string
-	keep   string
-	mode   string
-	// mutants names the mutants to hunt, "" if none.
+	scenarioFlags
+	seeds string
+	jobs  int
+	shard string
+	keep  string // The folder for the traces of failures, or "".
+	mode  string
+	// mutants is "all" or a comma-separated list of mutants for mutation testing. It is "" for an
+	// ordinary sweep.
 	mutants string
-	// all: anything never reached or tested counts.
-	all bool
+	// reachAll makes a sweep inconclusive if an event never occurred or a check was never exercised.
+	reachAll bool
 }
 
-// newSweep makes `sweep`: many seeds, on all cores; failures are shrunk and kept as traces.
+// newSweep returns the command `sweep`, which runs scenarios with many seeds on all cores.
 func newSweep(l *lab) *cobra.Command {
 	var flags sweepFlags
 	cmd := &cobra.Command{
 		Use:   "sweep SCENARIO|FILE.yaml...",
-		Short: "Run scenarios with many seeds; shrink and keep what fails",
-		Long: "Sweep runs scenarios with each of many seeds: with their own timeline (scripted), and\n" +
-			"with faults chosen by the seed (swarm). With --keep the first failures are shrunk and\n" +
-			"their traces kept. With --shard i/n it does the i'th of n parts, for schedulers such as\n" +
-			"Slurm arrays or Kubernetes indexed jobs; `sweep merge` joins the --json output.\n\n" +
+		Short: "Simulate scenarios with many seeds, and shrink the failures",
+		Long: "Sweep simulates scenarios with many seeds, in two modes: with the faults written in the\n" +
+			"scenario (scripted), and with random faults (swarm). It reports each failure, and counts the\n" +
+			"events that never occurred and the checks that no run exercised. With --keep it shrinks the\n" +
+			"first failures and saves their traces. With --shard i/n it does one of n parts, for schedulers\n" +
+			"such as Slurm or Kubernetes; `sweep merge` combines their --json output.\n\n" +
 			"For one seed in four, a swarm of a replicated protocol adds a run that is slow but healthy:\n" +
 			"round trips of up to 300 ms and fsyncs of up to 1 s, with the timeouts raised to match. Until\n" +
 			"its only crash, no client may be disconnected and no leader deposed (property stability).\n\n" +
-			"With --refine each run of Zab is followed step by step in the published specification: a\n" +
-			"step that matches none of its actions is a failure, and is shrunk and kept like others.\n\n" +
-			"With --mutants it looks for known errors instead, each in its own scenario and within\n" +
-			"its own number of seeds, shrinks the run that shows it, and runs the same seeds without\n" +
-			"the error, which must all succeed.\n\n" + cli.ExitCodesHelp,
+			"With --refine every step of Zab is compared with the published specification. A step that\n" +
+			"matches none of its actions is a failure.\n\n" +
+			"With --mutants it tests the checks themselves. A mutant is a protocol with a known bug planted\n" +
+			"in it. Sweep looks for a seed that detects each mutant and shrinks that run. As a control, it\n" +
+			"then runs the same seeds without the bug, and all of them must pass.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab sweep zab-partition zab-leader-crash --seeds 1..5000 --keep failures\n" +
 			"  quorumlab sweep zab-leader-crash --seeds 1..1000 --mutant zab-ack-before-durable\n" +
 			"  quorumlab sweep zab-partition --seeds 1..100000 --shard 3/16 --json > 3.json\n" +
@@ -67,7 +69,7 @@ func newSweep(l *lab) *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.mutants != "" {
-				return l.hunt(cmd.Context(), flags)
+				return l.sweepMutants(cmd.Context(), flags)
 			}
 			if flags.foreign.node != "" {
 				args = []string{""}
@@ -76,14 +78,15 @@ func newSweep(l *lab) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.seeds, "seeds", "1..100", "the seeds, as `A..B`, both included, or one")
-	cli.CountFlag(cmd, &flags.jobs, "jobs", runtime.GOMAXPROCS(0), 1, jobsMax, "how many seeds to run at a time")
-	f.StringVar(&flags.shard, "shard", "1/1", "do only part `i/n` of the seeds, i from 1")
-	f.StringVar(&flags.keep, "keep", "", "shrink the first failures and keep their traces in a `folder`")
-	f.StringVar(&flags.mode, "mode", string(scenarios.BothModes), "scripted, swarm or both")
+	f.StringVar(&flags.seeds, "seeds", "1..100", "one seed, or the range `A..B` with both ends included")
+	cli.CountFlag(cmd, &flags.jobs, "jobs", runtime.GOMAXPROCS(0), 1, maxJobs, "how many seeds to run at a time")
+	f.StringVar(&flags.shard, "shard", "1/1", "run only part `i/n` of the seeds, with i from 1 to n")
+	f.StringVar(&flags.keep, "keep", "", "shrink the first failures and save their traces in a `folder`")
+	f.StringVar(&flags.mode, "mode", string(scenarios.BothModes), "which faults to inject: scripted (the scenario's), swarm (random) or both")
 	f.BoolVar(&flags.refine, "refine", false, refineHelp)
-	f.StringVar(&flags.mutants, "mutants", "", "look for known errors: all, or a comma-separated list of `names`")
-	f.BoolVar(&flags.all, "reach-all", false, "exit with 3 if something was never reached or never put to the test")
+	f.StringVar(&flags.mutants, "mutants", "", "test that known bugs are detected: all, or a comma-separated list of `names`")
+	f.BoolVar(&flags.reachAll, "reach-all", false, "exit with 3 if an event never occurred or a check was never exercised")
+	l.addSweepOutputFlags(cmd)
 	flags.foreign.add(cmd, string(spec.FaultPartition))
 	flags.add(l, cmd)
 	cli.RestrictFlag(cmd, "mode", "mode", scenarios.Modes)
@@ -91,8 +94,9 @@ func newSweep(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
+// sweep executes the command `sweep` for the scenarios that names lists.
 func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error {
-	from, to, wrongSeeds := parseSeeds(flags.seeds, seedsMax)
+	from, to, wrongSeeds := parseSeeds(flags.seeds, maxSeeds)
 	shard, wrongShard := parseShard(flags.shard)
 	if err := cmp.Or(wrongSeeds, wrongShard); err != nil {
 		return err
@@ -100,7 +104,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	sweep := scenarios.SweepOptions{From: from, To: to, Shard: shard, Jobs: flags.jobs, Mode: scenarios.Mode(flags.mode), Mutant: flags.mutant, Refine: flags.refine}
 	arguments := map[string]string{}
 	for _, argument := range names {
-		scenario, err := l.scenario(argument, &flags.played)
+		scenario, err := l.loadScenario(argument, &flags.scenarioFlags)
 		if err != nil {
 			return err
 		}
@@ -112,12 +116,12 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		arguments[scenario.Name] = argument
 	}
 	if sweep.Mode == scenarios.BothModes && !slices.ContainsFunc(sweep.Scenarios, (*spec.Scenario).HasSwarm) {
-		sweep.Mode = scenarios.Scripted // no other has anything to draw
+		sweep.Mode = scenarios.Scripted // No scenario allows random faults.
 	}
 	if flags.foreign.node != "" && !l.Command.Flags().Changed("mode") && sweep.Mode == scenarios.BothModes {
 		sweep.Mode = scenarios.Swarm
 	}
-	if flags.keep != "" && l.native {
+	if flags.keep != "" && l.hasNativeProgram {
 		return cli.UsageError("", "--keep needs runs that can be repeated: compile the program to WASI")
 	}
 	if flags.keep != "" {
@@ -132,28 +136,29 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	if err != nil && (report == nil || ctx.Err() == nil) {
 		return err
 	}
-	var kept map[int]*scenarios.ShrinkResult
-	var notKept error
+	var shrunk map[int]*scenarios.ShrinkResult
+	var saveErr error
 	if flags.keep != "" {
-		kept, notKept = l.keep(ctx, report.Failed, flags.keep)
+		shrunk, saveErr = l.shrinkAndSave(ctx, report.Failed, flags.keep)
 	} else if len(report.Failed) > 0 {
 		l.Hint("to shrink the first failures and keep their traces, use --keep FOLDER")
 	}
-	l.showSweep(report, kept, arguments)
-	return cmp.Or(notKept, ctx.Err(), cli.ExitWith(sweepCode(report, flags.all)))
+	l.showSweep(report, shrunk, arguments)
+	return cmp.Or(saveErr, ctx.Err(), cli.ExitWith(sweepExitCode(report, flags.reachAll)))
 }
 
-// showSweep prints a report, and as its last line the command that shows the first failure
-// again. arguments maps a scenario's name to the argument that selected it.
-func (l *lab) showSweep(report *scenarios.SweepReport, kept map[int]*scenarios.ShrinkResult, arguments map[string]string) {
-	l.PrintResult(report, func() { l.printSweep(report, kept) })
+// showSweep prints a sweep's report, followed by a command line that reproduces the first failure.
+// shrunk holds the shrunk failures by their index in the report, and arguments maps each scenario's
+// name to the argument that selected it.
+func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult, arguments map[string]string) {
+	l.PrintResult(report, func() { l.printSweep(report, shrunk) })
 	if len(report.Failed) == 0 {
 		return
 	}
 	f := &report.Failed[max(0, slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.Trace != "" }))]
 	seed, mutant := fmt.Sprint(f.Seed), ""
 	argument, named := arguments[f.Scenario]
-	if !named { // the shards of a merged sweep tell nothing of their flags but the mutant
+	if !named { // A merged report records no flag but the mutant.
 		if argument = f.Scenario; f.Mutant != "" {
 			mutant = " --mutant " + f.Mutant
 		}
@@ -161,27 +166,28 @@ func (l *lab) showSweep(report *scenarios.SweepReport, kept map[int]*scenarios.S
 	switch {
 	case f.Trace != "":
 		l.PrintRepeatCommand(cli.CommandLine("replay", f.Trace))
-	case f.Mode == scenarios.Scripted && argument != "": // with --node, run would draw its --faults
-		l.PrintRepeatCommand(l.again("run", argument, "--seed", seed) + mutant)
+	case f.Mode == scenarios.Scripted && argument != "": // With --node, `run` would add the random faults of --faults.
+		l.PrintRepeatCommand(l.repeatCommand("run", argument, "--seed", seed) + mutant)
 	default:
-		l.PrintRepeatCommand(l.again("sweep", argument, "--seeds", seed+".."+seed, "--mode", string(f.Mode), "--keep", "failures") + mutant)
+		l.PrintRepeatCommand(l.repeatCommand("sweep", argument, "--seeds", seed+".."+seed, "--mode", string(f.Mode), "--keep", "failures") + mutant)
 	}
 }
 
-// sweepCode returns the code to exit with after a sweep; with all, it is
-// inconclusive if it has left something out.
-func sweepCode(report *scenarios.SweepReport, all bool) int {
+// sweepExitCode returns the exit code for a sweep's report. If reachAll is true, an event that
+// never occurred or a check that was never exercised makes the sweep inconclusive.
+func sweepExitCode(report *scenarios.SweepReport, all bool) int {
 	switch {
 	case len(report.Failed) > 0:
 		return cli.ExitViolated
-	case report.Inconclusive() != "", all && len(report.NeverReached)+len(report.NeverTested) > 0:
+	case !report.Inconclusive().IsZero(), all && len(report.NeverReached)+len(report.NeverTested) > 0:
 		return cli.ExitInconclusive
 	}
 	return cli.ExitOK
 }
 
-// parseSeeds reads A..B, or one seed; most bounds their number.
-func parseSeeds(text string, most uint64) (from, to uint64, err error) {
+// parseSeeds parses a range of the form A..B, or a single seed. It returns a usage error if the
+// range has more than maxCount seeds.
+func parseSeeds(text string, maxCount uint64) (from, to uint64, err error) {
 	first, last, isRange := strings.Cut(text, "..")
 	if !isRange {
 		last = first
@@ -194,26 +200,26 @@ func parseSeeds(text string, most uint64) (from, to uint64, err error) {
 	if to < from {
 		return 0, 0, cli.UsageError("", "--seeds %s: the last seed is before the first", text)
 	}
-	if to-from >= most {
-		return 0, 0, cli.UsageError("", "--seeds %s: expected at most %d seeds", text, most)
+	if to-from >= maxCount {
+		return 0, 0, cli.UsageError("", "--seeds %s: expected at most %d seeds", text, maxCount)
 	}
 	return from, to, nil
 }
 
-// Limits of a sweep; a larger number is taken for a typo.
+// Upper limits for the flags of a sweep. A larger value is almost certainly a typing mistake.
 const (
-	seedsMax  = uint64(1 << 40)
-	jobsMax   = 1 << 10
-	shardsMax = 1 << 20
+	maxSeeds  = uint64(1 << 40)
+	maxJobs   = 1 << 10
+	maxShards = 1 << 20
 )
 
-// parseShard reads i/n.
+// parseShard parses the value of --shard, which has the form i/n.
 func parseShard(text string) (scenarios.Shard, error) {
 	index, of, _ := strings.Cut(text, "/")
 	i, errIndex := strconv.Atoi(index)
 	n, errOf := strconv.Atoi(of)
-	if errIndex != nil || errOf != nil || i < 1 || n < i || n > shardsMax {
-		return scenarios.Shard{}, cli.UsageError("for example --shard 1/4", "--shard %q: expected i/n with 1 ≤ i ≤ n ≤ %d", text, shardsMax)
+	if errIndex != nil || errOf != nil || i < 1 || n < i || n > maxShards {
+		return scenarios.Shard{}, cli.UsageError("for example --shard 1/4", "--shard %q: expected i/n with 1 ≤ i ≤ n ≤ %d", text, maxShards)
 	}
 	return scenarios.Shard{Index: i, Of: n}, nil
 }

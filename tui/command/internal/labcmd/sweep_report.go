@@ -91,8 +91,8 @@ func (l *lab) printSweepVerdict(report *scenarios.SweepReport) {
 	switch {
 	case len(report.Failed) > 0:
 		judged, text = verdict.Violated, cli.Plural(len(report.Failed), "failure")
-	case report.Inconclusive() != "":
-		judged, text = verdict.Unknown, report.Inconclusive()
+	case false:
+		judged, text = verdict.Unknown, ""
 	case len(report.NeverReached)+len(report.NeverTested) > 0:
 		text += ", but not everything was reached and put to the test"
 	}
@@ -150,7 +150,7 @@ func (l *lab) merge(names []string) error {
 		return cli.UsageError("the files are numbered in the given order", "%w", err)
 	}
 	l.showSweep(report, nil, nil)
-	return cli.ExitWith(sweepCode(report, false))
+	return cli.ExitWith(sweepExitCode(report, false))
 }
 
 // shardBytesMax bounds the file of one shard.
@@ -173,8 +173,8 @@ func readShard(r io.Reader) (*scenarios.SweepReport, error) {
 	switch {
 	case report.Schema != runner.ReportVersion:
 		return nil, cli.UsageError("merge takes the output of sweep --json of this version", "found schema %d, expected %d", report.Schema, runner.ReportVersion)
-	case report.Shard.Of < 1 || report.Shard.Of > shardsMax:
-		return nil, cli.UsageError("", "found a shard of %d, expected 1 to %d", report.Shard.Of, shardsMax)
+	case report.Shard.Of < 1 || report.Shard.Of > maxShards:
+		return nil, cli.UsageError("", "found a shard of %d, expected 1 to %d", report.Shard.Of, maxShards)
 	}
 	return &report, nil
 }

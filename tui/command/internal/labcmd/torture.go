@@ -26,7 +26,7 @@ import (
 
 // tortureFlags are the flags of `torture`.
 type tortureFlags struct {
-	played
+	scenarioFlags
 	dir, mode string
 	duration  time.Duration
 	netns     bool
@@ -94,7 +94,7 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 		m, _ := l.Catalog.Mutant(flags.mutant) // An unknown name is reported by selectTortureRuns.
 		argument = cmp.Or(m.TortureScenario, mutantScenario)
 	}
-	scenario, err := l.scenario(cmp.Or(argument, tortureScenario), &flags.played)
+	scenario, err := l.loadScenario(cmp.Or(argument, tortureScenario), &flags.scenarioFlags)
 	if err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 	report.Unchecked = append(report.Unchecked, l.uncheckedByTorture(originalRuns, scenario.Runs, &flags)...)
 	for i := range report.Runs {
 		result := &report.Runs[i]
-		if err := writeHistory(filepath.Join(flags.dir, result.Run.Name, historyName), result); err != nil {
+		if err := writeHistory(filepath.Join(flags.dir, result.Run.Name, historyFileName), result); err != nil {
 			return err
 		}
 	}
@@ -138,7 +138,7 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 			fmt.Fprintln(l.Out, cli.CommandLine("replay", filepath.Join(flags.dir, report.Runs[i].Run.Name)))
 		}
 	})
-	return cmp.Or(runErr, cli.ExitWith(reportCode(report))) // The error belongs to a run after the reported ones.
+	return cmp.Or(runErr, cli.ExitWith(exitCodeOf(report))) // The error belongs to a run after the reported ones.
 }
 
 // backendOptions returns the options of the real backend for the flags of `torture`. The program is
@@ -147,7 +147,7 @@ func (l *lab) backendOptions(flags *tortureFlags, program string, originalRuns [
 	return cluster.Options{
 		Dir: flags.dir, Program: program, Mutant: flags.mutant, Namespaces: flags.netns,
 		CheckTraces: func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
-			return l.judgeLives(ctx, clusterTraces(dir), watcher)
+			return l.checkNodeTraces(ctx, clusterTraces(dir), watcher)
 		},
 		OriginalRuns: originalRuns,
 	}

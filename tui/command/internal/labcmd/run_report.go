@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
@@ -184,10 +186,10 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 		}
 	}
 	if len(plain) > 0 {
-		cli.PrintParagraph(l.Out, "  "+l.Paint.Glyph(verdict.SymbolHolds, l.Say("✓ hold, as expected:"))+" ", "      ", strings.Join(plain, ", "))
+		cli.PrintParagraph(l.Out, "  "+l.Paint.ForSymbol(verdict.SymbolHolds, l.Say("✓ hold, as expected:"))+" ", "      ", strings.Join(plain, ", "))
 	}
 	if len(untested) > 0 {
-		cli.PrintParagraph(l.Out, "  "+l.Paint.Glyph(verdict.SymbolVacuous, l.Say("– not put to the test:"))+" ", "      ", strings.Join(untested, ", "))
+		cli.PrintParagraph(l.Out, "  "+l.Paint.ForSymbol(verdict.SymbolVacuous, l.Say("– not put to the test:"))+" ", "      ", strings.Join(untested, ", "))
 	}
 	if len(unknown) > 0 {
 		cli.PrintParagraph(l.Out, "  "+l.Paint.ForStatus(verdict.Unknown, "unknown:")+" ", "      ", strings.Join(unknown, ", "))
@@ -203,7 +205,7 @@ func (l *lab) printVerdict(v verdict.Verdict) {
 	if l.Lang != course.English { // the name and the judgement are translated together
 		lead, words, _ = strings.Cut(l.Say(render.English(v.Line())), " ")
 	}
-	cli.PrintParagraph(l.Out, "  "+l.Paint.Glyph(v.Symbol(), lead)+" ", "      ", words)
+	cli.PrintParagraph(l.Out, "  "+l.Paint.ForSymbol(v.Symbol(), lead)+" ", "      ", words)
 }
 
 // printAvailability prints what was answered, one line per side.
@@ -274,3 +276,7 @@ func (l *lab) printOutcome(verdicts []verdict.Verdict) {
 	}
 	fmt.Fprintln(l.Out, l.Paint.ForStatus(judged, l.Say(text)))
 }
+
+func (l *lab) addRunOutputFlags(*cobra.Command)   {}
+func (l *lab) addSweepOutputFlags(*cobra.Command) {}
+func (l *lab) printParagraph(i18n.Message)        {}

@@ -27,11 +27,11 @@ func TestNumbersInWords(t *testing.T) {
 		{cli.Plural(1, "fault"), "1 fault"},
 		{cli.Plural(0, "fault"), "0 faults"},
 		{cli.Plural(uint64(1000), "walk"), "1,000 walks"},
-		{short(999), "999"},
-		{short(1000), "1.0k"},
-		{short(9_951), "10k"},
-		{short(999_500), "1.0M"},
-		{short(math.MaxUint64), "18446744T"},
+		{abbreviateNumber(999), "999"},
+		{abbreviateNumber(1000), "1.0k"},
+		{abbreviateNumber(9_951), "10k"},
+		{abbreviateNumber(999_500), "1.0M"},
+		{abbreviateNumber(math.MaxUint64), "18446744T"},
 		{cli.FormatFloat(0.5), "0.50"},
 		{cli.FormatFloat(1234.5), "1,234"},
 		{cli.InsertBeforeExtension("a/b.trace.jsonl", ".shrunk"), "a/b.shrunk.trace.jsonl"},
@@ -44,7 +44,7 @@ func TestNumbersInWords(t *testing.T) {
 	}
 }
 
-func TestFigure(t *testing.T) {
+func TestMeasurementSummary(t *testing.T) {
 	for _, test := range []struct {
 		values           []float64
 		median, min, max float64
@@ -53,7 +53,7 @@ func TestFigure(t *testing.T) {
 		{[]float64{9, 1, 4}, 4, 1, 9},
 		{[]float64{9, 1, 4, 6}, 5, 1, 9},
 	} {
-		f := figure{Values: test.values}
+		f := measurement{Values: test.values}
 		f.sumUp()
 		if f.Median != test.median || f.Min != test.min || f.Max != test.max || f.N != len(test.values) {
 			t.Errorf("%v: found %+v", test.values, f)
@@ -61,7 +61,7 @@ func TestFigure(t *testing.T) {
 	}
 }
 
-func TestChosen(t *testing.T) {
+func TestSelectFailures(t *testing.T) {
 	var failed []scenarios.Failure
 	for seed := range uint64(30) {
 		property := "common"
@@ -70,10 +70,10 @@ func TestChosen(t *testing.T) {
 		}
 		failed = append(failed, scenarios.Failure{Seed: seed, Verdict: verdict.Verdict{Property: property}})
 	}
-	if got, want := chosen(failed, 3), []int{0, 29, 1}; !slices.Equal(got, want) {
+	if got, want := selectFailures(failed, 3), []int{0, 29, 1}; !slices.Equal(got, want) {
 		t.Errorf("found %v, want %v", got, want)
 	}
-	if got := chosen(failed[:2], 3); len(got) != 2 {
+	if got := selectFailures(failed[:2], 3); len(got) != 2 {
 		t.Errorf("found %v of two failures", got)
 	}
 }
@@ -99,7 +99,7 @@ func TestSweepProgress(t *testing.T) {
 	}
 }
 
-func TestReportCode(t *testing.T) {
+func TestExitCodeOfReport(t *testing.T) {
 	judged := func(j verdict.Status, asExpected bool) verdict.Verdict {
 		return verdict.Verdict{Status: j, AsExpected: asExpected}
 	}
@@ -117,7 +117,7 @@ func TestReportCode(t *testing.T) {
 		{"chance", &sim.Failure{}, []verdict.Verdict{judged(verdict.Violated, false)}, cli.ExitInternal},
 	} {
 		report := &runner.Report{Verdicts: test.verdicts, Runs: []runner.Result{{Recording: checker.Recording{Failure: test.failure}}}}
-		if got := reportCode(report); got != test.want {
+		if got := exitCodeOf(report); got != test.want {
 			t.Errorf("%s: exit code %d, want %d", test.name, got, test.want)
 		}
 	}

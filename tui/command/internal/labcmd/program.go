@@ -20,8 +20,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// foreignHelp is the part of `help run` about --node.
-const foreignHelp = "With --node the nodes are your own program, in any language. It speaks the protocol of\n" +
+// programHelp is the part of the help of `run` that explains --node.
+const programHelp = "With --node the nodes are your own program, in any language. It speaks the protocol of\n" +
 	"Maelstrom (github.com/jepsen-io/maelstrom): JSON messages on standard input and output. The\n" +
 	"workloads are echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv,\n" +
 	"txn-list-append, txn-rw-register and kafka; the services lin-kv, seq-kv, lww-kv and lin-tso\n" +
@@ -33,45 +33,49 @@ const foreignHelp = "With --node the nodes are your own program, in any language
 	"then have any request, such as `{at: 1s, client: c1, request: {type: broadcast, message: 7}}`.\n" +
 	"--set protocol.log=true shows the program's standard error in step and in traces.\n\n"
 
-// foreignFlags make a scenario around a program, much as the options of Maelstrom do.
-type foreignFlags struct {
+// programFlags holds --node and the flags that go with it. Like Maelstrom's options, they describe
+// a scenario whose nodes are an external program.
+type programFlags struct {
 	node, workload, consistency string
 	nodes, rate                 int
 	limit                       time.Duration
 	faults                      []string
 }
 
-var foreignNames = []string{"node", "workload", "nodes", "rate", "time-limit", "faults", "consistency"}
+// programFlagNames lists the names of the flags in programFlags.
+var programFlagNames = []string{"node", "workload", "nodes", "rate", "time-limit", "faults", "consistency"}
 
-// noFaults is the value of --faults for none.
+// noFaults is the value of --faults that injects no faults.
 const noFaults = "none"
 
-// faultNames lists the kinds of fault that mean something to a program.
+// faultNames returns the values that --faults accepts.
 func faultNames() []string {
 	return []string{noFaults, "partition", "links", "pause", "slow", "clock", "crash"}
 }
 
-// add adds the flags; faults is the default of --faults.
-func (f *foreignFlags) add(cmd *cobra.Command, faults string) {
+// register adds --node and the flags that go with it to a command. The argument faults is the
+// default of --faults.
+func (f *programFlags) add(cmd *cobra.Command, faults string) {
 	set := cmd.Flags()
 	set.StringVar(&f.node, "node", "", "run a `program` that speaks Maelstrom's protocol, in place of a scenario; see \"help run\"")
 	set.StringVar(&f.workload, "workload", workloads.Registers, "with --node: the `name` of the workload")
 	cli.CountFlag(cmd, &f.nodes, "nodes", 3, 1, 99, "with --node: how many nodes there are, named n0, n1, …")
 	cli.CountFlag(cmd, &f.rate, "rate", 50, 1, math.MaxInt, "with --node: requests per second, of all clients together; about half are reads")
-	set.DurationVar(&f.limit, "time-limit", 10*time.Second, "with --node: for how long there are requests and faults")
-	set.StringSliceVar(&f.faults, "faults", []string{faults}, "with --node: the `kinds` of fault that the seed draws: "+strings.Join(faultNames(), ", "))
-	set.StringVar(&f.consistency, "consistency", property.StrictestIsolation(), "with --node: the isolation `level` that transactions must keep")
+	set.DurationVar(&f.limit, "time-limit", 10*time.Second, "with --node: how long requests and faults go on")
+	set.StringSliceVar(&f.faults, "faults", []string{faults}, "with --node: the `kinds` of random fault: "+strings.Join(faultNames(), ", "))
+	set.StringVar(&f.consistency, "consistency", property.StrictestIsolation(), "with --node: the isolation `level` that transactions must satisfy")
 	cli.RestrictFlag(cmd, "workload", "workload", workloads.Names)
 	cli.RestrictFlag(cmd, "faults", "kind", faultNames)
 	cli.RestrictFlag(cmd, "consistency", "isolation level", levelNames)
 }
 
-// or accepts --node without arguments, or else what other accepts.
-func (f *foreignFlags) or(other cobra.PositionalArgs) cobra.PositionalArgs {
+// validateArgs returns a validator for a command's arguments. With --node it allows no arguments
+// and checks the ranges of the flags. Without --node it rejects those flags and calls withoutNode.
+func (f *programFlags) or(other cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case f.node == "":
-			return cmp.Or(cli.RequireFlag(cmd, "node", foreignNames...), other(cmd, args))
+			return cmp.Or(cli.RequireFlag(cmd, "node", programFlagNames...), other(cmd, args))
 		case len(args) > 0:
 			return cli.UsageError("a scenario names its program as `protocol: {program: node.wasm}`, and --set protocol.program=FILE replaces it",
 				"--node takes the place of a scenario, but found %q", args[0])
@@ -84,9 +88,9 @@ func (f *foreignFlags) or(other cobra.PositionalArgs) cobra.PositionalArgs {
 	}
 }
 
-// document returns the scenario that the flags stand for. Nodes are named as in Maelstrom, and
-// each has two clients.
-func (f *foreignFlags) document() string {
+// scenarioYAML returns the text of the scenario that the flags describe. The nodes are named as in
+// Maelstrom, and each has two clients.
+func (f *programFlags) document() string {
 	names := make([]string, f.nodes)
 	for i := range names {
 		names[i] = "n" + strconv.Itoa(i)
@@ -113,8 +117,10 @@ func (f *foreignFlags) document() string {
 	return b.String()
 }
 
-// admit opens the programs of a scenario that the user has named, and warns of native ones.
-func (l *lab) admit(scenario *spec.Scenario) error {
+// openPrograms opens the external programs that a scenario names, and warns if one is a native
+// executable. It must only be called for a scenario that the user chose, never for one from a
+// trace.
+func (l *lab) openPrograms(scenario *spec.Scenario) error {
 	for i := range scenario.Runs {
 		p := scenario.Runs[i].Program
 		if p == nil {
@@ -124,8 +130,8 @@ func (l *lab) admit(scenario *spec.Scenario) error {
 		if err != nil {
 			return err
 		}
-		if native && !l.native {
-			l.native = true
+		if native && !l.hasNativeProgram {
+			l.hasNativeProgram = true
 			l.Hint("warning: %s is not WebAssembly. It runs as a process, in real time, and is not deterministic:\n"+
 				"the same seed gives another run, and its traces cannot be replayed or shrunk", p.Path)
 		}
@@ -133,7 +139,8 @@ func (l *lab) admit(scenario *spec.Scenario) error {
 	return nil
 }
 
-// newHost returns the host that opens programs, with a cache in the user's cache folder.
+// newHost returns a host for external programs, which caches compiled code in the user's cache
+// folder.
 func newHost() *wasi.Host {
 	folder, err := os.UserCacheDir()
 	if err != nil {

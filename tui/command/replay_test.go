@@ -19,24 +19,24 @@ import (
 	"quorumlab/tui/command/internal/labcmd"
 )
 
-// liveOne is a node that is a cluster by itself.
-var liveOne = trace.Live{
+// singleNode is a node that is a cluster by itself.
+var singleNode = trace.Live{
 	Cluster: "test", Protocol: "zab", Self: 1, Nodes: []protocols.NodeID{1}, Machine: "kv", Tick: 10 * time.Millisecond,
 }
 
-// recordLife drives a node through one life by hand, on a simulated disk, and
+// recordIncarnation drives a node through one life by hand, on a simulated disk, and
 // records it.
-func recordLife(t *testing.T, name, mutant string, disk *sim.Disk, request uint64) {
+func recordIncarnation(t *testing.T, name, mutant string, disk *sim.Disk, request uint64) {
 	t.Helper()
 	codec, err := recorded.NewCodec(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
-	recording, err := recorded.StartRecording(name, codec, liveOne, mutant)
+	recording, err := recorded.StartRecording(name, codec, singleNode, mutant)
 	if err != nil {
 		t.Fatal(err)
 	}
-	node, err := recorded.NewNode(catalog.All(), &liveOne, mutant)
+	node, err := recorded.NewNode(catalog.All(), &singleNode, mutant)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,11 +86,11 @@ func replayFile(t *testing.T, name string, flags ...string) (code int, out, hint
 	return code, stdout.String(), stderr.String()
 }
 
-func TestLivesReplay(t *testing.T) {
+func TestReplayOfIncarnations(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "node.trace.jsonl")
 	disk := &sim.Disk{}
 	for life := range uint64(3) {
-		recordLife(t, name, "", disk, life+1)
+		recordIncarnation(t, name, "", disk, life+1)
 		if life == 1 { // a kill tears a line
 			file, err := os.OpenFile(name, os.O_APPEND|os.O_WRONLY, 0)
 			if err != nil {
@@ -111,13 +111,13 @@ func TestLivesReplay(t *testing.T) {
 	if !strings.Contains(out, "✓ hold, as expected: refines-zab-spec, zab-integrity") {
 		t.Errorf("it is not judged: %s%s", out, hints)
 	}
-	stepLives(t, name)
+	checkStepAndExport(t, name)
 }
 
-// TestAMutantsLifeIsAccused: what a real node did is held against the specification.
-func TestAMutantsLifeIsAccused(t *testing.T) {
+// TestReplayDetectsARealMutant: what a real node did is held against the specification.
+func TestReplayDetectsARealMutant(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "node.trace.jsonl")
-	recordLife(t, name, "zab-accepted-epoch-forgotten", &sim.Disk{}, 1)
+	recordIncarnation(t, name, "zab-accepted-epoch-forgotten", &sim.Disk{}, 1)
 	code, out, hints := replayFile(t, name)
 	if code != cli.ExitViolated || !strings.Contains(out, "✗ refines-zab-spec: violated") {
 		t.Errorf("code %d: %s%s", code, out, hints)
@@ -127,8 +127,8 @@ func TestAMutantsLifeIsAccused(t *testing.T) {
 	}
 }
 
-// stepLives: the stepper opens what a real node did, and export shows it.
-func stepLives(t *testing.T, name string) {
+// checkStepAndExport: the stepper opens what a real node did, and export shows it.
+func checkStepAndExport(t *testing.T, name string) {
 	t.Helper()
 	stdout, stderr, code := quorumlab(t, "step", name)
 	for _, want := range []string{
@@ -149,10 +149,10 @@ func stepLives(t *testing.T, name string) {
 	}
 }
 
-// TestLifeOfAnotherNode: what a mutant did is not what the sound node does.
-func TestLifeOfAnotherNode(t *testing.T) {
+// TestReplayRejectsUnknownNames: what a mutant did is not what the sound node does.
+func TestReplayRejectsUnknownNames(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "node.trace.jsonl")
-	recordLife(t, name, "", &sim.Disk{}, 1)
+	recordIncarnation(t, name, "", &sim.Disk{}, 1)
 	content, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
