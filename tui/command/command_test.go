@@ -19,8 +19,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the README's transcript")
 
-// TestMain makes the test binary stand for the program, too: scripts and tests
-// run it as a process of its own.
+// TestMain lets the test binary act as the program, so that scripts and tests can run it as a process.
 func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){cli.ProgramName: func() { Main() }, "terminal": onTerminal})
 }
@@ -43,8 +42,8 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// exits CODE ARG... runs quorumlab, which must exit with the code and must not
-// panic.
+// exits implements the script command `exits CODE ARG...`. It runs quorumlab, which must exit with
+// the code and must not panic.
 func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 1 {
 		ts.Fatalf("usage: exits CODE ARG...")
@@ -67,7 +66,7 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// wasi FILE builds testdata/node for WASI.
+// buildWASI implements the script command `wasi FILE`, which builds testdata/node for WASI.
 func buildWASI(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: wasi FILE")
@@ -79,8 +78,8 @@ func buildWASI(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// field FILE PATH[=JSON]... demands that a file is one JSON object, in which
-// each path leads somewhere, and to that value if one is given.
+// field implements the script command `field FILE PATH[=JSON]...`. The file must hold one JSON object
+// in which each dotted path exists, with the given value if there is one.
 func field(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: field FILE PATH[=JSON]...")
@@ -129,8 +128,8 @@ func lookUpPath(value any, path string) (any, error) {
 	return value, nil
 }
 
-// edit FILE OLD NEW replaces the first occurrence of a text, which must be
-// there.
+// edit implements the script command `edit FILE OLD NEW`, which replaces the first occurrence of OLD
+// and fails if there is none.
 func edit(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 3 {
 		ts.Fatalf("usage: edit FILE OLD NEW")
@@ -142,7 +141,7 @@ func edit(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(strings.Replace(text, args[1], args[2], 1)), 0o666))
 }
 
-// halve FILE cuts a file in half.
+// halve implements the script command `halve FILE`, which truncates a file to half its size.
 func halve(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: halve FILE")
@@ -150,7 +149,7 @@ func halve(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(os.Truncate(ts.MkAbs(args[0]), int64(len(ts.ReadFile(args[0]))/2)))
 }
 
-// sparse FILE BYTES makes a file of that size that takes no room.
+// sparse implements the script command `sparse FILE BYTES`, which creates a sparse file of that size.
 func sparse(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: sparse FILE BYTES")

@@ -44,12 +44,12 @@ func TestLostResult(t *testing.T) {
 	}
 }
 
+// fullWriter is a writer that always fails, like a full disk.
 type fullWriter struct{}
 
 func (fullWriter) Write([]byte) (int, error) { return 0, errors.New("the device is full") }
 
-// TestReplayDiverges replays a trace that is sound in itself, but that this
-// program does not write.
+// A well-formed trace that this program does not reproduce gives an internal error.
 func TestReplayDiverges(t *testing.T) {
 	folder := t.TempDir()
 	sound, forged := filepath.Join(folder, "sound.jsonl"), filepath.Join(folder, "forged.jsonl")
@@ -97,7 +97,7 @@ func forgeTrace(t *testing.T, name string) []byte {
 	return forged.Bytes()
 }
 
-// What a model is asked for must make sense; what has no end is said so.
+// An invalid parameter of a model gives a usage error that says what is allowed.
 func TestCheckExplainsInvalidParameters(t *testing.T) {
 	for _, test := range []struct {
 		args, want string
@@ -125,12 +125,13 @@ type faultyNode struct {
 	Mistake string
 }
 
+// unregisteredRecord is a log record whose type is missing from Protocol.Types.
 type unregisteredRecord struct{}
 
 func (n *faultyNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	r, asked := event.(protocols.Requested)
+	r, isRequest := event.(protocols.Requested)
 	switch {
-	case !asked:
+	case !isRequest:
 		n.Node.Step(now, event, out)
 	case n.Mistake == "type":
 		out.Persist(1, protocols.Append{Record: unregisteredRecord{}})
@@ -138,7 +139,20 @@ func (n *faultyNode) Step(now time.Duration, event protocols.Event, out *protoco
 		out.Reply(r.Client, r.Request, "ok")
 	case n.Mistake == "address":
 		out.Send(9, 1)
+	case n.Mistake == "panic":
+		failOnRequest()
 	}
+}
+
+// faultyProtocol returns the skeleton protocol with nodes that make the given mistake; see faultyNode.Step.
+func faultyProtocol(mistake string) protocols.Protocol {
+	own := skeleton.Protocol()
+	own.Types = own.Types.With(codec.ByGoName((*faultyNode)(nil)))
+	own.New = func(config protocols.Config) (protocols.Node, error) {
+		node, err := skeleton.Protocol().New(config)
+		return &faultyNode{*node.(*skeleton.Node), mistake}, err
+	}
+	return own
 }
 
 func TestMistakesInAProtocolAreExplained(t *testing.T) {
@@ -154,12 +168,7 @@ func TestMistakesInAProtocolAreExplained(t *testing.T) {
 		{"address", "check skeleton", cli.ExitViolated, "sends a message to node 9"},
 		{"crashs=1", "check skeleton", cli.ExitUsage, `did you mean "crashes"`},
 	} {
-		own := skeleton.Protocol()
-		own.Types = own.Types.With(codec.ByGoName((*faultyNode)(nil)))
-		own.New = func(config protocols.Config) (protocols.Node, error) {
-			node, err := skeleton.Protocol().New(config)
-			return &faultyNode{*node.(*skeleton.Node), test.mistake}, err
-		}
+		own := faultyProtocol(test.mistake)
 		if strings.Contains(test.mistake, "=") {
 			own.Lab.CheckBounds = protocols.ParseSettings(test.mistake)
 		}

@@ -14,12 +14,12 @@ import (
 	"syscall"
 	"testing"
 
+	"quorumlab/checker/explore"
 	"quorumlab/scenarios"
 	"quorumlab/tui/command/internal/cli"
-	"quorumlab/tui/command/internal/labcmd"
 )
 
-// process is a process of the program, and what it says on its error stream.
+// process is a running instance of the program, with its output.
 type process struct {
 	*exec.Cmd
 	out    bytes.Buffer
@@ -41,8 +41,8 @@ func startProcess(t *testing.T, stdin io.Reader, args ...string) *process {
 	return p
 }
 
-// await reads what the process says up to a line that contains a text.
-func (p *process) await(t *testing.T, text string) {
+// awaitHint reads the standard error of the process up to a line that contains text.
+func (p *process) awaitHint(t *testing.T, text string) {
 	t.Helper()
 	for {
 		line, err := p.stderr.ReadString('\n')
@@ -68,7 +68,7 @@ func (p *process) finish(t *testing.T) syscall.WaitStatus {
 	if _, err := io.Copy(io.Discard, p.stderr); err != nil {
 		t.Fatal(err)
 	}
-	_ = p.Wait() // the status says more
+	_ = p.Wait() // The caller examines the status.
 	return p.ProcessState.Sys().(syscall.WaitStatus)
 }
 
@@ -76,7 +76,7 @@ func (p *process) finish(t *testing.T) syscall.WaitStatus {
 // printed all the same.
 func TestInterrupt(t *testing.T) {
 	p := startProcess(t, nil, "sweep", "zab-partition", "--seeds", "1..1000000000", "--json")
-	p.await(t, "sweep of zab-partition")
+	p.awaitHint(t, "sweep of zab-partition")
 	p.interrupt(t)
 	if status := p.finish(t); status.ExitStatus() != cli.ExitInterrupted {
 		t.Errorf("exit code %d, want %d", status.ExitStatus(), cli.ExitInterrupted)
@@ -90,11 +90,10 @@ func TestInterrupt(t *testing.T) {
 	}
 }
 
-// TestSimultaneousInterruptsCountOnce: signals that come at the same time, as those of timeout(1) to a
-// process and to its group, are one, and what was found is printed.
+// Signals that arrive together, as those of timeout(1) do, count as one, so the partial result is printed.
 func TestSimultaneousInterruptsCountOnce(t *testing.T) {
 	p := startProcess(t, nil, "sweep", "zab-partition", "--seeds", "1..1000000000", "--json")
-	p.await(t, "sweep of zab-partition")
+	p.awaitHint(t, "sweep of zab-partition")
 	for range 200 {
 		p.interrupt(t)
 	}
@@ -103,11 +102,10 @@ func TestSimultaneousInterruptsCountOnce(t *testing.T) {
 	}
 }
 
-// TestInterruptTwice stops a process that does not listen: the first signal is
-// noted, the second kills.
+// The second interrupt kills a process that is blocked and cannot react to the first.
 func TestInterruptTwice(t *testing.T) {
 	if signal.Ignored(os.Interrupt) {
-		t.Skip("who started the tests has them, and what they start, ignore interrupts")
+		t.Skip("this process and its children ignore interrupts")
 	}
 	silent, never, err := os.Pipe()
 	if err != nil {
@@ -116,24 +114,23 @@ func TestInterruptTwice(t *testing.T) {
 	defer silent.Close()
 	defer never.Close()
 	p := startProcess(t, silent, "replay", "-")
-	p.await(t, "reading the standard input")
+	p.awaitHint(t, "reading the standard input")
 	p.interrupt(t)
-	p.await(t, "interrupt again to kill")
+	p.awaitHint(t, "interrupt again to kill")
 	p.interrupt(t)
 	if status := p.finish(t); !status.Signaled() || status.Signal() != syscall.SIGINT {
 		t.Errorf("the process ended with %v", status)
 	}
 }
 
-// TestCheckKilled kills a check without warning and goes on from what it kept: the
-// counts are those of a check that nobody killed. It is interrupted too, and tells
-// what it knows.
+// A check that is killed, continued from its checkpoint, interrupted and continued again counts the
+// same states as an undisturbed one.
 func TestCheckKilled(t *testing.T) {
 	folder := t.TempDir()
 	kept := filepath.Join(folder, "kept")
 	model := []string{"check", "register-paxos", "--set", "clients=3", "--json"}
 	p := startProcess(t, nil, append(model, "--checkpoint", kept, "--every", "1ms")...)
-	for !isFile(kept) && p.running() {
+	for !isFile(kept) && p.isRunning() {
 		runtime.Gosched()
 	}
 	if err := p.Process.Kill(); err != nil {
@@ -145,12 +142,15 @@ func TestCheckKilled(t *testing.T) {
 	}
 	again := filepath.Join(folder, "again")
 	q := startProcess(t, nil, append(model, "--continue", kept, "--checkpoint", again, "--every", "1ms")...)
-	for !isFile(again) && q.running() {
+	for !isFile(again) && q.isRunning() {
 		runtime.Gosched()
 	}
 	q.interrupt(t)
 	status := q.finish(t)
-	var report labcmd.CheckReport
+	var report struct {
+		explore.Result
+		Complete bool
+	}
 	if err := json.Unmarshal(q.out.Bytes(), &report); err != nil {
 		t.Fatalf("%v in %s", err, q.out.String())
 	}
@@ -172,11 +172,10 @@ func isFile(name string) bool {
 	return err == nil
 }
 
-// running reports whether the process has not ended.
-func (p *process) running() bool { return p.Process.Signal(syscall.Signal(0)) == nil }
+// isRunning reports whether the process has not ended.
+func (p *process) isRunning() bool { return p.Process.Signal(syscall.Signal(0)) == nil }
 
-// TestTraceIsWrittenIfTheReaderExits: whoever reads what a check prints, like head, may leave
-// early. The trace is written all the same.
+// `check --trace` writes the trace even if the reader of its output, such as head(1), has exited.
 func TestTraceIsWrittenIfTheReaderExits(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "trace")
 	reader, writer, err := os.Pipe()

@@ -24,8 +24,8 @@ var singleNode = trace.Live{
 	Cluster: "test", Protocol: "zab", Self: 1, Nodes: []protocols.NodeID{1}, Machine: "kv", Tick: 10 * time.Millisecond,
 }
 
-// recordIncarnation drives a node through one life by hand, on a simulated disk, and
-// records it.
+// recordIncarnation starts a node on a simulated disk, drives it until it answers one write, and
+// appends its steps to the named trace.
 func recordIncarnation(t *testing.T, name, mutant string, disk *sim.Disk, request uint64) {
 	t.Helper()
 	codec, err := recorded.NewCodec(catalog.All())
@@ -89,9 +89,9 @@ func replayFile(t *testing.T, name string, flags ...string) (code int, out, hint
 func TestReplayOfIncarnations(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "node.trace.jsonl")
 	disk := &sim.Disk{}
-	for life := range uint64(3) {
-		recordIncarnation(t, name, "", disk, life+1)
-		if life == 1 { // a kill tears a line
+	for incarnation := range uint64(3) {
+		recordIncarnation(t, name, "", disk, incarnation+1)
+		if incarnation == 1 { // Killing a node can leave half a line.
 			file, err := os.OpenFile(name, os.O_APPEND|os.O_WRONLY, 0)
 			if err != nil {
 				t.Fatal(err)
@@ -104,17 +104,17 @@ func TestReplayOfIncarnations(t *testing.T) {
 			}
 		}
 	}
-	code, out, hints := replayFile(t, name)
-	if code != cli.ExitOK || !strings.Contains(out, "of 3 lives with the same effects") {
+	code, out, hints := replayFile(t, name, "--verbose")
+	if code != cli.ExitOK || !strings.Contains(out, "of 3 incarnations") {
 		t.Errorf("code %d: %s%s", code, out, hints)
 	}
 	if !strings.Contains(out, "✓ hold, as expected: refines-zab-spec, zab-integrity") {
-		t.Errorf("it is not judged: %s%s", out, hints)
+		t.Errorf("the invariants were not checked: %s%s", out, hints)
 	}
 	checkStepAndExport(t, name)
 }
 
-// TestReplayDetectsARealMutant: what a real node did is held against the specification.
+// Replay compares the steps of a real node with the protocol's specification.
 func TestReplayDetectsARealMutant(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "node.trace.jsonl")
 	recordIncarnation(t, name, "zab-accepted-epoch-forgotten", &sim.Disk{}, 1)
@@ -122,12 +122,12 @@ func TestReplayDetectsARealMutant(t *testing.T) {
 	if code != cli.ExitViolated || !strings.Contains(out, "✗ refines-zab-spec: violated") {
 		t.Errorf("code %d: %s%s", code, out, hints)
 	}
-	if code, out, hints = replayFile(t, name, "--json"); code != cli.ExitViolated || !strings.Contains(out, `"verdict": "violated"`) {
+	if code, out, hints = replayFile(t, name, "--json"); code != cli.ExitViolated || !strings.Contains(out, `"status": "violated"`) {
 		t.Errorf("code %d: %s%s", code, out, hints)
 	}
 }
 
-// checkStepAndExport: the stepper opens what a real node did, and export shows it.
+// checkStepAndExport checks that `step` and `export` show the named trace of a real node.
 func checkStepAndExport(t *testing.T, name string) {
 	t.Helper()
 	stdout, stderr, code := quorumlab(t, "step", name)
@@ -144,12 +144,12 @@ func checkStepAndExport(t *testing.T, name string) {
 			t.Errorf("%s: code %d: %s", format, code, stderr)
 		}
 	}
-	if _, stderr, code := quorumlab(t, "export", name, "--run", "life 4"); code != cli.ExitUsage || !strings.Contains(stderr, "has no run") {
+	if _, stderr, code := quorumlab(t, "export", name, "--run", "other"); code != cli.ExitUsage || !strings.Contains(stderr, "has no run") {
 		t.Errorf("code %d: %s", code, stderr)
 	}
 }
 
-// TestReplayRejectsUnknownNames: what a mutant did is not what the sound node does.
+// A trace that names an unknown protocol or state machine is a usage error.
 func TestReplayRejectsUnknownNames(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "node.trace.jsonl")
 	recordIncarnation(t, name, "", &sim.Disk{}, 1)

@@ -32,9 +32,9 @@ type Env struct {
 
 // ChangedFlags returns command-line arguments that reproduce the current values of the named flags.
 // It leaves out flags that have their default value or that the running command lacks.
-func (l *Env) ChangedFlags(names ...string) (args []string) {
+func (e *Env) ChangedFlags(names ...string) (args []string) {
 	for _, name := range names {
-		switch f := l.Command.Flag(name); {
+		switch f := e.Command.Flag(name); {
 		case f == nil || f.Value.String() == f.DefValue:
 		case f.Value.Type() == "bool":
 			args = append(args, "--"+name)
@@ -52,34 +52,33 @@ func (l *Env) ChangedFlags(names ...string) (args []string) {
 }
 
 // WithJSONFlag adds the flag --json to a command, and returns the command. See PrintResult.
-func (l *Env) WithJSONFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().BoolVar(&l.JSON, "json", false, "print the result as JSON")
+func (e *Env) WithJSONFlag(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().BoolVar(&e.JSON, "json", false, "print the result as JSON")
 	return cmd
 }
 
 // AddLanguageFlag adds the flag --lang to a command. See Text.
-func (l *Env) AddLanguageFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&l.Lang, "lang", course.English,
+func (e *Env) AddLanguageFlag(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&e.Lang, "lang", course.English,
 		"the `language` of events and verdicts: "+strings.Join(course.Languages(), " or ")+"; untranslated text appears in English")
 	RestrictFlag(cmd, "lang", "language", course.Languages)
 }
 
 // AddVerboseFlag adds the flag --verbose to a command. The argument completes the flag's help,
 // which begins with "also show".
-func (l *Env) AddVerboseFlag(cmd *cobra.Command, extraOutput string) {
-	cmd.Flags().BoolVarP(&l.Verbose, "verbose", "v", false, "also show "+extraOutput)
+func (e *Env) AddVerboseFlag(cmd *cobra.Command, extraOutput string) {
+	cmd.Flags().BoolVarP(&e.Verbose, "verbose", "v", false, "also show "+extraOutput)
 }
 
 // Text returns the text of a message in the language of --lang.
-func (l *Env) Text(m i18n.Message) string { return render.In(l.Lang, m) }
+func (e *Env) Text(m i18n.Message) string { return render.In(e.Lang, m) }
 
-func (l *Env) Say(text string) string { return text }
 
 // PrintResult writes result as JSON if --json is set, and otherwise calls print. Callers need not
 // check for write errors, because Out is an ErrorTrackingWriter.
-func (l *Env) PrintResult(result any, print func()) {
-	if l.Progress.Clear(); l.JSON {
-		_ = render.WriteJSON(l.Out, result)
+func (e *Env) PrintResult(result any, print func()) {
+	if e.Progress.Clear(); e.JSON {
+		_ = render.WriteJSON(e.Out, result)
 	} else {
 		print()
 	}
@@ -87,15 +86,15 @@ func (l *Env) PrintResult(result any, print func()) {
 
 // PrintRepeatCommand prints a command line that reproduces the result. With --json it goes to the
 // standard error, so that the standard output stays valid JSON.
-func (l *Env) PrintRepeatCommand(command string) {
-	if l.JSON {
-		l.Hint("%s", command)
+func (e *Env) PrintRepeatCommand(command string) {
+	if e.JSON {
+		e.Hint("%s", command)
 	} else {
-		fmt.Fprintln(l.Out, command)
+		fmt.Fprintln(e.Out, command)
 	}
 }
 
 // ServableProtocols returns the names of the protocols that can run on a real cluster.
-func (l *Env) ServableProtocols() []string {
-	return slices.DeleteFunc(slices.Clone(l.Catalog), func(p protocols.Protocol) bool { return p.LabOnly != "" }).Names()
+func (e *Env) ServableProtocols() []string {
+	return slices.DeleteFunc(slices.Clone(e.Catalog), func(p protocols.Protocol) bool { return p.LabOnly != "" }).Names()
 }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
 
@@ -107,6 +109,12 @@ func ExitCode(err error) int {
 	if e, ok := errors.AsType[*ExitError](err); ok {
 		return e.Code
 	}
+	if failure, ok := errors.AsType[*sim.Failure](err); ok {
+		if failure.Deterministic {
+			return ExitViolated
+		}
+		return ExitInternal
+	}
 	switch problem, inTrace := errors.AsType[*trace.Problem](err); {
 	case err == nil:
 		return ExitOK
@@ -120,11 +128,21 @@ func ExitCode(err error) int {
 	return ExitUsage
 }
 
-// PrintError prints a command's error to the standard error. It prints nothing for an interrupt or
-// for an error from ExitWith.
+// PrintError prints a command's error to the standard error, with the stack if a node panicked. It
+// prints nothing for an interrupt or for an error from ExitWith.
 func PrintError(s Streams, err error) {
 	if e, ok := errors.AsType[*ExitError](err); ok && e.Err == nil || ExitCode(err) == ExitInterrupted {
 		return
 	}
 	s.Hint("%s %v", s.errPaint.Violated("error:"), err)
+	if failure, ok := errors.AsType[*sim.Failure](err); ok {
+		PrintStack(s.Err, failure.Stack)
+	}
+}
+
+// PrintStack prints the stack of a node's panic, indented and in the layout of the Go runtime.
+func PrintStack(w io.Writer, stack []sim.StackFrame) {
+	for _, frame := range stack {
+		fmt.Fprintf(w, "      %s\n          %s:%d\n", frame.Function, frame.File, frame.Line)
+	}
 }

@@ -16,11 +16,11 @@ const (
 // ProgressLine shows the progress of a long command on the standard error. Only one goroutine at a
 // time may call Show and Update, but any goroutine may call Clear.
 type ProgressLine struct {
-	w     io.Writer
-	live  bool             // If w is a terminal, each update overwrites the previous one.
-	now   func() time.Time // Tests replace the clock.
-	last  time.Time        // This is the time of the latest update.
-	shown atomic.Bool      // It is true while the terminal shows a line that Clear must erase.
+	w          io.Writer
+	isTerminal bool             // If w is a terminal, each update overwrites the previous one.
+	now        func() time.Time // Tests replace the clock.
+	last       time.Time        // This is the time of the latest update.
+	shown      atomic.Bool      // It is true while the terminal shows a line that Clear must erase.
 }
 
 // ANSI control sequences for the progress line. Wrapping is turned off while it is written, because
@@ -34,14 +34,14 @@ const (
 // NewProgress returns a progress line that writes to w. If isTerminal is true, each update
 // overwrites the previous one.
 func NewProgress(w io.Writer, isTerminal bool) *ProgressLine {
-	return &ProgressLine{w: w, live: isTerminal, now: time.Now, last: time.Now()} // A quick command shows no update.
+	return &ProgressLine{w: w, isTerminal: isTerminal, now: time.Now, last: time.Now()} // A quick command shows no update.
 }
 
 // Show writes a progress line immediately. The arguments are those of fmt.Sprintf.
 func (p *ProgressLine) Show(format string, args ...any) {
 	p.last = p.now()
 	text := fmt.Sprintf(format, args...)
-	if !p.live {
+	if !p.isTerminal {
 		fmt.Fprintln(p.w, text)
 		return
 	}
@@ -51,7 +51,7 @@ func (p *ProgressLine) Show(format string, args ...any) {
 
 // Update is like Show, but does nothing if the previous line was written too recently.
 func (p *ProgressLine) Update(format string, args ...any) {
-	if since := p.now().Sub(p.last); since >= logUpdateInterval || p.live && since >= terminalUpdateInterval {
+	if since := p.now().Sub(p.last); since >= logUpdateInterval || p.isTerminal && since >= terminalUpdateInterval {
 		p.Show(format, args...)
 	}
 }

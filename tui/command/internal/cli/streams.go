@@ -123,8 +123,8 @@ func (p Painter) ForStatus(status verdict.Status, text string) string {
 
 // ForSymbol returns text in the colour that belongs to a verdict's symbol, such as
 // verdict.SymbolHolds.
-func (p Painter) ForSymbol(glyph, text string) string {
-	switch glyph {
+func (p Painter) ForSymbol(symbol, text string) string {
+	switch symbol {
 	case verdict.SymbolHolds:
 		return p.Holds(text)
 	case verdict.SymbolViolated, verdict.SymbolUnexpected:

@@ -106,7 +106,7 @@ func (b *bench) measure(values func(round int) ([]float64, error), figures ...me
 		b.err = cmp.Or(b.ctx.Err(), err)
 		for i := 0; i < len(figures) && b.err == nil; i++ {
 			figures[i].Values = append(figures[i].Values, measured[i])
-			figures[i].sumUp()
+			figures[i].summarize()
 		}
 	}
 	if b.err == nil {
@@ -255,7 +255,7 @@ func (r *benchReport) print(l *lab) {
 }
 
 // summarize computes N, Median, Min and Max from Values, which must not be empty.
-func (f *measurement) sumUp() {
+func (f *measurement) summarize() {
 	sorted := slices.Sorted(slices.Values(f.Values))
 	f.N = len(sorted)
 	f.Min, f.Median, f.Max = sorted[0], (sorted[(f.N-1)/2]+sorted[f.N/2])/2, sorted[f.N-1]

@@ -129,7 +129,7 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	}
 	options := c.flags.Options
 	if flags.checkpoint != "" || flags.resume != "" {
-		options.Checkpoint = c.checkpointing()
+		options.Checkpoint = c.checkpointOptions()
 	}
 	started := time.Now()
 	options.Progress = func(p explore.Progress) {
@@ -164,18 +164,18 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	if err := runner.ReplayFindings(c.model, result); err != nil {
 		return cli.InternalError(err)
 	}
-	c.warnUnset(l)
+	c.warnOfUnknownTimers()
 	// Write the trace first: the reader of our output may exit, which ends this process.
-	kept, err := c.keep(l, result)
-	report := c.report(result)
-	l.PrintResult(report, func() { c.print(l, result, report) })
-	if kept && err == nil {
+	written, err := c.writeCounterexample(result)
+	report := c.newReport(result)
+	l.PrintResult(report, func() { c.print(report) })
+	if written && err == nil {
 		l.PrintRepeatCommand(cli.CommandLine("replay", flags.trace))
 	}
 	if result.Bound == explore.Interrupted {
 		return cmp.Or(err, ctx.Err())
 	}
-	return cmp.Or(err, cli.ExitWith(c.code(result)))
+	return cmp.Or(err, cli.ExitWith(report.exitCode()))
 }
 
 // prepare completes the search options from the flags, and builds the named model.
@@ -186,7 +186,7 @@ func (c *modelCheck) prepare(name string) error {
 	if err := cmp.Or(err, f.limitMemory(), cli.CheckWritable(f.trace), cli.CheckWritable(f.checkpoint)); err != nil {
 		return err
 	}
-	entry, err := c.subject(name, set)
+	entry, err := c.selectModel(name, set)
 	if err == nil {
 		c.name = entry.Name
 		c.model, c.values, err = entry.Build(set)
@@ -196,31 +196,12 @@ func (c *modelCheck) prepare(name string) error {
 
 // warnOfUnknownTimers prints a hint for each name in the setting "fires" that matches no timer
 // which a node set during the search.
-func (c *modelCheck) warnUnset(l *lab) {
+func (c *modelCheck) warnOfUnknownTimers() {
 	for only := range strings.SplitSeq(c.values["fires"], ",") {
 		if w, ok := c.model.(*nodes.Model); ok && only != "" && !slices.Contains(w.TimerNames(), only) {
-			l.Hint("fires=%s: no timer with that name was set; %s", only, hint.For(only, w.TimerNames()))
+			c.lab.Hint("fires=%s: no timer with that name was set; %s", only, hint.For(only, w.TimerNames()))
 		}
 	}
-}
-
-// exitCode returns the exit code for a search result. The check of a scenario is inconclusive if it
-// left out one of the scenario's faults.
-func (c *modelCheck) code(r *explore.Result) int {
-	if c.run != nil {
-		code := exitCodeOf(&runner.Report{Verdicts: c.judge(r)})
-		if code == cli.ExitOK && runner.UnexploredFaults(c.run, c.values["from"]) != nil {
-			return cli.ExitInconclusive
-		}
-		return code
-	}
-	switch {
-	case r.HasFailure():
-		return cli.ExitViolated
-	case !r.IsComplete():
-		return cli.ExitInconclusive
-	}
-	return cli.ExitOK
 }
 
 // exploreProgress returns the progress line of a search, which fits into 80 columns.
@@ -247,7 +228,7 @@ func abbreviateNumber(n uint64) string {
 
 // writeCounterexample writes the first counterexample to the file of --trace, if that flag is set.
 // It reports whether there was one to write.
-func (c *modelCheck) keep(l *lab, r *explore.Result) (kept bool, err error) {
+func (c *modelCheck) writeCounterexample(r *explore.Result) (written bool, err error) {
 	if c.flags.trace == "" {
 		return false, nil
 	}
@@ -258,7 +239,7 @@ func (c *modelCheck) keep(l *lab, r *explore.Result) (kept bool, err error) {
 		t := tracefile.New(c.name, c.model, c.values, c.flags.mutant, f.Property.Name, f.Path)
 		return true, cli.CreateFile(c.flags.trace, t.Write)
 	}
-	l.Hint("nothing is violated, so no trace is written")
+	c.lab.Hint("nothing is violated, so no trace is written")
 	return false, nil
 }
 
@@ -277,7 +258,7 @@ func formatSettings(values map[string]string) string {
 // checkpointOptions returns the options that make a search save itself as --checkpoint and --every
 // ask. Their Subject identifies the model, so that --continue can reject the file of another
 // search.
-func (c *modelCheck) checkpointing() *explore.CheckpointOptions {
+func (c *modelCheck) checkpointOptions() *explore.CheckpointOptions {
 	last := time.Now()
 	subject := c.name + ": " + formatSettings(c.values) + c.values["scenario"]
 	if c.flags.mutant != "" {

@@ -55,8 +55,8 @@ func porMethods() []string { return []string{porBoth, porPersistent, porSleep} }
 // allModels returns the models that `check` knows by name: those of the protocols, and the
 // reference models.
 func (l *lab) allModels() ([]modeldef.Definition, error) {
-	worlds, err := l.ProtocolModels("")
-	return append(worlds, reference.All()...), err
+	protocolModels, err := l.ProtocolModels("")
+	return append(protocolModels, reference.All()...), err
 }
 
 // modelNames returns the names of allModels.
@@ -106,7 +106,7 @@ const (
 // selectModel returns the model with the given name or, if there is none, the model of a scenario's
 // run. For a scenario it applies the entries of set that are paths into the scenario, and deletes
 // them from set.
-func (c *modelCheck) subject(name string, set map[string]string) (*modeldef.Definition, error) {
+func (c *modelCheck) selectModel(name string, set map[string]string) (*modeldef.Definition, error) {
 	l, f := c.lab, &c.flags
 	if !isPath(name) && (slices.Contains(l.modelNames(), name) || !slices.Contains(l.BuiltinNames(), name)) {
 		if f.run != "" {

@@ -54,7 +54,7 @@ func TestMeasurementSummary(t *testing.T) {
 		{[]float64{9, 1, 4, 6}, 5, 1, 9},
 	} {
 		f := measurement{Values: test.values}
-		f.sumUp()
+		f.summarize()
 		if f.Median != test.median || f.Min != test.min || f.Max != test.max || f.N != len(test.values) {
 			t.Errorf("%v: found %+v", test.values, f)
 		}
@@ -78,7 +78,7 @@ func TestSelectFailures(t *testing.T) {
 	}
 }
 
-// TestExploreProgress: all of it can be read on 80 columns.
+// The progress line of a search fits into 80 columns.
 func TestExploreProgress(t *testing.T) {
 	p := explore.Progress{Generated: 299_995_000, Distinct: 160_000_000, Depth: 153, Frontier: 12_345_678, Bytes: 5_920_000_000}
 	want := "300M states, 160M distinct, depth 153, 12M to expand, 397k/s, 5.9GB, 12m36s"
@@ -100,7 +100,7 @@ func TestSweepProgress(t *testing.T) {
 }
 
 func TestExitCodeOfReport(t *testing.T) {
-	judged := func(j verdict.Status, asExpected bool) verdict.Verdict {
+	newVerdict := func(j verdict.Status, asExpected bool) verdict.Verdict {
 		return verdict.Verdict{Status: j, AsExpected: asExpected}
 	}
 	for _, test := range []struct {
@@ -110,11 +110,11 @@ func TestExitCodeOfReport(t *testing.T) {
 		want     int
 	}{
 		{"nothing", nil, nil, cli.ExitOK},
-		{"held", nil, []verdict.Verdict{judged(verdict.Violated, true)}, cli.ExitOK},
-		{"unknown", nil, []verdict.Verdict{judged(verdict.Unknown, false)}, cli.ExitInconclusive},
-		{"worse", nil, []verdict.Verdict{judged(verdict.Unknown, false), judged(verdict.Holds, false)}, cli.ExitViolated},
-		{"panic", &sim.Failure{Deterministic: true}, []verdict.Verdict{judged(verdict.Violated, false)}, cli.ExitViolated},
-		{"chance", &sim.Failure{}, []verdict.Verdict{judged(verdict.Violated, false)}, cli.ExitInternal},
+		{"expected violation", nil, []verdict.Verdict{newVerdict(verdict.Violated, true)}, cli.ExitOK},
+		{"unknown", nil, []verdict.Verdict{newVerdict(verdict.Unknown, false)}, cli.ExitInconclusive},
+		{"unexpected and unknown", nil, []verdict.Verdict{newVerdict(verdict.Unknown, false), newVerdict(verdict.Holds, false)}, cli.ExitViolated},
+		{"panic", &sim.Failure{Deterministic: true}, []verdict.Verdict{newVerdict(verdict.Violated, false)}, cli.ExitViolated},
+		{"not deterministic", &sim.Failure{}, []verdict.Verdict{newVerdict(verdict.Violated, false)}, cli.ExitInternal},
 	} {
 		report := &runner.Report{Verdicts: test.verdicts, Runs: []runner.Result{{Recording: checker.Recording{Failure: test.failure}}}}
 		if got := exitCodeOf(report); got != test.want {

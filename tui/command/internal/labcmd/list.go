@@ -26,41 +26,48 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// listed is an entry of a list: its line for people, and its JSON form.
-type listed struct {
-	name, text string
-	json       any
+// listEntry is one item of the output of `list`.
+type listEntry struct {
+	name string
+	text string // The description that follows the name in the text output.
+	json any    // The value that stands for the item in the JSON output.
 }
 
-// listedStage says whether an invariant is judged in a verb's runs, or why not.
-type listedStage struct {
-	Verb   string `json:"verb"`
-	Judged bool   `json:"judged"`
-	Why    string `json:"why,omitempty"`
+// invariantSupport says whether one command can check an invariant.
+type invariantSupport struct {
+	Command string `json:"command"`
+	Checked bool   `json:"checked"`
+	// Reason says why the command cannot check the invariant.
+	Reason string `json:"reason,omitempty"`
 }
 
-// kindsListed are the arguments of `list`, in the order of its output.
-func kindsListed() []string {
+// listKinds returns the arguments that `list` accepts, in the order of its output.
+func listKinds() []string {
 	return []string{"protocols", "applications", "scenarios", "models", "mutants", "invariants", "rows"}
 }
 
-// newList makes `list`: what the lab offers, one per line.
+// newList returns the command `list`, which prints the built-in protocols, scenarios and so on.
 func newList(l *lab) *cobra.Command {
 	return l.WithJSONFlag(&cobra.Command{
-		Use:   "list [" + strings.Join(kindsListed(), "|") + "]...",
-		Short: "Show what there is, a line each",
-		Long: "Show what there is, a line each. Rows are the systems and claims of the lecture notes that this\n" +
-			"project started from, with the runs that demonstrate them and their expected verdicts: ✓ holds,\n" +
-			"✗ is violated. Each run is shown as the command that plays it; step, sweep and check take it, too.\n" +
-			"With --json, rows alone are printed as an array.",
+		Use:   "list [" + strings.Join(listKinds(), "|") + "]...",
+		Short: "List the protocols, scenarios, models, mutants and invariants",
+		Long: "List prints the named lists, or all of them:\n\n" +
+			"  protocols     the protocols that a scenario can run\n" +
+			"  applications  clients of the coordination service, such as locks and job schedulers\n" +
+			"  scenarios     the built-in scenarios, for run, step, sweep and check\n" +
+			"  models        the models for linearize and for check\n" +
+			"  mutants       known bugs that --mutant plants in a protocol, to test the checks\n" +
+			"  invariants    the properties that are checked, and which commands check them\n" +
+			"  rows          the topics of the course, each with the runs that demonstrate it and their\n" +
+			"                expected verdicts (✓ holds, ✗ violated); with --json, an array",
 		Example: "  quorumlab list\n" +
 			"  quorumlab list protocols --json\n" +
 			"  quorumlab list rows",
-		ValidArgs: kindsListed(),
+		ValidArgs: listKinds(),
 		Args: func(_ *cobra.Command, args []string) error {
 			for _, arg := range args {
-				if !slices.Contains(kindsListed(), arg) {
-					return cli.UsageError("", "no list of %q; %s", arg, hint.For(arg, kindsListed()))
+				if !slices.Contains(listKinds(), arg) {
+					return cli.UsageError("", "no list of %q; %s", arg, hint.For(arg, listKinds()))
 				}
 			}
 			return nil
@@ -69,34 +76,34 @@ func newList(l *lab) *cobra.Command {
 	})
 }
 
-// list prints the lists of some kinds; of all, if none is named.
+// list prints the lists of the given kinds, or all lists if kinds is empty.
 func (l *lab) list(kinds []string) error {
 	all, sections := cli.JSONObject{"schema": 1}, []string{}
-	for _, kind := range kindsListed() {
+	for _, kind := range listKinds() {
 		if len(kinds) > 0 && !slices.Contains(kinds, kind) {
 			continue
 		}
-		entries, err := l.entries(kind)
+		entries, err := l.listEntries(kind)
 		if err != nil {
 			return cli.InternalError(err)
 		}
-		all[kind] = cli.Map(entries, func(e listed) any { return e.json })
-		sections = append(sections, l.sections(kind, entries)...)
+		all[kind] = cli.Map(entries, func(e listEntry) any { return e.json })
+		sections = append(sections, l.formatSections(kind, entries)...)
 	}
 	var shown any = all
 	if slices.Equal(kinds, []string{"rows"}) {
-		shown = all["rows"] // a table, for who goes through it run by run
+		shown = all["rows"] // A plain array is easier to loop over in a script.
 	}
 	l.PrintResult(shown, func() { fmt.Fprint(l.Out, strings.Join(sections, "\n")) })
 	return nil
 }
 
-// entries returns what there is of a kind.
-func (l *lab) entries(kind string) ([]listed, error) {
+// listEntries returns the items of the list of one kind; see listKinds.
+func (l *lab) listEntries(kind string) ([]listEntry, error) {
 	switch kind {
 	case "protocols":
-		return cli.Map(l.Catalog, func(p protocols.Protocol) listed {
-			return listed{p.Name, p.Summary, cli.JSONObject{
+		return cli.Map(l.Catalog, func(p protocols.Protocol) listEntry {
+			return listEntry{p.Name, p.Summary, cli.JSONObject{
 				"name": p.Name, "summary": p.Summary, "links": p.Links, "learners": p.SupportsLearners, "reconfigures": p.SupportsReconfigure,
 				"parameters": append([]protocols.Parameter{}, p.Parameters...),
 				"invariants": cli.Map(p.Lab.Invariants, func(i protocols.Invariant) string { return i.Name }),
@@ -104,41 +111,40 @@ func (l *lab) entries(kind string) ([]listed, error) {
 			}}
 		}), nil
 	case "applications":
-		return cli.Map(recipes.All(), func(r recipes.Recipe) listed {
-			return listed{r.Name, r.Summary, cli.JSONObject{"name": r.Name, "summary": r.Summary, "parameters": append([]protocols.Parameter{}, r.Parameters...)}}
+		return cli.Map(recipes.All(), func(r recipes.Recipe) listEntry {
+			return listEntry{r.Name, r.Summary, cli.JSONObject{"name": r.Name, "summary": r.Summary, "parameters": append([]protocols.Parameter{}, r.Parameters...)}}
 		}), nil
 	case "scenarios":
 		library, err := l.Library()
-		return cli.Map(library, func(e runner.LibraryEntry) listed { return listed{e.Name, e.Title, e} }), err
+		return cli.Map(library, func(e runner.LibraryEntry) listEntry { return listEntry{e.Name, e.Title, e} }), err
 	case "models":
 		checked, err := l.allModels()
-		return append(cli.Map(history.Models(), func(m history.Model) listed {
-			return listed{m.Name, m.Summary + " (linearize)", cli.JSONObject{"name": m.Name, "summary": m.Summary, "verb": "linearize"}}
-		}), cli.Map(checked, listChecked)...), err
+		return append(cli.Map(history.Models(), func(m history.Model) listEntry {
+			return listEntry{m.Name, m.Summary + " (linearize)", cli.JSONObject{"name": m.Name, "summary": m.Summary, "command": "linearize"}}
+		}), cli.Map(checked, modelEntry)...), err
 	case "mutants":
-		return cli.Map(l.Catalog.Mutants(), func(m protocols.Mutant) listed {
-			text := fmt.Sprintf("%s\n    breaks %s in %s, within %s\n    from %s", m.Bug, m.Property, m.Scenario, cli.Plural(m.Seeds, "seed"), m.Source)
-			form := cli.JSONObject{"name": m.Name, "error": m.Bug, "source": m.Source, "property": m.Property, "scenario": m.Scenario, "seeds": m.Seeds}
-			if m.Protocol != "" { // else it fits any
+		return cli.Map(l.Catalog.Mutants(), func(m protocols.Mutant) listEntry {
+			text := fmt.Sprintf("%s\n    violates %s in the scenario %s within %s\n    source: %s", m.Bug, m.Property, m.Scenario, cli.Plural(m.Seeds, "seed"), m.Source)
+			form := cli.JSONObject{"name": m.Name, "bug": m.Bug, "source": m.Source, "property": m.Property, "scenario": m.Scenario, "seeds": m.Seeds}
+			if m.Protocol != "" { // A mutant without a protocol fits all of them.
 				form["protocol"] = m.Protocol
 			}
-			return listed{m.Name, text, form}
+			return listEntry{m.Name, text, form}
 		}), nil
 	case "invariants":
-		all := slices.Concat(invariant.All(l.promising()...), []invariant.Description{refine.Description()}, property.All())
-		return cli.Map(all, func(d invariant.Description) listed {
-			form := cli.JSONObject{"name": d.Name, "sentence": d.Statement, "source": d.Source}
-			if stages := l.stages(d.Name); stages != nil { // else it is a property of whole runs
-				form["stages"] = stages
-			}
-			return listed{d.Name, d.Statement, form}
+		all := slices.Concat(invariant.All(l.invariantOwners()...), []invariant.Description{refine.Description()}, property.All())
+		return cli.Map(all, func(d invariant.Description) listEntry {
+			form := cli.JSONObject{"name": d.Name, "statement": d.Statement, "source": d.Source}
+			form["commands"] = l.commandsChecking(d.Name)
+			return listEntry{d.Name, d.Statement, form}
 		}), nil
 	}
 	rows, err := course.Rows(l.Lab)
-	return cli.Map(rows, func(r course.Row) listed { return listed{r.Topic, l.rowText(r), r} }), err
+	return cli.Map(rows, func(r course.Row) listEntry { return listEntry{r.Topic, l.rowText(r), r} }), err
 }
 
-func listChecked(entry modeldef.Definition) listed {
+// modelEntry returns the list item for a model of `check`, with the defaults of its parameters.
+func modelEntry(entry modeldef.Definition) listEntry {
 	text, parameters := entry.Summary+" (check", []protocols.Parameter{}
 	for _, p := range entry.Parameters {
 		if p.Choices == nil && !p.IsFreeForm {
@@ -147,10 +153,10 @@ func listChecked(entry modeldef.Definition) listed {
 		text += " " + p.Name + "=" + p.Default
 		parameters = append(parameters, protocols.Parameter{Name: p.Name, Default: p.Default, Help: p.Help, Choices: p.Choices})
 	}
-	return listed{entry.Name, text + ")", cli.JSONObject{"name": entry.Name, "summary": entry.Summary, "verb": "check", "parameters": parameters}}
+	return listEntry{entry.Name, text + ")", cli.JSONObject{"name": entry.Name, "summary": entry.Summary, "command": "check", "parameters": parameters}}
 }
 
-// rowText shows a run of a row: its command, its lesson, and the verdicts that it expects.
+// rowText formats one run of a course topic: its command line, its lesson and its expected verdicts.
 func (l *lab) rowText(r course.Row) string {
 	var w strings.Builder
 	fmt.Fprintln(&w, "  "+cli.CommandLine("run", r.Scenario, "--run", r.Run))
@@ -165,18 +171,19 @@ func (l *lab) rowText(r course.Row) string {
 	return w.String()
 }
 
-// sections shows the entries of a kind below its title. Each row has a section of its own.
-func (l *lab) sections(kind string, entries []listed) (all []string) {
-	table := func(title string, text func(listed) string) string {
-		lines, widest := l.Paint.Strong(title)+"\n", slices.Max(cli.Map(entries, func(e listed) int { return len(e.name) }))
+// formatSections formats the items of one list as sections with a title. Most lists have one section,
+// but invariants have a second table, and each topic in "rows" has a section of its own.
+func (l *lab) formatSections(kind string, entries []listEntry) (all []string) {
+	table := func(title string, text func(listEntry) string) string {
+		lines, widest := l.Paint.Strong(title)+"\n", slices.Max(cli.Map(entries, func(e listEntry) int { return len(e.name) }))
 		for _, e := range entries {
 			lines += fmt.Sprintf("  %-*s  %s\n", widest, e.name, text(e))
 		}
 		return lines
 	}
 	if kind != "rows" {
-		if all = append(all, table(kind, func(e listed) string { return e.text })); kind == "invariants" {
-			all = append(all, table("where invariants are judged", func(e listed) string { return stagesText(l.stages(e.name)) }))
+		if all = append(all, table(kind, func(e listEntry) string { return e.text })); kind == "invariants" {
+			all = append(all, table("which commands check each invariant", func(e listEntry) string { return formatSupport(l.commandsChecking(e.name)) }))
 		}
 		return all
 	}
@@ -189,8 +196,9 @@ func (l *lab) sections(kind string, entries []listed) (all []string) {
 	return all
 }
 
-// promising returns all protocols, followed by an entry for the applications around them.
-func (l *lab) promising() []protocols.Protocol {
+// invariantOwners returns all protocols, followed by a pseudo-protocol that holds the invariants of
+// all applications.
+func (l *lab) invariantOwners() []protocols.Protocol {
 	applications := protocols.Protocol{Name: "applications"}
 	for _, r := range recipes.All() {
 		applications.Lab.Invariants = append(applications.Lab.Invariants, r.Invariants...)
@@ -198,63 +206,57 @@ func (l *lab) promising() []protocols.Protocol {
 	return append(slices.Clone(l.Catalog), applications)
 }
 
-// stages reports where an invariant is judged.
-func (l *lab) stages(name string) (all []listedStage) {
-	property := protocols.Invariant{Name: name}
-	for _, p := range l.promising() {
-		if at := protocols.IndexOfInvariant(p.Lab.Invariants, name); at >= 0 {
-			property = p.Lab.Invariants[at]
-		}
+// commandsChecking returns, for each of run, check and torture, whether it can check the named invariant.
+func (l *lab) commandsChecking(name string) (support []invariantSupport) {
+	owners := slices.DeleteFunc(l.invariantOwners(), func(p protocols.Protocol) bool { return !p.HasInvariant(name) })
+	definition := protocols.Invariant{Name: name}
+	for _, p := range owners {
+		definition = p.Lab.Invariants[protocols.IndexOfInvariant(p.Lab.Invariants, name)]
 	}
-	if _, err := invariant.WhyUnknown(property, invariant.MissingEvidence{}); err != nil { // it is no protocol's
-		return []listedStage{{"run", true, ""}, {"check", true, ""}, {"torture", true, ""}}
+	if _, err := invariant.WhyUnknown(definition, invariant.MissingEvidence{}); err != nil { // The property is about whole runs.
+		return []invariantSupport{{"run", true, ""}, {"check", true, ""}, {"torture", true, ""}}
 	}
-	for _, stage := range []struct {
-		verb  string
-		lacks invariant.MissingEvidence
-		runs  func(protocol string) bool
-	}{
-		{"run", invariant.MissingEvidence{}, func(string) bool { return true }},
-		{"check", nodes.MissingEvidence(), func(string) bool { return true }},
-		{"torture", recorded.MissingEvidence(), l.tortures},
-	} {
-		reason, _ := invariant.WhyUnknown(property, stage.lacks)
-		why := render.English(reason)
-		promise := func(p protocols.Protocol) bool { return p.HasInvariant(name) }
+	for _, command := range []struct {
+		name    string
+		missing invariant.MissingEvidence
+	}{{"run", invariant.MissingEvidence{}}, {"check", nodes.MissingEvidence()}, {"torture", recorded.MissingEvidence()}} {
+		why, _ := invariant.WhyUnknown(definition, command.missing)
+		reason := render.English(why)
 		switch {
-		case stage.verb == "check" && invariant.IsCheckedAtEnd(property):
-			why = "" // it is judged on endings
-		case !slices.ContainsFunc(l.promising(), promise):
-			why = "no protocol has it yet"
-		case !slices.ContainsFunc(l.promising(), func(p protocols.Protocol) bool { return promise(p) && stage.runs(p.Name) }):
-			why = "no protocol that runs there has it"
+		case command.name == "check" && invariant.IsCheckedAtEnd(definition):
+			reason = "" // The model checker simulates the rest of the scenario for it.
+		case len(owners) == 0:
+			reason = "no protocol has it yet"
+		case command.name == "torture" && !slices.ContainsFunc(owners, l.isCheckedByTorture):
+			reason = "no protocol that runs there has it"
 		}
-		all = append(all, listedStage{stage.verb, why == "", why})
+		support = append(support, invariantSupport{command.name, reason == "", reason})
 	}
-	return all
+	return support
 }
 
-// tortures reports whether torture judges a protocol's invariants. The coordination service's invariants
-// concern what applications note, and torture replaces those with clients that note nothing.
-func (l *lab) tortures(protocol string) bool {
-	p, err := l.Catalog.Lookup(protocol)
+// isCheckedByTorture reports whether `torture` checks the invariants of a protocol. It does not for
+// the coordination service, whose invariants need notes that only simulated applications emit.
+func (l *lab) isCheckedByTorture(owner protocols.Protocol) bool {
+	p, err := l.Catalog.Lookup(owner.Name)
 	return err == nil && p.NewMachine == nil && p.LabOnly == ""
 }
 
-// stagesText is a row of the table of all invariants and stages.
-func stagesText(stages []listedStage) string {
+// formatSupport returns one line that marks each command with ✓ or –, followed by the reasons why
+// some commands cannot check the invariant.
+func formatSupport(support []invariantSupport) string {
 	var marks, reasons []string
-	before := ""
-	for _, s := range stages {
-		if s.Judged {
-			marks = append(marks, s.Verb+" ✓")
+	previous := ""
+	for _, s := range support {
+		if s.Checked {
+			marks = append(marks, s.Command+" ✓")
 			continue
 		}
-		marks = append(marks, s.Verb+" –")
-		if s.Why != before {
-			reasons = append(reasons, s.Verb+": "+s.Why)
+		marks = append(marks, s.Command+" –")
+		if s.Reason != previous {
+			reasons = append(reasons, s.Command+": "+s.Reason)
 		}
-		before = s.Why
+		previous = s.Reason
 	}
 	return strings.Join(append(marks, reasons...), "  ")
 }

@@ -3,24 +3,25 @@ package labcmd
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
-	"time"
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// This file has the two searches for all mutants: `sweep --mutants` and `check --mutant all`.
+// This file holds the two kinds of mutation testing: `sweep --mutants` and `check --mutant all`.
 
-// sweepMutants does `sweep --mutants`.
+// allMutants is the value of --mutant and --mutants that selects every mutant.
+const allMutants = "all"
+
+// sweepMutants executes the command `sweep --mutants`.
 func (l *lab) sweepMutants(ctx context.Context, flags sweepFlags) error {
 	wanted := l.Catalog.Mutants()
 	if flags.mutants != allMutants {
@@ -38,56 +39,60 @@ func (l *lab) sweepMutants(ctx context.Context, flags sweepFlags) error {
 	if err != nil {
 		return err
 	}
-	l.PrintResult(report, func() { l.printHunt(report) })
+	l.PrintResult(report, func() { l.printSweptMutants(report) })
 	return cli.ViolatedUnless(report.Passed())
 }
 
-// printHunt shows a table, and any unexpected results.
-func (l *lab) printHunt(report *scenarios.MutationReport) {
-	w := tabwriter.NewWriter(l.Out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "mutant\tbreaks\tin\tfound by seed\tshrunk to\ttwin")
-	good := 0
-	for _, c := range report.Mutants {
-		seed, size, twin := "none of "+strconv.Itoa(c.Budget), "", "sound"
-		if c.Found {
-			seed = fmt.Sprintf("%d of %d, %s", c.Seed, c.Budget, c.Mode)
-			size = cli.Plural(c.Steps(), "step")
-			if c.Steps() > scenarios.MaxShrunkSteps {
-				size += fmt.Sprintf(" (more than %d)", scenarios.MaxShrunkSteps)
-			}
-		}
-		if !c.ControlFailure.IsZero() {
-			twin = "fails"
-		}
-		if c.Passed() {
-			good++
-		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", c.Mutant, c.Property, c.Scenario, seed, size, twin)
-	}
-	w.Flush()
-	for _, c := range report.Mutants {
-		if c.Found && c.ViolatedProperty != c.Property {
-			cli.PrintParagraph(l.Out, "  ", "    ", fmt.Sprintf("%s: no seed violates %s; instead %s is violated: %s", c.Mutant, c.Property, c.ViolatedProperty, render.English(c.Counterexample)))
-		}
-		if !c.ControlFailure.IsZero() {
-			cli.PrintParagraph(l.Out, "  ", "    ", fmt.Sprintf("%s: without it, too: %s", c.Mutant, render.English(c.ControlFailure)))
-		}
-	}
-	l.printFound(good, len(report.Mutants), cli.ExitCode(cli.ViolatedUnless(report.Passed())))
+// tableHeader returns the header row of a table of mutants, given the last part of each column's message ID.
+func tableHeader(columns ...string) []i18n.Message {
+	return cli.Map(columns, func(column string) i18n.Message { return i18n.New("command.column." + column) })
 }
 
-// allMutants is the value of --mutant that stands for all.
-const allMutants = "all"
+// printSweptMutants prints the result of `sweep --mutants` as a table, and explains each unexpected row.
+func (l *lab) printSweptMutants(report *scenarios.MutationReport) {
+	rows := [][]i18n.Message{tableHeader("mutant", "property", "scenario", "detected", "shrunk", "control")}
+	var statuses []verdict.Status
+	for _, m := range report.Mutants {
+		detected, size, control := i18n.New("command.mutants.undetected", "Seeds", count("command.count.seeds", m.Budget)), i18n.Message{}, i18n.New("command.mutants.passes")
+		if m.Found {
+			detected = i18n.New("command.mutants.detected", "Seed", m.Seed, "Faults", describeMode(m.Mode))
+			size = i18n.List(count("command.count.faults", m.Faults), count("command.count.operations", m.Operations))
+			if m.Steps() > scenarios.MaxShrunkSteps {
+				size = i18n.New("command.mutants.too-long", "Size", size, "Max", scenarios.MaxShrunkSteps)
+			}
+		}
+		if !m.ControlFailure.IsZero() {
+			control = i18n.New("command.mutants.fails")
+		}
+		status := verdict.Violated
+		if m.Passed() {
+			status = verdict.Holds
+		}
+		statuses = append(statuses, status)
+		rows = append(rows, []i18n.Message{i18n.Plain(m.Mutant), i18n.Plain(m.Property), i18n.Plain(m.Scenario), detected, size, control})
+	}
+	l.printTable(rows)
+	for _, m := range report.Mutants {
+		if m.Found && m.ViolatedProperty != m.Property {
+			l.printParagraph(i18n.New("command.mutants.other-property", "Mutant", m.Mutant, "Expected", m.Property, "Violated", m.ViolatedProperty, "Detail", m.Counterexample))
+		}
+		if !m.ControlFailure.IsZero() {
+			l.printParagraph(i18n.New("command.mutants.control-failure", "Mutant", m.Mutant, "Failure", m.ControlFailure))
+		}
+	}
+	l.printMutationOutcome(statuses)
+}
 
-// zooReport is the JSON form of `check --mutant all`.
-type zooReport struct {
+// mutantChecks is the output of `check --mutant all --json`.
+type mutantChecks struct {
 	Schema  int                   `json:"schema"`
 	Mutants []*runner.MutantCheck `json:"mutants"`
-	// Found counts those that were found, and whose twins are sound.
+	// Found counts the mutants that were detected and whose control run found no violation.
 	Found int `json:"found"`
 }
 
-// checkMutants does `check --mutant all`.
+// checkMutants executes the command `check --mutant all` for the named protocols, or for all
+// protocols if names is empty. After an interrupt it prints the mutants that it has finished.
 func (l *lab) checkMutants(ctx context.Context, names []string, flags checkFlags) error {
 	for _, name := range names {
 		if _, err := l.findModel(name, ""); err != nil {
@@ -103,71 +108,72 @@ func (l *lab) checkMutants(ctx context.Context, names []string, flags checkFlags
 	if err := flags.limitMemory(); err != nil {
 		return err
 	}
-	twins := map[string]*runner.ControlCheck{}
-	report := zooReport{Schema: 1, Mutants: []*runner.MutantCheck{}}
-	var judged []verdict.Status
+	controls := map[string]*runner.ControlCheck{}
+	report := mutantChecks{Schema: 1, Mutants: []*runner.MutantCheck{}}
 	for i := range wanted {
 		l.Progress.Show("%s, %d of %d", wanted[i].Name, i+1, len(wanted))
-		entry, err := l.CheckMutant(ctx, &wanted[i], flags.Options, twins)
+		result, err := l.CheckMutant(ctx, &wanted[i], flags.Options, controls)
 		if err != nil && ctx.Err() != nil && len(report.Mutants) > 0 {
-			break // what is known is printed
+			break
 		}
 		if err != nil {
 			return cmp.Or(ctx.Err(), cli.InternalError(err))
 		}
-		if entry.Verdict() == verdict.Holds {
+		if result.Verdict() == verdict.Holds {
 			report.Found++
 		}
-		report.Mutants, judged = append(report.Mutants, entry), append(judged, entry.Verdict())
+		report.Mutants = append(report.Mutants, result)
 	}
-	l.PrintResult(report, func() { l.printZoo(&report, cli.WorstExitCode(judged)) })
+	l.PrintResult(report, func() { l.printCheckedMutants(report.Mutants) })
 	if len(report.Mutants) < len(wanted) {
-		l.Hint("interrupted: %d of %d were tried", len(report.Mutants), len(wanted))
+		l.Hint("interrupted after %d of %d mutants", len(report.Mutants), len(wanted))
 		return ctx.Err()
 	}
-	return cli.ExitWith(cli.WorstExitCode(judged))
+	return cli.ExitWith(cli.WorstExitCode(cli.Map(report.Mutants, (*runner.MutantCheck).Verdict)))
 }
 
-// printZoo shows a table, and any unexpected results.
-func (l *lab) printZoo(report *zooReport, code int) {
-	w := tabwriter.NewWriter(l.Out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "mutant\tbreaks\tsteps\tstates\ttime\ttwin")
-	for _, m := range report.Mutants {
-		breaks, length := m.Violates, strconv.Itoa(m.Length)
-		if breaks == "" {
-			breaks, length = "nothing", ""
-		}
+// printCheckedMutants prints the result of `check --mutant all` as a table.
+func (l *lab) printCheckedMutants(mutants []*runner.MutantCheck) {
+	rows := [][]i18n.Message{tableHeader("mutant", "property", "steps", "states", "time", "control")}
+	for _, m := range mutants {
+		property, length := i18n.Plain(m.Violates), strconv.Itoa(m.Length)
 		if m.Bound != "" {
-			breaks += " yet (bound: " + m.Bound + ")"
+			property, length = i18n.New("command.mutants.nothing-yet", "Limit", describeLimit(m.Bound)), ""
+		} else if m.Violates == "" {
+			property, length = i18n.New("command.mutants.nothing"), ""
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", m.Mutant, breaks, length, cli.GroupDigits(m.Distinct), brief(m.Seconds), twinInWords(m.Control))
+		rows = append(rows, []i18n.Message{
+			i18n.Plain(m.Mutant), property, i18n.Plain(length), i18n.Plain(cli.GroupDigits(m.Distinct)),
+			i18n.Plain(render.Duration(fromSeconds(m.Seconds))), describeControl(m.Control),
+		})
 	}
-	w.Flush()
-	l.printFound(report.Found, len(report.Mutants), code)
+	l.printTable(rows)
+	l.printMutationOutcome(cli.Map(mutants, (*runner.MutantCheck).Verdict))
 }
 
-// printFound ends a table of mutants with how many were found; code is the one to exit with.
-func (l *lab) printFound(found, of, code int) {
-	text := fmt.Sprintf("all %d are found, their twins are sound", found)
-	if code != cli.ExitOK {
-		text = fmt.Sprintf("%d of %d are found with a sound twin", found, of)
+// describeControl returns the outcome of searching a mutant's bounds without its bug.
+func describeControl(control *runner.ControlCheck) i18n.Message {
+	states := count("command.count.states", control.Distinct)
+	switch {
+	case len(control.Violated) > 0:
+		return i18n.New("command.mutants.control-violates", "Properties", i18n.List(control.Violated...))
+	case control.Complete:
+		return i18n.New("command.mutants.control-complete", "States", states)
 	}
-	judged := map[int]verdict.Status{cli.ExitOK: verdict.Holds, cli.ExitViolated: verdict.Violated, cli.ExitInconclusive: verdict.Unknown}
-	fmt.Fprintln(l.Out, l.Paint.ForStatus(judged[code], text))
+	return i18n.New("command.mutants.control-partial", "States", states, "Depth", control.Depth)
 }
 
-func brief(s float64) string {
-	return time.Duration(s * float64(time.Second)).Round(10 * time.Millisecond).String()
-}
-
-// twinInWords describes a twin's outcome.
-func twinInWords(t *runner.ControlCheck) string {
-	how := "sound in all " + cli.GroupDigits(t.Distinct) + " states"
-	if !t.Complete {
-		how = fmt.Sprintf("sound in the first %s states (depth %d)", cli.GroupDigits(t.Distinct), t.Depth)
+// printMutationOutcome prints how many mutants were detected. It takes one status for each mutant,
+// which is Holds if the mutant was detected and its control run passed.
+func (l *lab) printMutationOutcome(statuses []verdict.Status) {
+	failed := slices.DeleteFunc(slices.Clone(statuses), func(s verdict.Status) bool { return s == verdict.Holds })
+	partly := i18n.New("command.mutants.some-detected", "Count", len(statuses)-len(failed), "Total", len(statuses))
+	switch {
+	case len(failed) == 0:
+		l.printConclusion(verdict.Holds, i18n.New("command.mutants.all-detected", "Count", len(statuses)))
+	case slices.Contains(failed, verdict.Violated):
+		l.printConclusion(verdict.Violated, partly)
+	default:
+		l.printConclusion(verdict.Unknown, partly)
 	}
-	if len(t.Violated) > 0 {
-		how = "broken: " + strings.Join(t.Violated, ", ")
-	}
-	return how + ", " + brief(t.Seconds)
 }

@@ -55,7 +55,7 @@ func faultNames() []string {
 
 // register adds --node and the flags that go with it to a command. The argument faults is the
 // default of --faults.
-func (f *programFlags) add(cmd *cobra.Command, faults string) {
+func (f *programFlags) register(cmd *cobra.Command, faults string) {
 	set := cmd.Flags()
 	set.StringVar(&f.node, "node", "", "run a `program` that speaks Maelstrom's protocol, in place of a scenario; see \"help run\"")
 	set.StringVar(&f.workload, "workload", workloads.Registers, "with --node: the `name` of the workload")
@@ -71,11 +71,11 @@ func (f *programFlags) add(cmd *cobra.Command, faults string) {
 
 // validateArgs returns a validator for a command's arguments. With --node it allows no arguments
 // and checks the ranges of the flags. Without --node it rejects those flags and calls withoutNode.
-func (f *programFlags) or(other cobra.PositionalArgs) cobra.PositionalArgs {
+func (f *programFlags) validateArgs(withoutNode cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case f.node == "":
-			return cmp.Or(cli.RequireFlag(cmd, "node", programFlagNames...), other(cmd, args))
+			return cmp.Or(cli.RequireFlag(cmd, "node", programFlagNames...), withoutNode(cmd, args))
 		case len(args) > 0:
 			return cli.UsageError("a scenario names its program as `protocol: {program: node.wasm}`, and --set protocol.program=FILE replaces it",
 				"--node takes the place of a scenario, but found %q", args[0])
@@ -90,7 +90,7 @@ func (f *programFlags) or(other cobra.PositionalArgs) cobra.PositionalArgs {
 
 // scenarioYAML returns the text of the scenario that the flags describe. The nodes are named as in
 // Maelstrom, and each has two clients.
-func (f *programFlags) document() string {
+func (f *programFlags) scenarioYAML() string {
 	names := make([]string, f.nodes)
 	for i := range names {
 		names[i] = "n" + strconv.Itoa(i)

@@ -26,43 +26,45 @@ import (
 	"quorumlab/checker/recorded"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
-	"quorumlab/sim/render"
 	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newReplay makes `replay`: a trace is executed again, compared byte by byte,
-// and its story told.
+// newReplay returns the command `replay`, which executes a trace again and compares every step.
 func newReplay(l *lab) *cobra.Command {
-	return l.WithJSONFlag(&cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "replay TRACE…|DIR",
-		Short: "Replay a trace, compare every step, and tell its story",
-		Long: "Replay executes a trace again and compares every step. A file that was truncated or\n" +
-			"changed is bad input (exit code 2), reported with line and column; an intact one that\n" +
-			"this program does not reproduce is exit code 4. A run kept by `check --trace` is\n" +
-			"replayed in its model, and one of real nodes in the simulator. For a file from `serve\n" +
-			"--trace`, it replays every period between two restarts of the node, and compares each\n" +
-			"effect; the traces of all nodes together, or their cluster's folder, are judged as one\n" +
+		Short: "Execute a trace again, compare every step, and show the result",
+		Long: "Replay executes a trace again and compares every step with the recorded one. A file that was\n" +
+			"truncated or changed is invalid input (exit code 2), reported with line and column. An intact\n" +
+			"file that this program does not reproduce gives exit code 4.\n\n" +
+			"A counterexample from `check --trace` is replayed in its model and, for a protocol, also in\n" +
+			"the simulator. A trace from `serve --trace` is replayed from each start of the node, and every\n" +
+			"effect is compared. The traces of all nodes, or their cluster's folder, are checked as one\n" +
 			"run. TRACE - is the standard input. `quorumlab step TRACE` shows every step.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab run zab-partition --trace zab.trace.jsonl\n" +
 			"  quorumlab replay zab.trace.jsonl\n" +
 			"  quorumlab replay /tmp/cluster",
-		Args: cobra.MinimumNArgs(1),
+		Args: cli.MinArgs(1, "a trace"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if traces := clusterTraces(args[0]); len(args) == 1 && traces != nil {
 				args = traces
 			}
 			if len(args) > 1 {
-				return l.replayLives(cmd.Context(), args)
+				return l.replayNodes(cmd.Context(), args)
 			}
 			return l.replay(cmd.Context(), args[0])
 		},
-	})
+	}
+	l.addRunOutputFlags(cmd)
+	return l.WithJSONFlag(cmd)
 }
 
+// replay executes the command `replay` for a single trace file of any kind.
 func (l *lab) replay(ctx context.Context, name string) error {
 	file, err := l.openTrace(name)
 	if err != nil {
@@ -71,9 +73,9 @@ func (l *lab) replay(ctx context.Context, name string) error {
 	defer file.Close()
 	switch file.kind {
 	case counterexampleTrace:
-		return l.replayCheck(file)
+		return l.replayCounterexample(file)
 	case nodeTrace:
-		return l.replayLives(ctx, []string{name})
+		return l.replayNodes(ctx, []string{name})
 	}
 	report, err := l.Replay(ctx, file)
 	if err != nil {
@@ -83,7 +85,7 @@ func (l *lab) replay(ctx context.Context, name string) error {
 	l.PrintResult(report, func() {
 		fmt.Fprintln(l.Out, l.Paint.Strong(report.Scenario))
 		l.printRuns(report, math.MaxInt)
-		fmt.Fprintf(l.Out, "replayed %d steps to the same hash\n", report.Steps)
+		l.printLine(i18n.New("command.replay.same", "Steps", count("command.count.steps", report.Steps)))
 		if code != cli.ExitOK && name != "-" {
 			fmt.Fprintln(l.Out, cli.CommandLine("replay", name))
 		}
@@ -91,17 +93,22 @@ func (l *lab) replay(ctx context.Context, name string) error {
 	return cli.ExitWith(code)
 }
 
-// traceKind is what a trace tells of.
+// traceKind says which command wrote a trace file.
 type traceKind int
 
 const (
-	unknownTrace traceKind = iota // it does not begin like a trace; the reader of scenarios' traces says what is wrong
+	// unknownTrace is a file that does not begin like any trace. Reading it as a scenarioTrace gives
+	// the best error message.
+	unknownTrace traceKind = iota
+	// scenarioTrace holds the simulated runs of a scenario, from `run`, `sweep` or `shrink`.
 	scenarioTrace
-	counterexampleTrace // the run of a model
-	nodeTrace           // a real one
+	// counterexampleTrace holds a path through a model, from `check`.
+	counterexampleTrace
+	// nodeTrace holds the steps of one real node, from `serve`.
+	nodeTrace
 )
 
-// traceFile is an open trace.
+// traceFile is a trace that is open for reading from its beginning.
 type traceFile struct {
 	io.Reader
 	io.Closer
@@ -109,7 +116,8 @@ type traceFile struct {
 	kind traceKind
 }
 
-// openTrace opens a trace, and tells its kind from its beginning; "-" is the standard input.
+// openTrace opens the named trace file, or the standard input if name is "-", and detects its kind
+// from the first bytes.
 func (l *lab) openTrace(name string) (*traceFile, error) {
 	file, err := io.NopCloser(l.In), error(nil)
 	if name == "-" {
@@ -117,7 +125,7 @@ func (l *lab) openTrace(name string) (*traceFile, error) {
 	} else if file, err = cli.OpenFile(name); err != nil {
 		return nil, err
 	}
-	buffered, kind := bufio.NewReaderSize(file, 64<<10), unknownTrace // a node's header is much shorter
+	buffered, kind := bufio.NewReaderSize(file, 64<<10), unknownTrace // A node's header is much shorter than the buffer.
 	beginning, _ := buffered.Peek(buffered.Size())
 	switch header, err := trace.NewReader(bytes.NewReader(beginning)).Next(); {
 	case tracefile.HasHeader(string(beginning)):
@@ -130,20 +138,21 @@ func (l *lab) openTrace(name string) (*traceFile, error) {
 	return &traceFile{buffered, file, name, kind}, nil
 }
 
-// checkReplay is the JSON form of `replay --json` of a check's trace.
-type checkReplay struct {
+// counterexampleReplay is the output of `replay --json` for a trace from `check`.
+type counterexampleReplay struct {
 	Schema     int               `json:"schema"`
 	Model      string            `json:"model"`
 	Parameters map[string]string `json:"parameters"`
 	Mutant     string            `json:"mutant,omitempty"`
 	Property   string            `json:"property"`
-	Hit        bool              `json:"hit"`
-	Run        []explain.Step    `json:"run"`
+	// Violated is true if the replayed path violates Property, as it did when it was found.
+	Violated bool           `json:"violated"`
+	Run      []explain.Step `json:"run"`
 }
 
-// replayCheck replays the run of a check; a run of a world is also replayed in the
-// simulator's world.
-func (l *lab) replayCheck(file *traceFile) error {
+// replayCounterexample follows a trace from `check` through its model and, if the model consists of
+// a protocol's nodes, through the simulator. It is an internal error if the violation does not recur.
+func (l *lab) replayCounterexample(file *traceFile) error {
 	t, err := tracefile.Read(file)
 	if err != nil {
 		return cli.WithFileName(file.name, err)
@@ -152,9 +161,10 @@ func (l *lab) replayCheck(file *traceFile) error {
 	if err != nil {
 		return err
 	}
+	cluster, isCluster := model.(*nodes.Model)
 	path, err := tracefile.Replay(model, t)
-	if w, ok := model.(*nodes.Model); ok && err == nil {
-		err = w.Replay(path)
+	if isCluster && err == nil {
+		err = cluster.Replay(path)
 	}
 	if err != nil {
 		return cli.InternalError(cli.WithFileName(file.name, err))
@@ -164,38 +174,38 @@ func (l *lab) replayCheck(file *traceFile) error {
 		names := cli.Map(model.Properties(), func(p explore.Property) string { return p.Name })
 		return cli.UsageError("", "%s: %s has no property %q; %s", file.name, t.Model, t.Property, hint.For(t.Property, names))
 	}
-	hit, run := explore.Demonstrates(model, path, property), explain.Path(model, path)
-	l.PrintResult(checkReplay{1, t.Model, t.Parameters, t.Mutant, t.Property, hit, run}, func() {
-		fmt.Fprintf(l.Out, "%s: a run of %s\n", l.Paint.Strong(t.Model), cli.Plural(len(run), "step"))
-		l.printSteps(run, path.Loop)
-		told := l.Paint.ForStatus(verdict.Violated, t.Property+": violated")
-		if !hit {
-			told = l.Paint.ForStatus(verdict.Unknown, t.Property+": the run does not violate it")
+	violated, steps := explore.Demonstrates(model, path, property), explain.Path(model, path)
+	l.PrintResult(counterexampleReplay{1, t.Model, t.Parameters, t.Mutant, t.Property, violated, steps}, func() {
+		fmt.Fprintln(l.Out, l.title(t.Model, l.Text(i18n.New("command.replay.counterexample", "Steps", count("command.count.steps", len(steps))))))
+		l.printSteps(steps, path.Loop)
+		if !violated {
+			l.printWithSymbol(verdict.SymbolUnknown, verdict.PropertyName(t.Property), i18n.New("command.replay.not-violated"))
+			return
 		}
-		fmt.Fprintf(l.Out, "  %s\n", told)
-		if w, ok := model.(*nodes.Model); ok && hit {
-			cli.PrintParagraph(l.Out, "      ", "      ", render.English(w.DescribeViolation(path, t.Property)))
-			if failure := w.Failure(path); failure != nil {
-				l.printStack(failure.Stack)
+		l.printWithSymbol(verdict.SymbolViolated, verdict.PropertyName(t.Property), verdict.Violated.Describe())
+		if isCluster {
+			l.printDetail(cluster.DescribeViolation(path, t.Property))
+			if failure := cluster.Failure(path); failure != nil {
+				cli.PrintStack(l.Out, failure.Stack)
 			}
 		}
 	})
-	if !hit {
+	if !violated {
 		return cli.ExitWith(cli.ExitInternal)
 	}
 	return cli.ExitWith(cli.ExitViolated)
 }
 
-// liveReplay is the JSON form of `replay --json` of real nodes' traces.
-type liveReplay struct {
-	Schema   int               `json:"schema"`
-	Lives    []liveLife        `json:"lives"`
-	Steps    uint64            `json:"steps"`
-	Verdicts []verdict.Verdict `json:"verdicts"`
+// nodesReplay is the output of `replay --json` for the traces of real nodes.
+type nodesReplay struct {
+	Schema       int               `json:"schema"`
+	Incarnations []incarnation     `json:"incarnations"`
+	Steps        uint64            `json:"steps"`
+	Verdicts     []verdict.Verdict `json:"verdicts"`
 }
 
-// liveLife is one incarnation of a real node.
-type liveLife struct {
+// incarnation describes the part of a real node's trace from one start to the following stop.
+type incarnation struct {
 	Cluster  string    `json:"cluster"`
 	Node     uint64    `json:"node"`
 	Protocol string    `json:"protocol"`
@@ -204,20 +214,20 @@ type liveLife struct {
 	Steps    uint64    `json:"steps"`
 	Seconds  float64   `json:"seconds"`
 	Hash     string    `json:"hash"`
-	// Killed: the incarnation has no end: the node was killed, or still runs.
-	Killed bool `json:"killed"`
+	// Unfinished is true if the trace has no end record, because the node was killed or is still running.
+	Unfinished bool `json:"unfinished"`
 }
 
-// clusterTraces returns the traces of a cluster's nodes from its folder; none if dir is not
-// a folder.
+// clusterTraces returns the sorted names of the nodes' trace files in a cluster's folder. It returns
+// nil if dir is not such a folder.
 func clusterTraces(dir string) []string {
-	names, _ := filepath.Glob(filepath.Join(dir, "n*", supervisor.TraceFileName)) // sorted
+	names, _ := filepath.Glob(filepath.Join(dir, "n*", supervisor.TraceFileName))
 	return names
 }
 
-// checkNodeTraces re-executes and judges what a cluster's nodes recorded in these files. If
-// there is anything to report, a report is returned even with an error. Each watcher is
-// shown every step.
+// checkNodeTraces opens the named traces of real nodes and passes them to recorded.Check, which
+// executes them again and calls each watcher with every step. It may return a partial report
+// together with an error.
 func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
 	var sources []recorded.Source
 	for _, name := range names {
@@ -231,84 +241,89 @@ func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...f
 	return recorded.Check(ctx, l.Catalog, sources, watchers...)
 }
 
-// historyFileName is the file in a cluster's folder that holds what its clients saw.
+// historyFileName is the name of the file with the client history in the folder of a run.
 const historyFileName = "history.jsonl"
 
-// clientsOf judges what a cluster's clients saw, if that history is next to the node
-// folders, one of which holds the trace: `torture` writes it there.
-func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
-	name := filepath.Join(filepath.Dir(filepath.Dir(trace)), historyFileName)
+// checkClusterHistory checks the client history that `torture` wrote into the cluster's folder, given
+// the name of one node's trace in that folder. It returns no verdicts if there is no history.
+func checkClusterHistory(ctx context.Context, traceName string) ([]verdict.Verdict, error) {
+	name := filepath.Join(filepath.Dir(filepath.Dir(traceName)), historyFileName)
 	ops, _, err := cli.ReadHistory(name, historyfile.DecodeOptions{Model: history.KV()})
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
-	judged, err := checker.CheckHistory(ctx, ops)
-	return []verdict.Verdict{judged}, err
+	v, err := checker.CheckHistory(ctx, ops)
+	return []verdict.Verdict{v}, err
 }
 
-// replayLives is `replay` of real nodes' traces.
-func (l *lab) replayLives(ctx context.Context, names []string) error {
-	found, err := l.checkNodeTraces(ctx, names)
+// replayNodes executes the command `replay` for the named traces of real nodes.
+func (l *lab) replayNodes(ctx context.Context, names []string) error {
+	checked, err := l.checkNodeTraces(ctx, names)
 	if err != nil {
 		return err
 	}
-	seen, err := clientsOf(ctx, names[0])
+	historyVerdicts, err := checkClusterHistory(ctx, names[0])
 	if err != nil {
 		return err
 	}
-	report := liveReplay{Schema: 1, Lives: []liveLife{}, Verdicts: append(slices.Concat(seen, found.Verdicts), found.FsyncVerdict(nil))}
-	for _, life := range found.Incarnations {
-		report.Steps += life.Steps
-		report.Lives = append(report.Lives, liveLife{
-			Cluster: life.Cluster, Node: uint64(life.Self), Protocol: life.Protocol, Mutant: life.Mutant, Started: life.Started,
-			Steps: life.Steps, Seconds: life.Time.Seconds(), Hash: life.Hash, Killed: life.Unfinished,
+	report := nodesReplay{Schema: 1, Incarnations: []incarnation{}, Verdicts: append(slices.Concat(historyVerdicts, checked.Verdicts), checked.FsyncVerdict(nil))}
+	for _, in := range checked.Incarnations {
+		report.Steps += in.Steps
+		report.Incarnations = append(report.Incarnations, incarnation{
+			Cluster: in.Cluster, Node: uint64(in.Self), Protocol: in.Protocol, Mutant: in.Mutant, Started: in.Started,
+			Steps: in.Steps, Seconds: in.Time.Seconds(), Hash: in.Hash, Unfinished: in.Unfinished,
 		})
 	}
-	l.PrintResult(report, func() { l.printLives(&report, found) })
-	if seen != nil {
-		l.Hint("not judged here: the scenario's other expectations, such as availability and `happens`; `quorumlab torture` judged them at the end")
+	l.PrintResult(report, func() { l.printNodesReplay(names, &report, checked) })
+	if historyVerdicts != nil {
+		l.Hint("replay does not check the scenario's other expectations, such as availability and `happens`; `quorumlab torture` checked them")
 	}
 	return cli.ExitWith(exitCodeOf(&runner.Report{Verdicts: report.Verdicts}))
 }
 
-func (l *lab) printLives(report *liveReplay, found *recorded.Report) {
-	for i := range report.Lives {
-		life := &report.Lives[i]
-		mutant := ""
-		if life.Mutant != "" {
-			mutant = ", mutant " + life.Mutant
+// printNodesReplay prints the incarnations and the verdicts of replayed real nodes, and hints at what
+// their traces cannot show.
+func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *recorded.Report) {
+	for _, in := range report.Incarnations {
+		text := i18n.New("command.replay.incarnation", "Node", in.Node, "Cluster", in.Cluster, "Protocol", i18n.List(in.Protocol, in.Mutant),
+			"Started", in.Started.Format(time.RFC3339), "Steps", count("command.count.steps", in.Steps), "Duration", fromSeconds(in.Seconds), "Hash", in.Hash)
+		if in.Unfinished {
+			text = i18n.Sentences(text, i18n.New("command.replay.unfinished"))
 		}
-		end := "it ended"
-		if life.Killed {
-			end = "it has no end: the node was killed, or is still running"
-		}
-		fmt.Fprintf(l.Out, "node %d of %s (%s%s), started %s: %d steps in %.3f s, hash %s; %s\n", life.Node, life.Cluster,
-			life.Protocol, mutant, life.Started.Format(time.RFC3339), life.Steps, life.Seconds, life.Hash, end)
+		l.printLine(text)
 	}
 	l.printVerdicts(report.Verdicts)
-	l.printPlaces(report.Verdicts, found)
-	lives := strings.Replace(cli.Plural(len(report.Lives), "life"), "lifes", "lives", 1)
-	fmt.Fprintf(l.Out, "replayed %d steps of %s with the same effects\n", report.Steps, lives)
+	l.printStepCommands(names, report.Verdicts, checked)
+	l.printHiddenCount(report.Verdicts)
+	l.printOutcome(report.Verdicts)
+	l.printLine(i18n.New("command.replay.same-effects", "Steps", count("command.count.steps", report.Steps), "Count", len(report.Incarnations)))
 	if slices.ContainsFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == "single-system-image" }) {
-		l.Hint("what clients do with their locks and watches is not in the servers' records, so the invariants about it are not tested")
+		l.Hint("the servers' traces do not show what clients do with their locks and watches, so the invariants about that are not exercised")
 	}
-	if len(found.AbsentNodes) > 0 {
-		l.Hint("judging the invariants of %s takes the traces of all nodes: %s are missing", found.Incarnations[0].Protocol, strings.Join(found.AbsentNodes, ", "))
+	if len(checked.AbsentNodes) > 0 {
+		l.Hint("checking the invariants of %s needs the traces of all nodes: %s are missing", checked.Incarnations[0].Protocol, strings.Join(checked.AbsentNodes, ", "))
 	}
 }
 
-// printPlaces prints how to look at the steps that violate something.
-func (l *lab) printPlaces(verdicts []verdict.Verdict, found *recorded.Report) {
-	var told []recorded.Location
-	for _, v := range verdicts {
-		if v.Step == 0 {
-			continue
+// printStepCommands prints, for each step at which a verdict reports a violation, the `step` command
+// that opens the named traces there. That command takes one file or a cluster's folder, so nothing is
+// printed for any other set of files.
+func (l *lab) printStepCommands(names []string, verdicts []verdict.Verdict, checked *recorded.Report) {
+	argument := names[0]
+	if len(names) > 1 {
+		argument = filepath.Dir(filepath.Dir(names[0]))
+		if !slices.Equal(names, clusterTraces(argument)) {
+			return
 		}
-		if at := found.Locate(v.Step); at.Step != 0 && !slices.Contains(told, at) {
-			told = append(told, at)
-			fmt.Fprintf(l.Out, "step %d, after %.3f s: %s\n", v.Step, at.Time.Seconds(), cli.CommandLine("step", at.File, "--run", fmt.Sprint("life ", at.Incarnation), "--at", fmt.Sprint(at.Step)))
+	}
+	var printed []uint64
+	for _, v := range verdicts {
+		if v.Step != 0 && !slices.Contains(printed, v.Step) {
+			printed = append(printed, v.Step)
+			command := cli.CommandLine("step", argument, "--at", fmt.Sprint(v.Step))
+			l.printLine(i18n.New("command.replay.open-step", "Step", i18n.Step(v.Step), "Time", checked.Locate(v.Step).Time, "Command", command))
 		}
 	}
 }

@@ -44,14 +44,14 @@ func newRun(l *lab) *cobra.Command {
 			"  quorumlab run zab-partition --seed 7 --trace zab.trace.jsonl\n" +
 			"  quorumlab run my.yaml --set cluster.nodes=5 --json\n" +
 			"  quorumlab run --node node.wasm --workload broadcast --faults partition",
-		Args: flags.foreign.or(cli.OneArg("a scenario")),
+		Args: flags.program.validateArgs(cli.OneArg("a scenario")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return l.run(cmd.Context(), strings.Join(args, ""), flags)
 		},
 	}
-	flags.addOnce(l, cmd)
+	flags.registerWithSeed(l, cmd)
 	l.addRunOutputFlags(cmd)
-	flags.foreign.add(cmd, noFaults)
+	flags.program.register(cmd, noFaults)
 	f := cmd.Flags()
 	f.BoolVar(&flags.refine, "refine", false, refineHelp)
 	f.StringVar(&flags.trace, "trace", "", "write the trace to a `file`")

@@ -22,12 +22,12 @@ type scenarioFlags struct {
 	sets    []string // The values of --set, each of the form path=value.
 	mutant  string
 	refine  bool
-	foreign programFlags
+	program programFlags
 }
 
 // register adds --set and --mutant to a command, and makes the shell complete the names of
 // scenarios.
-func (p *scenarioFlags) add(l *lab, cmd *cobra.Command) {
+func (p *scenarioFlags) register(l *lab, cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&p.sets, "set", nil, "override a value of the scenario, as `path=value`; may be repeated")
 	cmd.Flags().StringVar(&p.mutant, "mutant", "", "plant the known bug with this `name` in every node; see \"list mutants\"")
 	cli.CompleteFlag(cmd, "mutant", l.mutantNames)
@@ -36,8 +36,8 @@ func (p *scenarioFlags) add(l *lab, cmd *cobra.Command) {
 
 // registerWithSeed is like register, but also adds --seed and --run, for commands that use a single
 // seed.
-func (p *scenarioFlags) addOnce(l *lab, cmd *cobra.Command) {
-	p.add(l, cmd)
+func (p *scenarioFlags) registerWithSeed(l *lab, cmd *cobra.Command) {
+	p.register(l, cmd)
 	cmd.Flags().Uint64Var(&p.seed, "seed", 1, "the `seed` of all random choices")
 	cmd.Flags().StringVar(&p.run, "run", "", "execute only the run with this `name`")
 }
@@ -47,11 +47,11 @@ const refineHelp = "check every step of Zab against the specification, zab-spec"
 
 // repeatCommand returns a command line that executes a scenario with the given flags, followed by
 // those flags of the running command that affect a run. The scenario is "" if --node replaces it.
-func (l *lab) repeatCommand(verb, scenario string, flags ...string) string {
+func (l *lab) repeatCommand(command, scenario string, flags ...string) string {
 	if scenario != "" {
 		flags = append([]string{scenario}, flags...)
 	}
-	return cli.CommandLine(slices.Concat([]string{verb}, flags, l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant", "refine", "lang"))...)
+	return cli.CommandLine(slices.Concat([]string{command}, flags, l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant", "refine", "lang", "verbose"))...)
 }
 
 // loadScenario returns the scenario that a command's argument names, or the one that --node and its
@@ -65,7 +65,7 @@ func (l *lab) loadScenario(argument string, p *scenarioFlags) (*spec.Scenario, e
 		return nil, err
 	}
 	l.markRequiredExpectations(scenario, p)
-	if p.foreign.node != "" && l.Command.Flag("seed") != nil && scenario.HasSwarm() {
+	if p.program.node != "" && l.Command.Flag("seed") != nil && scenario.HasSwarm() {
 		scenario = l.SwarmScenario(scenario, p.seed) // This draws the faults of --faults. A sweep does so for each seed.
 	}
 	return course.Translate(scenario, l.Lang)
@@ -74,8 +74,8 @@ func (l *lab) loadScenario(argument string, p *scenarioFlags) (*spec.Scenario, e
 // readScenario parses the scenario for --node if that flag is set, else a file if the argument
 // looks like a path, and else a built-in scenario.
 func (l *lab) readScenario(argument string, p *scenarioFlags) (*spec.Scenario, error) {
-	if p.foreign.node != "" {
-		return l.Parse("--node", strings.NewReader(p.foreign.document()), p.sets...)
+	if p.program.node != "" {
+		return l.Parse("--node", strings.NewReader(p.program.scenarioYAML()), p.sets...)
 	}
 	if !isPath(argument) {
 		if _, err := os.Stat(argument); err == nil && !slices.Contains(l.BuiltinNames(), argument) {

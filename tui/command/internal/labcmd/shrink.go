@@ -11,46 +11,51 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// shrunkReport is the JSON form of `shrink --json`.
-type shrunkReport struct {
+// shrinkReport is the output of `shrink --json`.
+type shrinkReport struct {
 	Schema   int    `json:"schema"`
 	Scenario string `json:"scenario"`
 	Run      string `json:"run"`
 	Seed     uint64 `json:"seed"`
 	Mutant   string `json:"mutant,omitempty"`
 	Property string `json:"property"`
-	Witness  string `json:"witness"`
+	// Detail explains the violation in the shrunk run.
+	Detail i18n.Message `json:"detail"`
 	*scenarios.ShrinkResult
+	// Steps is the number of simulator steps in the shrunk run.
 	Steps uint64 `json:"steps"`
+	// Trace is the name of the file that holds the shrunk run.
 	Trace string `json:"trace"`
 }
 
-// newShrink makes `shrink`: the smallest plan of faults and operations that still violates
-// the same property.
+// newShrink returns the command `shrink`, which removes faults and operations from a failing run as
+// long as it violates the same property.
 func newShrink(l *lab) *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:   "shrink TRACE",
 		Short: "Find a smallest set of faults and operations that still fails",
-		Long: "Shrink takes the trace of a failed run and leaves out faults and operations as long as\n" +
-			"the same property fails. It writes the trace of what is left. The exit code is 0 if it\n" +
-			"succeeds, although that trace fails.\n\n" + cli.ExitCodesHelp,
+		Long: "Shrink takes the trace of a failed run and removes faults and operations as long as\n" +
+			"the same property fails. It writes the trace of the remaining run. The exit code is 0 if\n" +
+			"shrinking succeeds, although the new trace still shows the failure.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab shrink failures/zab-leader-crash-three-nodes-7-durability.trace.jsonl\n" +
 			"  quorumlab shrink bad.trace.jsonl --out small.trace.jsonl",
 		Args: cli.OneArg("a trace"),
 		RunE: func(cmd *cobra.Command, args []string) error { return l.shrink(cmd.Context(), args[0], out) },
 	}
 	cmd.Flags().StringVar(&out, "out", "", "the `file` to write (default: TRACE with .shrunk before its extension)")
+	l.addRunOutputFlags(cmd)
 	return l.WithJSONFlag(cmd)
 }
 
+// shrink executes the command `shrink` for the named trace, and writes the shrunk trace to the file out.
 func (l *lab) shrink(ctx context.Context, name, out string) error {
 	file, err := l.openTrace(name)
 	if err != nil {
@@ -59,9 +64,9 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 	defer file.Close()
 	switch file.kind {
 	case counterexampleTrace:
-		return cli.UsageError(cli.CommandLine("step", name)+" opens it", "%s is a run found by check: it has no plan to shrink; `check` without --dfs, --por and --walk finds a shortest run", name)
+		return cli.UsageError(cli.CommandLine("step", name)+" opens it", "%s is a counterexample from check, which cannot be shrunk; `check` without --dfs, --por and --walk finds a shortest one", name)
 	case nodeTrace:
-		return cli.UsageError(cli.CommandLine("step", name)+" opens it", "%s is the trace of a real node: it has no plan to shrink", name)
+		return cli.UsageError(cli.CommandLine("step", name)+" opens it", "%s is the trace of a real node, which cannot be shrunk", name)
 	}
 	failure, err := l.FailureInTrace(ctx, file)
 	if err != nil {
@@ -78,24 +83,24 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 		return err
 	}
 	f := &shrunk.Failure
-	l.PrintResult(shrunkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, render.English(f.Detail), shrunk, report.Steps, out}, func() {
-		fmt.Fprintln(l.Out, shrunkInWords(shrunk))
+	l.PrintResult(shrinkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Detail, shrunk, report.Steps, out}, func() {
+		cli.PrintParagraph(l.Out, "", "", l.Text(describeShrinking(shrunk)))
 		l.printRuns(report, math.MaxInt)
 		fmt.Fprintln(l.Out, cli.CommandLine("replay", out))
 	})
 	return nil
 }
 
-// keptMax is how many failures of a sweep are shrunk and kept. The others are listed: their
-// seeds reproduce them.
-const keptMax = 10
+// maxSavedFailures is the number of failures that `sweep --keep` shrinks and saves. The others can be
+// reproduced from their seeds.
+const maxSavedFailures = 10
 
-// shrinkAndSave shrinks failures, saves their traces in a folder, and records the file names in the
-// failures. Canceling the context stops the shrinking but not the saving, so no finding is
-// lost.
+// shrinkAndSave shrinks some of a sweep's failures, saves their traces in a folder, and sets their
+// field Trace. It returns the results of shrinking by index in failed. If ctx ends, it saves the
+// remaining ones unshrunk, so that no finding is lost.
 func (l *lab) shrinkAndSave(ctx context.Context, failed []scenarios.Failure, folder string) (map[int]*scenarios.ShrinkResult, error) {
-	kept := map[int]*scenarios.ShrinkResult{}
-	for _, i := range selectFailures(failed, keptMax) {
+	results := map[int]*scenarios.ShrinkResult{}
+	for _, i := range selectFailures(failed, maxSavedFailures) {
 		f := &failed[i]
 		document := f.Document
 		shrunk, err := l.Shrink(ctx, *f, func(text string) {
@@ -103,22 +108,22 @@ func (l *lab) shrinkAndSave(ctx context.Context, failed []scenarios.Failure, fol
 		})
 		switch {
 		case err == nil:
-			kept[i], document = shrunk, shrunk.Failure.Document
+			results[i], document = shrunk, shrunk.Failure.Document
 		case ctx.Err() == nil:
-			l.Hint("seed %d of %s/%s is kept unshrunk: %v", f.Seed, f.Scenario, f.Run, err)
+			l.Hint("seed %d of %s/%s is saved unshrunk: %v", f.Seed, f.Scenario, f.Run, err)
 		}
 		name := filepath.Join(folder, traceName(f))
 		if _, err := l.saveFailure(context.WithoutCancel(ctx), f, document, name); err != nil {
-			return kept, err
+			return results, err
 		}
 		f.Trace = name
 	}
-	return kept, nil
+	return results, nil
 }
 
-// selectFailures returns the positions of failures to keep: first one of each kind,
-// then others, by seed.
-func selectFailures(failed []scenarios.Failure, most int) []int {
+// selectFailures returns the indices of at most limit failures to save. The first failure of each
+// combination of scenario, run, mode and property comes before all repetitions.
+func selectFailures(failed []scenarios.Failure, limit int) []int {
 	var first, others []int
 	type kind struct{ scenario, run, mode, property string }
 	seen := map[kind]bool{}
@@ -132,11 +137,11 @@ func selectFailures(failed []scenarios.Failure, most int) []int {
 		seen[k] = true
 	}
 	all := append(first, others...)
-	return all[:min(len(all), most)]
+	return all[:min(len(all), limit)]
 }
 
-// saveFailure reruns a failure's document, writes the trace to a file, and checks that it
-// still shows the same failure.
+// saveFailure executes a scenario with the seed and the mutant of a failure, and writes the trace to
+// the named file. It returns an internal error if the failure does not recur.
 func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *spec.Scenario, name string) (*runner.Report, error) {
 	report, err := l.runWithTrace(ctx, document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.NeedsRefine()}, name)
 	if err != nil {
@@ -151,7 +156,7 @@ func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *s
 		name, f.Seed, f.Scenario, f.Run, f.Property))
 }
 
-// traceName is the name of a failure's file.
+// traceName returns the file name for a failure's trace, made of its scenario, run, seed and property.
 func traceName(f *scenarios.Failure) string {
 	words := []string{f.Scenario, f.Run, fmt.Sprint(f.Seed)}
 	if f.Mode == scenarios.Swarm {

@@ -50,14 +50,14 @@ func newStep(l *lab) *cobra.Command {
 			"  quorumlab step cap-partition --run figure-3-answer --at violation\n" +
 			"  quorumlab step cap-partition --run figure-3-answer | grep asks\n" +
 			"  quorumlab step --node node.wasm --workload broadcast --faults partition --at violation",
-		Args: flags.foreign.or(cobra.MaximumNArgs(1)),
+		Args: flags.program.validateArgs(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return l.step(cmd.Context(), strings.Join(args, ""), &flags)
 		},
 	}
-	flags.addOnce(l, cmd)
+	flags.registerWithSeed(l, cmd)
 	l.AddLanguageFlag(cmd)
-	flags.foreign.add(cmd, noFaults)
+	flags.program.register(cmd, noFaults)
 	f := cmd.Flags()
 	f.StringVar(&flags.at, "at", "", "start after this `step`, or at the first \"violation\"")
 	f.StringVar(&flags.branch, "branch", "", "repeat these `interventions`, as step prints them when you leave a branch")
@@ -84,7 +84,7 @@ func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error
 		return err
 	}
 	onScreen := l.Interactive && !l.JSON
-	if argument == "" && flags.foreign.node == "" {
+	if argument == "" && flags.program.node == "" {
 		if !onScreen {
 			return l.printCourse()
 		}
@@ -207,6 +207,8 @@ func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []
 			printed.Runs = append(printed.Runs, cli.JSONObject{"run": t.Branch().Run.Name, "steps": eventsOf(t), "verdicts": result.Verdicts})
 		} else if err := tui.WriteText(l.Out, t, l.Lang); err != nil {
 			return cli.InternalError(err)
+		} else if result.Failure != nil {
+			cli.PrintStack(l.Out, result.Failure.Stack)
 		}
 	}
 	l.PrintResult(printed, func() {}) // The text has been printed already.

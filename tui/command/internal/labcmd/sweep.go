@@ -65,13 +65,13 @@ func newSweep(l *lab) *cobra.Command {
 				}
 				return cli.RejectTogether(cmd, "mutants", ": every mutant has its own scenario and seeds", "seeds", "shard", "keep", "mode", "mutant", "set", "refine")
 			}
-			return flags.foreign.or(cli.MinArgs(1, "a scenario"))(cmd, args)
+			return flags.program.validateArgs(cli.MinArgs(1, "a scenario"))(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.mutants != "" {
 				return l.sweepMutants(cmd.Context(), flags)
 			}
-			if flags.foreign.node != "" {
+			if flags.program.node != "" {
 				args = []string{""}
 			}
 			return l.sweep(cmd.Context(), args, flags)
@@ -87,8 +87,8 @@ func newSweep(l *lab) *cobra.Command {
 	f.StringVar(&flags.mutants, "mutants", "", "test that known bugs are detected: all, or a comma-separated list of `names`")
 	f.BoolVar(&flags.reachAll, "reach-all", false, "exit with 3 if an event never occurred or a check was never exercised")
 	l.addSweepOutputFlags(cmd)
-	flags.foreign.add(cmd, string(spec.FaultPartition))
-	flags.add(l, cmd)
+	flags.program.register(cmd, string(spec.FaultPartition))
+	flags.register(l, cmd)
 	cli.RestrictFlag(cmd, "mode", "mode", scenarios.Modes)
 	cmd.AddCommand(newMerge(l))
 	return l.WithJSONFlag(cmd)
@@ -118,7 +118,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	if sweep.Mode == scenarios.BothModes && !slices.ContainsFunc(sweep.Scenarios, (*spec.Scenario).HasSwarm) {
 		sweep.Mode = scenarios.Scripted // No scenario allows random faults.
 	}
-	if flags.foreign.node != "" && !l.Command.Flags().Changed("mode") && sweep.Mode == scenarios.BothModes {
+	if flags.program.node != "" && !l.Command.Flags().Changed("mode") && sweep.Mode == scenarios.BothModes {
 		sweep.Mode = scenarios.Swarm
 	}
 	if flags.keep != "" && l.hasNativeProgram {
@@ -175,11 +175,11 @@ func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios
 
 // sweepExitCode returns the exit code for a sweep's report. If reachAll is true, an event that
 // never occurred or a check that was never exercised makes the sweep inconclusive.
-func sweepExitCode(report *scenarios.SweepReport, all bool) int {
+func sweepExitCode(report *scenarios.SweepReport, reachAll bool) int {
 	switch {
 	case len(report.Failed) > 0:
 		return cli.ExitViolated
-	case !report.Inconclusive().IsZero(), all && len(report.NeverReached)+len(report.NeverTested) > 0:
+	case !report.Inconclusive().IsZero(), reachAll && len(report.NeverReached)+len(report.NeverTested) > 0:
 		return cli.ExitInconclusive
 	}
 	return cli.ExitOK

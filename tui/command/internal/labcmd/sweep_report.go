@@ -5,107 +5,129 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// listedMax is how many failures are listed individually, besides those whose traces are
-// kept.
-const listedMax = 20
+// maxListedFailures is the number of failures that `sweep` lists one by one. It lists later ones
+// only if their traces were saved.
+const maxListedFailures = 20
 
-// printSweep shows a sweep's report to people. kept holds the shrunk failures, by failure
-// index.
-func (l *lab) printSweep(report *scenarios.SweepReport, kept map[int]*scenarios.ShrinkResult) {
-	fmt.Fprintf(l.Out, "%s: seeds %d..%d", l.Paint.Strong("sweep of "+strings.Join(report.Scenarios, ", ")),
-		report.Range.From, report.Range.To)
-	if report.Shard.Of > 1 {
-		fmt.Fprintf(l.Out, ", shard %d/%d", report.Shard.Index, report.Shard.Of)
-	}
-	fmt.Fprintf(l.Out, ", mode %s", report.Mode)
-	if report.Mutant != "" {
-		fmt.Fprintf(l.Out, ", mutant %s", report.Mutant)
-	}
-	fmt.Fprintln(l.Out)
-	l.printFailures(verdict.Violated, report.Failed, kept)
-	l.printFailures(verdict.Unknown, report.Undecided, nil)
-	if len(report.Unchecked) > 0 {
-		fmt.Fprintln(l.Out, "  in swarm mode:")
-		l.printUnchecked(report.Unchecked, true)
-	}
-	l.printNames("never reached:", report.NeverReached)
-	l.printNames("never put to the test:", report.NeverTested)
-	fmt.Fprintf(l.Out, "%s, %s steps, %.1f h of virtual time in %.1f s: %.0f seeds an hour\n", cli.Plural(report.Done, "seed"),
-		cli.GroupDigits(report.Steps), report.VirtualSeconds/3600, report.Seconds, report.SeedsPerHour)
-	l.printSweepVerdict(report)
+// addSweepOutputFlags adds --lang and --verbose to a command that prints a sweep's report.
+func (l *lab) addSweepOutputFlags(cmd *cobra.Command) {
+	l.AddLanguageFlag(cmd)
+	l.AddVerboseFlag(cmd, "the names of the events that never occurred and of the checks that were never exercised")
 }
 
-func (l *lab) printFailures(judged verdict.Status, list []scenarios.Failure, kept map[int]*scenarios.ShrinkResult) {
+// describeMode says which faults a sweep injects in a mode, as in "random faults".
+func describeMode(mode scenarios.Mode) i18n.Message { return i18n.New("command.mode." + string(mode)) }
+
+// printSweep prints a sweep's report. The map shrunk holds the shrunk failures by their index in report.Failed.
+func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult) {
+	seeds := i18n.New("command.sweep.seeds", "From", report.Range.From, "To", report.Range.To, "Faults", describeMode(report.Mode))
+	if report.Shard.Of > 1 {
+		seeds = i18n.List(seeds, i18n.New("command.sweep.shard", "Index", report.Shard.Index, "Of", report.Shard.Of))
+	}
+	fmt.Fprintln(l.Out, l.title(strings.Join(report.Scenarios, ", "), l.Text(seeds)))
+	if report.Mutant != "" {
+		l.printLine(i18n.New("command.mutant-planted", "Mutant", report.Mutant))
+	}
+	l.printFailures(verdict.Violated, report.Failed, shrunk)
+	l.printFailures(verdict.Unknown, report.Undecided, nil)
+	l.printSweepGaps(report)
+	l.printLine(i18n.New("command.sweep.totals", "Seeds", count("command.count.seeds", report.Done), "Steps", count("command.count.steps", report.Steps),
+		"Hours", fmt.Sprintf("%.1f", report.VirtualSeconds/3600), "Duration", fromSeconds(report.Seconds).Round(100*time.Millisecond),
+		"Rate", cli.GroupDigits(uint64(report.SeedsPerHour))))
+	l.printSweepOutcome(report)
+}
+
+// printFailures prints failures that all have the given status, each with its seed. A panic's stack
+// is printed only with the first failure that has it.
+func (l *lab) printFailures(status verdict.Status, failures []scenarios.Failure, shrunk map[int]*scenarios.ShrinkResult) {
 	unlisted := 0
-	for i, f := range list {
-		if i >= listedMax && f.Trace == "" {
+	for i, f := range failures {
+		if i >= maxListedFailures && f.Trace == "" {
 			unlisted++
 			continue
 		}
 		l.printVerdict(f.Verdict)
-		fmt.Fprintf(l.Out, "      in %s/%s, seed %d, %s\n", f.Scenario, f.Run, f.Seed, f.Mode)
-		if kept[i] != nil {
-			fmt.Fprintf(l.Out, "      %s\n", shrunkInWords(kept[i]))
+		if !slices.ContainsFunc(failures[:i], func(earlier scenarios.Failure) bool { return slices.Equal(earlier.Stack, f.Stack) }) {
+			cli.PrintStack(l.Out, f.Stack)
+		}
+		l.printDetail(i18n.New("command.sweep.failed-in", "Scenario", f.Scenario, "Run", f.Run, "Seed", f.Seed, "Faults", describeMode(f.Mode)))
+		if shrunk[i] != nil {
+			l.printDetail(describeShrinking(shrunk[i]))
 		}
 		if f.Trace != "" {
-			fmt.Fprintf(l.Out, "      %s\n", f.Trace)
+			fmt.Fprintln(l.Out, continuationIndent+f.Trace)
 		}
 	}
 	if unlisted > 0 {
-		fmt.Fprintf(l.Out, "  and %d more %s\n", unlisted, judged)
+		l.printParagraph(i18n.New("command.sweep.more", "Count", unlisted, "Status", status.Describe()))
 	}
 }
 
-// shrunkInWords says how far a failure was shrunk.
-func shrunkInWords(s *scenarios.ShrinkResult) string {
-	text := fmt.Sprintf("shrunk to %s and %s, from %d and %d, in %d runs",
-		cli.Plural(s.Faults, "fault"), cli.Plural(s.Operations, "operation"), s.FaultsBefore, s.OperationsBefore, s.Tests)
+// describeShrinking says how much smaller a failing run has become, and whether it is minimal.
+func describeShrinking(s *scenarios.ShrinkResult) i18n.Message {
+	size := i18n.New("command.shrink.size", "Faults", count("command.count.faults", s.Faults), "Operations", count("command.count.operations", s.Operations),
+		"FaultsBefore", s.FaultsBefore, "OperationsBefore", s.OperationsBefore, "Runs", count("command.count.runs", s.Tests))
 	if s.Minimal {
-		return text + "; without any one of them it does not fail"
+		return i18n.Sentences(size, i18n.New("command.shrink.minimal"))
 	}
-	return text + "; may not be minimal"
+	return i18n.Sentences(size, i18n.New("command.shrink.not-minimal"))
 }
 
-func (l *lab) printNames(title string, names []string) {
-	if len(names) > 0 {
-		fmt.Fprintln(l.Out, "  "+title)
+// printSweepGaps prints what a sweep says nothing about: the expectations that were not checked, the
+// events that never occurred and the checks that were never exercised. Without --verbose it only
+// counts the last two.
+func (l *lab) printSweepGaps(report *scenarios.SweepReport) {
+	if len(report.Unchecked) > 0 {
+		l.printParagraph(i18n.New("command.sweep.unchecked"))
+		l.printUnchecked(report.Unchecked, true)
 	}
-	for _, name := range names {
-		cli.PrintParagraph(l.Out, "    ", "      ", name)
-	}
-}
-
-func (l *lab) printSweepVerdict(report *scenarios.SweepReport) {
-	judged, text := verdict.Holds, "nothing found"
-	switch {
-	case len(report.Failed) > 0:
-		judged, text = verdict.Violated, cli.Plural(len(report.Failed), "failure")
-	case false:
-		judged, text = verdict.Unknown, ""
-	case len(report.NeverReached)+len(report.NeverTested) > 0:
-		text += ", but not everything was reached and put to the test"
-	}
-	if !report.Complete {
-		text += "; the sweep is incomplete"
-		if judged == verdict.Holds {
-			judged = verdict.Unknown
+	printGaps := func(heading i18n.Message, names []string) {
+		switch {
+		case len(names) == 0:
+		case !l.Verbose:
+			l.printParagraph(i18n.New("command.sweep.gap-count", "Text", heading))
+		default:
+			l.printParagraph(i18n.New("command.sweep.gap-list", "Text", heading))
+			for _, name := range names {
+				l.printDetail(i18n.Plain(name))
+			}
 		}
 	}
-	fmt.Fprintln(l.Out, l.Paint.ForStatus(judged, text))
+	printGaps(i18n.New("command.sweep.never-occurred", "Count", len(report.NeverReached)), report.NeverReached)
+	printGaps(i18n.New("command.sweep.never-exercised", "Count", len(report.NeverTested)), report.NeverTested)
 }
 
-// sweepProgress is the progress line of a sweep.
+// printSweepOutcome prints one line that says whether a sweep found failures.
+func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
+	status, text := verdict.Holds, i18n.New("command.sweep.passed")
+	if len(report.Failed) > 0 {
+		status, text = verdict.Violated, count("command.sweep.failures", len(report.Failed))
+	} else if reason := report.Inconclusive(); !reason.IsZero() {
+		status, text = verdict.Unknown, reason
+	}
+	if !report.Complete {
+		text = i18n.Sentences(text, i18n.New("command.sweep.incomplete"))
+		if status == verdict.Holds {
+			status = verdict.Unknown
+		}
+	}
+	l.printConclusion(status, text)
+}
+
+// sweepProgress returns the progress line of a sweep, with an estimate of the remaining time.
 func sweepProgress(p scenarios.SweepProgress, elapsed time.Duration) string {
 	left := "?"
 	if p.Done > 0 {
@@ -120,10 +142,9 @@ func sweepProgress(p scenarios.SweepProgress, elapsed time.Duration) string {
 		p.Done, p.Total, cli.Plural(p.Failed, "failure"), cli.GroupDigits(rate), elapsed.Round(time.Second), left)
 }
 
-// newMerge makes `sweep merge`: the reports of the shards of one sweep become
-// one. All shards must be there, each once and complete.
+// newMerge returns the command `sweep merge`, which combines the reports of a sweep's shards.
 func newMerge(l *lab) *cobra.Command {
-	return l.WithJSONFlag(&cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "merge FILE...",
 		Short: "Join the --json output of a sweep's shards",
 		Long: "Merge joins the reports of all shards of one sweep. They must have the same scenarios,\n" +
@@ -133,9 +154,12 @@ func newMerge(l *lab) *cobra.Command {
 			"  quorumlab sweep merge 1.json 2.json",
 		Args: cli.MinArgs(1, "the files with the shards' output"),
 		RunE: func(_ *cobra.Command, args []string) error { return l.merge(args) },
-	})
+	}
+	l.addSweepOutputFlags(cmd)
+	return l.WithJSONFlag(cmd)
 }
 
+// merge executes the command `sweep merge` for the named files.
 func (l *lab) merge(names []string) error {
 	var shards []*scenarios.SweepReport
 	for _, name := range names {
@@ -153,12 +177,12 @@ func (l *lab) merge(names []string) error {
 	return cli.ExitWith(sweepExitCode(report, false))
 }
 
-// shardBytesMax bounds the file of one shard.
-const shardBytesMax = 64 << 20
+// maxShardBytes is the size of the largest report that `sweep merge` reads.
+const maxShardBytes = 64 << 20
 
-// readShard reads a report, and rejects anything else.
+// readShard decodes the output of `sweep --json`. It returns a usage error for any other input.
 func readShard(r io.Reader) (*scenarios.SweepReport, error) {
-	decoder := json.NewDecoder(io.LimitReader(r, shardBytesMax))
+	decoder := json.NewDecoder(io.LimitReader(r, maxShardBytes))
 	decoder.DisallowUnknownFields()
 	var report scenarios.SweepReport
 	if err := decoder.Decode(&report); err != nil {

@@ -83,7 +83,8 @@ func newTorture(l *lab) *cobra.Command {
 	f.DurationVar(&flags.duration, "duration", 0, "play for this long instead of the scenario's own time")
 	f.BoolVar(&flags.netns, "netns", false, "use network namespaces instead of the proxy; needs root and ip")
 	cli.RestrictFlag(cmd, "mode", "mode", func() []string { return []string{string(scenarios.Scripted), string(scenarios.Swarm)} })
-	flags.addOnce(l, cmd)
+	flags.registerWithSeed(l, cmd)
+	l.addRunOutputFlags(cmd)
 	return l.WithJSONFlag(cmd)
 }
 

@@ -8,6 +8,6 @@ import (
 )
 
 func TestSolo(t *testing.T) {
-	labtest.Check(t, labtest.Space{Protocol: Solo, Nodes: []int{1, 3}, Faults: []language.FaultKind{language.FaultCrash, spec.FaultPartition}})
+	labtest.Check(t, labtest.Space{Protocol: Solo, Nodes: []int{1, 3}, Faults: []spec.FaultKind{spec.FaultCrash, spec.FaultPartition}})
 	labtest.Explore(t, Solo, "operations=2", "crashes=1")
 }

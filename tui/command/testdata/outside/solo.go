@@ -11,7 +11,7 @@ import (
 var Solo = protocols.Protocol{
 	Name: "solo", Links: protocols.Datagram, Types: protocols.Types{"solo.Node": (*Node)(nil)},
 	New: func(c protocols.Config) (protocols.Node, error) {
-		return &Node{Serves: c.Self == c.Nodes[0], Sessions: *machine.New(c.Machine)}, nil
+		return &Node{Serves: c.Self == c.Nodes[0], Sessions: *kv.NewSessions(c.Machine)}, nil
 	},
 }
 

@@ -1,0 +1,300 @@
+package labcmd
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/explain"
+	"quorumlab/checker/explore/randomwalk"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
+	"quorumlab/tui"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// isBrief reports whether the output is limited to what a scenario is about, with counterexamples
+// in outline. That is the case for a scenario unless --verbose is set.
+func (c *modelCheck) isBrief() bool { return c.run != nil && !c.lab.Verbose }
+
+// print writes the report of `check` as text.
+func (c *modelCheck) print(report *checkReport) {
+	l := c.lab
+	description := formatSettings(c.values)
+	if c.isBrief() {
+		description = l.title(c.run.Name, c.run.Title)
+	}
+	cli.PrintParagraph(l.Out, "", continuationIndent, l.title(c.name, description))
+	if report.Bounds != nil {
+		l.printParagraph(i18n.New("command.check.bounds", "Bounds", i18n.Clauses(report.Bounds...)))
+	}
+	l.printUnchecked(report.Unchecked, false)
+	if c.flags.scheduler != "" {
+		c.printWalks(report.Result)
+	} else {
+		c.printSearch(report)
+	}
+	fmt.Fprintln(l.Out)
+	var hidden []verdict.Verdict
+	for i, v := range report.Verdicts {
+		switch {
+		case i >= len(report.Findings): // The scenario expects a property that the model lacks.
+			l.printWithSymbol(v.Status.Symbol(), verdict.PropertyName(v.Property),
+				i18n.New("verdict.with-detail", "Text", v.Status.Describe(), "Detail", v.Detail))
+		case c.isBrief() && v.Status != verdict.Violated && !report.Findings[i].Property.CheckedOnSuffixes && !report.scenarioVerdicts[i].Named:
+			hidden = append(hidden, report.scenarioVerdicts[i])
+		default:
+			c.printFinding(report, i)
+		}
+	}
+	if unknown := slices.DeleteFunc(slices.Clone(hidden), func(v verdict.Verdict) bool { return v.AsExpected }); len(unknown) > 0 {
+		l.printWithSymbol(verdict.SymbolUnknown, verdict.Unknown.Describe(), i18n.List(cli.Map(unknown, func(v verdict.Verdict) string { return v.Property })...))
+	}
+	l.printUnexplored(report.Unexplored)
+	if c.flags.coverage {
+		l.printCoverage(report)
+	}
+	if c.run != nil {
+		l.printHiddenCount(hidden)
+		l.printOutcome(report.scenarioVerdicts)
+	}
+	if len(report.OmittedFaults) > 0 { // This comes last, because it may be the reason for the exit code.
+		text := i18n.New("command.check.omitted-faults", "Faults", i18n.Clauses(report.OmittedFaults...))
+		cli.PrintParagraph(l.Out, verdict.SymbolUnknown+" ", continuationIndent, l.Text(text))
+	}
+}
+
+// describeLimit returns the reason why a search ended early, given the value of an explore.Bound.
+func describeLimit(bound string) i18n.Message { return i18n.Lookup("command.limit."+bound, bound) }
+
+// printWalks prints how many random walks were taken, and what they can show.
+func (c *modelCheck) printWalks(r *explore.Result) {
+	l, options := c.lab, &c.flags.walk
+	scheduler := i18n.Plain(c.flags.scheduler)
+	if c.flags.scheduler != string(randomwalk.Uniform) {
+		scheduler = i18n.New("command.check.scheduler", "Name", scheduler, "Depth", options.Depth)
+	}
+	l.printParagraph(i18n.New("command.check.walks", "Walks", count("command.count.walks", r.Walks),
+		"Steps", count("command.count.steps", options.MaxSteps), "Scheduler", scheduler, "Seed", c.flags.Seed))
+	if r.Walks < options.Walks {
+		l.printParagraph(i18n.New("command.check.walks-stopped", "Limit", describeLimit(string(r.Bound))))
+	}
+	if r.Actors > 0 { // This is the guarantee of PCT (Burckhardt et al., 2010).
+		walks := uint64(min(1e18, float64(r.Actors)*math.Pow(float64(options.MaxSteps), float64(options.Depth-1))))
+		l.printParagraph(i18n.New("command.check.pct-guarantee", "Depth", options.Depth, "Walks", count("command.count.walks", walks), "Actors", r.Actors))
+	}
+	l.printParagraph(i18n.New("command.check.walk-totals", "States", count("command.count.states", r.Generated), "Duration", r.Elapsed,
+		"Terminal", count("command.count.walks", r.Terminal)))
+}
+
+// printSearch prints how much of the model an exhaustive search explored and, with --verbose, at what cost.
+func (c *modelCheck) printSearch(report *checkReport) {
+	l, r := c.lab, report.Result
+	distinct, generated := count("command.count.distinct-states", r.Distinct), cli.GroupDigits(r.Generated)
+	if report.Complete {
+		l.printParagraph(i18n.New("command.check.complete", "States", distinct, "Generated", generated, "Depth", r.Depth))
+	} else {
+		l.printParagraph(i18n.New("command.check.incomplete", "Limit", describeLimit(string(r.Bound)), "States", distinct,
+			"Generated", generated, "Depth", r.Depth, "Frontier", cli.GroupDigits(r.Frontier)))
+	}
+	if l.Verbose {
+		l.printParagraph(i18n.New("command.check.cost", "Duration", r.Elapsed, "Rate", cli.GroupDigits(uint64(report.PerSecond)),
+			"Workers", count("command.count.workers", report.Workers), "Megabytes", fmt.Sprintf("%.1f", float64(r.Bytes)/1e6),
+			"BytesPerState", fmt.Sprintf("%.1f", report.BytesPerState)))
+		l.printParagraph(i18n.New("command.check.method", "Order", i18n.New("command.order."+report.Search), "Reductions", c.describeReductions(),
+			"Terminal", cli.GroupDigits(r.Terminal)))
+		l.printParagraph(c.describeCollisions(r.CollisionBound))
+	}
+	if r.Suffixes > 0 {
+		text := i18n.New("command.check.simulated", "States", count("command.count.quiescent-states", r.Suffixes), "Properties", i18n.Clauses(report.Simulated...))
+		if r.SuffixesTruncated {
+			text = i18n.Sentences(text, i18n.New("command.check.simulated-partly"))
+		}
+		l.printParagraph(text)
+	}
+	if !report.PORIneffective.IsZero() {
+		l.printParagraph(i18n.New("command.check.por-ineffective", "Reason", report.PORIneffective))
+	}
+}
+
+// describeReductions lists the state-space reductions that the flags turned on.
+func (c *modelCheck) describeReductions() i18n.Message {
+	var reductions []i18n.Message
+	if c.flags.Symmetry {
+		reductions = append(reductions, i18n.New("command.reduction.symmetry"))
+	}
+	if c.flags.por != "" {
+		reductions = append(reductions, i18n.New("command.reduction."+c.flags.por))
+	}
+	return i18n.First(i18n.List(reductions...), i18n.New("command.none"))
+}
+
+// describeCollisions says how likely it is that the search took two states for one because their
+// fingerprints were equal. The argument is the upper bound on that probability.
+func (c *modelCheck) describeCollisions(probability float64) i18n.Message {
+	switch {
+	case probability == 0 && c.model.Width() > 2:
+		return i18n.New("command.collisions.one-state")
+	case probability == 0:
+		return i18n.New("command.collisions.exact")
+	case c.flags.Audit:
+		return i18n.New("command.collisions.audited")
+	}
+	return i18n.New("command.collisions.unlikely", "Probability", fmt.Sprintf("%.1g", probability), "Seed", c.flags.Seed)
+}
+
+// propertyWithSamePath returns the name of the first violated property among earlier whose
+// counterexample equals that of f. It returns "" if there is none.
+func propertyWithSamePath(earlier []explore.Finding, f *explore.Finding) string {
+	for _, other := range earlier {
+		if f.Path != nil && other.Path != nil && other.Verdict == verdict.Violated && slices.Equal(other.Path.Steps, f.Path.Steps) &&
+			slices.Equal(other.Path.States[0], f.Path.States[0]) && other.Path.Loop == f.Path.Loop {
+			return other.Property.Name
+		}
+	}
+	return ""
+}
+
+// describeStatus returns the status of the report's finding with the given index, with the length
+// of its path and with what the scenario expected.
+func describeStatus(report *checkReport, index int) i18n.Message {
+	f, v := &report.Findings[index], &report.Verdicts[index]
+	text := v.Status.Describe()
+	switch {
+	case f.Path != nil:
+		text = i18n.New("command.check.in-steps", "Status", f.Verdict.Describe(), "Steps", count("command.count.steps", v.Length))
+	case v.Status == verdict.Unknown && f.Verdict == verdict.Vacuous:
+		text = i18n.New("command.check.unknown-vacuous")
+	case v.Status == verdict.Unknown && f.Property.CheckedOnSuffixes:
+		text = i18n.New("command.check.not-found", "Searched", count("command.count.simulations", report.Suffixes))
+	case v.Status == verdict.Unknown:
+		text = i18n.New("command.check.not-found", "Searched", count("command.count.states", cmp.Or(report.Distinct, report.Generated)))
+	}
+	if report.scenarioVerdicts == nil {
+		return text
+	}
+	switch compared := report.scenarioVerdicts[index]; {
+	case compared.Expected == string(verdict.Violated) && compared.AsExpected:
+		return i18n.New("verdict.as-expected", "Text", text)
+	case compared.Expected == string(verdict.Violated):
+		return i18n.New("command.check.violation-expected", "Text", text)
+	case compared.Expected == string(spec.Any) && compared.Status == verdict.Violated:
+		return i18n.New("verdict.not-required", "Text", text)
+	}
+	return text
+}
+
+// printFinding prints the report's finding with the given index. For a violation it also prints the
+// counterexample, unless an earlier finding has the same one.
+func (c *modelCheck) printFinding(report *checkReport, index int) {
+	l, f, v := c.lab, &report.Findings[index], &report.Verdicts[index]
+	l.printWithSymbol(v.Status.Symbol(), verdict.PropertyName(v.Property),
+		i18n.New("verdict.with-detail", "Text", describeStatus(report, index), "Detail", v.Statement))
+	if f.Verdict != verdict.Violated {
+		l.printDetail(v.Detail)
+		return
+	}
+	sameAs := propertyWithSamePath(report.Findings[:index], f)
+	if sameAs != "" && v.Length > 0 {
+		l.printDetail(i18n.New("command.check.same-counterexample", "Property", sameAs))
+	} else if len(v.Outline) > 0 {
+		if c.isBrief() {
+			l.printDetail(i18n.New("command.check.outline-only"))
+		} else {
+			l.printDetail(i18n.New("command.check.outline"))
+		}
+		for _, entry := range v.Outline {
+			cli.PrintParagraph(l.Out, fmt.Sprintf("      %3d  ", entry.Step), "           ", l.Text(entry.Text))
+		}
+	}
+	l.printDetail(v.Detail)
+	cli.PrintStack(l.Out, v.Stack)
+	if sameAs == "" && (!c.isBrief() || f.Path.Loop > 0) {
+		l.printSteps(v.Run, f.Path.Loop)
+	}
+}
+
+// printSteps prints each step of a path with the changes that it makes to the state. If loop is not
+// 0, the steps from the one with that number repeat forever.
+func (l *lab) printSteps(steps []explain.Step, loop int) {
+	for i, step := range steps {
+		fmt.Fprintf(l.Out, "    %3d  %s\n", i+1, tui.Clip(l.Text(step.Description), maxStepColumns))
+		for _, change := range step.Changes {
+			if change.After.IsZero() && change.Before.Equal(step.Description) {
+				continue // It goes without saying that a delivered message leaves the network.
+			}
+			for _, line := range changeLines(l.Text(change.Before), l.Text(change.After)) {
+				fmt.Fprintf(l.Out, "           %s\n", tui.Clip(line, maxStepColumns))
+			}
+		}
+	}
+	if loop > 0 {
+		l.printDetail(i18n.New("command.check.loop", "Step", loop))
+	}
+}
+
+// maxStepColumns is the width at which printSteps cuts off a line. The JSON output has the full text.
+const maxStepColumns = 200
+
+// maxInlineValue is the greatest length in bytes of an old and a new value that changeLines puts on one line.
+const maxInlineValue = 30
+
+// changeLines formats a change of state like a diff: "+" marks a new part, "-" a removed one, and
+// "~" a field whose old and new values are short enough to share a line.
+func changeLines(before, after string) []string {
+	field, oldValue, hasField := strings.Cut(before, ": ")
+	newValue, isSameField := strings.CutPrefix(after, field+": ")
+	switch {
+	case before == "":
+		return []string{"+ " + after}
+	case after == "":
+		return []string{"- " + before}
+	case hasField && isSameField && max(len(oldValue), len(newValue)) <= maxInlineValue && !strings.Contains(oldValue+newValue, "→"):
+		return []string{fmt.Sprintf("~ %s: %s → %s", field, oldValue, newValue)}
+	}
+	return []string{"- " + before, "+ " + after}
+}
+
+// printCoverage prints how often the search took each kind of step and each branch of the protocol.
+func (l *lab) printCoverage(report *checkReport) {
+	if len(report.Coverage) == 0 {
+		l.printParagraph(i18n.New("command.coverage.no-steps"))
+		return
+	}
+	printRow := func(name string, times uint64) {
+		text := cli.GroupDigits(times)
+		if times == 0 {
+			text = l.Text(i18n.New("command.coverage.never"))
+		}
+		fmt.Fprintf(l.Out, "    %-40s %s\n", name, text)
+	}
+	l.printParagraph(i18n.New("command.coverage.steps"))
+	for _, kind := range report.Coverage {
+		printRow(kind.Kind, kind.Steps)
+	}
+	for i, branch := range report.Branches {
+		if i == 0 || branch.Category != report.Branches[i-1].Category {
+			l.printParagraph(i18n.New("command.coverage.branches", "Category", branch.Category))
+		}
+		printRow(branch.Name, branch.Taken)
+	}
+	l.printParagraph(i18n.New("command.coverage.never-taken", "Names", i18n.First(i18n.Clauses(report.NeverTaken...), i18n.New("command.none"))))
+}
+
+// printUnexplored lists what never occurred in a search, each with the setting that would include it.
+func (l *lab) printUnexplored(gaps []checkGap) {
+	if len(gaps) == 0 {
+		return
+	}
+	texts := cli.Map(gaps, func(gap checkGap) i18n.Message {
+		if gap.Setting == "" {
+			return gap.Text
+		}
+		return i18n.New("command.check.gap", "Text", gap.Text, "Setting", gap.Setting)
+	})
+	l.printParagraph(i18n.New("command.check.unexplored", "Gaps", i18n.Clauses(texts...)))
+}

@@ -1,0 +1,168 @@
+package labcmd
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/tui"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// This file holds the parts of the output that several commands share.
+
+// The indentation of the first line of a paragraph, and of its other lines.
+const (
+	itemIndent         = "  "
+	continuationIndent = "      "
+)
+
+// printLine prints a message on a line of its own.
+func (l *lab) printLine(m i18n.Message) { fmt.Fprintln(l.Out, l.Text(m)) }
+
+// printParagraph prints a message as an indented and wrapped item. It prints nothing for an empty message.
+func (l *lab) printParagraph(m i18n.Message) {
+	if !m.IsZero() {
+		cli.PrintParagraph(l.Out, itemIndent, continuationIndent, l.Text(m))
+	}
+}
+
+// printDetail prints a message as a wrapped paragraph that belongs to the preceding item. It prints
+// nothing for an empty message.
+func (l *lab) printDetail(m i18n.Message) {
+	if !m.IsZero() {
+		cli.PrintParagraph(l.Out, continuationIndent, continuationIndent, l.Text(m))
+	}
+}
+
+// printConclusion prints the line that ends a result, with the symbol and the colour of a status.
+func (l *lab) printConclusion(status verdict.Status, m i18n.Message) {
+	fmt.Fprintln(l.Out, l.Paint.ForStatus(status, l.Text(m)))
+}
+
+// printWithSymbol prints an item that begins with a verdict's symbol and a label, both in the
+// symbol's colour. The label may be empty.
+func (l *lab) printWithSymbol(symbol string, label, text i18n.Message) {
+	lead, separator := symbol, " "
+	if !label.IsZero() {
+		labelled := l.Text(i18n.New("command.label", "Label", label))
+		lead += " " + strings.TrimSuffix(labelled, " ")
+		separator = labelled[len(strings.TrimSuffix(labelled, " ")):] // Chinese has no space after a colon.
+	}
+	cli.PrintParagraph(l.Out, itemIndent+l.Paint.ForSymbol(symbol, lead)+separator, continuationIndent, l.Text(text))
+}
+
+// printVerdict prints one verdict with its explanation. The description of a measurement already
+// names the property.
+func (l *lab) printVerdict(v verdict.Verdict) {
+	var label i18n.Message
+	if v.Measured.IsZero() {
+		label = verdict.PropertyName(v.Property)
+	}
+	l.printWithSymbol(v.Symbol(), label, v.Describe())
+}
+
+// printVerdicts prints the verdicts that the scenario is about, or all verdicts with --verbose.
+func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
+	var withinBounds []i18n.Message
+	otherNames := map[verdict.Status][]string{}
+	for _, v := range verdicts {
+		isUnremarkable := v.AsExpected && v.Expected == string(verdict.Holds) && v.Detail.IsZero()
+		switch {
+		case !v.IsFeatured() && !l.Verbose:
+		case isUnremarkable && !v.IsFeatured() && v.Measured.IsZero():
+			otherNames[v.Status] = append(otherNames[v.Status], v.Property)
+		case isUnremarkable && v.Status == verdict.Holds && !v.Measured.IsZero() && !l.Verbose:
+			withinBounds = append(withinBounds, v.Measured)
+		default:
+			l.printVerdict(v)
+		}
+	}
+	if len(withinBounds) > 0 {
+		l.printWithSymbol(verdict.SymbolHolds, i18n.New("command.verdicts.as-expected"), i18n.Clauses(withinBounds...))
+	}
+	if names := otherNames[verdict.Holds]; len(names) > 0 {
+		l.printWithSymbol(verdict.SymbolHolds, i18n.New("command.verdicts.hold"), i18n.List(names...))
+	}
+	if names := otherNames[verdict.Vacuous]; len(names) > 0 {
+		l.printWithSymbol(verdict.SymbolVacuous, verdict.Vacuous.Describe(), i18n.List(names...))
+	}
+}
+
+// printHiddenCount prints one line that counts, by status, the verdicts that printVerdicts leaves
+// out. It prints nothing with --verbose.
+func (l *lab) printHiddenCount(verdicts []verdict.Verdict) {
+	counts, total := map[verdict.Status]int{}, 0
+	for _, v := range verdicts {
+		if !v.IsFeatured() {
+			counts[v.Status]++
+			total++
+		}
+	}
+	if total == 0 || l.Verbose {
+		return
+	}
+	var parts []i18n.Message
+	for _, status := range []verdict.Status{verdict.Holds, verdict.Violated, verdict.Unknown, verdict.Vacuous} {
+		if counts[status] > 0 {
+			parts = append(parts, i18n.New("command.hidden."+string(status), "Count", counts[status]))
+		}
+	}
+	fmt.Fprintln(l.Out, l.Paint.Faint(l.Text(i18n.New("command.verdicts.hidden", "Count", total, "Statuses", i18n.List(parts...)))))
+}
+
+// printOutcome prints one line that says whether all verdicts are as expected.
+func (l *lab) printOutcome(verdicts []verdict.Verdict) {
+	passed, vacuous, unknown, unexpected := 0, 0, 0, 0
+	for _, v := range verdicts {
+		switch {
+		case v.AsExpected && v.Status == verdict.Vacuous:
+			vacuous++
+		case v.AsExpected:
+			passed++
+		case v.Status == verdict.Unknown:
+			unknown++
+		default:
+			unexpected++
+		}
+	}
+	checks := count("command.count.checks", passed)
+	switch {
+	case unexpected > 0:
+		l.printConclusion(verdict.Violated, i18n.New("command.outcome.unexpected", "Count", unexpected, "Total", len(verdicts)))
+	case unknown > 0:
+		l.printConclusion(verdict.Unknown, i18n.New("command.outcome.unknown", "Count", unknown, "Total", len(verdicts)))
+	case vacuous > 0:
+		l.printConclusion(verdict.Holds, i18n.New("command.outcome.partly-exercised", "Checks", checks, "Count", vacuous))
+	default:
+		l.printConclusion(verdict.Holds, i18n.New("command.outcome.passed", "Checks", checks))
+	}
+}
+
+// printTable prints rows of messages in aligned columns. The first row is the header.
+func (l *lab) printTable(rows [][]i18n.Message) {
+	widths := make([]int, len(rows[0]))
+	for _, row := range rows {
+		for i, cell := range row {
+			widths[i] = max(widths[i], tui.Columns(l.Text(cell)))
+		}
+	}
+	for _, row := range rows {
+		var line strings.Builder
+		for i, text := range cli.Map(row, l.Text) {
+			line.WriteString(text + strings.Repeat(" ", widths[i]+2-tui.Columns(text)))
+		}
+		fmt.Fprintln(l.Out, strings.TrimRight(line.String(), " "))
+	}
+}
+
+// count returns the message with the given ID for a number of things, such as "1,024 states". The
+// catalogue entry shows the number through the placeholder Number.
+func count[N int | uint64](id string, n N) i18n.Message {
+	return i18n.New(id, "Count", n, "Number", cli.GroupDigits(uint64(n)))
+}
+
+// fromSeconds converts a number of seconds to a duration.
+func fromSeconds(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
