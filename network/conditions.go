@@ -31,7 +31,8 @@ type Conditions struct {
 	MTU uint64 `json:"mtu,omitzero"`
 }
 
-// Transit is the result of the random choices for one packet.
+// Transit is the randomly chosen fate of one simulated packet: its delay, and whether it is lost,
+// corrupted or duplicated.
 type Transit struct {
 	// Delay is the time until the packet arrives.
 	Delay time.Duration
@@ -45,9 +46,10 @@ type Transit struct {
 	DuplicateDelay time.Duration
 }
 
-// DrawTransit makes the random choices for a packet on a link of the given kind. It always draws
-// all the probabilities, and draws them before the delays. Changing one probability therefore
-// leaves the other choices as they were, unless it makes a packet be reordered or duplicated.
+// DrawTransit decides at random how long a packet is delayed, and whether it is lost, corrupted,
+// reordered or duplicated. It always draws all the probabilities, and draws them before the delays.
+// Changing one probability therefore leaves the other choices as they were, unless it makes a
+// packet be reordered or duplicated.
 func (c *Conditions) DrawTransit(s Source, kind protocols.LinkKind) Transit {
 	var transit Transit
 	reordered := false

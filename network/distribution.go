@@ -8,7 +8,8 @@ import (
 // random delay is reduced to it.
 const MaxDelay = 24 * time.Hour
 
-// MaxSigma is the largest allowed value of Distribution.Sigma.
+// MaxSigma is the largest allowed spread of a log-normal delay (Distribution.Sigma), in
+// thousandths.
 const MaxSigma = 10_000
 
 // DistributionKind is the shape of a distribution.
@@ -42,7 +43,7 @@ type Distribution struct {
 	Spike Spike `json:"spike,omitzero"`
 }
 
-// Spike is a rare extra delay.
+// Spike is a rare extra delay that is added to a packet's usual one.
 type Spike struct {
 	// Chance is the probability that the extra delay is added.
 	Chance Probability `json:"chance,omitzero"`
@@ -62,7 +63,8 @@ func UniformDelay(shortest, longest time.Duration) Distribution {
 	return Distribution{Kind: Uniform, Min: shortest, Max: longest}
 }
 
-// LogNormalDelay returns the log-normal distribution with the given median and Sigma.
+// LogNormalDelay returns the log-normal distribution with the given median. sigma is the standard
+// deviation of the delay's natural logarithm, in thousandths.
 func LogNormalDelay(median time.Duration, sigma uint32) Distribution {
 	return Distribution{Kind: LogNormal, Median: median, Sigma: sigma}
 }
@@ -70,9 +72,9 @@ func LogNormalDelay(median time.Duration, sigma uint32) Distribution {
 // Typical returns the median delay, ignoring spikes.
 func (d Distribution) Typical() time.Duration { return max(d.Median, d.Min, (d.Min+d.Max)/2) }
 
-// Draw returns a random delay between 0 and MaxDelay. A constant distribution takes no number from
-// s, and the others take one. A Spike takes one more to decide whether it occurs, and another if it
-// does.
+// Draw returns a random delay between 0 and MaxDelay. A constant distribution takes no random
+// number from s, and the others take one. If the distribution has a spike (a rare extra delay), one
+// more number decides whether that occurs, and another how long it is.
 func (d *Distribution) Draw(s Source) time.Duration {
 	delay := d.Min
 	switch d.Kind {

@@ -8,15 +8,18 @@ import (
 	"quorumlab/protocols"
 )
 
-// Packet is a message in flight, or the marker that tells the receiver that a stream has broken.
+// Packet is an item in flight on a simulated link: either a message, or a marker that tells the
+// receiver that its connection has broken, like a TCP reset.
 type Packet struct {
 	// ID identifies the packet in its network. Later packets have higher IDs.
 	ID uint64
-	// Sent is the simulated time at which the message was sent. It is 0 for a marker.
+	// Sent is the simulated time at which the message was sent. It is 0 if the packet only signals
+	// a broken connection.
 	Sent time.Duration
-	// Message is the message, or nil for a marker.
+	// Message is the packet's payload. It is nil if the packet only signals a broken connection.
 	Message protocols.Message
-	// Break is true for a marker, which is delivered as protocols.Disconnected.
+	// Break is true if the packet carries no message and signals a broken connection, like a TCP
+	// reset. The receiver gets it as protocols.Disconnected.
 	Break bool
 	// Corrupted is true if bits were flipped in transit.
 	Corrupted bool
@@ -33,7 +36,8 @@ type Link struct {
 	// Queue holds the packets in flight, in increasing order of ID. A datagram link can deliver any of
 	// them, and a stream only the first.
 	Queue []Packet
-	// Breaks counts the markers in Queue. While it is not 0, everything that To sends to From is lost.
+	// Breaks counts the packets in Queue that signal a broken connection. While it is not 0, the
+	// node To has yet to learn of the break, and everything that it sends to From is lost.
 	Breaks int
 }
 
@@ -53,6 +57,7 @@ func (l *Link) Index(id uint64) (int, bool) {
 	})
 }
 
+// push appends a packet to the link's queue. It panics unless the packet's ID is the highest there.
 func (l *Link) push(p Packet) {
 	if n := len(l.Queue); n > 0 && l.Queue[n-1].ID >= p.ID {
 		panic("network: packet IDs of a link must grow")
@@ -63,6 +68,7 @@ func (l *Link) push(p Packet) {
 	l.Queue = append(l.Queue, p)
 }
 
+// remove takes the packet at index i out of the link's queue and returns it.
 func (l *Link) remove(i int) Packet {
 	queue := l.Queue
 	taken, last := queue[i], len(queue)-1
@@ -92,8 +98,8 @@ func (l *Link) truncate(from int) {
 	l.Queue = l.Queue[:from]
 }
 
-// current returns the index in Queue of the first packet after the last marker, which is where the
-// current connection's packets begin.
+// current returns the index in Queue at which the packets of the current connection begin. Any
+// packets before that index belong to connections that have broken.
 func (l *Link) current() int {
 	if l.Breaks == 0 {
 		return 0

@@ -29,13 +29,13 @@ type Network struct {
 	LastID uint64
 }
 
-// Sent is the result of Send. At most one of its fields is set; if neither is, the message was lost
-// silently.
+// Sent says which packet, if any, a call of Network.Send has put in flight. At most one of its
+// fields is set; if neither is, the message was lost silently.
 type Sent struct {
 	// Packet is the ID of the packet now in flight to the peer.
 	Packet uint64
-	// Marker is the ID of the marker that is now in flight back to the sender, because no
-	// connection could be opened.
+	// Marker is set if no connection could be opened. It is the ID of the packet that is in flight
+	// back to the sender to report that, like a TCP reset.
 	Marker uint64
 }
 
@@ -49,7 +49,7 @@ type Marker struct {
 	ID uint64
 }
 
-// Outcome says what happened to a packet in Deliver.
+// Outcome says what happened in an attempt to deliver a packet.
 type Outcome uint8
 
 // These are the outcomes of Deliver.
@@ -61,8 +61,8 @@ const (
 	Held
 	// Delivered means that the message has reached the receiver.
 	Delivered
-	// Broken means that the packet was a marker. The caller must give protocols.Disconnected to the
-	// receiver.
+	// Broken means that the packet carried no message, but signalled a broken connection. The
+	// caller must give protocols.Disconnected to the receiver.
 	Broken
 	// Dropped means that the message is lost, because the link is cut or the receiver is down. On a
 	// stream this happens only after the connection has broken, and its remaining messages are lost
@@ -78,13 +78,14 @@ func (o Outcome) String() string {
 	return [...]string{"absent", "held", "delivered", "broken", "dropped", "discarded"}[o]
 }
 
-// Delivery is the result of a Deliver.
+// Delivery is the result of an attempt to deliver one simulated packet.
 type Delivery struct {
 	// Outcome says what happened to the packet.
 	Outcome Outcome
 	// Packet is the packet that was taken from the link. It is zero if Outcome is Absent or Held.
 	Packet Packet
-	// Markers holds the markers that were put in flight because a corrupted packet broke a stream.
+	// Markers identifies the packets that were put in flight to tell both ends that a corrupted
+	// packet has broken their connection.
 	Markers []Marker
 }
 
@@ -123,6 +124,8 @@ func (n *Network) Link(from, to protocols.NodeID) *Link {
 	return &n.Links[n.linkIndex(from, to)]
 }
 
+// linkIndex returns the index in Links of the link from one node to another. It panics if there is
+// no such link.
 func (n *Network) linkIndex(from, to protocols.NodeID) int {
 	f, t := int(from)-1, int(to)-1
 	if f == t || f < 0 || t < 0 || f >= n.Nodes || t >= n.Nodes {
@@ -131,15 +134,16 @@ func (n *Network) linkIndex(from, to protocols.NodeID) int {
 	return f*n.Nodes + t
 }
 
+// nextID allocates the ID of a new packet.
 func (n *Network) nextID() uint64 {
 	n.LastID++
 	return n.LastID
 }
 
 // Send puts a message on the link from one node to another at the simulated time now. A datagram is
-// always put in flight, because partitions take effect on delivery. A message on a stream may be
-// lost at once, as the table in the package documentation describes. Send panics if the sender is
-// down.
+// always put in flight, because partitions take effect on delivery. A message on a stream is lost
+// at once if no connection can be opened, or if the sender has not yet learned that its connection
+// broke. Send panics if the sender is down.
 func (n *Network) Send(from, to protocols.NodeID, message protocols.Message, now time.Duration) Sent {
 	link := n.Link(from, to)
 	if !n.Up[from-1] {
@@ -184,8 +188,8 @@ func (n *Network) Deliver(from, to protocols.NodeID, id uint64) Delivery {
 }
 
 // Drop loses a message in flight, and reports whether that was possible. A stream retransmits, so
-// it can lose messages only after its connection has broken: dropping the first one drops all of
-// them up to the marker.
+// it can lose messages only after its connection has broken: dropping the first one then drops all
+// remaining messages of that connection.
 func (n *Network) Drop(from, to protocols.NodeID, id uint64) bool {
 	link := n.Link(from, to)
 	i, found := link.Index(id)
@@ -235,8 +239,8 @@ func (n *Network) Restart(node protocols.NodeID) {
 	n.Up[node-1] = true
 }
 
-// Crash marks a node as down and returns the markers that this puts in flight. It panics if the
-// node is already down.
+// Crash marks a node as down, and returns the packets that this puts in flight to tell its peers of
+// their broken connections. It panics if the node is already down.
 //
 // Datagrams stay in flight, and may arrive after a restart. On streams, all messages to the node
 // are lost. For each peer to which the node has messages in flight, in increasing order, keep is

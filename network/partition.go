@@ -86,16 +86,21 @@ func (n *Network) Reachable(from, to protocols.NodeID) bool {
 	return n.Severed[n.linkIndex(from, to)] == 0
 }
 
+// has reports whether the network has a node with the given ID.
 func (n *Network) has(node protocols.NodeID) bool {
 	return node >= 1 && int(node) <= n.Nodes
 }
 
+// partition returns the index in Partitions at which the named partition is or would be inserted,
+// and reports whether it is there.
 func (n *Network) partition(name string) (int, bool) {
 	return slices.BinarySearchFunc(n.Partitions, name, func(p Partition, name string) int {
 		return strings.Compare(p.Name, name)
 	})
 }
 
+// sortedPairs sorts links in place by sender and then by receiver, and returns them without
+// duplicates.
 func sortedPairs(pairs []Pair) []Pair {
 	slices.SortFunc(pairs, func(a, b Pair) int {
 		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))

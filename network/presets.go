@@ -26,7 +26,7 @@ func Split(groups ...[]protocols.NodeID) []Pair {
 	return sortedPairs(pairs)
 }
 
-// All returns every link of the network.
+// All returns every link of a network with the given number of nodes.
 func All(nodes int) []Pair {
 	var pairs []Pair
 	for i := range nodes {
@@ -79,6 +79,8 @@ func Minority(nodes int, node protocols.NodeID) []Pair {
 	return splitAfter(nodes, node, max(1, (nodes-1)/2))
 }
 
+// splitAfter returns the links to cut so that a group of size nodes is separated from the rest. The
+// group consists of the given node and those that follow it in cyclic order of IDs.
 func splitAfter(nodes int, node protocols.NodeID, size int) []Pair {
 	rest := others(nodes, node)
 	successors := append(rest[node-1:len(rest):len(rest)], rest[:node-1]...)

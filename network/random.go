@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Source is a stream of uniformly distributed 64-bit numbers, which the scheduler supplies.
+// Source is a generator of uniformly distributed random 64-bit numbers. The simulator supplies a
+// seeded one.
 type Source interface{ Uint64() uint64 }
 
 // Probability is a probability in parts per million. It is an integer so that comparisons give the

@@ -9,8 +9,8 @@ type Connection struct {
 	A protocols.NodeID
 	// B is the node with the higher ID.
 	B protocols.NodeID
-	// Established is true if the connection is open. An end that has not yet learned of an earlier
-	// break has a marker in flight to it (Link.Breaks).
+	// Established is true if the connection is open. One of its ends may still be unaware that the
+	// previous connection broke (see Link.Breaks).
 	Established bool
 }
 
@@ -22,9 +22,9 @@ func (n *Network) Connection(a, b protocols.NodeID) *Connection {
 	return &n.Connections[(high-1)*(high-2)/2+low-1]
 }
 
-// InFlight returns how many messages of the current connection, from one node to another, may
-// survive a Break or a Crash. It is 0 while the link is cut, because a break must not carry
-// messages across a partition.
+// InFlight returns how many messages of the current connection, from one node to another, could
+// still arrive if the connection broke or the sender crashed now. It is 0 while the link is cut,
+// because no message may cross a partition.
 func (n *Network) InFlight(from, to protocols.NodeID) int {
 	link := n.Link(from, to)
 	if !n.Reachable(from, to) {
@@ -42,16 +42,19 @@ func (n *Network) Stalled(a, b protocols.NodeID) bool {
 	return n.stalled(a, b) || n.stalled(b, a)
 }
 
+// stalled reports whether the link from one node to another is cut and holds a message of the
+// current connection.
 func (n *Network) stalled(from, to protocols.NodeID) bool {
 	link := n.Link(from, to)
 	return !n.Reachable(from, to) && len(link.Queue) > link.current()
 }
 
-// Break breaks the connection between two nodes, and returns the markers that this puts in flight.
-// The first keepAB messages from a to b and the first keepBA in the other direction still arrive,
-// as far as InFlight allows; the rest are lost. Break does nothing if there is no connection. An
-// end that has not yet learned of an earlier break, and receives nothing from this connection, gets
-// no second marker.
+// Break breaks the connection between two nodes, and returns the packets that this puts in flight
+// to tell each end, like TCP resets. The first keepAB messages from a to b and the first keepBA in
+// the other direction still arrive, unless their link is cut; the rest are lost.
+//
+// Break does nothing if there is no connection. An end that has not yet learned of an earlier
+// break, and receives nothing from this connection, is not told a second time.
 func (n *Network) Break(a, b protocols.NodeID, keepAB, keepBA int) []Marker {
 	connection := n.Connection(a, b)
 	if !connection.Established {
@@ -62,8 +65,9 @@ func (n *Network) Break(a, b protocols.NodeID, keepAB, keepBA int) []Marker {
 	return n.closeLink(markers, n.Link(b, a), keepBA)
 }
 
-// closeLink drops all but the first keep packets of the link's current connection. It then appends
-// a marker to the link and to markers, unless the queue already ends with one.
+// closeLink ends one direction of a connection, and drops all but its first keep packets. It then
+// appends a marker, the packet that signals the break, to the link and to markers, unless the
+// link's queue already ends with one.
 func (n *Network) closeLink(markers []Marker, link *Link, keep int) []Marker {
 	keep = max(0, min(keep, n.InFlight(link.From, link.To)))
 	link.truncate(link.current() + keep)
@@ -73,13 +77,16 @@ func (n *Network) closeLink(markers []Marker, link *Link, keep int) []Marker {
 	return append(markers, Marker{From: link.From, To: link.To, ID: n.sendMarker(link)})
 }
 
-// sendMarker puts a marker on the link, and returns its ID.
+// sendMarker puts a packet on the link that tells the receiver that its connection has broken. It
+// returns the packet's ID.
 func (n *Network) sendMarker(link *Link) uint64 {
 	id := n.nextID()
 	link.push(Packet{ID: id, Break: true})
 	return id
 }
 
+// deliverStream tries to deliver the packet at index i of a stream link's queue. Only the first
+// packet can arrive.
 func (n *Network) deliverStream(link *Link, i int) Delivery {
 	packet := &link.Queue[i]
 	switch {
@@ -112,7 +119,8 @@ func (n *Network) discard(link *Link) []Marker {
 	return nil
 }
 
-// dropToMarker drops the remaining messages of a broken connection, up to its marker.
+// dropToMarker drops the remaining messages of a broken connection, and keeps the packet behind
+// them that signals the break.
 func (l *Link) dropToMarker() {
 	for !l.Queue[0].Break {
 		l.remove(0)

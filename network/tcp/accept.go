@@ -55,9 +55,9 @@ func (r *acceptor) run(ctx context.Context) {
 	}
 }
 
-// handleConnection performs the acceptor's side of a handshake, and closes conn unless it becomes
-// the
-// connection with a peer. element is the place of conn among the unauthenticated connections.
+// handleConnection answers the handshake of an incoming connection, and closes conn unless it
+// becomes the connection with a peer. element is the entry of conn in the list of unauthenticated
+// connections.
 func (r *acceptor) handleConnection(ctx context.Context, conn net.Conn, element *list.Element) {
 	d := r.driver
 	r.accepted.Add(1)
@@ -87,8 +87,9 @@ func (r *acceptor) handleConnection(ctx context.Context, conn net.Conn, element 
 	d.log.Log(context.Background(), level, "a connection was rejected", "address", conn.RemoteAddr().String(), "error", err)
 }
 
-// shouldWarn reports whether a refusal with the given text is logged as a warning. That is the case
-// one second after a warning with another text, or one minute after one with the same text.
+// shouldWarn reports whether refusing a connection for the reason text is logged as a warning. That
+// is the case if the last warning is at least a second old, or at least a minute old if it had the
+// same text.
 func (r *acceptor) shouldWarn(text string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -100,9 +101,10 @@ func (r *acceptor) shouldWarn(text string) bool {
 	return true
 }
 
-// acceptPeer hands a connection to the peer that sent h. While the driver is still making sure that
-// its own ID is unique, the peer is kept waiting rather than refused, because a starting peer would
-// take a refusal to mean that this node is down, and start without its evidence of a rollback.
+// acceptPeer completes the handshake of an incoming connection whose first frame was h. While this
+// node is still checking that no other process uses its ID, the peer is kept waiting rather than
+// refused. A starting peer would take a refusal to mean that this node is down, and would start
+// without asking it whether the peer's own disk was rolled back.
 func (d *Driver) acceptPeer(conn net.Conn, h hello) error {
 	select {
 	case <-d.idIsUnique:
@@ -115,9 +117,9 @@ func (d *Driver) acceptPeer(conn net.Conn, h hello) error {
 	return d.currentPeers()[h.From].accept(conn, h)
 }
 
-// readHello reads and checks the hello of an incoming connection. It returns the connection,
-// wrapped
-// in TLS if that is configured. If the error is a *refusal, the caller must send it to the dialer.
+// readHello reads and checks the first handshake frame of an incoming connection. It returns the
+// connection, wrapped in TLS if that is configured. If the error is a *refusal, the caller must
+// send it to the dialer.
 func (d *Driver) readHello(conn net.Conn) (net.Conn, hello, error) {
 	if d.config.TLS != nil {
 		conn = tls.Server(conn, d.config.TLS.ServerConfig()) // The TLS handshake happens with the first read.

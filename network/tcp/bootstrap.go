@@ -23,12 +23,13 @@ var ErrRolledBack = errors.New("the data folder is an older copy: the node has f
 // and nodes are all nodes that the cluster has ever had, both in increasing order.
 type NodeFactory func(members, nodes []protocols.NodeID) (protocols.Node, error)
 
-// Bootstrap starts a driver that runs a protocol's node inside a bootstrap.Node, and returns once
-// the protocol's node has started. For a new cluster, that is when all its initial members are up.
+// Bootstrap starts a driver for a real server, and returns once the consensus node runs. The node
+// is wrapped in a bootstrap.Node, which forms a new cluster and detects wiped or rolled-back disks.
+// A new cluster starts when all its initial members are up.
 //
 // members are the initial voters according to the configuration; they are ignored if the cluster
-// already exists. The node is created by newNode, and config.Node is ignored. config.Codec must know
-// bootstrap.Types. ctx limits only the wait, not the lifetime of the returned driver.
+// already exists. The node is created by newNode, and config.Node is ignored. config.Codec must
+// know bootstrap.Types. ctx limits only the wait, not the lifetime of the returned driver.
 func Bootstrap(ctx context.Context, config Config, members []protocols.NodeID, newNode NodeFactory) (*Driver, error) {
 	d, content, err := newDriver(config)
 	if err != nil {
@@ -53,7 +54,7 @@ func Bootstrap(ctx context.Context, config Config, members []protocols.NodeID, n
 // randomID returns a random number from 1 to math.MaxInt64.
 func randomID() uint64 { return 1 + rand.Uint64N(math.MaxInt64) }
 
-// createNode creates the protocol's node when the bootstrap node starts it. Former nodes of the
+// createNode creates the consensus node, once the cluster's members are known. Former nodes of the
 // cluster that are no longer configured become peers without an address, because the log may still
 // make the node send to them.
 func (d *Driver) createNode() (err error) {
@@ -69,7 +70,8 @@ func (d *Driver) createNode() (err error) {
 	return err
 }
 
-// logBootstrapNote logs a note of the bootstrap node if an operator needs to know about it.
+// logBootstrapNote logs those reports of package bootstrap that an operator needs to see: missing
+// members, a peer that disagrees about the cluster, and a rolled-back disk.
 func (d *Driver) logBootstrapNote(note protocols.Note) {
 	switch note.Kind {
 	case bootstrap.Waiting:
@@ -89,11 +91,13 @@ func (d *Driver) logBootstrapNote(note protocols.Note) {
 	}
 }
 
-// maxLabelWait is how long a stopping driver waits for the bootstrap node's label to become durable.
+// maxLabelWait is how long a stopping driver waits for the last write of the label, the record on
+// disk that identifies the node and holds what it has seen of its peers' disks.
 const maxLabelWait = time.Second
 
-// saveLabelBeforeStop tells the bootstrap node that all connections have ended, which makes it save
-// its observations of the peers, and waits for that write. The protocol's node gets no more events.
+// saveLabelBeforeStop saves what this node has seen of its peers' disks, so that it can detect
+// their rollback later. It reports all connections as ended, which triggers that write, and waits
+// for the write. The consensus node gets no more events.
 func (d *Driver) saveLabelBeforeStop() {
 	if d.bootstrap == nil || d.err != nil || !d.hasStarted() {
 		return

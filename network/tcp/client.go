@@ -22,7 +22,8 @@ type Client interface {
 	Flush()
 }
 
-// Priority is the queue in which a client's message waits for the loop.
+// Priority says how soon the driver's event loop handles a client's message. Each priority has its
+// own queue.
 type Priority uint8
 
 // The priorities, from the highest to the lowest.
@@ -46,7 +47,8 @@ type Admission interface {
 	Admit(Priority) bool
 }
 
-// Link is the connection of one client with the node. Driver.Connect creates it.
+// Link is the connection of one client with the node. The client's messages wait in it until the
+// event loop passes them to the node. Driver.Connect creates it.
 type Link struct {
 	driver    *Driver
 	id        protocols.NodeID
@@ -54,23 +56,26 @@ type Link struct {
 
 	// The scheduler's mutex guards the next four fields.
 
-	// inbox holds the messages that were delivered and that the loop has not collected yet.
+	// inbox holds the client's messages that the event loop has not fetched yet.
 	inbox []protocols.Message
-	// scheduled is true while the link is in one of the scheduler's lists, or has its turn.
+	// scheduled is true while the link waits for the event loop or is being served by it.
 	scheduled bool
-	// changed is true if Deliver, Resume or Close was called since the loop last collected the link.
+	// changed is true if Deliver, Resume or Close was called since the event loop last fetched the
+	// link's messages.
 	changed bool
 	// closed is true once Close was called.
 	closed bool
 
 	// Only the loop uses the remaining fields.
 
-	// messages[next:] are the collected messages that the node has yet to get.
+	// messages[next:] are the messages that the event loop has fetched from inbox and has yet to
+	// pass to the node.
 	messages []protocols.Message
 	next     int
-	// priority is that of messages[next].
+	// priority is the priority of the next message that the node will get from this client.
 	priority Priority
-	// closing is true if the link was closed when it was collected, so no message follows.
+	// closing is true if the link was already closed when the event loop last fetched its messages,
+	// so no further message follows.
 	closing bool
 	// disconnected is true once the node knows that the client is gone.
 	disconnected bool
@@ -109,13 +114,13 @@ func (l *Link) Deliver(messages []protocols.Message) {
 	l.driver.scheduler.wake(l, messages, false)
 }
 
-// Resume has the event loop try again to admit the client's next message. Any goroutine may call
-// it.
+// Resume makes the event loop ask again whether the client's next message, which Admission.Admit
+// has held back, may go to the node. Any goroutine may call it.
 func (l *Link) Resume() { l.driver.scheduler.wake(l, nil, false) }
 
-// DeliverAhead gives the node a message before the client's queued messages, and without admission.
-// The message must be cheap and need no answer. It is dropped if the client has disconnected by
-// then.
+// DeliverAhead gives the node a message before the client's queued messages, bypassing the client's
+// flow control. The message must be cheap and need no answer. It is dropped if the client has
+// disconnected by then.
 func (l *Link) DeliverAhead(message protocols.Message) {
 	l.driver.mailbox.post(mailboxEntry{do: func() {
 		if !l.disconnected {
@@ -124,15 +129,14 @@ func (l *Link) DeliverAhead(message protocols.Message) {
 	}})
 }
 
-// Charge counts work that another goroutine will do for the client, such as writing a large answer,
-// against the current time slice. This keeps the event loop from starting such work faster than it
-// gets
-// done. It may be called only from a method of Client or Admission.
+// Charge shortens the event loop's current time slice by work, the time that another goroutine will
+// spend on the client, for example to write a large answer. This keeps the event loop from starting
+// such work faster than it gets done. It may be called only from a method of Client or Admission.
 func (l *Link) Charge(work time.Duration) { l.driver.scheduler.charged += work }
 
-// Close tells the node that the client has disconnected, after those of its messages that are
-// admitted
-// at once. Only then may another client get its ID.
+// Close tells the node that the client has disconnected. The node first gets the client's queued
+// messages, up to the first that flow control holds back. Only then may another client get the same
+// ID.
 func (l *Link) Close() { l.driver.scheduler.wake(l, nil, true) }
 
 // disconnectClient passes protocols.Disconnected for a closed link to the node, and frees the

@@ -26,9 +26,9 @@ type Config struct {
 	Self protocols.NodeID
 	// Peers holds the address of each other node, as host:port.
 	Peers map[protocols.NodeID]string
-	// Links is the kind of link that the protocol expects.
+	// Links says whether the protocol expects reliable, ordered streams or datagrams between nodes.
 	Links protocols.LinkKind
-	// Node is the node that Start runs. It must not have received any event.
+	// Node is the protocol's state machine, which Start runs. It must not have received any event.
 	Node protocols.Node
 	// Codec encodes and decodes messages. It must know every type that can occur in one.
 	Codec *codec.Codec
@@ -60,7 +60,8 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// Step describes one step of the protocol's node to an observer.
+// Step describes to an observer, such as a trace recorder, how the consensus node has handled one
+// event.
 type Step struct {
 	// Now is the reading of Config.Clock that the node was given.
 	Now time.Duration
@@ -68,7 +69,8 @@ type Step struct {
 	At time.Time
 	// Event is the input of the step.
 	Event protocols.Event
-	// Effects are the output of the step. They have not been carried out yet.
+	// Effects are the actions that the node requests in response to the event, such as sending
+	// messages and writing to disk. They have not been carried out yet.
 	Effects protocols.Effects
 	// Node is the node after the step. The observer must not change or keep it.
 	Node protocols.Node
@@ -125,10 +127,11 @@ func (l Limits) withDefaults() Limits {
 	}
 }
 
-// DefaultMaxRequestBytes is the default of Limits.MaxRequestBytes.
+// DefaultMaxRequestBytes is the default limit on the total size of the client commands in flight.
 const DefaultMaxRequestBytes = 64 << 20
 
-// DefaultMaxFrameBytes is the default of Limits.MaxFrameBytes.
+// DefaultMaxFrameBytes is the default limit on the size of a frame between nodes, and so of a
+// message.
 const DefaultMaxFrameBytes = 16 << 20
 
 // withDefaults returns the configuration with defaults for its limits, its clock and its log.
@@ -173,17 +176,14 @@ func ReadConfigFile(name string) ([]byte, error) {
 // belongs
 // to one Driver, which calls Recover once, before any other method.
 type Disk interface {
-	// Recover opens the disk and returns its content, which then belongs to the node. An error means
-	// that
-	// the disk cannot be used, for example because it is locked or belongs to another node. Damaged
-	// records are not an error, but are reported in the content.
+	// Recover opens the disk and returns its content, which then belongs to the node. An error
+	// means that the disk cannot be used, for example because it is locked or belongs to another
+	// node. Damaged records are not an error, but are reported in the content.
 	//
-	// From then on the disk calls report, from any goroutine. A nil error means that all Persist
-	// effects
-	// up to the one with the given mark are durable. Any other error means that the disk has failed,
-	// that
-	// the outcome of the remaining writes is unknown, and that no further call follows. report does not
-	// block.
+	// From then on the disk calls report, from any goroutine. With a nil error, mark is the
+	// sequence number of a Persist request, and that request and all earlier ones are durable. Any
+	// other error means that the disk has failed, that the outcome of the remaining writes is
+	// unknown, and that no further call follows. report does not block.
 	Recover(report func(mark uint64, err error)) (protocols.Disk, error)
 
 	// Persist queues writes behind all earlier ones. It never waits: if too much is queued, the disk

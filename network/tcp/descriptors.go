@@ -10,8 +10,8 @@ const (
 	// reservedDescriptors are kept for the disk, the listeners, logs, certificates and the Go
 	// runtime.
 	reservedDescriptors = 40
-	// descriptorsPerPeer are kept for a peer's connection, its replacement, a probe and a name
-	// lookup.
+	// descriptorsPerPeer is the number of file descriptors that are reserved for each peer: for its
+	// connection, a replacement connection, a short query of its configuration, and a name lookup.
 	descriptorsPerPeer = 4
 	// minReservedPeers is the least number of peers for which descriptors are kept, because peers
 	// can be added while the node runs.

@@ -28,17 +28,19 @@ var (
 	ErrUnknown = errors.New("no answer: the request may have been executed, or may yet be")
 )
 
-// HaltedError is the error of a driver whose node emitted a protocols.Halted note.
+// HaltedError is the error with which a driver stops if its node has decided that it cannot safely
+// continue.
 type HaltedError struct {
-	// Reason is the text of the note.
+	// Reason is the node's explanation of why it halted.
 	Reason string
 }
 
 // Error implements error.
 func (e *HaltedError) Error() string { return "the node halted: " + e.Reason }
 
-// Driver runs one incarnation of a node. One goroutine, the event loop, calls the node's Step, and
-// all other goroutines pass their work to it through the mailbox.
+// Driver runs a protocol's node with real sockets, a real disk and a real clock, from one start
+// until it stops. One goroutine, the event loop, calls the node's Step, and all other goroutines
+// pass their work to it through a queue.
 type Driver struct {
 	config  Config
 	log     *slog.Logger
@@ -52,7 +54,7 @@ type Driver struct {
 	scheduler      scheduler
 	acceptor       acceptor
 	requestLimiter requestLimiter
-	// steps counts the steps of the protocol's node.
+	// steps counts the events that the consensus node has handled.
 	steps atomic.Uint64
 
 	// unknownTypesMu guards unknownTypes.
@@ -62,30 +64,34 @@ type Driver struct {
 
 	// The next fields are used only by the event loop.
 
-	// root is the node that receives all events: the bootstrap node, or else an observedNode.
+	// root receives all events and passes them on to the consensus node. It is the bootstrap.Node
+	// if there is one, and otherwise an observedNode.
 	root protocols.Node
-	// bootstrap is the bootstrap node, or nil if the driver was created by Start.
+	// bootstrap wraps the consensus node in order to form the cluster and detect rolled-back disks.
+	// It is nil if the driver was created by Start.
 	bootstrap *bootstrap.Node
 	// node is the protocol's node. With Bootstrap it is nil until newNode has created it.
 	node    protocols.Node
 	newNode NodeFactory
 	// stopping is true once the protocol's node must get no more events.
 	stopping bool
-	// now is the reading of Config.Clock that the next steps get. It was taken after their events had
-	// arrived, and not before the wall-clock time wallTime.
+	// now is the monotonic time that the node is given with the next events. It was read after
+	// those events had arrived, and just after the wall-clock time wallTime.
 	now      time.Duration
 	wallTime time.Time
-	// wallOffset is the value that was last passed to Config.WallClockCommand.
+	// wallOffset is by how much the wall clock was ahead of the monotonic clock when the node was
+	// last told.
 	wallOffset time.Duration
 	timers     timerSet
-	// effects and nodeEffects are reused buffers for the effects of root and of node.
+	// effects and nodeEffects are reused buffers for the actions (sends, writes, timers) that the
+	// fields root and node request in one step.
 	effects, nodeEffects protocols.Effects
 	// waiters holds the channels of the callers of Request, by the request that they wait for.
 	waiters map[requestID][]chan Response
-	// unflushed holds the peers and clients that were sent messages since their writers were last
-	// woken.
+	// unflushed holds the peers and clients with newly queued messages whose writing goroutines
+	// have not been woken yet.
 	unflushed []Client
-	// batch holds the mailbox entries that are being handled.
+	// batch holds the work items that the event loop has taken from its queue and is handling.
 	batch []mailboxEntry
 
 	// ctx ends when the driver stops.
@@ -93,9 +99,11 @@ type Driver struct {
 	cancel context.CancelFunc
 	// goroutines counts all goroutines of the driver except the event loop.
 	goroutines sync.WaitGroup
-	// idIsUnique is closed once the driver may connect to its peers under its node ID.
+	// idIsUnique is closed once the check that no other process uses this node's ID is over. Until
+	// then the driver makes no connection with a peer.
 	idIsUnique chan struct{}
-	// started is closed once the protocol's node has handled protocols.Recovered.
+	// started is closed once the consensus node has handled its first event, which gives it the
+	// content of its disk.
 	started chan struct{}
 	// done is closed when the driver has stopped.
 	done chan struct{}
@@ -156,7 +164,8 @@ func newDriver(config Config) (*Driver, protocols.Disk, error) {
 // currentPeers returns the driver's peers by ID. The caller must not modify the map.
 func (d *Driver) currentPeers() map[protocols.NodeID]*peer { return *d.peers.Load() }
 
-// hasStarted reports whether the protocol's node has handled protocols.Recovered.
+// hasStarted reports whether the consensus node has handled its first event, which gives it the
+// content of its disk.
 func (d *Driver) hasStarted() bool {
 	select {
 	case <-d.started:
@@ -166,8 +175,8 @@ func (d *Driver) hasStarted() bool {
 	}
 }
 
-// onSynced posts protocols.Persisted for a completed fsync, or stops the driver if the disk has
-// failed.
+// onSynced tells the node that its disk writes up to the sequence number mark are durable. If err
+// is not nil, the disk has failed, and the driver stops instead.
 func (d *Driver) onSynced(mark uint64, err error) {
 	if err != nil {
 		d.fail(fmt.Errorf("the disk failed: %w", err))
@@ -248,7 +257,8 @@ func (d *Driver) shutDown() {
 	close(d.done)
 }
 
-// loop handles timers, the mailbox and client links until the driver is closed or fails.
+// loop is the event loop. It handles timers, peers' messages, disk completions and clients'
+// messages until the driver is closed or fails.
 func (d *Driver) loop() {
 	alarm := time.NewTimer(time.Hour)
 	defer alarm.Stop()
@@ -264,9 +274,10 @@ func (d *Driver) loop() {
 	}
 }
 
-// drainMailbox handles all entries of the mailbox, and reports whether there were any. After each
-// time slice it also serves the timers, the writers and the clients' urgent messages. It reads the
-// clock once per slice, because a system call for each entry would cost more than most steps.
+// drainMailbox handles all work that other goroutines have queued for the event loop, and reports
+// whether there was any. After each time slice it also fires timers, flushes outgoing messages and
+// serves the clients' urgent messages. It reads the clock once per slice, because a system call for
+// each item would cost more than handling most of them.
 func (d *Driver) drainMailbox() bool {
 	entries := d.mailbox.take(d.batch)
 	d.batch = entries
@@ -298,9 +309,8 @@ func (d *Driver) drainMailbox() bool {
 // told. It must exceed the time between the readings of the two clocks.
 const wallClockTolerance = 5 * time.Millisecond
 
-// reportWallClock passes the offset of the wall clock to the node, if the node wants it and the
-// offset
-// has changed.
+// reportWallClock tells the node by how much the wall clock is ahead of its monotonic clock, if the
+// node wants to know and the offset has changed.
 func (d *Driver) reportWallClock() {
 	if ahead := time.Duration(d.wallTime.UnixNano()) - d.now; d.config.WallClockCommand != nil && d.node != nil && (ahead-d.wallOffset).Abs() > wallClockTolerance {
 		d.wallOffset = ahead
@@ -308,7 +318,8 @@ func (d *Driver) reportWallClock() {
 	}
 }
 
-// readClock updates the time that the following steps get.
+// readClock reads the wall clock and the monotonic clock. The node is given these readings with the
+// following events.
 func (d *Driver) readClock() { d.wallTime, d.now = time.Now(), d.config.Clock() }
 
 // waitForWork blocks until work is posted, the next timer is due, or the driver stops. alarm is a
@@ -344,12 +355,14 @@ func (d *Driver) fireTimers() {
 // fail makes the event loop stop with the given error. Any goroutine may call it.
 func (d *Driver) fail(reason error) { d.mailbox.post(mailboxEntry{do: func() { d.err = reason }}) }
 
-// observedNode passes events to the protocol's node, and reports each step to Config.Observers. It
-// sits inside the bootstrap node, so observers and traces see only the protocol's own steps.
+// observedNode wraps the consensus node, and reports each event that it handles to
+// Config.Observers. It is the innermost wrapper, so observers and traces do not see the messages of
+// package bootstrap.
 type observedNode struct{ driver *Driver }
 
-// Step implements protocols.Node. The observers are called before any effect is carried out, so a
-// trace records a step before anybody else can learn of it.
+// Step passes an event to the consensus node, which it creates if necessary, and then calls the
+// observers. That happens before the node's messages and writes are carried out, so a trace records
+// a step before anybody else can learn of it.
 func (o observedNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	d := o.driver
 	if e, ok := event.(protocols.Disconnected); d.stopping || ok && d.config.Links == protocols.Datagram && e.Peer <= protocols.MaxNodeID {
@@ -371,10 +384,9 @@ func (o observedNode) Step(now time.Duration, event protocols.Event, out *protoc
 	clear(d.nodeEffects)
 }
 
-// step passes an event to the node and carries out the resulting effects. The clock was read after
-// the
-// event arrived, so a lease that is valid in this step was also valid when the client sent its
-// request.
+// step passes an event to the node and carries out the sends, disk writes, timer changes and
+// replies that the node requests. The clock was read after the event arrived, so a lease that is
+// valid in this step was also valid when the client sent its request.
 func (d *Driver) step(event protocols.Event) {
 	isFirst := d.steps.Load() == 0
 	d.effects = d.effects[:0]
@@ -402,7 +414,8 @@ func (d *Driver) step(event protocols.Event) {
 	}
 }
 
-// onNote stops the driver if the node has halted, and logs the notes of the bootstrap node.
+// onNote handles a report that the node makes about itself. It stops the driver if the node has
+// halted, and logs the reports of package bootstrap.
 func (d *Driver) onNote(note protocols.Note) {
 	switch {
 	case note.Kind == protocols.Halted && d.bootstrap != nil && d.bootstrap.Phase == bootstrap.Halted:
@@ -448,8 +461,8 @@ func (d *Driver) logUnknownMessage(from protocols.NodeID, tag uint64) {
 	}
 }
 
-// wakeWriters wakes the writers of all peers and clients that were sent messages since the last
-// call.
+// wakeWriters wakes the goroutines that write to the sockets of all peers and clients for which
+// messages were queued since the last call.
 func (d *Driver) wakeWriters() {
 	for _, p := range d.unflushed {
 		p.Flush()

@@ -56,12 +56,14 @@ type hello struct {
 	VersionLow, VersionHigh uint16
 	// From is the dialer's ID, and To is the ID of the node that it wants to reach.
 	From, To protocols.NodeID
-	// Cluster and Format are those of the dialer's Config.
+	// Cluster is the name of the dialer's cluster, and Format names its protocol and the settings
+	// on which all nodes must agree.
 	Cluster, Format string
-	// ProcessID is a random number that distinguishes the dialer from any other process that uses its
-	// node ID. It is 0 in a probe.
+	// ProcessID is a random number that distinguishes the dialer from any other process that uses
+	// its node ID. It is 0 if IsProbe is true.
 	ProcessID uint64
-	// IsProbe is true if the dialer wants a probeReply instead of a connection.
+	// IsProbe is true if the dialer wants no lasting connection, and only asks which nodes the
+	// receiver knows and whether another process uses the dialer's ID.
 	IsProbe bool
 }
 
@@ -69,11 +71,13 @@ type hello struct {
 type welcome struct {
 	// Version is the protocol version that the connection will use.
 	Version uint16
-	// ProcessID identifies the acceptor's process, as hello.ProcessID does the dialer's.
+	// ProcessID is a random number that distinguishes the accepting process from any other that
+	// uses its node ID.
 	ProcessID uint64
 }
 
-// probeReply is the answer to a probe.
+// probeReply is the answer to a probe, a one-off query for the nodes that a peer knows and for
+// whether another process uses the asker's ID.
 type probeReply struct {
 	// DuplicateID is true if a live process other than the dialer is connected under the dialer's ID.
 	DuplicateID bool
@@ -93,7 +97,8 @@ type refusal struct {
 const (
 	// refuseVersion means that the two nodes have no protocol version in common.
 	refuseVersion byte = 1
-	// refuseCluster means that the nodes differ in Config.Cluster or Config.Format.
+	// refuseCluster means that the nodes differ in their cluster's name, their protocol, or a
+	// setting on which they must agree.
 	refuseCluster byte = 2
 	// refuseNode means that the dialer is not a known peer, or has reached another node than it wanted.
 	refuseNode byte = 3
@@ -259,8 +264,9 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// connect dials the peer and performs the handshake, except for the confirmation. It also returns
-// the peer's process ID.
+// connect dials the peer and performs the handshake, except for the final empty frame with which
+// the dialer confirms the connection. It also returns the random number that identifies the peer's
+// process.
 func (p *peer) connect(ctx context.Context) (net.Conn, uint64, error) {
 	d := p.driver
 	ctx, cancel := context.WithTimeout(ctx, d.config.Limits.HandshakeTimeout)
@@ -302,7 +308,8 @@ func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, address 
 	return agreed, answer, err
 }
 
-// exchangeHello fills in h, sends it to the node id over conn, and reads the answer.
+// exchangeHello completes the handshake frame h with the versions, the IDs and the cluster, sends
+// it over conn to the node with the given ID, and reads the answer.
 func (c *Config) exchangeHello(conn net.Conn, id protocols.NodeID, h hello) (net.Conn, any, error) {
 	if c.TLS != nil {
 		conn = tls.Client(conn, c.TLS.clientConfig(id, c.Cluster)) // The TLS handshake happens with the first write.

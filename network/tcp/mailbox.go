@@ -80,8 +80,8 @@ func notify(wake chan<- struct{}) {
 	}
 }
 
-// take empties the mailbox and returns its entries. The caller passes the result of
-// the previous call as used, so that its memory can hold the next entries.
+// take empties the mailbox and returns its entries. The parameter used is the slice that the
+// previous call returned; its memory is reused for the next entries.
 func (m *mailbox) take(used []mailboxEntry) []mailboxEntry {
 	clear(used) // This lets the garbage collector free the old events.
 	m.mu.Lock()

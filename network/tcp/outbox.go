@@ -22,7 +22,7 @@ const fullFrameBytes = 64 << 10
 type outbox struct {
 	// maxFrameBytes is the largest payload of a frame.
 	maxFrameBytes int
-	// maxQueuedBytes is the limit for bytes.
+	// maxQueuedBytes limits the total size of the queued messages.
 	maxQueuedBytes int
 	frames         [][]byte
 	// bytes and messages are the total size and the number of the queued messages.
@@ -78,8 +78,8 @@ func (o *outbox) newFrame() []byte {
 	return make([]byte, network.FrameHeader, 4<<10)
 }
 
-// take empties the outbox and returns its frames. The caller passes the result of
-// the previous call as used, so that its memory can hold the next frames.
+// take empties the outbox and returns its frames. The parameter used is the slice that the previous
+// call returned; its memory is reused for the next frames.
 func (o *outbox) take(used [][]byte) [][]byte {
 	taken := o.frames
 	o.frames, o.bytes, o.messages = used[:0], 0, 0

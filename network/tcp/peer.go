@@ -61,15 +61,16 @@ type peer struct {
 	// stream is the established connection, or nil.
 	stream *stream
 	out    outbox
-	// pendingDisconnects counts the protocols.Disconnected events for this peer that wait in the
-	// mailbox.
-	// Until the node has got them, its messages to the peer are dropped, so the peer never sees a gap.
+	// pendingDisconnects counts the protocols.Disconnected events for this peer that the node has
+	// not handled yet. Until it has, its messages to the peer are dropped, so the peer never sees a
+	// gap in a stream.
 	pendingDisconnects int
 	// receivedSinceDisconnect is true if messages have arrived since the last Disconnected was posted.
 	receivedSinceDisconnect bool
 	// cancelDial cancels this node's latest dial.
 	cancelDial context.CancelFunc
-	// unconfirmed is a connection that the peer has dialed but not confirmed yet, or nil.
+	// unconfirmed is an incoming connection from the peer whose handshake still lacks the peer's
+	// final confirmation, or nil.
 	unconfirmed net.Conn
 	// backoff is the longest pause before the next dial. It is 0 if the last connection worked.
 	backoff time.Duration
@@ -85,7 +86,8 @@ func (d *Driver) newPeer(id protocols.NodeID, address string) *peer {
 	return &peer{driver: d, id: id, address: address, out: outbox{maxFrameBytes: d.config.Limits.MaxFrameBytes, maxQueuedBytes: d.config.Limits.MaxQueueBytes}}
 }
 
-// Send implements Client. It queues a message for the peer, and dials if there is no connection.
+// Send queues a message for the peer, and dials if there is no connection. It reports whether Flush
+// must be called to have the message written.
 func (p *peer) Send(message protocols.Message) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -127,7 +129,7 @@ func (p *peer) onUnqueuedMessage(reason error) {
 	}
 }
 
-// Flush implements Client by waking the goroutine that writes to the peer.
+// Flush wakes the goroutine that writes the queued messages to the peer.
 func (p *peer) Flush() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -136,7 +138,8 @@ func (p *peer) Flush() {
 	}
 }
 
-// abortConnecting cancels any dial in flight and makes the peer idle. The caller holds p.mu.
+// abortConnecting cancels any dial in flight, and records that there is no connection and no
+// attempt to make one. The caller holds p.mu.
 func (p *peer) abortConnecting() {
 	if p.cancelDial != nil {
 		p.cancelDial()
@@ -168,9 +171,8 @@ func (p *peer) deliverDisconnect() {
 	p.driver.step(protocols.Disconnected{Peer: p.id})
 }
 
-// onFrameReceived records that a frame of the peer, with the given numbers of messages and bytes,
-// has
-// been put into the mailbox.
+// onFrameReceived records that a frame from the peer, with the given numbers of messages and bytes,
+// has been queued for the event loop. It also resets the backoff for dialing.
 func (p *peer) onFrameReceived(messages, bytes int) {
 	p.mu.Lock()
 	p.stats.Received += uint64(messages)
@@ -250,9 +252,8 @@ func dialErrorLevel(reason error) slog.Level {
 	return slog.LevelInfo
 }
 
-// startStream makes conn, whose handshake has succeeded, the connection with the peer. dialed is
-// true
-// if this node dialed it. The caller holds p.mu.
+// startStream makes conn, whose handshake has succeeded, the connection with the peer, and starts
+// to read and write. The parameter dialed is true if this node opened conn. The caller holds p.mu.
 func (p *peer) startStream(conn net.Conn, processID uint64, dialed bool) {
 	p.state = stateConnected
 	p.stats.Connects++
@@ -263,7 +264,8 @@ func (p *peer) startStream(conn net.Conn, processID uint64, dialed bool) {
 }
 
 // onStreamEnded records that a connection has ended for the given reason. All messages that it
-// carried are already in the mailbox, so the node gets protocols.Disconnected after them.
+// carried are already queued for the event loop, so the node gets protocols.Disconnected after
+// them.
 func (p *peer) onStreamEnded(s *stream, reason error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -285,9 +287,9 @@ func (p *peer) close() {
 	}
 }
 
-// accept answers the hello with which the peer has opened conn, and makes conn the connection with
-// the
-// peer once it is confirmed. If the error is a *refusal, the caller must send it.
+// accept answers h, the first handshake frame of an incoming connection, and makes conn the
+// connection with the peer once the peer has confirmed it. If the error is a *refusal, the caller
+// must send it.
 func (p *peer) accept(conn net.Conn, h hello) error {
 	p.replaceUnconfirmed(conn)
 	p.acceptMu.Lock()
@@ -347,8 +349,8 @@ func (p *peer) isConnectedToOtherProcess(processID uint64) bool {
 	}
 }
 
-// replaceUnconfirmed records conn as the peer's latest dial, and closes an earlier one, which the
-// peer will never confirm.
+// replaceUnconfirmed records conn as the peer's latest incoming connection. It closes an earlier
+// one whose handshake is incomplete, because the peer has given that one up.
 func (p *peer) replaceUnconfirmed(conn net.Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -358,8 +360,8 @@ func (p *peer) replaceUnconfirmed(conn net.Conn) {
 	p.unconfirmed = conn
 }
 
-// beginAccepting decides whether a connection that the peer has dialed gets a welcome. It returns a
-// *refusal if this node's own dial takes precedence.
+// beginAccepting decides whether to accept a connection that the peer has dialed. It returns a
+// *refusal if both nodes are dialing and this node's dial wins because it has the higher ID.
 func (p *peer) beginAccepting(conn net.Conn) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -16,13 +16,16 @@ import (
 // ends. It never reaches the peer's node, so it leaves no trace there.
 
 const (
-	// probeTimeout is how long a round of probes lasts if no peer answers. It allows for several round
-	// trips on a very slow link.
+	// probeTimeout is how long a node waits if no peer answers its probes, the one-off queries for
+	// a peer's configuration and for duplicate IDs. It allows for several round trips on a very
+	// slow link.
 	probeTimeout = 4 * time.Second
-	// minStragglerWait is the least time that the other peers get once one has answered a probe. On
-	// slow links they get twice as long as that answer took.
+	// minStragglerWait is the least time that a node waits for the remaining peers once the first
+	// has answered its query for duplicate IDs and known nodes. On slow links it waits twice as
+	// long as that answer took.
 	minStragglerWait = 500 * time.Millisecond
-	// probeRetryInterval is how often a peer that is down is tried again during one round of probes.
+	// probeRetryInterval is the pause before a peer that is down is asked again for its known nodes
+	// and for duplicate IDs.
 	probeRetryInterval = 50 * time.Millisecond
 )
 
@@ -90,9 +93,10 @@ func (d *Driver) FindMissingAddress(ctx context.Context, nodes []protocols.NodeI
 	return 0, 0
 }
 
-// probePeers probes all configured peers in parallel, and returns the replies that arrive within the
-// timeout. After the first reply it waits only briefly for the rest, so that an unreachable peer does
-// not delay a start.
+// probePeers asks all configured peers in parallel which nodes they know, and whether another
+// process uses this node's ID. It returns the replies that arrive within the timeout. After the
+// first reply it waits only briefly for the rest, so that an unreachable peer does not delay a
+// start.
 func (c *Config) probePeers(ctx context.Context, timeout time.Duration) map[protocols.NodeID]probeReply {
 	ctx, cancel := context.WithTimeout(ctx, min(timeout, c.Limits.HandshakeTimeout))
 	defer cancel()
@@ -129,7 +133,8 @@ func (c *Config) probePeers(ctx context.Context, timeout time.Duration) map[prot
 	return replies
 }
 
-// probe sends one probe to a peer and returns its reply.
+// probe asks one peer which nodes it knows, and whether another process is connected to it under
+// this node's ID.
 func (c *Config) probe(ctx context.Context, id protocols.NodeID, address string) (probeReply, error) {
 	conn, answer, err := c.dialAndGreet(ctx, id, address, hello{IsProbe: true})
 	if err != nil {
@@ -143,7 +148,8 @@ func (c *Config) probe(ctx context.Context, id protocols.NodeID, address string)
 	return reply, nil
 }
 
-// answerProbe returns the reply to a probe from the given peer.
+// answerProbe tells the peer that sent h which nodes this node is configured with, and whether
+// another process is connected under that peer's ID.
 func (d *Driver) answerProbe(h hello) probeReply {
 	return probeReply{
 		DuplicateID: d.currentPeers()[h.From].isConnectedToOtherProcess(h.ProcessID),

@@ -13,7 +13,8 @@ import (
 type Response struct {
 	// Result is the result of the command, if it was executed.
 	Result protocols.Result
-	// Refusal is the protocols.Reply.Refusal of a node that did not execute the command, or "".
+	// Refusal is the reason why the node declined to execute the command, such as the lack of a
+	// quorum, or "".
 	Refusal string
 	// Err is ErrBusy, ErrStopped or ErrUnknown if the node gave no usable reply, and otherwise nil.
 	Err error
@@ -68,9 +69,9 @@ func (d *Driver) removeWaiter(name requestID, answer chan Response) {
 	}
 }
 
-// reply passes the node's reply to all callers that wait for the request. A refusal applies to only
-// one submission and does not say which. If several callers wait, they therefore get ErrUnknown
-// instead.
+// reply passes the node's reply to all callers that wait for the request. If the request was
+// submitted several times and the node refuses it, another submission may still be executed, so all
+// callers get ErrUnknown instead.
 func (d *Driver) reply(e protocols.Reply) {
 	name := requestID{e.Client, e.Request}
 	answer := Response{Result: e.Result, Refusal: e.Refusal}

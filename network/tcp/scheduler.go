@@ -21,27 +21,30 @@ const (
 	maxMessagesPerTurn = 32
 )
 
-// scheduler decides in which order the event loop serves the client links that have pending
-// messages.
+// scheduler decides in which order the event loop serves the clients that have pending messages.
 type scheduler struct {
-	// wakeLoop is the channel that wakes the event loop when a link gets work.
+	// wakeLoop is the channel that wakes the event loop when a client has new messages or has
+	// disconnected.
 	wakeLoop chan<- struct{}
 
 	mu sync.Mutex
-	// woken holds the links that have got work and are not in a priority queue yet. mu guards it.
+	// woken holds the client connections that have new work and are not in a priority queue yet. mu
+	// guards it.
 	woken []*Link
 
 	// Only the loop uses the remaining fields.
 
-	// spare is the memory for the next list of woken links.
+	// spare is an unused slice whose memory becomes the next value of the field woken.
 	spare []*Link
-	// queues holds the links that wait for a turn, by the priority of their next message.
+	// queues holds the client connections that wait to be served, by the priority of their next
+	// message.
 	queues [Bulk + 1]linkQueue
-	// charged is the work that Link.Charge has added to the current time slice.
+	// charged is the time that is deducted from the event loop's current time slice, for work that
+	// it has handed to other goroutines.
 	charged time.Duration
 }
 
-// linkQueue is a first-in, first-out queue of client links.
+// linkQueue is a first-in, first-out queue of client connections.
 type linkQueue struct {
 	// links[head:] are the links in the queue.
 	links []*Link
@@ -63,8 +66,8 @@ func (q *linkQueue) pop() *Link {
 	return l
 }
 
-// wake adds messages to a link, or marks it as closed, and makes sure that the event loop serves
-// the link again.
+// wake queues messages on a client's connection, or marks it as closed, and makes sure that the
+// event loop serves that client again.
 func (s *scheduler) wake(l *Link, messages []protocols.Message, closed bool) {
 	s.mu.Lock()
 	l.inbox, l.closed, l.changed = append(l.inbox, messages...), l.closed || closed, true
@@ -78,8 +81,9 @@ func (s *scheduler) wake(l *Link, messages []protocols.Message, closed bool) {
 	}
 }
 
-// suspend stops serving a link that has no collected message, or whose next message is not
-// admitted. If the link has changed meanwhile, it is collected again in the next round.
+// suspend stops serving a client that has no message left, or whose next message is held back by
+// flow control. If the client has been woken meanwhile, it is served again in the event loop's next
+// round.
 func (s *scheduler) suspend(l *Link) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -89,8 +93,8 @@ func (s *scheduler) suspend(l *Link) {
 	}
 }
 
-// collect moves the delivered messages of all woken links to the event loop's side, and puts those
-// links into their priority queues.
+// collect hands the newly arrived messages of all clients over to the event loop, and queues each
+// of those clients by the priority of its next message.
 func (s *scheduler) collect(node protocols.Node) {
 	s.mu.Lock()
 	woken := s.woken
@@ -127,8 +131,8 @@ func (l *Link) prioritize(node protocols.Node) bool {
 	return true
 }
 
-// serveClients gives each priority from Urgent down to lowest one time slice. It reports whether
-// any client was served.
+// serveClients passes clients' messages to the node. Each priority gets one time slice, from the
+// highest down to the one given as lowest. It reports whether any client was served.
 func (d *Driver) serveClients(lowest Priority) (served bool) {
 	if d.err != nil {
 		return false

@@ -9,7 +9,7 @@ import (
 
 // Stats holds the counters and queue sizes of a driver.
 type Stats struct {
-	// Steps counts the steps of the protocol's node.
+	// Steps counts the events that the consensus node has handled.
 	Steps uint64
 	// Accepted counts the incoming connections at the peer port.
 	Accepted uint64

@@ -22,18 +22,21 @@ import (
 type stream struct {
 	peer *peer
 	conn net.Conn
-	// peerProcessID is the process ID from the peer's handshake.
+	// peerProcessID is the random number that identifies the peer's process, as sent in its
+	// handshake.
 	peerProcessID uint64
 	// startTime is when the handshake was completed.
 	startTime time.Time
 	// lastFrameAge is the time from startTime to the arrival of the last frame, in nanoseconds.
 	lastFrameAge atomic.Int64
-	// dialed is true if this node dialed the connection, and so has to confirm it.
+	// dialed is true if this node opened the connection, and so must end the handshake by sending
+	// an empty frame.
 	dialed bool
 
-	// wake holds a token when the peer's outbox may have frames to write.
+	// wake holds a token when there may be queued frames to write to the peer.
 	wake chan struct{}
-	// done is closed when the stream has ended and the peer has recorded that.
+	// done is closed when the connection has ended and the driver's state of the peer reflects
+	// that.
 	done chan struct{}
 	// ctx ends with the stream's first error, which is its cause.
 	ctx    context.Context
@@ -61,7 +64,7 @@ func (s *stream) fail(reason error) {
 	s.conn.Close()
 }
 
-// run reads and writes until the connection ends, and then reports that to the peer.
+// run reads and writes until the connection ends, and then marks the peer as disconnected.
 func (s *stream) run() {
 	var writer sync.WaitGroup
 	writer.Go(func() { s.fail(s.writeLoop()) })
@@ -116,7 +119,8 @@ func (s *stream) takeFrames(used [][]byte) [][]byte {
 	return s.peer.out.take(used)
 }
 
-// readLoop puts the peer's messages into the mailbox until the stream ends, and returns the reason.
+// readLoop queues the peer's messages for the event loop until the connection ends, and returns the
+// reason why it ended.
 func (s *stream) readLoop() error {
 	config := &s.peer.driver.config
 	limits := config.Limits

@@ -7,9 +7,9 @@ import (
 )
 
 // WithTimeouts returns limits under which the transport never gives up on a peer before the
-// protocol does. failure is how long the protocol waits for a silent peer, and connect how long it
-// lets a peer take to join. Shorter timeouts leave the defaults in place: a protocol that gives up
-// early can use the same connection again.
+// protocol does. The parameter failure is how long the protocol waits for a silent peer, and the
+// parameter connect is how long it lets a peer take to join. Shorter timeouts leave the defaults in
+// place: a protocol that gives up early can use the same connection again.
 func (l Limits) WithTimeouts(failure, connect time.Duration) Limits {
 	l = l.withDefaults()
 	// An idle peer may have been quiet for two keep-alive intervals before it was paused.
@@ -18,7 +18,8 @@ func (l Limits) WithTimeouts(failure, connect time.Duration) Limits {
 	return l
 }
 
-// redialInterval is how often a dial that has not been answered is joined by a fresh one.
+// redialInterval is how often a further TCP dial is started while the first one is still
+// unanswered.
 const redialInterval = 2 * time.Second
 
 // dialPeer opens a TCP connection to address before ctx ends. The kernel repeats a lost SYN at ever

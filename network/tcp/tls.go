@@ -79,8 +79,8 @@ func (i *TLSIdentity) clientConfig(id protocols.NodeID, cluster string) *tls.Con
 }
 
 // ServerConfig returns the TLS configuration for incoming connections. It requires a certificate
-// from the authority. The name in a peer's certificate is checked later, against the ID in its
-// hello.
+// from the cluster's certificate authority. The name in that certificate is checked later, against
+// the node ID that the peer claims in the handshake.
 func (i *TLSIdentity) ServerConfig() *tls.Config {
 	certificate, authority := i.reload()
 	return &tls.Config{

@@ -15,27 +15,29 @@ const FormatVersion = 6
 type frameKind byte
 
 const (
-	// kindSegmentStart is the first frame of a segment, and holds the format version and the identity.
-	// The current metadata and snapshot pointer follow it, so older segments are needed only for their
-	// records.
+	// kindSegmentStart is the first frame of a segment file, and holds the format version and the
+	// name of the cluster and node that own the log. The current metadata and snapshot pointer
+	// follow it, so older segments are needed only for their records.
 	kindSegmentStart frameKind = 1
-	// kindTruncate has no payload. It only changes the bounds of the log.
+	// kindTruncate marks a frame that removes records from the end of the log. It has no payload,
+	// because its header holds the log's new range of indices.
 	kindTruncate frameKind = 2
 	// kindRecord holds one log record.
 	kindRecord frameKind = 3
-	// kindMeta holds the metadata.
+	// kindMeta marks a frame that holds the node's metadata, such as its term and vote.
 	kindMeta frameKind = 4
-	// kindSnapshot holds a snapshotPointer.
+	// kindSnapshot marks a frame that names the current snapshot file, with its size and checksum.
 	kindSnapshot frameKind = 5
-	// kindMetaDamaged records that the metadata was found damaged and has not been replaced.
+	// kindMetaDamaged marks a frame which records that the node's metadata, such as its term and
+	// vote, was found damaged and has not been replaced.
 	kindMetaDamaged frameKind = 6
 	// kindSnapshotDamaged records that the snapshot was found damaged and has not been replaced.
 	kindSnapshotDamaged frameKind = 7
 	// kindRecordsDamaged holds the indices, of 8 bytes each, of log records that were found damaged.
 	kindRecordsDamaged frameKind = 8
-	// kindMetaCopy repeats the kindMeta frame before it. No peer knows a node's promises, so one
-	// damaged
-	// frame must not lose them (Alagappan et al., Protocol-Aware Recovery, FAST 2018).
+	// kindMetaCopy marks a second copy of the node's metadata, such as its term and vote. No peer
+	// can restore those promises, so one damaged frame must not lose them (Alagappan et al.,
+	// Protocol-Aware Recovery, FAST 2018).
 	kindMetaCopy frameKind = 9
 )
 
@@ -43,13 +45,14 @@ const (
 // payload can still be identified.
 type frame struct {
 	kind frameKind
-	// sequence numbers all frames of a store, starting at 1.
+	// sequence is the frame's position among all frames ever written to the store, starting at 1.
 	sequence uint64
 	// syncedSequence is the number of the last frame that was durable when this frame was written.
 	syncedSequence uint64
-	// writes is the value of protocols.Disk.Writes after this frame.
+	// writes is the number of writes that the node has made up to and including this frame. Peers
+	// compare it to detect a rolled-back disk (see protocols.Disk.Writes).
 	writes uint64
-	// bounds are those of the log after this frame.
+	// bounds is the range of record indices that the log has after this frame.
 	bounds
 	payload []byte
 	// damaged is true if the payload fails its checksum. The payload is then nil.
@@ -60,10 +63,9 @@ type frame struct {
 // that the next appended record will get.
 type bounds struct{ first, next uint64 }
 
-// headerBytes is the size of a frame's header. Its big-endian fields are the checksum of the
-// header,
-// the kind, the length and the checksum of the payload, sequence, syncedSequence, first, next and
-// writes.
+// headerBytes is the size of a frame's header. Its big-endian fields are the header's checksum, the
+// kind, the payload's length and checksum, the sequence numbers of this frame and of the last
+// durable one, the log's first and next index, and the node's count of writes.
 const headerBytes = 4 + 1 + 4 + 4 + 5*8
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -127,7 +129,8 @@ func (p snapshotPointer) encode() []byte {
 	return binary.BigEndian.AppendUint32(encodeUint64s(p.file, p.bytes), p.sum)
 }
 
-// decodePointer is the inverse of snapshotPointer.encode.
+// decodePointer decodes the file number, size and checksum of a snapshot from the payload of a
+// frame.
 func decodePointer(b []byte) (snapshotPointer, error) {
 	if len(b) != 8+8+4 {
 		return snapshotPointer{}, fmt.Errorf("found %d bytes, expected 20", len(b))
@@ -143,11 +146,12 @@ func encodeUint64s(all ...uint64) (b []byte) {
 	return b
 }
 
-// encodeIdentity returns the payload of the first frame of a segment.
+// encodeIdentity returns the payload of the first frame of a segment: the format version, followed
+// by identity, the text that names the cluster and node that own the log.
 func encodeIdentity(identity string) []byte { return append(encodeUint64s(FormatVersion), identity...) }
 
-// checkIdentity returns an error unless payload, as made by encodeIdentity, has this program's
-// format version and the wanted identity.
+// checkIdentity returns an error unless payload holds this program's format version, followed by
+// want, the text that names the cluster and node that should own the log.
 func checkIdentity(payload []byte, want string) error {
 	if len(payload) < 8 {
 		return errors.New("the folder was written by another program")
@@ -166,7 +170,8 @@ func checkIdentity(payload []byte, want string) error {
 // could not tell a damaged last frame from one that a crash tore. The marker is written after each
 // fsync but is not synced itself, so after a power failure it may be too low, but never too high.
 type syncMarker struct {
-	// sequence, writes and bounds are those of the last durable frame.
+	// sequence is the number of the last durable frame, and writes is the node's count of writes at
+	// that frame. bounds is the log's range of indices at the same point.
 	sequence, writes uint64
 	bounds
 }
@@ -174,13 +179,14 @@ type syncMarker struct {
 // syncMarkerBytes is the size of an encoded syncMarker: four numbers and their checksum.
 const syncMarkerBytes = 4*8 + 4
 
-// encode returns the content of the sync marker's file.
+// encode returns the content of the file that records how far the log was synced.
 func (w syncMarker) encode() []byte {
 	b := encodeUint64s(w.sequence, w.writes, w.first, w.next)
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
-// decodeSyncMarker is the inverse of syncMarker.encode. ok is false if b is damaged.
+// decodeSyncMarker decodes the file that records how far the log was synced. ok is false if b is
+// damaged.
 func decodeSyncMarker(b []byte) (marker syncMarker, ok bool) {
 	if len(b) != syncMarkerBytes || binary.BigEndian.Uint32(b[32:]) != crc32.Checksum(b[:32], castagnoli) {
 		return syncMarker{}, false

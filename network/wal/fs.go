@@ -47,12 +47,12 @@ type File interface {
 // to their owner.
 type OS struct{}
 
-// Create implements FS.
+// Create makes an empty file, replacing any file of that name.
 func (OS) Create(name string) (File, error) {
 	return openOSFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC)
 }
 
-// Open implements FS.
+// Open opens an existing file for reading and writing.
 func (OS) Open(name string) (File, error) { return openOSFile(name, os.O_RDWR) }
 
 // osFile is a File of the operating system.
@@ -68,10 +68,10 @@ func openOSFile(name string, flags int) (File, error) {
 	return osFile{f}, nil
 }
 
-// Rename implements FS.
+// Rename gives the file old the new name, atomically replacing any file of that name.
 func (OS) Rename(old, name string) error { return os.Rename(old, name) }
 
-// Remove implements FS.
+// Remove deletes a file.
 func (OS) Remove(name string) error { return os.Remove(name) }
 
 // OS.RemoveGradually shortens a file by removeStepBytes at a time, and pauses for removeStepPause
@@ -81,7 +81,8 @@ const (
 	removeStepPause = 5 * time.Millisecond
 )
 
-// RemoveGradually implements FS.
+// RemoveGradually deletes a large file by truncating it in small steps, so that fsyncs of other
+// files are not delayed.
 func (OS) RemoveGradually(name string) error {
 	info, err := os.Stat(name)
 	for left := int64(0); err == nil && info.Size() > left+removeStepBytes; {
@@ -92,7 +93,7 @@ func (OS) RemoveGradually(name string) error {
 	return errors.Join(err, os.Remove(name))
 }
 
-// List implements FS.
+// List returns the names of the entries of a folder.
 func (OS) List(folder string) ([]string, error) {
 	entries, err := os.ReadDir(folder)
 	var names []string
@@ -102,7 +103,7 @@ func (OS) List(folder string) ([]string, error) {
 	return names, err
 }
 
-// MakeFolder implements FS.
+// MakeFolder creates a folder whose parent exists. An existing folder is not an error.
 func (OS) MakeFolder(name string) error {
 	err := os.Mkdir(name, 0o700)
 	if info, _ := os.Stat(name); errors.Is(err, fs.ErrExist) && info != nil && info.IsDir() {
@@ -111,7 +112,7 @@ func (OS) MakeFolder(name string) error {
 	return err
 }
 
-// SyncFolder implements FS.
+// SyncFolder fsyncs a folder, which makes the creation, renaming and removal of its files durable.
 func (OS) SyncFolder(name string) error {
 	folder, err := os.Open(name)
 	if err != nil {
@@ -120,7 +121,8 @@ func (OS) SyncFolder(name string) error {
 	return errors.Join(folder.Sync(), folder.Close())
 }
 
-// Lock implements FS.
+// Lock creates a file and locks it with flock until the result is closed. It fails at once if
+// another process holds the lock.
 func (OS) Lock(name string) (io.Closer, error) {
 	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

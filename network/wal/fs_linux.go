@@ -5,7 +5,8 @@ import (
 	"syscall"
 )
 
-// Sync implements File with fdatasync, which does not write the file's timestamps.
+// Sync makes the file's content durable. It uses fdatasync, which does not write the file's
+// timestamps.
 func (f osFile) Sync() error {
 	for {
 		switch err := syscall.Fdatasync(int(f.Fd())); err {

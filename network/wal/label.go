@@ -17,8 +17,8 @@ import (
 // label file with an empty label before its first segment, so a log without a label file is always
 // a sign of damage or of a wrong folder.
 
-// loadLabel reads the label file, or creates it if the store is new. It returns the decoded label,
-// which is nil if the node has not written one.
+// loadLabel returns the label, the record that identifies this disk and its cluster, or nil if the
+// node has not written one. For a new store it creates the label's files.
 func (s *Store) loadLabel() (protocols.Record, error) {
 	payload, exists, err := s.findLabel()
 	switch {
@@ -37,8 +37,9 @@ func (s *Store) loadLabel() (protocols.Record, error) {
 	return label, nil
 }
 
-// findLabel returns the bytes of the label from the label file or, if that is unusable, from its
-// copy. exists is false if the store is new. A log without a label file is an error.
+// findLabel returns the encoded label, the record that identifies this disk and its cluster. It
+// reads the label's file or, if that is unusable, its copy. exists is false if the store is new. A
+// log without a label file is an error.
 func (s *Store) findLabel() (payload []byte, exists bool, err error) {
 	payload, err = s.readLabelFile(labelName)
 	if err == nil {
@@ -61,8 +62,9 @@ func (s *Store) findLabel() (payload []byte, exists bool, err error) {
 	return nil, false, err
 }
 
-// readLabelFile returns the bytes of the label in one file. It fails if the file is damaged, has
-// another format version, or belongs to another node.
+// readLabelFile reads one copy of the label, the record that identifies this disk and its cluster,
+// and returns it undecoded. It fails if the file is damaged, has another format version, or belongs
+// to another node.
 func (s *Store) readLabelFile(name string) ([]byte, error) {
 	file, err := s.fs.Open(s.path(name))
 	if err != nil {
@@ -83,13 +85,14 @@ func (s *Store) readLabelFile(name string) ([]byte, error) {
 	return payload, checkIdentity(append(encodeUint64s(version), identity...), s.options.Identity)
 }
 
-// labelTrailer returns the end of a label file: the checksum of the label on a line of its own.
+// labelTrailer returns the last line of the file that identifies the disk and its cluster. The line
+// holds the checksum of payload, the record in that file.
 func labelTrailer(payload []byte) string {
 	return fmt.Sprintf("\n%08x\n", crc32.Checksum(payload, castagnoli))
 }
 
-// setLabel carries out a protocols.SetLabel. It first syncs the earlier frames, so that a crash
-// keeps a prefix of the writes.
+// setLabel durably replaces the label, the record that identifies this disk and its cluster. It
+// first syncs the earlier frames, so that a crash keeps a prefix of the writes.
 func (s *Store) setLabel(label protocols.Record) error {
 	payload, err := s.options.Codec.AppendCanonical(nil, label)
 	if err != nil {
@@ -104,8 +107,9 @@ func (s *Store) setLabel(label protocols.Record) error {
 	return s.writeLabelFiles(payload)
 }
 
-// writeLabelFiles replaces the label file and its copy, and returns when both are durable. There
-// are two because even an intact log is useless without its label.
+// writeLabelFiles replaces both copies of the label, the record that identifies this disk and its
+// cluster, and returns when they are durable. There are two because even an intact log is useless
+// without that record.
 func (s *Store) writeLabelFiles(payload []byte) error {
 	content := fmt.Appendf(nil, "%d %s\n%s%s", FormatVersion, s.options.Identity, payload, labelTrailer(payload))
 	for _, name := range []string{labelName, labelCopyName} {
@@ -116,8 +120,8 @@ func (s *Store) writeLabelFiles(payload []byte) error {
 	return s.fs.SyncFolder(s.dir)
 }
 
-// countWrite adds one write of the node to protocols.Disk.Writes, which counts only on a disk with
-// a label.
+// countWrite increments the count of the node's writes, by which peers detect a rolled-back disk.
+// Counting begins once the node has written the record that identifies its disk.
 func (s *Store) countWrite() {
 	if s.hasLabel {
 		s.writes++

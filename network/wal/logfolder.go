@@ -22,7 +22,7 @@ const logLocationName = "location-of-log"
 // ErrLogMisplaced means that the log is not in the folder that the options name. Nothing was changed.
 var ErrLogMisplaced = errors.New("the log is not where the configuration says")
 
-// logDir returns the folder of the segments.
+// logDir returns the folder that holds the log's segment files.
 func (s *Store) logDir() string { return cmp.Or(s.options.LogDir, s.dir) }
 
 // isSegmentName reports whether name is that of a segment, including one that was renamed to
@@ -38,7 +38,8 @@ func (s *Store) hasSegments(folder string) (bool, error) {
 	return slices.ContainsFunc(names, isSegmentName), err
 }
 
-// readLogLocation returns the folder in which the log was last kept, and whether that was a folder of its own.
+// readLogLocation returns the folder in which the log was last kept, and whether that was separate
+// from the store's main folder.
 func (s *Store) readLogLocation() (folder string, separate bool, err error) {
 	names, err := s.fs.List(s.dir)
 	if !slices.Contains(names, logLocationName) {
@@ -109,9 +110,9 @@ func (s *Store) recordLogLocation() error {
 	return s.fs.SyncFolder(s.dir)
 }
 
-// Check reports whether the store has a log, and returns an error if Recover would refuse the
-// folders because of their label or location. It creates, locks and changes nothing, so it may run
-// beside the node that owns them.
+// Check reports whether the store has a log. It returns an error if the log is not in the
+// configured folder, or if the file that identifies the disk is missing, damaged or from another
+// node or version. It creates, locks and changes nothing, so it may run while the node does.
 func (s *Store) Check() (hasLog bool, err error) {
 	for _, folder := range []string{s.dir, s.logDir()} {
 		if hasLog, err = s.hasSegments(folder); err != nil {

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// DefaultFsyncWarning is the default of ZooKeeper's fsync.warningthresholdms.
+// DefaultFsyncWarning is how long an fsync may take by default before a warning is logged. It is
+// the default of ZooKeeper's fsync.warningthresholdms.
 const DefaultFsyncWarning = time.Second
 
 // warningInterval is the minimum time between two warnings about a slow disk.
@@ -24,7 +25,7 @@ type Monitor struct {
 
 	mu       sync.Mutex
 	inFlight map[*fileCall]struct{}
-	// slowCalls counts the calls that have exceeded the threshold.
+	// slowCalls counts the file system calls that have taken long enough for a warning.
 	slowCalls uint64
 	// lastWarning is when a slow call was last logged.
 	lastWarning time.Time
@@ -35,7 +36,7 @@ type fileCall struct {
 	// file is the path of the file or folder that the call concerns.
 	file  string
 	start time.Time
-	// counted is true if slowCalls includes this call.
+	// counted is true if the monitor has already counted this call as slow.
 	counted bool
 	// logged is true if a warning has reported this call as stalled, so its end must be logged too.
 	logged bool
@@ -43,13 +44,14 @@ type fileCall struct {
 
 // DiskStats describes, at one instant, how long a store has been waiting for the file system.
 type DiskStats struct {
-	// Outstanding is the age of the oldest call that has not returned, or 0 if there is none.
+	// Outstanding is the age of the oldest file system call that has not returned, or 0 if there is
+	// none.
 	Outstanding time.Duration
 	// File is the path of the file or folder that the oldest outstanding call concerns.
 	File string
 	// Stalled is true if Outstanding has reached the warning threshold.
 	Stalled bool
-	// SlowCalls counts the calls that have reached the warning threshold so far.
+	// SlowCalls counts the file system calls that have reached the warning threshold so far.
 	SlowCalls uint64
 }
 
@@ -64,7 +66,7 @@ func NewMonitor(threshold time.Duration, log *slog.Logger) *Monitor {
 	return &Monitor{threshold: cmp.Or(threshold, DefaultFsyncWarning), log: log, inFlight: map[*fileCall]struct{}{}}
 }
 
-// Run logs stalled calls while they last, until the context ends.
+// Run periodically logs a warning while a file system call hangs. It returns when ctx ends.
 func (m *Monitor) Run(ctx context.Context) {
 	ticker := time.NewTicker(max(m.threshold/4, 10*time.Millisecond))
 	defer ticker.Stop()
@@ -102,7 +104,8 @@ func (m *Monitor) oldestCall() (oldest *fileCall, stats DiskStats) {
 	return oldest, stats
 }
 
-// countIfSlow reports whether a call is slow, and counts it once. The caller holds the lock.
+// countIfSlow reports whether a file system call of the given age has reached the warning
+// threshold, and counts each such call once. The caller holds the lock.
 func (m *Monitor) countIfSlow(call *fileCall, age time.Duration) bool {
 	if age >= m.threshold && !call.counted {
 		call.counted = true
@@ -111,8 +114,8 @@ func (m *Monitor) countIfSlow(call *fileCall, age time.Duration) bool {
 	return call.counted
 }
 
-// takeWarning reports whether a warning may be logged now, and if so starts the next interval.
-// The caller holds the lock.
+// takeWarning limits the rate of warnings about a slow disk. It reports whether one may be logged
+// now, and if so records the time. The caller holds the lock.
 func (m *Monitor) takeWarning() bool {
 	if time.Since(m.lastWarning) < warningInterval {
 		return false
@@ -163,19 +166,20 @@ func (m *Monitor) measure(file string, do func() error) error {
 	return err
 }
 
-// monitoredFS is a file system whose writes a Monitor measures.
+// monitoredFS wraps a file system and times its writes, so that a slow disk is noticed.
 type monitoredFS struct {
 	FS
 	monitor *Monitor
 }
 
-// Create implements FS.
+// Create makes an empty file. It times that call and the later writes to the file.
 func (f monitoredFS) Create(name string) (File, error) { return f.openWith(f.FS.Create, name) }
 
-// Open implements FS.
+// Open opens an existing file. It times that call and the later writes to the file.
 func (f monitoredFS) Open(name string) (File, error) { return f.openWith(f.FS.Open, name) }
 
-// openWith measures a call of open, and returns a file whose writes are measured too.
+// openWith opens the named file with the given function. It times that call and the later writes to
+// the file.
 func (f monitoredFS) openWith(open func(string) (File, error), name string) (File, error) {
 	var file File
 	err := f.monitor.measure(name, func() (err error) {
@@ -188,24 +192,24 @@ func (f monitoredFS) openWith(open func(string) (File, error), name string) (Fil
 	return monitoredFile{File: file, name: name, monitor: f.monitor}, nil
 }
 
-// Rename implements FS.
+// Rename renames a file and times the call.
 func (f monitoredFS) Rename(old, name string) error {
 	return f.monitor.measure(name, func() error { return f.FS.Rename(old, name) })
 }
 
-// SyncFolder implements FS.
+// SyncFolder fsyncs a folder and times the call.
 func (f monitoredFS) SyncFolder(name string) error {
 	return f.monitor.measure(name, func() error { return f.FS.SyncFolder(name) })
 }
 
-// monitoredFile is a file whose writes a Monitor measures.
+// monitoredFile wraps a file and times its writes and fsyncs, so that a slow disk is noticed.
 type monitoredFile struct {
 	File
 	name    string
 	monitor *Monitor
 }
 
-// WriteAt implements File.
+// WriteAt writes to the file and times the call.
 func (f monitoredFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	err = f.monitor.measure(f.name, func() (err error) {
 		n, err = f.File.WriteAt(b, offset)
@@ -214,5 +218,5 @@ func (f monitoredFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	return n, err
 }
 
-// Sync implements File.
+// Sync fsyncs the file and times the call.
 func (f monitoredFile) Sync() error { return f.monitor.measure(f.name, f.File.Sync) }

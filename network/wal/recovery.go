@@ -22,30 +22,33 @@ import (
 
 // replayState is the content of a store after some of its frames have been replayed.
 type replayState struct {
-	// sequence and writes are those of the last replayed frame.
+	// sequence is the number of the last replayed frame, and writes is the node's count of writes
+	// at that frame.
 	sequence, writes uint64
 	bounds
-	// log holds the canonical bytes of the records from index first on. A damaged record is nil.
+	// log holds the encoded log records, beginning with the one at the log's first index. A damaged
+	// record is nil.
 	log [][]byte
-	// meta and snapshot are the payloads of the latest frames of these kinds, or nil.
+	// meta is the latest encoded metadata, such as the term and vote, and snapshot is the encoded
+	// pointer to the latest snapshot file. Each is nil if there is none.
 	meta, snapshot []byte
 	// metaDamaged and snapshotDamaged are true if the latest metadata or snapshot is unreadable.
 	metaDamaged, snapshotDamaged bool
-	// ownerKnown is true if a segment or the label file has confirmed whose log this is.
+	// ownerKnown is true if the files have confirmed that the log belongs to this cluster and node.
 	ownerKnown bool
 	// lastKind is the kind of the last replayed frame.
 	lastKind frameKind
 	// torn is true if the last segment is empty or holds bytes that are not complete frames.
 	torn bool
-	// hasNewDamage is true if something is unreadable that no frame lists as damaged yet. After this or
-	// torn, the store continues in a new segment.
+	// hasNewDamage is true if recovery has found unreadable data that the log does not yet record
+	// as damaged. The store then continues in a new segment, as it does after a torn write.
 	hasNewDamage bool
 	// damagedSegments holds the numbers of the segments that lack synced frames.
 	damagedSegments []uint64
 }
 
-// load reads the folder and prepares it for writing. It starts a new segment unless the last one
-// ends cleanly.
+// load recovers the node's data from the folder and prepares the store for writing. It starts a new
+// segment unless the last one ends cleanly.
 func (s *Store) load() (protocols.Disk, error) {
 	label, err := s.loadLabel()
 	if err != nil {
@@ -122,9 +125,9 @@ func (s *Store) listFiles() error {
 	return nil
 }
 
-// openSyncMarker opens or creates the sync marker's file, and returns its content and whether that
-// is valid. The file is durable before the first segment is created, so segments without a marker
-// are reported as damage.
+// openSyncMarker opens or creates the file that records how far the log was synced, and returns its
+// content and whether that is valid. The file is durable before the first segment is created, so
+// its absence beside existing segments is reported as damage.
 func (s *Store) openSyncMarker() (marker syncMarker, intact bool, err error) {
 	problem := "is damaged"
 	if s.markerFile, err = s.fs.Open(s.path(syncMarkerName)); errors.Is(err, fs.ErrNotExist) {
@@ -149,7 +152,8 @@ func (s *Store) openSyncMarker() (marker syncMarker, intact bool, err error) {
 	return marker, intact, err
 }
 
-// reportDamage passes a file that differs from what was written to Options.OnDamage.
+// reportDamage tells the callback Options.OnDamage, if there is one, that the named file is damaged
+// or missing.
 func (s *Store) reportDamage(name, problem string) {
 	if s.options.OnDamage != nil {
 		s.options.OnDamage(s.path(name), problem)
@@ -183,10 +187,10 @@ func (s *Store) readFrames(segment uint64) (all []frame, torn bool, err error) {
 	return all, torn || len(all) == 0, nil
 }
 
-// replaySegments returns the state that all segments add up to. A synced frame that is missing
-// counts as damage. Of the unsynced frames, those before the first torn one are kept. Without a
-// valid sync marker a torn end cannot be told from damage, so the whole disk then counts as
-// damaged.
+// replaySegments replays all segment files and returns the resulting state. A synced frame that is
+// missing counts as damage. Of the unsynced frames, those before the first torn one are kept.
+// marker says how far the log was synced. If it is not valid, a torn end cannot be told from
+// damage, so the whole disk then counts as damaged.
 func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayState, error) {
 	state, syncedSequence, last := &replayState{}, marker.sequence, uint64(0)
 	all := make([][]frame, len(s.segments))
@@ -226,8 +230,8 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 	return state, s.removeEmptySegments(state.sequence)
 }
 
-// removeEmptySegments removes the segments that begin after the given frame. A crash leaves such a
-// segment if it happens right after the segment was created.
+// removeEmptySegments removes the segments whose first sequence number is greater than the
+// parameter after. A crash leaves such a segment if it happens right after the segment was created.
 func (s *Store) removeEmptySegments(after uint64) error {
 	for len(s.segments) > 0 && s.segments[len(s.segments)-1].first > after {
 		last := s.segments[len(s.segments)-1].first
@@ -316,8 +320,8 @@ func (r *replayState) applyFrame(f *frame) {
 	}
 }
 
-// resizeLog gives the log new bounds. Records that it adds are nil, and so count as damaged unless
-// a frame supplies them.
+// resizeLog makes the replayed log cover the range of indices b. Records that it adds are nil, and
+// so count as damaged unless a frame supplies them.
 func (r *replayState) resizeLog(b bounds) {
 	if r.first == 0 || b.first < r.first || b.first > r.next {
 		r.log, r.bounds = nil, bounds{b.first, b.first}
@@ -412,7 +416,8 @@ func (s *Store) decodeDisk(state *replayState) (disk protocols.Disk, err error) 
 	return disk, err
 }
 
-// errSnapshotDamaged means that a snapshot file is missing or does not match its pointer.
+// errSnapshotDamaged means that a snapshot file is missing, or lacks the size or checksum that the
+// log records for it.
 var errSnapshotDamaged = errors.New("the snapshot does not match its checksum")
 
 // readSnapshot reads and decodes a snapshot file. The file may be large, so it is read twice, piece

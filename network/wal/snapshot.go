@@ -25,7 +25,8 @@ const (
 // snapshotJob is a snapshot that is being written to its file.
 type snapshotJob struct {
 	protocols.SaveSnapshot
-	// pointer describes the part of the file that has been written so far.
+	// pointer holds the number of the snapshot's file, and the size and checksum of what has been
+	// written so far.
 	pointer snapshotPointer
 	// logIsWaiting is closed when the writer goroutine waits for this snapshot.
 	logIsWaiting chan struct{}
@@ -35,8 +36,9 @@ type snapshotJob struct {
 // errStopping aborts a snapshot because the store was closed or has failed.
 var errStopping = errors.New("the store is closed")
 
-// saveSnapshot starts to write a snapshot. Unless the snapshot is redundant, it also waits for the
-// file and installs it.
+// saveSnapshot starts to write a snapshot in the background. A redundant snapshot, which only
+// compacts the log, is left to finish there. For any other, saveSnapshot waits for the file and
+// makes it the current snapshot.
 func (s *Store) saveSnapshot(write protocols.SaveSnapshot) error {
 	if err := s.installSnapshot(); err != nil {
 		return err

@@ -50,7 +50,8 @@ type Store struct {
 	dir     string
 	options Options
 	fs      FS
-	// report is the callback that was passed to Recover.
+	// report tells the node up to which sequence number (mark) its writes are durable, or that the
+	// disk has failed.
 	report func(mark uint64, err error)
 	// lock is the lock on dir, or nil while the store is not open.
 	lock io.Closer
@@ -71,18 +72,21 @@ type Store struct {
 	fileBytes int
 	// buffer holds the frames that have not been written to segmentFile yet.
 	buffer []byte
-	// sequence is the number of the last frame.
+	// sequence is the sequence number of the last frame that was appended, whether it is durable or
+	// not.
 	sequence uint64
 	// syncedSequence is the number of the last frame that is durable.
 	syncedSequence uint64
-	// bounds are those of the log after the last frame.
+	// bounds is the range of record indices that the log has after the last appended frame.
 	bounds bounds
-	// writes is the value of protocols.Disk.Writes after the last frame.
+	// writes counts the node's writes up to the last appended frame. Peers compare it to detect a
+	// rolled-back disk (see protocols.Disk.Writes).
 	writes uint64
-	// hasLabel is true if the node has written a label.
+	// hasLabel is true if the node has written its label, the record that identifies the disk and
+	// its cluster.
 	hasLabel bool
-	// meta and snapshot are the payloads of the latest frames of these kinds. Every new segment
-	// repeats them.
+	// meta is the latest encoded metadata, such as the term and vote, and snapshot is the encoded
+	// pointer to the latest snapshot file. Every new segment repeats them.
 	meta, snapshot []byte
 	// metaDamaged and snapshotDamaged are true if the metadata or the snapshot was found damaged and
 	// has not been replaced since.
@@ -101,7 +105,8 @@ type Store struct {
 	// stopped is closed when the writer goroutine has ended.
 	stopped chan struct{}
 	queue   []protocols.Persist
-	// queuedBounds are the bounds that the log will have when the whole queue is written.
+	// queuedBounds is the range of record indices that the log will have when all queued writes are
+	// done.
 	queuedBounds bounds
 	// snapshotDone is true when snapshotJob has ended, with or without an error.
 	snapshotDone bool
@@ -111,9 +116,9 @@ type Store struct {
 	closing   bool
 }
 
-// maxQueuedPersists is how many Persist effects may wait for the disk before the store fails. A
-// node that notices its stalled disk stops writing long before that. The limit bounds the memory of
-// a node that does not.
+// maxQueuedPersists is how many write requests may wait for the disk before the store fails. A node
+// that notices its stalled disk stops writing long before that. The limit bounds the memory of a
+// node that does not.
 const maxQueuedPersists = 1 << 20
 
 // New returns a store for the folder dir, which need not exist. The store touches no file before
@@ -131,9 +136,10 @@ func New(dir string, options Options) *Store {
 }
 
 // Recover opens the folder and returns its content. Damaged data is reported in the returned Disk;
-// an error means that the folder cannot be used at all. From then on the store calls report, from
-// any goroutine, with each mark up to which all writes are durable, or once with the error that
-// ends all writing.
+// an error means that the folder cannot be used at all.
+//
+// From then on the store calls report, from any goroutine. It passes as mark the sequence number of
+// the latest durable Persist request, or passes once the error that ends all writing.
 func (s *Store) Recover(report func(mark uint64, err error)) (protocols.Disk, error) {
 	if s.recovered || s.closing {
 		return protocols.Disk{}, errors.New("wal: Recover was called twice, or after Close")
@@ -261,8 +267,8 @@ func (s *Store) Persist(persist protocols.Persist) {
 	s.wake.Signal()
 }
 
-// apply changes the bounds as write changes the log. It panics if write refers to an index outside
-// the log.
+// apply updates the log's range of indices for one write: an append, a truncation or a snapshot. It
+// panics if the write refers to an index outside the log.
 func (b *bounds) apply(write protocols.Write) {
 	switch w := write.(type) {
 	case protocols.Append:

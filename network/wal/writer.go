@@ -15,8 +15,8 @@ import (
 // were requested, and reports a mark only after the fsync that covers it.
 
 const (
-	// defaultSegmentBytes is the default of Options.SegmentBytes. Compaction frees space only in
-	// whole segments.
+	// defaultSegmentBytes is the default size at which the log continues in a new segment file.
+	// Compaction frees space only in whole segments.
 	defaultSegmentBytes = 4 << 20
 	// maxBufferBytes is how many bytes of frames are collected before they are written to the file.
 	maxBufferBytes = 512 << 10
@@ -35,8 +35,8 @@ type segment struct {
 	end uint64
 }
 
-// runWriter writes the queued Persist effects batch by batch, until the store is closed or has
-// failed.
+// runWriter writes the queued requests to disk, with one fsync for each batch, until the store is
+// closed or has failed.
 func (s *Store) runWriter() {
 	defer close(s.stopped)
 	for batch, saved := s.nextBatch(); batch != nil || saved; batch, saved = s.nextBatch() {
@@ -52,8 +52,9 @@ func (s *Store) runWriter() {
 	s.removeMu.Lock() // This waits for a removal in flight, and prevents further ones.
 }
 
-// nextBatch waits for work. It returns all queued Persist effects, and whether the snapshot in
-// flight has ended. It returns nil and false when the store is closed or has failed.
+// nextBatch waits for work. It returns all queued write requests, and whether the snapshot that was
+// being written in the background has ended. It returns nil and false when the store is closed or
+// has failed.
 func (s *Store) nextBatch() (batch []protocols.Persist, saved bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -71,8 +72,8 @@ func (s *Store) nextBatch() (batch []protocols.Persist, saved bool) {
 // isStopping reports whether the store is closed or has failed. The caller holds s.mu.
 func (s *Store) isStopping() bool { return s.closing || s.failure != nil }
 
-// reportDurable tells the node that all writes up to mark are durable, unless the store has been
-// closed or has failed meanwhile.
+// reportDurable tells the node that all its write requests up to the sequence number mark are
+// durable, unless the store has been closed or has failed meanwhile.
 func (s *Store) reportDurable(mark uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,8 +82,8 @@ func (s *Store) reportDurable(mark uint64) {
 	}
 }
 
-// writeBatch writes a batch and waits until it is durable. If saved is true, it first installs the
-// snapshot that has just been completed.
+// writeBatch writes a batch of requests and waits until it is durable. The parameter saved is true
+// if a background snapshot has just been completed, which is then first made the current snapshot.
 func (s *Store) writeBatch(batch []protocols.Persist, saved bool) error {
 	if s.options.BeforeSync != nil {
 		if err := s.options.Monitor.measure(s.dir, s.options.BeforeSync); err != nil {
@@ -145,7 +146,8 @@ func (s *Store) applyWrite(write protocols.Write) (err error) {
 	return s.appendFrame(kindTruncate, nil)
 }
 
-// truncateSegments records that no segment holds a valid log record at index from or later.
+// truncateSegments records in memory that the log was truncated: the records whose index is at
+// least the parameter from no longer keep their segment files from being removed.
 func (s *Store) truncateSegments(from uint64) {
 	for i := range s.segments {
 		s.segments[i].end = min(s.segments[i].end, from)
@@ -180,8 +182,9 @@ func (s *Store) flush() error {
 	return err
 }
 
-// startSegment closes the open segment and starts a new one. The new segment repeats the identity,
-// the metadata and the snapshot pointer, and lists the indices of the damaged records.
+// startSegment closes the open segment file and starts a new one. The new segment repeats the name
+// of the log's owner, the metadata and the snapshot pointer, and lists the indices of the damaged
+// records.
 func (s *Store) startSegment(damaged ...uint64) error {
 	if s.segmentFile != nil {
 		if err := s.segmentFile.Close(); err != nil {
@@ -217,7 +220,8 @@ func (s *Store) startSegment(damaged ...uint64) error {
 	return err
 }
 
-// sync makes all frames durable, updates the sync marker, and starts to remove obsolete files.
+// sync makes all frames durable, updates the file that records how far the log is synced, and
+// starts to remove obsolete files.
 func (s *Store) sync() error {
 	if err := errors.Join(s.flush(), s.segmentFile.Sync()); err != nil {
 		return err

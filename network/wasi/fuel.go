@@ -18,14 +18,16 @@ import (
 // The format is that of the WebAssembly Core Specification 2.0, chapter 5.
 
 const (
-	// fuelName is the export name of the global variable that holds the remaining fuel.
+	// fuelName is the export name of the WebAssembly global that holds the remaining fuel, the
+	// budget of calls and loop iterations that a program may use before it waits.
 	fuelName = "quorumlab.fuel"
-	// fuelAtStart is the fuel for the first step. It is larger than later, because the program may
-	// have to load an interpreter.
+	// fuelAtStart is the budget of calls and loop iterations that a program may use before it first
+	// waits. It is larger than later budgets, because the program may have to load an interpreter.
 	fuelAtStart = 4 * external.MaxWork
 )
 
-// These are the IDs of the module sections that addFuelMetering changes.
+// These are the IDs of the WebAssembly sections that are changed to make a module count its own
+// work.
 const (
 	customSection = 0
 	globalSection = 6
@@ -89,8 +91,9 @@ func extendVector(vector []byte, count uint64, entries []byte) (longer []byte, h
 	return slices.Concat(binary.AppendUvarint(nil, had+count), c.rest, entries), had
 }
 
-// addFuelMetering returns the module rewritten to count its work in two new globals: the exported
-// fuel and a scratch value. A WASI command imports no globals, so their indices follow those of the
+// addFuelMetering rewrites a WebAssembly module so that it counts its calls and loop iterations
+// against a budget, the fuel, and traps when that runs out. It adds two globals: the exported fuel
+// and a scratch value. A WASI command imports no globals, so their indices follow those of the
 // module's own.
 func addFuelMetering(module []byte) ([]byte, error) {
 	const header = "\x00asm\x01\x00\x00\x00"
@@ -128,8 +131,9 @@ func addFuelMetering(module []byte) ([]byte, error) {
 	return out, c.err
 }
 
-// meterFunctions returns the code section with fuel checks at every function entry and loop header.
-// fuel is the index of the fuel global.
+// meterFunctions returns a module's code section with instructions added at every function entry
+// and loop header. They decrement the program's budget of work, and trap when it runs out. fuel is
+// the index of the global that holds the budget.
 func meterFunctions(c *cursor, fuel uint64) []byte {
 	get := func(global uint64) []byte { return binary.AppendUvarint([]byte{0x23}, global) }
 	set := func(global uint64) []byte { return binary.AppendUvarint([]byte{0x24}, global) }
@@ -165,9 +169,9 @@ func meterFunctions(c *cursor, fuel uint64) []byte {
 	return out
 }
 
-// instruction reads one instruction with its immediate arguments. It returns the opcodes that
-// meterFunctions looks for, with the secondary opcode after the prefix 0xfc, and may return 0 for
-// others.
+// instruction reads one WebAssembly instruction with its immediate arguments. It returns the
+// opcode, and as sub the secondary opcode after the prefix 0xfc. The opcode may be 0 for
+// instructions that do not matter for counting a program's work.
 func (c *cursor) instruction() (opcode byte, sub uint64) {
 	switch op := c.bytes(1)[0]; {
 	case op <= 0x01, op == 0x05, op == 0x0b, op == 0x0f, op == 0x1a, op == 0x1b, op >= 0x45 && op <= 0xc4, op == 0xd1:

@@ -22,8 +22,9 @@ import (
 	"quorumlab/protocols/external"
 )
 
-// Host loads external programs from files and keeps each one, so that it is compiled only once. The
-// zero value is ready to use, and a Host is safe for concurrent use.
+// Host loads the user's own node programs (WASI modules or native executables) from files, and
+// keeps each one so that it is compiled only once. The zero value is ready to use, and a Host is
+// safe for concurrent use.
 type Host struct {
 	// Cache is a folder in which compiled modules are kept, because compiling takes seconds. If it
 	// is "", nothing is cached on disk.
@@ -97,8 +98,8 @@ func (h *Host) load(file string, trusted bool) (external.Program, error) {
 	return nativeProgram(path), err
 }
 
-// compile adds fuel metering to a module, compiles it to machine code, and checks that it is a WASI
-// command.
+// compile makes a WebAssembly module count its own work so that an endless loop can be stopped,
+// compiles it to machine code, and checks that it is a WASI command.
 func (h *Host) compile(code []byte) (external.Program, error) {
 	code, err := addFuelMetering(code)
 	if err != nil {
@@ -159,11 +160,12 @@ func (h *Host) compilationCache(code []byte) wazero.CompilationCache {
 	return cache
 }
 
-// outputBuffers collects the standard output and standard error of a process during one step.
+// outputBuffers collects the standard output and standard error of a program while it handles one
+// simulated event.
 type outputBuffers struct{ stdout, stderr []byte }
 
-// logKeepBytes is the number of bytes that are kept from the beginning of a step's standard error.
-// At least as many are kept from its end.
+// logKeepBytes is how many bytes are kept from the beginning of what a program writes to standard
+// error while it handles one event. At least as many are kept from the end.
 const logKeepBytes = 32 << 10
 
 // print appends to standard output. It returns false, and appends nothing, if the total would
@@ -186,7 +188,8 @@ func (s *outputBuffers) log(text []byte) {
 	}
 }
 
-// takeOutput returns the step's Output and empties the buffers.
+// takeOutput returns the collected output and empties the buffers. It adds wake, the uptime at
+// which the program must run again, and failure, the reason why the program has ended, if any.
 func (s *outputBuffers) takeOutput(wake time.Duration, failure string) external.Output {
 	out := external.Output{Stdout: string(s.stdout), Stderr: string(s.stderr), Wake: wake, Failure: failure}
 	s.stdout, s.stderr = s.stdout[:0], s.stderr[:0]

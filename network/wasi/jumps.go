@@ -9,15 +9,16 @@ import "encoding/binary"
 // A jump is `i32.const N  local.set 0  br LOOP`. For a forward jump, the block that ends at the
 // target is still open, and a direct branch to that block is much faster (jump threading).
 
-// jumpThreader scans the instructions of one function and replaces forward jumps through the
-// dispatch loop by direct branches.
+// jumpThreader speeds up one WebAssembly function. The Go compiler emulates goto by a switch inside
+// a loop, and jumpThreader replaces forward jumps through that loop by direct branches.
 type jumpThreader struct {
 	depth int       // the number of open blocks
 	last  [2][]byte // the two previous instructions, the latest first
-	// loop is the depth of a loop that so far contains only blocks and one local.get, and may
-	// therefore be the dispatch loop. It is 0 if there is no such loop.
+	// loop is the nesting depth of a WebAssembly loop that so far contains only blocks and one
+	// local.get, and may therefore be the switch loop with which Go emulates goto. It is 0 if there
+	// is no such loop.
 	loop  int
-	head  int   // the depth of the dispatch loop
+	head  int   // the nesting depth of the switch loop that emulates goto
 	open  int   // the depth up to which the switch's target blocks are still open
 	local byte  // the index of the local variable that selects the case
 	cases []int // the depth of the target block of each case

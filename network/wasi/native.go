@@ -14,11 +14,13 @@ import (
 	"quorumlab/protocols/external"
 )
 
-// nativeProgram is an external.Program that runs the executable at this path.
+// nativeProgram is the path of an executable that runs as a simulated node, in an ordinary
+// operating system process.
 type nativeProgram string
 
-// nativeProcess is a running native executable. There is no way to tell when it is waiting, so each
-// step gives it a short time to react to its input, and it is polled at regular intervals.
+// nativeProcess is a running native executable that acts as a simulated node. There is no way to
+// tell when it is waiting, so it gets a short time to react to each input, and it is polled at
+// regular intervals.
 type nativeProcess struct {
 	command *exec.Cmd
 	stdin   *os.File
@@ -32,7 +34,8 @@ type nativeProcess struct {
 }
 
 const (
-	// reactionTime is how long a step waits for output after writing a line of input.
+	// reactionTime is how long the simulator waits for a native process's output after writing a
+	// line of input to it.
 	reactionTime = 2 * time.Millisecond
 	// pollInterval is the time between two checks for output when there is no input.
 	pollInterval = 10 * time.Millisecond
@@ -50,7 +53,8 @@ func (w writerFunc) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// Start implements external.Program.
+// Start runs the executable in a new process group, connected by pipes. It ignores the seed,
+// because a native process is not deterministic.
 func (n nativeProgram) Start(uint64) external.Process {
 	p := &nativeProcess{command: exec.Command(string(n)), started: time.Now(), wrote: make(chan struct{}, 1), exited: make(chan struct{})}
 	p.command.Stdout, p.command.Stderr, p.command.WaitDelay = writerFunc(p.print), writerFunc(p.log), time.Second
@@ -85,7 +89,7 @@ func (p *nativeProcess) fail(failure string) {
 	}
 }
 
-// print collects standard output and signals it to a waiting step.
+// print collects the process's standard output, and wakes the goroutine that waits for it.
 func (p *nativeProcess) print(text []byte) {
 	p.lock.Lock()
 	fits := p.written.print(text)
@@ -106,7 +110,8 @@ func (p *nativeProcess) log(text []byte) {
 	p.written.log(text)
 }
 
-// Step implements external.Process. It first waits until real time has caught up with in.Uptime.
+// Step writes any input to the process, and returns what the process has written since the last
+// call. It first waits until real time has caught up with the simulated time in.Uptime.
 func (p *nativeProcess) Step(in external.Input) external.Output {
 	time.Sleep(time.Until(p.started.Add(in.Uptime)))
 	switch {
@@ -147,7 +152,7 @@ func (p *nativeProcess) residentMemory() int {
 	return stat.ResidentMemory()
 }
 
-// Stop implements external.Process.
+// Stop kills the process and its children, and waits until it has exited.
 func (p *nativeProcess) Stop() {
 	p.stdin.Close()
 	if p.command.Process != nil {

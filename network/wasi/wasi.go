@@ -45,7 +45,8 @@ type instance struct {
 	stdin       []byte
 	nonblocking bool
 	random      *rand.ChaCha8
-	// uptime is the monotonic clock. skew is the node's wall clock minus uptime.
+	// uptime is the simulated time since the program started. skew is the node's wall clock minus
+	// uptime.
 	uptime, skew time.Duration
 	yields       int // calls of sched_yield in the current step
 	failure      string
@@ -61,7 +62,8 @@ const (
 	clockReadTime = time.Microsecond
 	// maxTimeout is the uptime beyond which a timeout counts as infinite.
 	maxTimeout = 10 * 365 * 24 * time.Hour
-	// callFuel is the fuel that one call to the host costs.
+	// callFuel is how much one WASI call takes from the program's budget of work, in which a loop
+	// iteration costs 1.
 	callFuel = 50
 )
 
@@ -72,7 +74,8 @@ const (
 	tooMuchMemory = "grows without bound: it needs more than 256 MiB of memory"
 )
 
-// Start implements external.Program.
+// Start creates an instance of the module, whose random numbers derive from seed. The program
+// begins to run at the first call of Step.
 func (m *module) Start(seed uint64) external.Process {
 	var key [32]byte
 	binary.LittleEndian.PutUint64(key[:], seed)
@@ -102,8 +105,8 @@ func (p *instance) run(m *module) error {
 	return err
 }
 
-// recordExit sets the failure from the error with which the program ended, unless the host has
-// already set one.
+// recordExit records why the program has ended, as a text derived from err, unless a reason is
+// recorded already.
 func (p *instance) recordExit(err error) {
 	exit, exits := errors.AsType[*sys.ExitError](err)
 	switch {
@@ -122,7 +125,8 @@ func (p *instance) recordExit(err error) {
 	}
 }
 
-// Step implements external.Process.
+// Step gives the program its input and the simulated time, runs it until it waits again, and
+// returns its output.
 func (p *instance) Step(in external.Input) external.Output {
 	p.stdin = append(p.stdin, in.Stdin...)
 	p.uptime, p.skew = max(p.uptime, in.Uptime), in.Clock-in.Uptime
@@ -139,10 +143,11 @@ func (p *instance) Step(in external.Input) external.Output {
 	return out
 }
 
-// Stop implements external.Process.
+// Stop ends the program and releases its coroutine.
 func (p *instance) Stop() { p.stop() }
 
-// Reallocate implements experimental.LinearMemory.
+// Reallocate grows the program's linear memory to size bytes, on behalf of wazero. If that exceeds
+// the memory limit, it records a failure and returns nil.
 func (p *instance) Reallocate(size uint64) []byte {
 	if size > external.MaxMemory {
 		p.failure = tooMuchMemory // The program is aborted at its next call to the host.
@@ -155,7 +160,7 @@ func (p *instance) Reallocate(size uint64) []byte {
 	return p.memory
 }
 
-// Free implements experimental.LinearMemory.
+// Free releases the program's linear memory, on behalf of wazero.
 func (p *instance) Free() { p.memory = nil }
 
 // abort ends the program from within a host function. It panics, and wazero recovers.
@@ -164,15 +169,17 @@ func (p *instance) abort(failure string) {
 	panic(sys.NewExitError(1))
 }
 
-// wait ends the current step and blocks until the next one. wake becomes external.Output.Wake.
+// wait suspends the program and returns control to the simulator, until the next call of Step. wake
+// is the uptime at which the program wants to run again, or 0 if it waits only for input.
 func (p *instance) wait(wake time.Duration) {
 	if !p.yield(wake) {
 		p.abort("is stopped")
 	}
 }
 
-// spendFuel charges the program for work done by the host, and aborts it when the fuel runs out. A
-// loop of host calls therefore ends as soon as any other loop.
+// spendFuel deducts the cost of a WASI call from the program's budget of work, and aborts the
+// program when the budget runs out. An endless loop of WASI calls is therefore stopped as soon as
+// any other.
 func (p *instance) spendFuel(fuel uint64) {
 	if p.fuel == nil {
 		return
@@ -190,8 +197,8 @@ func (p *instance) randomGet(args []uint64) errno {
 	return success
 }
 
-// memoryAt returns a slice of the program's memory and charges fuel for its size. It aborts the
-// program if the range is out of bounds.
+// memoryAt returns a slice of the program's memory, and deducts a cost for its size from the
+// program's budget of work. It aborts the program if the range is out of bounds.
 func (p *instance) memoryAt(address, size uint64) []byte {
 	if address = uint64(uint32(address)); address+size > uint64(len(p.memory)) {
 		p.abort("passes an address outside its memory to WASI")
@@ -295,8 +302,8 @@ func (p *instance) prestatName(args []uint64) errno {
 	return success
 }
 
-// pathOpen implements path_open. It succeeds only if the open flags, args[4], ask to create the
-// file, and then stores the log's descriptor at the address args[8].
+// pathOpen implements WASI's path_open. It succeeds only if the open flags, args[4], ask to create
+// the file. It then stores at the address args[8] a descriptor that is an alias of standard error.
 func (p *instance) pathOpen(args []uint64) errno {
 	if create := args[4]&1 != 0; !create {
 		return errNoEntry
@@ -341,7 +348,8 @@ func (p *instance) forEachBuffer(args []uint64, move func(buffer []byte) int) er
 	return success
 }
 
-// read implements fd_read for standard input. A blocking read without input ends the step.
+// read implements WASI's fd_read for standard input. A blocking read without input suspends the
+// program until the simulator supplies some.
 func (p *instance) read(args []uint64) errno {
 	if args[0] != stdin {
 		return errBadFile
@@ -374,8 +382,8 @@ func (p *instance) write(args []uint64) errno {
 	})
 }
 
-// poll implements poll_oneoff(subscriptions, events, count, resultAddress). It waits, across steps
-// if necessary, until at least one subscription is ready.
+// poll implements WASI's poll_oneoff(subscriptions, events, count, resultAddress). It suspends the
+// program until at least one subscription is ready.
 func (p *instance) poll(args []uint64) errno {
 	const subscriptionSize, eventSize, clock, readable = 48, 32, 0, 1
 	if args[2] == 0 {
@@ -412,8 +420,8 @@ func (p *instance) poll(args []uint64) errno {
 	}
 }
 
-// deadline returns the uptime at which a clock subscription expires. called is the uptime at which
-// poll_oneoff was called.
+// deadline returns the program's uptime at which a clock subscription of poll_oneoff expires. The
+// parameter called is the uptime at the time of that call.
 func (p *instance) deadline(subscription []byte, called time.Duration) time.Duration {
 	timeout := time.Duration(min(littleEndian.Uint64(subscription[24:]), uint64(epoch+2*maxTimeout)))
 	if absolute := subscription[40]&1 != 0; absolute {

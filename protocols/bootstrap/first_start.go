@@ -6,8 +6,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// advanceBootstrap applies the three rules of the package comment to the peers' latest Hellos. It
-// reports whether the label has changed, in which case the caller must save it.
+// advanceBootstrap takes the next step in agreeing on the disks with which a new cluster starts.
+// The node adopts a peer's decision, or proposes the members' current disks once all have answered,
+// or decides once all have made the same proposal. It reports whether its durable state (Label) has
+// changed, in which case the caller must save it.
 func (n *Node) advanceBootstrap(out *protocols.Effects) bool {
 	for i := range n.Peers {
 		if hello := &n.Peers[i].Hello; hello.Complete {
@@ -42,14 +44,15 @@ func (n *Node) advanceBootstrap(out *protocols.Effects) bool {
 	return unanimous
 }
 
-// completeBootstrap records in the label that the cluster was bootstrapped with the given initial disks.
+// completeBootstrap records the decision that the cluster starts with the given disks of its
+// initial members. The caller saves it to disk.
 func (n *Node) completeBootstrap(disks []InitialDisk, out *protocols.Effects) {
 	n.Label.InitialDisks, n.Label.Complete = disks, true
 	out.Note(protocols.Note{Kind: Bootstrapped, Value: disks})
 }
 
-// retryBootstrap makes a node that still waits for the bootstrap contact all its peers again. It
-// reports the members that have not answered whenever their list changes.
+// retryBootstrap makes a node that still waits for a new cluster to form contact all its peers
+// again. It reports the members that have not answered whenever their list changes.
 func (n *Node) retryBootstrap(out *protocols.Effects) {
 	if n.Label.Complete {
 		return

@@ -9,7 +9,9 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// invariants returns the properties that the bootstrap node adds to those of the wrapped protocol.
+// invariants returns the two properties that this package guarantees: all nodes agree on the disks
+// with which the cluster started, and a rollback of a disk is detected if a peer has evidence of
+// it.
 func invariants() []protocols.Invariant {
 	return []protocols.Invariant{
 		{
@@ -33,19 +35,26 @@ func invariants() []protocols.Invariant {
 	}
 }
 
-// InitialDisksWatcher checks the invariant "bootstrap-once".
+// InitialDisksWatcher checks the invariant "bootstrap-once": all nodes agree on the disks with
+// which the cluster started, unless every member that knew them has lost its disk.
 type InitialDisksWatcher struct {
-	// InitialDisks are those of the first completed bootstrap, or nil.
+	// InitialDisks are the members' disks with which the cluster started, according to the first
+	// node that decided. It is nil until then.
 	InitialDisks []InitialDisk
-	// Holders maps each member whose disk records InitialDisks to the Boot.Entropy of that disk.
+	// Holders maps each member that has saved which disks the cluster started with to the
+	// simulator's ID of the disk on which it saved that.
 	Holders map[protocols.NodeID]uint64
-	// Entropy holds the Boot.Entropy of each node's latest start.
+	// Entropy holds the simulator's ID of the disk with which each node last started. The ID
+	// changes when the disk is wiped or rolled back.
 	Entropy map[protocols.NodeID]uint64
-	// Forgotten is true once the last holder has lost its disk. Nothing is guaranteed after that.
+	// Forgotten is true once every member that knew which disks the cluster started with has lost
+	// its disk. Nothing is guaranteed after that.
 	Forgotten bool
 }
 
-// Observe implements protocols.Watcher.
+// Observe takes a node's report of a start or of a decision on the cluster's initial disks. It
+// returns a violation if the decision differs from an earlier one. exercised is true if there was
+// an earlier one to compare with.
 func (w *InitialDisksWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	switch value := event.Value.(type) {
 	case Boot:
@@ -75,23 +84,28 @@ func (w *InitialDisksWatcher) Observe(event protocols.NoteEvent) (exercised bool
 	return exercised, violation
 }
 
-// RollbackWatcher checks the invariant "rollback-detected". It reconstructs the true history of
-// every disk from the Booted notes, including the branches that rollbacks have cut off.
+// RollbackWatcher checks the invariant "rollback-detected": no node uses a rolled-back disk to talk
+// to a peer that has recorded what the disk lost, and no node reports a rollback falsely. It
+// reconstructs the true history of every disk from the nodes' reports of their starts, including
+// the starts that a rollback has erased.
 type RollbackWatcher struct {
 	// Nodes holds the history of each node that has booted.
 	Nodes map[protocols.NodeID]NodeHistory
 }
 
-// NodeHistory is what a RollbackWatcher knows about one node.
+// NodeHistory is what the check for undetected disk rollbacks knows about one node: all its starts,
+// and what it has recorded about its peers' disks.
 type NodeHistory struct {
 	// Boots lists all starts of the node in order.
 	Boots []Boot
-	// Evidence holds the observations that the node has saved on its current disk, one for each
-	// observed incarnation of a disk.
+	// Evidence holds what the node has saved on its current disk about its peers' disks, with one
+	// entry for each start of a peer that it has seen.
 	Evidence []Observation
 }
 
-// Observe implements protocols.Watcher.
+// Observe takes one report of a node. It returns a violation if the node talks to a peer that has
+// evidence of a rollback of the node's disk, or reports a rollback that did not happen. exercised
+// is true if the report put the invariant to the test.
 func (w *RollbackWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	history := w.Nodes[event.Node]
 	switch value := event.Value.(type) {
@@ -123,7 +137,8 @@ func (w *RollbackWatcher) Observe(event protocols.NoteEvent) (exercised bool, vi
 	return exercised || event.Kind == RolledBack, violation
 }
 
-// addEvidence adds an observation to Evidence, in an order that does not depend on when it was made.
+// addEvidence records what the node has saved about a peer's disk. It keeps the entries sorted, so
+// their order does not depend on when they were made.
 func (h *NodeHistory) addEvidence(o Observation) {
 	i, found := slices.BinarySearchFunc(h.Evidence, o, func(a, b Observation) int {
 		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Serial, b.Serial), cmp.Compare(a.Incarnation, b.Incarnation))
@@ -140,8 +155,8 @@ func (h *NodeHistory) wasReplaced() bool {
 	return slices.ContainsFunc(h.Boots, func(b Boot) bool { return b.Entropy != h.Boots[0].Entropy })
 }
 
-// hasLost reports whether the node's current disk lacks the incarnation or the writes of an
-// observation. It follows the chain of incarnations back from the latest boot.
+// hasLost reports whether the node's current disk lacks the start or the writes that a peer has
+// recorded in o. It follows the disk's history of starts back from the latest one.
 func (h *NodeHistory) hasLost(o Observation) bool {
 	ancestor, writesAtEnd := h.Boots[len(h.Boots)-1].Incarnation, uint64(math.MaxUint64)
 	for _, boot := range slices.Backward(h.Boots) {

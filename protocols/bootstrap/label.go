@@ -7,28 +7,32 @@ import (
 )
 
 const (
-	// maxIncarnations is how many incarnations a label lists. If a peer last saw an even earlier
-	// one, the disk counts as rolled back, which is safe.
+	// maxIncarnations is how many of a node's latest starts its disk remembers. If a peer last saw
+	// an even earlier start, the disk counts as rolled back, which is safe.
 	maxIncarnations = 1000
-	// maxDisksPerPeer is how many disks of one peer a label keeps an observation of. More than one
-	// is needed because an operator may put back a disk that had been replaced.
+	// maxDisksPerPeer is for how many different disks of one peer a node remembers the last state
+	// that it saw. More than one is needed because an operator may put back a disk that had been
+	// replaced.
 	maxDisksPerPeer = 8
 )
 
-// Label is the durable state of a bootstrap node. It identifies the disk and the cluster, and
-// holds the evidence with which peers detect a rollback of their own disks.
+// Label is the record on a node's disk that identifies the disk and the cluster. It also holds what
+// the node has seen of its peers' disks, from which those peers can tell that they were rolled
+// back.
 type Label struct {
-	// Serial identifies this disk. It is never 0, and it changes when the disk turns out to have
-	// forgotten something.
+	// Serial is a random number that identifies this disk. It is never 0, and it changes when the
+	// disk turns out to have lost data.
 	Serial uint64
-	// InitialDisks are the disks of the initial members, ordered by node. Until Complete is true
-	// they are only this node's proposal, or nil.
+	// InitialDisks identifies the disks that the cluster's initial members had when it first
+	// started, ordered by node. Until Complete is true it is only this node's proposal, or nil.
 	InitialDisks []InitialDisk
 	// Complete is true once the node knows that the cluster was bootstrapped with InitialDisks.
 	Complete bool
-	// Incarnations lists the latest starts of the node with this Serial. The current one is last.
+	// Incarnations lists the node's latest starts since the disk got its current serial number. The
+	// current start is last.
 	Incarnations []Incarnation
-	// Writes is the value that protocols.Disk.Writes had when the label was saved.
+	// Writes is the number of durable writes that the disk held when this record was saved. A log
+	// with fewer writes has been rolled back.
 	Writes uint64
 	// Observations holds what the node has seen of its peers' disks, ordered by node. Among the
 	// disks of one peer, the most recently seen is first.
@@ -36,15 +40,16 @@ type Label struct {
 	// Nodes lists, in increasing order, every node that this node or one of its peers has ever had
 	// in its configuration. The replicated log may still name them as former members.
 	Nodes []protocols.NodeID
-	// Draws counts the serials and incarnation IDs that were drawn for this disk.
+	// Draws counts the IDs that were generated for this disk and for the node's starts. It is mixed
+	// into each new ID to make it unique.
 	Draws uint64
 }
 
-// InitialDisk names the disk that an initial member of a cluster had at the bootstrap.
+// InitialDisk names the disk that an initial member had when the cluster first started.
 type InitialDisk struct {
 	// Node is the member.
 	Node protocols.NodeID
-	// Serial is the Label.Serial of the member's disk.
+	// Serial is the random number that identifies the member's disk.
 	Serial uint64
 }
 
@@ -60,11 +65,12 @@ type Incarnation struct {
 type Observation struct {
 	// Node is the owner of the disk.
 	Node protocols.NodeID
-	// Serial is the Label.Serial of the disk.
+	// Serial is the random number that identifies the observed disk.
 	Serial uint64
-	// Incarnation is the ID of the owner's latest known incarnation with this disk.
+	// Incarnation is the random ID of the latest known start of the observed node with this disk.
 	Incarnation uint64
-	// Writes is the highest number of durable writes that this incarnation has reported.
+	// Writes is the highest number of durable writes that the observed node has reported since that
+	// start.
 	Writes uint64
 }
 
@@ -87,8 +93,8 @@ func (l Label) clone() Label {
 	return l
 }
 
-// currentIncarnation returns the last of the label's incarnations, or the zero value if the disk
-// is new.
+// currentIncarnation returns the disk's record of the node's latest start, or the zero value if the
+// disk is new.
 func (l *Label) currentIncarnation() Incarnation {
 	if len(l.Incarnations) == 0 {
 		return Incarnation{}
@@ -96,9 +102,9 @@ func (l *Label) currentIncarnation() Incarnation {
 	return l.Incarnations[len(l.Incarnations)-1]
 }
 
-// isBehind reports whether a peer's observation proves that this disk was rolled back: the peer
-// saw an incarnation that the disk does not list, or more writes than the disk held when that
-// incarnation ended. writes is the number of writes that the disk holds now.
+// isBehind reports whether o, a peer's record of this disk, proves that the disk was rolled back.
+// That is so if the peer saw a start of this node that the disk does not list, or more writes than
+// the disk held at the end of that run. writes is the number of writes that the disk holds now.
 func (l *Label) isBehind(o Observation, writes uint64) bool {
 	if o.Serial != l.Serial {
 		return false
@@ -113,8 +119,8 @@ func (l *Label) isBehind(o Observation, writes uint64) bool {
 	return o.Writes > writes
 }
 
-// observationsOf returns the index range of the observations of one peer. If there are none, both
-// results are the index at which they would be inserted.
+// observationsOf returns the range of indices in Observations that describe the disks of one peer.
+// If there are none, both results are the index at which they would be inserted.
 func (l *Label) observationsOf(peer protocols.NodeID) (start, end int) {
 	for start < len(l.Observations) && l.Observations[start].Node < peer {
 		start++
@@ -126,8 +132,8 @@ func (l *Label) observationsOf(peer protocols.NodeID) (start, end int) {
 	return start, end
 }
 
-// observeIncarnation makes o the latest observation of its node, unless that node is already known
-// to run the same incarnation with the same disk. It reports whether the label changed.
+// observeIncarnation records o as the latest known disk and start of a peer. It reports false, and
+// changes nothing, if both are already the latest known.
 func (l *Label) observeIncarnation(o Observation) bool {
 	start, end := l.observationsOf(o.Node)
 	if start < end && l.Observations[start].Serial == o.Serial && l.Observations[start].Incarnation == o.Incarnation {
@@ -143,8 +149,8 @@ func (l *Label) observeIncarnation(o Observation) bool {
 	return true
 }
 
-// observeWrites raises the number of writes in the latest observation of a peer, and reports
-// whether the label changed.
+// observeWrites records that a peer's current disk holds at least the given number of writes. It
+// reports whether that is more than was known.
 func (l *Label) observeWrites(peer protocols.NodeID, writes uint64) bool {
 	start, end := l.observationsOf(peer)
 	if start == end || l.Observations[start].Writes >= writes {

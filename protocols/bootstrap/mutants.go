@@ -7,12 +7,15 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// mutantList gives package mutant access to the mutants of the bootstrap node.
+// mutantList is an empty type whose method lists this package's mutants, the bugs that can be
+// injected on purpose to test the checkers.
 type mutantList struct{}
 
-// Mutants returns the known bugs that sweeps and the model checker must find.
+// Mutants returns the bugs that can be injected into this package on purpose. Random simulation and
+// the model checker must find each.
 func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
+// mutants lists the bugs that can be injected into this package on purpose, to test the checkers.
 var mutants = []protocols.Mutant{
 	{
 		Name: "bootstrap-empty-disk-starts-new-cluster", Property: "bootstrap-once",
@@ -37,8 +40,8 @@ var mutants = []protocols.Mutant{
 	},
 }
 
-// ignoreCompletedBootstrap makes a node that has not completed the bootstrap take the answers of
-// peers that have completed it for agreement with its own proposal.
+// ignoreCompletedBootstrap injects a bug. A node with an empty disk takes the answers of peers
+// whose cluster already runs for agreement with its own proposal to start a new cluster.
 func ignoreCompletedBootstrap(n *Node, event protocols.Event) protocols.Event {
 	if n.Label.Complete {
 		return event

@@ -10,16 +10,18 @@ import (
 )
 
 const (
-	// maxStartDelay is how long a starting node waits if no peer answers or refuses. It allows for
-	// several round trips on a very slow link.
+	// maxStartDelay is how long a starting node waits to hear from its peers whether its disk was
+	// rolled back, if none answers or refuses the connection. It allows for several round trips on
+	// a very slow link.
 	maxStartDelay = 4 * time.Second
-	// minStragglerDelay is the least time that the other peers get once the first has answered. On
-	// slow links they get twice as long as that answer took.
+	// minStragglerDelay is the least time that a starting node waits for its remaining peers once
+	// the first has answered. On slow links it waits twice as long as that answer took.
 	minStragglerDelay = 500 * time.Millisecond
 	// retryInterval is the shortest pause before a node that waits for the bootstrap contacts an
 	// unreachable peer again. The longest pause is twice as long.
 	retryInterval = 200 * time.Millisecond
-	// saveDelay is the longest time for which a peer's number of writes is known only in memory.
+	// saveDelay is the longest time that a node waits before it saves a peer's reported number of
+	// disk writes to its own disk.
 	saveDelay = 10 * time.Second
 )
 
@@ -30,14 +32,15 @@ var (
 	saveTimer  = protocols.Timer{Name: "bootstrap-save"}
 )
 
-// Phase says whether a bootstrap node runs its wrapped node.
+// Phase says whether the consensus node that a Node wraps is yet to start, is running, or has been
+// halted.
 type Phase string
 
 // The phases of a bootstrap node, in the order in which they occur.
 const (
-	// Starting means that the wrapped node has not been given its disk yet.
+	// Starting means that the wrapped consensus node has not been started yet.
 	Starting Phase = "starting"
-	// Running means that the wrapped node receives events.
+	// Running means that the wrapped consensus node receives events.
 	Running Phase = "running"
 	// Halted means that the disk turned out to be rolled back while the wrapped node was running.
 	// The wrapped node receives no more events.
@@ -47,7 +50,7 @@ const (
 // Node wraps the node of another protocol. It starts that node once the cluster is bootstrapped,
 // and lets it talk only to peers that have no evidence of a rollback of its disk.
 type Node struct {
-	// Inner is the wrapped node.
+	// Inner is the wrapped node, which runs the consensus protocol.
 	Inner protocols.Node
 	// Self is the ID of this node.
 	Self protocols.NodeID
@@ -56,13 +59,16 @@ type Node struct {
 	Members []protocols.NodeID
 	// Phase says whether Inner is running.
 	Phase Phase
-	// Label is the latest label, which may not be on disk yet.
+	// Label is the node's durable state: the identity of its disk and cluster, and what it has seen
+	// of its peers' disks. Its latest changes may not be on disk yet.
 	Label Label
 	// Peers holds the state of the connection with each other node.
 	Peers []Peer
-	// Round is the Hello.Round of the current label.
+	// Round is the version number that the node sends in its Hello messages. It grows whenever the
+	// disk's serial number or the proposal for the cluster's initial disks changes.
 	Round uint64
-	// Entropy is the number from which this incarnation derives serials and IDs.
+	// Entropy is the random number that the node was given at its start. The IDs of the disk and of
+	// the start derive from it.
 	Entropy uint64
 
 	// Recovered is the content of the disk, which is kept until Inner is started with it.
@@ -71,31 +77,34 @@ type Node struct {
 	BootTime time.Duration
 	// StartDelayOver is true if the node no longer waits for peers that could reveal a rollback.
 	StartDelayOver bool
-	// MissingMembers is the value of the latest Waiting note.
+	// MissingMembers lists the initial members that had not answered at the last attempt to form
+	// the cluster.
 	MissingMembers []protocols.NodeID
 
 	// Writes is the number of durable writes on the disk, counted as in protocols.Disk.Writes.
 	Writes uint64
-	// Pending holds the Persist effects that are not durable yet, oldest first.
+	// Pending holds the requests to write to disk that are not durable yet, oldest first.
 	Pending []PendingPersist
-	// LastMark is the mark of the latest Persist effect.
+	// LastMark is the sequence number of the latest request to write to disk.
 	LastMark uint64
-	// BarrierMark is the mark of a label that must be durable before the node sends another Hello
-	// or takes another decision. It is 0 if there is no such label.
+	// BarrierMark is the sequence number of a write of Label that must be durable before the node
+	// sends another Hello or takes another decision. It is 0 if there is no such write.
 	BarrierMark uint64
-	// LabelDirty is true if Label holds observations that have not been handed to the disk.
+	// LabelDirty is true if Label holds news about the peers' disks that has not been handed to the
+	// disk.
 	LabelDirty bool
 }
 
-// PendingPersist describes a Persist effect of a bootstrap node that is not durable yet.
+// PendingPersist describes a request to write to disk that is not durable yet.
 type PendingPersist struct {
-	// IsLabel is true if the effect saves the label, and false if it comes from the wrapped node.
+	// IsLabel is true if the request saves this package's own state (Label), and false if it comes
+	// from the wrapped consensus node.
 	IsLabel bool
-	// InnerMark is the mark that the wrapped node gave the effect.
+	// InnerMark is the sequence number that the wrapped consensus node gave the request.
 	InnerMark uint64
-	// Writes is the amount by which the effect raises Node.Writes.
+	// Writes is the amount by which the request raises the disk's count of durable writes.
 	Writes uint64
-	// Observations are those in the label that the effect saves.
+	// Observations are the records about peers' disks that the request saves.
 	Observations []Observation
 }
 
@@ -119,12 +128,15 @@ func (n *Node) Unwrap() protocols.Node {
 	return n.Inner
 }
 
-// IsSavingLabel reports whether a write of the label is in flight.
+// IsSavingLabel reports whether a write of the node's Label, which identifies its disk and records
+// the state of its peers' disks, is not durable yet.
 func (n *Node) IsSavingLabel() bool {
 	return slices.ContainsFunc(n.Pending, func(p PendingPersist) bool { return p.IsLabel })
 }
 
-// Step implements protocols.Node.
+// Step handles one event. It handles the messages and timers that form the cluster and detect
+// rollbacks itself, and passes all others to the wrapped consensus node if that is running. Until
+// then, client requests are refused.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if e, ok := event.(protocols.Persisted); ok {
 		n.onPersisted(now, e.Mark, out)
@@ -153,8 +165,9 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// onRecovered begins an incarnation. The node contacts its peers once the incarnation is on disk,
-// because a peer must never observe an incarnation that a crash could erase.
+// onRecovered handles a start of the node: it draws an ID for this start and saves it. The node
+// contacts its peers only once that ID is on disk, because a peer must never see a start that a
+// crash could erase.
 func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocols.Effects) {
 	label, _ := disk.Label.(Label)
 	n.Label, n.Entropy, n.Writes, n.BootTime = label.clone(), disk.Serial, disk.Writes, now
@@ -193,8 +206,8 @@ func (n *Node) drawID() uint64 {
 	return max(1, (bits.RotateLeft64(n.Entropy, 20)+n.Label.Draws)&math.MaxInt64)
 }
 
-// changeSerial makes the disk count as a new one. No peer can have evidence against the new
-// serial, so the node need not delay its start any longer.
+// changeSerial gives the disk a new serial number, so that it counts as a new disk. No peer can
+// have evidence that this disk was rolled back, so the node need not delay its start any longer.
 func (n *Node) changeSerial() {
 	n.Label.Serial = n.drawID()
 	n.Label.Incarnations = []Incarnation{n.Label.currentIncarnation()}
@@ -217,8 +230,8 @@ func (n *Node) onTimer(now time.Duration, timer protocols.Timer, out *protocols.
 	return true
 }
 
-// advance does everything that the node's state allows after an event: it takes the next step of
-// the bootstrap, starts the wrapped node, and brings its peers up to date.
+// advance does everything that the node's state allows after an event: it takes the next step in
+// forming the cluster, starts the wrapped consensus node, and brings its peers up to date.
 func (n *Node) advance(now time.Duration, out *protocols.Effects) {
 	if n.BarrierMark != 0 || n.Phase == Halted {
 		return
@@ -241,7 +254,9 @@ func (n *Node) mayStart() bool {
 	return n.StartDelayOver || !slices.ContainsFunc(n.Peers, func(p Peer) bool { return !p.HasAnswered && !p.WasUnreachable })
 }
 
-// startInner gives the wrapped node its disk. The disk's serial is 0 if it is an initial disk.
+// startInner starts the wrapped consensus node with the content of the disk. It passes the serial
+// number 0 if the cluster first started with this disk; any other number tells that node that its
+// disk is a replacement.
 func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 	disk := n.Recovered
 	if !slices.Contains(n.Label.InitialDisks, InitialDisk{n.Self, n.Label.Serial}) {
@@ -256,9 +271,10 @@ func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 	n.stepInner(now, protocols.Recovered{Disk: disk}, out)
 }
 
-// stepInner passes an event to the wrapped node, if it is running, and adapts that node's effects
-// in place: Persist effects get the bootstrap node's marks, and messages to other servers are
-// preceded by a Progress or held back until the link is open.
+// stepInner passes an event to the wrapped consensus node, if that is running, and adapts its
+// output in place. Disk writes are renumbered into this node's sequence. A message to a server is
+// held back until both ends have checked for a rollback, and is preceded by the disk's count of
+// writes if that has changed.
 func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Phase != Running {
 		return
@@ -290,7 +306,8 @@ func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocol
 	}
 }
 
-// countWrites returns the amount by which writes raise protocols.Disk.Writes.
+// countWrites returns how many of the writes count toward the disk's total, by which peers detect a
+// rollback. All do, except snapshots that only compact the log.
 func countWrites(writes []protocols.Write) (count uint64) {
 	for _, write := range writes {
 		if snapshot, ok := write.(protocols.SaveSnapshot); !ok || !snapshot.Redundant {
@@ -300,8 +317,9 @@ func countWrites(writes []protocols.Write) (count uint64) {
 	return count
 }
 
-// saveLabel hands the label to the disk. Writes reach the disk in order, so whatever the wrapped
-// node makes durable later implies that this label is durable.
+// saveLabel requests a write of the node's Label, which identifies its disk and records the state
+// of its peers' disks. Writes reach the disk in order, so the Label is durable before anything that
+// the wrapped node writes later.
 func (n *Node) saveLabel(out *protocols.Effects) {
 	if n.LabelDirty {
 		out.CancelTimer(saveTimer)
@@ -313,15 +331,17 @@ func (n *Node) saveLabel(out *protocols.Effects) {
 	out.Persist(n.LastMark, protocols.SetLabel{Label: label})
 }
 
-// saveLabelAndWait saves a label with a new incarnation, serial or initial disks, and begins a new
-// round. Peers hear of the change only when it is durable.
+// saveLabelAndWait saves the node's durable state after a start, a change of the disk's serial
+// number, or a change of the cluster's initial disks. Peers hear of the change only when it is
+// durable, in a Hello with a higher Round.
 func (n *Node) saveLabelAndWait(out *protocols.Effects) {
 	n.saveLabel(out)
 	n.BarrierMark = n.LastMark
 	n.Round++
 }
 
-// onPersisted completes the pending Persist effects up to mark.
+// onPersisted handles the news that all disk writes up to the sequence number mark are durable. It
+// tells the wrapped node about its own writes, and resumes whatever waited for the others.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	completed := len(n.Pending) - int(n.LastMark-mark)
 	var innerMark uint64

@@ -20,21 +20,26 @@ type Peer struct {
 	HasAnswered bool
 	// WasUnreachable is true if a connection to the peer failed while this node was starting.
 	WasUnreachable bool
-	// NeedsContact is true if this node keeps the peer informed of changes to its Hello.
+	// NeedsContact is true if the peer must be sent a Hello, which describes this node's disk,
+	// whenever that description changes.
 	NeedsContact bool
 	// Hello is the last Hello from the peer. Its Round is 0 if none has arrived.
 	Hello Hello
-	// SentRound is the Round of the last Hello that was sent to the peer, or 0.
+	// SentRound is the version number (Hello.Round) of the last Hello that was sent to the peer, or
+	// 0.
 	SentRound uint64
-	// SentEcho is the Echo of the last Hello that was sent to the peer.
+	// SentEcho is the version number of the peer's Hello that this node has last acknowledged, or
+	// 0.
 	SentEcho uint64
 	// SentRunning is true if the peer was told that the wrapped node is running.
 	SentRunning bool
 	// ReportedWrites is the number of this node's durable writes that the peer was last told.
 	ReportedWrites uint64
-	// IsOpen is true if messages of the wrapped nodes may pass in both directions.
+	// IsOpen is true if consensus messages may pass in both directions, because both nodes are
+	// running and have checked their disks for a rollback.
 	IsOpen bool
-	// Held holds the messages of the wrapped node that wait for the link to open.
+	// Held holds the consensus messages for the peer that wait until both nodes have checked their
+	// disks for a rollback.
 	Held []protocols.Message
 }
 
@@ -50,8 +55,9 @@ func (n *Node) peer(id protocols.NodeID) *Peer {
 	return &n.Peers[len(n.Peers)-1]
 }
 
-// onReceived handles a protocols.Received event. It takes the event as an interface value so that
-// passing it on to the wrapped node allocates nothing.
+// onReceived handles an incoming message. It handles Hello and Progress itself, and passes other
+// messages to the wrapped node if they come from a client or from a peer that has passed the
+// rollback check. It takes the event as an interface value so that passing it on allocates nothing.
 func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received := event.(protocols.Received)
 	if received.From > protocols.MaxNodeID { // The sender is a client.
@@ -74,7 +80,8 @@ func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protoco
 	}
 }
 
-// onHello checks this node's disk against the peer's observations, and records the peer's disk.
+// onHello handles a peer's description of both nodes' disks. It checks whether this node's disk has
+// been rolled back since the peer last saw it, and records the state of the peer's disk.
 func (n *Node) onHello(now time.Duration, p *Peer, m Hello, out *protocols.Effects) {
 	p.Hello, p.NeedsContact = m, true
 	if !n.StartDelayOver && !slices.ContainsFunc(n.Peers, func(p Peer) bool { return p.HasAnswered }) {
@@ -104,14 +111,15 @@ func (n *Node) onHello(now time.Duration, p *Peer, m Hello, out *protocols.Effec
 	}
 }
 
-// isOtherCluster reports whether this node and the sender of m were bootstrapped with different
-// initial disks.
+// isOtherCluster reports whether this node and the sender of m belong to different clusters, which
+// first started with different disks.
 func (n *Node) isOtherCluster(m Hello) bool {
 	return n.Label.Complete && m.Complete && !slices.Equal(m.InitialDisks, n.Label.InitialDisks)
 }
 
-// onRollback gives a disk that has turned out to be an older copy a new serial. A running wrapped
-// node cannot change its identity, so it is stopped.
+// onRollback gives a disk that has turned out to be an older copy a new serial number, so that it
+// counts as a new disk. If the wrapped consensus node is running, it is halted, because it cannot
+// change its identity.
 func (n *Node) onRollback(out *protocols.Effects) {
 	when := BeforeStart
 	if n.Phase == Running {
@@ -131,8 +139,8 @@ func (n *Node) observeWrites(peer protocols.NodeID, writes uint64, out *protocol
 	}
 }
 
-// onDisconnected forgets a broken connection. It saves the observations at once, because the peer
-// may have stopped in order to have its disk replaced.
+// onDisconnected forgets a broken connection. It saves at once what it has seen of the peers'
+// disks, because the peer may have stopped in order to have its disk replaced.
 func (n *Node) onDisconnected(now time.Duration, e protocols.Disconnected, out *protocols.Effects) {
 	if e.Peer > protocols.MaxNodeID { // The peer is a client.
 		n.stepInner(now, e, out)
@@ -153,8 +161,9 @@ func (n *Node) onDisconnected(now time.Duration, e protocols.Disconnected, out *
 	n.advance(now, out)
 }
 
-// updatePeer sends the peer a Hello if it needs one, and opens the link once both nodes are running
-// and each has checked its disk against the other's observations.
+// updatePeer sends the peer a description of this node's disk (Hello) if it needs one. It lets
+// consensus messages pass once both nodes are running and each has checked its own disk for a
+// rollback against the other's records.
 func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 	if !p.NeedsContact {
 		return
@@ -194,8 +203,9 @@ func (n *Node) reportProgress(p *Peer) protocols.Effect {
 	return protocols.Send{To: p.ID, Message: Progress{Writes: n.Writes}}
 }
 
-// connectForHeldMessages greets the peers for which messages are held, and enforces
-// maxHeldMessages. To the wrapped node, dropped messages look like a failed attempt to connect.
+// connectForHeldMessages starts the handshake with each peer for which consensus messages are
+// waiting, and drops those messages if there are too many. To the wrapped node, that looks like a
+// failed attempt to connect.
 func (n *Node) connectForHeldMessages(now time.Duration, out *protocols.Effects) {
 	for i := range n.Peers {
 		p := &n.Peers[i]
