@@ -5,30 +5,34 @@ import (
 	"slices"
 )
 
-// audit keeps the whole states of a group, and finds two that share a
+// collisionAudit stores the states of one shard in full, to detect two states with the same
 // fingerprint.
-type audit struct {
+type collisionAudit struct {
 	width int
-	known map[uint64]int
-	words []uint32
+	// offsets maps a fingerprint to the start of its state in words.
+	offsets map[uint64]int
+	words   []uint32
 }
 
-func newAudit(width int) *audit { return &audit{width: width, known: map[uint64]int{}} }
+func newCollisionAudit(width int) *collisionAudit {
+	return &collisionAudit{width: width, offsets: map[uint64]int{}}
+}
 
-// check panics if a state was mistaken for another, or a known state for a new one.
-func (a *audit) check(print uint64, state []uint32, fresh bool) {
-	at, known := a.known[print]
-	if known == fresh {
+// check records a state. It panics if another state has the same fingerprint, or if the fingerprint
+// table is wrong about whether the state is new.
+func (a *collisionAudit) check(hash uint64, state []uint32, isNew bool) {
+	at, known := a.offsets[hash]
+	if known == isNew {
 		panic("explore: the table of visited states lost a fingerprint")
 	}
-	if fresh {
-		a.known[print] = len(a.words)
+	if isNew {
+		a.offsets[hash] = len(a.words)
 		a.words = append(a.words, state...)
 		return
 	}
 	if other := a.words[at : at+a.width]; !slices.Equal(other, state) {
-		panic(fmt.Sprintf("explore: two states share the fingerprint %016x: %x and %x", print, other, state))
+		panic(fmt.Sprintf("explore: two states share the fingerprint %016x: %x and %x", hash, other, state))
 	}
 }
 
-func (a *audit) bytes() uint64 { return 4*uint64(cap(a.words)) + 24*uint64(len(a.known)) }
+func (a *collisionAudit) bytes() uint64 { return 4*uint64(cap(a.words)) + 24*uint64(len(a.offsets)) }

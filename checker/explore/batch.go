@@ -6,123 +6,150 @@ import (
 	"quorumlab/checker/explore/internal/fingerprint"
 )
 
-// Batch collects the successors of states. An Expander fills it: Next returns space for
-// one, and Done adds it.
+// Batch collects the states that an Expander generates. For each state, the Expander calls Reserve,
+// fills in the words, and calls Add.
 type Batch struct {
 	width     int
 	seed      uint64
 	canonical func(state []uint32)
 
-	words   []uint32    // the successors, one after the other
-	prints  []uint64    // their fingerprints
-	second  []uint64    // and 64 bits more, if wide
-	origins []uint64    // of each: the parent's place, and how many of its siblings came before it
-	parents []uint32    // of each: its parent's number in the block, if it matters
-	labels  []Label     // if they are kept
-	owners  []footprint // likewise
-	served  []uint64    // likewise: the classes of what is owed that it serves
+	// words holds the successors, one after the other.
+	words []uint32
+	// fingerprints holds the fingerprint of each successor.
+	fingerprints []uint64
+	// secondHashes holds the other 64 bits of each fingerprint, if fingerprints are wide.
+	secondHashes []uint64
+	// parentLinks holds the parent link of each successor.
+	parentLinks []uint64
+	// parents holds the index of each successor's parent in its block, if trackParents is set.
+	parents []uint32
+	// labels holds the label of each successor, if keepLabels is set.
+	labels []Label
+	// footprints holds the footprint of each step, if keepLabels is set.
+	footprints []footprint
+	// discharged holds the fairness obligations that each step discharges, if keepLabels is set.
+	discharged []uint64
 
-	// For sleep sets: the actors to expand and those asleep in the parent; those asleep in
-	// each successor; and the actor of the next successor, and the actors it touches.
-	sleepy       bool
-	todo, asleep uint32
-	sleeps       []uint32
-	next         footprint
-	serves       uint64 // what the next one serves
+	// useSleepSets is true if the search keeps sleep sets.
+	useSleepSets bool
+	// actorsToExpand is the set of actors whose steps Add accepts.
+	actorsToExpand uint32
+	// parentSleepSet is the sleep set of the state that is being expanded.
+	parentSleepSet uint32
+	// sleepSets holds the sleep set of each successor.
+	sleepSets []uint32
+	// nextFootprint is the footprint that SetActor declared for the next successor.
+	nextFootprint footprint
+	// nextDischarged holds the obligations that SetDischarged declared for the next successor.
+	nextDischarged uint64
 
 	wide, keepLabels bool
-	attributing      bool  // it matters whose the steps are
-	reducible        bool  // it matters which parents have been expanded in part only
-	base             place // of the parent
-	parent, siblings uint32
-	count            int
-	kinds            [256]uint64
+	// needsActors is true if the footprints of steps are used.
+	needsActors bool
+	// trackParents is true under partial-order reduction, whose cycle proviso needs each
+	// successor's parent.
+	trackParents bool
+	// parentID identifies the state that is being expanded.
+	parentID stateID
+	// parent is the index of that state in its block.
+	parent uint32
+	// nextIndex is the successor index that the next successor gets.
+	nextIndex uint32
+	count     int
+	kinds     [256]uint64
 
-	// The parents that hit a property that was still wanted, and how many have no successor.
-	hits     []hit
+	// discoveries lists the expanded states that match a property without an earlier discovery.
+	discoveries []discovery
+	// terminal counts the expanded states that have no successor.
 	terminal uint64
 
-	// The parents that were only partly explored, and those that have a successor yet to be
-	// expanded.
-	reduced, open []uint32
+	// reduced lists the parents for which only a persistent set was explored.
+	reduced []uint32
+	// hasNewSuccessor is 1 for each parent that has a successor in the next level.
+	hasNewSuccessor []uint32
 
-	// The successors ordered by group, with their fingerprints and origins: those of group
-	// g are order[start[g]:start[g+1]]. Once they have been visited, each fingerprint is
-	// replaced by the outcome of the visit.
-	order         []uint32
-	sorted, comes []uint64
-	start         [groupCount + 1]uint32
-	grouped       bool
+	// order lists the successors by shard. Those of shard g are
+	// order[shardStart[g]:shardStart[g+1]].
+	order []uint32
+	// sortedFingerprints holds the fingerprints in that order. Insertion replaces each with an
+	// insertOutcome.
+	sortedFingerprints []uint64
+	// sortedLinks holds the parent links in that order.
+	sortedLinks []uint64
+	shardStart  [shardCount + 1]uint32
+	isSorted    bool
 }
 
-// batchFirst is a batch's initial capacity, in successors.
-const batchFirst = 64
+// initialBatchCapacity is a batch's initial capacity, in successors.
+const initialBatchCapacity = 64
 
-// newBatch returns a batch for states of a width.
+// newBatch returns an empty batch for states of the given number of words. If canonical is not nil,
+// Add applies it to every state.
 func newBatch(width int, o *Options, canonical func([]uint32)) *Batch {
 	return &Batch{
-		width: width, seed: o.Seed, wide: o.WideFingerprints, canonical: canonical, next: nobodys, todo: allActors,
-		words: make([]uint32, 0, batchFirst*width), prints: make([]uint64, 0, batchFirst),
-		origins: make([]uint64, 0, batchFirst), reducible: o.PartialOrder,
+		width: width, seed: o.Seed, wide: o.WideFingerprints, canonical: canonical, nextFootprint: globalFootprint, actorsToExpand: allActors,
+		words: make([]uint32, 0, initialBatchCapacity*width), fingerprints: make([]uint64, 0, initialBatchCapacity),
+		parentLinks: make([]uint64, 0, initialBatchCapacity), trackParents: o.PartialOrder,
 	}
 }
 
 // reset empties the batch but keeps the counts per kind.
 func (b *Batch) reset() {
-	b.words, b.prints, b.second = b.words[:0], b.prints[:0], b.second[:0]
-	b.origins, b.parents, b.sleeps = b.origins[:0], b.parents[:0], b.sleeps[:0]
-	b.labels, b.owners, b.served, b.serves = b.labels[:0], b.owners[:0], b.served[:0], 0
-	b.hits, b.terminal = b.hits[:0], 0
-	b.count, b.grouped, b.parent, b.siblings = 0, false, 0, 0
+	b.words, b.fingerprints, b.secondHashes = b.words[:0], b.fingerprints[:0], b.secondHashes[:0]
+	b.parentLinks, b.parents, b.sleepSets = b.parentLinks[:0], b.parents[:0], b.sleepSets[:0]
+	b.labels, b.footprints, b.discharged, b.nextDischarged = b.labels[:0], b.footprints[:0], b.discharged[:0], 0
+	b.discoveries, b.terminal = b.discoveries[:0], 0
+	b.count, b.isSorted, b.parent, b.nextIndex = 0, false, 0, 0
 }
 
-// from says whose successors come now.
-func (b *Batch) from(parent int) { b.parent, b.siblings = uint32(parent), 0 }
+// beginParent starts the successors of the state with the given index in its block.
+func (b *Batch) beginParent(parent int) { b.parent, b.nextIndex = uint32(parent), 0 }
 
-// Reserve returns the room for one more successor. The caller sets every word of
-// it and calls Done.
+// Reserve returns the space for the next successor. The caller must set every word and then call
+// Add.
 func (b *Batch) Reserve() []uint32 {
 	end := len(b.words) + b.width
 	if end > cap(b.words) {
-		grown := make([]uint32, len(b.words), max(end+end/2, batchFirst*b.width))
+		grown := make([]uint32, len(b.words), max(end+end/2, initialBatchCapacity*b.width))
 		copy(grown, b.words)
 		b.words = grown
 	}
 	return b.words[end-b.width : end : end]
 }
 
-// Add adds the successor that was written into the room.
+// Add adds the successor that the caller has written into the space from Reserve. The label
+// identifies the step that leads to it.
 func (b *Batch) Add(label Label) {
-	room := b.words[len(b.words) : len(b.words)+b.width]
+	successor := b.words[len(b.words) : len(b.words)+b.width]
 	if b.canonical != nil {
-		b.canonical(room)
+		b.canonical(successor)
 	}
-	print := fingerprint.Hash(room, b.seed)
-	if print == 0 {
-		print = 1 // 0 marks an empty slot
+	hash := fingerprint.Hash(successor, b.seed)
+	if hash == 0 {
+		hash = 1 // 0 marks an empty slot
 	}
-	owner := nobodys
-	if b.attributing {
-		owner = b.owner()
+	owner := globalFootprint
+	if b.needsActors {
+		owner = b.takeFootprint()
 	}
-	if b.sleepy && !b.awake(owner) {
-		b.siblings++
+	if b.useSleepSets && !b.admitStep(owner) {
+		b.nextIndex++
 		return
 	}
 	if b.wide {
-		b.second = append(b.second, fingerprint.SecondHash(room, b.seed))
+		b.secondHashes = append(b.secondHashes, fingerprint.SecondHash(successor, b.seed))
 	}
 	if b.keepLabels {
-		b.labels, b.owners, b.served = append(b.labels, label), append(b.owners, owner), append(b.served, b.serves)
-		b.serves = 0
+		b.labels, b.footprints, b.discharged = append(b.labels, label), append(b.footprints, owner), append(b.discharged, b.nextDischarged)
+		b.nextDischarged = 0
 	}
 	b.words = b.words[:len(b.words)+b.width]
-	b.prints = append(b.prints, print)
-	b.origins = append(b.origins, b.base.origin(b.siblings))
-	if b.reducible {
+	b.fingerprints = append(b.fingerprints, hash)
+	b.parentLinks = append(b.parentLinks, b.parentID.link(b.nextIndex))
+	if b.trackParents {
 		b.parents = append(b.parents, b.parent)
 	}
-	b.siblings++
+	b.nextIndex++
 	b.count++
 	b.kinds[label&0xff]++
 }
@@ -130,37 +157,37 @@ func (b *Batch) Add(label Label) {
 // state returns the i'th successor.
 func (b *Batch) state(i int) []uint32 { return b.words[i*b.width : (i+1)*b.width] }
 
-// group sorts the successors by group, unless already sorted; the sort is stable.
-func (b *Batch) group() {
-	if b.grouped {
+// sortByShard sorts the successors by the shard of their fingerprints, with a stable counting sort.
+// A second call does nothing.
+func (b *Batch) sortByShard() {
+	if b.isSorted {
 		return
 	}
-	b.grouped = true
-	b.start = [groupCount + 1]uint32{}
-	for _, print := range b.prints {
-		b.start[print>>groupShift+1]++
+	b.isSorted = true
+	b.shardStart = [shardCount + 1]uint32{}
+	for _, hash := range b.fingerprints {
+		b.shardStart[hash>>shardShift+1]++
 	}
-	for g := range groupCount {
-		b.start[g+1] += b.start[g]
+	for g := range shardCount {
+		b.shardStart[g+1] += b.shardStart[g]
 	}
 	if cap(b.order) < b.count {
-		b.order = make([]uint32, b.count, cap(b.prints))
-		b.sorted = make([]uint64, b.count, cap(b.prints))
-		b.comes = make([]uint64, b.count, cap(b.prints))
+		b.order = make([]uint32, b.count, cap(b.fingerprints))
+		b.sortedFingerprints = make([]uint64, b.count, cap(b.fingerprints))
+		b.sortedLinks = make([]uint64, b.count, cap(b.fingerprints))
 	}
-	b.order, b.sorted, b.comes = b.order[:b.count], b.sorted[:b.count], b.comes[:b.count]
-	next := b.start
-	for i, print := range b.prints {
-		g := print >> groupShift
+	b.order, b.sortedFingerprints, b.sortedLinks = b.order[:b.count], b.sortedFingerprints[:b.count], b.sortedLinks[:b.count]
+	next := b.shardStart
+	for i, hash := range b.fingerprints {
+		g := hash >> shardShift
 		at := next[g]
 		next[g]++
-		b.order[at], b.sorted[at], b.comes[at] = uint32(i), print, b.origins[i]
+		b.order[at], b.sortedFingerprints[at], b.sortedLinks[at] = uint32(i), hash, b.parentLinks[i]
 	}
 }
 
-// initial fills the batch with the initial states. No step leads to them, so none
-// counts as taken.
-func (b *Batch) initial(e Expander) {
+// addInitial fills the batch with the initial states, which do not count as steps.
+func (b *Batch) addInitial(e Expander) {
 	e.Initial(b)
 	b.kinds = [256]uint64{}
 }
@@ -179,9 +206,10 @@ func (b *Batch) HasChange(from int, state []uint32) bool {
 }
 
 func (b *Batch) bytes() uint64 {
-	return uint64(4*(cap(b.words)+cap(b.parents)+cap(b.order)+cap(b.sleeps)) +
-		8*(cap(b.prints)+cap(b.origins)+cap(b.second)+cap(b.sorted)+cap(b.comes)+cap(b.labels)))
+	return uint64(4*(cap(b.words)+cap(b.parents)+cap(b.order)+cap(b.sleepSets)) +
+		8*(cap(b.fingerprints)+cap(b.parentLinks)+cap(b.secondHashes)+cap(b.sortedFingerprints)+cap(b.sortedLinks)+cap(b.labels)))
 }
 
-// NeedsActors reports whether calls to By matter.
-func (b *Batch) NeedsActors() bool { return b.attributing }
+// NeedsActors reports whether the search uses the arguments of SetActor. If not, an Expander can
+// skip computing them.
+func (b *Batch) NeedsActors() bool { return b.needsActors }

@@ -15,9 +15,10 @@ import (
 
 // CheckpointOptions says when and where a search is saved, so that it can be resumed.
 type CheckpointOptions struct {
-	// IsDue is asked now and then.
+	// IsDue reports whether a checkpoint should be written now. The search calls it before each
+	// round.
 	IsDue func() bool
-	// Write keeps what write writes, whole or not at all.
+	// Write must call write with the destination, and store the output atomically.
 	Write func(write func(io.Writer) error) error
 	// Subject identifies what is explored: resuming a search requires the same subject.
 	Subject string
@@ -26,96 +27,103 @@ type CheckpointOptions struct {
 // checkpointVersion is the version of the format that is written and read.
 const checkpointVersion = 8
 
-const checkpointBegins = "quorumlab checkpoint\n"
+const checkpointMagic = "quorumlab checkpoint\n"
 
-// header returns what must match for a search to be resumed, as lines of "name: value".
-func (s *search) header() []string {
-	o, on := &s.options, map[bool]string{true: "on", false: "off"}
+// checkpointHeader returns what must match for a search to be resumed, as lines of "name: value".
+func (s *search) checkpointHeader() []string {
+	o := &s.options
+	on := func(isOn bool) string {
+		if isOn {
+			return "on"
+		}
+		return "off"
+	}
 	return []string{
 		fmt.Sprint("version: ", checkpointVersion),
 		"processor: " + runtime.GOARCH,
 		"model: " + o.Checkpoint.Subject,
-		"symmetry: " + on[o.Symmetry],
-		"partial-order reduction: " + on[o.PartialOrder],
-		"partial-order reduction without sleep sets: " + on[o.NoSleepSets],
-		"partial-order reduction without persistent sets: " + on[o.NoPersistentSets],
-		"fingerprints of 128 bits: " + on[o.WideFingerprints],
+		"symmetry: " + on(o.Symmetry),
+		"partial-order reduction: " + on(o.PartialOrder),
+		"partial-order reduction without sleep sets: " + on(o.NoSleepSets),
+		"partial-order reduction without persistent sets: " + on(o.NoPersistentSets),
+		"fingerprints of 128 bits: " + on(o.WideFingerprints),
 		fmt.Sprint("the seed: ", o.Seed),
 		fmt.Sprint("the words of a state: ", s.width),
 	}
 }
 
-// keepable reports whether the search can be saved.
-func (s *search) keepable() error {
+// checkArchivable returns an error if the search cannot be saved in a checkpoint.
+func (s *search) checkArchivable() error {
 	if s.options.Audit {
-		return errors.New("explore: with an audit there are no checkpoints")
+		return errors.New("explore: a search with an audit cannot be saved in a checkpoint")
 	}
 	if _, ok := s.model.(intern.Archivable); !ok && s.model.Bytes() > 0 {
-		return errors.New("explore: this model cannot be kept in a file")
+		return errors.New("explore: this model does not support checkpoints")
 	}
 	return nil
 }
 
-// checkpoint saves the search if a checkpoint is due or the search ends here. The blocks
-// are the rest of the level, or of the re-expansion; there are none between levels.
-func (s *search) checkpoint(rest []*block) {
+// saveCheckpoint writes a checkpoint if one is due or the search has reached a bound. The argument
+// holds the blocks of the current pass that are not yet expanded, and is nil between levels.
+func (s *search) saveCheckpoint(rest []*block) {
 	c := s.options.Checkpoint
-	if c == nil || s.failed != nil || s.bound == Unbounded && !c.IsDue() {
+	if c == nil || s.checkpointErr != nil || s.bound == Unbounded && !c.IsDue() {
 		return
 	}
-	anew := s.anew
-	if len(rest) > 0 && rest[0].again {
-		anew = anewOf(rest)
+	proviso := s.proviso
+	if len(rest) > 0 && rest[0].isProviso {
+		proviso = provisoQueueOf(rest)
 		rest = nil
 	}
-	s.failed = c.Write(func(to io.Writer) error {
+	s.checkpointErr = c.Write(func(to io.Writer) error {
 		a := intern.NewArchiveWriter(to)
-		a.Bytes([]byte(checkpointBegins))
-		a.Value(new(s.header()))
-		s.keep(a, &rest, &anew)
+		a.Bytes([]byte(checkpointMagic))
+		a.Value(new(s.checkpointHeader()))
+		s.archive(a, &rest, &proviso)
 		return a.Finish()
 	})
 }
 
-// keep saves or restores the model and all known about it, including the rest of the level.
-func (s *search) keep(a *intern.Archive, rest *[]*block, anew *anew) {
+// archive writes the model's interned values and the search's state to a checkpoint, or reads them
+// from one, depending on the direction of a.
+func (s *search) archive(a *intern.Archive, rest *[]*block, proviso *provisoQueue) {
 	if kept, ok := s.model.(intern.Archivable); ok {
 		kept.Archive(a)
 	}
-	elapsed, kinds := time.Since(s.started), s.kinds()
+	elapsed, kinds := time.Since(s.started), s.countStepsByKind()
 	for _, value := range []any{
-		&elapsed, &kinds, &s.depth, &s.parity, &s.before, &s.generated, &s.terminal, &s.frontier, &s.bytesMax, &s.wanted, &s.hits, anew, rest,
+		&elapsed, &kinds, &s.depth, &s.parity, &s.distinctAtLevelStart, &s.generated, &s.terminal, &s.frontier, &s.peakBytes, &s.undiscovered, &s.discoveries, proviso, rest,
 	} {
 		a.Value(value)
 	}
-	for g := range s.groups {
-		group := &s.groups[g]
-		for _, part := range []any{&group.table, &group.origins, &group.notes} {
+	for g := range s.shards {
+		shard := &s.shards[g]
+		for _, part := range []any{&shard.table, &shard.parentLinks, &shard.sleepRecords} {
 			a.Value(part)
 		}
-		young := slices.Sorted(maps.Keys(group.young))
-		a.Value(&young)
-		for _, print := range young {
-			group.young[print] = struct{}{}
+		inNextLevel := slices.Sorted(maps.Keys(shard.nextLevel))
+		a.Value(&inNextLevel)
+		for _, hash := range inNextLevel {
+			shard.nextLevel[hash] = struct{}{}
 		}
 	}
-	for i := range s.lanes {
-		a.Value(&s.lanes[i].blocks)
-		a.Value(&s.lanes[i].full)
+	for i := range s.queues {
+		a.Value(&s.queues[i].blocks)
+		a.Value(&s.queues[i].fullBytes)
 	}
 	if a.IsReading() {
-		s.started, s.kindsBefore = time.Now().Add(-elapsed), kinds
+		s.started, s.restoredStepsByKind = time.Now().Add(-elapsed), kinds
 	}
 }
 
-// Resume resumes a saved search on a newly built model. The options must have a
-// Checkpoint that names the subject.
+// Resume continues a search from a checkpoint. The model must be newly built, and
+// options.Checkpoint must have the subject with which the checkpoint was written.
 func Resume(ctx context.Context, model Model, options Options, from io.Reader) (*Result, error) {
 	s, err := newSearch(model, options)
 	if err != nil {
 		return nil, err
 	}
-	defer s.crew.dismiss()
+	defer s.pool.stop()
 	if err := s.restore(from); err != nil {
 		return nil, fmt.Errorf("the checkpoint cannot be continued: %w", err)
 	}
@@ -123,15 +131,17 @@ func Resume(ctx context.Context, model Model, options Options, from io.Reader) (
 	return s.run(ctx)
 }
 
+// restore loads a checkpoint into a new search. It returns an error if the file is damaged or
+// belongs to another search.
 func (s *search) restore(from io.Reader) error {
 	a := intern.NewArchiveReader(from)
-	begins := make([]byte, len(checkpointBegins))
-	if a.Bytes(begins); string(begins) != checkpointBegins {
+	begins := make([]byte, len(checkpointMagic))
+	if a.Bytes(begins); string(begins) != checkpointMagic {
 		return errors.New("it is no checkpoint")
 	}
 	var header []string
 	a.Value(&header)
-	for i, wanted := range s.header() {
+	for i, wanted := range s.checkpointHeader() {
 		if a.Err() != nil || i >= len(header) {
 			return errors.New("its header cannot be read: it is damaged, or of another version")
 		}
@@ -139,7 +149,7 @@ func (s *search) restore(from io.Reader) error {
 			return fmt.Errorf("it is of another search:\n  checkpoint: %s\n  wanted:     %s", header[i], wanted)
 		}
 	}
-	s.keep(a, &s.level, &s.anew)
+	s.archive(a, &s.level, &s.proviso)
 	for _, b := range s.level {
 		s.levelBytes += b.bytes()
 	}
@@ -149,10 +159,11 @@ func (s *search) restore(from io.Reader) error {
 	return nil
 }
 
-// kinds counts the steps of each kind.
-func (s *search) kinds() []uint64 {
+// countStepsByKind returns how many steps of each kind were generated, including those before the
+// search resumed.
+func (s *search) countStepsByKind() []uint64 {
 	kinds := make([]uint64, len(s.model.Kinds()))
-	copy(kinds, s.kindsBefore)
+	copy(kinds, s.restoredStepsByKind)
 	for _, b := range s.batches {
 		for kind := range kinds {
 			if b != nil {

@@ -6,23 +6,23 @@ import (
 	"time"
 )
 
-// RunDepthFirst explores a model depth first. It needs the least memory: it keeps only
-// fingerprints, and full states only on the path from the initial state. Counts and
-// verdicts are those of Run, but the runs it shows are not the shortest, and Depth is that
-// of the deepest run it followed. It uses one worker.
+// RunDepthFirst explores a model depth first, on one worker. It needs less memory than Run, because
+// it stores full states only along the current path. The counts and verdicts are those of Run, but
+// counterexamples are not the shortest, and Result.Depth is the depth of the longest path that it
+// followed.
 func RunDepthFirst(ctx context.Context, model Model, options Options) (*Result, error) {
 	started := time.Now()
 	options.Workers = 1
 	if options.Audit || options.PartialOrder {
-		return nil, errors.New("explore: depth first there is no audit and no partial-order reduction")
+		return nil, errors.New("explore: a depth-first search supports neither an audit nor partial-order reduction")
 	}
 	s, err := newSearch(model, options)
 	if err != nil {
 		return nil, err
 	}
-	d := depthFirst{search: s, expander: s.workers[0].expander, found: make([]*Path, len(model.Properties()))}
+	d := depthFirstSearch{search: s, expander: s.workers[0].expander, found: make([]*Path, len(model.Properties()))}
 	d.descend(ctx)
-	if d.cut > 0 && s.bound == Unbounded {
+	if d.tooDeep > 0 && s.bound == Unbounded {
 		s.bound = DepthBound
 	}
 	s.depth = d.deepest
@@ -38,38 +38,41 @@ func RunDepthFirst(ctx context.Context, model Model, options Options) (*Result, 
 			f.Path, f.Verdict = path, f.Property.Expectation.StatusOnMatch()
 		}
 	}
-	result.Distinct, result.Bytes, result.Frontier = d.distinct, s.bytesMax, d.waiting()
-	result.judgeLast(ctx, model, &options)
+	result.Distinct, result.Bytes, result.Frontier = d.distinct, s.peakBytes, d.countFrontier()
+	result.checkLiveness(ctx, model, &options)
 	result.CollisionBound = collisionBound(d.distinct, options.WideFingerprints, s.width)
-	err = result.judgeEndings(ctx, model, &options)
+	err = result.checkSuffixes(ctx, model, &options)
 	result.Elapsed = time.Since(started)
 	return result, err
 }
 
-// depthFirst is a search that has gone some way down.
-type depthFirst struct {
+// depthFirstSearch holds the state of a depth-first search. It reuses the fingerprint tables and
+// the counters of search.
+type depthFirstSearch struct {
 	*search
 	expander Expander
-	frames   []*frame // on the way; those beyond depth are spare
+	// frames is the stack. The frames from index depth on are kept for reuse.
+	frames   []*frame
 	depth    int
 	deepest  int
 	distinct uint64
 	found    []*Path
-	cut      uint64 // states that were not expanded because they were too deep
+	// tooDeep counts the states that were not expanded because of MaxDepth.
+	tooDeep uint64
 }
 
-// frame holds the successors of a state on the current path; those from next on are still
-// to be followed.
+// frame holds the successors of one state on the stack of a depth-first search. Those from index
+// next on have not been visited yet.
 type frame struct {
 	batch *Batch
 	next  int
 }
 
-// descend follows the successors until none is left or a bound is met.
-func (d *depthFirst) descend(ctx context.Context) {
-	d.open().batch.initial(d.expander)
+// descend visits states until the stack is empty or a limit is reached.
+func (d *depthFirstSearch) descend(ctx context.Context) {
+	d.pushFrame().batch.addInitial(d.expander)
 	d.generated += uint64(d.frames[0].batch.count)
-	const pace = 1 << 12 // states between looks at the bounds
+	const checkInterval = 1 << 12 // The limits are checked once in this many iterations.
 	for step := 1; d.depth > 0 && d.bound == Unbounded; step++ {
 		top := d.frames[d.depth-1]
 		if top.next == top.batch.count {
@@ -78,23 +81,23 @@ func (d *depthFirst) descend(ctx context.Context) {
 		}
 		at := top.next
 		top.next++
-		group := &d.groups[top.batch.prints[at]>>groupShift]
-		if _, fresh := group.table.visit(top.batch, at); !fresh {
+		shard := &d.shards[top.batch.fingerprints[at]>>shardShift]
+		if _, isNew := shard.table.insertSuccessor(top.batch, at); !isNew {
 			continue
 		}
 		d.distinct++
 		d.deepest = max(d.deepest, d.depth)
 		d.visit(top.batch.state(at))
-		if step%pace == 1 || d.options.MaxStates > 0 && d.distinct >= d.options.MaxStates {
-			d.look(ctx)
+		if step%checkInterval == 1 || d.options.MaxStates > 0 && d.distinct >= d.options.MaxStates {
+			d.checkLimits(ctx)
 		}
 	}
 }
 
-// open returns an empty frame, one deeper.
-func (d *depthFirst) open() *frame {
+// pushFrame pushes an empty frame onto the stack and returns it.
+func (d *depthFirstSearch) pushFrame() *frame {
 	if d.depth == len(d.frames) {
-		d.frames = append(d.frames, &frame{batch: newBatch(d.width, &d.options, d.canonical(0))})
+		d.frames = append(d.frames, &frame{batch: newBatch(d.width, &d.options, d.canonicalizer(0))})
 	}
 	f := d.frames[d.depth]
 	f.next = 0
@@ -103,22 +106,23 @@ func (d *depthFirst) open() *frame {
 	return f
 }
 
-// visit judges a state and goes on to its successors.
-func (d *depthFirst) visit(state []uint32) {
+// visit checks the properties in a new state, and pushes its successors unless the state is at
+// MaxDepth.
+func (d *depthFirstSearch) visit(state []uint32) {
 	for i := range d.found {
-		if d.found[i] == nil && d.wanted>>i&1 != 0 && d.expander.Matches(state)>>i&1 != 0 {
-			d.found[i] = d.way()
-			d.wanted &^= 1 << i
+		if d.found[i] == nil && d.undiscovered>>i&1 != 0 && d.expander.Matches(state)>>i&1 != 0 {
+			d.found[i] = d.currentPath()
+			d.undiscovered &^= 1 << i
 			if d.options.StopAtViolation && d.model.Properties()[i].Expectation == Always {
 				d.bound = StoppedAtViolation
 			}
 		}
 	}
 	if d.options.MaxDepth > 0 && d.depth >= d.options.MaxDepth {
-		d.cut++
+		d.tooDeep++
 		return
 	}
-	f := d.open()
+	f := d.pushFrame()
 	d.expander.Expand(state, f.batch)
 	d.generated += uint64(f.batch.count)
 	if f.batch.count == 0 {
@@ -126,33 +130,33 @@ func (d *depthFirst) visit(state []uint32) {
 	}
 }
 
-// way returns the run that led here.
-func (d *depthFirst) way() *Path {
-	var turns []int
+// currentPath returns the path from an initial state to the state that is being visited.
+func (d *depthFirstSearch) currentPath() *Path {
+	var indexes []int
 	for _, f := range d.frames[:d.depth] {
-		turns = append(turns, f.next-1)
+		indexes = append(indexes, f.next-1)
 	}
-	return d.again(turns)
+	return d.replayIndexes(indexes)
 }
 
-// waiting returns how many states were reached but not expanded: successors still to be
-// followed, and states that were too deep.
-func (d *depthFirst) waiting() uint64 {
-	n := d.cut
+// countFrontier returns the number of states that were generated but not expanded: the successors
+// still on the stack, and the states at MaxDepth.
+func (d *depthFirstSearch) countFrontier() uint64 {
+	n := d.tooDeep
 	for _, f := range d.frames[:d.depth] {
 		n += uint64(f.batch.count - f.next)
 	}
 	return n
 }
 
-// look stops the search if a bound is met.
-func (d *depthFirst) look(ctx context.Context) {
+// checkLimits reports progress, and ends the depth-first search if a limit is reached.
+func (d *depthFirstSearch) checkLimits(ctx context.Context) {
 	bytes := d.model.Bytes()
-	for g := range d.groups {
-		bytes += d.groups[g].table.bytes()
+	for g := range d.shards {
+		bytes += d.shards[g].table.bytes()
 	}
 	for _, f := range d.frames {
 		bytes += f.batch.bytes()
 	}
-	d.checkBounds(ctx, Progress{Generated: d.generated, Distinct: d.distinct, Depth: d.depth, Frontier: d.waiting(), Bytes: bytes}, false)
+	d.checkBounds(ctx, Progress{Generated: d.generated, Distinct: d.distinct, Depth: d.depth, Frontier: d.countFrontier(), Bytes: bytes}, false)
 }

@@ -1,74 +1,59 @@
-// Package explore is the model checker: it visits every state that a model can
-// reach, each once, and judges the model's properties in all of them.
+// Package explore is an explicit-state model checker in the style of TLC and Stateright. It visits
+// every reachable state of a [Model] once, and checks the model's properties in each.
 //
-// A [Model] has states that are short vectors of words without pointers. Anything larger
-// than a word (the state of a node, the messages on their way to it, what a client saw)
-// is interned by the model, and the word identifies it; the effect of a step is computed
-// once for each pair of things that meet in it, and then looked up ([Memo], [Arena]).
-// [Run] searches breadth first.
+// A state is a short vector of words. A model interns anything larger, such as the state of a node
+// or the messages in flight, with package intern, and stores the resulting number in the state.
+// [Run] searches breadth first, and [RunDepthFirst] depth first.
 //
-// # How it searches
+// # Memory
 //
-// Visited states are kept as fingerprints of 64 bits (or 128) in tables with open
-// addressing; an append-only log stores, for each distinct state, its parent and which of
-// the parent's successors it is, which is enough to reconstruct the run that leads to it.
-// The states themselves are kept for only two levels. So a distinct state takes about 25
-// bytes, whatever its size.
+// The search stores a 64-bit or 128-bit fingerprint of each visited state, and a link to its parent
+// from which a counterexample can be rebuilt. It keeps full states for only two levels. A distinct
+// state therefore takes about 25 bytes, whatever its size.
 //
-// A state with the same fingerprint as an earlier one would be missed: the result has an
-// upper bound for the probability that this happened at all. For states of up to two
-// words, fingerprints are one to one.
+// A state with the same fingerprint as an earlier one would be missed. Result.CollisionBound bounds
+// the probability of that. States of up to two words never collide.
 //
-// # What is guaranteed
+// # Guarantees
 //
-//   - The numbers of generated and distinct states, the depth, the verdicts and
-//     the length of every run are the same for every number of workers; and the
-//     runs too, if neither the order of successors nor, under symmetry, the choice
-//     of the state that stands for others depends on the numbers by which the model
-//     interned its parts.
-//   - A run that reaches or violates a property is a shortest one. Under symmetry it is a
-//     run of the original model, not of its representatives.
-//   - The verdicts Holds and Missed are given only if every reachable state was explored;
-//     a search that hits a bound gives Unknown.
-//   - A search that hits a bound always reports how far it got.
+//   - The state counts, the depth, the verdicts and the length of each counterexample are the same
+//     for any number of workers. So are the counterexamples themselves, unless the order of
+//     successors or the choice of canonical states depends on interned numbers.
+//   - A breadth-first search without partial-order reduction finds shortest paths for Always and
+//     Sometimes properties. Under symmetry reduction they are still paths of the original model.
+//   - A property is reported as Holds or Unreachable only if every reachable state was explored.
+//     Otherwise it is Unknown, and the result says how far the search got.
 //
 // # Partial-order reduction
 //
-// In a [Reducible] model, in which each step belongs to an actor, the search can leave out
-// orders of steps that make no difference: in a state it explores only what is pending at
-// one actor, if no other can put anything new before it or make a step that this depends
-// on before the actor itself acts. Whether others can is determined by following them for
-// some steps while the actor does nothing, and assumed if that is not conclusive. A state
-// of which only a part was explored is explored completely if that part leads only to
-// states that were explored before: otherwise steps could be postponed for ever. The
-// local states of actors, what clients saw, the final states and the verdicts are those
-// of the whole search; the runs shown need not be the shortest.
+// In a [Reducible] model each step belongs to an actor, and the search can skip equivalent orders
+// of steps. It explores only one actor's steps in a state if they form a persistent set. To decide
+// that, it follows the other actors for a few steps while the actor is idle, and assumes a
+// dependency if the look-ahead is inconclusive. A cycle proviso prevents steps from being postponed
+// forever. If the model declares the actors that each step affects ([Batch.SetActor]), the search
+// also uses sleep sets.
 //
-// Besides these persistent sets it keeps sleep sets with the states, if the model says
-// whose each step is and whom it affects ([Batch.SetActor]): steps of an actor that have been
-// explored are not explored again after steps of others that do not affect it. They save
-// steps, and together with persistent sets states as well.
+// The reduction preserves the actors' local states, the client histories, the terminal states and
+// the verdicts. Tests compare each reduction with the full search on every model of the project.
+// This command does so for all models with up to a million states:
 //
-// The soundness gates compare each reduction with the full search, for every model of the
-// project: go test ./checker/explore -run Gate -gates 1000000 checks all models with up
-// to a million states.
+//	go test ./checker/explore -run Soundness -soundness-states 1000000
 //
 // # Checkpoints
 //
-// A search can be saved to a file between two rounds, including everything that words
-// refer to if the model is [Archivable], and continued by [Resume]: counts, verdicts and runs
-// are those of an uninterrupted search. The file has a version and a checksum and says
-// what it belongs to; anything else is refused.
+// A search can be saved between two rounds ([CheckpointOptions]) and continued with [Resume]. The
+// counts and verdicts are then those of an uninterrupted search. A checkpoint has a version, a
+// checksum and a description of its search, and Resume rejects any mismatch.
 //
-// # What comes at last
+// # Liveness
 //
-// A property that is expected eventually, again and again, is judged after the search. It is
-// violated if a state without it is final, or if there is a cycle of such states that is fair
-// to everything that the model declares owed ([Fair]). The cycle is shown as a run with a
-// loop. The states are kept whole for this, which takes more memory than the search.
+// [Eventually] properties are checked after the search. A counterexample ends in a terminal state in
+// which the property is false, or is a lasso: a path into a fair cycle of such states (see [Fair]).
+// This check stores all states in full, so it needs more memory than the search.
 //
-// The models of other checkers, whose counts are known, are in reference.
+// # Related packages
 //
-// Of this module the package may import protocols and protocols/hint. It starts
-// goroutines: the workers.
+// Package nodes turns real protocol nodes into a Model, and package reference has models whose state
+// counts are known from other checkers. Package explain describes paths and coverage, tracefile
+// saves and replays paths, and randomwalk samples models that are too large to search.
 package explore

@@ -12,9 +12,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// clocks is a model of some clocks, each of which can be advanced by one up to
-// a limit: (limit+1)ⁿ states, of which those with equal numbers can be
-// interchanged.
+// clocks is a test model of n counters, each of which can be incremented up to limit. It has
+// (limit+1)ⁿ states, and the counters are interchangeable.
 type clocks struct{ n, limit int }
 
 func (m clocks) Width() int                        { return m.n }
@@ -33,20 +32,20 @@ func (m clocks) Properties() []Property {
 }
 
 func (m clocks) Matches(state []uint32) uint64 {
-	sum, hits := 0, uint64(0)
+	sum, matches := 0, uint64(0)
 	for _, c := range state {
 		sum += int(c)
 		if int(c) > m.limit {
-			hits |= 4 | 8
+			matches |= 4 | 8
 		}
 	}
 	if 2*sum >= m.n*m.limit {
-		hits |= 1
+		matches |= 1
 	}
 	if sum == m.n*m.limit {
-		hits |= 2
+		matches |= 2
 	}
-	return hits
+	return matches
 }
 
 func (m clocks) Initial(b *Batch) {
@@ -57,9 +56,9 @@ func (m clocks) Initial(b *Batch) {
 func (m clocks) Expand(state []uint32, b *Batch) {
 	for i, c := range state {
 		if int(c) < m.limit {
-			room := b.Reserve()
-			copy(room, state)
-			room[i]++
+			successor := b.Reserve()
+			copy(successor, state)
+			successor[i]++
 			b.Add(Label(i) << 8)
 		}
 	}
@@ -67,7 +66,7 @@ func (m clocks) Expand(state []uint32, b *Batch) {
 
 func (m clocks) Canonical(state []uint32) { slices.Sort(state) }
 
-func explored(t *testing.T, m Model, o Options) *Result {
+func mustRun(t *testing.T, m Model, o Options) *Result {
 	t.Helper()
 	r, err := Run(context.Background(), m, o)
 	if err != nil {
@@ -76,14 +75,14 @@ func explored(t *testing.T, m Model, o Options) *Result {
 	return r
 }
 
-// TestRun explores the clocks in every way: the counts are those of arithmetic,
-// the runs as short as can be and possible.
+// TestRun checks the counts against their formulas, and that paths are valid and shortest, with
+// several options.
 func TestRun(t *testing.T) {
 	m := clocks{n: 4, limit: 8}
 	for _, o := range []Options{
 		{Workers: 1}, {Workers: 2}, {Workers: 3}, {Workers: 2, WideFingerprints: true}, {Workers: 1, Audit: true}, {Workers: 2, Seed: 7},
 	} {
-		r := explored(t, m, o)
+		r := mustRun(t, m, o)
 		if r.Distinct != 6561 || r.Generated != 1+4*8*729 || r.Depth != 33 || r.Terminal != 1 || !r.IsComplete() {
 			t.Errorf("%+v: %d / %d / %d, %d without a successor, %v", o, r.Distinct, r.Generated, r.Depth, r.Terminal, r.Bound)
 		}
@@ -115,7 +114,7 @@ func checkVerdicts(t *testing.T, r *Result) {
 	}
 }
 
-// checkPath makes the steps of a run one by one.
+// checkPath fails the test unless each step of a path leads to the path's next state.
 func checkPath(t *testing.T, m clocks, path *Path) {
 	t.Helper()
 	if path == nil {
@@ -133,12 +132,12 @@ func checkPath(t *testing.T, m clocks, path *Path) {
 	}
 }
 
-// TestSymmetry counts multisets: binomial(limit+n, n). The runs are of the
-// clocks as they are.
+// TestSymmetry checks that symmetry reduction finds binomial(limit+n, n) states, and returns paths
+// of the unreduced model.
 func TestSymmetry(t *testing.T) {
 	m := clocks{n: 4, limit: 8}
 	for workers := 1; workers <= 2; workers++ {
-		r := explored(t, m, Options{Workers: workers, Symmetry: true, Audit: true})
+		r := mustRun(t, m, Options{Workers: workers, Symmetry: true, Audit: true})
 		if r.Distinct != 495 || r.Depth != 33 {
 			t.Errorf("%d orbits, depth %d", r.Distinct, r.Depth)
 		}
@@ -147,22 +146,22 @@ func TestSymmetry(t *testing.T) {
 			checkPath(t, m, f.Path)
 		}
 	}
-	if _, err := Run(context.Background(), struct{ lopsided }{}, Options{Workers: 1, Symmetry: true}); err != ErrNotSymmetric {
+	if _, err := Run(context.Background(), struct{ asymmetricModel }{}, Options{Workers: 1, Symmetry: true}); err != ErrNotSymmetric {
 		t.Errorf("symmetry of a model without: %v", err)
 	}
 }
 
-// lopsided is the clocks without their symmetry.
-type lopsided struct{ Model }
+// asymmetricModel is the clocks model with an Expander that is not Symmetric.
+type asymmetricModel struct{ Model }
 
-func (lopsided) Width() int             { return 1 }
-func (lopsided) Properties() []Property { return nil }
-func (lopsided) Expander() Expander     { return struct{ Expander }{clocks{n: 1}} }
+func (asymmetricModel) Width() int             { return 1 }
+func (asymmetricModel) Properties() []Property { return nil }
+func (asymmetricModel) Expander() Expander     { return struct{ Expander }{clocks{n: 1}} }
 
-// TestSameRuns: the runs do not depend on the number of workers.
-func TestSameRuns(t *testing.T) {
+// TestPathsIndependentOfWorkers checks that one and two workers find the same paths.
+func TestPathsIndependentOfWorkers(t *testing.T) {
 	m := clocks{n: 5, limit: 6}
-	one, two := explored(t, m, Options{Workers: 1}), explored(t, m, Options{Workers: 2})
+	one, two := mustRun(t, m, Options{Workers: 1}), mustRun(t, m, Options{Workers: 2})
 	for i := range one.Findings {
 		a, b := one.Findings[i].Path, two.Findings[i].Path
 		if (a == nil) != (b == nil) || a != nil && !slices.Equal(a.Steps, b.Steps) {
@@ -206,21 +205,21 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// TestAudit has two states share a fingerprint.
+// TestAudit checks that the audit panics when two states have the same fingerprint.
 func TestAudit(t *testing.T) {
 	defer func() {
 		if said := fmt.Sprint(recover()); !strings.Contains(said, "share the fingerprint") {
 			t.Errorf("the audit says %s", said)
 		}
 	}()
-	a := newAudit(3)
+	a := newCollisionAudit(3)
 	a.check(7, []uint32{1, 2, 3}, true)
 	a.check(7, []uint32{1, 2, 3}, false)
 	a.check(7, []uint32{3, 2, 1}, false)
 }
 
-// TestDepthFirst: the counts and verdicts are those of breadth first; the runs
-// are runs.
+// TestDepthFirst checks that a depth-first search has the counts and verdicts of a breadth-first
+// search, finds valid paths, and obeys limits.
 func TestDepthFirst(t *testing.T) {
 	m := clocks{n: 4, limit: 8}
 	for _, o := range []Options{{}, {WideFingerprints: true}, {Symmetry: true}} {
@@ -229,7 +228,7 @@ func TestDepthFirst(t *testing.T) {
 			t.Fatal(err)
 		}
 		o.Workers = 1
-		broad := explored(t, m, o)
+		broad := mustRun(t, m, o)
 		if r.Distinct != broad.Distinct || r.Generated != broad.Generated || r.Terminal != broad.Terminal || !r.IsComplete() ||
 			r.StepsByKind[0] != r.Generated-1 || r.Depth != 33 || r.Bytes == 0 {
 			t.Errorf("%+v: depth first %+v, breadth first %+v", o, r, broad)
@@ -261,17 +260,17 @@ func TestDepthFirst(t *testing.T) {
 	}
 }
 
-func TestOrigins(t *testing.T) {
+func TestParentLinks(t *testing.T) {
 	last := int(min(uint64(1<<numberBits-2), math.MaxInt)) // an int may have 32 bits
-	for _, p := range []place{placeOf(0, 0), placeOf(1, 1), placeOf(groupCount-1, 5), placeOf(3, last)} {
-		for _, turn := range []uint32{0, 1, turnMax} {
-			found, at, inner := parent(p.origin(turn))
-			if !inner || found != p || at != int(turn) {
-				t.Errorf("%v, turn %d is read as %v, %d, %t", p, turn, found, at, inner)
+	for _, p := range []stateID{makeStateID(0, 0), makeStateID(1, 1), makeStateID(shardCount-1, 5), makeStateID(3, last)} {
+		for _, index := range []uint32{0, 1, maxIndex} {
+			found, at, hasParent := splitLink(p.link(index))
+			if !hasParent || found != p || at != int(index) {
+				t.Errorf("%v, turn %d is read as %v, %d, %t", p, index, found, at, hasParent)
 			}
 		}
 	}
-	if _, turn, inner := parent(noOrigin | 3); inner || turn != 3 {
-		t.Errorf("an initial state has turn %d, inner %t", turn, inner)
+	if _, index, hasParent := splitLink(noParent | 3); hasParent || index != 3 {
+		t.Errorf("an initial state has turn %d, inner %t", index, hasParent)
 	}
 }

@@ -2,11 +2,11 @@ package explore
 
 import "slices"
 
-// Owners returns the owners of the steps last returned by Next.
-func (s *Stepper) Owners() []footprint { return slices.Clone(s.batch.owners) }
+// Footprints returns the footprints of the steps that Successors last returned.
+func (s *Stepper) Footprints() []footprint { return slices.Clone(s.batch.footprints) }
 
-// Nobodys reports whether the step has no actor.
-func (o footprint) Nobodys() bool { return o.Actor == everybody }
+// IsGlobal reports whether the step has no declared actor.
+func (o footprint) IsGlobal() bool { return o.Actor == noActor }
 
 // NewClocks returns the test model of n counters that each count up to limit.
 func NewClocks(n, limit int) clocks { return clocks{n, limit} }

@@ -9,68 +9,80 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// graph holds whole states, and the steps between those that lack a property.
-type graph struct {
-	stepper  *Stepper
-	owing    Fair // nil if the model tells nothing
+// stateGraph stores states in full, without reductions, for checking liveness and simulating
+// suffixes. Its edges are the steps between states in which one Eventually property is false.
+type stateGraph struct {
+	stepper *Stepper
+	// fair is nil if the model declares no fairness.
+	fair     Fair
 	property int
 	width    int
 
-	words   []uint32 // the states, one after the other
-	known   table    // their numbers
-	parents []uint32 // the first has itself
-	labels  []Label  // of the steps from the parents
-	starts  []uint32 // of each state: where its steps begin in steps
-	steps   []edge
-	owed    []uint64 // of each state: the classes of what is owed in it
-	final   int      // the first final state without the property, less than 0 if there is none
+	// words holds the states, one after the other.
+	words []uint32
+	// numbers maps the fingerprint of a state to its number.
+	numbers fingerprintTable
+	// parents holds the parent of each state. An initial state is its own parent.
+	parents []uint32
+	// labels holds the label of the step from each state's parent.
+	labels []Label
+	// starts holds the index in steps of each state's first edge.
+	starts []uint32
+	steps  []edge
+	// obligations holds the fairness obligations of each state.
+	obligations []uint64
+	// deadlock is the first terminal state in which the property is false, or -1.
+	deadlock int
 }
 
-// edge is a step between two states without the property.
+// edge is a step between two states in which an Eventually property is false.
 type edge struct {
-	label  Label
-	serves uint64
-	to     uint32
+	label      Label
+	discharges uint64
+	to         uint32
 }
 
-func (e edge) end() int { return int(e.to) }
+func (e edge) target() int { return int(e.to) }
 
-// newGraph returns a graph of a model's initial states.
-func newGraph(m Model) *graph {
-	g := &graph{stepper: NewStepper(m), width: m.Width(), known: table{wide: true, numbered: true}, final: -1}
+// newStateGraph returns a graph that contains only the model's initial states.
+func newStateGraph(m Model) *stateGraph {
+	g := &stateGraph{stepper: NewStepper(m), width: m.Width(), numbers: fingerprintTable{wide: true, numbered: true}, deadlock: -1}
 	for _, state := range g.stepper.Initial() {
-		g.number(state, uint32(g.count()), 0)
+		g.addState(state, uint32(g.count()), 0)
 	}
 	return g
 }
 
-// comesEventually judges a property that must hold again and again.
-func comesEventually(ctx context.Context, m Model, property int, o *Options) (verdict.Status, *Path, Bound) {
-	g := newGraph(m)
+// checkEventually checks the Eventually property with the given index. It returns the status, a
+// counterexample if there is one, and the limit that ended the check early, if any.
+func checkEventually(ctx context.Context, m Model, property int, o *Options) (verdict.Status, *Path, Bound) {
+	g := newStateGraph(m)
 	g.property = property
-	g.owing, _ = g.stepper.expander.(Fair)
-	if bound := g.explore(ctx, o, m); bound != Unbounded && g.final < 0 {
+	g.fair, _ = g.stepper.expander.(Fair)
+	if bound := g.explore(ctx, o, m); bound != Unbounded && g.deadlock < 0 {
 		return verdict.Unknown, nil, bound
 	}
-	if g.final >= 0 {
-		return verdict.Violated, g.way(uint32(g.final)), Unbounded
+	if g.deadlock >= 0 {
+		return verdict.Violated, g.pathTo(uint32(g.deadlock)), Unbounded
 	}
-	if path := g.cycle(); path != nil {
+	if path := g.findFairLasso(); path != nil {
 		return verdict.Violated, path, Unbounded
 	}
 	return verdict.Holds, nil, Unbounded
 }
 
-func (g *graph) hits(state []uint32) bool {
+// satisfies reports whether the graph's Eventually property is true in a state.
+func (g *stateGraph) satisfies(state []uint32) bool {
 	return g.stepper.expander.Matches(state)>>g.property&1 != 0
 }
 
-// explore visits the states breadth first, up to the first final one.
-func (g *graph) explore(ctx context.Context, o *Options, m Model) Bound {
-	const pace = 1 << 10
+// explore builds the graph breadth first. It stops at a limit, which it returns, or at the first
+// terminal state in which the property is false.
+func (g *stateGraph) explore(ctx context.Context, o *Options, m Model) Bound {
+	const checkInterval = 1 << 10
 	for at := uint32(0); int(at) < g.count(); at++ {
 		switch {
-		case at%pace == 0 && ctx.Err() != nil:
+		case at%checkInterval == 0 && ctx.Err() != nil:
 			return Interrupted
 		case o.MaxStates > 0 && uint64(at) >= o.MaxStates:
 			return StatesBound
@@ -78,7 +90,7 @@ func (g *graph) explore(ctx context.Context, o *Options, m Model) Bound {
 			return MemoryBound
 		}
 		if g.expand(at) {
-			g.final = int(at)
+			g.deadlock = int(at)
 			return Unbounded
 		}
 	}
@@ -86,51 +98,52 @@ func (g *graph) explore(ctx context.Context, o *Options, m Model) Bound {
 	return Unbounded
 }
 
-// expand adds the successors of a state. It reports whether there are none while the
-// property is still pending.
-func (g *graph) expand(at uint32) (final bool) {
+// expand adds the successors of a state to the graph. It reports whether the state is terminal
+// although the property is false in it.
+func (g *stateGraph) expand(at uint32) (final bool) {
 	here := g.state(at)
-	without := !g.hits(here)
+	isUnsatisfied := !g.satisfies(here)
 	g.starts = append(g.starts, uint32(len(g.steps)))
 	next, labels := g.stepper.Successors(here)
-	if g.owing != nil {
-		g.owed[at] = g.owing.Obligations(here)
+	if g.fair != nil {
+		g.obligations[at] = g.fair.Obligations(here)
 	}
 	for i, state := range next {
-		to := g.number(state, at, labels[i])
-		if without && !g.hits(state) {
-			g.steps = append(g.steps, edge{labels[i], g.stepper.batch.served[i], to})
+		to := g.addState(state, at, labels[i])
+		if isUnsatisfied && !g.satisfies(state) {
+			g.steps = append(g.steps, edge{labels[i], g.stepper.batch.discharged[i], to})
 		}
 	}
-	return without && len(next) == 0
+	return isUnsatisfied && len(next) == 0
 }
 
-func (g *graph) count() int { return len(g.parents) }
+func (g *stateGraph) count() int { return len(g.parents) }
 
-func (g *graph) state(number uint32) []uint32 {
+func (g *stateGraph) state(number uint32) []uint32 {
 	return g.words[int(number)*g.width : (int(number)+1)*g.width : (int(number)+1)*g.width]
 }
 
-func (g *graph) edges(number uint32) []edge { return g.steps[g.starts[number]:g.starts[number+1]] }
+func (g *stateGraph) edges(number uint32) []edge { return g.steps[g.starts[number]:g.starts[number+1]] }
 
-func (g *graph) bytes() uint64 {
-	return g.known.bytes() + uint64(4*(cap(g.words)+cap(g.parents)+cap(g.starts))+8*(cap(g.labels)+cap(g.owed))+24*cap(g.steps))
+func (g *stateGraph) bytes() uint64 {
+	return g.numbers.bytes() + uint64(4*(cap(g.words)+cap(g.parents)+cap(g.starts))+8*(cap(g.labels)+cap(g.obligations))+24*cap(g.steps))
 }
 
-// number returns the number of a state, a new one if it is new.
-func (g *graph) number(state []uint32, parent uint32, label Label) uint32 {
-	slot, fresh := g.known.insert(max(fingerprint.Hash(state, 0), 1), fingerprint.SecondHash(state, 0))
-	number := in(g.known.number, slot)
-	if fresh {
+// addState returns the number of a state. If the state is new, it is stored with the given parent
+// and label.
+func (g *stateGraph) addState(state []uint32, parent uint32, label Label) uint32 {
+	slot, isNew := g.numbers.insert(max(fingerprint.Hash(state, 0), 1), fingerprint.SecondHash(state, 0))
+	number := slotIn(g.numbers.numbers, slot)
+	if isNew {
 		*number = uint64(g.count())
 		g.words = append(g.words, state...)
-		g.parents, g.labels, g.owed = append(g.parents, parent), append(g.labels, label), append(g.owed, 0)
+		g.parents, g.labels, g.obligations = append(g.parents, parent), append(g.labels, label), append(g.obligations, 0)
 	}
 	return uint32(*number)
 }
 
-// way returns a shortest run that leads to a state.
-func (g *graph) way(to uint32) *Path {
+// pathTo returns a shortest path from an initial state to the state with the given number.
+func (g *stateGraph) pathTo(to uint32) *Path {
 	numbers := []uint32{to}
 	for g.parents[to] != to {
 		to = g.parents[to]

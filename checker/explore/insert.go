@@ -1,101 +1,104 @@
 package explore
 
-// insertAll visits the successors in a round's batches, and puts those to be expanded into
-// lanes.
-func (s *search) insertAll(batches []*Batch, lanes []lane) {
+// insertAll inserts the successors from a round's batches into the visited set, and queues those
+// that must be expanded.
+func (s *search) insertAll(batches []*Batch, queues []stateQueue) {
 	n := 0
 	for _, b := range batches {
 		n += b.count
 	}
 	s.generated += uint64(n)
 	for _, b := range batches {
-		b.group()
+		b.sortByShard()
 	}
-	each := s.each
+	each := s.runParallel
 	if n < 4*blockStates {
-		each = s.alone
+		each = s.runSerial
 	}
-	if len(s.workers) == 1 { // one waits less if all groups are asked for at once
-		for g := range s.groups {
-			s.groups[g].touch(g, batches)
+	if len(s.workers) == 1 { // Prefetching for all shards at once hides more latency.
+		for g := range s.shards {
+			s.shards[g].prefetch(g, batches)
 		}
 	}
-	each(groupCount, func(_, g int) { s.insertGroup(g, batches) })
-	each(len(batches), func(_, i int) { batches[i].keep(&lanes[i]) })
+	each(shardCount, func(_, g int) { s.insertShard(g, batches) })
+	each(len(batches), func(_, i int) { batches[i].enqueue(&queues[i]) })
 }
 
-// kept is the outcome for a successor: 0 or, if it is to be expanded, the place where it is
-// stored, with a turn of 1.
-type kept uint64
+// insertOutcome is the result of inserting a successor. It is 0 if the successor need not be
+// expanded, and otherwise the state's ID with the lowest bit set.
+type insertOutcome uint64
 
-func (k kept) place() place { return place(k) &^ 1 }
+func (k insertOutcome) id() stateID { return stateID(k) &^ 1 }
 
-// insertGroup visits the successors of one group, which other workers may have found. Only
-// fingerprints and origins move between cores, and each outcome in place of its
-// fingerprint.
-func (s *search) insertGroup(number int, batches []*Batch) {
-	g := &s.groups[number]
+// insertShard inserts the successors that belong to one shard, from all batches of a round. It
+// replaces each sorted fingerprint in the batches with its insertOutcome.
+func (s *search) insertShard(number int, batches []*Batch) {
+	g := &s.shards[number]
 	if len(s.workers) > 1 {
-		g.touch(number, batches)
+		g.prefetch(number, batches)
 	}
 	plain := !s.options.WideFingerprints && !s.options.PartialOrder && g.audit == nil
 	for _, batch := range batches {
-		from, to := batch.start[number], batch.start[number+1]
-		prints, origins := batch.sorted[from:to], batch.comes[from:to]
+		from, to := batch.shardStart[number], batch.shardStart[number+1]
+		hashes, links := batch.sortedFingerprints[from:to], batch.sortedLinks[from:to]
 		if plain {
-			g.insertEach(number, prints, origins)
+			g.insertEach(number, hashes, links)
 			continue
 		}
 		for i, at := range batch.order[from:to] {
-			prints[i] = uint64(s.insert(number, batch, at, origins[i]))
+			hashes[i] = uint64(s.insert(number, batch, at, links[i]))
 		}
 	}
 }
 
-// touch prefetches everything that will be looked up in the group, all at once.
-func (g *group) touch(number int, batches []*Batch) {
+// prefetch loads the table slots that the batches' successors will probe in this shard into the
+// processor's cache.
+func (g *shard) prefetch(number int, batches []*Batch) {
 	for _, batch := range batches {
-		g.touched += g.table.touch(batch.sorted[batch.start[number]:batch.start[number+1]])
+		g.prefetchSink += g.table.prefetch(batch.sortedFingerprints[batch.shardStart[number]:batch.shardStart[number+1]])
 	}
 }
 
-// insertEach is insert for many states when only their fingerprints matter.
-func (g *group) insertEach(number int, prints, origins []uint64) {
-	g.fresh = g.table.insertEach(prints, g.fresh[:0])
-	for _, i := range g.fresh {
-		prints[i] = uint64(placeOf(number, g.origins.count)) | 1
-		g.origins.add(origins[i])
+// insertEach is the fast path of insertShard, for a search without wide fingerprints, reduction or
+// audit. It replaces each fingerprint with its insertOutcome.
+func (g *shard) insertEach(number int, hashes, links []uint64) {
+	g.newIndexes = g.table.insertEach(hashes, g.newIndexes[:0])
+	for _, i := range g.newIndexes {
+		hashes[i] = uint64(makeStateID(number, g.parentLinks.count)) | 1
+		g.parentLinks.add(links[i])
 	}
 }
 
-// insert visits a successor.
-func (s *search) insert(number int, batch *Batch, at uint32, origin uint64) kept {
-	g := &s.groups[number]
-	slot, fresh := g.table.visit(batch, int(at))
+// insert adds one successor of a batch to the shard with the given number, and returns whether and
+// under which ID it must be expanded.
+func (s *search) insert(number int, batch *Batch, at uint32, link uint64) insertOutcome {
+	g := &s.shards[number]
+	slot, isNew := g.table.insertSuccessor(batch, int(at))
 	if g.audit != nil {
-		g.audit.check(batch.prints[at], batch.state(int(at)), fresh)
+		g.audit.check(batch.fingerprints[at], batch.state(int(at)), isNew)
 	}
 	if s.options.PartialOrder {
-		s.grow(g, batch, at, fresh)
+		s.trackProviso(g, batch, at, isNew)
 	}
-	known, next := g.origins.count, fresh
-	if s.sleepy {
-		known, next = s.visit(g, batch, at, slot, fresh)
+	known, next := g.parentLinks.count, isNew
+	if s.useSleepSets {
+		known, next = s.mergeSleepSet(g, batch, at, slot, isNew)
 	}
-	if fresh {
-		g.origins.add(origin)
+	if isNew {
+		g.parentLinks.add(link)
 	}
 	if !next {
 		return 0
 	}
-	return kept(placeOf(number, known)) | 1
+	return insertOutcome(makeStateID(number, known)) | 1
 }
 
-// keep puts the states to be expanded into a lane, in the order they were found.
-func (b *Batch) keep(l *lane) {
-	known := b.prints // they are not needed any more
+// enqueue appends the successors that must be expanded to a queue, in the order in which they were
+// generated.
+func (b *Batch) enqueue(l *stateQueue) {
+	known := b.fingerprints // The fingerprints are no longer needed, so their space is reused.
 	for i, at := range b.order {
-		known[at] = b.sorted[i]
+		known[at] = b.sortedFingerprints[i]
 	}
 	n := 0
 	for at, k := range known {
@@ -103,6 +106,6 @@ func (b *Batch) keep(l *lane) {
 		n += int(k & 1) // branch-free: the outcome is unpredictable
 	}
 	for _, at := range b.order[:n] {
-		l.add(b.state(int(at)), kept(known[at]).place())
+		l.add(b.state(int(at)), insertOutcome(known[at]).id())
 	}
 }

@@ -3,49 +3,50 @@ package explore
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
 
-// places is a model of one word: steps lead from place to place. goal is
-// what is to be reached at last.
-type places struct {
-	steps []road
+// graphModel is a test model given by a list of edges. Its Eventually property is true in the state
+// goal.
+type graphModel struct {
+	steps []modelEdge
 	goal  uint32
-	// unfair: no step is owed anything.
+	// unfair turns off all fairness obligations.
 	unfair bool
 }
 
-// road is a step: where from, where to, and of which class; less than 0 for a
-// fault.
-type road struct{ from, to, class int }
+// modelEdge is a step of a graphModel, with its fairness class. A negative class marks a fault,
+// which need never happen.
+type modelEdge struct{ from, to, class int }
 
-func (m places) Width() int                        { return 1 }
-func (m places) Expander() Expander                { return m }
-func (m places) Kinds() []string                   { return []string{"go"} }
-func (m places) Bytes() uint64                     { return 0 }
-func (m places) Actor(Label) int                   { return 0 }
-func (m places) DescribeStep(l Label) i18n.Message { return i18n.Plain(fmt.Sprintf("step %d", l>>8)) }
-func (m places) Properties() []Property {
+func (m graphModel) Width() int         { return 1 }
+func (m graphModel) Expander() Expander { return m }
+func (m graphModel) Kinds() []string    { return []string{"go"} }
+func (m graphModel) Bytes() uint64      { return 0 }
+func (m graphModel) Actor(Label) int    { return 0 }
+func (m graphModel) DescribeStep(l Label) i18n.Message {
+	return i18n.Plain(fmt.Sprintf("step %d", l>>8))
+}
+func (m graphModel) Properties() []Property {
 	return []Property{{Name: "goal", Expectation: Eventually}, {Name: "goal seen", Expectation: Sometimes}}
 }
 
-func (m places) Matches(state []uint32) uint64 {
+func (m graphModel) Matches(state []uint32) uint64 {
 	if state[0] == m.goal {
 		return 3
 	}
 	return 0
 }
 
-func (m places) Initial(b *Batch) {
+func (m graphModel) Initial(b *Batch) {
 	b.Reserve()[0] = 0
 	b.Add(0)
 }
 
-func (m places) Expand(state []uint32, b *Batch) {
+func (m graphModel) Expand(state []uint32, b *Batch) {
 	for i, s := range m.steps {
 		if s.from == int(state[0]) {
 			b.Reserve()[0] = uint32(s.to)
@@ -56,46 +57,45 @@ func (m places) Expand(state []uint32, b *Batch) {
 }
 
 // class returns the class of a step, as a bit.
-func (m places) class(step int) uint64 {
+func (m graphModel) class(step int) uint64 {
 	if m.unfair || m.steps[step].class < 0 {
 		return 0
 	}
 	return 1 << m.steps[step].class
 }
 
-// Obligations is weak fairness: a class is owed while one of its steps is enabled.
-func (m places) Obligations(state []uint32) (owed uint64) {
+// Obligations implements weak fairness: a class is an obligation while one of its steps is enabled.
+func (m graphModel) Obligations(state []uint32) (obligations uint64) {
 	for i, s := range m.steps {
 		if s.from == int(state[0]) {
-			owed |= m.class(i)
+			obligations |= m.class(i)
 		}
 	}
-	return owed
+	return obligations
 }
 
-// TestEventually: what is expected at last is missed by a run that ends, or by
-// one that goes in a cycle and is fair.
+// TestEventually checks that a terminal state or a fair cycle without the goal is a counterexample.
 func TestEventually(t *testing.T) {
 	for _, test := range []struct {
 		name    string
-		m       places
+		m       graphModel
 		verdict verdict.Status
 		steps   int
 		loop    int
 	}{
-		{"at once", places{}, verdict.Holds, 0, 0},
-		{"in a line", places{steps: []road{{0, 1, 0}, {1, 2, 0}}, goal: 2}, verdict.Holds, 0, 0},
-		{"a dead end", places{steps: []road{{0, 1, 0}, {0, 2, 0}}, goal: 2}, verdict.Violated, 1, 0},
-		{"a cycle behind the goal", places{steps: []road{{0, 2, 0}, {2, 1, 0}, {1, 2, 0}}, goal: 2}, verdict.Holds, 0, 0},
-		{"the way out is always open", places{steps: []road{{0, 1, 0}, {1, 0, 0}, {0, 2, 1}, {1, 2, 1}}, goal: 2}, verdict.Holds, 0, 0},
-		{"and may be put off", places{steps: []road{{0, 1, 0}, {1, 0, 0}, {0, 2, 1}, {1, 2, 1}}, goal: 2, unfair: true}, verdict.Violated, 2, 1},
-		{"the way out is open now and then", places{steps: []road{{0, 1, 0}, {1, 0, 0}, {0, 2, 1}}, goal: 2}, verdict.Violated, 2, 1},
-		{"the way out is a fault", places{steps: []road{{0, 0, 0}, {0, 2, -1}}, goal: 2}, verdict.Violated, 1, 1},
-		{"a class is owed that stays inside", places{steps: []road{{0, 1, 0}, {1, 1, 0}, {1, 1, 1}, {1, 2, 2}, {2, 2, 2}, {1, 3, -1}}, goal: 3}, verdict.Violated, 3, 3},
-		{"all classes have their turn", places{steps: []road{{0, 1, 0}, {1, 0, 1}, {0, 2, 2}, {2, 0, 3}, {0, 3, -1}}, goal: 3}, verdict.Violated, 2, 1},
+		{"at once", graphModel{}, verdict.Holds, 0, 0},
+		{"in a line", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 2, 0}}, goal: 2}, verdict.Holds, 0, 0},
+		{"a dead end", graphModel{steps: []modelEdge{{0, 1, 0}, {0, 2, 0}}, goal: 2}, verdict.Violated, 1, 0},
+		{"a cycle behind the goal", graphModel{steps: []modelEdge{{0, 2, 0}, {2, 1, 0}, {1, 2, 0}}, goal: 2}, verdict.Holds, 0, 0},
+		{"the way out is always open", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 0, 0}, {0, 2, 1}, {1, 2, 1}}, goal: 2}, verdict.Holds, 0, 0},
+		{"and may be put off", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 0, 0}, {0, 2, 1}, {1, 2, 1}}, goal: 2, unfair: true}, verdict.Violated, 2, 1},
+		{"the way out is open now and then", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 0, 0}, {0, 2, 1}}, goal: 2}, verdict.Violated, 2, 1},
+		{"the way out is a fault", graphModel{steps: []modelEdge{{0, 0, 0}, {0, 2, -1}}, goal: 2}, verdict.Violated, 1, 1},
+		{"a class is owed that stays inside", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 1, 0}, {1, 1, 1}, {1, 2, 2}, {2, 2, 2}, {1, 3, -1}}, goal: 3}, verdict.Violated, 3, 3},
+		{"all classes have their turn", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 0, 1}, {0, 2, 2}, {2, 0, 3}, {0, 3, -1}}, goal: 3}, verdict.Violated, 2, 1},
 	} {
 		for _, run := range []string{"breadth", "depth"} {
-			r := explored(t, test.m, Options{Workers: 1})
+			r := mustRun(t, test.m, Options{Workers: 1})
 			if run == "depth" {
 				var err error
 				if r, err = RunDepthFirst(t.Context(), test.m, Options{}); err != nil {
@@ -118,23 +118,23 @@ func TestEventually(t *testing.T) {
 	}
 }
 
-// TestAgain: what is to come again and again is missed by a run that comes there, and
-// then goes in a cycle elsewhere, or ends there.
-func TestAgain(t *testing.T) {
+// TestEventuallyMustRecur checks that reaching the goal once is not enough if the path then ends or
+// cycles elsewhere.
+func TestEventuallyMustRecur(t *testing.T) {
 	for _, test := range []struct {
 		name    string
-		m       places
+		m       graphModel
 		verdict verdict.Status
 		steps   int
 		loop    int
 	}{
-		{"it ends there", places{steps: []road{{0, 1, 0}}, goal: 1}, verdict.Holds, 0, 0},
-		{"it ends behind it", places{steps: []road{{0, 1, 0}, {1, 2, 0}}, goal: 1}, verdict.Violated, 2, 0},
-		{"it comes back", places{steps: []road{{0, 1, 0}, {1, 2, 0}, {2, 1, 0}}, goal: 1}, verdict.Holds, 0, 0},
-		{"a cycle behind it", places{steps: []road{{0, 1, 0}, {1, 2, 0}, {2, 3, 0}, {3, 2, 0}}, goal: 1}, verdict.Violated, 4, 3},
-		{"a cycle that is not fair", places{steps: []road{{0, 1, 0}, {1, 2, 0}, {2, 2, 0}, {2, 1, 1}}, goal: 1}, verdict.Holds, 0, 0},
+		{"it ends there", graphModel{steps: []modelEdge{{0, 1, 0}}, goal: 1}, verdict.Holds, 0, 0},
+		{"it ends behind it", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 2, 0}}, goal: 1}, verdict.Violated, 2, 0},
+		{"it comes back", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 2, 0}, {2, 1, 0}}, goal: 1}, verdict.Holds, 0, 0},
+		{"a cycle behind it", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 2, 0}, {2, 3, 0}, {3, 2, 0}}, goal: 1}, verdict.Violated, 4, 3},
+		{"a cycle that is not fair", graphModel{steps: []modelEdge{{0, 1, 0}, {1, 2, 0}, {2, 2, 0}, {2, 1, 1}}, goal: 1}, verdict.Holds, 0, 0},
 	} {
-		f := explored(t, test.m, Options{Workers: 1}).Findings[0]
+		f := mustRun(t, test.m, Options{Workers: 1}).Findings[0]
 		if f.Verdict != test.verdict {
 			t.Errorf("%s: %s, want %s", test.name, f.Verdict, test.verdict)
 			continue
@@ -148,17 +148,18 @@ func TestAgain(t *testing.T) {
 	}
 }
 
-// owing is places that all owe class 0; a step serves what is said.
-type owing struct {
-	places
+// constantObligationModel is a graphModel in which obligation 0 is always in force, and only the
+// listed steps discharge it.
+type constantObligationModel struct {
+	graphModel
 	serves map[int]uint64 // by step
 }
 
-func (m owing) Expander() Expander { return m }
+func (m constantObligationModel) Expander() Expander { return m }
 
-func (m owing) Obligations(state []uint32) uint64 { return 1 }
+func (m constantObligationModel) Obligations(state []uint32) uint64 { return 1 }
 
-func (m owing) Expand(state []uint32, b *Batch) {
+func (m constantObligationModel) Expand(state []uint32, b *Batch) {
 	for i, s := range m.steps {
 		if s.from == int(state[0]) {
 			b.Reserve()[0] = uint32(s.to)
@@ -168,32 +169,32 @@ func (m owing) Expand(state []uint32, b *Batch) {
 	}
 }
 
-// TestOwing: a cycle in which something is owed and never served is not fair, though
-// nowhere in it a step serves it; one in which a step does is.
-func TestOwing(t *testing.T) {
-	m := owing{places{steps: []road{{0, 1, 0}, {1, 0, 0}, {1, 2, 0}}, goal: 2}, map[int]uint64{2: 1}}
-	if f := explored(t, m, Options{Workers: 1}).Findings[0]; f.Verdict != verdict.Holds {
-		t.Errorf("what is owed is put off for ever: %s", f.Verdict)
+// TestObligations checks that a cycle is fair only if one of its steps discharges the obligation,
+// even if no such step is enabled on the cycle.
+func TestObligations(t *testing.T) {
+	m := constantObligationModel{graphModel{steps: []modelEdge{{0, 1, 0}, {1, 0, 0}, {1, 2, 0}}, goal: 2}, map[int]uint64{2: 1}}
+	if f := mustRun(t, m, Options{Workers: 1}).Findings[0]; f.Verdict != verdict.Holds {
+		t.Errorf("a cycle that never discharges the obligation: %s, want holds", f.Verdict)
 	}
-	m.serves[0] = 1 // set anew each time round
-	if f := explored(t, m, Options{Workers: 1}).Findings[0]; f.Verdict != verdict.Violated || f.Path.Loop != 1 {
-		t.Errorf("what is owed is served: %s", f.Verdict)
+	m.serves[0] = 1 // The cycle now discharges the obligation.
+	if f := mustRun(t, m, Options{Workers: 1}).Findings[0]; f.Verdict != verdict.Violated || f.Path.Loop != 1 {
+		t.Errorf("a cycle that discharges the obligation: %s, want a lasso", f.Verdict)
 	}
 }
 
-// checkLasso holds that a run is one, misses the goal, and is fair if it goes on
-// for ever.
-func checkLasso(t *testing.T, name string, m places, path *Path) {
+// checkLasso fails the test unless a path is valid, avoids the goal, and ends in a terminal state
+// or a fair cycle.
+func checkLasso(t *testing.T, name string, m graphModel, path *Path) {
 	t.Helper()
 	for i, label := range path.Steps {
 		s := m.steps[label>>8]
 		if s.from != int(path.States[i][0]) || s.to != int(path.States[i+1][0]) || uint32(s.to) == m.goal {
-			t.Fatalf("%s: step %d of the run is none", name, i+1)
+			t.Fatalf("%s: step %d is invalid or reaches the goal", name, i+1)
 		}
 	}
 	last := path.States[len(path.States)-1]
 	if path.Loop == 0 {
-		if slices.ContainsFunc(m.steps, func(s road) bool { return s.from == int(last[0]) }) {
+		if slices.ContainsFunc(m.steps, func(s modelEdge) bool { return s.from == int(last[0]) }) {
 			t.Errorf("%s: the run could go on", name)
 		}
 		return
@@ -205,7 +206,7 @@ func checkLasso(t *testing.T, name string, m places, path *Path) {
 		done, barred := false, false
 		for i := path.Loop - 1; i < len(path.Steps); i++ {
 			done = done || m.class(int(path.Steps[i]>>8)) == 1<<class
-			barred = barred || !slices.ContainsFunc(m.steps, func(s road) bool {
+			barred = barred || !slices.ContainsFunc(m.steps, func(s modelEdge) bool {
 				return s.from == int(path.States[i][0]) && s.class == class && !m.unfair
 			})
 		}
@@ -215,23 +216,23 @@ func checkLasso(t *testing.T, name string, m places, path *Path) {
 	}
 }
 
-// TestEventuallyBounds: a bound gives no verdict.
+// TestEventuallyBounds checks that an Eventually property is Unknown if the search reaches a limit.
 func TestEventuallyBounds(t *testing.T) {
-	m := places{goal: 99}
+	m := graphModel{goal: 99}
 	for i := range 50 {
-		m.steps = append(m.steps, road{i, (i + 1) % 50, 0})
+		m.steps = append(m.steps, modelEdge{i, (i + 1) % 50, 0})
 	}
 	for _, o := range []Options{{Workers: 1, MaxStates: 10}, {Workers: 1, MaxDepth: 10}, {Workers: 1, MaxMemory: 100}} {
-		r := explored(t, m, o)
+		r := mustRun(t, m, o)
 		if r.Findings[0].Verdict != verdict.Unknown || r.IsComplete() {
 			t.Errorf("%+v: %s", o, r.Findings[0].Verdict)
 		}
 	}
-	r := explored(t, m, Options{Workers: 2})
+	r := mustRun(t, m, Options{Workers: 2})
 	if f := r.Findings[0]; f.Verdict != verdict.Violated || f.Path.Loop != 1 || len(f.Path.Steps) != 50 {
 		t.Errorf("a long cycle: %s, %+v", f.Verdict, f.Path)
 	}
-	if !strings.Contains(string(r.Findings[1].Verdict), "missed") {
+	if r.Findings[1].Verdict != verdict.Unreachable {
 		t.Errorf("the goal is %s", r.Findings[1].Verdict)
 	}
 }

@@ -1,60 +1,60 @@
 package explore
 
-// nextLevel makes the newly found states the level to expand: the first block of every
-// lane, then the second, and so on.
-func (s *search) nextLevel() bool {
+// advanceLevel makes the queued states the current level, and reports whether there are any. It
+// takes the first block of every queue, then the second, and so on.
+func (s *search) advanceLevel() bool {
 	s.level, s.levelBytes = s.level[:0], 0
 	s.parity = 1 - s.parity
-	s.nextFrontier()
+	s.countFrontier()
 	if s.frontier <= blockStates {
-		s.gatherFew()
+		s.mergeSmallLevel()
 	}
 	for n, found := 0, true; found; n++ {
 		found = false
-		for i := range s.lanes {
-			if b := s.lanes[i].at(n); b != nil {
+		for i := range s.queues {
+			if b := s.queues[i].at(n); b != nil {
 				s.level = append(s.level, b)
 				s.levelBytes += b.bytes()
 				found = true
 			}
 		}
 	}
-	for i := range s.lanes {
-		s.lanes[i].empty()
+	for i := range s.queues {
+		s.queues[i].reset()
 	}
-	for g := range s.groups {
-		clear(s.groups[g].young)
+	for g := range s.shards {
+		clear(s.shards[g].nextLevel)
 	}
 	if s.frontier == 0 {
 		return false
 	}
-	if distinct := s.distinct(); distinct > s.before {
-		s.before = distinct
+	if distinct := s.countDistinct(); distinct > s.distinctAtLevelStart {
+		s.distinctAtLevelStart = distinct
 		s.depth++
 	}
 	return true
 }
 
-// gatherFew puts a small level into one block: one worker expands it faster than several
-// could synchronize.
-func (s *search) gatherFew() {
-	first := &s.lanes[0]
-	for i := range s.lanes[1:] {
-		l := &s.lanes[1+i]
+// mergeSmallLevel moves the states of a small level into one block, which one worker expands faster
+// than several could synchronize.
+func (s *search) mergeSmallLevel() {
+	first := &s.queues[0]
+	for i := range s.queues[1:] {
+		l := &s.queues[1+i]
 		for _, b := range l.blocks {
 			for at := range b.count {
-				first.add(b.state(at, s.width), b.places[at])
+				first.add(b.state(at, s.width), b.ids[at])
 			}
 			l.recycle(b)
 		}
-		l.empty()
+		l.reset()
 	}
 }
 
-// nextFrontier counts the states that were reached last.
-func (s *search) nextFrontier() {
+// countFrontier sets s.frontier to the number of states that are queued for the next level.
+func (s *search) countFrontier() {
 	s.frontier = 0
-	for i := range s.lanes {
-		s.frontier += uint64(s.lanes[i].states())
+	for i := range s.queues {
+		s.frontier += uint64(s.queues[i].countStates())
 	}
 }

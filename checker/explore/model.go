@@ -6,11 +6,11 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Model is a system that can be explored. Its states are vectors of words, all of the same
-// length and free of pointers: the model interns anything bigger than a word, and the word
-// names it.
+// Model is a transition system that can be explored. Every state is a vector of Width 32-bit words.
+// The model interns any part of a state that is larger than a word, and stores the part's number in
+// the state.
 //
-// A model is used by several workers at once.
+// A Model must be safe for concurrent use by several workers.
 type Model interface {
 	// Width returns the number of words of a state.
 	Width() int
@@ -18,28 +18,33 @@ type Model interface {
 	Expander() Expander
 	// Properties returns the properties to check, at most 64 of them.
 	Properties() []Property
-	// Kinds names the kinds of step, at most 256 of them.
+	// Kinds returns the names of the kinds of step, which TLA+ calls actions. There may be at most
+	// 256.
 	Kinds() []string
 	// DescribeStep describes the step that a label stands for.
 	DescribeStep(label Label) i18n.Message
-	// Actor returns the number, from 0, of whoever makes the step.
+	// Actor returns the number of the process that takes the step, counted from 0.
 	Actor(label Label) int
-	// Bytes returns the size of what the model has interned.
+	// Bytes returns the memory used by the values that the model has interned.
 	Bytes() uint64
 }
 
-// Expander computes with states, for one worker at a time.
+// Expander generates the states of a model and evaluates its properties. Each worker calls
+// Model.Expander once, and uses the result on one goroutine.
 type Expander interface {
-	// Initial adds every initial state. Their labels have no meaning.
+	// Initial adds every initial state to the batch. The labels are ignored.
 	Initial(batch *Batch)
-	// Expand adds every successor of a state. Their number and order depend
-	// on the state alone.
+	// Expand adds every successor of a state to the batch. The number and order of the successors
+	// must depend only on the state.
 	Expand(state []uint32, batch *Batch)
-	// Matches returns the properties that a state hits, property i as bit i.
+	// Matches returns the properties that a state matches, with property i as bit i. A state
+	// matches an Always property if it violates it, and a Sometimes or Eventually property if it
+	// satisfies it.
 	Matches(state []uint32) uint64
 }
 
-// Symmetric is an Expander of a model with interchangeable parts.
+// Symmetric is an Expander that supports symmetry reduction, because its model has interchangeable
+// parts, such as identical servers.
 type Symmetric interface {
 	Expander
 	// Canonical replaces a state with the representative of all states obtained from it by
@@ -47,46 +52,52 @@ type Symmetric interface {
 	Canonical(state []uint32)
 }
 
-// Label tells apart the steps of a model: the lowest byte is the kind of the
-// step, the rest is the model's.
+// Label identifies a step of a model. The lowest byte is the kind of the step, and the model
+// defines the other bits.
 type Label uint64
 
 // Kind returns the kind of the step, an index of Model.Kinds.
 func (l Label) Kind() int { return int(l & 0xff) }
 
-// Expectation says when a property must or must not be hit.
+// Expectation says in which states a property must be true. The names are Stateright's.
 type Expectation uint8
 
 // The expectations.
 const (
-	// Always: no reachable state may hit it.
+	// Always marks an invariant, which must be true in every reachable state.
 	Always Expectation = iota
-	// Sometimes: some reachable state must hit it, so that no property holds merely because
-	// nothing happens.
+	// Sometimes marks a condition that must be true in some reachable state. It shows that the
+	// invariants do not hold merely because nothing happens.
 	Sometimes
-	// Eventually: from every state on, every fair behaviour (Owing) must eventually hit it.
+	// Eventually marks a liveness property. From every reachable state, every fair behavior (see
+	// Fair) must lead to a state in which it is true. Unlike in Stateright, it is therefore "always
+	// eventually".
 	Eventually
 )
 
-// Property is a question about the states of a model.
+// Property is a named condition on the states of a model. Expander.Matches evaluates it.
 type Property struct {
+	// Name identifies the property within its model.
 	Name string
-	// Statement is what holds, in words.
-	Statement   i18n.Message
+	// Statement says in one sentence what the property claims.
+	Statement i18n.Message
+	// Expectation says in which states the property must be true.
 	Expectation Expectation
-	// IsCheckedAtEnd: it is also judged on the runs that an Ending model plays on to their end.
+	// CheckedOnSuffixes is true if the property is also checked on simulated suffixes (see
+	// SuffixSimulator).
 	CheckedOnSuffixes bool
 }
 
-// VacuityReporter is a model that reports which properties it never puts to the test.
+// VacuityReporter is a Model that can tell when an invariant held only because the search never
+// exercised it.
 type VacuityReporter interface {
 	Model
-	// IsVacuous reports this for a property that no state hit; call it after a search.
+	// IsVacuous reports whether the search never exercised the named property. It is called after a
+	// complete search, for invariants that no state violated.
 	IsVacuous(property string) bool
 }
 
-// PropertyIndex returns the number of a property of a model, -1 if it has none of
-// that name.
+// PropertyIndex returns the index of the named property in m.Properties(), or -1 if there is none.
 func PropertyIndex(m Model, name string) int {
 	return slices.IndexFunc(m.Properties(), func(p Property) bool { return p.Name == name })
 }

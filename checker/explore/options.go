@@ -6,52 +6,63 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// Options say how a model is explored, and within which bounds. 0 stands for
-// no bound.
+// Options configures a search. A limit of 0 means that there is no limit.
 type Options struct {
-	Workers   int    // at least 1
-	MaxStates uint64 // distinct states
-	MaxDepth  int    // levels; the initial states are level 1
-	MaxMemory uint64 // bytes
+	// Workers is the number of goroutines that search. It must be at least 1.
+	Workers int
+	// MaxStates limits the number of distinct states.
+	MaxStates uint64
+	// MaxDepth limits the number of levels. The initial states are level 1.
+	MaxDepth int
+	// MaxMemory limits the memory of the search and the model, in bytes.
+	MaxMemory uint64
 	// Symmetry keeps one of each set of states that differ only by interchanging equal
 	// parts. The model's expanders must be Symmetric.
 	Symmetry bool
-	// PartialOrder skips equivalent orders of steps, using persistent sets and sleep sets.
-	// The expanders must be Divided. The runs found are valid, but may not be the shortest.
+	// PartialOrder turns on partial-order reduction with persistent sets and sleep sets. The
+	// model's expanders must be Reducible. Counterexamples are then not always the shortest.
 	PartialOrder bool
-	// NoSleepSets leaves out the sleep sets, NoPersistentSets the persistent ones.
-	NoSleepSets, NoPersistentSets bool
-	// StopAtViolation ends the search at the level of the first violation; otherwise it continues, for
-	// the counts and the other properties.
+	// NoSleepSets makes partial-order reduction use only persistent sets.
+	NoSleepSets bool
+	// NoPersistentSets makes partial-order reduction use only sleep sets.
+	NoPersistentSets bool
+	// StopAtViolation ends the search after the level that has the first violation.
 	StopAtViolation bool
-	// WideFingerprints makes fingerprints of 128 bits.
+	// WideFingerprints makes fingerprints 128 bits long instead of 64.
 	WideFingerprints bool
-	// Audit keeps whole states and panics if two of them share a fingerprint.
+	// Audit stores every state in full, and panics if two states have the same fingerprint.
 	Audit bool
-	// Seed selects the fingerprints: states that collide under one seed do not under
-	// another.
+	// Seed selects the fingerprint function. States that collide under one seed are unlikely to
+	// collide under another.
 	Seed uint64
 	// Checkpoint, if not nil, saves the search periodically.
 	Checkpoint *CheckpointOptions
-	// Visit, if not nil, is called with every state that is judged, by all
-	// workers at once.
+	// Visit is called, if not nil, with every state whose properties are checked. All workers call
+	// it concurrently.
 	Visit func(state []uint32)
-	// Progress, if not nil, is called now and then.
+	// Progress is called, if not nil, whenever the search checks its limits.
 	Progress func(Progress)
 }
 
-// Progress tells how far a search is.
+// Progress is a snapshot of the counters of a running search.
 type Progress struct {
-	Generated, Distinct uint64
-	Depth               int
-	Frontier            uint64 // states yet to be expanded
-	Bytes               uint64
+	// Generated is the number of states generated so far, including duplicates.
+	Generated uint64
+	// Distinct is the number of distinct states found so far.
+	Distinct uint64
+	// Depth is the level that is being expanded.
+	Depth int
+	// Frontier is the number of states that wait to be expanded.
+	Frontier uint64
+	// Bytes is the memory that the search and the model use.
+	Bytes uint64
 }
 
-// Bound names what ended a search before all was explored.
+// Bound is the reason why a search ended before it had explored every reachable state.
 type Bound string
 
-// The bounds. Interrupted means the caller ended the context.
+// The reasons for which a search ends. Unbounded means that the search is complete, and Interrupted
+// that its context was canceled. The others correspond to fields of Options.
 const (
 	Unbounded          Bound = ""
 	StatesBound        Bound = "states"
@@ -61,17 +72,20 @@ const (
 	Interrupted        Bound = "interrupted"
 )
 
-// Finding is the verdict on a property. "Holds" and "missed" are reported only after a
-// complete exploration; the verdict is unknown if a bound was reached first.
+// Finding is the result of a search for one property.
 type Finding struct {
+	// Property is the property that was checked.
 	Property Property
-	Verdict  verdict.Status
-	// Path leads to the first state that hits the property, if one does. No
-	// path that does is shorter.
+	// Verdict is the property's status. Only a complete search gives Holds or Unreachable; a search
+	// that ends at a bound gives Unknown instead.
+	Verdict verdict.Status
+	// Path is the counterexample, or the example of a Sometimes property. It is nil if the search
+	// found neither.
 	Path *Path
 }
 
-// hit returns the verdict on a property that a state has hit.
+// StatusOnMatch returns the status of an Always or Sometimes property once some state has matched
+// it: Violated or Reachable.
 func (e Expectation) StatusOnMatch() verdict.Status {
 	if e == Sometimes {
 		return verdict.Reachable
@@ -79,28 +93,35 @@ func (e Expectation) StatusOnMatch() verdict.Status {
 	return verdict.Violated
 }
 
-// Path is a run of a model: Steps[i] leads from States[i] to States[i+1].
+// Path is a behavior of a model: a sequence of states and the steps between them.
 type Path struct {
+	// States holds the states, beginning with an initial state.
 	States [][]uint32
-	Steps  []Label
-	// Loop, if not 0, means the run forever repeats the steps after the first Loop states:
-	// its last state is States[Loop-1].
+	// Steps holds the labels of the steps. Steps[i] leads from States[i] to States[i+1].
+	Steps []Label
+	// Loop is nonzero if the path is a lasso. The last state then equals States[Loop-1], and the
+	// steps between the two repeat forever.
 	Loop int
 }
 
-// Result is what a search found.
+// Result holds the findings and the statistics of a search.
 type Result struct {
-	// Suffixes counts the runs that were played on to their end (Ending). SuffixesTruncated: a bound
-	// left others out.
-	Suffixes          int    `json:"suffixes,omitempty"`
-	SuffixesTruncated bool   `json:"-"`
-	Generated         uint64 `json:"generated"` // initial states and duplicates included
-	Distinct          uint64 `json:"distinct"`
-	Depth             int    `json:"depth"` // levels that have states
+	// Suffixes is the number of suffixes that were simulated (see SuffixSimulator).
+	Suffixes int `json:"suffixes,omitempty"`
+	// SuffixesTruncated is true if a limit prevented further suffixes from being simulated.
+	SuffixesTruncated bool `json:"-"`
+	// Generated is the number of states generated, including initial states and duplicates.
+	Generated uint64 `json:"generated"`
+	// Distinct is the number of distinct states.
+	Distinct uint64 `json:"distinct"`
+	// Depth is the number of levels. The initial states are level 1.
+	Depth int `json:"depth"`
 	// Bound is what ended the search early; it is Unbounded if every
 	// reachable state was explored.
-	Bound    Bound     `json:"bound,omitempty"`
-	Frontier uint64    `json:"frontier"` // states that were reached and not expanded
+	Bound Bound `json:"bound,omitempty"`
+	// Frontier is the number of states that were reached but not expanded.
+	Frontier uint64 `json:"frontier"`
+	// Findings has one entry for each property, in the order of Model.Properties.
 	Findings []Finding `json:"-"`
 	// StepsByKind counts the steps of each kind.
 	StepsByKind []uint64 `json:"-"`
@@ -109,21 +130,26 @@ type Result struct {
 	// CollisionBound is an upper bound on the probability that two distinct states shared a
 	// fingerprint, so that one was mistaken for the other.
 	CollisionBound float64 `json:"collision_bound"`
-	// Bytes is the peak memory used by states, with traces.
-	Bytes   uint64        `json:"bytes"`
+	// Bytes is the peak memory use of the search and the model.
+	Bytes uint64 `json:"bytes"`
+	// Elapsed is the wall-clock time of the search, including the time before a checkpoint from
+	// which it resumed.
 	Elapsed time.Duration `json:"-"`
-	// Walks counts the walks that Walk made, Actors the PCT actors that took a step in one.
-	Walks  int `json:"walks,omitempty"`
+	// Walks is the number of random walks. Only package randomwalk sets it.
+	Walks int `json:"walks,omitempty"`
+	// Actors is the largest number of actors that the PCT scheduler gave a priority in one random
+	// walk.
 	Actors int `json:"-"`
 }
 
 // IsComplete reports whether every reachable state was explored.
 func (r *Result) IsComplete() bool { return r.Bound == Unbounded }
 
-// HasFailure reports whether a property is known not to hold.
+// HasFailure reports whether some property is violated or unreachable.
 func (r *Result) HasFailure() bool { return len(r.FailedProperties()) > 0 }
 
-// FailedProperties names the properties that are known not to hold; it is never nil.
+// FailedProperties returns the names of the properties that are violated or unreachable. The slice
+// is never nil.
 func (r *Result) FailedProperties() []string {
 	names := []string{}
 	for _, f := range r.Findings {

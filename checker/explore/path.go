@@ -2,27 +2,26 @@ package explore
 
 import "slices"
 
-// path finds the run that led to a state. The origins name its ancestors; the run itself is
-// rebuilt from the initial state, with the labels. Under symmetry the ancestors are
-// representatives, but the run is one of the unreduced model, so it can be replayed without
-// knowing about symmetry.
-func (s *search) path(at place) *Path {
-	var turns []int
+// pathTo returns the path by which the search first reached a state. It follows the parent links
+// back to an initial state, and then replays the steps. Even under symmetry reduction the result is
+// a path of the unreduced model.
+func (s *search) pathTo(at stateID) *Path {
+	var indexes []int
 	for {
-		p, turn, inner := parent(s.groups[at.group()].origins.at(at.number()))
-		turns = append(turns, turn)
-		if !inner {
+		p, index, hasParent := splitLink(s.shards[at.shard()].parentLinks.at(at.number()))
+		indexes = append(indexes, index)
+		if !hasParent {
 			break
 		}
 		at = p
 	}
-	slices.Reverse(turns)
-	return s.again(turns)
+	slices.Reverse(indexes)
+	return s.replayIndexes(indexes)
 }
 
-// again makes a run again: it takes the initial state with turn turns[0], then its
-// successor with turn turns[1], and so on.
-func (s *search) again(turns []int) *Path {
+// replayIndexes builds a path from successor indexes. The first index selects the initial state,
+// and each further index selects a successor of the previous state.
+func (s *search) replayIndexes(indexes []int) *Path {
 	r := NewStepper(s.model)
 	canon := func(state []uint32) []uint32 { // its representative in the search
 		if s.options.Symmetry {
@@ -30,44 +29,46 @@ func (s *search) again(turns []int) *Path {
 		}
 		return state
 	}
-	path := &Path{States: r.Initial()[turns[0]:][:1:1]}
-	for i, at := range turns[1:] {
+	path := &Path{States: r.Initial()[indexes[0]:][:1:1]}
+	for i, at := range indexes[1:] {
 		states, labels := r.Successors(path.States[i])
-		if s.options.Symmetry || at&reducedTurn != 0 {
+		if s.options.Symmetry || at&reducedFlag != 0 {
 			kept := canon(r.successor(canon(path.States[i]), at))
 			at = slices.IndexFunc(states, func(state []uint32) bool { return slices.Equal(canon(state), kept) })
 		}
 		if at < 0 {
-			panic("explore: a step of a run cannot be made again")
+			panic("explore: a step of a path cannot be replayed; the model is not deterministic")
 		}
 		path.States, path.Steps = append(path.States, states[at]), append(path.Steps, labels[at])
 	}
 	return path
 }
 
-// successor returns the one with this turn.
-func (s *Stepper) successor(state []uint32, turn int) []uint32 {
-	if turn&reducedTurn == 0 {
+// successor returns the successor of a state that has the given index, as recorded in a parent
+// link.
+func (s *Stepper) successor(state []uint32, index int) []uint32 {
+	if index&reducedFlag == 0 {
 		next, _ := s.Successors(state)
-		return next[turn]
+		return next[index]
 	}
-	next, _, _ := s.ActorSuccessors(state, turn&^reducedTurn>>reducedActor)
-	return next[turn&(1<<reducedActor-1)]
+	next, _, _ := s.ActorSuccessors(state, index&^reducedFlag>>actorShift)
+	return next[index&(1<<actorShift-1)]
 }
 
-// Demonstrates reports whether a run violates the property with this index: its last state or its
-// ending hits a forbidden property, or a liveness property is never reached and nothing else can happen.
-// For a reachability property, it reports whether the last state reaches it.
+// Demonstrates reports whether a path is a counterexample to the property with the given index or,
+// for a Sometimes property, an example of it. An Always property must be violated in the last state
+// or in the simulated suffix. An Eventually property must be false in the whole loop of a lasso, or
+// in a last state that has no successor.
 func Demonstrates(m Model, path *Path, property int) bool {
 	expander := m.Expander()
-	hits := func(state []uint32) bool { return expander.Matches(state)>>property&1 != 0 }
+	matches := func(state []uint32) bool { return expander.Matches(state)>>property&1 != 0 }
 	last := path.States[len(path.States)-1]
 	if p := m.Properties()[property]; p.Expectation != Eventually {
-		return hits(last) || !SuffixViolation(m, path, p.Name).IsZero()
+		return matches(last) || !SuffixViolation(m, path, p.Name).IsZero()
 	}
 	if path.Loop > 0 {
-		return !slices.ContainsFunc(path.States[path.Loop-1:], hits)
+		return !slices.ContainsFunc(path.States[path.Loop-1:], matches)
 	}
 	next, _ := NewStepper(m).Successors(last)
-	return !hits(last) && len(next) == 0
+	return !matches(last) && len(next) == 0
 }

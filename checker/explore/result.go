@@ -7,13 +7,14 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// result sums the search up.
+// result returns the counters of the search and the findings for the Always and Sometimes
+// properties.
 func (s *search) result() *Result {
 	distinct, bytes := s.size()
 	r := &Result{
 		Generated: s.generated, Distinct: distinct, Depth: s.depth, Bound: s.bound,
-		Terminal: s.terminal, Bytes: max(bytes, s.bytesMax),
-		StepsByKind: s.kinds(),
+		Terminal: s.terminal, Bytes: max(bytes, s.peakBytes),
+		StepsByKind: s.countStepsByKind(),
 	}
 	if s.bound != Unbounded {
 		r.Frontier = s.frontier
@@ -21,13 +22,13 @@ func (s *search) result() *Result {
 	r.CollisionBound = collisionBound(distinct, s.options.WideFingerprints, s.width)
 	for i, p := range s.model.Properties() {
 		finding := Finding{Property: p, Verdict: verdict.Unknown}
-		switch at := slices.IndexFunc(s.hits, func(h hit) bool { return h.properties>>i&1 != 0 }); {
+		switch at := slices.IndexFunc(s.discoveries, func(h discovery) bool { return h.properties>>i&1 != 0 }); {
 		case at >= 0:
 			finding.Verdict = p.Expectation.StatusOnMatch()
-			finding.Path = s.path(s.hits[at].place)
+			finding.Path = s.pathTo(s.discoveries[at].state)
 		case s.bound == Unbounded && p.Expectation == Always:
 			finding.Verdict = verdict.Holds
-			if testing, tells := s.model.(VacuityReporter); tells && testing.IsVacuous(p.Name) {
+			if reporter, ok := s.model.(VacuityReporter); ok && reporter.IsVacuous(p.Name) {
 				finding.Verdict = verdict.Vacuous
 			}
 		case s.bound == Unbounded:
@@ -38,8 +39,8 @@ func (s *search) result() *Result {
 	return r
 }
 
-// collisionBound returns n(n-1)/2 pairs times the probability that a pair
-// collides, at most 1.
+// collisionBound returns an upper bound on the probability that two of n states have the same
+// fingerprint: the number of pairs divided by the number of possible fingerprints.
 func collisionBound(n uint64, wide bool, width int) float64 {
 	if width <= 2 || n < 2 {
 		return 0 // the fingerprints are one to one

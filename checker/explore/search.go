@@ -10,122 +10,136 @@ import (
 	"quorumlab/checker/explore/intern"
 )
 
-// search is one breadth-first search.
+// search holds the state of one breadth-first search.
 //
-// The search goes level by level. A level's states are stored in blocks. In each round, the
-// workers first expand blocks, each into its own batch. They then visit the successors
-// group by group, in block order within a group, whichever worker handles it. Finally they
-// put the new states into the lane for the block's position in the round. So the states
-// visited, their order and their parents are the same for any number of workers. (A single
-// worker does all this block by block, while the block is in the cache; the order is the
-// same.) Bounds are checked between rounds.
+// The search proceeds level by level, and the states of a level are stored in blocks. In each
+// round, the workers first expand up to roundBlocks blocks, each into its own batch. They then
+// insert the successors shard by shard, in block order within a shard. Finally they append the new
+// states to the queue for the block's position in the round. The states, their order and their
+// parents are therefore the same for any number of workers. A single worker does all this block by
+// block, while the block is in its cache. Limits are checked between rounds.
 //
-// States stay with the worker that found them: two cores can be far apart, and reading a
-// state that the other core wrote then costs about as much as computing it. Only the
-// fingerprint and origin of each successor move between cores, sequentially, and the
-// outcome moves back.
+// A state stays with the worker that generated it, because reading another core's data can cost as
+// much as computing it. Only fingerprints, parent links and the outcomes of insertion move between
+// cores.
 type search struct {
 	model   Model
 	options Options
 	width   int
 
-	groups  [groupCount]group
+	shards  [shardCount]shard
 	workers []worker
-	crew    crew
-	batches [roundBlocks]*Batch // of the round's blocks
-	lanes   [roundBlocks]lane   // what comes next, of the blocks at each place of a round
-	level   []*block
-	depth   int
-	before  uint64 // distinct states when the level began
+	pool    workerPool
+	// batches holds one batch for each block of a round.
+	batches [roundBlocks]*Batch
+	// queues holds the states of the next level, in one queue for each position in a round.
+	queues [roundBlocks]stateQueue
+	level  []*block
+	depth  int
+	// distinctAtLevelStart is the number of distinct states when the current level began.
+	distinctAtLevelStart uint64
 
-	levelBytes uint64 // what the blocks of the level take
+	// levelBytes is the memory used by the blocks of the current level.
+	levelBytes uint64
 
 	generated, terminal, frontier uint64
-	bytesMax                      uint64
+	peakBytes                     uint64
 	bound                         Bound
-	hits                          []hit  // in the order in which they were found
-	wanted                        uint64 // properties that no state has hit yet
-	overflow                      atomic.Bool
-	started                       time.Time
-	kindsBefore                   []uint64 // steps of each kind before the search was continued
-	failed                        error    // to write a checkpoint
-	// sleepy: sleep sets are kept. parity is that of the level.
-	sleepy bool
+	// discoveries lists the first state that matched each property, in the order found.
+	discoveries []discovery
+	// undiscovered has a bit for each Always or Sometimes property that no state has matched yet.
+	undiscovered uint64
+	overflow     atomic.Bool
+	started      time.Time
+	// restoredStepsByKind holds the step counts from the checkpoint that the search resumed.
+	restoredStepsByKind []uint64
+	// checkpointErr is the error from writing a checkpoint, which ends the search.
+	checkpointErr error
+	// useSleepSets is true if the search keeps sleep sets.
+	useSleepSets bool
+	// parity alternates between 0 and 1 from level to level.
 	parity int
-	// anew holds this level's states that must be expanded again, in full.
-	anew anew
+	// proviso holds the states of this level that the cycle proviso requires to be expanded in
+	// full.
+	proviso provisoQueue
 }
 
-// group holds the visited states with the same fingerprint prefix.
-type group struct {
-	table   table
-	origins origins
-	fresh   []uint32 // room for those that are new
-	touched uint64   // so that what is touched is read
-	audit   *audit
-	notes   origins // if sleep sets are kept, a note of each state
-	// young has, with partial-order reduction, those that come next.
-	young map[uint64]struct{}
-	_     intern.CacheLinePad
+// shard holds the visited states whose fingerprints have the same leading bits. Only one worker
+// uses a shard at a time.
+type shard struct {
+	table       fingerprintTable
+	parentLinks wordLog
+	// newIndexes is scratch space for the indexes of new fingerprints.
+	newIndexes []uint32
+	// prefetchSink receives the prefetched words, so that the compiler keeps the loads.
+	prefetchSink uint64
+	audit        *collisionAudit
+	// sleepRecords holds the sleep record of each state, if sleep sets are on.
+	sleepRecords wordLog
+	// advanceLevel holds the fingerprints of the next level's states, for the cycle proviso.
+	nextLevel map[uint64]struct{}
+	_         intern.CacheLinePad
 }
 
-// worker is what one goroutine works with.
+// worker holds the expander and the reducer of one search goroutine.
 type worker struct {
 	expander Expander
 	reducer  *reducer // nil without partial-order reduction
 }
 
-// hit is the first state that hits some properties, given as bits.
-type hit struct {
+// discovery records the first state that matched some properties, which are given as a bit mask.
+type discovery struct {
 	properties uint64
-	place      place
+	state      stateID
 }
 
-// Run explores a model breadth first. It ends early, with partial results, when the context
-// is done or a bound in the options is reached. An error means that the model or options
-// cannot be explored.
+// Run explores a model breadth first and checks its properties. It returns a partial result if the
+// context is canceled or a limit in the options is reached. It returns an error if the options are
+// invalid for the model, or if a checkpoint or a simulated suffix fails.
 func Run(ctx context.Context, model Model, options Options) (*Result, error) {
 	s, err := newSearch(model, options)
 	if err != nil {
 		return nil, err
 	}
-	defer s.crew.dismiss()
-	s.begin()
+	defer s.pool.stop()
+	s.insertInitial()
 	return s.run(ctx)
 }
 
-// run expands level by level, and sums up.
+// run expands the remaining levels, checks liveness and simulated suffixes, and returns the result.
 func (s *search) run(ctx context.Context) (*Result, error) {
-	for s.bound == Unbounded && s.failed == nil && s.nextLevel() {
+	for s.bound == Unbounded && s.checkpointErr == nil && s.advanceLevel() {
 		s.expandLevel(ctx)
 	}
 	if s.overflow.Load() {
-		return nil, fmt.Errorf("explore: a state has %d successors or more", 1<<reducedActor)
+		return nil, fmt.Errorf("explore: a state has %d successors or more", 1<<actorShift)
 	}
-	if s.failed != nil {
-		return nil, fmt.Errorf("the checkpoint cannot be written: %w", s.failed)
+	if s.checkpointErr != nil {
+		return nil, fmt.Errorf("the checkpoint cannot be written: %w", s.checkpointErr)
 	}
 	result := s.result()
-	result.judgeLast(ctx, s.model, &s.options)
-	err := result.judgeEndings(ctx, s.model, &s.options)
+	result.checkLiveness(ctx, s.model, &s.options)
+	err := result.checkSuffixes(ctx, s.model, &s.options)
 	result.Elapsed = time.Since(s.started)
 	return result, err
 }
 
+// newSearch validates the options against the model, and returns a search that has visited no
+// state.
 func newSearch(model Model, options Options) (*search, error) {
 	if options.Workers < 1 {
-		return nil, errors.New("explore: no worker")
+		return nil, errors.New("explore: Options.Workers must be at least 1")
 	}
 	if m, ok := model.(Irreducible); ok && !m.WhyIrreducible().IsZero() {
 		options.PartialOrder = false
 	}
 	s := &search{model: model, options: options, width: model.Width(), started: time.Now()}
 	if options.MaxDepth < 0 {
-		return nil, errors.New("explore: a negative depth")
+		return nil, errors.New("explore: Options.MaxDepth must not be negative")
 	}
 	for i, p := range model.Properties() {
-		if p.Expectation != Eventually { // that is judged afterwards
-			s.wanted |= 1 << i
+		if p.Expectation != Eventually { // checkLiveness handles these after the search.
+			s.undiscovered |= 1 << i
 		}
 	}
 	for range options.Workers {
@@ -135,140 +149,142 @@ func newSearch(model Model, options Options) (*search, error) {
 		}
 		w := worker{expander: expander}
 		if options.PartialOrder {
-			divided, ok := expander.(Reducible)
+			reducible, ok := expander.(Reducible)
 			if !ok {
 				return nil, ErrNotReducible
 			}
-			if divided.ActorCount() > reducedActorsMax {
-				return nil, fmt.Errorf("explore: steps divided among more than %d actors", reducedActorsMax)
+			if reducible.ActorCount() > maxReducibleActors {
+				return nil, fmt.Errorf("explore: partial-order reduction supports at most %d actors", maxReducibleActors)
 			}
-			w.reducer = newReducer(divided, s.width)
+			w.reducer = newReducer(reducible, s.width)
 			// Under symmetry the sleeping actors would have to be permuted too.
-			s.sleepy = !options.NoSleepSets && !options.Symmetry && divided.ActorCount() <= sleepActorsMax
+			s.useSleepSets = !options.NoSleepSets && !options.Symmetry && reducible.ActorCount() <= maxSleepActors
 		}
 		s.workers = append(s.workers, w)
 	}
 	if options.Checkpoint != nil {
-		if err := s.keepable(); err != nil {
+		if err := s.checkArchivable(); err != nil {
 			return nil, err
 		}
 	}
-	for g := range s.groups {
-		group := &s.groups[g]
-		group.table.wide, group.table.numbered = options.WideFingerprints, s.sleepy
+	for g := range s.shards {
+		shard := &s.shards[g]
+		shard.table.wide, shard.table.numbered = options.WideFingerprints, s.useSleepSets
 		if options.PartialOrder {
-			group.young = map[uint64]struct{}{}
+			shard.nextLevel = map[uint64]struct{}{}
 		}
 		if options.Audit {
-			group.audit = newAudit(s.width)
+			shard.audit = newCollisionAudit(s.width)
 		}
 	}
 	return s, nil
 }
 
 // ErrNotSymmetric is returned when symmetry is requested for a model that has none.
-var ErrNotSymmetric = errors.New("explore: no parts of this model can be interchanged")
+var ErrNotSymmetric = errors.New("explore: this model does not support symmetry reduction")
 
 // roundBlocks is the number of blocks per round. Their successors stay in the caches of two
 // cores.
 const roundBlocks = 12
 
-// canonical returns the function that a worker's batches apply to states.
-func (s *search) canonical(worker int) func([]uint32) {
+// canonicalizer returns a worker's function for symmetry reduction, or nil if that reduction is
+// off.
+func (s *search) canonicalizer(worker int) func([]uint32) {
 	if !s.options.Symmetry {
 		return nil
 	}
 	return s.workers[worker].expander.(Symmetric).Canonical
 }
 
-// batch returns the i'th batch, emptied for a worker to fill.
-func (s *search) batch(number, i int) *Batch {
+// emptyBatch resets and returns the i'th batch of the round, for the worker with the given number.
+func (s *search) emptyBatch(number, i int) *Batch {
 	b := s.batches[i]
 	if b == nil {
 		b = newBatch(s.width, &s.options, nil)
-		b.sleepy, b.attributing = s.sleepy, s.sleepy
+		b.useSleepSets, b.needsActors = s.useSleepSets, s.useSleepSets
 		s.batches[i] = b
 	}
-	b.canonical = s.canonical(number)
+	b.canonical = s.canonicalizer(number)
 	b.reset()
 	return b
 }
 
-// begin visits the initial states.
-func (s *search) begin() {
-	b := s.batch(0, 0)
-	b.base = place(noOrigin)
-	b.initial(s.workers[0].expander)
-	s.insertAll(s.batches[:1], s.lanes[:1])
+// insertInitial inserts the initial states, which form the first level.
+func (s *search) insertInitial() {
+	b := s.emptyBatch(0, 0)
+	b.parentID = stateID(noParent)
+	b.addInitial(s.workers[0].expander)
+	s.insertAll(s.batches[:1], s.queues[:1])
 }
 
-// expandLevel expands the level, or as much of it as the bounds allow. Every
-// state of it is judged in any case.
+// expandLevel expands as much of the current level as the limits allow. It checks the properties in
+// all states of the level, even after a limit is reached.
 func (s *search) expandLevel(ctx context.Context) {
 	s.expandBlocks(ctx, s.level, s.options.PartialOrder && !s.options.NoPersistentSets)
 	if s.bound == Unbounded {
-		s.expandBlocks(ctx, s.anew.blocks(s.width), false)
+		s.expandBlocks(ctx, s.proviso.takeBlocks(s.width), false)
 	}
-	if s.bound == Unbounded && s.options.StopAtViolation && s.broken() {
+	if s.bound == Unbounded && s.options.StopAtViolation && s.hasViolation() {
 		s.bound = StoppedAtViolation
-		s.nextFrontier()
-		s.checkpoint(nil)
+		s.countFrontier()
+		s.saveCheckpoint(nil)
 	}
 }
 
-// expandBlocks expands blocks of the level, expanding states only partly where that
-// suffices.
+// expandBlocks expands blocks of the current level, round by round. If reduce is set, it uses
+// persistent sets.
 func (s *search) expandBlocks(ctx context.Context, blocks []*block, reduce bool) {
 	for from := 0; from < len(blocks); from += roundBlocks {
 		round := blocks[from:min(from+roundBlocks, len(blocks))]
 		if s.bound == Unbounded {
 			distinct, bytes := s.size()
 			s.checkBounds(ctx, Progress{Generated: s.generated, Distinct: distinct, Depth: s.depth, Frontier: s.frontier, Bytes: bytes}, true)
-			s.checkpoint(blocks[from:])
+			s.saveCheckpoint(blocks[from:])
 		}
-		if s.failed != nil {
+		if s.checkpointErr != nil {
 			return
 		}
 		if len(s.workers) == 1 {
 			for i := range round {
-				s.expandRound(round[i:i+1], s.lanes[i:i+1], reduce)
+				s.expandRound(round[i:i+1], s.queues[i:i+1], reduce)
 			}
 		} else {
-			s.expandRound(round, s.lanes[:len(round)], reduce)
+			s.expandRound(round, s.queues[:len(round)], reduce)
 		}
 	}
 }
 
-// expandRound expands blocks together. Each block's successors go into its lane.
-func (s *search) expandRound(round []*block, lanes []lane, reduce bool) {
-	s.each(len(round), func(number, i int) { s.expand(number, s.batch(number, i), round[i], reduce) })
-	s.insertAll(s.batches[:len(round)], lanes)
+// expandRound expands the blocks of one round in parallel, and appends the new successors of block
+// i to queue i.
+func (s *search) expandRound(round []*block, queues []stateQueue, reduce bool) {
+	s.runParallel(len(round), func(number, i int) { s.expandBlock(number, s.emptyBatch(number, i), round[i], reduce) })
+	s.insertAll(s.batches[:len(round)], queues)
 	for i, b := range round {
 		s.terminal += s.batches[i].terminal
-		for _, h := range s.batches[i].hits {
-			if h.properties &= s.wanted; h.properties != 0 {
-				s.hits, s.wanted = append(s.hits, h), s.wanted&^h.properties
+		for _, h := range s.batches[i].discoveries {
+			if h.properties &= s.undiscovered; h.properties != 0 {
+				s.discoveries, s.undiscovered = append(s.discoveries, h), s.undiscovered&^h.properties
 			}
 		}
-		s.anew.take(s.batches[i], b, s.width)
-		if s.bound == Unbounded && !b.again {
+		s.proviso.collect(s.batches[i], b, s.width)
+		if s.bound == Unbounded && !b.isProviso {
 			s.frontier -= uint64(b.count)
 			s.levelBytes -= b.bytes()
-			lanes[i].recycle(b)
+			queues[i].recycle(b)
 			round[i] = nil
 		}
 	}
 }
 
-// checkBounds reports the progress, and stops the expansion if a bound is met. levelled: all
-// that is left is at least as deep.
-func (s *search) checkBounds(ctx context.Context, p Progress, levelled bool) {
+// checkBounds reports progress, and sets s.bound if a limit is reached. MaxDepth applies only if
+// breadthFirst is set, because only then are all remaining states at least as deep as p.Depth.
+func (s *search) checkBounds(ctx context.Context, p Progress, breadthFirst bool) {
 	o := &s.options
-	s.bytesMax = max(s.bytesMax, p.Bytes)
+	s.peakBytes = max(s.peakBytes, p.Bytes)
 	switch {
 	case ctx.Err() != nil:
 		s.bound = Interrupted
-	case o.MaxDepth > 0 && p.Depth >= o.MaxDepth && levelled:
+	case o.MaxDepth > 0 && p.Depth >= o.MaxDepth && breadthFirst:
 		s.bound = DepthBound
 	case o.MaxStates > 0 && p.Distinct >= o.MaxStates:
 		s.bound = StatesBound
@@ -280,26 +296,27 @@ func (s *search) checkBounds(ctx context.Context, p Progress, levelled bool) {
 	}
 }
 
-// distinct returns how many states are known.
-func (s *search) distinct() (n uint64) {
-	for g := range s.groups {
-		n += uint64(s.groups[g].origins.count)
+// countDistinct returns the number of distinct states found so far.
+func (s *search) countDistinct() (n uint64) {
+	for g := range s.shards {
+		n += uint64(s.shards[g].parentLinks.count)
 	}
 	return n
 }
 
-// size returns how many states are known, and the memory that they take.
+// size returns the number of distinct states, and the memory in bytes that the search and the model
+// use.
 func (s *search) size() (distinct, bytes uint64) {
-	distinct = s.distinct()
-	for g := range s.groups {
-		group := &s.groups[g]
-		bytes += group.notes.bytes() + group.table.bytes() + mapEntry*8*uint64(len(group.young)) + group.origins.bytes()
-		if group.audit != nil {
-			bytes += group.audit.bytes()
+	distinct = s.countDistinct()
+	for g := range s.shards {
+		shard := &s.shards[g]
+		bytes += shard.sleepRecords.bytes() + shard.table.bytes() + mapOverhead*8*uint64(len(shard.nextLevel)) + shard.parentLinks.bytes()
+		if shard.audit != nil {
+			bytes += shard.audit.bytes()
 		}
 	}
-	for i := range s.lanes {
-		bytes += s.lanes[i].bytes()
+	for i := range s.queues {
+		bytes += s.queues[i].bytes()
 	}
 	bytes += s.levelBytes
 	for _, b := range s.batches {
@@ -315,50 +332,51 @@ func (s *search) size() (distinct, bytes uint64) {
 	return distinct, bytes + s.model.Bytes()
 }
 
-// each runs the jobs on all workers, in any order.
-func (s *search) each(jobs int, do func(number, job int)) {
+// runParallel calls do for each job on the available workers, in any order, and waits for all
+// calls.
+func (s *search) runParallel(jobs int, do func(number, job int)) {
 	if len(s.workers) == 1 || jobs == 1 {
-		s.alone(jobs, do)
+		s.runSerial(jobs, do)
 		return
 	}
-	if s.crew.helpers == nil {
-		s.crew.hire(len(s.workers) - 1)
+	if s.pool.helpers == nil {
+		s.pool.startHelpers(len(s.workers) - 1)
 	}
-	s.crew.do(jobs, do)
+	s.pool.run(jobs, do)
 }
 
-// alone is each with one worker.
-func (s *search) alone(jobs int, do func(number, job int)) {
+// runSerial calls do for each job in order, as worker 0.
+func (s *search) runSerial(jobs int, do func(number, job int)) {
 	for job := range jobs {
 		do(0, job)
 	}
 }
 
-// expand judges the states of a block and, if no bound is met, puts their
-// successors into the batch.
-func (s *search) expand(number int, batch *Batch, b *block, reduce bool) {
+// expandBlock checks the properties in the states of a block. Unless a limit has been reached, it
+// also adds their successors to the batch.
+func (s *search) expandBlock(number int, batch *Batch, b *block, reduce bool) {
 	w := &s.workers[number]
 	if s.options.PartialOrder {
-		batch.reducing(b.count)
+		batch.resetProviso(b.count)
 	}
 	for i := range b.count {
 		state := b.state(i, s.width)
 		if s.options.Visit != nil {
 			s.options.Visit(state)
 		}
-		if hits := w.expander.Matches(state) & s.wanted; hits != 0 {
-			batch.hits = append(batch.hits, hit{hits, b.places[i]})
+		if matches := w.expander.Matches(state) & s.undiscovered; matches != 0 {
+			batch.discoveries = append(batch.discoveries, discovery{matches, b.ids[i]})
 		}
 		if s.bound != Unbounded {
 			continue
 		}
 		before := batch.count
-		batch.from(i)
-		batch.base = b.places[i]
+		batch.beginParent(i)
+		batch.parentID = b.ids[i]
 		var reduced, terminal bool
 		switch {
-		case s.sleepy:
-			reduced, terminal = s.expandAwake(w, state, b.places[i], batch, reduce, b.again)
+		case s.useSleepSets:
+			reduced, terminal = s.expandAwake(w, state, b.ids[i], batch, reduce, b.isProviso)
 		case reduce:
 			reduced = w.reducer.expand(state, batch)
 			terminal = batch.count == before
@@ -372,19 +390,19 @@ func (s *search) expand(number int, batch *Batch, b *block, reduce bool) {
 		if terminal {
 			batch.terminal++
 		}
-		if batch.count-before >= 1<<reducedActor {
+		if batch.count-before >= 1<<actorShift {
 			s.overflow.Store(true)
 		}
 	}
-	if batch.count >= groupCount {
-		batch.group()
+	if batch.count >= shardCount {
+		batch.sortByShard()
 	}
 }
 
-// broken reports whether a forbidden state was reached.
-func (s *search) broken() bool {
+// hasViolation reports whether some state has violated an Always property.
+func (s *search) hasViolation() bool {
 	for i, p := range s.model.Properties() {
-		if p.Expectation == Always && s.wanted>>i&1 == 0 {
+		if p.Expectation == Always && s.undiscovered>>i&1 == 0 {
 			return true
 		}
 	}

@@ -11,7 +11,7 @@ type Stepper struct {
 // NewStepper returns a stepper of a model.
 func NewStepper(model Model) *Stepper {
 	s := &Stepper{expander: model.Expander(), batch: newBatch(model.Width(), &Options{}, nil)}
-	s.batch.keepLabels, s.batch.attributing = true, true
+	s.batch.keepLabels, s.batch.needsActors = true, true
 	return s
 }
 
@@ -19,26 +19,27 @@ func NewStepper(model Model) *Stepper {
 func (s *Stepper) Initial() [][]uint32 {
 	s.batch.reset()
 	s.expander.Initial(s.batch)
-	return s.states()
+	return s.copyStates()
 }
 
 // Successors returns the successors of a state, with the labels of the steps.
 func (s *Stepper) Successors(state []uint32) ([][]uint32, []Label) {
 	s.batch.reset()
 	s.expander.Expand(state, s.batch)
-	return s.states(), slices.Clone(s.batch.labels)
+	return s.copyStates(), slices.Clone(s.batch.labels)
 }
 
-// ActorSuccessors returns the successors and labels of one actor's pending steps; ok is false if
-// these may not be explored ahead of other actors' steps, or the model is not divided.
+// ActorSuccessors returns the successors and labels of one actor's enabled steps. The result ok is
+// false if these steps may not be explored ahead of other actors' steps, or if the model is not
+// Reducible.
 func (s *Stepper) ActorSuccessors(state []uint32, actor int) (states [][]uint32, labels []Label, ok bool) {
-	divided, ok := s.expander.(Reducible)
+	reducible, ok := s.expander.(Reducible)
 	if !ok {
 		return nil, nil, false
 	}
 	s.batch.reset()
-	ok = divided.ExpandActor(state, actor, s.batch)
-	return s.states(), slices.Clone(s.batch.labels), ok
+	ok = reducible.ExpandActor(state, actor, s.batch)
+	return s.copyStates(), slices.Clone(s.batch.labels), ok
 }
 
 // Canonical returns a state's representative: the state itself if the model is not
@@ -51,7 +52,8 @@ func (s *Stepper) Canonical(state []uint32) []uint32 {
 	return state
 }
 
-func (s *Stepper) states() [][]uint32 {
+// copyStates returns copies of the states in the stepper's batch.
+func (s *Stepper) copyStates() [][]uint32 {
 	states := make([][]uint32, s.batch.count)
 	words, width := slices.Clone(s.batch.words), s.batch.width
 	for i := range states {

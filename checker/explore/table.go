@@ -2,31 +2,33 @@ package explore
 
 import "math/bits"
 
-// The visited states are divided into groups by the highest bits of their fingerprints.
-// Only one worker handles a group at a time.
+// The visited states are divided into shards by the highest bits of their fingerprints.
 const (
-	groupBits  = 6
-	groupCount = 1 << groupBits
-	groupShift = 64 - groupBits
+	shardBits  = 6
+	shardCount = 1 << shardBits
+	shardShift = 64 - shardBits
 )
 
-// table is a set of fingerprints: open addressing with linear probing. Its slots lie in
-// segments that never move and are never freed, so a table grows in place: it never holds
-// two copies, and gets each page from the system once. Probes never wrap around: the last
-// ones continue past the home slots.
-type table struct {
-	slots  []*segment
-	second []*segment // 64 bits more of each, if the table is wide
-	number []*segment // a number of each, if the table is numbered
-	homes  int        // the slots at which searches begin
-	used   int
-	limit  int // it grows when so many are used
-	stash  []stashed
+// fingerprintTable is a hash set of fingerprints, with open addressing and linear probing. Its
+// slots lie in segments that never move, so the table grows in place and never holds two copies.
+// Probes do not wrap around, but continue into extra slots at the end.
+type fingerprintTable struct {
+	slots []*segment
+	// secondHashes holds the other 64 bits of each fingerprint, if the table is wide.
+	secondHashes []*segment
+	// numbers holds a state number for each fingerprint, if the table is numbered.
+	numbers []*segment
+	// homeSlots is the number of slots at which a probe can begin.
+	homeSlots int
+	used      int
+	// limit is the number of used slots at which the table grows.
+	limit int
+	stash []movingEntry
 
 	wide, numbered bool
 }
 
-// segment is a run of slots.
+// segment is a fixed-size part of the slots of a fingerprintTable.
 type segment [segmentSlots]uint64
 
 const (
@@ -35,10 +37,11 @@ const (
 	segmentMask  = segmentSlots - 1
 )
 
-// stashed is an entry between its old slot and its new one.
-type stashed struct {
-	print, second, number uint64
-	home                  int
+// movingEntry is an entry that grow has removed from its old slot and not yet put into its new
+// slot.
+type movingEntry struct {
+	hash, second, number uint64
+	home                 int
 }
 
 // A table grows by a fraction of its size when it is four-fifths full, so that it is never
@@ -50,42 +53,43 @@ const (
 
 // home returns the slot at which the probe for a fingerprint begins. At any table size, a
 // greater fingerprint never has an earlier home.
-func (t *table) home(print uint64) int {
-	high, _ := bits.Mul64(print<<groupBits, uint64(t.homes))
+func (t *fingerprintTable) home(hash uint64) int {
+	high, _ := bits.Mul64(hash<<shardBits, uint64(t.homeSlots))
 	return int(high)
 }
 
-func (t *table) slot(at int) *uint64 { return in(t.slots, at) }
+func (t *fingerprintTable) slot(at int) *uint64 { return slotIn(t.slots, at) }
 
-func in(column []*segment, at int) *uint64 { return &column[at>>segmentBits][at&segmentMask] }
+// slotIn returns a pointer to the slot with the given index in a list of segments.
+func slotIn(column []*segment, at int) *uint64 { return &column[at>>segmentBits][at&segmentMask] }
 
-// grow makes room for at least one more.
-func (t *table) grow() {
+// grow enlarges the table by about a quarter, and moves the entries to their new slots in place.
+func (t *fingerprintTable) grow() {
 	before := len(t.slots)
 	for range 1 + before/tableGrowth {
 		t.extend()
 	}
-	t.homes = len(t.slots)*segmentSlots - tailSlots
-	t.limit = t.homes * 4 / 5
-	// All entries move up, starting from the last slot. One that would move less far than
-	// its current distance from home waits until its new home is reached.
+	t.homeSlots = len(t.slots)*segmentSlots - tailSlots
+	t.limit = t.homeSlots * 4 / 5
+	// The entries move to higher slots, starting with the last. An entry whose new home is below
+	// its current slot waits in the stash until the scan has passed that home.
 	t.stash = t.stash[:0]
 	for number := before - 1; number >= 0; number-- {
 		segment := t.slots[number]
 		for i := segmentMask; i >= 0; i-- {
 			at := number<<segmentBits | i
-			print := segment[i]
-			if print != 0 {
+			hash := segment[i]
+			if hash != 0 {
 				segment[i] = 0
-				moved := stashed{print: print, home: t.home(print)}
+				moved := movingEntry{hash: hash, home: t.home(hash)}
 				if t.wide {
-					moved.second = *in(t.second, at)
+					moved.second = *slotIn(t.secondHashes, at)
 				}
 				if t.numbered {
-					moved.number = *in(t.number, at)
+					moved.number = *slotIn(t.numbers, at)
 				}
 				if len(t.stash) == 0 && moved.home >= at {
-					t.settle(moved)
+					t.reinsert(moved)
 					continue
 				}
 				t.stash = append(t.stash, moved)
@@ -97,12 +101,12 @@ func (t *table) grow() {
 	}
 }
 
-// unstash settles entries whose home is this slot or later.
-func (t *table) unstash(at int) {
+// unstash reinserts the stashed entries whose home is the given slot or a later one.
+func (t *fingerprintTable) unstash(at int) {
 	kept := t.stash[:0]
 	for _, moved := range t.stash {
 		if moved.home >= at {
-			t.settle(moved)
+			t.reinsert(moved)
 		} else {
 			kept = append(kept, moved)
 		}
@@ -110,111 +114,112 @@ func (t *table) unstash(at int) {
 	t.stash = kept
 }
 
-// extend adds slots behind the last.
-func (t *table) extend() {
+// extend appends one segment of empty slots to the table.
+func (t *fingerprintTable) extend() {
 	t.slots = append(t.slots, new(segment))
 	if t.wide {
-		t.second = append(t.second, new(segment))
+		t.secondHashes = append(t.secondHashes, new(segment))
 	}
 	if t.numbered {
-		t.number = append(t.number, new(segment))
+		t.numbers = append(t.numbers, new(segment))
 	}
 }
 
-// end returns the number of slots.
-func (t *table) end() int { return len(t.slots) * segmentSlots }
+// slotCount returns the number of slots.
+func (t *fingerprintTable) slotCount() int { return len(t.slots) * segmentSlots }
 
-// settle puts an entry known to be new into the first free slot at or after its home.
-func (t *table) settle(moved stashed) {
+// reinsert puts an entry that is not in the table into the first free slot at or after its home.
+func (t *fingerprintTable) reinsert(moved movingEntry) {
 	at := moved.home
 	for ; *t.slot(at) != 0; at++ {
-		if at+1 == t.end() {
+		if at+1 == t.slotCount() {
 			t.extend()
 		}
 	}
-	*t.slot(at) = moved.print
+	*t.slot(at) = moved.hash
 	if t.wide {
-		*in(t.second, at) = moved.second
+		*slotIn(t.secondHashes, at) = moved.second
 	}
 	if t.numbered {
-		*in(t.number, at) = moved.number
+		*slotIn(t.numbers, at) = moved.number
 	}
 }
 
 // insert adds a fingerprint, with 64 more bits if the table is wide. It returns its slot,
 // valid until the next insertion, and whether it is new.
-func (t *table) insert(print, second uint64) (at int, fresh bool) {
+func (t *fingerprintTable) insert(hash, second uint64) (at int, isNew bool) {
 	if t.used >= t.limit {
 		t.grow()
 	}
-	for at = t.home(print); ; at++ {
-		if at == t.end() {
+	for at = t.home(hash); ; at++ {
+		if at == t.slotCount() {
 			t.extend()
 		}
 		switch slot := t.slot(at); {
 		case *slot == 0:
-			*slot = print
+			*slot = hash
 			if t.wide {
-				*in(t.second, at) = second
+				*slotIn(t.secondHashes, at) = second
 			}
 			t.used++
 			return at, true
-		case *slot == print && (!t.wide || *in(t.second, at) == second):
+		case *slot == hash && (!t.wide || *slotIn(t.secondHashes, at) == second):
 			return at, false
 		}
 	}
 }
 
-// visit inserts the fingerprint of a successor.
-func (t *table) visit(b *Batch, at int) (slot int, fresh bool) {
+// insertSuccessor inserts the fingerprint of the batch's successor with the given index. Its
+// results are those of insert.
+func (t *fingerprintTable) insertSuccessor(b *Batch, at int) (slot int, isNew bool) {
 	var second uint64
 	if t.wide {
-		second = b.second[at]
+		second = b.secondHashes[at]
 	}
-	return t.insert(b.prints[at], second)
+	return t.insert(b.fingerprints[at], second)
 }
 
-// insertEach is insert for many; it appends the indexes of the new fingerprints to fresh,
-// and replaces the others with 0.
-func (t *table) insertEach(prints []uint64, fresh []uint32) []uint32 {
+// insertEach inserts many fingerprints into a table that is not wide. It replaces those that were
+// already present with 0, and appends the indexes of the others to newIndexes.
+func (t *fingerprintTable) insertEach(hashes []uint64, isNew []uint32) []uint32 {
 next:
-	for i, print := range prints {
+	for i, hash := range hashes {
 		if t.used >= t.limit {
 			t.grow()
 		}
-		for at := t.home(print); ; at++ {
-			if at == t.end() {
+		for at := t.home(hash); ; at++ {
+			if at == t.slotCount() {
 				t.extend()
 			}
 			switch slot := t.slot(at); *slot {
-			case print:
-				prints[i] = 0
+			case hash:
+				hashes[i] = 0
 				continue next
 			case 0:
-				*slot = print
+				*slot = hash
 				t.used++
-				fresh = append(fresh, uint32(i))
+				isNew = append(isNew, uint32(i))
 				continue next
 			}
 		}
 	}
-	return fresh
+	return isNew
 }
 
-// touch prefetches the slots at which probes begin, all at once, so that they are already
-// on their way from memory when needed one by one.
-func (t *table) touch(prints []uint64) uint64 {
+// prefetch reads the home slots of the fingerprints, so that the memory accesses overlap before the
+// insertions need them. The returned sum only keeps the compiler from removing the reads.
+func (t *fingerprintTable) prefetch(hashes []uint64) uint64 {
 	var sum uint64
 	if len(t.slots) == 0 {
 		return 0
 	}
-	for _, print := range prints {
-		sum += *t.slot(t.home(print))
+	for _, hash := range hashes {
+		sum += *t.slot(t.home(hash))
 	}
 	return sum
 }
 
-func (t *table) bytes() uint64 {
+func (t *fingerprintTable) bytes() uint64 {
 	const segmentBytes = 8*segmentSlots + 8 // and the pointer to it
-	return segmentBytes * uint64(len(t.slots)+len(t.second)+len(t.number))
+	return segmentBytes * uint64(len(t.slots)+len(t.secondHashes)+len(t.numbers))
 }

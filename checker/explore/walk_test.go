@@ -9,8 +9,7 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// TestWalk walks the clocks: every run that a walk shows is one of the model, a
-// walk with the same seed is the same, and nothing is said to hold.
+// TestWalk checks that random walks are valid paths, are reproducible, and never prove a property.
 func TestWalk(t *testing.T) {
 	m := explore.NewClocks(3, 4)
 	for _, scheduler := range randomwalk.Schedulers() {
@@ -43,7 +42,7 @@ func TestWalk(t *testing.T) {
 	}
 }
 
-// TestDelay: without a delay the actors take turns.
+// TestDelay checks that the delay-bounding scheduler is round robin between delays.
 func TestDelay(t *testing.T) {
 	m := explore.NewClocks(3, 2)
 	r, err := randomwalk.Run(context.Background(), m, randomwalk.Options{Scheduler: randomwalk.Delay, Depth: 1, Walks: 20, MaxSteps: 1000, Seed: 1})

@@ -2,8 +2,7 @@ package explain
 
 import "quorumlab/checker/explore"
 
-// BranchReporter is a model that reports which branches a search has taken, besides the kinds of
-// step.
+// BranchReporter is a model that measures coverage in more detail than by kinds of step.
 type BranchReporter interface {
 	explore.Model
 	// Coverage lists the known branches, including those not taken. Call it only while no
@@ -11,23 +10,27 @@ type BranchReporter interface {
 	Coverage() []Branch
 }
 
-// Branch is something that may happen in a model.
+// Branch counts how often one case occurred in a search, such as a node's handling of one message
+// type.
 type Branch struct {
-	// Category is the branch's category: "event", "note" …
+	// Category groups related branches, for example as "event" or "note".
 	Category string `json:"of"`
-	Name     string `json:"name"`
-	// Taken counts the distinct situations in which it happened, 0 if none.
+	// Name identifies the branch within its category.
+	Name string `json:"name"`
+	// Taken is the number of distinct situations in which the case occurred.
 	Taken uint64 `json:"taken"`
 }
 
-// KindCount is how often steps of a kind were taken.
+// KindCount is the number of steps of one kind that a search generated.
 type KindCount struct {
-	Kind  string `json:"kind"`
+	// Kind is a name from Model.Kinds.
+	Kind string `json:"kind"`
+	// Steps is the number of steps.
 	Steps uint64 `json:"steps"`
 }
 
-// Coverage reports which parts of a model were exercised: each kind of step and, if the
-// model knows them, each branch. never names the kinds and branches that were never taken.
+// Coverage returns how often a search generated each kind of step and, for a BranchReporter, took
+// each branch. The last result names the kinds and branches that never occurred.
 func Coverage(r *explore.Result, m explore.Model) (kinds []KindCount, branches []Branch, never []string) {
 	kinds, never = []KindCount{}, []string{}
 	for kind, name := range m.Kinds() {

@@ -1,3 +1,6 @@
+// Package intern provides concurrent tables that map values to small numbers, so that a model of
+// package explore can represent a large state in a few words. Interner and Set assign the numbers,
+// Memo caches functions on them, and Archive saves them in checkpoints.
 package intern
 
 import (
@@ -6,15 +9,16 @@ import (
 	"unsafe"
 )
 
-// Interner numbers contents from 0; equal contents get the same number. K is the content as
-// a key, T the data stored for it. Workers may use it concurrently, and looking up known
-// contents never blocks. Its zero value is empty.
+// Interner assigns consecutive numbers from 0 to distinct keys of type K, and stores a value of
+// type T with each. It is safe for concurrent use, and looking up a known key never blocks. The
+// zero value is empty.
 type Interner[K comparable, T any] struct {
 	current atomic.Pointer[internerTable]
-	items   Arena[interned[K, T]]
+	items   Arena[entry[K, T]]
 	adding  SpinLock
-	bytes   atomic.Uint64 // of keys and contents, beside the items
-	_       CacheLinePad
+	// bytes is the memory that keys and values refer to outside items.
+	bytes atomic.Uint64
+	_     CacheLinePad
 }
 
 // internerTable uses open addressing. A slot is 0 if free; otherwise its lower half is 1 +
@@ -25,12 +29,13 @@ type internerTable struct {
 	used  int
 }
 
-type interned[K comparable, T any] struct {
+// entry is a key of an Interner with its value.
+type entry[K comparable, T any] struct {
 	key     K
 	content T
 }
 
-const internerMin = 16
+const minInternerSlots = 16
 
 // find returns a key's number, or reports that it is unknown.
 func (n *Interner[K, T]) find(t *internerTable, key K, hash uint64) (id uint32, known bool) {
@@ -48,6 +53,7 @@ func (n *Interner[K, T]) find(t *internerTable, key K, hash uint64) (id uint32, 
 	}
 }
 
+// put stores an entry in the first free slot for its hash.
 func (t *internerTable) put(slot uint64, hash uint64) {
 	at := int(hash) & (len(t.slots) - 1)
 	for t.slots[at].Load() != 0 {
@@ -57,11 +63,11 @@ func (t *internerTable) put(slot uint64, hash uint64) {
 	t.used++
 }
 
-// grown returns a table with room for one more.
-func (n *Interner[K, T]) grown(t *internerTable) *internerTable {
+// tableWithRoom returns t if it has room for another key, and otherwise a larger copy.
+func (n *Interner[K, T]) tableWithRoom(t *internerTable) *internerTable {
 	switch {
 	case t == nil:
-		return &internerTable{seed: maphash.MakeSeed(), slots: make([]atomic.Uint64, internerMin)}
+		return &internerTable{seed: maphash.MakeSeed(), slots: make([]atomic.Uint64, minInternerSlots)}
 	case 3*(t.used+1) <= 2*len(t.slots):
 		return t
 	}
@@ -73,8 +79,9 @@ func (n *Interner[K, T]) grown(t *internerTable) *internerTable {
 	return next
 }
 
-// Intern returns the number of a content, which takes size bytes besides key and content.
-// If it is new, make is called to build the stored data.
+// Intern returns the number of a key. If the key is new, it calls make for the value, and adds size
+// to the memory use as the number of bytes that the key and the value refer to. Concurrent callers
+// may each call make, but only one result is stored.
 func (n *Interner[K, T]) Intern(key K, size int, make func() T) uint32 {
 	t := n.current.Load()
 	var hash uint64
@@ -87,13 +94,13 @@ func (n *Interner[K, T]) Intern(key K, size int, make func() T) uint32 {
 	content := make()
 	n.adding.Lock()
 	defer n.adding.Unlock()
-	t = n.grown(n.current.Load())
+	t = n.tableWithRoom(n.current.Load())
 	hash = maphash.Comparable(t.seed, key)
 	id, known := n.find(t, key, hash)
 	if !known {
-		var item *interned[K, T]
+		var item *entry[K, T]
 		id, item = n.items.Add()
-		*item = interned[K, T]{key, content}
+		*item = entry[K, T]{key, content}
 		t.put(hash>>32<<32|uint64(id+1), hash)
 		n.bytes.Add(uint64(size))
 	}
@@ -101,8 +108,7 @@ func (n *Interner[K, T]) Intern(key K, size int, make func() T) uint32 {
 	return id
 }
 
-// Bytes is Number for a key that is copied only if the content is new. Here too, it
-// takes size bytes in addition.
+// Bytes is like Interner.Intern for a key in a byte slice, which it copies only if the key is new.
 func Bytes[T any](n *Interner[string, T], key []byte, size int, make func() T) uint32 {
 	if t := n.current.Load(); t != nil {
 		view := unsafe.String(unsafe.SliceData(key), len(key))
@@ -113,13 +119,13 @@ func Bytes[T any](n *Interner[string, T], key []byte, size int, make func() T) u
 	return n.Intern(string(key), len(key)+size, make)
 }
 
-// At returns the content of a number.
+// At returns the value that is stored under a number.
 func (n *Interner[K, T]) At(id uint32) T { return *n.Ref(id) }
 
 // Key returns the key of a number.
 func (n *Interner[K, T]) Key(id uint32) K { return n.items.At(id).key }
 
-// Ref returns where it is.
+// Ref returns a pointer to the value that is stored under a number. The value never moves.
 func (n *Interner[K, T]) Ref(id uint32) *T { return &n.items.At(id).content }
 
 // Bytes returns the interner's memory use. Call it only while no worker is running.
@@ -131,10 +137,10 @@ func (n *Interner[K, T]) Bytes() uint64 {
 	return sum
 }
 
-// Set is an Interner whose keys are the entire contents.
+// Set is an Interner that stores only keys.
 type Set[K comparable] struct{ Interner[K, struct{}] }
 
-// Intern numbers a value.
+// Intern returns the number of a value, and assigns the next number if the value is new.
 func (s *Set[K]) Intern(value K) uint32 {
 	return s.Interner.Intern(value, 0, func() struct{} { return struct{}{} })
 }

@@ -8,9 +8,8 @@ import (
 	"quorumlab/checker/explore/internal/fingerprint"
 )
 
-// Memo remembers a number for a pair of numbers. Reading it takes no lock, so
-// that workers do not wait for each other over what is already known. Its zero
-// value is empty.
+// Memo caches a function from two numbers to a number. It is safe for concurrent use, and reading
+// takes no lock. The zero value is empty.
 type Memo struct {
 	current atomic.Pointer[memoTable]
 	_       CacheLinePad
@@ -19,28 +18,28 @@ type Memo struct {
 	_       CacheLinePad
 }
 
-// memoTable is open addressing.
+// memoTable is the hash table of a Memo. It uses open addressing, and its length is a power of two.
 type memoTable []memoSlot
 
-// memoSlot stores key and value together: a lookup mostly waits for memory, and this way
-// only once. The value is written before the key.
+// memoSlot is one entry of a memoTable. The key and the value are adjacent, so that a lookup causes
+// one cache miss. The value is written before the key, which publishes it.
 type memoSlot struct {
 	key   atomic.Uint64
 	value uint32
 }
 
-const memoMin = 64
+const minMemoSlots = 64
 
 func memoKey(a, b uint32) uint64 { return (uint64(a)<<32 | uint64(b)) + 1 }
 
-// memoLine is how many slots share a line of the processor's cache.
-const memoLine = 4
+// slotsPerCacheLine is how many slots share a line of the processor's cache.
+const slotsPerCacheLine = 4
 
 // find returns the slot of a key, or the free slot where it would go. Entries with the same
 // first number are usually read together, so as many as fit share a line chosen by that
 // number; the rest go anywhere.
 func (t memoTable) find(key uint64) (slot *memoSlot, known bool) {
-	at := int(fingerprint.Fold(key>>32, fingerprint.KeyB)) & (len(t) - memoLine)
+	at := int(fingerprint.Fold(key>>32, fingerprint.KeyB)) & (len(t) - slotsPerCacheLine)
 	for probed := 1; ; probed++ {
 		slot := &t[at]
 		switch slot.key.Load() {
@@ -50,13 +49,13 @@ func (t memoTable) find(key uint64) (slot *memoSlot, known bool) {
 			return slot, false
 		}
 		at = (at + 1) & (len(t) - 1)
-		if probed == memoLine {
+		if probed == slotsPerCacheLine {
 			at = int(fingerprint.Fold(key, fingerprint.KeyB)) & (len(t) - 1)
 		}
 	}
 }
 
-// Get returns what is remembered for a pair.
+// Get returns the value that is cached for the pair (a, b), and whether there is one.
 func (m *Memo) Get(a, b uint32) (uint32, bool) {
 	t := m.current.Load()
 	if t == nil {
@@ -69,14 +68,14 @@ func (m *Memo) Get(a, b uint32) (uint32, bool) {
 	return slot.value, true
 }
 
-// Put stores a number for a pair. Two calls for one pair store the same number. The two
-// numbers of a pair are never both the maximum.
+// Put caches a value for the pair (a, b). All calls for one pair must pass the same value, and a
+// and b must not both be math.MaxUint32.
 func (m *Memo) Put(a, b, value uint32) {
 	m.writing.Lock()
 	defer m.writing.Unlock()
 	t := m.current.Load()
 	if t == nil || 3*(m.used+1) > 2*len(*t) {
-		t = t.grown()
+		t = t.doubled()
 		m.current.Store(t)
 	}
 	key := memoKey(a, b)
@@ -87,7 +86,8 @@ func (m *Memo) Put(a, b, value uint32) {
 	}
 }
 
-// GetOrCompute returns what is remembered for a pair; if nothing is, it is computed and remembered.
+// GetOrCompute returns the value that is cached for the pair (a, b). If there is none, it calls
+// compute and caches the result.
 func (m *Memo) GetOrCompute(a, b uint32, compute func() uint32) uint32 {
 	value, known := m.Get(a, b)
 	if !known {
@@ -97,9 +97,10 @@ func (m *Memo) GetOrCompute(a, b uint32, compute func() uint32) uint32 {
 	return value
 }
 
-func (t *memoTable) grown() *memoTable {
+// doubled returns a copy of the table with twice as many slots, or a new table if t is nil.
+func (t *memoTable) doubled() *memoTable {
 	if t == nil {
-		next := make(memoTable, memoMin)
+		next := make(memoTable, minMemoSlots)
 		return &next
 	}
 	next := make(memoTable, 2*len(*t))
@@ -122,55 +123,54 @@ func (m *Memo) Bytes() uint64 {
 	return 0
 }
 
-// Arena holds items that never move and are named by number. Workers may read
-// an item that another has added, once they know its number. Its zero value is
-// empty; Add is for one goroutine at a time.
+// Arena is an append-only array whose items never move. Only one goroutine at a time may call Add,
+// but others may meanwhile read the items whose numbers they know. The zero value is empty.
 //
-// Each piece is twice as big as the previous one, so a small arena takes little memory and
-// a big one has few pieces.
+// Each chunk is twice as large as the previous one, so a small arena uses little memory and a large
+// one has few chunks.
 type Arena[T any] struct {
-	pieces [arenaPieces][]T
+	chunks [arenaChunks][]T
 	_      CacheLinePad
 	count  int
 	_      CacheLinePad
 }
 
 const (
-	arenaBits   = 4 // the first piece has 1<<arenaBits items
-	arenaPieces = 32 - arenaBits
+	arenaBits   = 4 // The first chunk has 1<<arenaBits items.
+	arenaChunks = 32 - arenaBits
 )
 
-// arenaPlace returns the piece of an item, and its place in it.
-func arenaPlace(number uint32) (piece int, at uint32) {
-	piece = bits.Len32(number>>arenaBits+1) - 1
-	return piece, number - (1<<piece-1)<<arenaBits
+// locateItem returns the chunk that holds an arena's item, and the item's index in that chunk.
+func locateItem(number uint32) (chunk int, at uint32) {
+	chunk = bits.Len32(number>>arenaBits+1) - 1
+	return chunk, number - (1<<chunk-1)<<arenaBits
 }
 
-// At returns an item.
+// At returns a pointer to the item with the given number.
 func (a *Arena[T]) At(number uint32) *T {
-	piece, at := arenaPlace(number)
-	return &a.pieces[piece][at]
+	chunk, at := locateItem(number)
+	return &a.chunks[chunk][at]
 }
 
 // Add adds an item, which has the zero value until the caller fills it.
 func (a *Arena[T]) Add() (number uint32, item *T) {
 	number = uint32(a.count)
-	piece, at := arenaPlace(number)
+	chunk, at := locateItem(number)
 	if at == 0 {
-		a.pieces[piece] = make([]T, 1<<(piece+arenaBits))
+		a.chunks[chunk] = make([]T, 1<<(chunk+arenaBits))
 	}
 	a.count++
-	return number, &a.pieces[piece][at]
+	return number, &a.chunks[chunk][at]
 }
 
 // Len returns the number of items.
 func (a *Arena[T]) Len() int { return a.count }
 
-// Bytes returns the size of its pieces. Do not call it during an Add.
+// Bytes returns the arena's memory use. It must not be called during an Add.
 func (a *Arena[T]) Bytes() uint64 {
 	if a.count == 0 {
 		return 0
 	}
-	last, _ := arenaPlace(uint32(a.count - 1))
+	last, _ := locateItem(uint32(a.count - 1))
 	return (2<<last - 1) << arenaBits * uint64(unsafe.Sizeof(*new(T)))
 }

@@ -1,3 +1,5 @@
+// Package randomwalk looks for violations by taking random walks through a model that is too large
+// to explore completely.
 package randomwalk
 
 import (
@@ -12,7 +14,7 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// Scheduler is how a walk picks the next step.
+// Scheduler is a strategy for choosing the next step of a random walk.
 type Scheduler string
 
 // The schedulers.
@@ -25,37 +27,41 @@ const (
 	// steps, a walk finds a bug of that depth with probability at least 1/(n·k^(Depth-1)),
 	// if an actor never has more than one step to choose from.
 	PCT Scheduler = "pct"
-	// Delay is delay bounding (Emmi, Qadeer, Rakamaric, POPL 2011): the actors
-	// take turns, and at Depth random places one loses its turn.
+	// Delay is delay bounding (Emmi, Qadeer and Rakamaric, POPL 2011). The actors run round robin,
+	// and at Depth random steps the next actor is skipped.
 	Delay Scheduler = "delay"
 )
 
-// Schedulers lists them.
+// Schedulers returns the names of all schedulers.
 func Schedulers() []string { return []string{string(Uniform), string(PCT), string(Delay)} }
 
-// Options say how a model is walked.
+// Options configures a series of random walks.
 type Options struct {
+	// Scheduler chooses the steps.
 	Scheduler Scheduler
-	Depth     int
-	Walks     int
-	MaxSteps  int // of a walk
-	Seed      uint64
-	// StopAtViolation ends with the first walk that breaks a property.
+	// Depth is the bug depth for PCT, or the number of delays for Delay. It must be at least 1.
+	Depth int
+	// Walks is the number of walks.
+	Walks int
+	// MaxSteps limits the length of each walk.
+	MaxSteps int
+	// Seed determines all random choices.
+	Seed uint64
+	// StopAtViolation ends the series after the first walk that violates a property.
 	StopAtViolation bool
-	// MaxMemory bounds what the model interns, in bytes; 0: no bound.
+	// MaxMemory limits the bytes that the model interns. 0 means no limit.
 	MaxMemory uint64
 	// Progress, if not nil, is called after each walk.
 	Progress func(walks int, steps uint64)
 }
 
-// Run walks a model at random. Random walks find violations but prove nothing,
-// so a property that no walk hits is Unknown. Distinct is 0, since nothing is
-// remembered.
+// Run takes random walks through a model. Walks can find violations but prove nothing, so a
+// property that no walk matches is Unknown. Result.Distinct is 0, because no states are stored.
 func Run(ctx context.Context, model explore.Model, o Options) (*explore.Result, error) {
 	started := time.Now()
-	w := walker{options: o, model: model, stepper: explore.NewStepper(model), hits: model.Expander()}
+	w := walker{options: o, model: model, stepper: explore.NewStepper(model), expander: model.Expander()}
 	if o.Walks < 1 || o.MaxSteps < 1 || o.Depth < 1 {
-		return nil, fmt.Errorf("explore: %d walks of %d steps, depth %d", o.Walks, o.MaxSteps, o.Depth)
+		return nil, fmt.Errorf("randomwalk: walks (%d), steps (%d) and depth (%d) must all be at least 1", o.Walks, o.MaxSteps, o.Depth)
 	}
 	r := &explore.Result{Bound: explore.StatesBound, StepsByKind: make([]uint64, len(model.Kinds()))}
 	for _, p := range model.Properties() {
@@ -83,42 +89,45 @@ func Run(ctx context.Context, model explore.Model, o Options) (*explore.Result, 
 	return r, nil
 }
 
-// walker is at work on walks.
+// walker holds the random generator and the scheduler's state for the current walk.
 type walker struct {
-	options Options
-	stepper *explore.Stepper
-	hits    explore.Expander
-	model   explore.Model
-	random  uint64
+	options  Options
+	stepper  *explore.Stepper
+	expander explore.Expander
+	model    explore.Model
+	random   uint64
 
-	priorities []int // of the actors; the highest steps
+	// priorities holds each actor's PCT priority. The enabled actor with the highest priority runs.
+	priorities []int
 	lowest     int
-	turn       int
-	changes    map[int]bool // the steps at which an actor falls back
+	nextActor  int
+	// changePoints holds the steps at which the scheduler demotes or skips the actor that would
+	// run.
+	changePoints map[int]bool
 }
 
-// below returns a number from 0 to n-1.
-func (w *walker) below(n int) int {
+// randomInt returns a pseudorandom number from 0 to n-1.
+func (w *walker) randomInt(n int) int {
 	w.random += fingerprint.KeyB
 	return int(fingerprint.Mix(w.random) % uint64(n))
 }
 
-// walk makes one walk and records what it finds for the first time.
+// walk takes one random walk, and adds its counts and findings to r.
 func (w *walker) walk(r *explore.Result) {
 	initial := w.stepper.Initial()
-	path := &explore.Path{States: initial[w.below(len(initial)):][:1]}
-	w.priorities, w.lowest, w.turn, w.changes = nil, 0, 0, map[int]bool{}
+	path := &explore.Path{States: initial[w.randomInt(len(initial)):][:1]}
+	w.priorities, w.lowest, w.nextActor, w.changePoints = nil, 0, 0, map[int]bool{}
 	places := w.options.Depth
 	if w.options.Scheduler == PCT {
 		places--
 	}
 	for range places {
-		w.changes[w.below(w.options.MaxSteps)] = true
+		w.changePoints[w.randomInt(w.options.MaxSteps)] = true
 	}
 	for step := 0; ; step++ {
 		now := path.States[len(path.States)-1]
 		r.Generated++
-		w.judge(r, path, now)
+		w.checkState(r, path, now)
 		if step == w.options.MaxSteps {
 			return
 		}
@@ -127,16 +136,17 @@ func (w *walker) walk(r *explore.Result) {
 			r.Terminal++
 			return
 		}
-		at := w.pick(labels, w.changes[step])
+		at := w.pickStep(labels, w.changePoints[step])
 		r.StepsByKind[labels[at].Kind()]++
 		path.States, path.Steps = append(path.States, states[at]), append(path.Steps, labels[at])
 		r.Depth = max(r.Depth, len(path.States))
 	}
 }
 
-// judge records the properties that a state hits for the first time, or by a shorter walk.
-func (w *walker) judge(r *explore.Result, path *explore.Path, now []uint32) {
-	hits := w.hits.Matches(now)
+// checkState records the path to a state for each property that the state matches, unless a path
+// that is no longer is already known.
+func (w *walker) checkState(r *explore.Result, path *explore.Path, now []uint32) {
+	hits := w.expander.Matches(now)
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		if hits>>i&1 == 0 || f.Property.Expectation == explore.Eventually || f.Path != nil && len(f.Path.Steps) <= len(path.Steps) {
@@ -147,32 +157,33 @@ func (w *walker) judge(r *explore.Result, path *explore.Path, now []uint32) {
 	}
 }
 
-// pick picks one of the steps: any, or any of the actor that comes first.
-func (w *walker) pick(labels []explore.Label, change bool) int {
+// pickStep returns the index of the step that the scheduler chooses among the enabled steps. If
+// change is set, the step is a change point.
+func (w *walker) pickStep(labels []explore.Label, change bool) int {
 	if w.options.Scheduler == Uniform {
-		return w.below(len(labels))
+		return w.randomInt(len(labels))
 	}
-	actor := w.first(labels)
-	if change { // it falls back
+	actor := w.topActor(labels)
+	if change { // Demote or skip the actor.
 		if w.options.Scheduler == PCT {
 			w.lowest--
 			w.priorities[actor] = w.lowest
 		}
-		w.turn = actor + 1
-		actor = w.first(labels)
+		w.nextActor = actor + 1
+		actor = w.topActor(labels)
 	}
-	w.turn = actor + 1
+	w.nextActor = actor + 1
 	var of []int
 	for i, label := range labels {
 		if w.model.Actor(label) == actor {
 			of = append(of, i)
 		}
 	}
-	return of[w.below(len(of))]
+	return of[w.randomInt(len(of))]
 }
 
-// first returns the actor of the highest rank that has a step.
-func (w *walker) first(labels []explore.Label) int {
+// topActor returns the actor with the highest rank among those that have an enabled step.
+func (w *walker) topActor(labels []explore.Label) int {
 	first, highest := -1, math.MinInt
 	for _, label := range labels {
 		actor := w.model.Actor(label)
@@ -183,17 +194,17 @@ func (w *walker) first(labels []explore.Label) int {
 	return first
 }
 
-// rank returns the priority of an actor, which is drawn when it is first asked for. With
-// Delay the next in turn has the highest.
+// rank returns an actor's priority. PCT draws the priority on first use. Delay ranks highest the
+// actor that is next in round-robin order.
 func (w *walker) rank(actor int) int {
 	if w.options.Scheduler == Delay {
-		if actor < w.turn {
+		if actor < w.nextActor {
 			return -actor - math.MaxInt32 // after all others
 		}
 		return -actor
 	}
 	for len(w.priorities) <= actor {
-		w.priorities = append(w.priorities, 1+w.below(1<<30))
+		w.priorities = append(w.priorities, 1+w.randomInt(1<<30))
 	}
 	return w.priorities[actor]
 }

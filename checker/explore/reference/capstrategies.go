@@ -9,52 +9,51 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// CapStrategies enumerates everything two nodes could do in the figures of the CAP proof
-// (Gilbert and Lynch, 2002, as retold by Browne, 2009): N1 is asked to write V1, N2 to
-// read; the message M informs N2 of the write, and an acknowledgement tells N1 that M
-// arrived. For every sequence of events that a node can have seen while a request is open,
-// a strategy says whether the node waits or answers, and with what.
+// CapStrategies enumerates all strategies of the two nodes in the proof of the CAP theorem (Gilbert
+// and Lynch, 2002, as illustrated by Browne, 2009). N1 receives a write of V1, and N2 receives a
+// read. The message M tells N2 about the write, and N2 acknowledges M. For each situation in which
+// a node has an open request, a strategy says whether the node waits or answers, and with which
+// value.
 //
-// A state is a strategy, and every state is initial: there are no steps. Linearizability is
-// judged over all runs that follow the strategy, whatever is delivered and in whatever
-// order; availability is judged over those in which the link is cut, from the beginning or
-// after M.
-type CapStrategies struct{ specification }
+// Each strategy is an initial state, and there are no steps. A strategy is linearizable if all its
+// runs are, whichever messages arrive in whichever order. It is available if both requests are
+// answered when the link is cut before or after M.
+type CapStrategies struct{ packedModel }
 
-// What a node decides. Answers of N2 are the value that it returns.
+// These are the decisions of a node in CapStrategies: return V0, return V1, or wait.
 const (
 	answerOld = iota
-	answerNew // N1: it is done
+	answerNew // For N1, this acknowledges the write.
 	wait
 )
 
-// capSituation is what a node has seen when it decides, and what it may decide then. A node
-// cannot return V1 unless it has heard of it.
+// capSituation describes a situation in which a node must decide, and lists its possible decisions.
+// A node cannot return V1 before it knows that value.
 type capSituation struct {
-	words   string
-	answers []int
+	description string
+	answers     []int
 }
 
-// The situations, as positions in a strategy.
+// These are the situations in which a node decides. Each is the index of a word in a strategy.
 const (
-	capWrite = iota // N1 is asked
-	capAcked        // and has the acknowledgement
-	capRead         // N2 is asked, and has not heard of the write
-	capKnown        // N2 had heard of the write when it was asked
-	capHeard        // N2 hears of it while it waits
+	capWrite       = iota // N1 receives the write.
+	capAcked              // N1 receives the acknowledgement of M.
+	capRead               // N2 receives the read before M.
+	capReadAfterM         // N2 receives the read after M.
+	capMDuringRead        // N2 receives M while the read waits.
 	capSituations
 )
 
 var capTable = [capSituations]capSituation{
-	capWrite: {"N1 is asked to write", []int{answerNew, wait}},
-	capAcked: {"N1 learns that N2 has V1", []int{answerNew, wait}},
-	capRead:  {"N2 is asked to read, without M", []int{answerOld, wait}},
-	capKnown: {"N2 is asked to read, after M", []int{answerOld, answerNew, wait}},
-	capHeard: {"N2 gets M while a read waits", []int{answerOld, answerNew, wait}},
+	capWrite:       {"N1 is asked to write", []int{answerNew, wait}},
+	capAcked:       {"N1 learns that N2 has V1", []int{answerNew, wait}},
+	capRead:        {"N2 is asked to read, without M", []int{answerOld, wait}},
+	capReadAfterM:  {"N2 is asked to read, after M", []int{answerOld, answerNew, wait}},
+	capMDuringRead: {"N2 gets M while a read waits", []int{answerOld, answerNew, wait}},
 }
 
 func newCapStrategies(modeldef.Values) (explore.Model, error) {
-	return &CapStrategies{specification{width: capSituations}}, nil
+	return &CapStrategies{packedModel{width: capSituations}}, nil
 }
 
 // Expander implements explore.Model.
@@ -70,79 +69,83 @@ func (*CapStrategies) Properties() []explore.Property {
 }
 
 // Initial implements explore.Expander.
-func (m *CapStrategies) Initial(b *explore.Batch) { m.choose(b, nil) }
+func (m *CapStrategies) Initial(b *explore.Batch) { m.addStrategies(b, nil) }
 
-// choose adds every strategy that begins with some decisions.
-func (m *CapStrategies) choose(b *explore.Batch, decided []uint32) {
+// addStrategies adds to the batch every strategy that begins with the given decisions.
+func (m *CapStrategies) addStrategies(b *explore.Batch, decided []uint32) {
 	if len(decided) == capSituations {
 		copy(b.Reserve(), decided)
 		b.Add(0)
 		return
 	}
 	for _, answer := range capTable[len(decided)].answers {
-		m.choose(b, append(decided, uint32(answer)))
+		m.addStrategies(b, append(decided, uint32(answer)))
 	}
 }
 
 // Expand implements explore.Expander.
 func (*CapStrategies) Expand([]uint32, *explore.Batch) {}
 
-// capRun is a run in which a strategy is followed.
+// capRun records which events have happened in one run of a strategy.
 type capRun struct {
-	written, told, acked, asked bool // what has happened
-	// writeDone: the write is done; before: it was done when the read began.
-	writeDone, before bool
-	read              int // what the read returned; wait: nothing yet
+	writeInvoked, mDelivered, ackDelivered, readInvoked bool // what has happened
+	// writeDone is true once N1 has answered the write.
+	writeDone bool
+	// readAfterWrite is true if the write had completed when the read began.
+	readAfterWrite bool
+	// read is the result of the read, or wait if it has none yet.
+	read int
 }
 
 // Matches implements explore.Expander.
 func (m *CapStrategies) Matches(strategy []uint32) uint64 {
-	linearizable, available := m.follow(strategy, capRun{read: wait})
-	var hits uint64
+	linearizable, available := m.checkRuns(strategy, capRun{read: wait})
+	var matches uint64
 	if linearizable && available {
-		hits |= 1
+		matches |= 1
 	}
 	if linearizable {
-		hits |= 2
+		matches |= 2
 	}
 	if available {
-		hits |= 4
+		matches |= 4
 	}
-	return hits
+	return matches
 }
 
-// follow extends a run in every possible way. It reports whether all extensions are
-// linearizable, and whether both requests are answered in all that end in a cut.
-func (m *CapStrategies) follow(strategy []uint32, r capRun) (linearizable, available bool) {
-	linearizable = r.read != answerOld || !r.before
-	available = !r.written || !r.asked || r.acked || r.writeDone && r.read != wait
+// checkRuns extends a run of a strategy in every possible way. It reports whether all extensions
+// are linearizable, and whether both requests are answered in all extensions in which the link is
+// cut.
+func (m *CapStrategies) checkRuns(strategy []uint32, r capRun) (linearizable, available bool) {
+	linearizable = r.read != answerOld || !r.readAfterWrite
+	available = !r.writeInvoked || !r.readInvoked || r.ackDelivered || r.writeDone && r.read != wait
 	step := func(next capRun) {
-		l, a := m.follow(strategy, next)
+		l, a := m.checkRuns(strategy, next)
 		linearizable, available = linearizable && l, available && a
 	}
-	if !r.written {
+	if !r.writeInvoked {
 		next := r
-		next.written, next.writeDone = true, strategy[capWrite] == answerNew
+		next.writeInvoked, next.writeDone = true, strategy[capWrite] == answerNew
 		step(next)
 	}
-	if r.written && !r.told {
+	if r.writeInvoked && !r.mDelivered {
 		next := r
-		next.told = true
-		if r.asked && r.read == wait {
-			next.read = int(strategy[capHeard])
+		next.mDelivered = true
+		if r.readInvoked && r.read == wait {
+			next.read = int(strategy[capMDuringRead])
 		}
 		step(next)
 	}
-	if r.told && !r.acked {
+	if r.mDelivered && !r.ackDelivered {
 		next := r
-		next.acked, next.writeDone = true, r.writeDone || strategy[capAcked] == answerNew
+		next.ackDelivered, next.writeDone = true, r.writeDone || strategy[capAcked] == answerNew
 		step(next)
 	}
-	if !r.asked {
+	if !r.readInvoked {
 		next := r
-		next.asked, next.before, next.read = true, r.writeDone, int(strategy[capRead])
-		if r.told {
-			next.read = int(strategy[capKnown])
+		next.readInvoked, next.readAfterWrite, next.read = true, r.writeDone, int(strategy[capRead])
+		if r.mDelivered {
+			next.read = int(strategy[capReadAfterM])
 		}
 		step(next)
 	}
@@ -157,8 +160,8 @@ func (m *CapStrategies) DescribeState(strategy []uint32) []string {
 		if i <= capAcked && decision == answerNew {
 			words = "answers: done"
 		}
-		who, _, _ := strings.Cut(capTable[i].words, " ")
-		lines = append(lines, fmt.Sprintf("if %s: %s %s", capTable[i].words, who, words))
+		who, _, _ := strings.Cut(capTable[i].description, " ")
+		lines = append(lines, fmt.Sprintf("if %s: %s %s", capTable[i].description, who, words))
 	}
 	return lines
 }

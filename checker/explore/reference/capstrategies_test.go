@@ -6,11 +6,10 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// TestCapStrategies: all 72 strategies are looked at, some are linearizable, some
-// available, none is both; and those of the two choices of figure 3 are what
-// they are said to be.
+// TestCapStrategies checks that of all 72 strategies some are linearizable, some are available, and
+// none is both. It also classifies the two choices in figure 3 of the proof.
 func TestCapStrategies(t *testing.T) {
-	r := explored(t, "cap-strategies", nil, explore.Options{Workers: 1})
+	r := mustExplore(t, "cap-strategies", nil, explore.Options{Workers: 1})
 	if r.Distinct != 72 || !r.IsComplete() || r.HasFailure() {
 		t.Errorf("%d strategies, %+v", r.Distinct, r.Findings)
 	}

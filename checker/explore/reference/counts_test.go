@@ -13,7 +13,7 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-func explored(t testing.TB, name string, set map[string]string, o explore.Options) *explore.Result {
+func mustExplore(t testing.TB, name string, set map[string]string, o explore.Options) *explore.Result {
 	t.Helper()
 	at := slices.IndexFunc(All(), func(e modeldef.Definition) bool { return e.Name == name })
 	if at < 0 {
@@ -30,9 +30,9 @@ func explored(t testing.TB, name string, set map[string]string, o explore.Option
 	return result
 }
 
-// counted tells whether a model is explored with so many workers. The long run has large
-// ones, once, and the others with one worker too.
-func counted(workers int, large bool) bool {
+// shouldCount reports whether to explore a model with the given number of workers. Only long test
+// runs explore large models, or use a single worker.
+func shouldCount(workers int, large bool) bool {
 	if !effort.Long() {
 		return workers == 2 && !large
 	}
@@ -67,10 +67,10 @@ func TestCounts(t *testing.T) {
 		{"paxoscommit-spec", nil, "1321761 / 16959159 / 28"},
 	} {
 		for workers := 1; workers <= 2; workers++ {
-			if !counted(workers, test.name == "paxoscommit-spec" || test.set["rms"] == "7") {
+			if !shouldCount(workers, test.name == "paxoscommit-spec" || test.set["rms"] == "7") {
 				continue
 			}
-			r := explored(t, test.name, test.set, explore.Options{Workers: workers})
+			r := mustExplore(t, test.name, test.set, explore.Options{Workers: workers})
 			if got := fmt.Sprintf("%d / %d / %d", r.Distinct, r.Generated, r.Depth); got != test.want {
 				t.Errorf("%s %v, %d workers: %s, want %s", test.name, test.set, workers, got, test.want)
 			}
@@ -85,7 +85,8 @@ func zab(servers, txns, timeouts, restarts int) map[string]string {
 	}
 }
 
-// TestZabOrbits has servers interchanged; the counts come from where the others do.
+// TestZabOrbits checks the state counts of zab-spec under symmetry reduction against the second
+// transcription.
 func TestZabOrbits(t *testing.T) {
 	for _, test := range []struct {
 		set  map[string]string
@@ -97,7 +98,7 @@ func TestZabOrbits(t *testing.T) {
 		{zab(3, 2, 0, 0), "3656 / 9019 / 32"},
 	} {
 		for workers := 1; workers <= 2; workers++ {
-			r := explored(t, "zab-spec", test.set, explore.Options{Workers: workers, Symmetry: true})
+			r := mustExplore(t, "zab-spec", test.set, explore.Options{Workers: workers, Symmetry: true})
 			if got := fmt.Sprintf("%d / %d / %d", r.Distinct, r.Generated, r.Depth); got != test.want {
 				t.Errorf("%v, %d workers: %s, want %s", test.set, workers, got, test.want)
 			}
@@ -105,13 +106,13 @@ func TestZabOrbits(t *testing.T) {
 	}
 }
 
-// The orbits: states up to the interchange of equal parts.
+// TestOrbits checks the state counts under symmetry reduction.
 func TestOrbits(t *testing.T) {
 	for _, test := range []struct {
 		name, rms string
 		want      uint64
 	}{{"twophase", "3", 80}, {"twophase", "5", 314}, {"twophase", "7", 920}} {
-		r := explored(t, test.name, map[string]string{"rms": test.rms}, explore.Options{Workers: 2, Symmetry: true})
+		r := mustExplore(t, test.name, map[string]string{"rms": test.rms}, explore.Options{Workers: 2, Symmetry: true})
 		if r.Distinct != test.want {
 			t.Errorf("%s, %s resource managers: %d orbits, want %d", test.name, test.rms, r.Distinct, test.want)
 		}
@@ -121,11 +122,11 @@ func TestOrbits(t *testing.T) {
 func TestStateright(t *testing.T) {
 	for _, test := range stateright {
 		for workers := 1; workers <= 2; workers++ {
-			if !counted(workers, test.generated > 1_000_000) {
+			if !shouldCount(workers, test.generated > 1_000_000) {
 				continue
 			}
 			set := map[string]string{"clients": test.clients, "servers": test.servers, "network": test.network}
-			r := explored(t, test.model, set, explore.Options{Workers: workers})
+			r := mustExplore(t, test.model, set, explore.Options{Workers: workers})
 			if r.Distinct != test.distinct || r.Generated != test.generated || r.Depth != test.depth {
 				t.Errorf("%s %v, %d workers: %d / %d / %d, want %d / %d / %d", test.model, set, workers,
 					r.Distinct, r.Generated, r.Depth, test.distinct, test.generated, test.depth)
@@ -138,9 +139,9 @@ func TestStateright(t *testing.T) {
 }
 
 func TestShallow(t *testing.T) {
-	for i, test := range shallow {
+	for i, test := range depthLimitedCounts {
 		set := map[string]string{"clients": test.clients, "servers": test.servers, "network": test.network}
-		r := explored(t, test.model, set, explore.Options{Workers: 1 + i%2, MaxDepth: test.depth})
+		r := mustExplore(t, test.model, set, explore.Options{Workers: 1 + i%2, MaxDepth: test.depth})
 		if r.Distinct != test.distinct || r.Generated != test.generated || r.Depth != test.depth || r.IsComplete() ||
 			(r.Findings[0].Verdict == verdict.Violated) != test.violated {
 			t.Errorf("%+v: %d / %d / %d, %s", test, r.Distinct, r.Generated, r.Depth, r.Findings[0].Verdict)
@@ -163,7 +164,7 @@ func BenchmarkExplore(b *testing.B) {
 				var r *explore.Result
 				generated := 0.0
 				for b.Loop() {
-					r = explored(b, test.name, test.set, explore.Options{Workers: workers})
+					r = mustExplore(b, test.name, test.set, explore.Options{Workers: workers})
 					generated += float64(r.Generated)
 				}
 				b.ReportMetric(generated/b.Elapsed().Seconds()/1e6, "M/s")

@@ -9,8 +9,8 @@ import (
 	"quorumlab/checker/explore/modeldef"
 )
 
-// TestCoverage: a search counts as taken the steps out of each state that is
-// reached, and nothing else: no step leads to an initial state.
+// TestCoverage checks that a search counts exactly the steps out of reachable states, and no step
+// for an initial state.
 func TestCoverage(t *testing.T) {
 	type test struct {
 		name string

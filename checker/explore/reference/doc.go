@@ -1,13 +1,11 @@
-// Package reference has small models whose exact numbers of states are known
-// from other checkers (TLC and Stateright): if the explorer miscounts, they
-// show it. They are also what its speed is measured with.
+// Package reference contains small models whose exact state counts are known from TLC and
+// Stateright. They show whether package explore counts correctly, and serve as its benchmarks.
 //
-// Each is a specification published by others, named in its comment; it also defines what
-// counts as a step. TLC generates one successor for each way to satisfy an action: for
-// each quorum that allows it, including stuttering steps. Stateright ignores steps that
-// neither change the receiver's state nor send anything, except on ordered networks,
-// where the message is consumed.
+// Each model, except CapStrategies, transcribes the published specification that its comment names,
+// and counts steps as that specification's checker does. TLC generates one successor for each way
+// to satisfy an action, for example for each quorum, and includes stuttering steps. Stateright
+// ignores deliveries that neither change the receiver's state nor send a message, except on ordered
+// networks, where the message is consumed.
 //
-// The package knows the explorer and nothing else of this module: it cannot
-// share a mistake with the protocols.
+// The models share no code with the protocol implementations, so they cannot share their bugs.
 package reference

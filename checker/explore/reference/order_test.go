@@ -41,8 +41,8 @@ func (x reorderedExpander) Expand(state []uint32, b *explore.Batch) {
 	}
 }
 
-// TestOrders: neither the order of the successors, nor the number of workers, nor
-// the way of searching changes a count or a verdict. That holds for each model.
+// TestOrders checks that no count or verdict depends on the order of successors, the number of
+// workers or the kind of search.
 func TestOrders(t *testing.T) {
 	backwards := func(n int) []int {
 		var order []int
@@ -61,13 +61,13 @@ func TestOrders(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := sum(explored(t, entry.Name, set, explore.Options{Workers: 1, Audit: true}))
+		want := summarize(mustExplore(t, entry.Name, set, explore.Options{Workers: 1, Audit: true}))
 		for i, order := range []func(int) []int{backwards, middle} {
 			r, err := explore.Run(context.Background(), reordered{model, order}, explore.Options{Workers: 1 + i})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := sum(r); got != want {
+			if got := summarize(r); got != want {
 				t.Errorf("%s, order %d: %s, want %s", entry.Name, i, got, want)
 			}
 		}
@@ -75,15 +75,15 @@ func TestOrders(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.Depth = explored(t, entry.Name, set, explore.Options{Workers: 2, WideFingerprints: true}).Depth
-		if got := sum(r); got != want {
+		r.Depth = mustExplore(t, entry.Name, set, explore.Options{Workers: 2, WideFingerprints: true}).Depth
+		if got := summarize(r); got != want {
 			t.Errorf("%s, depth first: %s, want %s", entry.Name, got, want)
 		}
 	}
 }
 
-// sum tells what does not depend on how a model is explored.
-func sum(r *explore.Result) string {
+// summarize formats the parts of a result that must not depend on how the model was searched.
+func summarize(r *explore.Result) string {
 	var verdicts []verdict.Status
 	for _, f := range r.Findings {
 		verdicts = append(verdicts, f.Verdict)

@@ -12,8 +12,8 @@ import (
 	"quorumlab/checker/explore/modeldef"
 )
 
-// TestParameters gives every model odd values, which it must refuse by name and with a
-// hint, and all its parameters their ends, for which it must count.
+// TestParameters checks that every model rejects invalid values with the parameter's name and a
+// hint, and can be explored with each parameter at its limits.
 func TestParameters(t *testing.T) {
 	states := uint64(effort.Of(100, 200, 2000))
 	for _, e := range All() {

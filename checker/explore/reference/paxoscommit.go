@@ -9,30 +9,32 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// PaxosCommit is the TLA+ specification PaxosCommit of the transaction_commit examples
-// (Gray and Lamport): one synod per resource manager, on shared acceptors.
+// PaxosCommit is the TLA+ specification PaxosCommit (Gray and Lamport, "Consensus on Transaction
+// Commit"). It runs one instance of Paxos for each resource manager, on shared acceptors.
 //
-// A state has a word for each resource manager and acceptor (column acceptor, row resource
-// manager), then one per resource manager, which is that of its synod's leaders too, then
-// one for the decision. The actors (explore.Reducible) are those of these words but the last,
-// then the leaders of each synod, then the decider: 2b enables the announcement of the
-// decision, and that goes to the resource managers.
+// A state has one word for each pair of acceptor and instance. Then comes one word for each
+// resource manager, which also holds the messages of that instance's leaders, and last a word for
+// the Commit and Abort messages. For partial-order reduction, each word but the last is an actor.
+// These are followed by an actor for each ballot above 0 of each instance, and an actor for the
+// action Decide.
 type PaxosCommit struct {
-	specification
-	managers, acceptors, ballots int
-	synods                       []synod
-	orders                       [][]int // of the resource managers
+	packedModel
+	rms, acceptors, ballots int
+	instances               []paxosInstance
+	// rmPermutations holds all permutations of the resource managers, for symmetry reduction.
+	rmPermutations [][]int
 }
 
 const (
-	pcManagersMax  = 4
-	pcAcceptorsMax = 5
+	maxPaxosCommitRMs       = 4
+	maxPaxosCommitAcceptors = 5
 )
 
-// pcState is where the leaders' word has the two bits of the resource manager's state.
-const pcState = px1a + specBallotsMax
+// pcRMStateShift is the position of the two bits of rmState in a resource manager's word.
+const pcRMStateShift = msg1aShift + maxBallots
 
-// The values, and the bits of the last word.
+// pcPrepared and pcAborted are the values that an instance can choose. pcCommit and pcAbort are the
+// bits for the Commit and Abort messages in the last word of a state.
 const (
 	pcPrepared = 0
 	pcAborted  = 1
@@ -40,9 +42,9 @@ const (
 	pcAbort    = 2
 )
 
-// The kinds of step beside those of a synod.
+// These are the actions that PaxosCommit adds to those of a Paxos instance.
 const (
-	pcRMPrepare = pxKinds + iota
+	pcRMPrepare = paxosActionCount + iota
 	pcRMChooseToAbort
 	pcRMRcvCommit
 	pcRMRcvAbort
@@ -50,20 +52,20 @@ const (
 	pcDecideAbort
 )
 
-var paxosCommitKinds = slices.Concat(synodKinds, []string{
+var paxosCommitKinds = slices.Concat(paxosActions, []string{
 	"RMPrepare", "RMChooseToAbort", "RMRcvCommitMsg", "RMRcvAbortMsg", "Decide (commit)", "Decide (abort)",
 })
 
 func newPaxosCommit(p modeldef.Values) (explore.Model, error) {
-	s := newSynod(p, []string{pcPrepared: "prepared", pcAborted: "aborted"})
-	m := &PaxosCommit{managers: p.Int("rms"), acceptors: s.acceptors, ballots: s.ballots}
-	s.synods, s.learners, s.commits = m.managers, 1<<m.decider(), true
-	for i := range m.managers {
-		s.number, s.leaders, s.leading = i, m.manager(i), m.decision()+i*(m.ballots-1)-1
-		m.synods = append(m.synods, s)
+	s := newPaxosInstance(p, []string{pcPrepared: "prepared", pcAborted: "aborted"})
+	m := &PaxosCommit{rms: p.Int("rms"), acceptors: s.acceptors, ballots: s.ballots}
+	s.instanceCount, s.learners, s.isPaxosCommit = m.rms, 1<<m.decideActor(), true
+	for i := range m.rms {
+		s.index, s.leadersWord, s.leaderActorBase = i, m.rmWord(i), m.decisionWord()+i*(m.ballots-1)-1
+		m.instances = append(m.instances, s)
 	}
-	m.orders = permutations(m.managers)
-	m.specification = specification{m.decision() + 1, paxosCommitKinds}
+	m.rmPermutations = permutations(m.rms)
+	m.packedModel = packedModel{m.decisionWord() + 1, paxosCommitKinds}
 	return m, nil
 }
 
@@ -73,74 +75,78 @@ func (m *PaxosCommit) Expander() explore.Expander { return m }
 // Properties implements explore.Model.
 func (m *PaxosCommit) Properties() []explore.Property { return decisionProperties() }
 
-func (m *PaxosCommit) cell(manager, acceptor int) int { return acceptor*m.managers + manager }
+// acceptorWord returns the index of the word for one acceptor in one resource manager's instance.
+func (m *PaxosCommit) acceptorWord(manager, acceptor int) int { return acceptor*m.rms + manager }
 
-func (m *PaxosCommit) manager(i int) int { return m.managers*m.acceptors + i }
+// rmWord returns the index of the word of resource manager i.
+func (m *PaxosCommit) rmWord(i int) int { return m.rms*m.acceptors + i }
 
-func (m *PaxosCommit) decision() int { return m.managers*m.acceptors + m.managers }
+// decisionWord returns the index of the word that holds the Commit and Abort messages.
+func (m *PaxosCommit) decisionWord() int { return m.rms*m.acceptors + m.rms }
 
-func (m *PaxosCommit) decider() int { return m.managers * (m.acceptors + m.ballots) }
+// decideActor returns the number of the actor that takes the action Decide.
+func (m *PaxosCommit) decideActor() int { return m.rms * (m.acceptors + m.ballots) }
 
 // Matches implements explore.Expander.
 func (m *PaxosCommit) Matches(state []uint32) uint64 {
-	var of [4]int
-	for i := range m.managers {
-		of[state[m.manager(i)]>>pcState&3]++
+	var counts [4]int
+	for i := range m.rms {
+		counts[state[m.rmWord(i)]>>pcRMStateShift&3]++
 	}
-	return decisionHits(of)
+	return decisionMatches(counts)
 }
 
 // Expand implements explore.Expander. A step is generated as often as TLC
 // generates it: once for each choice of ballots and quorums that allows it.
 func (m *PaxosCommit) Expand(state []uint32, b *explore.Batch) {
-	for i := range m.synods {
-		m.expandManager(state, i, b)
+	for i := range m.instances {
+		m.expandRM(state, i, b)
 		for ballot := 1; ballot < m.ballots; ballot++ {
-			m.synods[i].expandLeader(state, ballot, b)
+			m.instances[i].expandLeader(state, ballot, b)
 		}
 	}
 	m.decide(state, b)
 	for acceptor := range m.acceptors {
-		for i := range m.synods {
-			m.synods[i].expandAcceptor(state, acceptor, b)
+		for i := range m.instances {
+			m.instances[i].expandAcceptor(state, acceptor, b)
 		}
 	}
 }
 
-func (m *PaxosCommit) working(state []uint32, i int) bool {
-	return state[m.manager(i)]>>pcState&3 == working
+func (m *PaxosCommit) isWorking(state []uint32, i int) bool {
+	return state[m.rmWord(i)]>>pcRMStateShift&3 == working
 }
 
-// expandManager adds the steps of a resource manager.
-func (m *PaxosCommit) expandManager(state []uint32, i int, b *explore.Batch) {
-	at, decision := m.manager(i), state[m.decision()]
-	become := func(kind int, now, touched uint32) {
-		b.SetActor(at, touched)
-		replace(b, state, at, state[at]&^(3<<pcState)|now, step(kind, i))
+// expandRM adds the steps of a resource manager.
+func (m *PaxosCommit) expandRM(state []uint32, i int, b *explore.Batch) {
+	at, decision := m.rmWord(i), state[m.decisionWord()]
+	become := func(kind int, now, affected uint32) {
+		b.SetActor(at, affected)
+		addWithWord(b, state, at, state[at]&^(3<<pcRMStateShift)|now, makeLabel(kind, i))
 	}
-	if m.working(state, i) {
-		_, touched := m.synods[i].below(state, 1)
-		become(pcRMPrepare, prepared<<pcState|(1+pcPrepared)<<px2a, touched)
-		become(pcRMChooseToAbort, aborted<<pcState|(1+pcAborted)<<px2a, touched)
+	if m.isWorking(state, i) {
+		_, affected := m.instances[i].acceptorsBelow(state, 1)
+		become(pcRMPrepare, prepared<<pcRMStateShift|(1+pcPrepared)<<msg2aShift, affected)
+		become(pcRMChooseToAbort, aborted<<pcRMStateShift|(1+pcAborted)<<msg2aShift, affected)
 	}
 	if decision&pcCommit != 0 {
-		become(pcRMRcvCommit, committed<<pcState, 0)
+		become(pcRMRcvCommit, committed<<pcRMStateShift, 0)
 	}
 	if decision&pcAbort != 0 {
-		become(pcRMRcvAbort, aborted<<pcState, 0)
+		become(pcRMRcvAbort, aborted<<pcRMStateShift, 0)
 	}
 }
 
-// decide adds the announcement of a decision: a commit once for each way to pick, per
-// resource manager, a ballot and a quorum that chose prepared in it; an abort once for each
-// ballot and quorum that chose aborted.
+// decide adds the steps of the action Decide, as often as TLC generates them. Commit is generated
+// for each way to pick, in every instance, a ballot and a quorum that chose "prepared". Abort is
+// generated for each ballot and quorum that chose "aborted".
 func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 	commits, aborts := 1, 0
-	for i := range m.synods {
+	for i := range m.instances {
 		var chosen [2]int
-		for s, ballot := &m.synods[i], 0; ballot < m.ballots; ballot++ {
-			if value := s.proposed(state, ballot); value != 0 {
-				chosen[value-1] += within(s.quorums, s.voted(state, ballot))
+		for s, ballot := &m.instances[i], 0; ballot < m.ballots; ballot++ {
+			if value := s.msg2a(state, ballot); value != 0 {
+				chosen[value-1] += countQuorumsIn(s.quorums, s.voters(state, ballot))
 			}
 		}
 		commits *= chosen[pcPrepared]
@@ -148,10 +154,10 @@ func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 	}
 	announce := func(kind, times int, decision uint32) {
 		for range times {
-			if b.SetActor(m.decider(), 0); state[m.decision()]&decision == 0 {
-				b.SetActor(m.decider(), (1<<m.managers-1)<<m.manager(0))
+			if b.SetActor(m.decideActor(), 0); state[m.decisionWord()]&decision == 0 {
+				b.SetActor(m.decideActor(), (1<<m.rms-1)<<m.rmWord(0))
 			}
-			replace(b, state, m.decision(), state[m.decision()]|decision, step(kind, 0))
+			addWithWord(b, state, m.decisionWord(), state[m.decisionWord()]|decision, makeLabel(kind, 0))
 		}
 	}
 	announce(pcDecideCommit, commits, pcCommit)
@@ -159,25 +165,25 @@ func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 }
 
 // ActorCount implements explore.Reducible.
-func (m *PaxosCommit) ActorCount() int { return m.decider() + 1 }
+func (m *PaxosCommit) ActorCount() int { return m.decideActor() + 1 }
 
-// leader returns the synod and the ballot of an actor that leads one.
-func (m *PaxosCommit) leader(actor int) (*synod, int) {
-	s := &m.synods[(actor-m.decision())/(m.ballots-1)]
-	return s, actor - s.leading
+// ballotOf returns the instance and the ballot that an actor leads.
+func (m *PaxosCommit) ballotOf(actor int) (*paxosInstance, int) {
+	s := &m.instances[(actor-m.decisionWord())/(m.ballots-1)]
+	return s, actor - s.leaderActorBase
 }
 
-// ExpandActor implements explore.Reducible. An actor that can only resend messages must not be
-// explored on its own.
+// ExpandActor implements explore.Reducible. It returns false if the actor has only stuttering
+// steps, such as sending a message again.
 func (m *PaxosCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	switch {
-	case actor < m.manager(0):
-		m.synods[actor%m.managers].expandAcceptor(state, actor/m.managers, b)
-	case actor < m.decision():
-		m.expandManager(state, actor-m.manager(0), b)
-	case actor < m.decider():
-		s, ballot := m.leader(actor)
+	case actor < m.rmWord(0):
+		m.instances[actor%m.rms].expandAcceptor(state, actor/m.rms, b)
+	case actor < m.decisionWord():
+		m.expandRM(state, actor-m.rmWord(0), b)
+	case actor < m.decideActor():
+		s, ballot := m.ballotOf(actor)
 		s.expandLeader(state, ballot, b)
 	default:
 		m.decide(state, b)
@@ -185,29 +191,30 @@ func (m *PaxosCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) b
 	return b.HasChange(before, state)
 }
 
-// ExpandOthers implements explore.Reducible. Nothing needs to be followed.
-func (m *PaxosCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (touched bool) {
+// ExpandOthers implements explore.Reducible. It decides from the state alone, and adds no
+// successors.
+func (m *PaxosCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	switch {
-	case actor < m.manager(0):
-		s, a := &m.synods[actor%m.managers], actor/m.managers
-		return s.promised(state, a) <= 0 && m.working(state, s.number) || s.acceptorTouched(state, a, 1)
-	case actor < m.decision():
-		return m.decisionComes(state, actor-m.manager(0))
-	case actor < m.decider():
-		s, ballot := m.leader(actor)
-		return s.leaderTouched(state, ballot)
+	case actor < m.rmWord(0):
+		s, a := &m.instances[actor%m.rms], actor/m.rms
+		return s.maxBal(state, a) <= 0 && m.isWorking(state, s.index) || s.canAffectAcceptor(state, a, 1)
+	case actor < m.decisionWord():
+		return m.canDecisionArrive(state, actor-m.rmWord(0))
+	case actor < m.decideActor():
+		s, ballot := m.ballotOf(actor)
+		return s.canAffectLeader(state, ballot)
 	}
-	return m.votesCome(state)
+	return m.canVotesEnableDecide(state)
 }
 
-// votesCome reports whether a vote may still be cast that lets something be decided,
-// beyond what can be decided already.
-func (m *PaxosCommit) votesCome(state []uint32) bool {
-	for i := range m.synods {
-		for s, ballot := &m.synods[i], 0; ballot < m.ballots; ballot++ {
-			able, _ := s.below(state, ballot+1)
-			voted, valued := s.voted(state, ballot), ballot > 0 || s.proposed(state, 0) != 0 || m.working(state, i)
-			if able&^voted != 0 && s.majority(able|voted) && valued {
+// canVotesEnableDecide reports whether an acceptor may still send a 2b message that enables another
+// Decide step.
+func (m *PaxosCommit) canVotesEnableDecide(state []uint32) bool {
+	for i := range m.instances {
+		for s, ballot := &m.instances[i], 0; ballot < m.ballots; ballot++ {
+			able, _ := s.acceptorsBelow(state, ballot+1)
+			voted, valued := s.voters(state, ballot), ballot > 0 || s.msg2a(state, 0) != 0 || m.isWorking(state, i)
+			if able&^voted != 0 && s.isMajority(able|voted) && valued {
 				return true
 			}
 		}
@@ -215,43 +222,43 @@ func (m *PaxosCommit) votesCome(state []uint32) bool {
 	return false
 }
 
-// decisionComes reports whether a decision may still be announced, while one resource
-// manager does nothing. Ballot 0 is the resource manager's own; leaders of later ballots may
-// propose abort, or any value that has a vote.
-func (m *PaxosCommit) decisionComes(state []uint32, idle int) bool {
+// canDecisionArrive reports whether a new Commit or Abort message may be sent while the given
+// resource manager is idle. Ballot 0 belongs to the resource manager. Leaders of later ballots may
+// propose "aborted" or any value that has a vote.
+func (m *PaxosCommit) canDecisionArrive(state []uint32, idle int) bool {
 	commits, aborts := true, m.ballots > 1
-	for i := range m.synods {
-		at0, undecided := m.synods[i].proposed(state, 0), i != idle && m.working(state, i)
+	for i := range m.instances {
+		at0, undecided := m.instances[i].msg2a(state, 0), i != idle && m.isWorking(state, i)
 		commits, aborts = commits && (at0 == 1+pcPrepared || undecided), aborts || at0 == 1+pcAborted || undecided
 	}
-	decision := state[m.decision()]
+	decision := state[m.decisionWord()]
 	return commits && decision&pcCommit == 0 || aborts && decision&pcAbort == 0
 }
 
-// Canonical implements explore.Symmetric: resource managers and acceptors can
-// be interchanged. For each order of the resource managers the columns of the
-// acceptors are sorted.
+// Canonical implements explore.Symmetric. Resource managers and acceptors are interchangeable. For
+// each permutation of the resource managers it sorts the acceptors, and it keeps the smallest
+// result.
 func (m *PaxosCommit) Canonical(state []uint32) {
-	const widthMax = pcManagersMax*pcAcceptorsMax + pcManagersMax + 1
-	var best, now [widthMax]uint32
+	const maxWidth = maxPaxosCommitRMs*maxPaxosCommitAcceptors + maxPaxosCommitRMs + 1
+	var best, now [maxWidth]uint32
 	columns := make([][]uint32, m.acceptors)
-	for k, order := range m.orders {
+	for k, order := range m.rmPermutations {
 		for acceptor := range columns {
 			for i, from := range order {
-				now[m.cell(i, acceptor)] = state[m.cell(from, acceptor)]
+				now[m.acceptorWord(i, acceptor)] = state[m.acceptorWord(from, acceptor)]
 			}
 		}
 		for i, from := range order {
-			now[m.manager(i)] = state[m.manager(from)]
+			now[m.rmWord(i)] = state[m.rmWord(from)]
 		}
-		now[m.decision()] = state[m.decision()]
+		now[m.decisionWord()] = state[m.decisionWord()]
 		sorted := now
 		for acceptor := range columns {
-			columns[acceptor] = now[m.cell(0, acceptor) : m.cell(0, acceptor)+m.managers]
+			columns[acceptor] = now[m.acceptorWord(0, acceptor) : m.acceptorWord(0, acceptor)+m.rms]
 		}
 		slices.SortFunc(columns, slices.Compare[[]uint32])
 		for acceptor, column := range columns {
-			copy(sorted[m.cell(0, acceptor):], column)
+			copy(sorted[m.acceptorWord(0, acceptor):], column)
 		}
 		if k == 0 || slices.Compare(sorted[:len(state)], best[:len(state)]) < 0 {
 			best = sorted
@@ -262,32 +269,49 @@ func (m *PaxosCommit) Canonical(state []uint32) {
 
 // DescribeState implements explore.StateDescriber.
 func (m *PaxosCommit) DescribeState(state []uint32) (lines []string) {
-	for i, s := range m.synods {
-		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, managerStates[state[m.manager(i)]>>pcState&3]))
+	for i, s := range m.instances {
+		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, rmStateNames[state[m.rmWord(i)]>>pcRMStateShift&3]))
 		for ballot := range m.ballots {
-			lines = append(lines, fmt.Sprintf("ballot %d for r%d: %s", ballot, i+1, s.tellLeader(state, ballot)))
+			lines = append(lines, fmt.Sprintf("ballot %d for r%d: %s", ballot, i+1, s.describeLeader(state, ballot)))
 		}
 		for a := range m.acceptors {
-			lines = append(lines, fmt.Sprintf("a%d for r%d: %s", a+1, i+1, s.tellAcceptor(state, a)))
+			lines = append(lines, fmt.Sprintf("a%d for r%d: %s", a+1, i+1, s.describeAcceptor(state, a)))
 		}
 	}
-	decided := [...]string{"none", "commit", "abort", "commit and abort"}[state[m.decision()]]
+	decided := [...]string{"none", "commit", "abort", "commit and abort"}[state[m.decisionWord()]]
 	return append(lines, "decision: "+decided)
 }
 
 // DescribeStep implements explore.Model.
 func (m *PaxosCommit) DescribeStep(label explore.Label) i18n.Message {
-	i, ballot, which := parts(label)
+	i, ballot, which := splitPaxosLabel(label)
 	name := paxosCommitKinds[label.Kind()]
 	switch label.Kind() {
 	case pcDecideCommit, pcDecideAbort:
 		return i18n.Plain(name)
-	case pxPhase1a:
+	case phase1a:
 		return i18n.Plain(fmt.Sprintf("%s(%d, r%d)", name, ballot, i+1))
-	case pxPhase2a: // quorums that know different things propose different values
-		return i18n.Plain(fmt.Sprintf("%s(%d, r%d): %s", name, ballot, i+1, m.synods[i].values[which]))
-	case pxPhase1b, pxPhase2b:
+	case phase2a: // Different quorums may lead to different values.
+		return i18n.Plain(fmt.Sprintf("%s(%d, r%d): %s", name, ballot, i+1, m.instances[i].values[which]))
+	case phase1b, phase2b:
 		return i18n.Plain(fmt.Sprintf("%s(a%d) for r%d, ballot %d", name, which+1, i+1, ballot))
 	}
 	return i18n.Plain(fmt.Sprintf("%s(r%d)", name, i+1))
+}
+
+// Processes implements explore.StateDescriber: the leaders, taken as one, the acceptors and
+// the resource managers.
+func (m *PaxosCommit) Processes() []string {
+	return append(append([]string{"leaders"}, numberedNames("a", m.acceptors)...), numberedNames("r", m.rms)...)
+}
+
+// Actor implements explore.Model.
+func (m *PaxosCommit) Actor(label explore.Label) int {
+	switch label.Kind() {
+	case phase1a, phase2a, pcDecideCommit, pcDecideAbort:
+		return 0
+	case phase1b, phase2b:
+		return 1 + int(label>>24)
+	}
+	return 1 + m.acceptors + int(label>>8&0xff)
 }

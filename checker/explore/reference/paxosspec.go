@@ -10,23 +10,25 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// PaxosSpec is the TLA+ specification Paxos of the TLA+ examples (Lamport): one synod. The
-// acceptors come first, as words and as actors; nobody waits for 2b.
+// PaxosSpec is Lamport's TLA+ specification Paxos, which describes single-decree Paxos. A state has
+// one word for each acceptor, and one for the leaders' messages. The actors are the acceptors,
+// followed by the leaders of the ballots.
 type PaxosSpec struct {
-	specification
-	synod
-	orders [][]int // of the values
+	packedModel
+	paxosInstance
+	// valuePermutations holds all permutations of the values, for symmetry reduction.
+	valuePermutations [][]int
 }
 
 const (
-	specAcceptorsMax = 7
-	specValuesMax    = 4
+	maxPaxosAcceptors = 7
+	maxPaxosValues    = 4
 )
 
 func newPaxosSpec(p modeldef.Values) (explore.Model, error) {
-	s := newSynod(p, numbered("v", p.Int("values")))
-	s.synods, s.leaders, s.leading = 1, s.acceptors, s.acceptors
-	return &PaxosSpec{specification{s.acceptors + 1, synodKinds}, s, permutations(len(s.values))}, nil
+	s := newPaxosInstance(p, numberedNames("v", p.Int("values")))
+	s.instanceCount, s.leadersWord, s.leaderActorBase = 1, s.acceptors, s.acceptors
+	return &PaxosSpec{packedModel{s.acceptors + 1, paxosActions}, s, permutations(len(s.values))}, nil
 }
 
 // Expander implements explore.Model.
@@ -44,7 +46,7 @@ func (m *PaxosSpec) Properties() []explore.Property {
 func (m *PaxosSpec) Matches(state []uint32) uint64 {
 	var chosen uint32
 	for ballot := range m.ballots {
-		if value := m.proposed(state, ballot); value != 0 && m.majority(m.voted(state, ballot)) {
+		if value := m.msg2a(state, ballot); value != 0 && m.isMajority(m.voters(state, ballot)) {
 			chosen |= 1 << value
 		}
 	}
@@ -66,8 +68,8 @@ func (m *PaxosSpec) Expand(state []uint32, b *explore.Batch) {
 // ActorCount implements explore.Reducible.
 func (m *PaxosSpec) ActorCount() int { return m.acceptors + m.ballots }
 
-// ExpandActor implements explore.Reducible. An actor that can only resend messages must not be
-// explored on its own.
+// ExpandActor implements explore.Reducible. It returns false if the actor has only stuttering
+// steps, such as sending a message again.
 func (m *PaxosSpec) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	if actor < m.acceptors {
@@ -78,20 +80,21 @@ func (m *PaxosSpec) ExpandActor(state []uint32, actor int, b *explore.Batch) boo
 	return b.HasChange(before, state)
 }
 
-// ExpandOthers implements explore.Reducible. Nothing needs to be followed.
-func (m *PaxosSpec) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (touched bool) {
+// ExpandOthers implements explore.Reducible. It decides from the state alone, and adds no
+// successors.
+func (m *PaxosSpec) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	if actor < m.acceptors {
-		return m.acceptorTouched(state, actor, 0)
+		return m.canAffectAcceptor(state, actor, 0)
 	}
-	return m.leaderTouched(state, actor-m.acceptors)
+	return m.canAffectLeader(state, actor-m.acceptors)
 }
 
-// Canonical implements explore.Symmetric: acceptors and values can be
-// interchanged. For each order of the values the acceptors are sorted.
+// Canonical implements explore.Symmetric. Acceptors and values are interchangeable. For each
+// permutation of the values it sorts the acceptors, and it keeps the smallest result.
 func (m *PaxosSpec) Canonical(state []uint32) {
-	var best, now [specAcceptorsMax + 1]uint32
-	for i, order := range m.orders {
-		m.renamed(now[:len(state)], state, order)
+	var best, now [maxPaxosAcceptors + 1]uint32
+	for i, order := range m.valuePermutations {
+		m.permuteValues(now[:len(state)], state, order)
 		slices.Sort(now[:m.acceptors])
 		if i == 0 || slices.Compare(now[:len(state)], best[:len(state)]) < 0 {
 			best = now
@@ -100,8 +103,8 @@ func (m *PaxosSpec) Canonical(state []uint32) {
 	copy(state, best[:])
 }
 
-// renamed writes a state in which value v is called order[v].
-func (m *PaxosSpec) renamed(into, state []uint32, order []int) {
+// permuteValues writes to into a copy of a state in which every value v is replaced by order[v].
+func (m *PaxosSpec) permuteValues(into, state []uint32, order []int) {
 	rename := func(vote uint32) uint32 {
 		if vote == 0 {
 			return 0
@@ -109,19 +112,19 @@ func (m *PaxosSpec) renamed(into, state []uint32, order []int) {
 		return vote - (vote-1)%uint32(len(order)) + uint32(order[(vote-1)%uint32(len(order))])
 	}
 	for a, word := range state[:m.acceptors] {
-		next := word &^ (31 << pxVote)
-		next |= rename(word>>pxVote&31) << pxVote
+		next := word &^ (31 << voteShift)
+		next |= rename(word>>voteShift&31) << voteShift
 		for ballot := range m.ballots {
-			shift := px1b + 5*ballot
-			if told := word >> shift & 31; told > 1 {
-				next = next&^(31<<shift) | (1+rename(told-1))<<shift
+			shift := msg1bShift + 5*ballot
+			if msg1b := word >> shift & 31; msg1b > 1 {
+				next = next&^(31<<shift) | (1+rename(msg1b-1))<<shift
 			}
 		}
 		into[a] = next
 	}
 	leaders := state[m.acceptors]
 	for ballot := range m.ballots {
-		shift := px2a + 3*ballot
+		shift := msg2aShift + 3*ballot
 		if value := leaders >> shift & 7; value != 0 {
 			leaders = leaders&^(7<<shift) | uint32(1+order[value-1])<<shift
 		}
@@ -132,22 +135,36 @@ func (m *PaxosSpec) renamed(into, state []uint32, order []int) {
 // DescribeState implements explore.StateDescriber.
 func (m *PaxosSpec) DescribeState(state []uint32) (lines []string) {
 	for a := range m.acceptors {
-		lines = append(lines, fmt.Sprintf("a%d: %s", a+1, m.tellAcceptor(state, a)))
+		lines = append(lines, fmt.Sprintf("a%d: %s", a+1, m.describeAcceptor(state, a)))
 	}
 	for ballot := range m.ballots {
-		lines = append(lines, fmt.Sprintf("leader of ballot %d: %s", ballot, m.tellLeader(state, ballot)))
+		lines = append(lines, fmt.Sprintf("leader of ballot %d: %s", ballot, m.describeLeader(state, ballot)))
 	}
 	return lines
 }
 
 // DescribeStep implements explore.Model.
 func (m *PaxosSpec) DescribeStep(label explore.Label) i18n.Message {
-	_, ballot, which := parts(label)
+	_, ballot, which := splitPaxosLabel(label)
 	switch label.Kind() {
-	case pxPhase1a:
+	case phase1a:
 		return i18n.Plain(fmt.Sprintf("Phase1a(%d)", ballot))
-	case pxPhase2a:
+	case phase2a:
 		return i18n.Plain(fmt.Sprintf("Phase2a(%d, %s)", ballot, m.values[which]))
 	}
 	return i18n.Plain(fmt.Sprintf("%s(a%d), ballot %d", m.kinds[label.Kind()], which+1, ballot))
+}
+
+// Processes implements explore.StateDescriber: the leaders, taken as one, and the acceptors.
+func (m *PaxosSpec) Processes() []string {
+	return append([]string{"leaders"}, numberedNames("a", m.acceptors)...)
+}
+
+// Actor implements explore.Model.
+func (m *PaxosSpec) Actor(label explore.Label) int {
+	switch label.Kind() {
+	case phase1a, phase2a:
+		return 0
+	}
+	return 1 + int(label>>24)
 }

@@ -10,7 +10,7 @@ import (
 	"quorumlab/checker/explore/modeldef"
 )
 
-func TestPartialOrderOfWhom(t *testing.T) {
+func TestPartialOrderSupport(t *testing.T) {
 	at := slices.IndexFunc(All(), func(e modeldef.Definition) bool { return e.Name == "cap-strategies" })
 	model, _, err := All()[at].Build(nil)
 	if err != nil {

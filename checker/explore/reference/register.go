@@ -10,75 +10,87 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Register is a system of servers that keep a register and of clients that each write a
-// value of their own and then read, as in Stateright's examples (single-copy-register.rs,
-// linearizable-register.rs, paxos.rs). Servers are numbered from 0, and clients after them.
+// Register is a system of servers that implement a register, and of clients that each write their
+// own value and then read. It transcribes Stateright's examples single-copy-register.rs,
+// linearizable-register.rs and paxos.rs. Servers are numbered from 0, and the clients follow them.
 //
-// A state has one word per actor, naming a site (the actor's state and the messages in
-// flight to it), a word naming the clients' history and, on a duplicating network, one
-// naming the envelope delivered last. The effect of a delivery is computed once per site
-// and then looked up.
+// A state has one word for each actor, which is the number of an interned endpoint, and one word
+// for the clients' history. On a duplicating network, a further word holds the envelope delivered
+// last. The effect of a delivery is computed once for each endpoint and then cached.
 type Register struct {
 	protocol         protocol
 	servers, clients int
 	network          networkKind
 
-	envelopes intern.Set[envelope]
-	cells     intern.Set[cell]
-	inboxes   intern.Interner[string, []envelope]
-	sites     intern.Interner[site, atomic.Uint64] // 0, or where its moves begin and how many there are
+	envelopes   intern.Set[envelope]
+	actorStates intern.Set[actorState]
+	inboxes     intern.Interner[string, []envelope]
+	// endpoints stores with each endpoint the result of computeTransitions, or 0 before it is
+	// computed.
+	endpoints intern.Interner[endpoint, atomic.Uint64]
 	outcomes  intern.Interner[delivery, outcome]
-	histories intern.Interner[history, bool] // whether it is linearizable
-	added     intern.Memo                    // site, envelope → site
-	recorded  intern.Memo                    // history, event → history
+	// histories stores with each history whether it is linearizable.
+	histories intern.Interner[history, bool]
+	// sendCache maps an endpoint and an envelope to the endpoint with that envelope in flight.
+	sendCache intern.Memo
+	// historyCache maps a history and an event to the extended history.
+	historyCache intern.Memo
 
-	moving intern.SpinLock // for adding to moves
-	moves  intern.Arena[move]
+	// transitionsLock guards additions to transitions.
+	transitionsLock intern.SpinLock
+	transitions     intern.Arena[transition]
 }
 
-// protocol is what the servers do.
+// protocol is the behavior of the servers of a Register.
 type protocol interface {
 	// start returns the state in which a server starts.
-	start(self int) cell
-	// handle lets a server handle an envelope. touched: the server's state was assigned,
-	// though perhaps to the same value.
-	handle(self int, c *cell, e envelope, out *outbox) (touched bool)
+	start(self int) actorState
+	// handle processes an envelope at a server. It reports whether it assigned to the server's
+	// state, even if the value is the same, because Stateright counts that as a step.
+	handle(self int, c *actorState, e envelope, out *outbox) (affected bool)
 	// kinds names the messages between servers.
 	kinds() []string
-	// tell describes a server's state, tellMessage a message's payload.
-	tell(c *cell) string
-	tellMessage(e envelope) string
+	// describeServer formats a server's state.
+	describeServer(c *actorState) string
+	// describeMessage formats a message between servers.
+	describeMessage(e envelope) string
 }
 
-// site names an actor's state and, above siteBits, the messages in flight to it.
-type site struct{ cell, inbox uint32 }
+// endpoint holds the numbers of an actor's interned state and inbox. The inbox number is shifted
+// left by endpointFlagBits to make room for flags.
+type endpoint struct{ state, inbox uint32 }
 
 const (
-	siteChosen = 1 << iota // an answer to a read that found a value is under way
-	siteBits   = iota
+	// flagValueChosen marks an endpoint whose inbox has a GetOk message with a written value.
+	flagValueChosen  = 1 << iota
+	endpointFlagBits = iota
 )
 
-// under returns the messages in flight to a site.
-func (m *Register) under(s site) inbox { return m.inboxes.At(s.inbox >> siteBits) }
+// inboxOf returns the messages in flight to an endpoint.
+func (m *Register) inboxOf(s endpoint) inbox { return m.inboxes.At(s.inbox >> endpointFlagBits) }
 
-// move is the effect of a delivery at a site: the new site and the outcome.
-type move struct{ site, outcome uint32 }
+// transition is the effect of delivering one message at an endpoint. It holds the numbers of the
+// new endpoint and of the handler's outcome.
+type transition struct{ endpoint, outcome uint32 }
 
-// delivery names an envelope and the state of its receiver.
-type delivery struct{ cell, letter uint32 }
+// delivery holds the numbers of an interned actor state and of the envelope that the actor
+// receives.
+type delivery struct{ state, envelope uint32 }
 
-// outcome is what handling an envelope does, whatever else is under way.
+// outcome is the result of running an actor's handler on one envelope. It does not depend on the
+// other messages in flight.
 type outcome struct {
-	cell   uint32
-	letter uint32 // the envelope
-	kind   uint8  // of its message
-	noop   bool
-	event  uint32 // what is recorded in the history, 0: nothing
-	sent   []letterTo
+	state    uint32
+	envelope uint32 // the envelope that was handled
+	kind     uint8
+	noop     bool
+	// event is the event to record in the history, or 0 for none.
+	event uint32
+	sent  []outgoing
 }
 
-// letterTo is an interned envelope with its receiver.
-type letterTo struct{ to, letter uint32 }
+// outgoing holds the receiver and the number of an interned envelope that a handler sent.
+type outgoing struct{ to, envelope uint32 }
 
 func newRegister(p modeldef.Values, protocol protocol) *Register {
 	network := networkKind(slices.Index(networkNames, p["network"]))
@@ -87,7 +99,7 @@ func newRegister(p modeldef.Values, protocol protocol) *Register {
 
 // Width implements explore.Model.
 func (m *Register) Width() int {
-	if m.network == dup {
+	if m.network == unorderedDuplicating {
 		return m.servers + m.clients + 2
 	}
 	return m.servers + m.clients + 1
@@ -98,16 +110,16 @@ func (m *Register) Expander() explore.Expander { return m }
 
 // Bytes implements explore.Model.
 func (m *Register) Bytes() uint64 {
-	return m.envelopes.Bytes() + m.cells.Bytes() + m.inboxes.Bytes() + m.sites.Bytes() + m.outcomes.Bytes() +
-		m.histories.Bytes() + m.added.Bytes() + m.recorded.Bytes() + m.moves.Bytes()
+	return m.envelopes.Bytes() + m.actorStates.Bytes() + m.inboxes.Bytes() + m.endpoints.Bytes() + m.outcomes.Bytes() +
+		m.histories.Bytes() + m.sendCache.Bytes() + m.historyCache.Bytes() + m.transitions.Bytes()
 }
 
 // Archive implements explore.Archivable.
 func (m *Register) Archive(a *intern.Archive) {
 	m.envelopes.Archive(a)
-	m.cells.Archive(a)
+	m.actorStates.Archive(a)
 	m.inboxes.Archive(a)
-	m.sites.ArchiveKeys(a, func(site) (moves atomic.Uint64, err error) { return })
+	m.endpoints.ArchiveKeys(a, func(endpoint) (moves atomic.Uint64, err error) { return })
 	m.histories.Archive(a)
 }
 
@@ -125,19 +137,19 @@ func (m *Register) Properties() []explore.Property {
 // Matches implements explore.Expander.
 func (m *Register) Matches(state []uint32) uint64 {
 	actors := m.servers + m.clients
-	var hits uint64
+	var matches uint64
 	if !m.histories.At(state[actors]) {
-		hits |= 1
+		matches |= 1
 	}
 	for _, id := range state[m.servers:actors] {
-		if m.sites.Key(id).inbox&siteChosen != 0 {
-			return hits | 2
+		if m.endpoints.Key(id).inbox&flagValueChosen != 0 {
+			return matches | 2
 		}
 	}
-	return hits
+	return matches
 }
 
-// Initial implements explore.Expander: the actors start in their order.
+// Initial implements explore.Expander. In the initial state, every client has sent its write.
 func (m *Register) Initial(b *explore.Batch) {
 	state := b.Reserve()
 	actors := m.servers + m.clients
@@ -151,20 +163,21 @@ func (m *Register) Initial(b *explore.Batch) {
 		h.invoke(client, false)
 	}
 	for actor := range actors {
-		start := cell{awaited: uint32(actor)} // of a client that has sent its write
+		start := actorState{pendingRequest: uint32(actor)} // A client's first request ID is its own number.
 		if actor < m.servers {
 			start = m.protocol.start(actor)
 		}
-		state[actor] = m.site(m.cells.Intern(start), boxes[actor])
+		state[actor] = m.internEndpoint(m.actorStates.Intern(start), boxes[actor])
 	}
-	state[actors] = m.history(h)
-	if m.network == dup {
-		state[actors+1] = m.envelopes.Intern(0) // which stands for none
+	state[actors] = m.internHistory(h)
+	if m.network == unorderedDuplicating {
+		state[actors+1] = m.envelopes.Intern(0) // No envelope has been delivered yet.
 	}
 	b.Add(0)
 }
 
-// Expand implements explore.Expander: every delivery that is a step.
+// Expand implements explore.Expander. Each delivery that Stateright counts as a step gives one
+// successor.
 func (m *Register) Expand(state []uint32, b *explore.Batch) {
 	for actor := range m.servers + m.clients {
 		m.expandActor(state, actor, b)
@@ -174,117 +187,121 @@ func (m *Register) Expand(state []uint32, b *explore.Batch) {
 // expandActor adds the steps of one actor.
 func (m *Register) expandActor(state []uint32, actor int, b *explore.Batch) {
 	actors := m.servers + m.clients
-	first, moves := m.movesAt(state[actor])
+	first, moves := m.transitionsAt(state[actor])
 	for i := range moves {
-		v := m.moves.At(first + i)
+		v := m.transitions.At(first + i)
 		o := m.outcomes.Ref(v.outcome)
-		room := b.Reserve()
-		copy(room, state)
-		room[actor] = v.site
+		successor := b.Reserve()
+		copy(successor, state)
+		successor[actor] = v.endpoint
 		for _, s := range o.sent {
-			room[s.to] = m.add(room[s.to], s.letter)
+			successor[s.to] = m.addInFlight(successor[s.to], s.envelope)
 		}
 		if o.event != 0 {
-			room[actors] = m.record(state[actors], o.event)
+			successor[actors] = m.record(state[actors], o.event)
 		}
-		if m.network == dup {
-			room[actors+1] = o.letter
+		if m.network == unorderedDuplicating {
+			successor[actors+1] = o.envelope
 		}
 		if b.NeedsActors() {
-			b.SetActor(actor, m.touched(o))
+			b.SetActor(actor, m.affectedActors(o))
 		}
-		b.Add(explore.Label(o.kind) | explore.Label(o.letter)<<8)
+		b.Add(explore.Label(o.kind) | explore.Label(o.envelope)<<8)
 	}
 }
 
-// site interns an actor's state with the messages in flight to it.
-func (m *Register) site(cell uint32, box inbox) uint32 {
-	s := site{cell, number(&m.inboxes, box) << siteBits}
+// internEndpoint returns the number of the endpoint with the given actor state and inbox.
+func (m *Register) internEndpoint(stateID uint32, box inbox) uint32 {
+	s := endpoint{stateID, internSlice(&m.inboxes, box) << endpointFlagBits}
 	if slices.ContainsFunc(box, func(e envelope) bool { return e.kind() == getOkMessage && e.value() != 0 }) {
-		s.inbox |= siteChosen
+		s.inbox |= flagValueChosen
 	}
-	return m.sites.Intern(s, 0, func() (moves atomic.Uint64) { return })
+	return m.endpoints.Intern(s, 0, func() (moves atomic.Uint64) { return })
 }
 
-// movesAt returns the number of the first move at a site, and how many follow.
-func (m *Register) movesAt(id uint32) (first, count uint32) {
-	known := m.sites.Ref(id)
+// transitionsAt returns the index of an endpoint's first transition in m.transitions, and the
+// number of its transitions.
+func (m *Register) transitionsAt(id uint32) (first, count uint32) {
+	known := m.endpoints.Ref(id)
 	moves := known.Load()
-	if moves == 0 { // two workers may find the same
-		moves = m.findMoves(m.sites.Key(id))
+	if moves == 0 { // Two workers may compute equal transitions, which is harmless.
+		moves = m.computeTransitions(m.endpoints.Key(id))
 		known.Store(moves)
 	}
 	return uint32(moves>>16 - 1), uint32(moves & 0xffff)
 }
 
-// findMoves computes what can happen at a site.
-func (m *Register) findMoves(at site) uint64 {
-	box := m.under(at)
-	var found []move
+// computeTransitions appends an endpoint's transitions to m.transitions. It returns 1 plus the
+// first index, shifted left by 16 bits, with the count in the low bits.
+func (m *Register) computeTransitions(at endpoint) uint64 {
+	box := m.inboxOf(at)
+	var found []transition
 	for i, e := range box {
-		if !m.network.deliverable(box, i) {
+		if !m.network.canDeliver(box, i) {
 			continue
 		}
-		number := m.outcome(at.cell, e)
+		number := m.internOutcome(at.state, e)
 		if o := m.outcomes.Ref(number); !o.noop || m.network == ordered {
-			found = append(found, move{m.site(o.cell, m.network.delivered(box, i)), number})
+			found = append(found, transition{m.internEndpoint(o.state, m.network.afterDelivery(box, i)), number})
 		}
 	}
-	m.moving.Lock()
-	defer m.moving.Unlock()
-	first := uint64(m.moves.Len())
+	m.transitionsLock.Lock()
+	defer m.transitionsLock.Unlock()
+	first := uint64(m.transitions.Len())
 	for _, v := range found {
-		_, room := m.moves.Add()
-		*room = v
+		_, successor := m.transitions.Add()
+		*successor = v
 	}
 	return (first+1)<<16 | uint64(len(found))
 }
 
-// outcome computes what handling an envelope does.
-func (m *Register) outcome(cell uint32, e envelope) uint32 {
-	letter := m.envelopes.Intern(e)
-	const sentAbout = 16 // bytes
-	return m.outcomes.Intern(delivery{cell, letter}, sentAbout, func() outcome {
-		o := outcome{letter: letter, kind: uint8(e.kind())}
-		c, out := m.cells.At(cell), outbox{self: e.to()}
-		var touched bool
+// internOutcome returns the number of the outcome of handling an envelope in the given actor state.
+// It runs the handler on first use.
+func (m *Register) internOutcome(stateID uint32, e envelope) uint32 {
+	envelopeID := m.envelopes.Intern(e)
+	const sentBytes = 16 // bytes
+	return m.outcomes.Intern(delivery{stateID, envelopeID}, sentBytes, func() outcome {
+		o := outcome{envelope: envelopeID, kind: uint8(e.kind())}
+		c, out := m.actorStates.At(stateID), outbox{self: e.to()}
+		var affected bool
 		if out.self < m.servers {
-			touched = m.protocol.handle(out.self, &c, e, &out)
+			affected = m.protocol.handle(out.self, &c, e, &out)
 		} else {
-			touched, o.event = m.handleClient(out.self, &c, e, &out)
+			affected, o.event = m.handleClient(out.self, &c, e, &out)
 		}
-		o.noop, o.cell = !touched && len(out.sent) == 0, m.cells.Intern(c)
+		o.noop, o.state = !affected && len(out.sent) == 0, m.actorStates.Intern(c)
 		for _, e := range out.sent {
-			o.sent = append(o.sent, letterTo{uint32(e.to()), m.envelopes.Intern(e)})
+			o.sent = append(o.sent, outgoing{uint32(e.to()), m.envelopes.Intern(e)})
 		}
 		return o
 	})
 }
 
-// add returns the site that results when one more envelope is in flight to a site.
-func (m *Register) add(id, letter uint32) uint32 {
-	if known, ok := m.added.Get(id, letter); ok {
+// addInFlight returns the number of the endpoint that results from adding an envelope to an
+// endpoint's inbox.
+func (m *Register) addInFlight(id, envelopeID uint32) uint32 {
+	if known, ok := m.sendCache.Get(id, envelopeID); ok {
 		return known
 	}
-	before := m.sites.Key(id)
-	after := m.site(before.cell, m.network.add(m.under(before), m.envelopes.At(letter)))
-	m.added.Put(id, letter, after)
+	before := m.endpoints.Key(id)
+	after := m.internEndpoint(before.state, m.network.add(m.inboxOf(before), m.envelopes.At(envelopeID)))
+	m.sendCache.Put(id, envelopeID, after)
 	return after
 }
 
-// history interns a history.
-func (m *Register) history(h history) uint32 {
-	return m.histories.Intern(h, 0, h.linearizable)
+// internHistory returns the number of a history, and checks its linearizability if it is new.
+func (m *Register) internHistory(h history) uint32 {
+	return m.histories.Intern(h, 0, h.isLinearizable)
 }
 
-// record returns the history extended by an event.
+// record returns the number of the history that results from appending an event to history id.
 func (m *Register) record(id, event uint32) uint32 {
-	return m.recorded.GetOrCompute(id, event, func() uint32 {
+	return m.historyCache.GetOrCompute(id, event, func() uint32 {
 		h, client := m.histories.Key(id), int(event&0xff)
-		h.answer(client, uint8(event>>8))
+		h.complete(client, uint8(event>>8))
 		if event&invokesRead != 0 {
 			h.invoke(client, true)
 		}
-		return m.history(h)
+		return m.internHistory(h)
 	})
 }

@@ -8,34 +8,35 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// An event is what a delivery to a client records in the history: the client,
-// the answer that it got, and whether it goes on to read.
+// A history event is a word with the client's index in its low byte and the operation's result in
+// the next. The flag invokesRead says that the client then invokes its read.
 const invokesRead = 1 << 16
 
 func event(client int, answer uint32) uint32 { return uint32(client) | answer<<8 }
 
-// handleClient lets a client handle an envelope: on the answer to its write it reads from
-// the next server; on the answer to its read it stops. Every answer is recorded, even one
-// that the client is not waiting for.
-func (m *Register) handleClient(self int, c *cell, e envelope, out *outbox) (touched bool, recorded uint32) {
+// handleClient processes an envelope at a client. After its write is acknowledged, the client reads
+// from the next server, and after the read it stops. The results say whether the client's state
+// changed, and which event to record in the history. As in Stateright, even an unexpected response
+// is recorded.
+func (m *Register) handleClient(self int, c *actorState, e envelope, out *outbox) (affected bool, recorded uint32) {
 	client := self - m.servers
-	awaited := c.awaited != 0 && e.request() == c.awaited
+	awaited := c.pendingRequest != 0 && e.request() == c.pendingRequest
 	switch e.kind() {
 	case putOkMessage:
-		if awaited && c.awaited == uint32(self) {
-			c.awaited = 2 * uint32(self)
-			out.send((self+1)%m.servers, getMessage, payload(c.awaited, 0))
-			return true, event(client, wroteAnswer) | invokesRead
+		if awaited && c.pendingRequest == uint32(self) {
+			c.pendingRequest = 2 * uint32(self)
+			out.send((self+1)%m.servers, getMessage, payload(c.pendingRequest, 0))
+			return true, event(client, writeOK) | invokesRead
 		}
-		return false, event(client, wroteAnswer)
+		return false, event(client, writeOK)
 	case getOkMessage:
-		if awaited && c.awaited == 2*uint32(self) {
-			c.awaited = 0
-			touched = true
+		if awaited && c.pendingRequest == 2*uint32(self) {
+			c.pendingRequest = 0
+			affected = true
 		}
-		return touched, event(client, readAnswer+e.value())
+		return affected, event(client, readOK+e.value())
 	}
-	panic("reference: a client gets a message of servers")
+	panic("reference: a client received a message that is meant for servers")
 }
 
 // Kinds implements explore.Model.
@@ -46,17 +47,18 @@ func (m *Register) Kinds() []string {
 // DescribeStep implements explore.Model.
 func (m *Register) DescribeStep(label explore.Label) i18n.Message {
 	e := m.envelopes.At(uint32(label >> 8))
-	return i18n.Plain(fmt.Sprintf("%s → %s: %s", m.actor(e.from()), m.actor(e.to()), m.tellEnvelope(e)))
+	return i18n.Plain(fmt.Sprintf("%s → %s: %s", m.actorName(e.from()), m.actorName(e.to()), m.describeEnvelope(e)))
 }
 
-func (m *Register) actor(number int) string {
+func (m *Register) actorName(number int) string {
 	if number < m.servers {
 		return fmt.Sprintf("server %d", number)
 	}
 	return fmt.Sprintf("client %d", number)
 }
 
-// valueName returns the name of a value, as a client writes it.
+// valueName returns the letter that stands for a client's value, or "nothing" for the initial value
+// 0.
 func valueName(value uint32) string {
 	if value == 0 {
 		return "nothing"
@@ -64,7 +66,7 @@ func valueName(value uint32) string {
 	return string(rune('A' + value - 1))
 }
 
-func (m *Register) tellEnvelope(e envelope) string {
+func (m *Register) describeEnvelope(e envelope) string {
 	switch e.kind() {
 	case putMessage:
 		return fmt.Sprintf("Put(%d, %s)", e.request(), valueName(e.value()))
@@ -75,7 +77,7 @@ func (m *Register) tellEnvelope(e envelope) string {
 	case getOkMessage:
 		return fmt.Sprintf("GetOk(%d, %s)", e.request(), valueName(e.value()))
 	}
-	return m.protocol.tellMessage(e)
+	return m.protocol.describeMessage(e)
 }
 
 // DescribeState implements explore.StateDescriber.
@@ -83,50 +85,64 @@ func (m *Register) DescribeState(state []uint32) []string {
 	actors := m.servers + m.clients
 	var lines []string
 	for actor, id := range state[:actors] {
-		at := m.sites.Key(id)
-		c := m.cells.At(at.cell)
-		told := "done"
+		at := m.endpoints.Key(id)
+		c := m.actorStates.At(at.state)
+		text := "done"
 		switch {
 		case actor < m.servers:
-			told = m.protocol.tell(&c)
-		case c.awaited != 0:
-			told = fmt.Sprintf("waits for %d", c.awaited)
+			text = m.protocol.describeServer(&c)
+		case c.pendingRequest != 0:
+			text = fmt.Sprintf("waits for %d", c.pendingRequest)
 		}
-		lines = append(lines, m.actor(actor)+": "+told)
-		var under []string
-		for _, e := range m.under(at) {
-			under = append(under, fmt.Sprintf("%s from %d", m.tellEnvelope(e), e.from()))
+		lines = append(lines, m.actorName(actor)+": "+text)
+		var inFlight []string
+		for _, e := range m.inboxOf(at) {
+			inFlight = append(inFlight, fmt.Sprintf("%s from %d", m.describeEnvelope(e), e.from()))
 		}
-		lines = append(lines, fmt.Sprintf("under way to %d: [%s]", actor, strings.Join(under, ", ")))
+		lines = append(lines, fmt.Sprintf("under way to %d: [%s]", actor, strings.Join(inFlight, ", ")))
 	}
 	h := m.histories.Key(state[actors])
 	for client := range m.clients {
-		lines = append(lines, fmt.Sprintf("history of client %d: %s", m.servers+client, h.tell(client)))
+		lines = append(lines, fmt.Sprintf("history of client %d: %s", m.servers+client, h.describe(client)))
 	}
 	return lines
 }
 
-// tell tells a client's operations.
-func (h *history) tell(client int) string {
-	var told []string
+// describe formats a client's operations and their results.
+func (h *history) describe(client int) string {
+	var parts []string
 	known := h.completed[client]
-	if h.open[client] {
+	if h.isPending[client] {
 		known++
 	}
 	for _, op := range h.operations[client][:known] {
 		name := "write " + valueName(uint32(client)+1)
-		if op.read {
+		if op.isRead {
 			name = "read"
 		}
 		switch {
-		case op.answer == wroteAnswer:
+		case op.result == writeOK:
 			name += " → ok"
-		case op.answer >= readAnswer:
-			name += " → " + valueName(uint32(op.answer-readAnswer))
+		case op.result >= readOK:
+			name += " → " + valueName(uint32(op.result-readOK))
 		default:
 			name += " …"
 		}
-		told = append(told, name)
+		parts = append(parts, name)
 	}
-	return strings.Join(told, "; ")
+	return strings.Join(parts, "; ")
+}
+
+// Processes implements explore.StateDescriber: the servers and the clients.
+func (m *Register) Processes() []string {
+	var names []string
+	for actor := range m.servers + m.clients {
+		names = append(names, m.actorName(actor))
+	}
+	return names
+}
+
+// Actor implements explore.Model: the actor is the receiver.
+func (m *Register) Actor(label explore.Label) int {
+	return m.envelopes.At(uint32(label >> 8)).to()
 }

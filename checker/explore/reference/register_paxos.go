@@ -8,9 +8,9 @@ import (
 	"quorumlab/checker/explore/modeldef"
 )
 
-// paxos is single-decree Paxos (Lamport, "The part-time parliament", 1998):
-// every server proposes what its first client writes, each with a ballot of its
-// own. What a server sends to itself is done at once.
+// paxos is single-decree Paxos as in Stateright's paxos.rs. Each server proposes the first write
+// that it receives, with a ballot of its own. A server handles its own Prepare and Accept at once,
+// without messages.
 type paxos struct{ servers int }
 
 func newPaxos(p modeldef.Values) (explore.Model, error) {
@@ -19,11 +19,11 @@ func newPaxos(p modeldef.Values) (explore.Model, error) {
 
 // The messages between servers.
 const (
-	paxosPrepare  = protocolKinds + iota // ballot
-	paxosPrepared                        // ballot, what was accepted last
-	paxosAccept                          // ballot, proposal
-	paxosAccepted                        // ballot
-	paxosDecided                         // ballot, proposal
+	paxosPrepare  = firstProtocolKind + iota // ballot
+	paxosPrepared                            // ballot, what was accepted last
+	paxosAccept                              // ballot, proposal
+	paxosAccepted                            // ballot
+	paxosDecided                             // ballot, proposal
 )
 
 func (paxos) kinds() []string {
@@ -40,20 +40,21 @@ const (
 	voteBits     = ballotBits + proposalBits
 )
 
-// paxosServer is the state of a server.
+// paxosServer is the state of a server of the Paxos register, which is both proposer and acceptor.
 type paxosServer struct {
 	ballot, proposal, vote uint32
-	promises               answers // with the votes that they report
-	accepts                uint32  // a set of servers
-	decided                bool
+	// promises holds the vote that each server reported in its Prepared message.
+	promises responseSet
+	accepts  uint32 // a set of servers
+	decided  bool
 }
 
-func (paxos) start(int) cell { return cell{} }
+func (paxos) start(int) actorState { return actorState{} }
 
-func (p paxos) handle(self int, c *cell, e envelope, out *outbox) bool {
+func (p paxos) handle(self int, c *actorState, e envelope, out *outbox) bool {
 	s := &c.paxos
-	ballot := e.part(0, ballotBits)
-	vote := ballot<<proposalBits | e.part(ballotBits, proposalBits)
+	ballot := e.field(0, ballotBits)
+	vote := ballot<<proposalBits | e.field(ballotBits, proposalBits)
 	switch kind := e.kind(); {
 	case s.decided:
 		if kind == getMessage {
@@ -62,19 +63,19 @@ func (p paxos) handle(self int, c *cell, e envelope, out *outbox) bool {
 		return false
 	case kind == putMessage && s.proposal == 0: // the first write that a client asks for
 		s.ballot, s.proposal = (s.ballot>>actorBits+1)<<actorBits|uint32(self), e.value()
-		s.accepts, s.promises = 0, answers{}
+		s.accepts, s.promises = 0, responseSet{}
 		s.promises[self] = 1 + s.vote
-		out.broadcast(p.servers, paxosPrepare, inBallot(s.ballot, 0))
+		out.broadcast(p.servers, paxosPrepare, ballotPayload(s.ballot, 0))
 	case kind == paxosPrepare && ballot > s.ballot:
 		s.ballot = ballot
-		out.send(e.from(), paxosPrepared, inBallot(ballot, s.vote))
+		out.send(e.from(), paxosPrepared, ballotPayload(ballot, s.vote))
 	case kind == paxosPrepared && ballot == s.ballot:
-		if s.promises[e.from()] = 1 + e.part(ballotBits, voteBits); s.promises.count() == p.servers/2+1 {
-			p.lead(self, s, out)
+		if s.promises[e.from()] = 1 + e.field(ballotBits, voteBits); s.promises.count() == p.servers/2+1 {
+			p.startPhase2(self, s, out)
 		}
 	case kind == paxosAccept && ballot >= s.ballot:
 		s.ballot, s.vote = ballot, vote
-		out.send(e.from(), paxosAccepted, inBallot(ballot, 0))
+		out.send(e.from(), paxosAccepted, ballotPayload(ballot, 0))
 	case kind == paxosAccepted && ballot == s.ballot:
 		if s.accepts |= 1 << e.from(); bits.OnesCount32(s.accepts) == p.servers/2+1 {
 			p.decide(s, out)
@@ -87,28 +88,28 @@ func (p paxos) handle(self int, c *cell, e envelope, out *outbox) bool {
 	return true
 }
 
-// inBallot returns the payload of a ballot with a vote or a proposal.
-func inBallot(ballot, rest uint32) uint64 { return uint64(ballot) | uint64(rest)<<ballotBits }
+// ballotPayload returns a payload that holds a ballot and either a vote or a proposal.
+func ballotPayload(ballot, rest uint32) uint64 { return uint64(ballot) | uint64(rest)<<ballotBits }
 
-// lead goes on to the second phase: with the vote of the highest ballot, or
-// what the server proposed if nobody has voted.
-func (p paxos) lead(self int, s *paxosServer, out *outbox) {
+// startPhase2 broadcasts Accept for the value of the highest vote among the promises, or for the
+// server's own proposal if there is no vote.
+func (p paxos) startPhase2(self int, s *paxosServer, out *outbox) {
 	if highest := s.promises.highest(); highest != 0 {
 		s.proposal = valueOf(highest)
 	}
 	s.vote, s.accepts = s.ballot<<proposalBits|s.proposal, s.accepts|1<<self
-	out.broadcast(p.servers, paxosAccept, inBallot(s.ballot, s.proposal))
+	out.broadcast(p.servers, paxosAccept, ballotPayload(s.ballot, s.proposal))
 }
 
 // decide announces the value that a majority has accepted.
 func (p paxos) decide(s *paxosServer, out *outbox) {
 	s.decided = true
-	out.broadcast(p.servers, paxosDecided, inBallot(s.ballot, s.proposal))
+	out.broadcast(p.servers, paxosDecided, ballotPayload(s.ballot, s.proposal))
 	client := uint32(p.servers) + s.proposal - 1
 	out.send(int(client), putOkMessage, payload(client, 0))
 }
 
-// ballotName names a ballot, or a sequence number of abd.
+// ballotName formats a Paxos ballot or an ABD sequence number as "(round,server)".
 func ballotName(ballot uint32) string {
 	return fmt.Sprintf("(%d,%d)", ballot>>actorBits, ballot&(1<<actorBits-1))
 }
@@ -120,23 +121,23 @@ func voteName(vote uint32) string {
 	return fmt.Sprintf("%s at %s", valueName(valueOf(vote)), ballotName(vote>>proposalBits))
 }
 
-func (paxos) tell(c *cell) string {
+func (paxos) describeServer(c *actorState) string {
 	s := &c.paxos
-	told := fmt.Sprintf("ballot %s, proposes %s, accepted %s, %d promises, %d accepts",
+	text := fmt.Sprintf("ballot %s, proposes %s, accepted %s, %d promises, %d accepts",
 		ballotName(s.ballot), valueName(s.proposal), voteName(s.vote), s.promises.count(), bits.OnesCount32(s.accepts))
 	if s.decided {
-		told += ", decided"
+		text += ", decided"
 	}
-	return told
+	return text
 }
 
-func (p paxos) tellMessage(e envelope) string {
-	name, ballot := p.kinds()[e.kind()-protocolKinds], ballotName(e.part(0, ballotBits))
+func (p paxos) describeMessage(e envelope) string {
+	name, ballot := p.kinds()[e.kind()-firstProtocolKind], ballotName(e.field(0, ballotBits))
 	switch e.kind() {
 	case paxosPrepared:
-		return fmt.Sprintf("%s(%s, accepted %s)", name, ballot, voteName(e.part(ballotBits, voteBits)))
+		return fmt.Sprintf("%s(%s, accepted %s)", name, ballot, voteName(e.field(ballotBits, voteBits)))
 	case paxosAccept, paxosDecided:
-		return fmt.Sprintf("%s(%s, %s)", name, ballot, valueName(e.part(ballotBits, proposalBits)))
+		return fmt.Sprintf("%s(%s, %s)", name, ballot, valueName(e.field(ballotBits, proposalBits)))
 	}
 	return fmt.Sprintf("%s(%s)", name, ballot)
 }

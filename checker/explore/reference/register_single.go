@@ -5,28 +5,28 @@ import (
 	"quorumlab/checker/explore/modeldef"
 )
 
-// single is a server that keeps a copy of its own, first come, first served:
-// with more servers than one the register is not linearizable.
-type single struct{}
+// singleCopy is a register protocol without replication, in which each server answers from its own
+// copy. It is not linearizable with more than one server.
+type singleCopy struct{}
 
-func newSingle(p modeldef.Values) (explore.Model, error) { return newRegister(p, single{}), nil }
+func newSingle(p modeldef.Values) (explore.Model, error) { return newRegister(p, singleCopy{}), nil }
 
-func (single) start(int) cell { return cell{} }
+func (singleCopy) start(int) actorState { return actorState{} }
 
-func (single) handle(_ int, c *cell, e envelope, out *outbox) bool {
+func (singleCopy) handle(_ int, c *actorState, e envelope, out *outbox) bool {
 	switch e.kind() {
 	case putMessage:
-		c.copy = e.value()
+		c.value = e.value()
 		out.send(e.from(), putOkMessage, payload(e.request(), 0))
 		return true
 	case getMessage:
-		out.send(e.from(), getOkMessage, payload(e.request(), c.copy))
+		out.send(e.from(), getOkMessage, payload(e.request(), c.value))
 	}
 	return false
 }
 
-func (single) kinds() []string { return nil }
+func (singleCopy) kinds() []string { return nil }
 
-func (single) tell(c *cell) string { return valueName(c.copy) }
+func (singleCopy) describeServer(c *actorState) string { return valueName(c.value) }
 
-func (single) tellMessage(envelope) string { return "" }
+func (singleCopy) describeMessage(envelope) string { return "" }

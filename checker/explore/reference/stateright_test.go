@@ -1,8 +1,8 @@
 package reference
 
-// stateright holds what Stateright 0.31 counts, with a property added that no state
-// breaks so that it explores all: distinct states, generated ones, depth, and
-// whether it finds a run that is not linearizable.
+// stateright holds the results of Stateright 0.31: distinct states, generated states, depth, and
+// whether it finds a history that is not linearizable. An invariant that always holds was added to
+// make it explore all states.
 var stateright = []struct {
 	model, clients, servers, network string
 	distinct, generated              uint64
@@ -115,9 +115,9 @@ var stateright = []struct {
 	{"register-paxos", "4", "2", "ordered", 1385, 3281, 16, false},
 }
 
-// shallow holds what Stateright 0.31 counts down to a depth, with target_max_depth: of
-// states too many to be explored whole, and of some without end.
-var shallow = []struct {
+// depthLimitedCounts holds the counts of Stateright 0.31 with target_max_depth, for models that are
+// too large or infinite.
+var depthLimitedCounts = []struct {
 	model, clients, servers, network string
 	distinct, generated              uint64
 	depth                            int

@@ -9,11 +9,9 @@ import (
 	"quorumlab/checker/explore/modeldef"
 )
 
-// TestCanonical visits every state of small models and holds the symmetry
-// against the model without it: what stands for a state stands for itself; a
-// state and what stands for it have the same successors, up to symmetry, the
-// same number of them, and hit the same properties; and the explorer under
-// symmetry finds as many states as there are that stand for others.
+// TestCanonical checks Canonical in every state of small models. It must be idempotent, and
+// preserve the successors up to symmetry and the matched properties. Symmetry reduction must find
+// exactly the canonical states.
 func TestCanonical(t *testing.T) {
 	for _, test := range []struct {
 		name string
@@ -34,7 +32,7 @@ func TestCanonical(t *testing.T) {
 			t.Fatal(err)
 		}
 		orbits := visitOrbits(t, test.name, model)
-		r := explored(t, test.name, test.set, explore.Options{Workers: 2, Symmetry: true})
+		r := mustExplore(t, test.name, test.set, explore.Options{Workers: 2, Symmetry: true})
 		if r.Distinct != uint64(orbits) || orbits < 5 {
 			t.Errorf("%s %v: %d orbits explored, %d found", test.name, test.set, r.Distinct, orbits)
 		}
@@ -42,7 +40,7 @@ func TestCanonical(t *testing.T) {
 }
 
 func visitOrbits(t *testing.T, name string, model explore.Model) int {
-	s, hits := explore.NewStepper(model), model.Expander()
+	s, matches := explore.NewStepper(model), model.Expander()
 	known, orbits := map[string]bool{}, map[string]bool{}
 	todo := s.Initial()
 	for len(todo) > 0 {
@@ -57,11 +55,11 @@ func visitOrbits(t *testing.T, name string, model explore.Model) int {
 		if again := s.Canonical(stands); !slices.Equal(again, stands) {
 			t.Fatalf("%s: for %v stands %v, but for that %v", name, state, stands, again)
 		}
-		if hits.Matches(state) != hits.Matches(stands) {
+		if matches.Matches(state) != matches.Matches(stands) {
 			t.Fatalf("%s: %v hits other properties than what stands for it", name, state)
 		}
 		next, _ := s.Successors(state)
-		if a, b := standing(s, next), standing(s, second(s.Successors(stands))); !slices.Equal(a, b) {
+		if a, b := canonicalStates(s, next), canonicalStates(s, second(s.Successors(stands))); !slices.Equal(a, b) {
 			t.Fatalf("%s: %v leads to %v, what stands for it to %v", name, state, a, b)
 		}
 		todo = append(todo, next...)
@@ -71,8 +69,8 @@ func visitOrbits(t *testing.T, name string, model explore.Model) int {
 
 func second(states [][]uint32, _ []explore.Label) [][]uint32 { return states }
 
-// standing returns what stands for states, sorted.
-func standing(s *explore.Stepper, states [][]uint32) []string {
+// canonicalStates returns the canonical forms of the states, formatted and sorted.
+func canonicalStates(s *explore.Stepper, states [][]uint32) []string {
 	var all []string
 	for _, state := range states {
 		all = append(all, fmt.Sprint(s.Canonical(state)))

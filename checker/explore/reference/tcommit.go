@@ -9,25 +9,25 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// TCommit is the TLA+ specification TCommit: what committing a transaction
-// means, with nothing but the states of the resource managers, two bits each.
+// TCommit is the TLA+ specification TCommit (Gray and Lamport), which defines transaction commit.
+// Its only variable is rmState, stored in two bits for each resource manager.
 type TCommit struct {
-	specification
-	managers int
+	packedModel
+	rms int
 }
 
 const (
 	tcPrepare = iota
-	tcDecide  // from prepared to committed
+	tcCommit  // from prepared to committed
 	tcAbort   // from working or prepared to aborted
 )
 
-var tcommitKinds = []string{tcPrepare: "Prepare", tcDecide: "Decide (commit)", tcAbort: "Decide (abort)"}
+var tcommitKinds = []string{tcPrepare: "Prepare", tcCommit: "Decide (commit)", tcAbort: "Decide (abort)"}
 
-const tcommitMax = 16
+const maxTCommitRMs = 16
 
 func newTCommit(p modeldef.Values) (explore.Model, error) {
-	return &TCommit{specification{1, tcommitKinds}, p.Int("rms")}, nil
+	return &TCommit{packedModel{1, tcommitKinds}, p.Int("rms")}, nil
 }
 
 // Expander implements explore.Model.
@@ -36,70 +36,70 @@ func (m *TCommit) Expander() explore.Expander { return m }
 // Properties implements explore.Model.
 func (m *TCommit) Properties() []explore.Property { return decisionProperties() }
 
-func managerState(state []uint32, i int) uint32 { return state[0] >> (2 * i) & 3 }
+func rmState(state []uint32, i int) uint32 { return state[0] >> (2 * i) & 3 }
 
-// countManagers returns how many resource managers are in each state.
-func countManagers(state []uint32, managers int) (of [4]int) {
+// countRMStates returns how many resource managers are in each state.
+func countRMStates(state []uint32, managers int) (counts [4]int) {
 	for i := range managers {
-		of[managerState(state, i)]++
+		counts[rmState(state, i)]++
 	}
-	return of
+	return counts
 }
 
 // Matches implements explore.Expander.
 func (m *TCommit) Matches(state []uint32) uint64 {
-	return decisionHits(countManagers(state, m.managers))
+	return decisionMatches(countRMStates(state, m.rms))
 }
 
 // Expand implements explore.Expander.
 func (m *TCommit) Expand(state []uint32, b *explore.Batch) {
-	of := countManagers(state, m.managers)
-	for i := range m.managers {
-		m.expandManager(state, i, of, b)
+	counts := countRMStates(state, m.rms)
+	for i := range m.rms {
+		m.expandRM(state, i, counts, b)
 	}
 }
 
-// expandManager adds the steps of a resource manager. of tells how many are in each
-// state.
-func (m *TCommit) expandManager(state []uint32, i int, of [4]int, b *explore.Batch) {
-	now := managerState(state, i)
+// expandRM adds the steps of resource manager i. The counts say how many resource managers are in
+// each rmState.
+func (m *TCommit) expandRM(state []uint32, i int, counts [4]int, b *explore.Batch) {
+	now := rmState(state, i)
 	become := func(next uint32, kind int) {
 		b.Reserve()[0] = state[0]&^(3<<(2*i)) | next<<(2*i)
 		if b.NeedsActors() {
-			b.SetActor(i, m.touched(of, i, int(now), kind))
+			b.SetActor(i, m.affectedActors(counts, i, int(now), kind))
 		}
-		b.Add(step(kind, i))
+		b.Add(makeLabel(kind, i))
 	}
 	if now == working {
 		become(prepared, tcPrepare)
 	}
-	if now == prepared && of[prepared]+of[committed] == m.managers {
-		become(committed, tcDecide)
+	if now == prepared && counts[prepared]+counts[committed] == m.rms {
+		become(committed, tcCommit)
 	}
-	if (now == working || now == prepared) && of[committed] == 0 {
+	if (now == working || now == prepared) && counts[committed] == 0 {
 		become(aborted, tcAbort)
 	}
 }
 
 // Canonical implements explore.Symmetric.
 func (m *TCommit) Canonical(state []uint32) {
-	var of [tcommitMax]uint32
-	for i := range m.managers {
-		of[i] = managerState(state, i)
+	var rms [maxTCommitRMs]uint32
+	for i := range m.rms {
+		rms[i] = rmState(state, i)
 	}
-	slices.Sort(of[:m.managers])
+	slices.Sort(rms[:m.rms])
 	state[0] = 0
-	for i, x := range of[:m.managers] {
+	for i, x := range rms[:m.rms] {
 		state[0] |= x << (2 * i)
 	}
 }
 
 // DescribeState implements explore.StateDescriber.
-func (m *TCommit) DescribeState(state []uint32) []string { return describeManagers(state, m.managers) }
+func (m *TCommit) DescribeState(state []uint32) []string { return describeRMs(state, m.rms) }
 
-func describeManagers(state []uint32, managers int) (lines []string) {
+func describeRMs(state []uint32, managers int) (lines []string) {
 	for i := range managers {
-		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, managerStates[managerState(state, i)]))
+		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, rmStateNames[rmState(state, i)]))
 	}
 	return lines
 }
@@ -109,41 +109,45 @@ func (m *TCommit) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(r%d)", tcommitKinds[label.Kind()], label>>8+1))
 }
 
-// Each resource manager is an actor (explore.Reducible). What one may do depends on
-// the others: it may commit when all have prepared, and abort while nobody has
-// committed.
+// For partial-order reduction, each resource manager is an actor. It depends on the others through
+// the conditions canCommit and notCommitted.
 
 // ActorCount implements explore.Reducible.
-func (m *TCommit) ActorCount() int { return m.managers }
+func (m *TCommit) ActorCount() int { return m.rms }
 
-// touched returns whom a step touches: all others, if it lets them commit, or
-// keeps them from committing or from aborting.
-func (m *TCommit) touched(of [4]int, i, now, kind int) uint32 {
+// affectedActors returns the actors that a step of resource manager i affects. These are all the
+// others if the step changes canCommit or notCommitted, and otherwise none.
+func (m *TCommit) affectedActors(counts [4]int, i, now, kind int) uint32 {
 	var changes bool
-	switch ready := of[prepared]+of[committed] == m.managers; kind {
+	switch ready := counts[prepared]+counts[committed] == m.rms; kind {
 	case tcPrepare:
-		changes = of[prepared]+of[committed]+1 == m.managers
-	case tcDecide:
-		changes = of[committed] == 0
+		changes = counts[prepared]+counts[committed]+1 == m.rms
+	case tcCommit:
+		changes = counts[committed] == 0
 	case tcAbort:
 		changes = ready && now == prepared
 	}
 	if !changes {
 		return 0
 	}
-	return (1<<m.managers - 1) &^ (1 << i)
+	return (1<<m.rms - 1) &^ (1 << i)
 }
 
 // ExpandActor implements explore.Reducible.
 func (m *TCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
-	m.expandManager(state, actor, countManagers(state, m.managers), b)
+	m.expandRM(state, actor, countRMStates(state, m.rms), b)
 	return true
 }
 
-// ExpandOthers implements explore.Reducible. Nothing needs to be followed: while one is working,
-// nobody can commit; a prepared one is touched if the last of the others prepares, or if
-// another commits or aborts when none has yet.
-func (m *TCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (touched bool) {
-	of := countManagers(state, m.managers)
-	return managerState(state, actor) == prepared && of[committed] == 0 && of[aborted] == 0
+// ExpandOthers implements explore.Reducible without adding successors. While the actor is working,
+// no other can commit. A prepared actor can be affected until some resource manager has decided.
+func (m *TCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
+	counts := countRMStates(state, m.rms)
+	return rmState(state, actor) == prepared && counts[committed] == 0 && counts[aborted] == 0
 }
+
+// Processes implements explore.StateDescriber: the resource managers.
+func (m *TCommit) Processes() []string { return numberedNames("r", m.rms) }
+
+// Actor implements explore.Model.
+func (m *TCommit) Actor(label explore.Label) int { return int(label >> 8) }

@@ -8,9 +8,9 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// tlc holds what TLC 2.15 counts of the specifications as they are published (distinct
-// states, generated ones, depth), with RM, Acceptor, Value and Server as model values, and with
-// their permutations as the symmetry set where that is said.
+// tlc holds the distinct states, generated states and depth that TLC 2.15 reports for the published
+// specifications. RM, Acceptor, Value and Server are model values, and symmetry sets where a row
+// says so.
 var tlc = []struct{ model, set, want string }{
 	{"tcommit", "rms=1", "4 / 5 / 3"},
 	{"tcommit", "rms=2", "12 / 23 / 5"},
@@ -252,12 +252,12 @@ func TestTLC(t *testing.T) {
 				o.Symmetry = true
 			}
 		}
-		r := explored(t, test.model, set, o)
+		r := mustExplore(t, test.model, set, o)
 		if got := fmt.Sprintf("%d / %d / %d", r.Distinct, r.Generated, r.Depth); got != test.want {
 			t.Errorf("%s %s: %s, want %s", test.model, test.set, got, test.want)
 		}
 		o.PartialOrder = true
-		less := explored(t, test.model, set, o)
+		less := mustExplore(t, test.model, set, o)
 		for i, f := range less.Findings {
 			if f.Verdict != r.Findings[i].Verdict {
 				t.Errorf("%s %s, reduced: %s %s, want %s", test.model, test.set, f.Property.Name, f.Verdict, r.Findings[i].Verdict)

@@ -10,19 +10,18 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// The states of a resource manager.
+// These are the values of rmState, the state of a resource manager.
 const (
-	working = iota // two bits, of which the upper means that it is decided
+	working = iota
 	prepared
 	committed
 	aborted
 )
 
-var managerStates = [...]string{working: "working", prepared: "prepared", committed: "committed", aborted: "aborted"}
+var rmStateNames = [...]string{working: "working", prepared: "prepared", committed: "committed", aborted: "aborted"}
 
-// The states of the transaction manager: those of a resource manager, without working and
-// prepared; 0 is init.
-var coordinatorStates = [...]string{"init", "committed", "aborted"}
+// tmStateNames names the values of tmStateShift, the state of the transaction manager.
+var tmStateNames = [...]string{"init", "committed", "aborted"}
 
 // TwoPhase is the TLA+ specification TwoPhase of the transaction_commit
 // examples (Gray and Lamport, "Consensus on Transaction Commit", 2006): resource
@@ -32,21 +31,21 @@ var coordinatorStates = [...]string{"init", "committed", "aborted"}
 // those that have sent Prepared; the second has the transaction manager's set of prepared
 // ones, its own state, and the messages Commit and Abort.
 type TwoPhase struct {
-	specification
-	managers int
+	packedModel
+	rms int
 }
 
-const managersMax = 10
+const maxTwoPhaseRMs = 10
 
-// The parts of the two words.
+// These are the bit positions of the variables in the two words of a TwoPhase state.
 const (
-	rmStates    = 0               // shifts of the first word: 2 bits each
-	sentPrepare = 2 * managersMax //
-	tmPrepared  = 0               // and of the second
-	tmState     = managersMax     // 2 bits
-	sentCommit  = tmState + 2     // 1 bit
-	sentAbort   = sentCommit + 1  // 1 bit
-	managersSet = 1<<managersMax - 1
+	rmStateShift     = 0                  // first word, 2 bits for each resource manager
+	preparedMsgShift = 2 * maxTwoPhaseRMs //
+	tmPreparedShift  = 0                  // second word, 1 bit for each resource manager
+	tmStateShift     = maxTwoPhaseRMs     // 2 bits
+	commitMsgShift   = tmStateShift + 2   // 1 bit
+	abortMsgShift    = commitMsgShift + 1 // 1 bit
+	rmSetMask        = 1<<maxTwoPhaseRMs - 1
 )
 
 // The kinds of step.
@@ -66,7 +65,7 @@ var twoPhaseKinds = []string{
 }
 
 func newTwoPhase(p modeldef.Values) (explore.Model, error) {
-	return &TwoPhase{specification{2, twoPhaseKinds}, p.Int("rms")}, nil
+	return &TwoPhase{packedModel{2, twoPhaseKinds}, p.Int("rms")}, nil
 }
 
 // Expander implements explore.Model.
@@ -77,76 +76,79 @@ func (m *TwoPhase) Properties() []explore.Property { return decisionProperties()
 
 // Matches implements explore.Expander.
 func (m *TwoPhase) Matches(state []uint32) uint64 {
-	return decisionHits(countManagers(state, m.managers))
+	return decisionMatches(countRMStates(state, m.rms))
 }
 
-func step(kind int, argument int) explore.Label {
+// makeLabel returns the label of a step of the given kind, with an argument in the bits above the
+// kind.
+func makeLabel(kind int, argument int) explore.Label {
 	return explore.Label(kind) | explore.Label(argument)<<8
 }
 
-// put adds a successor. The actor's step touches others, see explore.footprint.
-func (m *TwoPhase) put(b *explore.Batch, first, second uint32, kind, argument, actor int, touched uint32) {
-	room := b.Reserve()
-	room[0], room[1] = first, second
-	b.SetActor(actor, touched)
-	b.Add(step(kind, argument))
+// addSuccessor adds the state with the two given words to the batch, and declares the step's actor
+// and the actors that it affects.
+func (m *TwoPhase) addSuccessor(b *explore.Batch, first, second uint32, kind, argument, actor int, affected uint32) {
+	successor := b.Reserve()
+	successor[0], successor[1] = first, second
+	b.SetActor(actor, affected)
+	b.Add(makeLabel(kind, argument))
 }
 
 // Expand implements explore.Expander.
 func (m *TwoPhase) Expand(state []uint32, b *explore.Batch) {
-	m.expandCoordinator(state, b)
-	for i := range m.managers {
-		m.expandManager(state, i, b)
+	m.expandTM(state, b)
+	for i := range m.rms {
+		m.expandRM(state, i, b)
 	}
 }
 
-// expandCoordinator adds the steps of the transaction manager.
-func (m *TwoPhase) expandCoordinator(state []uint32, b *explore.Batch) {
+// expandTM adds the steps of the transaction manager.
+func (m *TwoPhase) expandTM(state []uint32, b *explore.Batch) {
 	s, t := state[0], state[1]
-	if t>>tmState&3 != 0 {
+	if t>>tmStateShift&3 != 0 {
 		return
 	}
-	all := uint32(1)<<m.managers - 1
-	if t>>tmPrepared&managersSet == all {
-		m.put(b, s, t|1<<tmState|1<<sentCommit, tmCommit, 0, m.managers, all)
+	all := uint32(1)<<m.rms - 1
+	if t>>tmPreparedShift&rmSetMask == all {
+		m.addSuccessor(b, s, t|1<<tmStateShift|1<<commitMsgShift, tmCommit, 0, m.rms, all)
 	}
-	m.put(b, s, t|2<<tmState|1<<sentAbort, tmAbort, 0, m.managers, all)
-	for i := range m.managers {
-		if s>>(sentPrepare+i)&1 != 0 {
-			m.put(b, s, t|1<<(tmPrepared+i), tmRcvPrepared, i, m.managers, 0)
+	m.addSuccessor(b, s, t|2<<tmStateShift|1<<abortMsgShift, tmAbort, 0, m.rms, all)
+	for i := range m.rms {
+		if s>>(preparedMsgShift+i)&1 != 0 {
+			m.addSuccessor(b, s, t|1<<(tmPreparedShift+i), tmRcvPrepared, i, m.rms, 0)
 		}
 	}
 }
 
-// expandManager adds the steps of a resource manager.
-func (m *TwoPhase) expandManager(state []uint32, i int, b *explore.Batch) {
+// expandRM adds the steps of a resource manager.
+func (m *TwoPhase) expandRM(state []uint32, i int, b *explore.Batch) {
 	s, t := state[0], state[1]
-	at := rmStates + 2*i
+	at := rmStateShift + 2*i
 	others := s &^ (3 << at)
 	if s>>at&3 == working {
-		m.put(b, s|prepared<<at|1<<(sentPrepare+i), t, rmPrepare, i, i, 1<<m.managers)
-		m.put(b, s|aborted<<at, t, rmChooseToAbort, i, i, 0)
+		m.addSuccessor(b, s|prepared<<at|1<<(preparedMsgShift+i), t, rmPrepare, i, i, 1<<m.rms)
+		m.addSuccessor(b, s|aborted<<at, t, rmChooseToAbort, i, i, 0)
 	}
-	if t>>sentCommit&1 != 0 {
-		m.put(b, others|committed<<at, t, rmRcvCommit, i, i, 0)
+	if t>>commitMsgShift&1 != 0 {
+		m.addSuccessor(b, others|committed<<at, t, rmRcvCommit, i, i, 0)
 	}
-	if t>>sentAbort&1 != 0 {
-		m.put(b, others|aborted<<at, t, rmRcvAbort, i, i, 0)
+	if t>>abortMsgShift&1 != 0 {
+		m.addSuccessor(b, others|aborted<<at, t, rmRcvAbort, i, i, 0)
 	}
 }
 
-// Canonical implements explore.Symmetric: resource managers are interchangeable. Each has
-// four bits; these groups are sorted.
+// Canonical implements explore.Symmetric. Resource managers are interchangeable, so it sorts them
+// by the four bits of state that belong to each.
 func (m *TwoPhase) Canonical(state []uint32) {
-	var of [managersMax]uint32
-	for i := range m.managers {
-		of[i] = state[0]>>(rmStates+2*i)&3 | state[0]>>(sentPrepare+i)&1<<2 | state[1]>>(tmPrepared+i)&1<<3
+	var counts [maxTwoPhaseRMs]uint32
+	for i := range m.rms {
+		counts[i] = state[0]>>(rmStateShift+2*i)&3 | state[0]>>(preparedMsgShift+i)&1<<2 | state[1]>>(tmPreparedShift+i)&1<<3
 	}
-	slices.Sort(of[:m.managers])
-	first, second := uint32(0), state[1]&^(managersSet<<tmPrepared)
-	for i, x := range of[:m.managers] {
-		first |= x&3<<(rmStates+2*i) | x>>2&1<<(sentPrepare+i)
-		second |= x >> 3 & 1 << (tmPrepared + i)
+	slices.Sort(counts[:m.rms])
+	first, second := uint32(0), state[1]&^(rmSetMask<<tmPreparedShift)
+	for i, x := range counts[:m.rms] {
+		first |= x&3<<(rmStateShift+2*i) | x>>2&1<<(preparedMsgShift+i)
+		second |= x >> 3 & 1 << (tmPreparedShift + i)
 	}
 	state[0], state[1] = first, second
 }
@@ -154,19 +156,19 @@ func (m *TwoPhase) Canonical(state []uint32) {
 // DescribeState implements explore.StateDescriber.
 func (m *TwoPhase) DescribeState(state []uint32) []string {
 	s, t := state[0], state[1]
-	lines := append(describeManagers(state, m.managers),
-		"tm: "+coordinatorStates[t>>tmState&3],
-		"tmPrepared: "+setOf("r", t>>tmPrepared&managersSet))
+	lines := append(describeRMs(state, m.rms),
+		"tm: "+tmStateNames[t>>tmStateShift&3],
+		"tmPrepared: "+formatSet("r", t>>tmPreparedShift&rmSetMask))
 	var sent []string
-	for i := range m.managers {
-		if s>>(sentPrepare+i)&1 != 0 {
+	for i := range m.rms {
+		if s>>(preparedMsgShift+i)&1 != 0 {
 			sent = append(sent, fmt.Sprintf("Prepared(r%d)", i+1))
 		}
 	}
-	if t>>sentCommit&1 != 0 {
+	if t>>commitMsgShift&1 != 0 {
 		sent = append(sent, "Commit")
 	}
-	if t>>sentAbort&1 != 0 {
+	if t>>abortMsgShift&1 != 0 {
 		sent = append(sent, "Abort")
 	}
 	return append(lines, "msgs: {"+strings.Join(sent, ", ")+"}")
@@ -181,8 +183,8 @@ func (m *TwoPhase) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(r%d)", twoPhaseKinds[label.Kind()], label>>8+1))
 }
 
-// setOf names the members of a set of numbered things.
-func setOf(prefix string, mask uint32) string {
+// formatSet formats a bit mask as a set of names, such as "{r1, r3}" for the prefix "r".
+func formatSet(prefix string, mask uint32) string {
 	var names []string
 	for i := 0; mask>>i != 0; i++ {
 		if mask>>i&1 != 0 {
@@ -197,31 +199,44 @@ func setOf(prefix string, mask uint32) string {
 // enables the transaction manager, Commit and Abort enable the resource managers.
 
 // ActorCount implements explore.Reducible.
-func (m *TwoPhase) ActorCount() int { return m.managers + 1 }
+func (m *TwoPhase) ActorCount() int { return m.rms + 1 }
 
-// ExpandActor implements explore.Reducible. An actor that can only receive a message again must
-// not be explored on its own.
+// ExpandActor implements explore.Reducible. It returns false if the actor has only stuttering
+// steps, such as receiving a message again.
 func (m *TwoPhase) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
-	if actor == m.managers {
-		m.expandCoordinator(state, b)
+	if actor == m.rms {
+		m.expandTM(state, b)
 	} else {
-		m.expandManager(state, actor, b)
+		m.expandRM(state, actor, b)
 	}
 	return b.HasChange(before, state)
 }
 
-// ExpandOthers implements explore.Reducible. Nothing needs to be followed: a resource
-// manager that has not prepared may do so, whatever others do, and a transaction
-// manager that has not decided may decide.
-func (m *TwoPhase) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (touched bool) {
-	if actor < m.managers {
-		return state[1]>>tmState&3 == 0
+// ExpandOthers implements explore.Reducible without adding successors. A resource manager can be
+// affected until the transaction manager decides, and the transaction manager as long as some
+// resource manager is working.
+func (m *TwoPhase) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
+	if actor < m.rms {
+		return state[1]>>tmStateShift&3 == 0
 	}
-	for i := range m.managers {
-		if state[0]>>(rmStates+2*i)&3 == working {
+	for i := range m.rms {
+		if state[0]>>(rmStateShift+2*i)&3 == working {
 			return true
 		}
 	}
 	return false
+}
+
+// Processes implements explore.StateDescriber: the transaction manager and the resource
+// managers.
+func (m *TwoPhase) Processes() []string { return append([]string{"tm"}, numberedNames("r", m.rms)...) }
+
+// Actor implements explore.Model.
+func (m *TwoPhase) Actor(label explore.Label) int {
+	switch label.Kind() {
+	case tmCommit, tmAbort, tmRcvPrepared:
+		return 0
+	}
+	return 1 + int(label>>8)
 }

@@ -10,73 +10,77 @@ import (
 )
 
 // ZabSpec is the TLA+ specification of Zab in the ZooKeeper repository
-// (zookeeper-specifications/protocol-spec/Zab.tla): the protocol of the 2011 paper, with an
-// oracle in place of the election. All its variables are part of the state, including the
+// (zookeeper-specifications/protocol-spec/Zab.tla). It describes the protocol of the 2011 paper,
+// with an oracle in place of leader election. The state includes all its variables, even the
 // recorder of the last action.
 //
-// Its authors have a second edition, high-level-spec/Zab.tla in the repository
-// Disalg-ICS-NJU/zookeeper-tla-spec, which starts with a first transaction committed
-// everywhere, and in which restarts are limited only by their own bound.
+// The parameter "edition" selects the authors' variant, high-level-spec/Zab.tla in
+// Disalg-ICS-NJU/zookeeper-tla-spec. That variant starts with one transaction committed everywhere,
+// and limits restarts only by their own bound.
 //
-// A state has one word per server, one per ordered pair of servers for messages in flight,
-// and one for the rest; each names an interned content.
+// A state has one word for each server, one for each channel, and one for the global variables.
+// Each word is the number of an interned value.
 type ZabSpec struct {
-	zbTables
-	n                                           int
-	txnsMax, timeoutsMax, restartsMax, epochMax uint8 // epochMax 0: no bound
-	settled                                     uint8 // how many transactions are committed from the start
+	zabInterners
+	n                  int
+	maxTransactionNum  uint8
+	maxTimeoutFailures uint8
+	maxRestarts        uint8
+	// maxEpoch is the specification's MaxEpoch, or 0 for no limit.
+	maxEpoch uint8
+	// initialTxns is the number of transactions that are committed in the initial state.
+	initialTxns uint8
 
 	permutations [][]int // of the servers
-	// renamed remembers, for each kind of word, what it becomes under a
-	// permutation.
+	// These caches map an interned value and the index of a permutation to the permuted value.
 	renamedServers, renamedChannels, renamedGlobals, renamedHistories intern.Memo
 }
 
 // The actions, in the order of the specification's Next.
 const (
-	zbUpdateLeader = iota
-	zbFollowLeader
-	zbTimeout
-	zbRestart
-	zbConnect
-	zbLeaderCEPOCH
-	zbFollowerNEWEPOCH
-	zbLeaderACKEPOCH
-	zbFollowerNEWLEADER
-	zbLeaderACKLD
-	zbFollowerCOMMITLD
-	zbLeaderRequest
-	zbLeaderPROPOSE
-	zbFollowerPROPOSE
-	zbLeaderACK
-	zbFollowerCOMMIT
-	zbFilter
+	zabUpdateLeader = iota
+	zabFollowLeader
+	zabTimeout
+	zabRestart
+	zabConnect
+	zabLeaderCEPOCH
+	zabFollowerNEWEPOCH
+	zabLeaderACKEPOCH
+	zabFollowerNEWLEADER
+	zabLeaderACKLD
+	zabFollowerCOMMITLD
+	zabLeaderRequest
+	zabLeaderPROPOSE
+	zabFollowerPROPOSE
+	zabLeaderACK
+	zabFollowerCOMMIT
+	zabFilter
 )
 
-var zbActions = []string{
-	zbUpdateLeader: "UpdateLeader", zbFollowLeader: "FollowLeader", zbTimeout: "Timeout", zbRestart: "Restart",
-	zbConnect: "ConnectAndFollowerSendCEPOCH", zbLeaderCEPOCH: "LeaderProcessCEPOCH",
-	zbFollowerNEWEPOCH: "FollowerProcessNEWEPOCH", zbLeaderACKEPOCH: "LeaderProcessACKEPOCH",
-	zbFollowerNEWLEADER: "FollowerProcessNEWLEADER", zbLeaderACKLD: "LeaderProcessACKLD",
-	zbFollowerCOMMITLD: "FollowerProcessCOMMITLD", zbLeaderRequest: "LeaderProcessRequest",
-	zbLeaderPROPOSE: "LeaderBroadcastPROPOSE", zbFollowerPROPOSE: "FollowerProcessPROPOSE",
-	zbLeaderACK: "LeaderProcessACK", zbFollowerCOMMIT: "FollowerProcessCOMMIT", zbFilter: "FilterNonexistentMessage",
+var zabActions = []string{
+	zabUpdateLeader: "UpdateLeader", zabFollowLeader: "FollowLeader", zabTimeout: "Timeout", zabRestart: "Restart",
+	zabConnect: "ConnectAndFollowerSendCEPOCH", zabLeaderCEPOCH: "LeaderProcessCEPOCH",
+	zabFollowerNEWEPOCH: "FollowerProcessNEWEPOCH", zabLeaderACKEPOCH: "LeaderProcessACKEPOCH",
+	zabFollowerNEWLEADER: "FollowerProcessNEWLEADER", zabLeaderACKLD: "LeaderProcessACKLD",
+	zabFollowerCOMMITLD: "FollowerProcessCOMMITLD", zabLeaderRequest: "LeaderProcessRequest",
+	zabLeaderPROPOSE: "LeaderBroadcastPROPOSE", zabFollowerPROPOSE: "FollowerProcessPROPOSE",
+	zabLeaderACK: "LeaderProcessACK", zabFollowerCOMMIT: "FollowerProcessCOMMIT", zabFilter: "FilterNonexistentMessage",
 }
 
-var zbEditions = []string{"protocol-spec", "high-level-spec"}
+var zabEditions = []string{"protocol-spec", "high-level-spec"}
 
 func newZabSpec(p modeldef.Values) (explore.Model, error) {
 	m := &ZabSpec{
-		n: p.Int("servers"), txnsMax: uint8(p.Int("txns")), timeoutsMax: uint8(p.Int("timeouts")),
-		restartsMax: uint8(p.Int("restarts")), epochMax: uint8(p.Int("epochs")),
+		n: p.Int("servers"), maxTransactionNum: uint8(p.Int("txns")), maxTimeoutFailures: uint8(p.Int("timeouts")),
+		maxRestarts: uint8(p.Int("restarts")), maxEpoch: uint8(p.Int("epochs")),
 	}
-	if p["edition"] == zbEditions[1] {
-		m.settled = 1
+	if p["edition"] == zabEditions[1] {
+		m.initialTxns = 1
 	}
 	m.permutations = permutations(m.n)
-	m.zbTables.history(nil) // number 0 of each is the empty one
-	m.zbTables.channel(nil)
-	m.zbTables.proposalSet(nil)
+	m.zabInterners.internHistory(nil) // The empty value of each kind gets the number 0.
+	m.zabInterners.internChannel(nil)
+	m.zabInterners.internProposals(nil)
 	return m, nil
 }
 
@@ -90,7 +94,7 @@ func (m *ZabSpec) Bytes() uint64 {
 }
 
 // Kinds implements explore.Model.
-func (m *ZabSpec) Kinds() []string { return zbActions }
+func (m *ZabSpec) Kinds() []string { return zabActions }
 
 // WhyIrreducible implements explore.Irreducible.
 func (m *ZabSpec) WhyIrreducible() i18n.Message {
@@ -98,22 +102,23 @@ func (m *ZabSpec) WhyIrreducible() i18n.Message {
 }
 
 // Expander implements explore.Model.
-func (m *ZabSpec) Expander() explore.Expander { return &zbExpander{ZabSpec: m} }
+func (m *ZabSpec) Expander() explore.Expander { return &zabExpander{ZabSpec: m} }
 
-// zbExpander has room for a state and a successor of it.
-type zbExpander struct {
+// zabExpander generates the successors of ZabSpec states for one worker. It decodes the current
+// state into now, and builds each successor in next.
+type zabExpander struct {
 	*ZabSpec
 	words     []uint32 // of the state that is expanded
-	now, next zbState
+	now, next zabState
 	batch     *explore.Batch
 }
 
-// channelAt returns the word of the channel from one server to another: the
-// diagonal has the servers.
+// channelAt returns the index of the word for the channel between two servers. If from equals to,
+// the word holds that server's variables.
 func (m *ZabSpec) channelAt(from, to int) int { return from*m.n + to }
 
-// decode reads a state.
-func (m *ZabSpec) decode(words []uint32, s *zbState) {
+// decode expands the words of a state into s.
+func (m *ZabSpec) decode(words []uint32, s *zabState) {
 	for i := range m.n {
 		for j := range m.n {
 			word := words[m.channelAt(i, j)]
@@ -124,11 +129,12 @@ func (m *ZabSpec) decode(words []uint32, s *zbState) {
 			}
 		}
 	}
-	s.zbGlobal = m.globals.At(words[m.n*m.n])
+	s.zabGlobal = m.globals.At(words[m.n*m.n])
 }
 
-// encode writes a state. Unchanged parts keep their words.
-func (m *ZabSpec) encode(s, before *zbState, beforeWords, words []uint32) {
+// encode writes state s into words. For servers that are the same as in before, it reuses the
+// numbers in beforeWords.
+func (m *ZabSpec) encode(s, before *zabState, beforeWords, words []uint32) {
 	copy(words, beforeWords)
 	for i := range m.n {
 		for j := range m.n {
@@ -139,14 +145,14 @@ func (m *ZabSpec) encode(s, before *zbState, beforeWords, words []uint32) {
 			}
 		}
 	}
-	words[m.n*m.n] = m.globals.Intern(s.zbGlobal)
+	words[m.n*m.n] = m.globals.Intern(s.zabGlobal)
 }
 
 // Initial implements explore.Expander.
-func (x *zbExpander) Initial(b *explore.Batch) {
-	var s zbState
-	if x.settled > 0 {
-		x.settle(&s)
+func (x *zabExpander) Initial(b *explore.Batch) {
+	var s zabState
+	if x.initialTxns > 0 {
+		x.commitInitialTxn(&s)
 	}
 	words := b.Reserve()
 	for i := range x.n {
@@ -155,46 +161,47 @@ func (x *zbExpander) Initial(b *explore.Batch) {
 		}
 		words[x.channelAt(i, i)] = x.servers.Intern(s.servers[i])
 	}
-	words[x.n*x.n] = x.globals.Intern(s.zbGlobal)
+	words[x.n*x.n] = x.globals.Intern(s.zabGlobal)
 	b.Add(0)
 }
 
-// settle starts all servers with one committed transaction.
-func (x *zbExpander) settle(s *zbState) {
+// commitInitialTxn gives every server a history with one committed transaction, as in the
+// high-level edition.
+func (x *zabExpander) commitInitialTxn(s *zabState) {
 	first := zxid{0, 1}
-	history := x.history([]txn{{zxid: first, acks: 1<<x.n - 1}})
-	var proposals []zbProposal
+	history := x.internHistory([]txn{{zxid: first, ackSid: 1<<x.n - 1}})
+	var proposals []zabProposal
 	for i := range x.n {
 		s.servers[i].history, s.servers[i].committedIndex, s.servers[i].committed = history, 1, first
-		proposals = append(proposals, zbProposal{source: uint8(i), zxid: first})
+		proposals = append(proposals, zabProposal{source: uint8(i), zxid: first})
 	}
-	s.zbGlobal.proposals, s.requests = x.proposalSet(proposals), 1
+	s.zabGlobal.proposals, s.requests = x.internProposals(proposals), 1
 }
 
 // Expand implements explore.Expander.
-func (x *zbExpander) Expand(words []uint32, b *explore.Batch) {
+func (x *zabExpander) Expand(words []uint32, b *explore.Batch) {
 	x.batch, x.words = b, words
 	x.decode(words, &x.now)
-	x.each(x.updateLeader)
-	x.each(x.followLeader)
-	x.pairs(x.timeout)
-	x.each(x.restart)
-	x.pairs(x.connect)
+	x.forEachServer(x.updateLeader)
+	x.forEachServer(x.followLeader)
+	x.forEachPair(x.timeout)
+	x.forEachServer(x.restart)
+	x.forEachPair(x.connect)
 	for i := range x.n {
-		x.request(i)
+		x.processRequest(i)
 		x.broadcast(i)
 	}
-	x.pairs(x.receive)
-	x.each(x.filter)
+	x.forEachPair(x.receive)
+	x.forEachServer(x.filterNonexistentMessage)
 }
 
-func (x *zbExpander) each(do func(i int)) {
+func (x *zabExpander) forEachServer(do func(i int)) {
 	for i := range x.n {
 		do(i)
 	}
 }
 
-func (x *zbExpander) pairs(do func(i, j int)) {
+func (x *zabExpander) forEachPair(do func(i, j int)) {
 	for i := range x.n {
 		for j := range x.n {
 			if i != j {
@@ -204,60 +211,62 @@ func (x *zbExpander) pairs(do func(i, j int)) {
 	}
 }
 
-// begin makes the successor a copy of the state.
-func (x *zbExpander) begin() *zbState {
+// begin starts a successor as a copy of the current state, and returns it.
+func (x *zabExpander) begin() *zabState {
 	x.next = x.now
 	return &x.next
 }
 
-// step completes the successor for an action of server i, and of j unless it is negative;
-// the recorder logs the action.
-func (x *zbExpander) step(action, i, j int) {
+// finishStep updates the specification's recorder for an action of server i, and adds the successor
+// to the batch. The action's second server is j, or -1 if it has none.
+func (x *zabExpander) finishStep(action, i, j int) {
 	s := &x.next
 	switch action {
-	case zbTimeout:
+	case zabTimeout:
 		s.timeouts++
-	case zbRestart:
+	case zabRestart:
 		s.timeouts++
 		s.restarts++
-	case zbLeaderRequest:
+	case zabLeaderRequest:
 		s.requests++
 		s.txns = 0
 		for k := range x.n {
-			s.txns = max(s.txns, uint8(len(x.histories.At(s.servers[k].history)))-x.settled)
+			s.txns = max(s.txns, uint8(len(x.histories.At(s.servers[k].history)))-x.initialTxns)
 		}
-	case zbLeaderCEPOCH:
+	case zabLeaderCEPOCH:
 		s.epoch = 0
 		for k := range x.n {
-			s.epoch = max(s.epoch, s.servers[k].accepted)
+			s.epoch = max(s.epoch, s.servers[k].acceptedEpoch)
 		}
 	}
-	if action != zbFilter {
+	if action != zabFilter {
 		s.pc = [3]uint8{uint8(1 + action), uint8(1 + i), uint8(1 + j)}
 	}
-	room := x.batch.Reserve()
-	x.encode(s, &x.now, x.words, room)
+	successor := x.batch.Reserve()
+	x.encode(s, &x.now, x.words, successor)
 	x.batch.Add(explore.Label(action) | explore.Label(i)<<8 | explore.Label(1+j)<<16)
 }
 
-func (m *ZabSpec) quorum(set uint8) bool { return 2*bits.OnesCount8(set) > m.n }
+func (m *ZabSpec) isQuorum(set uint8) bool { return 2*bits.OnesCount8(set) > m.n }
 
-// sids returns the servers in a set of received messages.
-func sids(set *[zbServersMax]zbReceived) uint8 {
+// sids returns, as a bit mask, the servers that have a record in one of a leader's sets, such as
+// cepochRecv.
+func sids(set *[maxZabServers]peerRecord) uint8 {
 	var mask uint8
 	for sid, r := range set {
-		if r.in {
+		if r.isPresent {
 			mask |= 1 << sid
 		}
 	}
 	return mask
 }
 
-// linked returns those of them that are connected.
-func linked(set *[zbServersMax]zbReceived) uint8 {
+// connectedSids returns, as a bit mask, the servers that have a record in one of a leader's sets
+// and are still connected.
+func connectedSids(set *[maxZabServers]peerRecord) uint8 {
 	var mask uint8
 	for sid, r := range set {
-		if r.in && r.connected {
+		if r.isPresent && r.connected {
 			mask |= 1 << sid
 		}
 	}
@@ -266,9 +275,15 @@ func linked(set *[zbServersMax]zbReceived) uint8 {
 
 // The fields of violatedInvariants.
 const (
-	zbStateInconsistent = 1 << iota
-	zbProposalInconsistent
-	zbCommitInconsistent
-	zbAckInconsistent
-	zbMessageIllegal
+	zabStateInconsistent = 1 << iota
+	zabProposalInconsistent
+	zabCommitInconsistent
+	zabAckInconsistent
+	zabMessageIllegal
 )
+
+// Processes implements explore.StateDescriber: the servers.
+func (m *ZabSpec) Processes() []string { return numberedNames("s", m.n) }
+
+// Actor implements explore.Model.
+func (m *ZabSpec) Actor(label explore.Label) int { return int(label >> 8 & 0xff) }

@@ -2,74 +2,77 @@ package reference
 
 import "slices"
 
-// onNEWEPOCH has a follower accept an epoch and report its history, or go back to the
-// election if it has accepted a later epoch.
-func (x *zbExpander) onNEWEPOCH(i, j int, m zbMessage) {
+// onNEWEPOCH is the action FollowerProcessNEWEPOCH. Follower i accepts the epoch and replies with
+// its history, or returns to the election if it has accepted a later epoch.
+func (x *zabExpander) onNEWEPOCH(i, j int, m zabMessage) {
 	s := x.begin()
 	follower := &s.servers[i]
 	switch {
-	case m.epoch < follower.accepted:
-		x.part(j, i)
-	case follower.phase == zbDiscovery:
-		follower.accepted, follower.phase = m.epoch, zbSynchronization
-		x.reply(i, j, zbMessage{kind: zbACKEPOCH, epoch: follower.current, history: follower.history})
+	case m.epoch < follower.acceptedEpoch:
+		x.removeLearner(j, i)
+	case follower.phase == zabDiscovery:
+		follower.acceptedEpoch, follower.phase = m.epoch, zabSynchronization
+		x.reply(i, j, zabMessage{kind: zabACKEPOCH, epoch: follower.currentEpoch, history: follower.history})
 	default:
-		s.violated |= zbStateInconsistent
+		s.violatedInvariants |= zabStateInconsistent
 		x.discard(i, j)
 	}
-	x.step(zbFollowerNEWEPOCH, i, j)
+	x.finishStep(zabFollowerNEWEPOCH, i, j)
 }
 
-// onNEWLEADER has a follower take over the history of its leader.
-func (x *zbExpander) onNEWLEADER(i, j int, m zbMessage) {
+// onNEWLEADER is the action FollowerProcessNEWLEADER, in which follower i adopts the history of
+// leader j.
+func (x *zabExpander) onNEWLEADER(i, j int, m zabMessage) {
 	s := x.begin()
 	follower := &s.servers[i]
-	if follower.accepted != m.epoch {
-		x.part(j, i)
-		x.step(zbFollowerNEWLEADER, i, j)
+	if follower.acceptedEpoch != m.epoch {
+		x.removeLearner(j, i)
+		x.finishStep(zabFollowerNEWLEADER, i, j)
 		return
 	}
-	x.expectPhase(i, zbSynchronization)
-	follower.current, follower.history = follower.accepted, m.history
-	x.reply(i, j, zbMessage{kind: zbACKLD, zxid: x.lastZxid(m.history)})
-	x.step(zbFollowerNEWLEADER, i, j)
+	x.expectPhase(i, zabSynchronization)
+	follower.currentEpoch, follower.history = follower.acceptedEpoch, m.history
+	x.reply(i, j, zabMessage{kind: zabACKLD, zxid: x.lastZxid(m.history)})
+	x.finishStep(zabFollowerNEWLEADER, i, j)
 }
 
-// onCOMMITLD has a follower commit that history.
-func (x *zbExpander) onCOMMITLD(i, j int, m zbMessage) {
+// onCOMMITLD is the action FollowerProcessCOMMITLD, in which follower i commits its history up to
+// the message's zxid and enters the broadcast phase.
+func (x *zabExpander) onCOMMITLD(i, j int, m zabMessage) {
 	s := x.begin()
 	follower := &s.servers[i]
 	index := x.indexOf(follower.history, m.zxid)
 	if index < 0 || index > len(x.histories.At(follower.history)) {
-		s.violated |= zbProposalInconsistent
+		s.violatedInvariants |= zabProposalInconsistent
 	}
-	follower.committedIndex, follower.committed, follower.phase = uint8(index), m.zxid, zbBroadcast
+	follower.committedIndex, follower.committed, follower.phase = uint8(index), m.zxid, zabBroadcast
 	x.discard(i, j)
-	x.step(zbFollowerCOMMITLD, i, j)
+	x.finishStep(zabFollowerCOMMITLD, i, j)
 }
 
-// onPROPOSE has a follower take a transaction into its history.
-func (x *zbExpander) onPROPOSE(i, j int, m zbMessage) {
+// onPROPOSE is the action FollowerProcessPROPOSE, in which follower i appends and acknowledges the
+// next transaction.
+func (x *zabExpander) onPROPOSE(i, j int, m zabMessage) {
 	s := x.begin()
 	follower := &s.servers[i]
 	last := x.lastZxid(follower.history)
 	first := m.zxid.counter == 1 && last.epoch < m.zxid.epoch
 	if first || m.zxid.counter > 1 && last.epoch == m.zxid.epoch && last.counter+1 == m.zxid.counter {
 		history := slices.Clone(x.histories.At(follower.history))
-		follower.history = x.history(append(history, txn{m.zxid, m.value, 0, follower.current}))
-		x.reply(i, j, zbMessage{kind: zbACK, zxid: m.zxid})
+		follower.history = x.internHistory(append(history, txn{m.zxid, m.value, 0, follower.currentEpoch}))
+		x.reply(i, j, zabMessage{kind: zabACK, zxid: m.zxid})
 	} else {
 		index := x.indexOf(follower.history, m.zxid)
 		if index <= 0 || index > len(x.histories.At(follower.history)) {
-			s.violated |= zbProposalInconsistent
+			s.violatedInvariants |= zabProposalInconsistent
 		}
 		x.discard(i, j)
 	}
-	x.step(zbFollowerPROPOSE, i, j)
+	x.finishStep(zabFollowerPROPOSE, i, j)
 }
 
-// onCOMMIT has a follower commit its next transaction.
-func (x *zbExpander) onCOMMIT(i, j int, m zbMessage) {
+// onCOMMIT is the action FollowerProcessCOMMIT, in which follower i commits its next transaction.
+func (x *zabExpander) onCOMMIT(i, j int, m zabMessage) {
 	s := x.begin()
 	follower := &s.servers[i]
 	history := x.histories.At(follower.history)
@@ -77,9 +80,9 @@ func (x *zbExpander) onCOMMIT(i, j int, m zbMessage) {
 		if history[at].zxid == m.zxid {
 			follower.committedIndex, follower.committed = uint8(at+1), m.zxid
 		} else {
-			s.violated |= zbCommitInconsistent
+			s.violatedInvariants |= zabCommitInconsistent
 		}
 	}
 	x.discard(i, j)
-	x.step(zbFollowerCOMMIT, i, j)
+	x.finishStep(zabFollowerCOMMIT, i, j)
 }

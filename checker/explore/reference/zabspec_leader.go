@@ -5,79 +5,82 @@ import (
 	"slices"
 )
 
-// onCEPOCH has a leader choose a new epoch once a quorum has reported theirs.
-func (x *zbExpander) onCEPOCH(i, j int, m zbMessage) {
-	if x.epochMax > 0 && x.now.epoch >= x.epochMax {
+// onCEPOCH is the action LeaderProcessCEPOCH. Leader i chooses a new epoch once a quorum has
+// reported its accepted epochs.
+func (x *zabExpander) onCEPOCH(i, j int, m zabMessage) {
+	if x.maxEpoch > 0 && x.now.epoch >= x.maxEpoch {
 		return
 	}
 	s := x.begin()
 	leader := &s.servers[i]
-	formed := x.quorum(sids(&leader.cepoch))
-	leader.cepoch[j] = zbReceived{in: true, connected: true, epoch: m.epoch}
+	hadQuorum := x.isQuorum(sids(&leader.cepochRecv))
+	leader.cepochRecv[j] = peerRecord{isPresent: true, connected: true, epoch: m.epoch}
 	switch {
-	case formed:
-		x.reply(i, j, zbMessage{kind: zbNEWEPOCH, epoch: leader.accepted})
-	case x.quorum(sids(&leader.cepoch)):
-		x.expectPhase(i, zbDiscovery)
+	case hadQuorum:
+		x.reply(i, j, zabMessage{kind: zabNEWEPOCH, epoch: leader.acceptedEpoch})
+	case x.isQuorum(sids(&leader.cepochRecv)):
+		x.expectPhase(i, zabDiscovery)
 		var highest uint8
-		for _, r := range leader.cepoch {
-			if r.in {
+		for _, r := range leader.cepochRecv {
+			if r.isPresent {
 				highest = max(highest, r.epoch)
 			}
 		}
-		leader.accepted = highest + 1
+		leader.acceptedEpoch = highest + 1
 		x.discard(i, j)
-		x.sendAll(i, linked(&leader.cepoch), zbMessage{kind: zbNEWEPOCH, epoch: leader.accepted})
+		x.sendAll(i, connectedSids(&leader.cepochRecv), zabMessage{kind: zabNEWEPOCH, epoch: leader.acceptedEpoch})
 	default:
-		x.expectPhase(i, zbDiscovery)
+		x.expectPhase(i, zabDiscovery)
 		x.discard(i, j)
 	}
-	x.step(zbLeaderCEPOCH, i, j)
+	x.finishStep(zabLeaderCEPOCH, i, j)
 }
 
-// expectPhase records that a server is not in the expected phase.
-func (x *zbExpander) expectPhase(i int, phase uint8) {
+// expectPhase sets the flag stateInconsistent in the successor unless server i is in the given
+// phase.
+func (x *zabExpander) expectPhase(i int, phase uint8) {
 	if x.now.servers[i].phase != phase {
-		x.next.violated |= zbStateInconsistent
+		x.next.violatedInvariants |= zabStateInconsistent
 	}
 }
 
-// onACKEPOCH has a leader choose and send the history of its epoch once a quorum has
-// reported theirs.
-func (x *zbExpander) onACKEPOCH(i, j int, m zbMessage) {
+// onACKEPOCH is the action LeaderProcessACKEPOCH. Once a quorum has reported its histories, leader
+// i adopts the most recent one and sends it in NEWLEADER.
+func (x *zabExpander) onACKEPOCH(i, j int, m zabMessage) {
 	s := x.begin()
 	leader := &s.servers[i]
-	formed := x.quorum(sids(&leader.acke))
-	leader.acke[j] = zbReceived{in: true, connected: true, epoch: m.epoch, history: m.history}
-	if formed {
+	hadQuorum := x.isQuorum(sids(&leader.ackeRecv))
+	leader.ackeRecv[j] = peerRecord{isPresent: true, connected: true, epoch: m.epoch, history: m.history}
+	if hadQuorum {
 		x.recordProposals(i, leader.history)
-		x.reply(i, j, zbMessage{kind: zbNEWLEADER, epoch: leader.accepted, history: leader.history})
-		x.step(zbLeaderACKEPOCH, i, j)
+		x.reply(i, j, zabMessage{kind: zabNEWLEADER, epoch: leader.acceptedEpoch, history: leader.history})
+		x.finishStep(zabLeaderACKEPOCH, i, j)
 		return
 	}
-	x.expectPhase(i, zbDiscovery)
+	x.expectPhase(i, zabDiscovery)
 	x.discard(i, j)
-	if x.quorum(sids(&leader.acke)) {
-		leader.current = leader.accepted
-		s.epochLeader[leader.accepted] |= 1 << i
-		initial := slices.Clone(x.histories.At(x.mostRecent(i)))
+	if x.isQuorum(sids(&leader.ackeRecv)) {
+		leader.currentEpoch = leader.acceptedEpoch
+		s.epochLeader[leader.acceptedEpoch] |= 1 << i
+		initial := slices.Clone(x.histories.At(x.mostRecentHistory(i)))
 		for k := range initial {
-			initial[k].acks = 1 << i
+			initial[k].ackSid = 1 << i
 		}
-		leader.history = x.history(initial)
-		leader.phase = zbSynchronization
+		leader.history = x.internHistory(initial)
+		leader.phase = zabSynchronization
 		x.recordProposals(i, leader.history)
-		x.sendAll(i, linked(&leader.acke), zbMessage{kind: zbNEWLEADER, epoch: leader.accepted, history: leader.history})
+		x.sendAll(i, connectedSids(&leader.ackeRecv), zabMessage{kind: zabNEWLEADER, epoch: leader.acceptedEpoch, history: leader.history})
 	}
-	x.step(zbLeaderACKEPOCH, i, j)
+	x.finishStep(zabLeaderACKEPOCH, i, j)
 }
 
-// mostRecent returns the most recent of the reported histories.
-func (x *zbExpander) mostRecent(i int) uint32 {
+// mostRecentHistory returns the history in leader i's ackeRecv that has the highest epoch and,
+// within that epoch, the highest last zxid.
+func (x *zabExpander) mostRecentHistory(i int) uint32 {
 	best := -1
-	acke := &x.next.servers[i].acke
+	acke := &x.next.servers[i].ackeRecv
 	for sid, r := range acke {
-		if !r.in {
+		if !r.isPresent {
 			continue
 		}
 		if best < 0 || r.epoch > acke[best].epoch ||
@@ -97,93 +100,96 @@ func (m *ZabSpec) lastZxid(history uint32) zxid {
 }
 
 // recordProposals adds a history that leader i sends to proposalMsgsLog.
-func (x *zbExpander) recordProposals(i int, history uint32) {
+func (x *zabExpander) recordProposals(i int, history uint32) {
 	for _, t := range x.histories.At(history) {
-		x.recordProposal(zbProposal{uint8(i), x.next.servers[i].accepted, t.zxid, t.value})
+		x.recordProposal(zabProposal{uint8(i), x.next.servers[i].acceptedEpoch, t.zxid, t.value})
 	}
 }
 
-func (x *zbExpander) recordProposal(p zbProposal) {
-	known := x.proposals.At(x.next.zbGlobal.proposals)
+func (x *zabExpander) recordProposal(p zabProposal) {
+	known := x.proposals.At(x.next.zabGlobal.proposals)
 	if slices.Contains(known, p) {
 		return
 	}
 	set := append(slices.Clone(known), p)
 	slices.SortFunc(set, compareProposals)
-	x.next.zbGlobal.proposals = x.proposalSet(set)
+	x.next.zabGlobal.proposals = x.internProposals(set)
 }
 
-func compareProposals(a, b zbProposal) int {
-	key := func(p zbProposal) uint64 {
+func compareProposals(a, b zabProposal) int {
+	key := func(p zabProposal) uint64 {
 		return uint64(p.source)<<32 | uint64(p.epoch)<<24 | uint64(p.zxid.epoch)<<16 | uint64(p.zxid.counter)<<8 | uint64(p.data)
 	}
 	return cmp.Compare(key(a), key(b))
 }
 
-// onACKLD has a leader begin to broadcast when a quorum has its history.
-func (x *zbExpander) onACKLD(i, j int, m zbMessage) {
+// onACKLD is the action LeaderProcessACKLD. Once a quorum has acknowledged its history, leader i
+// commits that history and enters the broadcast phase.
+func (x *zabExpander) onACKLD(i, j int, m zabMessage) {
 	s := x.begin()
 	leader := &s.servers[i]
-	formed := x.quorum(sids(&leader.ackld))
-	leader.ackld[j] = zbReceived{in: true, connected: true}
+	hadQuorum := x.isQuorum(sids(&leader.ackldRecv))
+	leader.ackldRecv[j] = peerRecord{isPresent: true, connected: true}
 	history := slices.Clone(x.histories.At(leader.history))
 	for k := range history {
 		if history[k].zxid.after(m.zxid) {
 			break
 		}
-		history[k].acks |= 1 << j
+		history[k].ackSid |= 1 << j
 	}
-	leader.history = x.history(history)
+	leader.history = x.internHistory(history)
 	last := x.lastZxid(leader.history)
 	switch {
-	case formed:
-		x.expectPhase(i, zbBroadcast)
-		x.reply(i, j, zbMessage{kind: zbCOMMITLD, zxid: leader.committed})
-	case x.quorum(sids(&leader.ackld)):
-		x.expectPhase(i, zbSynchronization)
-		leader.committedIndex, leader.committed, leader.phase = uint8(len(history)), last, zbBroadcast
+	case hadQuorum:
+		x.expectPhase(i, zabBroadcast)
+		x.reply(i, j, zabMessage{kind: zabCOMMITLD, zxid: leader.committed})
+	case x.isQuorum(sids(&leader.ackldRecv)):
+		x.expectPhase(i, zabSynchronization)
+		leader.committedIndex, leader.committed, leader.phase = uint8(len(history)), last, zabBroadcast
 		x.discard(i, j)
-		x.sendAll(i, linked(&leader.ackld), zbMessage{kind: zbCOMMITLD, zxid: last})
+		x.sendAll(i, connectedSids(&leader.ackldRecv), zabMessage{kind: zabCOMMITLD, zxid: last})
 	default:
-		x.expectPhase(i, zbSynchronization)
+		x.expectPhase(i, zabSynchronization)
 		x.discard(i, j)
 	}
-	x.step(zbLeaderACKLD, i, j)
+	x.finishStep(zabLeaderACKLD, i, j)
 }
 
-// request has a leader take on a transaction.
-func (x *zbExpander) request(i int) {
+// processRequest is the action LeaderProcessRequest, in which leader i appends a new transaction to
+// its history.
+func (x *zabExpander) processRequest(i int) {
 	now := &x.now.servers[i]
-	if x.now.txns >= x.txnsMax || now.state != zbLeading || now.phase != zbBroadcast {
+	if x.now.txns >= x.maxTransactionNum || now.state != zabLeading || now.phase != zabBroadcast {
 		return
 	}
 	s := x.begin()
-	next := zxid{now.current, 1}
-	if last := x.lastZxid(now.history); last.epoch == now.current {
+	next := zxid{now.currentEpoch, 1}
+	if last := x.lastZxid(now.history); last.epoch == now.currentEpoch {
 		next.counter = last.counter + 1
 	}
 	history := slices.Clone(x.histories.At(now.history))
-	s.servers[i].history = x.history(append(history, txn{next, x.now.requests, 1 << i, now.current}))
-	x.step(zbLeaderRequest, i, -1)
+	s.servers[i].history = x.internHistory(append(history, txn{next, x.now.requests, 1 << i, now.currentEpoch}))
+	x.finishStep(zabLeaderRequest, i, -1)
 }
 
-// broadcast has a leader send the next transaction of its epoch.
-func (x *zbExpander) broadcast(i int) {
+// broadcast is the action LeaderBroadcastPROPOSE, in which leader i proposes the next transaction
+// of its epoch.
+func (x *zabExpander) broadcast(i int) {
 	now := &x.now.servers[i]
-	if now.state != zbLeading || now.phase != zbBroadcast {
+	if now.state != zabLeading || now.phase != zabBroadcast {
 		return
 	}
 	last := x.lastZxid(now.history)
-	if last.epoch != now.current || now.sent >= last.counter {
+	if last.epoch != now.currentEpoch || now.sendCounter >= last.counter {
 		return
 	}
 	s := x.begin()
 	history := x.histories.At(now.history)
-	t := history[x.indexOf(now.history, zxid{now.current, now.sent + 1})-1]
-	s.servers[i].sent++
-	x.recordProposal(zbProposal{uint8(i), now.current, t.zxid, t.value})
-	x.sendAll(i, linked(&now.acke), zbMessage{kind: zbPROPOSE, zxid: t.zxid, value: t.value})
-	x.step(zbLeaderPROPOSE, i, -1)
+	t := history[x.indexOf(now.history, zxid{now.currentEpoch, now.sendCounter + 1})-1]
+	s.servers[i].sendCounter++
+	x.recordProposal(zabProposal{uint8(i), now.currentEpoch, t.zxid, t.value})
+	x.sendAll(i, connectedSids(&now.ackeRecv), zabMessage{kind: zabPROPOSE, zxid: t.zxid, value: t.value})
+	x.finishStep(zabLeaderPROPOSE, i, -1)
 }
 
 // indexOf returns the position of a zxid in a history, from 1: 0 for the null zxid, the
@@ -205,43 +211,44 @@ func (m *ZabSpec) indexOf(history uint32, z zxid) int {
 	return found
 }
 
-// onACK has a leader count an acknowledgement, and commit with a quorum. It is
-// generated once for each reason not to commit.
-func (x *zbExpander) onACK(i, j int, m zbMessage) {
+// onACK is the action LeaderProcessACK. Leader i records the acknowledgement, and commits the
+// transaction once a quorum has acknowledged it. Like TLC, it generates a step that does not commit
+// once for each reason not to commit.
+func (x *zabExpander) onACK(i, j int, m zabMessage) {
 	now := &x.now.servers[i]
 	history := x.histories.At(now.history)
 	index := x.indexOf(now.history, m.zxid)
 	exists := index >= 1 && index <= len(history)
 	acked := -1
 	for k, t := range history {
-		if t.acks>>j&1 != 0 {
+		if t.ackSid>>j&1 != 0 {
 			acked = k + 1
 		}
 	}
 	monotonic := acked == -1 || acked+1 == index
 	if !exists || !monotonic {
-		for range truths(!exists, !monotonic) {
-			x.begin().violated |= zbAckInconsistent
+		for range countTrue(!exists, !monotonic) {
+			x.begin().violatedInvariants |= zabAckInconsistent
 			x.discard(i, j)
-			x.step(zbLeaderACK, i, j)
+			x.finishStep(zabLeaderACK, i, j)
 		}
 		return
 	}
 	changed := slices.Clone(history)
-	changed[index-1].acks |= 1 << j
-	added := x.history(changed)
+	changed[index-1].ackSid |= 1 << j
+	added := x.internHistory(changed)
 	outstanding := int(now.committedIndex) < len(history)
 	committed := !m.zxid.after(now.committed)
 	before := int(now.committedIndex) >= index-1
-	agreed := x.quorum(changed[index-1].acks)
-	ways := truths(!outstanding, committed)
+	agreed := x.isQuorum(changed[index-1].ackSid)
+	ways := countTrue(!outstanding, committed)
 	if ways == 0 {
-		ways = truths(!before, !agreed)
+		ways = countTrue(!before, !agreed)
 	}
 	for range ways {
 		x.begin().servers[i].history = added
 		x.discard(i, j)
-		x.step(zbLeaderACK, i, j)
+		x.finishStep(zabLeaderACK, i, j)
 	}
 	if ways > 0 {
 		return
@@ -250,16 +257,17 @@ func (x *zbExpander) onACK(i, j int, m zbMessage) {
 	leader := &s.servers[i]
 	leader.history = added
 	if int(now.committedIndex)+1 != index {
-		s.violated |= zbCommitInconsistent
+		s.violatedInvariants |= zabCommitInconsistent
 	}
 	leader.committedIndex, leader.committed = uint8(index), m.zxid
 	x.discard(i, j)
-	x.sendAll(i, linked(&now.ackld), zbMessage{kind: zbCOMMIT, zxid: m.zxid})
-	x.step(zbLeaderACK, i, j)
+	x.sendAll(i, connectedSids(&now.ackldRecv), zabMessage{kind: zabCOMMIT, zxid: m.zxid})
+	x.finishStep(zabLeaderACK, i, j)
 }
 
-// truths counts the true facts: TLC generates a successor for each disjunct.
-func truths(facts ...bool) int {
+// countTrue returns how many of the conditions are true. TLC generates one successor for each true
+// disjunct of an action.
+func countTrue(facts ...bool) int {
 	n := 0
 	for _, fact := range facts {
 		if fact {

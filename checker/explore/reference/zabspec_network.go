@@ -1,35 +1,36 @@
 package reference
 
-// head returns the first message under way from j to i.
-func (x *zbExpander) head(i, j int) (zbMessage, bool) {
+// head returns the first message in the channel from server j to server i, and whether there is
+// one.
+func (x *zabExpander) head(i, j int) (zabMessage, bool) {
 	channel := x.channels.At(x.now.channels[j][i])
 	if len(channel) == 0 {
-		return zbMessage{}, false
+		return zabMessage{}, false
 	}
 	return channel[0], true
 }
 
-// discard takes the first message from j to i out.
-func (x *zbExpander) discard(i, j int) {
+// discard removes the first message from the channel from server j to server i.
+func (x *zabExpander) discard(i, j int) {
 	s := &x.next
-	s.channels[j][i] = x.channel(x.channels.At(s.channels[j][i])[1:])
+	s.channels[j][i] = x.internChannel(x.channels.At(s.channels[j][i])[1:])
 }
 
-// send appends a message from i to j.
-func (x *zbExpander) send(i, j int, m zbMessage) {
+// send appends a message to the channel from server i to server j.
+func (x *zabExpander) send(i, j int, m zabMessage) {
 	s := &x.next
 	before := x.channels.At(s.channels[i][j])
-	s.channels[i][j] = x.channel(append(before[:len(before):len(before)], m))
+	s.channels[i][j] = x.internChannel(append(before[:len(before):len(before)], m))
 }
 
-// reply takes the first message from j to i out and sends one back.
-func (x *zbExpander) reply(i, j int, m zbMessage) {
+// reply removes the first message from server j to server i, and sends m from i to j.
+func (x *zabExpander) reply(i, j int, m zabMessage) {
 	x.discard(i, j)
 	x.send(i, j, m)
 }
 
-// sendAll sends a message from i to those of its learners that are in a set.
-func (x *zbExpander) sendAll(i int, to uint8, m zbMessage) {
+// sendAll sends a message from leader i to each of its learners that is in the set to.
+func (x *zabExpander) sendAll(i int, to uint8, m zabMessage) {
 	to &= x.now.servers[i].learners
 	for j := range x.n {
 		if j != i && to>>j&1 != 0 {
@@ -38,8 +39,8 @@ func (x *zbExpander) sendAll(i int, to uint8, m zbMessage) {
 	}
 }
 
-// cleanInput empties the channels to a set of servers.
-func (x *zbExpander) cleanInput(to uint8) {
+// cleanInputBuffers empties all channels that lead to the servers in the set to.
+func (x *zabExpander) cleanInputBuffers(to uint8) {
 	for i := range x.n {
 		for j := range x.n {
 			if i != j && to>>j&1 != 0 {
@@ -50,151 +51,158 @@ func (x *zbExpander) cleanInput(to uint8) {
 }
 
 // followerShutdown sends a follower back to the election.
-func (x *zbExpander) followerShutdown(i int) {
+func (x *zabExpander) followerShutdown(i int) {
 	s := &x.next.servers[i]
-	s.state, s.phase, s.leader = zbLooking, zbElection, 0
+	s.state, s.phase, s.connectInfo = zabLooking, zabElection, 0
 }
 
 // leaderShutdown sends a leader and its learners back to the election.
-func (x *zbExpander) leaderShutdown(i int) {
+func (x *zabExpander) leaderShutdown(i int) {
 	learners := x.now.servers[i].learners
 	for j := range x.n {
 		if learners>>j&1 != 0 {
 			x.followerShutdown(j)
 		}
 	}
-	x.cleanInput(learners)
+	x.cleanInputBuffers(learners)
 	x.next.servers[i].learners = 0
 }
 
-// part sends follower j back to the election: leader i counts it as disconnected, and both
-// of their channels are emptied.
-func (x *zbExpander) part(i, j int) {
+// removeLearner disconnects follower j from leader i, empties both their channels, and sends j back
+// to the election.
+func (x *zabExpander) removeLearner(i, j int) {
 	x.followerShutdown(j)
 	s := &x.next.servers[i]
 	s.learners &^= 1 << j
-	s.cepoch[j].connected, s.acke[j].connected, s.ackld[j].connected = false, false, false
+	s.cepochRecv[j].connected, s.ackeRecv[j].connected, s.ackldRecv[j].connected = false, false, false
 	x.next.channels[i][j], x.next.channels[j][i] = 0, 0
 }
 
-// updateLeader lets the oracle name a server that is looking.
-func (x *zbExpander) updateLeader(i int) {
-	if x.now.servers[i].state != zbLooking || int(x.now.oracle) == 1+i {
+// updateLeader is the action UpdateLeader, in which the oracle makes the LOOKING server i the
+// leader.
+func (x *zabExpander) updateLeader(i int) {
+	if x.now.servers[i].state != zabLooking || int(x.now.leaderOracle) == 1+i {
 		return
 	}
-	x.begin().oracle = uint8(1 + i)
+	x.begin().leaderOracle = uint8(1 + i)
 	x.switchToLeader(i)
-	x.step(zbUpdateLeader, i, -1)
+	x.finishStep(zabUpdateLeader, i, -1)
 }
 
-func (x *zbExpander) followLeader(i int) {
-	if x.now.servers[i].state != zbLooking || x.now.oracle == 0 {
+// followLeader is the action FollowLeader, in which the LOOKING server i adopts the oracle's
+// leader.
+func (x *zabExpander) followLeader(i int) {
+	if x.now.servers[i].state != zabLooking || x.now.leaderOracle == 0 {
 		return
 	}
 	s := x.begin()
-	if int(x.now.oracle) == 1+i {
+	if int(x.now.leaderOracle) == 1+i {
 		x.switchToLeader(i)
 	} else {
-		s.servers[i].state, s.servers[i].phase = zbFollowing, zbDiscovery
+		s.servers[i].state, s.servers[i].phase = zabFollowing, zabDiscovery
 	}
-	x.step(zbFollowLeader, i, -1)
+	x.finishStep(zabFollowLeader, i, -1)
 }
 
-func (x *zbExpander) switchToLeader(i int) {
+func (x *zabExpander) switchToLeader(i int) {
 	s := &x.next.servers[i]
-	s.state, s.phase, s.learners = zbLeading, zbDiscovery, 1<<i
-	s.cepoch, s.acke, s.ackld = [zbServersMax]zbReceived{}, [zbServersMax]zbReceived{}, [zbServersMax]zbReceived{}
-	s.cepoch[i] = zbReceived{in: true, connected: true, epoch: s.accepted}
-	s.acke[i] = zbReceived{in: true, connected: true, epoch: s.current, history: s.history}
-	s.ackld[i] = zbReceived{in: true, connected: true}
-	s.sent = 0
+	s.state, s.phase, s.learners = zabLeading, zabDiscovery, 1<<i
+	s.cepochRecv, s.ackeRecv, s.ackldRecv = [maxZabServers]peerRecord{}, [maxZabServers]peerRecord{}, [maxZabServers]peerRecord{}
+	s.cepochRecv[i] = peerRecord{isPresent: true, connected: true, epoch: s.acceptedEpoch}
+	s.ackeRecv[i] = peerRecord{isPresent: true, connected: true, epoch: s.currentEpoch, history: s.history}
+	s.ackldRecv[i] = peerRecord{isPresent: true, connected: true}
+	s.sendCounter = 0
 }
 
-// timeout breaks the connection of leader i and follower j.
-func (x *zbExpander) timeout(i, j int) {
+// timeout is the action Timeout, which breaks the connection between leader i and follower j.
+func (x *zabExpander) timeout(i, j int) {
 	leader, follower := &x.now.servers[i], &x.now.servers[j]
-	if x.now.timeouts >= x.timeoutsMax || leader.state != zbLeading || leader.learners>>j&1 == 0 ||
-		follower.state != zbFollowing || int(follower.leader) != 1+i {
+	if x.now.timeouts >= x.maxTimeoutFailures || leader.state != zabLeading || leader.learners>>j&1 == 0 ||
+		follower.state != zabFollowing || int(follower.connectInfo) != 1+i {
 		return
 	}
 	x.begin()
-	x.lose(i, j)
-	x.step(zbTimeout, i, j)
+	x.loseFollower(i, j)
+	x.finishStep(zabTimeout, i, j)
 }
 
-// lose has leader i lose follower j, and give up if it then has no quorum.
-func (x *zbExpander) lose(i, j int) {
-	if x.quorum(x.now.servers[i].learners &^ (1 << j)) {
-		x.part(i, j)
+// loseFollower disconnects follower j from leader i. If the remaining learners are not a quorum,
+// the leader shuts down.
+func (x *zabExpander) loseFollower(i, j int) {
+	if x.isQuorum(x.now.servers[i].learners &^ (1 << j)) {
+		x.removeLearner(i, j)
 	} else {
 		x.leaderShutdown(i)
 	}
 }
 
-func (x *zbExpander) restart(i int) {
-	if x.settled == 0 && x.now.timeouts >= x.timeoutsMax || x.now.restarts >= x.restartsMax {
+// restart is the action Restart, in which server i loses its connections and its commit index.
+func (x *zabExpander) restart(i int) {
+	if x.initialTxns == 0 && x.now.timeouts >= x.maxTimeoutFailures || x.now.restarts >= x.maxRestarts {
 		return
 	}
 	s := x.begin()
 	switch now := &x.now.servers[i]; {
-	case now.state == zbLeading:
+	case now.state == zabLeading:
 		x.leaderShutdown(i)
-	case now.state == zbFollowing && now.leader == 0:
+	case now.state == zabFollowing && now.connectInfo == 0:
 		x.followerShutdown(i)
-		x.cleanInput(1 << i)
-	case now.state == zbFollowing:
-		x.lose(int(now.leader)-1, i)
+		x.cleanInputBuffers(1 << i)
+	case now.state == zabFollowing:
+		x.loseFollower(int(now.connectInfo)-1, i)
 	}
 	s.servers[i].committedIndex, s.servers[i].committed = 0, zxid{}
-	x.step(zbRestart, i, -1)
+	x.finishStep(zabRestart, i, -1)
 }
 
-// connect has follower j connect with leader i and send CEPOCH.
-func (x *zbExpander) connect(i, j int) {
+// connect is the action ConnectAndFollowerSendCEPOCH for leader i and follower j.
+func (x *zabExpander) connect(i, j int) {
 	leader, follower := &x.now.servers[i], &x.now.servers[j]
-	if leader.state != zbLeading || leader.learners>>j&1 != 0 || follower.state != zbFollowing ||
-		follower.leader != 0 || int(x.now.oracle) != 1+i {
+	if leader.state != zabLeading || leader.learners>>j&1 != 0 || follower.state != zabFollowing ||
+		follower.connectInfo != 0 || int(x.now.leaderOracle) != 1+i {
 		return
 	}
 	s := x.begin()
 	s.servers[i].learners |= 1 << j
-	s.servers[j].leader = uint8(1 + i)
-	x.send(j, i, zbMessage{kind: zbCEPOCH, epoch: follower.accepted})
-	x.step(zbConnect, i, j)
+	s.servers[j].connectInfo = uint8(1 + i)
+	x.send(j, i, zabMessage{kind: zabCEPOCH, epoch: follower.acceptedEpoch})
+	x.finishStep(zabConnect, i, j)
 }
 
-// zbHandlers has, for each kind of message, what its receiver does.
-var zbHandlers = [...]func(x *zbExpander, i, j int, m zbMessage){
-	zbCEPOCH: (*zbExpander).onCEPOCH, zbNEWEPOCH: (*zbExpander).onNEWEPOCH, zbACKEPOCH: (*zbExpander).onACKEPOCH,
-	zbNEWLEADER: (*zbExpander).onNEWLEADER, zbACKLD: (*zbExpander).onACKLD, zbCOMMITLD: (*zbExpander).onCOMMITLD,
-	zbPROPOSE: (*zbExpander).onPROPOSE, zbACK: (*zbExpander).onACK, zbCOMMIT: (*zbExpander).onCOMMIT,
+// zabHandlers maps each kind of message to the action with which server i processes it from server
+// j.
+var zabHandlers = [...]func(x *zabExpander, i, j int, m zabMessage){
+	zabCEPOCH: (*zabExpander).onCEPOCH, zabNEWEPOCH: (*zabExpander).onNEWEPOCH, zabACKEPOCH: (*zabExpander).onACKEPOCH,
+	zabNEWLEADER: (*zabExpander).onNEWLEADER, zabACKLD: (*zabExpander).onACKLD, zabCOMMITLD: (*zabExpander).onCOMMITLD,
+	zabPROPOSE: (*zabExpander).onPROPOSE, zabACK: (*zabExpander).onACK, zabCOMMIT: (*zabExpander).onCOMMIT,
 }
 
 // receive lets server i process the first message from j.
-func (x *zbExpander) receive(i, j int) {
+func (x *zabExpander) receive(i, j int) {
 	if m, ok := x.head(i, j); ok && x.expects(i, j, m.kind) {
-		zbHandlers[m.kind](x, i, j, m)
+		zabHandlers[m.kind](x, i, j, m)
 	}
 }
 
-// expects reports whether server i can get such a message from j: a leader expects its
-// learners' messages, a follower its leader's.
-func (x *zbExpander) expects(i, j int, kind uint8) bool {
+// expects reports whether server i accepts a message of the given kind from server j. A leader
+// accepts messages from its learners, and a follower from its leader.
+func (x *zabExpander) expects(i, j int, kind uint8) bool {
 	server := &x.now.servers[i]
 	switch kind {
-	case zbCEPOCH, zbACKEPOCH, zbACKLD, zbACK:
-		return server.state == zbLeading && server.learners>>j&1 != 0
+	case zabCEPOCH, zabACKEPOCH, zabACKLD, zabACK:
+		return server.state == zabLeading && server.learners>>j&1 != 0
 	}
-	return server.state == zbFollowing && int(server.leader) == 1+j
+	return server.state == zabFollowing && int(server.connectInfo) == 1+j
 }
 
-// filter discards messages that should not be in flight to a server.
-func (x *zbExpander) filter(i int) {
+// filterNonexistentMessage is the action that discards a message which server i does not expect,
+// and records it as illegal.
+func (x *zabExpander) filterNonexistentMessage(i int) {
 	for j := range x.n {
 		if m, ok := x.head(i, j); ok && !x.expects(i, j, m.kind) {
-			x.begin().violated |= zbMessageIllegal
+			x.begin().violatedInvariants |= zabMessageIllegal
 			x.discard(i, j)
-			x.step(zbFilter, i, -1)
+			x.finishStep(zabFilter, i, -1)
 		}
 	}
 }

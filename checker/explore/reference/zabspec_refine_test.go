@@ -17,16 +17,16 @@ import (
 	"quorumlab/sim"
 )
 
-// takes follows a run of the real Zab, and keeps the specification's actions that it
-// is, by server.
-type takes struct {
+// actionRecorder observes a simulated run of the real Zab, and records for each server the
+// specification's actions to which package refine maps its steps.
+type actionRecorder struct {
 	servers []*refine.Server
 	queues  [][]refine.TakenAction
 	parted  string
 }
 
 // Observe implements sim.Observer.
-func (k *takes) Observe(w *sim.World, step *sim.Step) {
+func (k *actionRecorder) Observe(w *sim.World, step *sim.Step) {
 	if step.Node == 0 || k.parted != "" {
 		return
 	}
@@ -40,32 +40,32 @@ func (k *takes) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// playing makes the actions of a run in zab-spec. Every server makes its own in
-// their order; of several servers that could go on it does not matter which does.
-type playing struct {
+// actionReplayer replays recorded actions in ZabSpec. It keeps each server's actions in order, and
+// interleaves the servers in any order that is enabled.
+type actionReplayer struct {
 	t       *testing.T
 	model   *ZabSpec
 	stepper *explore.Stepper
 	words   []uint32
-	state   zbState
+	state   zabState
 	queues  [][]refine.TakenAction
 	steps   int
 }
 
-func newPlaying(t *testing.T, servers int, queues [][]refine.TakenAction) *playing {
-	m := &ZabSpec{n: servers, txnsMax: 255, timeoutsMax: 255, restartsMax: 255}
+func newActionReplayer(t *testing.T, servers int, queues [][]refine.TakenAction) *actionReplayer {
+	m := &ZabSpec{n: servers, maxTransactionNum: 255, maxTimeoutFailures: 255, maxRestarts: 255}
 	m.permutations = permutations(servers)
-	m.zbTables.history(nil)
-	m.zbTables.channel(nil)
-	m.zbTables.proposalSet(nil)
-	p := &playing{t: t, model: m, stepper: explore.NewStepper(m), queues: queues}
+	m.zabInterners.internHistory(nil)
+	m.zabInterners.internChannel(nil)
+	m.zabInterners.internProposals(nil)
+	p := &actionReplayer{t: t, model: m, stepper: explore.NewStepper(m), queues: queues}
 	p.words = p.stepper.Initial()[0]
 	m.decode(p.words, &p.state)
 	return p
 }
 
-// do makes one action, if it is enabled.
-func (p *playing) do(action, i, j int) bool {
+// tryAction takes one action of the specification, and reports whether it was enabled.
+func (p *actionReplayer) tryAction(action, i, j int) bool {
 	next, labels := p.stepper.Successors(p.words)
 	want := explore.Label(action) | explore.Label(i)<<8 | explore.Label(1+j)<<16
 	for at, label := range labels {
@@ -75,26 +75,27 @@ func (p *playing) do(action, i, j int) bool {
 		p.words = append([]uint32(nil), next[at]...)
 		p.model.decode(p.words, &p.state)
 		p.steps++
-		if p.state.violated != 0 {
-			p.t.Fatalf("%s counts as impossible: %05b", p.model.DescribeStep(label), p.state.violated)
+		if p.state.violatedInvariants != 0 {
+			p.t.Fatalf("%s counts as impossible: %05b", p.model.DescribeStep(label), p.state.violatedInvariants)
 		}
 		return true
 	}
 	return false
 }
 
-// run goes on until no server can, and reports what is left over.
-func (p *playing) run() (left []string) {
+// run replays actions until no server can continue, and returns descriptions of the remaining
+// actions.
+func (p *actionReplayer) run() (left []string) {
 	for moved := true; moved; {
 		moved = false
 		for i := range p.queues {
-			for len(p.queues[i]) > 0 && p.take(i, p.queues[i][0]) {
+			for len(p.queues[i]) > 0 && p.replayAction(i, p.queues[i][0]) {
 				p.queues[i] = p.queues[i][1:]
 				moved = true
 			}
 		}
 		for i := 0; !moved && i < len(p.queues); i++ {
-			moved = p.skip(i)
+			moved = p.skipFailedConnection(i)
 		}
 	}
 	for i, queue := range p.queues {
@@ -105,9 +106,9 @@ func (p *playing) run() (left []string) {
 	return left
 }
 
-// skip drops a connection that came to nothing: in the specification the server
-// never left LOOKING.
-func (p *playing) skip(i int) bool {
+// skipFailedConnection drops the actions of a connection that had no effect, as if server i had
+// stayed LOOKING.
+func (p *actionReplayer) skipFailedConnection(i int) bool {
 	q := p.queues[i]
 	if len(q) == 0 || q[0].Action != refine.Connect {
 		return false
@@ -129,81 +130,81 @@ func leaves(t refine.TakenAction) bool {
 	return t.Action == refine.Timeout || t.Action == refine.Restart
 }
 
-// short is a zxid as the specification has it.
-func short(z real.Zxid) zxid { return zxid{uint8(z.Epoch()), uint8(z.Counter())} }
+// toSpecZxid is a zxid as the specification has it.
+func toSpecZxid(z real.Zxid) zxid { return zxid{uint8(z.Epoch()), uint8(z.Counter())} }
 
-// take makes an action of a server, in one step of the specification or, if it
-// stands for several, in several. It reports whether all are made.
-func (p *playing) take(i int, t refine.TakenAction) bool {
+// replayAction replays one recorded action of server i, which may need several steps of the
+// specification. It reports whether the action is complete.
+func (p *actionReplayer) replayAction(i int, t refine.TakenAction) bool {
 	j := int(t.Peer) - 1
 	server := &p.state.servers[i]
 	switch t.Action {
 	case refine.UpdateLeader:
-		return server.state == zbLooking && (p.do(zbUpdateLeader, i, -1) || int(p.state.oracle) == 1+i && p.do(zbFollowLeader, i, -1))
+		return server.state == zabLooking && (p.tryAction(zabUpdateLeader, i, -1) || int(p.state.leaderOracle) == 1+i && p.tryAction(zabFollowLeader, i, -1))
 	case refine.Connect:
-		if p.unheard(i, j) {
+		if p.isConnectionIgnored(i, j) {
 			return true
 		}
-		ready := server.state == zbLooking && p.state.servers[j].state == zbLeading && int(p.state.oracle) == 1+j &&
+		ready := server.state == zabLooking && p.state.servers[j].state == zabLeading && int(p.state.leaderOracle) == 1+j &&
 			p.state.servers[j].learners>>i&1 == 0 && !p.leavesBefore(j, i)
-		return ready && p.do(zbFollowLeader, i, -1) && p.do(zbConnect, j, i)
+		return ready && p.tryAction(zabFollowLeader, i, -1) && p.tryAction(zabConnect, j, i)
 	case refine.LeaderProcessCEPOCH:
-		return p.do(zbLeaderCEPOCH, i, j)
+		return p.tryAction(zabLeaderCEPOCH, i, j)
 	case refine.FollowerProcessNEWEPOCH:
-		return p.do(zbFollowerNEWEPOCH, i, j)
+		return p.tryAction(zabFollowerNEWEPOCH, i, j)
 	case refine.LeaderProcessACKEPOCH:
-		return p.do(zbLeaderACKEPOCH, i, j)
+		return p.tryAction(zabLeaderACKEPOCH, i, j)
 	case refine.FollowerProcessNEWLEADER:
-		return p.do(zbFollowerNEWLEADER, i, j)
+		return p.tryAction(zabFollowerNEWLEADER, i, j)
 	case refine.LeaderProcessRequest:
-		return p.do(zbLeaderRequest, i, -1) && p.do(zbLeaderPROPOSE, i, -1)
+		return p.tryAction(zabLeaderRequest, i, -1) && p.tryAction(zabLeaderPROPOSE, i, -1)
 	case refine.LeaderBroadcastPROPOSE:
-		return true // made with the request, to all at once
+		return true // The request already broadcast it to all followers.
 	case refine.Timeout, refine.Restart:
 		return p.leave(i, t.Action == refine.Restart)
 	}
-	return p.several(i, j, t)
+	return p.replayCumulative(i, j, t)
 }
 
-// several makes the actions that stand for all up to a transaction.
-func (p *playing) several(i, j int, t refine.TakenAction) bool {
-	to := short(t.Zxid)
+// replayCumulative replays a cumulative action as one step for each transaction that it covers.
+func (p *actionReplayer) replayCumulative(i, j int, t refine.TakenAction) bool {
+	to := toSpecZxid(t.Zxid)
 	upTo := func(kind uint8, action int) {
 		for {
 			m, ok := p.head(i, j)
-			if !ok || m.kind != kind || m.zxid.after(to) || !p.do(action, i, j) {
+			if !ok || m.kind != kind || m.zxid.after(to) || !p.tryAction(action, i, j) {
 				return
 			}
 		}
 	}
 	switch t.Action {
 	case refine.LeaderProcessACKLD:
-		if m, ok := p.head(i, j); ok && m.kind == zbACKLD && !p.do(zbLeaderACKLD, i, j) {
+		if m, ok := p.head(i, j); ok && m.kind == zabACKLD && !p.tryAction(zabLeaderACKLD, i, j) {
 			return false
 		}
-		upTo(zbACK, zbLeaderACK)
+		upTo(zabACK, zabLeaderACK)
 		return p.acked(i, j, to)
 	case refine.LeaderProcessACK:
-		upTo(zbACK, zbLeaderACK)
+		upTo(zabACK, zabLeaderACK)
 		return p.acked(i, j, to)
 	case refine.FollowerProcessPROPOSE:
-		p.follow(i, j)
+		p.drainChannel(i, j)
 		return !to.after(p.model.lastZxid(p.state.servers[i].history))
 	case refine.FollowerProcessCOMMITLD:
-		p.follow(i, j)
-		return p.state.servers[i].phase == zbBroadcast && !to.after(p.state.servers[i].committed)
+		p.drainChannel(i, j)
+		return p.state.servers[i].phase == zabBroadcast && !to.after(p.state.servers[i].committed)
 	case refine.FollowerProcessCOMMIT:
-		p.follow(i, j)
+		p.drainChannel(i, j)
 		return !to.after(p.state.servers[i].committed)
 	}
 	p.t.Fatalf("%v is not known", t.Action)
 	return false
 }
 
-// follow has a follower take what is under way from its leader, in the order of the
-// channel, as far as it takes it before it leaves. The real one takes a COMMIT while
-// its disk is still at work on the PROPOSE before.
-func (p *playing) follow(i, j int) {
+// drainChannel lets follower i process the messages from leader j in channel order, as far as the
+// real follower did before it left. A real follower can process a COMMIT while it is still writing
+// the preceding PROPOSE.
+func (p *actionReplayer) drainChannel(i, j int) {
 	var proposed, committed zxid
 	welcomed := false
 	for _, t := range p.queues[i] {
@@ -212,91 +213,91 @@ func (p *playing) follow(i, j int) {
 		}
 		switch t.Action {
 		case refine.FollowerProcessPROPOSE:
-			proposed = short(t.Zxid)
+			proposed = toSpecZxid(t.Zxid)
 		case refine.FollowerProcessCOMMIT, refine.FollowerProcessCOMMITLD:
-			committed = short(t.Zxid)
+			committed = toSpecZxid(t.Zxid)
 			welcomed = welcomed || t.Action == refine.FollowerProcessCOMMITLD
 		}
 	}
 	for {
 		m, ok := p.head(i, j)
 		switch {
-		case ok && m.kind == zbPROPOSE && (!m.zxid.after(proposed) || p.behind(i, j, committed)) && p.do(zbFollowerPROPOSE, i, j):
-		case ok && m.kind == zbCOMMITLD && welcomed && p.do(zbFollowerCOMMITLD, i, j):
-		case ok && m.kind == zbCOMMIT && !m.zxid.after(committed) && p.do(zbFollowerCOMMIT, i, j):
+		case ok && m.kind == zabPROPOSE && (!m.zxid.after(proposed) || p.hasPendingCommit(i, j, committed)) && p.tryAction(zabFollowerPROPOSE, i, j):
+		case ok && m.kind == zabCOMMITLD && welcomed && p.tryAction(zabFollowerCOMMITLD, i, j):
+		case ok && m.kind == zabCOMMIT && !m.zxid.after(committed) && p.tryAction(zabFollowerCOMMIT, i, j):
 		default:
 			return
 		}
 	}
 }
 
-// behind reports whether a COMMIT up to a transaction is under way to a follower. It
-// comes after a PROPOSE that the follower has taken, and left before its disk had it.
-func (p *playing) behind(i, j int, committed zxid) bool {
+// hasPendingCommit reports whether a COMMIT up to the given zxid is in flight to follower i. Such a
+// COMMIT waits behind a PROPOSE that the real follower had not yet written when it left.
+func (p *actionReplayer) hasPendingCommit(i, j int, committed zxid) bool {
 	for _, m := range p.model.channels.At(p.state.channels[j][i]) {
-		if (m.kind == zbCOMMIT || m.kind == zbCOMMITLD) && !m.zxid.after(committed) {
+		if (m.kind == zabCOMMIT || m.kind == zabCOMMITLD) && !m.zxid.after(committed) {
 			return true
 		}
 	}
 	return false
 }
 
-func (p *playing) head(i, j int) (zbMessage, bool) {
+func (p *actionReplayer) head(i, j int) (zabMessage, bool) {
 	channel := p.model.channels.At(p.state.channels[j][i])
 	if len(channel) == 0 {
-		return zbMessage{}, false
+		return zabMessage{}, false
 	}
 	return channel[0], true
 }
 
 // acked reports whether a leader knows that a server has a transaction.
-func (p *playing) acked(i, j int, z zxid) bool {
-	if p.state.servers[i].state != zbLeading || !sidsHave(&p.state.servers[i], j) {
+func (p *actionReplayer) acked(i, j int, z zxid) bool {
+	if p.state.servers[i].state != zabLeading || !sidsHave(&p.state.servers[i], j) {
 		return false
 	}
 	history := p.model.histories.At(p.state.servers[i].history)
 	at := p.model.indexOf(p.state.servers[i].history, z)
-	return at == 0 || at <= len(history) && history[at-1].acks>>j&1 != 0
+	return at == 0 || at <= len(history) && history[at-1].ackSid>>j&1 != 0
 }
 
-func sidsHave(s *zbServer, j int) bool { return sids(&s.ackld)>>j&1 != 0 }
+func sidsHave(s *zabServer, j int) bool { return sids(&s.ackldRecv)>>j&1 != 0 }
 
-// leave has a server go back to the election. Both ends do so at once: so all that
-// either still takes from the other comes first.
-func (p *playing) leave(i int, restarts bool) bool {
+// leave sends server i back to the election. In the specification both ends disconnect at once, so
+// all their remaining exchanges are replayed first.
+func (p *actionReplayer) leave(i int, restarts bool) bool {
 	server := &p.state.servers[i]
 	switch {
-	case server.state == zbFollowing:
-		leader := int(server.leader) - 1
-		if p.takesFrom(leader, i) {
+	case server.state == zabFollowing:
+		leader := int(server.connectInfo) - 1
+		if p.hasActionsFrom(leader, i) {
 			return false
 		}
-		if left := p.state.servers[leader].learners &^ (1 << i); !p.model.quorum(left) && !p.allDone(leader) {
+		if left := p.state.servers[leader].learners &^ (1 << i); !p.model.isQuorum(left) && !p.allDone(leader) {
 			return false
 		}
 		if !restarts {
-			return p.do(zbTimeout, leader, i)
+			return p.tryAction(zabTimeout, leader, i)
 		}
-	case server.state == zbLeading:
+	case server.state == zabLeading:
 		if !p.allDone(i) {
 			return false
 		}
 		if !restarts {
 			for j := range p.queues {
-				if p.state.servers[i].state == zbLeading && j != i && p.state.servers[i].learners>>j&1 != 0 && !p.do(zbTimeout, i, j) {
+				if p.state.servers[i].state == zabLeading && j != i && p.state.servers[i].learners>>j&1 != 0 && !p.tryAction(zabTimeout, i, j) {
 					return false
 				}
 			}
-			// One without learners has no time-out in the specification.
-			return p.state.servers[i].state == zbLooking || p.do(zbRestart, i, -1)
+			// The specification has no Timeout for a leader without learners.
+			return p.state.servers[i].state == zabLooking || p.tryAction(zabRestart, i, -1)
 		}
 	}
-	return !restarts || p.do(zbRestart, i, -1)
+	return !restarts || p.tryAction(zabRestart, i, -1)
 }
 
-// unheard reports whether the connection that a follower is to begin comes to nothing:
-// it leaves at once, and its leader takes fewer CEPOCHs than it sends.
-func (p *playing) unheard(follower, leader int) bool {
+// isConnectionIgnored reports whether a follower's next connection has no effect, because the
+// follower leaves at once and the leader never processes its CEPOCH.
+func (p *actionReplayer) isConnectionIgnored(follower, leader int) bool {
 	q := p.queues[follower]
 	if len(q) < 2 || !leaves(q[1]) {
 		return false
@@ -317,7 +318,7 @@ func (p *playing) unheard(follower, leader int) bool {
 
 // leavesBefore reports whether a leader leaves before it takes the CEPOCH of a
 // follower.
-func (p *playing) leavesBefore(leader, follower int) bool {
+func (p *actionReplayer) leavesBefore(leader, follower int) bool {
 	for _, t := range p.queues[leader] {
 		if leaves(t) || t.Action == refine.LeaderProcessCEPOCH && int(t.Peer) == 1+follower {
 			return leaves(t)
@@ -326,9 +327,9 @@ func (p *playing) leavesBefore(leader, follower int) bool {
 	return false
 }
 
-// takesFrom reports whether a leader still takes something from a follower's
-// connection.
-func (p *playing) takesFrom(leader, follower int) bool {
+// hasActionsFrom reports whether a leader has recorded actions left that process messages from a
+// follower's current connection.
+func (p *actionReplayer) hasActionsFrom(leader, follower int) bool {
 	for _, t := range p.queues[leader] {
 		switch {
 		case leaves(t), t.Action == refine.LeaderProcessCEPOCH && int(t.Peer) == 1+follower:
@@ -342,7 +343,7 @@ func (p *playing) takesFrom(leader, follower int) bool {
 
 // allDone reports whether a leader and all its learners have nothing more to do in
 // its epoch.
-func (p *playing) allDone(leader int) bool {
+func (p *actionReplayer) allDone(leader int) bool {
 	for j, queue := range p.queues {
 		if p.state.servers[leader].learners>>j&1 != 0 && len(queue) > 0 && !leaves(queue[0]) {
 			return false
@@ -351,26 +352,27 @@ func (p *playing) allDone(leader int) bool {
 	return true
 }
 
-// same compares a server with what the real one has come to.
-func (p *playing) same(i int, s *refine.Server) error {
+// compareServer returns an error if server i of the specification differs from the final state of
+// the real server.
+func (p *actionReplayer) compareServer(i int, s *refine.Server) error {
 	is := &p.state.servers[i]
 	history := p.model.histories.At(is.history)
 	var has, want []string
 	for _, t := range history {
-		if t.zxid.after(short(s.Base)) { // what is before, a snapshot stands for
+		if t.zxid.after(toSpecZxid(s.Base)) { // A snapshot covers the earlier transactions.
 			has = append(has, t.zxid.String())
 		}
 	}
 	for _, t := range s.History {
-		want = append(want, short(t.Zxid).String())
+		want = append(want, toSpecZxid(t.Zxid).String())
 	}
-	states := map[refine.State]uint8{refine.Looking: zbLooking, refine.Following: zbFollowing, refine.Leading: zbLeading}
+	states := map[refine.State]uint8{refine.Looking: zabLooking, refine.Following: zabFollowing, refine.Leading: zabLeading}
 	switch {
-	case is.accepted != uint8(s.Durable.Accepted) || is.current != uint8(s.Durable.Current):
-		return fmt.Errorf("epochs %d and %d, want %+v", is.accepted, is.current, s.Durable)
-	case len(has) > len(want) || len(has)+len(s.PendingOps) < len(want) || !slices.Equal(has, want[:len(has)]): // the disk is at work on the rest
+	case is.acceptedEpoch != uint8(s.Durable.Accepted) || is.currentEpoch != uint8(s.Durable.Current):
+		return fmt.Errorf("epochs %d and %d, want %+v", is.acceptedEpoch, is.currentEpoch, s.Durable)
+	case len(has) > len(want) || len(has)+len(s.PendingOps) < len(want) || !slices.Equal(has, want[:len(has)]): // The rest is still being written.
 		return fmt.Errorf("history %v, want %v", has, want)
-	case is.committed != short(s.LastCommitted):
+	case is.committed != toSpecZxid(s.LastCommitted):
 		return fmt.Errorf("committed %v, want %v", is.committed, s.LastCommitted)
 	case is.state != states[s.State]:
 		return fmt.Errorf("state %d, want %v", is.state, s.State)
@@ -378,11 +380,11 @@ func (p *playing) same(i int, s *refine.Server) error {
 	return nil
 }
 
-// played runs a scenario, and makes it in zab-spec; change, if not nil, may change
-// what it is there before.
-func played(
+// replayScenario simulates a scenario and replays its actions in ZabSpec. If change is not nil, it
+// may edit the recorded actions first.
+func replayScenario(
 	t *testing.T, lab *scenarios.Lab, servers int, rest string, seed uint64, change func([][]refine.TakenAction),
-) (p *playing, left []string) {
+) (p *actionReplayer, left []string) {
 	t.Helper()
 	text := fmt.Sprintf("{name: r, title: r, protocol: zab, cluster: {nodes: %d, tick: 100ms}, until: 8s, %s}", servers, rest)
 	scenario, err := lab.Parse("r.yaml", strings.NewReader(text))
@@ -397,7 +399,7 @@ func played(
 	if err != nil {
 		t.Fatal(err)
 	}
-	k := &takes{servers: make([]*refine.Server, servers), queues: make([][]refine.TakenAction, servers)}
+	k := &actionRecorder{servers: make([]*refine.Server, servers), queues: make([][]refine.TakenAction, servers)}
 	running.Watch(k)
 	if err := running.Execute(context.Background()); err != nil {
 		t.Fatal(err)
@@ -408,7 +410,7 @@ func played(
 	if change != nil {
 		change(k.queues)
 	}
-	p = newPlaying(t, servers, k.queues)
+	p = newActionReplayer(t, servers, k.queues)
 	if left = p.run(); left != nil {
 		return p, left
 	}
@@ -416,19 +418,18 @@ func played(
 		if !running.World().Nodes[i].Up || s.State == refine.Halted {
 			continue
 		}
-		if err := p.same(i, s); err != nil {
+		if err := p.compareServer(i, s); err != nil {
 			left = append(left, fmt.Sprintf("s%d: %v", i+1, err))
 		}
 	}
 	return p, left
 }
 
-// TestRunsOfZabAreThose: the actions that package refine takes the steps of the real
-// Zab for are, one by one, steps of zab-spec as it is published, and lead to the same.
-// Runs in which a real server uses the room that package refine gives it may be none, such
-// as those with a late learner whose acknowledgement of NEWLEADER commits: of the 40 seeds
-// of the swarm there were 6.
-func TestRunsOfZabAreThose(t *testing.T) {
+// TestZabRunsRefineSpec checks that the actions which package refine derives from runs of the real
+// Zab are steps of the published specification, and lead to the same state. This fails for runs
+// that use a relaxation in package refine, such as a late learner whose acknowledgement of
+// NEWLEADER commits. That was the case for 6 of 40 swarm seeds.
+func TestZabRunsRefineSpec(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
@@ -453,7 +454,7 @@ func TestRunsOfZabAreThose(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			seeds, none := test.seeds/uint64(effort.Of(5, 2, 1)), uint64(0)
 			for seed := uint64(1); seed <= seeds; seed++ {
-				p, left := played(t, lab, test.servers, test.rest, seed, nil)
+				p, left := replayScenario(t, lab, test.servers, test.rest, seed, nil)
 				if p.steps == 0 {
 					t.Errorf("seed %d: no step was made", seed)
 				}
@@ -469,8 +470,8 @@ func TestRunsOfZabAreThose(t *testing.T) {
 	}
 }
 
-// TestRunsOfZabWithoutOneAction: if a single action is taken out of a run, it is none
-// of zab-spec any more.
+// TestRunsOfZabWithoutOneAction checks that ZabSpec rejects a recorded run from which one action
+// has been removed.
 func TestRunsOfZabWithoutOneAction(t *testing.T) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
@@ -483,7 +484,7 @@ func TestRunsOfZabWithoutOneAction(t *testing.T) {
 		refine.FollowerProcessCOMMITLD, refine.LeaderProcessRequest,
 	} {
 		taken := false
-		_, left := played(t, lab, 3, rest, 1, func(queues [][]refine.TakenAction) {
+		_, left := replayScenario(t, lab, 3, rest, 1, func(queues [][]refine.TakenAction) {
 			for i, queue := range queues {
 				at := slices.IndexFunc(queue, func(k refine.TakenAction) bool { return k.Action == action })
 				if at >= 0 && !taken {

@@ -1,15 +1,18 @@
+// Package fingerprint provides the fast, non-cryptographic hash functions with which the model
+// checker identifies states.
 package fingerprint
 
 import "math/bits"
 
-// Odd constants without structure: the first digits of e and of the golden ratio.
+// KeyA, KeyB and keyC are odd multipliers without a regular bit pattern. The first two are the
+// leading digits of e and of the golden ratio.
 const (
 	KeyA = 0xadf85458a2bb4a9b
 	KeyB = 0x9e3779b97f4a7c15
 	keyC = 0xd8b7fd33f1c2b8a5
 )
 
-// fold multiplies two words and folds the product into one.
+// Fold returns the exclusive or of the two halves of the 128-bit product of a and b.
 func Fold(a, b uint64) uint64 {
 	high, low := bits.Mul64(a, b)
 	return high ^ low
@@ -45,7 +48,8 @@ func Hash(state []uint32, seed uint64) uint64 {
 	return Mix(h)
 }
 
-// secondPrint returns 64 bits that are independent of the fingerprint.
+// SecondHash returns a 64-bit hash of a state that is independent of Hash. The two together form a
+// wide fingerprint.
 func SecondHash(state []uint32, seed uint64) uint64 {
 	h := seed ^ keyC
 	for _, word := range state {

@@ -1,3 +1,5 @@
+// Package explain turns the results of the model checker into material for reports: the steps of a
+// path with their changes, and the coverage of a search.
 package explain
 
 import (
@@ -5,13 +7,16 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Step is a step of a run in words: what happened, and what it changed.
+// Step describes one step of a path for people.
 type Step struct {
+	// Description says what happened.
 	Description i18n.Message `json:"step"`
-	Changes     []Change     `json:"changes"`
+	// Changes lists the parts of the state that the step changed.
+	Changes []Change `json:"changes"`
 }
 
-// Path describes a run of a model step by step.
+// Path describes each step of a path. It lists changes only if the model is a Differ or a
+// StateDescriber.
 func Path(m explore.Model, path *explore.Path) []Step {
 	steps := []Step{}
 	for i, label := range path.Steps {
@@ -32,17 +37,19 @@ func Path(m explore.Model, path *explore.Path) []Step {
 	return steps
 }
 
-// Change describes a part of a state that a step changes; one side is "" if there was
-// nothing before or nothing is left.
+// Change describes one part of a state before and after a step.
 type Change struct {
+	// Before is the old value, or the zero Message if the step added the part.
 	Before i18n.Message `json:"before"`
-	After  i18n.Message `json:"after"`
+	// After is the new value, or the zero Message if the step removed the part.
+	After i18n.Message `json:"after"`
 }
 
 // Differ is a model that reports a step's changes itself, because its states are too big to
 // describe in full.
 type Differ interface {
 	explore.Model
+	// Differences lists the parts that differ between two states.
 	Differences(before, after []uint32) []Change
 }
 

@@ -11,11 +11,11 @@ import (
 	"unsafe"
 )
 
-// Archivable is a model whose interned contents can be saved to a file, so that words name the
-// same contents when the search is resumed.
+// Archivable is implemented by models that intern values and support checkpoints. After a search
+// resumes, the numbers in its states must refer to the same values as before.
 type Archivable interface {
-	// Archive saves everything that words can name, or restores it into a model that has
-	// interned no more than a new one. No worker is running.
+	// Archive writes all interned values to a, or reads them into a newly built model. No worker is
+	// running during the call.
 	Archive(a *Archive)
 }
 
@@ -30,11 +30,13 @@ type Archive struct {
 
 const archiveBuffer = 1 << 16
 
+// NewArchiveWriter returns an Archive that writes to w. The caller must call Finish.
 func NewArchiveWriter(w io.Writer) *Archive {
 	sum := sha256.New()
 	return &Archive{to: bufio.NewWriterSize(io.MultiWriter(w, sum), archiveBuffer), sum: sum}
 }
 
+// NewArchiveReader returns an Archive that reads from r. The caller must call Finish.
 func NewArchiveReader(r io.Reader) *Archive {
 	return &Archive{from: bufio.NewReaderSize(r, archiveBuffer), sum: sha256.New()}
 }
@@ -65,9 +67,10 @@ func (a *Archive) Finish() error {
 	return a.err
 }
 
+// IsReading reports whether the archive reads values rather than writes them.
 func (a *Archive) IsReading() bool { return a.from != nil }
 
-// Bytes transfers the whole slice, unless there has been an error.
+// Bytes writes b, or fills b from the file. It does nothing after an error.
 func (a *Archive) Bytes(b []byte) {
 	switch {
 	case a.err != nil:
@@ -81,13 +84,13 @@ func (a *Archive) Bytes(b []byte) {
 	}
 }
 
-// Value transfers the target of a pointer: numbers, strings, slices, arrays, structs and
-// pointers to these.
+// Value writes or reads the value that pointer points to. It supports numbers, booleans and
+// strings, and slices, arrays, structs and pointers made of them. It panics on other types.
 func (a *Archive) Value(pointer any) { a.value(reflect.ValueOf(pointer).Elem()) }
 
 func (a *Archive) value(v reflect.Value) {
 	at := unsafe.Pointer(v.UnsafeAddr())
-	if plain(v.Type()) {
+	if isRaw(v.Type()) {
 		a.Bytes(unsafe.Slice((*byte)(at), v.Type().Size()))
 		return
 	}
@@ -113,51 +116,51 @@ func (a *Archive) value(v reflect.Value) {
 		}
 		a.value(v.Elem())
 	default:
-		panic("explore: no value to be kept: " + v.Type().String())
+		panic("explore: cannot archive a value of type " + v.Type().String())
 	}
 }
 
-// plain reports whether a type is a truth value, a number or an array of such: it is kept as
-// it lies in memory.
-func plain(t reflect.Type) bool {
-	return t.Kind() <= reflect.Complex128 || t.Kind() == reflect.Array && plain(t.Elem())
+// isRaw reports whether a type is a boolean, a number or an array of these, so that it can be
+// archived as its bytes in memory.
+func isRaw(t reflect.Type) bool {
+	return t.Kind() <= reflect.Complex128 || t.Kind() == reflect.Array && isRaw(t.Elem())
 }
 
-// slice transfers a slice. It grows as it is read, so that a damaged length cannot take all
-// memory.
+// slice writes or reads a slice with its length. When reading, it grows the slice gradually, so
+// that a corrupt length cannot exhaust memory.
 func (a *Archive) slice(v reflect.Value) {
 	length := v.Len()
 	if a.Value(&length); a.IsReading() {
 		v.SetZero()
 	}
-	element, piece := v.Type().Elem(), 1
-	for i := 0; i < length && a.err == nil; i += piece {
-		if plain(element) {
-			piece = min(length-i, archiveBuffer)
+	element, chunk := v.Type().Elem(), 1
+	for i := 0; i < length && a.err == nil; i += chunk {
+		if isRaw(element) {
+			chunk = min(length-i, archiveBuffer)
 		}
 		if a.IsReading() {
-			v.Grow(piece)
-			v.SetLen(i + piece)
+			v.Grow(chunk)
+			v.SetLen(i + chunk)
 		}
-		if piece == 1 {
+		if chunk == 1 {
 			a.value(v.Index(i))
 		} else {
-			a.Bytes(unsafe.Slice((*byte)(v.Index(i).Addr().UnsafePointer()), uintptr(piece)*element.Size()))
+			a.Bytes(unsafe.Slice((*byte)(v.Index(i).Addr().UnsafePointer()), uintptr(chunk)*element.Size()))
 		}
 	}
 }
 
-// Archive keeps the keys and contents.
+// Archive writes all keys and values to a, or reads them from it.
 func (n *Interner[K, T]) Archive(a *Archive) { n.ArchiveKeys(a, nil) }
 
-// ArchiveKeys keeps the keys, in the order of their numbers. content returns the data for a key;
-// if it is nil, the data are kept too.
+// ArchiveKeys writes or reads the keys in the order of their numbers. When reading, it calls
+// content to rebuild each key's value. If content is nil, the values are archived too.
 func (n *Interner[K, T]) ArchiveKeys(a *Archive, content func(K) (T, error)) {
 	count := n.items.Len()
 	a.Value(&n.bytes)
 	a.Value(&count)
 	for id := uint32(0); int(id) < count && a.err == nil; id++ {
-		item := new(interned[K, T])
+		item := new(entry[K, T])
 		if !a.IsReading() {
 			item = n.items.At(id)
 		}
@@ -168,7 +171,7 @@ func (n *Interner[K, T]) ArchiveKeys(a *Archive, content func(K) (T, error)) {
 			item.content, a.err = content(item.key)
 		}
 		if a.IsReading() && a.err == nil && n.Intern(item.key, 0, func() T { return item.content }) != id {
-			a.err = errors.New("two contents are one")
+			a.err = errors.New("an interned key occurs twice")
 		}
 	}
 }

@@ -1,3 +1,5 @@
+// Package tracefile saves a path that the model checker has found as a JSON file, and replays such
+// a file on a newly built model.
 package tracefile
 
 import (
@@ -13,36 +15,40 @@ import (
 	"quorumlab/checker/explore/modeldef"
 )
 
-// Trace is a run of a model in words, to be kept in a file.
+// Trace is a path of a model in a form that can be saved as JSON and replayed on a newly built
+// model.
 type Trace struct {
 	// Version is the format version; it comes first so that it identifies the file.
-	Version    int               `json:"check"`
-	Model      string            `json:"model"`
+	Version int `json:"check"`
+	// Model is the name of the model.
+	Model string `json:"model"`
+	// Parameters holds the values with which the model was built.
 	Parameters map[string]string `json:"parameters"`
-	Mutant     string            `json:"mutant,omitempty"`
-	// Property is the one the last state hits or, for a liveness property, the one that is
-	// never reached.
-	Property string   `json:"property"`
-	Steps    []string `json:"steps"`
-	// Loop is that of the Path.
+	// Mutant names the mutant that was applied to the nodes, if any.
+	Mutant string `json:"mutant,omitempty"`
+	// Property names the property for which the path is a counterexample or an example.
+	Property string `json:"property"`
+	// Steps identifies each step by the String form of Model.DescribeStep, which does not depend on
+	// a language or on interned numbers.
+	Steps []string `json:"steps"`
+	// Loop is the start of a lasso's cycle, as in explore.Path.
 	Loop int `json:"loop,omitempty"`
 }
 
-// Version is the version that Write writes. Since version 2, steps are worded as in
-// all other runs.
+// Version is the version of the file format that this package writes and reads.
 const Version = 2
 
-// traceBegins is how a file written by Write begins, ignoring white space.
-const traceBegins = `{"check":`
+// header is how a file written by Write begins, ignoring white space.
+const header = `{"check":`
 
-// HasHeader reports whether a file begins like the output of Write, possibly reformatted by a
-// JSON tool.
+// HasHeader reports whether the beginning of a file looks like a trace, even if a JSON tool has
+// reformatted it.
 func HasHeader(beginning string) bool {
 	beginning = beginning[:min(len(beginning), 100)]
-	return strings.HasPrefix(strings.Join(strings.Fields(beginning), ""), traceBegins)
+	return strings.HasPrefix(strings.Join(strings.Fields(beginning), ""), header)
 }
 
-// Write writes the trace.
+// Write writes the trace to w as indented JSON.
 func (t *Trace) Write(w io.Writer) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
@@ -61,19 +67,20 @@ func Read(r io.Reader) (*Trace, error) {
 	var t Trace
 	err = decoder.Decode(&t)
 	if err != nil && t.Version <= Version { // a later version may well have other fields
-		return nil, fmt.Errorf("%sthe trace of a check is damaged: %w", whereIn(data, err), err)
+		return nil, fmt.Errorf("%sthe trace of a check is damaged: %w", errorPosition(data, err), err)
 	}
 	if t.Version != Version {
 		return nil, fmt.Errorf("the trace of a check has version %d, this program reads %d", t.Version, Version)
 	}
 	if rest := bytes.TrimLeft(data[decoder.InputOffset():], " \t\r\n"); len(rest) > 0 {
-		return nil, fmt.Errorf("%sthe trace of a check is damaged: there is something behind its end", lineOf(data, len(data)-len(rest)))
+		return nil, fmt.Errorf("%sthe trace of a check is damaged: there is something behind its end", formatPosition(data, len(data)-len(rest)))
 	}
 	return &t, nil
 }
 
-// whereIn returns the position of an error in JSON, or "" if unknown.
-func whereIn(data []byte, err error) string {
+// errorPosition returns the position of a JSON error in data as a prefix for a message, or "" if
+// the error has no position.
+func errorPosition(data []byte, err error) string {
 	at := len(data)
 	if wrong, ok := errors.AsType[*json.SyntaxError](err); ok {
 		at = int(wrong.Offset) - 1
@@ -82,16 +89,16 @@ func whereIn(data []byte, err error) string {
 	} else if !errors.Is(err, io.ErrUnexpectedEOF) {
 		return ""
 	}
-	return lineOf(data, at)
+	return formatPosition(data, at)
 }
 
-// lineOf returns the line and column of a byte.
-func lineOf(data []byte, at int) string {
+// formatPosition returns "line L, column C: " for a byte offset in data.
+func formatPosition(data []byte, at int) string {
 	before := data[:min(max(at, 0), len(data))]
 	return fmt.Sprintf("line %d, column %d: ", bytes.Count(before, []byte("\n"))+1, len(before)-bytes.LastIndexByte(before, '\n'))
 }
 
-// New returns a run of a model as a Trace.
+// New returns the trace of a path of model m. The name, values and mutant say how m was built.
 func New(name string, m explore.Model, values modeldef.Values, mutant, property string, path *explore.Path) *Trace {
 	t := &Trace{
 		Version: Version, Model: name, Parameters: values, Mutant: mutant, Property: property,
@@ -103,7 +110,8 @@ func New(name string, m explore.Model, values modeldef.Values, mutant, property 
 	return t
 }
 
-// Replay replays the run of a trace. The error names the first step that is not possible.
+// Replay takes the steps of a trace from the model's first initial state, and returns the path. It
+// returns an error if a step is not enabled or a lasso does not close.
 func Replay(m explore.Model, t *Trace) (*explore.Path, error) {
 	s := explore.NewStepper(m)
 	path := &explore.Path{States: s.Initial()[:1]}

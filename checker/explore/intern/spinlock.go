@@ -9,7 +9,7 @@ import (
 // because waking up takes longer. Its zero value is unlocked.
 type SpinLock struct{ mutex sync.Mutex }
 
-// Lock locks it.
+// Lock acquires the lock. It spins for a while before it blocks.
 func (l *SpinLock) Lock() {
 	for range spinYields {
 		if l.mutex.TryLock() {
@@ -20,10 +20,11 @@ func (l *SpinLock) Lock() {
 	l.mutex.Lock()
 }
 
-// Unlock unlocks it.
+// Unlock releases the lock.
 func (l *SpinLock) Unlock() { l.mutex.Unlock() }
 
-// CacheLinePad keeps often-written data out of the cache line of often-read data.
+// CacheLinePad is padding that keeps frequently written fields out of the cache line of their
+// neighbors.
 type CacheLinePad [64]byte
 
 // spinYields is how often Lock yields the processor before it blocks.

@@ -15,7 +15,7 @@ import (
 
 // WhyIrreducible implements explore.Irreducible.
 func (m *Register) WhyIrreducible() i18n.Message {
-	if m.network != dup {
+	if m.network != unorderedDuplicating {
 		return i18n.Message{}
 	}
 	return i18n.New("explore.irreducible.duplicating-network")
@@ -24,9 +24,9 @@ func (m *Register) WhyIrreducible() i18n.Message {
 // ActorCount implements explore.Reducible.
 func (m *Register) ActorCount() int { return m.servers + m.clients }
 
-// touched returns the actors an outcome touches: the receivers of its messages and, if a client
-// records something, the other clients.
-func (m *Register) touched(o *outcome) uint32 {
+// affectedActors returns the actors that an outcome affects: the receivers of its messages and, if
+// it records a history event, all clients.
+func (m *Register) affectedActors(o *outcome) uint32 {
 	var mask uint32
 	for _, s := range o.sent {
 		mask |= 1 << s.to
@@ -43,36 +43,36 @@ func (m *Register) ExpandActor(state []uint32, actor int, b *explore.Batch) bool
 	return true
 }
 
-// Project implements explore.Reducible: the history affects nobody, nor do the messages in
-// flight to the idle actor, except whether a sender has any.
+// Project implements explore.Reducible. It clears the history, which influences no step. On an
+// unordered network it also clears the idle actor's endpoint.
 func (m *Register) Project(state []uint32, actor int) {
 	state[m.servers+m.clients] = 0
-	if m.network == nondup {
+	if m.network == unorderedNonDuplicating {
 		state[actor] = 0
 	}
 }
 
 // ExpandOthers implements explore.Reducible.
-func (m *Register) ExpandOthers(state []uint32, actor int, b *explore.Batch) (touched bool) {
+func (m *Register) ExpandOthers(state []uint32, actor int, b *explore.Batch) (affected bool) {
 	for other, id := range state[:m.servers+m.clients] {
 		if other == actor {
 			continue
 		}
-		first, moves := m.movesAt(id)
+		first, moves := m.transitionsAt(id)
 		for i := range moves {
-			v := m.moves.At(first + i)
+			v := m.transitions.At(first + i)
 			o := m.outcomes.Ref(v.outcome)
 			if o.event != 0 && actor >= m.servers {
 				return true
 			}
-			room := b.Reserve()
-			copy(room, state)
-			room[other] = v.site
+			successor := b.Reserve()
+			copy(successor, state)
+			successor[other] = v.endpoint
 			for _, s := range o.sent {
 				switch {
 				case int(s.to) != actor:
-					room[s.to] = m.add(room[s.to], s.letter)
-				case m.network == nondup || !m.waits(state[actor], other):
+					successor[s.to] = m.addInFlight(successor[s.to], s.envelope)
+				case m.network == unorderedNonDuplicating || !m.hasMessageFrom(state[actor], other):
 					return true
 				}
 			}
@@ -82,7 +82,7 @@ func (m *Register) ExpandOthers(state []uint32, actor int, b *explore.Batch) (to
 	return false
 }
 
-// waits reports whether a message from a sender is in flight to a site.
-func (m *Register) waits(id uint32, sender int) bool {
-	return slices.ContainsFunc(m.under(m.sites.Key(id)), func(e envelope) bool { return e.from() == sender })
+// hasMessageFrom reports whether a message from the given sender is in flight to an endpoint.
+func (m *Register) hasMessageFrom(id uint32, sender int) bool {
+	return slices.ContainsFunc(m.inboxOf(m.endpoints.Key(id)), func(e envelope) bool { return e.from() == sender })
 }

@@ -1,3 +1,5 @@
+// Package modeldef describes models by name and parameters, and builds a model from the parameter
+// values that a user has given as text.
 package modeldef
 
 import (
@@ -13,28 +15,42 @@ import (
 	"quorumlab/protocols/hint"
 )
 
-// Definition is a model by name, with parameters.
+// Definition describes a family of models that users select by name and configure with parameters.
 type Definition struct {
-	Name, Summary string
-	Parameters    []Parameter
+	// Name is the name by which users select the model.
+	Name string
+	// Summary describes the model in one line.
+	Summary string
+	// Parameters lists the parameters that the model accepts.
+	Parameters []Parameter
 	// New builds the model from validated values for all parameters.
 	New func(Values) (explore.Model, error)
 }
 
-// Parameter is a parameter of a model: a number from Min to Max, or one of the
-// Choices.
+// Parameter describes one parameter of a model. Its value is an integer from Min to Max, one of
+// Choices, or free-form text.
 type Parameter struct {
-	Name, Default, Help string
-	Min, Max            int
-	Choices             []string
-	// IsFreeForm: the model itself judges the value.
+	// Name is the name by which users set the parameter.
+	Name string
+	// Default is the value that applies if the user sets none.
+	Default string
+	// Help describes the parameter in one line.
+	Help string
+	// Min is the smallest value of an integer parameter.
+	Min int
+	// Max is the largest value of an integer parameter.
+	Max int
+	// Choices lists the allowed values. It is nil for integers and free-form text.
+	Choices []string
+	// IsFreeForm is true if Build accepts any text, and leaves validation to Definition.New.
 	IsFreeForm bool
 }
 
 // Values holds the value of each parameter by name.
 type Values map[string]string
 
-// Int returns the value of a parameter that is a number.
+// Int returns the value of an integer parameter. It panics if the value is not an integer, which
+// Build rules out.
 func (v Values) Int(name string) int {
 	n, err := strconv.Atoi(v[name])
 	if err != nil {
@@ -43,9 +59,9 @@ func (v Values) Int(name string) int {
 	return n
 }
 
-// IntParameter returns a parameter that is a number.
-func IntParameter(name string, standard, least, most int, help string) Parameter {
-	return Parameter{Name: name, Default: strconv.Itoa(standard), Min: least, Max: most, Help: help}
+// IntParameter returns an integer parameter with the given default and inclusive range.
+func IntParameter(name string, defaultValue, minValue, maxValue int, help string) Parameter {
+	return Parameter{Name: name, Default: strconv.Itoa(defaultValue), Min: minValue, Max: maxValue, Help: help}
 }
 
 // Build builds the model with the given parameters and returns the values of all parameters.
@@ -59,30 +75,30 @@ func (e *Definition) Build(set map[string]string) (explore.Model, Values, error)
 	for _, name := range slices.Sorted(maps.Keys(set)) {
 		p, known := about[name]
 		value := set[name]
-		wrong := &ParameterError{Model: e.Name, Name: name, Value: value, Found: strconv.Quote(value), Hint: p.about()}
+		wrong := &ParameterError{Model: e.Name, Name: name, Value: value, Found: strconv.Quote(value), Hint: p.describe()}
 		if strings.Contains(value, "=") {
 			wrong.Hint = "each parameter has a --set of its own"
 		}
 		switch n, err := strconv.Atoi(value); {
 		case !known:
 			wrong.Found, wrong.Hint = fmt.Sprintf("the unknown parameter %q", name), ""
-			return nil, nil, wrong.among(name, names)
+			return nil, nil, wrong.withChoices(name, names)
 		case p.IsFreeForm || slices.Contains(p.Choices, value):
 			values[name] = value
 		case p.Choices != nil:
-			return nil, nil, wrong.among(value, p.Choices)
+			return nil, nil, wrong.withChoices(value, p.Choices)
 		case err != nil || n < p.Min || n > p.Max:
 			wrong.Expected = fmt.Sprintf("a whole number from %d to %d", p.Min, p.Max)
 			return nil, nil, wrong
 		default:
-			values[name] = strconv.Itoa(n) // as it is written: 3 for 03
+			values[name] = strconv.Itoa(n) // This normalizes "03" to "3".
 		}
 	}
 	model, err := e.New(values)
 	if refused, ok := errors.AsType[*protocols.ParameterError](err); ok {
 		return nil, nil, &ParameterError{
 			Model: e.Name, Name: refused.Name, Value: refused.Value,
-			Found: strconv.Quote(refused.Value), Expected: refused.Must, Hint: about[refused.Name].about(),
+			Found: strconv.Quote(refused.Value), Expected: refused.Must, Hint: about[refused.Name].describe(),
 		}
 	} else if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", e.Name, err)
@@ -92,10 +108,18 @@ func (e *Definition) Build(set map[string]string) (explore.Model, Values, error)
 
 // ParameterError reports an unknown parameter name or an invalid value for a model.
 type ParameterError struct {
-	Model, Name, Value string
-	// Found says what was found, Expected what is allowed there; Hint suggests a fix, or is
-	// "".
-	Found, Expected, Hint string
+	// Model is the name of the model.
+	Model string
+	// Name is the name of the parameter.
+	Name string
+	// Value is the rejected value.
+	Value string
+	// Found describes the invalid input.
+	Found string
+	// Expected describes the valid inputs.
+	Expected string
+	// Hint suggests a fix, or is "".
+	Hint string
 }
 
 // Error implements error.
@@ -103,8 +127,9 @@ func (w *ParameterError) Error() string {
 	return fmt.Sprintf("%s: %s=%s: found %s, expected %s", w.Model, w.Name, w.Value, w.Found, w.Expected)
 }
 
-// among completes the error for a word that is none of the allowed ones.
-func (w *ParameterError) among(word string, allowed []string) error {
+// withChoices completes the error for a word that is not among the allowed words, and suggests the
+// closest one.
+func (w *ParameterError) withChoices(word string, allowed []string) error {
 	if w.Expected = "one of " + strings.Join(allowed, ", "); len(allowed) == 0 {
 		w.Expected = "none, for it has none"
 	}
@@ -114,8 +139,9 @@ func (w *ParameterError) among(word string, allowed []string) error {
 	return w
 }
 
-// about tells what the parameter is for; the zero Parameter has nothing to tell.
-func (p Parameter) about() string {
+// describe returns the parameter's name, help text and default as a hint. It returns "" for the
+// zero Parameter.
+func (p Parameter) describe() string {
 	if p.Name == "" {
 		return ""
 	}

@@ -1,0 +1,143 @@
+package explore
+
+import (
+	"runtime"
+	"sync/atomic"
+
+	"quorumlab/checker/explore/intern"
+)
+
+// workerPool runs jobs on the calling goroutine and on helper goroutines. The helpers spin between
+// phases, which are microseconds apart, because waking a goroutine takes longer. The zero value has
+// no helpers.
+type workerPool struct {
+	helpers []*helper
+
+	// runJob runs one job of the current phase. It is nil when the helpers must exit.
+	runJob func(worker, job int)
+	jobs   int
+	// shares holds the progress through each worker's range of jobs.
+	shares []jobRange
+	// phase counts the phases that have been started.
+	phase atomic.Uint64
+	// busy is the number of helpers that have not finished the current phase.
+	busy   atomic.Int64
+	caller waiter
+}
+
+// jobRange counts how many jobs of one worker's range have been started. A worker gets the same
+// range in every phase with the same number of jobs, so that the jobs' data stays in its core's
+// cache.
+type jobRange struct {
+	started atomic.Int64
+	_       intern.CacheLinePad
+}
+
+// helper is a goroutine of a workerPool, represented by the waiter on which it waits for work.
+type helper struct{ waiter }
+
+// waiter lets one goroutine wait for a condition. It spins for a while, and then blocks.
+type waiter struct {
+	asleep atomic.Bool
+	wake   chan struct{}
+	_      [64]byte // The padding keeps two waiters out of one cache line.
+}
+
+// A waiter yields the processor spinYields times before it blocks, and polls its condition
+// pollsPerYield times before each yield.
+const (
+	spinYields    = 200
+	pollsPerYield = 100
+)
+
+// await blocks until isReady returns true. The goroutine that makes the condition true must then
+// call notify.
+func (s *waiter) await(isReady func() bool) {
+	for range spinYields {
+		for range pollsPerYield {
+			if isReady() {
+				return
+			}
+		}
+		runtime.Gosched()
+	}
+	for !isReady() {
+		s.asleep.Store(true)
+		if isReady() && s.asleep.CompareAndSwap(true, false) {
+			return
+		}
+		<-s.wake
+	}
+}
+
+// notify wakes the waiting goroutine if it is blocked.
+func (s *waiter) notify() {
+	if s.asleep.CompareAndSwap(true, false) {
+		s.wake <- struct{}{}
+	}
+}
+
+// startHelpers starts the given number of helper goroutines.
+func (c *workerPool) startHelpers(helpers int) {
+	c.caller.wake = make(chan struct{}, 1)
+	c.shares = make([]jobRange, 1+helpers)
+	for i := range helpers {
+		h := &helper{waiter{wake: make(chan struct{}, 1)}}
+		c.helpers = append(c.helpers, h)
+		go func() {
+			for phase := uint64(1); ; phase++ {
+				h.await(func() bool { return c.phase.Load() >= phase })
+				if c.runJob == nil {
+					return
+				}
+				c.work(1 + i)
+				if c.busy.Add(-1) == 0 {
+					c.caller.notify()
+				}
+			}
+		}()
+	}
+}
+
+// work runs jobs until none is left. It takes the worker's own jobs first, and then steals those of
+// slower workers.
+func (c *workerPool) work(worker int) {
+	for i := range c.shares {
+		owner := (worker + i) % len(c.shares)
+		from, to := owner*c.jobs/len(c.shares), (owner+1)*c.jobs/len(c.shares)
+		for {
+			job := from + int(c.shares[owner].started.Add(1)) - 1
+			if job >= to {
+				break
+			}
+			c.runJob(worker, job)
+		}
+	}
+}
+
+// run spreads the jobs over all workers, in any order, and returns when they are done.
+func (c *workerPool) run(jobs int, runJob func(worker, job int)) {
+	c.runJob, c.jobs = runJob, jobs
+	for i := range c.shares {
+		c.shares[i].started.Store(0)
+	}
+	c.busy.Store(int64(len(c.helpers)))
+	c.startPhase()
+	c.work(0)
+	c.caller.await(func() bool { return c.busy.Load() == 0 })
+}
+
+// startPhase begins a new phase and wakes the helpers.
+func (c *workerPool) startPhase() {
+	c.phase.Add(1)
+	for _, h := range c.helpers {
+		h.notify()
+	}
+}
+
+// stop makes the helper goroutines exit.
+func (c *workerPool) stop() {
+	c.runJob = nil
+	c.startPhase()
+	c.helpers = nil
+}

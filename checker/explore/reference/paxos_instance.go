@@ -1,0 +1,333 @@
+package reference
+
+import (
+	"fmt"
+	"math/bits"
+	"strings"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/modeldef"
+)
+
+// paxosInstance is one instance of single-decree Paxos, as in the specifications Paxos and
+// PaxosCommit. It has acceptors, a leader for each ballot, and the set msgs of all messages ever
+// sent.
+//
+// It uses one word of the state for each acceptor's variables and messages, and one word for the
+// leaders' messages. This suffices because an acceptor sends one 1b message per ballot, and a
+// ballot has one value.
+//
+// For partial-order reduction, acceptors and leaders are actors, and an acceptor's number is the
+// index of its word. Messages 1a and 2a affect the acceptors that have not promised a later ballot,
+// 1b affects a leader that has not yet proposed, and 2b affects the learners.
+type paxosInstance struct {
+	acceptors, ballots int
+	// values holds the names of the values.
+	values  []string
+	quorums []uint32
+	// index is the number of this instance. Acceptor a uses word index+a*instanceCount.
+	index         int
+	instanceCount int
+	// leadersWord is the index of the word that holds the 1a and 2a messages.
+	leadersWord int
+	// leaderActorBase is the actor number of the leader of ballot 0. The leader of ballot b has the
+	// number leaderActorBase+b.
+	leaderActorBase int
+	// learners is the set of actors that wait for 2b messages from a quorum.
+	learners uint32
+	// isPaxosCommit is true in an instance of Paxos Commit. Ballot 0 then belongs to the resource
+	// manager, and a leader that is free to choose proposes "aborted".
+	isPaxosCommit bool
+}
+
+const maxBallots = 4
+
+// The fields of an acceptor's word. A vote is 1 + ballot × values + value, or 0; a 1b is 1
+// + the vote it reports, or 0 if it has not been sent.
+const (
+	maxBalShift = 0  // 3 bits: 1 + maxBal
+	voteShift   = 3  // 5 bits
+	msg1bShift  = 8  // 5 bits for each ballot
+	msg2bShift  = 28 // 1 bit for each ballot
+)
+
+// The fields of the leaders' word.
+const (
+	msg1aShift = 0 // 1 bit for each ballot
+	msg2aShift = 8 // 3 bits for each ballot: 1 + value, or 0
+)
+
+// These are the actions of a Paxos instance. A label also holds the instance's index, the ballot,
+// and the acceptor or the proposed value.
+const (
+	phase1a = iota
+	phase2a
+	phase1b
+	phase2b
+	paxosActionCount
+)
+
+var paxosActions = []string{phase1a: "Phase1a", phase2a: "Phase2a", phase1b: "Phase1b", phase2b: "Phase2b"}
+
+func (s *paxosInstance) label(kind, ballot, which int) explore.Label {
+	return makeLabel(kind, s.index|ballot<<8|which<<16)
+}
+
+// splitPaxosLabel returns the instance, the ballot, and the acceptor or value in the label of a
+// Paxos action.
+func splitPaxosLabel(label explore.Label) (number, ballot, which int) {
+	return int(label >> 8 & 0xff), int(label >> 16 & 0xff), int(label >> 24)
+}
+
+// newPaxosInstance returns an instance with the given parameters and values. The caller must set
+// the positions of its words and actors.
+func newPaxosInstance(p modeldef.Values, values []string) paxosInstance {
+	acceptors := p.Int("acceptors")
+	return paxosInstance{acceptors: acceptors, ballots: p.Int("ballots"), values: values, quorums: quorums(acceptors, p["quorums"] == "minimal")}
+}
+
+func (s *paxosInstance) word(acceptor int) int { return s.index + acceptor*s.instanceCount }
+
+// maxBal returns the highest ballot that an acceptor has taken part in, or -1 if there is none.
+func (s *paxosInstance) maxBal(state []uint32, acceptor int) int {
+	return int(state[s.word(acceptor)]>>maxBalShift&7) - 1
+}
+
+// msg1b returns 1 plus the vote that an acceptor reported in its 1b message for a ballot, or 0 if
+// it has sent none.
+func (s *paxosInstance) msg1b(state []uint32, acceptor, ballot int) uint32 {
+	return state[s.word(acceptor)] >> (msg1bShift + 5*ballot) & 31
+}
+
+// hasSent1a reports whether the leader of a ballot has sent its 1a message.
+func (s *paxosInstance) hasSent1a(state []uint32, ballot int) bool {
+	return state[s.leadersWord]>>(msg1aShift+ballot)&1 != 0
+}
+
+// msg2a returns 1 plus the value in a ballot's 2a message, or 0 if none has been sent.
+func (s *paxosInstance) msg2a(state []uint32, ballot int) uint32 {
+	return state[s.leadersWord] >> (msg2aShift + 3*ballot) & 7
+}
+
+// voters returns the acceptors that have voted in a ballot.
+func (s *paxosInstance) voters(state []uint32, ballot int) (set uint32) {
+	for a := range s.acceptors {
+		set |= state[s.word(a)] >> (msg2bShift + ballot) & 1 << a
+	}
+	return set
+}
+
+func (s *paxosInstance) isMajority(set uint32) bool { return bits.OnesCount32(set) > s.acceptors/2 }
+
+// acceptorsBelow returns the acceptors whose maxBal is below the given ballot, as a mask of
+// acceptor numbers and as a mask of actor numbers.
+func (s *paxosInstance) acceptorsBelow(state []uint32, ballot int) (set, actors uint32) {
+	for a := range s.acceptors {
+		if s.maxBal(state, a) < ballot {
+			set, actors = set|1<<a, actors|1<<s.word(a)
+		}
+	}
+	return set, actors
+}
+
+// addWithWord adds to the batch a copy of a state in which the word at one index is replaced.
+func addWithWord(b *explore.Batch, state []uint32, at int, word uint32, label explore.Label) {
+	successor := b.Reserve()
+	copy(successor, state)
+	successor[at] = word
+	b.Add(label)
+}
+
+// expandLeader adds the Phase1a and Phase2a steps of a ballot.
+func (s *paxosInstance) expandLeader(state []uint32, ballot int, b *explore.Batch) {
+	var asks, proposes uint32 // the actors that Phase1a and Phase2a affect
+	if b.NeedsActors() {
+		if _, proposes = s.acceptorsBelow(state, ballot+1); !s.hasSent1a(state, ballot) {
+			_, asks = s.acceptorsBelow(state, ballot)
+		}
+	}
+	b.SetActor(s.leaderActorBase+ballot, asks)
+	addWithWord(b, state, s.leadersWord, state[s.leadersWord]|1<<(msg1aShift+ballot), s.label(phase1a, ballot, 0))
+	if s.msg2a(state, ballot) != 0 {
+		return
+	}
+	for value, ways := range s.countPhase2a(state, ballot) {
+		for range ways {
+			b.SetActor(s.leaderActorBase+ballot, proposes)
+			addWithWord(b, state, s.leadersWord, state[s.leadersWord]|uint32(1+value)<<(msg2aShift+3*ballot), s.label(phase2a, ballot, value))
+		}
+	}
+}
+
+// countPhase2a returns how often TLC generates Phase2a for each value in a ballot: once for each
+// quorum whose 1b messages allow the value and, in the specification Paxos, for each message with
+// the quorum's highest vote.
+func (s *paxosInstance) countPhase2a(state []uint32, ballot int) (ways [maxPaxosValues]int) {
+	for _, quorum := range s.quorums {
+		lowest, highest, votes := ^uint32(0), uint32(0), 0
+		for ; quorum != 0 && lowest != 0; quorum &= quorum - 1 {
+			msg1b := s.msg1b(state, bits.TrailingZeros32(quorum), ballot)
+			if lowest = min(lowest, msg1b); msg1b > highest {
+				highest, votes = msg1b, 1
+			} else if msg1b == highest && !s.isPaxosCommit {
+				votes++
+			}
+		}
+		switch {
+		case lowest == 0: // not all have promised
+		case highest > 1:
+			ways[(highest-2)%uint32(len(s.values))] += votes
+		case s.isPaxosCommit:
+			ways[pcAborted]++
+		default:
+			for value := range s.values {
+				ways[value]++
+			}
+		}
+	}
+	return ways
+}
+
+// expandAcceptor adds the steps of an acceptor.
+func (s *paxosInstance) expandAcceptor(state []uint32, a int, b *explore.Batch) {
+	at, promised := s.word(a), s.maxBal(state, a)
+	word := state[at] &^ (7 << maxBalShift)
+	for ballot := promised + 1; ballot < s.ballots; ballot++ {
+		if !s.hasSent1a(state, ballot) {
+			continue
+		}
+		if b.SetActor(at, 0); s.msg2a(state, ballot) == 0 {
+			b.SetActor(at, 1<<(s.leaderActorBase+ballot))
+		}
+		addWithWord(b, state, at, word|uint32(1+ballot)<<maxBalShift|(1+word>>voteShift&31)<<(msg1bShift+5*ballot), s.label(phase1b, ballot, a))
+	}
+	for ballot := max(promised, 0); ballot < s.ballots; ballot++ {
+		value := s.msg2a(state, ballot)
+		if value == 0 {
+			continue
+		}
+		if b.SetActor(at, 0); b.NeedsActors() && word>>(msg2bShift+ballot)&1 == 0 && s.isMajority(s.voters(state, ballot)|1<<a) {
+			b.SetActor(at, s.learners)
+		}
+		vote := uint32(ballot*len(s.values)) + value
+		addWithWord(b, state, at, word&^(31<<voteShift)|uint32(1+ballot)<<maxBalShift|vote<<voteShift|1<<(msg2bShift+ballot), s.label(phase2b, ballot, a))
+	}
+}
+
+// canAffectAcceptor reports whether the leader of ballot first, or of a later ballot, may still
+// enable a new step of acceptor a while a is idle.
+func (s *paxosInstance) canAffectAcceptor(state []uint32, a, first int) bool {
+	promised := s.maxBal(state, a)
+	for ballot := max(promised, first); ballot < s.ballots; ballot++ {
+		if ballot > promised && !s.hasSent1a(state, ballot) || s.msg2a(state, ballot) == 0 && s.canCompletePhase1(state, ballot, a) {
+			return true
+		}
+	}
+	return false
+}
+
+// canAffectLeader reports whether the leader of a ballot has not yet proposed and may still get
+// another 1b message while it is idle.
+func (s *paxosInstance) canAffectLeader(state []uint32, ballot int) bool {
+	able, _ := s.acceptorsBelow(state, ballot)
+	return s.msg2a(state, ballot) == 0 && s.hasSent1a(state, ballot) && able != 0
+}
+
+// canCompletePhase1 reports whether the leader of a ballot may still get 1b messages from a quorum
+// while the given acceptor is idle.
+func (s *paxosInstance) canCompletePhase1(state []uint32, ballot, idle int) bool {
+	able, _ := s.acceptorsBelow(state, ballot)
+	able &^= 1 << idle
+	for a := range s.acceptors {
+		if s.msg1b(state, a, ballot) != 0 {
+			able |= 1 << a
+		}
+	}
+	return s.isMajority(able)
+}
+
+func (s *paxosInstance) describeVote(vote uint32) string {
+	if vote == 0 {
+		return "none"
+	}
+	return fmt.Sprintf("%s at %d", s.values[int(vote-1)%len(s.values)], int(vote-1)/len(s.values))
+}
+
+func (s *paxosInstance) describeAcceptor(state []uint32, a int) string {
+	var sent []string
+	for ballot := range s.ballots {
+		if msg1b := s.msg1b(state, a, ballot); msg1b != 0 {
+			sent = append(sent, fmt.Sprintf("1b(%d, %s)", ballot, s.describeVote(msg1b-1)))
+		}
+		if s.voters(state, ballot)>>a&1 != 0 {
+			sent = append(sent, fmt.Sprintf("2b(%d)", ballot))
+		}
+	}
+	promised := s.maxBal(state, a)
+	if s.isPaxosCommit {
+		promised = max(promised, 0) // its acceptors begin there
+	}
+	return fmt.Sprintf("promised %d, voted %s, sent {%s}", promised, s.describeVote(state[s.word(a)]>>voteShift&31), strings.Join(sent, ", "))
+}
+
+func (s *paxosInstance) describeLeader(state []uint32, ballot int) string {
+	var sent []string
+	if s.hasSent1a(state, ballot) {
+		sent = append(sent, "1a")
+	}
+	if value := s.msg2a(state, ballot); value != 0 {
+		sent = append(sent, "2a("+s.values[value-1]+")")
+	}
+	return "sent {" + strings.Join(sent, ", ") + "}"
+}
+
+// quorums returns the quorums of the given number of acceptors as bit masks: all majorities, or
+// only the minimal ones.
+func quorums(acceptors int, minimal bool) []uint32 {
+	var found []uint32
+	majority := acceptors/2 + 1
+	for set := range uint32(1) << acceptors {
+		size := bits.OnesCount32(set)
+		if size == majority || size > majority && !minimal {
+			found = append(found, set)
+		}
+	}
+	return found
+}
+
+// countQuorumsIn returns how many of the quorums are subsets of a set of acceptors.
+func countQuorumsIn(quorums []uint32, set uint32) (n int) {
+	for _, quorum := range quorums {
+		if quorum&^set == 0 {
+			n++
+		}
+	}
+	return n
+}
+
+var quorumNames = []string{"majorities", "minimal"}
+
+// quorumParameter returns the parameter that chooses between all majorities and only the minimal
+// ones.
+func quorumParameter(defaultValue string) modeldef.Parameter {
+	return modeldef.Parameter{
+		Name: "quorums", Default: defaultValue, Choices: quorumNames,
+		Help: "all majorities, or only the minimal ones: each satisfied quorum generates a state",
+	}
+}
+
+// permutations returns all permutations of the numbers from 0 to n-1.
+func permutations(n int) [][]int {
+	if n == 0 {
+		return [][]int{{}}
+	}
+	var all [][]int
+	for _, shorter := range permutations(n - 1) {
+		for at := range n {
+			order := make([]int, 0, n)
+			order = append(append(append(order, shorter[:at]...), n-1), shorter[at:]...)
+			all = append(all, order)
+		}
+	}
+	return all
+}

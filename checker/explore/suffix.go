@@ -1,0 +1,98 @@
+package explore
+
+import (
+	"context"
+	"slices"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
+// SuffixSimulator is a Model with properties that only a complete run in simulated time can show,
+// such as "a write reaches every replica within a second". After the search, the model continues
+// the path to each quiescent state with one simulated run, the suffix, and checks these properties
+// on it.
+type SuffixSimulator interface {
+	Model
+	// MaxSuffixes returns the maximum number of suffixes to simulate.
+	MaxSuffixes() int
+	// IsQuiescent reports whether nothing is in flight in a state, given the steps that are enabled
+	// in it.
+	IsQuiescent(steps []Label) bool
+	// SimulateSuffix continues a path to the end of the run, and returns the verdicts on that run.
+	SimulateSuffix(ctx context.Context, path *Path) ([]verdict.Verdict, error)
+}
+
+// checkSuffixes updates the findings of the properties that are checked on simulated suffixes. It
+// visits the quiescent states breadth first, so the path before a violating suffix is a shortest
+// one.
+func (r *Result) checkSuffixes(ctx context.Context, model Model, o *Options) error {
+	open := func(f Finding) bool { return f.Property.CheckedOnSuffixes && f.Verdict != verdict.Violated }
+	m, hasSuffixes := model.(SuffixSimulator)
+	if !hasSuffixes || r.Bound == StoppedAtViolation {
+		return nil
+	}
+	g := newStateGraph(m)
+	for at := uint32(0); int(at) < g.count() && slices.ContainsFunc(r.Findings, open); at++ {
+		next, labels := g.stepper.Successors(g.state(at))
+		isQuiescent := m.IsQuiescent(labels)
+		r.SuffixesTruncated = isQuiescent && r.Suffixes >= m.MaxSuffixes() || !r.IsComplete() && uint64(at) >= r.Distinct ||
+			o.MaxMemory > 0 && g.bytes()+m.Bytes() > o.MaxMemory || ctx.Err() != nil
+		if r.SuffixesTruncated {
+			break
+		}
+		for i, state := range next {
+			g.addState(state, at, labels[i])
+		}
+		if !isQuiescent {
+			continue
+		}
+		if err := r.checkSuffix(ctx, m, g.pathTo(at)); err != nil && ctx.Err() == nil {
+			return err
+		}
+	}
+	if ctx.Err() != nil {
+		r.Bound, r.SuffixesTruncated = Interrupted, true
+	}
+	for i, f := range r.Findings {
+		if open(f) && r.SuffixesTruncated {
+			r.Findings[i].Verdict = verdict.Unknown
+		}
+	}
+	return nil
+}
+
+// checkSuffix simulates the suffix of one path, and merges its verdicts into the findings.
+func (r *Result) checkSuffix(ctx context.Context, m SuffixSimulator, path *Path) error {
+	verdicts, err := m.SimulateSuffix(ctx, path)
+	r.Suffixes++
+	for _, v := range verdicts {
+		switch f := &r.Findings[PropertyIndex(m, v.Property)]; {
+		case f.Verdict == verdict.Violated:
+		case v.Status == verdict.Violated:
+			f.Verdict, f.Path = verdict.Violated, path
+		case f.Verdict == verdict.Vacuous && v.Status == verdict.Holds && !v.IsVacuous():
+			f.Verdict = verdict.Holds
+		}
+	}
+	return err
+}
+
+// SuffixViolation describes how the simulated suffix of a path violates the named property. It
+// returns the zero Message if the property is not violated or the path has no suffix.
+func SuffixViolation(model Model, path *Path, property string) i18n.Message {
+	m, hasSuffixes := model.(SuffixSimulator)
+	if !hasSuffixes || m.MaxSuffixes() == 0 {
+		return i18n.Message{}
+	}
+	if _, labels := NewStepper(m).Successors(path.States[len(path.Steps)]); !m.IsQuiescent(labels) {
+		return i18n.Message{}
+	}
+	verdicts, _ := m.SimulateSuffix(context.Background(), path) // A suffix that cannot be simulated violates nothing.
+	for _, v := range verdicts {
+		if v.Property == property && v.Status == verdict.Violated {
+			return v.Detail
+		}
+	}
+	return i18n.Message{}
+}
