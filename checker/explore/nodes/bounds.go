@@ -35,7 +35,8 @@ func (m *Model) describeCluster() []i18n.Message {
 	return append(bounds, i18n.New("model.bound.clients", "Count", m.clientCount(), "Commands", i18n.New("model.bound.commands", "Count", commands)))
 }
 
-// describeFaultBudgets describes each kind of fault that can occur, with its budget.
+// describeFaultBudgets describes each kind of fault that the search injects, and how often it may
+// occur in one run.
 func (m *Model) describeFaultBudgets() (bounds []i18n.Message) {
 	b, limits := &m.config.Budgets, &m.config.Limits
 	add := func(budget int, id string) {
@@ -121,7 +122,7 @@ func (m *Model) describeStart() []i18n.Message {
 	return bounds
 }
 
-// describeLimits describes the order in which messages arrive and fsyncs complete.
+// describeLimits describes the orders in which the search lets messages arrive and fsyncs complete.
 func (m *Model) describeLimits() []i18n.Message {
 	limits, bounds := &m.config.Limits, []i18n.Message{i18n.New("model.bound.datagrams")}
 	if m.config.Protocol.Links == protocols.Stream {

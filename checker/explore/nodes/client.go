@@ -12,16 +12,17 @@ import (
 type clientState struct {
 	invoked         uint8  // the number of commands that the client has invoked
 	isOpen          bool   // the last invoked command has not returned yet
-	attempt         uint8  // the number of contacts that the client has tried for the open command
+	attempt         uint8  // the number of nodes that the client has tried for its unfinished command
 	mayHaveExecuted bool   // an earlier attempt may have taken effect
-	phase           phase  // the progress of the current attempt
-	refusal         string // the reason, if the reply in flight is a refusal
-	isDisconnected  bool   // the connection of the current attempt broke
-	result          uint32 // the interned reply in flight
-	ticksWaited     uint8  // the ticks spent waiting for the reply; counted only with round-robin clocks
+	phase           phase  // how far the current request to a node has got
+	refusal         string // why the node refused the request, if the reply in flight is a refusal
+	isDisconnected  bool   // the connection broke while the client was waiting for the reply
+	result          uint32 // the ID of the reply in flight, in Model.replies
+	ticksWaited     uint8  // the clock ticks spent waiting for the reply; counted only with Config.RoundRobinClocks
 	// late holds the requests that timed out but are still in flight.
 	late [maxLateRequests]lateRequest
-	// members is set only for the operator.
+	// members holds the current and the requested cluster membership. It is set only for the
+	// operator, the client that requests membership changes.
 	members operatorView
 }
 
@@ -32,7 +33,8 @@ type lateRequest struct{ node, request uint8 }
 // maxLateRequests is the number of late requests that a clientState can hold.
 const maxLateRequests = 4
 
-// phase is how far a client's current attempt has got.
+// phase is how far a client's current request to a node has got, from sending it to receiving the
+// reply.
 type phase uint8
 
 const (
@@ -40,11 +42,12 @@ const (
 	phaseRequestInFlight              // The request is in flight.
 	phaseAwaitingReply                // The node has received the request and has not replied.
 	phaseReplyInFlight                // The reply is in flight.
-	phaseBackingOff                   // All contacts have refused, and the client retries when time passes.
-	phaseLost                         // The request or its reply was lost before the start, so the client can only time out.
+	phaseBackingOff                   // Every node has refused the command, and the client retries when time passes.
+	phaseLost                         // The request or its reply was lost before the search began, so the client can only time out.
 )
 
-// requestNumber returns the number that nodes see for the client's nth command, counted from 1.
+// requestNumber returns the request number that nodes see for the client's nth command, where n
+// counts from 1. The numbers continue those that the client used before the search began.
 func (c *Client) requestNumber(n int) uint64 { return uint64(c.earlierRequests + n) }
 
 // clientIndex returns the index in Config.Clients of the client with the given ID, or -1.
@@ -57,7 +60,8 @@ func (m *Model) clientIndex(id protocols.ClientID) int {
 	return -1
 }
 
-// contact returns the node that the client's current attempt is addressed to.
+// contact returns the node to which a client sends its current request. The client moves on to the
+// next node in its list with each retry.
 func (m *Model) contact(client int, c *clientState) protocols.NodeID {
 	contacts := m.config.Clients[client].Contacts
 	return contacts[int(c.attempt-1)%len(contacts)]
@@ -70,8 +74,8 @@ func (m *Model) invoke(s *mutableState, client int) {
 	s.recordEntry(historyEntry{client: uint8(client), invoked: true})
 }
 
-// deliverRequest delivers a client's request to its contact. If the contact is down, the request is
-// refused.
+// deliverRequest delivers a client's request in flight to the node that it is addressed to. If that
+// node is down, the request is refused.
 func (m *Model) deliverRequest(s *mutableState, client int) {
 	c := m.clients.At(s.client(client))
 	node := m.contact(client, &c)
@@ -87,8 +91,9 @@ func (m *Model) deliverRequest(s *mutableState, client int) {
 	}))
 }
 
-// contactsApplication reports whether the given attempt of a client goes to an application rather
-// than to a server.
+// contactsApplication reports whether a client's request goes to an application node, which uses
+// the cluster as a service, rather than to a server. attempt counts the nodes that the client has
+// tried, including this one.
 func (m *Model) contactsApplication(client int, attempt uint8) bool {
 	contacts := m.config.Clients[client].Contacts
 	query := contacts[int(attempt-1)%len(contacts)]
@@ -96,7 +101,7 @@ func (m *Model) contactsApplication(client int, attempt uint8) bool {
 }
 
 // deliverReply delivers the reply in flight to its client. A result completes the command, and a
-// refusal makes the client try its next contact.
+// refusal makes the client try the next node.
 func (m *Model) deliverReply(s *mutableState, client int) {
 	c := m.clients.At(s.client(client))
 	if c.refusal == "" {
@@ -114,8 +119,8 @@ func (m *Model) deliverReply(s *mutableState, client int) {
 	m.retry(s, client, c)
 }
 
-// timeOut makes the client give up its current attempt. If the request is still in flight, it may
-// yet arrive as a late request.
+// timeOut makes a client stop waiting for a reply and try the next node. If its request is still in
+// flight, that request may yet arrive later.
 func (m *Model) timeOut(s *mutableState, client int) {
 	c := m.clients.At(s.client(client))
 	c.mayHaveExecuted = true
@@ -129,8 +134,9 @@ func (m *Model) timeOut(s *mutableState, client int) {
 	m.retry(s, client, c)
 }
 
-// deliverLateRequest delivers the late request with the given index. The node handles it if the
-// node is up, but no client waits for the reply.
+// deliverLateRequest delivers a request for which the client has already timed out. The parameter
+// at is the index among the client's requests of that kind. The node handles the request if it is
+// up, but no client waits for the reply.
 func (m *Model) deliverLateRequest(s *mutableState, client, at int) {
 	c := m.clients.At(s.client(client))
 	late := c.late[at]
@@ -144,8 +150,9 @@ func (m *Model) deliverLateRequest(s *mutableState, client, at int) {
 	}
 }
 
-// retry makes a client try its next contact. After the last contact the command fails, unless the
-// model checks that clients are eventually served; then the client backs off and starts over.
+// retry makes a client send its command to the next node in its list. After the last node the
+// command fails, unless the model checks that clients are eventually served; then the client backs
+// off and starts over.
 func (m *Model) retry(s *mutableState, client int, c clientState) {
 	if int(c.attempt) < len(m.config.Clients[client].Contacts) {
 		s.setClient(client, m.clients.Intern(clientState{
@@ -181,8 +188,8 @@ func (m *Model) reply(s *mutableState, node protocols.NodeID, r reply) {
 	m.sendReply(s, client, c)
 }
 
-// sendReply stores a client state that has a reply in flight. With Limits.InstantCalls it delivers
-// the reply at once.
+// sendReply puts a reply in flight to a client, by storing the client state c that holds the reply.
+// If calls are configured to take no time, it delivers the reply at once.
 func (m *Model) sendReply(s *mutableState, client int, c clientState) {
 	s.setClient(client, m.clients.Intern(c))
 	if m.config.Limits.InstantCalls {
@@ -202,14 +209,15 @@ func (m *Model) disconnectClients(s *mutableState, node protocols.NodeID) {
 	}
 }
 
-// requestsArriveAtOnce reports whether a request reaches its node in the step that invokes it. That
-// requires Limits.InstantCalls, and that no client can time out any more.
+// requestsArriveAtOnce reports whether a client's request reaches its node in the same step in
+// which the client sends it. That requires Limits.InstantCalls, and that the run has used up its
+// allowed client timeouts. budgets holds the run's packed counts of faults and timeouts.
 func (m *Model) requestsArriveAtOnce(budgets uint32) bool {
 	return m.config.Limits.InstantCalls && budgetUsed(budgets, usedClientTimeouts) >= m.config.Budgets.ClientTimeouts
 }
 
-// expandClient adds the steps of one client: invoking a command, the arrival of a request or a
-// reply, and a timeout.
+// expandClient adds a successor state for each step that one client can take: invoking a command,
+// the arrival of its request or of the reply, and a timeout.
 func (x *expander) expandClient(client int) {
 	c := x.clients.At(x.current[x.clientWordIndex(client)])
 	switch {

@@ -48,8 +48,9 @@ func (c *nodeState) dueTimers() (due []protocols.Timer) {
 	return due
 }
 
-// tickClock advances a node's clock by one tick, fires the timers that are due, and returns the
-// notes that the node emitted.
+// tickClock advances a node's clock by one tick and fires the timers that are due. It records the
+// node's output in o, and returns the notes (protocol events reported to the checker) that the node
+// emitted.
 func (m *Model) tickClock(c *nodeState, o *transition) (notes []protocols.Note) {
 	due := c.dueTimers()
 	for i := range c.TimerTicks {
@@ -67,12 +68,12 @@ func (m *Model) tickClock(c *nodeState, o *transition) (notes []protocols.Note) 
 	return notes
 }
 
-// clientTimeoutTicks is how many ticks of each node's clock a client waits for a reply, with
-// round-robin clocks.
+// clientTimeoutTicks is how many ticks of each node's clock a client waits for a reply. It applies
+// in liveness checks in which the nodes' clocks tick in turn.
 const clientTimeoutTicks = 10
 
-// expandClientTimeouts adds a timeout for each client that has waited clientTimeoutTicks, and
-// reports whether it added any.
+// expandClientTimeouts adds a successor state for each client that has waited long enough for a
+// reply to time out. It reports whether it added any.
 func (x *expander) expandClientTimeouts() (any bool) {
 	for client := range x.config.Clients {
 		c := x.clients.At(x.current[x.clientWordIndex(client)])
@@ -85,8 +86,8 @@ func (x *expander) expandClientTimeouts() (any bool) {
 	return any
 }
 
-// expandClockTick adds a clock tick for the next node in turn that has a timer set. It reports
-// false if no node has one.
+// expandClockTick adds the successor state in which one node's clock ticks. The nodes take turns,
+// and those without a pending timer are skipped. It reports false if no node has a pending timer.
 func (x *expander) expandClockTick() bool {
 	first := max(1, budgetUsed(x.current[len(x.current)-1], usedIdle)) // With round-robin clocks, this field holds the node whose turn it is.
 	for i := range x.nodeCount {
@@ -112,8 +113,9 @@ func (x *expander) expandClockTick() bool {
 	return false
 }
 
-// replayClockTick repeats a clock tick in the simulator. It fires the node's timers that are due in
-// the model state before the tick, except those that an earlier handler cancels or resets.
+// replayClockTick repeats one tick of a node's clock in the simulator, by calling do for each timer
+// that is due. before is the model state before the tick. A timer is skipped if the handler of an
+// earlier one cancels or resets it.
 func (m *Model) replayClockTick(w *sim.World, node protocols.NodeID, before []uint32, do func(sim.Choice, *sim.Fault)) {
 	var due []uint64
 	for _, timer := range m.nodeOf(before[node-1]).dueTimers() {
@@ -156,8 +158,8 @@ func (m *Model) clock(c *nodeState) time.Duration {
 	return m.origins[c.ID-1].clock + time.Duration(c.Ticks)*m.config.Tick - time.Duration(c.SlowTicks)*(m.config.Tick-m.config.slowTick())
 }
 
-// afterTick returns the state word of a node after one tick has passed, during which its clock may
-// have run slow.
+// afterTick returns the ID of a node's state after one clock tick has passed. cell is the ID of its
+// state before the tick, and lags says whether its clock ran slow during the tick.
 func (m *Model) afterTick(cell uint32, lags bool) uint32 {
 	how := uint32(0)
 	if lags {
@@ -171,13 +173,14 @@ func (m *Model) afterTick(cell uint32, lags bool) uint32 {
 	})
 }
 
-// timeCanPass reports whether the budget of ticks allows one more in the given state.
+// timeCanPass reports whether the clocks may advance by another tick in the given state, or have
+// reached the search's limit on ticks.
 func (x *expander) timeCanPass(words []uint32) bool {
 	return x.budgets.Ticks > 0 && int(x.nodeOf(words[0]).Ticks) < x.budgets.Ticks
 }
 
-// expandTimePassing adds the passing of one tick on all clocks and, if clocks can be skewed, one
-// variant for each node whose clock runs slow.
+// expandTimePassing adds the successor state in which all clocks advance by one tick. If clocks can
+// be skewed, it also adds one successor for each node, in which that node's clock runs slow.
 func (x *expander) expandTimePassing() {
 	if !x.timeCanPass(x.current) || x.advisoryFirst && x.config.Limits.FixedDeliveryOrder {
 		return
@@ -194,8 +197,8 @@ func (x *expander) expandTimePassing() {
 	}
 }
 
-// replayTimePassing advances the clocks in the simulator by one tick. The clock of the node late
-// advances by less; late is 0 if no clock runs slow.
+// replayTimePassing advances the nodes' clocks in the simulator by one tick. The parameter late is
+// the ID of a node whose clock runs slow and advances by less, or 0 if there is none.
 func (m *Model) replayTimePassing(w *sim.World, late protocols.NodeID, do func(sim.Choice, *sim.Fault)) {
 	for i := range w.Nodes {
 		id, by := w.Nodes[i].ID, m.config.Tick

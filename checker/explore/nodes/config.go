@@ -18,7 +18,8 @@ type Config struct {
 	Protocol protocols.Protocol
 	// Parameters holds a value for each of the protocol's parameters.
 	Parameters map[string]string
-	// Tick is the unit of the nodes' timeouts, and the time that one step of Budgets.Ticks takes.
+	// Tick is the unit of the nodes' timeouts, and the amount by which the clocks advance whenever
+	// the search lets time pass.
 	Tick time.Duration
 	// Names holds the names of the nodes. Node i+1 is called Names[i].
 	Names []string
@@ -26,13 +27,18 @@ type Config struct {
 	Members []protocols.NodeID
 	// NewStateMachine creates the state machine of a booting node.
 	NewStateMachine func() protocols.StateMachine
-	// Wrap, if not nil, turns each node into a mutant.
+	// Wrap, if not nil, wraps each new node. It serves to inject a deliberate bug that the search
+	// should find.
 	Wrap func(protocols.Node) protocols.Node
-	// SkipConfigCheck lets nodes boot with any edited configuration, as some mutants require.
+	// SkipConfigCheck lets a node boot even with an edited configuration that it should reject.
+	// Some deliberately injected bugs need this.
 	SkipConfigCheck bool
-	// NewSpec, if not nil, creates the Spec against which the steps of a booting node are checked.
+	// NewSpec, if not nil, creates the abstract specification against which a node's steps are
+	// checked. It is called whenever a node boots.
 	NewSpec func(protocols.NodeID) Spec
-	// Codec must know the types of the protocol, the state machine, the Specs, the simulator and Types.
+	// Codec encodes and copies states. It must know the Go types of the protocol, the state
+	// machine, the specifications and the simulator, and those that this package's function Types
+	// returns.
 	Codec *codec.Codec
 	// Clients lists the clients and their commands. It must be empty if Prefix is set.
 	Clients []Client
@@ -42,11 +48,12 @@ type Config struct {
 	Prefix *Prefix
 	// Budgets limit how often each kind of fault or timeout occurs in a run.
 	Budgets Budgets
-	// Limits leave out some orders of events.
+	// Limits make the search smaller by leaving out some orders of events.
 	Limits Limits
 	// History holds the checks of the client history. If it is nil, the history is not checked.
 	History *HistoryChecks
-	// Suffixes holds the checks that need simulated time. It requires Prefix. The zero value means none.
+	// Suffixes configures the checks that need time to pass, which simulate the rest of the
+	// scenario from explored states. It requires Prefix. The zero value means no such checks.
 	Suffixes Suffixes
 	// CheckLiveness enables the check that participants decide, or that clients are served, in every
 	// fair infinite run.
@@ -89,18 +96,20 @@ type Client struct {
 
 	// id is the ID by which the nodes know the client.
 	id protocols.ClientID
-	// earlierRequests is the number of the client's requests in the Prefix that precede Commands[0].
+	// earlierRequests is the number of requests that the client made before Commands[0], in the
+	// simulated run that precedes the search.
 	earlierRequests int
-	// invokedAtStart is the number of Commands that were already invoked in the Prefix.
+	// invokedAtStart is how many of Commands the client had already invoked when the search began.
 	invokedAtStart int
 }
 
-// Budgets limit how often an event that is possible at any time occurs in one run. Each budget is
-// between 0 and MaxBudget, unless its comment names another limit.
+// Budgets bound the search by limiting how often each kind of fault or timeout occurs in one run.
+// Each budget is between 0 and MaxBudget, unless its comment names another limit.
 type Budgets struct {
 	// Timers is the number of timers that may fire at any time.
 	Timers int
-	// IdleTimers is the number of timers that may fire when only a fault or a restart could happen otherwise.
+	// IdleTimers is the number of additional timers that may fire while the cluster is idle, that
+	// is, while no message, fsync or client can make progress.
 	IdleTimers int
 	// Crashes is the number of node crashes.
 	Crashes int
@@ -134,8 +143,8 @@ type Limits struct {
 	// AdvisoryFirst delivers protocols.Advisory messages, such as votes in an election, in one fixed
 	// order and before any other message. Only a fault, a restart or a timer can come between them.
 	AdvisoryFirst bool
-	// FixedDeliveryOrder treats all messages as AdvisoryFirst treats advisory ones, so that only the
-	// timing of faults and timers is explored.
+	// FixedDeliveryOrder delivers all messages in one fixed order, so that only the timing of
+	// faults and timers is explored.
 	FixedDeliveryOrder bool
 	// TimerNames, if not empty, lists the only timers that may fire.
 	TimerNames []string
@@ -147,17 +156,19 @@ type Limits struct {
 	SkipNoOpDatagrams bool
 }
 
-// The upper limits of the budgets.
+// The largest values that the limits on faults, ticks and timeouts in Budgets may have.
 const (
-	// MaxBudget is the limit for each budget that has no limit of its own.
+	// MaxBudget is the largest value for each field of Budgets other than Ticks and ClientTimeouts.
 	MaxBudget = 1<<budgetBits - 1
-	// MaxTicks is the limit for Budgets.Ticks.
+	// MaxTicks is the largest number of clock ticks that a search can allow in one run.
 	MaxTicks = 255
-	// MaxClientTimeouts is the limit for Budgets.ClientTimeouts.
+	// MaxClientTimeouts is the largest number of client timeouts that a search can allow in one
+	// run.
 	MaxClientTimeouts = maxLateRequests
 )
 
-// validate returns an error if a size or budget is out of range, or does not suit the kind of link.
+// validate returns an error if the cluster size or a limit on faults is out of range, or if a
+// network fault does not suit the protocol's links (streams or datagrams).
 func (c *Config) validate() error {
 	b := &c.Budgets
 	for _, budget := range []int{b.Timers, b.IdleTimers, b.Crashes, b.DiskLosses, b.Edits, b.Drops, b.Duplicates, b.Breaks, b.ClientTimeouts, b.Partitions, b.MembershipChanges} {
@@ -185,5 +196,6 @@ func (c *Config) validate() error {
 // maxClusterSize is the largest number of nodes that the model's bit sets can hold.
 const maxClusterSize = 32
 
-// Types returns the types of this package that Config.Codec must know.
+// Types returns this package's types that occur in encoded states. The caller must register them
+// with the codec that it passes in Config.
 func Types() protocols.Types { return codec.ByGoName(&nodeState{}, &observation{}) }

@@ -14,9 +14,10 @@ import (
 	"quorumlab/sim"
 )
 
-// DescribeViolation explains how a path violates the named property, in the words of the checker
-// for simulated runs. Steps have their number in the path, and everything before the start of the
-// search is step 0. It returns the zero Message if there is nothing to add to the path itself.
+// DescribeViolation explains how a counterexample path violates the named property, in the same
+// words that are used for simulated runs. The text refers to steps by their number in the path, and
+// to everything before the search began as step 0. It returns the zero Message if there is no
+// explanation beyond the path itself.
 func (m *Model) DescribeViolation(path *explore.Path, property string) i18n.Message {
 	last := path.States[len(path.Steps)]
 	if m.MaxSuffixes() > 0 && m.Expander().Matches(last)>>explore.PropertyIndex(m, property)&1 == 0 {
@@ -51,7 +52,8 @@ func (m *Model) Failure(path *explore.Path) *sim.Failure {
 	return failure
 }
 
-// describeSuffixViolation simulates the suffix of a path, and explains how it violates a property.
+// describeSuffixViolation simulates the rest of the scenario from the last state of a path, and
+// explains how the resulting run violates a property.
 func (m *Model) describeSuffixViolation(path *explore.Path, property string) i18n.Message {
 	verdicts, _ := m.SimulateSuffix(context.Background(), path) // The search has already reported any error.
 	for _, v := range verdicts {
@@ -83,15 +85,17 @@ func (m *Model) describeInvariantViolation(path *explore.Path, violated protocol
 
 // OutlineLine is one event in the outline of a counterexample.
 type OutlineLine struct {
-	// Step is the number of the step in which the event happened, or 0 if it happened before the start.
+	// Step is the number of the counterexample's step in which the event happened, or 0 if it
+	// happened before the search began.
 	Step int
 	// Text describes the event.
 	Text i18n.Message
 }
 
 // Outline summarizes a path that violates the named property. It lists the faults, the timeouts,
-// the clients' operations and the important notes, but not the messages. If the explanation of the
-// violation refers to step 0, the outline begins with the last two notes before the start.
+// the clients' operations and important protocol events such as elections, but not the messages. If
+// the explanation of the violation refers to something that happened before the search began, the
+// outline starts with the last two protocol events from that time.
 func (m *Model) Outline(path *explore.Path, property string) (lines []OutlineLine) {
 	events, err := m.collectEvents(path, property)
 	if err != nil {
@@ -115,11 +119,13 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []OutlineLin
 	return lines
 }
 
-// outlineNotes lists the kinds of note that appear in the outline for every property.
+// outlineNotes lists the protocol events that the summary of a counterexample always shows,
+// whichever property is violated.
 var outlineNotes = []protocols.NoteKind{protocols.Leading, notes.Decided, notes.LockAcquired, notes.LockReleased}
 
-// collectEvents replays a path and returns, for each step number, the returns of operations and
-// the notes that are in outlineNotes or that the property depends on.
+// collectEvents replays a path and describes, for each step number, the events that belong in a
+// summary of it. These are the client operations that return, and the protocol events that are
+// always important or that the named property depends on.
 func (m *Model) collectEvents(path *explore.Path, property string) ([][]i18n.Message, error) {
 	set, err := invariant.NewSet(slices.DeleteFunc(slices.Clone(m.invariants), func(i protocols.Invariant) bool { return i.Name != property })...)
 	if err != nil {
@@ -150,7 +156,8 @@ func (m *Model) collectEvents(path *explore.Path, property string) ([][]i18n.Mes
 	return events, err
 }
 
-// outlineStep describes a step briefly. It returns the zero Message for a step that outlines omit.
+// outlineStep describes a step in a few words, for the summary of a counterexample. It returns the
+// zero Message for a step that summaries omit, such as a message delivery.
 func (m *Model) outlineStep(label explore.Label) i18n.Message {
 	node, _, c := operands(label)
 	switch {

@@ -13,29 +13,31 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// coverageCounts counts what the nodes did in the computed transitions, each of which has a
-// distinct
-// node state or input. Model.arenaMu guards it.
+// coverageCounts counts what the nodes did during a search, for the coverage report. Each pair of a
+// node state and an input counts once, however often the search meets it. Model.arenaMu guards the
+// counts.
 type coverageCounts struct {
+	// taken counts how often each kind of node behavior occurred.
 	taken map[branch]uint64
 	types map[string]bool // the names of the types that were sent, received or written to disk
 }
 
-// branch identifies one thing that a node can do. The name has separate parts because joining them
-// in each step would take as long as the step itself.
+// branch identifies one kind of node behavior that the coverage report counts, such as receiving a
+// certain type of message. Its name is kept in parts because joining them in each step would take
+// as long as the step itself.
 type branch struct {
 	category string // the category, such as ofEvent
 	action   string // actionReceived, actionFired or ""
 	name     string // the message type, timer, event, note or milestone
 }
 
-// The actions of the branches for messages and timers.
+// The verbs with which the coverage report says that a message arrived or a timer fired.
 const (
 	actionReceived = "received"
 	actionFired    = "fired"
 )
 
-// The categories of branch.
+// The categories under which the coverage report groups what the nodes did.
 const (
 	ofEvent     = "event"
 	ofNote      = "note"
@@ -49,8 +51,9 @@ type nodeStep struct {
 	effects protocols.Effects
 }
 
-// recordCoverage counts the node steps of a transition that is being added to the cache. Counting
-// any earlier would count twice when two workers compute the same transition.
+// recordCoverage adds the calls of Node.Step that produced a node's transition to the coverage
+// counts. Call it when the transition is added to the cache; any earlier, it would count twice when
+// two workers compute the same transition.
 func (m *Model) recordCoverage(o *transition) {
 	if o.rareEffects == nil {
 		return
@@ -63,8 +66,9 @@ func (m *Model) recordCoverage(o *transition) {
 	}
 }
 
-// count adds one node step to the counts. A message that is sent, or a timer that is set, gets a
-// branch with the count 0, so that reports show if it never arrives or fires.
+// count adds one event that a node handled, and the effects that it produced, to the coverage
+// counts. A message that is sent, or a timer that is set, gets an entry with the count 0, so that
+// reports show if it never arrives or fires.
 func (c *coverageCounts) count(m *Model, event protocols.Event, effects protocols.Effects) {
 	if c.taken == nil {
 		c.taken, c.types = map[branch]uint64{}, map[string]bool{}
@@ -107,7 +111,8 @@ func (c *coverageCounts) count(m *Model, event protocols.Event, effects protocol
 	}
 }
 
-// countWrite marks the type of the record, metadata or snapshot in a write as used.
+// countWrite notes, for the coverage report, that the type of the record, metadata or snapshot in a
+// disk write has been used.
 func (c *coverageCounts) countWrite(write protocols.Write) {
 	switch w := write.(type) {
 	case protocols.Append:
@@ -145,9 +150,10 @@ func typeName(value any) string {
 	return reflect.TypeOf(value).String()
 }
 
-// Coverage returns how often the nodes handled each kind of event, message and timer, emitted each
-// kind of note, and reached each milestone. It also lists the protocol's types that were never sent
-// or written. Call it only while no worker is running.
+// Coverage returns how often the nodes handled each kind of event, message and timer, and how often
+// they reported each kind of protocol event, such as winning an election. It also lists the
+// protocol's types that were never sent or written to disk. Call it only while no search worker is
+// running.
 func (m *Model) Coverage() []explain.Branch {
 	c := &m.coverage
 	all := map[branch]uint64{}
@@ -205,8 +211,8 @@ type Gap struct {
 	Kind string
 	// Text says what never occurred.
 	Text i18n.Message
-	// Budget is the field of Budgets that must be raised to include the event, in the spelling of
-	// the check's settings. It is "" if no single budget is known to help.
+	// Budget names the limit that the user must raise to make the search include the event, spelled
+	// as on the command line. It is "" if no single limit is known to help.
 	Budget string
 }
 
@@ -256,7 +262,8 @@ func (m *Model) Unexplored(r *explore.Result) []Gap {
 	return gaps
 }
 
-// timerGaps returns a gap if nodes set timers of which none, or only some, fired in the search.
+// timerGaps returns a warning that the search was incomplete if the nodes set timers of which none,
+// or only some, ever fired.
 func (m *Model) timerGaps(r *explore.Result) []Gap {
 	names := m.TimerNames()
 	if len(names) > 0 && r.StepsByKind[kindFire]+r.StepsByKind[kindClockTick] == 0 {

@@ -9,19 +9,22 @@ import (
 // sent on a stream may then never leave it, so only a prefix of each stream arrives. Datagrams need
 // no such choice, because they may stay in flight forever.
 
-// lostPackets holds, for each peer, how many of the last packets to that peer a crash loses. Each
-// peer has lossBits bits.
+// lostPackets says, for each peer of a crashing node, how many of the last packets sent to that
+// peer are lost. The counts are packed into lossBits bits per peer.
 type lostPackets uint32
 
+// The width and the largest value of one peer's count of packets lost in a crash.
 const (
-	lossBits = 6 // A word has room for five peers.
+	lossBits = 6 // A uint32 has room for five peers.
 	maxLoss  = 1<<lossBits - 1
 )
 
+// with returns l with the number of lost packets to peer set to n. That number must have been 0.
 func (l lostPackets) with(peer protocols.NodeID, n int) lostPackets {
 	return l | lostPackets(n)<<(lossBits*(peer-1))
 }
 
+// of returns the number of lost packets to peer.
 func (l lostPackets) of(peer protocols.NodeID) int {
 	return int(l >> (lossBits * (peer - 1)) & maxLoss)
 }
@@ -30,8 +33,9 @@ func (l lostPackets) of(peer protocols.NodeID) int {
 // that the snapshot which was being written is lost.
 const snapshotLost = 0x80
 
-// expandCrashes adds the crashes of a node after which keep unsynced writes survive. It recurses
-// over the peers, starting with the given one, to enumerate how many packets to each are lost.
+// expandCrashes adds a successor state for each way in which a node's crash can lose packets in
+// flight. keep is the number of unsynced writes that survive the crash. It recurses over the peers,
+// starting with the given one, and accumulates the losses in lost.
 func (x *expander) expandCrashes(id protocols.NodeID, keep int, peer protocols.NodeID, lost lostPackets) {
 	if int(peer) > x.nodeCount {
 		x.crash(id, keep, lost)
@@ -56,7 +60,8 @@ func (x *expander) maxLostPackets(id, peer protocols.NodeID) int {
 	return min(p.inFlight(directionTo(peer, id)), maxLoss)
 }
 
-// crash adds one crash of a node, with the given numbers of surviving writes and lost packets.
+// crash adds the successor state in which a node has crashed. keep is the number of its unsynced
+// writes that survive, and lost says how many of its packets to each peer are lost.
 func (x *expander) crash(id protocols.NodeID, keep int, lost lostPackets) {
 	s := x.beginStep()
 	for _, peer := range x.ids {
@@ -79,8 +84,9 @@ func (x *expander) crash(id protocols.NodeID, keep int, lost lostPackets) {
 	x.finishStep(kindCrash, int(id), keep, uint32(lost))
 }
 
-// replayPowerLoss breaks those streams of a crashing node in the simulator that lose packets. The
-// simulator's crash step alone would let all packets arrive.
+// replayPowerLoss repeats in the simulator the packet loss of a node's crash, by breaking the
+// node's connection to each peer that loses packets. The simulator's crash alone would let all
+// packets arrive.
 func (m *Model) replayPowerLoss(w *sim.World, id protocols.NodeID, lost lostPackets, do func(sim.Choice, *sim.Fault)) {
 	for _, peer := range m.ids {
 		if n := lost.of(peer); n > 0 {

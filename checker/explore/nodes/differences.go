@@ -12,8 +12,8 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// listViolations returns the names of the invariants that are violated in a monitor, followed by
-// the description of any violation in a single step.
+// listViolations returns the names of the violated invariants, followed by the description of any
+// violation by a single step, such as a panic. id identifies the state of the invariant checkers.
 func (m *Model) listViolations(id uint32) i18n.Message {
 	o := m.monitors.At(id)
 	var all []i18n.Message
@@ -48,8 +48,8 @@ func (m *Model) Differences(before, after []uint32) []explain.Change {
 	return changes
 }
 
-// historyDifferences lists the operations that were invoked or have returned between two interned
-// histories.
+// historyDifferences lists the operations that were invoked or have returned between two client
+// histories, which are given by their IDs.
 func (m *Model) historyDifferences(before, after uint32) (changes []explain.Change) {
 	was := m.operations(m.histories.At(before).entries)
 	seen := map[uint64][]history.Operation{} // the operations of each session that are in the earlier history
@@ -70,7 +70,8 @@ func (m *Model) historyDifferences(before, after uint32) (changes []explain.Chan
 	return changes
 }
 
-// nodeDifferences lists the changes to a node's status, clock, fields and disk.
+// nodeDifferences lists the changes to a node's status, clock, fields and disk, from the earlier
+// state (was) to the later one (is).
 func (m *Model) nodeDifferences(was, is *nodeState) []explain.Change {
 	var changes []explain.Change
 	if was.Up != is.Up {

@@ -6,8 +6,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// The last word of a state records how much of each budget has been used. These constants are the
-// bit offsets of its fields.
+// The last uint32 of a model state counts the faults and timeouts of each kind that have occurred
+// in the run, so that the search can limit them. Each count has budgetBits bits, and the other
+// constants are the bit offsets of the counts.
 const (
 	budgetBits         = 4
 	usedTimers         = 0
@@ -18,60 +19,72 @@ const (
 	usedIdle           = 4 * budgetBits
 	usedClientTimeouts = 5 * budgetBits
 	usedPartitions     = 6 * budgetBits
-	// isolatedField holds the node that is cut off from all others, or 0 if there is no partition.
+	// isolatedField is the offset of the ID of the node that is cut off from all others. The ID is
+	// 0 if there is no partition.
 	isolatedField = 7 * budgetBits
 )
 
-// mutableState is a model state that is being read, or modified into a successor.
+// mutableState wraps the uint32 vector that encodes a model state, with methods to read it and to
+// modify it into a successor state.
 type mutableState struct {
 	m     *Model
 	words []uint32
-	// skipChecks leaves the history and the monitor unchanged.
+	// skipChecks leaves the client history and the state of the invariant checkers unchanged.
 	skipChecks bool
 	// instantFsync makes fsyncs complete within the step that starts them.
 	instantFsync bool
-	// isOrderDependent is set if the step must not be explored before the steps of other actors, for
-	// example because it sends to a node that is down.
+	// isOrderDependent is set if partial-order reduction must not explore this step ahead of those
+	// of other nodes and clients, for example because it sends to a node that is down.
 	isOrderDependent bool
 	// upNodes has bit i set if node i+1 is up.
 	upNodes uint32
-	// timerClasses holds the fairness classes of the timers that fired, were set or were canceled.
+	// timerClasses has a bit for each timer that fired, was set or was canceled in this step. The
+	// liveness check uses it to tell whether a run is fair.
 	timerClasses uint64
 }
 
 // isUp reports whether a node is running.
 func (s *mutableState) isUp(node protocols.NodeID) bool { return s.upNodes>>(node-1)&1 != 0 }
 
-// transitionOf returns the result of giving an input to a node in this state. It does not change
-// the state.
+// transitionOf returns the new state and the output of a node when it handles an input in this
+// model state. It does not change the model state.
 func (s *mutableState) transitionOf(node protocols.NodeID, a input) *transition {
 	a.instantFsync = s.instantFsync
 	return s.m.transitionOf(s.nodeWord(node), a)
 }
 
+// nodeWord returns the ID of a node's current state.
 func (s *mutableState) nodeWord(node protocols.NodeID) uint32 { return s.words[node-1] }
 
-// linkIndex returns the index of the state word for the link between the nodes a and b, where a <
-// b.
+// linkIndex returns the position, in the vector that encodes a model state, of the link between the
+// nodes a and b, where a < b.
 func (m *Model) linkIndex(a, b protocols.NodeID) int {
 	return m.nodeCount + (int(b)-1)*(int(b)-2)/2 + int(a) - 1
 }
 
-// clientWordIndex returns the index of the state word for a client.
+// clientWordIndex returns the position of a client's entry in the vector that encodes a model
+// state.
 func (m *Model) clientWordIndex(client int) int { return m.nodeCount + m.pairCount() + client }
 
+// client returns the ID of the current state of the client with the given index.
 func (s *mutableState) client(client int) uint32 { return s.words[s.m.clientWordIndex(client)] }
 
+// setClient puts the client with the given index into the client state that id identifies.
 func (s *mutableState) setClient(client int, id uint32) { s.words[s.m.clientWordIndex(client)] = id }
 
+// history returns a pointer to the entry of the state vector that identifies the client history.
 func (s *mutableState) history() *uint32 { return &s.words[len(s.words)-3] }
 
+// monitor returns a pointer to the entry of the state vector that identifies the state of the
+// invariant checkers.
 func (s *mutableState) monitor() *uint32 { return &s.words[len(s.words)-2] }
 
+// budgets returns a pointer to the entry of the state vector that counts the faults and timeouts so
+// far.
 func (s *mutableState) budgets() *uint32 { return &s.words[len(s.words)-1] }
 
-// recordEntry appends an invocation or a return to the client history. The operator's requests are
-// not recorded.
+// recordEntry appends the invocation or the return of an operation to the client history. Requests
+// for membership changes are not recorded.
 func (s *mutableState) recordEntry(e historyEntry) {
 	if s.skipChecks || int(e.client) == s.m.operator {
 		return
@@ -86,8 +99,8 @@ func (s *mutableState) upPair(a, b protocols.NodeID) [2]bool {
 	return [2]bool{s.isUp(a), s.isUp(b)}
 }
 
-// apply updates the state with a node's transition: the new node state, the messages that the node
-// sent, its notes and its replies.
+// apply updates the model state with the result of one step of a node. It stores the node's new
+// state, puts its messages and replies in flight, and passes the step to the invariant checkers.
 func (s *mutableState) apply(node protocols.NodeID, o *transition) {
 	s.words[node-1] = o.node
 	s.upNodes |= 1 << (node - 1) // The node counts as up while it sends, even if it then panics.
@@ -117,7 +130,8 @@ func (s *mutableState) apply(node protocols.NodeID, o *transition) {
 	s.isOrderDependent = s.isOrderDependent || o.hits&bitPanic != 0 || o.becameLeader && s.m.checksDurability || o.committed && s.m.isCommitProtocol
 }
 
-// updateMonitor passes the notes and any violation of a transition to the invariants.
+// updateMonitor advances the invariant checkers by one step of a node, and records any violation
+// that the step itself committed, such as a panic.
 func (s *mutableState) updateMonitor(o *transition) {
 	if s.skipChecks {
 		return
@@ -128,13 +142,14 @@ func (s *mutableState) updateMonitor(o *transition) {
 	}
 }
 
-// isCut reports whether the partition separates the nodes a and b.
+// isCut reports whether a network partition currently separates the nodes a and b.
 func (s *mutableState) isCut(a, b protocols.NodeID) bool {
 	isolatedNode := protocols.NodeID(*s.budgets() >> isolatedField)
 	return isolatedNode == a || isolatedNode == b
 }
 
-// expander computes the successors of states, for one worker.
+// expander computes the successors of model states. Each worker goroutine of the search has its
+// own.
 type expander struct {
 	*Model
 	properties []checkedProperty
@@ -144,12 +159,14 @@ type expander struct {
 	// upNodes is the set of running nodes, and blockedNodes the set of those that get no input until
 	// their fsync completes. Node i+1 is bit i.
 	upNodes, blockedNodes uint32
-	// inPending is true while Pending tests whether an actor's steps may go first.
+	// inPending is true while partial-order reduction tests whether the steps of one node or client
+	// may be explored before all others.
 	inPending bool
 	// onlyNode restricts the expansion to the steps of one node, and frozenNode leaves out the steps
 	// of one node. Both are 0 except during partial-order reduction.
 	onlyNode, frozenNode protocols.NodeID
-	// affectsActor is the answer that Pending or Meanwhile has found so far.
+	// affectsActor is true once partial-order reduction has found a reason why the steps of the
+	// node or client under test cannot be explored before all others.
 	affectsActor bool
 	// inWarmUp is true while the model computes its start state, which happens without budgets or
 	// limits.
@@ -157,7 +174,8 @@ type expander struct {
 	budgets  Budgets
 	// skipNoOps is true if a datagram stays in flight while its delivery would change nothing.
 	skipNoOps bool
-	// advisoryFirst is true if an advisory message is in flight and must arrive before any other.
+	// advisoryFirst is true if a message with priority, such as an election vote, is in flight and
+	// must arrive before any other.
 	advisoryFirst bool
 	// hasRoutineStep is true if the state allows a step other than a fault, a restart or a timer.
 	hasRoutineStep bool
@@ -191,15 +209,17 @@ func (x *expander) Matches(words []uint32) uint64 {
 	return hits
 }
 
-// beginStep starts a new successor as a copy of the current state, and returns the copy.
+// beginStep starts a new successor as a copy of the state that is being expanded. It returns the
+// copy, for the caller to modify.
 func (x *expander) beginStep() *mutableState {
 	x.next = mutableState{m: x.Model, words: x.batch.Reserve(), skipChecks: x.frozenNode != 0, instantFsync: x.fsyncsAreInstant(), upNodes: x.upNodes}
 	copy(x.next.words, x.current)
 	return &x.next
 }
 
-// finishStep adds the successor to the batch. The step's label is made of the kind and the operands
-// a, b and c.
+// finishStep adds the successor state that is being built to the results. kind identifies the step
+// that leads there, such as a delivery or a crash, and a, b and c are that step's operands, such as
+// node IDs.
 func (x *expander) finishStep(kind, a, b int, c uint32) {
 	x.hasRoutineStep = x.hasRoutineStep || kinds[kind].isRoutine
 	switch {
@@ -215,18 +235,21 @@ func (x *expander) finishStep(kind, a, b int, c uint32) {
 	x.batch.Add(explore.Label(kind) | explore.Label(a)<<8 | explore.Label(b)<<16 | explore.Label(c)<<24)
 }
 
-// hasBudget reports whether the budget in the given field has been used fewer than limit times.
+// hasBudget reports whether one kind of fault or timeout has occurred fewer than limit times in the
+// run so far. field is the bit offset of that kind's counter, such as usedCrashes.
 func (x *expander) hasBudget(field, limit int) bool {
 	return budgetUsed(x.current[len(x.current)-1], field) < limit
 }
 
-// budgetUsed returns the value of one field of a state's budget word.
+// budgetUsed returns how often one kind of fault or timeout has occurred. budgets holds the packed
+// counters of a state, and field is the bit offset of the counter to read.
 func budgetUsed(budgets uint32, field int) int { return int(budgets >> field & (1<<budgetBits - 1)) }
 
-// useBudget counts one more use of a budget in the successor.
+// useBudget counts one more fault or timeout in the successor state that is being built. field is
+// the bit offset of the counter, such as usedCrashes.
 func (x *expander) useBudget(field int) { *x.next.budgets() += 1 << field }
 
-// load makes words the current state, and b the batch that receives its successors.
+// load prepares to compute the successors of the state that words encodes. They will be added to b.
 func (x *expander) load(words []uint32, b *explore.Batch) {
 	x.batch, x.current, x.upNodes, x.blockedNodes = b, words, 0, 0
 	for i, word := range words[:x.nodeCount] {
@@ -268,8 +291,8 @@ func (x *expander) Expand(words []uint32, b *explore.Batch) {
 	x.expandTimePassing()
 }
 
-// expandPartitions adds the step that heals the partition or, if there is no partition, the steps
-// that isolate each node.
+// expandPartitions adds the successor state in which the network partition has healed. If there is
+// no partition, it adds one successor for each node, in which that node is isolated.
 func (x *expander) expandPartitions() {
 	now := x.current[len(x.current)-1]
 	if isolatedNode := now >> isolatedField; isolatedNode != 0 {
@@ -287,8 +310,8 @@ func (x *expander) expandPartitions() {
 	}
 }
 
-// expandNode adds the restarts of a node that is down, or the fsync and the crashes of a node that
-// is up.
+// expandNode adds the successor states in which a node restarts, if it is down, or completes its
+// fsync or crashes, if it is up.
 func (x *expander) expandNode(id protocols.NodeID) {
 	word := x.current[id-1]
 	if word&nodeUp == 0 {
@@ -324,8 +347,8 @@ func (x *expander) expandNode(id protocols.NodeID) {
 	}
 }
 
-// restart adds the restart of a node. The argument disk is restartIntact or another restart
-// variant.
+// restart adds the successor state in which a node has restarted. disk says how it restarts: with
+// its disk intact, empty or rolled back, or with an upgraded version (restartIntact and so on).
 func (x *expander) restart(id protocols.NodeID, disk int) {
 	s := x.beginStep()
 	s.apply(id, s.transitionOf(id, input{kind: inputRestart, variant: disk}))
@@ -345,8 +368,8 @@ func (x *expander) countMaintenance() (losses, edits int) {
 	return losses, edits
 }
 
-// expandLink adds the deliveries and network faults on the link between the nodes a and b, where a
-// < b.
+// expandLink adds a successor state for each possible delivery and network fault on the link
+// between the nodes a and b, where a < b.
 func (x *expander) expandLink(a, b protocols.NodeID) {
 	at := x.linkIndex(a, b)
 	word := x.current[at]
@@ -380,8 +403,9 @@ func (x *expander) expandLink(a, b protocols.NodeID) {
 	}
 }
 
-// expandDatagrams adds the delivery, loss and duplication of each distinct datagram in one
-// direction of a link. It leaves the delivery of the first datagram to expandLink.
+// expandDatagrams adds the successor states in which a datagram in flight from one node to another
+// is delivered, lost or duplicated. It leaves the delivery of the first datagram to its caller. The
+// parameter at is the link's position in the state vector.
 func (x *expander) expandDatagrams(at int, from, to protocols.NodeID, direction int) {
 	queue := x.linkOf(x.current[at]).queues[direction]
 	for i, item := range queue {
@@ -395,8 +419,9 @@ func (x *expander) expandDatagrams(at int, from, to protocols.NodeID, direction 
 	}
 }
 
-// expandBreaks adds the ways in which the stream between two nodes can break, one for each choice
-// of how many packets still arrive in each direction.
+// expandBreaks adds the successor states in which the connection between the nodes a and b breaks,
+// one for each choice of how many packets still arrive in each direction. The parameter at is the
+// link's position in the state vector.
 func (x *expander) expandBreaks(at int, a, b protocols.NodeID) {
 	x.affectsActor = x.affectsActor || x.frozenNode == a || x.frozenNode == b
 	p := x.linkOf(x.current[at])
@@ -416,8 +441,10 @@ func (x *expander) expandBreaks(at int, a, b protocols.NodeID) {
 	}
 }
 
-// deliver adds the delivery of the packet with index i on a link. It adds nothing and reports false
-// if the packet cannot arrive now, or if the delivery is a no-op that the limits skip.
+// deliver adds the successor state in which the ith packet in flight from one node to another has
+// arrived. The parameter at is the link's position in the state vector. It adds nothing and reports
+// false if the packet cannot arrive now, or if it would have no effect and the search skips such
+// deliveries.
 func (x *expander) deliver(at int, from, to protocols.NodeID, direction, i int) bool {
 	s := x.beginStep()
 	d := x.linkTransitionOf(s.words[at], linkEvent{
@@ -450,8 +477,9 @@ func (x *expander) deliver(at int, from, to protocols.NodeID, direction, i int) 
 	return true
 }
 
-// expandDatagramFaults adds the loss and the duplication of the datagram with index i, as far as
-// the budgets allow.
+// expandDatagramFaults adds the successor states in which the ith datagram in flight from one node
+// to another is lost or duplicated, if the run may have more such faults. The parameter at is the
+// link's position in the state vector.
 func (x *expander) expandDatagramFaults(at int, from, to protocols.NodeID, direction, i int) {
 	message := x.linkOf(x.current[at]).queues[direction][i] - 1
 	v := linkEvent{direction: uint8(direction), at: uint8(i)}

@@ -16,12 +16,14 @@ type historyEntry struct {
 	client  uint8 // the index in Config.Clients
 	invoked bool  // true for an invocation
 	outcome clientOutcome
-	result  uint32 // the interned reply, if the outcome is okOutcome
+	result  uint32 // the ID of the reply in Model.replies, if the operation succeeded
 }
 
-// clientOutcome is a history.Outcome in one byte.
+// clientOutcome says, in one byte, whether a client's operation succeeded, failed or has an unknown
+// outcome.
 type clientOutcome uint8
 
+// An operation succeeded (ok), certainly had no effect (fail), or may have had one (info).
 const (
 	okOutcome clientOutcome = iota + 1
 	failOutcome
@@ -31,16 +33,17 @@ const (
 // historyOutcomes converts a clientOutcome to a history.Outcome.
 var historyOutcomes = [...]history.Outcome{okOutcome: history.OK, failOutcome: history.Fail, infoOutcome: history.Info}
 
-// checkedHistory is the client history since the start of the search, with the bits of the
-// properties that it violates or reaches.
+// checkedHistory is the client history since the start of the search, together with the cached
+// result of checking it.
 type checkedHistory struct {
 	entries []historyEntry
-	hits    uint64
+	// hits has a bit set for each property that the history violates, or whose goal it reaches.
+	hits uint64
 }
 
-// appendEntry returns the interned history that consists of the history id and one more entry. The
-// order of adjacent invocations is not observable, nor is that of adjacent returns, so appendEntry
-// sorts them by client.
+// appendEntry appends an invocation or a return to the client history with the given ID, and
+// returns the ID of the result. The order of adjacent invocations is not observable, nor is that of
+// adjacent returns, so appendEntry sorts them by client.
 func (m *Model) appendEntry(id uint32, e historyEntry) uint32 {
 	entries := append(slices.Clone(m.histories.At(id).entries), e)
 	for i := len(entries) - 1; i > 0; i-- {
@@ -53,7 +56,8 @@ func (m *Model) appendEntry(id uint32, e historyEntry) uint32 {
 	return m.internHistory(entries)
 }
 
-// internHistory returns the state word for a client history, and checks the history if it is new.
+// internHistory returns the ID that stands for a client history in model states. If the history is
+// new, it also checks the history's consistency.
 func (m *Model) internHistory(entries []historyEntry) uint32 {
 	var key []byte
 	for _, e := range entries {
@@ -63,8 +67,8 @@ func (m *Model) internHistory(entries []historyEntry) uint32 {
 	return intern.Bytes(&m.histories, key, len(key), func() *checkedHistory { return m.checkHistory(entries) })
 }
 
-// checkHistory checks the history of the Prefix, continued by the given entries, against each
-// consistency model.
+// checkHistory checks a client history against each configured consistency model. The history
+// consists of the operations from before the search began, continued by the given entries.
 func (m *Model) checkHistory(entries []historyEntry) *checkedHistory {
 	checked, ops := &checkedHistory{entries: entries}, m.operations(entries)
 	if slices.ContainsFunc(ops, func(op history.Operation) bool { return op.Outcome == history.OK }) {
@@ -84,8 +88,9 @@ func (m *Model) checkHistory(entries []historyEntry) *checkedHistory {
 	return checked
 }
 
-// operations returns the operations of the Prefix, continued by the given entries. The time of an
-// invocation or a return is its position among all of them.
+// operations returns the client operations from before the search began, continued by the given
+// invocations and returns. The timestamp of an invocation or a return is its position among all of
+// them.
 func (m *Model) operations(entries []historyEntry) history.History {
 	ops := slices.Clone(m.prefixHistory)
 	invoked, open := make([]int, len(m.config.Clients)), make([]int, len(m.config.Clients))
@@ -120,8 +125,8 @@ func (m *Model) newOperation(id int, client protocols.ClientID, command protocol
 }
 
 // History returns the clients' operations along a path, sorted by invocation, and the writes that
-// stand for the initial values of the keys. Times are on the clock history.StepNumbers, and
-// everything before the start of the search is in step 0.
+// stand for the initial values of the keys. The timestamps are step numbers, and everything before
+// the start of the search is in step 0.
 func (m *Model) History(path *explore.Path) (initial, ops history.History) {
 	var entries []historyEntry
 	entrySteps := make([][]int64, len(m.config.Clients)) // the step of each entry, by client

@@ -21,54 +21,60 @@ import (
 // a monitor meets a new observation, the model rebuilds the Set by repeating the observations that
 // first led to that monitor. The result is cached, and there are few monitors compared with states.
 
-// monitor summarizes the state of the invariant.Set after a sequence of observations.
+// monitor summarizes the state of the invariant checkers after they have seen the steps of a run.
+// Each model state refers to one monitor.
 type monitor struct {
-	// parent is the monitor from which this one was first reached, and via is 1 plus the interned
-	// observation that led here. via is 0 if the monitor only adds a violation to its parent.
+	// parent is the ID of the monitor from which this one was first reached, and via is 1 plus the
+	// ID of the observed step that led here. Together they allow the checkers to be rebuilt. via is
+	// 0 if the monitor only adds a violation to its parent.
 	parent, via uint32
-	// hits holds the bits of the violated properties.
+	// hits has a bit set for each violated property.
 	hits uint64
-	// watching holds the bits of the liveness invariants that have something to watch, and pending
-	// the bits of those that are violated if the run ends here.
+	// watching has a bit set for each liveness invariant that the run has put to the test, and
+	// pending for each that is violated if the run ends here.
 	watching, pending uint64
-	// violation describes a panic, a premature durability claim or a deviation from the specification.
+	// violation describes a panic, a message that claims more than its sender has on disk, or a
+	// deviation from the specification.
 	violation i18n.Message
 	// leader is the node that announced itself as leader in the highest term, or 0.
 	leader protocols.NodeID
-	term   uint64
-	// yesVotes and committed are compared with the nodes' locks and balances in every state.
+	term   uint64 // the term of that leader
+	// yesVotes lists the participants' YES votes, and committed the committed transactions. They
+	// are compared with the nodes' locks and account balances in every state.
 	yesVotes  []invariant.YesVote
 	committed []uint64
 }
 
-// observation holds the parts of a step that matter to the invariants: a node's boot or crash, its
-// notes and replies, or the successful return of a client's request.
+// observation holds the parts of a step that matter to the invariants: a node's boot or crash, the
+// protocol events that it reported and its replies to clients, or the successful return of a
+// client's request.
 type observation struct {
 	Stopped protocols.NodeID  // the node that crashed, or 0
 	Node    protocols.NodeID  // the node that took the step, or 0
 	Event   protocols.Event   // protocols.Recovered if the node booted, and nil otherwise
 	Effects protocols.Effects // the notes and replies
-	View    nodeView
-	Client  sim.ClientStep // the return of a client's request
-	Request uint64         // the number of that request
+	View    nodeView          // what the invariants may query about the node
+	Client  sim.ClientStep    // the return of a client's request
+	Request uint64            // the number of that request
 }
 
-// checkObservation passes an observation to the invariants in the set. It overwrites step, which
-// the caller provides to avoid an allocation.
+// checkObservation makes a set of invariants check the step that o summarizes. The parameter step
+// is scratch space, which the caller provides to avoid an allocation.
 func (m *Model) checkObservation(set *invariant.Set, o *observation, step *sim.Step) {
 	step.Stopped, step.Node, step.Event, step.Effects, step.Client = o.Stopped, o.Node, o.Event, o.Effects, o.Client
 	set.CheckStep(view{m, o}, step)
 }
 
-// MissingEvidence returns the kinds of evidence that a search cannot give to invariants, each with
-// the reason. Invariants that need such evidence are not checked on states.
+// MissingEvidence returns the kinds of information that the model checker cannot give to invariants
+// (only real time), each with the reason. Invariants that need such information are not checked in
+// the explored states.
 func MissingEvidence() invariant.MissingEvidence {
 	return invariant.MissingEvidence{invariant.Time: i18n.New("model.no-real-time")}
 }
 
-// prepareInvariants selects the protocol's invariants that an invariant.Set can check during a
-// search, and creates an empty Set of them. It leaves out those that need real time, and those in
-// directChecks.
+// prepareInvariants selects the protocol's invariants that can be checked step by step during a
+// search, and creates their checkers. It leaves out those that need real time, and those that the
+// model checks directly on states.
 func (m *Model) prepareInvariants() error {
 	for _, i := range m.config.Protocol.Lab.Invariants {
 		why, err := invariant.WhyUnknown(i, MissingEvidence())
@@ -88,17 +94,21 @@ func (m *Model) prepareInvariants() error {
 	return nil
 }
 
-// view implements invariant.View for one observation. It has no time and no disks.
+// view is what the invariants see of the cluster while they check one explored step. It implements
+// invariant.View, but offers neither time nor disk contents.
 type view struct {
 	m *Model
 	o *observation
 }
 
+// Setup returns the description of the cluster's nodes and clients.
 func (v view) Setup() *sim.Setup { return v.m.setup }
 
+// MissingEvidence tells the invariants that the model checker has no real time.
 func (v view) MissingEvidence() invariant.MissingEvidence { return MissingEvidence() }
 
-// Node returns the nodeView of the node that took the step, and nil for any other node.
+// Node returns a read-only stand-in for the node that took the step being checked, and nil for any
+// other node.
 func (v view) Node(id protocols.NodeID) protocols.Node {
 	if v.o.Node == id {
 		return &v.o.View
@@ -106,6 +116,7 @@ func (v view) Node(id protocols.NodeID) protocols.Node {
 	return nil
 }
 
+// Durable returns an empty disk, because the model checker shows no disk contents to invariants.
 func (v view) Durable(protocols.NodeID) protocols.Disk { return protocols.Disk{} }
 
 // LastRequest returns the number of the client's request that has just returned. For any other
@@ -124,14 +135,18 @@ func (v view) LastRequest(id protocols.ClientID) uint64 {
 	return uint64(len(v.m.setup.Clients[id-1].Script))
 }
 
+// Now returns 0, because explored states have no time.
 func (v view) Now() time.Duration { return 0 }
 
+// Clock returns 0 as the reading of any node's clock, because explored states have no time.
 func (v view) Clock(protocols.NodeID, time.Duration) time.Duration { return 0 }
 
+// IsHealthy returns false, because the model checker never promises that the cluster is free of
+// faults.
 func (v view) IsHealthy() bool { return false }
 
-// observeNodeStep returns 1 plus the interned observation of a node's step, or 0 if the step does
-// not matter to the invariants.
+// observeNodeStep stores the parts of a node's step that matter to the invariants, and returns 1
+// plus the ID of that record. It returns 0 if nothing in the step matters to them.
 func (m *Model) observeNodeStep(c *nodeState, event protocols.Event, notes []protocols.Note, replies []reply) uint32 {
 	o := m.newObservation(c, event, notes, replies)
 	if o == nil {
@@ -168,13 +183,15 @@ func (m *Model) newObservation(c *nodeState, event protocols.Event, notes []prot
 	return o
 }
 
-// internObservation returns 1 plus the interned number of an observation.
+// internObservation stores the summary of a step for the invariants, unless an equal one is stored
+// already, and returns 1 plus its ID.
 func (m *Model) internObservation(o *observation) uint32 {
 	return 1 + internEncoded(m, &m.observations, o, func() *observation { return o })
 }
 
-// advanceMonitor returns the monitor that results when the monitor id sees an interned observation.
-// It returns id if observed is 0.
+// advanceMonitor makes the invariant checkers check one more step, and returns the ID of their new
+// state. id identifies their state before the step. observed is 1 plus the ID of the step's
+// summary, or 0 if the step does not matter to them.
 func (m *Model) advanceMonitor(id, observed uint32) uint32 {
 	if observed == 0 {
 		return id
@@ -194,7 +211,8 @@ func (m *Model) advanceMonitor(id, observed uint32) uint32 {
 	return number
 }
 
-// trackLeader updates the monitor's leader from the notes of an observation.
+// trackLeader updates the recorded leader and term if, in the observed step, a node announced that
+// it leads in the same or a higher term.
 func (after *monitor) trackLeader(o *observation) {
 	for _, effect := range o.Effects {
 		if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Leading && note.Term >= after.term {
@@ -203,7 +221,8 @@ func (after *monitor) trackLeader(o *observation) {
 	}
 }
 
-// rebuildSet returns a new invariant.Set in the state that a monitor stands for.
+// rebuildSet returns new invariant checkers in the state with the given ID. It gets them there by
+// replaying the steps that first led to that state.
 func (m *Model) rebuildSet(id uint32) *invariant.Set {
 	set, step := m.emptySet.NewEmpty(), new(sim.Step)
 	for _, o := range slices.Concat(m.prefixObservations, m.observationsTo(id)) {
@@ -212,8 +231,8 @@ func (m *Model) rebuildSet(id uint32) *invariant.Set {
 	return set
 }
 
-// observationsTo returns the observations that first led from the initial monitor to the given one,
-// oldest first.
+// observationsTo returns summaries of the steps that first led the invariant checkers to the state
+// with the given ID, oldest first.
 func (m *Model) observationsTo(id uint32) (all []*observation) {
 	for id != 0 {
 		o := m.monitors.At(id)
@@ -226,8 +245,8 @@ func (m *Model) observationsTo(id uint32) (all []*observation) {
 	return all
 }
 
-// internMonitor completes the monitor o with the verdicts and the state of the set, and returns its
-// interned number.
+// internMonitor fills in o, the summary of the invariant checkers' state, with the verdicts of the
+// checkers in set. It returns the ID of that summary, which is the same for equal states.
 func (m *Model) internMonitor(set *invariant.Set, o *monitor) uint32 {
 	tested := uint64(0)
 	for i, f := range set.Verdicts() {
@@ -271,8 +290,8 @@ func (m *Model) IsVacuous(property string) bool {
 	return bit == 0 || bit >= bitFirstInvariant && m.exercised.Load()&bit == 0
 }
 
-// WhyVacuous explains why the search did not exercise a property that needs the end of a run. It
-// returns the zero Message for any other property.
+// WhyVacuous explains why the search never put a property to the test, if the property can be
+// judged only at the end of a run. It returns the zero Message for any other property.
 func (m *Model) WhyVacuous(property string) i18n.Message {
 	if m.isCheckedOnSuffixes(property) {
 		return i18n.New("model.vacuous.suffixes")
@@ -283,14 +302,14 @@ func (m *Model) WhyVacuous(property string) i18n.Message {
 	return i18n.New("model.vacuous.no-end")
 }
 
-// appendInterned appends the interned number of a value to dst. It keeps the keys of monitors
-// short.
+// appendInterned appends a short ID for a value to dst, in place of the value's full encoding. This
+// keeps the encoded states of the invariant checkers small.
 func (m *Model) appendInterned(dst []byte, value any) []byte {
 	return binary.AppendUvarint(dst, uint64(internEncoded(m, &m.values, value, func() struct{} { return struct{}{} })))
 }
 
-// addViolation returns a monitor like the given one in which the properties in hits are violated,
-// with the given description.
+// addViolation records a violation in the state of the invariant checkers with the given ID, and
+// returns the ID of the resulting state. hits has a bit set for each property that is violated.
 func (m *Model) addViolation(id uint32, hits uint64, violation i18n.Message) uint32 {
 	o := *m.monitors.At(id)
 	o.parent, o.via, o.hits, o.violation = id, 0, o.hits|hits, violation
@@ -317,7 +336,8 @@ func (s *mutableState) observeAcknowledgement(client int, request uint8) {
 	}
 }
 
-// newAcknowledgement returns the observation that a client's request has succeeded.
+// newAcknowledgement returns the record that tells the invariants that a client's request has
+// succeeded.
 func newAcknowledgement(client protocols.ClientID, request uint64, command protocols.Command) *observation {
 	return &observation{Request: request, Client: sim.ClientStep{Client: client, Returned: true, Outcome: sim.OK, Command: command}}
 }
@@ -330,8 +350,8 @@ type Spec interface {
 	Follow(event protocols.Event, effects protocols.Effects) (deviation i18n.Message)
 }
 
-// checkRefinement passes a node's step to its Spec, and records any deviation in the transition.
-// After a deviation the node is not checked again until it restarts.
+// checkRefinement checks a node's step against the abstract specification of its protocol, and
+// records any deviation in o. After a deviation the node is not checked again until it restarts.
 func (m *Model) checkRefinement(c *nodeState, event protocols.Event, effects protocols.Effects, o *transition) {
 	if _, boots := event.(protocols.Recovered); boots && m.config.NewSpec != nil {
 		c.Spec = m.config.NewSpec(c.ID)
@@ -391,11 +411,14 @@ type nodeView struct {
 	Locks []lockCount
 }
 
-// cachedReply holds the results of protocols.ResultCache.CachedResult for one request.
+// cachedReply is what a replica's cache of results, which deduplicates retries, holds for one
+// client request.
 type cachedReply struct {
-	Client         protocols.ClientID
-	Request        uint64
-	Result         protocols.Result
+	Client  protocols.ClientID
+	Request uint64
+	Result  protocols.Result
+	// Answered is true if the cache has the result. Over is true if the request will never be
+	// executed or its result has been discarded.
 	Answered, Over bool
 }
 
@@ -405,8 +428,9 @@ type lockCount struct {
 	Count       int
 }
 
-// newNodeView returns the parts of a node that the invariants may query after a step with the given
-// notes.
+// newNodeView copies the parts of a node that the invariants may query after a step. emitted lists
+// the protocol events that the node reported in the step, which determine the parts that are
+// needed.
 func (m *Model) newNodeView(node protocols.Node, emitted []protocols.Note) (h nodeView) {
 	if participant, ok := protocols.As[commit.Participant](node); ok && m.isCommitProtocol {
 		owned := participant.Resource()
@@ -441,10 +465,11 @@ func (*nodeView) Step(time.Duration, protocols.Event, *protocols.Effects) {
 	panic("nodes: a nodeView cannot take steps")
 }
 
-// StateMachine implements protocols.Replica.
+// StateMachine returns the state machine of the replica that h stands in for.
 func (h *nodeView) StateMachine() protocols.StateMachine { return h.Machine }
 
-// CachedResult implements protocols.ResultCache.
+// CachedResult returns the result that the replica has cached for a client's request, whether it
+// has one, and whether the request has expired from the cache.
 func (h *nodeView) CachedResult(client protocols.ClientID, request uint64) (protocols.Result, bool, bool) {
 	for _, a := range h.CachedReplies {
 		if a.Client == client && a.Request == request {
@@ -454,7 +479,9 @@ func (h *nodeView) CachedResult(client protocols.ClientID, request uint64) (prot
 	return nil, false, true // The request is the operator's, or was made before the start.
 }
 
-// Resource implements commit.Participant. It returns nil if the step did not mention a transaction.
+// Resource returns the view itself, through which invariants can ask how many locks a transaction
+// holds at this participant. It returns nil if the node neither voted on nor decided a transaction
+// in the step.
 func (h *nodeView) Resource() commit.Resource {
 	if h.Locks == nil {
 		return nil
@@ -470,8 +497,10 @@ func (h *nodeView) Locked(transaction uint64) int {
 	return 0
 }
 
-// Balance returns 0, because the model reads balances from the nodes themselves.
+// Balance returns 0. It exists only to satisfy commit.Resource; the model reads account balances
+// from the real nodes.
 func (*nodeView) Balance() int64 { return 0 }
 
-// Pending returns 0, because the model reads pending amounts from the nodes themselves.
+// Pending returns 0. It exists only to satisfy commit.Resource; the model asks the real nodes for
+// the amounts that a transaction has yet to apply.
 func (*nodeView) Pending(uint64) int64 { return 0 }

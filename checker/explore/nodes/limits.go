@@ -36,8 +36,9 @@ func (x *expander) isBlocked(id protocols.NodeID) bool {
 	return x.blockedNodes>>(id-1)&1 != 0
 }
 
-// deliverFirstAdvisory adds the delivery of the first advisory message in flight, in a fixed order
-// of the links. It reports false if no such message can arrive.
+// deliverFirstAdvisory adds the successor state in which the first message with priority, such as
+// an election vote, has arrived. It goes through the links in a fixed order, so that only one order
+// of such messages is explored. It reports false if none can arrive.
 func (x *expander) deliverFirstAdvisory() bool {
 	datagrams := x.config.Protocol.Links == protocols.Datagram
 	for i, to := range x.ids {
@@ -66,23 +67,25 @@ func (x *expander) deliverFirstAdvisory() bool {
 	return false
 }
 
-// hasPriority reports whether an interned message must arrive before all ordinary messages.
+// hasPriority reports whether the message with the given ID is one of those that the search
+// delivers first and in a fixed order, to save states.
 func (m *Model) hasPriority(message uint32) bool {
 	return m.config.Limits.FixedDeliveryOrder || m.isAdvisory(message)
 }
 
-// isAdvisory reports whether an interned message implements protocols.Advisory.
+// isAdvisory reports whether the protocol declares the message with the given ID as advisory, like
+// a vote in an election. The search may deliver such messages in one fixed order to save states.
 func (m *Model) isAdvisory(message uint32) bool {
 	_, ok := m.messages.At(message).(protocols.Advisory)
 	return ok
 }
 
-// dropsAreRedundant reports whether dropping a datagram leads to nothing that leaving it in flight
-// would not.
+// dropsAreRedundant reports whether the search can skip the loss of datagrams, because leaving a
+// datagram in flight forever covers the same behaviors.
 func (x *expander) dropsAreRedundant() bool { return x.skipNoOps && x.budgets.IdleTimers == 0 }
 
-// completeFsyncs completes the running fsyncs of all nodes once the crash budget is used up, if
-// Limits.BlockOnFsync is set.
+// completeFsyncs completes the running fsyncs of all nodes once no more crashes are allowed in the
+// run, because their timing then no longer matters. It does so only if nodes block during an fsync.
 func (x *expander) completeFsyncs(s *mutableState) {
 	if !x.config.Limits.BlockOnFsync || budgetUsed(*s.budgets(), usedCrashes) < x.budgets.Crashes {
 		return
@@ -95,13 +98,15 @@ func (x *expander) completeFsyncs(s *mutableState) {
 	}
 }
 
-// isSilent reports whether the node sent no message, note or reply and violated nothing.
+// isSilent reports whether a node's step had no effect outside the node: it sent no message or
+// reply, reported nothing to the invariants, and violated nothing.
 func (o *transition) isSilent() bool {
 	return o.send(0) == 0 && o.observation == 0 && (o.rareEffects == nil || len(o.replies) == 0 && o.violation.IsZero())
 }
 
-// expandTimers adds the timers that may fire. A timer uses Budgets.IdleTimers if no routine step is
-// possible and that budget remains, and Budgets.Timers otherwise.
+// expandTimers adds a successor state for each timer that may fire. A firing counts against
+// Budgets.IdleTimers if the cluster is idle and that limit is not yet reached, and against
+// Budgets.Timers otherwise.
 func (x *expander) expandTimers() {
 	field := usedTimers
 	switch {
@@ -121,8 +126,8 @@ func (x *expander) expandTimers() {
 	}
 }
 
-// expandNodeTimers adds the firing of each timer of a node, and charges it to the given budget
-// field.
+// expandNodeTimers adds a successor state for the firing of each of a node's timers. field is the
+// bit offset of the counter that limits such firings in a run.
 func (x *expander) expandNodeTimers(id protocols.NodeID, field int) {
 	for i, timer := range x.node(id).Timers {
 		if only := x.config.Limits.TimerNames; len(only) > 0 && !slices.Contains(only, timer.Name) && !x.inWarmUp {

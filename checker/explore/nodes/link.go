@@ -12,26 +12,29 @@ import (
 
 // linkState is the part of a model state that belongs to one pair of nodes.
 type linkState struct {
-	// queues[0] holds the packets in flight from the lower node to the higher, and queues[1] those
-	// in the other direction. A packet is 1 plus its interned message, or 0 for the notice that the
-	// stream broke.
+	// queues[0] holds the packets in flight from the node with the lower ID to the other, and
+	// queues[1] those in the opposite direction. A packet is 1 plus the ID of its message, or 0 for
+	// the notice that the connection broke.
 	queues [2][]uint32
 	// established is true if a stream connects the two nodes.
 	established bool
 }
 
-// The state word of a link holds the link's interned number above these flags, so that most steps
-// need not load the linkState.
+// A model state stores each link as one uint32, with the ID of the link's state in the high bits
+// and these flags in the low bits. Thanks to the flags, most steps need not load the link's state.
 const (
 	// linkInFlight<<d is set if a packet is in flight in direction d.
 	linkInFlight uint32 = 1 << (2 * iota)
-	// linkHasAdvisory<<d is set if a message with priority can arrive in direction d.
+	// linkHasAdvisory<<d is set if a message that must be delivered before all others can arrive in
+	// direction d.
 	linkHasAdvisory
+	// linkEstablished is set if a stream connects the two nodes.
 	linkEstablished
 	linkFlagBits = 2*iota - 1
 )
 
-// linkOf returns the link state that a state word refers to.
+// linkOf returns the state of a link, given the link's entry in the vector that encodes a model
+// state.
 func (m *Model) linkOf(word uint32) *linkState { return m.linkStates.At(word >> linkFlagBits) }
 
 // linkEvent is an event on a link, in a compact form that serves as the key for cached results.
@@ -42,12 +45,13 @@ type linkEvent struct {
 	// back are the numbers of packets that still arrive in directions 0 and 1. When the sender
 	// crashes, at is the number of packets that are lost.
 	at, back uint8
-	message  uint32  // the interned message to send
+	message  uint32  // the ID of the message to send
 	up       [2]bool // whether the lower and the higher node are running
 	cut      bool    // whether the partition separates the two nodes
 }
 
-// linkEventKind is the kind of a linkEvent.
+// linkEventKind says what happens on a link: a packet is sent, delivered, lost or duplicated, the
+// connection breaks, or the sender crashes.
 type linkEventKind uint8
 
 const (
@@ -59,15 +63,16 @@ const (
 	crashSender
 )
 
-// linkTransition is the cached result of a linkEvent.
+// linkTransition is the cached result of an event on a link between two nodes, such as a send or a
+// delivery.
 type linkTransition struct {
-	link    uint32          // the state word of the link afterwards
+	link    uint32          // the ID of the link's state afterwards
 	outcome network.Outcome // the result of a delivery
-	message uint32          // the interned message that was delivered
+	message uint32          // the ID of the message that was delivered
 }
 
-// internLink returns the state word for a link state. It sorts datagrams first, because their order
-// does not matter.
+// internLink returns the uint32 that stands for a link's state in model states, which is the same
+// for equal links. It sorts datagrams first, because their order does not matter.
 func (m *Model) internLink(p *linkState) uint32 {
 	if m.config.Protocol.Links == protocols.Datagram {
 		for i := range p.queues {
@@ -103,8 +108,8 @@ func (m *Model) internLink(p *linkState) uint32 {
 	return word
 }
 
-// linkTransitionOf returns the result of an event on the link with the given state word, and caches
-// it.
+// linkTransitionOf returns the result of an event, such as a delivery, on a link in the state that
+// id identifies. It caches the result.
 func (m *Model) linkTransitionOf(id uint32, v linkEvent) *linkTransition {
 	what := v.key()
 	if known, ok := m.linkCache.Get(id, what); ok {
@@ -122,8 +127,9 @@ func (m *Model) linkTransitionOf(id uint32, v linkEvent) *linkTransition {
 	return item
 }
 
-// linkAfterSend returns the state word of a link after a sendMessage event. Sends are so frequent
-// that they have a cache of their own, which needs no indirection.
+// linkAfterSend returns the ID of a link's state after a message is sent on it; id identifies the
+// state before. Sends are so frequent that they have a cache of their own, which needs no
+// indirection.
 func (m *Model) linkAfterSend(id uint32, v linkEvent) uint32 {
 	what := v.key()
 	known, ok := m.sendCache.Get(id, what)
@@ -134,7 +140,7 @@ func (m *Model) linkAfterSend(id uint32, v linkEvent) uint32 {
 	return known
 }
 
-// key packs the event into the word under which its result is cached.
+// key packs the event into a uint32, under which its result is cached.
 func (v linkEvent) key() uint32 {
 	key := uint32(v.kind)<<29 | uint32(v.direction)<<28
 	for i, up := range v.up {
@@ -151,8 +157,8 @@ func (v linkEvent) key() uint32 {
 	return key | uint32(v.at)<<8 | uint32(v.back)
 }
 
-// linkEnds holds the IDs of the lower and the higher node in the two-node network of
-// computeLinkTransition.
+// linkEnds holds the node IDs of the two-node network in which the effect of an event on a single
+// link is computed.
 var linkEnds = [2]protocols.NodeID{1, 2}
 
 // computeLinkTransition applies an event to a link by running the simulator's network code on a
@@ -205,8 +211,8 @@ func (m *Model) computeLinkTransition(p *linkState, v linkEvent) linkTransition 
 	return d
 }
 
-// extractLink returns the state of the link between the nodes a < b of a network. The function item
-// converts a message to its entry in a queue.
+// extractLink returns the state of the link between the nodes a < b of a simulated network. The
+// function item returns the number by which a message is represented in the link's queues.
 func extractLink(n *network.Network, a, b protocols.NodeID, item func(protocols.Message) uint32) *linkState {
 	p := &linkState{established: n.Kind == protocols.Stream && n.Connection(a, b).Established}
 	for direction, from := range []protocols.NodeID{a, b} {

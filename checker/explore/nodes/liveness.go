@@ -31,7 +31,8 @@ import (
 //
 // Datagrams to a crashed node are lost, and no-op datagrams are delivered.
 
-// prepareLiveness sets up the fairness classes. It returns an error if the model has no clients.
+// prepareLiveness sets up the liveness check: it chooses the goal, and reserves the bits that track
+// whether each timer is treated fairly. It returns an error if the model has no clients.
 func (m *Model) prepareLiveness() error {
 	if len(m.config.Clients) == 0 {
 		return errors.New("eventually needs at least one client, because it checks what becomes of the clients' requests")
@@ -48,20 +49,24 @@ func (m *Model) prepareLiveness() error {
 // enabled. There is a class for each directed link, for each node (its fsync or restart), for each
 // client, for healing the partition, and for each timer.
 
-// linkClass returns the fairness class of the packets on a directed link. If from equals to, it
-// returns the class of that node's fsync and restart.
+// linkClass returns the bit that stands for the deliveries from one node to another in fairness
+// constraints: a fair run cannot put them off forever. If the two nodes are the same, the bit
+// stands for that node's fsync and restart.
 func (m *Model) linkClass(from, to protocols.NodeID) uint64 {
 	return 1 << (int(from-1)*m.nodeCount + int(to-1))
 }
 
-// clientClass returns the fairness class of a client's steps.
+// clientClass returns the bit that stands for a client's steps in fairness constraints: a fair run
+// cannot put them off forever.
 func (m *Model) clientClass(client int) uint64 { return 1 << (m.nodeCount*m.nodeCount + client) }
 
-// healClass returns the fairness class of the step that heals the partition.
+// healClass returns the bit that stands for the healing of a partition in fairness constraints: a
+// fair run cannot put it off forever.
 func (m *Model) healClass() uint64 { return 1 << (m.nodeCount*m.nodeCount + len(m.config.Clients)) }
 
-// timerClasses assigns a fairness class to each timer of each node, in order of first appearance.
-// If a node has more timers than there are bits, the remaining timers share its last class.
+// timerClasses assigns each timer of each node a bit in the fairness constraints of the liveness
+// check, in order of first appearance. If a node has more timers than bits, the remaining timers
+// share its last bit.
 type timerClasses struct {
 	sync.Mutex
 	nodes  int               // the number of nodes
@@ -76,7 +81,8 @@ type nodeTimer struct {
 	timer protocols.Timer
 }
 
-// timerClass returns the fairness class of a node's timer, or 0 if liveness is not checked.
+// timerClass returns the bit that stands for a node's timer in fairness constraints: a fair run
+// cannot leave the timer pending forever. It returns 0 if liveness is not checked.
 func (m *Model) timerClass(node protocols.NodeID, timer protocols.Timer) uint64 {
 	if !m.config.CheckLiveness {
 		return 0
@@ -96,8 +102,9 @@ func (m *Model) timerClass(node protocols.NodeID, timer protocols.Timer) uint64 
 	return 1 << number
 }
 
-// classOf returns the fairness class of a step with the given kind and operands. It returns 0 for
-// timers, and for faults, which need never happen.
+// classOf returns the bit of the fairness constraint that a step satisfies, given the step's kind
+// and its operands (node IDs or a client index). It returns 0 for timers, which are tracked
+// separately, and for faults, which need never happen.
 func (m *Model) classOf(kind, a, b int) uint64 {
 	switch kind {
 	case kindDeliver, kindDisconnect, kindLostToPartition, kindLostToCrash, kindDrop:
@@ -112,7 +119,9 @@ func (m *Model) classOf(kind, a, b int) uint64 {
 	return 0
 }
 
-// Obligations returns the fairness classes that are enabled in a state, or 0 if liveness is not checked.
+// Obligations returns, as a bit set, what a fair run cannot put off forever in the given state:
+// pending deliveries, fsyncs, restarts, timers, client steps and the healing of a partition. It
+// returns 0 if liveness is not checked.
 func (x *expander) Obligations(words []uint32) (owed uint64) {
 	if !x.config.CheckLiveness {
 		return 0
@@ -180,7 +189,8 @@ func (x *expander) expandIdle() {
 	}
 }
 
-// expandIdleTimers adds the firing of each timer of a node, without using a budget.
+// expandIdleTimers adds a successor state for the firing of each of a node's timers, when the
+// cluster is idle during a liveness check. These firings do not count against any limit.
 func (x *expander) expandIdleTimers(id protocols.NodeID) {
 	for at, timer := range x.node(id).Timers {
 		s, number := x.beginStep(), x.timers.Intern(timer)
@@ -191,8 +201,9 @@ func (x *expander) expandIdleTimers(id protocols.NodeID) {
 	}
 }
 
-// setIdleField overwrites the idle-timer field of the successor's budget word. Liveness checks have
-// no such budget, and use the field for the next node in turn or as a flag.
+// setIdleField stores a small number in the successor state, in the bits that otherwise count the
+// timers fired while the cluster is idle. Liveness checks do not need that count. They store the
+// node whose clock ticks next, or 1 to show that some timer has fired.
 func (x *expander) setIdleField(mark int) {
 	budgets := x.next.budgets()
 	*budgets = *budgets&^((1<<budgetBits-1)<<usedIdle) | uint32(mark)<<usedIdle
@@ -207,7 +218,8 @@ func (x *expander) wakeClients(s *mutableState) {
 	}
 }
 
-// restartAttempts makes a client that is backing off send its request to its first contact again.
+// restartAttempts makes a client that is backing off send its request again, starting over with the
+// first node in its list.
 func (x *expander) restartAttempts(s *mutableState, client int) {
 	c := x.clients.At(s.client(client))
 	s.setClient(client, x.clients.Intern(clientState{
@@ -215,8 +227,9 @@ func (x *expander) restartAttempts(s *mutableState, client int) {
 	}))
 }
 
-// livenessHits returns the bit of the liveness property if a state satisfies that property's goal,
-// and 0 otherwise.
+// livenessHits returns the bit of the liveness property if a state has reached its goal, and 0
+// otherwise. The goal is that all clients are served or, for a commit protocol, that no participant
+// is in doubt.
 func (x *expander) livenessHits(words []uint32) (hits uint64) {
 	switch {
 	case !x.checksService && x.noneInDoubt(words):

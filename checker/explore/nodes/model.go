@@ -17,8 +17,9 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Each property has a bit in the masks called hits. The properties with a fixed bit come first,
-// then those of Model.invariants, then those of HistoryChecks.Properties.
+// The bits that stand for properties in the bit sets of violated or reached properties. The
+// built-in properties come first. From bitFirstInvariant on follow the protocol's invariants, and
+// then the consistency models of the client history.
 const (
 	bitFsyncOrder uint64 = 1 << iota
 	bitPanic
@@ -33,8 +34,9 @@ const (
 	stepViolationBits = bitFsyncOrder | bitPanic | bitRefinement
 )
 
-// directChecks maps the invariants that the model checks itself, without an invariant.Set, to their
-// bits.
+// directChecks lists the invariants that the model checks with code of its own, rather than with
+// the simulator's checkers. It maps each name to the invariant's bit in sets of violated
+// properties.
 var directChecks = map[string]uint64{"force-order": bitFsyncOrder, "in-doubt-locks": bitLocks, "conservation": bitConservation}
 
 // Model is a cluster of real protocol nodes, with their links and clients, as an explore.Model.
@@ -46,10 +48,12 @@ type Model struct {
 	ids       []protocols.NodeID // the IDs of all nodes, in ascending order
 	setup     *sim.Setup
 	narrator  *narrate.Narrator
-	// operator is the index of the operator in config.Clients, or -1 if there is no operator.
+	// operator is the index in config.Clients of the client that requests membership changes, or -1
+	// if there is none.
 	operator int
 
-	// The interners map the numbers in states, labels and cache keys to values.
+	// These tables give each distinct value a small ID, by which states, steps and cache keys refer
+	// to it.
 	nodeStates   intern.Interner[string, *nodeState]
 	disks        intern.Interner[string, protocols.Disk]
 	timers       intern.Set[protocols.Timer]
@@ -76,9 +80,11 @@ type Model struct {
 	resourceCache    intern.Memo // node, query → result from the node's resource
 	tickCache        intern.Memo // node, whether its clock runs slow → node after a tick
 
-	// invariants are those of the protocol that an invariant.Set checks.
+	// invariants are those of the protocol's invariants that are checked step by step, with the
+	// simulator's checkers.
 	invariants []protocols.Invariant
-	// emptySet is a Set of these invariants that has seen no step.
+	// emptySet holds the checkers for the protocol's invariants in their initial state, before any
+	// step.
 	emptySet *invariant.Set
 	// exercised holds the bits of the properties that some state could have violated.
 	exercised atomic.Uint64
@@ -92,19 +98,22 @@ type Model struct {
 	initialBalance   int64
 	timerFairness    timerClasses
 
-	// warmUp leads to the state where the search starts. It is nil if the search starts at boot.
-	// After a Prefix it consists of that state alone.
+	// warmUp is the fault-free path from boot to the state where the search starts. It is nil if
+	// the search starts at boot. If the search continues a simulated run, the path consists of the
+	// start state alone.
 	warmUp *explore.Path
 	// startsAfterFault is true if a fault occurred or a timer fired before the start.
 	startsAfterFault bool
-	// origins[i] holds the values of node i+1 that the search counts from.
+	// origins[i] holds the clock reading and the disk serial number of node i+1 at the start of the
+	// search.
 	origins []nodeOrigin
 	prefixRecord
 
 	coverage coverageCounts
 }
 
-// nodeOrigin holds a node's clock reading and disk serial at the start of the search.
+// nodeOrigin holds a node's clock reading and its disk's serial number at the start of the search.
+// The serial number grows whenever the disk is replaced.
 type nodeOrigin struct {
 	clock      time.Duration
 	diskSerial int
@@ -113,13 +122,13 @@ type nodeOrigin struct {
 // maxCommands is the limit on the commands of one client, whose index must fit into a byte.
 const maxCommands = 255
 
-// maxIsolatedNode is the highest ID of a node that a partition can isolate, because the ID must fit
-// into a field of the budget word.
+// maxIsolatedNode is the highest ID of a node that a partition can isolate, because a model state
+// has only four bits for that ID.
 const maxIsolatedNode = MaxBudget
 
 // New returns the model that a Config describes. It returns an error if the protocol rejects its
-// parameters, if a budget is out of range, or if the Prefix ends in a state that the model cannot
-// represent.
+// parameters, if a limit on faults is out of range, or if the search is to continue a simulated run
+// whose final state the model cannot represent.
 func New(config Config) (*Model, error) {
 	if err := config.validate(); err != nil {
 		return nil, err
@@ -160,8 +169,8 @@ func New(config Config) (*Model, error) {
 	return m, nil
 }
 
-// prepareClients determines the model's clients, including the operator, and describes the cluster
-// and these clients in the simulator's terms.
+// prepareClients determines the model's clients, including the one that requests membership
+// changes. It also builds the simulator's description of the cluster and these clients.
 func (m *Model) prepareClients() error {
 	config := &m.config
 	m.setup = &sim.Setup{
@@ -203,10 +212,12 @@ func (m *Model) prepareClients() error {
 	return nil
 }
 
-// Width returns the number of words in a state. There is one for each node, each pair of nodes and
-// each client, followed by the history, the monitor and the used budgets.
+// Width returns the length of the uint32 vector that encodes a model state. It has one entry for
+// each node, each pair of nodes and each client, followed by one each for the client history, the
+// invariant checkers and the counts of faults.
 func (m *Model) Width() int { return m.nodeCount + m.pairCount() + len(m.config.Clients) + 3 }
 
+// pairCount returns the number of unordered pairs of nodes, which is the number of links.
 func (m *Model) pairCount() int { return m.nodeCount * (m.nodeCount - 1) / 2 }
 
 // Bytes estimates the memory that the model's interned values and caches take.
@@ -222,15 +233,17 @@ func (m *Model) Bytes() uint64 {
 	return sum
 }
 
-// checkedProperty is a property together with its bit in the hits masks. The bit is 0 if only a
-// simulated suffix can violate the property.
+// checkedProperty is a property together with the bit that stands for it in sets of violated
+// properties. The bit is 0 if the property is checked only by simulating the rest of the scenario
+// from explored states.
 type checkedProperty struct {
 	explore.Property
 	bit uint64
 }
 
-// checkedProperties returns the properties of this model: those of the client history, the
-// protocol's invariants, those of simulated suffixes, and the built-in ones.
+// checkedProperties returns all properties that the search checks: those of the client history, the
+// protocol's invariants, those checked by simulating the rest of the scenario, and the built-in
+// ones.
 func (m *Model) checkedProperties() (all []checkedProperty) {
 	hasRequests := m.clientCount() > 0 || len(m.prefixHistory) > 0
 	add := func(bit uint64, name string, statement i18n.Message, expectation explore.Expectation, applies bool) {
@@ -264,7 +277,8 @@ func (m *Model) checkedProperties() (all []checkedProperty) {
 	return all
 }
 
-// firstHistoryBit returns the bit of the first property in HistoryChecks.Properties.
+// firstHistoryBit returns the bit that stands for the client history's first consistency model in
+// sets of violated properties. The other consistency models use the following bits.
 func (m *Model) firstHistoryBit() uint64 { return bitFirstInvariant << len(m.invariants) }
 
 // faultFreeInvariant is the name of the invariant that applies only to runs without faults and

@@ -28,8 +28,8 @@ type nodeState struct {
 	Ticks uint32
 	// SlowTicks counts the ticks during which this node's clock ran slow.
 	SlowTicks uint32
-	// OlderDisk is 1 plus the interned number of the disk's contents before the last fsync, or 0 if
-	// the disk cannot be rolled back.
+	// OlderDisk is 1 plus the ID of the disk's contents before the last fsync, to which a fault may
+	// roll the disk back. It is 0 if the disk cannot be rolled back.
 	OlderDisk uint32
 	// Edited is true if the node runs a newer version with an edited configuration.
 	Edited bool
@@ -40,11 +40,11 @@ type nodeState struct {
 type input struct {
 	kind    inputKind
 	peer    protocols.NodeID   // the sender of a message, or the other end of a broken connection
-	message uint32             // the interned message
-	timer   uint32             // the interned timer
+	message uint32             // the ID of the message
+	timer   uint32             // the ID of the timer
 	client  protocols.ClientID // 1 plus the client's index in Config.Clients
 	request uint64             // 1 plus the command's index in Client.Commands
-	members uint8              // the membership that the operator requests, as a bit set
+	members uint8              // the cluster membership that a reconfiguration asks for, as a bit set
 	// variant is, for a crash, the number of unsynced writes that survive, possibly with the flag
 	// snapshotLost. For a restart it is restartIntact or one of the constants after it.
 	variant int
@@ -66,11 +66,13 @@ const (
 	inputTick
 )
 
-// transition is the cached result of giving one input to one node state. The search mostly waits
-// for memory, so a transition takes half a cache line and keeps its rare parts elsewhere.
+// transition is the cached result of giving one input to a node in one state: the node's next state
+// and its output. The search is bound by memory latency, so a transition takes half a cache line
+// and keeps rarely used fields behind a pointer.
 type transition struct {
-	node uint32 // the state word of the node afterwards
-	// observation is 1 plus the interned observation for the invariants, or 0 if there is none.
+	node uint32 // the ID of the node's state afterwards
+	// observation is 1 plus the ID of the step's summary for the invariants, or 0 if the step does
+	// not matter to them.
 	observation uint32
 	// sends holds the first messages that the node sent, padded with zeros.
 	sends [4]packedSend
@@ -78,18 +80,21 @@ type transition struct {
 	*rareEffects
 }
 
-// rareEffects holds the parts of a transition that most transitions lack.
+// rareEffects holds the results that most steps of a node do not have, such as replies and
+// violations. Keeping them apart keeps the cached result of a typical step small.
 type rareEffects struct {
 	sends   []packedSend // the messages that do not fit into transition.sends
 	replies []reply
-	// violation describes a panic, a premature durability claim or a deviation from the specification.
+	// violation describes a panic, a message that claims more than its sender has on disk, or a
+	// deviation from the specification.
 	violation    i18n.Message
 	hits         uint64 // the bits of the properties that the violation breaks
 	becameLeader bool   // the node announced that it is the leader
 	committed    bool   // the node decided to commit a transaction
-	// timers holds the fairness classes of the timers that fired, were set or were canceled.
+	// timers has a bit for each timer that fired, was set or was canceled, for the fairness
+	// constraints of the liveness check.
 	timers uint64
-	// nodeSteps holds the calls of Node.Step until recordCoverage has counted them.
+	// nodeSteps holds the calls of Node.Step until they have been counted for the coverage report.
 	nodeSteps []nodeStep
 }
 
@@ -97,16 +102,19 @@ func (r *rareEffects) isEmpty() bool {
 	return len(r.sends) == 0 && len(r.replies) == 0 && r.violation.IsZero() && r.hits == 0 && !r.becameLeader && !r.committed && r.timers == 0
 }
 
-// packedSend is an outgoing message in one word. The low detailBits bits hold the interned message,
-// and the bits above them hold the receiver.
+// packedSend is an outgoing message in one uint32. The low detailBits bits hold the ID of the
+// message, and the bits above them hold the receiver.
 type packedSend uint32
 
+// packSend packs the receiver of an outgoing message and the message's ID into one uint32.
 func (m *Model) packSend(e protocols.Send) packedSend {
 	return packedSend(e.To)<<detailBits | packedSend(mustFitDetail(m.internMessage(e.Message)))
 }
 
+// to returns the receiver of the message.
 func (s packedSend) to() protocols.NodeID { return protocols.NodeID(s >> detailBits) }
 
+// message returns the ID of the message that is sent.
 func (s packedSend) message() uint32 { return uint32(s) & (1<<detailBits - 1) }
 
 // send returns the message with index i that the node sent, or 0 if it sent fewer messages.
@@ -135,19 +143,20 @@ func (o *transition) addSend(s packedSend) {
 type reply struct {
 	client  protocols.ClientID
 	request uint64
-	result  uint32 // the interned protocols.Reply
+	result  uint32 // the ID of the protocols.Reply in Model.replies
 }
 
-// The state word of a node holds the node's interned number above two flags. The flags are there
-// because loading the nodeState would cost about as much as the rest of a step.
+// A model state stores each node as one uint32, with the ID of the node's state in the high bits
+// and two flags in the low bits: whether the node is up, and whether its fsync is running. The
+// flags are there because loading the node's state would cost about as much as the rest of a step.
 const (
 	nodeUp uint32 = 1 << iota
 	nodeSyncing
 	nodeFlagBits = iota
 )
 
-// internNode returns the state word for a node state. The caller must not change the state
-// afterwards.
+// internNode returns the uint32 that stands for a node's state in model states, which is the same
+// for equal node states. The caller must not change c afterwards.
 func (m *Model) internNode(c *nodeState) uint32 {
 	word := shiftNumber(internEncoded(m, &m.nodeStates, c, func() *nodeState { return c }), nodeFlagBits)
 	if c.Up {
@@ -159,11 +168,12 @@ func (m *Model) internNode(c *nodeState) uint32 {
 	return word
 }
 
-// nodeOf returns the node state that a state word refers to.
+// nodeOf returns the state of a node, given the node's entry in the vector that encodes a model
+// state.
 func (m *Model) nodeOf(word uint32) *nodeState { return m.nodeStates.At(word >> nodeFlagBits) }
 
-// shiftNumber shifts an interned number left to make room for the given number of flag bits. It
-// panics if the result does not fit into a word.
+// shiftNumber shifts an ID left to make room for the given number of flag bits. It panics if the
+// result does not fit into 32 bits.
 func shiftNumber(number uint32, bits int) uint32 {
 	if number >= 1<<(32-bits) {
 		panic("nodes: too many distinct values for a state word")
@@ -171,8 +181,8 @@ func shiftNumber(number uint32, bits int) uint32 {
 	return number << bits
 }
 
-// transitionOf returns the result of giving an input to the node with the given state word. It
-// calls the node's Step method only the first time, and caches the result.
+// transitionOf returns a node's next state and output when it handles an input. cell identifies the
+// node's state before. It calls the node's Step method only the first time, and caches the result.
 func (m *Model) transitionOf(cell uint32, a input) *transition {
 	what := m.inputKey(a)
 	if known, ok := m.transitionCache.Get(cell, what); ok {
@@ -191,7 +201,7 @@ func (m *Model) transitionOf(cell uint32, a input) *transition {
 	return item
 }
 
-// inputKey packs an input into the word under which its transition is cached.
+// inputKey packs an input to a node into a uint32, under which the node's reaction is cached.
 func (m *Model) inputKey(a input) uint32 {
 	detail := a.message
 	switch a.kind {
@@ -209,10 +219,12 @@ func (m *Model) inputKey(a input) uint32 {
 	return key
 }
 
-// detailBits is the number of bits that a cache key has for an interned message, timer or request.
+// detailBits is the number of bits that a packed cache key has for the ID of a message, a timer or
+// a request.
 const detailBits = 24
 
-// mustFitDetail returns its argument, and panics if the argument needs more than detailBits bits.
+// mustFitDetail returns the ID of a message, a timer or a request unchanged. It panics if the ID is
+// too large for its field in a packed cache key.
 func mustFitDetail(detail uint32) uint32 {
 	if detail >= 1<<detailBits {
 		panic("nodes: too many distinct messages for a cache key")
@@ -220,7 +232,8 @@ func mustFitDetail(detail uint32) uint32 {
 	return detail
 }
 
-// computeTransition applies an input to a copy of a node state, and interns the result.
+// computeTransition applies an input to a copy of a node's state, and returns the next state and
+// the node's output. It bypasses the cache of such results.
 func (m *Model) computeTransition(before *nodeState, a input) *transition {
 	c := m.codec.Clone(before).(*nodeState)
 	var event protocols.Event
@@ -291,7 +304,7 @@ func (m *Model) diskLosses(c *nodeState) int {
 	return int(c.Disk.Durable.Serial) - m.origins[c.ID-1].diskSerial
 }
 
-// The variants of a restart.
+// The ways in which a crashed node can restart.
 const (
 	restartIntact    = iota // The node finds its disk as it left it.
 	restartEmptyDisk        // The node finds an empty disk.
@@ -299,8 +312,9 @@ const (
 	restartUpgraded         // The node runs a newer version with an edited configuration.
 )
 
-// replacementDisk returns the contents of the disk that a node finds after restartEmptyDisk or
-// restartOlderDisk.
+// replacementDisk returns the contents of the disk with which a node restarts after losing its own.
+// Depending on the parameter how, that is an empty disk or the disk as it was before the last
+// fsync.
 func (m *Model) replacementDisk(c *nodeState, how int) protocols.Disk {
 	if how == restartOlderDisk {
 		return m.disks.At(c.OlderDisk - 1)
@@ -309,8 +323,8 @@ func (m *Model) replacementDisk(c *nodeState, how int) protocols.Disk {
 }
 
 // stepNode calls the node's Step method, applies the effects on its timers and disk, and records
-// the
-// other effects in the transition. It appends the node's notes to emitted and returns the result.
+// its messages and replies in o. It appends the protocol events that the node reports to emitted,
+// and returns the extended slice.
 func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emitted []protocols.Note) []protocols.Note {
 	var effects, sent protocols.Effects
 	var failure string
@@ -391,7 +405,8 @@ func (m *Model) newNode(c *nodeState) protocols.Node {
 	return node
 }
 
-// internMessage returns the number that stands for a message in states and labels.
+// internMessage returns the ID by which model states and steps refer to a message. Equal messages
+// get the same ID.
 func (m *Model) internMessage(message protocols.Message) uint32 {
 	return internEncoded(m, &m.messages, message, func() protocols.Message { return message })
 }
@@ -411,8 +426,8 @@ var keyBuffers = sync.Pool{New: func() any { return new([]byte) }}
 // encoding.
 const memoryPerKeyByte = 5
 
-// internEncoded returns the number of a value in an interner, using the value's canonical encoding as the
-// key. If the value is new, the interner stores the result of keep.
+// internEncoded returns the ID of a value in the table n, which it looks up by the value's
+// canonical encoding. If the value is new, the table stores what the function keep returns.
 func internEncoded[T any](m *Model, n *intern.Interner[string, T], value any, keep func() T) uint32 {
 	buffer := keyBuffers.Get().(*[]byte)
 	defer keyBuffers.Put(buffer)

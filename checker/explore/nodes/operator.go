@@ -18,12 +18,13 @@ import (
 // If Budgets.Edits is positive, a crashed node may restart with a newer version and an edited
 // configuration.
 
-// configEdit returns the edit that a node may restart with. It combines a newer version with
-// another value for each parameter that has its default and may differ between nodes.
+// configEdit returns the upgrade with which the search may restart a node: a newer software
+// version, and a non-default value for each parameter that is at its default and may differ between
+// nodes.
 //
-// Edits of fixed settings and of the peer list need no steps of their own, because they amount to a
-// node that stays down and to a partition. Only a mutant that skips the configuration check gets a
-// different peer list.
+// Changes to settings that all nodes must share, and to the peer list, need not be explored,
+// because they amount to a node that stays down and to a partition. The peer list changes only if a
+// deliberately injected bug skips the configuration check at boot.
 func (m *Model) configEdit(id protocols.NodeID) sim.Edit {
 	edit := sim.Edit{Newer: true, Parameters: map[string]string{}}
 	for _, p := range m.config.Protocol.Parameters {
@@ -37,14 +38,15 @@ func (m *Model) configEdit(id protocols.NodeID) sim.Edit {
 	return edit
 }
 
-// operatorName is the name of the operator's client in counterexamples.
+// operatorName is the name, in counterexamples, of the client that requests membership changes.
 const operatorName = "operator"
 
-// maxNodesWithOperator is the largest cluster whose membership fits into the bit set input.members.
+// maxNodesWithOperator is the largest cluster in which membership changes can be explored, because
+// a membership is stored as a bit set in one byte.
 const maxNodesWithOperator = 8
 
-// addOperator appends the operator to the clients if the budgets allow membership changes. It
-// returns an error if the protocol or the other settings rule them out.
+// addOperator adds the operator, an extra client that requests membership changes, if the search is
+// to explore such changes. It returns an error if the protocol or the other settings rule them out.
 func (m *Model) addOperator(id protocols.ClientID) error {
 	m.operator = -1
 	changes := m.config.Budgets.MembershipChanges
@@ -68,7 +70,8 @@ func (m *Model) addOperator(id protocols.ClientID) error {
 	return nil
 }
 
-// clientCount returns the number of clients, not counting the operator.
+// clientCount returns the number of ordinary clients, not counting the one that requests membership
+// changes.
 func (m *Model) clientCount() int {
 	if m.operator >= 0 {
 		return m.operator
@@ -76,11 +79,13 @@ func (m *Model) clientCount() int {
 	return len(m.config.Clients)
 }
 
-// operatorView holds the membership that the operator believes to be in effect and, during a
-// request, the membership that it wants. Node i+1 is bit i.
+// operatorView is the state of the client that requests membership changes: the membership that it
+// believes to be in effect and, during a request, the membership that it wants. Both are bit sets
+// in which node i+1 is bit i.
 type operatorView struct{ current, wanted uint8 }
 
-// withoutRequest returns the view after the operator's request has ended.
+// withoutRequest returns a copy that keeps the current membership and forgets the requested one,
+// for when a request for a membership change has ended.
 func (e operatorView) withoutRequest() operatorView { return operatorView{current: e.current} }
 
 // memberBits returns a membership as a bit set. An empty list stands for all servers.
@@ -94,7 +99,8 @@ func (m *Model) memberBits(members []protocols.NodeID) (all uint8) {
 	return all
 }
 
-// serverCount returns the number of nodes that can be members. They come before the applications.
+// serverCount returns the number of nodes that can be cluster members. Any nodes with higher IDs
+// are applications, which use the cluster as a service.
 func (m *Model) serverCount() int { return m.nodeCount - m.config.Protocol.Lab.Applications }
 
 // membersOf returns the nodes in a bit set, in ascending order.
@@ -105,7 +111,8 @@ func membersOf(set uint8) (ids []protocols.NodeID) {
 	return ids
 }
 
-// command returns the command that an input of the kind inputRequest carries.
+// command returns the command that a client's request carries: one of the client's configured
+// commands, or a membership change.
 func (m *Model) command(a input) protocols.Command {
 	if int(a.client)-1 == m.operator {
 		return protocols.Reconfigure{Members: membersOf(a.members)}
@@ -113,7 +120,8 @@ func (m *Model) command(a input) protocols.Command {
 	return m.config.Clients[a.client-1].Commands[a.request-1]
 }
 
-// expandOperator adds one request of the operator for each server that it could add or remove.
+// expandOperator adds the successor states in which a membership change is requested, one for each
+// server that could be added or removed. c is the state of the client that makes these requests.
 func (x *expander) expandOperator(c clientState) {
 	for i := range x.serverCount() {
 		wanted := c.members.current ^ 1<<i
@@ -132,8 +140,8 @@ func (x *expander) expandOperator(c clientState) {
 	}
 }
 
-// OperatorRequest returns the operation that the simulator's operator client must be given before
-// it can repeat a step. It returns nil unless the step invokes a membership change.
+// OperatorRequest returns the membership change that the given step requests, or nil if the step
+// requests none. The caller must submit it to the simulator before repeating the step there.
 func (m *Model) OperatorRequest(label explore.Label) *sim.Submission {
 	client, next, wanted := operands(label)
 	if label.Kind() != kindInvoke || client != m.operator {

@@ -30,7 +30,8 @@ type Prefix struct {
 	MaxOperations int
 }
 
-// StartError is the error for a Prefix that ends in a state which the model cannot represent.
+// StartError reports that the search cannot continue a simulated run, because the run ends in a
+// state that the model cannot represent.
 type StartError struct {
 	// Reason says which part of the state is the problem.
 	Reason string
@@ -40,23 +41,27 @@ func (e *StartError) Error() string { return e.Reason + ", which the model check
 
 func startErrorf(format string, args ...any) error { return &StartError{fmt.Sprintf(format, args...)} }
 
-// prefixRecord holds what the model remembers of the steps of its Prefix.
+// prefixRecord holds what the model remembers of the prefix, the simulated run whose final state is
+// the start of the search.
 type prefixRecord struct {
-	// prefixObservations are shown to every invariant.Set before the observations of the search.
+	// prefixObservations summarize the simulated steps before the search. The invariants see them
+	// before any explored step.
 	prefixObservations []*observation
-	// prefixHistory holds the operations that were invoked in the prefix. Their times count the
-	// invocations and returns, and are all less than prefixEvents.
+	// prefixHistory holds the operations that were invoked before the search began. Their
+	// timestamps count the invocations and returns, and are all less than prefixEvents.
 	prefixHistory history.History
 	prefixEvents  int64
 	// openOperations maps a client to the index in prefixHistory of its operation that has not returned.
 	openOperations map[protocols.ClientID]int
-	// prefixFailure is the failure of a node that ended the prefix early, or nil.
+	// prefixFailure is the panic of a node that ended the simulated run before the search could
+	// begin, or nil.
 	prefixFailure *sim.Failure
-	prefixSteps   int
-	prefixEnd     time.Duration
+	prefixSteps   int           // the number of simulated steps before the search
+	prefixEnd     time.Duration // the simulated time at which the search begins
 }
 
-// simulatePrefix executes the Prefix. It returns the failure of a node separately from other errors.
+// simulatePrefix executes the simulated run that leads to the start of the search, and returns its
+// final state. It returns a node's panic separately from other errors.
 func (m *Model) simulatePrefix(observe observerFunc) (*sim.World, *sim.Failure, error) {
 	w, err := m.config.Prefix.Simulate(observe)
 	if failure, ok := errors.AsType[*sim.Failure](err); ok {
@@ -65,8 +70,9 @@ func (m *Model) simulatePrefix(observe observerFunc) (*sim.World, *sim.Failure, 
 	return w, nil, err
 }
 
-// selectClients chooses the model's clients from those of the Prefix. They are the clients with a
-// request in flight, and the first Prefix.MaxClients clients that have operations left.
+// selectClients chooses which clients of the preceding simulated run stay active during the search.
+// They are the clients with a request in flight, and the first Prefix.MaxClients clients that have
+// operations left.
 func (m *Model) selectClients() error {
 	w, failure, err := m.simulatePrefix(ignoreStep)
 	if err != nil {
@@ -125,8 +131,9 @@ func lateCalls(w *sim.World, client *sim.Client) (calls []sim.Call) {
 	return calls
 }
 
-// finishPrefix takes the simulator steps after the Prefix that have no counterpart in the model. It
-// resumes paused nodes, and completes the fsyncs and replies that the Limits make instant.
+// finishPrefix brings the simulator, at the end of the run that precedes the search, into a state
+// that the model can represent. It resumes paused nodes, and completes the fsyncs and replies that
+// take no time in the model.
 func (m *Model) finishPrefix(w *sim.World, do func(sim.Choice, *sim.Fault)) {
 	for i := range w.Nodes {
 		if w.Nodes[i].Paused {
@@ -136,24 +143,26 @@ func (m *Model) finishPrefix(w *sim.World, do func(sim.Choice, *sim.Fault)) {
 	m.replayInstantEvents(w, make([]uint32, m.Width()), do)
 }
 
-// prefixImporter observes the steps of the Prefix, and collects the parts of the start state that
-// the simulator's final world does not contain.
+// prefixImporter observes the simulated run that precedes the search, and collects the parts of the
+// search's start state that the simulator's final state does not contain.
 type prefixImporter struct {
 	*Model
-	// tracked[i] holds the Spec and the older disk of node i+1.
+	// tracked[i] holds, for node i+1, its state in the protocol's specification and its disk
+	// contents before the last fsync.
 	tracked []nodeState
 	// lastDurable[i] holds the disk contents of node i+1 after its latest fsync, boot or crash.
 	lastDurable []protocols.Disk
 	// violations collects the violations that single steps have committed.
 	violations transition
-	// members is the latest membership that the operator got confirmed.
+	// members is the cluster membership after the latest confirmed membership change.
 	members []protocols.NodeID
 	// pendingCrashes has an entry for each node that is set to crash at a future fsync.
 	pendingCrashes map[protocols.NodeID]bool
-	editedNode     protocols.NodeID
+	editedNode     protocols.NodeID // the node whose configuration was edited last, or 0
 }
 
-// importPrefix simulates the Prefix and converts its final world into the start state.
+// importPrefix executes the simulated run that precedes the search, and converts its final state
+// into the model's start state.
 func (m *Model) importPrefix() error {
 	p := &prefixImporter{
 		Model: m, tracked: make([]nodeState, m.nodeCount), lastDurable: make([]protocols.Disk, m.nodeCount),
@@ -186,7 +195,8 @@ func (m *Model) importPrefix() error {
 	return nil
 }
 
-// observeStep records one step of the Prefix.
+// observeStep records what the invariants and the client history need to know about one step of the
+// simulated run that precedes the search.
 func (p *prefixImporter) observeStep(w *sim.World, step *sim.Step) {
 	p.prefixSteps++
 	kind := step.Choice.Kind
@@ -209,7 +219,8 @@ func (p *prefixImporter) observeStep(w *sim.World, step *sim.Step) {
 	}
 }
 
-// observeFault remembers the faults whose effect is not visible in the simulator's world.
+// observeFault remembers the faults that cannot be read from the simulator's final state: a crash
+// that is set for a future fsync, an edited configuration and a lost disk.
 func (p *prefixImporter) observeFault(f *sim.Fault) {
 	switch f.Kind {
 	case sim.CrashAtSync:
@@ -221,7 +232,8 @@ func (p *prefixImporter) observeFault(f *sim.Fault) {
 	}
 }
 
-// observeNode checks a node's step in the way that stepNode does during the search.
+// observeNode applies the search's per-step checks to a node's step in the simulated run that
+// precedes the search.
 func (p *prefixImporter) observeNode(cell *sim.Machine, step *sim.Step) {
 	c := &p.tracked[cell.ID-1]
 	c.ID, c.Node, c.Disk = cell.ID, cell.Node, cell.Disk
@@ -249,7 +261,8 @@ func (p *prefixImporter) observeNode(cell *sim.Machine, step *sim.Step) {
 	}
 }
 
-// observeClient adds the invocation or the return of an operation to the history of the Prefix.
+// observeClient adds the invocation or the return of an operation to the client history of the
+// simulated run that precedes the search.
 func (p *prefixImporter) observeClient(w *sim.World, c *sim.ClientStep) {
 	if change, ok := c.Command.(protocols.Reconfigure); ok && c.Outcome == sim.OK {
 		p.members = change.Members
@@ -276,7 +289,7 @@ func (p *prefixImporter) observeClient(w *sim.World, c *sim.ClientStep) {
 	}
 }
 
-// importNodes writes the words of the nodes into the start state.
+// importNodes copies the state of each simulated node into s, the start state of the search.
 func (p *prefixImporter) importNodes(w *sim.World, s *mutableState) (err error) {
 	for i, id := range p.ids {
 		cell := &w.Nodes[i]
@@ -301,7 +314,8 @@ func (p *prefixImporter) importNodes(w *sim.World, s *mutableState) (err error) 
 	return err
 }
 
-// importLinks writes the words of the links, and the isolated node, into the start state.
+// importLinks copies the simulator's packets in flight, and any partition that isolates a node,
+// into s, the start state of the search.
 func (p *prefixImporter) importLinks(w *sim.World, s *mutableState) (err error) {
 	var cut []network.Pair
 	for _, link := range network.All(p.nodeCount) {
@@ -331,7 +345,7 @@ func (p *prefixImporter) importLinks(w *sim.World, s *mutableState) (err error) 
 	return startErrorf("there is a partition other than one node cut off from all others")
 }
 
-// importClients writes the words of the clients into the start state.
+// importClients copies the state of the simulated clients into s, the start state of the search.
 func (p *prefixImporter) importClients(w *sim.World, s *mutableState) (err error) {
 	for i, client := range p.config.Clients {
 		if i == p.operator {
@@ -357,7 +371,8 @@ func (p *prefixImporter) importClients(w *sim.World, s *mutableState) (err error
 	return err
 }
 
-// importCall sets the phase of a client's current attempt from the simulator's call with the given ID.
+// importCall records in c how far the simulated client request with the given ID has got: on its
+// way to the node, being handled, answered or lost.
 func (p *prefixImporter) importCall(c *clientState, w *sim.World, id uint64) {
 	at := slices.IndexFunc(w.Calls, func(call sim.Call) bool { return call.ID == id })
 	if at < 0 {

@@ -37,8 +37,9 @@ func (m *Model) WhyIrreducible() i18n.Message {
 // clients.
 func (x *expander) ActorCount() int { return x.nodeCount + len(x.config.Clients) }
 
-// ExpandActor adds the enabled steps of one actor to the batch, and reports whether these steps may be
-// explored before those of all other actors.
+// ExpandActor adds to b the successors of a state that result from the steps of one actor (a node
+// or a client). It reports whether partial-order reduction may explore these steps before those of
+// all other actors.
 func (x *expander) ExpandActor(words []uint32, actor int, b *explore.Batch) bool {
 	x.load(words, b)
 	x.affectsActor = false
@@ -75,8 +76,8 @@ func (x *expander) ExpandActor(words []uint32, actor int, b *explore.Batch) bool
 }
 
 // noGlobalEventsLeft reports whether no partition can begin, no time can pass, no client can time
-// out and no late request is in flight. Any of these events would depend on the steps of every
-// actor.
+// out and no timed-out request is in flight. Any of these events would conflict with the steps of
+// every node and client, and rule out partial-order reduction.
 func (x *expander) noGlobalEventsLeft() bool {
 	if x.hasBudget(usedPartitions, x.budgets.Partitions) || x.timeCanPass(x.current) {
 		return false
@@ -116,7 +117,8 @@ func (x *expander) canUseBudget(id protocols.NodeID) bool {
 	return false
 }
 
-// directionTo returns the index into linkState.queues of the packets from peer to node.
+// directionTo returns which of a link's two queues holds the packets from peer to node: 0 if peer
+// has the lower ID, and 1 otherwise.
 func directionTo(node, peer protocols.NodeID) int {
 	if node > peer {
 		return 0
@@ -124,9 +126,10 @@ func directionTo(node, peer protocols.NodeID) int {
 	return 1
 }
 
-// Project erases from a state everything that cannot influence the steps of the other actors while
-// the given actor stands still. For a node, that is its own state, the packets behind the first in
-// each queue to it, the history and the monitor.
+// Project erases from a state everything that cannot influence the other nodes and clients while
+// the given actor (a node or a client) takes no step. This shrinks the look-ahead of partial-order
+// reduction. For a node, it erases the node's own state, the packets behind the first in each queue
+// to it, the client history and the state of the invariants.
 func (x *expander) Project(words []uint32, actor int) {
 	if actor >= x.nodeCount { // For a client, only the client states matter.
 		clear(words[:x.clientWordIndex(0)])
@@ -157,8 +160,9 @@ func (x *expander) abstractIncoming(words []uint32, id, peer protocols.NodeID) {
 	})
 }
 
-// ExpandOthers adds the steps that the other actors can take while the given actor stands still, and
-// reports whether any of these steps affects that actor.
+// ExpandOthers adds to b the successors of a state in which the given actor (a node or a client)
+// takes no step. It reports whether any of the others' steps affects that actor, which
+// partial-order reduction needs to know.
 func (x *expander) ExpandOthers(words []uint32, actor int, b *explore.Batch) (touched bool) {
 	x.load(words, b)
 	x.affectsActor = false
@@ -209,8 +213,9 @@ func (x *expander) otherClientsActive(client int) bool {
 	return false
 }
 
-// checkAffectsFrozen sets x.affectsActor if the current step gives the frozen node something new to
-// do. It then erases the irrelevant parts of the successor, as Aside does.
+// checkAffectsFrozen serves partial-order reduction, which holds one node still and explores the
+// steps of the others. It sets x.affectsActor if the current step changes what the held node can
+// receive. It then erases the parts of the successor state that are irrelevant to that question.
 func (x *expander) checkAffectsFrozen() {
 	id, next := x.frozenNode, x.next.words
 	for _, peer := range x.ids {
@@ -240,9 +245,10 @@ func (x *expander) checkAffectsFrozen() {
 	*x.next.history(), *x.next.monitor() = 0, 0
 }
 
-// attribute tells the search which actor takes the current step and which other actors the step
-// affects. Deliveries, fsyncs and requests belong to their node. Invocations and replies belong to
-// their client. Any other step gets no actor, so the search treats it as dependent on every step.
+// attribute tells partial-order reduction which actor (node or client) takes the current step, and
+// which other actors the step affects. Deliveries, fsyncs and requests belong to their node.
+// Invocations and replies belong to their client. Any other step gets no actor, so the search
+// treats it as dependent on every step.
 func (x *expander) attribute(kind, a, b int) {
 	if !x.batch.NeedsActors() {
 		return
@@ -271,8 +277,9 @@ func (x *expander) attribute(kind, a, b int) {
 	}
 }
 
-// affectedActors compares the successor with the current state, and returns the other actors that
-// the step affects, as a bit set. isLocal is false if the step changes a node other than the actor.
+// affectedActors returns, as a bit set, the actors (nodes and clients) that the current step of the
+// given actor affects. It finds them by comparing the states before and after the step. isLocal is
+// false if the step changes a node other than the actor.
 //
 // A new message queues behind those in flight, so sending it does not affect the steps that the
 // receiver can already take. A reply goes to a client that waits at the replying node, so it cannot

@@ -26,11 +26,13 @@ type observerFunc func(*sim.World, *sim.Step)
 
 func (f observerFunc) Observe(w *sim.World, step *sim.Step) { f(w, step) }
 
+// ignoreStep is an observer of simulator steps that does nothing.
 func ignoreStep(*sim.World, *sim.Step) {}
 
-// replayObserved is like Replay, but passes each step of the simulator to observe. Steps have their
-// number in the path, and all steps before the start have the number 0. If the path ends with a
-// node's panic, replayObserved returns that failure.
+// replayObserved repeats a path of the model in the simulator, checks that the two agree, and
+// passes each simulator step to observe. Steps have their number in the path, and those before the
+// start of the search have the number 0. If the path ends with a node's panic, it returns that
+// failure.
 func (m *Model) replayObserved(path *explore.Path, observe observerFunc) (*sim.Failure, error) {
 	w, err := m.buildStartWorld(observe)
 	switch {
@@ -45,8 +47,8 @@ func (m *Model) replayObserved(path *explore.Path, observe observerFunc) (*sim.F
 // StartWorld returns a new simulator world in the state where the search starts.
 func (m *Model) StartWorld() (*sim.World, error) { return m.buildStartWorld(ignoreStep) }
 
-// buildStartWorld is like StartWorld, but passes the steps that lead there to observe, with the
-// number 0.
+// buildStartWorld returns a new simulated cluster in the state where the search starts. It passes
+// the steps that lead there to observe, all with the step number 0.
 func (m *Model) buildStartWorld(observe observerFunc) (w *sim.World, err error) {
 	if m.config.Prefix != nil {
 		w, _, err = m.simulatePrefix(func(w *sim.World, step *sim.Step) {
@@ -91,8 +93,9 @@ func (m *Model) bootAll(w *sim.World, do func(sim.Choice, *sim.Fault)) {
 	}
 }
 
-// adaptClients makes the simulator's clients behave like those of the model. No partition affects
-// them, they retry without end in a liveness check, and the model's operator is among them.
+// adaptClients makes the simulator's clients behave like those of the model: no partition affects
+// them, and they retry without end in a liveness check. It also adds the client that requests
+// membership changes, if the model has one.
 func (m *Model) adaptClients(w *sim.World) {
 	if added := m.setup.Clients[min(len(w.Clients), len(m.setup.Clients)):]; m.operator >= 0 {
 		w.Clients = append(w.Clients, added...)
@@ -110,9 +113,10 @@ func (m *Model) simClient(w *sim.World, client int) *sim.Client {
 	return &w.Clients[m.config.Clients[client].id-1]
 }
 
-// ReplayStep repeats one step of the model in a simulator world, by calling do with each choice or
-// fault that the step consists of. do must apply its argument to w. before and after are the model
-// states around the step. after is nil during the warm-up, in which fsyncs are steps of their own.
+// ReplayStep repeats one step of the model, which label identifies, in the simulator. It calls do
+// with each simulator event or fault that the step consists of, and do must apply it to w. before
+// and after are the model states around the step. after is nil for the steps that lead up to the
+// start of the search, in which fsyncs are steps of their own.
 func (m *Model) ReplayStep(w *sim.World, label explore.Label, before, after []uint32, do func(sim.Choice, *sim.Fault)) error {
 	if err := m.replayMainPart(w, label, before, do); err != nil {
 		return err
@@ -125,7 +129,8 @@ func (m *Model) ReplayStep(w *sim.World, label explore.Label, before, after []ui
 	return nil
 }
 
-// replayPathStep calls ReplayStep for step i of a path, which may be the warm-up.
+// replayPathStep repeats step i of a path in the simulator. The path may also be the one that leads
+// from boot to the start of the search.
 func (m *Model) replayPathStep(w *sim.World, path *explore.Path, i int, do func(sim.Choice, *sim.Fault)) error {
 	if path == m.warmUp {
 		return m.ReplayStep(w, path.Steps[i], path.States[i], nil, do)
@@ -133,8 +138,8 @@ func (m *Model) replayPathStep(w *sim.World, path *explore.Path, i int, do func(
 	return m.ReplayStep(w, path.Steps[i], path.States[i], path.States[i+1], do)
 }
 
-// replayMainPart repeats a step of the model without the instant requests, replies and fsyncs that
-// follow it.
+// replayMainPart repeats a step of the model in the simulator, but not the requests, replies and
+// fsyncs that the model completes as part of the same step.
 func (m *Model) replayMainPart(w *sim.World, label explore.Label, before []uint32, do func(sim.Choice, *sim.Fault)) error {
 	switch label.Kind() {
 	case kindRetry:
@@ -243,13 +248,13 @@ func (m *Model) hasPanicked(words []uint32) bool {
 	return m.monitors.At(words[len(words)-2]).hits&bitPanic != 0
 }
 
-// endlessRetries is how often a simulator client tries each contact when the model's client never
-// gives up. No counterexample has that many attempts.
+// endlessRetries is how often a simulated client tries each node when it stands for a model client
+// that never gives up. No counterexample has that many attempts.
 const endlessRetries = 1 << 10
 
-// SimulatorAction returns the main choice with which the simulator repeats a step of the model. For
-// a step that starts or heals a partition it returns a fault instead. It returns an error if the
-// world offers no such choice.
+// SimulatorAction returns the simulator event, such as a delivery or a crash, that corresponds to
+// the model step which label identifies. For a step that starts or heals a partition it returns a
+// fault instead. It returns an error if no such event is possible in w.
 func (m *Model) SimulatorAction(w *sim.World, label explore.Label) (c sim.Choice, fault *sim.Fault, err error) {
 	a, b, detail := operands(label)
 	c.Node, c.Peer = protocols.NodeID(a), protocols.NodeID(b)
@@ -302,7 +307,8 @@ func (m *Model) SimulatorAction(w *sim.World, label explore.Label) (c sim.Choice
 	return sim.Choice{}, nil, errors.New("the simulator has no such choice")
 }
 
-// findPacket returns the ID of the first packet on a link that carries the interned message.
+// findPacket returns the simulator's ID for the first packet in flight from one node to another
+// that carries a given message. The message is given by its ID in the model.
 func (m *Model) findPacket(w *sim.World, from, to protocols.NodeID, message uint32) (uint64, error) {
 	for _, packet := range w.Network.Link(from, to).Queue {
 		if !packet.Break && m.internMessage(packet.Message) == message {

@@ -12,8 +12,8 @@ import (
 // including amounts that are committed but not yet applied, must stay as it was at the start of the
 // search.
 
-// preservesBalances reports whether there are clients, and all of their open and future commands
-// leave the sum of all balances unchanged.
+// preservesBalances reports whether the workload only moves money between accounts: there are
+// clients, and all of their unfinished and future commands leave the sum of the balances unchanged.
 func (m *Model) preservesBalances(words []uint32) bool {
 	s := &mutableState{m: m, words: words}
 	for client := range m.clientCount() {
@@ -31,8 +31,9 @@ func (m *Model) preservesBalances(words []uint32) bool {
 	return m.clientCount() > 0
 }
 
-// resourceOf returns the resource that a participant manages. It returns nil if the node is down or
-// is not a participant.
+// resourceOf returns the transactional data (account balances and locks) of a participant in a
+// commit protocol. cell identifies the node's state. It returns nil if the node is down or is not a
+// participant.
 func (m *Model) resourceOf(cell uint32) commit.Resource {
 	if participant, ok := protocols.As[commit.Participant](m.nodeOf(cell).Node); ok {
 		return participant.Resource()
@@ -40,8 +41,9 @@ func (m *Model) resourceOf(cell uint32) commit.Resource {
 	return nil
 }
 
-// queryResource returns the result of calling ask on a node's resource, and caches it under the
-// question and the transaction. The transaction is 0 for queryBalance.
+// queryResource returns the result of calling ask on a participant's transactional data (account
+// balances and locks). It caches the result under cell, which identifies the node's state, the kind
+// of question, and the transaction, which is 0 if the question concerns none.
 func (m *Model) queryResource(cell uint32, question uint32, transaction uint64, ask func(commit.Resource) int64) int64 {
 	return int64(int32(m.resourceCache.GetOrCompute(cell, m.transactions.Intern(transaction)<<2|question, func() uint32 {
 		value := ask(m.resourceOf(cell))
@@ -52,15 +54,17 @@ func (m *Model) queryResource(cell uint32, question uint32, transaction uint64, 
 	})))
 }
 
-// The kinds of query that queryResource caches.
+// The questions about a commit participant whose answers are cached: its total balance, the amount
+// that a transaction has yet to apply, and the number of locks that a transaction holds.
 const (
 	queryBalance uint32 = iota
 	queryPending
 	queryLocks
 )
 
-// lockCountOf returns how many locks a transaction holds at a node. A node without a resource
-// counts as holding any number of locks.
+// lockCountOf returns how many locks a transaction holds at the node whose state cell identifies.
+// For a node that manages no data it returns a huge number, so that any check for enough locks
+// passes.
 func (m *Model) lockCountOf(cell uint32, transaction uint64) int {
 	return int(m.queryResource(cell, queryLocks, transaction, func(r commit.Resource) int64 {
 		if r == nil {
@@ -70,8 +74,8 @@ func (m *Model) lockCountOf(cell uint32, transaction uint64) int {
 	}))
 }
 
-// totalBalance returns the sum of all balances, including amounts that are committed but not yet
-// applied. The sum is known only while all nodes are up.
+// totalBalance returns the sum of the account balances at all participants, including amounts that
+// are committed but not yet applied. The sum is known only while all nodes are up.
 func (m *Model) totalBalance(words []uint32) (sum int64, known bool) {
 	committed := m.monitors.At(words[len(words)-2]).committed
 	for _, cell := range words[:m.nodeCount] {
@@ -90,8 +94,9 @@ func (m *Model) totalBalance(words []uint32) (sum int64, known bool) {
 	return sum, true
 }
 
-// resourceHits returns the bits of the invariants conservation and in-doubt-locks, if a state
-// violates them.
+// resourceHits checks two invariants of commit protocols in a state: that the total of the account
+// balances is unchanged, and that participants in doubt still hold their locks. It returns the bits
+// of the violated ones.
 func (m *Model) resourceHits(words []uint32) (hits uint64) {
 	if m.checksBalances {
 		if sum, known := m.totalBalance(words); known && sum != m.initialBalance {

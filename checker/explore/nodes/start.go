@@ -8,10 +8,11 @@ import (
 	"quorumlab/protocols"
 )
 
-// Start says where the search starts when there is no Prefix.
+// Start says in which state the search starts, unless it continues a simulated run.
 type Start int
 
-// The possible starts. The last two follow a warm-up, which is a single run without faults.
+// The states in which a search can start. The last two are reached by a warm-up, a single run from
+// boot without faults.
 const (
 	// StartAtBoot starts right after all nodes have booted, before any message has arrived.
 	StartAtBoot Start = iota
@@ -21,22 +22,26 @@ const (
 	StartWithLeader
 )
 
-// maxWarmUpSteps ends a warm-up whose nodes never stop sending messages.
+// maxWarmUpSteps limits the fault-free run from boot to the start of the search, in case the nodes
+// never stop sending messages.
 const maxWarmUpSteps = 20000
 
-// maxElectionTimers is the number of timers after which a warm-up stops waiting for a leader.
+// maxElectionTimers is how many timers may fire before the model gives up on electing a leader for
+// the start of the search.
 const maxElectionTimers = 1000
 
-// warmUpModel is the model as it behaves during the warm-up. It ignores the Limits, has no faults,
-// and lets timers fire without a budget.
+// warmUpModel is the model as it behaves during the warm-up, the run from boot to the start of the
+// search. It has no faults, allows every order of events, and lets any number of timers fire.
 type warmUpModel struct{ *Model }
 
-// Expander returns a successor generator for the warm-up.
+// Expander returns a generator of successor states for the fault-free run from boot to the start of
+// the search.
 func (m warmUpModel) Expander() explore.Expander {
 	return &expander{Model: m.Model, properties: m.checkedProperties(), inWarmUp: true}
 }
 
-// computeStart computes the state where the search starts, by importing the Prefix or by running the warm-up.
+// computeStart computes the state where the search starts. That is the final state of a given
+// simulated run, or of a fault-free run from boot.
 func (m *Model) computeStart() error {
 	if m.config.Prefix != nil {
 		return m.importPrefix()
@@ -56,15 +61,17 @@ func (m *Model) computeStart() error {
 	return err
 }
 
-// hasLeader reports whether a node has announced itself as leader during the warm-up and is still up.
+// hasLeader reports whether a node has announced itself as leader on the way from boot to the start
+// of the search, and is still up.
 func (m *Model) hasLeader() bool {
 	words := m.startState()
 	leader := m.monitors.At(words[len(words)-2]).leader
 	return leader != 0 && m.nodeOf(words[leader-1]).Up
 }
 
-// electLeader fires one timer of each node in turn, and completes what that causes, until there is
-// a leader. If none is elected, it leaves the warm-up as it was.
+// electLeader extends the run that leads to the start of the search until there is a leader. It
+// fires one timer of each node in turn, and completes the messages and fsyncs that result. If no
+// leader is elected, it leaves the run as it was.
 func (m *Model) electLeader(stepper *explore.Stepper) error {
 	lastNode, before := 0, *m.warmUp
 	for i := 0; i < maxElectionTimers && !m.hasLeader(); i++ {
@@ -85,8 +92,9 @@ func (m *Model) electLeader(stepper *explore.Stepper) error {
 	return nil
 }
 
-// nextTimer returns the index of the first label that fires a timer of a node after the given one,
-// wrapping around to the first node. It returns -1 if no label fires a timer.
+// nextTimer returns the index in labels, a list of possible steps, of the first step that fires a
+// timer of a node after afterNode, wrapping around to the first node. It returns -1 if no step
+// fires a timer.
 func nextTimer(labels []explore.Label, afterNode int) int {
 	firstFrom := func(minNode int) int {
 		return slices.IndexFunc(labels, func(l explore.Label) bool {
@@ -100,8 +108,9 @@ func nextTimer(labels []explore.Label, afterNode int) int {
 	return firstFrom(0)
 }
 
-// completeInFlight extends the warm-up until no message or fsync is in flight, always taking the
-// first possible step. It returns an error after maxWarmUpSteps.
+// completeInFlight extends the run that leads to the start of the search until no message or fsync
+// is in flight, always taking the first possible step. It returns an error if that takes too many
+// steps.
 func (m *Model) completeInFlight(stepper *explore.Stepper) error {
 	for len(m.warmUp.Steps) < maxWarmUpSteps {
 		next, labels := stepper.Successors(m.startState())
@@ -114,10 +123,11 @@ func (m *Model) completeInFlight(stepper *explore.Stepper) error {
 	return fmt.Errorf("the nodes still exchange messages %d steps after they booted; try start=boot", maxWarmUpSteps)
 }
 
-// startState returns the last state of the warm-up.
+// startState returns the state where the search starts.
 func (m *Model) startState() []uint32 { return m.warmUp.States[len(m.warmUp.Steps)] }
 
-// extendWarmUp appends a step and the state after it to the warm-up.
+// extendWarmUp appends a step, and the state after it, to the run that leads from boot to the start
+// of the search.
 func (m *Model) extendWarmUp(state []uint32, label explore.Label) {
 	m.warmUp.States, m.warmUp.Steps = append(m.warmUp.States, state), append(m.warmUp.Steps, label)
 }

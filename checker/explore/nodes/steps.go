@@ -7,14 +7,15 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// The kinds of step. A label consists of a kind and the three operands a, b and c.
+// The kinds of step that the model can take. A step is identified by its kind and three operands a,
+// b and c, whose meaning each line gives.
 const (
 	kindDeliver         = iota // Node b receives message c from node a.
 	kindDisconnect             // Node b learns that its stream from node a broke.
 	kindFire                   // Timer c of node a fires.
 	kindSync                   // The fsync of node a completes.
 	kindCrash                  // Node a crashes, b unsynced writes survive, and the packets c are lost.
-	kindRestart                // Node a restarts in the variant b.
+	kindRestart                // Node a restarts; b says how, such as with an empty disk.
 	kindInvoke                 // Client a invokes its command with the index b.
 	kindRequest                // Node b receives the request of client a.
 	kindReply                  // Client a receives the reply of node b.
@@ -28,12 +29,12 @@ const (
 	kindLostToPartition        // Message c from node a to node b is lost to the partition.
 	kindLostToCrash            // Message c from node a is lost because node b is down.
 	kindRetry                  // Client a retries after backing off.
-	kindClockTick              // The clock of node a ticks, with round-robin clocks.
+	kindClockTick              // The clock of node a ticks, when the nodes' clocks tick in turn.
 	kindTimePasses             // One tick passes on all clocks, and that of node a runs slow unless a is 0.
 	kindCount
 )
 
-// stepKind holds the attributes of one kind of step.
+// stepKind holds the attributes of one kind of model step, such as a delivery or a crash.
 type stepKind struct {
 	// name identifies the kind in coverage reports.
 	name string
@@ -41,6 +42,7 @@ type stepKind struct {
 	isRoutine bool
 }
 
+// kinds holds the name of each kind of model step, and whether it belongs to normal operation.
 var kinds = [kindCount]stepKind{
 	kindDeliver:         {"deliver", true},
 	kindDisconnect:      {"disconnect", true},
@@ -65,12 +67,14 @@ var kinds = [kindCount]stepKind{
 	kindTimePasses:      {"time passes", false},
 }
 
-// operands returns the three operands of a label. Their meaning depends on the label's kind.
+// operands unpacks the three numbers that, with its kind, identify a step. For a delivery, for
+// example, they are the sender, the receiver and the message.
 func operands(label explore.Label) (a, b int, c uint32) {
 	return int(label >> 8 & 0xff), int(label >> 16 & 0xff), uint32(label >> 24)
 }
 
-// Kinds returns the names of the kinds of step, indexed by explore.Label.Kind.
+// Kinds returns the names of the kinds of step that the model can take, such as deliveries and
+// crashes, indexed by explore.Label.Kind.
 func (m *Model) Kinds() []string {
 	var names []string
 	for _, k := range kinds {
@@ -94,8 +98,8 @@ func (m *Model) Actor(label explore.Label) int {
 	return m.nodeCount + len(m.config.Clients)
 }
 
-// DescribeStep describes the step that a label stands for. Two steps that are possible in the same
-// state have different descriptions.
+// DescribeStep describes a step of the model, given by its packed identifier, for the user. Two
+// steps that are possible in the same state have different descriptions.
 func (m *Model) DescribeStep(label explore.Label) i18n.Message {
 	a, b, c := operands(label)
 	node, peer := m.setup.Name(protocols.NodeID(a)), m.setup.Name(protocols.NodeID(b))
@@ -142,7 +146,8 @@ func (m *Model) DescribeStep(label explore.Label) i18n.Message {
 	return m.describeClientStep(label)
 }
 
-// describeClientStep is the part of DescribeStep for the steps whose first operand is a client.
+// describeClientStep describes, for the user, a step that concerns a client, such as an invocation,
+// a reply or a timeout.
 func (m *Model) describeClientStep(label explore.Label) i18n.Message {
 	a, b, c := operands(label)
 	client, node := &m.config.Clients[a], m.setup.Name(protocols.NodeID(b))
@@ -175,7 +180,7 @@ func (m *Model) describeLostPackets(lost lostPackets) i18n.Message {
 	return i18n.Clauses(parts...)
 }
 
-// formatMessage returns the type and the fields of an interned message as text.
+// formatMessage returns the type and the fields of the message with the given ID as text.
 func (m *Model) formatMessage(message uint32) string { return m.narrator.Value(m.messages.At(message)) }
 
 // listNames returns the names of the given nodes, separated by commas.

@@ -9,26 +9,30 @@ import (
 	"quorumlab/sim"
 )
 
-// Suffixes describes how properties that need real time are checked. A state has no time, so no
-// state can show that replicas never converge or that a job is late. For such properties the
-// simulator repeats the Prefix, takes the explored steps to a quiet state at a single instant, and
-// then simulates the rest of the scenario. That last part is a suffix.
+// Suffixes configures the checks of properties that need time to pass, such as that replicas
+// converge or that a job is not late. Explored states have no time, so the simulator checks these
+// properties instead. It runs the scenario up to the start of the search, takes the explored steps
+// to a state with nothing in flight, and then runs the rest of the scenario. That last part is
+// called a suffix.
 type Suffixes struct {
-	// Properties lists the safety properties that are checked on each suffix. It may include
-	// invariants of the protocol.
+	// Properties lists the safety properties that are checked on each run that the simulator
+	// continues from an explored state. It may include invariants of the protocol.
 	Properties []explore.Property
-	// MaxCount is the largest number of suffixes to simulate.
+	// MaxCount is the largest number of explored states from which the rest of the scenario is
+	// simulated.
 	MaxCount int
-	// Simulate executes the Prefix, calls takeSteps, and executes the rest of the run. It returns
-	// the verdicts on Properties and on no-failure.
+	// Simulate runs the scenario up to the start of the search, calls takeSteps, and runs the rest
+	// of the scenario. It returns the verdicts on Properties and on the property that no node
+	// panics.
 	Simulate func(ctx context.Context, takeSteps StepTaker) ([]verdict.Verdict, error)
 }
 
-// StepTaker leads a world from the end of the Prefix to an explored state, by calling do with each
-// choice or fault on the way. do must apply its argument to the world.
+// StepTaker leads a simulated cluster from the start of the search to an explored state, by calling
+// do with each event or fault on the way. do must apply its argument to w.
 type StepTaker func(w *sim.World, do func(sim.Choice, *sim.Fault)) error
 
-// MaxSuffixes returns the largest number of suffixes to simulate.
+// MaxSuffixes returns the largest number of explored states from which the rest of the scenario is
+// to be simulated.
 func (m *Model) MaxSuffixes() int { return m.config.Suffixes.MaxCount }
 
 // IsQuiescent reports whether no message, fsync or request is in flight in a state that allows the given
@@ -42,8 +46,8 @@ func completesInFlight(l explore.Label) bool {
 	return kinds[l.Kind()].isRoutine && l.Kind() != kindInvoke
 }
 
-// SimulateSuffix simulates the suffix that follows a path, and returns the verdicts on the whole run. It
-// returns no verdicts if the path ends with a panic.
+// SimulateSuffix simulates the rest of the scenario from the last state of a path, and returns the
+// verdicts on the whole run. It returns no verdicts if the path ends with a panic.
 func (m *Model) SimulateSuffix(ctx context.Context, path *explore.Path) ([]verdict.Verdict, error) {
 	if m.hasPanicked(path.States[len(path.Steps)]) {
 		return nil, nil
@@ -68,7 +72,8 @@ func (m *Model) SimulateSuffix(ctx context.Context, path *explore.Path) ([]verdi
 	})
 }
 
-// isCheckedOnSuffixes reports whether the named property is among Suffixes.Properties.
+// isCheckedOnSuffixes reports whether the named property is checked by simulating the rest of the
+// scenario from explored states.
 func (m *Model) isCheckedOnSuffixes(property string) bool {
 	return slices.ContainsFunc(m.config.Suffixes.Properties, func(p explore.Property) bool { return p.Name == property })
 }
