@@ -61,7 +61,7 @@ type fencedBlock struct {
 }
 
 // TestDocuments runs the commands, and checks the code, links and names, of every document. It is
-// not parallel, because the commands run in this process with a changed working directory.
+// not parallel, because it changes the working directory.
 func TestDocuments(t *testing.T) {
 	repo := openRepository(t)
 	for _, folder := range topFolders {
@@ -300,7 +300,7 @@ var (
 
 // runCommand checks one line of a shell, and returns its output if the line was run.
 //
-// A line that begins with "go run ." or "quorumlab" is run in this process. It must exit with 0, or
+// A line that begins with "go run ." or "quorumlab" is run. It must exit with 0, or
 // with N if its comment begins with "exits N". It is only parsed if it is one of the
 // realClusterCommands, or if its comment begins with "takes", as in "# takes a minute". Because
 // there is no terminal, `step` prints the run instead of opening its screen.
