@@ -10,8 +10,8 @@ package command
 //	yaml     The block is a whole scenario, which is run, or an excerpt like a go block.
 //	text     The block is a diagram, and is not checked.
 //
-// Outside the blocks, relative links must lead somewhere, and the paths and Go identifiers in
-// backticks must exist.
+// Outside the blocks, relative links must lead somewhere, and the paths and Go identifiers that a
+// README.md has in backticks must exist.
 
 import (
 	"go/scanner"
@@ -76,7 +76,9 @@ func TestDocuments(t *testing.T) {
 		t.Run(file, func(t *testing.T) {
 			doc := parseDocument(t, repo.read(t, file))
 			repo.checkLinks(t, file, doc.prose)
-			repo.checkNames(t, doc.prose)
+			if path.Base(file) == "README.md" { // The reference of settings quotes ZooKeeper's names.
+				repo.checkNames(t, doc.prose)
+			}
 			for _, block := range doc.blocks {
 				t.Run("line "+strconv.Itoa(block.line), func(t *testing.T) { repo.checkBlock(t, block) })
 			}
