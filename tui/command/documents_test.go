@@ -344,6 +344,9 @@ func (r *repository) runCommand(t *testing.T, line string) (output string) {
 	if match := exitComment.FindStringSubmatch(comment); match != nil {
 		want = match[1]
 	}
+	if args[0] == "new" { // A reader is in the checkout, where the command finds the source by itself.
+		args = append(args, "--lab", r.root)
+	}
 	r.copyInputFiles(t, args)
 	stdout, stderr, code := quorumlab(t, args...)
 	if strconv.Itoa(code) != want {
