@@ -42,14 +42,16 @@ type Expectations = expect.Expectations
 // Recorder is a sim.Observer that turns the steps of one run into a Recording.
 type Recorder = record.Recorder
 
-// RecorderConfig says what a Recorder records.
+// RecorderConfig describes the run to be recorded, and selects the optional checks that are made
+// while it executes.
 type RecorderConfig = record.Config
 
-// Recording is what a Recorder has observed of a run that has ended.
+// Recording holds the data of a finished run that is needed to check it: the client history, the
+// faults, the final state of the cluster and the results of the invariants.
 type Recording = record.Recording
 
-// NewRecorder returns a recorder for a run that starts in the given world. It returns an error if
-// the protocol declares an invalid invariant.
+// NewRecorder returns a recorder for a run, given the initial state w of the simulated cluster. It
+// returns an error if the protocol declares an invalid invariant.
 func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 	return record.NewRecorder(w, config)
 }
@@ -59,26 +61,32 @@ type Assessment struct {
 	// Verdicts holds one verdict for each property and bound. Causes come before their likely
 	// consequences, so the first unexpected verdict is the one to report.
 	Verdicts []Verdict
-	// Availability holds the share of operations that succeeded in time, by side and kind.
+	// Availability holds the share of operations that succeeded within the deadline, for each group
+	// of clients and kind of operation.
 	Availability []measure.SideShare
-	// ConditionCounts maps the subject of each condition that requires an event to the number of
-	// times that the event occurred.
+	// ConditionCounts holds, for each event that the scenario expects at least once, how often it
+	// occurred. The key is the name under which verdicts show that expectation.
 	ConditionCounts map[string]int64
-	// Work counts the operations that a real cluster completed. It is nil for a simulated run.
+	// Work says how many operations succeeded under faults in a run on real processes, which shows
+	// whether the run was busy enough to be conclusive. It is nil for a simulated run.
 	Work *Work
-	// lostWrites is the number of lost acknowledged writes, if a condition requires some.
+	// lostWrites is the number of acknowledged writes that were lost. It is set only if the
+	// scenario expects such a loss.
 	lostWrites int64
-	// longWaits describes the waits whose verdicts are violated.
+	// longWaits has a sentence for each measured latency or replication delay whose verdict is
+	// "violated".
 	longWaits []i18n.Message
 }
 
-// NoOperations is the subject of the unknown verdict on property.Happens that a run gets if it
-// expects nothing in particular and no client operation exercised any property.
+// NoOperations is the Verdict.Subject of the "unknown" verdict that marks an idle run as
+// inconclusive. A run is idle if it has no explicit expectations and no client operation tested any
+// property.
 const NoOperations = "operations"
 
-// Check compares a recorded run with the expectations that its recorder was given. If ctx ends,
-// the searches that are cut short have unknown verdicts. Check panics if the recorded history is
-// malformed, which would be a bug in the recorder.
+// Check compares a recorded run with its expectations, which must be those that the recorder was
+// given, and returns the verdicts. If ctx is cancelled, the consistency checks that are cut short
+// have unknown verdicts. Check panics if the recorded history is malformed, which would be a bug in
+// the recorder.
 func Check(ctx context.Context, recording *Recording, expectations Expectations) Assessment {
 	c := &runChecker{run: recording, expect: &expectations}
 	if recording.Refinement != nil { // A step that the specification forbids explains all else.
@@ -125,8 +133,9 @@ type runChecker struct {
 	expect *Expectations
 }
 
-// add appends the verdict on a property, and compares it with the expectation. A property that the
-// expectations do not name must hold. One that they name is unknown if the run never exercised it.
+// add compares a verdict with the result that the scenario expects, and appends it to the
+// assessment. A property that the scenario does not mention is expected to hold. One that it
+// mentions becomes unknown if nothing in the run could have violated it.
 func (c *runChecker) add(v Verdict) {
 	expected, named := c.expect.Properties[v.Property]
 	if !named {
@@ -139,7 +148,8 @@ func (c *runChecker) add(v Verdict) {
 	c.Verdicts = append(c.Verdicts, v)
 }
 
-// addInvariant is like add, for a property that was checked after every step.
+// addInvariant marks a verdict as that of an invariant, a property checked after every step, and
+// adds it to the assessment.
 func (c *runChecker) addInvariant(v Verdict) {
 	v.Invariant = true
 	c.add(v)
@@ -160,8 +170,8 @@ func hasVerdict(verdicts []Verdict, name string) bool {
 	return slices.ContainsFunc(verdicts, func(v Verdict) bool { return v.Property == name })
 }
 
-// checkAtEnd adds the verdict that check returns for a property of the end of the run. The verdict
-// is unknown if a node failure ended the run early.
+// checkAtEnd calls the given function to evaluate a property of the run's final state, and adds the
+// verdict. The verdict is unknown if a node panicked or otherwise ended the run early.
 func (c *runChecker) checkAtEnd(name string, check func() (verdict.Status, i18n.Message)) {
 	v := Verdict{Property: name, Status: verdict.Unknown, Detail: i18n.New("check.ended-early")}
 	if c.run.Failure == nil {
@@ -173,8 +183,8 @@ func (c *runChecker) checkAtEnd(name string, check func() (verdict.Status, i18n.
 	c.add(v)
 }
 
-// checkNodeFailure adds the verdict on property.NoFailure if a node panicked or was
-// nondeterministic, or if the expectations name that property.
+// checkNodeFailure adds a "violated" verdict if a node panicked or was nondeterministic. Otherwise
+// it adds a "holds" verdict, but only if the scenario explicitly expects no-failure.
 func (c *runChecker) checkNodeFailure() {
 	v := Verdict{Property: property.NoFailure, Status: verdict.Holds, Exercised: c.run.Steps}
 	if failure := c.run.Failure; failure != nil {
@@ -185,9 +195,9 @@ func (c *runChecker) checkNodeFailure() {
 	c.add(v)
 }
 
-// checkNotIdle returns one unknown verdict if a run would pass without having shown anything: it
-// expects nothing in particular, and neither clients nor applications exercised any of the given
-// verdicts. Otherwise it returns nil.
+// checkNotIdle keeps a run from passing merely because nothing happened in it. It returns one
+// unknown verdict if the run has no explicit expectations, and neither clients nor applications did
+// anything that could have violated a property. Otherwise it returns nil.
 func checkNotIdle(plan *record.Plan, expectations *Expectations, hasOperations bool, verdicts []Verdict) []Verdict {
 	for _, expected := range expectations.Properties {
 		if expected != expect.Any {
@@ -204,16 +214,17 @@ func checkNotIdle(plan *record.Plan, expectations *Expectations, hasOperations b
 	}}
 }
 
-// isExercisedByApplication reports whether v is on an invariant of an application, such as mutual
-// exclusion, and is not vacuous. Applications exercise their invariants without any clients.
+// isExercisedByApplication reports whether v concerns an invariant of a ZooKeeper recipe, such as a
+// lock's mutual exclusion, that the run could have violated. Recipes run on application nodes, so
+// they test their invariants even without any clients.
 func isExercisedByApplication(v Verdict) bool {
 	return !v.IsVacuous() && slices.ContainsFunc(recipes.All(), func(r recipes.Recipe) bool { return protocols.IndexOfInvariant(r.Invariants, v.Property) >= 0 })
 }
 
-// waiveExpectations makes every verdict acceptable, for a run that a user has changed by hand.
-// Verdicts on event counts are dropped, because they only make sense for the planned run. A time
-// that misses its bound counts as violated if the bound was a limit, and as holding if the bound
-// demanded a long time.
+// waiveExpectations marks every verdict as acceptable, for a run that a user has changed by hand.
+// Verdicts on event counts are dropped, because they only make sense for the planned run. A
+// measured duration outside its expected range is shown as violated if a short one was expected,
+// and as holding if a long one was.
 func (c *runChecker) waiveExpectations() {
 	c.Verdicts = slices.DeleteFunc(c.Verdicts, func(v Verdict) bool { return v.Property == property.Happens })
 	for i := range c.Verdicts {

@@ -14,8 +14,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// checkConditions counts the events of all conditions, and adds a verdict for each condition in
-// Expectations.Happens.
+// checkConditions checks the scenario's expectations on how often events occur, such as "at least
+// one write succeeds". It counts the events, and adds a verdict for each mandatory expectation.
 func (c *runChecker) checkConditions() {
 	c.ConditionCounts = map[string]int64{}
 	subjects := c.expect.ConditionSubjects()
@@ -42,12 +42,14 @@ func (c *runChecker) checkConditions() {
 	}
 }
 
-// describeCondition returns the author's phrase for a condition, or else a description of its events.
+// describeCondition returns the wording of an expectation on an event count: the scenario author's
+// own if there is one, or else a generated one such as "successful writes".
 func describeCondition(condition expect.Condition) i18n.Message {
 	return i18n.First(expect.DescribePhrase(condition.Phrase), condition.Describe())
 }
 
-// conditionVerdict compares the number of a condition's events with its bound.
+// conditionVerdict returns the verdict on an expectation that some event occurs a certain number of
+// times, given how often it did occur.
 func conditionVerdict(condition expect.Condition, count int64) Verdict {
 	v := Verdict{Status: verdict.Holds, AsExpected: condition.Count.Allows(count), Bound: condition.Count.Describe(), Exercised: 1}
 	if !v.AsExpected {
@@ -68,7 +70,8 @@ func conditionVerdict(condition expect.Condition, count int64) Verdict {
 	return v
 }
 
-// describeCount states how many events of a condition occurred, as in "successful writes: 3".
+// describeCount names the kind of event that condition selects and says how often it occurred, as
+// in "successful writes: 3".
 func describeCount(condition expect.Condition, count int64) i18n.Message {
 	if count == 0 {
 		return i18n.New("check.happens.none", "Event", condition.Describe())
@@ -76,8 +79,9 @@ func describeCount(condition expect.Condition, count int64) i18n.Message {
 	return i18n.New("check.happens.counted", "Event", condition.Describe(), "Number", count)
 }
 
-// countEvents returns how many events of the run match a condition. If the run gave such an event
-// no chance to occur, whyImpossible gives the reason; otherwise it is empty.
+// countEvents returns how often the event that condition selects, such as a successful write or a
+// crash, occurred in the run. If the event had no chance to occur, whyImpossible gives the reason;
+// otherwise it is empty.
 func (c *runChecker) countEvents(condition expect.Condition) (count int64, whyImpossible i18n.Message) {
 	switch {
 	case condition.Note != "":
@@ -101,7 +105,8 @@ func (c *runChecker) countEvents(condition expect.Condition) (count int64, whyIm
 	return count, whyImpossible
 }
 
-// countNotes returns how many recorded notes match a condition.
+// countNotes returns how many of the events that nodes reported (protocols.Note) have the kind,
+// text, node and period of the run that condition asks for.
 func (c *runChecker) countNotes(condition expect.Condition) (count int64) {
 	for i := range c.run.Notes {
 		note := &c.run.Notes[i]
@@ -113,7 +118,8 @@ func (c *runChecker) countNotes(condition expect.Condition) (count int64) {
 	return count
 }
 
-// countOperations returns how many operations of the history match a condition.
+// countOperations returns how many client operations have the kind, client, outcome, value and
+// period of the run that condition asks for.
 func (c *runChecker) countOperations(condition expect.Condition) (count int64) {
 	for i := range c.run.History {
 		op := &c.run.History[i]
@@ -129,8 +135,8 @@ func (c *runChecker) countOperations(condition expect.Condition) (count int64) {
 	return count
 }
 
-// usesValue reports whether op reads or writes the given value, possibly as one of several siblings
-// or list elements. The value of a transfer is its amount.
+// usesValue reports whether op reads or writes the given value, possibly as one of several
+// concurrent versions or list elements. For a bank transfer, the amount is compared.
 func usesValue(op *history.Operation, value history.Value) bool {
 	switch op.Kind {
 	case history.Read:

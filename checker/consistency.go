@@ -79,7 +79,8 @@ func verdictOf(name string, result history.Result) Verdict {
 	return Verdict{Property: name, Status: result.Status, Detail: result.Explanation, Exercised: uint64(result.Exercised), Operation: result.OffendingID}
 }
 
-// searchOptions returns the options of the search for an order of the run's operations.
+// searchOptions returns the options for the consistency checkers, which limit how many steps they
+// may spend searching for a valid order of the operations.
 func (c *runChecker) searchOptions() history.Options {
 	return history.Options{MaxSteps: cmp.Or(c.expect.MaxSearchSteps, DefaultMaxSearchSteps)}
 }

@@ -15,9 +15,10 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Exploration describes a run of a scenario whose surroundings the model checker explores.
+// Exploration holds the expectations of a scenario's run that is given to the model checker, which
+// tries other schedules and faults than the planned ones.
 type Exploration struct {
-	// Plan holds the name and the deadline of the run.
+	// Plan holds the name of the run and the time within which its operations must succeed.
 	record.Plan
 	// Expect holds the expectations of the run.
 	Expect Expectations
@@ -25,10 +26,10 @@ type Exploration struct {
 	HasFaults bool
 }
 
-// Expected maps each property that the run names, and each of its bounds, to the result that is
-// expected of the model checker. If the run has faults, a good measurement is not required, because
-// it is promised only for those faults and the model checker moves them to any node. Acknowledged
-// writes must survive all faults, however.
+// Expected returns the result that the model checker should find ("holds", "violated" or "any") for
+// each property and measurement that the scenario mentions. If the scenario has faults, good
+// availability or latency is not required, because the model checker moves the faults to other
+// nodes. Acknowledged writes must survive all faults, however.
 func (e *Exploration) Expected() map[string]string {
 	expected := map[string]string{}
 	maps.Copy(expected, e.Expect.Properties)
@@ -41,10 +42,11 @@ func (e *Exploration) Expected() map[string]string {
 	return expected
 }
 
-// CheckFindings compares the findings of the model checker with the expectations of a run. It
-// returns one verdict for each finding, in order, followed by an unknown verdict for each required
-// property that has no finding. For those, whyUnchecked returns the reason, or the empty message if
-// it knows none. An expected violation that was not found is unknown, because it may lie beyond the bounds.
+// CheckFindings compares the model checker's result for each property with the expectations of a
+// run. It returns one verdict for each finding, in order, followed by an unknown verdict for each
+// required property that has no finding. For those, whyUnchecked returns the reason, or the empty
+// message if it knows none. An expected violation that was not found is unknown, because it may lie
+// beyond the limits of the search.
 func CheckFindings(e Exploration, findings []explore.Finding, whyUnchecked func(property string) i18n.Message) []Verdict {
 	var verdicts []Verdict
 	expectations, hasOperations := e.Expected(), false
@@ -75,10 +77,10 @@ func CheckFindings(e Exploration, findings []explore.Finding, whyUnchecked func(
 	return append(verdicts, checkNotIdle(&e.Plan, &e.Expect, hasOperations, verdicts)...)
 }
 
-// CheckPrefix checks the client history of one state of the model checker, whose times are step
-// numbers. It returns a verdict for each of the given consistency models, followed by one for each
-// of the given isolation levels in the order of history.Levels. A malformed history violates them
-// all, because only a node's invalid reply can make it so.
+// CheckPrefix checks the client history up to one state that the model checker has reached. Times
+// in the history are step numbers. It returns a verdict for each of the given consistency models,
+// followed by one for each of the given isolation levels, weakest first. A malformed history
+// violates them all, because only a node's invalid reply can cause one.
 func CheckPrefix(ops history.History, initial map[string]history.Value, models, levels []string) []Verdict {
 	ctx := context.Background()
 	single, transactions := ops.SplitTransactions()
@@ -112,8 +114,9 @@ type Path struct {
 	Model explore.Model
 	// Path holds the states and steps of the execution.
 	Path *explore.Path
-	// StepNumbers[i] is the number under which the step that leads to Path.States[i] is shown. One
-	// step of a model may be shown as several steps of the simulator.
+	// StepNumbers[i] is the step number that the user sees for the transition to state i of the
+	// execution. It can differ from i, because one transition of a model may be shown as several
+	// simulator steps.
 	StepNumbers []int
 	// History is the client history of the execution, starting with the writes of the initial
 	// values. It is nil if the model has no clients.
@@ -156,8 +159,9 @@ func CheckPath(p Path) []Verdict {
 	return verdicts
 }
 
-// restateForModelChecker renames the verdicts on bounds to the properties under which the model
-// checker knows them (expect.BoundProperty), and adds the verdict on property.Lost.
+// restateForModelChecker adapts the verdicts of a simulation that continues a model-checked
+// execution. It gives the verdicts on measurements the names that the model checker uses, such as
+// "availability of side A", and adds a verdict on whether acknowledged writes were lost.
 func (c *runChecker) restateForModelChecker() {
 	for i := range c.Verdicts {
 		v := &c.Verdicts[i]

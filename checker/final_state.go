@@ -56,8 +56,9 @@ func (c *runChecker) lateWrite(nodes []protocols.NodeID) *history.Operation {
 	return nil
 }
 
-// healthyNodes returns the nodes that must have converged. These are all running nodes if they are
-// fully connected and none is impaired, and otherwise the nodes that every working quorum includes.
+// healthyNodes returns the nodes whose data must be equal at the end of the run. If all running
+// nodes are fully connected and none is paused or slowed down, it returns them all. Otherwise it
+// returns the nodes that every working quorum includes.
 func (c *runChecker) healthyNodes() []protocols.NodeID {
 	var running []protocols.NodeID
 	for i := range c.run.World.Nodes {
@@ -87,7 +88,8 @@ func (c *runChecker) compareMachines(replicas []record.Replica) (verdict.Status,
 	return verdict.Holds, i18n.Message{}
 }
 
-// compareKeys checks that, for each key, all given replicas that own it have the same value.
+// compareKeys checks that, for each key, all given replicas that are responsible for the key have
+// the same value.
 func compareKeys(replicas []record.Replica) (verdict.Status, i18n.Message) {
 	allKeys := map[string]string{}
 	for _, r := range replicas {

@@ -15,8 +15,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// checkMeasurements measures availability, and adds the verdicts on the bounds for availability,
-// waits and time in doubt.
+// checkMeasurements measures availability, and adds a verdict for each expected range of
+// availability, latency, replication delay and time that transactions spent in doubt.
 func (c *runChecker) checkMeasurements() {
 	c.Availability = measure.Availability(c.run.ScheduledOperations(), c.run.FaultWindows(), int64(c.run.Deadline), int64(c.run.Duration))
 	for _, a := range c.expect.Availability {
@@ -55,8 +55,8 @@ func compareWithBound(bound expect.Bound, value int64, description i18n.Message)
 	return v
 }
 
-// withTolerance appends the bound to the description of a value if the bound has a tolerance and
-// allows the value.
+// withTolerance appends the expected range, such as "97% ± 0.5%", to the description of a measured
+// value. It does so only if the range has a ± tolerance and contains the value.
 func withTolerance(description i18n.Message, bound expect.Bound, value int64) i18n.Message {
 	if bound.Tolerance == 0 || !bound.Allows(value) {
 		return description
@@ -64,7 +64,8 @@ func withTolerance(description i18n.Message, bound expect.Bound, value int64) i1
 	return i18n.New("check.within-tolerance", "Text", description, "Bound", bound.Describe())
 }
 
-// availabilityVerdict compares the share of a side's operations that succeeded in time with its bound.
+// availabilityVerdict compares the share of a client group's operations that succeeded within the
+// deadline with the share that the scenario expects.
 func (c *runChecker) availabilityVerdict(a expect.Availability) Verdict {
 	var share measure.Share
 	for _, s := range c.Availability {
@@ -88,8 +89,9 @@ func (c *runChecker) availabilityVerdict(a expect.Availability) Verdict {
 	return v
 }
 
-// describeAvailability says how many of a side's operations of a kind ("" for all) succeeded, as
-// in "n1 answered 3 of 4 reads during the partition". A side is named after a node or after clients.
+// describeAvailability says how many operations of a kind ("" for all) succeeded for one group of
+// clients, as in "n1 answered 3 of 4 reads during the partition". The parameter side names the
+// group, and may be the name of the node that it uses.
 func describeAvailability(run *Recording, side string, kind history.Kind, share measure.Share) i18n.Message {
 	operations := expect.DescribeOperations("", cmp.Or(kind, "request"))
 	text := i18n.New("check.availability.clients", "Side", side, "Answered", share.Answered, "Total", share.Total, "Operations", operations)
@@ -106,8 +108,9 @@ func describeAvailability(run *Recording, side string, kind history.Kind, share 
 	return withFaultPeriod(run, side, text)
 }
 
-// hasLateReply reports whether an operation of the side succeeded while availability was measured,
-// but after its deadline. Calling it unanswered, without naming the deadline, would contradict the event log.
+// hasLateReply reports whether the client group named side had an operation that succeeded during
+// the faults, but after its deadline. A report must then mention the deadline, because the event
+// log shows a reply to an operation that counts as unanswered.
 func hasLateReply(run *Recording, side string) bool {
 	windows := run.FaultWindows()
 	for op := range run.ScheduledOperations() {
@@ -119,8 +122,8 @@ func hasLateReply(run *Recording, side string) bool {
 	return false
 }
 
-// withFaultPeriod adds to a statement about a side's availability when it was measured, such as
-// "while n2 was down". It adds nothing if the run had no faults.
+// withFaultPeriod extends a sentence about the availability of the client group named side with the
+// period that was measured, such as "while n2 was down". It adds nothing if the run had no faults.
 func withFaultPeriod(run *Recording, side string, text i18n.Message) i18n.Message {
 	if len(run.Faults) == 0 {
 		return text
@@ -142,8 +145,9 @@ func withFaultPeriod(run *Recording, side string, text i18n.Message) i18n.Messag
 	return i18n.New("check.period.cut-off", "Text", text)
 }
 
-// isCutOff reports whether a partition into the given groups leaves no client of the side in a
-// group that is larger than all the others.
+// isCutOff reports whether a network partition separates all clients of the client group named side
+// from the largest group of nodes. The groups of nodes are given largest first; if two tie, neither
+// counts as the largest.
 func isCutOff(run *Recording, side string, groups [][]string) bool {
 	if len(groups) < 2 {
 		return false
@@ -157,7 +161,8 @@ func isCutOff(run *Recording, side string, groups [][]string) bool {
 	return true
 }
 
-// waitVerdict compares the longest latency or propagation time, or a percentile, with its bound.
+// waitVerdict checks a limit on client latency, or on the time that updates take to reach the
+// nodes. It compares the maximum, or the percentile that w asks for, with the limit.
 func (c *runChecker) waitVerdict(w expect.Wait) Verdict {
 	var waits []time.Duration
 	var whyNone i18n.Message
@@ -181,7 +186,7 @@ func (c *runChecker) waitVerdict(w expect.Wait) Verdict {
 }
 
 // latencies returns the time from the scheduled start to the reply for each successful operation of
-// the given side and kind. An empty side or kind matches all.
+// the given kind by the client group named side. An empty side or kind matches all.
 func (c *runChecker) latencies(side string, kind history.Kind) (latencies []time.Duration) {
 	for op := range c.run.ScheduledOperations() {
 		if op.Outcome == history.OK && (side == "" || side == op.Side) && (kind == "" || kind == op.Kind) {
@@ -191,9 +196,10 @@ func (c *runChecker) latencies(side string, kind history.Kind) (latencies []time
 	return latencies
 }
 
-// propagationTimes returns one duration for each slot that has a note of kind since, and each node
-// that emits notes of kind until. It is the time from the slot's first since note to the node's first
-// until note with that slot or a later one, or to the end of the run if there is none.
+// propagationTimes measures how long each update took to reach each node. A node reports the start
+// of an update with an event of kind `since`, and its arrival with one of kind `until`; both carry
+// the update's sequence number (Slot). The arrival of a later update counts too. An update that
+// never arrives is timed to the end of the run.
 func (c *runChecker) propagationTimes(since, until protocols.NoteKind) (times []time.Duration) {
 	arrivalsByNode := map[string][]record.Note{}
 	for _, note := range c.run.Notes {
@@ -218,7 +224,8 @@ func (c *runChecker) propagationTimes(since, until protocols.NoteKind) (times []
 	return times
 }
 
-// inDoubtVerdict compares one measurement of transactions in doubt with its bound.
+// inDoubtVerdict compares one measurement of blocking in atomic commit, such as the longest time
+// that a participant waited for the decision, with its expected range.
 func (c *runChecker) inDoubtVerdict(d expect.InDoubt) Verdict {
 	measured := c.run.InDoubt
 	if measured == nil {
@@ -238,11 +245,14 @@ func (c *runChecker) inDoubtVerdict(d expect.InDoubt) Verdict {
 type Work struct {
 	// Run is the name of the run.
 	Run string `json:"run"`
-	// Seconds is the time from the start of the first fault to the end of the last, including pauses.
+	// Seconds is the time from the start of the first fault to the end of the last, including the
+	// gaps between faults.
 	Seconds float64 `json:"seconds"`
-	// Due counts the operations that were scheduled to start in that time.
+	// Due counts the operations that were scheduled to start between the start of the first fault
+	// and the end of the last.
 	Due int `json:"due"`
-	// Acknowledged counts the operations that succeeded in that time.
+	// Acknowledged counts the operations that succeeded between the start of the first fault and
+	// the end of the last.
 	Acknowledged int `json:"acknowledged"`
 	// Needed is how many operations must have succeeded for the run to be conclusive.
 	Needed int `json:"needed"`
@@ -251,17 +261,21 @@ type Work struct {
 }
 
 const (
-	// Under random faults, one scheduled operation in randomWorkDivisor must succeed.
+	// randomWorkDivisor sets how busy a run on real processes with random faults must be to be
+	// conclusive: one in this many scheduled operations must succeed.
 	randomWorkDivisor = 5
-	// Under scripted faults, which need not leave time to recover, one in scriptedWorkDivisor must succeed.
+	// scriptedWorkDivisor sets how busy a run on real processes with scripted faults must be to be
+	// conclusive: one in this many scheduled operations must succeed. It is lenient because
+	// scripted faults need not leave time to recover.
 	scriptedWorkDivisor = 50
-	// maxRequiredRate caps the required operations per second, because a workload may schedule more
-	// than any cluster can complete.
+	// maxRequiredRate is the most successful operations per second that a run on real processes
+	// needs to be conclusive. The cap exists because a workload may schedule more than any cluster
+	// can complete.
 	maxRequiredRate = 40
 )
 
-// measureWork counts the operations between the first and the last fault, and computes how many
-// must have succeeded.
+// measureWork counts the operations that were due and that succeeded between the first and the last
+// fault, and computes how many successes the run needs to be conclusive.
 func (c *runChecker) measureWork() *Work {
 	from, to := c.run.FaultInterval()
 	if c.run.Episodic { // A random fault that is never repaired does not extend the period of faults.
@@ -287,8 +301,9 @@ func (c *runChecker) measureWork() *Work {
 	return work
 }
 
-// checkWork adds the verdict on property.EnoughWork. It is unknown if a real cluster acknowledged
-// so few operations that the faults had hardly any data to lose.
+// checkWork adds a verdict on whether a run on real processes was busy enough to be conclusive. The
+// verdict is unknown if so few operations were acknowledged that the faults had hardly any data to
+// lose.
 func (c *runChecker) checkWork() {
 	c.Work = c.measureWork()
 	if c.Work.Needed == 0 {

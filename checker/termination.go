@@ -50,19 +50,25 @@ func (c *runChecker) termination() (verdict.Status, i18n.Message) {
 	return verdict.Violated, i18n.New("check.termination.stalled", "From", from, "Due", due)
 }
 
-// progressEvidence summarizes the operations that began after the last change of faults.
+// progressEvidence summarizes the client operations that began after the last fault started or
+// ended. It is used to decide whether the cluster resumed service.
 type progressEvidence struct {
-	// succeeded is true if an operation succeeded within the liveness limit.
+	// succeeded is true if an operation succeeded within the time allowed for recovery after the
+	// last fault.
 	succeeded bool
-	// requested is true if an operation was pending at a required node in the second half of the
-	// limit, when elections are over, with time left for a reply and no message lost.
+	// requested is true if the cluster had a fair chance to answer a client. That takes an
+	// operation that could reach the working quorum, lost no message, had time left for a reply,
+	// and was pending in the second half of the time allowed for recovery, when elections are over.
 	requested bool
-	// probedEarly is true if a write in the first quarter of the limit let nodes notice a gray failure.
+	// probedEarly is true if a write in the first quarter of the time allowed for recovery gave the
+	// nodes a chance to notice a gray failure, such as a hanging disk.
 	probedEarly bool
 }
 
-// observeProgress examines the operations that began at or after the given time. While a gray
-// failure lasts, only writes that probe it count, and only in the second half of the liveness limit.
+// observeProgress looks for evidence that the cluster served clients, or had the chance to, among
+// the operations that began at or after the given time. During a gray failure, such as a hanging
+// disk, it counts only writes that the failure affects, and only in the second half of the time
+// allowed for recovery.
 func (c *runChecker) observeProgress(from time.Duration, quorum []protocols.NodeID) (progress progressEvidence) {
 	limit, gray := c.expect.Liveness, c.run.Health.HasGrayFailure()
 	for i := range c.run.History {
@@ -82,8 +88,9 @@ func (c *runChecker) observeProgress(from time.Duration, quorum []protocols.Node
 	return progress
 }
 
-// probesGrayFailure reports whether op is a write that is larger than every faulty MTU and was not
-// sent to an unhealthy server. Other operations may succeed although a gray failure stalls the cluster.
+// probesGrayFailure reports whether op tests that the cluster copes with a hanging disk or with
+// links that drop large messages. It must be a write that is too large for every such link and was
+// not sent to an unhealthy server. Other operations may succeed although the cluster is stalled.
 func (c *runChecker) probesGrayFailure(op *history.Operation, healthy []protocols.NodeID) bool {
 	if op.Kind != history.Write {
 		return false
@@ -143,9 +150,9 @@ func (c *runChecker) canRepair(nodes, intact []protocols.NodeID, voterSets [][]p
 	})
 }
 
-// withoutReplacedJoiners returns the given nodes except those that are not yet members and have
-// lost a disk. A pending membership change identifies a joining node by its disk, so such a node
-// may be unable to vote after the change.
+// withoutReplacedJoiners returns the given nodes except those that are not yet cluster members and
+// have lost a disk. A pending membership change identifies a joining node by its disk, so such a
+// node may be unable to vote after the change.
 func (c *runChecker) withoutReplacedJoiners(nodes []protocols.NodeID) []protocols.NodeID {
 	return slices.DeleteFunc(slices.Clone(nodes), func(id protocols.NodeID) bool {
 		lostDisk := slices.ContainsFunc(c.run.Health.DiskLosses, func(l record.DiskLoss) bool { return l.Node == id })
@@ -153,8 +160,9 @@ func (c *runChecker) withoutReplacedJoiners(nodes []protocols.NodeID) []protocol
 	})
 }
 
-// connectedMembers returns a group of possible members that are up, not impaired and fully
-// connected. It builds the group greedily, going through the nodes cyclically from the given index.
+// connectedMembers returns a group of current or prospective voters that are up, neither paused nor
+// slowed down, and fully connected. It builds the group greedily, going through the nodes
+// cyclically from the given index.
 func (c *runChecker) connectedMembers(first int) (group []protocols.NodeID) {
 	nodes := c.run.World.Nodes
 	for i := range nodes {
@@ -178,7 +186,7 @@ func (c *runChecker) isConnectedToAll(node protocols.NodeID, group []protocols.N
 }
 
 // clientReaches reports whether the client of op can reach one of the given servers at the end of
-// the run, directly or through the application node at which the client is located.
+// the run. A client that runs on an application node, rather than a server, uses that node's links.
 func (c *runChecker) clientReaches(op *history.Operation, servers []protocols.NodeID) bool {
 	w := c.run.World
 	client := &w.Clients[op.Session-1]
@@ -195,7 +203,8 @@ func reachEachOther(w *sim.World, a, b protocols.NodeID) bool {
 	return w.Network.Reachable(a, b) && w.Network.Reachable(b, a)
 }
 
-// stuckLockTicks is how many ticks after the last fault a lock must have had no holder to count as stuck.
+// stuckLockTicks is how long the distributed lock must have had no holder after the last fault to
+// count as stuck, in ticks of the protocol's timer.
 const stuckLockTicks = 50
 
 // lockAvailable checks that some application holds the distributed lock after the last fault.

@@ -11,20 +11,22 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// LongInDoubt is the time in doubt from which blocking counts as a trade-off of a commit protocol.
+// LongInDoubt is how long a participant in an atomic commit must have waited for the decision
+// before reports list blocking as a drawback of the protocol.
 const LongInDoubt = time.Second
 
 // SideAvailability is the availability that one group of clients experienced.
 type SideAvailability struct {
-	// Name is the label of the side.
+	// Name is the name of the group of clients, such as those on one side of a partition.
 	Name string
 	// Kinds holds the share of successful operations for each kind of operation.
 	Kinds []measure.SideShare
-	// All is the share over all kinds.
+	// All is the share of successful operations of all kinds together.
 	All measure.Share
 }
 
-// Sides groups Availability by side, in the order in which the sides first appear.
+// Sides returns the measured availability of each group of clients, in the order in which the
+// groups first appear in a.Availability.
 func (a *Assessment) Sides() []SideAvailability {
 	var sides []SideAvailability
 	for _, share := range a.Availability {
@@ -51,9 +53,10 @@ func Guarantee(name string) i18n.Message {
 }
 
 // Tradeoffs summarizes what the protocol gave up in a checked run, in the terms of the CAP theorem:
-// consistency or isolation, a guarantee to applications, durability, availability, or time spent
-// in doubt. If it gave up none of these, the list names long waits and other violated properties,
-// or else says "nothing". If maxSides is positive, only that many of the least available sides are named.
+// consistency or isolation, a guarantee to applications, durability, availability, or time that
+// transactions were blocked. If it gave up none of these, the list names long latencies and other
+// violated properties, or else says "nothing". If maxSides is positive, only that many groups of
+// clients are named, the least available ones.
 func Tradeoffs(run *Recording, assessment *Assessment, maxSides int) []i18n.Message {
 	var tradeoffs []i18n.Message
 	for _, v := range assessment.Verdicts {
@@ -98,8 +101,9 @@ func brokenGuarantee(v Verdict) i18n.Message {
 	return Guarantee(v.Property)
 }
 
-// unavailableSides returns the sides on which some operation failed, except those that satisfy a
-// bound on their availability. If limit is positive, it returns at most that many, the worst first.
+// unavailableSides returns the groups of clients for which some operation failed, except those that
+// still met an availability target of the scenario. If there are more than a positive limit, it
+// returns only that many, the worst first.
 func (a *Assessment) unavailableSides(limit int) []SideAvailability {
 	sides := slices.DeleteFunc(a.Sides(), func(side SideAvailability) bool {
 		subject := expect.Availability{Side: side.Name}.Subject()
@@ -114,7 +118,8 @@ func (a *Assessment) unavailableSides(limit int) []SideAvailability {
 	return sides
 }
 
-// minorTradeoffs lists the long waits and the violated properties of a run, or says "nothing".
+// minorTradeoffs lists the long latencies and the violated properties of a run, for a summary of
+// what the protocol gave up. If there are none, it returns the message "nothing".
 func (a *Assessment) minorTradeoffs() []i18n.Message {
 	var tradeoffs []i18n.Message
 	for _, wait := range a.longWaits {

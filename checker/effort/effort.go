@@ -14,11 +14,12 @@ import (
 	"testing"
 )
 
-// Long reports whether the environment variable QUORUMLAB_LARGE selects the long test run.
+// Long reports whether the environment variable QUORUMLAB_LARGE is set, which asks for the slow,
+// thorough version of the tests.
 func Long() bool { return os.Getenv("QUORUMLAB_LARGE") != "" }
 
-// Of returns the amount of work for the current kind of test run: few with -short, all in the long
-// run, and usual otherwise.
+// Of picks one of three sizes for a test, such as a number of seeds. It returns `few` under go test
+// -short, `all` if QUORUMLAB_LARGE asks for thorough tests, and `usual` otherwise.
 func Of(few, usual, all int) int {
 	switch {
 	case testing.Short():
@@ -36,10 +37,10 @@ const (
 	memoryLimitBytes = 1 << 30
 )
 
-// Main tunes the garbage collector and runs the tests of a package; call it from TestMain. For each
-// property, rapid draws the given number of cases in a normal run, its default of 100 in the long
-// run, and a fifth as many with -short. RAPID_CHECKS, -rapid.checks, GOGC and GOMEMLIMIT take
-// precedence.
+// Main tunes the garbage collector and runs the tests of a package; call it from TestMain. It also
+// sets how many cases the property-testing library rapid generates: `checks` normally, a fifth as
+// many with -short, and rapid's default of 100 if QUORUMLAB_LARGE is set. RAPID_CHECKS,
+// -rapid.checks, GOGC and GOMEMLIMIT take precedence.
 func Main(m *testing.M, checks int) {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetGCPercent(gcPercent)

@@ -24,7 +24,7 @@ const (
 // Unit is the unit of the numbers in a Bound.
 type Unit uint8
 
-// The units.
+// The units in which a bound on a measurement can be given.
 const (
 	// Times is the unit of a count.
 	Times Unit = iota
@@ -66,7 +66,8 @@ func (b Bound) Allows(measured int64) bool {
 	panic(fmt.Sprintf("expect: unknown relation %q", b.Relation))
 }
 
-// Ideal returns the best possible measurement: 100% for a share, and zero for a duration or a count.
+// Ideal returns the best possible measurement in the bound's unit: 100% for availability, and zero
+// for a duration or a count.
 func (b Bound) Ideal() int64 {
 	if b.Unit == Millionths {
 		return FullShare
@@ -74,8 +75,9 @@ func (b Bound) Ideal() int64 {
 	return 0
 }
 
-// Expected returns Holds if the bound allows the ideal measurement, and Violated otherwise. For
-// example, a scenario that bounds availability by "0%" is meant to show that availability is lost.
+// Expected returns "holds" if the bound allows a perfect result (100% available, no waiting), and
+// "violated" otherwise. For example, a scenario that bounds availability by "0%" is meant to show
+// that availability is lost.
 func (b Bound) Expected() string {
 	if b.Allows(b.Ideal()) {
 		return Holds

@@ -12,11 +12,12 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// AnyOperation matches operations of every kind in a Condition.
+// AnyOperation is a wildcard for the kind of client operation: it matches reads, writes and all
+// others.
 const AnyOperation history.Kind = "any"
 
-// Phase is a part of a run's time. Apart from the constants, the name of a kind of fault, such as
-// "partition", is the phase in which a fault of that kind is active.
+// Phase names a period of a run relative to its faults, such as "before" or "after". It may also be
+// a kind of fault, such as "partition", and then means the time in which such a fault is active.
 type Phase string
 
 // The phases that do not depend on the kind of fault.
@@ -31,13 +32,15 @@ const (
 	AfterFaults Phase = "after"
 )
 
-// Condition bounds how often an event occurs, so that a run cannot pass without showing what it
-// is about. Exactly one of Note, Operation, Fault and Lost selects the kind of event. The
-// fields from Text to During narrow the selection unless they are zero.
+// Condition is a scenario's expectation of how often an event occurs, such as "at least one write
+// succeeds during the partition". It keeps a run from passing without showing the behaviour that it
+// was written for. Exactly one of Note, Operation, Fault and Lost selects the kind of event. The
+// fields from Text to During are filters that apply unless they are zero.
 type Condition struct {
 	// Phrase is the scenario author's statement of what is true if the condition is met. It may be "".
 	Phrase string
-	// Note selects the notes of this kind that nodes emit.
+	// Note, if set, makes the condition count the events of this kind that nodes report, such as
+	// becoming leader.
 	Note protocols.NoteKind
 	// Operation selects the client operations of this kind, or all with AnyOperation.
 	Operation history.Kind
@@ -45,11 +48,12 @@ type Condition struct {
 	Fault string
 	// Lost selects the acknowledged writes that are missing at the end without having been overwritten.
 	Lost bool
-	// Text must be contained in the note's text.
+	// Text, if set, restricts the count to node-reported events whose text contains this string.
 	Text string
-	// Node is the name of the node that must emit the note.
+	// Node, if set, restricts the count to events reported by the node with this name.
 	Node string
-	// Side is the side of the client that must issue the operation.
+	// Side, if set, restricts the count to operations of the named group of clients, such as those
+	// on one side of a partition.
 	Side string
 	// Client is the name of the client that must issue the operation.
 	Client string
@@ -57,7 +61,8 @@ type Condition struct {
 	Outcome history.Outcome
 	// Value is a value that the operation must read or write.
 	Value *string
-	// During is the phase in which the note must be emitted or the operation must start.
+	// During, if set, restricts the count to events that occur, or operations that start, in this
+	// period of the run.
 	During Phase
 	// Count is the bound on the number of selected events.
 	Count Bound
@@ -67,15 +72,16 @@ type Condition struct {
 // that none is. The model checker can check only such conditions, because it does not count events.
 func (c Condition) DecidesLoss() bool { return c.Lost && !(c.Count.Allows(0) && c.Count.Allows(1)) }
 
-// RequiresProgress reports whether the condition only sets a minimum for notes or successful
-// operations in the entire run. Such a condition still makes sense if other faults are injected.
+// RequiresProgress reports whether the condition only demands a minimum number of successful
+// operations or node-reported events, over the entire run. Such a demand still makes sense if other
+// faults than the planned ones are injected.
 func (c Condition) RequiresProgress() bool {
 	isMinimum := c.Count.Relation == AtLeast || c.Count.Relation == Above
 	return isMinimum && c.During == Always && (c.Note != "" || c.Operation != "" && c.Outcome == history.OK)
 }
 
-// Subject returns the name that identifies the condition in verdicts and reports: its phrase, or
-// else a summary of its fields, such as "operation write with outcome ok".
+// Subject returns the name that identifies the condition in verdicts and reports: the scenario
+// author's wording, or else a summary of the fields, such as "operation write with outcome ok".
 func (c Condition) Subject() string {
 	if c.Phrase != "" {
 		return c.Phrase
@@ -106,9 +112,9 @@ func (c Condition) Subject() string {
 	return strings.Join(parts, " ")
 }
 
-// DescribePhrase returns the phrase of a condition as a message. The catalogues translate the phrases
-// of the built-in lessons, under IDs that are derived from the English text. Other phrases are shown
-// as they are.
+// DescribePhrase turns a scenario author's wording of an expectation, such as "nothing is lost",
+// into a translatable message. The message ID is derived from the English text. Only the phrases of
+// the built-in scenarios have translations; others are shown as they are.
 func DescribePhrase(phrase string) i18n.Message {
 	if phrase == "" {
 		return i18n.Message{}
@@ -155,8 +161,9 @@ func (c Condition) Describe() i18n.Message {
 	return event
 }
 
-// ConditionSubjects returns the subjects of the conditions in Happens, followed by those in
-// Sometimes. A number is appended to a subject that would otherwise occur twice.
+// ConditionSubjects returns a unique display name for each expectation on an event count: first
+// those in Happens, then those in Sometimes. A number is appended to a name that would otherwise
+// occur twice.
 func (e *Expectations) ConditionSubjects() []string {
 	var subjects []string
 	for _, c := range slices.Concat(e.Happens, e.Sometimes) {

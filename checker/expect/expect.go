@@ -23,22 +23,24 @@ const (
 // Expectations lists what a run must show. The zero value expects the history to be linearizable
 // and all invariants of the protocol to hold.
 type Expectations struct {
-	// Properties maps the name of a property or invariant to Holds, Violated or Any. Most
-	// properties of package property are checked only if they are listed here.
+	// Properties maps the name of a property or invariant to its expected result: Holds, Violated
+	// or Any. Most properties other than linearizability and the invariants are checked only if
+	// they are listed here.
 	Properties map[string]string
 	// Liveness is the time after the last fault within which an operation must succeed. If it is
 	// positive, termination is checked.
 	Liveness time.Duration
 	// Availability bounds the shares of operations that succeed in time.
 	Availability []Availability
-	// Waits bounds latencies and propagation times.
+	// Waits bounds the latency of client operations, and the time that updates take to reach the
+	// nodes.
 	Waits []Wait
 	// InDoubt bounds the cost of blocking in an atomic commit protocol.
 	InDoubt []InDoubt
-	// Happens bounds how often events occur.
+	// Happens lists requirements on how often events occur, such as "at least one write succeeds".
 	Happens []Condition
-	// Sometimes lists events that are counted but not required of this run. A sweep reports those
-	// that no seed produced.
+	// Sometimes lists events that are counted but need not occur in this run. When a scenario is
+	// run with many random seeds, the events that never occurred are reported.
 	Sometimes []Condition
 	// Workload is the name of the Maelstrom workload that an external program serves, or "" if
 	// the nodes are not an external program.
@@ -53,7 +55,7 @@ type Expectations struct {
 	Waived bool
 }
 
-// Names reports whether the property is listed in Properties.
+// Names reports whether the scenario states an expected result for the given property.
 func (e *Expectations) Names(property string) bool {
 	_, listed := e.Properties[property]
 	return listed
@@ -96,7 +98,8 @@ func (e *Expectations) IsolationLevels() []string {
 	return levels
 }
 
-// NoteKinds returns the kinds of note that a recording must keep for these expectations to be checked.
+// NoteKinds returns the kinds of node-reported event that these expectations count or time, and
+// that a recording of the run must therefore keep.
 func (e *Expectations) NoteKinds() map[protocols.NoteKind]bool {
 	kinds := map[protocols.NoteKind]bool{}
 	for _, conditions := range [][]Condition{e.Happens, e.Sometimes} {

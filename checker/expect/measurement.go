@@ -11,39 +11,46 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Availability bounds the share of a side's operations that succeed within the run's deadline,
-// among those that were scheduled while faults lasted.
+// Availability is a scenario's expectation of the share of a client group's operations that succeed
+// within the deadline. Only operations that were scheduled while faults lasted count.
 type Availability struct {
-	// Side is the label of a group of clients, such as those on one side of a partition.
+	// Side is the name of the group of clients, such as those on one side of a partition.
 	Side string
 	// Kind is the kind of operation that is counted, or "" for all kinds.
 	Kind history.Kind
-	// Bound is the bound on the share, in Millionths.
+	// Bound is the expected range of the share of successful operations, in millionths.
 	Bound Bound
 }
 
-// Subject returns the name that identifies the bound's verdict, such as "side A, reads".
+// Subject returns the name that distinguishes this expectation's verdict from others on
+// availability. It gives the client group and the kind of operation, as in "side A, reads".
 func (a Availability) Subject() string { return operationsSubject(a.Side, a.Kind) }
 
 // Wait bounds the longest latency of successful operations, measured from their scheduled start.
 // If Since is set, it bounds instead how long an update takes to reach the nodes.
 type Wait struct {
-	// Side is the label of the clients whose operations count, or "" for all clients.
+	// Side is the name of the group of clients whose operations count, or "" for all clients.
 	Side string
 	// Kind is the kind of operation that counts, or "" for all kinds.
 	Kind history.Kind
-	// Since is the kind of note that starts the clock, such as "published".
+	// Since is the kind of event with which a node reports the start of an update, such as
+	// "published". The delay is measured from that event. If Since is empty, client latency is
+	// measured instead.
 	Since protocols.NoteKind
-	// Until is the kind of note that stops the clock for each node, such as "learned". The note
-	// must have the slot of the Since note, or a later one.
+	// Until is the kind of event with which each node reports that an update has reached it, such
+	// as "learned". The event must carry the sequence number (Slot) of that update or of a later
+	// one.
 	Until protocols.NoteKind
-	// Percentile is the share of the fastest waits that count, in millionths. 0 means all.
+	// Percentile is the percentile of the measured durations that is compared with the bound, in
+	// millionths: 990000 is the 99th. 0 means the maximum.
 	Percentile int64
-	// Bound is the bound on the longest wait that counts, in Nanoseconds.
+	// Bound is the expected range of the maximum duration, or of the chosen percentile, in
+	// nanoseconds.
 	Bound Bound
 }
 
-// Subject returns the name that identifies the bound's verdict, such as "side A, reads, 99%".
+// Subject returns the name that distinguishes this expectation's verdict from others on latency. It
+// gives the client group, the kind of operation and the percentile, as in "side A, reads, 99%".
 func (w Wait) Subject() string {
 	subject := operationsSubject(w.Side, w.Kind)
 	if w.Since != "" {
@@ -67,7 +74,8 @@ func (w Wait) Describe() i18n.Message {
 	return i18n.New("expect.wait.longest", "Operations", DescribeOperations(w.Side, w.Kind))
 }
 
-// InDoubtMeasure names one measurement of how transactions were blocked in doubt.
+// InDoubtMeasure names one way to measure blocking in atomic commit, where a participant is in
+// doubt from its yes vote until it learns the decision.
 type InDoubtMeasure string
 
 // The measurements of transactions in doubt.
@@ -76,15 +84,18 @@ const (
 	LongestInDoubt InDoubtMeasure = "longest"
 	// LockTime is the sum of all times in doubt, each multiplied by the number of locks held.
 	LockTime InDoubtMeasure = "lock-time"
-	// Bystanders is the number of other requests that ran into a lock held in doubt.
+	// Bystanders is the number of client requests that were blocked by a lock of a transaction in
+	// doubt.
 	Bystanders InDoubtMeasure = "bystanders"
 )
 
-// InDoubt bounds one measurement of transactions in doubt.
+// InDoubt is a scenario's expectation of one measurement of blocking in atomic commit, such as the
+// longest time that a participant waits for the decision after voting yes.
 type InDoubt struct {
-	// Measure says what is measured. It is also the subject of the verdict.
+	// Measure says what is measured. It also labels the verdict.
 	Measure InDoubtMeasure
-	// Bound is in Times for Bystanders, and in Nanoseconds otherwise.
+	// Bound is the expected range of the measurement: a count for blocked requests, and nanoseconds
+	// otherwise.
 	Bound Bound
 }
 
@@ -93,8 +104,8 @@ func (d InDoubt) Describe() i18n.Message {
 	return i18n.Lookup("expect.in-doubt."+string(d.Measure), string(d.Measure))
 }
 
-// DescribeOperations returns a plural noun phrase such as "reads at A". An empty side or kind
-// stands for all.
+// DescribeOperations returns a plural noun phrase for the operations of a kind by the client group
+// named side, such as "reads at A". An empty side or kind stands for all.
 func DescribeOperations(side string, kind history.Kind) i18n.Message {
 	operations := i18n.Lookup("expect.operations."+string(cmp.Or(kind, AnyOperation)), pluralOf(kind))
 	if side == "" {
@@ -103,7 +114,8 @@ func DescribeOperations(side string, kind history.Kind) i18n.Message {
 	return i18n.New("expect.event.at", "Event", operations, "Place", side)
 }
 
-// operationsSubject returns the subject of a verdict on the operations of a side and kind.
+// operationsSubject returns the label of a verdict on the operations of a kind by the client group
+// named side, such as "side A, reads". An empty side or kind stands for all.
 func operationsSubject(side string, kind history.Kind) string {
 	subject := "every side"
 	if side != "" {
@@ -123,21 +135,23 @@ func pluralOf(kind history.Kind) string {
 	return string(kind) + "s"
 }
 
-// BoundProperty is a bound on a measurement, restated as a property that holds or is violated.
-// The model checker and the list of lessons treat bounds in this form.
+// BoundProperty is a bound on a measurement, restated as a property that holds or is violated. The
+// model checker and the listing of the built-in scenarios need bounds in this form.
 type BoundProperty struct {
-	// Name is the name of the property, as returned by PropertyName.
+	// Name identifies the property, as in "availability of side A".
 	Name string
 	// Statement is a sentence that is true if the property holds.
 	Statement i18n.Message
 	// Label names the measurement and its bound for people. It is empty if Name is clear enough.
 	Label i18n.Message
-	// Expected is Holds or Violated; see Bound.Expected.
+	// Expected is "holds" if the bound allows a perfect result, and "violated" if the scenario is
+	// meant to show a bad one, such as lost availability.
 	Expected string
 }
 
-// BoundProperties returns the bounds on availability, waits, time in doubt and lost writes as
-// properties. The deadline is the time within which an operation must succeed to count as available.
+// BoundProperties restates the expected availability, latency, blocking time and loss of writes as
+// properties that either hold or are violated. The deadline is the time within which an operation
+// must succeed to count as available.
 func (e *Expectations) BoundProperties(deadline time.Duration) []BoundProperty {
 	var all []BoundProperty
 	add := func(name string, bound Bound, statement, label i18n.Message) {
@@ -173,8 +187,8 @@ func (e *Expectations) BoundProperties(deadline time.Duration) []BoundProperty {
 	return all
 }
 
-// PropertyName joins the property and the subject of a verdict into one name, such as
-// "availability of side A".
+// PropertyName joins the name of a property and the thing that it was measured for (the subject)
+// into one name, such as "availability of side A".
 func PropertyName(name, subject string) string {
 	switch {
 	case subject == "":

@@ -16,7 +16,8 @@ import (
 // after its node has crashed.
 type ac1Monitor struct{ baseMonitor }
 
-// onDecision compares a decision with the first decision on the same transaction.
+// onDecision reports a violation if a commit or abort decision differs from the first decision that
+// any node made on the same transaction.
 func (r *ac1Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first bool) {
 	if !first || !r.beginCheck() || len(t.decisions) == 0 {
 		return
@@ -30,7 +31,8 @@ func (r *ac1Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first 
 // ac2Monitor checks "ac2": no node changes its decision on a transaction.
 type ac2Monitor struct{ baseMonitor }
 
-// onDecision reports a decision that differs from an earlier decision of the same node.
+// onDecision reports a violation if a node commits a transaction that it had aborted, or aborts one
+// that it had committed.
 func (r *ac2Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first bool) {
 	if !first || !r.beginCheck() {
 		return
@@ -48,7 +50,8 @@ func (r *ac2Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first 
 // read-only.
 type ac3Monitor struct{ baseMonitor }
 
-// onDecision reports a commit for which some participant has voted NO or has not voted.
+// onDecision reports a violation if a node commits a transaction on which some participant has
+// voted NO or has not voted.
 func (r *ac3Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first bool) {
 	if !first || d.outcome != notes.Commit || !r.beginCheck() {
 		return
@@ -76,8 +79,8 @@ func (r *ac3Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first 
 // follow it.
 type ac4Monitor struct{ baseMonitor }
 
-// onDecision reports a first decision that aborts although no NO vote, missing vote, timeout or
-// fault justifies that.
+// onDecision reports a violation if the first decision on a transaction is to abort, although no NO
+// vote, missing vote, timeout or fault justifies that.
 func (r *ac4Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first bool) {
 	if !first || len(t.decisions) > 0 || !t.started || t.timedOut || s.commits.hadFault {
 		return
@@ -93,12 +96,13 @@ func (r *ac4Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first 
 	}
 }
 
-// minSettleTicks is the number of ticks that a protocol gets to make progress after the last fault,
-// before a liveness invariant can be violated.
+// minSettleTicks is the time, in timer ticks, that a protocol gets to make progress after the last
+// fault. Only then can a liveness invariant be violated.
 const minSettleTicks = 50
 
-// decisionTimeout returns how long a transaction may stay undecided after it starts:
-// minSettleTicks, or longer if the protocol's Lab.SettleTicks requires that.
+// decisionTimeout returns how long a transaction may stay undecided after it starts. That is the
+// default time allowed for recovery from faults, or longer if the protocol declares that it needs
+// more.
 func decisionTimeout(setup *sim.Setup) time.Duration {
 	ticks := minSettleTicks
 	if setup.Protocol.Lab.SettleTicks != nil {
@@ -111,8 +115,9 @@ func decisionTimeout(setup *sim.Setup) time.Duration {
 // every participant that has not voted releases the transaction's locks.
 type ac5Monitor struct{ baseMonitor }
 
-// finalVerdict reports the first participant that is still blocked although the cluster has settled
-// and the transaction is older than decisionTimeout.
+// finalVerdict reports a violation if a participant is still blocked by a transaction at the end of
+// the run. It does so only if the faults are long over and the transaction has had enough time to
+// be decided.
 func (r *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
 	f, c := r.result, s.commits
 	timeout := decisionTimeout(s.view.Setup())
@@ -153,7 +158,8 @@ func (r *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
 // holds at least as many locks for the transaction as when it voted.
 type inDoubtLocksMonitor struct{ baseMonitor }
 
-// onTxnStep counts the locks of every transaction that the node is in doubt about.
+// onTxnStep checks that the node still holds its locks for every transaction on which it has voted
+// YES and not yet decided.
 func (r *inDoubtLocksMonitor) onTxnStep(s *Set, node protocols.NodeID) {
 	p := resourceOf(s.view, node)
 	if p == nil {
@@ -178,11 +184,13 @@ type conservationMonitor struct {
 	baseMonitor
 	// disabled is true once a client has sent a request that may change the sum.
 	disabled bool
-	// balances holds the latest balance of node i+1 at index i.
+	// balances holds the latest total of the account balances on each node, indexed by node ID
+	// minus 1.
 	balances []int64
-	// hasBalance reports, at the same index, whether the node's balance has been read.
+	// hasBalance[i] is true once the account balances of node i+1 have been read.
 	hasBalance []bool
-	// total is the expected sum. It is valid only if hasTotal is true.
+	// total is the sum of all account balances that must be conserved. It is valid only if hasTotal
+	// is true.
 	total    int64
 	hasTotal bool
 }
@@ -221,8 +229,8 @@ func (r *conservationMonitor) onTxnStep(s *Set, node protocols.NodeID) {
 	}
 }
 
-// sum returns the sum of all balances, including the amounts of transactions that are committed but
-// not yet applied. It also returns those amounts alone.
+// sum returns the sum of all account balances, including the amounts of transactions that are
+// committed but not yet applied. The second result is the total of those unapplied amounts.
 func (r *conservationMonitor) sum(c *commitTracker) (sum, unapplied int64) {
 	for _, t := range c.unfinished {
 		if !t.isCommitted() {
@@ -239,8 +247,10 @@ func (r *conservationMonitor) sum(c *commitTracker) (sum, unapplied int64) {
 	return sum, unapplied
 }
 
-// finalVerdict adds to a violation whether the sum has since returned to its initial value. If a
-// node has halted, its balance is unknown, so an invariant that holds counts as not exercised.
+// finalVerdict returns the verdict on the conservation of the sum of account balances. For a
+// violation, it also says whether the sum has since returned to its initial value. If a node has
+// halted, its balance is unknown, so a run without a violation counts as not having tested the
+// invariant.
 func (r *conservationMonitor) finalVerdict(s *Set) verdict.Verdict {
 	f := r.result
 	if sum, _ := r.sum(s.commits); f.Status == verdict.Violated && !r.disabled && sum == r.total {

@@ -19,12 +19,14 @@ type ballotLog struct {
 	promisesPerSlot bool
 	// promises is the set of all promises that acceptors have made.
 	promises map[promise]bool
-	// highestBallot holds each acceptor's highest promise for each slot. Under slot 0 it holds the
-	// highest ballot that the acceptor promised for all slots, or accepted in any slot.
+	// highestBallot holds each acceptor's highest promised ballot for each slot. The entry for slot
+	// 0 is special: it is the highest ballot that the acceptor promised for all slots at once, or
+	// accepted in any slot.
 	highestBallot map[acceptorSlot]uint64
-	// diskLosses counts how often each node has lost its promises and votes.
+	// diskLosses counts how often each node has lost its disk, and with it its promises and votes.
 	diskLosses map[protocols.NodeID]int
-	// configurations is sorted by first slot.
+	// configurations lists the successive sets of voters, sorted by the first slot in which each
+	// applies.
 	configurations []configuration
 	// maxChosenSlot is the highest slot that a node has reported as chosen.
 	maxChosenSlot uint64
@@ -84,7 +86,7 @@ type configuration struct {
 	// decidedIn is the slot that chose this configuration, or 0 for the initial configuration.
 	decidedIn uint64
 	members   []protocols.NodeID
-	// node and step identify the first note that reported this configuration.
+	// node and step say which node first reported this configuration, and in which step of the run.
 	node protocols.NodeID
 	step uint64
 }
@@ -106,7 +108,8 @@ func (l *ballotLog) slot(number uint64) *slotState {
 	return d
 }
 
-// record adds a node's note to the log. The Set calls it after the monitors have checked the note.
+// record stores a proposal, promise, vote, chosen value, membership change or disk loss that a node
+// has reported. It is called after the invariants have been checked against that report.
 func (l *ballotLog) record(s *Set, node protocols.NodeID, note *protocols.Note) {
 	proposal := ballotValue{note.Term, note.Value}
 	switch note.Kind {
@@ -158,8 +161,8 @@ func (l *ballotLog) minAllowedBallot(node protocols.NodeID, slot uint64) uint64 
 	return highest
 }
 
-// recordConfiguration adds the configuration in a MembershipChanged note, unless one that starts at
-// the same slot is already recorded.
+// recordConfiguration stores the set of voters that a node reports in a membership change, unless a
+// set that starts at the same slot is already stored.
 func (l *ballotLog) recordConfiguration(s *Set, node protocols.NodeID, note *protocols.Note) {
 	now, ok := note.Value.(protocols.Reconfigure)
 	at, known := l.findConfiguration(note.Slot)
@@ -169,8 +172,8 @@ func (l *ballotLog) recordConfiguration(s *Set, node protocols.NodeID, note *pro
 	l.configurations = slices.Insert(l.configurations, at, configuration{note.Slot, note.Term, now.Members, node, s.step.Number})
 }
 
-// findConfiguration returns the index of the configuration that starts at slot from. If known is
-// false there is none, and at is the index where it would be inserted.
+// findConfiguration returns the index in l.configurations of the set of voters that takes effect at
+// the given slot. If there is none, known is false and the index is where it would be inserted.
 func (l *ballotLog) findConfiguration(from uint64) (at int, known bool) {
 	return slices.BinarySearchFunc(l.configurations, from, func(c configuration, from uint64) int { return cmp.Compare(c.from, from) })
 }
@@ -197,9 +200,9 @@ func (s *Set) members(slot uint64) []protocols.NodeID {
 	return all
 }
 
-// toleratedFaults returns the protocol's parameter "faults", which is F in Gray and Lamport,
-// "Consensus on transaction commit" (TODS 2006). given is false if the parameter is missing or
-// invalid.
+// toleratedFaults returns how many acceptor failures Paxos Commit is configured to tolerate. This
+// is the protocol's parameter "faults", or F in Gray and Lamport, "Consensus on transaction commit"
+// (TODS 2006). The second result is false if the parameter is missing or invalid.
 func (s *Set) toleratedFaults() (number int, given bool) {
 	number, err := strconv.Atoi(s.view.Setup().Parameters["faults"])
 	return number, err == nil && number >= 0
@@ -234,8 +237,9 @@ func (s *Set) voters(slot, ballot uint64, value any) []protocols.NodeID {
 	return voters
 }
 
-// findPromiser returns the acceptor on a node that promised the given ballot for a slot. If the
-// node made that promise both before and after a disk loss, it returns the most recent acceptor.
+// findPromiser returns the identity under which a node promised the given ballot for a slot. A node
+// counts as a new acceptor after each loss of its disk; if it made the promise more than once, the
+// most recent identity is returned.
 func (l *ballotLog) findPromiser(node protocols.NodeID, slot, ballot uint64) (acceptorID acceptor, promised bool) {
 	if !l.promisesPerSlot {
 		slot = 0

@@ -22,35 +22,41 @@ type Description struct {
 type definition struct {
 	// name is the name by which scenarios refer to the invariant.
 	name string
-	// topics selects the events that the invariant's monitor receives.
+	// topics selects the groups of events, such as deliveries or Paxos votes, that are passed to
+	// the code that checks the invariant.
 	topics topicList
-	// evidence lists what a run must show; without any of it the verdict is Unknown.
+	// evidence lists the kinds of information that the check needs, such as disk contents or real
+	// time. If a run cannot provide one of them, the verdict is Unknown.
 	evidence evidenceList
-	// newMonitor returns a monitor that has seen no step yet.
+	// newMonitor creates the object that checks the invariant during one run.
 	newMonitor func() monitor
-	// statement and source are the Statement and Source of the invariant's Description.
+	// statement says in one sentence what the invariant requires, and source cites the publication
+	// that defines it.
 	statement, source string
 }
 
-// topicList holds the topics to which an invariant subscribes.
+// topicList lists the groups of events, such as deliveries or Paxos votes, that the check of an
+// invariant needs to see.
 type topicList []topic
 
-// evidenceList holds the kinds of evidence that checking an invariant requires.
+// evidenceList lists the kinds of information, such as disk contents or real time, that the check
+// of an invariant needs.
 type evidenceList []Evidence
 
 // topic is a group of events in a run to which an invariant can subscribe.
 type topic int
 
-// The topics to which an invariant can subscribe.
+// The groups of events that the check of an invariant can subscribe to.
 const (
 	// topicDeliveries covers the transactions that nodes broadcast and deliver.
 	topicDeliveries topic = iota
-	// topicPositions marks invariants that need every node's position in the delivery tree. Their
-	// verdict is Unknown if the position of some node is.
+	// topicPositions marks invariants that need to know the exact sequence of transactions that
+	// each node has delivered. Their verdict is Unknown if a node restores a snapshot that matches
+	// no known sequence.
 	topicPositions
 	// topicReplay marks invariants that need the results of executing the delivered commands.
 	topicReplay
-	// topicLeaders covers the notes in which a node reports that it leads an epoch.
+	// topicLeaders covers the events in which a node reports that it leads an epoch.
 	topicLeaders
 	// topicBallots covers Paxos proposals, promises and votes, membership changes and leases.
 	topicBallots
@@ -58,11 +64,13 @@ const (
 	topicTransactions
 	// topicCoordination covers locks, fencing tokens and scheduled jobs.
 	topicCoordination
-	// topicCustom covers all notes, for the invariants that a protocol defines itself.
+	// topicCustom covers all events that nodes report. It is for the invariants that a protocol
+	// defines itself.
 	topicCustom
 	// topicMessages covers the messages that nodes send.
 	topicMessages
-	// topicSteps covers the end of every step in which a node emitted a note or a reply.
+	// topicSteps covers the end of every step in which a node reported a protocol event or replied
+	// to a client.
 	topicSteps
 	// topicCount is the number of topics.
 	topicCount

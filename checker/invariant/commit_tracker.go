@@ -13,14 +13,15 @@ import (
 // commitTracker records the votes and decisions of distributed transactions for the monitors of
 // atomic commitment. It also tracks faults, so that liveness monitors know when progress is due.
 type commitTracker struct {
-	// transactions holds all transactions, in the order of their first note.
+	// transactions holds all transactions, in the order in which nodes first reported them.
 	transactions []*distributedTxn
 	// byID indexes transactions by their ID.
 	byID map[uint64]*distributedTxn
 	// unfinished holds the transactions that some participant is in doubt about or has not applied.
 	unfinished []*distributedTxn
-	// stepIsRelevant is true if, in the current step, the node boots, emits a note about a
-	// transaction, or is in doubt about one.
+	// stepIsRelevant is true if the current step needs the checks of atomic commit. That is so if
+	// its node starts, reports an event of a transaction, or is waiting for a decision after voting
+	// YES.
 	stepIsRelevant bool
 	// halted is the set of nodes that have stopped themselves and have not been restarted.
 	halted map[protocols.NodeID]bool
@@ -32,11 +33,11 @@ type commitTracker struct {
 
 // distributedTxn holds the votes and decisions that nodes have reported for one transaction.
 type distributedTxn struct {
-	// id is the Slot of the transaction's notes.
+	// id is the transaction's ID, which nodes report in protocols.Note.Slot.
 	id uint64
-	// started is true once a TxnStarted note has been seen.
+	// started is true once a node has reported the start of the transaction and its participants.
 	started bool
-	// startTime is the time of that note.
+	// startTime is the time at which a node reported the start of the transaction.
 	startTime    time.Duration
 	participants []protocols.NodeID
 	// votes holds at most one vote for each participant.
@@ -73,8 +74,8 @@ func newCommitTracker() *commitTracker {
 	return &commitTracker{byID: map[uint64]*distributedTxn{}, halted: map[protocols.NodeID]bool{}}
 }
 
-// beginStep records the faults, requests, restarts and timeouts of the current step. The Set calls
-// it before it processes the step's notes.
+// beginStep records the faults, client requests, restarts and timeouts of the current step. It is
+// called before the step's votes and decisions are processed.
 func (c *commitTracker) beginStep(s *Set) {
 	step := s.step
 	c.lastFaultTime, c.hadFault = c.faultsAfter(step)
@@ -99,8 +100,9 @@ func (c *commitTracker) beginStep(s *Set) {
 	}
 }
 
-// endStep lets the monitors inspect the node if the step was relevant to a transaction, and then
-// removes finished transactions from c.unfinished.
+// endStep runs the checks of locks and account balances on the node that took the step, if the step
+// concerned a transaction. It then drops the finished transactions from the list of unfinished
+// ones.
 func (c *commitTracker) endStep(s *Set) {
 	if !c.stepIsRelevant {
 		return
@@ -120,8 +122,8 @@ func (c *commitTracker) isInDoubt(node protocols.NodeID) bool {
 	})
 }
 
-// hasSettled reports whether the cluster is healthy and no fault has begun or ended for
-// minSettleTicks, so that liveness can be required. It also returns the current time.
+// hasSettled reports whether all nodes are up and connected, and the last fault is long enough ago
+// (minSettleTicks) that progress can be required. It also returns the current time.
 func (c *commitTracker) hasSettled(s *Set) (bool, time.Duration) {
 	settle, now := minSettleTicks*s.view.Setup().Tick, max(s.view.Now(), s.step.Time)
 	return s.view.IsHealthy() && len(c.halted) == 0 && now >= c.lastFaultTime+settle, now
@@ -147,8 +149,9 @@ func (t *distributedTxn) isUnfinished() bool {
 	return slices.ContainsFunc(t.votes, func(b txnVote) bool { return b.isInDoubt() || b.pendingAmount != 0 })
 }
 
-// faultsAfter returns the values of c.lastFaultTime and c.hadFault after a step. A lost message
-// counts as a fault, and a restart or resume counts as the end of one.
+// faultsAfter returns, taking the given step into account, the last time at which a fault began or
+// ended and whether any fault has occurred. A restart or resume counts as the end of a fault. A
+// lost message counts as a fault, but does not change the time.
 func (c *commitTracker) faultsAfter(step *sim.Step) (time.Duration, bool) {
 	isFault := step.Fault != nil || step.Stopped != 0
 	switch step.Choice.Kind {
@@ -165,7 +168,8 @@ func (c *commitTracker) faultsAfter(step *sim.Step) (time.Duration, bool) {
 	return c.lastFaultTime, c.hadFault || step.Lost > 0
 }
 
-// recordNote records a TxnStarted, Voted, Decided or Halted note of the current step's node.
+// recordNote records that the node of the current step has started, voted on or decided a
+// transaction, or has halted.
 func (c *commitTracker) recordNote(s *Set, note *protocols.Note) {
 	c.stepIsRelevant = c.stepIsRelevant || note.Kind != protocols.Halted
 	switch note.Kind {
@@ -218,8 +222,9 @@ type YesVote struct {
 	Decided bool
 }
 
-// HoldsEnoughLocks reports whether the participant may now hold only the given number of locks for
-// the transaction. An undecided participant needs p.Locks, and at least one.
+// HoldsEnoughLocks reports whether it is legal for the participant to hold the given number of
+// locks for the transaction now. Until it decides, it needs as many as it held when it voted, and
+// at least one.
 func (p YesVote) HoldsEnoughLocks(locks int) bool { return p.Decided || locks >= max(p.Locks, 1) }
 
 // YesVotes returns all YES votes so far. It returns nil if no invariant of the Set is about
@@ -264,8 +269,8 @@ func (t *distributedTxn) isCommitted() bool {
 // isInDoubt reports whether the participant has voted YES and has not yet decided.
 func (b *txnVote) isInDoubt() bool { return b.vote == notes.VoteYes && !b.decided }
 
-// recordVote records the vote of the current step's node on t. A node's first vote stands, except
-// that a later vote replaces a NO.
+// recordVote records the vote of the current step's node on transaction t. A node's first vote
+// stands, except that a later vote replaces a NO.
 func (c *commitTracker) recordVote(s *Set, t *distributedTxn, vote string) {
 	node := s.step.Node
 	if b := t.voteOf(node); b != nil {
@@ -285,8 +290,8 @@ func (c *commitTracker) recordVote(s *Set, t *distributedTxn, vote string) {
 	}
 }
 
-// recordDecision passes the decision of the current step's node to the monitors, and then records
-// it.
+// recordDecision checks the invariants against a decision of the current step's node to commit or
+// abort t, and then stores the decision.
 func (c *commitTracker) recordDecision(s *Set, t *distributedTxn, outcome string) {
 	d := txnDecision{node: s.step.Node, outcome: outcome, step: s.step.Number}
 	first := !slices.ContainsFunc(t.decisions, func(f txnDecision) bool { return f.node == d.node && f.outcome == d.outcome })

@@ -27,7 +27,8 @@ type lockMonitor struct {
 	holders map[string]lockHolder
 }
 
-// onNote records that a lock was acquired or released, and reports a second holder.
+// onNote records that a node has acquired or released a lock, and reports a violation if the lock
+// already had another holder.
 func (r *lockMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	own := lockHolder{node, note.Slot, s.step.Number}
 	earlier, taken := r.holders[note.Text]
@@ -44,8 +45,8 @@ func (r *lockMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note
 	}
 }
 
-// onFault releases the locks that a stopped node held in its own name, because the node forgets
-// them. Locks held by sessions remain.
+// onFault releases the locks that a crashed node held directly, because the node forgets them.
+// Locks held by client sessions remain.
 func (r *lockMonitor) onFault(s *Set) {
 	maps.DeleteFunc(r.holders, func(_ string, h lockHolder) bool { return h.node == s.step.Stopped && h.session == 0 })
 }
@@ -94,7 +95,8 @@ type fencingMonitor struct {
 	holders map[lockToken]lockHolder
 }
 
-// onNote checks the token of a LockAcquired or TokenAccepted note, and records it.
+// onNote checks and records the fencing token when a node reports that it has acquired a lock, or
+// that a resource has accepted a token.
 func (r *fencingMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if note.Kind == notes.LockAcquired && note.Term != 0 && r.beginCheck() {
 		own, token := lockHolder{node, note.Slot, s.step.Number}, lockToken{note.Text, note.Term}
@@ -127,26 +129,29 @@ type jobRunID struct {
 // jobRun records what nodes have reported about one scheduled run of a job.
 type jobRun struct {
 	jobRunID
-	// due is true once a JobDue note has been seen.
+	// due is true once a node has reported that the time for this run of the job has come.
 	due bool
-	// firstNoteTime is the time of the first note about this run.
+	// firstNoteTime is the time at which a node first reported this run of the job as due or done.
 	firstNoteTime time.Duration
-	// doneCount is the number of times that the run has taken effect.
+	// doneCount is the number of times that this scheduled run of the job has been carried out. It
+	// should end up as 1.
 	doneCount int
-	// firstDoneStep is the step at which the run first took effect.
+	// firstDoneStep is the simulator step in which this scheduled run of the job was first carried
+	// out.
 	firstDoneStep uint64
 }
 
 // jobMonitor checks "job": each scheduled run of a job takes effect exactly once.
 type jobMonitor struct {
 	baseMonitor
-	// runs holds the runs in the order of their first note.
+	// runs holds the scheduled runs of all jobs, in the order in which nodes first reported them.
 	runs []jobRun
-	// runIndex maps a run to its index in runs.
+	// runIndex maps the ID of a job's scheduled run to its index in the slice `runs`.
 	runIndex map[jobRunID]int
 }
 
-// onNote records a JobDue or JobDone note, and reports a run that takes effect twice.
+// onNote records a node's report that a scheduled run of a job is due or done. It reports a
+// violation if the same run is done twice.
 func (r *jobMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if note.Kind != notes.JobDue && note.Kind != notes.JobDone {
 		return
@@ -175,8 +180,9 @@ func (r *jobMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note)
 // finalVerdict reports a violation if a run of a job is overdue.
 func (r *jobMonitor) finalVerdict(s *Set) verdict.Verdict { return s.livenessVerdict(r) }
 
-// pending implements livenessMonitor. It describes the first run that is due and has not taken
-// effect.
+// pending describes the first scheduled run of a job that is due but has not been done, and says
+// since when. The description is empty if there is none. exercised is true if any run of a job was
+// reported at all.
 func (r *jobMonitor) pending() (exercised bool, missing i18n.Message, since time.Duration) {
 	for _, job := range r.runs {
 		if job.due && job.doneCount == 0 {
@@ -186,5 +192,5 @@ func (r *jobMonitor) pending() (exercised bool, missing i18n.Message, since time
 	return len(r.runs) > 0, i18n.Message{}, 0
 }
 
-// dueTime returns the time for which the run is scheduled.
+// dueTime returns the time for which this run of the job is scheduled.
 func (id jobRunID) dueTime() time.Duration { return time.Duration(id.dueMillis) * time.Millisecond }

@@ -9,16 +9,18 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// customMonitor checks an invariant that a protocol defines itself, by passing notes to the
-// invariant's watcher.
+// customMonitor checks an invariant that a protocol defines itself. It forwards the events that
+// nodes report to the protocol's own checking code, a protocols.Watcher.
 type customMonitor struct {
 	baseMonitor
-	// noteKinds lists the kinds of note that the watcher receives.
+	// noteKinds lists the kinds of node-reported event that are forwarded to the protocol's own
+	// checking code.
 	noteKinds []protocols.NoteKind
 	watcher   protocols.Watcher
 }
 
-// customDefinition returns the definition of an invariant that has its own watcher.
+// customDefinition builds the definition of an invariant for which the protocol supplies its own
+// checking code, so that it can be run like the standard invariants.
 func customDefinition(i protocols.Invariant) definition {
 	e := definition{
 		name: i.Name, statement: i.Statement, source: i.Source, topics: topicList{topicCustom},
@@ -37,12 +39,14 @@ func customDefinition(i protocols.Invariant) definition {
 	return e
 }
 
-// usesNote reports whether the watcher receives notes of the given kind.
+// usesNote reports whether this protocol-defined invariant looks at node-reported events of the
+// given kind.
 func (r *customMonitor) usesNote(kind protocols.NoteKind) bool {
 	return slices.Contains(r.noteKinds, kind)
 }
 
-// onNote passes a note to the watcher, and records the violation that the watcher reports, if any.
+// onNote forwards an event that a node has reported to the protocol's own checking code, and
+// records the violation that it finds, if any.
 func (r *customMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if !r.usesNote(note.Kind) || r.result.Status == verdict.Violated {
 		return
@@ -58,25 +62,31 @@ func (r *customMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.No
 	}
 }
 
-// appendFacts adds the whole state of the watcher to f.
+// appendFacts adds the whole state of the protocol's own checking code to f, the encoding by which
+// the model checker tells states apart.
 func (r *customMonitor) appendFacts(f *factList) {
 	f.add("own", r.result.Property)
 	f.appendValue(r.watcher)
 }
 
-// customLivenessMonitor is a customMonitor whose watcher is a protocols.LivenessWatcher.
+// customLivenessMonitor checks a protocol-defined invariant that requires some event to happen
+// eventually.
 type customLivenessMonitor struct{ customMonitor }
 
-// appendFacts adds the watcher's state, and whether the invariant has been exercised, to f.
+// appendFacts adds the state of the protocol's own checking code, and whether the invariant has
+// been tested yet, to f, the encoding by which the model checker tells states apart.
 func (r *customLivenessMonitor) appendFacts(f *factList) {
 	r.customMonitor.appendFacts(f)
 	f.extend(r.result.Exercised > 0)
 }
 
-// finalVerdict reports a violation if the watcher still waits for an event that is overdue.
+// finalVerdict returns the verdict as if the run ended now. It is a violation if an event that the
+// invariant requires is overdue.
 func (r *customLivenessMonitor) finalVerdict(s *Set) verdict.Verdict { return s.livenessVerdict(r) }
 
-// pending implements livenessMonitor by querying the watcher.
+// pending asks the protocol's own checking code which required event has not happened yet, and
+// since when. The description is empty if there is none. exercised is true if an event was ever
+// required.
 func (r *customLivenessMonitor) pending() (exercised bool, missing i18n.Message, since time.Duration) {
 	missing, since = r.watcher.(protocols.LivenessWatcher).Pending()
 	return r.result.Exercised > 0 || !missing.IsZero(), missing, since
@@ -86,13 +96,15 @@ func (r *customLivenessMonitor) pending() (exercised bool, missing i18n.Message,
 // event is overdue once the run has been free of faults for long enough.
 type livenessMonitor interface {
 	monitor
-	// pending describes an event that the invariant still waits for, and the time since which it
-	// has waited. missing is empty if there is none. exercised is true if it ever waited for one.
+	// pending describes an event that the invariant requires and that has not happened yet, and
+	// says since when it has been required. The description is empty if there is none. exercised is
+	// true if an event was ever required.
 	pending() (exercised bool, missing i18n.Message, since time.Duration)
 }
 
-// IsCheckedAtEnd reports whether an invariant is a liveness property or has a time limit. A run
-// that has no time or no end, as in the model checker, may never exercise such an invariant.
+// IsCheckedAtEnd reports whether an invariant is a liveness property or has a time limit. The model
+// checker may be unable to test such an invariant, because its executions have no clock and no
+// defined end.
 func IsCheckedAtEnd(i protocols.Invariant) bool {
 	set, err := NewSet(i)
 	return err == nil && (i.Timed || set.IsLiveness(0))
@@ -117,8 +129,9 @@ func (s *Set) Pending(index int) (exercised bool, missing i18n.Message) {
 }
 
 // livenessVerdict returns the verdict on a liveness invariant as if the run ended now. The
-// invariant is violated if the cluster has settled and an event has been pending for
-// minSettleTicks. If the cluster has not settled, the invariant counts as not exercised.
+// invariant is violated if the faults are long over and a required event is still missing after
+// minSettleTicks timer ticks. If a fault is active or too recent, the invariant counts as not
+// tested.
 func (s *Set) livenessVerdict(d livenessMonitor) verdict.Verdict {
 	f := d.base().result
 	if f.Status == verdict.Violated {

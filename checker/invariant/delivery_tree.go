@@ -16,7 +16,8 @@ type deliveryTree struct {
 	firstByKey map[txnKey]int32
 	// requests assigns a number, starting at 1, to each client request found in a transaction.
 	requests map[requestKey]int32
-	// primaries holds every node and epoch that broadcast something. Index 0 is unused.
+	// primaries has an entry for each pair of a node and an epoch in which that node broadcast a
+	// transaction. Index 0 is unused.
 	primaries []primary
 	// primaryIndex maps a node and epoch to its index in primaries.
 	primaryIndex map[leadership]int32
@@ -24,12 +25,13 @@ type deliveryTree struct {
 	latestPrimary int32
 	// maxTerm is the highest epoch of any primary.
 	maxTerm uint64
-	// branches holds the branches of the tree. Index 0 is the trunk.
+	// branches holds the linear pieces of the prefix tree of delivered sequences. Index 0 starts at
+	// the root; another is added each time that a node diverges from all earlier sequences.
 	branches []branch
-	// laterPositions maps a transaction that occurs more than once in the tree to its positions
-	// other than the first.
+	// laterPositions holds, for a transaction that was delivered after several different prefixes,
+	// its places in the tree other than the first.
 	laterPositions map[int32][]position
-	// cursors holds the cursor of node i+1 at index i.
+	// cursors[i] tracks which sequence of transactions node i+1 has delivered so far.
 	cursors []cursor
 }
 
@@ -41,15 +43,18 @@ type txnKey struct{ term, slot uint64 }
 type transaction struct {
 	txnKey
 	value any
-	// request is the number in deliveryTree.requests of the client request in value, or 0.
+	// request identifies the client request that the transaction carries, by its number in
+	// deliveryTree.requests. It is 0 if there is none.
 	request int32
 	// primary is the index of the primary that broadcast the transaction, or 0 if none has.
 	primary int32
 	// previous is the transaction that the same primary broadcast just before, or 0.
 	previous int32
-	// nextWithKey is another transaction with the same epoch and slot, or 0.
+	// nextWithKey is the index of another transaction with the same epoch and slot but a different
+	// value, or 0. Only a faulty protocol produces one.
 	nextWithKey int32
-	// firstPosition is where the transaction was first delivered. Its depth is 0 until then.
+	// firstPosition is the place in the prefix tree of delivered sequences at which the transaction
+	// was first delivered. Its depth is 0 until then.
 	firstPosition position
 }
 
@@ -64,42 +69,49 @@ type primary struct {
 	leadership
 	// last is the transaction that the primary broadcast most recently.
 	last int32
-	// start is the primary's position in the delivery tree at its first broadcast.
+	// start identifies the sequence of transactions that the primary had delivered when it first
+	// broadcast in its epoch.
 	start position
-	// startKnown is false if the node's position was unknown at that time.
+	// startKnown is false if it is unknown which transactions the primary had delivered when it
+	// first broadcast in its epoch.
 	startKnown bool
 }
 
-// position is a vertex of the delivery tree. It stands for the sequence of the first depth
-// transactions on the path from the root to the end of a branch. Depth 0 is the empty sequence.
-// The vertex at which a branch forks off belongs to the parent branch.
+// position identifies a sequence of delivered transactions as a vertex in the prefix tree of all
+// such sequences. The tree is stored as linear pieces called branches; a position gives the branch
+// in which the sequence ends, and the length of the sequence. The vertex at which a branch forks
+// off belongs to the parent branch.
 type position struct{ branch, depth int32 }
 
-// branch is the part of a delivered sequence after the position where it diverges from all
-// sequences that were delivered earlier.
+// branch is a linear piece of the prefix tree of the transaction sequences that nodes have
+// delivered. It begins where a sequence diverges from all that were delivered earlier.
 type branch struct {
-	// from is the position in the parent branch at which this branch forks off.
+	// from is the vertex of the prefix tree at which this sequence diverges from an earlier one.
 	from position
-	// deliveries holds the transactions of the branch, in order.
+	// deliveries holds the transactions that were delivered after the point of divergence, in
+	// order.
 	deliveries []delivery
 }
 
-// delivery is an entry of the delivery tree: a transaction, and the node and step that first
-// delivered the transaction at this position.
+// delivery is an entry in the prefix tree of the transaction sequences that nodes have delivered.
+// It holds a transaction, and the node and step that first delivered it after this prefix.
 type delivery struct {
 	tx   int32
 	node protocols.NodeID
 	step uint64
 }
 
-// cursor tracks one node's position in the delivery tree.
+// cursor tracks which sequence of transactions one node has delivered, as a vertex in the prefix
+// tree of all delivered sequences.
 type cursor struct {
-	// at is the sequence that the node has delivered or restored since it started.
+	// at identifies the sequence of transactions that the node has delivered, or restored from a
+	// snapshot, since it started.
 	at position
-	// previous is the node's position before its latest restart or snapshot restore.
+	// previous identifies the sequence of transactions that the node had delivered before its
+	// latest restart or snapshot restore.
 	previous position
-	// unknown is true if the node restored a state that no node was seen to reach. Then at is
-	// meaningless.
+	// unknown is true if the node restored a snapshot of a state that no node was seen to reach, so
+	// that its delivered sequence cannot be determined.
 	unknown bool
 }
 
@@ -111,7 +123,8 @@ func newDeliveryTree() deliveryTree {
 	}
 }
 
-// cursorOf returns the cursor of a node, and creates it at the root if the node has none yet.
+// cursorOf returns the record of which transactions a node has delivered. It creates an empty one
+// if the node has none yet.
 func (h *deliveryTree) cursorOf(id protocols.NodeID) *cursor {
 	for len(h.cursors) < int(id) {
 		h.cursors = append(h.cursors, cursor{})
@@ -119,8 +132,8 @@ func (h *deliveryTree) cursorOf(id protocols.NodeID) *cursor {
 	return &h.cursors[id-1]
 }
 
-// findOrAdd returns the index of the transaction with a note's term, slot and value. It adds the
-// transaction if it is new.
+// findOrAdd returns the index of the transaction whose epoch, slot and value a node has reported in
+// note. It adds the transaction if it is new.
 func (h *deliveryTree) findOrAdd(note *protocols.Note) int32 {
 	k := txnKey{note.Term, note.Slot}
 	first, found := h.firstByKey[k]
@@ -144,14 +157,14 @@ func (h *deliveryTree) findOrAdd(note *protocols.Note) int32 {
 // no padding, which makes hashing faster.
 type requestKey [2]uint64
 
-// requestNumber returns the number assigned to a client request, or 0 if no transaction contains
-// the request.
+// requestNumber returns the small integer by which the tree refers to a client request, or 0 if no
+// transaction contains the request.
 func (h *deliveryTree) requestNumber(q requestID) int32 {
 	return h.requests[requestKey{uint64(q.client), q.number}]
 }
 
-// addRequest returns the number assigned to a client request, and assigns the next free number to a
-// new request. It returns 0 if q.client is 0.
+// addRequest returns the small integer by which the tree refers to a client request, and assigns
+// the next free one to a new request. It returns 0 if the request has no client.
 func (h *deliveryTree) addRequest(q requestID) int32 {
 	if q.client == 0 {
 		return 0
@@ -165,8 +178,8 @@ func (h *deliveryTree) addRequest(q requestID) int32 {
 	return n
 }
 
-// recordBroadcast records a node's Broadcast note. It returns the transaction, and whether this is
-// the transaction's first broadcast.
+// recordBroadcast records that a node has broadcast the transaction described by note. It returns
+// the transaction's index, and whether this is its first broadcast.
 func (h *deliveryTree) recordBroadcast(node protocols.NodeID, note *protocols.Note) (int32, bool) {
 	tx := h.findOrAdd(note)
 	t := &h.transactions[tx]
@@ -181,8 +194,8 @@ func (h *deliveryTree) recordBroadcast(node protocols.NodeID, note *protocols.No
 	return tx, true
 }
 
-// selectPrimary returns the primary for a node and epoch, adding it if it is new, and makes it the
-// latest primary.
+// selectPrimary returns the record of a node's broadcasts in an epoch, adding one if there is none.
+// It remembers the record as that of the most recent broadcast.
 func (h *deliveryTree) selectPrimary(r leadership) *primary {
 	number, known := h.primaryIndex[r]
 	if !known {
@@ -196,8 +209,8 @@ func (h *deliveryTree) selectPrimary(r leadership) *primary {
 	return &h.primaries[number]
 }
 
-// deliveryAfter returns the delivery that follows p in p's own branch. It reports false if p is the
-// end of the branch.
+// deliveryAfter returns the first transaction that any node delivered directly after the sequence
+// p. It reports false if no node has delivered anything after p.
 func (h *deliveryTree) deliveryAfter(p position) (delivery, bool) {
 	b := &h.branches[p.branch]
 	if i := int(p.depth - b.from.depth); i < len(b.deliveries) {
@@ -206,8 +219,8 @@ func (h *deliveryTree) deliveryAfter(p position) (delivery, bool) {
 	return delivery{}, false
 }
 
-// deliveryAt returns the delivery at the given depth, counted from 1, on the path from the root to
-// p.
+// deliveryAt returns one entry of the sequence of delivered transactions that p identifies. The
+// entry's index, depth, counts from 1.
 func (h *deliveryTree) deliveryAt(p position, depth int32) delivery {
 	b := &h.branches[p.branch]
 	for depth <= b.from.depth {
@@ -216,14 +229,15 @@ func (h *deliveryTree) deliveryAt(p position, depth int32) delivery {
 	return b.deliveries[depth-b.from.depth-1]
 }
 
-// tip returns the position at the end of the branch with the given index.
+// tip returns the longest delivered sequence on one branch of the prefix tree, given the index of
+// the branch.
 func (h *deliveryTree) tip(number int) position {
 	b := &h.branches[number]
 	return position{int32(number), b.from.depth + int32(len(b.deliveries))}
 }
 
-// ancestor returns the position at the given depth on the path from the root to the end of a
-// branch.
+// ancestor returns the prefix of length depth of the delivered sequence that ends in the given
+// branch of the prefix tree.
 func (h *deliveryTree) ancestor(branch, depth int32) position {
 	for depth <= h.branches[branch].from.depth && branch != 0 {
 		branch = h.branches[branch].from.branch
@@ -231,7 +245,7 @@ func (h *deliveryTree) ancestor(branch, depth int32) position {
 	return position{branch, depth}
 }
 
-// isPrefix reports whether the sequence at p is a prefix of the sequence at end.
+// isPrefix reports whether the delivered sequence `p` is a prefix of the delivered sequence `end`.
 func (h *deliveryTree) isPrefix(p, end position) bool {
 	for p.branch < end.branch {
 		end = h.branches[end.branch].from
@@ -239,7 +253,8 @@ func (h *deliveryTree) isPrefix(p, end position) bool {
 	return p.branch == end.branch && p.depth <= end.depth
 }
 
-// commonPrefixLen returns the length of the longest common prefix of the sequences at a and b.
+// commonPrefixLen returns the length of the longest common prefix of two sequences of delivered
+// transactions.
 func (h *deliveryTree) commonPrefixLen(a, b position) int32 {
 	for a.branch != b.branch {
 		if a.branch > b.branch {
@@ -251,7 +266,8 @@ func (h *deliveryTree) commonPrefixLen(a, b position) int32 {
 	return min(a.depth, b.depth)
 }
 
-// contains reports whether the sequence at end contains the transaction tx.
+// contains reports whether the given sequence of delivered transactions contains the transaction
+// with index tx.
 func (h *deliveryTree) contains(end position, tx int32) bool {
 	if at := h.transactions[tx].firstPosition; at.depth == 0 {
 		return false
@@ -261,8 +277,8 @@ func (h *deliveryTree) contains(end position, tx int32) bool {
 	return slices.ContainsFunc(h.laterPositions[tx], func(p position) bool { return h.isPrefix(p, end) })
 }
 
-// firstMissing returns the first delivery in the sequence at has whose transaction is not in the
-// sequence at hasNot. It reports false if there is none.
+// firstMissing compares two sequences of delivered transactions, and returns the first entry of the
+// first sequence that the second lacks. It reports false if there is none.
 func (h *deliveryTree) firstMissing(has, hasNot position) (delivery, bool) {
 	for depth := h.commonPrefixLen(has, hasNot) + 1; depth <= has.depth; depth++ {
 		if it := h.deliveryAt(has, depth); !h.contains(hasNot, it.tx) {
@@ -272,26 +288,28 @@ func (h *deliveryTree) firstMissing(has, hasNot position) (delivery, bool) {
 	return delivery{}, false
 }
 
-// newDelivery describes a delivery that added an entry to the delivery tree, because no node had
-// delivered the transaction tx at that position before.
+// newDelivery describes the first time that any node delivered a transaction after a particular
+// prefix. Only such deliveries can violate the ordering invariants; others repeat what was already
+// checked.
 type newDelivery struct {
 	node protocols.NodeID
 	tx   int32
-	// from and at are the node's positions before and after the delivery.
+	// from and at identify the node's sequence of delivered transactions before and after this
+	// delivery.
 	from, at position
-	// forked is true if the delivery started a new branch, because a different transaction had
-	// already been delivered after the same prefix.
+	// forked is true if nodes now disagree: a different transaction had already been delivered
+	// after the same prefix.
 	forked bool
 }
 
-// occursElsewhere reports whether the transaction of a new delivery already occurs at another
-// position in the tree.
+// occursElsewhere reports whether the transaction just delivered had already been delivered after a
+// different prefix, by this node or another.
 func (h *deliveryTree) occursElsewhere(g newDelivery) bool {
 	return h.transactions[g.tx].firstPosition != g.at
 }
 
-// advance moves a node's cursor past the delivery of tx. It reports true if that added an entry to
-// the tree.
+// advance appends transaction tx to the sequence that a node has delivered. It reports true if no
+// node had delivered that sequence before, so that the prefix tree has grown.
 func (h *deliveryTree) advance(node protocols.NodeID, step uint64, tx int32) (newDelivery, bool) {
 	n := h.cursorOf(node)
 	g := newDelivery{node: node, tx: tx, from: n.at}
@@ -323,7 +341,8 @@ func (h *deliveryTree) advance(node protocols.NodeID, step uint64, tx int32) (ne
 	return g, true
 }
 
-// resetCursor moves a restarting node to the root of the tree, and remembers its previous position.
+// resetCursor empties the delivered sequence of a node that restarts, and remembers the sequence
+// that it had before.
 func (h *deliveryTree) resetCursor(node protocols.NodeID) {
 	n := h.cursorOf(node)
 	if n.at.depth > 0 {
@@ -332,10 +351,10 @@ func (h *deliveryTree) resetCursor(node protocols.NodeID) {
 	*n = cursor{previous: n.previous}
 }
 
-// restore moves a node's cursor to the position just after the given slot, because the node has
-// loaded a snapshot. If term is not 0, the slot must be of that term. restore searches the node's
-// own branch first, and then all branches. If it finds no such position, it marks the cursor as
-// unknown and returns false.
+// restore handles a node loading a snapshot: it sets the node's delivered sequence to a known one
+// that ends with the given slot. If term is not 0, the slot must be of that term. It prefers a
+// sequence that agrees with what the node delivered before. If no known sequence fits, it marks the
+// node's sequence as unknown and returns false.
 func (h *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
 	n := h.cursorOf(node)
 	own := n.at
@@ -360,11 +379,12 @@ func (h *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
 	return false
 }
 
-// tipOf returns the position at the end of the branch that contains p.
+// tipOf returns the longest delivered sequence on the branch of the prefix tree in which the
+// sequence p ends.
 func (h *deliveryTree) tipOf(p position) position { return h.tip(int(p.branch)) }
 
-// findSlot returns the deepest position on the path to end whose transaction has the given slot
-// and, unless term is 0, the given term. It reports false if there is none.
+// findSlot returns the longest prefix of a delivered sequence whose last transaction has the given
+// slot and, unless term is 0, the given term. It reports false if there is none.
 func (h *deliveryTree) findSlot(end position, term, slot uint64) (position, bool) {
 	for depth := end.depth; depth > 0; depth-- {
 		p := h.ancestor(end.branch, depth)

@@ -42,8 +42,8 @@ func describeSlot(term, slot uint64) i18n.Message {
 	return i18n.New("invariant.slot-of-epoch", "Slot", slot, "Epoch", display.Term(term))
 }
 
-// describeValue returns a phrase for the Value of a note: the client request that it represents,
-// or else the value in Go syntax.
+// describeValue returns a phrase for a value that a node proposed or delivered: the client request
+// that it represents, or else the value in Go syntax.
 func (s *Set) describeValue(value any) i18n.Message {
 	if q := requestOf(value); q.client != 0 {
 		return i18n.New("invariant.request", "Client", s.clientName(q.client), "Request", q.number)
@@ -51,7 +51,8 @@ func (s *Set) describeValue(value any) i18n.Message {
 	return i18n.Plain(formatValue(value))
 }
 
-// describeTxn returns a phrase for a transaction of the delivery tree, with its slot and value.
+// describeTxn returns a phrase with the slot and value of a broadcast or delivered transaction,
+// given its index.
 func (s *Set) describeTxn(tx int32) i18n.Message {
 	t := &s.tree.transactions[tx]
 	return i18n.New("invariant.txn", "Slot", describeSlot(t.term, t.slot), "Value", s.describeValue(t.value))

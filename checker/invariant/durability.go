@@ -22,13 +22,15 @@ type durabilityMonitor struct {
 	firstTxn []int32
 	// nextTxn maps a transaction to another transaction that contains the same request.
 	nextTxn map[int32]int32
-	// acks holds the acknowledged writes, in order.
+	// acks holds the writes that have been acknowledged to clients, in order.
 	acks []ack
-	// ackedDepth is the length of the prefix of the delivery tree's trunk that contains all
-	// acknowledged writes except those in offTrunk.
+	// ackedDepth is the length of a prefix of the main sequence of delivered transactions (the
+	// first one seen) that contains all acknowledged writes, except those in offTrunk. A leader
+	// that has delivered this prefix needs no check of each write.
 	ackedDepth int32
-	// offTrunk holds the indexes in acks of the writes that were not on the trunk when they were
-	// acknowledged.
+	// offTrunk holds the indexes in acks of the writes that, when they were acknowledged, were not
+	// in the main sequence of delivered transactions (the first one seen). Each must be checked
+	// separately.
 	offTrunk []int
 	// maxTerm is the highest term so far that had a leader or a chosen value.
 	maxTerm uint64
@@ -36,19 +38,22 @@ type durabilityMonitor struct {
 	terms map[uint64]bool
 	// newLeaders holds the leaders that were established in the current step.
 	newLeaders []leadership
-	// positionAtDiskLoss holds the sequence that each node had delivered when it lost its disk.
+	// positionAtDiskLoss holds the sequence of transactions that each node had delivered when it
+	// lost its disk.
 	positionAtDiskLoss map[protocols.NodeID]position
-	// machine is used only to distinguish queries from writes.
+	// machine is a spare state machine that is used only to tell read-only commands from writes.
 	machine protocols.StateMachine
 }
 
 // ack records that a client learned at some step that its write had succeeded.
 type ack struct {
 	requestID
-	// requestNumber is the request's number in deliveryTree.requests.
+	// requestNumber is the small integer by which recorded transactions refer to this request (see
+	// deliveryTree.requests).
 	requestNumber int32
 	step          uint64
-	// term is the value of durabilityMonitor.maxTerm at that step.
+	// term is the highest term that had had a leader or a chosen value when the write was
+	// acknowledged.
 	term uint64
 }
 
@@ -116,8 +121,9 @@ func (r *durabilityMonitor) isWrite(s *Set, command protocols.Command) bool {
 	return !query
 }
 
-// onBallotNote raises maxTerm to the ballot of a chosen value. This is needed because a Paxos
-// leader may reply to clients before it has finished recovery and reports that it leads.
+// onBallotNote tracks the highest Paxos ballot in which a value was chosen. Tracking leaders'
+// announcements is not enough, because a Paxos leader may reply to clients before it has finished
+// recovery and announced itself.
 func (r *durabilityMonitor) onBallotNote(_ *Set, _ protocols.NodeID, note *protocols.Note) {
 	if note.Kind == notes.Chosen {
 		r.maxTerm = max(r.maxTerm, note.Term)
@@ -157,16 +163,17 @@ func (r *durabilityMonitor) onStepEnd(s *Set, _ protocols.NodeID) {
 	r.newLeaders = r.newLeaders[:0]
 }
 
-// onBoot records the position of a node that had delivered transactions and now starts with an
-// empty disk.
+// onBoot detects a node that had delivered transactions and now starts with an empty disk, and
+// remembers which transactions those were.
 func (r *durabilityMonitor) onBoot(s *Set, node protocols.NodeID, disk *protocols.Disk) {
 	if positionAtLoss := s.tree.cursorOf(node).previous; positionAtLoss.depth > 0 && disk.IsEmpty() {
 		r.positionAtDiskLoss[node] = positionAtLoss
 	}
 }
 
-// checkDelivered reports a violation if a later leader has not delivered the write r.acks[i]. If
-// termsRestarted is true, the leader counts as later whatever its term.
+// checkDelivered reports a violation if a leader that came after the i-th acknowledged write has
+// not delivered that write. Terms normally show which came first. If termsRestarted is true, disk
+// losses have reset the terms, and the leader counts as later whatever its term.
 func (r *durabilityMonitor) checkDelivered(s *Set, leader leadership, termsRestarted bool, i int) {
 	a := &r.acks[i]
 	if leader.term <= a.term && !termsRestarted || !r.beginCheck() {

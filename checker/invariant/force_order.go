@@ -7,13 +7,13 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// forceOrderMonitor checks "force-order": a node sends a protocols.DurableClaim only after the data
-// that the message relies on is durable. The monitor inspects the sender's disk and does not trust
-// the node. A record that was synced and later became unreadable counts as durable.
+// forceOrderMonitor checks "force-order": a node sends a message that depends on a disk write, such
+// as a vote, only after that write is durable. The monitor inspects the sender's disk and does not
+// trust the node. A record that was synced and later became unreadable counts as durable.
 type forceOrderMonitor struct{ baseMonitor }
 
-// onSend checks a message against its sender's disk. That disk does not yet contain the writes of
-// the current step.
+// onSend checks that the data on which a message depends is already durable on the sender's disk.
+// Writes issued in the current step do not count.
 func (r *forceOrderMonitor) onSend(s *Set, send protocols.Send) {
 	claim, ok := send.Message.(protocols.DurableClaim)
 	if !ok || !r.beginCheck() {

@@ -11,7 +11,7 @@ import (
 )
 
 // leaseMonitor checks "lease": no two nodes hold a lease at the same real time. A node holds a
-// lease from its LeaseAcquired note until its own clock reaches the expiry time in that note, or
+// lease from when it reports acquiring it until its own clock reaches the reported expiry time, or
 // until it gives up the lease or stops. Unlike a node, the monitor can read all clocks.
 type leaseMonitor struct {
 	baseMonitor

@@ -6,13 +6,14 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// monitor checks one invariant during one run. A Set calls its methods for the topics to which the
-// invariant subscribes. A monitor embeds baseMonitor, and overrides only the methods that it needs.
+// monitor checks one invariant during one run. Its methods are callbacks, each called only if the
+// invariant subscribes to that group of events. An implementation embeds baseMonitor, and overrides
+// only the methods that it needs.
 type monitor interface {
 	// base returns the embedded baseMonitor, which holds the verdict.
 	base() *baseMonitor
-	// appendFacts adds the state on which the monitor's later verdicts depend. It is not called
-	// after a violation.
+	// appendFacts adds the state on which the monitor's later verdicts depend to f, the encoding by
+	// which the model checker tells states apart. It is not called after a violation.
 	appendFacts(f *factList)
 	// finalVerdict returns the verdict that would apply if the run ended now. It changes nothing,
 	// so it can be called at any step.
@@ -22,13 +23,16 @@ type monitor interface {
 	onUnknownDelivery(s *Set, node protocols.NodeID, tx int32)
 	// onBroadcast is called when a transaction is broadcast for the first time.
 	onBroadcast(s *Set, tx int32)
-	// onNewDelivery is called when a delivery adds an entry to the delivery tree.
+	// onNewDelivery is called when a node delivers a transaction that no node has delivered after
+	// the same prefix before.
 	onNewDelivery(s *Set, g newDelivery)
 	// onAcknowledged is called when a client learns that its request has succeeded.
 	onAcknowledged(s *Set)
 	// onLeader is called when a node reports that it is the established leader of an epoch.
 	onLeader(s *Set, r leadership)
-	// onBallotNote is called for a note of topicBallots, before the ballotLog records it.
+	// onBallotNote is called when a node reports a Paxos proposal, promise, vote or chosen value,
+	// or a change of membership, disks or leases. The event has not been recorded in Set.ballots
+	// yet.
 	onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note)
 	// onFault is called when a node stops or a fault is injected.
 	onFault(s *Set)
@@ -36,19 +40,21 @@ type monitor interface {
 	// onDecision is called when a node reports that it commits or aborts a transaction. first is
 	// true if the node has not reported the same decision before.
 	onDecision(s *Set, t *distributedTxn, d txnDecision, first bool)
-	// onTxnStep is called after a step in which a node booted, emitted a note about atomic
-	// commitment, or was in doubt about a transaction.
+	// onTxnStep is called after a step in which a node started, reported an event of atomic commit,
+	// or was waiting for a decision after voting YES.
 	onTxnStep(s *Set, node protocols.NodeID)
 	// onRequest is called when a client sends a request.
 	onRequest(command protocols.Command)
 
-	// onNote is called for a note of topicCoordination or topicCustom.
+	// onNote is called when a node reports an event about locks, fencing tokens or scheduled jobs.
+	// For an invariant that a protocol defines itself, it is called for every reported event.
 	onNote(s *Set, node protocols.NodeID, note *protocols.Note)
 	// onBoot is called when a node starts or restarts with the given disk.
 	onBoot(s *Set, node protocols.NodeID, disk *protocols.Disk)
 	// onSend is called when a node sends a message.
 	onSend(s *Set, send protocols.Send)
-	// onStepEnd is called at the end of a step in which a node emitted a note or a reply.
+	// onStepEnd is called at the end of a step in which a node reported a protocol event or replied
+	// to a client.
 	onStepEnd(s *Set, node protocols.NodeID)
 }
 
@@ -56,7 +62,10 @@ type monitor interface {
 // interface by ignoring the event.
 type baseMonitor struct{ result verdict.Verdict }
 
-func (r *baseMonitor) base() *baseMonitor                { return r }
+// base gives access to the verdict of a monitor that embeds baseMonitor.
+func (r *baseMonitor) base() *baseMonitor { return r }
+
+// finalVerdict returns the verdict so far. Monitors that check something at the end override it.
 func (r *baseMonitor) finalVerdict(*Set) verdict.Verdict { return r.result }
 
 func (*baseMonitor) appendFacts(*factList)                                {}
@@ -75,8 +84,8 @@ func (*baseMonitor) onBoot(*Set, protocols.NodeID, *protocols.Disk)       {}
 func (*baseMonitor) onSend(*Set, protocols.Send)                          {}
 func (*baseMonitor) onStepEnd(*Set, protocols.NodeID)                     {}
 
-// beginCheck counts one occasion on which the invariant is exercised. It reports whether the check
-// is still needed, which is false once the invariant has been violated.
+// beginCheck counts one occasion on which the run could have violated the invariant. It reports
+// whether the check is still needed, which is false once the invariant has been violated.
 func (r *baseMonitor) beginCheck() bool {
 	r.result.Exercised++
 	return r.result.Status != verdict.Violated

@@ -13,10 +13,12 @@ import (
 // broadcast it.
 type integrityMonitor struct{ baseMonitor }
 
-// onNewDelivery counts the delivery as a check of the invariant.
+// onNewDelivery counts a delivery as an occasion on which the invariant was tested, so that its
+// verdict is not vacuous.
 func (r *integrityMonitor) onNewDelivery(*Set, newDelivery) { r.result.Exercised++ }
 
-// onUnknownDelivery reports the delivery of a transaction that no node has broadcast.
+// onUnknownDelivery reports a violation, because the node has delivered a transaction that no node
+// has broadcast.
 func (r *integrityMonitor) onUnknownDelivery(s *Set, node protocols.NodeID, tx int32) {
 	r.violate(s, i18n.New("invariant.integrity.not-broadcast", "Node", s.nodeName(node), "Txn", s.describeTxn(tx)))
 }
@@ -24,13 +26,14 @@ func (r *integrityMonitor) onUnknownDelivery(s *Set, node protocols.NodeID, tx i
 // totalOrderMonitor checks "zab-total-order": if one node delivers a before b, every node that
 // delivers b has delivered a first, and no node delivers a transaction twice.
 //
-// This holds exactly if no transaction occurs at two positions in the delivery tree. Suppose that
+// This holds exactly if no transaction is ever delivered after two different prefixes. Suppose that
 // two different sequences end in b. Where they diverge, at least one continues with some a other
 // than b. Either the other sequence lacks a, which violates total order, or it has a later, in
-// which case a occurs at two positions and was reported earlier.
+// which case a follows two different prefixes and was reported earlier.
 type totalOrderMonitor struct{ baseMonitor }
 
-// onNewDelivery reports a transaction that now occurs at two positions in the delivery tree.
+// onNewDelivery reports a violation if the transaction just delivered had already been delivered
+// after a different prefix, by this node or another.
 func (r *totalOrderMonitor) onNewDelivery(s *Set, g newDelivery) {
 	h := &s.tree
 	if !r.beginCheck() || !h.occursElsewhere(g) {
@@ -53,11 +56,12 @@ func (r *totalOrderMonitor) onNewDelivery(s *Set, g newDelivery) {
 		"Earlier", s.describeTxn(h.deliveryAt(g.at, fork+1).tx), "Peer", s.nodeName(other.node), "Step", i18n.Step(other.step)))
 }
 
-// prefixMonitor checks "prefix": of the sequences that any two nodes deliver, one is a prefix of
-// the other. In other words, the delivery tree never forks.
+// prefixMonitor checks "prefix": of the sequences of transactions that any two nodes deliver, one
+// is a prefix of the other.
 type prefixMonitor struct{ baseMonitor }
 
-// onNewDelivery reports a delivery that forks the delivery tree.
+// onNewDelivery reports a violation if a different transaction had already been delivered after the
+// same prefix.
 func (r *prefixMonitor) onNewDelivery(s *Set, g newDelivery) {
 	if !r.beginCheck() || !g.forked {
 		return
@@ -68,12 +72,12 @@ func (r *prefixMonitor) onNewDelivery(s *Set, g newDelivery) {
 }
 
 // zabAgreementMonitor checks "zab-agreement": if one node delivers a and another delivers b, then
-// the first also delivers b or the second also delivers a. So of any two branches of the delivery
-// tree, one contains all transactions of the other.
+// the first also delivers b or the second also delivers a. So if two delivered sequences diverge,
+// one must still contain all transactions of the other.
 type zabAgreementMonitor struct{ baseMonitor }
 
-// onNewDelivery reports a branch such that it and the node's new sequence each contain a
-// transaction that the other lacks.
+// onNewDelivery reports a violation if the node's delivered sequence and some other delivered
+// sequence now each contain a transaction that the other lacks.
 func (r *zabAgreementMonitor) onNewDelivery(s *Set, g newDelivery) {
 	h := &s.tree
 	if !r.beginCheck() || len(h.branches) == 1 {

@@ -24,7 +24,8 @@ func parsePositive(text string) (int, bool) {
 // when a quorum accepts it in the same ballot, or when a node reports it as chosen.
 type agreementMonitor struct{ baseMonitor }
 
-// onBallotNote checks the value of a Chosen note, or of an Accepted note that completes a quorum.
+// onBallotNote checks that a newly chosen value equals any value chosen earlier in the same slot.
+// It acts when a node reports a value as chosen, or casts the vote that completes a quorum.
 func (r *agreementMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case notes.Chosen:
@@ -60,8 +61,8 @@ func (r *agreementMonitor) checkChosen(s *Set, now chosenValue, slot uint64) {
 // a request, a client has sent that request.
 type validityMonitor struct{ baseMonitor }
 
-// onBallotNote reports a Chosen note whose value was never proposed, or never requested by its
-// client.
+// onBallotNote reports a violation if a node announces as chosen a value that was never proposed,
+// or a request that its client never sent.
 func (r *validityMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if note.Kind != notes.Chosen || !r.beginCheck() {
 		return
@@ -109,7 +110,8 @@ func (r *oneValueMonitor) onBallotNote(s *Set, node protocols.NodeID, note *prot
 // value is that of their highest such vote. Ballot 0 needs no promises, because no ballot is lower.
 type p2cMonitor struct{ baseMonitor }
 
-// onBallotNote checks a Proposed note against the promises and votes of the slot's acceptors.
+// onBallotNote checks that a new proposal is allowed by the promises and earlier votes of the
+// slot's acceptors.
 func (r *p2cMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if note.Kind != notes.Proposed || note.Term == 0 || !r.beginCheck() {
 		return
@@ -170,7 +172,8 @@ func isSafeToPropose(lastVotes []ballotValue, quorumSize int, value any) bool {
 // again.
 type promiseMonitor struct{ baseMonitor }
 
-// onBallotNote reports a promise or vote in a ballot below the acceptor's highest promise.
+// onBallotNote reports a violation if an acceptor promises or votes in a ballot below its highest
+// promise.
 func (r *promiseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if note.Kind != notes.Promised && note.Kind != notes.Accepted || !r.beginCheck() {
 		return
@@ -192,10 +195,10 @@ func (r *promiseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *proto
 
 // configurationMonitor checks "configuration": a slot is decided by a quorum of its configuration,
 // all nodes agree on that configuration, and the configuration was chosen at least alpha slots
-// earlier.
+// earlier. Alpha is the Multi-Paxos parameter that delays membership changes.
 type configurationMonitor struct{ baseMonitor }
 
-// onBallotNote checks Chosen and MembershipChanged notes.
+// onBallotNote checks a node's report that a value was chosen or that the membership has changed.
 func (r *configurationMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case notes.Chosen:
@@ -205,8 +208,8 @@ func (r *configurationMonitor) onBallotNote(s *Set, node protocols.NodeID, note 
 	}
 }
 
-// checkChosen reports a Chosen note whose value has not been accepted by a quorum of the slot's
-// configuration.
+// checkChosen reports a violation if a node announces as chosen a value that no quorum of the
+// slot's configuration has accepted.
 func (r *configurationMonitor) checkChosen(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if !r.beginCheck() {
 		return
@@ -219,8 +222,9 @@ func (r *configurationMonitor) checkChosen(s *Set, node protocols.NodeID, note *
 	}
 }
 
-// checkMembershipChange reports a configuration that differs from another node's, that starts fewer
-// than alpha slots after it was chosen, or that starts at or before a slot that is already chosen.
+// checkMembershipChange reports a violation if a new set of voters differs from another node's for
+// the same slot, or takes effect at or before a slot that is already chosen. It also does so if the
+// set takes effect sooner after being chosen than the Multi-Paxos parameter alpha allows.
 func (r *configurationMonitor) checkMembershipChange(s *Set, node protocols.NodeID, note *protocols.Note) {
 	now, ok := note.Value.(protocols.Reconfigure)
 	if !ok || !r.beginCheck() {

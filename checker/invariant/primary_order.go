@@ -13,7 +13,8 @@ import (
 // that transaction passed the same check.
 type localOrderMonitor struct{ baseMonitor }
 
-// onNewDelivery reports a delivery whose predecessor from the same primary is missing.
+// onNewDelivery reports a violation if a node delivers a transaction without having delivered the
+// one that the same primary broadcast just before.
 func (r *localOrderMonitor) onNewDelivery(s *Set, g newDelivery) {
 	h := &s.tree
 	t := &h.transactions[g.tx]
@@ -29,7 +30,8 @@ func (r *localOrderMonitor) onNewDelivery(s *Set, g newDelivery) {
 // delivers the transaction of the earlier epoch first.
 type globalOrderMonitor struct{ baseMonitor }
 
-// onNewDelivery reports a delivery whose epoch is lower than that of the node's previous delivery.
+// onNewDelivery reports a violation if a node delivers a transaction of a lower epoch than the one
+// that it delivered last.
 func (r *globalOrderMonitor) onNewDelivery(s *Set, g newDelivery) {
 	h := &s.tree
 	t := &h.transactions[g.tx]
@@ -114,7 +116,7 @@ type epochLeaderMonitor struct {
 	baseMonitor
 	// leaders holds the first leader of each epoch.
 	leaders map[uint64]leaderRecord
-	// establishOnce selects "epoch-established-once".
+	// establishOnce makes it a violation for even the same node to become leader of an epoch twice.
 	establishOnce bool
 }
 
@@ -124,7 +126,8 @@ type leaderRecord struct {
 	step uint64
 }
 
-// onLeader records the first leader of an epoch, and checks later leaders against it.
+// onLeader records the first leader of each epoch. It reports a violation if another node leads
+// that epoch too or, with establishOnce, if the epoch is established again at all.
 func (r *epochLeaderMonitor) onLeader(s *Set, leader leadership) {
 	r.result.Exercised++
 	before, hadLeader := r.leaders[leader.term]

@@ -10,11 +10,12 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// replayer executes the delivered sequences on its own state machines, to provide the state and
-// the replies that every node must have. It executes each request once, and never expires a
-// client's session.
+// replayer computes the state and the replies that a correct node must have, by executing the
+// delivered transactions on state machines of its own. It executes each client request once, and
+// never expires a client's session.
 type replayer struct {
-	// tips holds a replica for the end of each branch of the delivery tree.
+	// tips holds, for each branch of the prefix tree of delivered sequences, a reference state
+	// machine that has executed everything up to the end of that branch.
 	tips []*replica
 	// executions holds the result of executing each transaction, at the transaction's index.
 	executions []execution
@@ -24,18 +25,19 @@ type replayer struct {
 	// replay impossible.
 	sawOpaqueRequest bool
 	encoder          codec.Encoder
-	// wantBytes caches the encoded state machine of the replay at wantPosition.
+	// wantBytes caches the encoding of the expected state after the delivered sequence
+	// wantPosition.
 	wantBytes    []byte
 	wantPosition position
 	// gotBytes is a buffer for the encoded state machine of a node.
 	gotBytes []byte
-	// lagging holds a replica for each node that was behind the end of its branch at its latest
-	// comparison. The next comparison continues from there.
+	// lagging holds a reference state machine for each node that was behind other nodes when its
+	// state was last checked. The next check continues from there rather than from the start.
 	lagging map[protocols.NodeID]*positionedReplica
 }
 
-// positionedReplica is a replica that has executed the sequence at one position of the delivery
-// tree.
+// positionedReplica is a reference state machine together with the sequence of delivered
+// transactions that it has executed.
 type positionedReplica struct {
 	*replica
 	at position
@@ -46,20 +48,21 @@ type execution struct {
 	// executed is false if the transaction has not been executed, or only repeated a request.
 	executed bool
 	result   protocols.Result
-	// next is a transaction that executed the same request on another branch, or 0.
+	// next is the index of another transaction that executed the same request in a diverging
+	// sequence of deliveries, or 0.
 	next int32
 }
 
-// replica is the replayer's model of a correct node: a state machine and each client's latest
-// reply.
+// replica models a correct node, for comparison with the real ones. It has a state machine and the
+// latest reply to each client.
 type replica struct {
 	machine protocols.StateMachine
-	// lastReplies is sorted by client.
+	// lastReplies holds the latest reply to each client, sorted by client.
 	lastReplies []lastReply
 	// executed is the number of commands that the replica has executed.
 	executed int
-	// lastInternal is the value of executed after the latest command that came from no client. Such
-	// a command may expire sessions.
+	// lastInternal is the sequence number of the latest executed command that came from no client.
+	// Such a command may expire sessions.
 	lastInternal int
 }
 
@@ -68,7 +71,8 @@ type lastReply struct {
 	client protocols.ClientID
 	number uint64
 	result protocols.Result
-	// at is the value of replica.executed after the request was executed.
+	// at is how many commands the replica had executed just after this request. It shows which
+	// client sessions were least recently used.
 	at int
 }
 
@@ -76,8 +80,8 @@ func newReplayer() *replayer {
 	return &replayer{wantPosition: position{branch: -1}} // No position is cached yet.
 }
 
-// canReplay reports whether the run has a state machine and all delivered requests expose their
-// commands.
+// canReplay reports whether the delivered transactions can be executed to compute the expected
+// state. That needs a state machine, and every delivered request must expose its command.
 func (p *replayer) canReplay(s *Set) bool {
 	return !p.sawOpaqueRequest && s.view.Setup().NewStateMachine != nil
 }
@@ -117,8 +121,8 @@ func (r *replica) execute(value any) (result protocols.Result, now bool) {
 	return result, true
 }
 
-// executeNewDelivery executes a transaction that was just added to the delivery tree on the replica
-// of its branch, and records the result.
+// executeNewDelivery executes a transaction on the reference state machine when it is first
+// delivered after a particular prefix, and records the result.
 func (p *replayer) executeNewDelivery(s *Set, g newDelivery) {
 	t := &s.tree.transactions[g.tx]
 	value := t.value
@@ -140,8 +144,8 @@ func (p *replayer) executeNewDelivery(s *Set, g newDelivery) {
 	}
 }
 
-// recordResult stores the result of executing tx, and appends tx to the executions of its request
-// unless it is already among them.
+// recordResult stores the result of executing transaction tx, and adds tx to the list of
+// transactions that executed the given client request, unless it is already there.
 func (p *replayer) recordResult(request, tx int32, result protocols.Result) {
 	o := &p.executions[tx]
 	if o.result = result; o.executed {
@@ -164,22 +168,24 @@ func (p *replayer) firstExecution(request int32) int32 {
 	return 0
 }
 
-// isRetry reports whether the request in tx was first executed in a different slot.
+// isRetry reports whether the client request in transaction tx is a duplicate of one that was first
+// executed in a different slot.
 func (p *replayer) isRetry(s *Set, tx int32) bool {
 	t := &s.tree.transactions[tx]
 	first := p.firstExecution(t.request)
 	return first != 0 && s.tree.transactions[first].slot != t.slot
 }
 
-// replayTo returns a new replica that has executed the sequence at the given position.
+// replayTo returns a new reference state machine that has executed the given sequence of delivered
+// transactions.
 func (p *replayer) replayTo(s *Set, at position) *replica {
 	w := positionedReplica{newReplica(s), position{branch: at.branch}}
 	w.advanceTo(s, at)
 	return w.replica
 }
 
-// advanceTo executes the transactions between the replica's position and a later position on the
-// same path.
+// advanceTo executes further transactions until the reference state machine has executed the whole
+// given sequence, which must extend the one that it has executed so far.
 func (w *positionedReplica) advanceTo(s *Set, to position) {
 	for w.at.depth < to.depth {
 		w.at.depth++
@@ -187,9 +193,9 @@ func (w *positionedReplica) advanceTo(s *Set, to position) {
 	}
 }
 
-// replicaForLaggingNode returns a replica that has executed the sequence at a node's position. It
-// reuses the replica from the node's previous comparison, because starting over each time would
-// take quadratic time while a restarted node catches up.
+// replicaForLaggingNode returns a reference state machine that has executed the given sequence of
+// transactions, which a node has delivered. It reuses the one from the node's previous check,
+// because starting over each time would take quadratic time while a restarted node catches up.
 func (p *replayer) replicaForLaggingNode(s *Set, node protocols.NodeID, at position) *replica {
 	w := p.lagging[node]
 	if w == nil || w.at.branch != at.branch || w.at.depth > at.depth {
@@ -203,9 +209,9 @@ func (p *replayer) replicaForLaggingNode(s *Set, node protocols.NodeID, at posit
 	return w.replica
 }
 
-// describeDifference compares a node's state machine and cached replies with a replay of the
-// sequence at the given position. It returns the first difference, or an empty message if there is
-// none or if the node does not expose its state.
+// describeDifference compares a node's state machine and cached replies with the result of
+// executing the given sequence of delivered transactions. It returns the first difference, or an
+// empty message if there is none or if the node does not expose its state.
 func (p *replayer) describeDifference(s *Set, node protocols.NodeID, at position) i18n.Message {
 	nodeReplica, ok := protocols.As[protocols.Replica](s.view.Node(node))
 	if !ok || nodeReplica.StateMachine() == nil {
@@ -237,9 +243,10 @@ func (p *replayer) describeDifference(s *Set, node protocols.NodeID, at position
 	return i18n.Message{}
 }
 
-// describeCacheDifference compares a node's cached replies with the replica's. It returns the first
-// difference, or an empty message. The node may have expired sessions, but only the least recently
-// used ones, or those last used before a command that came from no client.
+// describeCacheDifference compares a node's cached replies to clients with those that a correct
+// node would have. It returns the first difference, or an empty message. The node may have expired
+// client sessions, but only the least recently used ones, or those last used before a command that
+// came from no client.
 func (r *replica) describeCacheDifference(s *Set, cache protocols.ResultCache) i18n.Message {
 	newestExpired, oldestKept := lastReply{}, lastReply{at: r.executed}
 	for _, last := range r.lastReplies {
@@ -264,8 +271,8 @@ func (r *replica) describeCacheDifference(s *Set, cache protocols.ResultCache) i
 	return i18n.Message{}
 }
 
-// describeJSON returns one side of a codec.Diff as a message: the JSON text, or "absent" if
-// it is empty.
+// describeJSON returns the JSON text of a field's expected or actual value as a message. Empty text
+// means that the field does not exist, and gives "absent".
 func describeJSON(text string) i18n.Message {
 	return i18n.First(i18n.Plain(text), i18n.New("invariant.absent"))
 }

@@ -15,49 +15,56 @@ import (
 type Set struct {
 	// definitions holds the invariants in the order given to NewSet.
 	definitions []definition
-	// monitors holds the monitor of each definition, at the same index.
+	// monitors[i] is the object that checks the invariant definitions[i].
 	monitors []monitor
-	// subscribers holds, for each topic, the monitors that receive its events.
+	// subscribers holds, for each group of events (topic), the invariant checkers that receive
+	// those events.
 	subscribers [topicCount][]monitor
 
 	// tree records broadcasts and deliveries. It stays empty if no invariant needs them.
 	tree deliveryTree
 	// ballots records Paxos promises and votes. It stays empty if no invariant needs them.
 	ballots ballotLog
-	// commits records atomic commitment. It is nil if no invariant needs that.
+	// commits records the votes and decisions of distributed transactions. It is nil if no
+	// invariant needs them.
 	commits *commitTracker
 	// replay executes the delivered commands. It is nil if no invariant needs their results.
 	replay *replayer
-	// unknownPosition describes the first time that a node's position in the tree became unknown.
-	// It is empty if that has not happened.
+	// unknownPosition describes the first time that a node restored a snapshot matching no known
+	// sequence of deliveries, which makes the ordering invariants undecidable. It is empty if that
+	// has not happened.
 	unknownPosition i18n.Message
 
 	// view shows the nodes at the current step. It is nil before the first step.
 	view View
 	// step is the step being checked.
 	step *sim.Step
-	// currentNote is the note being checked. Monitors get a pointer to it, which avoids an allocation.
+	// currentNote is the node-reported event that is being checked. It is a field so that passing a
+	// pointer to it does not allocate.
 	currentNote protocols.Note
-	// summary describes the effects of the current step that have been processed so far.
+	// summary records what the node has done so far in the current step, such as delivering a
+	// transaction or replying to a client.
 	summary stepSummary
 }
 
-// stepSummary records which kinds of effect a step had, for the checks at the end of the step.
+// stepSummary records what a node did in one step, such as delivering a transaction or replying to
+// a client. It determines which checks run at the end of the step.
 type stepSummary struct {
 	// delivered is true if the node delivered a transaction.
 	delivered bool
 	// restored is true if the node restored a snapshot that covers at least one transaction.
 	restored bool
-	// deliveredRetry is true if the node delivered a request that was executed in another slot.
+	// deliveredRetry is true if the node delivered a duplicate of a client request that was already
+	// executed in another slot.
 	deliveredRetry bool
 	// replied is true if the node replied to a client.
 	replied bool
-	// hasNoteOrReply is true if the node emitted a note or replied to a client.
+	// hasNoteOrReply is true if the node reported any protocol event or replied to a client.
 	hasNoteOrReply bool
 }
 
 // NewSet returns a Set that checks the given invariants. It returns an error, which suggests a
-// similar name, if an invariant has no watcher and is not a standard invariant.
+// similar name, if an invariant is not a standard one and brings no checking code of its own.
 func NewSet(invariants ...protocols.Invariant) (*Set, error) {
 	var definitions []definition
 	for _, i := range invariants {
@@ -83,8 +90,9 @@ func newSet(definitions []definition) *Set {
 // NewEmpty returns a new Set that checks the same invariants as s and has seen no step.
 func (s *Set) NewEmpty() *Set { return newSet(s.definitions) }
 
-// subscribeMonitors prepares the Set for the first step of a run. It subscribes each monitor to its
-// topics, or sets its verdict to Unknown if the run lacks evidence that the invariant needs.
+// subscribeMonitors prepares the Set for the first step of a run. It registers each invariant for
+// the events that it needs. If the run cannot provide some information that an invariant needs,
+// such as real time, its verdict becomes Unknown instead.
 func (s *Set) subscribeMonitors(v View) {
 	missing := v.MissingEvidence()
 	for i, m := range s.monitors {
@@ -110,7 +118,7 @@ func (s *Set) subscribeMonitors(v View) {
 	}
 }
 
-// hasSubscribers reports whether any monitor receives the events of a topic.
+// hasSubscribers reports whether any invariant of the Set needs the given group of events.
 func (s *Set) hasSubscribers(t topic) bool { return len(s.subscribers[t]) > 0 }
 
 // Verdicts returns the verdict on each invariant as if the run ended now, in the order given to
@@ -129,7 +137,8 @@ func (s *Set) Verdicts() []verdict.Verdict {
 	return verdicts
 }
 
-// Observe implements sim.Observer.
+// Observe checks the invariants against the next step of a simulated run. It implements
+// sim.Observer.
 func (s *Set) Observe(w *sim.World, step *sim.Step) { s.CheckStep((*simView)(w), step) }
 
 // CheckStep checks the next step of a run. The caller must number the steps, and pass them in an
@@ -159,7 +168,8 @@ func (s *Set) CheckStep(v View, step *sim.Step) {
 	}
 }
 
-// checkNodeStep passes the event and the effects of a node's step to the monitors.
+// checkNodeStep checks the invariants against what a node did in the current step: starting,
+// reporting protocol events, sending messages and replying to clients.
 func (s *Set) checkNodeStep(node protocols.NodeID) {
 	s.summary = stepSummary{}
 	if _, isBoot := s.step.Event.(protocols.Recovered); isBoot {
@@ -189,8 +199,8 @@ func (s *Set) checkNodeStep(node protocols.NodeID) {
 	}
 }
 
-// topicOf returns the topic to which a kind of note belongs. known is false if no standard
-// invariant reads such notes.
+// topicOf returns the group, such as deliveries or Paxos votes, to which a kind of node-reported
+// event belongs. The second result is false if no standard invariant looks at such events.
 func topicOf(kind protocols.NoteKind) (t topic, known bool) {
 	switch kind {
 	case protocols.Delivered, protocols.Broadcast, protocols.Restored:
@@ -208,8 +218,8 @@ func topicOf(kind protocols.NoteKind) (t topic, known bool) {
 	return 0, false
 }
 
-// UsesNote reports whether any invariant of the Set reads notes of the given kind. The result is
-// valid only after the first call of CheckStep.
+// UsesNote reports whether any invariant of the Set looks at node-reported events of the given
+// kind. The result is valid only after the first step has been checked.
 func (s *Set) UsesNote(kind protocols.NoteKind) bool {
 	if t, known := topicOf(kind); known && s.hasSubscribers(t) {
 		return true
@@ -219,7 +229,8 @@ func (s *Set) UsesNote(kind protocols.NoteKind) bool {
 	})
 }
 
-// recordBoot moves a starting node to the root of the delivery tree, and notifies the monitors.
+// recordBoot handles the start or restart of a node: it empties the node's sequence of delivered
+// transactions, and notifies the invariant checkers.
 func (s *Set) recordBoot(node protocols.NodeID, disk *protocols.Disk) {
 	if s.hasSubscribers(topicDeliveries) {
 		s.tree.resetCursor(node)
@@ -231,7 +242,8 @@ func (s *Set) recordBoot(node protocols.NodeID, disk *protocols.Disk) {
 	}
 }
 
-// dispatchNote passes a node's note to the monitors that subscribe to its topic, and records it.
+// dispatchNote passes an event that a node has reported to the invariant checkers that need it, and
+// records the event for later checks.
 func (s *Set) dispatchNote(node protocols.NodeID, note *protocols.Note) {
 	for _, r := range s.subscribers[topicCustom] {
 		r.onNote(s, node, note)
@@ -261,7 +273,8 @@ func (s *Set) dispatchNote(node protocols.NodeID, note *protocols.Note) {
 	}
 }
 
-// recordDeliveryNote updates the delivery tree for a Delivered, Broadcast or Restored note.
+// recordDeliveryNote records that a node has delivered or broadcast a transaction, or restored a
+// snapshot, and checks the invariants that this affects.
 func (s *Set) recordDeliveryNote(node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Delivered:
@@ -282,9 +295,9 @@ func (s *Set) recordDeliveryNote(node protocols.NodeID, note *protocols.Note) {
 	}
 }
 
-// recordDelivery advances a node in the delivery tree by one Delivered note. The fast path at the
-// top handles the usual case, in which the same transaction has already been delivered at that
-// position.
+// recordDelivery appends a transaction to the sequence that a node has delivered, and checks the
+// ordering invariants. It skips them in the usual case, in which the same transaction has already
+// been delivered after the same prefix.
 func (s *Set) recordDelivery(node protocols.NodeID, note *protocols.Note) {
 	h := &s.tree
 	n := h.cursorOf(node)
@@ -318,8 +331,8 @@ func (s *Set) recordDelivery(node protocols.NodeID, note *protocols.Note) {
 	}
 }
 
-// detectRetry records in the step's summary whether a delivered transaction repeats a request that
-// was executed in another slot.
+// detectRetry remembers, for the checks at the end of the step, whether a delivered transaction
+// repeats a client request that was executed in another slot.
 func (s *Set) detectRetry(tx int32) {
 	if s.replay != nil && s.replay.isRetry(s, tx) {
 		s.summary.deliveredRetry = true

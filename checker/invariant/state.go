@@ -43,27 +43,33 @@ func (s *Set) AppendState(dst []byte, encode func(dst []byte, value any) []byte)
 	return f.sortedBytes(len(dst))
 }
 
-// factList collects the facts that make up a Set's state, in any order. A fact is a byte string.
+// factList builds the encoding of the invariant checkers' state, by which the model checker tells
+// states apart. It collects facts, such as "n1 promised ballot 3", as byte strings in any order,
+// and sorts them at the end.
 type factList struct {
-	// encode appends the canonical bytes of a note's value.
+	// encode appends the canonical encoding of an arbitrary value, such as a proposed command, to
+	// dst.
 	encode func(dst []byte, value any) []byte
-	// data holds the bytes of all facts, one after another.
+	// data holds the encoded facts about the checkers' state, one after another.
 	data []byte
-	// spans locates each fact in data.
+	// spans holds the start and end offset in data of each encoded fact.
 	spans []span
 }
 
-// span is the range of bytes [from, to) that one fact occupies in factList.data.
+// span is the range of bytes [from, to) that one item of the encoded checker state occupies in its
+// buffer.
 type span struct{ from, to int }
 
-// add starts a new fact that consists of the given parts. See extend for the allowed types.
+// add starts a new item (fact) of the encoded checker state, made of the given integers, bools and
+// strings.
 func (f *factList) add(parts ...any) {
 	f.spans = append(f.spans, span{from: len(f.data)})
 	f.extend(parts...)
 }
 
-// extend appends parts to the most recent fact. A part must be an integer, a bool or a string;
-// other types panic. This restriction keeps the parts from escaping to the heap.
+// extend appends parts to the most recent item (fact) of the encoded checker state. A part must be
+// an integer, a bool or a string; other types panic. This restriction keeps the parts from escaping
+// to the heap.
 func (f *factList) extend(parts ...any) {
 	for _, part := range parts {
 		switch p := part.(type) {
@@ -88,14 +94,16 @@ func (f *factList) extend(parts ...any) {
 	f.spans[len(f.spans)-1].to = len(f.data)
 }
 
-// appendValue appends the canonical bytes of any plain value to the most recent fact.
+// appendValue appends the canonical encoding of an arbitrary value to the most recent item (fact)
+// of the encoded checker state.
 func (f *factList) appendValue(v any) {
 	f.data = f.encode(f.data, v)
 	f.spans[len(f.spans)-1].to = len(f.data)
 }
 
-// sortedBytes returns the first from bytes of data, followed by the facts in sorted order, each
-// with a length prefix and without duplicates.
+// sortedBytes returns the final encoding of the checker state: the collected items in sorted order,
+// each with a length prefix and without duplicates. They follow the first `from` bytes of the
+// buffer, which belong to the caller.
 func (f *factList) sortedBytes(from int) []byte {
 	fact := func(s span) []byte { return f.data[s.from:s.to] }
 	slices.SortFunc(f.spans, func(a, b span) int { return bytes.Compare(fact(a), fact(b)) })
@@ -108,7 +116,8 @@ func (f *factList) sortedBytes(from int) []byte {
 	return append(f.data[:from], f.data[end:]...)
 }
 
-// appendFacts adds the broadcasts, the branches of the tree and the position of each node to f.
+// appendFacts adds the broadcasts, all delivered sequences and each node's progress in them to f,
+// the encoding by which the model checker tells states apart.
 func (h *deliveryTree) appendFacts(f *factList) {
 	for tx := 1; tx < len(h.transactions); tx++ {
 		if t := &h.transactions[tx]; t.primary != 0 {
@@ -141,7 +150,8 @@ func (h *deliveryTree) appendFacts(f *factList) {
 	}
 }
 
-// appendFacts adds the proposals, votes, promises, disk losses and configurations to f.
+// appendFacts adds the proposals, votes, promises, disk losses and configurations to f, the
+// encoding by which the model checker tells states apart.
 func (l *ballotLog) appendFacts(f *factList) {
 	for _, slot := range slices.Sorted(maps.Keys(l.slots)) {
 		d := l.slots[slot]
@@ -173,8 +183,8 @@ func (l *ballotLog) appendFacts(f *factList) {
 	f.add("ballots", l.promisesPerSlot, l.maxChosenSlot)
 }
 
-// appendFacts adds the votes and decisions of every transaction to f. nodes is the size of the
-// cluster.
+// appendFacts adds the votes and decisions of every transaction to f, the encoding by which the
+// model checker tells states apart. The parameter nodes is the size of the cluster.
 func (c *commitTracker) appendFacts(f *factList, nodes int) {
 	f.add("faulty", c.hadFault)
 	for _, t := range c.transactions {
@@ -199,14 +209,16 @@ func (c *commitTracker) appendFacts(f *factList, nodes int) {
 	}
 }
 
-// appendFacts adds the first leader of each epoch to f.
+// appendFacts adds the first leader of each epoch to f, the encoding by which the model checker
+// tells states apart.
 func (r *epochLeaderMonitor) appendFacts(f *factList) {
 	for _, term := range slices.Sorted(maps.Keys(r.leaders)) {
 		f.add("leads", term, r.leaders[term].node)
 	}
 }
 
-// appendFacts adds the acknowledged requests, the established terms and the disk losses to f.
+// appendFacts adds the acknowledged requests, the terms that have had a leader and the disk losses
+// to f, the encoding by which the model checker tells states apart.
 func (r *durabilityMonitor) appendFacts(f *factList) {
 	for _, a := range r.acks {
 		f.add("acked", a.client, a.number, a.term)
@@ -219,14 +231,16 @@ func (r *durabilityMonitor) appendFacts(f *factList) {
 	}
 }
 
-// appendFacts adds the current holder of each lock to f.
+// appendFacts adds the current holder of each lock to f, the encoding by which the model checker
+// tells states apart.
 func (r *lockMonitor) appendFacts(f *factList) {
 	for _, lock := range slices.Sorted(maps.Keys(r.holders)) {
 		f.add("holds", lock, r.holders[lock].node, r.holders[lock].session)
 	}
 }
 
-// appendFacts adds each resource's highest accepted token, and the holder of each token, to f.
+// appendFacts adds each resource's highest accepted fencing token, and the holder of each token, to
+// f, the encoding by which the model checker tells states apart.
 func (r *fencingMonitor) appendFacts(f *factList) {
 	for _, resource := range slices.Sorted(maps.Keys(r.highest)) {
 		f.add("admitted", resource, r.highest[resource].token)
@@ -238,7 +252,8 @@ func (r *fencingMonitor) appendFacts(f *factList) {
 	}
 }
 
-// appendFacts adds, for each run of a job, whether it is due and how often it has taken effect.
+// appendFacts adds whether each scheduled run of a job is due, and how often it was done, to f, the
+// encoding by which the model checker tells states apart.
 func (r *jobMonitor) appendFacts(f *factList) {
 	for _, job := range r.runs {
 		f.add("job", job.job, job.dueMillis, job.due, job.doneCount)

@@ -5,9 +5,9 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// compareWithReplay compares a node's state with a replay of the sequence that the node has
-// delivered, and counts that as a check of r. It returns the difference, or an empty message if
-// there is none or if the comparison is impossible.
+// compareWithReplay compares a node's state with the result of executing the transactions that it
+// has delivered, and counts that as a test of r's invariant. It returns the difference, or an empty
+// message if there is none or if the comparison is impossible.
 func (s *Set) compareWithReplay(r *baseMonitor, node protocols.NodeID) i18n.Message {
 	n := s.tree.cursorOf(node)
 	if n.unknown || !s.replay.canReplay(s) || !r.beginCheck() {
@@ -20,7 +20,8 @@ func (s *Set) compareWithReplay(r *baseMonitor, node protocols.NodeID) i18n.Mess
 // replay of the transactions that the snapshot covers.
 type snapshotMonitor struct{ baseMonitor }
 
-// onStepEnd compares a node that restored a snapshot in this step with the replay.
+// onStepEnd checks, if the node restored a snapshot in this step, that its state equals the result
+// of executing the transactions that the snapshot covers.
 func (r *snapshotMonitor) onStepEnd(s *Set, node protocols.NodeID) {
 	if !s.summary.restored {
 		return
@@ -31,16 +32,17 @@ func (r *snapshotMonitor) onStepEnd(s *Set, node protocols.NodeID) {
 	}
 }
 
-// compareInterval is the number of delivered transactions between two routine comparisons of a
-// node's state with the replay.
+// compareInterval is the number of delivered transactions between two routine checks that a node's
+// state equals the result of executing those transactions.
 const compareInterval = 16
 
 // exactlyOnceMonitor checks "exactly-once": if a request is delivered more than once, only the
 // first delivery changes the state, and every reply carries the result of that delivery.
 type exactlyOnceMonitor struct{ baseMonitor }
 
-// onStepEnd checks the replies of the step. It also compares the node with the replay if the node
-// delivered a retried request, and every compareInterval transactions.
+// onStepEnd checks the node's replies to clients in this step against a reference execution of the
+// delivered transactions. It also checks the node's state, after a duplicate request and at regular
+// intervals.
 func (r *exactlyOnceMonitor) onStepEnd(s *Set, node protocols.NodeID) {
 	if !s.replay.canReplay(s) {
 		return
@@ -63,8 +65,8 @@ func (r *exactlyOnceMonitor) onStepEnd(s *Set, node protocols.NodeID) {
 	}
 }
 
-// checkReply compares a reply with the result that the replay computed for the request. It does
-// nothing if the replying node has not delivered the request.
+// checkReply compares a node's reply to a client with the result of a reference execution of the
+// delivered transactions. It does nothing if the node has not delivered the request.
 func (r *exactlyOnceMonitor) checkReply(s *Set, node protocols.NodeID, e *protocols.Reply) {
 	n := s.tree.cursorOf(node)
 	if n.unknown {

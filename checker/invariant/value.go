@@ -6,8 +6,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// equal reports whether two values from notes are equal. It tries == first, which is fast, and
-// falls back to reflect.DeepEqual if a value contains a slice or a map.
+// equal reports whether two values that nodes reported, such as proposed commands, are equal. It
+// tries == first, which is fast, and falls back to reflect.DeepEqual if a value contains a slice or
+// a map.
 func equal(a, b any) (same bool) {
 	defer func() {
 		if recover() != nil { // == panics on a slice or a map.
@@ -31,8 +32,8 @@ type requestID struct {
 	number uint64
 }
 
-// requestOf returns the ID of the client request that a note's value represents. The client is 0 if
-// the value is not a request.
+// requestOf returns the ID of the client request that a proposed or delivered value represents. The
+// client is 0 if the value is not a request.
 func requestOf(value any) requestID {
 	if v, ok := value.(protocols.ClientRequest); ok {
 		client, number := v.Origin()

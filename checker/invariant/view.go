@@ -8,36 +8,40 @@ import (
 	"quorumlab/sim"
 )
 
-// View gives a Set access to the state of the cluster at the step being checked. The source of the
-// steps implements it: the simulator, the model checker, or the merged traces of real nodes.
+// View gives the invariant checks access to the state of the cluster at the step being checked. The
+// source of the steps implements it: the simulator, the model checker, or the merged traces of real
+// nodes.
 type View interface {
 	// Setup returns the parts of the run that never change, such as node names and parameters.
 	Setup() *sim.Setup
-	// MissingEvidence says which kinds of evidence the run cannot provide. The verdict on an
-	// invariant that needs such evidence is Unknown.
+	// MissingEvidence says which kinds of information, such as real time or disk contents, the run
+	// cannot provide. The verdict on an invariant that needs such information is Unknown.
 	MissingEvidence() MissingEvidence
 	// Node returns the state of a node, or nil while the node is down.
 	Node(protocols.NodeID) protocols.Node
-	// Durable returns the synced contents of a node's disk, without the writes of the current
-	// step. It belongs to the evidence Disks.
+	// Durable returns the synced contents of a node's disk, without the writes of the current step.
+	// It is meaningless if MissingEvidence lists Disks.
 	Durable(protocols.NodeID) protocols.Disk
-	// LastRequest returns the number of the latest request that a client has sent. It belongs to
-	// the evidence Clients.
+	// LastRequest returns the number of the latest request that a client has sent. It is
+	// meaningless if MissingEvidence lists Clients.
 	LastRequest(protocols.ClientID) uint64
-	// Now returns the real time since the start of the run. It belongs to the evidence Time.
+	// Now returns the real time since the start of the run. It is meaningless if MissingEvidence
+	// lists Time.
 	Now() time.Duration
-	// Clock returns the reading of a node's clock at a real time. It belongs to the evidence Time.
+	// Clock returns the reading of a node's clock at a real time. It is meaningless if
+	// MissingEvidence lists Time.
 	Clock(node protocols.NodeID, at time.Duration) time.Duration
-	// IsHealthy reports whether all nodes are running and can reach each other. It belongs to the
-	// evidence Faults.
+	// IsHealthy reports whether all nodes are running and can reach each other. It is meaningless
+	// if MissingEvidence lists Faults.
 	IsHealthy() bool
 }
 
-// Evidence is a kind of information about a run, beyond the nodes' notes and messages, that some
-// invariants need and that not every View can provide.
+// Evidence is a kind of information about a run, such as disk contents or real time, that some
+// invariants need. Not every source of runs has it: for example, the traces of real nodes do not
+// record faults.
 type Evidence int
 
-// The kinds of evidence.
+// The kinds of information about a run that an invariant may need.
 const (
 	// Disks is the content of a node's disk at the moment when the node sends a message.
 	Disks Evidence = iota
@@ -51,12 +55,12 @@ const (
 	evidenceCount
 )
 
-// MissingEvidence holds, for each kind of Evidence, the reason why a run cannot provide it. The
-// entry is empty if the run does provide it.
+// MissingEvidence holds, for each kind of information that invariants may need, such as real time,
+// the reason why a run cannot provide it. The entry is empty if the run does provide it.
 type MissingEvidence [evidenceCount]i18n.Message
 
-// whyUnknown returns the reason for the first missing kind of evidence that the invariant needs, or
-// an empty message if the invariant can be checked.
+// whyUnknown explains why the invariant cannot be checked in a run that lacks the given kinds of
+// information, such as real time. It returns an empty message if the invariant can be checked.
 func (e *definition) whyUnknown(missing MissingEvidence) i18n.Message {
 	for _, evidence := range e.evidence {
 		if !missing[evidence].IsZero() {
@@ -66,8 +70,9 @@ func (e *definition) whyUnknown(missing MissingEvidence) i18n.Message {
 	return i18n.Message{}
 }
 
-// WhyUnknown returns the reason why an invariant cannot be checked without the missing evidence, or
-// an empty message if it can be checked. It returns an error if no such invariant exists.
+// WhyUnknown explains why an invariant cannot be checked in a run that lacks the given kinds of
+// information, such as real time. It returns an empty message if the invariant can be checked, and
+// an error if no such invariant exists.
 func WhyUnknown(i protocols.Invariant, missing MissingEvidence) (i18n.Message, error) {
 	e, err := lookup(i)
 	if err != nil {
@@ -76,17 +81,25 @@ func WhyUnknown(i protocols.Invariant, missing MissingEvidence) (i18n.Message, e
 	return e.whyUnknown(missing), nil
 }
 
-// simView implements View for a simulated cluster, which provides every kind of evidence.
+// simView lets the invariant checks read the nodes, disks, clocks and clients of a simulated
+// cluster.
 type simView sim.World
 
+// Setup returns the fixed settings of the simulated run, such as node names and parameters.
 func (w *simView) Setup() *sim.Setup { return (*sim.World)(w).Setup() }
 
+// MissingEvidence reports nothing as missing: a simulation has all the information that invariants
+// need.
 func (w *simView) MissingEvidence() MissingEvidence { return MissingEvidence{} }
 
+// Node returns the state of a node, or nil while it is down.
 func (w *simView) Node(id protocols.NodeID) protocols.Node { return w.Nodes[id-1].Node }
 
+// Durable returns the synced contents of a node's simulated disk.
 func (w *simView) Durable(id protocols.NodeID) protocols.Disk { return w.Nodes[id-1].Disk.Durable }
 
+// LastRequest returns the number of the latest request that a client has sent, or 0 for an unknown
+// client.
 func (w *simView) LastRequest(client protocols.ClientID) uint64 {
 	if client == 0 || int(client) > len(w.Clients) {
 		return 0
@@ -94,12 +107,15 @@ func (w *simView) LastRequest(client protocols.ClientID) uint64 {
 	return uint64(w.Clients[client-1].Next)
 }
 
+// Now returns the simulated time since the start of the run.
 func (w *simView) Now() time.Duration { return w.State.Now }
 
+// Clock returns what a node's clock reads at the given simulated time.
 func (w *simView) Clock(id protocols.NodeID, at time.Duration) time.Duration {
 	return w.Nodes[id-1].Clock.Read(at)
 }
 
+// IsHealthy reports whether all nodes are running, not paused, and able to reach each other.
 func (w *simView) IsHealthy() bool {
 	for i := range w.Nodes {
 		if !w.Nodes[i].Up || w.Nodes[i].Paused {

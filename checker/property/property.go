@@ -25,7 +25,8 @@ const (
 	NoFailure     = "no-failure"
 )
 
-// The properties of verdicts on measurements. A scenario gives bounds for the first four.
+// The names under which verdicts on measurements are reported. A scenario can give expected ranges
+// for the first four.
 const (
 	// Availability is the share of operations that succeeded in time while faults lasted.
 	Availability = "availability"
@@ -79,7 +80,8 @@ func isolationLevels() []invariant.Description {
 	return all
 }
 
-// otherProperties returns the definitions of the properties that have a constant in this package.
+// otherProperties returns the definitions of the properties that are neither session guarantees nor
+// isolation levels, such as linearizability, convergence and termination.
 func otherProperties() []invariant.Description {
 	return []invariant.Description{
 		{

@@ -12,23 +12,25 @@ import (
 // FaultTracker records when each fault was active. It goes by the steps that took effect, not by
 // the timeline that was planned.
 type FaultTracker struct {
-	// normal returns the conditions of a link before any fault.
+	// normal returns the delay, loss rate and other settings that a network link had before any
+	// fault.
 	normal func(from, to protocols.NodeID) network.Conditions
 	spans  []span
 	// degraded lists the links that are now slower or less reliable than normal.
 	degraded []network.Pair
-	// currentMTUs holds the MTU, or 0 for none, of each link whose conditions a fault has set.
+	// currentMTUs holds the MTU, or 0 for none, of each link whose settings a fault has changed.
 	currentMTUs map[network.Pair]uint64
 	// faultyMTUs holds the MTU of each link that now has an MTU other than its normal one.
 	faultyMTUs map[network.Pair]uint64
-	// mtusChangedAt is the last time at which link conditions changed while faultyMTUs was in use.
+	// mtusChangedAt is the last time at which a fault changed the settings of links, while some
+	// link had an abnormal MTU just before or after the change.
 	mtusChangedAt time.Duration
 	diskLosses    []DiskLoss
 	// cuts holds the links that each partition cut, by the partition's name.
 	cuts map[string][]network.Pair
 }
 
-// span is an interval in which a fault was active. While it still is, to is sim.Forever.
+// span is an interval in which a fault was active. Its end is sim.Forever while the fault lasts.
 type span struct {
 	kind     FaultKind
 	target   target
@@ -53,12 +55,14 @@ func (t *FaultTracker) NeedsRepair(node protocols.NodeID, at time.Duration) bool
 	return needsRepair(t.diskLosses, node, at)
 }
 
-// RecordInstant records a fault without duration that no step shows, such as an operator's request.
+// RecordInstant records a fault that has no duration and does not appear in the simulator's steps,
+// such as an operator's request.
 func (t *FaultTracker) RecordInstant(kind FaultKind, at time.Duration) {
 	t.addInstant(kind, target{}, at)
 }
 
-// observe begins or ends the spans of the faults that a step begins or ends.
+// observe records the start or end of a fault in a simulator step, and notices when nodes have
+// recovered lost disk data.
 func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
 	now := step.Time
 	switch {
@@ -133,12 +137,13 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 	}
 }
 
-// addInstant records a fault that has no duration.
+// addInstant records a fault that has no duration, such as a jump of a clock.
 func (t *FaultTracker) addInstant(kind FaultKind, affected target, now time.Duration) {
 	t.spans = append(t.spans, span{kind: kind, target: affected, from: now, to: now})
 }
 
-// setActive begins a span for the target if active is true, and ends it otherwise.
+// setActive records that a fault on the affected node or partition starts now if active is true,
+// and that it ends now otherwise.
 func (t *FaultTracker) setActive(active bool, kind FaultKind, affected target, now time.Duration) {
 	if active {
 		t.begin(kind, affected, now)
@@ -147,26 +152,28 @@ func (t *FaultTracker) setActive(active bool, kind FaultKind, affected target, n
 	}
 }
 
-// begin opens a span for the target, unless one is open already.
+// begin records that a fault on the affected node or partition starts now, unless the same fault is
+// already active.
 func (t *FaultTracker) begin(kind FaultKind, affected target, now time.Duration) {
 	if t.activeSpan(affected) < 0 {
 		t.spans = append(t.spans, span{kind: kind, target: affected, from: now, to: sim.Forever})
 	}
 }
 
-// end closes the open span of the target, if there is one.
+// end records that the given fault ends now. It does nothing if the fault is not active.
 func (t *FaultTracker) end(affected target, now time.Duration) {
 	if i := t.activeSpan(affected); i >= 0 {
 		t.spans[i].to = now
 	}
 }
 
-// activeSpan returns the index in t.spans of the target's open span, or -1 if it has none.
+// activeSpan returns the index in t.spans of the interval in which the given fault is still active,
+// or -1 if it is not active.
 func (t *FaultTracker) activeSpan(affected target) int {
 	return slices.IndexFunc(t.spans, func(s span) bool { return s.to == sim.Forever && s.target == affected })
 }
 
-// endHealedPartitions closes the spans of the partitions that no longer cut any link.
+// endHealedPartitions records the end of each active partition that no longer cuts any link.
 func (t *FaultTracker) endHealedPartitions(n *network.Network, now time.Duration) {
 	for i := range t.spans {
 		s := &t.spans[i]
@@ -177,7 +184,8 @@ func (t *FaultTracker) endHealedPartitions(n *network.Network, now time.Duration
 	}
 }
 
-// updateDegraded adds the links of a SetLinks fault to t.degraded, or removes them from it.
+// updateDegraded updates the list of links that are slower or less reliable than normal, after a
+// fault has changed the settings of some links.
 func (t *FaultTracker) updateDegraded(f *sim.Fault) {
 	for _, pair := range f.Pairs {
 		i := slices.Index(t.degraded, pair)
@@ -203,8 +211,9 @@ func isDegraded(now, normal network.Conditions) bool {
 	return now != normal
 }
 
-// updateMTUs records the MTUs that a SetLinks fault sets. They are kept apart from degraded links
-// because an MTU does not excuse a lack of progress: it only counts like a cut of those links.
+// updateMTUs records the limits on message size (MTUs) that a fault sets on links. They are tracked
+// apart from delay and loss because the liveness check treats them differently: a slow or lossy
+// link excuses any lack of progress, whereas a link with an MTU merely counts as cut.
 func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
 	if t.currentMTUs == nil {
 		t.currentMTUs, t.faultyMTUs = map[network.Pair]uint64{}, map[network.Pair]uint64{}
@@ -243,7 +252,8 @@ func (t *FaultTracker) health(nodes int) Health {
 	return h
 }
 
-// faultSpans returns the faults of a run that has ended in the given world.
+// faultSpans returns the faults of a finished run with their start and end times, given the final
+// state w of the cluster.
 func (t *FaultTracker) faultSpans(w *sim.World) []FaultSpan {
 	var faults []FaultSpan
 	for _, s := range t.spans {

@@ -17,16 +17,22 @@ import (
 // FaultKind is the name that scenarios and reports use for a class of faults.
 type FaultKind string
 
-// The kinds of fault that steps show. FaultTracker.RecordInstant may add others.
+// The kinds of fault that are recognized in the simulator's steps. Callers of
+// FaultTracker.RecordInstant may add others.
 const (
 	Partition FaultKind = "partition"
 	Crash     FaultKind = "crash"
 	Pause     FaultKind = "pause"
-	Slow      FaultKind = "slow"
-	Clock     FaultKind = "clock"
-	Disk      FaultKind = "disk"
-	Links     FaultKind = "links"
-	Edit      FaultKind = "edit"
+	// Slow means that a node runs more slowly than normal.
+	Slow FaultKind = "slow"
+	// Clock is a fault of a node's clock, such as a jump or drift.
+	Clock FaultKind = "clock"
+	// Disk is a fault of a node's disk, such as a hang or a loss of data.
+	Disk FaultKind = "disk"
+	// Links is a change to the delay, loss rate or MTU of network links.
+	Links FaultKind = "links"
+	// Edit is a change to a node's configuration, which applies from its next start.
+	Edit FaultKind = "edit"
 )
 
 // FaultSpan is a fault that took effect, with the interval in which it was active.
@@ -62,7 +68,8 @@ type Health struct {
 	LinksWithMTU []network.Pair
 	// FaultyMTUs holds the MTU, in bytes, of each link that has one because of a fault.
 	FaultyMTUs map[network.Pair]uint64
-	// MTUsChangedAt is the last time at which link conditions changed while some had a faulty MTU.
+	// MTUsChangedAt is the last time at which a fault changed the settings of links, while some
+	// link had an abnormal MTU just before or after the change.
 	MTUsChangedAt time.Duration
 	// DiskHangs is true if some node's disk still hangs.
 	DiskHangs bool
@@ -153,7 +160,7 @@ func (r *Recording) HistoryFaults() []history.Fault {
 }
 
 // IsImpaired reports whether a fault in the node itself, such as a pause or a slow disk, was still
-// active at the end.
+// active at the end of the run.
 func (r *Recording) IsImpaired(node protocols.NodeID) bool {
 	name := r.World.Setup().Name(node)
 	return slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Open && f.Node == name })
@@ -169,7 +176,8 @@ func (r *Recording) CountFaults(kind FaultKind) (count int64) {
 	return count
 }
 
-// InPhase reports whether a virtual time lies in the given phase of the run.
+// InPhase reports whether a simulated time lies in the given phase of the run, such as before the
+// faults or during a partition.
 func (r *Recording) InPhase(phase expect.Phase, at time.Duration) bool {
 	if phase == expect.Always {
 		return true

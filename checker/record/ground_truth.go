@@ -35,7 +35,8 @@ type GroundTruth struct {
 	LostKnown bool
 }
 
-// truthRecorder collects a GroundTruth from the steps of a run.
+// truthRecorder collects facts that clients cannot observe, such as the values that each replica
+// held over time, by inspecting the nodes after every step.
 type truthRecorder struct {
 	truth GroundTruth
 	// clients is the highest ID of a client whose requests are recorded.
@@ -57,7 +58,8 @@ func newTruthRecorder(nodes, clients int) *truthRecorder {
 	return &truthRecorder{clients: clients, values: make([]map[string]string, nodes), unanswered: map[requestAtNode]int{}}
 }
 
-// observe records the requests, replies, decisions and changes of data in a step.
+// observe records the client requests, replies, commit or abort decisions and changes of replica
+// data in a simulator step.
 func (t *truthRecorder) observe(w *sim.World, step *sim.Step) {
 	if step.Stopped != 0 {
 		t.recordCrash(w, step)
@@ -110,7 +112,8 @@ func (t *truthRecorder) recordCrash(w *sim.World, step *sim.Step) {
 	}
 }
 
-// recordValues records the keys whose values at the step's node differ from its last inspection.
+// recordValues records the keys whose values have changed at the node that took the step, since
+// that node was last inspected.
 func (t *truthRecorder) recordValues(w *sim.World, step *sim.Step) {
 	cell := &w.Nodes[step.Node-1]
 	node, ok := protocols.As[protocols.Replica](cell.Node)
@@ -141,7 +144,8 @@ func (t *truthRecorder) recordValues(w *sim.World, step *sim.Step) {
 	t.values[step.Node-1] = maps.Clone(store.Values)
 }
 
-// finish adds the facts about the final state of a run, and returns the ground truth.
+// finish returns the collected facts, after adding those that depend on the final state of the run:
+// which replicas store each key, and which acknowledged writes are missing.
 func (t *truthRecorder) finish(r *Recording) *GroundTruth {
 	replicas, writes := r.Replicas(), IndexWrites(r.History)
 	t.truth.LostKnown = len(replicas) > 0
@@ -163,7 +167,8 @@ func (t *truthRecorder) finish(r *Recording) *GroundTruth {
 	return &t.truth
 }
 
-// owners maps each key that any node ever stored to the names of the given replicas that own it.
+// owners maps each key that any node ever stored to the names of those of the given replicas that
+// are responsible for storing it.
 func (t *truthRecorder) owners(replicas []Replica) map[string][]string {
 	owners := map[string][]string{}
 	for _, v := range t.truth.ReplicaValues {

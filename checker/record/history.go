@@ -14,8 +14,8 @@ import (
 	"quorumlab/sim"
 )
 
-// Delete is the kind that KindOf returns for a delete. In a history, a delete is a write of the
-// absent value.
+// Delete is the operation kind that scenarios and measurements use for deleting a key. Histories
+// have no such kind: they record a delete as a write of "no value".
 const Delete history.Kind = "delete"
 
 // KindOf returns the kind of an operation as scenarios name it, which distinguishes deletes from writes.
@@ -29,7 +29,8 @@ func KindOf(op *history.Operation) history.Kind {
 // historyRecorder builds the client history from the steps of a run.
 type historyRecorder struct {
 	history history.History
-	// steps[i] holds the steps at which history[i] was invoked and returned.
+	// steps[i] holds the numbers of the simulator steps in which history[i] was invoked and
+	// returned.
 	steps []StepRange
 	// indexByID maps the ID of a started operation to its index in history.
 	indexByID []int
@@ -75,7 +76,9 @@ func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// recordLostCall marks the operation to which a lost call belongs, if its client is still waiting for it.
+// recordLostCall records that the network lost a request or reply of a client operation. The number
+// call identifies the client's attempt; nothing is recorded if no client is still waiting for that
+// attempt.
 func (r *historyRecorder) recordLostCall(w *sim.World, call uint64) {
 	for i := range w.Clients {
 		if client := &w.Clients[i]; client.Open && client.Call == call {
@@ -138,8 +141,8 @@ func isTransfer(t kv.Transaction) bool {
 	return len(t.Commands) > 0 && t.Commands[0].Op == kv.Add
 }
 
-// setTransferRequest fills in the accounts and the amount of op. It panics if the transaction was
-// not made by kv.Transfer.
+// setTransferRequest fills in the accounts and the amount of op from a bank transfer. It panics if
+// the transaction was not made by kv.Transfer.
 func setTransferRequest(op *history.Operation, t kv.Transaction) {
 	amount, err := strconv.ParseInt(t.Commands[1].Value, 10, 64)
 	op.Kind, op.Key, op.To, op.Amount = history.Transfer, t.Commands[0].Key, t.Commands[1].Key, amount
@@ -196,7 +199,8 @@ func SetResponse(op *history.Operation, reply protocols.Result) (ok bool) {
 	return false
 }
 
-// setTransferResponse records whether a transfer moved its amount, and the balance that it read.
+// setTransferResponse records in op whether a bank transfer succeeded in moving the money, and the
+// account balance that it read, if any.
 func setTransferResponse(op *history.Operation, result kv.TransactionResult) {
 	op.Swapped = !result.Aborted
 	if op.Swapped && op.ReadKey != "" && len(result.Results) == 3 && result.Results[2].Found {

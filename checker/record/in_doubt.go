@@ -18,20 +18,25 @@ type InDoubt struct {
 	Run string `json:"run"`
 	// Branches counts the transactions that were in doubt, once for each participant.
 	Branches int `json:"branches"`
-	// Open counts the branches that were still in doubt at the end.
+	// Open counts the transactions that were still in doubt at the end of the run, once for each
+	// participant.
 	Open int `json:"open"`
-	// LongestSeconds is the longest time for which a branch was in doubt.
+	// LongestSeconds is the longest time that a participant waited for the decision after voting
+	// yes.
 	LongestSeconds float64 `json:"longest_seconds"`
-	// LockSeconds is the sum over all branches of the time in doubt times the number of locks held.
+	// LockSeconds is the total time for which locks were held in doubt: each participant's wait for
+	// a decision, multiplied by the number of locks that it held.
 	LockSeconds float64 `json:"lock_seconds"`
-	// Bystanders counts the other requests that waited or were refused because of a lock held in doubt.
+	// Bystanders counts the client requests that waited or were refused because a transaction in
+	// doubt held a lock.
 	Bystanders int `json:"bystanders"`
 }
 
-// Longest returns LongestSeconds as a duration.
+// Longest returns the longest time that a participant waited for the decision after voting yes.
 func (d *InDoubt) Longest() time.Duration { return fromSeconds(d.LongestSeconds) }
 
-// LockTime returns LockSeconds as a duration.
+// LockTime returns the total time for which transactions in doubt held locks, summed over all
+// locks.
 func (d *InDoubt) LockTime() time.Duration { return fromSeconds(d.LockSeconds) }
 
 // fromSeconds is the inverse of time.Duration.Seconds.
@@ -39,15 +44,19 @@ func fromSeconds(seconds float64) time.Duration {
 	return time.Duration(math.Round(seconds * float64(time.Second)))
 }
 
-// inDoubtMeter computes an InDoubt from the notes and the lock tables of the participants.
+// inDoubtMeter measures how long participants in an atomic commit wait for the decision after
+// voting yes, and how many locks they hold meanwhile.
 type inDoubtMeter struct {
-	// open holds the yes vote of each branch that is in doubt now.
+	// open holds the yes votes whose participants are still waiting for the decision, by
+	// participant and transaction.
 	open map[branch]yesVote
-	// longest and lockTime are the maximum and the weighted sum over the branches that are decided.
+	// longest is the longest completed wait for a decision. lockTime is the sum of the completed
+	// waits, each multiplied by the number of locks held.
 	longest, lockTime time.Duration
-	// branches counts the branches that have ever been in doubt.
+	// branches counts the transactions that have ever been in doubt, once for each participant.
 	branches int
-	// bystanders contains the requests that have run into a lock held in doubt.
+	// bystanders contains the client requests that were blocked by a lock of a transaction in
+	// doubt.
 	bystanders map[requestID]bool
 }
 
@@ -73,7 +82,8 @@ func newInDoubtMeter() inDoubtMeter {
 	return inDoubtMeter{open: map[branch]yesVote{}, bystanders: map[requestID]bool{}}
 }
 
-// observeNote records a yes vote, a decision, or a request that a lock has blocked.
+// observeNote updates the measurements when a node reports a yes vote, a commit or abort decision,
+// or a request that a lock has blocked.
 func (m *inDoubtMeter) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	b := branch{step.Node, note.Slot}
 	switch note.Kind {
@@ -96,7 +106,7 @@ func (m *inDoubtMeter) observeNote(w *sim.World, step *sim.Step, note *protocols
 	}
 }
 
-// countLocks returns how many locks a branch holds at its participant.
+// countLocks returns how many locks a transaction holds at one participant; b identifies both.
 func countLocks(w *sim.World, b branch) int {
 	if p, ok := protocols.As[commit.Participant](w.Nodes[b.node-1].Node); ok {
 		if resource := p.Resource(); resource != nil {
@@ -106,7 +116,8 @@ func countLocks(w *sim.World, b branch) int {
 	return 0
 }
 
-// addInterval adds the time from a yes vote until end to the maximum and the weighted sum.
+// addInterval accounts for a participant that was in doubt from the given vote until the time
+// `end`. It updates the longest wait and the total time for which locks were held.
 func (m *inDoubtMeter) addInterval(vote yesVote, end time.Duration) {
 	m.longest = max(m.longest, end-vote.at)
 	m.lockTime += time.Duration(vote.locks) * (end - vote.at)

@@ -5,7 +5,8 @@ import (
 	"quorumlab/sim"
 )
 
-// LeaderTracker finds the current leader from the nodes' notes and crashes.
+// LeaderTracker keeps track of the current leader by watching nodes announce their leadership and
+// crash.
 type LeaderTracker struct {
 	node protocols.NodeID
 	term uint64
@@ -18,7 +19,8 @@ func (l *LeaderTracker) Observe(_ *sim.World, step *sim.Step) {
 	}
 }
 
-// ObserveNote updates the leader from a note that a node emitted in the given step.
+// ObserveNote records the node that took the step as the leader if it announces, through the given
+// note, that it leads in the highest term so far.
 func (l *LeaderTracker) ObserveNote(step *sim.Step, note *protocols.Note) {
 	if note.Kind == protocols.Leading && note.Term >= l.term {
 		l.node, l.term = step.Node, note.Term

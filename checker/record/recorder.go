@@ -15,22 +15,27 @@ import (
 	"quorumlab/sim"
 )
 
-// Config says what a Recorder records.
+// Config describes the run to be recorded, and selects the optional checks that a Recorder makes
+// while the run executes.
 type Config struct {
 	Plan
 	// Expect holds the expectations that the recording will be checked against. They determine
-	// which notes are kept, and whether stability and session expiry are monitored.
+	// which of the events that nodes report are kept, and whether leader stability and session
+	// expiry are monitored.
 	Expect expect.Expectations
-	// Links returns the conditions of a link before any fault. If it is nil, links are perfect.
+	// Links returns the delay, loss rate and other settings of a network link before any fault. If
+	// it is nil, links are perfect.
 	Links func(from, to protocols.NodeID) network.Conditions
-	// FirstFault is the planned time of the first fault, at which the check of stability ends. It
-	// is sim.Forever if no fault is planned.
+	// FirstFault is the planned time of the first fault, or sim.Forever if none is planned. The
+	// check that the leader does not change ends at this time.
 	FirstFault time.Duration
 	// Refine makes the recorder compare each step with the protocol's specification, if it has one.
 	Refine bool
-	// GroundTruth makes the recorder collect a GroundTruth, which slows the run down.
+	// GroundTruth makes the recorder also collect facts that clients cannot observe, such as each
+	// replica's values over time. This slows the run down.
 	GroundTruth bool
-	// OnNote, if not nil, is called for every note that a node emits. It must not keep the note.
+	// OnNote, if not nil, is called for every event that a node reports, such as winning an
+	// election. It must not keep the pointer to the note.
 	OnNote func(w *sim.World, step *sim.Step, note *protocols.Note)
 }
 
@@ -52,18 +57,19 @@ type Recorder struct {
 	expiry     *expiryChecker
 	truth      *truthRecorder
 	refinement *refine.Checker
-	// noteKinds contains the kinds of note that are appended to notes.
+	// noteKinds selects the kinds of node-reported event that the recording keeps.
 	noteKinds map[protocols.NoteKind]bool
 	notes     []Note
-	// currentNote is passed to the observers by pointer. As a local variable it would be allocated.
+	// currentNote holds the node-reported event that is being processed. It is a field because
+	// observers get a pointer to it, which would move a local variable to the heap.
 	currentNote protocols.Note
 	leaders     LeaderTracker
-	// explored is true once MarkExplored has been called.
+	// explored is true if some steps of the run were chosen by the model checker.
 	explored bool
 }
 
-// NewRecorder returns a recorder for a run that starts in the given world. It returns an error if
-// the protocol declares an invalid invariant.
+// NewRecorder returns a recorder for a run, given the initial state w of the simulated cluster. It
+// returns an error if the protocol declares an invalid invariant.
 func NewRecorder(w *sim.World, config Config) (*Recorder, error) {
 	protocol := &w.Setup().Protocol
 	if config.Links == nil {
@@ -97,7 +103,8 @@ func NewRecorder(w *sim.World, config Config) (*Recorder, error) {
 	return r, nil
 }
 
-// scheduleOf merges the scripts of the clients into one list, indexed by operation number minus 1.
+// scheduleOf merges the planned operations of all clients into one list, indexed by operation
+// number minus 1.
 func scheduleOf(clients []sim.Client) []ScheduledOperation {
 	count := 0
 	for i := range clients {
@@ -112,7 +119,8 @@ func scheduleOf(clients []sim.Client) []ScheduledOperation {
 	return schedule
 }
 
-// Observe implements sim.Observer.
+// Observe records the faults and client operations in a simulator step, and runs the checks that
+// must see every step, such as the protocol's invariants.
 func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 	if step.Stopped != 0 {
 		r.lock.set(step.Time, step.Stopped, false)
@@ -141,7 +149,8 @@ func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// observeNote passes a note that a step has emitted to every observer that uses notes.
+// observeNote passes an event that a node reported in the step, such as winning an election, to
+// each tracker and checker that uses such events.
 func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	r.leaders.ObserveNote(step, note)
 	if r.noteKinds[note.Kind] {
@@ -162,9 +171,9 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	}
 }
 
-// MarkExplored tells the recorder that the steps after the first stepsBefore were a path of the
-// model checker. Such steps all happen at one instant, so the recorder adds a nanosecond per step
-// to the times of their operations. That preserves their order for the history checkers.
+// MarkExplored tells the recorder that the model checker chose all steps so far except the first
+// stepsBefore. Those steps all happen at one instant, so the recorder adds a nanosecond per step to
+// the times of their client operations. That preserves their order for the consistency checks.
 func (r *Recorder) MarkExplored(stepsBefore uint64) {
 	for i, steps := range r.clients.steps {
 		op := &r.clients.history[i]
@@ -178,9 +187,9 @@ func (r *Recorder) MarkExplored(stepsBefore uint64) {
 	r.explored = true
 }
 
-// Finish returns the recording of a run that has ended after the given number of steps. The
-// failure is nil unless a node ended the run. Membership is set to the initial voters; a caller
-// that changes the membership during the run must replace it.
+// Finish returns the recording of a run that has ended after the given number of steps. The failure
+// is nil unless a node ended the run, for example by panicking. The recording's Membership is set
+// to the initial voters; a caller that changes the membership during the run must replace it.
 func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 	w := r.world
 	voters := w.Setup().Members
@@ -214,10 +223,12 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 	return recording
 }
 
-// milestoneTracker records which of a protocol's milestones a run has reached.
+// milestoneTracker measures coverage. A protocol lists notable events (milestones), such as an
+// election won, and the tracker records which of them have occurred in a run.
 type milestoneTracker struct {
 	all []protocols.Milestone
-	// unreached holds, for each kind of note, the indexes in all of the milestones not yet reached.
+	// unreached holds the indexes in the field `all` of the events that have not occurred yet,
+	// grouped by the kind of note that would report them.
 	unreached map[protocols.NoteKind][]int
 }
 
@@ -229,14 +240,16 @@ func newMilestoneTracker(milestones []protocols.Milestone) milestoneTracker {
 	return t
 }
 
-// observeNote marks the milestones that the note matches as reached.
+// observeNote marks the protocol's notable events (milestones) as having occurred if they match the
+// kind and text of an event that a node has reported.
 func (t *milestoneTracker) observeNote(note *protocols.Note) {
 	if indexes := t.unreached[note.Kind]; len(indexes) > 0 {
 		t.unreached[note.Kind] = slices.DeleteFunc(indexes, func(i int) bool { return t.all[i].Text == "" || t.all[i].Text == note.Text })
 	}
 }
 
-// reached maps the name of each milestone to whether the run has reached it.
+// reached maps the name of each of the protocol's notable events (milestones) to whether it has
+// occurred in the run.
 func (t *milestoneTracker) reached() map[string]bool {
 	reached := make(map[string]bool, len(t.all))
 	for i, m := range t.all {
@@ -252,7 +265,8 @@ type lockTracker struct {
 	releasedAt time.Duration
 }
 
-// observeNote updates the holders if the note says that the lock was acquired or released.
+// observeNote updates the list of lock holders when a node reports that it has acquired or released
+// the distributed lock.
 func (t *lockTracker) observeNote(step *sim.Step, note *protocols.Note) {
 	if note.Kind == notes.LockAcquired || note.Kind == notes.LockReleased {
 		t.set(step.Time, step.Node, note.Kind == notes.LockAcquired)

@@ -14,7 +14,8 @@ import (
 	"quorumlab/sim"
 )
 
-// Recording is what a Recorder has observed of a run that has ended.
+// Recording holds the data of a finished run that is needed to check it: the client history, the
+// faults, the final state of the cluster and the results of the invariants.
 type Recording struct {
 	Plan
 	// Steps is the number of steps that were executed.
@@ -29,23 +30,28 @@ type Recording struct {
 	Schedule []ScheduledOperation
 	// History lists the operations that the clients did start, in that order.
 	History history.History
-	// OperationSteps[i] holds the steps at which History[i] was invoked and returned.
+	// OperationSteps[i] holds the numbers of the simulator steps in which History[i] was invoked
+	// and returned.
 	OperationSteps []StepRange
 	// LostCalls contains the IDs of the operations for which the network lost a request or reply.
 	LostCalls map[int]bool
 	// Faults lists the faults that took effect, ordered by their start.
 	Faults []FaultSpan
-	// Health describes the damage to links and disks that Faults does not show.
+	// Health describes the state of links and disks at the end of the run, such as slow links and
+	// unrepaired data loss.
 	Health Health
 	// Membership holds the sets of voters that may be in force at the end.
 	Membership Membership
 	// LeaderCrashed is true if the node that led in the highest term has since crashed.
 	LeaderCrashed bool
-	// Notes lists, in order, the notes of the kinds that the expectations refer to.
+	// Notes lists, in order, the events that nodes reported, such as winning an election. Only the
+	// kinds that the expectations refer to are kept.
 	Notes []Note
-	// Milestones maps each milestone of the protocol to whether the run reached it.
+	// Milestones maps the name of each notable event that the protocol lists for coverage, such as
+	// an election won, to whether it occurred in the run.
 	Milestones map[string]bool
-	// InDoubt measures how transactions were blocked. It is nil if none was ever in doubt.
+	// InDoubt measures how long participants in an atomic commit waited for decisions after voting
+	// yes. It is nil if none ever did.
 	InDoubt *InDoubt
 	// LockLastHeld is the last time at which an application held the distributed lock, or 0.
 	LockLastHeld time.Duration
@@ -54,14 +60,17 @@ type Recording struct {
 	Refinement *verdict.Verdict
 	// Invariants holds the results of the protocol's invariants.
 	Invariants []verdict.Verdict
-	// Timing holds the results of the properties stability and session-expiry, if they are expected.
+	// Timing holds the verdicts on whether the leader stayed the same without faults, and whether
+	// the sessions of crashed clients expired in time. Each is present only if the scenario asks
+	// for it.
 	Timing []verdict.Verdict
-	// GroundTruth is nil unless Config.GroundTruth was set.
+	// GroundTruth holds facts that clients cannot observe, such as each replica's values over time.
+	// It is nil unless Config.GroundTruth was set.
 	GroundTruth *GroundTruth
 	// SkippedOperations counts the overdue operations that the clients of a real cluster left out.
 	SkippedOperations int
-	// Explored is true if the run includes a path of the model checker, and the simulator
-	// continued it to its end.
+	// Explored is true if the model checker chose part of the run's steps, and the simulator then
+	// continued the run to its end.
 	Explored bool
 }
 
@@ -75,10 +84,11 @@ type Plan struct {
 	Deadline time.Duration
 	// Initial holds the values that keys have before the run.
 	Initial map[string]string
-	// Clients lists the clients whose operations are recorded, with their scripts. The steps of
-	// clients with higher IDs, such as an operator who changes the membership, are ignored.
+	// Clients lists the clients whose operations are recorded, each with its planned operations.
+	// Clients with higher IDs, such as an operator who changes the membership, are ignored.
 	Clients []sim.Client
-	// HasApplications is true if some nodes are applications that use the other nodes.
+	// HasApplications is true if some nodes are not servers, but applications that use the servers,
+	// for example to take a lock.
 	HasApplications bool
 	// Real is true if the nodes are real processes, whose state cannot be inspected.
 	Real bool
@@ -104,7 +114,8 @@ type StepRange struct {
 	Return uint64
 }
 
-// Note is a note that a node emitted, with its time and origin.
+// Note is an event that a node reported, such as winning an election, together with the time and
+// the name of the node.
 type Note struct {
 	protocols.Note
 	// At is the virtual time of the step that emitted the note.
@@ -116,7 +127,7 @@ type Note struct {
 // Membership holds the sets of voters that may be in force. There can be several, because an
 // observer cannot tell whether a change of membership has been committed.
 type Membership struct {
-	// Latest is the set of voters with the highest slot that any node uses.
+	// Latest is the newest set of voters that any node uses, judged by its position in the log.
 	Latest []protocols.NodeID
 	// Possible lists every set of voters that is in force at some member or may yet take effect.
 	Possible [][]protocols.NodeID
@@ -142,8 +153,9 @@ func InitialWrites(initial map[string]string) history.History {
 // It is three times the deadline of an operation.
 func (p *Plan) SettleTime() time.Duration { return 3 * p.Deadline }
 
-// ScheduledOperations yields the operations in History, followed by those that their clients never
-// got to start. Each has its planned start time, and deletes have the kind Delete.
+// ScheduledOperations yields all planned client operations: first those that were started, then
+// those that their clients never got to. Each has its planned start time. Unlike in a history,
+// deletes are distinguished from writes.
 func (r *Recording) ScheduledOperations() iter.Seq[measure.Operation] {
 	return func(yield func(measure.Operation) bool) {
 		started := make([]bool, len(r.Schedule))

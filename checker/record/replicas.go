@@ -17,7 +17,7 @@ type Replica struct {
 	Name string
 	// Machine is the node's state machine.
 	Machine protocols.StateMachine
-	// Shard is the node itself if it stores only some of the keys, and nil if it stores all.
+	// Shard tells which keys the node is responsible for. It is nil if the node stores all keys.
 	Shard protocols.ShardReplica
 }
 
@@ -39,7 +39,7 @@ func (r *Recording) Replicas() []Replica {
 // Owns reports whether the replica is responsible for storing a key.
 func (r *Replica) Owns(key string) bool { return r.Shard == nil || r.Shard.OwnsKey(key) }
 
-// Value returns the replica's value for a key, which is the absent value if it has none.
+// Value returns the replica's value for a key, or the zero Value if it does not have the key.
 func (r *Replica) Value(key string) history.Value {
 	answer, _ := r.Machine.Query(kv.Command{Op: kv.Get, Key: key})
 	if result, ok := answer.(kv.Result); ok && result.Found {
@@ -49,7 +49,8 @@ func (r *Replica) Value(key string) history.Value {
 }
 
 // AnyReplicaHas reports whether some replica stores the given value for a key, alone or as one of
-// several siblings. The absent value counts only at a replica that owns the key.
+// several concurrent versions. The zero Value stands for a deleted key, and matches only at a
+// replica that is responsible for the key.
 func AnyReplicaHas(replicas []Replica, key string, value history.Value) bool {
 	return slices.ContainsFunc(replicas, func(r Replica) bool {
 		stored := r.Value(key)
@@ -63,7 +64,8 @@ func AnyReplicaHas(replicas []Replica, key string, value history.Value) bool {
 // WritesByKey lists, for each key, the operations that may have changed it, in order of invocation.
 type WritesByKey map[string][]*history.Operation
 
-// IndexWrites groups the writes and transfers of a history that may have taken effect by key.
+// IndexWrites returns, for each key, the writes and bank transfers in a history that may have
+// changed it.
 func IndexWrites(ops history.History) WritesByKey {
 	writes := WritesByKey{}
 	for i := range ops {

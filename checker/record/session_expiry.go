@@ -13,15 +13,16 @@ import (
 	"quorumlab/sim"
 )
 
-// The leader may take expiryTicks to notice that a session has timed out, and expiryCommitTime to
-// replicate its expiry.
+// The slack that the check of session expiry allows. The leader may take expiryTicks timer ticks to
+// notice that a ZooKeeper session has timed out, and expiryCommitTime to replicate its expiry.
 const (
 	expiryTicks      = 3
 	expiryCommitTime = 3 * time.Second
 )
 
-// expiryChecker checks the session-expiry property. A new leader gives every session its full
-// timeout again, so the check ends with the first fault that is not the crash of a client.
+// expiryChecker checks that the ZooKeeper session of a crashed client expires in time. A new leader
+// gives every session its full timeout again, so the check ends with the first fault that is not
+// the crash of a client.
 type expiryChecker struct {
 	faults *FaultTracker
 	// sessions holds the current session of each client that is up.

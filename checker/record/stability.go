@@ -11,9 +11,9 @@ import (
 	"quorumlab/sim"
 )
 
-// stabilityChecker checks the stability property. Candidates may compete while a cluster starts,
-// so the check begins once all servers follow the same leader. It ends with the first fault or
-// planned change of leader.
+// stabilityChecker checks that, without faults, the leader does not change and no ZooKeeper client
+// is disconnected. Candidates may compete while a cluster starts, so the check begins once all
+// servers follow the same leader. It ends with the first fault or planned change of leader.
 type stabilityChecker struct {
 	faults *FaultTracker
 	// until is the time of the first planned fault or leadership transfer.
@@ -22,7 +22,8 @@ type stabilityChecker struct {
 	leader protocols.NodeID
 	// steps counts the steps that were checked.
 	steps uint64
-	// violation describes the first disruption, and step is its number.
+	// violation describes the first loss of the leader or of a client's connection, and step is the
+	// simulator step in which it happened.
 	violation i18n.Message
 	step      uint64
 }
@@ -32,7 +33,8 @@ func (c *stabilityChecker) shouldCheck(step *sim.Step) bool {
 	return c.violation.IsZero() && step.Time < c.until && len(c.faults.spans) == 0
 }
 
-// observe checks that the server that took the step still follows the common leader.
+// observe checks that the server that took the step still follows the leader on which all servers
+// first agreed.
 func (c *stabilityChecker) observe(w *sim.World, step *sim.Step) {
 	if !c.shouldCheck(step) || step.Node == 0 || int(step.Node) > w.Setup().Servers() {
 		return
@@ -64,7 +66,8 @@ func (c *stabilityChecker) observeNote(w *sim.World, step *sim.Step, note *proto
 	}
 }
 
-// recordViolation records the step that disrupted the cluster, which ends the check.
+// recordViolation records that a server lost its leader, or a client its connection, in the given
+// step. This ends the check.
 func (c *stabilityChecker) recordViolation(step *sim.Step, detail i18n.Message) {
 	c.violation, c.step = detail, step.Number
 }

@@ -20,15 +20,17 @@ import (
 
 // Report is the result of checking the traces of a cluster.
 type Report struct {
-	// Incarnations lists the incarnations that were replayed to their end, by node and then by time.
+	// Incarnations lists each lifetime of a node's process, from start to stop, that was replayed
+	// to its end. The order is by node and then by time.
 	Incarnations []Incarnation
-	// Verdicts holds the verdict on the specification, if there is one, and on each invariant.
-	// Every property is expected to hold.
+	// Verdicts holds the verdict on conformance to the protocol's formal specification, if there is
+	// one, and on each invariant. Every property is expected to hold.
 	Verdicts []verdict.Verdict
-	// MissingRecords explains why the run ended before the traces did. It is empty otherwise.
+	// MissingRecords explains why the replay stopped before the end of the traces, for example
+	// because a message was received that no trace sends. It is empty otherwise.
 	MissingRecords i18n.Message
-	// AbsentNodes names the nodes for which no Source was given. If there are any, the invariants
-	// are not checked, but the other nodes are still checked against the specification.
+	// AbsentNodes names the nodes for which no trace file was given. If there are any, the
+	// invariants are not checked, but the other nodes are still checked against the specification.
 	AbsentNodes []string
 	run         *Run
 }
@@ -37,11 +39,12 @@ type Report struct {
 type Incarnation struct {
 	// Live is the configuration with which the node started.
 	*trace.Live
-	// Mutant is the name of the mutant that the node ran, or "" for the unmodified protocol.
+	// Mutant is the name of the deliberately injected bug that the node ran with, or "" for the
+	// unmodified protocol.
 	Mutant string
 	// Steps is the number of events that the node handled.
 	Steps uint64
-	// Hash is the hash of those steps.
+	// Hash is a hash of all steps that the node took between this start and its stop.
 	Hash string
 	// Time is the time from the node's start to its last step.
 	Time time.Duration
@@ -50,14 +53,15 @@ type Incarnation struct {
 	Unfinished bool
 }
 
-// Locate returns the location in the trace files of the step of the merged run with the given
-// number, counted from 1.
+// Locate returns where a step is in the trace files, given its number, counted from 1, in the
+// merged sequence of all nodes' steps.
 func (r *Report) Locate(step uint64) Location { return r.run.locations[step-1] }
 
 // Check replays the traces of a cluster's nodes, and checks them against the invariants of their
-// protocol and against its specification, if there is one. It calls each watcher after each step.
-// If ctx is cancelled, a record is damaged, or a node behaves differently than recorded, Check
-// returns the report so far together with the error. The report is nil if the replay cannot start.
+// protocol and against its specification, if there is one. It calls each function in watchers after
+// each step. If ctx is cancelled, a trace is damaged, or a node behaves differently than recorded,
+// Check returns the report so far together with the error. The report is nil if the replay cannot
+// start.
 func Check(ctx context.Context, known catalog.Catalog, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
 	run, err := NewRun(known, sources)
 	if err != nil {

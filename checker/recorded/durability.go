@@ -25,7 +25,7 @@ type diskLoss struct {
 
 // diskHistory summarizes all states that a node's disk has had according to its trace.
 type diskHistory struct {
-	// tails holds the end of the log after each write.
+	// tails holds the length and last record of the log after each write.
 	tails []logTail
 	// metas holds every metadata record that was written.
 	metas []protocols.Record
@@ -48,13 +48,14 @@ func tailOf(disk *protocols.Disk) logTail {
 	return tail
 }
 
-// addDisk adds the log tail and the metadata of a disk to the history.
+// addDisk adds the current length, last log record and metadata of a disk to the states that the
+// disk is known to have had.
 func (h *diskHistory) addDisk(disk *protocols.Disk) {
 	h.tails, h.metas = append(h.tails, tailOf(disk)), append(h.metas, disk.Meta)
 }
 
-// addWrites adds the state after each of the writes, applied in order to the latest state in the
-// history.
+// addWrites applies the writes in order to the latest known state of the disk, and records the
+// state after each one.
 func (h *diskHistory) addWrites(writes []protocols.Write) {
 	for _, write := range writes {
 		switch w := write.(type) {
@@ -68,8 +69,8 @@ func (h *diskHistory) addWrites(writes []protocols.Write) {
 	}
 }
 
-// has reports whether the history contains the tail of a disk's log, and whether it contains the
-// disk's metadata.
+// has reports whether the end of a disk's log, and whether its metadata, match some state that the
+// disk is known to have had.
 func (h *diskHistory) has(disk *protocols.Disk) (tail, meta bool) {
 	found := tailOf(disk)
 	tail = slices.ContainsFunc(h.tails, func(t logTail) bool {
@@ -128,9 +129,9 @@ func (r *Run) checkRestart(n *node, found *protocols.Disk) {
 	n.hasUnexplainedDisk = false // The loss explains the disk, so the run continues with it.
 }
 
-// FsyncVerdict returns the verdict on FsyncDurability. replaced holds how often each node's disk
-// was replaced on purpose; that many empty, damaged or rolled-back disks are not violations. If
-// replaced is nil, no such disk is a violation.
+// FsyncVerdict returns the verdict on whether restarted nodes found all their synced writes on
+// disk. The map says how often each node's disk was replaced on purpose; that many empty, damaged
+// or rolled-back disks are not violations. If the map is nil, no such disk is a violation.
 func (r *Report) FsyncVerdict(replaced map[protocols.NodeID]int) verdict.Verdict {
 	v := verdict.Verdict{Property: FsyncDurability, Status: verdict.Holds, Exercised: r.run.restarts, Invariant: true}
 	if !r.MissingRecords.IsZero() {

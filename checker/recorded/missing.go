@@ -23,8 +23,9 @@ func (r *Run) canStep(n *node) bool {
 	return n.nextMessage.from > protocols.MaxNodeID || r.inFlight[n.nextMessage] > 0 || r.nodes[n.nextMessage.from-1] == nil
 }
 
-// MissingRecords explains which missing records ended the run early. It returns an empty message if
-// all traces were replayed to their end. Call it after Next has returned io.EOF.
+// MissingRecords explains which gap in the traces, such as a message that was received but never
+// sent, stopped the replay early. It returns an empty message if all traces were replayed to their
+// end. Call it after Next has returned io.EOF.
 func (r *Run) MissingRecords() i18n.Message {
 	var first *node
 	for _, n := range r.nodes {
@@ -42,10 +43,11 @@ func (r *Run) MissingRecords() i18n.Message {
 	return i18n.New("recorded.missing.send", "Node", name, "Time", elapsed, "Sender", r.setup.Name(first.nextMessage.from))
 }
 
-// classifyDisk checks whether the trace explains the disk that a starting node found. A crash
-// leaves all synced writes and a prefix of the others. An empty disk, or one that the node never
-// had, needs no explanation. If the disk instead matches that of an earlier start, classifyDisk
-// sets n.rolledBackTo. Otherwise it sets n.hasUnexplainedDisk.
+// classifyDisk checks whether the writes in a node's trace can account for the disk that the node
+// found at startup. A crash leaves all synced writes and a prefix of the others. An empty disk, or
+// one that the node never had, is always accepted. If the disk instead matches that of an earlier
+// start, it is marked as rolled back. Otherwise it is marked as unexplained, which means that the
+// trace has a gap.
 func (n *node) classifyDisk(found *protocols.Disk) {
 	last, isKnownDisk := n.disk, found.Serial == n.disk.Durable.Serial
 	if !isKnownDisk {
@@ -77,10 +79,10 @@ func (n *node) classifyDisk(found *protocols.Disk) {
 	}
 }
 
-// skipIncarnation replays the current incarnation without adding its steps to the run. It is used
-// when the node started from a rolled-back disk that no peer had detected yet. The first peer that
-// detects the rollback stops the node before accepting any message from it. If a peer did accept
-// one, that message has no sender in the run, and the run ends there.
+// skipIncarnation replays a node's steps until its process stops, without adding them to the merged
+// run. It is used when the node started from an old copy of its disk that no peer had detected yet.
+// The first peer that detects this stops the node before accepting any message from it. If a peer
+// did accept one, that message has no sender in the merged run, which then ends.
 func (n *node) skipIncarnation() error {
 	for {
 		if err := n.player.Next(); errors.Is(err, io.EOF) {
@@ -91,7 +93,8 @@ func (n *node) skipIncarnation() error {
 	}
 }
 
-// diskOutline holds the properties of a disk that would differ if writes were missing from a trace.
+// diskOutline is a summary of a disk's contents, just detailed enough to show that writes are
+// missing from a trace.
 type diskOutline struct {
 	serial uint64
 	// first and next are the indexes of the first log record and of the next one to be appended.
@@ -102,7 +105,8 @@ type diskOutline struct {
 	meta, last protocols.Record
 }
 
-// outlineOf returns the diskOutline of a disk.
+// outlineOf summarizes a disk by its ID, the index range and last record of its log, its metadata,
+// and whether it has a snapshot.
 func outlineOf(d protocols.Disk) diskOutline {
 	o := diskOutline{serial: d.Serial, first: max(d.First, 1), next: d.NextIndex(), hasSnapshot: d.Snapshot != nil, meta: d.Meta}
 	if len(d.Log) > 0 {
@@ -111,15 +115,16 @@ func outlineOf(d protocols.Disk) diskOutline {
 	return o
 }
 
-// matchesOutline reports whether the disk that a node found agrees with an outline, ignoring the
-// serial.
+// matchesOutline reports whether the disk that a node found at startup agrees with a summary of its
+// expected contents. The disk's ID is not compared, and a damaged disk matches anything.
 func matchesOutline(expected diskOutline, found *protocols.Disk) bool {
 	expected.serial = found.Serial
 	return found.DescribeDamage() != "" || // A damaged disk no longer shows what was written.
 		reflect.DeepEqual(expected, outlineOf(*found))
 }
 
-// completeWrites makes the node's pending writes up to mark durable on the model of its disk.
+// completeWrites marks the node's pending writes as durable on the model of its disk, up to and
+// including the batch whose sequence number is mark.
 func (n *node) completeWrites(mark uint64) {
 	for len(n.disk.Pending) > 0 && n.disk.Pending[0].Mark <= mark {
 		n.disk.Syncing = 1

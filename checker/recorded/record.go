@@ -14,8 +14,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Recording appends the steps of one incarnation of a real node to a trace file. Only the goroutine
-// that drives the node may use it.
+// Recording appends the steps of a real node, from one start until it stops, to a trace file. Only
+// the goroutine that drives the node may use it.
 type Recording struct {
 	self     protocols.NodeID
 	started  time.Time
@@ -25,9 +25,10 @@ type Recording struct {
 	err error
 }
 
-// StartRecording opens or creates the named trace file, and starts a section for an incarnation
-// that begins now. It removes an incomplete last line, which a killed process can leave. It sets
-// l.Started and l.Host itself.
+// StartRecording opens or creates the named trace file, and begins a new section for a node that is
+// starting now with the configuration l. It fills in the start time and host name itself. mutant
+// names a deliberately injected bug, or is "". An incomplete last line, which a killed process can
+// leave, is removed first.
 func StartRecording(name string, codec *codec.Codec, l trace.Live, mutant string) (*Recording, error) {
 	l.Started = time.Now()
 	l.Host, _ = os.Hostname() // Nodes without a host name count as running on one machine.
@@ -46,10 +47,10 @@ func StartRecording(name string, codec *codec.Codec, l trace.Live, mutant string
 	return &Recording{self: l.Self, started: l.Started, file: file, recorder: recorder}, nil
 }
 
-// Observe appends a step to the trace. Call it before executing the step's effects: once it
-// returns, the step is in the file even if the process is killed. at is the wall-clock time by
-// which the event had arrived, and clock is the node's clock at or just after that time. Close
-// reports any write error.
+// Observe appends a step to the trace: the event that the node handled, and its outputs (effects).
+// Call it before executing those outputs: once it returns, the step is in the file even if the
+// process is killed. `at` is the wall-clock time by which the event had arrived, and `clock` is the
+// node's clock at or just after that time. Close reports any write error.
 func (r *Recording) Observe(at time.Time, clock time.Duration, event protocols.Event, effects protocols.Effects) {
 	if r.err == nil {
 		r.err = r.recorder.Record(&sim.Step{
@@ -58,8 +59,8 @@ func (r *Recording) Observe(at time.Time, clock time.Duration, event protocols.E
 	}
 }
 
-// Close writes the end marker of the incarnation and closes the file. It returns the first write
-// error, if there was one.
+// Close writes the marker that shows that the node stopped cleanly, and closes the trace file. It
+// returns the first write error, if there was one.
 func (r *Recording) Close() error {
 	if r.err == nil {
 		r.err = r.recorder.Close()

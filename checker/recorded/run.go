@@ -27,17 +27,18 @@ type Source struct {
 	io.Reader
 }
 
-// Run merges the traces of a cluster's nodes into one sequence of steps. It implements
-// invariant.View.
+// Run replays the traces of a cluster's real nodes as one merged sequence of steps. It also gives
+// the invariant checks access to the replayed nodes and their disks.
 type Run struct {
-	// catalog provides the protocols and mutants from which the nodes are created again.
+	// catalog provides the protocols, and the deliberately buggy variants of them, from which the
+	// recorded nodes are recreated.
 	catalog catalog.Catalog
 	setup   *sim.Setup
-	// firstConfig is the configuration of the first incarnation that was read. All others must
+	// firstConfig is the first node configuration that was read from a trace. All others must
 	// belong to the same cluster.
 	firstConfig *trace.Live
 	codec       *codec.Codec
-	// nodes holds node i+1 at index i, or nil if that node has no Source.
+	// nodes[i] is the replay state of node i+1, or nil if no trace was given for that node.
 	nodes []*node
 	// inFlight counts the copies of each message that have been sent and can still be received.
 	inFlight map[messageKey]int
@@ -45,10 +46,11 @@ type Run struct {
 	lastRequest map[protocols.ClientID]protocols.Requested
 	// clientSteps queues the steps in which clients receive the replies of the latest node step.
 	clientSteps []sim.Step
-	// audience derives notes from the messages of ZooKeeper clients.
+	// audience infers what ZooKeeper clients observed, such as acquiring a lock, from their
+	// messages with the servers. Real clients leave no trace of their own.
 	audience zookeeper.ClientObserver
 
-	// restarts counts the restarts at which a disk was checked.
+	// restarts counts the restarts at which a node's disk was checked for lost writes.
 	restarts uint64
 	// losses holds the restarts at which a disk lacked synced writes.
 	losses []diskLoss
@@ -57,11 +59,13 @@ type Run struct {
 	step sim.Step
 	// startTime is the wall-clock time at which the first node started.
 	startTime time.Time
-	// incarnations holds the incarnations that have been replayed to their end.
+	// incarnations summarizes each lifetime of a node's process, from start to stop, that has been
+	// replayed to its end.
 	incarnations []Incarnation
-	// locations holds the Location of step i+1 at index i.
+	// locations[i] says where step i+1 of the merged run is in the trace files.
 	locations []Location
-	// missingEvidence says which kinds of evidence these traces do not provide.
+	// missingEvidence says which kinds of information that invariants may need, such as a common
+	// real time, these traces do not provide.
 	missingEvidence invariant.MissingEvidence
 	// buffer is scratch space for encoding messages.
 	buffer []byte
@@ -73,31 +77,34 @@ type node struct {
 	file   string
 	id     protocols.NodeID
 	reader *trace.Reader
-	// incarnation is the number of the current incarnation, counted from 1.
+	// incarnation says which start of the node is being replayed, counted from 1.
 	incarnation int
-	// player replays the current or the next incarnation. It is nil after the last one.
+	// player replays the node's steps from its current or next start until it stops. It is nil at
+	// the end of the trace.
 	player *trace.Player
 	mutant string
-	// up is true from the first step of an incarnation until the step that stops it.
+	// up is true while the node is running at the current point of the replay.
 	up bool
 	// disk models the node's disk, according to the writes in the trace.
 	disk sim.Disk
-	// formerDisks holds the last state of each disk that the node had before, by serial.
+	// formerDisks holds the last state of each disk that the node had before, by the disk's ID.
 	formerDisks map[uint64]sim.Disk
-	// startDisks holds the outline of the disk at each start of the node.
+	// startDisks holds a summary of the disk's contents at each start of the node.
 	startDisks []diskOutline
-	// rolledBackTo is the number of the start, counted from 1, whose disk the current disk is a
-	// copy of. It is 0 if the disk was not rolled back.
+	// rolledBackTo is set if the node's disk is an old copy, equal to the disk at an earlier start.
+	// It is the number of that start, counted from 1, and 0 otherwise.
 	rolledBackTo int
 	// history holds all states that the node's disks have had according to the trace.
 	history diskHistory
-	// next is the node's next step, or nil if its incarnation has ended.
+	// next is the node's next step, or nil if the node stops here or its trace has ended.
 	next *sim.Step
-	// nextTime is the wall-clock time of that step.
+	// nextTime is the wall-clock time of the node's next step.
 	nextTime time.Time
-	// nextMessage identifies the message that the step receives, if it receives one.
+	// nextMessage identifies the message that the node receives in its next step, if it receives
+	// one.
 	nextMessage messageKey
-	// hasUnexplainedDisk is true if the step is a restart with data that the trace never wrote.
+	// hasUnexplainedDisk is true if the node's next step is a restart with data on disk that its
+	// trace never wrote.
 	hasUnexplainedDisk bool
 }
 
@@ -110,11 +117,12 @@ type messageKey struct {
 // Location says where a step of the merged run is in the trace files. A client's step has the
 // location of the node's step that replied to it. A step in which a node stops has only a Time.
 type Location struct {
-	// File is the Name of the Source.
+	// File is the name of the trace file.
 	File string
-	// Incarnation is the number of the incarnation in that file, counted from 1.
+	// Incarnation says to which start of the node in the trace file the step belongs, counted from
+	// 1.
 	Incarnation int
-	// Step is the number of the step in that incarnation, counted from 1.
+	// Step is the number of the step since the node last started, counted from 1.
 	Step uint64
 	// Time is the time since the first node started.
 	Time time.Duration
@@ -153,8 +161,9 @@ func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
 	return r, nil
 }
 
-// addNodes extends the cluster to all nodes in a node's first configuration. When a cluster grows,
-// the node that joins last knows all others.
+// addNodes extends the replayed cluster to all nodes that the configuration l lists. It is called
+// with each node's first configuration; if the cluster grew, that of the last node to join lists
+// them all.
 func (r *Run) addNodes(l *trace.Live) error {
 	if slices.Min(l.Nodes) < 1 || slices.Max(l.Nodes) > protocols.MaxNodeID {
 		return fmt.Errorf("the cluster has the node IDs %v, but IDs must be between 1 and %d", l.Nodes, protocols.MaxNodeID)
@@ -169,8 +178,8 @@ func (r *Run) addNodes(l *trace.Live) error {
 // HasSource reports whether a trace was given for the node.
 func (r *Run) HasSource(id protocols.NodeID) bool { return r.nodes[id-1] != nil }
 
-// NewInitialNode returns a new copy of a node in the state that it had before the first step of its
-// current incarnation.
+// NewInitialNode returns a new instance of a node, configured as at its latest start and before it
+// has taken any step.
 func (r *Run) NewInitialNode(id protocols.NodeID) protocols.Node {
 	n := r.nodes[id-1]
 	fresh, err := NewNode(r.catalog, n.player.Live, n.mutant)
@@ -183,8 +192,8 @@ func (r *Run) NewInitialNode(id protocols.NodeID) protocols.Node {
 // inFile prefixes an error with the name of the trace file in which it occurred.
 func inFile(name string, err error) error { return fmt.Errorf("%s: %w", name, err) }
 
-// nextIncarnation finishes a node's current incarnation, and prepares to replay the next one. It
-// returns io.EOF if there is none.
+// nextIncarnation finishes the part of a node's trace that ends with the node stopping, and
+// prepares to replay the part after its next start. It returns io.EOF if there is none.
 func (r *Run) nextIncarnation(n *node) error {
 	if n.player != nil {
 		r.incarnations = append(r.incarnations, Incarnation{
@@ -233,8 +242,8 @@ func (r *Run) nextIncarnation(n *node) error {
 	return nil
 }
 
-// peekStep sets n.next to the node's next step, and moves on to the next incarnation if necessary.
-// It leaves n.next nil if the node must stop first, or if its trace has ended.
+// peekStep reads a node's next step into n.next without executing it, continuing after a restart if
+// necessary. It leaves n.next nil if the node must stop first, or if its trace has ended.
 func (r *Run) peekStep(n *node) error {
 	n.next, n.hasUnexplainedDisk = nil, false
 	for n.player != nil {
@@ -270,7 +279,8 @@ func (r *Run) peekStep(n *node) error {
 	return nil
 }
 
-// keyOf returns the key under which a message is counted in r.inFlight.
+// keyOf returns a map key that identifies a message by its sender, receiver and content. It is used
+// to match each receipt of a message with its sending.
 func (r *Run) keyOf(from, to protocols.NodeID, content protocols.Message) messageKey {
 	var err error
 	if r.buffer, err = r.codec.AppendCanonical(r.buffer[:0], content); err != nil {
@@ -305,7 +315,8 @@ func (r *Run) Next() (*sim.Step, error) {
 	return r.replayStep(first)
 }
 
-// numberStep assigns the next number to r.step, records its location, and returns it.
+// numberStep gives the current step the next number in the merged run, records where it is in the
+// trace files, and returns the step.
 func (r *Run) numberStep(at Location) *sim.Step {
 	at.Time = r.step.Time
 	r.locations = append(r.locations, at)
@@ -385,8 +396,9 @@ func (r *Run) applyEffects(n *node) {
 	}
 }
 
-// queueClientNotes queues a step with the notes that a ZooKeeper client derives from a message that
-// it exchanges with node n.
+// queueClientNotes infers what a ZooKeeper client observed, such as acquiring a lock, from a
+// message that it exchanges with node n. It queues a step in which the client reports those events,
+// so that invariants can check them.
 func (r *Run) queueClientNotes(n *node, client protocols.NodeID, message protocols.Message) {
 	var clientNotes protocols.Effects
 	for _, note := range r.audience.Notes(n.id, client, message) {

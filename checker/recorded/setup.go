@@ -29,8 +29,8 @@ func machines() map[string]func() protocols.StateMachine {
 }
 
 // newSetup returns the cluster-wide settings from a node's recorded configuration, with defaults
-// for missing parameters. It returns an error if the protocol, a parameter, the state machine or
-// the mutant is unknown.
+// for missing parameters. mutant names a deliberately injected bug, or is "". It returns an error
+// if the protocol, a parameter, the state machine or the mutant is unknown.
 func newSetup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, error) {
 	s := &sim.Setup{Tick: l.Tick, Members: l.Members, NewStateMachine: machines()[l.Machine]}
 	var err error
@@ -63,8 +63,9 @@ func newSetup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, 
 	return s, nil
 }
 
-// NewNode returns a new node with the configuration l, wrapped in the named mutant unless mutant is
-// "". It returns an error if a name in l is unknown, or if the protocol rejects the configuration.
+// NewNode returns a new node with the configuration l. Unless mutant is "", the node has the
+// deliberately injected bug of that name. It returns an error if a name in l is unknown, or if the
+// protocol rejects the configuration.
 func NewNode(known catalog.Catalog, l *trace.Live, mutant string) (protocols.Node, error) {
 	s, err := newSetup(known, l, mutant)
 	if err != nil {

@@ -10,19 +10,21 @@ import (
 	"quorumlab/sim"
 )
 
-// MissingEvidence returns the kinds of evidence that the traces of real nodes never provide.
+// MissingEvidence says which information that invariants may need is never in the traces of real
+// nodes: they do not show when faults began and ended.
 func MissingEvidence() invariant.MissingEvidence {
 	return invariant.MissingEvidence{invariant.Faults: i18n.New("recorded.no-faults")}
 }
 
-// Setup implements invariant.View.
+// Setup returns the fixed settings of the recorded cluster, such as its protocol and node names.
 func (r *Run) Setup() *sim.Setup { return r.setup }
 
-// MissingEvidence implements invariant.View. Real time is also missing if the nodes ran on several
-// machines.
+// MissingEvidence says which information that invariants may need is not in these traces. Faults
+// are always missing, and so is a common real time if the nodes ran on several machines.
 func (r *Run) MissingEvidence() invariant.MissingEvidence { return r.missingEvidence }
 
-// Node implements invariant.View.
+// Node returns the replayed state of a node. It returns nil if the node is down or has no trace, or
+// if the ID is a client's.
 func (r *Run) Node(id protocols.NodeID) protocols.Node {
 	if int(id) > len(r.nodes) {
 		return nil // The ID belongs to a client.
@@ -33,17 +35,18 @@ func (r *Run) Node(id protocols.NodeID) protocols.Node {
 	return nil
 }
 
-// Durable implements invariant.View.
+// Durable returns the synced contents of a node's disk, as reconstructed from the writes in its
+// trace.
 func (r *Run) Durable(id protocols.NodeID) protocols.Disk { return r.nodes[id-1].disk.Durable }
 
-// LastRequest implements invariant.View.
+// LastRequest returns the number of the latest request that any node has received from a client.
 func (r *Run) LastRequest(client protocols.ClientID) uint64 { return r.lastRequest[client].Request }
 
-// Now implements invariant.View.
+// Now returns the time of the current step, measured from the start of the first node.
 func (r *Run) Now() time.Duration { return r.step.Time }
 
-// Clock implements invariant.View. It returns the node's clock at the node's next step, or the
-// largest duration if there is none. That is accurate enough, because the node cannot act before
+// Clock returns the reading of a node's clock at the node's next step, or the largest duration if
+// there is none. That is accurate enough for checking leases, because the node cannot act before
 // that step.
 func (r *Run) Clock(id protocols.NodeID, _ time.Duration) time.Duration {
 	if n := r.nodes[id-1]; n != nil && n.next != nil {
@@ -52,8 +55,8 @@ func (r *Run) Clock(id protocols.NodeID, _ time.Duration) time.Duration {
 	return math.MaxInt64
 }
 
-// IsHealthy implements invariant.View. It always returns false, because traces do not record
-// faults.
+// IsHealthy always returns false. Traces do not record faults, so they never show that all nodes
+// are up and connected.
 func (r *Run) IsHealthy() bool { return false }
 
 // StartTime returns the wall-clock time at which the first node started. The times of steps are

@@ -9,10 +9,12 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Property is the name of the property that this package checks.
+// Property is the name under which verdicts report whether the Zab implementation conforms to the
+// TLA+ specification Zab.tla.
 const Property = "refines-zab-spec"
 
-// Description returns the name, the statement and the source of Property.
+// Description returns the name, definition and source of the property that the Zab implementation
+// conforms to Zab.tla, for listing among the invariants.
 func Description() invariant.Description {
 	return invariant.Description{
 		Name:      Property,
@@ -29,11 +31,12 @@ func HasSpec(protocol string) bool { return protocol == "zab" }
 type Checker struct {
 	// options holds the names of the nodes, and the callback that counts actions.
 	options Options
-	// servers holds the Server for the current incarnation of node i+1 at index i.
+	// servers[i] holds the variables of the Zab.tla server that models node i+1. It is replaced
+	// when the node restarts.
 	servers []*Server
 	// result is the verdict so far.
 	result verdict.Verdict
-	// counts holds how often each action has been taken.
+	// counts holds how often the nodes have performed each action of Zab.tla.
 	counts [actionCount]uint64
 }
 
@@ -49,10 +52,11 @@ func (w *Checker) Verdict() verdict.Verdict { return w.result }
 // Count returns how often the nodes have taken an action of the specification.
 func (w *Checker) Count(a Action) uint64 { return w.counts[a] }
 
-// Observe implements sim.Observer.
+// Observe checks the next step of a simulated run against Zab.tla. It implements sim.Observer.
 func (w *Checker) Observe(world *sim.World, s *sim.Step) { w.CheckStep(world.Setup(), s) }
 
-// CheckStep checks the next step of a run. It ignores all steps after the first deviation.
+// CheckStep checks that Zab.tla allows the next step of a run. It ignores all steps after the first
+// one that is not allowed.
 func (w *Checker) CheckStep(setup *sim.Setup, s *sim.Step) {
 	if s.Node == 0 || w.result.Status == verdict.Violated {
 		return
@@ -75,7 +79,7 @@ func (w *Checker) CheckStep(setup *sim.Setup, s *sim.Step) {
 		"Event", narrate.Of(setup).Event(s), "Deviation", deviation)
 }
 
-// countAction counts an action that a node has taken.
+// countAction counts an action of Zab.tla that a node has performed.
 func (w *Checker) countAction(t TakenAction) {
 	w.counts[t.Action]++
 	w.result.Exercised++

@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols/zab"
 )
 
-// effectDescription returns a phrase for the effect being checked, such as "delivered 1:7". It is a
-// function so that the phrase is built only if the effect deviates from the specification.
+// effectDescription returns a phrase for something that a node did, such as "delivered 1:7". It is
+// a function so that the phrase is built only if the specification forbids it.
 type effectDescription func() i18n.Message
 
 // stageIDs holds the ID of the message that describes each FollowerStage.
@@ -49,7 +49,8 @@ func (x *stepChecker) formatServers(include func(at int) bool) string {
 	return "{" + strings.Join(names, ", ") + "}"
 }
 
-// formatAckSet returns the set of servers that the leader knows to have transaction z on disk.
+// formatAckSet lists, as in "{n1, n2}", the servers that the leader knows to have transaction z on
+// disk.
 func (x *stepChecker) formatAckSet(z zab.Zxid) string {
 	return x.formatServers(func(at int) bool { return x.lastAckedBy(at) >= z })
 }
@@ -76,8 +77,8 @@ func describeNextTxn(next *Txn) i18n.Message {
 	return i18n.Plain(next.Zxid.String())
 }
 
-// describeExpectedOp returns a clause that says which write to the log must come next. A nil op
-// means that no write is expected.
+// describeExpectedOp returns a clause for an error message that says which write to the log the
+// specification requires next. A nil op means that no write is expected.
 func describeExpectedOp(op *LogOp) i18n.Message {
 	switch {
 	case op == nil:

@@ -9,15 +9,17 @@ import (
 // This file checks a node's disk writes. A crash may keep any prefix of the writes, so each single
 // write must leave a state with which a server of the specification could restart.
 
-// endInitialHistory records that the current history is the initial history of an epoch. Once the
-// node has written that history, it may write the epoch as its currentEpoch.
+// endInitialHistory records that the server's current transaction history is the one with which the
+// given epoch starts. Once the node has written that history to disk, it may write the epoch as its
+// currentEpoch.
 func (x *stepChecker) endInitialHistory(epoch zab.Epoch) {
 	x.PendingOps = append(x.PendingOps, LogOp{Kind: OpAdoptEpoch, Epoch: epoch})
 	x.dropAdoptMarkers()
 }
 
-// dropAdoptMarkers removes the OpAdoptEpoch entries from the front of s.PendingOps. All writes
-// before them are durable, so their epoch becomes s.AdoptableEpoch.
+// dropAdoptMarkers removes the markers for "the epoch's initial history ends here" from the front
+// of the queue of pending log changes. All writes before such a marker are durable, so the node may
+// now write that epoch as its currentEpoch.
 func (s *Server) dropAdoptMarkers() {
 	for len(s.PendingOps) > 0 && s.PendingOps[0].Kind == OpAdoptEpoch {
 		s.AdoptableEpoch = s.PendingOps[0].Epoch
@@ -33,15 +35,17 @@ func (s *Server) dropAdoptMarkers() {
 	s.clearAdoptableEpoch()
 }
 
-// clearAdoptableEpoch resets s.AdoptableEpoch once an undamaged node has written that epoch, so
-// that equivalent Servers have equal fields.
+// clearAdoptableEpoch withdraws the permission to write an epoch as currentEpoch once the node has
+// written it, unless its log is damaged. This makes equivalent states compare equal in the model
+// checker.
 func (s *Server) clearAdoptableEpoch() {
 	if s.AdoptableEpoch <= s.Written.Current && !s.Damaged {
 		s.AdoptableEpoch = 0
 	}
 }
 
-// onPersisted records that the Persist effects up to mark have become durable.
+// onPersisted records that the node's disk writes have become durable, up to and including the
+// batch whose sequence number is mark.
 func (x *stepChecker) onPersisted(mark uint64) {
 	for len(x.Batches) > 0 && x.Batches[0].Mark <= mark {
 		done := x.Batches[0]
@@ -62,7 +66,8 @@ func (x *stepChecker) onPersisted(mark uint64) {
 	}
 }
 
-// checkPersist checks each write of a Persist effect, and records the effect as a pending Batch.
+// checkPersist checks that the specification allows each write in a batch that the node sends to
+// its disk, and records the batch as not yet durable.
 func (x *stepChecker) checkPersist(e *protocols.Persist) {
 	for _, write := range e.Writes {
 		x.checkWrite(write)
@@ -73,7 +78,7 @@ func (x *stepChecker) checkPersist(e *protocols.Persist) {
 	x.Batches = append(x.Batches, Batch{Mark: e.Mark, Ops: x.SubmittedOps, Epochs: x.Written})
 }
 
-// checkWrite checks that one disk write is part of an enabled action.
+// checkWrite checks that one disk write is part of an action that Zab.tla currently enables.
 func (x *stepChecker) checkWrite(write protocols.Write) {
 	for x.SubmittedOps < len(x.PendingOps) && x.PendingOps[x.SubmittedOps].Kind == OpAdoptEpoch {
 		x.AdoptableEpoch = x.PendingOps[x.SubmittedOps].Epoch
@@ -166,8 +171,8 @@ func (x *stepChecker) checkAppend(record protocols.Record) {
 	x.SubmittedOps++
 }
 
-// checkTruncate checks that truncating the log at index from is the next change that the node must
-// write.
+// checkTruncate checks a node's truncation of its log at the given index: it must be the next
+// change to the log that the specification requires.
 func (x *stepChecker) checkTruncate(from uint64) {
 	did := func() i18n.Message { return i18n.New("refine.did.truncate", "Index", from) }
 	op := x.nextOp()
@@ -207,8 +212,8 @@ func (x *stepChecker) checkSnapshot(record protocols.Record) {
 	x.SnapshotZxid, x.SnapshotBase = s.Zxid, s.Base
 }
 
-// checkCompaction checks that the saved snapshot covers the log records below the index before, and
-// removes them from the history.
+// checkCompaction checks that the saved snapshot covers all log records below the given index,
+// which the node is deleting. It then removes them from the modelled history.
 func (x *stepChecker) checkCompaction(before uint64) {
 	for _, op := range x.PendingOps[x.SubmittedOps:] {
 		if op.Kind == OpInstallSnapshot { // The history in memory has already replaced the log on disk.
@@ -230,7 +235,8 @@ func (x *stepChecker) checkCompaction(before uint64) {
 	x.First = before
 }
 
-// onRestart completes the action Restart: it loads the server's variables from the node's disk.
+// onRestart performs the Zab.tla action Restart: it loads the modelled server's epochs and history
+// from the node's disk.
 func (x *stepChecker) onRestart(disk *protocols.Disk) {
 	meta, _ := disk.Meta.(zab.Meta)
 	x.Durable = Epochs{Accepted: meta.AcceptedEpoch, Current: meta.CurrentEpoch}

@@ -12,8 +12,8 @@ import (
 // history. The implementation sends DIFF, TRUNC or SNAP, then proposals, and then NEWLEADER, so a
 // follower can crash with a partly updated log.
 
-// onLeaderMessage updates a follower with a message from its leader. It ignores a message that no
-// enabled action would receive.
+// onLeaderMessage updates the specification's variables for a follower that receives a message from
+// its leader. It ignores a message that no enabled action of Zab.tla would receive.
 func (x *stepChecker) onLeaderMessage(message protocols.Message) {
 	f := &x.Follower
 	switch m := message.(type) {
@@ -65,10 +65,11 @@ func (f *FollowerState) matches(epoch zab.Epoch, attempt uint64) bool {
 	return epoch == f.Epoch && attempt == f.Attempt
 }
 
-// onPropose appends a proposed transaction to the history, and returns its zxid. It reports false,
-// and changes nothing, if the follower has not reached minStage in that epoch or the transaction
-// does not continue the history. The specification calls the latter an inconsistency; the node must
-// then leave its leader without writing.
+// onPropose appends a transaction that the leader has proposed to the follower's history, and
+// returns its zxid. It reports false, and changes nothing, if the follower's handshake in that
+// epoch has not reached minStage, or if the transaction does not continue the history. The
+// specification calls the latter an inconsistency; the node must then leave its leader without
+// writing.
 func (x *stepChecker) onPropose(epoch zab.Epoch, record protocols.Record, minStage FollowerStage) (zab.Zxid, bool) {
 	t, ok := txnOf(record)
 	f := &x.Follower
@@ -86,8 +87,9 @@ func (x *stepChecker) onInform(m zab.Inform) {
 	}
 }
 
-// onCommit requires the follower to deliver up to the committed zxid in this step. It ignores a
-// COMMIT that arrives before COMMITLD.
+// onCommit handles a COMMIT at a follower: it records that the follower must deliver all
+// transactions up to that zxid in this step. It ignores a COMMIT that arrives before the leader has
+// ended synchronization (COMMITLD).
 func (x *stepChecker) onCommit(m zab.Commit) {
 	f := &x.Follower
 	if m.Epoch != f.Epoch || f.Stage < ReceivedCOMMITLD || m.Zxid > x.lastZxid() {

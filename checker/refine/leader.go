@@ -10,8 +10,9 @@ import (
 // from the start. Here it counts itself only once the epoch or transaction is durable on its own
 // disk.
 
-// onCEpoch handles a CEPOCH from the server at an index of x.Nodes. A leader processes it at once;
-// any other server keeps it until it becomes the leader.
+// onCEpoch handles a CEPOCH, the message with which a follower connects to a leader. The sender is
+// x.Nodes[at]. A leader processes the message at once; any other server keeps it until it becomes
+// the leader.
 func (x *stepChecker) onCEpoch(at int, m zab.FollowerInfo) {
 	info := CEpoch{Attempt: m.Attempt, Accepted: m.AcceptedEpoch, Disk: m.Disk}
 	switch x.State {
@@ -28,8 +29,8 @@ func (x *stepChecker) onCEpoch(at int, m zab.FollowerInfo) {
 	}
 }
 
-// becomeLeader performs the action UpdateLeader, in which the oracle names this server, and then
-// processes the CEPOCH messages that arrived earlier.
+// becomeLeader performs the Zab.tla action UpdateLeader, in which leader election picks this
+// server. It then processes the connection requests (CEPOCH) that followers sent earlier.
 func (x *stepChecker) becomeLeader() {
 	if x.State != Looking {
 		did := func() i18n.Message { return i18n.New("refine.did.lead") }
@@ -50,7 +51,8 @@ func (x *stepChecker) becomeLeader() {
 	x.chooseEpoch()
 }
 
-// addLearner performs LeaderProcessCEPOCH for the server at an index of x.Nodes.
+// addLearner registers x.Nodes[at] as a follower or observer that has connected to this leader.
+// This is the Zab.tla action LeaderProcessCEPOCH.
 func (x *stepChecker) addLearner(at int, info CEpoch) {
 	leader := &x.Leader
 	p := &leader.Peers[at]
@@ -67,8 +69,9 @@ func (x *stepChecker) addLearner(at int, info CEpoch) {
 	x.reportAction(LeaderProcessCEPOCH, x.Nodes[at], 0)
 }
 
-// chooseEpoch sets the new epoch to one above the highest reported epoch, as soon as cepochRecv is
-// a quorum. This is the second half of LeaderProcessCEPOCH.
+// chooseEpoch sets the leader's new epoch to one above the highest epoch that followers have
+// reported, as soon as a quorum has connected. This is the second half of the Zab.tla action
+// LeaderProcessCEPOCH.
 func (x *stepChecker) chooseEpoch() {
 	leader := &x.Leader
 	informed := func(p int) bool { return leader.Peers[p].InCepochRecv }
@@ -78,15 +81,16 @@ func (x *stepChecker) chooseEpoch() {
 	}
 }
 
-// removeLearner disconnects a server from the leader, like the specification's RemoveLearner. The
-// server stays in cepochRecv, ackeRecv and ackldRecv.
+// removeLearner disconnects the server x.Nodes[at] from the leader, like RemoveLearner in Zab.tla.
+// The handshake messages that the server has already sent still count towards their quorums.
 func (x *stepChecker) removeLearner(at int) {
 	p := &x.Leader.Peers[at]
 	*p = Peer{InCepochRecv: p.InCepochRecv, InAckeRecv: p.InAckeRecv, InAckldRecv: p.InAckldRecv, Disk: p.Disk}
 }
 
-// onLearnerMessage updates a leader with an ACKEPOCH, ACKLD or ACK from the server at an index of
-// x.Nodes. It ignores a message that no enabled action would receive.
+// onLearnerMessage updates the leader's variables with an acknowledgement from the server
+// x.Nodes[at]: of the new epoch, of NEWLEADER, or of a proposal. It ignores a message that no
+// enabled action of Zab.tla would receive.
 func (x *stepChecker) onLearnerMessage(at int, message protocols.Message) {
 	leader := &x.Leader
 	p := &leader.Peers[at]
@@ -116,9 +120,9 @@ func (x *stepChecker) onLearnerMessage(at int, message protocols.Message) {
 	}
 }
 
-// finishDiscovery makes the leader's history the initial history of the new epoch, as soon as
-// ackeRecv is a quorum. No server in that quorum has a more recent history. This is the second half
-// of LeaderProcessACKEPOCH.
+// finishDiscovery makes the leader's history the initial history of the new epoch, as soon as a
+// quorum has acknowledged the epoch. No server in that quorum has a more recent history. This is
+// the second half of the Zab.tla action LeaderProcessACKEPOCH.
 func (x *stepChecker) finishDiscovery() {
 	leader := &x.Leader
 	promised := func(p int) bool {
@@ -136,7 +140,8 @@ func (x *stepChecker) finishDiscovery() {
 	}
 }
 
-// acceptAckEpoch performs LeaderProcessACKEPOCH for the server at an index of x.Nodes.
+// acceptAckEpoch records that the leader has processed the acknowledgement of its new epoch from
+// the server x.Nodes[at]. This is the Zab.tla action LeaderProcessACKEPOCH.
 func (x *stepChecker) acceptAckEpoch(at int) {
 	p := &x.Leader.Peers[at]
 	p.Stage = ReceivedACKEPOCH
@@ -165,8 +170,9 @@ func (x *stepChecker) checkLeaderInfo(to protocols.NodeID, at int, m zab.LeaderI
 	leader.Peers[at].Stage = SentNEWEPOCH
 }
 
-// checkSyncStart checks the message that begins the specification's NEWLEADER. mode is "DIFF",
-// "TRUNC" or "SNAP", and common is the zxid at which the learner's history ends after that message.
+// checkSyncStart checks the message with which a leader starts to synchronize a follower or
+// observer. mode is "DIFF", "TRUNC" or "SNAP", and `common` is the zxid at which the receiver's
+// history ends after that message.
 func (x *stepChecker) checkSyncStart(to protocols.NodeID, at int, mode string, common zab.Zxid) {
 	did := func() i18n.Message { return x.describeSend(to, "%s(%v)", mode, common) }
 	leader := &x.Leader
@@ -239,8 +245,9 @@ func (x *stepChecker) checkNewLeader(to protocols.NodeID, at int, m zab.NewLeade
 	}
 }
 
-// checkEstablished checks a Leading note, which is the action LeaderProcessACKLD that completes a
-// quorum and commits the epoch's initial history.
+// checkEstablished checks a node's announcement that it is the established leader of an epoch: a
+// quorum must have acknowledged NEWLEADER. This commits the epoch's initial history, as in the
+// Zab.tla action LeaderProcessACKLD.
 func (x *stepChecker) checkEstablished(epoch zab.Epoch) {
 	did := func() i18n.Message { return i18n.New("refine.did.establish", "Epoch", epoch) }
 	leader := &x.Leader
@@ -257,8 +264,8 @@ func (x *stepChecker) checkEstablished(epoch zab.Epoch) {
 	leader.Established, leader.Committed = true, x.lastZxid()
 }
 
-// checkBroadcast checks a Broadcast note, which is the action LeaderProcessRequest, and appends the
-// transaction to the history.
+// checkBroadcast checks a leader's report that it is broadcasting a new transaction, and appends
+// the transaction to the history. This is the Zab.tla action LeaderProcessRequest.
 func (x *stepChecker) checkBroadcast(note *protocols.Note) {
 	t, ok := txnOf(note.Value)
 	did := func() i18n.Message { return i18n.New("refine.did.broadcast", "Zxid", t.Zxid) }
@@ -314,9 +321,10 @@ func (x *stepChecker) checkCommitMessage(to protocols.NodeID, at int, m zab.Comm
 	}
 }
 
-// commitUpTo commits all transactions up to z, as LeaderProcessACK does when it completes a quorum.
-// An ACK covers all earlier transactions. If no quorum has acknowledged z, commitUpTo records a
-// deviation for the effect that did describes, and returns false.
+// commitUpTo commits all transactions up to zxid z at the leader, like the Zab.tla action
+// LeaderProcessACK. An ACK covers all earlier transactions. If no quorum has acknowledged z,
+// commitUpTo records a violation and returns false; `did` then describes what the node did that
+// needed the commit.
 func (x *stepChecker) commitUpTo(z zab.Zxid, did effectDescription) bool {
 	leader := &x.Leader
 	const action = LeaderProcessACK

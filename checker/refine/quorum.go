@@ -11,7 +11,8 @@ import (
 // configuration and the previous one. A member counts only if it has the disk that the
 // configuration names.
 
-// trackConfig adds a newly appended transaction to s.LaterConfigs if it changes the membership.
+// trackConfig remembers a newly appended transaction as a proposed configuration if it changes the
+// membership.
 func (s *Server) trackConfig(t *Txn) {
 	if t.Members != nil && t.Zxid > s.ActiveConfig.Zxid {
 		s.LaterConfigs = append(s.LaterConfigs, *t)
@@ -44,8 +45,8 @@ func (s *Server) configurations() (active, pending *Txn) {
 	}
 }
 
-// hasMajority reports whether supports is true for a majority of the members of configuration c.
-// supports receives an index into s.Nodes.
+// hasMajority reports whether the predicate `supports` is true for a majority of the members of
+// configuration c. The predicate receives a member's index in s.Nodes.
 func (s *Server) hasMajority(c *Txn, supports func(position int) bool) bool {
 	count := 0
 	for i, id := range c.Members {
@@ -60,7 +61,8 @@ func (s *Server) hasMajority(c *Txn, supports func(position int) bool) bool {
 	return 2*count > len(c.Members)
 }
 
-// diskOf returns the disk of the server at an index of s.Nodes, as far as this leader knows it.
+// diskOf returns the ID of the disk that the server s.Nodes[position] has, as far as this leader
+// knows. A server's vote counts only with the disk that the configuration names.
 func (s *Server) diskOf(position int) zab.DiskID {
 	if s.Nodes[position] == s.Self {
 		return s.Disk
@@ -68,8 +70,9 @@ func (s *Server) diskOf(position int) zab.DiskID {
 	return s.Leader.Peers[position].Disk
 }
 
-// hasQuorum reports whether supports is true for a majority of the active configuration, and also
-// of the proposed configuration if there is one.
+// hasQuorum reports whether the predicate `supports` is true for a majority of the active
+// configuration, and also of the proposed configuration if there is one. The predicate receives a
+// member's index in s.Nodes.
 func (s *Server) hasQuorum(supports func(position int) bool) bool {
 	active, pending := s.configurations()
 	return s.hasMajority(active, supports) && (pending == nil || s.hasMajority(pending, supports))

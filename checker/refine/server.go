@@ -9,14 +9,15 @@ import (
 	"quorumlab/protocols/zab"
 )
 
-// Server holds the variables of one server of Zab.tla, as derived from the events and effects of a
-// node. It is plain data.
+// Server models one Zab node as a server of the TLA+ specification Zab.tla. Its variables are
+// derived only from the node's inputs and outputs, never from its memory. It is plain data.
 type Server struct {
 	// Self is the ID of the node.
 	Self protocols.NodeID
 	// Nodes lists all nodes in ascending order. Slices with one entry per node use the same order.
 	Nodes []protocols.NodeID
-	// State is the specification's variable state.
+	// State is the server's role: looking, following, leading or halted. It is the variable `state`
+	// of Zab.tla.
 	State State
 
 	// AcceptedEpoch is the highest acceptedEpoch that the node is allowed to write to its disk.
@@ -41,13 +42,15 @@ type Server struct {
 	Base zab.Zxid
 	// SnapshotZxid is the last transaction covered by the snapshot that the node wrote most recently.
 	SnapshotZxid zab.Zxid
-	// SnapshotBase is the zxid up to which that snapshot allows the log to be compacted.
+	// SnapshotBase is the zxid up to which the node's most recent snapshot allows the log to be
+	// compacted.
 	SnapshotBase zab.Zxid
 	// PendingOps holds the changes to History that are not durable yet, in order.
 	PendingOps []LogOp
 	// SubmittedOps is the number of PendingOps for which the node has already issued writes.
 	SubmittedOps int
-	// Batches describes the node's Persist effects that have not completed, in order.
+	// Batches describes the batches of disk writes that the node has issued and that are not
+	// durable yet, in order.
 	Batches []Batch
 
 	// ActiveConfig is the latest configuration that the node knows to be committed.
@@ -62,8 +65,8 @@ type Server struct {
 	Follower FollowerState
 	// Leader is the server's state as a leader. It is zero unless State is Leading.
 	Leader LeaderState
-	// PendingCEpochs holds, for each node, a CEPOCH that arrived before this server began to lead.
-	// An entry whose Attempt is 0 is empty.
+	// PendingCEpochs holds, for each node, a follower's connection request (CEPOCH) that arrived
+	// before this server began to lead. An entry whose Attempt is 0 is empty.
 	PendingCEpochs []CEpoch
 }
 
@@ -99,7 +102,8 @@ type Txn struct {
 	Request uint64
 	// Members lists the voters of the new configuration. It is nil unless the request is a Reconfigure.
 	Members []protocols.NodeID
-	// Disks holds the serial of the disk with which each member votes. Nil means their initial disks.
+	// Disks identifies, for each member of a new configuration, the disk with which it votes; a
+	// replacement disk has a new number. Nil means the members' initial disks.
 	Disks []uint64
 }
 
@@ -154,13 +158,15 @@ const (
 	OpAdoptEpoch
 )
 
-// Batch records what becomes durable when one Persist effect of the node completes.
+// Batch records what becomes durable when one batch of a node's disk writes completes.
 type Batch struct {
-	// Mark identifies the Persist effect.
+	// Mark is the sequence number that the node gave this batch of disk writes.
 	Mark uint64
-	// Ops is the number of Server.PendingOps that are durable afterwards.
+	// Ops is how many of the server's pending log changes are durable once this batch of disk
+	// writes completes.
 	Ops int
-	// Epochs holds the epochs that are durable afterwards.
+	// Epochs holds the acceptedEpoch and currentEpoch that are durable once this batch of disk
+	// writes completes.
 	Epochs Epochs
 }
 
@@ -177,9 +183,11 @@ type CEpoch struct {
 
 // FollowerState records how far a follower has got in joining and following its leader.
 type FollowerState struct {
-	// Leader is the specification's connectInfo, or 0 if the server follows no node.
+	// Leader is the node that this server follows, or 0 if there is none. Zab.tla calls it
+	// connectInfo.
 	Leader protocols.NodeID
-	// Attempt identifies the connection attempt.
+	// Attempt identifies the follower's current attempt to connect to the leader, so that messages
+	// of earlier attempts can be ignored.
 	Attempt uint64
 	// Stage is the latest step of the handshake with the leader.
 	Stage FollowerStage
@@ -216,7 +224,8 @@ const (
 	ReceivedNEWLEADER
 	// SentACKLD means that the follower has acknowledged NEWLEADER.
 	SentACKLD
-	// ReceivedCOMMITLD means that the follower may deliver. Its zabState is BROADCAST.
+	// ReceivedCOMMITLD means that the leader has ended synchronization, so that the follower may
+	// deliver transactions. In Zab.tla, its zabState is BROADCAST.
 	ReceivedCOMMITLD
 )
 
@@ -224,11 +233,13 @@ const (
 type LeaderState struct {
 	// Epoch is the new epoch, or 0 until a quorum has sent CEPOCH.
 	Epoch zab.Epoch
-	// MaxReportedEpoch is the highest acceptedEpoch of the servers in cepochRecv.
+	// MaxReportedEpoch is the highest acceptedEpoch of the leader and of the servers that connected
+	// before it chose its new epoch.
 	MaxReportedEpoch zab.Epoch
-	// EpochAccepted is true once ackeRecv is a quorum.
+	// EpochAccepted is true once a quorum has acknowledged the leader's new epoch with ACKEPOCH.
 	EpochAccepted bool
-	// Established is true once ackldRecv is a quorum and the node has reported that it leads.
+	// Established is true once a quorum has acknowledged NEWLEADER and the node has announced that
+	// it leads.
 	Established bool
 	// Committed is the last transaction that the leader has committed in this epoch.
 	Committed zab.Zxid
@@ -238,7 +249,8 @@ type LeaderState struct {
 
 // Peer holds a leader's variables for one server of the cluster.
 type Peer struct {
-	// Attempt identifies the server's connection. It is 0 if the server is not in learners.
+	// Attempt identifies the server's current connection to the leader. It is 0 if the server is
+	// not connected.
 	Attempt uint64
 	// Stage is the latest step of the handshake with the server.
 	Stage PeerStage
@@ -248,7 +260,8 @@ type Peer struct {
 	InAckeRecv bool
 	// InAckldRecv is true if the server has acknowledged NEWLEADER.
 	InAckldRecv bool
-	// Disk identifies the disk that the server has reported.
+	// Disk is the ID of the disk that the server says it has. The ID changes when a disk is
+	// replaced.
 	Disk zab.DiskID
 	// LastReported is the end of the server's history according to its ACKEPOCH.
 	LastReported zab.Zxid
@@ -274,14 +287,14 @@ const (
 	ReceivedACKEPOCH
 	// SendingHistory means that the leader has sent DIFF, TRUNC or SNAP, but not yet NEWLEADER.
 	SendingHistory
-	// SentNEWLEADER means that the leader waits for the server's ACKLD.
+	// SentNEWLEADER means that the leader waits for the server to acknowledge NEWLEADER.
 	SentNEWLEADER
 	// ReceivedACKLD means that the server is synchronized, and its ACKs count.
 	ReceivedACKLD
 )
 
-// NewServer returns the Server for a node that has not started yet, in a cluster with the IDs 1 to
-// nodes. members lists the initial voters; nil means all nodes.
+// NewServer returns the Zab.tla model of a node that has not started yet. The cluster's IDs are 1
+// to `nodes`, and members lists the initial voters; nil means all nodes.
 func NewServer(self protocols.NodeID, nodes int, members []protocols.NodeID) *Server {
 	s := &Server{Self: self, PendingCEpochs: make([]CEpoch, nodes)}
 	for i := range nodes {
@@ -302,8 +315,8 @@ func (s *Server) indexOf(id protocols.NodeID) (int, bool) {
 	return slices.BinarySearch(s.Nodes, id)
 }
 
-// lastZxid returns the zxid of the last transaction in the history, or s.Base if the history is
-// empty.
+// lastZxid returns the zxid of the server's last transaction, even if compaction has removed it
+// from the log.
 func (s *Server) lastZxid() zab.Zxid {
 	if len(s.History) == 0 {
 		return s.Base
@@ -319,7 +332,8 @@ func (s *Server) countUpTo(z zab.Zxid) int {
 	return sort.Search(len(s.History), func(i int) bool { return s.History[i].Zxid > z })
 }
 
-// hasTxn reports whether z is the zxid of a transaction in s.History, or is s.Base.
+// hasTxn reports whether z is the zxid of a transaction in the server's log, or of the one just
+// before the log's first entry.
 func (s *Server) hasTxn(z zab.Zxid) bool {
 	if n := s.countUpTo(z); n > 0 {
 		return s.History[n-1].Zxid == z
@@ -336,8 +350,8 @@ func (s *Server) txnAfter(z zab.Zxid) *Txn {
 	return nil
 }
 
-// isSuccessor reports whether z may directly follow last in a history: it must be the next zxid of
-// the same epoch, or the first zxid of a later epoch.
+// isSuccessor reports whether the zxid z may directly follow the zxid `last` in a history: it must
+// be the next zxid of the same epoch, or the first zxid of a later epoch.
 func isSuccessor(z, last zab.Zxid) bool {
 	if z.Epoch() == last.Epoch() {
 		return z == last+1 && z.Counter() != 0
@@ -380,8 +394,8 @@ func (s *Server) durableZxid() (zab.Zxid, bool) {
 	return s.History[len(s.History)-appended-1].Zxid, true
 }
 
-// hasAdopted reports whether the epoch's initial history is durable, and the durable currentEpoch
-// is at least that epoch.
+// hasAdopted reports whether the server has durably joined an epoch: the epoch's initial history is
+// on disk, and the currentEpoch on disk is at least that epoch.
 func (s *Server) hasAdopted(epoch zab.Epoch) bool {
 	return s.Durable.Current >= epoch && !slices.ContainsFunc(s.PendingOps, func(op LogOp) bool {
 		return op.Kind == OpAdoptEpoch && op.Epoch == epoch

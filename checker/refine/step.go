@@ -13,7 +13,7 @@ import (
 type TakenAction struct {
 	// Action is the action that was performed.
 	Action Action
-	// Server is the node that performed it.
+	// Server is the node that performed the action.
 	Server protocols.NodeID
 	// Peer is the other server that the action involves, or 0.
 	Peer protocols.NodeID
@@ -38,33 +38,36 @@ func (v Options) nodeName(id protocols.NodeID) string {
 	return fmt.Sprintf("n%d", id)
 }
 
-// stepChecker checks one step of a node against the specification, and updates the node's Server.
+// stepChecker checks one step of a Zab node against the specification Zab.tla, and updates the
+// specification's variables for that node.
 type stepChecker struct {
 	*Server
 	Options
 	// event is the event that the node handles in this step.
 	event protocols.Event
-	// deviation describes the first effect that the specification does not allow. It is empty if
-	// there is none.
+	// deviation describes the first thing that the node did in this step that the specification
+	// does not allow. It is empty if there is none.
 	deviation i18n.Message
 	// mustDeliver is the zxid up to which a follower must deliver in this step, unless it leaves
 	// its leader.
 	mustDeliver zab.Zxid
-	// mustDeliverAction is the action that requires that delivery.
+	// mustDeliverAction is the Zab.tla action that obliges a follower to deliver transactions in
+	// this step. It is named in the error if the follower does not.
 	mustDeliverAction Action
 	// leftRole is true if the node stopped following or leading in this step.
 	leftRole bool
 }
 
-// Follow calls CheckStep with default options. The model checker uses it to run a Server beside
-// each node.
+// Follow checks one step of the node against Zab.tla and updates the specification's variables. It
+// returns an empty message if the step is allowed, and otherwise says why not. The model checker
+// calls it after every step of a node.
 func (s *Server) Follow(event protocols.Event, effects protocols.Effects) (deviation i18n.Message) {
 	return s.CheckStep(event, effects, Options{})
 }
 
-// CheckStep updates the Server with one step of its node. It returns an empty message if the
-// specification allows the step. Otherwise it describes the deviation, and the Server must not be
-// used again.
+// CheckStep checks one step of the node, given as its input event and its outputs, against Zab.tla,
+// and updates the specification's variables. It returns an empty message if the step is allowed.
+// Otherwise it says why not, and s must not be used again.
 func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, options Options) (deviation i18n.Message) {
 	if s.State == Halted {
 		if _, boots := event.(protocols.Recovered); !boots {
@@ -90,24 +93,25 @@ func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, opt
 	return x.deviation
 }
 
-// deviate records that an effect deviates from the specification, unless an earlier effect already
-// has. did describes the effect, action is the action that it would correspond to, and reason says
-// why that action is not enabled.
+// deviate records that the node did something that the specification does not allow, unless the
+// step already has such a violation. `did` describes what the node did, `action` is the Zab.tla
+// action that this would correspond to, and `reason` says why that action is not enabled.
 func (x *stepChecker) deviate(action Action, did effectDescription, reason i18n.Message) {
 	if x.deviation.IsZero() {
 		x.deviation = i18n.New("refine.deviation", "Did", did(), "Action", action, "Reason", reason, "Server", x.describeServer())
 	}
 }
 
-// reportAction passes an action that the node has performed to the OnAction callback, if there is
-// one.
+// reportAction passes an action of Zab.tla that the node has performed to the OnAction callback, if
+// there is one.
 func (x *stepChecker) reportAction(action Action, peer protocols.NodeID, zxid zab.Zxid) {
 	if x.OnAction != nil {
 		x.OnAction(TakenAction{action, x.Self, peer, zxid})
 	}
 }
 
-// applyEvent updates the Server with the step's event, before the step's effects are checked.
+// applyEvent updates the specification's variables with the input of the step, such as a received
+// message or a completed disk write. It runs before the node's outputs are checked.
 func (x *stepChecker) applyEvent() {
 	switch e := x.event.(type) {
 	case protocols.Received:
@@ -121,7 +125,8 @@ func (x *stepChecker) applyEvent() {
 	}
 }
 
-// onMessage updates the Server with a message that the node has received from another server.
+// onMessage updates the specification's variables with a message that the node has received from
+// another server.
 func (x *stepChecker) onMessage(from protocols.NodeID, message protocols.Message) {
 	at, known := x.indexOf(from)
 	if !known {
@@ -144,7 +149,7 @@ func (x *stepChecker) onMessage(from protocols.NodeID, message protocols.Message
 	}
 }
 
-// checkNote checks a note in which the node reports a change of role, a broadcast, a delivery, a
+// checkNote checks against Zab.tla a node's report of a change of role, a broadcast, a delivery, a
 // restored snapshot or a new membership.
 func (x *stepChecker) checkNote(note *protocols.Note) {
 	switch note.Kind {
@@ -193,8 +198,8 @@ func (x *stepChecker) checkDeliveredInTime() {
 	x.deviate(x.mustDeliverAction, did, i18n.New("refine.why.must-deliver", "Zxid", x.mustDeliver))
 }
 
-// onDisconnect forgets a peer's pending CEPOCH and, on a leader, removes the peer from the
-// learners.
+// onDisconnect handles the loss of the connection to a peer. It forgets the peer's pending request
+// to follow (CEPOCH) and, on a leader, removes the peer from the connected followers and observers.
 func (x *stepChecker) onDisconnect(peer protocols.NodeID) {
 	at, known := x.indexOf(peer)
 	if !known {
@@ -206,8 +211,9 @@ func (x *stepChecker) onDisconnect(peer protocols.NodeID) {
 	}
 }
 
-// onClose does the same as onDisconnect for the server at an index of x.Nodes, but only if attempt
-// is that server's current connection.
+// onClose handles the closing of the connection with the server x.Nodes[at]. It forgets that
+// server's pending request to follow and, on a leader, removes it from the connected followers. It
+// does nothing if `attempt` identifies an older connection.
 func (x *stepChecker) onClose(at int, attempt uint64) {
 	if x.PendingCEpochs[at].Attempt == attempt {
 		x.PendingCEpochs[at] = CEpoch{}
@@ -217,8 +223,8 @@ func (x *stepChecker) onClose(at int, attempt uint64) {
 	}
 }
 
-// checkDelivery checks a Delivered note: the transaction must be committed, and must be the next
-// undelivered one in the history.
+// checkDelivery checks a node's report that it has delivered a transaction. The transaction must be
+// committed, and must be the next undelivered one in the history.
 func (x *stepChecker) checkDelivery(note *protocols.Note) {
 	z := zab.Zxid(note.Slot)
 	did := func() i18n.Message { return i18n.New("refine.did.deliver", "Zxid", z) }
@@ -244,8 +250,9 @@ func (x *stepChecker) checkDelivery(note *protocols.Note) {
 	x.LastCommitted = z
 }
 
-// checkRestore checks a Restored note for the snapshot up to z. At a restart, that must be the
-// snapshot on disk. Otherwise it must be the leader's snapshot, which then replaces the history.
+// checkRestore checks a node's report that it has restored a snapshot up to zxid z. At a restart,
+// that must be the snapshot on disk. Otherwise it must be the leader's snapshot, which then
+// replaces the history.
 func (x *stepChecker) checkRestore(z zab.Zxid) {
 	did := func() i18n.Message { return i18n.New("refine.did.restore", "Zxid", z) }
 	if _, boots := x.event.(protocols.Recovered); boots {
@@ -264,9 +271,9 @@ func (x *stepChecker) checkRestore(z zab.Zxid) {
 	x.Follower.Stage, x.Follower.SnapshotZxid = ReceivingHistory, 0
 }
 
-// checkMembershipChange checks a MembershipChanged note. The configuration must match the history,
-// and must be committed unless the node learned it from its disk, an election message or a
-// snapshot.
+// checkMembershipChange checks a node's report that it uses a new configuration of voters. The
+// configuration must match the history, and must be committed unless the node learned it from its
+// disk, an election message or a snapshot.
 func (x *stepChecker) checkMembershipChange(note *protocols.Note) {
 	version := zab.Zxid(note.Slot)
 	now, _ := note.Value.(protocols.Reconfigure)

@@ -7,7 +7,7 @@ import (
 
 // Options configures [Minimize]. The zero value sets no limit and reports no progress.
 type Options struct {
-	// MaxTests limits the number of calls of the predicate. 0 means no limit.
+	// MaxTests limits how many candidate lists are tested for the failure. 0 means no limit.
 	MaxTests int
 	// Progress, if not nil, is called whenever the list has become shorter, with its new length and
 	// the number of tests so far.
@@ -21,14 +21,13 @@ type Result[T any] struct {
 	// Minimal is true if removing any single item makes the failure disappear. It is false if
 	// MaxTests was reached first.
 	Minimal bool
-	// Tests is the number of calls of the predicate.
+	// Tests is the number of candidate lists that were tested for the failure.
 	Tests int
 }
 
-// Minimize removes items from a failing list for as long as fails returns true for the rest. Unless
-// options.MaxTests is reached, the result is 1-minimal: it stops failing if any one item is
-// removed. It need not be the shortest failing list.
-//
+// Minimize shrinks a list of items that causes a failure. It removes items for as long as the
+// function `fails` returns true for the rest. Unless options.MaxTests is reached, the result is
+// 1-minimal: it stops failing if any one item is removed. It need not be the shortest failing list.
 // For n items, Minimize needs at most 2 log₂ n + 1 tests if a single item causes the failure, and
 // at most n² + 3n tests in the worst case.
 func Minimize[T any](items []T, fails func([]T) bool, options Options) Result[T] {

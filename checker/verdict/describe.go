@@ -37,7 +37,8 @@ func (v Verdict) Symbol() string {
 // Describe returns the status as a phrase, such as "not exercised".
 func (s Status) Describe() i18n.Message { return i18n.Lookup("verdict.status."+string(s), string(s)) }
 
-// Describe returns the status or measurement, whether it was expected, and the detail.
+// Describe returns the verdict in words: its status or measured value, whether the scenario
+// expected that, and the explanation of a violation.
 func (v Verdict) Describe() i18n.Message {
 	text := v.Measured
 	if text.IsZero() {
@@ -75,8 +76,8 @@ func (v Verdict) withExpectation(text i18n.Message) i18n.Message {
 	return i18n.New("verdict.should-hold", "Text", text)
 }
 
-// Line returns the symbol, the property and the description. It leaves out the property of a
-// measurement, whose description already names it.
+// Line returns the verdict as one line of output: a symbol such as ✓, the name of the property and
+// the result in words. For a measurement it leaves out the name, which the result already contains.
 func (v Verdict) Line() i18n.Message {
 	if !v.Measured.IsZero() {
 		return i18n.New("verdict.measurement-line", "Symbol", v.Symbol(), "Text", v.Describe())

@@ -24,7 +24,7 @@ const (
 const (
 	// Reachable means that a reachable state satisfies the condition.
 	Reachable Status = "reachable"
-	// Unreachable means that no reachable state does.
+	// Unreachable means that no reachable state of the model satisfies the condition.
 	Unreachable Status = "unreachable"
 )
 
@@ -39,14 +39,14 @@ type Verdict struct {
 	Subject string `json:"subject,omitempty"`
 	// Status is the outcome of the check.
 	Status Status `json:"status"`
-	// Expected is what the scenario expects: "holds", "violated" or "any". It is "" if there is
-	// no expectation, as in a run that a user has changed in the stepper.
+	// Expected is what the scenario expects: "holds", "violated" or "any". It is "" if there is no
+	// expectation, as in a run that a user has changed interactively.
 	Expected string `json:"expected"`
 	// AsExpected is true if Status meets the expectation.
 	AsExpected bool `json:"as_expected"`
 	// Measured states the measured value, if the property is a bound on a measurement.
 	Measured i18n.Message `json:"measured,omitzero"`
-	// Bound states what Measured was required to be.
+	// Bound states in words the range that the measured value had to lie in, such as "at least 4s".
 	Bound i18n.Message `json:"bound,omitzero"`
 	// Detail explains the violation, naming nodes, slots and values, or says why the status is
 	// Unknown. It is empty if the property holds.
@@ -81,7 +81,8 @@ func (v Verdict) Fails() bool {
 	return !v.AsExpected && (v.Status == Violated || v.Status == Holds && !v.Bound.IsZero())
 }
 
-// Steps returns the numbers of the steps that a violation refers to: those in Detail, then Step.
+// Steps returns the numbers of the simulator steps that a violation refers to: those that its
+// explanation mentions, followed by the violating step itself.
 func (v Verdict) Steps() []uint64 {
 	if v.Status != Violated {
 		return nil
@@ -93,6 +94,6 @@ func (v Verdict) Steps() []uint64 {
 	return steps
 }
 
-// IsFeatured reports whether the verdict is one that the run is about: the scenario names its
-// property, or it is not as expected. By default, commands show only these verdicts.
+// IsFeatured reports whether commands show the verdict by default. They do if the scenario
+// explicitly mentions its property, or if the result is unexpected.
 func (v Verdict) IsFeatured() bool { return v.Named || !v.AsExpected }
