@@ -35,8 +35,8 @@ func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) 
 	return table.Flush()
 }
 
-// describeNode returns the rows (label and text) of Check's output that describe the node's cluster,
-// data and parameters.
+// describeNode returns rows (heading and text) that describe the node's cluster, data and
+// parameters, for the report of a configuration check.
 func (s *server) describeNode(plan startPlan) [][2]string {
 	c := s.config
 	var voters []string
@@ -70,8 +70,8 @@ func (s *server) describeNode(plan startPlan) [][2]string {
 		[2]string{"tick", c.Tick.String()}, [2]string{"parameters", strings.Join(parameters, " ")})
 }
 
-// describeListeners returns the rows (label and text) of Check's output that describe each port and
-// its protection.
+// describeListeners returns rows (heading and text) that describe each port and its protection, for
+// the report of a configuration check.
 func (s *server) describeListeners() (rows [][2]string) {
 	c, z := s.config, &s.config.ZooKeeper
 	add := func(name, address, protection string) {

@@ -13,9 +13,11 @@ import (
 const (
 	// gcHeadroomBytes is how much the node allocates between two garbage collections.
 	gcHeadroomBytes = 8 << 20
-	// minGCPercent is the smallest headroom, as a percentage of the live heap.
+	// minGCPercent is the least that the heap may grow between two garbage collections, as a
+	// percentage of the live heap.
 	minGCPercent = 12
-	// maxGCPercent is the largest headroom, as a percentage of the live heap.
+	// maxGCPercent is the most that the heap may grow between two garbage collections, as a
+	// percentage of the live heap.
 	maxGCPercent = 400
 )
 

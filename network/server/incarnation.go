@@ -22,7 +22,8 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// startIncarnation starts a new incarnation of the node from its disk, with the current configuration.
+// startIncarnation starts or restarts the consensus node within this process, from its disk and
+// with the current configuration.
 func (s *server) startIncarnation(ctx context.Context) error {
 	c := s.config
 	parameters, err := Parameters(s.protocol, c)
@@ -79,21 +80,24 @@ func (s *server) diskIdentity(parameters map[string]string) string {
 	return fmt.Sprintf("%s node %d, %s", s.config.Cluster, s.config.ID, s.protocolIdentity(parameters))
 }
 
-// describeIncarnation returns the Incarnation that the current configuration asks for.
+// describeIncarnation returns the settings from which the consensus node is constructed at its next
+// start: its ID, its peers, its state machine and its parameters.
 func (s *server) describeIncarnation(parameters map[string]string) Incarnation {
 	c := s.config
 	return Incarnation{Self: c.ID, Nodes: c.Nodes(), Members: c.Members, Machine: s.machine, Parameters: parameters}
 }
 
-// The values of Incarnation.Machine.
+// The names of the two key-value state machines that a server can replicate. The journal also has
+// the revisions and cheap snapshots that backups and comparisons of replicas need.
 const (
 	machineJournal = "journal"
 	machineKV      = "kv"
 )
 
-// chooseMachine returns machineJournal if the protocol has a single log that it exposes, which backups
-// and digests need. Otherwise it returns machineKV, which every protocol accepts. It constructs a trial
-// node to find out, so its error also reports invalid parameters.
+// chooseMachine returns the name of the key-value state machine to replicate. That is the journal,
+// which supports backups and comparisons of replicas, if the protocol exposes a single log, and
+// otherwise the plain map, which every protocol accepts. It constructs a trial node to find out, so
+// its error also reports invalid parameters.
 func (s *server) chooseMachine(parameters map[string]string) (string, error) {
 	incarnation := s.describeIncarnation(parameters)
 	incarnation.Machine = machineKV
@@ -105,7 +109,7 @@ func (s *server) chooseMachine(parameters map[string]string) (string, error) {
 	return machineKV, err
 }
 
-// newNode constructs the protocol's node for an incarnation.
+// newNode constructs the consensus node, with an empty state machine, from the given settings.
 func (s *server) newNode(incarnation Incarnation) (protocols.Node, error) {
 	var machine protocols.StateMachine
 	switch {
@@ -144,8 +148,8 @@ func (s *server) logConfigDifferences(members, nodes []protocols.NodeID) {
 	}
 }
 
-// startDriver starts the event loop of an incarnation, waits until the cluster is bootstrapped and the
-// protocol's node runs, and directs the requests of clients and operators to that node.
+// startDriver starts the event loop that runs the consensus node, and waits until the cluster has
+// formed and that node runs. It then directs the requests of clients and operators to the node.
 func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation Incarnation) error {
 	var record func(tcp.Step)
 	if s.startRecorder != nil {
@@ -223,8 +227,8 @@ func (s *server) reload(ctx context.Context) error {
 	return nil
 }
 
-// transferLeadership makes another member the leader if this node leads, and waits up to a second for
-// that. A transfer interrupts clients for less time than an election timeout would.
+// transferLeadership makes another member the leader if this node leads, and waits up to a second
+// for that. A transfer interrupts clients for less time than an election timeout would.
 func (s *server) transferLeadership() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()

@@ -17,9 +17,9 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// listen opens a TCP listener and appends it to closers. The path locates the address in the
-// configuration, for the error. An address that is in use is retried briefly, because another cluster
-// that is starting on this machine may be probing it.
+// listen opens a TCP listener and appends it to closers. path is the YAML path of the address in
+// the configuration, for error messages. An address that is in use is retried briefly, because
+// another cluster that is starting on this machine may be testing whether it is free.
 func (s *server) listen(path, address string, closers *[]io.Closer) (net.Listener, error) {
 	for deadline := time.Now().Add(300 * time.Millisecond); ; time.Sleep(10 * time.Millisecond) {
 		listener, err := net.Listen("tcp", address)

@@ -49,8 +49,9 @@ func (s *server) logIgnoredSettings() {
 	}
 }
 
-// observeNotes logs the notes of a step that an operator needs, such as a change of role and its
-// reason. If the node reports that its history has diverged, observeNotes also saves the node's data.
+// observeNotes logs those of the node's reports about itself that an operator needs, such as a
+// change of role and its reason. If the node reports that its history has diverged from its peers',
+// observeNotes also saves the node's data.
 func (s *server) observeNotes(step tcp.Step) {
 	for _, effect := range step.Effects {
 		note, ok := effect.(protocols.Note)

@@ -18,8 +18,8 @@ func WithLogOutput(w io.Writer) Option { return func(s *server) { s.logOutput = 
 // WithMutant runs the node with a known bug, to test whether the bug is detected.
 func WithMutant(mutant protocols.Mutant) Option { return func(s *server) { s.mutant = mutant } }
 
-// WithRecorder makes Run call start before each incarnation of the node, and pass every step of that
-// incarnation to the Recorder that start returns.
+// WithRecorder records every event that the node handles, for a later replay. The function start is
+// called at each start or restart of the node, and returns the Recorder for that run.
 func WithRecorder(start func(Incarnation) (Recorder, error)) Option {
 	return func(s *server) { s.startRecorder = start }
 }
@@ -45,12 +45,14 @@ type Incarnation struct {
 	Parameters map[string]string
 }
 
-// A Recorder records the steps of one incarnation of a node.
+// A Recorder records the events that a node handles, and its responses, from one start to the next
+// stop.
 type Recorder interface {
-	// Observe records one step before its effects are carried out. The step happened at the wall-clock
-	// time at, when the node's own clock showed clock.
+	// Observe records one event and the node's response to it, before that response is carried out.
+	// The parameter at is the wall-clock time of the event, and clock is the reading of the node's
+	// own clock.
 	Observe(at time.Time, clock time.Duration, event protocols.Event, effects protocols.Effects)
-	// Close is called after the incarnation's last step.
+	// Close is called when the node has stopped, after its last event.
 	Close() error
 }
 
@@ -68,7 +70,8 @@ type FaultInjector interface {
 	FS() wal.FS
 }
 
-// installInjector connects a fault injector to the driver and the disk of an incarnation.
+// installInjector lets a fault injector control the clock, the speed and the disk of a node that is
+// about to start.
 func installInjector(injector FaultInjector, driver *tcp.Config, disk *wal.Options) {
 	driver.Clock = injector.Clock
 	driver.Observers = append(driver.Observers, func(tcp.Step) { injector.AfterStep() })

@@ -74,8 +74,8 @@ func (s *server) preflight() (p startPlan, err error) {
 	return p, s.rejectZooKeeperData()
 }
 
-// loadTLSIdentity reads a certificate, its key and the authority. The path locates their setting in the
-// configuration, for the error. It returns nil if files is nil.
+// loadTLSIdentity reads a certificate, its key and the certificate authority. path is the YAML path
+// of their setting in the configuration, for error messages. It returns nil if files is nil.
 func (s *server) loadTLSIdentity(path string, files *nodeconfig.TLS) (*tcp.TLSIdentity, error) {
 	if files == nil {
 		return nil, nil

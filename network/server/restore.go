@@ -53,8 +53,9 @@ func hasZooKeeperData(dir string) (bool, error) {
 	}), err
 }
 
-// importInstructions explains how to take over the data in ZooKeeper's folders, with every setting that the
-// present configuration lacks for that.
+// importInstructions returns instructions for importing the data of an Apache ZooKeeper server from
+// its folders of snapshots and of logs. They name every setting that the present configuration
+// lacks for the import.
 func (s *server) importInstructions(snapshots, logs string) string {
 	const backup = "zookeeper.jsonl"
 	c := s.config

@@ -61,8 +61,8 @@ func failure(err error) error {
 	return &FailureError{Err: err}
 }
 
-// server holds a running node and everything around it that outlives one incarnation: the
-// configuration, the listeners and the log.
+// server holds a running node and everything around it that outlives a restart of the node within
+// the process: the configuration, the listeners and the log.
 type server struct {
 	protocol protocols.Protocol
 	config   *nodeconfig.Config
@@ -74,7 +74,7 @@ type server struct {
 	startRecorder func(Incarnation) (Recorder, error)
 	injector      FaultInjector
 
-	// machine names the replicated state machine, as in Incarnation.Machine.
+	// machine names the replicated key-value state machine: "journal" or "kv".
 	machine     string
 	diskMonitor *wal.Monitor
 	// admin serves the node's HTTP requests.
@@ -84,7 +84,7 @@ type server struct {
 	clientListener net.Listener
 	// connectionLimits divides the process's file descriptors among the listeners.
 	connectionLimits tcp.ConnectionLimits
-	// portListeners are the listeners whose connections go to port.
+	// portListeners are the listeners for ZooKeeper's clients.
 	portListeners []io.Closer
 	httpServers   []*http.Server
 	// closers are the other files and listeners that stay open until Run returns.
@@ -96,9 +96,11 @@ type server struct {
 	// reloadRequests receives, for each POST /reload, the channel on which the result is expected.
 	reloadRequests chan chan<- error
 
-	// driver runs the current incarnation of the node.
+	// driver is the event loop that runs the consensus node. It is replaced at each restart of the
+	// node.
 	driver *tcp.Driver
-	// incarnationClosers are closed, in reverse order, when the current incarnation ends.
+	// incarnationClosers are the resources that are closed, in reverse order, whenever the node
+	// stops or restarts.
 	incarnationClosers []io.Closer
 }
 
@@ -118,8 +120,9 @@ func newServer(protocol protocols.Protocol, config *nodeconfig.Config, options [
 // maxShutdownStall is how long a node that is shutting down waits for one fsync.
 const maxShutdownStall = 3 * time.Second
 
-// runUnlessDiskHangs returns the result of run. If a hung fsync keeps run from returning after ctx was
-// canceled, run is abandoned so that the process can exit, which is as safe as a crash.
+// runUnlessDiskHangs runs the server until ctx is canceled or the node fails. If a hung fsync then
+// blocks the shutdown, it returns an error without waiting, so that the process can exit. That is
+// as safe as a crash.
 func (s *server) runUnlessDiskHangs(ctx context.Context) error {
 	monitorCtx, stop := context.WithCancel(context.Background())
 	defer stop()
@@ -192,8 +195,7 @@ func (s *server) run(ctx context.Context) error {
 	}
 }
 
-// start validates the configuration, opens the client and admin listeners, and starts the first
-// incarnation of the node.
+// start validates the configuration, opens the client and admin listeners, and starts the node.
 func (s *server) start(ctx context.Context) error {
 	c := s.config
 	plan, err := s.preflight()

@@ -17,8 +17,8 @@ import (
 // The functions in this file take admin addresses, as host:port. If a node rejects a request, their
 // error wraps an *Error.
 
-// GetStatus returns the status of the node at an admin address, or at a client address that serves raw
-// commands.
+// GetStatus returns the status of the node at an HTTP address: its admin address, or its client
+// address if the protocol is not ZooKeeper.
 func GetStatus(ctx context.Context, address string) (status Status, err error) {
 	err = request{method: http.MethodGet, path: "/v1/status", response: &status}.send(ctx, address)
 	return status, err
@@ -29,7 +29,7 @@ func CheckReady(ctx context.Context, address string) error {
 	return request{method: http.MethodGet, path: "/readyz"}.send(ctx, address)
 }
 
-// retryPeriod is how long sendToAny keeps trying nodes that are starting or have no leader.
+// retryPeriod is how long an admin request is retried at nodes that are starting or have no leader.
 const retryPeriod = 5 * time.Second
 
 // sendToAny sends a request that is safe to repeat to one node after another, until one succeeds. It
@@ -74,8 +74,8 @@ func Reconfigure(ctx context.Context, addresses []string, members []protocols.No
 	return err
 }
 
-// TransferLeadership asks the leader at address to hand over to another node. Unless the error is an
-// *Error whose outcome is known, the transfer may have happened despite the error.
+// TransferLeadership asks the leader at address to hand its leadership to the given node. Unless
+// the error is an *Error whose outcome is known, the transfer may have happened despite the error.
 func TransferLeadership(ctx context.Context, address string, to protocols.NodeID) error {
 	return request{method: http.MethodPut, path: "/leader", body: Leader{to}}.sendIfAlive(ctx, address, "/healthz")
 }
@@ -86,15 +86,15 @@ func Reload(ctx context.Context, address string) error {
 	return request{method: http.MethodPost, path: "/reload"}.sendIfAlive(ctx, address, "/healthz")
 }
 
-// AppendMark appends a mark, a log entry at which every node computes a digest of its data. It
-// tries one address after another, and gives each node the time timeout.
+// AppendMark appends a mark, a log entry at which every node hashes its data so that the replicas
+// can be compared. It tries one address after another, and waits up to timeout at each.
 func AppendMark(ctx context.Context, addresses []string, timeout time.Duration) (mark Mark, err error) {
 	err = request{method: http.MethodPost, path: "/mark?timeout=" + timeout.String(), response: &mark}.sendToAny(ctx, addresses)
 	return mark, err
 }
 
-// GetDigests returns the digest that each node computed at a mark from AppendMark, and each node's
-// error, in the order of the addresses.
+// GetDigests asks each node for the hash of its data at mark, a log entry that AppendMark has added
+// for comparing replicas. It returns the hashes and the errors in the order of the addresses.
 func GetDigests(ctx context.Context, addresses []string, mark Mark) ([]Digest, []error) {
 	return getFromEach[Digest](ctx, addresses, "/digest?mark="+mark.Name)
 }
@@ -111,8 +111,9 @@ func OpenBackup(ctx context.Context, addresses []string, local bool) (backup io.
 	return backup, err
 }
 
-// GetLocalBackupHeaders returns the header of each node's local backup, which says how recent its data
-// is, and each node's error, in the order of the addresses.
+// GetLocalBackupHeaders asks each node how recent its own data is, without needing a quorum. It
+// returns the header of the backup that each node would write, and each node's error, in the order
+// of the addresses.
 func GetLocalBackupHeaders(ctx context.Context, addresses []string) ([]BackupHeader, []error) {
 	return getFromEach[BackupHeader](ctx, addresses, "/backup?local=yes")
 }

@@ -27,10 +27,11 @@ type BackupHeader struct {
 	Protocol string `json:"protocol"`
 	// Node is the node that wrote the backup.
 	Node protocols.NodeID `json:"node"`
-	// Epoch is the epoch of the node's log. Of two local backups, the one with the higher Epoch is more
-	// recent; Revision breaks a tie.
+	// Epoch is the epoch, term or ballot of the node's log. Of two backups that were taken without
+	// a quorum, the one with the higher Epoch is more recent; Revision breaks a tie.
 	Epoch uint64 `json:"epoch"`
-	// Revision is the last zxid of the znodes, or the number of changes to the keys.
+	// Revision says how recent the data is: the last zxid for a ZooKeeper tree, or the number of
+	// changes so far for a key-value store.
 	Revision uint64 `json:"revision"`
 	// Local is true if the node wrote the backup without asking a quorum whether it is up to date.
 	Local bool `json:"local"`
@@ -104,8 +105,8 @@ func backupLines(machine protocols.StateMachine) iter.Seq[backupLine] {
 	}
 }
 
-// WriteBackup writes the contents of a *kv.Journal or a *tree.Tree to w as a backup, with one Write for
-// each part.
+// WriteBackup writes the contents of a *kv.Journal or a *tree.Tree to w as a backup. It calls Write
+// once for each checksummed group of lines.
 func WriteBackup(w io.Writer, header BackupHeader, machine protocols.StateMachine) error {
 	var part bytes.Buffer // Writes to a buffer never fail.
 	encoder := json.NewEncoder(&part)

@@ -44,7 +44,8 @@ func (c *CommandClient) Do(ctx context.Context, command protocols.Command) (prot
 	return nil, fmt.Errorf("a command of type %T cannot be sent", command)
 }
 
-// maxAttemptTimeout is the longest time that one node gets to answer when the timeout grows.
+// maxAttemptTimeout is the longest time that a client waits for one node to answer a command. The
+// timeout grows toward it with each retry.
 const maxAttemptTimeout = 30 * time.Second
 
 // execute sends a command to one node after another, and returns the first result.

@@ -237,7 +237,8 @@ type Status struct {
 	Members []protocols.NodeID `json:"members"`
 	// Recovering is true if the node's disk was replaced or damaged, and its vote does not count yet.
 	Recovering bool `json:"recovering,omitempty"`
-	// Revision is the last zxid of the node's znodes, or the number of changes to its keys.
+	// Revision says how recent the node's data is: the last zxid for a ZooKeeper tree, or the
+	// number of changes so far for a key-value store.
 	Revision uint64 `json:"revision"`
 	// Keys is the number of keys or znodes that the node holds.
 	Keys int `json:"keys"`
@@ -247,7 +248,7 @@ type Status struct {
 	DiskStall string `json:"diskStall,omitempty"`
 }
 
-// Members is the body of PUT /members.
+// Members is the body of PUT /members, the request to change the cluster's voting members.
 type Members struct {
 	// Members holds the nodes that are to vote.
 	Members []protocols.NodeID `json:"members"`
@@ -261,27 +262,29 @@ const IdempotencyHeader = "Idempotency-Key"
 // the nodes use higher client IDs for themselves.
 const MaxIdempotencyKey = 1<<31 - 1
 
-// Leader is the body of PUT /leader.
+// Leader is the body of PUT /leader, the request to transfer the leadership.
 type Leader struct {
 	// Leader is the node that is to lead next, or 0 for any other member.
 	Leader protocols.NodeID `json:"leader"`
 }
 
-// Mark is the response to POST /mark.
+// Mark is the response to POST /mark, which appends a log entry at which every node hashes its data
+// so that the replicas can be compared.
 type Mark struct {
-	// Name identifies the new log entry at which the nodes compute their digests.
+	// Name identifies the new log entry at which the nodes hash their data.
 	Name string `json:"mark"`
 	// Members holds the nodes that vote.
 	Members []protocols.NodeID `json:"members,omitempty"`
 }
 
-// Digest is the response to GET /digest. Replicas with equal digests at one mark held equal data there.
+// Digest is the response to GET /digest: the hash of one node's data at a given log entry. Replicas
+// with equal hashes at the same entry held equal data there.
 type Digest struct {
-	// Mark is the name of the mark.
+	// Mark is the name of the log entry at which the data was hashed.
 	Mark string `json:"mark"`
-	// Revision is the node's Status.Revision at the mark.
+	// Revision is the node's last zxid, or its number of changes to keys, when the data was hashed.
 	Revision uint64 `json:"revision,omitempty"`
-	// SHA256 is the hash of all keys or znodes at the mark, in hexadecimal.
+	// SHA256 is the hash of all the node's keys or znodes, in hexadecimal.
 	SHA256 string `json:"sha256,omitempty"`
 }
 
@@ -289,22 +292,33 @@ type Digest struct {
 type RestoreResult struct {
 	// Count is the number of keys or znodes in the backup.
 	Count int `json:"count"`
-	// Written is the number that this request wrote; an earlier attempt had written the others.
+	// Written is the number of keys or znodes that this request wrote; an earlier attempt had
+	// written the others.
 	Written int `json:"written"`
 }
 
-// The values of Error.Kind, besides the refusals of package protocols, such as protocols.NoQuorum. The
-// package documentation explains them.
+// The kinds of error that the HTTP API reports in Error.Kind, besides a consensus node's own
+// refusals, such as protocols.NoQuorum.
 const (
-	BadRequest   = "bad-request"
+	// BadRequest means that the request is malformed or invalid.
+	BadRequest = "bad-request"
+	// Unauthorized means that the login is missing or wrong.
 	Unauthorized = "unauthorized"
-	Forbidden    = "forbidden"
-	NotFound     = "not-found"
-	Compacted    = "compacted"
-	TooLarge     = "too-large"
-	Busy         = "busy"
-	Stopped      = "stopped"
-	Timeout      = "timeout"
+	// Forbidden means that the operation is disabled, or that the request's origin or host name is
+	// not allowed.
+	Forbidden = "forbidden"
+	// NotFound means that there is no such endpoint.
+	NotFound = "not-found"
+	// Compacted means that the node no longer has the requested hash of its data.
+	Compacted = "compacted"
+	// TooLarge means that the request or its result exceeds a size limit.
+	TooLarge = "too-large"
+	// Busy means that the node is overloaded, and the request can be retried later.
+	Busy = "busy"
+	// Stopped means that the node is starting or stopping.
+	Stopped = "stopped"
+	// Timeout means that the node did not get a result in time. The request may still take effect.
+	Timeout = "timeout"
 )
 
 // Error is the body of an error response.

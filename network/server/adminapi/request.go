@@ -46,7 +46,8 @@ type request struct {
 	method, path string
 	// unsafeToRepeat is true if sending the request twice could have its effect twice.
 	unsafeToRepeat bool
-	// idempotencyKey is the value of IdempotencyHeader, or "".
+	// idempotencyKey is sent in the header Idempotency-Key, by which the cluster recognizes a
+	// repetition of the request. It may be "".
 	idempotencyKey string
 	// body is sent as JSON, unless it is nil or an io.ReaderAt, whose bytes are sent as they are.
 	body any
@@ -120,7 +121,7 @@ func (r request) readResponse(response *http.Response) error {
 	return json.NewDecoder(body).Decode(r.response)
 }
 
-// probeTimeout is how soon a node that is running answers a cheap request.
+// probeTimeout is how long a node gets to answer the cheap request that tests whether it is alive.
 const probeTimeout = 2 * time.Second
 
 // sendIfAlive sends the request only if the node first answers a GET of probePath in time. So a request

@@ -38,7 +38,7 @@ type Config struct {
 	Protocol string `yaml:"protocol"`
 	// Parameters holds the protocol's parameters that differ from their defaults.
 	Parameters map[string]string `yaml:"parameters,omitempty"`
-	// Tick is the unit of the protocol's timeouts.
+	// Tick is the unit of time in which the protocol's timeouts are given.
 	Tick time.Duration `yaml:"tick"`
 	// Data is the folder in which the node keeps its log, metadata and snapshots.
 	Data string `yaml:"data"`
@@ -95,14 +95,15 @@ type TLS struct {
 	Authority string `yaml:"authority"`
 }
 
-// HTTP controls access to the admin address, and to the client address of a protocol that serves
-// raw commands.
+// HTTP controls access to the admin address and, for protocols other than ZooKeeper, to the client
+// address, which then speaks HTTP.
 type HTTP struct {
 	// Login, if not "", is the NAME:PASSWORD that requests must carry.
 	Login string `yaml:"login,omitempty"`
 	// RootACL lets the digest users who have all permissions on the root znode log in.
 	RootACL bool `yaml:"rootACL,omitempty"`
-	// Hosts are names by which the node may be called without a login, beside its addresses and localhost.
+	// Hosts lists the host names, besides localhost and IP addresses, that requests without a login
+	// may use in their Host header. Other names are refused to prevent DNS rebinding.
 	Hosts []string `yaml:"hosts,omitempty,flow"`
 	// DisableMembers makes the admin address refuse changes of the members.
 	DisableMembers bool `yaml:"disableMembers,omitempty"`
@@ -129,7 +130,8 @@ const (
 	MaxTick     = time.Minute
 )
 
-// helpHint is the hint of a Problem for which there is no more specific advice.
+// helpHint is the advice that is shown with a configuration error if there is nothing more
+// specific.
 const helpHint = "`quorumlab serve --help` shows a configuration"
 
 // A Problem is an error in a configuration, with its position.
@@ -433,7 +435,8 @@ func (c *Config) validateOptional() error {
 	return err
 }
 
-// Reread returns the configuration that the file of c holds now.
+// Reread reads the file from which this configuration came again, and returns the configuration
+// that it holds now.
 func (c *Config) Reread() (*Config, error) { return Read(c.name) }
 
 // EqualExceptPeers reports whether two configurations are equal in everything but the list of

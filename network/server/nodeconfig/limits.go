@@ -39,7 +39,8 @@ const (
 // frameOverhead is the room in a frame for what is sent together with the largest request of a client.
 const frameOverhead = 4 << 20
 
-// DriverLimits returns the limits of a validated configuration in the form that package tcp takes.
+// DriverLimits returns the configuration's limits on message sizes, queues and requests as numbers,
+// for the TCP transport. The configuration must have been validated.
 func (c *Config) DriverLimits() tcp.Limits {
 	limits, _ := c.parseLimits()
 	return limits

@@ -45,7 +45,8 @@ func (p property) String() string {
 	return p.name + "=" + p.value
 }
 
-// problem returns a Problem at the place of the property.
+// problem returns a configuration error that points to the file and line, or the environment
+// variable, where the property was written.
 func (p property) problem(hint, format string, args ...any) *Problem {
 	return &Problem{File: p.source, Line: p.line, Column: 1, Message: fmt.Sprintf(format, args...), Hint: hint}
 }
@@ -102,8 +103,8 @@ func unescape(text string) string {
 // take the flags of the JVM. A later flag overrides an earlier one, and zkServer.sh has this order.
 var flagVariables = []string{"SERVER_JVMFLAGS", "JVMFLAGS", "KAFKA_OPTS"}
 
-// jvmFlag matches one flag. Quotes count only around a whole flag or a whole value, so that an
-// apostrophe in one value cannot hide the flags that follow it.
+// jvmFlag matches one command-line flag of the JVM. Quotes count only around a whole flag or a
+// whole value, so that an apostrophe in one value cannot hide the flags that follow it.
 var jvmFlag = regexp.MustCompile(`"([^"]*)"|'([^']*)'|([^\s=]*=)(?:"([^"]*)"|'([^']*)')|(\S+)`)
 
 var (

@@ -12,7 +12,7 @@ import (
 // Support says what the server does with a setting of a zoo.cfg.
 type Support string
 
-// The kinds of support.
+// The ways in which the server treats a setting of a zoo.cfg.
 const (
 	// Honoured settings take effect.
 	Honoured Support = "honoured"
@@ -20,12 +20,13 @@ const (
 	Harmless Support = "harmless"
 	// Unsupported settings ask for something that the server does not do.
 	Unsupported Support = "unsupported"
-	// Unknown settings are not in the table.
+	// Unknown settings have a key that the server does not recognize.
 	Unknown Support = "unknown"
 )
 
-// concern names what is at stake if a setting does not take effect. The server never starts with an
-// unsupported, misspelt or ambiguous setting that has a concern.
+// concern names what is at stake if a setting of a zoo.cfg does not take effect: security, quorums,
+// the location of data, or nothing. Unless it is nothing, the server refuses to start if the
+// setting is unsupported, misspelt or ambiguous.
 type concern string
 
 const (
@@ -39,9 +40,11 @@ const (
 type settingGroup struct {
 	support Support
 	concern concern
-	// keys lack the prefix "zookeeper.". A final N stands for a number, and a final * for any text.
+	// keys are the keys of a zoo.cfg that the group covers, without the prefix "zookeeper.". A
+	// final N stands for a number, and a final * for any text.
 	keys []string
-	// accepted are the values of an unsupported setting that ask for nothing that the server lacks.
+	// accepted lists the values with which an unsupported setting is allowed anyway, because the
+	// server already behaves that way.
 	accepted []string
 	// note says what the server does, or what an operator can do instead.
 	note string
@@ -69,7 +72,8 @@ func lookUpSetting(key string) *settingGroup {
 	return nil
 }
 
-// matchesKey reports whether a key matches a pattern of settingGroup.keys.
+// matchesKey reports whether the key of a zoo.cfg setting matches a pattern, in which a final N
+// stands for a number and a final * for any text.
 func matchesKey(pattern, key string) bool {
 	if prefix, ok := strings.CutSuffix(pattern, "*"); ok {
 		return strings.HasPrefix(key, prefix)
@@ -99,7 +103,8 @@ var (
 	quorumKey    = regexp.MustCompile(`(?i)^(server\.|group|weight)`)
 )
 
-// hasGuardedPrefix reports whether a key begins with one of guardedPrefixes, ignoring case.
+// hasGuardedPrefix reports whether a key begins like a security setting or one of quorumlab's own,
+// such as "ssl" or "auth", ignoring case. Such a key is refused if it is unknown.
 func hasGuardedPrefix(key string) bool {
 	return slices.ContainsFunc(guardedPrefixes, func(prefix string) bool { return strings.HasPrefix(strings.ToLower(key), strings.ToLower(prefix)) })
 }
@@ -109,7 +114,8 @@ func isForJVM(p property) bool {
 	return p.line == 0 && !strings.HasPrefix(strings.ToLower(p.name), "zookeeper.") && lookUpSetting(p.key) == nil && !hasGuardedPrefix(p.key)
 }
 
-// classify looks a property up in the table. It returns a Problem if the server must not start with it.
+// classify determines whether a setting of a zoo.cfg is honoured, harmless, unsupported or unknown.
+// It returns a Problem if the server must not start with it.
 func classify(p property) (Setting, *Problem) {
 	setting := Setting{Text: p.String(), Place: p.place()}
 	switch group := lookUpSetting(p.key); {

@@ -2,7 +2,7 @@ package nodeconfig
 
 import "strings"
 
-// These notes are shared by several rows of the table.
+// These texts of advice for operators are shared by several settings in the table below.
 const (
 	usePeerTLS = "TLS and SASL between servers are not implemented in ZooKeeper's form. For mutual TLS between servers, " +
 		"set quorumlab.tls.certificate, quorumlab.tls.key and quorumlab.tls.authority to PEM files instead; the certificate of server N needs the DNS name node-N.zookeeper."
@@ -134,7 +134,8 @@ var settingsTable = []settingGroup{
 		"They tune the logging and monitoring of the JVM. The server logs to its standard error."),
 }
 
-// honoured returns a row of settingsTable for settings that take effect. The keys are separated by
+// honoured returns a row of the table of zoo.cfg settings, for settings that take effect. The
+// parameter about says what is at stake with them, such as security. The keys are separated by
 // spaces.
 func honoured(about concern, keys, note string) settingGroup {
 	return settingGroup{support: Honoured, concern: about, keys: strings.Fields(keys), note: note}
@@ -146,8 +147,9 @@ func harmless(keys, note string) settingGroup {
 	return settingGroup{support: Harmless, keys: strings.Fields(keys), note: note}
 }
 
-// unsupported returns a row of settingsTable for settings that the server does not implement,
-// except with one of the accepted values. The keys are separated by spaces.
+// unsupported returns a row of the table of zoo.cfg settings, for settings that the server does not
+// implement. They are allowed only with the values in accepted. The parameter about says what is at
+// stake with them, such as security. The keys are separated by spaces.
 func unsupported(about concern, keys, note string, accepted ...string) settingGroup {
 	return settingGroup{support: Unsupported, concern: about, keys: strings.Fields(keys), note: note, accepted: accepted}
 }

@@ -22,7 +22,8 @@ type ZooCfg struct {
 	DataDir string
 	// DataLogDir is the folder in which ZooKeeper would keep its log. It equals DataDir unless it is set.
 	DataLogDir string
-	// Settings holds the lines and flags that are not overridden, in the order of their sources.
+	// Settings holds the lines of the zoo.cfg and the -D flags that no later one overrides, ordered
+	// by source and line.
 	Settings []Setting
 	// origins maps a path such as $.listen.clients to the property that gave it its value.
 	origins map[string]property
@@ -67,7 +68,7 @@ var zooCfgLine = regexp.MustCompile(`(?m)(^|\r|\x{feff})[ \t]*(zookeeper\.)?(dat
 // that an operator can correct them all at once.
 type zooCfgParser struct {
 	config *Config
-	// properties holds the property that counts for each key.
+	// properties holds, for each key, the line or -D flag that is in effect.
 	properties map[string]property
 	problems   []*Problem
 }
@@ -124,8 +125,9 @@ func (r *zooCfgParser) readFlags() []property {
 	return all
 }
 
-// checkStartScripts looks at the scripts from which zkServer.sh takes JVM flags. This server does not
-// run them, so it refuses a protection that only they ask for.
+// checkStartScripts looks at the scripts from which zkServer.sh takes JVM flags. This server does
+// not run them, so it refuses to start if a setting that concerns security, quorums or the location
+// of data appears only there.
 func (r *zooCfgParser) checkStartScripts() {
 	const notRun = "zkServer.sh runs this script, but this server does not. Export the JVM flags that it sets, or move them into the zoo.cfg."
 	for _, script := range []string{"java.env", "zookeeper-env.sh"} {
@@ -168,9 +170,10 @@ func (c *Config) CheckFlags() error {
 	return errors.Join(problems...)
 }
 
-// add adds the properties of one source, which override those of earlier sources. A repeated name
-// overrides itself, as in Java. Any other disagreement about a setting with a concern is refused,
-// because one of the two values may be a protection that the operator believes to be in force.
+// add adds the properties of one file or of the environment, which override those of earlier
+// sources. If a name is repeated within a source, the last value counts, as in Java. Any other
+// disagreement about security, quorums or the location of data is refused, because one of the two
+// values may be a protection that the operator believes to be in force.
 func (r *zooCfgParser) add(properties []property) {
 	last := map[string]property{}
 	for _, p := range properties {
@@ -188,7 +191,8 @@ func (r *zooCfgParser) add(properties []property) {
 	}
 }
 
-// classifyAll looks every property up in the table.
+// classifyAll records for every setting whether it is honoured, harmless, unsupported or unknown,
+// or else the reason why the server must not start with it.
 func (r *zooCfgParser) classifyAll() {
 	for _, p := range slices.SortedFunc(maps.Values(r.properties), func(a, b property) int {
 		return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.line, b.line), cmp.Compare(a.key, b.key))

@@ -16,8 +16,8 @@ type ZooKeeper struct {
 	Words []string `yaml:"words,omitempty,flow"`
 	// SuperDigest is the user:digest of the superuser, who passes all ACLs.
 	SuperDigest string `yaml:"superDigest,omitempty"`
-	// RequireAuth lists the schemes of AuthSchemes, with one of which a client must log in before
-	// any other request. If it is empty, clients need no login.
+	// RequireAuth lists authentication schemes (digest, x509 or ip). A client must log in with one
+	// of them before any other request. If it is empty, clients need no login.
 	RequireAuth []string `yaml:"requireAuth,omitempty,flow"`
 	// Packet is the size of the largest request, in bytes (jute.maxbuffer).
 	Packet int `yaml:"packet,omitempty"`
@@ -26,8 +26,8 @@ type ZooKeeper struct {
 	// PerAddress is the maximum number of connections from one IP address, or -1 for no limit
 	// (maxClientCnxns).
 	PerAddress int `yaml:"perAddress,omitempty"`
-	// Requests is the number of requests in flight above which busy clients have to wait
-	// (globalOutstandingLimit).
+	// Requests limits the requests in flight of all clients (globalOutstandingLimit). At the limit,
+	// only a client without a request in flight may submit another.
 	Requests int `yaml:"requests,omitempty"`
 	// Clients holds the client address of each peer. If all are given, they are published in
 	// /zookeeper/config.

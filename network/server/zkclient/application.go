@@ -21,15 +21,17 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// An Application runs a node that uses ZooKeeper through a zookeeper.Session. It carries out the node's
-// messages on TCP connections, and its timers on the real clock. The exported fields must not change
-// once Run has been called.
+// An Application runs a ZooKeeper client program against real servers. The program is written as a
+// protocols.Node that contains a zookeeper.Session, so the simulator can run it too. The
+// Application sends its messages over TCP, and runs its timers on the real clock. The exported
+// fields must not change once Run has been called.
 type Application struct {
 	// Clock returns the time that the node sees. The default is the time since the machine was booted.
 	Clock func() time.Duration
-	// OnNote, if not nil, is called with each note of the node, in order.
+	// OnNote, if not nil, is called with each report that the client program makes about itself, in
+	// order.
 	OnNote func(protocols.Note)
-	// AfterStep, if not nil, is called after each step of the node.
+	// AfterStep, if not nil, is called each time that the client program has handled an event.
 	AfterStep func()
 
 	node protocols.Node
@@ -43,13 +45,14 @@ type Application struct {
 	stopped bool
 	// deadlines holds the time at which each of the node's timers fires.
 	deadlines map[protocols.Timer]time.Time
-	// wakeup fires at nextWakeup, which is the earliest of the deadlines.
+	// nextWakeup is when the client program's earliest timer is due. The Go timer wakeup fires
+	// then.
 	nextWakeup  time.Time
 	wakeup      *time.Timer
 	connections map[protocols.NodeID]*connection
-	// queued is true if the current call of runLocked has queued a request.
+	// queued is true if a request for a server has been queued since the lock was taken.
 	queued bool
-	// effects is reused by every step.
+	// effects is a reused buffer for the messages and timers that the client program requests.
 	effects protocols.Effects
 }
 
@@ -63,7 +66,8 @@ type connection struct {
 	// pendingOps holds the operations of the unanswered calls, in order. A response can be decoded only
 	// if its operation is known.
 	pendingOps []tree.Op
-	// unsent holds the encoded requests that wait to be written, and spare is the buffer that replaces it then.
+	// unsent holds the encoded requests that wait to be written. spare is an idle buffer that takes
+	// its place while they are being written.
 	unsent, spare []byte
 	// isWriting is true while a goroutine is writing to the socket.
 	isWriting bool
@@ -88,8 +92,8 @@ func NewSession(servers int, timeout time.Duration) zookeeper.Session {
 	return session
 }
 
-// NewApplication returns an Application for a node whose session comes from NewSession. The server
-// with the ID i has the address servers[i-1], as host:port.
+// NewApplication returns a runner for a ZooKeeper client program, whose session must come from
+// NewSession. The server with the ID i has the address servers[i-1], as host:port.
 func NewApplication(node protocols.Node, servers []string) *Application {
 	return newApplication(node, func(id protocols.NodeID) string {
 		if id < 1 || int(id) > len(servers) {
@@ -99,7 +103,8 @@ func NewApplication(node protocols.Node, servers []string) *Application {
 	})
 }
 
-// newApplication is like NewApplication, but calls addressOf each time that the node connects.
+// newApplication returns a runner for a ZooKeeper client program. It calls addressOf for a server's
+// host:port each time that the program connects.
 func newApplication(node protocols.Node, addressOf func(protocols.NodeID) string) *Application {
 	a := &Application{
 		Clock: tcp.BootTime, node: node, addressOf: addressOf,
@@ -129,13 +134,14 @@ func (a *Application) Run(ctx context.Context) {
 	a.goroutines.Wait()
 }
 
-// Do calls f between two steps of the node, and carries out the effects that f adds to out. It does
-// nothing once the Application has stopped.
+// Do calls f while the client program handles no event, and then sends the messages and sets the
+// timers that f adds to out. It does nothing once the Application has stopped.
 func (a *Application) Do(f func(now time.Duration, out *protocols.Effects)) {
 	a.withLock(func() { a.apply(f) })
 }
 
-// withLock calls f as runLocked does, and then writes the requests that this has queued.
+// withLock fires overdue timers and calls f, with a.mu held. It then writes the requests that were
+// queued meanwhile. It does nothing once the Application has stopped.
 func (a *Application) withLock(f func()) {
 	if a.runLocked(f) {
 		a.flush()
@@ -202,12 +208,14 @@ func (a *Application) fireDueTimers() time.Time {
 	}
 }
 
-// step passes an event to the node, and carries out the resulting effects.
+// step passes an event to the client program, and sends the messages and sets the timers that it
+// requests.
 func (a *Application) step(event protocols.Event) {
 	a.apply(func(now time.Duration, out *protocols.Effects) { a.node.Step(now, event, out) })
 }
 
-// apply calls f with the node's current time, and carries out the effects that f adds to out.
+// apply calls f with the client program's current time, and then sends the messages and sets the
+// timers that f adds to out.
 func (a *Application) apply(f func(now time.Duration, out *protocols.Effects)) {
 	a.effects = a.effects[:0]
 	f(a.Clock(), &a.effects)
@@ -230,8 +238,8 @@ func (a *Application) apply(f func(now time.Duration, out *protocols.Effects)) {
 	}
 }
 
-// send queues a message for a server, without blocking. A Hello opens a new connection, and a Bye closes
-// the current one.
+// send queues a message for a server, without blocking. A ConnectRequest opens a new connection,
+// and a CloseConnection closes the current one.
 func (a *Application) send(server protocols.NodeID, message protocols.Message) {
 	switch m := message.(type) {
 	case zookeeper.ConnectRequest:
@@ -306,8 +314,9 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 	}
 }
 
-// decode returns the message in a packet from the server. The first packet is the Welcome. The wire
-// format lacks the secret by which the session matches that to its Hello, so decode fills it in.
+// decode returns the message in a packet from the server. The first packet is the ConnectResponse.
+// The wire format lacks the secret by which the session matches that to its ConnectRequest, so
+// decode fills it in.
 func (c *connection) decode(socket net.Conn, packet []byte, secret string) (protocols.Message, error) {
 	if c.socket == nil {
 		c.socket = socket

@@ -127,8 +127,8 @@ func receive[T any](ctx context.Context, c *Client, channel <-chan T) (value T, 
 	}
 }
 
-// clientNode is the node that a Client's Application runs. It turns the events of the session into
-// channel operations for the goroutines that wait in the Client's methods.
+// clientNode is the state machine behind a blocking Client. It turns the events of the ZooKeeper
+// session into channel operations for the goroutines that wait in the Client's methods.
 type clientNode struct {
 	session        zookeeper.Session
 	reconnectDelay time.Duration
@@ -141,7 +141,8 @@ type clientNode struct {
 	changed chan struct{}
 }
 
-// Step implements protocols.Node.
+// Step passes an event to the ZooKeeper session, and wakes the goroutines that wait for a response,
+// a watch or a connection.
 func (n *clientNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	wasAttached, wasPausing := n.session.Connected, n.session.Server == 0
 	notifications, _ := n.session.Step(now, event, out)

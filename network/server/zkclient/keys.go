@@ -45,8 +45,9 @@ func (c *Client) Do(ctx context.Context, command protocols.Command) (protocols.R
 	}
 }
 
-// ReadAll returns the results of the parts of an operation from zookeeper.ReadOperation. It reads them one by
-// one, after a sync unless Options.LocalReads is set. The Code of each result is OK or NoNode.
+// ReadAll executes a batch of reads, as zookeeper.ReadOperation builds it, and returns the result
+// of each. It reads one by one, after a sync unless Options.LocalReads is set. The Code of each
+// result is OK or NoNode.
 func (c *Client) ReadAll(ctx context.Context, read tree.Operation) ([]tree.Result, error) {
 	if !c.options.LocalReads {
 		if err := c.sync(ctx, read.Parts[0].Path); err != nil {
@@ -81,8 +82,10 @@ func (c *Client) read(ctx context.Context, operation tree.Operation, watch bool)
 	return result, err
 }
 
-// WriteAll executes a Multi operation from zookeeper.WriteOperation at most once. It reports a conflict if the
-// operation had no effect because a znode has changed since it was read. Its errors are those of Do.
+// WriteAll executes a ZooKeeper multi, as zookeeper.WriteOperation builds it, at most once. It
+// reports a conflict if the multi had no effect because a znode has changed since it was read. If
+// the error matches tcp.ErrUnknown, the multi may have taken effect; after any other error it has
+// not.
 func (c *Client) WriteAll(ctx context.Context, write tree.Operation) (conflict bool, err error) {
 	result, lostAttempt, err := c.call(ctx, write, false)
 	code := result.Code

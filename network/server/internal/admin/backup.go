@@ -14,7 +14,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// serveBackup serves GET /backup.
+// serveBackup serves GET /backup: it streams a copy of all the node's data. The copy has every
+// acknowledged write, unless the query local=yes asks for a backup without a quorum.
 func (s *Service) serveBackup(r *request) (any, error) {
 	local := r.URL.Query().Get("local") == "yes"
 	if !local {
@@ -57,8 +58,8 @@ func (s *Service) CaptureLocalBackup(node protocols.Node) (write func(io.Writer)
 	}
 }
 
-// copyState returns a copy of the node's state machine, and the header for a backup of that copy. The
-// meaning of local is that of captureState.
+// copyState returns a copy of the node's state machine, and the header for a backup of that copy.
+// If local is true, the copy also includes the uncommitted entries of the node's log.
 func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeader, machine protocols.StateMachine, err error) {
 	var materialize func() (adminapi.BackupHeader, protocols.StateMachine)
 	if !r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) { materialize = s.captureState(node, local) }) {
@@ -135,8 +136,9 @@ func (s *Service) serveRestore(r *request) (any, error) {
 	return result, err
 }
 
-// restoreKeys writes the keys of the backup in the request's body, one transaction for each part. It
-// skips the keys of existing, which must be a prefix of the backup's keys.
+// restoreKeys writes the keys of the backup in the request's body, with one transaction for each
+// checksummed part of the backup. The parameter existing holds the keys that the cluster has
+// already. They are skipped, and must be the first keys of the backup.
 func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi.RestoreResult, err error) {
 	const foreignKeys = "the cluster has keys that are not from this backup"
 	nextExisting, stop := iter.Pull2(existing.Values.All())
@@ -173,8 +175,9 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 	return result, err
 }
 
-// restoreTree writes the znodes of the backup in the request's body, one log entry for each part. It
-// skips the parts that progress says the tree has already. The tree accepts no clients until it has all.
+// restoreTree writes the znodes of the backup in the request's body, with one log entry for each
+// checksummed part of the backup. The parameter progress says which parts an earlier attempt has
+// written, and those are skipped. The cluster accepts no clients until it has all parts.
 func (s *Service) restoreTree(r *request, progress tree.LoadStatus) (result adminapi.RestoreResult, err error) {
 	var load tree.Load
 	_, result.Count, err = adminapi.ReadBackup(r.Body, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {

@@ -13,7 +13,7 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// serveCommand serves POST /v1/command.
+// serveCommand serves POST /v1/command: it executes one key-value command or transaction.
 func (s *Service) serveCommand(r *request) (any, error) {
 	var body adminapi.Command
 	if err := r.decodeBody(&body); err != nil {
@@ -41,8 +41,8 @@ func (s *Service) serveCommand(r *request) (any, error) {
 // implementations differ in when they submit the command again.
 type submitFunc func(ctx context.Context, command protocols.Command) tcp.Response
 
-// execute submits a command within the request's timeout, and returns the result or the error for the
-// client. It records the latency in the metrics, with the label operation.
+// execute submits a command within the request's timeout, and returns the result or the error for
+// the client. It records the latency in the Prometheus metrics, under the name given as operation.
 func (s *Service) execute(r *request, operation string, submit submitFunc, command protocols.Command) (protocols.Result, error) {
 	ctx, cancel, err := r.withTimeout()
 	if err != nil {
@@ -92,8 +92,9 @@ var refusalMessages = map[string]string{
 	protocols.Unsupported: "the protocol cannot execute such a command",
 }
 
-// submitOnce submits a command a single time. A protocol with a log gets it from client 0, for which the
-// replicas keep no record, so the command must be harmless if the network duplicates it.
+// submitOnce submits a command to the node a single time, without retries. If the protocol has a
+// replicated log, the command is not deduplicated, so it must be harmless if the network duplicates
+// it.
 func (s *Service) submitOnce(ctx context.Context, command protocols.Command) tcp.Response {
 	if s.config.Store == OpaqueStore { // Such a protocol need not support client 0.
 		return s.submitWrite(ctx, command)

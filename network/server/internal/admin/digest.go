@@ -18,8 +18,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// pendingDigest is the digest of the node's data at one log position, which a goroutine may still
-// be computing.
+// pendingDigest is the hash of the node's data at one log position, which a goroutine may still be
+// computing. Replicas are compared by such hashes.
 type pendingDigest struct {
 	adminapi.Digest
 	// done is closed when SHA256 and duration are set.
@@ -28,19 +28,20 @@ type pendingDigest struct {
 	duration time.Duration
 }
 
-// serveMark serves POST /mark.
+// serveMark serves POST /mark: it appends a log entry at which every node hashes its data, so that
+// the replicas can be compared.
 func (s *Service) serveMark(r *request) (any, error) {
 	mark := adminapi.Mark{Name: s.newMarkName(), Members: s.roles.get().members}
 	_, err := s.execute(r, "mark", s.submitOnce, s.markCommand(mark.Name))
 	return mark, err
 }
 
-// newMarkName returns a unique name for a mark, which is a log entry at which every node computes a
-// digest.
+// newMarkName returns a unique name for a mark, a log entry at which every node hashes its data.
 func (s *Service) newMarkName() string { return strconv.FormatUint(s.lastRequest.Add(1), 36) }
 
-// markCommand returns the command that appends a mark to the log. The text is the mark's name,
-// optionally followed by " NAME=SHA256", which is the leader's digest at an earlier mark.
+// markCommand returns the command for a mark, a log entry at which every node hashes its data. The
+// text is the mark's name, optionally followed by " NAME=SHA256", which is the leader's hash at an
+// earlier mark.
 func (s *Service) markCommand(text string) protocols.Command {
 	if s.config.Store == TreeStore {
 		return tree.Mark{Name: text}
@@ -48,9 +49,10 @@ func (s *Service) markCommand(text string) protocols.Command {
 	return kv.Command{Op: kv.Mark, Value: text}
 }
 
-// CompareReplicas appends a mark once per interval while the node leads, until ctx is canceled. Each mark
-// carries the leader's digest at the previous mark, which every node compares with its own. Large
-// replicas are compared less often, so that hashing takes at most 1/500 of a processor.
+// CompareReplicas detects diverging replicas, until ctx is canceled. Once per interval, if this
+// node leads, it appends a log entry at which every node hashes its data. Each entry carries the
+// leader's previous hash, which every node compares with its own. Large replicas are compared less
+// often, so that hashing takes at most 1/500 of a processor.
 func (s *Service) CompareReplicas(ctx context.Context, interval time.Duration) {
 	for pause := interval; tcp.Sleep(ctx, pause); {
 		if s.driver.Load() == nil || !s.roles.get().isLeader || s.config.Store == OpaqueStore {
@@ -67,8 +69,8 @@ func (s *Service) CompareReplicas(ctx context.Context, interval time.Duration) {
 	}
 }
 
-// digestNewMark starts computing a digest of the node's data if the state machine has applied a new
-// mark (the log entry that requests a digest) since the last call.
+// digestNewMark starts to hash the node's data if the state machine has applied a new mark, the log
+// entry that requests such a hash, since the last call.
 func (s *Service) digestNewMark(machine protocols.StateMachine) {
 	switch m := machine.(type) {
 	case *kv.Journal:
@@ -84,8 +86,9 @@ func (s *Service) digestNewMark(machine protocols.StateMachine) {
 	}
 }
 
-// startDigest hashes the entries that the state machine held at a mark, in a new goroutine, and records
-// the result in s.digests. The text is that of markCommand.
+// startDigest hashes a snapshot of the node's keys or znodes in a new goroutine, and records the
+// result in s.digests. text comes from the log entry that requested the hash. It is that entry's
+// name, optionally followed by the leader's previous hash, which is then compared with this node's.
 func (s *Service) startDigest(text string, revision uint64, entries iter.Seq2[string, string]) {
 	mark, leaderDigest, _ := strings.Cut(text, " ")
 	digest := &pendingDigest{Digest: adminapi.Digest{Mark: mark, Revision: revision}, done: make(chan struct{})}
@@ -106,8 +109,9 @@ func (s *Service) startDigest(text string, revision uint64, entries iter.Seq2[st
 	}()
 }
 
-// compareWithLeader logs and counts a mismatch if the leader's digest, given as NAME=SHA256, belongs to the
-// same mark as this node's digest and differs from it.
+// compareWithLeader logs and counts a mismatch if the hash of the leader's data differs from this
+// node's at the same log entry. leaderDigest has the form NAME=SHA256, where NAME identifies the
+// entry.
 func (s *Service) compareWithLeader(own *pendingDigest, leaderDigest string) {
 	mark, sum, _ := strings.Cut(leaderDigest, "=")
 	if own == nil || own.Mark != mark {
@@ -131,7 +135,8 @@ func (s *Service) catchUp(r *request) error {
 	return err
 }
 
-// serveDigest serves GET /digest.
+// serveDigest serves GET /digest: it returns the hash of the node's data at the log entry that the
+// query names. Only the last two hashes are kept.
 func (s *Service) serveDigest(r *request) (any, error) {
 	if err := s.catchUp(r); err != nil { // Afterwards the node has applied the mark.
 		return nil, err

@@ -14,23 +14,26 @@ import (
 // Every node logs and counts a restore and a change of the members when it applies them, whichever
 // node received the request. Only the node's event loop calls the functions of this file.
 
-// reportedEvents holds the latest event of each kind that the node has logged. It is kept in
-// Config.ReportedFile, because a node that restarts applies the end of its log again.
+// reportedEvents identifies the latest membership change and restore that the node has written to
+// the operator's log. It is kept in a file, because a node that restarts applies the end of its
+// replicated log again and would report them twice.
 type reportedEvents struct {
-	// MembersSlot is the log position of the latest membership change.
+	// MembersSlot is the position in the replicated log of the latest membership change.
 	MembersSlot uint64 `json:"membersSlot"`
 	// Restore identifies the latest restore that was completed.
 	Restore string `json:"restore"`
 }
 
-// loadReported reads Config.ReportedFile. Without a readable file, old events are only logged again.
+// loadReported reads the file that says which membership change and which restore were last logged.
+// Without a readable file, they are merely logged again.
 func (s *Service) loadReported() {
 	if text, err := os.ReadFile(s.config.ReportedFile); err == nil && json.Unmarshal(text, &s.reported) != nil {
 		s.reported = reportedEvents{}
 	}
 }
 
-// saveReported writes Config.ReportedFile without an fsync, because the event loop must not block.
+// saveReported writes the file that says which membership change and which restore were last
+// logged. It does not fsync, because the event loop must not block.
 func (s *Service) saveReported() {
 	if s.config.ReportedFile == "" {
 		return
@@ -41,8 +44,8 @@ func (s *Service) saveReported() {
 	}
 }
 
-// reportMembers logs and counts a MembershipChanged note, unless the members stay the same or the
-// change was reported before.
+// reportMembers logs and counts the membership change that the node reports in note, unless the
+// members stay the same or the change was logged before.
 func (s *Service) reportMembers(note protocols.Note) {
 	before, after := s.roles.get().members, note.Value.(protocols.Reconfigure).Members
 	if note.Slot <= s.reported.MembersSlot || slices.Equal(before, after) {
@@ -54,8 +57,9 @@ func (s *Service) reportMembers(note protocols.Note) {
 	s.saveReported()
 }
 
-// restoreMarkPrefix begins the name of the mark that follows a restore of keys. Keys are restored by
-// ordinary transactions, so other nodes could not recognize a restore without it.
+// restoreMarkPrefix begins the name of the special log entry that ends the restore of a key-value
+// backup. Keys are restored by ordinary transactions, so other nodes could not recognize a restore
+// without it.
 const restoreMarkPrefix = "restore-"
 
 // reportRestore logs the start, failure or completion of a restore, based on the node's state machine

@@ -37,7 +37,8 @@ type Access struct {
 	NeedsLogin bool
 	// IsAdministrator, if not nil, reports whether a login (NAME:PASSWORD) other than Config.Login is valid.
 	IsAdministrator func(login string) bool
-	// IsPublic, if not nil, reports whether a path that this package does not know only shows health or metrics.
+	// IsPublic, if not nil, reports whether a URL path that another package serves needs no login,
+	// because it only shows health or metrics.
 	IsPublic func(path string) bool
 	// Disabled maps an operation (OperationMembers, OperationBackup or OperationRestore) that is
 	// refused to a hint on how to enable it.
@@ -50,7 +51,7 @@ type Access struct {
 	Audit func(user, address, operation, result string)
 }
 
-// The operations that Access can disable, by their names in the audit log.
+// The admin operations that a configuration can disable, by their names in the audit log.
 const (
 	OperationMembers = "reconfig"
 	OperationBackup  = "backup"
@@ -95,8 +96,8 @@ func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 // authorizedKey marks the context of a request that has passed the access check.
 type authorizedKey struct{}
 
-// IsAuthorized reports whether GuardAdmin would let a request see data. A handler of a public path
-// uses it to decide how much to show.
+// IsAuthorized reports whether a request at the admin address has passed the login and host checks.
+// The handler of a path that needs no login uses it to decide how much to show.
 func IsAuthorized(r *http.Request) bool { return r.Context().Value(authorizedKey{}) != nil }
 
 // serveAudited serves a request, or answers it with rejection if that is not nil. It records the outcome

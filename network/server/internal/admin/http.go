@@ -21,9 +21,10 @@ type endpoint func(*request) (any, error)
 type request struct {
 	*http.Request
 	w http.ResponseWriter
-	// driver runs the incarnation of the node that was current when the request arrived.
+	// driver is the event loop that was running the node when the request arrived.
 	driver *tcp.Driver
-	// holdsLargeSlot is true if the request has taken one of Service.largeSlots.
+	// holdsLargeSlot is true if the request holds the semaphore that limits how many large requests
+	// and responses are handled at once.
 	holdsLargeSlot bool
 }
 
@@ -40,12 +41,13 @@ const (
 	minLargeBytes = 64 << 10
 	// maxLargeRequests is how many requests with a large body or response are handled at once.
 	maxLargeRequests = 8
-	// largeSlotTimeout is how long such a request waits for its turn.
+	// largeSlotTimeout is how long a request with a large body or response waits for its turn.
 	largeSlotTimeout = 10 * time.Second
 )
 
-// acquireLargeSlot waits for one of s.largeSlots if size, in bytes, is large or unknown (-1). The slot is
-// released when the response has been written.
+// acquireLargeSlot limits how many large requests and responses are handled at once. If size, in
+// bytes, is large or unknown (-1), it waits for a semaphore, which is released when the response
+// has been written.
 func (s *Service) acquireLargeSlot(r *request, size int64) error {
 	if r.holdsLargeSlot || size >= 0 && size < minLargeBytes {
 		return nil
@@ -65,7 +67,8 @@ func busyError(message string) *adminapi.Error {
 	return adminapi.NewError(adminapi.Busy, message, "retry in a second, or at another node")
 }
 
-// stoppedError returns the error for a request that arrives while no incarnation of the node runs.
+// stoppedError returns the error for a request that arrives while the node is starting, restarting
+// or stopping.
 func stoppedError() *adminapi.Error {
 	return adminapi.NewError(adminapi.Stopped, "the node is starting or stopping", "try another node")
 }

@@ -21,7 +21,8 @@ var membersHints = map[string]string{
 	protocols.Aborted:  "name at least one node, and only nodes that all others have among their peers",
 }
 
-// serveMembers serves PUT /members.
+// serveMembers serves PUT /members: it changes the voting members, provided that they all know each
+// other's addresses.
 func (s *Service) serveMembers(r *request) (any, error) {
 	var body adminapi.Members
 	if err := r.decodeBody(&body); err != nil {
@@ -62,7 +63,7 @@ func (r *request) idempotencyKey() (protocols.ClientID, error) {
 	return protocols.ClientID(key), nil
 }
 
-// serveLeader serves PUT /leader.
+// serveLeader serves PUT /leader: it makes this node hand its leadership to another member.
 func (s *Service) serveLeader(r *request) (any, error) {
 	var body adminapi.Leader
 	if err := r.decodeBody(&body); err != nil {

@@ -23,12 +23,13 @@ type metrics struct {
 	// cached because every write updates them.
 	persistHistogram, fsyncHistogram *prometheus.PrometheusHistogram
 
-	// pendingPersists holds the Persist effects that the disk has not confirmed, the oldest first. Only the
-	// event loop uses it.
+	// pendingPersists holds the node's disk writes that are not durable yet, the oldest first. Only
+	// the event loop uses it.
 	pendingPersists []pendingPersist
 }
 
-// pendingPersist records when the node issued the Persist effect with a given mark.
+// pendingPersist records when the node requested a disk write, for measuring its latency. mark is
+// the write's sequence number.
 type pendingPersist struct {
 	mark  uint64
 	start time.Time
@@ -46,8 +47,8 @@ func newFamily(node protocols.NodeID, kind, name, help string) *family {
 	return &family{kind, name, help, node, prometheus.NewSet()}
 }
 
-// series returns the name of one of the family's series, with the label node. A second label may be given
-// as a name followed by a value.
+// series returns the name of one of the family's Prometheus time series, with the node's ID as a
+// label. A second label may be given as a name followed by a value.
 func (f *family) series(label ...string) string {
 	if len(label) == 0 {
 		return fmt.Sprintf(`%s{node="%d"}`, f.name, f.node)
@@ -55,13 +56,15 @@ func (f *family) series(label ...string) string {
 	return fmt.Sprintf(`%s{node="%d",%s=%q}`, f.name, f.node, label[0], label[1])
 }
 
-// increment adds one to the family's counter with the given label, as in series.
+// increment adds one to a Prometheus counter of the family. label is empty, or a label's name
+// followed by its value.
 func (f *family) increment(label ...string) { f.set.GetOrCreateCounter(f.series(label...)).Inc() }
 
 // latencyBuckets are the upper bounds of the histograms' buckets, in seconds, from 50 µs to 13 s.
 var latencyBuckets = prometheus.ExponentialBuckets(50e-6, 2, 19)
 
-// histogram returns the family's histogram with the given label, as in series.
+// histogram returns a Prometheus histogram of the family. label is empty, or a label's name
+// followed by its value.
 func (f *family) histogram(label ...string) *prometheus.PrometheusHistogram {
 	return f.set.GetOrCreatePrometheusHistogramExt(f.series(label...), latencyBuckets)
 }
@@ -93,7 +96,8 @@ func newMetrics(node protocols.NodeID) *metrics {
 	return m
 }
 
-// observePersisted records the latency of each pending Persist effect up to and including mark.
+// observePersisted records the latency of each pending disk write up to the sequence number mark,
+// which has just become durable.
 func (m *metrics) observePersisted(mark uint64) {
 	for now := time.Now(); len(m.pendingPersists) > 0 && m.pendingPersists[0].mark <= mark; m.pendingPersists = m.pendingPersists[1:] {
 		m.persistHistogram.Update(now.Sub(m.pendingPersists[0].start).Seconds())

@@ -7,7 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// role is a node's position in its cluster, as far as the node's own notes reveal it.
+// role holds what a node has reported about itself: whether it leads or follows, its epoch, and the
+// voting members.
 type role struct {
 	// name is the protocol's name for the role, such as "following".
 	name string
@@ -38,7 +39,7 @@ func (t *roleTracker) get() role {
 	return t.current
 }
 
-// trackRole updates the node's role, epoch or members from one of its notes.
+// trackRole updates the node's role, epoch or members from one of the node's reports about itself.
 func (s *Service) trackRole(note protocols.Note) {
 	s.roles.mu.Lock()
 	defer s.roles.mu.Unlock()

@@ -27,10 +27,11 @@ import (
 type Store int
 
 const (
-	// OpaqueStore is for a protocol without a single log that the Service can see, such as two-phase
-	// commit. Such a node executes commands, but has no backups or digests.
+	// OpaqueStore is for a protocol that exposes no single replicated log, such as two-phase
+	// commit. Such a node executes commands, but cannot be backed up or compared with other
+	// replicas.
 	OpaqueStore Store = iota
-	// JournalStore is for a kv.Journal that a replicated log orders.
+	// JournalStore is for a key-value store (kv.Journal) whose commands a replicated log orders.
 	JournalStore
 	// TreeStore is for ZooKeeper's tree of znodes.
 	TreeStore
@@ -44,7 +45,8 @@ type Config struct {
 	Cluster string
 	// Protocol is the name of the node's protocol.
 	Protocol string
-	// Store is the kind of state machine that the node replicates.
+	// Store says whether the node replicates ZooKeeper's tree, a key-value store with a log, or
+	// something that cannot be backed up.
 	Store Store
 	// SupportsReconfigure is true if the protocol can change its members and transfer leadership.
 	SupportsReconfigure bool
@@ -58,7 +60,8 @@ type Config struct {
 	Counters func(report func(name, help string, value float64, label ...string))
 	// Disk, if not nil, knows how long the current fsync has been outstanding.
 	Disk *wal.Monitor
-	// FailureTimeout is how long the other nodes wait for this one, or 0 if the protocol does not say.
+	// FailureTimeout is how long the other nodes wait for a sign of life before they take this node
+	// for failed. It is 0 if the protocol does not say.
 	FailureTimeout time.Duration
 	// ReportedFile, if not "", is the file in which the Service remembers the last restore and the last
 	// membership change that it has logged, so that a restart does not log them again.
@@ -73,15 +76,17 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// A Service serves the HTTP requests of one node. It is created before the node's driver, whose steps
-// it observes, and it outlives restarts of the node within one process.
+// A Service serves the HTTP requests of one node: commands, status, metrics, backups and membership
+// changes. It observes every event that the node handles, and it outlives restarts of the node
+// within one process.
 type Service struct {
 	config  Config
 	metrics *metrics
 	roles   roleTracker
 	// transfers logs and counts the snapshots that the node sends and receives.
 	transfers *transfers
-	// driver runs the current incarnation of the node. It is nil until SetDriver is first called.
+	// driver is the event loop that currently runs the node. It is nil until SetDriver is first
+	// called.
 	driver atomic.Pointer[tcp.Driver]
 	// largeSlots is a semaphore that bounds the requests with a large body or a large response.
 	largeSlots chan struct{}
@@ -90,18 +95,20 @@ type Service struct {
 	// lastRequest numbers the requests that are submitted without a client ID. It starts at a random
 	// value, so that no two nodes or processes use the same numbers.
 	lastRequest atomic.Uint64
-	// digests holds the digests at the last two marks, the latest first.
+	// digests holds the last two hashes of the node's data, the latest first. Replicas are compared
+	// by them.
 	digests atomic.Pointer[[2]*pendingDigest]
 	// restoring is true while the tree holds only a part of a backup.
 	restoring atomic.Bool
 
 	// Only the node's event loop uses the remaining fields.
 
-	// lastMark is the text of the latest mark that the node has applied.
+	// lastMark is the text of the latest log entry that asked the node to hash its data.
 	lastMark string
 	// reported holds the last restore and membership change that were logged.
 	reported reportedEvents
-	// restoreProgress is the state of the tree's restore after the previous step.
+	// restoreProgress is how far the restore of a backup into the ZooKeeper tree had got after the
+	// node's previous event.
 	restoreProgress tree.LoadStatus
 }
 
@@ -127,11 +134,12 @@ func (s *Service) SetInitialMembers(members []protocols.NodeID) {
 	s.trackRole(protocols.Note{Kind: protocols.MembershipChanged, Value: protocols.Reconfigure{Members: members}})
 }
 
-// SetDriver directs all further requests to the driver of a new incarnation of the node.
+// SetDriver directs all further requests to the given event loop. It must be called at each start
+// or restart of the node.
 func (s *Service) SetDriver(driver *tcp.Driver) { s.driver.Store(driver) }
 
-// Observe updates the role, the metrics and the digests after a step of the node. The node's event loop
-// must call it after every step.
+// Observe updates the node's role, the metrics and the hashes of its data after the node has
+// handled an event. The node's event loop must call it after every event.
 func (s *Service) Observe(step tcp.Step) {
 	s.transfers.observe(&step)
 	if persisted, ok := step.Event.(protocols.Persisted); ok {

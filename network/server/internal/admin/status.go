@@ -12,7 +12,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// serveStatus serves GET /v1/status.
+// serveStatus serves GET /v1/status: it reports the node's role, epoch, members, connections and
+// amount of data.
 func (s *Service) serveStatus(r *request) (any, error) {
 	status := adminapi.Status{Schema: 1, ID: s.config.ID, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Connected: []protocols.NodeID{}}
 	isRunning := r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) {
@@ -90,8 +91,8 @@ func (s *Service) checkReady(ctx context.Context) error {
 	return err
 }
 
-// DiskStall describes an fsync that has been outstanding for as long as the other nodes wait for
-// this one. It returns "" if there is none.
+// DiskStall describes an fsync that has been outstanding for so long that the other nodes would
+// take this node for failed. It returns "" if there is none.
 func (s *Service) DiskStall() string {
 	if stats := s.config.Disk.Stats(); stats.Outstanding >= max(minProbeTimeout, s.config.FailureTimeout) {
 		return stats.Describe()

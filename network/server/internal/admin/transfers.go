@@ -15,8 +15,8 @@ const (
 	directionReceived = "received"
 )
 
-// resendWindow is how long after a chunk the same chunk counts as a retransmission, and not as the
-// beginning of another transfer.
+// resendWindow is how long after the first chunk of a snapshot the same chunk counts as a
+// retransmission, and not as the beginning of another transfer.
 const resendWindow = 5 * time.Second
 
 // transfers logs and counts the snapshots that a node sends and receives. It recognizes them by the
@@ -24,7 +24,7 @@ const resendWindow = 5 * time.Second
 type transfers struct {
 	log                                *slog.Logger
 	started, completed, aborted, bytes *family
-	// latest holds the current or last transfer on each route.
+	// latest holds the current or last snapshot transfer for each peer and direction.
 	latest map[transferRoute]*transfer
 }
 
@@ -36,16 +36,17 @@ type transferRoute struct {
 
 // transfer is the progress of one snapshot transfer.
 type transfer struct {
-	// series identifies the snapshot.
+	// series identifies the snapshot that is being transferred.
 	series uint64
-	// chunks is how many of the total chunks have passed in order, and bytes is their size.
+	// chunks is how many chunks of the snapshot have been transferred in order, and total is how
+	// many it has. bytes is the size of those transferred.
 	chunks, total uint32
 	bytes         int
 	// began is the time of the first chunk, and updated that of the latest.
 	began, updated time.Time
 }
 
-// newTransfers returns a transfers whose counters all show 0.
+// newTransfers returns a tracker of a node's snapshot transfers, with all its counters at 0.
 func newTransfers(node protocols.NodeID, log *slog.Logger) *transfers {
 	counter := func(name, help string) *family {
 		f := newFamily(node, "counter", "quorumlab_snapshot_"+name, help)
@@ -68,7 +69,8 @@ func (t *transfers) families() []*family {
 	return []*family{t.started, t.completed, t.aborted, t.bytes}
 }
 
-// observe looks for chunks, and for broken streams, in a step of the node.
+// observe looks for chunks of snapshots among the messages that the node has just received or sent.
+// A broken connection ends the transfers on it.
 func (t *transfers) observe(step *tcp.Step) {
 	switch e := step.Event.(type) {
 	case protocols.Received:
@@ -88,8 +90,8 @@ func (t *transfers) observe(step *tcp.Step) {
 	}
 }
 
-// addChunk records a chunk of a snapshot that passed on a route. A first chunk starts a new transfer,
-// unless it is a retransmission.
+// addChunk records a chunk of a snapshot that was sent to or received from a peer. A first chunk
+// starts a new transfer, unless it is a retransmission.
 func (t *transfers) addChunk(route transferRoute, chunk kv.Chunk, now time.Time) {
 	current := t.latest[route]
 	isSameSnapshot := current != nil && current.series == chunk.Series
@@ -115,7 +117,7 @@ func (t *transfers) addChunk(route transferRoute, chunk kv.Chunk, now time.Time)
 	}
 }
 
-// forget ends the transfer on a route, and reports it if it is incomplete.
+// forget ends the snapshot transfer to or from a peer, and logs it as aborted if it is incomplete.
 func (t *transfers) forget(route transferRoute) {
 	if current := t.latest[route]; current != nil && current.chunks < current.total {
 		t.aborted.increment("direction", route.direction)

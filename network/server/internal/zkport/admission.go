@@ -17,8 +17,8 @@ import (
 // (awaitRoom). TCP then slows down the client.
 
 const (
-	// maxQueuedRequests is how many requests of a connection may wait for the node before its
-	// reader pauses, and how many the reader delivers together.
+	// maxQueuedRequests is how many requests of a connection may wait for the node before reading
+	// from the socket pauses. It is also the most that are queued in one batch.
 	maxQueuedRequests = 128
 	// maxSmallRequestBytes is the size above which a request counts as large.
 	maxSmallRequestBytes = 16 << 10
@@ -26,10 +26,12 @@ const (
 	// replicated in order, so a small write waits for all of these. A few batches suffice to keep
 	// the disk busy.
 	maxLargeInFlightBytes = 4 << 20
-	// minReadSlots is the smallest number of large requests that may be read ahead of the node.
+	// minReadSlots is the lower bound on how many large requests may be read from sockets before
+	// the node is ready for them.
 	minReadSlots = 4
-	// readSlotTimeout is how long a connection may keep its token for reading a large request
-	// (Port.readSlots) while the client is slow to send that request, or to read earlier responses.
+	// readSlotTimeout is how long a connection may keep its permit to read a large request while
+	// the client is slow to send that request, or to read earlier responses. Only a few such
+	// permits exist.
 	readSlotTimeout = time.Second
 )
 
@@ -40,13 +42,13 @@ type budget struct {
 	used  atomic.Int64
 
 	mu sync.Mutex
-	// waiters are the links to resume.
+	// waiters are the client connections that wait for the byte count to fall below the limit.
 	waiters []waiter
-	// isWaiting holds the same links as waiters.
+	// isWaiting is the set of the client connections in waiters.
 	isWaiting map[*tcp.Link]bool
 }
 
-// waiter is a link that waits for room in a budget.
+// waiter is a client connection whose next request waits until a memory limit has room.
 type waiter struct {
 	link *tcp.Link
 	// deadline is the time of the waiting request plus its session's timeout. The waiter with the
@@ -121,10 +123,12 @@ func (r *pendingRequest) hasUnboundedAnswer() bool {
 // costEstimator is implemented by a node that can say in advance whether a read is expensive.
 type costEstimator interface {
 	protocols.Node
+	// IsExpensive reports whether executing op on path would take much time or memory.
 	IsExpensive(op tree.Op, path string) bool
 }
 
-// Priority implements tcp.Admission.
+// Priority tells the event loop how soon to handle the client's next request. Pings and session
+// requests come first, and large requests and expensive listings last.
 func (c *connection) Priority(node protocols.Node, message protocols.Message) tcp.Priority {
 	c.mu.Lock()
 	op, isLarge := c.pending[c.admitted].op, c.pending[c.admitted].isLarge()
@@ -144,7 +148,9 @@ func (c *connection) Priority(node protocols.Node, message protocols.Message) tc
 	return tcp.Bulk
 }
 
-// Admit implements tcp.Admission.
+// Admit reports whether the event loop may pass the client's next request to the node now, and if
+// so counts it as in flight. It holds the request back while a limit on memory or on requests is
+// reached.
 func (c *connection) Admit(priority tcp.Priority) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -174,8 +180,9 @@ func (c *connection) Admit(priority tcp.Priority) bool {
 	return true
 }
 
-// mayExecute reports whether there is room for the connection's next request. If not, the link is
-// resumed by a budget or by the connection's own progress. The caller holds mu.
+// mayExecute reports whether the limits on memory and on requests in flight allow the connection's
+// next request. If not, the request is retried when memory is freed or one of the connection's
+// responses is sent. The caller holds mu.
 func (c *connection) mayExecute(r *pendingRequest, priority tcp.Priority) bool {
 	p := c.port
 	switch {
@@ -214,13 +221,15 @@ func (c *connection) resume() {
 	}
 }
 
-// hasRoom reports whether the reader may read more requests. The caller holds mu.
+// hasRoom reports whether so few of the client's requests wait for the node that more may be read
+// from the socket. The caller holds mu.
 func (c *connection) hasRoom() bool {
 	return len(c.pending)-c.admitted < maxQueuedRequests && c.queuedBytes <= maxSmallRequestBytes
 }
 
-// awaitRoom waits until the reader may read more requests, or the connection is closed. By then any
-// large request has been passed to the node, so it also releases the read slot.
+// awaitRoom waits until more requests may be read from the socket, or the connection is closed. By
+// then any large request has been passed to the node, so it also returns the connection's permit to
+// read a large request.
 func (c *connection) awaitRoom() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -230,8 +239,8 @@ func (c *connection) awaitRoom() {
 	c.releaseReadSlot()
 }
 
-// acquireReadSlot waits for a token of Port.readSlots, which allows the connection to read one
-// large request. It reports false if the connection is closed first.
+// acquireReadSlot waits for one of the few permits to read a large request, which bound the memory
+// of such requests. It reports false if the connection is closed first.
 func (c *connection) acquireReadSlot() bool {
 	c.awaitsReadSlot.Store(true)
 	defer c.awaitsReadSlot.Store(false)
@@ -246,8 +255,8 @@ func (c *connection) acquireReadSlot() bool {
 	}
 }
 
-// releaseReadSlot returns the connection's token for reading a large request to Port.readSlots, if
-// it has one. The caller holds c.mu.
+// releaseReadSlot returns the connection's permit to read a large request, if it has one. The
+// caller holds c.mu.
 func (c *connection) releaseReadSlot() {
 	if !c.readSlotSince.IsZero() {
 		c.readSlotSince = time.Time{}

@@ -76,8 +76,9 @@ func printable(c rune) rune {
 	return c
 }
 
-// addOperation appends the lines for an operation with the result r, or with the result "invoked"
-// if r is nil. A successful multi gets one line for each of its parts.
+// addOperation appends the audit lines for an operation with the result r. If r is nil, the outcome
+// is unknown and is logged as "invoked". A successful multi gets one line for each of its
+// operations.
 func (a *auditBuffer) addOperation(o *tree.Operation, r *tree.Result) {
 	result, path := "invoked", o.Path
 	if r != nil {

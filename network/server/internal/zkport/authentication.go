@@ -42,10 +42,12 @@ func (p *Port) OwnsRoot(login string) bool {
 	})
 }
 
-// errAwaitsRestore closes a connection because Config.AcceptsClients returned false.
+// errAwaitsRestore closes a connection because the server accepts no clients until a backup has
+// been restored.
 var errAwaitsRestore = newDropError(reasonAwaitsRestore, "the server accepts no clients until a backup has been restored")
 
-// recordLogin records identities that the client has proved on this connection. Only the reader calls it.
+// recordLogin marks the client as logged in if one of the identities that it has proved belongs to
+// a required authentication scheme. Only the connection's reading goroutine calls it.
 func (c *connection) recordLogin(proved []tree.Identity) {
 	c.loggedIn = c.loggedIn || slices.ContainsFunc(proved, func(who tree.Identity) bool { return slices.Contains(c.port.config.RequireAuth, who.Scheme) })
 }
@@ -56,10 +58,11 @@ func (c *connection) lacksLogin(op tree.Op) bool {
 	return len(c.port.config.RequireAuth) > 0 && !c.loggedIn && op != tree.Authenticate
 }
 
-// refuseWithoutLogin delivers the earlier calls of a batch, and then a ping in the place of the refused
-// request, so that the refusal is answered in its turn. It reads nothing more, and returns when the
-// writer has sent the refusal and closed the connection. As in ZooKeeper, the session lasts until its
-// timeout, so that its owner can reconnect and log in.
+// refuseWithoutLogin refuses the request of a client that has not logged in. It first queues the
+// earlier requests of the same batch, and then a ping in the place of the refused one, so that the
+// refusal is answered in order. It reads nothing more, and returns when the refusal has been sent
+// and the connection closed. As in ZooKeeper, the session lasts until its timeout, so that its
+// owner can reconnect and log in.
 func (c *connection) refuseWithoutLogin(calls []protocols.Message, earlier []pendingRequest, bytes int, refused pendingRequest) error {
 	refused.code = tree.AuthRequired
 	ping := zookeeper.Request{Xid: refused.xid, Operation: tree.Operation{Op: zookeeper.Ping}}

@@ -27,8 +27,8 @@ import (
 // another writes its responses.
 type connection struct {
 	port *Port
-	// socket is what was accepted. The reader and the writer use conn, which is the socket or TLS
-	// on top of it.
+	// socket is the accepted TCP connection. Requests and responses pass through conn, which is the
+	// socket or TLS on top of it.
 	socket *socket
 	conn   net.Conn
 	// identities holds the identities that the connection itself proves: the client's IP address,
@@ -41,7 +41,8 @@ type connection struct {
 	// acceptedAt is when the connection was accepted.
 	acceptedAt time.Time
 	reader     *bufio.Reader
-	// driver runs the node. It is nil until the client has requested a session.
+	// driver is the event loop that runs the node. It is nil until the client has requested a
+	// session.
 	driver *tcp.Driver
 	link   *tcp.Link
 	// omitsReadOnly is true for an old client whose handshake lacks the read-only flag, and whose
@@ -54,17 +55,18 @@ type connection struct {
 	// finished is closed when the connection's goroutines have ended and its resources are
 	// released.
 	finished chan struct{}
-	// wake holds a token when the writer may have something to write.
+	// wake holds a token when there may be queued messages to write to the client.
 	wake chan struct{}
 
-	// sessionless is the connection's place in Port.sessionless, or nil. The port's mu guards it.
+	// sessionless is the connection's entry in the list of connections that have not requested a
+	// session, or nil. The port's mu guards it.
 	sessionless *list.Element
-	// awaitsReadSlot is true while the reader waits for its turn to read a large request.
+	// awaitsReadSlot is true while the connection waits for a permit to read a large request.
 	awaitsReadSlot atomic.Bool
 
 	mu sync.Mutex
-	// progress is signaled when the reader may be able to continue, because requests were admitted
-	// or answered.
+	// progress wakes the goroutine that reads from the client when requests have been passed to the
+	// node or answered, so that it may be able to read more.
 	progress sync.Cond
 	// pending holds the unanswered requests, in order. The first request of a connection is its
 	// handshake.
@@ -72,13 +74,15 @@ type connection struct {
 	// admitted is the number of pending requests that were passed to the node. The others wait for
 	// their turn.
 	admitted int
-	// queuedBytes is the size of the requests that wait for their turn.
+	// queuedBytes is the size of the requests that have been read but not yet passed to the node.
 	queuedBytes int
-	// isHeldBack is true if the next request was not admitted, and the link was not resumed since.
+	// isHeldBack is true if a limit keeps the client's next request from the node, and the event
+	// loop has not been asked to retry it yet.
 	isHeldBack bool
-	// readSlotSince is when the connection got its token in Port.readSlots, or zero if it has none.
+	// readSlotSince is when the connection got its permit to read a large request, or zero if it
+	// has none.
 	readSlotSince time.Time
-	// out holds the messages that wait for the writer.
+	// out holds the messages that wait to be written to the client.
 	out []outgoingMessage
 	// unsentBytes is the approximate size of the messages that are queued for the client.
 	unsentBytes int
@@ -108,12 +112,13 @@ type pendingRequest struct {
 	bytes int
 	// receivedAt is when the request was read.
 	receivedAt time.Time
-	// code, if not OK, is the error with which the port itself rejects the request. The node then
-	// gets a ping in its place, so that the error is sent in the right order.
+	// code, if not OK, is the error with which the request is rejected before it reaches the node.
+	// The node then gets a ping in its place, so that the error is sent in the right order.
 	code tree.Code
 	// wasHeldBack is true if the request was counted as throttled.
 	wasHeldBack bool
-	// isAnswered is true for a heartbeat that the port has answered while it waited for the node.
+	// isAnswered is true for a ping that was answered early, while it was still queued behind other
+	// requests.
 	isAnswered bool
 	// audited is a copy of the operation for the audit log, or nil if the request is not audited.
 	audited *tree.Operation
@@ -290,8 +295,8 @@ func (c *connection) handshake() error {
 	return nil
 }
 
-// readPacket reads one request from the client. Before it reads a large request, it waits for a
-// token of Port.readSlots, which bounds the memory of such requests.
+// readPacket reads one request from the client. Before it reads a large request, it waits for one
+// of the few permits that bound the memory of such requests.
 func (c *connection) readPacket() ([]byte, error) {
 	limit := c.port.config.Limits.Packet
 	switch length, err := jute.PeekLength(c.reader); {
@@ -387,8 +392,8 @@ func (c *connection) deliver(messages []protocols.Message, requests []pendingReq
 	c.link.Deliver(messages)
 }
 
-// await blocks until the connection is closed or until reports true. It calls until with c.mu held,
-// each time that c.progress is signaled.
+// await blocks until the given condition holds or the connection is closed. It evaluates the
+// condition with c.mu held, each time that c.progress is signaled.
 func (c *connection) await(until func() bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -13,7 +13,8 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// The reasons for which the port drops or refuses a client. The node has more (zookeeper.Reasons).
+// The reasons for which this package closes or refuses a client's connection, as they appear in
+// logs and metrics. The replicated node has further reasons (zookeeper.Reasons).
 const (
 	reasonConnectionLimit zookeeper.Reason = "too_many_connections"
 	reasonAddressLimit    zookeeper.Reason = "too_many_connections_from_address"
@@ -28,14 +29,15 @@ const (
 	reasonNotRunning      zookeeper.Reason = "server_not_running"
 )
 
-// portReasons lists all reasons for which the port itself drops a client.
+// portReasons lists all reasons for which this package, rather than the replicated node, closes a
+// client's connection.
 var portReasons = []zookeeper.Reason{
 	reasonConnectionLimit, reasonAddressLimit, reasonConnectTimeout, reasonTLSFailed, reasonMalformed, reasonPacketTooLarge,
 	reasonNotReading, reasonOutputLimit, reasonAuthRequired, reasonAwaitsRestore, reasonNotRunning,
 }
 
-// dropError ends a connection by the server's decision. Any other error means that the client or the
-// network ended it.
+// dropError is the error of a connection that the server has decided to close. Any other error
+// means that the client or the network ended the connection.
 type dropError struct {
 	reason zookeeper.Reason
 	// detail explains the reason in the log. It may be empty.
@@ -111,8 +113,8 @@ func (d *dropCounters) total() (total int64) {
 	return total
 }
 
-// reportClose logs and counts the closing of a connection. If the node asked for it, the node's
-// reason takes precedence over the cause, which is then only a consequence.
+// reportClose logs and counts the closing of a connection. If the node asked to close it, the
+// node's reason is reported instead of the error cause, which is then only a consequence.
 func (c *connection) reportClose(cause error) {
 	c.mu.Lock()
 	session, bye := c.session, c.closeReason

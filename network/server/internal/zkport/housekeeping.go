@@ -9,8 +9,9 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// outputHardLimitFactor is the multiple of Limits.MaxQueueBytes at which even clients that read are dropped.
-// Only watch events can take that much memory, because holding back requests does not stop them.
+// outputHardLimitFactor is the multiple of the memory limit for queued responses (Limits.Queue) at
+// which even clients that still read are disconnected. Only watch events can take that much memory,
+// because holding back requests does not stop them.
 const outputHardLimitFactor = 4
 
 // checkInterval is how often connections are checked, and how often a blocked write is retried.
@@ -48,7 +49,8 @@ func (p *Port) runHousekeeping() {
 
 // checkBacklog reports whether the client's pings are stuck behind requests that the server is
 // holding back. If so, it tells the node to keep the session alive. A client that has stopped
-// reading gets no such help. checkBacklog also enforces readSlotTimeout.
+// reading gets no such help. checkBacklog also takes back a permit to read a large request if the
+// client has held it too long.
 func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 	interval := c.port.config.Limits.checkInterval()
 	c.mu.Lock()

@@ -40,7 +40,7 @@ type Config struct {
 	Words []string
 	// Settings is the response to the four-letter word conf, as lines of name=value.
 	Settings string
-	// Data is the node's data folder, whose size the word dirs reports.
+	// Data is the node's data folder, whose size the four-letter word dirs reports.
 	Data string
 	// DataLog is the folder of the log, whose size is reported, or "" if the log is in Data.
 	DataLog string
@@ -63,10 +63,11 @@ type Limits struct {
 	// PerAddress is the maximum number of connections from one IP address, or -1 for no limit
 	// (maxClientCnxns).
 	PerAddress int
-	// Requests is the number of requests in flight above which a connection that has one of them
-	// must wait with its next (globalOutstandingLimit).
+	// Requests limits the requests in flight of all clients (globalOutstandingLimit). At the limit,
+	// only a connection without a request in flight may submit another.
 	Requests int
-	// DefaultMaxRequestBytes bounds the large requests that are read ahead of the node.
+	// RequestBytes bounds the total size of the large requests that are read from sockets before
+	// the node is ready for them.
 	RequestBytes int
 	// Unsent is the size, in bytes, of one client's queued responses above which its further
 	// requests wait.
@@ -74,8 +75,8 @@ type Limits struct {
 	// Queue is the size, in bytes, of all clients' queued responses above which further requests
 	// wait, unless their response is small and the only one of its connection.
 	Queue int
-	// StallTimeout is how long a client may accept no bytes while other clients wait because of
-	// Queue. At other times the limit is its session timeout.
+	// StallTimeout is how long a client may read nothing while other clients wait for the memory
+	// that its queued responses take. At other times the limit is its session timeout.
 	StallTimeout time.Duration
 }
 
@@ -93,8 +94,8 @@ func (l Limits) withDefaults() Limits {
 	}
 }
 
-// A Port serves ZooKeeper's clients for one node. It outlives restarts of the node within one
-// process; SetDriver connects it to each new incarnation.
+// A Port serves ZooKeeper's client protocol for one node. It outlives restarts of the node within
+// one process; SetDriver connects it to the node after each start.
 type Port struct {
 	config Config
 	log    *slog.Logger
@@ -112,16 +113,20 @@ type Port struct {
 	inFlight atomic.Int64
 	// largeInFlight counts the bytes of the large requests in flight.
 	largeInFlight budget
-	// readSlots has a token for each large request that is being read, or waits for the node.
+	// readSlots is a semaphore that bounds the number of large requests that are being read or wait
+	// for the node.
 	readSlots chan struct{}
-	// output counts the memory of all queued responses and events, including shared bodies.
+	// output counts the memory of all queued responses and watch events, including large responses
+	// that several clients share.
 	output budget
 	bodies sharedBodies
 	// encodingBuffer holds the one buffer in which large answers are encoded. Hundreds of writers that
 	// encode at once would leave the node's loop no processor.
 	encodingBuffer chan []byte
 
-	// statuses, listings and wordAnswers let concurrent requests for a report share one.
+	// statuses, listings and wordAnswers let concurrent monitoring requests share one computation:
+	// of the node's status, of its sessions and watches, and of the answer to each four-letter
+	// word.
 	statuses    coalescer[zookeeper.Status]
 	listings    coalescer[zookeeper.Dump]
 	wordAnswers map[string]*coalescer[[]byte]
@@ -165,7 +170,8 @@ func New(config Config) *Port {
 	return p
 }
 
-// SetDriver directs new connections to the driver of a new incarnation of the node.
+// SetDriver directs new connections to the given event loop. It must be called at each start or
+// restart of the node.
 func (p *Port) SetDriver(driver *tcp.Driver) { p.driver.Store(driver) }
 
 // Transport says whether the clients of a listener use TLS.
@@ -244,8 +250,8 @@ func (p *Port) register(c *connection) (displaced *connection, err error) {
 	return displaced, nil
 }
 
-// promote counts a connection as one with a session. It returns an error if the port has
-// Limits.Connections of those already.
+// promote counts a connection as one with a session. It returns an error if the maximum number of
+// such connections is reached already.
 func (p *Port) promote(c *connection) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -13,7 +13,8 @@ import (
 // The messages that the node sends to a client are queued in its connection until the writer takes them.
 // The node never waits for a client; it gets no more requests from one with too much queued.
 
-// Send implements tcp.Client.
+// Send queues a message from the node for the client, and matches a response with its pending
+// request. It reports whether Flush must be called to have the message written.
 func (c *connection) Send(message protocols.Message) bool {
 	r := outgoingMessage{message: message}
 	c.mu.Lock()
@@ -52,7 +53,8 @@ func (c *connection) Send(message protocols.Message) bool {
 	return len(c.out) == 1
 }
 
-// enqueue queues a message for the writer, and returns about how many bytes it has. The caller holds mu.
+// enqueue queues a message to be written to the client, and returns its approximate size in bytes.
+// The caller holds mu.
 func (c *connection) enqueue(r outgoingMessage) int {
 	unsent, own := messageSizes(r.message)
 	c.unsentBytes += unsent
@@ -64,8 +66,8 @@ func (c *connection) enqueue(r outgoingMessage) int {
 // writeTimePerByte is roughly the processor time that encoding and writing an answer take.
 const writeTimePerByte = time.Nanosecond
 
-// chargeMemory adds bytes to the memory that is held for this client, and to the port's output
-// budget. A negative number releases them. The caller holds c.mu.
+// chargeMemory adds bytes to the memory that is counted for this client's queued responses, and to
+// the total for all clients. A negative number releases them. The caller holds c.mu.
 func (c *connection) chargeMemory(bytes int) {
 	c.ownBytes += bytes
 	c.port.output.add(bytes)
@@ -99,7 +101,7 @@ func (c *connection) popAnswered() *pendingRequest {
 	return request
 }
 
-// Flush implements tcp.Client.
+// Flush wakes the goroutine that writes the queued messages to the client.
 func (c *connection) Flush() {
 	select {
 	case c.wake <- struct{}{}:
@@ -111,8 +113,8 @@ func (c *connection) Flush() {
 // change share one event.
 const eventBytes = 100
 
-// messageSizes returns the approximate size of a message in bytes, and the part of it that is not
-// shared with the tree.
+// messageSizes returns the approximate size of a message in bytes, and how much of that is memory
+// of its own. A znode's data is not, because it is shared with the server's tree.
 func messageSizes(message protocols.Message) (all, own int) {
 	switch m := message.(type) {
 	case zookeeper.Response:
@@ -181,7 +183,8 @@ type writer struct {
 	*connection
 	// packets holds the encoded bytes that have yet to be written.
 	packets []byte
-	// batchBytes is the part of connection.ownBytes that the messages being written account for.
+	// batchBytes is how much of the memory that is counted for this client belongs to the messages
+	// being written.
 	batchBytes int
 }
 
@@ -253,8 +256,8 @@ func (w *writer) writeData(a *zookeeper.Response) error {
 }
 
 // writeShared writes a large response from a buffer that it shares with equal responses to other
-// clients. The size is that of the response's Result. It clears the response, so that its memory
-// can be freed.
+// clients. size is the size of the response's Result in bytes. It clears the response, so that its
+// memory can be freed.
 func (w *writer) writeShared(a *zookeeper.Response, size int) error {
 	p := w.port
 	var buffer []byte

@@ -10,9 +10,10 @@ import (
 // The clients of a herd request the same thing. They share the memory of a large answer, and the work
 // of a report on the server.
 
-// sharedBodies holds the large answers that are being written, each of them once.
+// sharedBodies holds the large responses that are being written to clients. Equal responses are
+// stored only once, to save memory.
 type sharedBodies struct {
-	// budget counts the bytes of the bodies.
+	// budget counts the bytes of the stored responses against the memory limit for output.
 	budget *budget
 	seed   maphash.Seed
 
@@ -24,11 +25,12 @@ type sharedBodies struct {
 type sharedBody struct {
 	bytes []byte
 	hash  uint64
-	// writers is the number of connections that are writing it.
+	// writers is the number of connections that are writing this response.
 	writers int
 }
 
-// acquire returns a body with a copy of the content. The caller must release it.
+// acquire returns a shared buffer that holds content, and creates one unless an equal response is
+// being written already. The caller must release it.
 func (s *sharedBodies) acquire(content []byte) *sharedBody {
 	hash := maphash.Bytes(s.seed, content)
 	s.mu.Lock()
@@ -43,7 +45,8 @@ func (s *sharedBodies) acquire(content []byte) *sharedBody {
 	return body
 }
 
-// release undoes one call of acquire, and frees the body if no other connection is writing it.
+// release gives up one connection's use of a shared response, and frees the response if no other
+// connection is writing it.
 func (s *sharedBodies) release(body *sharedBody) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -60,9 +63,10 @@ func (s *sharedBodies) release(body *sharedBody) {
 // computation began share its result, so none gets a value that is older than its call.
 type coalescer[T any] struct {
 	mu sync.Mutex
-	// current is the computation that began last, or nil if it is done.
+	// current is the computation that is running, or nil.
 	current *computation[T]
-	// next is the computation that has callers and has not begun, or nil.
+	// next is the computation that callers are waiting for and that begins when the running one
+	// ends, or nil.
 	next *computation[T]
 }
 

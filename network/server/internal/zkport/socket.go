@@ -21,7 +21,8 @@ type socket struct {
 	stalledSince atomic.Pointer[time.Time]
 }
 
-// Write implements net.Conn.
+// Write writes to the client. It times out only if the client accepts no bytes at all for the
+// socket's timeout.
 func (s *socket) Write(bytes []byte) (written int, err error) {
 	var progress time.Time
 	for now := time.Now(); ; {

@@ -30,8 +30,8 @@ type latencySum struct {
 // add counts one request with the given latency.
 func (l *latencySum) add(latency time.Duration) { l.count, l.sum = l.count+1, l.sum+latency }
 
-// add counts the messages that are written at the time now, and the latencies of the requests that
-// they answer.
+// add counts the messages in out, and the latencies of the requests that they answer. now is when
+// they are written.
 func (f *requestStats) add(out []outgoingMessage, now time.Time) {
 	f.sent += uint64(len(out))
 	for i := range out {
@@ -68,7 +68,8 @@ type portStats struct {
 	requests  requestStats
 }
 
-// count adds a number of received requests, and the messages that are written at the time now.
+// count adds the given number of received requests, and the outgoing messages in out, to the
+// statistics. now is when those messages are written.
 func (s *portStats) count(received int, out []outgoingMessage, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

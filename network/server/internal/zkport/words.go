@@ -27,8 +27,8 @@ const version = "3.9.5-quorumlab, built on 02/11/2026 20:18 UTC"
 // notServing is the response to most four-letter words while the node serves no requests.
 const notServing = "This ZooKeeper instance is not currently serving requests\n"
 
-// portStatus combines a port with a snapshot of its node's status. The Role is "" while the node
-// serves no requests.
+// portStatus holds what ZooKeeper's monitoring commands report: the state of the client port, and a
+// snapshot of the node's status. Its Role is "" while the node serves no requests.
 type portStatus struct {
 	*Port
 	zookeeper.Status
@@ -148,7 +148,8 @@ func (p *Port) inspect(f func(inspectableServer)) bool {
 	})
 }
 
-// status returns the port together with the node's current status.
+// status returns the data for ZooKeeper's monitoring commands: the client port together with the
+// node's current status.
 func (p *Port) status() portStatus {
 	status := p.statuses.get(func() (status zookeeper.Status) {
 		p.inspect(func(s inspectableServer) { status = s.Status() })
