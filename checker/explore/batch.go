@@ -195,7 +195,8 @@ func (b *Batch) addInitial(e Expander) {
 // Len returns the number of successors.
 func (b *Batch) Len() int { return b.count }
 
-// HasChange reports whether any successor from this index on differs from the state.
+// HasChange reports whether any successor with an index of at least from differs from the given
+// state.
 func (b *Batch) HasChange(from int, state []uint32) bool {
 	for i := from; i < b.count; i++ {
 		if !slices.Equal(b.state(i), state) {

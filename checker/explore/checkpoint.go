@@ -20,11 +20,11 @@ type CheckpointOptions struct {
 	IsDue func() bool
 	// Write must call write with the destination, and store the output atomically.
 	Write func(write func(io.Writer) error) error
-	// Subject identifies what is explored: resuming a search requires the same subject.
+	// Subject identifies the model and its parameters. Resume requires the same subject.
 	Subject string
 }
 
-// checkpointVersion is the version of the format that is written and read.
+// checkpointVersion is the version of the checkpoint file format.
 const checkpointVersion = 8
 
 const checkpointMagic = "quorumlab checkpoint\n"
@@ -47,8 +47,8 @@ func (s *search) checkpointHeader() []string {
 		"partial-order reduction without sleep sets: " + on(o.NoSleepSets),
 		"partial-order reduction without persistent sets: " + on(o.NoPersistentSets),
 		"fingerprints of 128 bits: " + on(o.WideFingerprints),
-		fmt.Sprint("the seed: ", o.Seed),
-		fmt.Sprint("the words of a state: ", s.width),
+		fmt.Sprint("seed: ", o.Seed),
+		fmt.Sprint("words per state: ", s.width),
 	}
 }
 
@@ -125,7 +125,7 @@ func Resume(ctx context.Context, model Model, options Options, from io.Reader) (
 	}
 	defer s.pool.stop()
 	if err := s.restore(from); err != nil {
-		return nil, fmt.Errorf("the checkpoint cannot be continued: %w", err)
+		return nil, fmt.Errorf("the search cannot be resumed from this checkpoint: %w", err)
 	}
 	s.expandLevel(ctx)
 	return s.run(ctx)
@@ -137,7 +137,7 @@ func (s *search) restore(from io.Reader) error {
 	a := intern.NewArchiveReader(from)
 	begins := make([]byte, len(checkpointMagic))
 	if a.Bytes(begins); string(begins) != checkpointMagic {
-		return errors.New("it is no checkpoint")
+		return errors.New("the file is not a checkpoint")
 	}
 	var header []string
 	a.Value(&header)
@@ -146,7 +146,7 @@ func (s *search) restore(from io.Reader) error {
 			return errors.New("its header cannot be read: it is damaged, or of another version")
 		}
 		if header[i] != wanted {
-			return fmt.Errorf("it is of another search:\n  checkpoint: %s\n  wanted:     %s", header[i], wanted)
+			return fmt.Errorf("it belongs to a different search:\n  checkpoint: %s\n  wanted:     %s", header[i], wanted)
 		}
 	}
 	s.archive(a, &s.level, &s.proviso)

@@ -113,12 +113,12 @@ func TestResumeRejectsMismatch(t *testing.T) {
 	}{
 		{"other parameters", "register-abd clients=3", explore.Options{}, kept, "wanted:     model: register-abd clients=3"},
 		{"other reductions", modelText, explore.Options{PartialOrder: true}, kept, "checkpoint: partial-order reduction: off\n  wanted:     partial-order reduction: on"},
-		{"other seed", modelText, explore.Options{Seed: 1}, kept, "checkpoint: the seed: 0\n  wanted:     the seed: 1"},
-		{"no checkpoint", modelText, explore.Options{}, []byte("{}"), "it is no checkpoint"},
+		{"other seed", modelText, explore.Options{Seed: 1}, kept, "checkpoint: seed: 0\n  wanted:     seed: 1"},
+		{"no checkpoint", modelText, explore.Options{}, []byte("{}"), "the file is not a checkpoint"},
 		{"another version", modelText, explore.Options{}, bytes.Replace(kept, []byte("version: 8"), []byte("version: 9"), 1), "checkpoint: version: 9\n  wanted:     version: 8"},
 		{"cut short", modelText, explore.Options{}, kept[:len(kept)-40], "it is damaged"},
 		{"one bit wrong", modelText, explore.Options{}, flipBit(kept), "it is damaged"},
-		{"too long", modelText, explore.Options{}, append(slices.Clone(kept), 0), "something behind its end"},
+		{"too long", modelText, explore.Options{}, append(slices.Clone(kept), 0), "unexpected data"},
 	} {
 		o := test.options
 		o.Workers, o.Checkpoint = 1, &explore.CheckpointOptions{Subject: test.subject, IsDue: never}

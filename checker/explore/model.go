@@ -62,7 +62,7 @@ func (l Label) Kind() int { return int(l & 0xff) }
 // Expectation says in which states a property must be true. The names are Stateright's.
 type Expectation uint8
 
-// The expectations.
+// These are the kinds of property.
 const (
 	// Always marks an invariant, which must be true in every reachable state.
 	Always Expectation = iota

@@ -116,8 +116,8 @@ type Result struct {
 	Distinct uint64 `json:"distinct"`
 	// Depth is the number of levels. The initial states are level 1.
 	Depth int `json:"depth"`
-	// Bound is what ended the search early; it is Unbounded if every
-	// reachable state was explored.
+	// Bound is the reason why the search ended early, or Unbounded if it explored every reachable
+	// state.
 	Bound Bound `json:"bound,omitempty"`
 	// Frontier is the number of states that were reached but not expanded.
 	Frontier uint64 `json:"frontier"`

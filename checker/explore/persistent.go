@@ -188,7 +188,7 @@ func appendKey(key []byte, words []uint32) []byte {
 // mapOverhead estimates how many bytes a Go map uses for each byte of its entries.
 const mapOverhead = 2
 
-// size returns about how much memory the reducer takes.
+// size estimates the memory in bytes that the reducer's cache uses.
 func (r *reducer) size() uint64 {
 	answers := 0
 	for _, known := range r.affectedCache {

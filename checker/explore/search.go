@@ -183,8 +183,8 @@ func newSearch(model Model, options Options) (*search, error) {
 // ErrNotSymmetric is returned when symmetry is requested for a model that has none.
 var ErrNotSymmetric = errors.New("explore: this model does not support symmetry reduction")
 
-// roundBlocks is the number of blocks per round. Their successors stay in the caches of two
-// cores.
+// roundBlocks is the number of blocks that are expanded in one round. It is chosen so that their
+// successors fit in the caches of two cores.
 const roundBlocks = 12
 
 // canonicalizer returns a worker's function for symmetry reduction, or nil if that reduction is

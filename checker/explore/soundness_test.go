@@ -240,7 +240,7 @@ func collectLocalStates(m explore.Model, parts map[string]bool) func([]uint32) {
 	if m, ok := m.(explain.StateDescriber); ok {
 		return func(state []uint32) {
 			for _, line := range m.DescribeState(state) {
-				if !strings.HasPrefix(line, "under way") && !strings.HasPrefix(line, "msgs") {
+				if !strings.HasPrefix(line, "in flight") && !strings.HasPrefix(line, "msgs") {
 					parts[line] = true
 				}
 			}

@@ -44,8 +44,8 @@ type movingEntry struct {
 	home                 int
 }
 
-// A table grows by a fraction of its size when it is four-fifths full, so that it is never
-// less than three-fifths full.
+// A fingerprintTable grows by about 1/tableGrowth of its size when it is four-fifths full. Its last
+// tailSlots slots are not home slots, and only take the overflow of probes.
 const (
 	tableGrowth = 4
 	tailSlots   = segmentSlots / 4
@@ -145,8 +145,8 @@ func (t *fingerprintTable) reinsert(moved movingEntry) {
 	}
 }
 
-// insert adds a fingerprint, with 64 more bits if the table is wide. It returns its slot,
-// valid until the next insertion, and whether it is new.
+// insert adds a fingerprint to the table, together with its second half if the table is wide. It
+// returns the slot, which is valid until the next insertion, and whether the fingerprint is new.
 func (t *fingerprintTable) insert(hash, second uint64) (at int, isNew bool) {
 	if t.used >= t.limit {
 		t.grow()

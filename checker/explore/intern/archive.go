@@ -19,8 +19,8 @@ type Archivable interface {
 	Archive(a *Archive)
 }
 
-// Archive writes values to a file or reads them back, so one listing of the data serves
-// both. It keeps a checksum and stops at the first error.
+// Archive writes values to a checkpoint file or reads them back, so that one function can list the
+// data for both directions. It computes a checksum, and does nothing after the first error.
 type Archive struct {
 	to   *bufio.Writer // nil when it reads
 	from *bufio.Reader
@@ -62,7 +62,7 @@ func (a *Archive) Finish() error {
 		a.err = errors.New("its checksum is wrong")
 	}
 	if _, err := a.from.ReadByte(); a.err == nil && err != io.EOF {
-		a.err = errors.New("there is something behind its end")
+		a.err = errors.New("unexpected data follows its end")
 	}
 	return a.err
 }
@@ -78,7 +78,7 @@ func (a *Archive) Bytes(b []byte) {
 		_, a.err = a.to.Write(b)
 	default:
 		if _, err := io.ReadFull(a.from, b); err != nil {
-			a.err = errors.New("it ends too early")
+			a.err = errors.New("it is truncated")
 		}
 		a.sum.Write(b)
 	}

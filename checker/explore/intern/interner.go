@@ -21,8 +21,9 @@ type Interner[K comparable, T any] struct {
 	_     CacheLinePad
 }
 
-// internerTable uses open addressing. A slot is 0 if free; otherwise its lower half is 1 +
-// a number and its upper half is part of the key's hash.
+// internerTable is the hash table of an Interner, with open addressing. A free slot is 0. A used
+// slot has 1 plus the key's number in its lower half, and the upper half of the key's hash in its
+// upper half.
 type internerTable struct {
 	seed  maphash.Seed
 	slots []atomic.Uint64
@@ -37,7 +38,7 @@ type entry[K comparable, T any] struct {
 
 const minInternerSlots = 16
 
-// find returns a key's number, or reports that it is unknown.
+// find returns the number of a key in table t, and whether the key is there.
 func (n *Interner[K, T]) find(t *internerTable, key K, hash uint64) (id uint32, known bool) {
 	if t == nil {
 		return 0, false
@@ -122,7 +123,7 @@ func Bytes[T any](n *Interner[string, T], key []byte, size int, make func() T) u
 // At returns the value that is stored under a number.
 func (n *Interner[K, T]) At(id uint32) T { return *n.Ref(id) }
 
-// Key returns the key of a number.
+// Key returns the key that was interned under a number.
 func (n *Interner[K, T]) Key(id uint32) K { return n.items.At(id).key }
 
 // Ref returns a pointer to the value that is stored under a number. The value never moves.
@@ -145,5 +146,5 @@ func (s *Set[K]) Intern(value K) uint32 {
 	return s.Interner.Intern(value, 0, func() struct{} { return struct{}{} })
 }
 
-// At returns the value of a number.
+// At returns the value that was interned under a number.
 func (s *Set[K]) At(id uint32) K { return s.Key(id) }

@@ -35,9 +35,9 @@ func memoKey(a, b uint32) uint64 { return (uint64(a)<<32 | uint64(b)) + 1 }
 // slotsPerCacheLine is how many slots share a line of the processor's cache.
 const slotsPerCacheLine = 4
 
-// find returns the slot of a key, or the free slot where it would go. Entries with the same
-// first number are usually read together, so as many as fit share a line chosen by that
-// number; the rest go anywhere.
+// find returns the slot that holds a key, or else the free slot where the key belongs. Pairs with
+// the same first number are often read together, so the probe starts in a cache line chosen by that
+// number. If that line is full, it continues at the hash of the whole key.
 func (t memoTable) find(key uint64) (slot *memoSlot, known bool) {
 	at := int(fingerprint.Fold(key>>32, fingerprint.KeyB)) & (len(t) - slotsPerCacheLine)
 	for probed := 1; ; probed++ {
@@ -115,7 +115,7 @@ func (t *memoTable) doubled() *memoTable {
 	return &next
 }
 
-// Bytes returns the size of the memo.
+// Bytes returns the memory that the memo's table uses.
 func (m *Memo) Bytes() uint64 {
 	if t := m.current.Load(); t != nil {
 		return uint64(unsafe.Sizeof(memoSlot{})) * uint64(len(*t))
@@ -152,7 +152,8 @@ func (a *Arena[T]) At(number uint32) *T {
 	return &a.chunks[chunk][at]
 }
 
-// Add adds an item, which has the zero value until the caller fills it.
+// Add appends a zero item to the arena, and returns its number and a pointer through which the
+// caller fills it in.
 func (a *Arena[T]) Add() (number uint32, item *T) {
 	number = uint32(a.count)
 	chunk, at := locateItem(number)

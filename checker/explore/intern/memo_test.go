@@ -24,7 +24,7 @@ func TestMemo(t *testing.T) {
 			t.Fatalf("%d is remembered for what it was not", i)
 		}
 	}
-	for i := range uint32(n) { // many for one first number, and none for it before
+	for i := range uint32(n) { // Many pairs share a new first number.
 		if _, ok := m.Get(n, i); ok {
 			t.Fatalf("%d is remembered before it is put", i)
 		}

@@ -64,8 +64,8 @@ func IntParameter(name string, defaultValue, minValue, maxValue int, help string
 	return Parameter{Name: name, Default: strconv.Itoa(defaultValue), Min: minValue, Max: maxValue, Help: help}
 }
 
-// Build builds the model with the given parameters and returns the values of all parameters.
-// If one is unknown or has a value that it cannot take, the error is a *ParameterError.
+// Build returns the model for the given parameter values, and the values of all parameters
+// including defaults. It returns a *ParameterError if a name is unknown or a value is invalid.
 func (e *Definition) Build(set map[string]string) (explore.Model, Values, error) {
 	values, about := Values{}, map[string]Parameter{}
 	var names []string
@@ -131,7 +131,7 @@ func (w *ParameterError) Error() string {
 // closest one.
 func (w *ParameterError) withChoices(word string, allowed []string) error {
 	if w.Expected = "one of " + strings.Join(allowed, ", "); len(allowed) == 0 {
-		w.Expected = "none, for it has none"
+		w.Expected = "no parameter, because this model has none"
 	}
 	if nearest := hint.Nearest(word, allowed); nearest != "" {
 		w.Hint = fmt.Sprintf("did you mean %q?", nearest)

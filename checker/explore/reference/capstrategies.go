@@ -56,10 +56,10 @@ func newCapStrategies(modeldef.Values) (explore.Model, error) {
 	return &CapStrategies{packedModel{width: capSituations}}, nil
 }
 
-// Expander implements explore.Model.
+// Expander returns the successor generator for one worker.
 func (m *CapStrategies) Expander() explore.Expander { return m }
 
-// Properties implements explore.Model.
+// Properties returns the properties that the search checks.
 func (*CapStrategies) Properties() []explore.Property {
 	return []explore.Property{
 		{Name: "cap", Statement: i18n.New("explore.cap.theorem")},
@@ -68,7 +68,7 @@ func (*CapStrategies) Properties() []explore.Property {
 	}
 }
 
-// Initial implements explore.Expander.
+// Initial adds the initial states to the batch.
 func (m *CapStrategies) Initial(b *explore.Batch) { m.addStrategies(b, nil) }
 
 // addStrategies adds to the batch every strategy that begins with the given decisions.
@@ -83,7 +83,7 @@ func (m *CapStrategies) addStrategies(b *explore.Batch, decided []uint32) {
 	}
 }
 
-// Expand implements explore.Expander.
+// Expand adds all successors of a state to the batch.
 func (*CapStrategies) Expand([]uint32, *explore.Batch) {}
 
 // capRun records which events have happened in one run of a strategy.
@@ -97,7 +97,7 @@ type capRun struct {
 	read int
 }
 
-// Matches implements explore.Expander.
+// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
 func (m *CapStrategies) Matches(strategy []uint32) uint64 {
 	linearizable, available := m.checkRuns(strategy, capRun{read: wait})
 	var matches uint64
@@ -152,7 +152,7 @@ func (m *CapStrategies) checkRuns(strategy []uint32, r capRun) (linearizable, av
 	return linearizable, available
 }
 
-// DescribeState implements explore.StateDescriber.
+// DescribeState formats a state with one line for each of its parts.
 func (m *CapStrategies) DescribeState(strategy []uint32) []string {
 	var lines []string
 	for i, decision := range strategy {
@@ -166,11 +166,11 @@ func (m *CapStrategies) DescribeState(strategy []uint32) []string {
 	return lines
 }
 
-// Processes implements explore.StateDescriber.
+// Processes returns a single name, because the model has no steps.
 func (*CapStrategies) Processes() []string { return []string{"cap-strategies"} }
 
-// Actor implements explore.Model.
+// Actor returns the index in Processes of the process that takes a step.
 func (*CapStrategies) Actor(explore.Label) int { return 0 }
 
-// DescribeStep implements explore.Model.
+// DescribeStep returns the name and the arguments of the action that a label identifies.
 func (*CapStrategies) DescribeStep(explore.Label) i18n.Message { return i18n.Plain("strategy") }

@@ -14,16 +14,16 @@ type packedModel struct {
 	kinds []string
 }
 
-// Width implements explore.Model.
+// Width returns the number of words in a state.
 func (s *packedModel) Width() int { return s.width }
 
-// Kinds implements explore.Model.
+// Kinds returns the names of the actions.
 func (s *packedModel) Kinds() []string { return s.kinds }
 
-// Bytes implements explore.Model.
+// Bytes returns the memory used by interned values.
 func (s *packedModel) Bytes() uint64 { return 0 }
 
-// Initial implements explore.Expander.
+// Initial adds the initial states to the batch.
 func (s *packedModel) Initial(b *explore.Batch) {
 	clear(b.Reserve())
 	b.Add(0)

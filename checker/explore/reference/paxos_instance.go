@@ -42,8 +42,9 @@ type paxosInstance struct {
 
 const maxBallots = 4
 
-// The fields of an acceptor's word. A vote is 1 + ballot × values + value, or 0; a 1b is 1
-// + the vote it reports, or 0 if it has not been sent.
+// These are the bit positions in an acceptor's word. A vote is stored as 1 + ballot × values +
+// value, or 0 for none. A 1b message is stored as 1 plus the vote that it reports, or 0 if it has
+// not been sent.
 const (
 	maxBalShift = 0  // 3 bits: 1 + maxBal
 	voteShift   = 3  // 5 bits
@@ -51,7 +52,7 @@ const (
 	msg2bShift  = 28 // 1 bit for each ballot
 )
 
-// The fields of the leaders' word.
+// These are the bit positions of the 1a and 2a messages in the leaders' word.
 const (
 	msg1aShift = 0 // 1 bit for each ballot
 	msg2aShift = 8 // 3 bits for each ballot: 1 + value, or 0
@@ -265,7 +266,7 @@ func (s *paxosInstance) describeAcceptor(state []uint32, a int) string {
 	}
 	promised := s.maxBal(state, a)
 	if s.isPaxosCommit {
-		promised = max(promised, 0) // its acceptors begin there
+		promised = max(promised, 0) // In PaxosCommit, mbal starts at 0.
 	}
 	return fmt.Sprintf("promised %d, voted %s, sent {%s}", promised, s.describeVote(state[s.word(a)]>>voteShift&31), strings.Join(sent, ", "))
 }

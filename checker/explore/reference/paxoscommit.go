@@ -69,10 +69,10 @@ func newPaxosCommit(p modeldef.Values) (explore.Model, error) {
 	return m, nil
 }
 
-// Expander implements explore.Model.
+// Expander returns the successor generator for one worker.
 func (m *PaxosCommit) Expander() explore.Expander { return m }
 
-// Properties implements explore.Model.
+// Properties returns the properties that the search checks.
 func (m *PaxosCommit) Properties() []explore.Property { return decisionProperties() }
 
 // acceptorWord returns the index of the word for one acceptor in one resource manager's instance.
@@ -87,7 +87,7 @@ func (m *PaxosCommit) decisionWord() int { return m.rms*m.acceptors + m.rms }
 // decideActor returns the number of the actor that takes the action Decide.
 func (m *PaxosCommit) decideActor() int { return m.rms * (m.acceptors + m.ballots) }
 
-// Matches implements explore.Expander.
+// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
 func (m *PaxosCommit) Matches(state []uint32) uint64 {
 	var counts [4]int
 	for i := range m.rms {
@@ -164,7 +164,7 @@ func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 	announce(pcDecideAbort, aborts, pcAbort)
 }
 
-// ActorCount implements explore.Reducible.
+// ActorCount returns the number of actors for partial-order reduction.
 func (m *PaxosCommit) ActorCount() int { return m.decideActor() + 1 }
 
 // ballotOf returns the instance and the ballot that an actor leads.
@@ -267,7 +267,7 @@ func (m *PaxosCommit) Canonical(state []uint32) {
 	copy(state, best[:])
 }
 
-// DescribeState implements explore.StateDescriber.
+// DescribeState formats a state with one line for each of its parts.
 func (m *PaxosCommit) DescribeState(state []uint32) (lines []string) {
 	for i, s := range m.instances {
 		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, rmStateNames[state[m.rmWord(i)]>>pcRMStateShift&3]))
@@ -282,7 +282,7 @@ func (m *PaxosCommit) DescribeState(state []uint32) (lines []string) {
 	return append(lines, "decision: "+decided)
 }
 
-// DescribeStep implements explore.Model.
+// DescribeStep returns the name and the arguments of the action that a label identifies.
 func (m *PaxosCommit) DescribeStep(label explore.Label) i18n.Message {
 	i, ballot, which := splitPaxosLabel(label)
 	name := paxosCommitKinds[label.Kind()]
@@ -299,13 +299,13 @@ func (m *PaxosCommit) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(r%d)", name, i+1))
 }
 
-// Processes implements explore.StateDescriber: the leaders, taken as one, the acceptors and
+// Processes returns the names of one process for all leaders, the acceptors and
 // the resource managers.
 func (m *PaxosCommit) Processes() []string {
 	return append(append([]string{"leaders"}, numberedNames("a", m.acceptors)...), numberedNames("r", m.rms)...)
 }
 
-// Actor implements explore.Model.
+// Actor returns the index in Processes of the process that takes a step.
 func (m *PaxosCommit) Actor(label explore.Label) int {
 	switch label.Kind() {
 	case phase1a, phase2a, pcDecideCommit, pcDecideAbort:

@@ -31,10 +31,10 @@ func newPaxosSpec(p modeldef.Values) (explore.Model, error) {
 	return &PaxosSpec{packedModel{s.acceptors + 1, paxosActions}, s, permutations(len(s.values))}, nil
 }
 
-// Expander implements explore.Model.
+// Expander returns the successor generator for one worker.
 func (m *PaxosSpec) Expander() explore.Expander { return m }
 
-// Properties implements explore.Model.
+// Properties returns the properties that the search checks.
 func (m *PaxosSpec) Properties() []explore.Property {
 	return []explore.Property{
 		{Name: "agreement", Statement: i18n.New("explore.paxos.agreement")},
@@ -42,7 +42,7 @@ func (m *PaxosSpec) Properties() []explore.Property {
 	}
 }
 
-// Matches implements explore.Expander.
+// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
 func (m *PaxosSpec) Matches(state []uint32) uint64 {
 	var chosen uint32
 	for ballot := range m.ballots {
@@ -65,7 +65,7 @@ func (m *PaxosSpec) Expand(state []uint32, b *explore.Batch) {
 	}
 }
 
-// ActorCount implements explore.Reducible.
+// ActorCount returns the number of actors for partial-order reduction.
 func (m *PaxosSpec) ActorCount() int { return m.acceptors + m.ballots }
 
 // ExpandActor implements explore.Reducible. It returns false if the actor has only stuttering
@@ -132,7 +132,7 @@ func (m *PaxosSpec) permuteValues(into, state []uint32, order []int) {
 	into[m.acceptors] = leaders
 }
 
-// DescribeState implements explore.StateDescriber.
+// DescribeState formats a state with one line for each of its parts.
 func (m *PaxosSpec) DescribeState(state []uint32) (lines []string) {
 	for a := range m.acceptors {
 		lines = append(lines, fmt.Sprintf("a%d: %s", a+1, m.describeAcceptor(state, a)))
@@ -143,7 +143,7 @@ func (m *PaxosSpec) DescribeState(state []uint32) (lines []string) {
 	return lines
 }
 
-// DescribeStep implements explore.Model.
+// DescribeStep returns the name and the arguments of the action that a label identifies.
 func (m *PaxosSpec) DescribeStep(label explore.Label) i18n.Message {
 	_, ballot, which := splitPaxosLabel(label)
 	switch label.Kind() {
@@ -155,12 +155,12 @@ func (m *PaxosSpec) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(a%d), ballot %d", m.kinds[label.Kind()], which+1, ballot))
 }
 
-// Processes implements explore.StateDescriber: the leaders, taken as one, and the acceptors.
+// Processes returns the names of one process for all leaders, and the acceptors.
 func (m *PaxosSpec) Processes() []string {
 	return append([]string{"leaders"}, numberedNames("a", m.acceptors)...)
 }
 
-// Actor implements explore.Model.
+// Actor returns the index in Processes of the process that takes a step.
 func (m *PaxosSpec) Actor(label explore.Label) int {
 	switch label.Kind() {
 	case phase1a, phase2a:

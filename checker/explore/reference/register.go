@@ -97,7 +97,7 @@ func newRegister(p modeldef.Values, protocol protocol) *Register {
 	return &Register{protocol: protocol, servers: p.Int("servers"), clients: p.Int("clients"), network: network}
 }
 
-// Width implements explore.Model.
+// Width returns the number of words in a state.
 func (m *Register) Width() int {
 	if m.network == unorderedDuplicating {
 		return m.servers + m.clients + 2
@@ -105,16 +105,16 @@ func (m *Register) Width() int {
 	return m.servers + m.clients + 1
 }
 
-// Expander implements explore.Model.
+// Expander returns the successor generator for one worker.
 func (m *Register) Expander() explore.Expander { return m }
 
-// Bytes implements explore.Model.
+// Bytes returns the memory used by interned values.
 func (m *Register) Bytes() uint64 {
 	return m.envelopes.Bytes() + m.actorStates.Bytes() + m.inboxes.Bytes() + m.endpoints.Bytes() + m.outcomes.Bytes() +
 		m.histories.Bytes() + m.sendCache.Bytes() + m.historyCache.Bytes() + m.transitions.Bytes()
 }
 
-// Archive implements explore.Archivable.
+// Archive writes the interned values to a checkpoint, or reads them from one.
 func (m *Register) Archive(a *intern.Archive) {
 	m.envelopes.Archive(a)
 	m.actorStates.Archive(a)
@@ -123,7 +123,7 @@ func (m *Register) Archive(a *intern.Archive) {
 	m.histories.Archive(a)
 }
 
-// Properties implements explore.Model.
+// Properties returns the properties that the search checks.
 func (m *Register) Properties() []explore.Property {
 	return []explore.Property{
 		{Name: "linearizable", Statement: i18n.New("explore.register.linearizable")},
@@ -134,7 +134,7 @@ func (m *Register) Properties() []explore.Property {
 	}
 }
 
-// Matches implements explore.Expander.
+// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
 func (m *Register) Matches(state []uint32) uint64 {
 	actors := m.servers + m.clients
 	var matches uint64

@@ -17,7 +17,7 @@ func newABD(p modeldef.Values) (explore.Model, error) {
 	return newRegister(p, abd{p.Int("servers")}), nil
 }
 
-// The messages between servers.
+// These are the kinds of message between servers, with their payloads.
 const (
 	abdQuery     = firstProtocolKind + iota // request
 	abdAckQuery                             // request, stamp

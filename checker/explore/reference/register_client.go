@@ -39,12 +39,12 @@ func (m *Register) handleClient(self int, c *actorState, e envelope, out *outbox
 	panic("reference: a client received a message that is meant for servers")
 }
 
-// Kinds implements explore.Model.
+// Kinds returns the names of the actions.
 func (m *Register) Kinds() []string {
 	return append([]string{"Put", "Get", "PutOk", "GetOk"}, m.protocol.kinds()...)
 }
 
-// DescribeStep implements explore.Model.
+// DescribeStep returns the name and the arguments of the action that a label identifies.
 func (m *Register) DescribeStep(label explore.Label) i18n.Message {
 	e := m.envelopes.At(uint32(label >> 8))
 	return i18n.Plain(fmt.Sprintf("%s → %s: %s", m.actorName(e.from()), m.actorName(e.to()), m.describeEnvelope(e)))
@@ -80,7 +80,7 @@ func (m *Register) describeEnvelope(e envelope) string {
 	return m.protocol.describeMessage(e)
 }
 
-// DescribeState implements explore.StateDescriber.
+// DescribeState formats a state with one line for each of its parts.
 func (m *Register) DescribeState(state []uint32) []string {
 	actors := m.servers + m.clients
 	var lines []string
@@ -99,7 +99,7 @@ func (m *Register) DescribeState(state []uint32) []string {
 		for _, e := range m.inboxOf(at) {
 			inFlight = append(inFlight, fmt.Sprintf("%s from %d", m.describeEnvelope(e), e.from()))
 		}
-		lines = append(lines, fmt.Sprintf("under way to %d: [%s]", actor, strings.Join(inFlight, ", ")))
+		lines = append(lines, fmt.Sprintf("in flight to %d: [%s]", actor, strings.Join(inFlight, ", ")))
 	}
 	h := m.histories.Key(state[actors])
 	for client := range m.clients {
@@ -133,7 +133,7 @@ func (h *history) describe(client int) string {
 	return strings.Join(parts, "; ")
 }
 
-// Processes implements explore.StateDescriber: the servers and the clients.
+// Processes returns the names of the servers and the clients.
 func (m *Register) Processes() []string {
 	var names []string
 	for actor := range m.servers + m.clients {

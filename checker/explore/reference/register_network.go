@@ -60,7 +60,8 @@ func (k networkKind) canDeliver(box inbox, i int) bool {
 // highest bits, so envelopes sort by sender first.
 type envelope uint64
 
-// The parts of an envelope. What the payload means depends on the kind.
+// These constants give the layout of an envelope. The meaning of the payload depends on the kind of
+// message.
 const (
 	payloadBits = 48
 	kindBits    = 4
@@ -145,7 +146,7 @@ func (o *outbox) send(to, kind int, payload uint64) {
 	o.sent = append(o.sent, makeEnvelope(o.self, to, kind, payload))
 }
 
-// broadcast sends to all other servers.
+// broadcast sends a message to every server except the sender.
 func (o *outbox) broadcast(servers, kind int, payload uint64) {
 	for to := range servers {
 		if to != o.self {

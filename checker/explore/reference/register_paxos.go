@@ -17,7 +17,7 @@ func newPaxos(p modeldef.Values) (explore.Model, error) {
 	return newRegister(p, paxos{p.Int("servers")}), nil
 }
 
-// The messages between servers.
+// These are the kinds of message between servers, with their payloads.
 const (
 	paxosPrepare  = firstProtocolKind + iota // ballot
 	paxosPrepared                            // ballot, what was accepted last
@@ -30,9 +30,9 @@ func (paxos) kinds() []string {
 	return []string{"Prepare", "Prepared", "Accept", "Accepted", "Decided"}
 }
 
-// A ballot is (round, server), packed into one number with the same ordering. A proposal is
-// 1 + the number of the client whose write it is, 0 if there is none. A vote is the ballot
-// and proposal that were accepted, 0 if nothing was.
+// These are the field widths of the Paxos register. A ballot packs (round, server) into one number
+// with the same order. A proposal is 1 plus the index of the client whose value it carries. A vote
+// packs an accepted ballot and proposal. Both are 0 if there is none.
 const (
 	roundBits    = 8
 	ballotBits   = roundBits + actorBits

@@ -13,7 +13,7 @@ import (
 // network the state holds the envelope delivered last, so every step depends on every
 // other, and nothing is reduced.
 
-// WhyIrreducible implements explore.Irreducible.
+// WhyIrreducible explains why partial-order reduction has no effect, or returns the zero Message.
 func (m *Register) WhyIrreducible() i18n.Message {
 	if m.network != unorderedDuplicating {
 		return i18n.Message{}
@@ -21,7 +21,7 @@ func (m *Register) WhyIrreducible() i18n.Message {
 	return i18n.New("explore.irreducible.duplicating-network")
 }
 
-// ActorCount implements explore.Reducible.
+// ActorCount returns the number of actors for partial-order reduction.
 func (m *Register) ActorCount() int { return m.servers + m.clients }
 
 // affectedActors returns the actors that an outcome affects: the receivers of its messages and, if
@@ -37,7 +37,7 @@ func (m *Register) affectedActors(o *outcome) uint32 {
 	return mask
 }
 
-// ExpandActor implements explore.Reducible.
+// ExpandActor adds the successors for the enabled steps of one actor.
 func (m *Register) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	m.expandActor(state, actor, b)
 	return true
@@ -52,7 +52,7 @@ func (m *Register) Project(state []uint32, actor int) {
 	}
 }
 
-// ExpandOthers implements explore.Reducible.
+// ExpandOthers adds the steps of all other actors, and reports whether one affects this actor.
 func (m *Register) ExpandOthers(state []uint32, actor int, b *explore.Batch) (affected bool) {
 	for other, id := range state[:m.servers+m.clients] {
 		if other == actor {

@@ -30,10 +30,10 @@ func newTCommit(p modeldef.Values) (explore.Model, error) {
 	return &TCommit{packedModel{1, tcommitKinds}, p.Int("rms")}, nil
 }
 
-// Expander implements explore.Model.
+// Expander returns the successor generator for one worker.
 func (m *TCommit) Expander() explore.Expander { return m }
 
-// Properties implements explore.Model.
+// Properties returns the properties that the search checks.
 func (m *TCommit) Properties() []explore.Property { return decisionProperties() }
 
 func rmState(state []uint32, i int) uint32 { return state[0] >> (2 * i) & 3 }
@@ -46,12 +46,12 @@ func countRMStates(state []uint32, managers int) (counts [4]int) {
 	return counts
 }
 
-// Matches implements explore.Expander.
+// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
 func (m *TCommit) Matches(state []uint32) uint64 {
 	return decisionMatches(countRMStates(state, m.rms))
 }
 
-// Expand implements explore.Expander.
+// Expand adds all successors of a state to the batch.
 func (m *TCommit) Expand(state []uint32, b *explore.Batch) {
 	counts := countRMStates(state, m.rms)
 	for i := range m.rms {
@@ -81,7 +81,7 @@ func (m *TCommit) expandRM(state []uint32, i int, counts [4]int, b *explore.Batc
 	}
 }
 
-// Canonical implements explore.Symmetric.
+// Canonical replaces a state with its representative under symmetry reduction.
 func (m *TCommit) Canonical(state []uint32) {
 	var rms [maxTCommitRMs]uint32
 	for i := range m.rms {
@@ -94,7 +94,7 @@ func (m *TCommit) Canonical(state []uint32) {
 	}
 }
 
-// DescribeState implements explore.StateDescriber.
+// DescribeState formats a state with one line for each of its parts.
 func (m *TCommit) DescribeState(state []uint32) []string { return describeRMs(state, m.rms) }
 
 func describeRMs(state []uint32, managers int) (lines []string) {
@@ -104,7 +104,7 @@ func describeRMs(state []uint32, managers int) (lines []string) {
 	return lines
 }
 
-// DescribeStep implements explore.Model.
+// DescribeStep returns the name and the arguments of the action that a label identifies.
 func (m *TCommit) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(r%d)", tcommitKinds[label.Kind()], label>>8+1))
 }
@@ -112,7 +112,7 @@ func (m *TCommit) DescribeStep(label explore.Label) i18n.Message {
 // For partial-order reduction, each resource manager is an actor. It depends on the others through
 // the conditions canCommit and notCommitted.
 
-// ActorCount implements explore.Reducible.
+// ActorCount returns the number of actors for partial-order reduction.
 func (m *TCommit) ActorCount() int { return m.rms }
 
 // affectedActors returns the actors that a step of resource manager i affects. These are all the
@@ -133,7 +133,7 @@ func (m *TCommit) affectedActors(counts [4]int, i, now, kind int) uint32 {
 	return (1<<m.rms - 1) &^ (1 << i)
 }
 
-// ExpandActor implements explore.Reducible.
+// ExpandActor adds the successors for the enabled steps of one actor.
 func (m *TCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	m.expandRM(state, actor, countRMStates(state, m.rms), b)
 	return true
@@ -146,8 +146,8 @@ func (m *TCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (aff
 	return rmState(state, actor) == prepared && counts[committed] == 0 && counts[aborted] == 0
 }
 
-// Processes implements explore.StateDescriber: the resource managers.
+// Processes returns the names of the resource managers.
 func (m *TCommit) Processes() []string { return numberedNames("r", m.rms) }
 
-// Actor implements explore.Model.
+// Actor returns the index in Processes of the process that takes a step.
 func (m *TCommit) Actor(label explore.Label) int { return int(label >> 8) }

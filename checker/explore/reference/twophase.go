@@ -48,7 +48,7 @@ const (
 	rmSetMask        = 1<<maxTwoPhaseRMs - 1
 )
 
-// The kinds of step.
+// These are the actions of the specification TwoPhase.
 const (
 	tmCommit = iota
 	tmAbort
@@ -68,13 +68,13 @@ func newTwoPhase(p modeldef.Values) (explore.Model, error) {
 	return &TwoPhase{packedModel{2, twoPhaseKinds}, p.Int("rms")}, nil
 }
 
-// Expander implements explore.Model.
+// Expander returns the successor generator for one worker.
 func (m *TwoPhase) Expander() explore.Expander { return m }
 
-// Properties implements explore.Model.
+// Properties returns the properties that the search checks.
 func (m *TwoPhase) Properties() []explore.Property { return decisionProperties() }
 
-// Matches implements explore.Expander.
+// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
 func (m *TwoPhase) Matches(state []uint32) uint64 {
 	return decisionMatches(countRMStates(state, m.rms))
 }
@@ -94,7 +94,7 @@ func (m *TwoPhase) addSuccessor(b *explore.Batch, first, second uint32, kind, ar
 	b.Add(makeLabel(kind, argument))
 }
 
-// Expand implements explore.Expander.
+// Expand adds all successors of a state to the batch.
 func (m *TwoPhase) Expand(state []uint32, b *explore.Batch) {
 	m.expandTM(state, b)
 	for i := range m.rms {
@@ -153,7 +153,7 @@ func (m *TwoPhase) Canonical(state []uint32) {
 	state[0], state[1] = first, second
 }
 
-// DescribeState implements explore.StateDescriber.
+// DescribeState formats a state with one line for each of its parts.
 func (m *TwoPhase) DescribeState(state []uint32) []string {
 	s, t := state[0], state[1]
 	lines := append(describeRMs(state, m.rms),
@@ -174,7 +174,7 @@ func (m *TwoPhase) DescribeState(state []uint32) []string {
 	return append(lines, "msgs: {"+strings.Join(sent, ", ")+"}")
 }
 
-// DescribeStep implements explore.Model.
+// DescribeStep returns the name and the arguments of the action that a label identifies.
 func (m *TwoPhase) DescribeStep(label explore.Label) i18n.Message {
 	switch label.Kind() {
 	case tmCommit, tmAbort:
@@ -198,7 +198,7 @@ func formatSet(prefix string, mask uint32) string {
 // (explore.Reducible). Their steps depend on each other only through messages: Prepared
 // enables the transaction manager, Commit and Abort enable the resource managers.
 
-// ActorCount implements explore.Reducible.
+// ActorCount returns the number of actors for partial-order reduction.
 func (m *TwoPhase) ActorCount() int { return m.rms + 1 }
 
 // ExpandActor implements explore.Reducible. It returns false if the actor has only stuttering
@@ -228,11 +228,11 @@ func (m *TwoPhase) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (af
 	return false
 }
 
-// Processes implements explore.StateDescriber: the transaction manager and the resource
+// Processes returns the names of the transaction manager and the resource
 // managers.
 func (m *TwoPhase) Processes() []string { return append([]string{"tm"}, numberedNames("r", m.rms)...) }
 
-// Actor implements explore.Model.
+// Actor returns the index in Processes of the process that takes a step.
 func (m *TwoPhase) Actor(label explore.Label) int {
 	switch label.Kind() {
 	case tmCommit, tmAbort, tmRcvPrepared:

@@ -36,7 +36,7 @@ type ZabSpec struct {
 	renamedServers, renamedChannels, renamedGlobals, renamedHistories intern.Memo
 }
 
-// The actions, in the order of the specification's Next.
+// These are the actions of Zab.tla, in the order of its Next formula.
 const (
 	zabUpdateLeader = iota
 	zabFollowLeader
@@ -84,24 +84,24 @@ func newZabSpec(p modeldef.Values) (explore.Model, error) {
 	return m, nil
 }
 
-// Width implements explore.Model.
+// Width returns the number of words in a state.
 func (m *ZabSpec) Width() int { return m.n*m.n + 1 }
 
-// Bytes implements explore.Model.
+// Bytes returns the memory used by interned values.
 func (m *ZabSpec) Bytes() uint64 {
 	return m.bytes() + m.renamedServers.Bytes() + m.renamedChannels.Bytes() +
 		m.renamedGlobals.Bytes() + m.renamedHistories.Bytes()
 }
 
-// Kinds implements explore.Model.
+// Kinds returns the names of the actions.
 func (m *ZabSpec) Kinds() []string { return zabActions }
 
-// WhyIrreducible implements explore.Irreducible.
+// WhyIrreducible explains why partial-order reduction has no effect, or returns the zero Message.
 func (m *ZabSpec) WhyIrreducible() i18n.Message {
 	return i18n.New("explore.irreducible.recorder")
 }
 
-// Expander implements explore.Model.
+// Expander returns the successor generator for one worker.
 func (m *ZabSpec) Expander() explore.Expander { return &zabExpander{ZabSpec: m} }
 
 // zabExpander generates the successors of ZabSpec states for one worker. It decodes the current
@@ -148,7 +148,7 @@ func (m *ZabSpec) encode(s, before *zabState, beforeWords, words []uint32) {
 	words[m.n*m.n] = m.globals.Intern(s.zabGlobal)
 }
 
-// Initial implements explore.Expander.
+// Initial adds the initial states to the batch.
 func (x *zabExpander) Initial(b *explore.Batch) {
 	var s zabState
 	if x.initialTxns > 0 {
@@ -178,7 +178,7 @@ func (x *zabExpander) commitInitialTxn(s *zabState) {
 	s.zabGlobal.proposals, s.requests = x.internProposals(proposals), 1
 }
 
-// Expand implements explore.Expander.
+// Expand adds all successors of a state to the batch.
 func (x *zabExpander) Expand(words []uint32, b *explore.Batch) {
 	x.batch, x.words = b, words
 	x.decode(words, &x.now)
@@ -273,7 +273,7 @@ func connectedSids(set *[maxZabServers]peerRecord) uint8 {
 	return mask
 }
 
-// The fields of violatedInvariants.
+// These are the bits for the fields of the specification's variable violatedInvariants.
 const (
 	zabStateInconsistent = 1 << iota
 	zabProposalInconsistent
@@ -282,8 +282,8 @@ const (
 	zabMessageIllegal
 )
 
-// Processes implements explore.StateDescriber: the servers.
+// Processes returns the names of the servers.
 func (m *ZabSpec) Processes() []string { return numberedNames("s", m.n) }
 
-// Actor implements explore.Model.
+// Actor returns the index in Processes of the process that takes a step.
 func (m *ZabSpec) Actor(label explore.Label) int { return int(label >> 8 & 0xff) }

@@ -47,7 +47,7 @@ func (m *ZabSpec) describeMessage(msg zabMessage) string {
 	}
 }
 
-// DescribeState implements explore.StateDescriber.
+// DescribeState formats a state with one line for each of its parts.
 func (m *ZabSpec) DescribeState(words []uint32) []string {
 	var s zabState
 	m.decode(words, &s)
@@ -81,7 +81,7 @@ func (m *ZabSpec) DescribeState(words []uint32) []string {
 		fmt.Sprintf("counted: %d timeouts, %d restarts, %d transactions, impossible: %05b", s.timeouts, s.restarts, s.txns, s.violatedInvariants))
 }
 
-// DescribeStep implements explore.Model.
+// DescribeStep returns the name and the arguments of the action that a label identifies.
 func (m *ZabSpec) DescribeStep(label explore.Label) i18n.Message {
 	name, i, j := zabActions[label.Kind()], label>>8&0xff, label>>16
 	if j == 0 {

@@ -99,7 +99,8 @@ func (m *ZabSpec) lastZxid(history uint32) zxid {
 	return h[len(h)-1].zxid
 }
 
-// recordProposals adds a history that leader i sends to proposalMsgsLog.
+// recordProposals adds each transaction of a history that leader i sends to the specification's
+// variable proposalMsgsLog.
 func (x *zabExpander) recordProposals(i int, history uint32) {
 	for _, t := range x.histories.At(history) {
 		x.recordProposal(zabProposal{uint8(i), x.next.servers[i].acceptedEpoch, t.zxid, t.value})

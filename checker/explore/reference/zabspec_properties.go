@@ -26,7 +26,7 @@ func (m *ZabSpec) Properties() []explore.Property {
 	}
 }
 
-// Matches implements explore.Expander.
+// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
 func (x *zabExpander) Matches(words []uint32) (matches uint64) {
 	s := &x.now
 	x.decode(words, s)

@@ -157,7 +157,7 @@ func (t *zabInterners) internChannel(c []zabMessage) uint32 {
 	return intern.Bytes(&t.channels, data, 2*len(data), func() []zabMessage { return slices.Clone(c) })
 }
 
-// Archive implements explore.Archivable.
+// Archive writes the interned values to a checkpoint, or reads them from one.
 func (m *ZabSpec) Archive(a *intern.Archive) {
 	m.histories.Archive(a)
 	m.channels.Archive(a)

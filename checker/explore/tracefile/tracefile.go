@@ -56,7 +56,8 @@ func (t *Trace) Write(w io.Writer) error {
 	return encoder.Encode(t)
 }
 
-// Read reads a trace. The error gives the line and column of the problem, if known.
+// Read parses a trace that Trace.Write has written. An error gives the line and column of the
+// problem, if they are known.
 func Read(r io.Reader) (*Trace, error) {
 	data, err := io.ReadAll(r)
 	if err != nil {
@@ -67,13 +68,13 @@ func Read(r io.Reader) (*Trace, error) {
 	var t Trace
 	err = decoder.Decode(&t)
 	if err != nil && t.Version <= Version { // a later version may well have other fields
-		return nil, fmt.Errorf("%sthe trace of a check is damaged: %w", errorPosition(data, err), err)
+		return nil, fmt.Errorf("%sthe counterexample file is damaged: %w", errorPosition(data, err), err)
 	}
 	if t.Version != Version {
-		return nil, fmt.Errorf("the trace of a check has version %d, this program reads %d", t.Version, Version)
+		return nil, fmt.Errorf("the counterexample file has version %d, this program reads %d", t.Version, Version)
 	}
 	if rest := bytes.TrimLeft(data[decoder.InputOffset():], " \t\r\n"); len(rest) > 0 {
-		return nil, fmt.Errorf("%sthe trace of a check is damaged: there is something behind its end", formatPosition(data, len(data)-len(rest)))
+		return nil, fmt.Errorf("%sthe counterexample file is damaged: unexpected data follows its end", formatPosition(data, len(data)-len(rest)))
 	}
 	return &t, nil
 }
@@ -127,7 +128,7 @@ func Replay(m explore.Model, t *Trace) (*explore.Path, error) {
 		return path, nil
 	}
 	if last := len(path.Steps); path.Loop < 1 || path.Loop > last || !slices.Equal(path.States[last], path.States[path.Loop-1]) {
-		return nil, fmt.Errorf("the run does not come back to where step %d begins", path.Loop)
+		return nil, fmt.Errorf("the loop does not return to the state before step %d", path.Loop)
 	}
 	return path, nil
 }

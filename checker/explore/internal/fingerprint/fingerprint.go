@@ -18,7 +18,7 @@ func Fold(a, b uint64) uint64 {
 	return high ^ low
 }
 
-// mix is a one-to-one function in which every output bit depends on every bit of x.
+// Mix scrambles x with a one-to-one function in which every output bit depends on every input bit.
 func Mix(x uint64) uint64 {
 	x ^= x >> 32
 	x *= KeyA
@@ -27,8 +27,8 @@ func Mix(x uint64) uint64 {
 	return x ^ x>>32
 }
 
-// fingerprint hashes a state. For up to two words it is one-to-one, so such states never
-// collide.
+// Hash returns the 64-bit fingerprint of a state. It is one-to-one for states of up to two words,
+// so these never collide.
 func Hash(state []uint32, seed uint64) uint64 {
 	switch len(state) {
 	case 1:
