@@ -18,18 +18,22 @@ import (
 // A Client sends commands to a cluster. An error that matches tcp.ErrUnknown means that the command
 // may have been executed; after any other error it has had no effect.
 type Client interface {
+	// Do executes a key-value command or transaction, and returns its result.
 	Do(ctx context.Context, command protocols.Command) (protocols.Result, error)
 }
 
-// serverCount returns the number of nodes that are servers. The remaining nodes are applications.
+// serverCount returns how many of the scenario's nodes are servers. The remaining nodes are
+// applications, client programs such as lock holders.
 func (b *backend) serverCount() int {
 	return b.config.Table.World.Setup().Servers()
 }
 
-// isApplication reports whether a node is an application rather than a server.
+// isApplication reports whether a node of the scenario is a client program, such as a lock holder,
+// rather than a server.
 func (b *backend) isApplication(node protocols.NodeID) bool { return int(node) > b.serverCount() }
 
-// serverParameters returns the run's values for the parameters of the servers' protocol.
+// serverParameters returns the values that the scenario gives to the parameters of the servers'
+// protocol.
 func (b *backend) serverParameters() map[string]string {
 	parameters := map[string]string{}
 	for _, p := range b.config.Service.Parameters { // The parameters of the applications are left out.
@@ -38,8 +42,9 @@ func (b *backend) serverParameters() map[string]string {
 	return parameters
 }
 
-// applyToApplicationLinks applies a change of link conditions to those of the fault's links that
-// involve an application. It returns the fault's other links, which connect two servers.
+// applyToApplicationLinks handles those links of a network fault that have a client program at one
+// end: if the fault changes their delay or other conditions, it applies that. It returns the
+// fault's other links, which connect two servers.
 func (b *backend) applyToApplicationLinks(f sim.Fault) []network.Pair {
 	pairs := f.Pairs
 	if pairs == nil && f.Kind != sim.CutLinks {
@@ -57,9 +62,9 @@ func (b *backend) applyToApplicationLinks(f sim.Fault) []network.Pair {
 	return betweenServers
 }
 
-// addressesFor returns the addresses at which a client reaches the nodes that it uses. A client is
-// located at its home node (Client.Place), so it reaches other nodes through the proxy and shares
-// that node's partitions. A client without a home node is never partitioned.
+// addressesFor returns the addresses at which a client reaches the nodes that it uses. A scenario
+// can locate a client at a node (Client.Place). The client then reaches other nodes through the
+// proxy, and so shares that node's partitions. Any other client is never partitioned.
 func (b *backend) addressesFor(c *sim.Client) []string {
 	addresses, contacts := b.supervisor.Layout().ClientAddresses(), c.Contacts
 	if b.isApplication(c.Place) {
@@ -79,8 +84,8 @@ func (b *backend) addressesFor(c *sim.Client) []string {
 	return nodes
 }
 
-// connect returns a client of the nodes with the given client addresses, which closes when ctx is canceled.
-// It speaks ZooKeeper's protocol if the nodes do, and sends raw commands otherwise.
+// connect returns a client of the nodes with the given client addresses, which closes when ctx is
+// canceled. It speaks ZooKeeper's protocol if the nodes do, and sends commands over HTTP otherwise.
 func (b *backend) connect(ctx context.Context, addresses []string, options adminapi.RetryOptions) Client {
 	if !nodeconfig.IsZooKeeper(b.config.Run.Protocol) {
 		return adminapi.NewCommandClient(addresses, options)

@@ -27,14 +27,15 @@ import (
 
 // applications holds the application processes of a run.
 type applications struct {
-	// running holds the latest process of each application node.
+	// running holds the latest process of each client program, by its node ID in the scenario.
 	running map[protocols.NodeID]*exec.Cmd
-	// invariants checks mutual exclusion and fencing on the notes that the applications report.
+	// invariants checks mutual exclusion and fencing on the events that the client programs report.
 	invariants *invariant.Set
 }
 
-// An applicationNote is a protocols.Note with a wall-clock time, which an application process
-// prints as a line of JSON.
+// An applicationNote is an event that a lock client's process prints as a line of JSON: an
+// acquisition, a release or a fenced write. Text is the znode's path, Term is the fencing token,
+// and Slot is the version of the written resource.
 type applicationNote struct {
 	At   time.Time
 	Kind protocols.NoteKind
@@ -43,8 +44,9 @@ type applicationNote struct {
 	Slot uint64
 }
 
-// watchApplications starts checking the lock invariants on the applications' notes. The
-// applications themselves are started later, by a RestartNode fault, as simulated nodes are.
+// watchApplications starts checking mutual exclusion and fencing on the events that the scenario's
+// lock clients report. Their processes are started later, by a RestartNode fault, as simulated
+// nodes are.
 func (b *backend) watchApplications() (err error) {
 	setup := b.config.Table.World.Setup()
 	var invariants []protocols.Invariant
@@ -61,8 +63,8 @@ func (b *backend) watchApplications() (err error) {
 	return err
 }
 
-// startApplication starts the process of an application node, and a goroutine that records its
-// notes.
+// startApplication starts one of the scenario's client programs as a process, and a goroutine that
+// records the events that it prints.
 func (b *backend) startApplication(node protocols.NodeID, arguments []string) error {
 	command := exec.CommandContext(b.clients.ctx, b.options.Program, arguments...)
 	var stderr strings.Builder
@@ -87,8 +89,8 @@ func (b *backend) startApplication(node protocols.NodeID, arguments []string) er
 	return nil
 }
 
-// readApplicationNotes records the notes that an application prints, until its output ends. It then
-// records the release of any lock that the process still held.
+// readApplicationNotes records the lock events that a client program prints, until its output ends.
+// It then records the release of any lock that the process still held.
 func (b *backend) readApplicationNotes(node protocols.NodeID, output io.Reader) {
 	locks := map[string]bool{}
 	record := func(n applicationNote) {
@@ -111,8 +113,8 @@ func (b *backend) readApplicationNotes(node protocols.NodeID, output io.Reader) 
 	}
 }
 
-// injectIntoApplication crashes, pauses, resumes or restarts an application process. It records any
-// other fault as skipped.
+// injectIntoApplication crashes, pauses, resumes or restarts the process of one of the scenario's
+// client programs. It records any other fault as skipped.
 func (b *backend) injectIntoApplication(f sim.Fault) error {
 	var arguments []string
 	if setup := b.config.Table.World.Setup(); nodeconfig.IsZooKeeper(b.config.Run.Protocol) && slices.Contains(b.config.Run.Applications["lock"], setup.Name(f.Node)) {
@@ -146,10 +148,10 @@ func (b *backend) injectIntoApplication(f sim.Fault) error {
 // ephemeralGrace is how long an ephemeral znode may still exist after its session has timed out.
 const ephemeralGrace = 5 * time.Second
 
-// checkEphemeralsExpire kills all applications, and checks that their ephemeral znodes disappear in
-// time. The time starts again with each new leader, which resets all session timeouts. The verdict
-// is not exercised if the servers no longer answer, and is nil if the run has no application
-// processes.
+// checkEphemeralsExpire kills the scenario's client programs, and checks that their ephemeral
+// znodes disappear in time. The time limit starts again with each new leader, which resets all
+// session timeouts. If the servers no longer answer, the verdict says that nothing was checked. It
+// is nil if there are no such programs.
 func (b *backend) checkEphemeralsExpire(ctx context.Context) *verdict.Verdict {
 	if len(b.applications.running) == 0 {
 		return nil
@@ -180,8 +182,8 @@ func (b *backend) checkEphemeralsExpire(ctx context.Context) *verdict.Verdict {
 	return v
 }
 
-// sortSteps sorts the steps of clients and applications by time. Writes that the fenced resource
-// accepted are ordered by the resource's version (Note.Slot) instead, because an application may
+// sortSteps sorts the recorded events of clients by time. Writes that a resource has accepted after
+// checking their fencing token are ordered by the resource's version instead, because a client may
 // report them late.
 func sortSteps(steps []sim.Step) []sim.Step {
 	slices.SortStableFunc(steps, func(a, b sim.Step) int { return cmp.Compare(a.Time, b.Time) })
@@ -204,8 +206,9 @@ func sortSteps(steps []sim.Step) []sim.Step {
 	return steps
 }
 
-// firstNote returns the kind and the slot of the note in an application's step, or zero values for
-// a client's step.
+// firstNote returns the kind of event that a lock client has reported in step and, for a fenced
+// write, the version of the written resource. It returns zero values if the step holds no such
+// report.
 func firstNote(step sim.Step) (protocols.NoteKind, uint64) {
 	if len(step.Effects) == 0 {
 		return "", 0

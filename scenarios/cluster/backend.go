@@ -27,27 +27,29 @@ import (
 	"quorumlab/sim"
 )
 
-// Options describe the processes on which a scenario's runs are played.
+// Options describe how a scenario is executed on real server processes instead of in the simulator.
 type Options struct {
-	// Dir is the absolute path of the fisRollback in which each run gets a cluster fisRollback, named after
-	// the run.
+	// Dir is the absolute path of the folder in which each run of the scenario gets a subfolder for
+	// its cluster, named after the run.
 	Dir string
-	// Program is the path of the executable that runs the nodes and the applications.
+	// Program is the path of the executable that runs the servers and the scenario's client
+	// programs.
 	Program string
 	// Mutant names the known bug with which all nodes run, or is "".
 	Mutant string
 	// Namespaces connects the nodes through network namespaces instead of a proxy.
 	Namespaces bool
-	// CheckTraces replays the traces that the nodes recorded in a cluster's fisRollback, and checks the
-	// protocol's invariants on them. It calls watcher with every step.
+	// CheckTraces replays the traces that the nodes recorded in the cluster's folder dir, and
+	// checks the protocol's invariants on them. It calls watcher with every replayed event.
 	CheckTraces func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error)
 	// OriginalRuns holds the runs as the scenario's author wrote them, before random operations
 	// were added. Clients never skip the operations that these runs list.
 	OriginalRuns []spec.Run
 }
 
-// BackendFactory returns a function for runner.Options.NewBackend that creates real backends. Their
-// clients and waits end when ctx is canceled.
+// BackendFactory returns the function that makes the scenario runner use real processes instead of
+// the simulator (runner.Options.NewBackend). The clients and waits of those runs end when ctx is
+// canceled.
 func (o Options) BackendFactory(ctx context.Context) func(runner.BackendConfig) (runner.Backend, error) {
 	return func(config runner.BackendConfig) (runner.Backend, error) {
 		return &backend{
@@ -58,7 +60,7 @@ func (o Options) BackendFactory(ctx context.Context) func(runner.BackendConfig) 
 	}
 }
 
-// A backend plays one run of a scenario on real processes.
+// A backend executes one run of a scenario on real server processes instead of in the simulator.
 type backend struct {
 	options Options
 	config  runner.BackendConfig
@@ -72,25 +74,26 @@ type backend struct {
 	// startTime is the wall-clock time that corresponds to time 0 of the scenario.
 	startTime time.Time
 	clients   clients
-	// applications holds the application processes, which use the servers on their own.
+	// applications holds the scenario's client programs that run as separate processes.
 	applications applications
-	// cutsPending is true if the fault table has cuts or heals that were not yet applied to the real
-	// links.
+	// cutsPending is true if the scenario has cut or healed links, and that has not been applied to
+	// the real network yet.
 	cutsPending bool
 	// expectedExits holds, for each node that is expected to exit by itself, the kind of fault that
 	// will cause that.
 	expectedExits map[protocols.NodeID]sim.FaultKind
-	// exitCanceledAt holds when such a fault was last canceled for a node. The node may exit before
-	// it learns of that.
+	// exitCanceledAt holds, for each node, when a fault that would make it exit was last canceled.
+	// The node may still exit before it learns of that.
 	exitCanceledAt map[protocols.NodeID]time.Time
 	// diskReplacements counts how often each node was given an empty disk or an older copy.
 	diskReplacements map[protocols.NodeID]int
 	leader           leaderCache
-	// skipped holds the reasons why parts of the scenario were not played.
+	// skipped holds the reasons why parts of the scenario could not be executed on real processes.
 	skipped []i18n.Message
-	// maintenance counts the maintenance operations that were carried out.
+	// maintenance counts the disk replacements, membership changes, leadership transfers and
+	// rolling restarts that were carried out.
 	maintenance maintenanceCounts
-	// adminResults receives the outcome of each request to an admin address.
+	// adminResults receives the outcome of each membership change and leadership transfer.
 	adminResults chan sim.ClientStep
 }
 
@@ -137,7 +140,7 @@ func (b *backend) start() error {
 // maxStartAttempts is how often a cluster is started before the run fails.
 const maxStartAttempts = 3
 
-// startNodes starts a cluster in a new fisRollback, and waits until all nodes serve.
+// startNodes starts a cluster in a new folder, and waits until all nodes serve.
 func (b *backend) startNodes(ctx context.Context) error {
 	run := b.config.Run
 	nodes, err := supervisor.Start(supervisor.Options{
@@ -201,7 +204,8 @@ func (b *backend) initialize(ctx context.Context, addresses []string) error {
 // now returns the time since the run began.
 func (b *backend) now() time.Duration { return time.Since(b.startTime) }
 
-// InjectFault implements runner.Backend.
+// InjectFault applies one of the scenario's faults to the real processes or their links, or records
+// it as skipped if that is impossible. The first call starts the cluster.
 func (b *backend) InjectFault(f sim.Fault) error {
 	if b.supervisor == nil {
 		if err := b.start(); err != nil {
@@ -263,8 +267,8 @@ func (b *backend) InjectFault(f sim.Fault) error {
 	return b.awaitDiskRejection(f.Node)
 }
 
-// awaitDiskRejection waits for the exit of a node that the fault table considers down after a restart,
-// which means that it was started with another node's disk. It returns at once for any other node.
+// awaitDiskRejection waits for the exit of a node that was just restarted with another node's disk,
+// which it must refuse. It returns at once for any other node.
 func (b *backend) awaitDiskRejection(id protocols.NodeID) error {
 	for end := time.Now().Add(faultReactionTimeout); !b.config.Table.World.Nodes[id-1].Up && b.supervisor.Status()[id-1].PID != 0; {
 		if time.Now().After(end) {
@@ -311,7 +315,8 @@ func (b *backend) hasDatagramLinks() bool {
 	return b.config.Run.Links.Kind == protocols.Datagram && !b.options.Namespaces
 }
 
-// applyCuts cuts exactly those real links that are cut in the fault table, and heals all others.
+// applyCuts cuts exactly those real links that the scenario's faults have cut by now, and heals all
+// others.
 func (b *backend) applyCuts() error {
 	b.cutsPending = false
 	var cut, connected []network.Pair
@@ -335,7 +340,9 @@ func (b *backend) applyCuts() error {
 	return b.injectIntoProcesses(sim.Fault{Kind: sim.HealLinks, Pairs: connected})
 }
 
-// RunUntil implements runner.Backend.
+// RunUntil lets the real cluster run until the scenario's clock shows the given time, or until stop
+// returns true, and reports whether the latter happened. It returns an error if a node exits
+// unexpectedly.
 func (b *backend) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
 	const pollInterval = 10 * time.Millisecond
 	for b.ctx.Err() == nil {
@@ -397,7 +404,8 @@ func (b *backend) checkExits() error {
 // cancellation.
 const faultReactionTimeout = 10 * time.Second
 
-// Finish implements runner.Backend.
+// Finish compares the replicas, stops the clients and the cluster, and checks the traces that the
+// nodes have recorded. It returns the verdicts, and the parts of the scenario that were skipped.
 func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	c := runner.BackendReport{Maintenance: b.maintenance.describe(), UnsupportedFaults: b.skipped}
 	if b.supervisor == nil {
@@ -438,8 +446,8 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	return c, nil
 }
 
-// forwardStep passes a step from a node's trace to the run's observers, with its time converted to
-// the run's clock.
+// forwardStep passes an event from a node's recorded trace to the scenario's observers, with its
+// time converted to the time since the scenario began.
 func (b *backend) forwardStep(run *recorded.Run, step *sim.Step) {
 	if step.Node == 0 || step.Node > protocols.MaxNodeID { // The step belongs to a client.
 		return
@@ -449,7 +457,8 @@ func (b *backend) forwardStep(run *recorded.Run, step *sim.Step) {
 	b.config.Table.World.Nodes[step.Node-1].Node = run.Node(step.Node)
 }
 
-// Conditions implements runner.Backend.
+// Conditions returns the delay, loss and other conditions that the scenario has set for the link
+// from one node to another.
 func (b *backend) Conditions(from, to protocols.NodeID) network.Conditions {
 	return b.config.Table.Conditions(from, to)
 }

@@ -15,13 +15,15 @@ import (
 	"quorumlab/sim"
 )
 
-// clients holds the state that the goroutines of the run's clients and applications share.
+// clients holds the state that the goroutines of a scenario's clients share, including those that
+// watch client processes.
 type clients struct {
 	// goroutines counts the goroutines of the clients and applications.
 	goroutines sync.WaitGroup
 	ctx        context.Context
 	cancel     context.CancelFunc
-	// skipped counts the operations that were left out because they were overdue.
+	// skipped counts the client operations that were left out because their scheduled time was long
+	// past.
 	skipped atomic.Int64
 
 	mu sync.Mutex
@@ -31,7 +33,7 @@ type clients struct {
 	applicationErr error
 }
 
-// record adds a step of a client or an application to the run's history.
+// record adds something that a client did or observed to the history of the run.
 func (c *clients) record(step sim.Step) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -45,8 +47,8 @@ func (c *clients) setApplicationErr(err error) {
 	c.applicationErr = err
 }
 
-// start starts one goroutine for each of the run's clients, and prepares the checks of the
-// applications.
+// start starts one goroutine for each of the scenario's clients, and prepares the checks of mutual
+// exclusion and fencing for its lock clients.
 func (c *clients) start(b *backend) error {
 	ctx, cancel := context.WithCancel(b.ctx)
 	c.ctx, c.cancel = ctx, cancel
@@ -58,8 +60,8 @@ func (c *clients) start(b *backend) error {
 	return b.watchApplications()
 }
 
-// stop stops all clients and applications, and returns their steps in order. Operations that are in
-// flight get no response.
+// stop stops all clients, including client processes, and returns what they did and observed, in
+// order. Operations that are in flight get no response.
 func (c *clients) stop() ([]sim.Step, error) {
 	if c.cancel != nil {
 		c.cancel()
@@ -110,7 +112,8 @@ func (b *backend) isOverdue(operation *sim.Operation) bool {
 	return b.now()-operation.At > b.config.Run.Deadline/2
 }
 
-// isScripted reports whether the scenario's author wrote an operation, and so relies on it.
+// isScripted reports whether a client operation was written by the scenario's author rather than
+// generated at random. Such an operation is never skipped.
 func (b *backend) isScripted(client protocols.ClientID, operation *sim.Operation) bool {
 	return slices.ContainsFunc(b.options.OriginalRuns, func(run spec.Run) bool {
 		return run.Name == b.config.Run.Name && slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return o.Client == client && o.At == operation.At })

@@ -13,8 +13,9 @@ import (
 	"quorumlab/sim"
 )
 
-// compareTimeout is how long the nodes may take to compute their digests. A run may end during an
-// election or a node's recovery, so the comparison is tried several times.
+// compareTimeout is how long the nodes may take to hash their data for the final comparison of
+// replicas. A run may end during an election or a node's recovery, so the comparison is tried
+// several times.
 const (
 	compareTimeout     = 5 * time.Second
 	maxCompareAttempts = 4
@@ -37,7 +38,8 @@ func (b *backend) compareReplicas(ctx context.Context) verdict.Verdict {
 	return v
 }
 
-// endsWithQuorum reports whether the faults leave some node enough peers to make progress.
+// endsWithQuorum reports whether, with the faults that remain at the end of the run, some node
+// reaches enough peers to make progress.
 func (b *backend) endsWithQuorum() bool {
 	members := b.config.Run.Cluster.Voters()
 	members = slices.DeleteFunc(slices.Clone(members), b.isApplication)
@@ -57,8 +59,9 @@ func (b *backend) canCooperate(x, y protocols.NodeID) bool {
 	return works(&table.World.Nodes[x-1]) && works(&table.World.Nodes[y-1]) && reaches(x, y) && reaches(y, x)
 }
 
-// compareReplicasOnce appends a mark to the log, and compares the digests of the nodes that the
-// leader reaches. The verdict is unknown if there is no leader, or if the mark cannot be appended.
+// compareReplicasOnce makes the nodes that the leader reaches hash their data at the same log
+// entry, and compares the hashes. The verdict is unknown if there is no leader, or if that entry
+// cannot be appended.
 func (b *backend) compareReplicasOnce(ctx context.Context) verdict.Verdict {
 	leader, w := b.Leader(), b.config.Table.World
 	if leader == 0 || !b.canCooperate(leader, leader) {
@@ -87,12 +90,13 @@ func (b *backend) compareReplicasOnce(ctx context.Context) verdict.Verdict {
 // copiesEqual is the name of the property that all replicas hold the same data at the end of a run.
 const copiesEqual = "copies-equal"
 
-// notCompared returns a verdict on copiesEqual that says why the replicas were not compared.
+// notCompared returns a verdict on the equality of the replicas that says why they were not
+// compared.
 func notCompared(result verdict.Status, reason i18n.Message) verdict.Verdict {
 	return verdict.Verdict{Property: copiesEqual, Status: result, Detail: reason}
 }
 
-// replicaDigest holds a node's digest, or the error that it returned instead.
+// replicaDigest holds the hash of a node's data, or the error that the node returned instead.
 type replicaDigest struct {
 	id     protocols.NodeID
 	name   string
@@ -100,8 +104,9 @@ type replicaDigest struct {
 	err    error
 }
 
-// compareDigests returns the verdict on whether all digests are equal. The verdict is unknown if
-// they are, but a voting member returned none; a node that was removed need not follow the log.
+// compareDigests returns the verdict on whether the hashes of all nodes' data are equal. The
+// verdict is unknown if they are, but a voting member returned none; a node that was removed need
+// not follow the log.
 func compareDigests(copies []replicaDigest, members []protocols.NodeID) verdict.Verdict {
 	v := verdict.Verdict{Property: copiesEqual, Status: verdict.Holds}
 	var first *replicaDigest

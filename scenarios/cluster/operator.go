@@ -21,8 +21,8 @@ type leaderCache struct {
 	polledAt time.Time
 }
 
-// SendAdminRequest implements nemesis.Backend. It sends a membership change or a leadership
-// transfer to the admin addresses of the contacts, without waiting for the result.
+// SendAdminRequest sends a membership change or a leadership transfer to the admin addresses of the
+// nodes in contacts, without waiting for the result.
 func (b *backend) SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, _ int, command protocols.Command) {
 	layout := b.supervisor.Layout()
 	var admins []string
@@ -53,8 +53,9 @@ func (b *backend) SendAdminRequest(client protocols.ClientID, contacts []protoco
 	}()
 }
 
-// Leader implements nemesis.Backend by polling the nodes. As in a simulation, a former leader that
-// is up still counts as the leader until a successor is established.
+// Leader returns the cluster's leader, which it finds by polling the nodes, or 0 if there is none.
+// As in a simulation, a former leader that is up still counts as the leader until a successor is
+// established.
 func (b *backend) Leader() protocols.NodeID {
 	const maxAge, timeout = 50 * time.Millisecond, 200 * time.Millisecond
 	nodes := b.config.Table.World.Nodes
@@ -122,7 +123,8 @@ func (j *maintenanceCounts) countAdminResult(answer sim.ClientStep) {
 	}
 }
 
-// describe returns a sentence with all counts.
+// describe returns a sentence that says how many disk replacements, membership changes, leadership
+// transfers and rolling restarts were carried out.
 func (j *maintenanceCounts) describe() i18n.Message {
 	return i18n.New("cluster.maintenance", "EmptyDisks", j.emptyDisks, "Rollbacks", j.rollbacks, "MemberChanges", j.memberChanges,
 		"Transfers", j.transfers, "RollingRestarts", j.rollingRestarts)

@@ -38,7 +38,7 @@ type timeoutClient struct {
 	timeout time.Duration
 }
 
-// Do implements Client.
+// Do executes a command, and gives up after the client's timeout.
 func (c timeoutClient) Do(ctx context.Context, command protocols.Command) (protocols.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
@@ -52,8 +52,8 @@ const (
 	fencedKey = "fenced"
 )
 
-// lockApplicationArguments returns the command line on which the program calls RunLockApplication, with the
-// times that the scenario's parameters give.
+// lockApplicationArguments returns the command-line arguments that make quorumlab run as a lock
+// client of the given servers, with the holding and waiting times from the scenario's parameters.
 func lockApplicationArguments(setup *sim.Setup, servers []string) []string {
 	duration := func(parameter string) string {
 		ticks, _ := strconv.Atoi(setup.Parameters[parameter]) // The protocol has validated the number.
@@ -62,10 +62,11 @@ func lockApplicationArguments(setup *sim.Setup, servers []string) []string {
 	return []string{"kv", "lock", "--servers", strings.Join(servers, ","), "--hold", duration("hold"), "--rest", duration("rest")}
 }
 
-// RunLockApplication is the main function of a scenario's application process. Until ctx is canceled, it
-// repeatedly acquires a lock at the ZooKeeper servers (host:port), writes to a fenced resource while it
-// holds the lock for the time hold, and then waits for the time rest. It reports each acquisition, release
-// and write to out as a line of JSON, which the process that runs the scenario checks.
+// RunLockApplication is the main function of a scenario's lock client process. Until ctx is
+// canceled, it repeatedly acquires a lock at the ZooKeeper servers (host:port), and writes to a
+// resource with its fencing token. The parameter hold is how long it keeps the lock, and rest is
+// how long it waits afterwards. It reports each acquisition, release and write to out as a line of
+// JSON, which the process that runs the scenario checks.
 func RunLockApplication(ctx context.Context, servers []string, hold, rest time.Duration, out io.Writer) {
 	a := &lockApplication{out: out, resource: connectZooKeeper(ctx, servers, false)}
 	lock := &recipes.ZnodeLock{Session: zkclient.NewSession(len(servers), sessionTimeout), Path: lockPath, Kind: "lock"}
@@ -89,7 +90,8 @@ func RunLockApplication(ctx context.Context, servers []string, hold, rest time.D
 	app.Run(ctx)
 }
 
-// lockApplication is the state of RunLockApplication.
+// lockApplication is the state of a client process that repeatedly takes a lock and writes to a
+// resource with its fencing token.
 type lockApplication struct {
 	out io.Writer
 	// resource is a separate session for the fenced resource. It outlives the lock's session, as a
@@ -97,7 +99,8 @@ type lockApplication struct {
 	resource *zkclient.Client
 }
 
-// report writes a note to a.out, as one line of JSON with the current time.
+// report prints a lock event as one line of JSON with the current time. text is the znode's path,
+// term is the fencing token, and slot is the version of the written resource.
 func (a *lockApplication) report(kind protocols.NoteKind, text string, term, slot uint64) {
 	json.NewEncoder(a.out).Encode(applicationNote{At: time.Now(), Kind: kind, Text: text, Term: term, Slot: slot})
 }

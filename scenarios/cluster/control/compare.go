@@ -11,17 +11,18 @@ import (
 	"quorumlab/scenarios/cluster/supervisor"
 )
 
-// A Replica is one node's part in the result of CompareReplicas.
+// A Replica is one node's result in a comparison of all nodes' data.
 type Replica struct {
 	// ID is the node's ID.
 	ID protocols.NodeID
 	// IsMember is true if the node votes.
 	IsMember bool
-	// Digest is the digest of the node's data. It is valid only if Err is nil.
+	// Digest is the hash of the node's data. It is valid only if Err is nil.
 	Digest adminapi.Digest
-	// Err says why the node returned no digest.
+	// Err says why the node returned no hash of its data.
 	Err error
-	// Differs is true if the digests are not all equal, and no majority of the nodes shares this one.
+	// Differs is true if the hashes of the nodes' data are not all equal, and no majority of the
+	// nodes shares this node's.
 	Differs bool
 }
 

@@ -17,7 +17,8 @@ import (
 
 // A Cluster is a handle on a real cluster, which may be up or down.
 type Cluster struct {
-	// Dir is the absolute path of the cluster's folder. It is "" for a remote cluster.
+	// Dir is the absolute path of the cluster's folder. It is "" for a remote cluster, which is
+	// known only by its admin addresses.
 	Dir string
 	// Layout holds the cluster's addresses. For a remote cluster only the admin addresses are set.
 	supervisor.Layout
@@ -25,8 +26,9 @@ type Cluster struct {
 	SupportsReconfigure bool
 }
 
-// Open returns the cluster in a folder, whose protocol it looks up in known. The error matches
-// fs.ErrNotExist if the folder has no cluster.
+// Open returns a handle on the cluster that is kept in the folder dir. The parameter known is the
+// catalog in which its protocol is looked up. The error matches fs.ErrNotExist if the folder has no
+// cluster.
 func Open(dir string, known catalog.Catalog) (Cluster, error) {
 	layout, err := supervisor.ReadLayout(dir)
 	protocol, _ := known.Lookup(layout.Protocol) // An unknown protocol counts as one without reconfiguration.
@@ -41,11 +43,12 @@ func Remote(adminAddresses []string) (c Cluster) {
 	return c
 }
 
-// IsRemote reports whether the cluster has no folder and no supervisor.
+// IsRemote reports whether the cluster is known only by its admin addresses, and has no local
+// folder or supervising process.
 func (c Cluster) IsRemote() bool { return c.Dir == "" }
 
-// Send sends a request to the cluster's supervisor. The error matches supervisor.ErrDown if that is not
-// running.
+// Send sends a request to the supervisor, the process that runs the cluster's nodes. The error
+// matches supervisor.ErrDown if that is not running.
 func (c Cluster) Send(ctx context.Context, request supervisor.Request) error {
 	_, err := supervisor.Send(ctx, c.Dir, request)
 	return err

@@ -32,7 +32,8 @@ func (c Cluster) SetMembers(ctx context.Context, members []protocols.NodeID) err
 // reconfigureTimeout is how long a membership change may take.
 const reconfigureTimeout = 15 * time.Second
 
-// reconfigure implements SetMembers, without taking the lock.
+// reconfigure makes the given nodes the voting members. It does not take the file lock against
+// concurrent membership changes.
 func (c Cluster) reconfigure(ctx context.Context, members []protocols.NodeID) error {
 	ctx, cancel := context.WithTimeout(ctx, reconfigureTimeout)
 	defer cancel()

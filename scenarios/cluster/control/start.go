@@ -23,9 +23,9 @@ const (
 	majorityTimeout = 10 * time.Second
 )
 
-// Start starts the supervisor of the cluster in dir as a process that outlives this one, and waits until
-// the cluster is ready. The command line runs the supervisor, and begins with the program's path. If a
-// minority of the nodes exits, Start calls warn with their errors, and still succeeds.
+// Start starts the supervisor, the background process that runs the nodes of the cluster in dir,
+// and waits until the cluster is ready. commandLine is the supervisor's program path and arguments.
+// If a minority of the nodes exits, Start calls warn with their errors, and still succeeds.
 func Start(ctx context.Context, dir string, commandLine []string, warn func(error)) error {
 	log, err := os.Create(filepath.Join(dir, "log"))
 	if err != nil {

@@ -21,17 +21,18 @@ type Status struct {
 	Dir string `json:"dir"`
 	// Protocol is the name of the protocol that the nodes run.
 	Protocol string `json:"protocol"`
-	// Up is true if the cluster's supervisor is running.
+	// Up is true if the process that supervises the cluster's nodes is running.
 	Up bool `json:"up"`
 	// Nodes holds the state of each node, in the order of their IDs.
 	Nodes []NodeStatus `json:"nodes"`
-	// Cuts holds the directions between nodes that are cut.
+	// Cuts holds the one-way links between nodes that are cut.
 	Cuts []network.Pair `json:"cuts"`
 }
 
 // NodeStatus is the state of one node of a cluster.
 type NodeStatus struct {
-	// ProcessStatus is what the supervisor knows of the node. Its State is "down" if the cluster is down.
+	// ProcessStatus describes the node's operating system process. Its State is "down" if the
+	// cluster is down.
 	supervisor.ProcessStatus
 	// Clients is the node's client address.
 	Clients string `json:"clients"`

@@ -18,8 +18,9 @@ import (
 type Options struct {
 	// Clients is how many requests can be in flight at once.
 	Clients int
-	// Rate is the total number of requests that are due per second in an open loop. It is 0 for a
-	// closed loop.
+	// Rate is the total number of requests that are due per second, whether or not earlier ones
+	// were answered (an open loop). If it is 0, each client sends its next request when the last is
+	// answered (a closed loop).
 	Rate float64
 	// Warmup is how long the load runs before the measurement begins.
 	Warmup time.Duration
@@ -27,7 +28,8 @@ type Options struct {
 	Duration time.Duration
 	// Requests, if not 0, ends the run after that number of requests.
 	Requests uint64
-	// Processes holds the process IDs of the service, if it runs on this machine.
+	// Processes holds the process IDs of the servers under test, if they run on this machine. Their
+	// processor time and memory are measured.
 	Processes []int
 	// Do carries out request number n (from 0, across all clients) as the given client.
 	Do func(ctx context.Context, client int, n uint64) error
@@ -58,7 +60,8 @@ type Result struct {
 	Resident int64
 }
 
-// PerRequest divides a processor time by the number of requests.
+// PerRequest divides the given processor time by the number of requests that succeeded or failed
+// during the measurement.
 func (r *Result) PerRequest(processor time.Duration) time.Duration {
 	return processor / time.Duration(max(r.Done+r.Failed, 1))
 }
@@ -78,7 +81,7 @@ func (r *Result) Percentile(percent float64) time.Duration {
 	return r.Latencies[min(max(at, 1), n)-1]
 }
 
-// run is the state of one call of Run.
+// run is the state of one load test while it is in progress.
 type run struct {
 	Options
 	begin, measured, end time.Time

@@ -34,11 +34,12 @@ type Mesh struct {
 // link holds the state of one direction between two nodes, which all connections between them
 // share.
 type link struct {
-	// address is the proxy's listener that the sender dials to reach the receiver.
+	// address is the proxy's listening address that the sender dials to reach the receiver.
 	address string
 	// healed is closed when the current cut ends. It is nil if the link is not cut.
 	healed chan struct{}
-	// corruptNext is true if one bit of the next chunk is to be flipped.
+	// corruptNext is true if one bit is to be flipped in the next data that the proxy reads on this
+	// link.
 	corruptNext bool
 	conditions  network.Conditions
 	// changed, if not nil, is closed when the conditions change.
@@ -117,8 +118,9 @@ func (m *Mesh) Heal(pairs ...network.Pair) {
 	})
 }
 
-// Set applies link conditions to the given directions, or to all if none is given. On a stream,
-// each chunk that the proxy reads counts as one packet, and no chunk overtakes another.
+// Set applies link conditions, such as delay and loss, to the given directions, or to all if none
+// is given. On a stream, the data of each read by the proxy counts as one packet, and no packet
+// overtakes another.
 func (m *Mesh) Set(conditions network.Conditions, pairs ...network.Pair) {
 	m.forEachLink(pairs, func(w *link) {
 		if w.changed != nil {
@@ -128,7 +130,7 @@ func (m *Mesh) Set(conditions network.Conditions, pairs ...network.Pair) {
 	})
 }
 
-// Corrupt flips one bit of the next chunk in each of the given directions.
+// Corrupt flips one bit in the next data that the proxy forwards in each of the given directions.
 func (m *Mesh) Corrupt(pairs ...network.Pair) {
 	m.forEachLink(pairs, func(w *link) { w.corruptNext = true })
 }
@@ -227,8 +229,8 @@ type chunk struct {
 	due     time.Time
 }
 
-// maxChunksInFlight is how many chunks may be in flight in one direction of a connection. Further
-// data waits at the sender.
+// maxChunksInFlight is how many reads' worth of data the proxy may hold back in one direction of a
+// connection. Further data waits at the sender.
 const maxChunksInFlight = 256
 
 // copyStream copies one direction of a connection until the sender closes it. It ignores write
@@ -283,8 +285,8 @@ type unseededSource struct{}
 // Uint64 returns a random number.
 func (unseededSource) Uint64() uint64 { return rand.Uint64() }
 
-// awaitDelivery waits until the time due, and then for as long as the direction is cut. It reports
-// false if ctx is canceled meanwhile.
+// awaitDelivery waits until the delivery time that the parameter due gives, and then for as long as
+// the link is cut. It reports false if ctx is canceled meanwhile.
 func (m *Mesh) awaitDelivery(ctx context.Context, direction network.Pair, due time.Time) bool {
 	if delay := time.Until(due); delay > 0 {
 		tcp.Sleep(ctx, delay)

@@ -29,8 +29,8 @@ type Request struct {
 	Dir string `json:"dir"`
 	// Fault, if not nil, is to be injected.
 	Fault *sim.Fault `json:"fault,omitempty"`
-	// Named holds the nodes that the user named for Fault. If one of them does not exist, the fault
-	// is not injected.
+	// Named holds the nodes that the user mentioned when asking for the fault. If one of them does
+	// not exist, the fault is not injected.
 	Named []protocols.NodeID `json:"named,omitempty"`
 	// Add starts one more node.
 	Add bool `json:"add,omitempty"`
@@ -46,13 +46,14 @@ type Request struct {
 type Response struct {
 	// Nodes holds the status of each node's process.
 	Nodes []ProcessStatus `json:"nodes"`
-	// Cuts holds the directions between nodes that are cut.
+	// Cuts holds the one-way links between nodes that are cut.
 	Cuts []network.Pair `json:"cuts"`
 	// Error says why the request failed, or is "".
 	Error string `json:"error,omitempty"`
 }
 
-// execute carries out a request.
+// execute carries out a request to the supervisor: it injects a fault, adds, stops or removes a
+// node, or shuts the cluster down.
 func (s *Supervisor) execute(request Request) error {
 	switch err := cmp.Or(s.checkNodesExist(request.Named...), s.checkNodesExist(request.Stop, request.Remove)); {
 	case err != nil:

@@ -82,9 +82,9 @@ func (s *Supervisor) copyDisk(id protocols.NodeID) error {
 	return errors.Join(os.RemoveAll(copied), os.CopyFS(copied, os.DirFS(disk)))
 }
 
-// replaceDisk replaces a node's disk with an empty one or, if the fault has an age, with
-// the disk as it was when the node last started, however long ago: there is no other copy.
-// When two nodes exchange disks, each gets the other's.
+// replaceDisk gives a stopped node an empty disk or, if the fault asks for a rollback, the copy of
+// its disk from its last start. That is the only copy, whatever age the fault asks for. When two
+// nodes exchange disks, each gets the other's.
 func (s *Supervisor) replaceDisk(f sim.Fault) error {
 	disk, copied := s.dataDirs(f.Node)
 	if f.Kind == sim.ExchangeDisks {
@@ -107,7 +107,8 @@ func renameIfExists(from, to string) error {
 	return nil
 }
 
-// errDirect is the error for a fault of links in a cluster that has no proxy.
+// errDirect is the error for a network fault in a cluster whose nodes are connected directly,
+// without the proxy that could inject it.
 var errDirect = fmt.Errorf("%w: the nodes reach one another directly, and not through a proxy\n"+
 	"  hint: cluster up without --direct", ErrImpossible)
 
@@ -151,8 +152,8 @@ func (s *Supervisor) injectLinkFault(f sim.Fault) error {
 	return nil
 }
 
-// injectInsideNode sends a fault to the Injector of its node, if the node is up, and remembers the
-// fault if it outlasts restarts.
+// injectInsideNode sends a fault of the clock, disk or speed to the node's process, which applies
+// it itself, if the node is up. It also remembers the fault if that outlasts restarts.
 func (s *Supervisor) injectInsideNode(f sim.Fault) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -166,7 +167,8 @@ func (s *Supervisor) injectInsideNode(f sim.Fault) error {
 	return nil
 }
 
-// sendFault writes a fault to the standard input of the process, where its Injector reads it.
+// sendFault writes a fault as JSON to the standard input of the node's process, which applies it
+// itself.
 func (p *process) sendFault(f sim.Fault) error {
 	err := json.NewEncoder(p.stdin).Encode(f)
 	if errors.Is(err, syscall.EPIPE) || errors.Is(err, os.ErrClosed) {

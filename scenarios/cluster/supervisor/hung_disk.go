@@ -5,7 +5,7 @@ import "quorumlab/network/wal"
 // FS returns the machine's file system, with an fsync that does not return while the disk hangs.
 func (i *Injector) FS() wal.FS { return hangingFS{injector: i} }
 
-// awaitDisk blocks for as long as the disk hangs.
+// awaitDisk blocks for as long as an injected fault makes the disk hang.
 func (i *Injector) awaitDisk() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -20,13 +20,14 @@ type hangingFS struct {
 	injector *Injector
 }
 
-// Create implements wal.FS.
+// Create makes an empty file whose fsyncs block while an injected fault makes the disk hang.
 func (f hangingFS) Create(name string) (wal.File, error) { return f.wrap(f.OS.Create(name)) }
 
-// Open implements wal.FS.
+// Open opens a file whose fsyncs block while an injected fault makes the disk hang.
 func (f hangingFS) Open(name string) (wal.File, error) { return f.wrap(f.OS.Open(name)) }
 
-// wrap turns the result of Create or Open into a hangingFile.
+// wrap makes the fsyncs of a newly opened file block while an injected fault makes the disk hang.
+// It passes err on if that is not nil.
 func (f hangingFS) wrap(file wal.File, err error) (wal.File, error) {
 	if err != nil {
 		return nil, err
@@ -34,7 +35,7 @@ func (f hangingFS) wrap(file wal.File, err error) (wal.File, error) {
 	return hangingFile{File: file, injector: f.injector}, nil
 }
 
-// SyncFolder implements wal.FS.
+// SyncFolder fsyncs a folder. It first blocks for as long as an injected fault makes the disk hang.
 func (f hangingFS) SyncFolder(name string) error {
 	f.injector.awaitDisk()
 	return f.OS.SyncFolder(name)
@@ -46,7 +47,7 @@ type hangingFile struct {
 	injector *Injector
 }
 
-// Sync implements wal.File.
+// Sync fsyncs the file. It first blocks for as long as an injected fault makes the disk hang.
 func (f hangingFile) Sync() error {
 	f.injector.awaitDisk()
 	return f.File.Sync()

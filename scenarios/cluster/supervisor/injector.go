@@ -21,7 +21,7 @@ type Injector struct {
 
 	mu    sync.Mutex
 	clock sim.Clock
-	// stepDelay is added to the duration of each step.
+	// stepDelay is added to the time that the node takes to handle each event.
 	stepDelay time.Duration
 	// syncDelay is added to the duration of each fsync.
 	syncDelay time.Duration
@@ -29,8 +29,8 @@ type Injector struct {
 	diskFull bool
 	// syncFails makes every fsync fail with EIO.
 	syncFails bool
-	// pendingCrashes holds the CrashAtSync faults. The Count of each is the number of fsyncs until
-	// the crash.
+	// pendingCrashes holds the crashes that are scheduled for a later fsync. The Count of each is
+	// the number of fsyncs until the crash.
 	pendingCrashes []sim.Fault
 	// hung is true while no fsync returns.
 	hung bool
@@ -88,7 +88,8 @@ func (i *Injector) Clock() time.Duration {
 	return i.clock.Read(time.Since(i.startTime))
 }
 
-// AfterStep waits for the extra time that a slow node's step takes.
+// AfterStep slows the node down: it sleeps for the injected delay, if any, after the node has
+// handled an event.
 func (i *Injector) AfterStep() {
 	i.mu.Lock()
 	slow := i.stepDelay
@@ -126,8 +127,9 @@ func (i *Injector) AfterSync() {
 	i.crashIfDue(false, 0)
 }
 
-// crashIfDue kills the process with SIGKILL if a pending crash has the given number of remaining
-// fsyncs, and is to happen before the fsync if before is true, or after it otherwise.
+// crashIfDue kills the process with SIGKILL if a crash is scheduled for this point. The parameter
+// before says whether the caller is just before an fsync or just after one, and remaining is the
+// value that the crash's countdown of fsyncs must have.
 func (i *Injector) crashIfDue(before bool, remaining uint64) {
 	if slices.ContainsFunc(i.pendingCrashes, func(f sim.Fault) bool { return f.Before == before && f.Count == remaining }) {
 		syscall.Kill(syscall.Getpid(), syscall.SIGKILL)

@@ -52,10 +52,11 @@ type NodeLayout struct {
 	Removed bool `json:"removed,omitempty"`
 }
 
-// layoutFile is the name of the Layout's file in the cluster's folder.
+// layoutFile is the name of the file in a cluster's folder that lists its nodes and their
+// addresses.
 const layoutFile = "cluster.json"
 
-// ReadLayout reads the layout of the cluster in a folder.
+// ReadLayout reads the nodes and addresses of the cluster in a folder from its cluster.json.
 func ReadLayout(dir string) (Layout, error) {
 	var l Layout
 	name := filepath.Join(dir, layoutFile)
@@ -72,8 +73,9 @@ func ReadLayout(dir string) (Layout, error) {
 	return l, nil
 }
 
-// updateLayout applies a change to the layout, and replaces cluster.json atomically. Only the owner
-// may read the file, because it holds the control token.
+// updateLayout applies a change to the cluster's list of nodes and addresses, and replaces
+// cluster.json atomically. Only the owner may read the file, because it holds the secret for
+// requests to the supervisor.
 func (s *Supervisor) updateLayout(change func(*Layout)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -185,8 +187,8 @@ func splitLogin(address string) (login, hostAndPort string) {
 	return "", address
 }
 
-// loadOrCreateLayout adopts the layout in the cluster's folder if its addresses are free, and
-// otherwise writes a new layout.
+// loadOrCreateLayout adopts the nodes' addresses from the cluster's folder if they are free, and
+// otherwise allocates new ones and saves them.
 func (s *Supervisor) loadOrCreateLayout() error {
 	o := s.options
 	before, err := ReadLayout(o.Dir)
@@ -213,9 +215,9 @@ func (s *Supervisor) loadOrCreateLayout() error {
 }
 
 // firstPort is the default client port of node 1; that of node K is K-1 higher. A node's peer port
-// is 100 above its client port, its admin port 200, and its reservation 300. If these ports are
-// taken, a cluster uses higher ones, but stays below the ephemeral range, where an outgoing
-// connection could take the port of a node that is down.
+// is 100 above its client port, and its admin port 200. An idle listener 300 above marks these
+// ports as taken. If they are taken already, a cluster uses higher ones, but stays below the
+// ephemeral range, where an outgoing connection could take the port of a node that is down.
 const firstPort = 4101
 
 // HasDefaultPort reports whether node 1's client address has the port that the README names.
@@ -223,8 +225,9 @@ func HasDefaultPort(address string) bool {
 	return strings.HasSuffix(address, ":"+strconv.Itoa(firstPort))
 }
 
-// allocateAddresses finds and reserves free addresses for count nodes, whose IDs start at first. It
-// prefers the default ports, or those next to node 1's, because people can remember them.
+// allocateAddresses finds and reserves free addresses for count nodes with consecutive IDs, of
+// which the parameter first is the lowest. It prefers the default ports, or those next to node 1's,
+// because people can remember them.
 func (s *Supervisor) allocateAddresses(first protocols.NodeID, count int) ([]NodeLayout, error) {
 	base := firstPort
 	if first > 1 {

@@ -96,8 +96,9 @@ func (n *namespaces) injectLinkFault(f sim.Fault) (err error) {
 	return err
 }
 
-// delayOutgoing delays all packets that the sender's namespace sends. If the kernel lacks netem, it
-// limits the bandwidth instead, so that packets queue for up to that delay.
+// delayOutgoing delays all packets that leave the network namespace named sender by the given
+// duration. If the kernel lacks netem, it limits the bandwidth instead, so that packets queue for
+// up to that delay.
 func delayOutgoing(sender string, by time.Duration) error {
 	const queue = "netns exec %s tc qdisc replace dev eth0 root "
 	if by < time.Millisecond { // The machine's own latency is close enough.

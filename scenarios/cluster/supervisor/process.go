@@ -27,8 +27,8 @@ type process struct {
 // isAlive reports whether the process is running or paused. The receiver may be nil.
 func (p *process) isAlive() bool { return p != nil && (p.state == Running || p.state == Paused) }
 
-// restart starts a new process for a node that is down. For a node that is up, it only cancels the
-// faults that wait for an fsync.
+// restart starts a new process for a node that is down. For a node that is up, it only cancels any
+// crash or failure that is scheduled for a later fsync.
 func (s *Supervisor) restart(id protocols.NodeID) error {
 	if err := s.updateLayout(func(l *Layout) { l.Nodes[id-1].Removed = false }); err != nil {
 		return err

@@ -260,7 +260,7 @@ func LastLines(name string, count int) string {
 	return strings.Join(lines[max(0, len(lines)-count):], "\n")
 }
 
-// Layout returns the current layout of the cluster.
+// Layout returns the cluster's current nodes and their addresses.
 func (s *Supervisor) Layout() Layout {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -323,7 +323,7 @@ func (s *Supervisor) Status() []ProcessStatus {
 	return all
 }
 
-// Cuts returns the directions that are cut, in order.
+// Cuts returns the one-way links between nodes that are cut, sorted by sender and receiver.
 func (s *Supervisor) Cuts() []network.Pair {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -337,7 +337,8 @@ const stopTimeout = 10 * time.Second
 // second Close only waits for the first.
 func (s *Supervisor) Close() { s.closing.Do(s.close) }
 
-// close implements Close.
+// close stops all nodes, with SIGKILL if they ignore SIGTERM for too long, and releases the
+// network, the ports and the folder. It must run only once.
 func (s *Supervisor) close() {
 	s.mu.Lock()
 	s.closed = true

@@ -21,8 +21,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// kvBench is the state of one run of `bench kv`. The flags are parsed directly into cluster, load
-// and report.
+// kvBench is the state of one run of the benchmark `bench kv`. The command-line flags are parsed
+// directly into its fields cluster, load and report.
 type kvBench struct {
 	cluster kvFlags
 	load    load.Options
@@ -39,9 +39,11 @@ type kvReport struct {
 	Servers int `json:"servers"`
 	Clients int `json:"clients"`
 	// Ahead is how many requests of each client are in flight at once.
-	Ahead int     `json:"ahead"`
-	Keys  int     `json:"keys"`
-	Bytes int     `json:"value_bytes"`
+	Ahead int `json:"ahead"`
+	Keys  int `json:"keys"`
+	// Bytes is the size of each value.
+	Bytes int `json:"value_bytes"`
+	// Reads is the percentage of the requests that are reads.
 	Reads int     `json:"reads_percent"`
 	Runs  []kvRun `json:"runs"`
 }
@@ -53,8 +55,9 @@ type kvRun struct {
 	// Rate is how many requests a second were due in an open loop.
 	Rate    float64 `json:"rate,omitempty"`
 	Seconds float64 `json:"seconds"`
-	Done    uint64  `json:"done"`
-	Failed  uint64  `json:"failed"`
+	// Done is the number of requests that succeeded.
+	Done   uint64 `json:"done"`
+	Failed uint64 `json:"failed"`
 	// Late is how many requests were due, but not yet sent, when the time was up.
 	Late      uint64  `json:"late"`
 	PerSecond float64 `json:"per_second"`
@@ -179,8 +182,8 @@ func (b *kvBench) measure(ctx context.Context) error {
 // benchRoot is the parent znode of all keys that `bench kv` writes.
 const benchRoot = "/bench"
 
-// sendRequest reads or writes the key with the given number. If the key is not known to exist, it
-// creates the key instead.
+// sendRequest reads the key with the given number if reads is true, and otherwise writes it. If the
+// key is not known to exist, it creates the key instead.
 func (b *kvBench) sendRequest(ctx context.Context, client *zkclient.Client, number int, reads bool) error {
 	o := tree.Operation{Op: tree.SetData, Path: benchRoot + "/" + strconv.Itoa(number), Data: b.value, Version: -1}
 	if !b.exists[number].Load() {
@@ -203,7 +206,7 @@ func (b *kvBench) sendRequest(ctx context.Context, client *zkclient.Client, numb
 	return nil
 }
 
-// summarize converts the result of the load into its JSON form.
+// summarize converts the benchmark's measurements into their JSON form.
 func (b *kvBench) summarize(r *load.Result) kvRun {
 	milliseconds := func(percent float64) float64 { return float64(r.Percentile(percent)) / float64(time.Millisecond) }
 	microseconds := func(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }

@@ -24,7 +24,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newCluster returns the command `cluster` with its subcommands.
+// newCluster returns the command `cluster`, whose subcommands run a real cluster on this machine
+// and inject faults into it.
 func newCluster(l *app) *cobra.Command {
 	return cli.Group(&cobra.Command{
 		Use:   "cluster",
@@ -86,8 +87,8 @@ func (f *clusterFlags) arguments() []string {
 	return arguments
 }
 
-// supervisorOptions validates the flags, and returns the options of the supervisor that they
-// describe.
+// supervisorOptions validates the flags of `cluster up`, and converts them to the options of the
+// process that runs the nodes.
 func (f *clusterFlags) supervisorOptions(l *app) (supervisor.Options, error) {
 	o := f.Options
 	o.Program, o.Parameters = filepath.Join(o.Dir, cli.ProgramName), map[string]string{}
@@ -148,8 +149,9 @@ func withAdminFlag(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// thenPrintStatus is like onRunningCluster, but gives the action a time limit, and prints the
-// status of a local cluster after the action has succeeded.
+// thenPrintStatus makes cmd run action, with a time limit, on the cluster that its flags select.
+// The command fails if the cluster is down. After a successful action it prints the status of a
+// local cluster.
 func (l *app) thenPrintStatus(cmd *cobra.Command, action clusterAction) *cobra.Command {
 	return l.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		actionCtx, cancel := context.WithTimeout(ctx, control.StartTimeout)
@@ -178,7 +180,7 @@ func rememberCluster(dir string) {
 	}
 }
 
-// newClusterDown returns the command `cluster down`.
+// newClusterDown returns the command `cluster down`, which stops all nodes and keeps their data.
 func newClusterDown(l *app) *cobra.Command {
 	return l.onCluster(&cobra.Command{
 		Use: "down", Short: "Shut a cluster down cleanly; its data stays", Args: cli.NoArgs,
@@ -195,7 +197,8 @@ func newClusterDown(l *app) *cobra.Command {
 	})
 }
 
-// openCluster returns the cluster in the folder of --dir, or the one that was started last if addDirFlag is "".
+// openCluster returns the cluster in the folder dirFlag, the value of --dir, or the cluster that
+// was started last if dirFlag is "".
 func (l *app) openCluster(dirFlag string) (control.Cluster, error) {
 	const startHint = "quorumlab cluster up --dir /tmp/q starts one"
 	last, _ := os.ReadFile(lastClusterFile())
@@ -252,7 +255,8 @@ func (l *app) onCluster(cmd *cobra.Command, action clusterAction) *cobra.Command
 	return cmd
 }
 
-// onRunningCluster is like onCluster, but the command fails if the cluster is down.
+// onRunningCluster gives cmd the flag --dir, and makes it run action on the selected cluster. The
+// command fails if that cluster is down.
 func (l *app) onRunningCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
 	return l.onCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		if err := checkUp(ctx, c); err != nil {

@@ -19,7 +19,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newClusterBackup returns the command `cluster backup`.
+// newClusterBackup returns the command `cluster backup`, which writes all keys or znodes of a
+// running cluster to a file.
 func newClusterBackup(l *app) *cobra.Command {
 	var local int
 	var force bool
@@ -104,11 +105,12 @@ func incompleteWarning(b adminapi.BackupHeader) string {
 	return warning
 }
 
-// headerTimeout is how long the nodes may take to send the headers of their local backups.
+// headerTimeout is how long the nodes may take to say how recent their data is, which they do by
+// sending the header of a backup.
 const headerTimeout = 2 * time.Second
 
-// printReplicaPositions prints the epoch and the revision of each node's data, from which an
-// operator chooses the node for a local backup.
+// printReplicaPositions prints the epoch and the revision of each node's data. From these an
+// operator chooses the node to back up when there is no quorum.
 func (l *app) printReplicaPositions(ctx context.Context, admins []string) {
 	ctx, cancel := context.WithTimeout(ctx, headerTimeout)
 	defer cancel()
@@ -126,7 +128,8 @@ func (l *app) printReplicaPositions(ctx context.Context, admins []string) {
 	l.Hint("`quorumlab cluster backup --help` explains what --local saves, and what may be lost")
 }
 
-// newClusterRestore returns the command `cluster restore`.
+// newClusterRestore returns the command `cluster restore`, which writes a backup into a new
+// cluster.
 func newClusterRestore(l *app) *cobra.Command {
 	return l.onRunningCluster(&cobra.Command{
 		Use: "restore FILE", Short: "Write a backup into a new cluster", Args: cli.OneArg("a file"),

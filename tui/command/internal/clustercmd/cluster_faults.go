@@ -46,8 +46,8 @@ func (l *app) newNodeCommand(name, short, long string, do func(context.Context, 
 	}, func(ctx context.Context, c control.Cluster, _ []string) error { return do(ctx, c, id) })
 }
 
-// sendsRequest makes cmd send the supervisor the request that parse makes of its arguments, and
-// then print the cluster's status.
+// sendsRequest sets cmd up to convert its arguments to a request with parse, to send that to the
+// process that supervises the cluster, and then to print the cluster's status.
 func (l *app) sendsRequest(cmd *cobra.Command, parse func(args []string) (supervisor.Request, error)) *cobra.Command {
 	var request supervisor.Request
 	cmd.PreRunE = func(_ *cobra.Command, args []string) (err error) { // Bad arguments are reported even without a cluster.
@@ -67,7 +67,7 @@ func parseNodeID(text string) (protocols.NodeID, error) {
 }
 
 // parseNodeIDs parses a comma-separated list of node IDs. It is an error if an ID is repeated, or
-// is among others.
+// is already in the parameter others.
 func parseNodeIDs(text string, others ...protocols.NodeID) ([]protocols.NodeID, error) {
 	var nodes []protocols.NodeID
 	for word := range strings.SplitSeq(text, ",") {
@@ -83,7 +83,8 @@ func parseNodeIDs(text string, others ...protocols.NodeID) ([]protocols.NodeID, 
 	return nodes, nil
 }
 
-// newClusterPartition returns the command `cluster partition`.
+// newClusterPartition returns the command `cluster partition`, which splits the nodes into groups
+// that cannot reach one another.
 func newClusterPartition(l *app) *cobra.Command {
 	return l.sendsRequest(&cobra.Command{
 		Use: "partition A,B|C", Short: "Partition the nodes into groups that cannot reach one another",
@@ -112,13 +113,14 @@ func newClusterPartition(l *app) *cobra.Command {
 	})
 }
 
-// cutRequest returns the request that cuts the given directions. The supervisor rejects it if one
-// of the named nodes does not exist.
+// cutRequest returns the request that makes a cluster's supervisor cut the given one-way links. The
+// supervisor rejects it if one of the nodes in named does not exist.
 func cutRequest(pairs []network.Pair, named []protocols.NodeID) supervisor.Request {
 	return supervisor.Request{Fault: &sim.Fault{Kind: sim.CutLinks, Pairs: pairs}, Named: named}
 }
 
-// newClusterCut returns the command `cluster cut`.
+// newClusterCut returns the command `cluster cut`, which blocks the messages from one node to
+// another.
 func newClusterCut(l *app) *cobra.Command {
 	return l.sendsRequest(&cobra.Command{
 		Use: "cut A-B...", Short: "Block the messages from one node to another, in that direction only", Args: cli.MinArgs(1, "a direction such as 1-2"),
@@ -146,7 +148,7 @@ func newClusterCut(l *app) *cobra.Command {
 	})
 }
 
-// newClusterHeal returns the command `cluster heal`.
+// newClusterHeal returns the command `cluster heal`, which ends all partitions.
 func newClusterHeal(l *app) *cobra.Command {
 	return l.sendsRequest(&cobra.Command{
 		Use: "heal", Short: "End all partitions and cuts", Args: cli.NoArgs,

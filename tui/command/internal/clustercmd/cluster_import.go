@@ -17,7 +17,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newClusterImport returns the command `cluster import`.
+// newClusterImport returns the command `cluster import`, which converts the data folder of an
+// Apache ZooKeeper server into a backup.
 func newClusterImport(l *app) *cobra.Command {
 	var logs string
 	cmd := &cobra.Command{

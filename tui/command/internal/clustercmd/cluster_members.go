@@ -12,7 +12,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newClusterMembers returns the command `cluster members`.
+// newClusterMembers returns the command `cluster members`, which shows or changes which nodes vote.
 func newClusterMembers(l *app) *cobra.Command {
 	return l.thenPrintStatus(&cobra.Command{
 		Use:   "members [NODES]",
@@ -56,7 +56,7 @@ func (l *app) printRemoteMembers(ctx context.Context, c control.Cluster) error {
 	return nil
 }
 
-// newClusterAdd returns the command `cluster add`.
+// newClusterAdd returns the command `cluster add`, which starts another node and gives it a vote.
 func newClusterAdd(l *app) *cobra.Command {
 	return l.thenPrintStatus(&cobra.Command{
 		Use:   "add",
@@ -74,7 +74,8 @@ func newClusterAdd(l *app) *cobra.Command {
 	})
 }
 
-// newClusterRemove returns the command `cluster remove`.
+// newClusterRemove returns the command `cluster remove`, which takes away a node's vote and stops
+// it.
 func newClusterRemove(l *app) *cobra.Command {
 	const long = "Remove takes away a node's vote and stops it. It stays down, also after `cluster down` and `cluster\n" +
 		"up`, and keeps its data. `cluster restart` brings it back without a vote."
@@ -83,7 +84,8 @@ func newClusterRemove(l *app) *cobra.Command {
 	})
 }
 
-// newClusterLead returns the command `cluster lead`.
+// newClusterLead returns the command `cluster lead`, which transfers the leadership to a given
+// node.
 func newClusterLead(l *app) *cobra.Command {
 	const long = "Lead has the leader hand over to another node, without an election: clients notice only a short\n" +
 		"pause. A node that is shut down cleanly hands over by itself. To ask a leader that `cluster up` did\n" +

@@ -18,7 +18,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newClusterStatus returns the command `cluster status`.
+// newClusterStatus returns the command `cluster status`, which shows the state of each node and the
+// links that are cut.
 func newClusterStatus(l *app) *cobra.Command {
 	cmd := l.onCluster(&cobra.Command{
 		Use: "status", Short: "Show the nodes of a cluster, and which links are cut", Args: cli.NoArgs,
@@ -108,7 +109,8 @@ func (l *app) printStatus(ctx context.Context, c control.Cluster) error {
 	return err
 }
 
-// newClusterCompare returns the command `cluster compare`.
+// newClusterCompare returns the command `cluster compare`, which checks whether all nodes hold the
+// same data.
 func newClusterCompare(l *app) *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{

@@ -11,7 +11,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newClusterUp returns the command `cluster up`.
+// newClusterUp returns the command `cluster up`, which starts a cluster on this machine and returns
+// when it serves.
 func newClusterUp(l *app) *cobra.Command {
 	var flags clusterFlags
 	cmd := &cobra.Command{

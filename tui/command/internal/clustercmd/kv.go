@@ -36,7 +36,8 @@ type kvFlags struct {
 	timeout time.Duration
 }
 
-// newKV returns the command `kv` with its subcommands.
+// newKV returns the command `kv`, whose subcommands read, write and watch the keys of a real
+// cluster.
 func newKV(l *app) *cobra.Command {
 	flags := &kvFlags{app: l}
 	cmd := &cobra.Command{
@@ -118,7 +119,7 @@ func newKVOutput(key string, r kv.Result) kvOutput {
 	return answer
 }
 
-// newKVPut returns the command `kv put`.
+// newKVPut returns the command `kv put`, which writes a key's value.
 func newKVPut(l *app, flags *kvFlags) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
@@ -196,7 +197,7 @@ func (l *app) runKVCommand(ctx context.Context, flags *kvFlags, c kv.Command) (e
 	return cli.ViolatedUnless(done || reads && result.Found)
 }
 
-// newKVGet returns the command `kv get`.
+// newKVGet returns the command `kv get`, which prints a key's value.
 func newKVGet(l *app, flags *kvFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "get KEY", Short: "Read a value", Args: cli.OneArg("a key"),
@@ -207,7 +208,7 @@ func newKVGet(l *app, flags *kvFlags) *cobra.Command {
 	}
 }
 
-// newKVDelete returns the command `kv delete`.
+// newKVDelete returns the command `kv delete`, which deletes a key.
 func newKVDelete(l *app, flags *kvFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "delete KEY", Short: "Delete a key", Args: cli.OneArg("a key"),
@@ -218,7 +219,7 @@ func newKVDelete(l *app, flags *kvFlags) *cobra.Command {
 	}
 }
 
-// newKVCAS returns the command `kv cas`.
+// newKVCAS returns the command `kv cas`, which writes a value if the key has the expected one.
 func newKVCAS(l *app, flags *kvFlags) *cobra.Command {
 	var absent bool
 	cmd := &cobra.Command{
@@ -244,7 +245,7 @@ func newKVCAS(l *app, flags *kvFlags) *cobra.Command {
 	return cmd
 }
 
-// newKVWatch returns the command `kv watch`.
+// newKVWatch returns the command `kv watch`, which prints the changes of a key as they happen.
 func newKVWatch(l *app, flags *kvFlags) *cobra.Command {
 	var count int
 	cmd := &cobra.Command{
@@ -306,7 +307,8 @@ func describeValue(key string, r kv.Result) string {
 // maxValueBytes is the size of the largest value, which is about what servers accept by default.
 const maxValueBytes = 1 << 20
 
-// sessionTimeout is how long the servers keep the session of a command that was killed.
+// sessionTimeout is the ZooKeeper session timeout of the command-line clients, and so how long the
+// servers keep the session of one that was killed.
 const sessionTimeout = 10 * time.Second
 
 // execute executes a kv.Command or a kv.Transaction within --timeout, and returns its result, which
@@ -409,7 +411,8 @@ func kvError(ctx context.Context, servers []string, err error) error {
 	return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 }
 
-// newKVLock returns the hidden command `kv lock`, which `torture` starts as an application process.
+// newKVLock returns the hidden command `kv lock`, which repeatedly takes a lock and prints what
+// happens. The fault-injection command `torture` runs it as a client process.
 func newKVLock(l *app, flags *kvFlags) *cobra.Command {
 	var hold, rest time.Duration
 	cmd := &cobra.Command{

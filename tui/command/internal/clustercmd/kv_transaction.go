@@ -21,7 +21,7 @@ type txnOutput struct {
 	Now     kvOutput `json:"now,omitzero"`
 }
 
-// newKVTxn returns the command `kv txn`.
+// newKVTxn returns the command `kv txn`, which executes several key-value commands atomically.
 func newKVTxn(l *app, flags *kvFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "txn COMMAND...", Short: "Execute several commands atomically", Args: cli.MinArgs(1, "a command"),

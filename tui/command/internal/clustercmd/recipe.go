@@ -24,7 +24,8 @@ type recipeFlags struct {
 	session time.Duration
 }
 
-// newRecipe returns the command `recipe` with its subcommands.
+// newRecipe returns the command `recipe`, whose subcommands run a program under a ZooKeeper lock,
+// as the elected leader, on a schedule, or at each change of a key.
 func newRecipe(l *app) *cobra.Command {
 	flags := &recipeFlags{kvFlags: kvFlags{app: l, timeout: 15 * time.Second}}
 	cmd := &cobra.Command{
@@ -51,7 +52,8 @@ const lostLockHelp = "If the lock or the leadership is lost, for example because
 	"that grows from holder to holder, with which the resource that the command writes to can reject an earlier\n" +
 	"holder (see `recipe write`).\n"
 
-// newRecipeLock returns the command `recipe lock`.
+// newRecipeLock returns the command `recipe lock`, which runs a program while it holds a ZooKeeper
+// lock.
 func newRecipeLock(l *app, flags *recipeFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "lock --name NAME -- COMMAND [ARGUMENT]...", Short: "Run a command while no other process holds the same lock",
@@ -68,7 +70,8 @@ func newRecipeLock(l *app, flags *recipeFlags) *cobra.Command {
 	return flags.addNameFlags(cmd, "lock")
 }
 
-// newRecipeElect returns the command `recipe elect`.
+// newRecipeElect returns the command `recipe elect`, which runs a program whenever this process is
+// the elected leader.
 func newRecipeElect(l *app, flags *recipeFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "elect --name NAME -- COMMAND [ARGUMENT]...", Short: "Run a command whenever this process is the leader",
@@ -88,7 +91,8 @@ func newRecipeElect(l *app, flags *recipeFlags) *cobra.Command {
 }
 
 // addNameFlags adds the flags --name and --session to cmd, makes it validate them and its
-// arguments, and returns cmd. The noun what, such as "lock", appears in the help.
+// arguments, and returns cmd. The parameter what is the noun, such as "lock", that the help of
+// --name uses.
 func (f *recipeFlags) addNameFlags(cmd *cobra.Command, what string) *cobra.Command {
 	cmd.Args = f.checkArgs
 	cmd.Flags().StringVar(&f.name, "name", "", "the `name` of the "+what+", such as jobs or shop/jobs")
@@ -121,9 +125,9 @@ func checkRunnable(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// runUnderLock runs the command in args while it holds a recipes.ZnodeLock of the given kind. If
-// the lock is lost, it stops the command and calls onLost; unless that returns an error, it then
-// waits for the lock again.
+// runUnderLock runs the command in args while it holds a ZooKeeper lock. kind is "lock" for a
+// mutex, or "latch" for a leader election. If the lock is lost, it stops the command and calls
+// onLost; unless that returns an error, it then waits for the lock again.
 func (l *app) runUnderLock(cmd *cobra.Command, flags *recipeFlags, kind string, args []string, onLost func() error) error {
 	ctx, end := untilHangup(cmd.Context())
 	defer end()
@@ -153,7 +157,8 @@ func (l *app) runUnderLock(cmd *cobra.Command, flags *recipeFlags, kind string, 
 	return ctx.Err()
 }
 
-// newRecipeWatch returns the command `recipe watch`.
+// newRecipeWatch returns the command `recipe watch`, which runs a program with each new value of a
+// key.
 func newRecipeWatch(l *app, flags *recipeFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "watch KEY -- COMMAND [ARGUMENT]...", Short: "Run a command with each new value of a key",

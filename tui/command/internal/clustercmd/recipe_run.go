@@ -27,18 +27,21 @@ func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
 	return signal.NotifyContext(ctx, syscall.SIGHUP)
 }
 
-// turn is a period during which an application holds a lock or runs a job. Its number is the
-// fencing token of the lock, or the time at which the job was due.
+// turn is a period during which this process holds a lock or runs a scheduled job. Its number is
+// the fencing token of the lock, or the time at which the job was due.
 type turn struct {
 	ctx    context.Context // ctx is canceled when the turn ends.
 	end    context.CancelFunc
 	number uint64
 }
 
-// turns runs an application, and yields the number of each of its turns with a context that is
-// canceled when the turn ends. The function number returns the application's current turn, or 0 if
-// it has none. If the first turn has not begun after two seconds, the user is shown waitMessage.
-// The session is closed when the loop ends.
+// turns runs a ZooKeeper client program, and yields once for each turn, a period in which the
+// program holds its lock or runs its job. It yields a context that is canceled when the turn ends,
+// and the turn's fencing token or due time.
+//
+// The function number returns that value for the current turn, or 0 if there is none. If the first
+// turn has not begun after two seconds, the user is shown waitMessage. The session is closed when
+// the loop ends.
 func (l *app) turns(ctx context.Context, app *zkclient.Application, session *zookeeper.Session, waitMessage func() string, number func() uint64) iter.Seq2[context.Context, uint64] {
 	return func(yield func(context.Context, uint64) bool) {
 		current, next := turn{end: func() {}}, make(chan turn, 1)
@@ -86,8 +89,8 @@ func (l *app) turns(ctx context.Context, app *zkclient.Application, session *zoo
 }
 
 // runCommand runs the command in args to completion, with additional environment variables. When
-// ctx is canceled, the command gets SIGTERM, and SIGKILL after the time grace. The error carries
-// the command's exit code.
+// ctx is canceled, the command gets SIGTERM, and SIGKILL once the grace period is over. The error
+// carries the command's exit code.
 func (l *app) runCommand(ctx context.Context, args []string, grace time.Duration, in io.Reader, environment ...string) error {
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Env = append(os.Environ(), environment...)
@@ -124,9 +127,10 @@ func (l *app) runCommand(ctx context.Context, args []string, grace time.Duration
 	return cli.ExitWith(status.ExitStatus())
 }
 
-// killIfOrphaned has a process, or its group, killed if this process dies before it calls release,
-// say by SIGKILL: the lock is then about to pass to someone else. A shell waitMessage for that on a pipe,
-// which closes however its writer exits. Without a shell, the fencing token is the only protection.
+// killIfOrphaned arranges for a child process, or its group, to be killed if this process dies
+// before it calls release, for example by SIGKILL. The lock under which the child runs is then
+// about to pass to someone else. A helper shell waits for that on a pipe, which closes however this
+// process exits. Without a shell, the fencing token is the only protection.
 func killIfOrphaned(pid int, group bool) (release func()) {
 	if group {
 		pid = -pid
@@ -142,8 +146,8 @@ func killIfOrphaned(pid int, group bool) (release func()) {
 	}
 }
 
-// newSession returns the client addresses of the cluster's servers, and a session with them that lasts
-// as slowStart as --session says.
+// newSession returns the client addresses of the cluster's servers, and a ZooKeeper session for
+// them with the timeout of --session.
 func (f *recipeFlags) newSession(ctx context.Context) ([]string, zookeeper.Session, error) {
 	servers, err := f.addresses(ctx)
 	return servers, zkclient.NewSession(len(servers), f.session), err

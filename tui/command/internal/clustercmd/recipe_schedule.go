@@ -25,7 +25,8 @@ import (
 // Unix epoch.
 type cronSchedule struct{ cron.Schedule }
 
-// Next implements recipes.Schedule.
+// Next returns the first time after the given one at which the job is due. Both are durations since
+// the Unix epoch.
 func (c cronSchedule) Next(after time.Duration) time.Duration {
 	return time.Duration(c.Schedule.Next(time.Unix(0, int64(after))).UnixNano())
 }
@@ -52,7 +53,8 @@ func wallClock() time.Duration { return time.Duration(time.Now().UnixNano()) }
 // formatWallClock formats a duration since the Unix epoch as a local date and time.
 func formatWallClock(t time.Duration) string { return time.Unix(0, int64(t)).Format(time.DateTime) }
 
-// newRecipeSchedule returns the command `recipe schedule`.
+// newRecipeSchedule returns the command `recipe schedule`, which runs a program on a crontab
+// schedule, on one machine of many.
 func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
 	var at, alert string
 	var late time.Duration
@@ -88,8 +90,8 @@ func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
 }
 
 // runWorker takes part in a scheduled job until ctx is canceled: it runs the command in args each
-// time that this worker claims a run. The shell command alert, if not "", is run when a run fails
-// or is late.
+// time that this worker claims a run. The parameter alert, if not "", is a shell command that is
+// executed when a run fails or is late.
 func (l *app) runWorker(ctx context.Context, flags *recipeFlags, worker *recipes.Worker, alert string, args []string) error {
 	ctx, end := untilHangup(ctx)
 	defer end()
@@ -142,9 +144,9 @@ func (l *app) runWorker(ctx context.Context, flags *recipeFlags, worker *recipes
 	return ctx.Err()
 }
 
-// updateJobRow reads the row of the named job, which is zero for a new job, and passes it to
-// change. If change returns true, the row is written back by compare-and-set, and everything is
-// retried after a conflict. It returns the resulting row.
+// updateJobRow reads the record of the named scheduled job from the cluster, and passes it to
+// change. The record is zero for a new job. If change returns true, the record is written back by
+// compare-and-set, and everything is retried after a conflict. It returns the resulting record.
 func (f *recipeFlags) updateJobRow(ctx context.Context, name string, change func(*recipes.Row) bool) (row recipes.Row, err error) {
 	key, err := parseKey(name)
 	if err != nil {
@@ -168,7 +170,9 @@ func (f *recipeFlags) updateJobRow(ctx context.Context, name string, change func
 	}
 }
 
-// updateExistingJob is like updateJobRow, but returns a usage error if the job does not exist.
+// updateExistingJob reads the record of the named scheduled job and passes it to change. If change
+// returns true, the record is written back by compare-and-set. It returns a usage error if the job
+// does not exist.
 func (f *recipeFlags) updateExistingJob(ctx context.Context, name string, change func(*recipes.Row) bool) (recipes.Row, error) {
 	row, err := f.updateJobRow(ctx, name, func(row *recipes.Row) bool { return row.Instant != 0 && change(row) })
 	if err == nil && row.Instant == 0 {
@@ -178,7 +182,7 @@ func (f *recipeFlags) updateExistingJob(ctx context.Context, name string, change
 }
 
 // newJobCommand returns the command `recipe pause`, `recipe resume` or `recipe trigger`, each of
-// which changes a job's row.
+// which changes the record of a scheduled job in the cluster.
 func newJobCommand(flags *recipeFlags, command, short string) *cobra.Command {
 	return &cobra.Command{
 		Use: command + " NAME", Short: short, Args: cli.OneArg("a job"),
@@ -206,7 +210,8 @@ type jobRun struct {
 	Failure string    `json:"failure,omitempty"`
 }
 
-// newRecipeHistory returns the command `recipe history`.
+// newRecipeHistory returns the command `recipe history`, which shows the last runs of a scheduled
+// job.
 func newRecipeHistory(l *app, flags *recipeFlags) *cobra.Command {
 	var within time.Duration
 	cmd := &cobra.Command{

@@ -13,7 +13,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newRecipeWrite returns the command `recipe write`.
+// newRecipeWrite returns the command `recipe write`, which replaces a file unless a lock holder
+// with a higher fencing token has written it.
 func newRecipeWrite(l *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "write FILE", Short: "Replace a file, unless a later holder of the lock has already done so", Args: cli.OneArg("a file"),
@@ -36,8 +37,9 @@ func newRecipeWrite(l *app) *cobra.Command {
 	}
 }
 
-// replaceFenced replaces a file, unless a higher token has written. As in recipes.Resource, the
-// token is on the disk before the write takes effect.
+// replaceFenced replaces a file's content, unless a writer with a higher fencing token has written
+// it before. The highest token is kept in a file beside it, and is on disk before the write takes
+// effect.
 func replaceFenced(name string, token uint64, content []byte) error {
 	file, err := os.OpenFile(name+".token", os.O_CREATE|os.O_RDWR, 0o600)
 	if err == nil {

@@ -24,7 +24,8 @@ type serveFlags struct {
 	printSettings bool
 	traceFile     string
 	mutant        string
-	// followStdin is set by a supervisor, which sends faults to the standard input.
+	// followStdin makes the node read faults to inject from its standard input. The process that
+	// supervises a local cluster sets it.
 	followStdin bool
 }
 
@@ -128,7 +129,8 @@ func (l *app) configuredProtocol(config *nodeconfig.Config) (protocols.Protocol,
 	return protocol, err
 }
 
-// traceOption returns the option that appends each incarnation of the node to the file of --trace.
+// traceOption returns the server option that records every event of the node, across its restarts,
+// in the file of --trace.
 func (l *app) traceOption(config *nodeconfig.Config, flags serveFlags) server.Option {
 	return server.WithRecorder(func(incarnation server.Incarnation) (server.Recorder, error) {
 		codec, err := recorded.NewCodec(l.Catalog)
