@@ -25,7 +25,8 @@ import (
 // An application that takes locks runs as a process of its own, so that it can be killed and paused like
 // a node. An application that only sends the scenario's requests is a client in this process.
 
-// applications holds the application processes of a run.
+// applications holds the client programs that a scenario runs as separate processes, such as the
+// contenders for a lock.
 type applications struct {
 	// running holds the latest process of each client program, by its node ID in the scenario.
 	running map[protocols.NodeID]*exec.Cmd
