@@ -18,23 +18,23 @@ import (
 type Message struct {
 	// ID is the key of the message in the catalogues, such as "invariant.agreement.violated".
 	// The part before the first dot names the catalogue file. ID is "" in a plain message.
-	ID string `json:"id,omitempty"`
+	ID string
 	// Args holds the values for the placeholders of the catalogue entry, or the items of a list.
-	Args []Arg `json:"args,omitempty"`
+	Args []Arg
 	// Text is the English text that is shown if ID is empty or is not in the catalogues.
-	Text string `json:"text"`
+	Text string
 }
 
 // Arg is one named argument of a Message.
 type Arg struct {
 	// Name is the name of the placeholder: "Node" fills {{.Node}}. Items of a list have no name.
-	Name string `json:"name,omitempty"`
+	Name string
 	// Kind says whether Number or Message holds the value, and how it is formatted.
-	Kind ArgKind `json:"kind,omitempty"`
+	Kind ArgKind
 	// Number is the value if Kind is not MessageArg. A duration is in nanoseconds.
-	Number int64 `json:"number,omitempty"`
+	Number int64
 	// Message is the value if Kind is MessageArg. A string is stored as a plain message.
-	Message Message `json:"message,omitzero"`
+	Message Message
 }
 
 // ArgKind is the type of an argument's value.

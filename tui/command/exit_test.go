@@ -161,8 +161,8 @@ func TestMistakesInAProtocolAreExplained(t *testing.T) {
 		code          int
 		want          string
 	}{
-		{"type", "run skeleton", cli.ExitUsage, "add a value of it to the Types"},
-		{"type", "check skeleton", cli.ExitUsage, "add a value of it to the Types"},
+		{"type", "run skeleton", cli.ExitUsage, "add it to the Types"},
+		{"type", "check skeleton", cli.ExitUsage, "add it to the Types"},
 		{"result", "run skeleton", cli.ExitUsage, "reply with what the state machine returns"},
 		{"result", "sweep skeleton", cli.ExitUsage, "reply with what the state machine returns"},
 		{"address", "check skeleton", cli.ExitViolated, "sends a message to node 9"},

@@ -130,6 +130,6 @@ model.violation.balances: "The balances add up to {{.Sum}}, but they added up to
 model.violation.before-start: "{{.Reason}} (This happened before the start of the search.)"
 model.violation.deviates: "{{.Node}} deviates from the specification. {{.Deviation}}"
 model.violation.in-suffix: "When the rest of the scenario is simulated from there: {{.Reason}}"
-model.violation.not-durable: "{{.Node}} sends a message that claims more than its disk holds: {{.Missing}}"
+model.violation.not-durable: "{{.Node}} sends a message that claims more than its disk holds: {{.Missing}}."
 model.violation.panic: "{{.Node}} panics: {{.Value}}"
 model.no-suffixes: "it needs real time or the end of a run, and the rest of the scenario is not simulated with endings=0, eventually or changes"

@@ -88,6 +88,6 @@ model.violation.balances: "余额之和为 {{.Sum}}，而开始时为 {{.Initial
 model.violation.before-start: "{{.Reason}}（这发生在搜索开始之前。）"
 model.violation.deviates: "{{.Node}} 偏离了规约。{{.Deviation}}"
 model.violation.in-suffix: "从该状态模拟场景的其余部分时：{{.Reason}}"
-model.violation.not-durable: "{{.Node}} 发出的消息声称的内容超出了其磁盘所存：{{.Missing}}"
+model.violation.not-durable: "{{.Node}} 发出的消息声称的内容超出了其磁盘所存：{{.Missing}}。"
 model.violation.panic: "{{.Node}} 发生 panic：{{.Value}}"
 model.no-suffixes: "它需要真实时间或运行的结尾，而在 endings=0、eventually 或 changes 下不会模拟场景的其余部分"
