@@ -20,7 +20,7 @@ import (
 type CheckOptions struct {
 	// Run is the name of the run to check. If it is empty, the first run is checked.
 	Run string
-	// Mutant, if not empty, is the name of the bug to plant in all nodes.
+	// Mutant, if not empty, is the name of a known bug to plant in all nodes.
 	Mutant string
 	// Settings overrides the run's `check` section, with entries such as "crashes": "1".
 	Settings map[string]string
@@ -31,7 +31,8 @@ type CheckOptions struct {
 
 // CheckResult holds the outcome of model-checking one run of a scenario.
 type CheckResult struct {
-	// Verdicts compares each property with the run's expectations.
+	// Verdicts says for each property whether it holds, and whether the scenario expected that
+	// result.
 	Verdicts []verdict.Verdict
 	// Bounds describes the runs that were explored. The verdicts hold only within these bounds.
 	Bounds []i18n.Message

@@ -13,10 +13,12 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// Scenario is a parsed scenario with one or more runs.
+// Scenario is a parsed scenario file. It describes one or more runs, each with a cluster, client
+// operations, faults and expected results.
 type Scenario = spec.Scenario
 
-// RunOptions says how to execute a scenario: the seed, a mutant, where to write the trace, and more.
+// RunOptions says how to execute a scenario: the random seed, a bug to plant, where to write the
+// trace, and more.
 type RunOptions = runner.Options
 
 // Report holds the verdicts and measurements of all runs of a scenario with one seed.
@@ -28,9 +30,9 @@ type Result = runner.Result
 // Seed returns the options for a simulated run with the given seed.
 func Seed(seed uint64) RunOptions { return RunOptions{Seed: seed} }
 
-// Lab runs, sweeps and model-checks scenarios. It never changes after NewLab, and is safe for
-// concurrent use. The methods of the embedded Runner give finer control, such as executing one
-// run step by step.
+// Lab is the entry point for running scenarios with one seed or with many, and for model-checking
+// them. It never changes after NewLab, and is safe for concurrent use. The methods of the embedded
+// Runner give finer control, such as executing one run step by step.
 type Lab struct {
 	// Runner executes single runs.
 	*runner.Runner

@@ -7,35 +7,40 @@ import (
 	"quorumlab/scenarios/internal/sweep"
 )
 
-// SweepOptions says which scenarios a sweep executes, with which seeds and on how many goroutines.
+// SweepOptions configures a sweep, which executes scenarios with many random seeds. It says which
+// scenarios and seeds to use, and how many goroutines.
 type SweepOptions = sweep.Options
 
-// SweepProgress counts the seeds that a sweep has finished.
+// SweepProgress reports how many of its seeds a sweep has finished, and how many runs have failed
+// so far.
 type SweepProgress = sweep.Progress
 
-// SweepReport lists the failures that a sweep found, and what no seed exercised.
+// SweepReport is the result of executing scenarios with many seeds. It lists the failures, and the
+// properties and events that no seed exercised.
 type SweepReport = sweep.Report
 
 // Failure is an unexpected verdict, together with the scenario and the seed that reproduce it.
 type Failure = sweep.Failure
 
-// Shard selects a part of a sweep's seeds, so that several machines can share the sweep.
+// Shard selects a part of a range of seeds, so that several machines can share the work of running
+// them.
 type Shard = sweep.Shard
 
-// Mode says which faults a sweep injects.
+// Mode says which faults are injected when a scenario is run with many seeds: its scripted ones,
+// random ones, or both.
 type Mode = sweep.Mode
 
-// The modes of a sweep.
+// The choices of which faults to inject when a scenario is run with many seeds.
 const (
 	// Scripted injects the faults of the scenario's own timeline.
 	Scripted = sweep.Scripted
 	// Swarm injects random faults of the kinds that the scenario's `swarm` section allows.
 	Swarm = sweep.Swarm
-	// BothModes executes each seed in both of the other modes.
+	// BothModes executes each seed twice, once with the scripted faults and once with random ones.
 	BothModes = sweep.BothModes
 )
 
-// Modes returns the names of all modes.
+// Modes returns the names of all values of Mode: "scripted", "swarm" (random faults) and "both".
 func Modes() []string { return sweep.Modes() }
 
 // Sweep executes scenarios with a range of seeds. It returns an error if the options are invalid.
@@ -44,8 +49,9 @@ func (l *Lab) Sweep(ctx context.Context, options SweepOptions) (*SweepReport, er
 	return sweep.Run(ctx, l.Runner, options)
 }
 
-// MergeSweepReports combines the reports of all shards of one sweep. It returns an error if they
-// come from different sweeps, or if a shard is duplicated, missing or incomplete.
+// MergeSweepReports combines the reports of machines that each ran a part (a shard) of one range of
+// seeds. It returns an error if they come from different sweeps, or if a shard is duplicated,
+// missing or incomplete.
 func MergeSweepReports(shards []*SweepReport) (*SweepReport, error) { return sweep.Merge(shards) }
 
 // ShrinkResult holds the smallest run found that still has a given failure.
@@ -64,18 +70,22 @@ func (l *Lab) FailureInTrace(ctx context.Context, trace io.Reader) (Failure, err
 	return sweep.FailureInTrace(ctx, l.Runner, trace)
 }
 
-// MutationOptions lists the mutants that TestMutants looks for.
+// MutationOptions configures mutation testing. It lists the bugs to plant, each of which the checks
+// should detect.
 type MutationOptions = sweep.MutationOptions
 
-// MutationReport says for each mutant whether a sweep detected it.
+// MutationReport is the result of mutation testing. It says for each planted bug whether some seed
+// detected it.
 type MutationReport = sweep.MutationReport
 
-// MaxShrunkSteps is the most faults and operations that a readable counterexample for a mutant may have.
+// MaxShrunkSteps is the most faults and operations that the minimized counterexample for a planted
+// bug may have, so that it is still readable.
 const MaxShrunkSteps = sweep.MaxShrunkSteps
 
-// TestMutants does mutation testing. For each mutant, it sweeps the mutant's scenario until a
-// property is violated, shrinks that run, and verifies that the same seeds pass without the mutant.
-// It returns an error if a mutant or its scenario is unknown, or if ctx ends.
+// TestMutants does mutation testing. For each mutant (a deliberately planted bug), it runs the
+// mutant's scenario with one seed after another until a property is violated, minimizes that run,
+// and verifies that the same seeds pass without the bug. It returns an error if a mutant or its
+// scenario is unknown, or if ctx ends.
 func (l *Lab) TestMutants(ctx context.Context, options MutationOptions) (*MutationReport, error) {
 	return sweep.TestMutants(ctx, l.Runner, options)
 }

@@ -13,8 +13,9 @@ import (
 	"quorumlab/sim"
 )
 
-// applicationMeter is an observer that measures, for the event log, how the applications of package
-// recipes share a lock or a job, follow a configuration, and complete transfers.
+// applicationMeter observes a run of the example applications (a distributed lock, a job scheduler,
+// configuration updates and bank transfers). It measures anomalies for the run's event log, such as
+// how long two nodes held the lock at once.
 type applicationMeter struct {
 	lock, jobs overlapMeter
 	// runsByWorker counts the job runs that each worker has finished.
@@ -27,9 +28,11 @@ type applicationMeter struct {
 	versions map[protocols.NodeID]uint64
 	// skippedVersions counts the versions that subscribers never saw.
 	skippedVersions uint64
-	// firstBookings holds the time at which the first half of each transfer was booked.
+	// firstBookings holds, for each money transfer between two banks, the time at which the first
+	// bank applied its half.
 	firstBookings map[recipes.TransferID]time.Duration
-	// maxBookingDelay is the longest time between the first booking of a transfer and a later one.
+	// maxBookingDelay is the longest time between the two banks of a money transfer applying their
+	// halves of it.
 	maxBookingDelay time.Duration
 }
 
@@ -42,6 +45,7 @@ type overlapMeter struct {
 	overlap   time.Duration
 }
 
+// newApplicationMeter returns a meter for the example applications that has measured nothing yet.
 func newApplicationMeter() *applicationMeter {
 	return &applicationMeter{
 		lock: overlapMeter{holders: map[protocols.NodeID]recipes.RunRequest{}}, jobs: overlapMeter{holders: map[protocols.NodeID]recipes.RunRequest{}},
@@ -71,7 +75,8 @@ func (m *applicationMeter) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// observeNote tracks the holders of the lock, the versions that subscribers learn, and bookings.
+// observeNote updates the measurements from an event that a node reports: acquiring or releasing
+// the lock, learning a configuration version, or applying one half of a money transfer.
 func (m *applicationMeter) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	_, isRecovering := step.Event.(protocols.Recovered) // A bank that restarts repeats its last booking's note.
 	switch posting, _ := note.Value.(recipes.Posting); {
@@ -109,7 +114,9 @@ func (m *overlapMeter) total(now time.Duration) time.Duration {
 	return m.overlap
 }
 
-// summary returns the repeated job runs, and an event at the end of the run for each notable measurement.
+// summary returns the event log's lines about the example applications. There is one for each job
+// that ran twice, and one at the time end for each notable measurement, such as how long two nodes
+// held the lock at once.
 func (m *applicationMeter) summary(end time.Duration) []Event {
 	events := slices.Clone(m.repeatedRuns)
 	add := func(text i18n.Message) { events = append(events, Event{At: end, Kind: NoteEvent, Text: text}) }

@@ -18,6 +18,7 @@ import (
 // Backend executes a run. The simulator is one backend, and package scenarios/cluster provides
 // another that uses real processes.
 type Backend interface {
+	// The embedded interface injects faults and advances the run.
 	nemesis.Backend
 	// Finish ends the run. Before it returns, the backend must have published all steps of the
 	// clients and nodes to the run's observers.
@@ -28,7 +29,8 @@ type Backend interface {
 type BackendReport struct {
 	// Verdicts holds the results of the protocol's invariants and of the backend's own checks.
 	Verdicts []verdict.Verdict
-	// Maintenance says how many maintenance jobs of each kind the run included.
+	// Maintenance says how many maintenance jobs of each kind, such as rolling restarts and disk
+	// replacements, the run included.
 	Maintenance i18n.Message
 	// UnsupportedFaults lists the faults that the backend could not inject, each with the reason.
 	UnsupportedFaults []i18n.Message
@@ -40,9 +42,11 @@ type BackendReport struct {
 
 // BackendConfig describes a run to a backend other than the simulator.
 type BackendConfig struct {
-	// Run is the run to execute. A backend does not read its timeline, which the nemesis plays.
+	// Run is the run to execute. A backend ignores the faults listed in it, and is told when to
+	// inject each one.
 	Run *spec.Run
-	// Service is the protocol of the nodes that are not applications.
+	// Service is the protocol that the server nodes run. Any other nodes are applications that use
+	// them.
 	Service protocols.Protocol
 	// Clients holds the clients, each with all of its operations in its script.
 	Clients []sim.Client
@@ -50,12 +54,14 @@ type BackendConfig struct {
 	Table *FaultTable
 }
 
-// FaultTable records which real nodes are up or paused and which links are cut, for the nemesis and
-// the checker. It also passes the steps of a run to the observers. It executes no node and
-// schedules nothing, and is not safe for concurrent use.
+// FaultTable records, for a run on real processes, which nodes are up or paused and which links are
+// cut. The fault injector and the checker read it in place of the simulator's state. It also passes
+// the steps of the run to the observers. It executes no node and schedules nothing, and is not safe
+// for concurrent use.
 type FaultTable struct {
-	// World holds the table in the form that observers expect. Its Now is the time since the start
-	// of the run, which the backend must keep up to date.
+	// World holds the status of the nodes and links in the simulator's format, which observers
+	// expect. Its Now is the time since the start of the run, which the backend must keep up to
+	// date.
 	World *sim.World
 	// Steps counts the published steps.
 	Steps uint64
@@ -66,8 +72,9 @@ type FaultTable struct {
 	observers    []sim.Observer
 }
 
-// NewFaultTable returns a table for a world whose nodes are all down, with the given initial link
-// conditions.
+// NewFaultTable returns a table that tracks the faults of a run on real processes. world describes
+// the cluster, whose nodes must all be down, and links gives the initial delay and loss of each
+// link.
 func NewFaultTable(world *sim.World, links *spec.Links) *FaultTable {
 	return &FaultTable{World: world, links: links, changedLinks: map[network.Pair]network.Conditions{}}
 }
@@ -150,16 +157,18 @@ type simulatorBackend struct {
 	*record.LeaderTracker
 }
 
-// SendAdminRequest implements Backend.
+// SendAdminRequest makes a simulated client send a membership change or a leadership transfer, as
+// the operation with the given number. The client tries the nodes in contacts in turn.
 func (s simulatorBackend) SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
 	s.Submit(client, contacts, number, command)
 }
 
-// Finish implements Backend. The simulator has nothing to add to what its observers have seen.
+// Finish returns an empty report, because the simulator has nothing to add to what its observers
+// have seen.
 func (simulatorBackend) Finish(context.Context) (BackendReport, error) { return BackendReport{}, nil }
 
-// createBackend creates the world of the run, and either a simulator or the backend that the
-// options ask for.
+// createBackend creates the initial state of the run's cluster, and what executes the run: the
+// simulator, unless the options supply another backend such as real processes.
 func (x *Execution) createBackend(setup *sim.Setup, service protocols.Protocol, options Options) error {
 	world, err := sim.NewWorld(setup)
 	if err != nil {
@@ -182,7 +191,8 @@ func (x *Execution) createBackend(setup *sim.Setup, service protocols.Protocol, 
 	return err
 }
 
-// World returns the current world. It belongs to the execution, so clone it to keep or change it.
+// World returns the current state of the cluster: its nodes, network and clients. The state belongs
+// to the execution, so clone it to keep or change it.
 func (x *Execution) World() *sim.World {
 	if x.table != nil {
 		return x.table.World
@@ -207,9 +217,9 @@ func (x *Execution) stepCount() uint64 {
 	return x.sim.Steps
 }
 
-// WithDuration returns a copy of a run that ends at the given time. The fault phase of its swarm
-// and its last random operations keep their distance from the end. Scripted events keep their
-// times.
+// WithDuration returns a copy of a run that ends at the given time. Random faults and random
+// operations stop as long before the new end as they did before the old one. Scripted events keep
+// their times.
 func WithDuration(run spec.Run, until time.Duration) spec.Run {
 	later, last := until-run.Until, time.Duration(0)
 	run.Until, run.Random = until, slices.Clone(run.Random)

@@ -74,7 +74,7 @@ func verifyServing(s *sim.Simulator) error {
 // outcomeCounter is an observer that counts all operations that ended, and those that succeeded.
 type outcomeCounter struct{ all, ok int }
 
-// Observe implements sim.Observer.
+// Observe counts the client operation that ends in the given step, if there is one.
 func (a *outcomeCounter) Observe(_ *sim.World, step *sim.Step) {
 	if step.Client.Returned {
 		a.all++

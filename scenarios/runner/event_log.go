@@ -30,8 +30,8 @@ type Event struct {
 	// IsDetail is true if the event is a routine step of the protocol that the run is not about: the
 	// scenario does not expect it, and no verdict cites it. Commands show it only with --verbose.
 	IsDetail bool `json:"-"`
-	// routineNote is the kind of the note behind the event if every healthy run has such notes, as
-	// it has a first election. It is empty for all other events.
+	// routineNote is the kind of protocol event that this line reports, if every healthy run has
+	// one, such as the first election. It is empty for all other lines.
 	routineNote protocols.NoteKind
 	// isLockHandoff is true if an application acquires or releases the lock.
 	isLockHandoff bool
@@ -42,11 +42,12 @@ type EventKind string
 
 // The kinds of event.
 const (
-	// NarrationEvent is a `say` entry of the scenario's timeline.
+	// NarrationEvent is a line of commentary, from a `say` entry of the scenario.
 	NarrationEvent EventKind = "say"
-	// QuestionEvent is an `ask` entry of the scenario's timeline.
+	// QuestionEvent is a question to the reader, from an `ask` entry of the scenario.
 	QuestionEvent EventKind = "ask"
-	// FaultEvent is a fault, its repair, or a request of the operator.
+	// FaultEvent is a fault, its repair, or a request for a membership change or a leadership
+	// transfer.
 	FaultEvent EventKind = "fault"
 	// NoteEvent is a notable action of a node, such as winning an election.
 	NoteEvent EventKind = "note"
@@ -54,7 +55,8 @@ const (
 	ClientEvent EventKind = "client"
 )
 
-// eventLog is an observer that collects the faults and the notable notes of a run as events.
+// eventLog is an observer that builds the human-readable log of a run, from its faults and from
+// notable protocol events such as elections.
 type eventLog struct {
 	narrator *narrate.Narrator
 	events   []Event
@@ -75,7 +77,8 @@ func (l *eventLog) Observe(_ *sim.World, step *sim.Step) {
 	}
 }
 
-// observeNote logs a note if it is of a kind that explains the course of a run.
+// observeNote logs an event that a node reports, if it helps to explain the course of the run, such
+// as an election won or a lock acquired.
 func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	brief := func(term uint64) i18n.Message {
 		return l.narrator.NodeNote(step.Node, &protocols.Note{Kind: note.Kind, Text: note.Text, Term: term})
@@ -114,7 +117,8 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	}
 }
 
-// addOncePerFault logs a routine note unless an equal one has been logged since the last fault.
+// addOncePerFault logs a routine protocol event, unless the same text has been logged since the
+// last fault.
 func (l *eventLog) addOncePerFault(step *sim.Step, kind protocols.NoteKind, text i18n.Message) {
 	for _, event := range slices.Backward(l.events) {
 		if event.Kind == FaultEvent {
@@ -127,8 +131,9 @@ func (l *eventLog) addOncePerFault(step *sim.Step, kind protocols.NoteKind, text
 	l.events = append(l.events, Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: text, routineNote: kind})
 }
 
-// condensed returns the events with long sequences of lock handoffs shortened to the first four, an
-// ellipsis and the last two. It never removes an event of one of the cited steps.
+// condensed returns the events, with each long sequence of lock acquisitions and releases shortened
+// to the first four, an ellipsis and the last two. It keeps all events of the steps in cited, which
+// are those that verdicts refer to.
 func (l *eventLog) condensed(cited []uint64) (events []Event) {
 	const first, last = 4, 2
 	handoffs := 0
@@ -145,8 +150,9 @@ func (l *eventLog) condensed(cited []uint64) (events []Event) {
 	return events
 }
 
-// events returns the event log of a run that has ended, ordered by time. Narration precedes the
-// other events of the same instant. The events of the cited steps are never condensed away.
+// events returns the event log of a run that has ended, ordered by time. The scenario's commentary
+// precedes the other events of the same instant. Repetitive events are abridged, except those of
+// the steps in cited, which verdicts refer to.
 func (x *Execution) events(cited []uint64) []Event {
 	var events []Event
 	for _, entry := range x.run.Timeline {
@@ -168,7 +174,8 @@ func (x *Execution) events(cited []uint64) []Event {
 	return events
 }
 
-// expectsNote reports whether one of the run's conditions under `happens` is about notes of the given kind.
+// expectsNote reports whether the scenario's `happens` section expects nodes to report protocol
+// events of the given kind.
 func (x *Execution) expectsNote(kind protocols.NoteKind) bool {
 	return slices.ContainsFunc(x.run.Expect.Happens, func(c spec.Condition) bool { return c.Note == kind })
 }

@@ -25,7 +25,8 @@ type Execution struct {
 	run     *spec.Run
 	expect  checker.Expectations
 	backend Backend
-	// sim is the simulator, and table the record of faults on real processes. Exactly one is nil.
+	// sim is the simulator, and table records the faults of a run on real processes. Exactly one of
+	// them is nil.
 	sim     *sim.Simulator
 	table   *FaultTable
 	nemesis *nemesis.Nemesis
@@ -53,7 +54,8 @@ func (r *Runner) Prepare(scenario *spec.Scenario, run *spec.Run, options Options
 	return r.prepare(scenario, new(workload.Generate(*run, options.Seed)), options)
 }
 
-// prepare is Prepare for a run whose random operations have been drawn.
+// prepare sets up the cluster and the observers of a run, without executing a step. The run's
+// random operations must already have been generated.
 func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Execution, error) {
 	wrap, err := r.mutantWrapper(options.Mutant, run.Protocol)
 	if err != nil {
@@ -93,7 +95,8 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 	return x, x.startNemesis(options)
 }
 
-// addObservers adds the recorder for the given clients, and the observers that write the event log.
+// addObservers attaches the observers that record the run for the checker, including the operations
+// of the given clients, and those that write the event log.
 func (x *Execution) addObservers(clients []sim.Client, options Options) (err error) {
 	plan := planOf(x.run)
 	plan.Clients, plan.Real = clients, options.NewBackend != nil
@@ -115,7 +118,8 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 	return nil
 }
 
-// observeNote passes a node's note on to the observers of the execution that use notes.
+// observeNote passes a protocol event that a node reports, such as winning an election, to the
+// observers that track such events.
 func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	x.leaders.ObserveNote(step, note)
 	x.members.Heard(w, step, note)
@@ -133,7 +137,7 @@ func planOf(run *spec.Run) record.Plan {
 	}
 }
 
-// firstFaultTime returns the time of the first entry of the timeline that is not narration, or
+// firstFaultTime returns the time of the first scheduled action of a run other than commentary, or
 // sim.Forever if there is none.
 func firstFaultTime(run *spec.Run) time.Duration {
 	i := slices.IndexFunc(run.Timeline, func(entry spec.Entry) bool { return !entry.IsNarration() })
@@ -146,10 +150,13 @@ func firstFaultTime(run *spec.Run) time.Duration {
 // Run returns the run that is being executed, with its random operations drawn.
 func (x *Execution) Run() *spec.Run { return x.run }
 
-// Unseen returns the changes to the world that no step records, in order.
+// Unseen returns, in order, the changes to the simulated cluster that happened between steps, such
+// as an operation being handed to a client. Observers do not see them, but a replay must repeat
+// them.
 func (x *Execution) Unseen() []sim.ExternalChange { return x.sim.ExternalChanges() }
 
-// Interventions returns the result of each of Options.Interventions that the run has reached, in order.
+// Interventions returns the result of each manual action of the user (see Options.Interventions)
+// that the run has reached, in order.
 func (x *Execution) Interventions() []nemesis.InterventionResult {
 	return x.nemesis.InterventionResults()
 }

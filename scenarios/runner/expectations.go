@@ -38,12 +38,14 @@ func Expectations(run *spec.Run) checker.Expectations {
 	return e
 }
 
-// Exploration returns what checker.CheckFindings needs to know about a run that is model-checked.
+// Exploration returns what the checker needs to judge the results of model-checking a run: the
+// run's name, deadline and expectations, and whether it has faults.
 func Exploration(run *spec.Run) checker.Exploration {
 	return checker.Exploration{Plan: planOf(run), Expect: Expectations(run), HasFaults: HasFaults(run)}
 }
 
-// convertBound returns the checker's form of a bound whose numbers are in the given unit.
+// convertBound converts a scenario's limit on a measurement to the checker's type. unit is the unit
+// of its numbers.
 func convertBound(b spec.Bound, unit expect.Unit) expect.Bound {
 	return expect.Bound{Relation: expect.Relation(b.Relation), Value: b.Value, Tolerance: b.Tolerance, Unit: unit}
 }
@@ -53,7 +55,7 @@ func convertAvailability(a spec.AvailabilityExpectation) expect.Availability {
 	return expect.Availability{Side: a.Side, Kind: history.Kind(a.Kind), Bound: convertBound(a.Bound, expect.Millionths)}
 }
 
-// convertWait returns the checker's form of a bound on waits.
+// convertWait converts a scenario's limit on latency to the checker's type.
 func convertWait(w spec.WaitExpectation) expect.Wait {
 	return expect.Wait{
 		Side: w.Side, Kind: history.Kind(w.Kind), Since: w.Since, Until: w.Until, Percentile: w.Of,
@@ -61,7 +63,8 @@ func convertWait(w spec.WaitExpectation) expect.Wait {
 	}
 }
 
-// convertCondition returns the checker's form of a condition, which names nodes and clients.
+// convertCondition converts a scenario's requirement that some event occurs to the checker's type,
+// which refers to nodes and clients by name.
 func convertCondition(run *spec.Run, c spec.Condition) expect.Condition {
 	converted := expect.Condition{
 		Phrase: c.Phrase, Note: c.Note, Operation: history.Kind(c.Operation), Fault: string(c.Fault), Lost: c.Lost,
@@ -77,14 +80,16 @@ func convertCondition(run *spec.Run, c spec.Condition) expect.Condition {
 	return converted
 }
 
-// inDoubtField points to one of the optional bounds in the `in-doubt` section of a scenario.
+// inDoubtField points to one of the optional limits in a scenario's `in-doubt` section, which
+// bounds the cost of transactions whose participants have voted YES and await the decision.
 type inDoubtField struct {
 	measure expect.InDoubtMeasure
 	unit    expect.Unit
 	bound   **spec.Bound
 }
 
-// inDoubtFields returns the fields of an `in-doubt` section, in the order of their verdicts.
+// inDoubtFields returns pointers to all of a scenario's limits on in-doubt transactions, in the
+// order in which their verdicts are reported.
 func inDoubtFields(d *spec.InDoubtExpectation) []inDoubtField {
 	return []inDoubtField{
 		{expect.LongestInDoubt, expect.Nanoseconds, &d.Longest},
@@ -98,7 +103,8 @@ func HasTransactions(run *spec.Run) bool {
 	return HasOperation(run, func(kind spec.OperationKind) bool { return kind == spec.Transaction })
 }
 
-// HasOperation reports whether the script or a generator of a run has an operation of a kind that matches.
+// HasOperation reports whether a run has a scripted or randomly generated client operation of a
+// kind for which matches returns true.
 func HasOperation(run *spec.Run, matches func(spec.OperationKind) bool) bool {
 	return slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return matches(o.Kind) }) ||
 		slices.ContainsFunc(run.Random, func(g spec.Generator) bool {

@@ -101,7 +101,8 @@ func (l *Runner) Parse(file string, r io.Reader, overrides ...string) (*spec.Sce
 	return spec.Load(file, r, l.vocabulary, overrides...)
 }
 
-// vocabularyOf returns the names that a scenario may use with the given protocols.
+// vocabularyOf returns the names of protocols, properties and applications that a scenario may use,
+// given the known protocols.
 func vocabularyOf(known catalog.Catalog) spec.Vocabulary {
 	v := spec.Vocabulary{Protocols: known, Applications: recipes.Names(), WithApplications: recipes.WithApplications}
 	for _, d := range property.All() {
@@ -123,8 +124,9 @@ func findRun(scenario *spec.Scenario, name string) (*spec.Run, error) {
 	return nil, fmt.Errorf("scenario %s has no run %q", scenario.Name, name)
 }
 
-// SingleRun returns a copy of the scenario that contains only the given run and has no `swarm`
-// section. It turns a run with drawn faults into a document that can be saved and replayed.
+// SingleRun returns a copy of the scenario that contains only the given run, and no `swarm` section
+// for generating random faults. It turns a run whose random faults have been generated into a
+// document that can be saved and replayed.
 func SingleRun(scenario *spec.Scenario, run spec.Run) *spec.Scenario {
 	run.Swarm = spec.Swarm{}
 	s := &spec.Scenario{Heading: scenario.Heading, Runs: []spec.Run{run}}

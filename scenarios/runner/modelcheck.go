@@ -22,8 +22,9 @@ import (
 	"quorumlab/sim"
 )
 
-// ProtocolModels returns a model for each protocol, for `quorumlab check PROTOCOL`. Unless mutant is "",
-// all nodes have that mutant's bug, and the model of its protocol has the bounds that expose it.
+// ProtocolModels returns the model checker's model of each protocol, for `quorumlab check
+// PROTOCOL`. If mutant is not "", it names a known bug to plant in all nodes, and the model of the
+// bug's protocol gets the search bounds that expose it.
 func (l *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
 	var m protocols.Mutant
 	if mutant != "" {
@@ -43,8 +44,9 @@ func (l *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
 	return entries, nil
 }
 
-// protocolModel returns the model of one protocol, with the mutant's scenario or bounds if the
-// mutant belongs to that protocol. The bug is planted unless m.Wrap is nil.
+// protocolModel returns the model checker's model of one protocol. If the known bug m belongs to
+// that protocol, the model uses the scenario or the search bounds that expose the bug. The bug
+// itself is planted unless m.Wrap is nil.
 func (l *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) (*modeldef.Definition, error) {
 	if m.Check.Scenario == "" || m.CheckedProtocol() != protocol.Name {
 		codec, err := l.modelCodec()
@@ -67,9 +69,9 @@ func (l *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) 
 	return entry, err
 }
 
-// ScenarioModel returns the model for one run of a scenario, for `quorumlab check SCENARIO`. The
-// search starts from the state that the run has with seed 1 at the time in the setting from. Unless
-// mutant is "", all nodes have that mutant's bug.
+// ScenarioModel returns the model checker's model of one run of a scenario, for `quorumlab check
+// SCENARIO`. The search starts from the state that the run has with seed 1 at the time in the
+// setting "from". If mutant is not "", it names a known bug to plant in all nodes.
 func (l *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant string) (*modeldef.Definition, error) {
 	if run.Program != nil {
 		return nil, errProgram
@@ -96,8 +98,9 @@ func (l *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant st
 	}), nil
 }
 
-// ParseScenarioModel is like Around, but takes the text of the scenario and the name of
-// the run, as a trace file records them.
+// ParseScenarioModel returns the model checker's model of one run of a scenario. It takes the
+// scenario's YAML text and the names of the run and of any planted bug, as a trace file records
+// them.
 func (l *Runner) ParseScenarioModel(document, run, mutant string) (*modeldef.Definition, error) {
 	scenario, err := l.Parse("scenario", strings.NewReader(document))
 	if err != nil {
@@ -110,20 +113,23 @@ func (l *Runner) ParseScenarioModel(document, run, mutant string) (*modeldef.Def
 	return l.ScenarioModel(scenario, found, mutant)
 }
 
-// IsCheckSetting reports whether name is a setting for checking a scenario, such as from or crashes.
+// IsCheckSetting reports whether name is a setting for model-checking a scenario, such as "from" or
+// "crashes".
 func IsCheckSetting(name string) bool { return search.IsScenarioSetting(name) }
 
-// UnexploredFaults describes the faults of a run that a search does not inject. from is the value of
-// that search's setting from, which must be a valid duration.
+// UnexploredFaults describes the faults of a run that the model checker does not inject. The
+// parameter from is the time at which the search starts, and must be a valid duration such as "2s".
 func UnexploredFaults(run *spec.Run, from string) []i18n.Message {
 	start, _ := time.ParseDuration(from)
 	return nemesis.PlanSearch(run, start).Omitted
 }
 
-// searchSeed is the seed for the simulated parts of a check. It is the default seed of `quorumlab run`.
+// searchSeed is the seed for the parts of a run that are simulated before and after the model
+// checker's steps. It is the default seed of `quorumlab run`.
 const searchSeed = 1
 
-// searchSimulator implements search.Simulator with ordinary executions.
+// searchSimulator simulates, for the model checker, the parts of a run before and after the steps
+// that it explores.
 type searchSimulator struct {
 	runner  *Runner
 	options Options
@@ -131,8 +137,9 @@ type searchSimulator struct {
 	properties []explore.Property
 }
 
-// RunPrefix implements search.Simulator. It returns a *nodes.StartError if an entry of the timeline
-// is overdue at the end, because the search would never play that entry.
+// RunPrefix simulates a run up to the time at which the model checker takes over, and returns the
+// cluster's state. It returns a *nodes.StartError if a scheduled fault is still waiting at that
+// time, for example for a leader, because the search would never inject it.
 func (s searchSimulator) RunPrefix(run *spec.Run, until time.Duration, observer sim.Observer) (*sim.World, error) {
 	x, err := s.runner.Prepare(nil, run, s.options)
 	if err != nil {
@@ -146,7 +153,8 @@ func (s searchSimulator) RunPrefix(run *spec.Run, until time.Duration, observer 
 	return x.World(), err
 }
 
-// RunWithSteps implements search.Simulator.
+// RunWithSteps simulates a whole run, in which takeSteps inserts the model checker's steps at the
+// given time. It returns the verdicts on s.properties.
 func (s searchSimulator) RunWithSteps(ctx context.Context, run *spec.Run, at time.Duration, takeSteps nodes.StepTaker) ([]verdict.Verdict, error) {
 	x, err := s.runner.Prepare(nil, run, s.options)
 	if err == nil {
@@ -184,8 +192,9 @@ func (x *Execution) takeExploredSteps(takeSteps nodes.StepTaker) (stepErr error)
 	return cmp.Or(err, stepErr)
 }
 
-// SettingToInclude returns a setting, such as "crashes=1", with which a search would include an event
-// that it missed with the given values. It returns "" if no such setting is known.
+// SettingToInclude returns a setting, such as "crashes=1", that would make the model checker
+// explore a kind of event that it missed. gap is that kind of event, and values holds the settings
+// of the search that missed it. The result is "" if no such setting is known.
 func SettingToInclude(gap nodes.Gap, values modeldef.Values) string {
 	current, exists := values[gap.Budget]
 	if !exists {

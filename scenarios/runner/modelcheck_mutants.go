@@ -10,7 +10,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// MutantCheck is the result of model-checking a mutant within its recorded bounds.
+// MutantCheck is the result of model-checking a protocol with a deliberately planted bug (a
+// mutant), within the search bounds that are known to expose the bug.
 type MutantCheck struct {
 	// Mutant is the name of the mutant.
 	Mutant string `json:"mutant"`
@@ -34,14 +35,14 @@ type MutantCheck struct {
 	Control *ControlCheck `json:"control,omitempty"`
 }
 
-// ControlCheck is the result of searching a mutant's bounds without the mutant's bug. It shows that
-// the violation is due to the bug and not to the bounds.
+// ControlCheck is the result of repeating the search for a planted bug with the same bounds but
+// without the bug. It shows that the violation is due to the bug and not to the bounds.
 type ControlCheck struct {
 	// Distinct is the number of distinct states that the search reached.
 	Distinct uint64 `json:"distinct"`
 	// Generated is the number of states that the search generated, including duplicates.
 	Generated uint64 `json:"generated"`
-	// Depth is the number of levels that the search reached.
+	// Depth is the number of levels that the breadth-first search reached.
 	Depth int `json:"depth"`
 	// Seconds is the wall-clock duration of the search.
 	Seconds float64 `json:"seconds"`
@@ -51,8 +52,9 @@ type ControlCheck struct {
 	Violated []string `json:"violated"`
 }
 
-// Verdict returns Holds if the search found the bug and the control run found no violation. It
-// returns Unknown if a limit ended the search before it found the bug, and Violated otherwise.
+// Verdict returns Holds if the search found the planted bug, and the same search without the bug
+// found no violation. It returns Unknown if a limit ended the search before it found the bug, and
+// Violated otherwise.
 func (e *MutantCheck) Verdict() verdict.Status {
 	switch {
 	case e.Violates != "" && len(e.Control.Violated) == 0:
@@ -63,13 +65,14 @@ func (e *MutantCheck) Verdict() verdict.Status {
 	return verdict.Unknown
 }
 
-// maxControlStates limits a control run unless the options set a limit.
+// maxControlStates is the default limit on the states of the control search, which repeats the
+// search for a planted bug without the bug.
 const maxControlStates = 5_000_000
 
-// CheckMutant searches a mutant's bounds until it finds a violation, and then searches them again
-// without the bug. Mutants with equal bounds share that control run through the cache controls,
-// which CheckMutant updates. It returns an error if the context ends, or if the simulator cannot
-// repeat a counterexample.
+// CheckMutant model-checks a protocol with the planted bug m until it finds a violation. As a
+// control, it then repeats the search without the bug. The map controls caches the control results,
+// so that bugs with equal search bounds share one. CheckMutant returns an error if the context
+// ends, or if the simulator cannot repeat a counterexample.
 func (l *Runner) CheckMutant(ctx context.Context, m *protocols.Mutant, options explore.Options, controls map[string]*ControlCheck) (*MutantCheck, error) {
 	e := &MutantCheck{Mutant: m.Name, Protocol: m.CheckedProtocol(), Parameters: m.Check.Bounds}
 	options.StopAtViolation = true
@@ -109,7 +112,8 @@ func (l *Runner) CheckMutant(ctx context.Context, m *protocols.Mutant, options e
 	return e, nil
 }
 
-// searchMutant explores the model with a mutant's bounds. The bug is planted unless m.Wrap is nil.
+// searchMutant runs the model checker with the search bounds that expose the known bug m. The bug
+// itself is planted unless m.Wrap is nil.
 func (l *Runner) searchMutant(ctx context.Context, m protocols.Mutant, options explore.Options) (explore.Model, *explore.Result, error) {
 	protocol, err := l.Catalog.Lookup(m.CheckedProtocol())
 	if err != nil {
@@ -130,8 +134,9 @@ func (l *Runner) searchMutant(ctx context.Context, m protocols.Mutant, options e
 	return model, result, err
 }
 
-// ReplayFindings repeats the path of each finding in the simulator, if the model consists of real
-// nodes. An error means that the model and the simulator disagree, which is a bug in quorumlab.
+// ReplayFindings repeats each counterexample or witness of the model checker in the simulator, if
+// the model consists of real protocol nodes. An error means that the model and the simulator
+// disagree, which is a bug in quorumlab.
 func ReplayFindings(model explore.Model, r *explore.Result) error {
 	cluster, ok := model.(*nodes.Model)
 	if !ok {

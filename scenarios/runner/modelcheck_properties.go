@@ -50,8 +50,8 @@ func historyChecks(run *spec.Run) *nodes.HistoryChecks {
 	return checks
 }
 
-// findProperty returns the description with the given name as a property for the model checker. The
-// name must be among the descriptions.
+// findProperty looks up a property by name among the descriptions, and converts it to the model
+// checker's type. The name must be present.
 func findProperty(descriptions []invariant.Description, name string) explore.Property {
 	at := slices.IndexFunc(descriptions, func(d invariant.Description) bool { return d.Name == name })
 	return explore.Property{Name: name, Statement: i18n.Plain(descriptions[at].Statement)}
@@ -76,15 +76,15 @@ func (l *Runner) suffixProperties(run *spec.Run) (properties []explore.Property)
 	return properties
 }
 
-// CheckFindings compares the findings of the model checker with a run's expectations. It returns a
-// verdict for each finding, in order. These are followed by an inconclusive verdict for each
-// expected property that the search could not check, and one if the search exercised nothing.
+// CheckFindings compares the model checker's result for each property with what a run expects, and
+// returns one verdict for each, in order. It appends an inconclusive verdict for each expected
+// property that the search could not check, and another if the search put no property to the test.
 func (l *Runner) CheckFindings(run *spec.Run, findings []explore.Finding) []verdict.Verdict {
 	return checker.CheckFindings(Exploration(run), findings, func(name string) i18n.Message { return l.whyNotSearched(run, name) })
 }
 
-// whyNotSearched explains why a search of a run has no finding for the named property. It returns
-// the zero Message if there is no particular reason.
+// whyNotSearched explains why the model checker has no result for the named property of a run. It
+// returns the zero Message if there is no particular reason.
 func (l *Runner) whyNotSearched(run *spec.Run, name string) (why i18n.Message) {
 	if slices.ContainsFunc(l.suffixProperties(run), func(p explore.Property) bool { return p.Name == name }) {
 		return i18n.New("model.no-suffixes")

@@ -11,29 +11,31 @@ import (
 	"quorumlab/sim"
 )
 
-// ErrSwarmless is the error for a scenario without a `swarm` section that is run with random faults.
+// ErrSwarmless is the error for running a scenario with random faults although it has no `swarm`
+// section, which says what faults to generate.
 var ErrSwarmless = errors.New("nothing ran: the scenario has no `swarm`")
 
-// Swarm returns a copy of the run with random faults in place of its timeline (see nemesis.Swarm).
-// It keeps the expectations that a property holds, and those in run.Required. All others were
-// written for the original faults, so Swarm moves them to run.Unchecked.
+// Swarm returns a copy of the run with random faults, determined by the seed, in place of its
+// scripted ones. The copy keeps the expectations that a property holds, and those in run.Required.
+// All others were written for the original faults, so Swarm moves them to run.Unchecked.
 func (l *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
 	protocol, _ := l.vocabulary.Protocol(&run)
 	waiveUnderDrawnFaults(&run, nemesis.HasFaults(&run))
 	return nemesis.Swarm(run, protocol, seed)
 }
 
-// SwarmInEpisodes is like Swarm, but for real processes. The faults come in episodes of a few
-// seconds. After each episode all faults are repaired, and the cluster gets as long to recover as
-// `liveness` allows, but at most 5 s.
+// SwarmInEpisodes returns a copy of the run with random faults, for execution on real processes.
+// The faults come in episodes of a few seconds. After each episode all faults are repaired, and the
+// cluster gets as long to recover as the scenario's `liveness` limit allows, but at most 5 s.
 func (l *Runner) SwarmInEpisodes(run spec.Run, seed uint64) spec.Run {
 	run.Episodic = true
 	return l.Swarm(run, seed)
 }
 
-// SlowSwarm returns a copy of the run with slow links and disks (see nemesis.SlowSwarm), or false
-// if the seed has no such run. The copy expects a stable leader. Its clients are busy until the
-// end, so it expects nothing of a cluster at rest.
+// SlowSwarm returns a copy of the run whose links and disks are slow, with latencies determined by
+// the seed. Only some seeds have such a run, and for the others it returns false. The copy expects
+// a stable leader. Its clients are busy until the end, so it drops the properties that can be
+// checked only on an idle cluster.
 func (l *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
 	protocol, _ := l.vocabulary.Protocol(&run)
 	hadFaults := nemesis.HasFaults(&run)
@@ -61,7 +63,8 @@ func (l *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
 	return run, true
 }
 
-// startNemesis creates the nemesis of the run and registers its observers.
+// startNemesis creates the nemesis, which injects the faults of the run, and registers its
+// observers.
 func (x *Execution) startNemesis(options Options) (err error) {
 	config := nemesis.Config{
 		Run: x.run, Seed: options.Seed, Backend: x.backend, World: x.World(), Simulator: x.sim, Membership: x.members,
@@ -76,7 +79,8 @@ func (x *Execution) startNemesis(options Options) (err error) {
 	return nil
 }
 
-// logNemesisEvent adds an event of the nemesis to the event log of the run.
+// logNemesisEvent adds a line from the fault injector, such as a requested membership change or its
+// outcome, to the event log of the run.
 func (x *Execution) logNemesisEvent(e nemesis.Event) {
 	kind := NoteEvent
 	if e.IsRequest {
@@ -85,13 +89,15 @@ func (x *Execution) logNemesisEvent(e nemesis.Event) {
 	x.log.add(&sim.Step{Time: e.Time, Number: e.Step}, kind, e.Text)
 }
 
-// faultLog adapts the recorder's fault tracker to nemesis.FaultLog.
+// faultLog gives the fault injector access to the checker's record of the faults that took effect.
+// It implements nemesis.FaultLog.
 type faultLog struct{ *record.FaultTracker }
 
-// RecordAdminRequest implements nemesis.FaultLog.
+// RecordAdminRequest records a membership change or a leadership transfer as a fault without
+// duration, at the given time.
 func (f faultLog) RecordAdminRequest(kind spec.FaultKind, at time.Duration) {
 	f.RecordInstant(record.FaultKind(kind), at)
 }
 
-// HasFaults reports whether the timeline of a run contains a fault.
+// HasFaults reports whether a run has any scheduled fault.
 func HasFaults(run *spec.Run) bool { return nemesis.HasFaults(run) }

@@ -9,8 +9,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// AsContractError returns the protocols.ContractError in a value that recover returned, or nil if
-// there is none.
+// AsContractError takes the result of recover. It returns that value as an error if it is a
+// protocols.ContractError, which means that a protocol implementation broke the rules of its
+// interface. Otherwise it returns nil.
 func AsContractError(recovered any) error {
 	err, _ := recovered.(error)
 	if violation, is := errors.AsType[protocols.ContractError](err); is {

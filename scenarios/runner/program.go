@@ -26,8 +26,8 @@ func (l *Runner) WithPrograms(open func(path string) (external.Program, error)) 
 	return &with
 }
 
-// errProgram is the error for an attempt to model-check an external program, or to run it on the
-// real backend.
+// errProgram is the error for an attempt to model-check an external program, or to run it on a
+// cluster of real processes.
 var errProgram = errors.New("the nodes are a program, which only the simulator can run\n  hint: use run, sweep or step")
 
 // openProgram loads the external program of a run. It returns nil if the run has none.
@@ -41,8 +41,9 @@ func (l *Runner) openProgram(run *spec.Run) (external.Program, error) {
 	return l.open(run.Program.Path)
 }
 
-// hostProgram changes a setup so that its nodes execute the run's external program, and adds the
-// node for the services. It returns nil if the run has no program.
+// hostProgram changes a cluster's setup so that its nodes execute the run's external program. It
+// adds one more node, which hosts Maelstrom's built-in services. It returns nil if the run has no
+// program.
 func (l *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (*external.Cluster, error) {
 	program, err := l.openProgram(run)
 	if program == nil {
@@ -62,8 +63,8 @@ func (l *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (
 	return c, nil
 }
 
-// NodeNames returns the names of all nodes of a run, including the services node of an external
-// program.
+// NodeNames returns the names of all nodes of a run. If the nodes are an external program, that
+// includes the extra node which hosts Maelstrom's built-in services.
 func NodeNames(run *spec.Run) []string {
 	if run.Program != nil {
 		return append(run.Cluster.Names(), maelstrom.ServicesName)
@@ -71,8 +72,8 @@ func NodeNames(run *spec.Run) []string {
 	return run.Cluster.Names()
 }
 
-// initialLinks returns a function that gives the conditions of each link before any fault. Links to
-// the services node only delay messages.
+// initialLinks returns a function that gives the delay, loss and other conditions of each link
+// before any fault. Links to the node that hosts Maelstrom's built-in services have only a delay.
 func initialLinks(run *spec.Run) func(from, to protocols.NodeID) network.Conditions {
 	return func(from, to protocols.NodeID) network.Conditions {
 		if int(max(from, to)) > len(run.Cluster.Nodes) {
@@ -91,8 +92,9 @@ func programRequest(o *spec.Operation) protocols.Command {
 	return workloads.RegisterRequest(history.Kind(o.Kind), o.Key, o.Expect, o.Value)
 }
 
-// SwarmScenario returns a scenario that contains the first run of the given one, with the faults
-// that the seed draws in a sweep.
+// SwarmScenario returns a scenario that contains only the first run of the given one, with random
+// faults in place of the scripted ones. They are the same faults that a sweep over many seeds
+// generates for this seed.
 func (l *Runner) SwarmScenario(scenario *spec.Scenario, seed uint64) *spec.Scenario {
 	return SingleRun(scenario, l.Swarm(scenario.Runs[0], seed))
 }

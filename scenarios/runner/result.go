@@ -32,7 +32,8 @@ type Result struct {
 	Unplayed []i18n.Message
 	// Unchecked lists the expectations that were not checked, and why.
 	Unchecked []spec.Unchecked
-	// Maintenance summarizes the operator's jobs on a real cluster. It is empty for a simulated run.
+	// Maintenance summarizes the maintenance jobs on a real cluster, such as rolling restarts. It
+	// is empty for a simulated run.
 	Maintenance i18n.Message
 }
 
@@ -44,7 +45,9 @@ func (r *Result) CitedSteps() (steps []uint64) {
 	return steps
 }
 
-// Tradeoffs summarizes what the protocol gave up in the run; see checker.Tradeoffs.
+// Tradeoffs lists the guarantees that the protocol gave up in the run, such as consistency or
+// availability. If maxSides is positive, it names at most that many sides of a network partition as
+// unavailable.
 func (r *Result) Tradeoffs(maxSides int) []i18n.Message {
 	return checker.Tradeoffs(&r.Recording, &r.Assessment, maxSides)
 }
@@ -86,7 +89,8 @@ type Report struct {
 	VirtualSeconds float64 `json:"virtual_seconds"`
 	// Verdicts holds the verdicts of all runs, in order.
 	Verdicts []verdict.Verdict `json:"verdicts"`
-	// Availability holds the availability of each run, side and kind of operation.
+	// Availability holds the share of operations that succeeded, for each run, side of a partition
+	// and kind of operation.
 	Availability []Availability `json:"availability"`
 	// InDoubt has an entry for each run in which a transaction was in doubt.
 	InDoubt []record.InDoubt `json:"in_doubt,omitempty"`
@@ -96,14 +100,16 @@ type Report struct {
 	Unplayed []i18n.Message `json:"unplayed,omitempty"`
 	// Unchecked lists the expectations that were not checked, and why.
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
-	// Work has an entry for each run on real processes.
+	// Work counts, for each run on real processes, the operations that clients completed while
+	// faults were injected.
 	Work []checker.Work `json:"work,omitempty"`
 	// Runs holds the complete result of each run.
 	Runs []Result `json:"-"`
 }
 
-// Availability is the share of one side's operations of one kind that succeeded within the
-// deadline, among those scheduled while faults lasted. See measure.Availability.
+// Availability is the share of operations that succeeded within the deadline, among those scheduled
+// while faults lasted. It covers one run, one kind of operation, and the clients on one side of a
+// network partition.
 type Availability struct {
 	// Run is the name of the run.
 	Run string `json:"run"`

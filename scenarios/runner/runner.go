@@ -34,7 +34,8 @@ type Runner struct {
 	codec *codec.Codec
 	// scenarioFolders maps the name of each built-in scenario to the folder that contains it.
 	scenarioFolders map[string]fs.FS
-	// modelCodec knows what is in the worlds of all protocols.
+	// modelCodec returns the codec for the model checker, which knows every type that occurs in a
+	// model state of any protocol.
 	modelCodec func() (*codec.Codec, error)
 	// vocabulary lists the names of protocols, properties and applications that scenarios may use.
 	vocabulary spec.Vocabulary
@@ -79,14 +80,16 @@ type Options struct {
 	SkipHash bool
 	// Cost makes the runner count the messages and fsyncs of each operation; see Result.Cost.
 	Cost bool
-	// Interventions lists the actions that a user took by hand in the stepper, in order.
+	// Interventions lists, in order, the manual actions of a user in the interactive stepper, such
+	// as crashing a node. The run repeats them.
 	Interventions []trace.Intervention
 	// Refine makes the runner compare each step with the protocol's specification, if it has one.
 	Refine bool
-	// GroundTruth makes the runner record the state of the nodes too; see record.GroundTruth.
+	// GroundTruth makes the runner also record the internal state of the nodes, which clients
+	// cannot see.
 	GroundTruth bool
-	// NewBackend, if not nil, makes the stage that replaces the simulator for the run. There is
-	// then no Trace and no hash.
+	// NewBackend, if not nil, creates what executes the run in place of the simulator, such as a
+	// cluster of real processes. The run then has no trace and no hash.
 	NewBackend func(BackendConfig) (Backend, error)
 	// MaxSearchSteps bounds the search for a linearization. If it is 0,
 	// checker.DefaultMaxSearchSteps applies.
@@ -110,9 +113,10 @@ func (l *Runner) Run(ctx context.Context, scenario *spec.Scenario, options Optio
 	return report, nil
 }
 
-// Execute executes and checks one run, and returns the same errors as Run. The run may be derived
-// from the scenario, for example by Swarm, but its trace can be replayed only if the scenario
-// itself contains the run.
+// Execute executes and checks one run. It returns an error if the options do not fit the run, the
+// trace cannot be written, or ctx ends. The run may be a modified copy of one in the scenario, for
+// example with random faults, but its trace can be replayed only if the scenario itself contains
+// the run.
 func (l *Runner) Execute(ctx context.Context, scenario *spec.Scenario, run *spec.Run, options Options) (*Result, error) {
 	execution, err := l.Prepare(scenario, run, options)
 	if err != nil {
@@ -124,8 +128,8 @@ func (l *Runner) Execute(ctx context.Context, scenario *spec.Scenario, run *spec
 	return execution.Check(ctx)
 }
 
-// mutantWrapper returns the function that plants the named mutant's bug in a node, or nil if the
-// name is "". It returns an error if the mutant is unknown or belongs to another protocol.
+// mutantWrapper returns the function that plants the named known bug (a mutant) in a node, or nil
+// if the name is "". It returns an error if the bug is unknown or belongs to another protocol.
 func (l *Runner) mutantWrapper(mutant, protocol string) (func(protocols.Node) protocols.Node, error) {
 	if mutant == "" {
 		return nil, nil

@@ -34,8 +34,9 @@ func (l *Runner) newSetup(run *spec.Run, wrap func(protocols.Node) protocols.Nod
 	}, nil
 }
 
-// newClients returns the clients of a run with their scripts, followed by the operator's clients.
-// The run's random operations must already have been drawn.
+// newClients returns the clients of a run, each with its list of operations, followed by the
+// clients that request membership changes and leadership transfers. The run's random operations
+// must already have been generated.
 func newClients(run *spec.Run) []sim.Client {
 	all := make([]sim.Client, 0, len(run.Clients))
 	for _, c := range run.Clients {

@@ -17,11 +17,12 @@ import (
 // bounds were written, and the model checker has no clock. This file is the only place that removes
 // expectations from a run. It records a reason for each, which the reports then show.
 
-// livenessKey is the top-level key of a scenario that states an expectation outside the `expect`
-// section.
+// livenessKey is the scenario's YAML key for the time within which the cluster must make progress.
+// It is the one expectation outside the `expect` section.
 const livenessKey = "liveness"
 
-// expectationItem is one property, bound or condition that a run expects.
+// expectationItem is one thing that a scenario expects of a run: the verdict on a property, a limit
+// on a measurement, or an event that must occur.
 type expectationItem struct {
 	// key is the YAML key of the item: the name of a property, a key such as "happens", or
 	// livenessKey.
@@ -30,19 +31,20 @@ type expectationItem struct {
 	text string
 	// verdict is the expected result if the item is a property, and "" otherwise.
 	verdict spec.Verdict
-	// boundName is the item's expect.PropertyName if the item bounds a measurement, and ""
-	// otherwise.
+	// boundName is the name under which the item's verdict is reported if the item limits a
+	// measurement, and "" otherwise.
 	boundName string
-	// condition is not nil for an item of `happens`.
+	// condition is the event that must occur if the item comes from the `happens` section, and nil
+	// otherwise.
 	condition *expect.Condition
 	// required is true if the item was given on the command line.
 	required bool
 }
 
-// waive removes from a run each expectation for which reason returns a message, and lists it in
-// run.Unchecked. A waived property is still checked, but any result is accepted. A waived condition
-// moves to run.Sometimes, so that it is still counted. waive replaces the run's slices and maps
-// instead of modifying them.
+// waive removes from a run each expectation for which the function reason returns a message, and
+// lists it in run.Unchecked. A waived property is still checked, but any result is accepted. A
+// waived requirement that an event occurs moves to run.Sometimes, so that the event is still
+// counted. waive replaces the run's slices and maps instead of modifying them.
 func waive(run *spec.Run, reason func(expectationItem) i18n.Message) {
 	keeps := func(item expectationItem) bool {
 		item.required = slices.Contains(run.Required, item.text)
@@ -99,7 +101,8 @@ func filter[S ~[]E, E any](all S, keep func(E) bool) (kept S) {
 	return kept
 }
 
-// expectationItems returns every property, bound and condition that a run expects.
+// expectationItems returns everything that a run expects: verdicts on properties, limits on
+// measurements, and events that must occur.
 func expectationItems(run spec.Run) (items []expectationItem) {
 	waive(&run, func(item expectationItem) i18n.Message {
 		items = append(items, item)
@@ -116,9 +119,9 @@ func AllUnchecked(run spec.Run, reason i18n.Message) []spec.Unchecked {
 	return run.Unchecked
 }
 
-// waiveUnderDrawnFaults waives the expectations that depend on the run's own timeline, before a
-// swarm replaces that timeline. It keeps liveness, the properties that must hold, and expectations
-// from the command line. hadFaults says whether the original timeline had any fault.
+// waiveUnderDrawnFaults removes the expectations that depend on a run's scripted faults, before
+// random faults replace them. It keeps liveness, the properties that must hold, and expectations
+// from the command line. hadFaults says whether the run had any scripted fault.
 func waiveUnderDrawnFaults(run *spec.Run, hadFaults bool) {
 	waive(run, func(item expectationItem) i18n.Message {
 		isGeneral := item.key == livenessKey || item.verdict == spec.Holds
@@ -172,8 +175,8 @@ func expectationPath(override string) (run, key string, sets bool) {
 }
 
 // MarkRequired marks the expectations that command-line overrides have added to a scenario, so that
-// a swarm never waives them. original is the scenario without those overrides, or nil if it is not
-// valid without them.
+// they are enforced even under random faults. original is the scenario without those overrides, or
+// nil if it is not valid without them.
 func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 	for i := range scenario.Runs {
 		run := &scenario.Runs[i]
@@ -201,8 +204,9 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 	}
 }
 
-// ExpectOnly returns a copy of the run without the bounds and the liveness limit, unless they
-// concern the property that failed. A shrunk run only has to reproduce that failure.
+// ExpectOnly returns a copy of the run without its limits on measurements and on liveness, unless
+// they concern the property named by failed. It serves to minimize a failing run, which only has to
+// reproduce that one failure.
 func ExpectOnly(run spec.Run, failed string) spec.Run {
 	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failed)
 	waive(&run, func(item expectationItem) i18n.Message {

@@ -13,8 +13,9 @@ import (
 	"quorumlab/sim"
 )
 
-// perform carries out the action of a timeline entry that is due. A new kind of fault needs a
-// case here and, if swarms are to draw it, in drawFault.
+// perform carries out a scheduled action of the scenario that is due, such as a crash or a
+// partition. A new kind of fault needs a case here and, if it is to be generated at random, in
+// drawFault.
 func (n *Nemesis) perform(action spec.Action) error {
 	switch a := action.(type) {
 	case spec.Partition:
@@ -99,8 +100,8 @@ func (s *swarm) drawFault(kind spec.FaultKind, at, duration time.Duration) {
 	}
 }
 
-// injectAt injects a fault at the node that the target resolves to. It does nothing if no node
-// has the target's role.
+// injectAt injects a fault at the target, which is a node or a role such as "leader". It does
+// nothing if no node has that role.
 func (n *Nemesis) injectAt(target spec.Target, fault sim.Fault) error {
 	if fault.Node = n.resolve(target); fault.Node == 0 {
 		return nil
@@ -131,9 +132,9 @@ type activeFault struct {
 	fault sim.Fault
 }
 
-// injectTemporary injects the fault start at the target now, and schedules the fault end after
-// the duration. If several faults of one kind overlap at a node, the latest applies. When the
-// latest ends, the one before it applies again.
+// injectTemporary injects a temporary fault at the target node. It injects the parameter start now,
+// and the parameter end, which undoes it, after the duration. If several faults of one kind overlap
+// at a node, the latest applies. When the latest ends, the one before it applies again.
 func (n *Nemesis) injectTemporary(target spec.Target, duration time.Duration, start, end sim.Fault) error {
 	node := n.resolve(target)
 	if node == 0 {
@@ -226,9 +227,10 @@ func (n *Nemesis) corruptDisk(f spec.DiskFault) error {
 	return err
 }
 
-// scheduleDiskReplacement schedules the timeline entry with the given number, which replaces a
-// disk with an empty one or an older copy. For an older copy it also schedules a backup of all
-// disks, because a role such as "leader" is resolved only at the time of the replacement.
+// scheduleDiskReplacement schedules the replacement of a node's disk with an empty one or an older
+// copy. entry is the fault's number in the scenario's timeline. For an older copy it also schedules
+// a backup of all disks, because a role such as "leader" is resolved only at the time of the
+// replacement.
 func (n *Nemesis) scheduleDiskReplacement(at time.Duration, f spec.DiskFault, entry int) {
 	backups := make([]protocols.Disk, len(n.world.Nodes))
 	if f.Older > 0 {

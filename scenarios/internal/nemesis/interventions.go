@@ -9,7 +9,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// InterventionResult records what became of one of the user's manual actions.
+// InterventionResult records when one of the user's manual actions in a run, such as delivering a
+// message early, was applied, and whether it took effect.
 type InterventionResult struct {
 	// After is the number of steps that the run had taken before the intervention.
 	After uint64
@@ -18,11 +19,12 @@ type InterventionResult struct {
 	TookEffect bool
 }
 
-// InterventionResults returns a result for each intervention that the run has reached, in order.
+// InterventionResults returns, in order, the result of each manual action of the user that the run
+// has reached.
 func (n *Nemesis) InterventionResults() []InterventionResult { return n.results }
 
-// validateInterventions returns an error for the first intervention that is out of order, or that
-// refers to a node, client or timeline entry which the run lacks.
+// validateInterventions returns an error for the first manual action of the user that is out of
+// order, or that refers to a node, client or scheduled fault which the run lacks.
 func (n *Nemesis) validateInterventions() error {
 	all := n.interventions
 	if len(all) > 0 && n.config.Simulator == nil {
@@ -39,12 +41,14 @@ func (n *Nemesis) validateInterventions() error {
 	return nil
 }
 
-// interventionIsDue reports whether the run has reached the step that the next intervention follows.
+// interventionIsDue reports whether the run has reached the step after which the user's next manual
+// action is to be applied.
 func (n *Nemesis) interventionIsDue() bool {
 	return len(n.interventions) > 0 && n.interventions[0].After <= n.config.Simulator.Steps
 }
 
-// applyInterventions applies the interventions that are due, and records their results.
+// applyInterventions applies the user's manual actions that are due at the current step, and
+// records their results.
 func (n *Nemesis) applyInterventions() error {
 	for n.interventionIsDue() {
 		next, after := &n.interventions[0], n.config.Simulator.Steps
@@ -58,8 +62,8 @@ func (n *Nemesis) applyInterventions() error {
 	return nil
 }
 
-// applyIntervention takes a step out of turn, delays a step, injects a fault or cancels a timeline
-// entry, as the intervention says.
+// applyIntervention carries out one manual action of the user. It takes a step out of turn, delays
+// a step, injects a fault or cancels a scheduled one.
 func (n *Nemesis) applyIntervention(i *trace.Intervention) (tookEffect bool, err error) {
 	simulator := n.config.Simulator
 	switch {

@@ -11,7 +11,8 @@ import (
 	"quorumlab/sim"
 )
 
-// partition starts a partition now or, if the partition waits for a message, starts the wait.
+// partition starts a network partition now. If the partition is to be triggered by a message of a
+// certain type, it starts waiting for that message instead.
 func (n *Nemesis) partition(p spec.Partition) error {
 	if p.After != "" {
 		n.waitingCuts = append(n.waitingCuts, waitingCut{p, n.world.Now})
@@ -37,13 +38,15 @@ type waitingCut struct {
 	since time.Duration // the time at which the wait began
 }
 
-// waitsForMessage reports whether a timeline entry is a partition that a message triggers.
+// waitsForMessage reports whether a scheduled fault is a partition that starts only when a message
+// of a certain type is delivered.
 func waitsForMessage(entry spec.Entry) bool {
 	p, ok := entry.Action.(spec.Partition)
 	return ok && p.After != ""
 }
 
-// cutTrigger is the observer that starts the partitions which wait for a message.
+// cutTrigger watches the steps of a run, and starts each partition that is to begin when a message
+// of a certain type is delivered.
 type cutTrigger struct{ *Nemesis }
 
 // Observe schedules the partitions that wait for the message delivered in the step. The time that
@@ -100,7 +103,8 @@ func (n *Nemesis) healCut(name string) error {
 	return n.backend.InjectFault(sim.Fault{Kind: sim.HealLinks, Cut: name})
 }
 
-// heal restores all links or the given ones. A flapping partition does not cut them again.
+// heal ends the partitions on all links, or on the given ones. A flapping partition does not cut
+// these links again.
 func (n *Nemesis) heal(h spec.Heal) error {
 	fault := sim.Fault{Kind: sim.HealLinks}
 	if !h.All {
@@ -138,8 +142,8 @@ func (n *Nemesis) changeLinks(c spec.LinksChange) error {
 	return n.updateLinks(pairs)
 }
 
-// updateLinks gives each of the links the conditions that wantedConditions returns for it. Links
-// that get equal conditions are updated by a single fault.
+// updateLinks sets the delay, loss and other conditions of the given links to their initial values
+// with all active changes applied. Links that get equal conditions are updated by a single fault.
 func (n *Nemesis) updateLinks(pairs []network.Pair) error {
 	pairs = slices.Clone(pairs)
 	for len(pairs) > 0 {
@@ -163,7 +167,8 @@ func (n *Nemesis) updateLinks(pairs []network.Pair) error {
 	return nil
 }
 
-// wantedConditions returns the initial conditions of a link with all active changes applied.
+// wantedConditions returns the delay, loss and other conditions that a link should have now: its
+// initial ones, with all active changes applied.
 func (n *Nemesis) wantedConditions(pair network.Pair) network.Conditions {
 	conditions := n.run.Links.ConditionsOf(pair.From, pair.To)
 	for _, c := range n.linkChanges {

@@ -9,16 +9,17 @@ import (
 	"quorumlab/sim"
 )
 
-// Membership tracks which nodes vote, from the notes of the nodes and the operator's requests. An
-// outside observer cannot tell which single membership is in effect, because a node may use one
-// that was never committed, or may have missed the latest. Membership therefore returns all
+// Membership tracks which nodes vote, from what the nodes report and from the requested membership
+// changes. An outside observer cannot tell which single membership is in effect, because a node may
+// use one that was never committed, or may have missed the latest. Membership therefore returns all
 // candidates.
 type Membership struct {
 	// configurations[i] is the configuration that node i+1 last reported.
 	configurations []configuration
 	// delivered[i] is the last log slot that node i+1 has delivered.
 	delivered []uint64
-	// unconfirmed holds the memberships that the operator has requested since its last success.
+	// unconfirmed holds the memberships that have been requested since the last request that
+	// succeeded.
 	unconfirmed [][]protocols.NodeID
 }
 
@@ -35,7 +36,8 @@ func NewMembership(run *spec.Run) *Membership {
 	return &Membership{configurations: slices.Repeat([]configuration{{members: voters}}, nodes), delivered: make([]uint64, nodes)}
 }
 
-// Heard updates the membership from a note that a node emitted in the given step.
+// Heard updates the tracked membership from an event that a node reported in the given step, such
+// as adopting a configuration or delivering a log entry.
 func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Delivered, protocols.Restored:
@@ -65,13 +67,13 @@ func (m *Membership) Latest() []protocols.NodeID {
 	return slices.MaxFunc(m.configurations, func(a, b configuration) int { return cmp.Compare(a.slot, b.slot) }).members
 }
 
-// Unconfirmed returns the memberships that the operator requested without getting a confirmation.
-// Each may still take effect, because a leader may have proposed it.
+// Unconfirmed returns the memberships that were requested without getting a confirmation. Each may
+// still take effect, because a leader may have proposed it.
 func (m *Membership) Unconfirmed() [][]protocols.NodeID { return m.unconfirmed }
 
-// Possible returns every membership that may be in effect now or later. These are the latest one,
-// those that its members use or must use until they reach its slot, and the unconfirmed ones. A
-// membership that only a removed node still uses is left out.
+// Possible returns every set of voters that may be in effect now or later. These are the latest
+// one, the earlier ones that its members still use until they reach its log slot, and those
+// requested but not confirmed. A set that only a removed node still uses is left out.
 func (m *Membership) Possible() [][]protocols.NodeID {
 	latest := m.Latest()
 	all := [][]protocols.NodeID{latest}
@@ -93,7 +95,7 @@ func appendIfNew(all [][]protocols.NodeID, members []protocols.NodeID) [][]proto
 	return append(all, members)
 }
 
-// reconfigure resolves the roles in a membership change and passes the result to the operator. It
+// reconfigure requests a membership change, after resolving roles such as "leader" to nodes. It
 // does nothing if the membership would stay the same or become too small.
 func (n *Nemesis) reconfigure(r spec.Reconfigure) {
 	current := n.config.Membership.Latest()
@@ -121,9 +123,9 @@ func (n *Nemesis) reconfigure(r spec.Reconfigure) {
 	n.operator.changeMembers(members)
 }
 
-// keepOnlyCore crashes or cuts off all nodes outside the core, which is the group that must make
-// progress on its own at the end of a swarm. The core is the shortest prefix of c.Order that has
-// at least c.Size nodes and contains a quorum of intact nodes.
+// keepOnlyCore crashes or cuts off all nodes outside the core, the group that must make progress on
+// its own once the random faults of a run have ended. The core is the shortest prefix of c.Order
+// that has at least c.Size nodes and contains a quorum of intact nodes.
 func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 	if n.operator != nil {
 		n.operator.wanted = nil

@@ -22,9 +22,9 @@ type Backend interface {
 	// RunUntil advances the run to the given time. It polls stop, and returns true early if stop
 	// returns true.
 	RunUntil(until time.Duration, stop func() bool) (stopped bool, err error)
-	// SendAdminRequest makes a client send a protocols.Reconfigure or protocols.TransferLeadership
-	// to the contacts in turn, as the operation with the given number. The backend reports the
-	// outcome to the observers of the run.
+	// SendAdminRequest makes a client send a membership change or a leadership transfer, as the
+	// operation with the given number. The client tries the nodes in contacts in turn. The backend
+	// reports the outcome to the observers of the run.
 	SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command)
 	// Leader returns the current leader, or 0 if there is none.
 	Leader() protocols.NodeID
@@ -32,8 +32,8 @@ type Backend interface {
 	Conditions(from, to protocols.NodeID) network.Conditions
 }
 
-// FaultLog records the faults that took effect in a run. The nemesis consults it so that a disk
-// fault marked `spared` does not destroy the last intact copies of the data.
+// FaultLog records the faults that took effect in a run. The fault injector consults it so that a
+// disk fault marked `if-recoverable` does not destroy the last intact copies of the data.
 type FaultLog interface {
 	// IsDown reports whether a node has crashed or halted and has not been restarted.
 	IsDown(node protocols.NodeID) bool
@@ -45,21 +45,25 @@ type FaultLog interface {
 	RecordAdminRequest(kind spec.FaultKind, at time.Duration)
 }
 
-// Event is a line that the nemesis adds to the event log of a run.
+// Event is a line that the fault injector adds to the event log of a run, about a membership change
+// or a leadership transfer.
 type Event struct {
 	// Time is when the event happened, measured from the start of the run.
 	Time time.Duration
-	// Step is the number of the step that caused the event, or 0 if the nemesis caused it.
+	// Step is the number of the step that caused the event, or 0 if the fault injector itself
+	// caused it.
 	Step uint64
-	// IsRequest is true for a request of the operator, and false for the outcome of a request.
+	// IsRequest is true for the request of a membership change or a leadership transfer, and false
+	// for its outcome.
 	IsRequest bool
 	// Text describes the event.
 	Text i18n.Message
 }
 
-// Config holds everything that a Nemesis needs to play one run.
+// Config holds everything that a Nemesis needs to inject the faults of one run.
 type Config struct {
-	// Run holds the timeline to play. Its random operations must already have been generated.
+	// Run holds the timeline, the schedule of faults to inject. Its random operations must already
+	// have been generated.
 	Run *spec.Run
 	// Seed determines the choices that the timeline leaves open, such as which follower crashes.
 	Seed uint64
@@ -71,7 +75,8 @@ type Config struct {
 	// Simulator is the simulator behind Backend, or nil for real processes. Interventions, and
 	// timeline entries that control single messages, timers or fsyncs, need a simulator.
 	Simulator *sim.Simulator
-	// Membership tracks which nodes vote. The caller must pass it the notes of the nodes.
+	// Membership tracks which nodes vote. The caller must pass it the protocol events that the
+	// nodes report.
 	Membership *Membership
 	// Faults records the faults that took effect.
 	Faults FaultLog
@@ -81,14 +86,16 @@ type Config struct {
 	Log func(Event)
 }
 
-// Nemesis plays the timeline of one run on a Backend. It is not safe for concurrent use.
+// Nemesis injects the scheduled faults of one run into the simulator or into a cluster of real
+// processes, like the nemesis of Jepsen. It is not safe for concurrent use.
 type Nemesis struct {
 	config  Config
 	run     *spec.Run
 	backend Backend
 	world   *sim.World
 	random  sim.Random // draws the choices that the timeline leaves open
-	// operator is nil if the timeline has no membership change and no leadership transfer.
+	// operator requests membership changes and leadership transfers. It is nil if the run has
+	// neither.
 	operator *operator
 	// tasks holds the work that is still to do, in the order in which it falls due.
 	tasks []task
@@ -126,8 +133,9 @@ type task struct {
 	entry int
 }
 
-// New returns a Nemesis that has scheduled all entries of the timeline. It returns an error if an
-// intervention refers to a node, client or entry that the run lacks, or is out of order.
+// New returns a fault injector that has scheduled all faults of the run. It returns an error if a
+// manual action of the user is out of order, or refers to a node, client or fault that the run
+// lacks.
 func New(config Config) (*Nemesis, error) {
 	n := &Nemesis{
 		config: config, run: config.Run, backend: config.Backend, world: config.World,
@@ -162,7 +170,8 @@ func needsSimulator(entry spec.Entry) bool {
 	return waitsForMessage(entry)
 }
 
-// Observers returns the observers that must see every step of the run. Most timelines need none.
+// Observers returns the observers that the caller must attach to the run, for faults that react to
+// its steps. Most runs need none.
 func (n *Nemesis) Observers() []sim.Observer {
 	var observers []sim.Observer
 	if n.config.Simulator != nil && slices.ContainsFunc(n.run.Timeline, waitsForMessage) {
@@ -260,9 +269,10 @@ func (n *Nemesis) bootNodes() error {
 // contextCheckInterval is the number of steps between two checks for a canceled context.
 const contextCheckInterval = 4096
 
-// stopCondition returns the function that interrupts the backend before the next task is due. It
-// returns true when a leader or a message appears that a task waits for, when the operator has
-// work, when an intervention is due, or when the context is canceled.
+// stopCondition returns the function that tells the backend to stop before the next scheduled
+// fault, because something must be handled first. That is the case when an awaited leader or
+// message appears, when a membership request must be sent, when a manual action of the user is due,
+// or when the context is canceled.
 func (n *Nemesis) stopCondition(ctx context.Context) func() bool {
 	wantsLeader := slices.ContainsFunc(n.tasks, n.isWaitingForLeader)
 	steps := 0
@@ -274,13 +284,15 @@ func (n *Nemesis) stopCondition(ctx context.Context) func() bool {
 	}
 }
 
-// isWaitingForLeader reports whether a task is due but cannot run because there is no leader.
+// isWaitingForLeader reports whether a scheduled fault is due but cannot be injected yet, because
+// it needs a leader and there is none.
 func (n *Nemesis) isWaitingForLeader(t task) bool {
 	return t.needsLeader && t.at <= n.world.Now && n.backend.Leader() == 0
 }
 
-// Skipped describes the timeline entries that were due but have not been played, each with the
-// reason: there was no leader, a message did not arrive, or the entry needs a simulator.
+// Skipped describes the scheduled faults that were due but have not been injected, each with the
+// reason: there was no leader, the triggering message did not arrive, or the fault needs a
+// simulator.
 func (n *Nemesis) Skipped() []i18n.Message {
 	skipped := slices.Clone(n.unsupported)
 	for _, t := range n.tasks {
@@ -295,7 +307,7 @@ func (n *Nemesis) Skipped() []i18n.Message {
 	return skipped
 }
 
-// HasFaults reports whether the timeline of a run contains a fault.
+// HasFaults reports whether a run has any scheduled fault.
 func HasFaults(run *spec.Run) bool {
 	return slices.ContainsFunc(run.Timeline, func(entry spec.Entry) bool { return entry.Action.Kind() != "" })
 }

@@ -9,9 +9,9 @@ import (
 	"quorumlab/sim"
 )
 
-// countOperatorSessions returns how many client sessions the operator of a run needs. The first
-// session requests membership changes. The second requests leadership transfers, so that a
-// transfer can overlap with a change.
+// countOperatorSessions returns how many extra client sessions a run needs for administrative
+// requests. The first session requests membership changes. The second requests leadership
+// transfers, so that a transfer can overlap with a change.
 func countOperatorSessions(run *spec.Run) (sessions int) {
 	for _, entry := range run.Timeline {
 		switch entry.Action.(type) {
@@ -24,7 +24,7 @@ func countOperatorSessions(run *spec.Run) (sessions int) {
 	return sessions
 }
 
-// OperatorClients returns the client sessions through which the nemesis requests membership
+// OperatorClients returns the client sessions through which the fault injector requests membership
 // changes and leadership transfers. Their IDs follow those of the run's own clients. They are not
 // located at a node, so no partition cuts them off.
 func OperatorClients(run *spec.Run) []sim.Client {
@@ -117,8 +117,8 @@ func (o *operator) sendReconfigure() {
 	o.nemesis.backend.SendAdminRequest(o.client, o.contactOrder(), number, protocols.Reconfigure{Members: o.inFlight})
 }
 
-// contactOrder returns all servers, starting with the leader. Without a leader, each request
-// starts with a different server.
+// contactOrder returns all servers in the order in which an administrative request tries them,
+// starting with the leader. Without a leader, each request starts with a different server.
 func (o *operator) contactOrder() []protocols.NodeID {
 	servers := o.nemesis.world.Setup().Servers()
 	first := int(o.nemesis.backend.Leader())
@@ -132,7 +132,8 @@ func (o *operator) contactOrder() []protocols.NodeID {
 	return nodes
 }
 
-// Observe handles the replies to the operator's requests. It implements sim.Observer.
+// Observe watches the steps of the run for the replies to membership changes and leadership
+// transfers, and handles them.
 func (o *operator) Observe(_ *sim.World, step *sim.Step) {
 	switch reply := &step.Client; {
 	case !reply.Returned:
@@ -171,10 +172,14 @@ func (o *operator) onReconfigureReply(step *sim.Step) {
 	o.hasWork = o.wanted != nil
 }
 
+// logRequest adds a line about a requested membership change or leadership transfer to the run's
+// event log.
 func (o *operator) logRequest(text i18n.Message) {
 	o.nemesis.config.Log(Event{Time: o.nemesis.world.Now, IsRequest: true, Text: text})
 }
 
+// logReply adds the outcome of a membership change or leadership transfer, from the given step, to the
+// run's event log.
 func (o *operator) logReply(step *sim.Step, text i18n.Message) {
 	o.nemesis.config.Log(Event{Time: step.Time, Step: step.Number, Text: text})
 }

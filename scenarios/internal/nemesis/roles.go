@@ -15,7 +15,8 @@ func needsLeader(action spec.Action) bool {
 }
 
 // mentionsLeader reports whether a value contains a spec.Target with the role "leader", in any
-// nested field or slice. Reflection spares each new action from listing its targets.
+// nested field or slice. It uses reflection, so that a new type of fault need not list the nodes
+// that it targets.
 func mentionsLeader(value reflect.Value) bool {
 	switch value.Kind() {
 	case reflect.Slice:
@@ -37,8 +38,8 @@ func mentionsLeader(value reflect.Value) bool {
 	return false
 }
 
-// resolve returns the node that a target names, or a node that has the target's role now. It
-// returns 0 if no node has the role.
+// resolve returns the node that the target of a fault stands for. The target names either a node or
+// a role such as "leader". The result is 0 if no node has that role now.
 func (n *Nemesis) resolve(t spec.Target) protocols.NodeID {
 	if t.Node != 0 || t.Role == "" || t.Role == spec.Rest {
 		return t.Node
@@ -46,8 +47,9 @@ func (n *Nemesis) resolve(t spec.Target) protocols.NodeID {
 	return n.resolveAmong(t, func(protocols.NodeID) bool { return true })
 }
 
-// resolveAmong is like resolve, but gives a role only to a node for which isEligible is true. If
-// several running nodes have the role, it draws one of them.
+// resolveAmong returns the node that the target of a fault stands for, or 0 if there is none. For a
+// role such as "follower" it considers only the nodes for which isEligible is true, and picks at
+// random if several running nodes have the role.
 func (n *Nemesis) resolveAmong(t spec.Target, isEligible func(protocols.NodeID) bool) protocols.NodeID {
 	switch {
 	case t.Node != 0:
@@ -71,7 +73,8 @@ func (n *Nemesis) resolveAmong(t spec.Target, isEligible func(protocols.NodeID) 
 	return candidates[network.Below(&n.random, uint64(len(candidates)))]
 }
 
-// resolveAll resolves the targets in order. It leaves out duplicates, and roles that no node has.
+// resolveAll returns the nodes that the targets stand for, in order. Each target names a node or a
+// role such as "leader". Duplicates, and roles that no node has, are left out.
 func (n *Nemesis) resolveAll(targets []spec.Target) []protocols.NodeID {
 	var nodes []protocols.NodeID
 	for _, t := range targets {

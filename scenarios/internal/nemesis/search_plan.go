@@ -10,28 +10,31 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// SearchPlan divides a timeline between the simulator and the model checker. The simulator plays
-// the entries up to the start of the search as they are written. The later faults become budgets,
-// within which the model checker injects faults of the same kinds at any time and at any node.
+// SearchPlan divides the scheduled faults of a run between the simulator and the model checker. The
+// simulator injects those before the start of the search as they are written. The later ones are
+// only counted by kind, and the model checker injects up to that many of each kind, at any time and
+// at any node.
 type SearchPlan struct {
-	// Budgets says how many faults of each kind follow the start. Its keys are the names of the
-	// model checker's settings, and it has an entry for each of budgetNames.
+	// Budgets says how many faults of each kind follow the start of the search. Its keys are the
+	// names of the model checker's settings, and it has an entry for each of budgetNames.
 	Budgets map[string]int
 	// MaxDrift is the largest error in the rate of any clock, in parts per million.
 	MaxDrift int64
 	// Omitted describes the faults that the model checker does not inject.
 	Omitted []i18n.Message
-	// Timeline is the timeline for a simulated run that includes explored steps. It lacks the faults
-	// that those steps replace. It repairs the explored faults when the original timeline repairs
-	// its last one, except that it leaves down a node which the original leaves down.
+	// Timeline is the schedule of faults for a simulated run into which the model checker's steps
+	// are inserted. It lacks the faults that those steps replace. It repairs the model checker's
+	// faults when the original schedule repairs its last one, except that it leaves down a node
+	// which the original leaves down.
 	Timeline []spec.Entry
 }
 
-// budgetNames lists the settings of the model checker that a timeline determines.
+// budgetNames lists the model checker's limits on the number of faults whose defaults come from
+// counting a scenario's faults.
 var budgetNames = []string{"crashes", "losses", "edits", "cuts", "breaks", "drops", "duplicates", "changes"}
 
-// DefaultSearchStart returns the time just before the first fault of a run or, if it has no
-// faults, just before its first operation.
+// DefaultSearchStart returns the time in a run at which model checking starts by default. That is
+// just before the first fault or, if there are no faults, just before the first operation.
 func DefaultSearchStart(run *spec.Run) time.Duration {
 	first := run.Until
 	for _, entry := range run.Timeline {
@@ -50,7 +53,8 @@ func DefaultSearchStart(run *spec.Run) time.Duration {
 	return max(0, first-time.Millisecond)
 }
 
-// PlanSearch returns the plan for a search that starts at the given time of a run.
+// PlanSearch divides the faults of a run between the simulator and the model checker, for a search
+// that starts at the given time.
 func PlanSearch(run *spec.Run, start time.Duration) *SearchPlan {
 	p := &SearchPlan{Budgets: map[string]int{}}
 	for _, name := range budgetNames {
@@ -78,9 +82,10 @@ func PlanSearch(run *spec.Run, start time.Duration) *SearchPlan {
 	return p
 }
 
-// addLaterEntry adds an entry that follows the start of the search to the budgets, or else to the
-// omitted faults. It reports whether the simulator still plays the entry after the explored steps.
-// A kind of fault without a case here is omitted from the search and played by the simulator.
+// addLaterEntry handles a fault that is scheduled after the start of the search. It raises the
+// model checker's limit for that kind of fault or, if the model checker lacks the kind, lists the
+// fault as omitted. It reports whether the simulator must still inject the fault after the explored
+// steps, as it must for a kind without a case here.
 func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated bool) {
 	isOmitted := false
 	switch a := entry.Action.(type) {
@@ -123,7 +128,8 @@ func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated
 	return isSimulated
 }
 
-// countLinkFaults adds one to the budget for each kind of link fault whose probability is positive.
+// countLinkFaults lets the model checker inject one more fault for each of message loss,
+// duplication and corruption whose probability is positive.
 func (p *SearchPlan) countLinkFaults(loss, duplicate, corrupt *network.Probability) {
 	for name, probability := range map[string]*network.Probability{"drops": loss, "duplicates": duplicate, "breaks": corrupt} {
 		if probability != nil && *probability > 0 {
@@ -132,8 +138,9 @@ func (p *SearchPlan) countLinkFaults(loss, duplicate, corrupt *network.Probabili
 	}
 }
 
-// addRepairs appends the entries that end the explored crashes and partitions. They come at the
-// time of the run's last heal or restart, and not at all if that time is not after the start.
+// addRepairs schedules the restarts and the heal that end the crashes and partitions which the
+// model checker injected. They come at the time of the run's own last heal or restart, and not at
+// all if that is not after the start of the search.
 func (p *SearchPlan) addRepairs(run *spec.Run, start time.Duration) {
 	var lastRepair time.Duration
 	staysDown := map[spec.Target]bool{}

@@ -44,8 +44,8 @@ func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	return run
 }
 
-// swarm draws the timeline for one seed. Each optional feature has its own random stream, so that
-// the feature does not change the rest of a seed's timeline.
+// swarm generates the random schedule of faults for one seed. Each optional feature has its own
+// random stream, so that adding the feature does not change the rest of a seed's schedule.
 type swarm struct {
 	run      *spec.Run
 	protocol protocols.Protocol
@@ -54,7 +54,7 @@ type swarm struct {
 
 	random      sim.Random // the stream for all draws that have no stream below
 	swapStream  sim.Random // decides whether crashed nodes swap their disks
-	extraStream sim.Random // the stream for oneIn, which adds correlated faults and edits
+	extraStream sim.Random // decides on correlated faults and configuration edits
 	cutStream   sim.Random // draws the partitions that a message triggers
 	grayStream  sim.Random // draws gray failures
 
@@ -81,8 +81,8 @@ type swarm struct {
 	grayUntil time.Duration
 }
 
-// drawTimeline fills s.entries with the faults of all phases and with the final repair, sorted by
-// time.
+// drawTimeline generates the whole schedule of random faults, including the final repair, and
+// stores it in s.entries, sorted by time.
 func (s *swarm) drawTimeline() {
 	settings := s.run.Swarm
 	s.downUntil = make([]time.Duration, s.nodes)
@@ -97,8 +97,8 @@ func (s *swarm) drawTimeline() {
 	slices.SortStableFunc(s.entries, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 }
 
-// drawGap draws the time between two faults, which is shorter by the factor pace. Some seeds
-// occasionally draw a very short gap, so that a second fault hits the recovery from the first.
+// drawGap returns a random time between two faults, from the scenario's range divided by pace. Some
+// seeds occasionally get a very short gap, so that a second fault hits the recovery from the first.
 func (s *swarm) drawGap(pace time.Duration) time.Duration {
 	every := s.run.Swarm.Every
 	if s.exploresExtremes && s.below(4) == 0 {
@@ -107,8 +107,9 @@ func (s *swarm) drawGap(pace time.Duration) time.Duration {
 	return s.between(every.Min/pace, every.Max/pace)
 }
 
-// drawPhase draws the faults from the time at until s.until. If the swarm is long, the phase also
-// includes each maintenance job once.
+// drawPhase generates the random faults of one phase of the run, which begins at the given time and
+// ends at s.until. If isLong is true, the run has several phases, and this one also includes each
+// maintenance job, such as a rolling restart, once.
 func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	settings := s.run.Swarm
 	s.victim = s.toServer(s.drawNode())
@@ -149,7 +150,8 @@ func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	}
 }
 
-// drawKinds returns a random subset of the given kinds of fault, which is empty only if all is.
+// drawKinds returns a random subset of the given kinds of fault. The subset is not empty, unless
+// the input is.
 func (s *swarm) drawKinds(all []spec.FaultKind) []spec.FaultKind {
 	var chosen []spec.FaultKind
 	for _, kind := range all {
@@ -163,10 +165,10 @@ func (s *swarm) drawKinds(all []spec.FaultKind) []spec.FaultKind {
 	return chosen
 }
 
-// endFaults ends the fault phase at the given time. From then on a random majority is healthy, with
-// as many more nodes as the protocol needs. The other nodes may be cut off, down or suffering from
-// a gray failure for good. Restarting every node also cancels the faults that still wait for an
-// fsync.
+// endFaults ends the random faults at the given time. From then on a random majority is healthy,
+// with as many more nodes as the protocol needs. The other nodes may be cut off, down or suffering
+// from a gray failure for good. Restarting every node also cancels the faults that still wait for
+// an fsync.
 func (s *swarm) endFaults(at time.Duration) {
 	order := s.shuffleNodes()
 	if i := slices.Index(order, s.victim); s.victimLostData || s.victimStaysDown {
@@ -201,11 +203,10 @@ func (s *swarm) endFaults(at time.Duration) {
 	}
 }
 
-// allows reports whether the scenario lets the swarm draw faults of the given kind.
+// allows reports whether the scenario permits random faults of the given kind.
 func (s *swarm) allows(kind spec.FaultKind) bool {
 	return slices.Contains(s.run.Swarm.Faults, kind)
 }
-
 
 // drawCrash adds a crash of one node or of several nodes at once, and their restarts after the
 // duration.
@@ -267,8 +268,8 @@ func (s *swarm) drawPowerFailure(at, duration time.Duration) {
 }
 
 // reserveDowntime records that a node will be down or paused for the given interval. It records
-// nothing and reports false if that node, or the maximum number of nodes, is already down at the
-// start.
+// nothing and reports false if, when the interval begins, that node is already down, or as many
+// nodes are down as the scenario allows.
 func (s *swarm) reserveDowntime(id protocols.NodeID, at, duration time.Duration) bool {
 	down := 0
 	for _, until := range s.downUntil {
@@ -314,8 +315,9 @@ func (s *swarm) drawDiskFault(node spec.Target, at, duration time.Duration) {
 	}
 }
 
-// drawDataLoss corrupts, empties or rolls back a node's disk, and stops the node. If ifRecoverable
-// is true, the nemesis injects the fault only if the other nodes can then restore the data.
+// drawDataLoss schedules a fault that corrupts, empties or rolls back a node's disk, and stops the
+// node. If ifRecoverable is true, the fault is injected only if the other nodes can then restore
+// the data.
 func (s *swarm) drawDataLoss(node spec.Target, ifRecoverable bool, at time.Duration) {
 	f := spec.DiskFault{Node: node, IfRecoverable: ifRecoverable}
 	switch s.below(8) {
@@ -338,8 +340,9 @@ func (s *swarm) drawDataLoss(node spec.Target, ifRecoverable bool, at time.Durat
 	s.add(at, spec.Crash{Node: node, Keep: spec.KeepAll})
 }
 
-// drawPartition adds a partition of a random shape: a ring, a bridge, one link in one or both
-// directions, or two groups, which may be flapping.
+// drawPartition schedules a partition of a random shape: a ring in which nodes reach only their
+// neighbors, two groups that one node bridges, one link in one or both directions, or two separate
+// groups, which may be flapping.
 func (s *swarm) drawPartition(at, duration time.Duration) {
 	if s.nodes < 2 {
 		return
@@ -372,7 +375,8 @@ func (s *swarm) drawKeep() spec.Keep {
 	return []spec.Keep{spec.KeepNone, spec.KeepNone, 1, 2, 3, spec.KeepAll}[s.below(6)]
 }
 
-// add appends an entry to the timeline.
+// add appends an action, such as a crash at the given time, to the schedule of faults that is being
+// generated.
 func (s *swarm) add(at time.Duration, action spec.Action) {
 	s.entries = append(s.entries, spec.Entry{At: at, Action: action})
 }
@@ -390,7 +394,7 @@ func (s *swarm) shuffleNodes() []protocols.NodeID {
 	return order
 }
 
-// toTargets converts node IDs to timeline targets.
+// toTargets converts node IDs to the form in which a scheduled fault names the nodes that it hits.
 func toTargets(nodes []protocols.NodeID) []spec.Target {
 	var all []spec.Target
 	for _, id := range nodes {
@@ -408,8 +412,8 @@ func (s *swarm) logUniform(low, high time.Duration) time.Duration {
 	return s.between(low, min(2*low, high))
 }
 
-// between draws a duration uniformly from a range. It rounds down to microseconds, so that the
-// timeline is easy to read.
+// between returns a uniformly random duration from a range. It rounds down to microseconds, so that
+// the generated schedule is easy to read.
 func (s *swarm) between(low, high time.Duration) time.Duration {
 	return network.Between(&s.random, low, max(low, high)).Truncate(time.Microsecond)
 }

@@ -15,9 +15,9 @@ import (
 // Before any fault, a swarm draws the workload, the number of nodes, the protocol's parameters, and
 // the speed of links and disks.
 
-// extendWorkload adds random operations to a run that has only a script, because a fault shows
-// little while no request is in flight. Each client keeps issuing operations like its scripted ones
-// until the faults end. For half of the seeds, clients that write also delete.
+// extendWorkload adds random client operations to a run that has only scripted ones, because a
+// fault shows little while no request is in flight. Each client keeps issuing operations like its
+// scripted ones until the faults end. For half of the seeds, clients that write also delete.
 func (s *swarm) extendWorkload() {
 	run := s.run
 	if run.Program != nil {
@@ -39,12 +39,12 @@ func (s *swarm) extendWorkload() {
 	}
 }
 
-// operationsPerGenerator is roughly how many operations each generator of imitateScript starts
-// during the fault phase.
+// operationsPerGenerator is roughly how many random operations are added while faults last, for
+// each client and kind of operation, to a run that has only scripted ones.
 const operationsPerGenerator = 16
 
-// imitateScript returns one generator for each client and kind of operation in a run's script. Each
-// uses the same keys as the scripted operations.
+// imitateScript returns generators of random operations that resemble a run's scripted ones. There
+// is one for each client and kind of operation, and it uses the same keys as the script.
 func imitateScript(run *spec.Run) []spec.Generator {
 	var generators []spec.Generator
 	settings := &run.Swarm
@@ -109,14 +109,14 @@ func (s *swarm) drawClusterSize() {
 	}
 }
 
-// toServer maps a node to a server, and a server to itself. Faults of the disks and clocks of
-// applications are not interesting.
+// toServer returns id if that node is a server, and some server if it is an application that only
+// uses the cluster. Faults of the disks and clocks of applications are not interesting.
 func (s *swarm) toServer(id protocols.NodeID) protocols.NodeID {
 	return (id-1)%protocols.NodeID(s.nodes-s.protocol.Lab.Applications) + 1
 }
 
-// drawParameters draws values for the protocol's parameters that have SwarmValues and that the
-// scenario does not set.
+// drawParameters chooses random values for the protocol's parameters that list values to try
+// (SwarmValues) and that the scenario does not set.
 func (s *swarm) drawParameters() {
 	drawn := map[string]string{}
 	for _, p := range s.protocol.Parameters {
@@ -163,8 +163,9 @@ func (s *swarm) othersCanRepair(node protocols.NodeID) bool {
 	})
 }
 
-// othersGuarantee reports whether one of the protocol's guarantees holds for the set of all nodes
-// except the given one.
+// othersGuarantee reports whether the cluster can do without the given node in some respect, such
+// as making progress. The function guarantee decides that, given the members and all nodes except
+// this one.
 func (s *swarm) othersGuarantee(node protocols.NodeID, guarantee func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool) bool {
 	others := slices.DeleteFunc(s.run.Cluster.IDs(), func(id protocols.NodeID) bool { return id == node })
 	parameters, err := catalog.Parameters(s.protocol, s.run.Parameters)

@@ -13,7 +13,7 @@ import (
 // never produce. The functions in this file therefore add a second fault that is timed to match the
 // first.
 
-// oneIn returns true with a probability of 1 in times.
+// oneIn(n) returns true with probability 1/n.
 func (s *swarm) oneIn(times uint64) bool { return network.Below(&s.extraStream, times) == 0 }
 
 // cutLeaderLinks sometimes cuts some or all outgoing links of the leader, at the time of a
@@ -80,6 +80,6 @@ func (s *swarm) transferToLostNode(node protocols.NodeID, lost time.Duration) {
 	}
 }
 
-// maxTransferDelayTicks is the longest time, in ticks, between the loss of a node and the transfer
-// in transferToLostNode.
+// maxTransferDelayTicks is the longest time, in ticks, between the permanent loss of a node and a
+// generated request to transfer leadership to that node.
 const maxTransferDelayTicks = 5

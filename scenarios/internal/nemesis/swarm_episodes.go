@@ -11,8 +11,9 @@ import (
 // nothing unless a write was acknowledged before it. Like Jepsen's nemesis, an episodic swarm
 // therefore alternates between faults and recovery.
 
-// drawEpisodes draws the faults of a run on real processes. Each episode starts with one
-// maintenance job.
+// drawEpisodes generates the random faults of a run on real processes. They come in episodes,
+// between which all faults are repaired. Each episode starts with one maintenance job, such as a
+// rolling restart.
 func (s *swarm) drawEpisodes() {
 	settings, rest := &s.run.Swarm, s.recoveryTime()
 	period, total := max(rest, settings.Length.Max)+rest, settings.Until-settings.From+rest // The last episode needs no recovery time.
@@ -29,8 +30,9 @@ func (s *swarm) drawEpisodes() {
 	}
 }
 
-// drawEpisode draws the faults from the given time until s.until. The number selects the
-// maintenance job.
+// drawEpisode generates one episode of random faults, from the given time until s.until. The
+// parameter number selects the maintenance job, such as a rolling restart, with which the episode
+// starts.
 func (s *swarm) drawEpisode(from time.Duration, number int) {
 	settings := &s.run.Swarm
 	s.victim, s.kinds = s.toServer(s.drawNode()), s.drawKinds(settings.Faults)
@@ -54,9 +56,10 @@ func (s *swarm) drawEpisode(from time.Duration, number int) {
 	}
 }
 
-// isSimulatorOnly reports whether a drawn timeline entry must be left out on real processes. Their
-// supervisor cannot edit configurations or see single messages. Swapped disks are left out because
-// a real disk gets its identity when its node first meets a peer, at an unpredictable time.
+// isSimulatorOnly reports whether a generated fault must be left out of a run on real processes,
+// where it is not possible to edit configurations or to see single messages. Swapped disks are left
+// out because a real disk gets its identity when its node first meets a peer, at an unpredictable
+// time.
 func isSimulatorOnly(entry spec.Entry) bool {
 	disk, _ := entry.Action.(spec.DiskFault)
 	return disk.Exchanged != spec.Target{} || needsSimulator(entry) || entry.Action.Kind() == spec.FaultEdit

@@ -16,16 +16,18 @@ import (
 // Ethernet's MTU.
 const swarmMTU = 1500
 
-// grayRecoveryTicks is the shortest `liveness` limit, in ticks, under which a swarm has permanent
-// gray failures. Nodes need several timeouts in a row to tell a gray failure from an ordinary one.
+// grayRecoveryTicks is the least time, in ticks, that a scenario must allow for recovery (its
+// `liveness` limit) for its random faults to include permanent gray failures. Nodes need several
+// timeouts in a row to tell a gray failure from an ordinary one.
 const grayRecoveryTicks = 60
 
 // grayBelow returns a random number from 0 to n-1, from the stream for gray failures.
 func (s *swarm) grayBelow(n int) int { return int(network.Below(&s.grayStream, uint64(n))) }
 
-// drawTemporaryGrayFailure sometimes adds a gray failure of one server alongside another fault. The
-// failure lasts up to four times as long as that fault, so that nodes can detect it, and ends
-// within the phase.
+// drawTemporaryGrayFailure sometimes adds a gray failure of one server, such as a hung disk,
+// alongside another fault with the given start and duration. The failure lasts up to four times as
+// long as that fault, so that nodes can detect it, and ends before the current period of faults
+// does.
 func (s *swarm) drawTemporaryGrayFailure(at, duration time.Duration) {
 	if len(s.run.Swarm.Gray) == 0 || at < s.grayUntil || s.grayBelow(4) != 0 {
 		return
@@ -62,8 +64,8 @@ func (s *swarm) drawPermanentGrayFailure(order []protocols.NodeID, until time.Du
 	return true
 }
 
-// addGrayFailure adds a gray failure of a random kind at one node. A duration of 0 means that it
-// never ends.
+// addGrayFailure schedules a gray failure at one node: at random, either a hung disk or links that
+// lose large messages. A duration of 0 means that it never ends.
 func (s *swarm) addGrayFailure(node spec.Target, at, duration time.Duration) {
 	if kinds := s.run.Swarm.Gray; kinds[s.grayBelow(len(kinds))] == spec.GrayHungDisk {
 		s.add(at, spec.DiskFault{Node: node, Hung: true, For: duration})

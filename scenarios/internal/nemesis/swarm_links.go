@@ -8,8 +8,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// drawLinks draws the links that a change affects: those from one node, those to one node, a single
-// link, or all links (nil).
+// drawLinks chooses at random the links whose delay or loss a fault changes: those from one node,
+// those to one node, a single link, or all links (nil).
 func (s *swarm) drawLinks() []spec.TargetPair {
 	order, shape := toTargets(s.shuffleNodes()), s.below(4)
 	if shape == 0 || s.nodes < 2 {

@@ -16,10 +16,12 @@ import (
 // once. Between two phases the cluster is healthy, so that a node with a new disk regains its vote
 // before the next disk is replaced.
 
-// minPhaseLength is the shortest phase into which a long swarm is split.
+// minPhaseLength is the minimum length of the phases into which a long period of random faults is
+// split. All faults are repaired between two phases.
 const minPhaseLength = 30 * time.Second
 
-// drawPhases draws the faults of a simulated run, phase by phase.
+// drawPhases generates the random faults of a simulated run. A long run is split into phases,
+// between which all faults are repaired and the cluster recovers.
 func (s *swarm) drawPhases() {
 	settings := s.run.Swarm
 	from, parts := settings.From, s.phaseEnds()
@@ -39,7 +41,8 @@ func (s *swarm) drawPhases() {
 	}
 }
 
-// phaseEnds returns the time at which each phase of the swarm ends.
+// phaseEnds splits the period of random faults into equal phases, and returns the time at which
+// each ends.
 func (s *swarm) phaseEnds() (ends []time.Duration) {
 	settings := s.run.Swarm
 	count := max(1, (settings.Until-settings.From)/minPhaseLength)
@@ -49,7 +52,8 @@ func (s *swarm) phaseEnds() (ends []time.Duration) {
 	return ends
 }
 
-// recoveryTime returns how long the cluster stays healthy between two phases or episodes.
+// recoveryTime returns how long the cluster is left without faults between two periods of random
+// faults.
 func (s *swarm) recoveryTime() time.Duration {
 	const usual = 5 * time.Second
 	if s.run.Liveness > 0 {
@@ -72,12 +76,13 @@ func (s *swarm) repairAll(at time.Duration) {
 	clear(s.downUntil)
 }
 
-// maintenanceJob adds an operator's task with the given start and duration to the timeline. It
-// reports false if the task is not possible at that time.
+// maintenanceJob schedules a maintenance task, such as a rolling restart or a disk replacement,
+// with the given start and duration. It reports false if the task is not possible at that time.
 type maintenanceJob func(at, duration time.Duration) bool
 
-// maintenanceJobs returns the jobs that the scenario's kinds of fault allow. The disk rollback and
-// the rolling restart come first, because they need all nodes to be up.
+// maintenanceJobs returns the maintenance tasks that are possible with the kinds of fault that the
+// scenario allows. The disk rollback and the rolling restart come first, because they need all
+// nodes to be up.
 func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
 	if s.allows(spec.FaultDisk) && s.progressesWithout(s.victim) {
 		all = append(all, func(at, duration time.Duration) bool {
@@ -117,8 +122,9 @@ func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
 	return all
 }
 
-// replaceDisk gives the victim a copy of its disk with the age older, or an empty disk if older is
-// 0. It reports false if the victim cannot be stopped at that time.
+// replaceDisk schedules a disk replacement for s.victim, the one node that may lose data. The
+// parameter older is the age of the backup that the node gets, or 0 for an empty disk. It reports
+// false if the node cannot be stopped at that time.
 func (s *swarm) replaceDisk(at, duration, older time.Duration) bool {
 	if !s.reserveDowntime(s.victim, at, duration) {
 		return false
@@ -130,8 +136,8 @@ func (s *swarm) replaceDisk(at, duration, older time.Duration) bool {
 	return true
 }
 
-// restartAll adds a rolling restart that begins as soon as all nodes are up. It reports false if
-// the restart does not fit into the phase.
+// restartAll schedules a rolling restart that begins as soon as all nodes are up. It reports false
+// if the restart would not finish before the current period of faults ends.
 func (s *swarm) restartAll(at, duration time.Duration) bool {
 	begin, turn := max(at, slices.Max(s.downUntil)+time.Millisecond), min(duration, time.Second)
 	end := begin + time.Duration(s.nodes)*turn

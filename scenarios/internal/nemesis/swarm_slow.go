@@ -18,17 +18,20 @@ import (
 // election and every lost connection. For some seeds a sweep therefore adds a run that is slow and
 // mostly free of faults.
 
+// The parameters of a slow run, the variant of a run whose links and disks have high latencies.
 const (
-	// slowSeeds is the number of seeds of which one, on average, has a slow run.
+	// One seed in slowSeeds, on average, also gets a run with slow links and disks.
 	slowSeeds = 4
-	// maxRoundTrip is the longest round trip between two nodes of a slow run.
+	// maxRoundTrip is the longest round trip between two nodes in a run with slow links.
 	maxRoundTrip = 300 * time.Millisecond
-	// maxFsync is the longest fsync of a slow run.
+	// maxFsync is the longest fsync in a run with slow disks.
 	maxFsync = time.Second
-	// slowPhaseLatencies is the length of each half of a slow run, in commit latencies. With slow
-	// disks nearly half of Raft's elections end in a split vote, and this leaves time for twenty.
+	// slowPhaseLatencies is the length of each half of a run with slow links and disks, as a
+	// multiple of the commit latency. With slow disks nearly half of Raft's elections end in a
+	// split vote, and this leaves time for twenty.
 	slowPhaseLatencies = 60
-	// slowOperations is about how many operations each client starts in a slow run, at most.
+	// slowOperations is roughly the most operations that each client starts in a run with slow
+	// links and disks.
 	slowOperations = 40
 )
 
@@ -108,8 +111,8 @@ func (s *swarm) raiseTimeouts(parameters map[string]string, timeouts map[string]
 	return longest
 }
 
-// stretchWorkload makes the run end at until, and spreads a subset of its operations evenly over
-// that time. It makes the clients wait for at least twice the given timeout.
+// stretchWorkload lengthens the run to the given end time, and spreads a subset of its operations
+// evenly over that time. It makes the clients wait for at least twice the given timeout.
 func (s *swarm) stretchWorkload(until, timeout time.Duration) {
 	run := s.run
 	run.Until, run.Deadline = until, max(run.Deadline, timeout)
@@ -127,9 +130,9 @@ func (s *swarm) stretchWorkload(until, timeout time.Duration) {
 	run.Script = script
 }
 
-// crashOnce adds the only fault of a slow run, a crash of the leader, if the protocol tolerates
-// that. In a run with applications, half of the seeds crash all applications instead, whose
-// sessions must then expire.
+// crashOnce schedules the only fault of a run with slow links and disks: a crash of the leader, if
+// the protocol tolerates that. If some nodes are applications that use the cluster, half of the
+// seeds crash all of those instead, and their sessions must then expire.
 func (s *swarm) crashOnce(at time.Duration) {
 	run := s.run
 	if s.protocol.Lab.Applications > 0 && s.below(2) == 0 {
@@ -143,8 +146,8 @@ func (s *swarm) crashOnce(at time.Duration) {
 	run.Timeline = s.entries
 }
 
-// CrashesApplications reports whether a run that SlowSwarm returned crashes the applications, whose
-// sessions must then expire.
+// CrashesApplications reports whether a run crashes an application node, which uses the cluster as
+// a service. In a run with slow links and disks, the sessions of such nodes must then expire.
 func CrashesApplications(run *spec.Run) bool {
 	return slices.ContainsFunc(run.Timeline, func(entry spec.Entry) bool {
 		crash, ok := entry.Action.(spec.Crash)

@@ -17,20 +17,23 @@ import (
 	"quorumlab/protocols/recipes"
 )
 
-// Subject is the code that a check explores.
+// Subject is what the model checker examines: a protocol, possibly with a planted bug, and the
+// checks of its client history.
 type Subject struct {
 	// Protocol is the protocol that the nodes run.
 	Protocol protocols.Protocol
 	// Mutant is the bug to plant in all nodes, or the zero Mutant. If only its Wrap is nil, the
-	// check is the control run, which explores the mutant's bounds without the bug.
+	// search uses the bounds that expose the bug but does not plant it, as a control.
 	Mutant protocols.Mutant
-	// Codec must know the types that nodes.Config.Codec needs.
+	// Codec encodes model states. It must know all types of the protocol, the simulator and the
+	// model.
 	Codec *codec.Codec
 	// History holds the checks of the client history.
 	History *nodes.HistoryChecks
 }
 
-// config returns the part of a nodes.Config that the subject determines.
+// config returns a model configuration in which only the protocol, the planted bug, the codec and
+// the history checks are set.
 func (s *Subject) config() nodes.Config {
 	return nodes.Config{
 		Protocol: s.Protocol, Codec: s.Codec, History: s.History,
@@ -38,8 +41,9 @@ func (s *Subject) config() nodes.Config {
 	}
 }
 
-// mutantDefaults returns the settings that differ by default when a mutant is planted. Refinement is
-// off, so that the counterexample shows the bug's effect and not its first deviation from the specification.
+// mutantDefaults returns the model checker's settings that have other defaults when a bug is
+// planted. Comparison with the specification is off, so that the counterexample shows the bug's
+// effect and not its first deviation from the specification.
 func (s *Subject) mutantDefaults() map[string]string {
 	if s.Mutant.Wrap == nil {
 		return nil
@@ -47,8 +51,9 @@ func (s *Subject) mutantDefaults() map[string]string {
 	return map[string]string{"refine": "off"}
 }
 
-// ProtocolModel returns the model of a small cluster with generated clients. Its default settings
-// are the protocol's CheckBounds and, if the mutant belongs to that protocol, the mutant's bounds.
+// ProtocolModel returns the model checker's model of a small cluster with generated clients. Its
+// default bounds are those that the protocol declares and, if a bug of that protocol is planted,
+// those that expose the bug.
 func ProtocolModel(s Subject) *modeldef.Definition {
 	name := s.Protocol.Name
 	if s.Protocol.NewMachine != nil { // A coordination service does nothing unless applications use it.
@@ -66,7 +71,8 @@ func ProtocolModel(s Subject) *modeldef.Definition {
 	}
 }
 
-// starts maps the values of the setting start to the model's constants.
+// starts maps each value of the setting "start", which says in what state the search begins, to the
+// model's constant.
 var starts = map[string]nodes.Start{"boot": nodes.StartAtBoot, "rest": nodes.StartAtRest, "leader": nodes.StartWithLeader}
 
 // newClusterModel completes a Config with the cluster and the clients that values describe, and
@@ -110,10 +116,12 @@ func newClusterModel(config nodes.Config, values modeldef.Values) (explore.Model
 	return newBoundedModel(config, values)
 }
 
-// onePerNode is the value of the setting ranges under which each node owns exactly one key.
+// onePerNode is the value of the setting "ranges", which assigns keys to nodes, under which each
+// node owns exactly one key.
 const onePerNode = "nodes"
 
-// oneKeyPerNode returns the value of a commit protocol's parameter ranges under which node i owns the key ki.
+// oneKeyPerNode returns the value of a commit protocol's parameter "ranges", which assigns keys to
+// nodes, under which node i owns the key ki.
 func oneKeyPerNode(nodeCount int) string {
 	var boundaries []string
 	for i := 1; i < nodeCount; i++ {
@@ -125,7 +133,8 @@ func oneKeyPerNode(nodeCount int) string {
 // keyName returns the name of the key with index i, which is "k1" for 0.
 func keyName(i int) string { return "k" + strconv.Itoa(i+1) }
 
-// newClient returns the client with index i, with the contacts and the workload that values select.
+// newClient returns the model's client with index i. The settings in values determine which nodes
+// it contacts and which commands it issues.
 func newClient(i int, values modeldef.Values) nodes.Client {
 	c, nodeCount := nodes.Client{Name: "c" + strconv.Itoa(i+1)}, values.Int("nodes")
 	for n := range nodeCount {

@@ -21,16 +21,20 @@ import (
 	"quorumlab/sim"
 )
 
-// Simulator executes the parts of a run that come before and after the explored steps.
+// Simulator executes the parts of a run that come before and after the steps that the model checker
+// explores.
 type Simulator interface {
 	// RunPrefix simulates a run up to and including the given time, passes each step to the
-	// observer, and returns the world. If a node fails, it returns the *sim.Failure as well.
+	// observer, and returns the cluster's state. If a node fails, it returns the *sim.Failure as
+	// well.
 	RunPrefix(run *spec.Run, until time.Duration, observer sim.Observer) (*sim.World, error)
-	// RunWithSteps simulates a whole run, calls takeSteps at the given time, and returns the verdicts.
+	// RunWithSteps simulates a whole run, calls takeSteps at the given time to insert the model
+	// checker's steps, and returns the verdicts.
 	RunWithSteps(ctx context.Context, run *spec.Run, at time.Duration, takeSteps nodes.StepTaker) ([]verdict.Verdict, error)
 }
 
-// Scenario is one run of a scenario, with the means to simulate it.
+// Scenario is the run of a scenario that is to be model-checked, together with the means to
+// simulate it.
 type Scenario struct {
 	// Scenario is the scenario that Run belongs to.
 	Scenario *spec.Scenario
@@ -38,15 +42,16 @@ type Scenario struct {
 	Run *spec.Run
 	// Setup describes the run's cluster to the simulator.
 	Setup *sim.Setup
-	// SuffixProperties lists the properties that need real time or the end of the run.
+	// SuffixProperties lists the properties that need real time or the end of the run. They are
+	// checked by simulating the rest of the run from explored states.
 	SuffixProperties []explore.Property
-	// Simulator executes the run, with the mutant of the Subject if there is one.
+	// Simulator executes the run, with the same planted bug as the model, if there is one.
 	Simulator Simulator
 }
 
-// ScenarioModel returns the model for one run of a scenario. The simulator plays the run up to the
-// time in the setting from. Starting from that state, the model has every order of events, and each
-// later fault of the timeline may occur at any time and at any node.
+// ScenarioModel returns the model checker's model of one run of a scenario. The simulator executes
+// the run up to the time in the setting "from". Starting from that state, the model has every order
+// of events, and each later fault of the scenario may occur at any time and at any node.
 func ScenarioModel(subject Subject, s Scenario) *modeldef.Definition {
 	run, protocol := s.Run, &subject.Protocol
 	protocol.Links = run.Links.Kind
@@ -80,7 +85,8 @@ func ScenarioModel(subject Subject, s Scenario) *modeldef.Definition {
 	}
 }
 
-// newModel completes a Config with the scenario's cluster, prefix and suffixes, and returns its model.
+// newModel completes a Config with the scenario's cluster, and with the means to simulate the run
+// before and after the explored steps. It returns the resulting model.
 func (s *Scenario) newModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
 	from, err := time.ParseDuration(values["from"])
 	if err != nil || from < 0 || from > s.Run.Until {
@@ -110,7 +116,8 @@ func (s *Scenario) newModel(config nodes.Config, values modeldef.Values) (explor
 	return model, err
 }
 
-// timelineDefaults returns the default settings that follow from the faults after the given time.
+// timelineDefaults returns the model checker's default settings for a run, such as the number of
+// crashes, from the faults that the run schedules after the given time.
 func timelineDefaults(run *spec.Run, from time.Duration) map[string]string {
 	plan, defaults := nemesis.PlanSearch(run, from), map[string]string{"clients": "2", "operations": "1"}
 	for name, count := range plan.Budgets {
@@ -122,8 +129,9 @@ func timelineDefaults(run *spec.Run, from time.Duration) map[string]string {
 	return defaults
 }
 
-// defaultSuffixCount returns how many suffixes of a run can be simulated in a few seconds. It
-// assumes one step per node and tick, and ten steps per operation.
+// defaultSuffixCount returns how many times the rest of a run can be simulated in a few seconds,
+// which limits the explored states from which that is done. It assumes one step per node and tick,
+// and ten steps per operation.
 func defaultSuffixCount(run *spec.Run) int {
 	const totalSteps, minSuffixes = 5_000_000, 100
 	steps := len(run.Cluster.Nodes)*int(run.Until/run.Cluster.Tick) + 10*(len(run.Script)+workload.EstimateOperations(run.Random))

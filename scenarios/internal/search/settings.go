@@ -22,7 +22,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// The upper limits of the settings.
+// The largest values that a user may set for model checking: the numbers of nodes, clients,
+// operations per client, and explored states from which the rest of a run is simulated.
 const (
 	maxNodes      = 5
 	maxClients    = 4
@@ -30,13 +31,14 @@ const (
 	maxSuffixes   = 1_000_000
 )
 
-// defaultLimits holds the settings that every check has unless its protocol, mutant or scenario
-// overrides them.
+// defaultLimits holds the default settings that make the model checker's search smaller. A
+// protocol, a planted bug or a scenario may override them.
 var defaultLimits = map[string]string{
 	"start": "rest", "disks": "prompt", "calls": "prompt", "hints": "prompt", "effectless": "skipped",
 }
 
-// clusterSettings returns the settings that describe the cluster and the clients of a check without a scenario.
+// clusterSettings returns the settings that describe the cluster and the clients when a protocol is
+// model-checked without a scenario.
 func clusterSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	linkKinds := []string{string(protocols.Datagram), string(protocols.Stream)}
 	if protocol.Links == protocols.Stream { // A protocol that needs streams cannot run on datagrams.
@@ -67,7 +69,8 @@ func scenarioSettings(from time.Duration) []modeldef.Parameter {
 	}
 }
 
-// boundSettings returns the budgets and limits that apply to every check of a protocol.
+// boundSettings returns the settings that bound every model check of a protocol: how many faults of
+// each kind may occur, and which orders of events are left out.
 func boundSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	budget := func(name, help string) modeldef.Parameter {
 		return modeldef.IntParameter(name, 0, 0, nodes.MaxBudget, help)
@@ -106,8 +109,8 @@ func boundSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	return settings
 }
 
-// protocolSettings returns a protocol's own parameters as settings of a check. It leaves out any
-// parameter whose name is taken by another setting.
+// protocolSettings returns a protocol's own parameters as settings of the model checker. It leaves
+// out any parameter whose name is taken by another setting.
 func protocolSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	taken := slices.Concat(clusterSettings(protocol), boundSettings(protocol))
 	var settings []modeldef.Parameter
@@ -135,14 +138,16 @@ func ScenarioSettings() []modeldef.Parameter {
 	return append(scenarioSettings(0), boundSettings(protocols.Protocol{Name: "zab", SupportsReconfigure: true})...)
 }
 
-// IsScenarioSetting reports whether ScenarioSettings contains a setting with the given name.
+// IsScenarioSetting reports whether name is a model-checker setting that the `check` section of a
+// scenario may have with any protocol.
 func IsScenarioSetting(name string) bool { return hasSetting(ScenarioSettings(), name) }
 
 func hasSetting(settings []modeldef.Parameter, name string) bool {
 	return slices.ContainsFunc(settings, func(p modeldef.Parameter) bool { return p.Name == name })
 }
 
-// ValidateCheckBounds returns an error if a protocol's Lab.CheckBounds names an unknown setting.
+// ValidateCheckBounds returns an error if the default model-checking bounds that a protocol
+// declares name an unknown setting.
 func ValidateCheckBounds(protocol protocols.Protocol) error {
 	var names []string
 	for _, p := range AllSettings(protocol) {
@@ -169,7 +174,8 @@ func withDefaults(settings []modeldef.Parameter, defaults ...map[string]string) 
 	return settings
 }
 
-// newBoundedModel completes a Config with the budgets and limits in values, and returns its model.
+// newBoundedModel completes a Config with the search bounds in values, such as the number of
+// crashes, and returns its model.
 func newBoundedModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
 	config.Budgets = nodes.Budgets{
 		Timers: values.Int("timers"), IdleTimers: values.Int("idle"), Ticks: values.Int("ticks"), ClientTimeouts: values.Int("expirations"),

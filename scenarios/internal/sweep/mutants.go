@@ -14,9 +14,11 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// MutationOptions says which mutants TestMutants looks for.
+// MutationOptions configures mutation testing, which plants known bugs (mutants) to verify that the
+// checks detect them.
 type MutationOptions struct {
-	// Mutants lists the planted bugs. Each names a scenario and a budget of seeds.
+	// Mutants lists the planted bugs. Each names a scenario, and the number of seeds within which
+	// it must be detected.
 	Mutants []protocols.Mutant
 	// Jobs is the number of mutants that are tested at a time. 0 means 1.
 	Jobs int
@@ -24,7 +26,8 @@ type MutationOptions struct {
 	Progress func(string)
 }
 
-// MutantResult says whether and how a sweep detected one mutant.
+// MutantResult says whether running a scenario with many seeds detected one planted bug (a mutant),
+// and with what counterexample.
 type MutantResult struct {
 	// Mutant is the name of the mutant.
 	Mutant string `json:"mutant"`
@@ -41,9 +44,9 @@ type MutantResult struct {
 	ViolatedProperty string `json:"violated_property"`
 	// Run is the name of the failing run.
 	Run string `json:"run"`
-	// Mode says where the faults of the failing run came from.
+	// Mode says whether the failing run had the scenario's scripted faults or random ones.
 	Mode Mode `json:"mode"`
-	// Seed is the seed of the failing run, or the last seed of the budget if none failed.
+	// Seed is the seed of the failing run, or the last seed that was tried if none failed.
 	Seed uint64 `json:"seed"`
 	// Counterexample explains the violation in the shrunk run.
 	Counterexample i18n.Message `json:"counterexample,omitzero"`
@@ -58,31 +61,33 @@ type MutantResult struct {
 	ControlFailure i18n.Message `json:"control_failure,omitzero"`
 }
 
-// Steps returns the number of faults and operations in the shrunk run.
+// Steps returns the size of the minimized counterexample, as the number of its faults and client
+// operations.
 func (m *MutantResult) Steps() int { return m.Faults + m.Operations }
 
-// MaxShrunkSteps is the most faults and operations that a readable counterexample for a mutant may have.
+// MaxShrunkSteps is the most faults and operations that the minimized counterexample for a planted
+// bug may have, so that it is still readable.
 const MaxShrunkSteps = 40
 
-// Passed reports whether the mutant was detected, and the same seeds pass without it.
+// Passed reports whether the planted bug was detected, and the same seeds pass without it.
 func (m *MutantResult) Passed() bool { return m.Found && m.ControlFailure.IsZero() }
 
 // MutationReport is the outcome of mutation testing. `sweep --mutants --json` prints it.
 type MutationReport struct {
-	// Schema is runner.ReportVersion.
+	// Schema is the version of the report's JSON format.
 	Schema int `json:"schema"`
 	// Mutants has one result for each mutant, in the order of MutationOptions.Mutants.
 	Mutants []MutantResult `json:"mutants"`
 }
 
-// Passed reports whether every mutant was detected, and no control run failed.
+// Passed reports whether every planted bug was detected, and the same seeds pass without the bugs.
 func (r *MutationReport) Passed() bool {
 	return !slices.ContainsFunc(r.Mutants, func(m MutantResult) bool { return !m.Passed() })
 }
 
-// TestMutants looks for a seed that detects each mutant, shrinks the failing run, and executes the
-// same seeds without the mutant as a control. It returns an error if a mutant or its scenario is
-// unknown, or if ctx ends.
+// TestMutants does mutation testing. For each planted bug (mutant) it looks for a seed that detects
+// the bug, minimizes the failing run, and executes the same seeds without the bug as a control. It
+// returns an error if a mutant or its scenario is unknown, or if ctx ends.
 func TestMutants(ctx context.Context, r *runner.Runner, options MutationOptions) (*MutationReport, error) {
 	report := &MutationReport{Schema: runner.ReportVersion, Mutants: make([]MutantResult, len(options.Mutants))}
 	var mu sync.Mutex // mu serializes the calls of options.Progress.
@@ -112,8 +117,9 @@ func TestMutants(ctx context.Context, r *runner.Runner, options MutationOptions)
 	return report, err
 }
 
-// runControl sweeps the named scenario without a mutant. If a seed fails, it records that failure
-// for each mutant of the scenario that was detected with this seed or a later one.
+// runControl runs the named scenario with a range of seeds and no planted bug. If a seed fails
+// anyway, it records that failure for each bug that was detected in this scenario with this seed or
+// a later one.
 func (r *MutationReport) runControl(ctx context.Context, lab *runner.Runner, name string, options Options) error {
 	scenario, err := lab.LoadBuiltin(name)
 	if err != nil {
@@ -132,9 +138,10 @@ func (r *MutationReport) runControl(ctx context.Context, lab *runner.Runner, nam
 	return ctx.Err()
 }
 
-// testMutant tries the mutant's recorded seed and then the seeds of its budget in order, until its
-// property is violated, and shrinks that failure. If no seed violates that property, the first
-// failure of another property counts.
+// testMutant looks for a seed with which the planted bug m violates the property that it is meant
+// to, and minimizes that failure. It tries the seed known to detect the bug, and then the allowed
+// number of seeds in order. If no seed violates that property, the first failure of another
+// property counts.
 func testMutant(ctx context.Context, r *runner.Runner, m protocols.Mutant, progress func(format string, args ...any)) (MutantResult, error) {
 	result := MutantResult{Mutant: m.Name, Property: m.Property, Scenario: m.Scenario, Budget: m.Seeds, Seed: uint64(m.Seeds)}
 	scenario, err := r.LoadBuiltin(m.Scenario)
@@ -170,8 +177,8 @@ func testMutant(ctx context.Context, r *runner.Runner, m protocols.Mutant, progr
 	return result, nil
 }
 
-// findFailures executes all runs of a scenario with one seed, in both modes, and returns every
-// unexpected violation.
+// findFailures executes all runs of a scenario with one seed, with both scripted and random faults,
+// and returns every unexpected violation.
 func findFailures(ctx context.Context, r *runner.Runner, scenario *spec.Scenario, options runner.Options) ([]Failure, error) {
 	var failures []Failure
 	err := executeVariants(ctx, r, scenario, BothModes, options, func(result *runner.Result, mode Mode) {

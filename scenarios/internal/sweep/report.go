@@ -26,7 +26,7 @@ type Failure struct {
 	verdict.Verdict
 	// Seed is the seed of the run.
 	Seed uint64 `json:"seed"`
-	// Mode is Scripted or Swarm, depending on where the run's faults came from.
+	// Mode says whether the run had the scenario's scripted faults or random ones.
 	Mode Mode `json:"mode"`
 	// Mutant is the name of the planted bug, or "" if there was none.
 	Mutant string `json:"mutant,omitempty"`
@@ -54,7 +54,8 @@ func newFailure(scenario *spec.Scenario, result *runner.Result, v verdict.Verdic
 // reproduces only with the option Refine.
 func (f *Failure) NeedsRefine() bool { return f.Property == refine.Property }
 
-// key returns the name of the failed expectation in Report.Tested.
+// key returns the name under which a report counts the failed expectation, in the form
+// "scenario/run: property subject".
 func (f *Failure) key() string { return expectationKey(f.Scenario, f.Run, f.Property, f.Subject) }
 
 // expectationKey returns the name of an expectation in the form "scenario/run: property subject".
@@ -70,9 +71,10 @@ type SeedRange struct {
 	To uint64 `json:"to"`
 }
 
-// Report is the outcome of a sweep. `sweep --json` prints it.
+// Report is the outcome of a sweep, which executes scenarios with a range of seeds. `sweep --json`
+// prints it.
 type Report struct {
-	// Schema is runner.ReportVersion.
+	// Schema is the version of the report's JSON format.
 	Schema int `json:"schema"`
 	// Scenarios lists the names of the scenarios.
 	Scenarios []string `json:"scenario"`
@@ -108,8 +110,9 @@ type Report struct {
 	SeedsPerHour float64 `json:"seeds_per_hour"`
 	// NeverReached lists the keys of Reached whose count is 0.
 	NeverReached []string `json:"never_reached"`
-	// Reached counts the runs in which each event occurred. The events are the conditions of the
-	// scenarios, named "scenario/run: phrase", and the milestones of the protocols, named "protocol: note".
+	// Reached counts the runs in which each event of interest occurred. These are the events that
+	// the scenarios require, named "scenario/run: phrase", and the milestones that the protocols
+	// declare, named "protocol: event".
 	Reached map[string]uint64 `json:"reached"`
 	// NeverTested lists the keys of Tested whose count is 0.
 	NeverTested []string `json:"never_exercised"`
@@ -237,7 +240,7 @@ func keysWithZeroCount(counts map[string]uint64) []string {
 }
 
 // Inconclusive returns the reason why the absence of failures in the report proves little, such as
-// "no seed was run". It returns the empty message if the sweep is conclusive.
+// "no seed was run". It returns the empty message if there is no such reason.
 func (r *Report) Inconclusive() i18n.Message {
 	switch {
 	case r.Done == 0:
@@ -250,8 +253,9 @@ func (r *Report) Inconclusive() i18n.Message {
 	return i18n.Message{}
 }
 
-// Merge combines the reports of all shards of one sweep. It returns an error if they come from
-// different sweeps, or if a shard is duplicated, missing or incomplete.
+// Merge combines the reports of machines that each ran a part (a shard) of one range of seeds. It
+// returns an error if they come from different sweeps, or if a shard is duplicated, missing or
+// incomplete.
 func Merge(shards []*Report) (*Report, error) {
 	if len(shards) == 0 {
 		return nil, errors.New("no reports to merge")
@@ -279,7 +283,8 @@ func Merge(shards []*Report) (*Report, error) {
 	return merged, nil
 }
 
-// checkSameSweep returns an error unless other is a complete shard of the same sweep as r.
+// checkSameSweep returns an error unless the report other is complete, and covers a part of the
+// same scenarios, seeds and options as r.
 func (r *Report) checkSameSweep(other *Report) error {
 	switch {
 	case other.Schema != r.Schema:

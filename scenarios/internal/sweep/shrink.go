@@ -68,7 +68,7 @@ func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress fun
 	return result, nil
 }
 
-// shrinker holds the state of one call of Shrink.
+// shrinker holds the state of minimizing one failing run.
 type shrinker struct {
 	runner  *runner.Runner
 	ctx     context.Context
@@ -86,7 +86,8 @@ type shrinker struct {
 // failsWith reports whether the run still fails if it has only the given faults and operations.
 func (s *shrinker) failsWith(items []item) bool { return s.reproduce(withItems(s.run, items)) != nil }
 
-// minimize returns a subset of items with which the run still fails, using the remaining budget of tests.
+// minimize returns a subset of the given faults and operations with which the run still fails. It
+// stops when the limit on test runs is reached.
 func (s *shrinker) minimize(items []item) shrink.Result[item] {
 	s.options.MaxTests = max(1, maxShrinkTests-s.tests)
 	result := shrink.Minimize(items, s.failsWith, s.options)
@@ -94,8 +95,8 @@ func (s *shrinker) minimize(items []item) shrink.Result[item] {
 	return result
 }
 
-// shortenRun sets the end of s.run to the earliest tenth of its length that comes after all the
-// items and at which the run still fails.
+// shortenRun ends s.run as early as possible. It tries each tenth of the run's length that comes
+// after all the given faults and operations, and keeps the first at which the run still fails.
 func (s *shrinker) shortenRun(items []item) {
 	original := s.run.Until
 	for tenths := time.Duration(1); tenths < 10; tenths++ {
@@ -156,7 +157,7 @@ func removableItems(run spec.Run) []item {
 	return items
 }
 
-// withItems returns a copy of the run whose timeline and script consist of the given items.
+// withItems returns a copy of the run that has only the given faults and client operations.
 func withItems(run spec.Run, items []item) spec.Run {
 	run.Timeline, run.Script = nil, nil
 	for _, it := range items {

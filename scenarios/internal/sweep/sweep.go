@@ -20,23 +20,25 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// Mode says which faults a sweep injects.
+// Mode says which faults are injected when a scenario is run with many seeds: its scripted ones,
+// random ones, or both.
 type Mode string
 
-// The modes of a sweep.
+// The choices of which faults to inject when a scenario is run with many seeds.
 const (
 	// Scripted injects the faults of the scenario's own timeline.
 	Scripted Mode = "scripted"
 	// Swarm injects random faults of the kinds that the scenario's `swarm` section allows.
 	Swarm Mode = "swarm"
-	// BothModes executes each seed in both of the other modes.
+	// BothModes executes each seed twice, once with the scripted faults and once with random ones.
 	BothModes Mode = "both"
 )
 
-// Modes returns the names of all modes.
+// Modes returns the names of all values of Mode: "scripted", "swarm" (random faults) and "both".
 func Modes() []string { return []string{string(Scripted), string(Swarm), string(BothModes)} }
 
-// Shard selects the seeds whose remainder modulo Of is Index-1, so that several machines can share a sweep.
+// Shard selects a part of a range of seeds, so that several machines can share the work. It selects
+// the seeds for which seed % Of == Index-1.
 type Shard struct {
 	// Index is the number of this shard, from 1 to Of.
 	Index int `json:"index"`
@@ -44,7 +46,7 @@ type Shard struct {
 	Of int `json:"of"`
 }
 
-// Options says what a sweep executes.
+// Options configures a sweep, which executes scenarios with a range of random seeds.
 type Options struct {
 	// Scenarios lists the scenarios, all of whose runs are executed with each seed.
 	Scenarios []*spec.Scenario
@@ -66,7 +68,7 @@ type Options struct {
 	Progress func(Progress)
 }
 
-// Progress says how far a sweep has got.
+// Progress says how many of its seeds a sweep has finished, and how many runs have failed so far.
 type Progress struct {
 	// Done is the number of finished seeds.
 	Done uint64
@@ -78,8 +80,9 @@ type Progress struct {
 	Steps uint64
 }
 
-// Run executes the scenarios with every seed of the shard. It returns an error if the options are
-// invalid. If ctx ends, it returns the results so far, with Report.Complete false and no error.
+// Run executes the scenarios with every seed that the options select. It returns an error if the
+// options are invalid. If ctx ends, it returns the results so far, with Report.Complete false and
+// no error.
 func Run(ctx context.Context, r *runner.Runner, options Options) (*Report, error) {
 	if err := options.normalize(); err != nil {
 		return nil, err
@@ -139,7 +142,8 @@ func (o *Options) normalize() error {
 	return nil
 }
 
-// seeds returns the first seed of the shard and the number of its seeds.
+// seeds returns the first of the seeds that this machine's share (Shard) of the range contains, and
+// how many it contains.
 func (o *Options) seeds() (first, count uint64) {
 	shards := uint64(o.Shard.Of)
 	first = o.From + (uint64(o.Shard.Index-1)+shards-o.From%shards)%shards
@@ -181,11 +185,12 @@ func runSeed(ctx context.Context, r *runner.Runner, options *Options, seed uint6
 	return report, nil
 }
 
-// quickSearchSteps bounds the search for a linearization in runs that accept any result of it.
+// quickSearchSteps is the reduced step limit of the linearizability checker, for runs whose
+// scenario accepts any verdict on linearizability.
 const quickSearchSteps = 10_000
 
-// executeVariants executes every variant of every run of a scenario with one seed, and calls
-// onResult with each result.
+// executeVariants executes each run of a scenario with one seed, with scripted faults, random
+// faults or both, as mode says. It calls onResult with each result.
 func executeVariants(ctx context.Context, r *runner.Runner, scenario *spec.Scenario, mode Mode, options runner.Options, onResult func(*runner.Result, Mode)) error {
 	for i := range scenario.Runs {
 		for _, v := range variantsOf(r, scenario.Runs[i], mode, options.Seed) {

@@ -51,7 +51,7 @@ func EstimateOperations(random []spec.Generator) int {
 	return min(operations, maxEstimate)
 }
 
-// maxEstimate limits EstimateOperations, whose result is used to reserve memory.
+// maxEstimate caps the estimated number of random operations, which is used to reserve memory.
 const maxEstimate = 1 << 16
 
 // sortByStart returns the operations stably sorted by start time. It sorts indexes, because the
@@ -72,9 +72,10 @@ func sortByStart(operations []spec.Operation) []spec.Operation {
 // maxTransferAmount is the largest amount of a random transfer between accounts.
 const maxTransferAmount = 9
 
-// appendOperations appends the operations of one client to a script. number is the index of the
-// generator. Start times do not depend on replies, and are g.Interval apart on average. A CAS
-// expects the value that this client wrote last.
+// appendOperations appends to script the random operations that generator g produces for one
+// client. The parameter number is the generator's index in the run. Start times do not depend on
+// replies, and are g.Interval apart on average. A CAS expects the value that this client wrote
+// last.
 func appendOperations(script []spec.Operation, g *spec.Generator, client protocols.ClientID, number int, random network.Source) []spec.Operation {
 	before := len(script)
 	written := map[string]string{}
@@ -130,7 +131,8 @@ func uniqueValue(client protocols.ClientID, generator, before int) string {
 	return string(strconv.AppendInt(value, int64(before)+1, 10))
 }
 
-// kindAt returns the kind of operation into whose share of the total weight the number falls.
+// kindAt makes a weighted choice of a kind of operation. Given a number between 0 and the sum of
+// the weights, it returns the kind into whose share that number falls.
 func kindAt(mix []spec.Weight, number int) spec.OperationKind {
 	for _, w := range mix {
 		if number < w.Weight {
@@ -141,8 +143,9 @@ func kindAt(mix []spec.Weight, number int) spec.OperationKind {
 	panic("scenarios: a number beyond all weights")
 }
 
-// drawListSteps draws the reads and appends of a list transaction, starting with the given key. The
-// appended elements start with own, which must be unique in the run.
+// drawListSteps generates the random reads and appends of a list-append transaction, starting with
+// the given key. The parameter own is the prefix of the appended elements, and must be unique in
+// the run.
 func drawListSteps(keys []string, key, own string, random network.Source) []spec.ListStep {
 	steps := make([]spec.ListStep, 1+network.Below(random, maxListSteps))
 	for i := range steps {
