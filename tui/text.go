@@ -19,7 +19,11 @@ const maxTextLength = 800
 // line for each step, and with narration and violations at their steps. The branch must have been checked.
 func WriteText(w io.Writer, t *stepper.Tree, lang string) error {
 	out, b := bufio.NewWriter(w), t.Branch() // A bufio.Writer returns its first error from Flush.
-	fmt.Fprintln(out, render.In(lang, i18n.New("terminal.text.title", "Run", b.Title(), "Title", b.Run.Title, "Source", t.Describe(), "Mutant", t.Mutant)))
+	title := i18n.Plain(b.Run.Title)
+	if t.Recorded != nil { // A recording has no run title, so say which nodes it is from.
+		title = t.Source.Title()
+	}
+	fmt.Fprintln(out, render.In(lang, i18n.New("terminal.text.title", "Run", b.Title(), "Title", title, "Source", t.Describe(), "Mutant", t.Mutant)))
 	printLine := func(number string, at time.Duration, text i18n.Message, glyph string) {
 		line := strings.ReplaceAll(Clip(render.In(lang, text), maxTextLength), "\n", " ")
 		fmt.Fprintf(out, "%7s %10s  %s\n", number, stepper.FormatTime(at), strings.TrimPrefix(glyph+" "+line, " "))

@@ -132,7 +132,7 @@ func checkStepAndExport(t *testing.T, name string) {
 	t.Helper()
 	stdout, stderr, code := quorumlab(t, "step", name)
 	for _, want := range []string{
-		"what node 1 of test did from 2", "n1 receives from client 1: write a=<1>; ", "client 1 receives from n1: ok", "n1 crashes",
+		"What node 1 of test did from 2", "n1 receives from client 1: write a=<1>; ", "client 1 receives from n1: ok", "n1 crashes",
 	} {
 		if code != cli.ExitOK || !strings.Contains(stdout, want) {
 			t.Errorf("code %d: no %q: %s%s", code, want, stdout, stderr)

@@ -29,7 +29,7 @@ command.outcome.partly-exercised: "{{.Checks}}符合预期；{{.Count}} 项未�
 command.outcome.unexpected: "{{.Total}} 项检查中有 {{.Count}} 项不符合预期。"
 command.outcome.unknown: "{{.Total}} 项检查中有 {{.Count}} 项无法判定。"
 command.kind.ask: "提问"
-command.kind.answer: "应答"
+command.kind.answer: "答案"
 command.kind.fault: "故障"
 command.kind.note: "事件"
 command.kind.client: "客户端"

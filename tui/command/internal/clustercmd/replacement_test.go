@@ -113,7 +113,7 @@ func TestReplayOfAGrownCluster(t *testing.T) {
 			c.mustRun("cluster", "remove", "1")
 			c.put("a", "2")
 			c.mustRun("cluster", "down")
-			if errText := c.mustRun("replay", c.dir); !strings.Contains(errText, "node 4 of ") || !strings.Contains(errText, "hold, as expected") {
+			if errText := c.mustRun("replay", c.dir, "--verbose"); !strings.Contains(errText, "Node 4 of ") || !strings.Contains(errText, "hold, as expected") {
 				t.Error(errText)
 			}
 		})

@@ -35,13 +35,13 @@ func testTorture(t *testing.T, protocol string) {
 	if len(r.Unplayed) != 1 || !r.Unplayed[0].Has("cluster.skipped.impossible") {
 		t.Errorf("not played: %q", r.Unplayed)
 	}
-	// What it leaves can be judged and replayed by hand.
+	// The files that torture leaves can be checked and replayed by hand.
 	for _, arguments := range [][]string{
 		{"linearize", "--model", "kv", filepath.Join(dir, "main", "history.jsonl")},
 		{"replay", filepath.Join(dir, "main", "n1", supervisor.TraceFileName)},
 	} {
 		out, err := exec.Command(cli.ProgramName, arguments...).CombinedOutput()
-		if err != nil || arguments[0] == "replay" && !strings.Contains(string(out), "not judged here: the scenario's other expectations") {
+		if err != nil || arguments[0] == "replay" && !strings.Contains(string(out), "does not check the scenario's other expectations") {
 			t.Errorf("%v: %v: %s", arguments, err, out)
 		}
 	}
@@ -92,13 +92,13 @@ func TestTracedClusterReplays(t *testing.T) {
 	for _, node := range []string{"n1", "n2", "n3"} {
 		name := filepath.Join(c.dir, node, supervisor.TraceFileName)
 		out := c.mustRun("replay", name)
-		if !strings.Contains(out, "with the same effects") {
+		if !strings.Contains(out, "with the recorded effects") {
 			t.Errorf("%s: %s", node, out)
 		}
 		if node != "n"+number {
 			continue
 		}
-		if !strings.Contains(out, "of 2 lives") {
+		if !strings.Contains(out, "of 2 incarnations") {
 			t.Errorf("the node that was killed: %s", out)
 		}
 		content, err := os.ReadFile(name)
